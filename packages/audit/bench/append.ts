@@ -1,6 +1,6 @@
 /**
- * Compares the CPU time of appending to the encrypted log with plain inserts of equally sized rows, in equal
- * batches. The control appends each event in its own transaction. Run `node packages/audit/bench/append.ts`.
+ * Measures the CPU time of appending events to the encrypted audit log, against plain SQL inserts with the same row and batch
+ * sizes. A third variant appends each event in its own transaction. Run `node packages/audit/bench/append.ts`.
  */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -33,9 +33,9 @@ const RAW = [
 /** Throughput of each variant, in events per CPU second. */
 export interface AppendRates {
   readonly log: number
-  /** The rate of the audit log with one transaction per event. */
+  /** Events appended to the audit log per CPU second, with one transaction per event. */
   readonly single: number
-  /** The rate of plain SQL inserts of an entry and its content. */
+  /** Events stored per CPU second by plain SQL inserts, without hashing or encryption. */
   readonly raw: number
 }
 

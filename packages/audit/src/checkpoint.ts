@@ -3,7 +3,7 @@ import { AskeeError, bytesEqual, concat, type NodeId, type Timestamp, utf8 } fro
 import { publicKeyFromNodeId, verifySignature } from '@askee/keys'
 import type { Hash } from './merkle.ts'
 
-/** Maximum size of a checkpoint with all its signatures. */
+/** Maximum length of a checkpoint's text, including all its signature lines. */
 export const MAX_NOTE_CHARACTERS = 16_384
 /** Maximum number of signature lines. A note with more is rejected before any is verified. */
 const MAX_SIGNATURES = 64
@@ -24,7 +24,7 @@ export interface NoteSigner {
 export interface Checkpoint {
   /** The node that owns the log. */
   readonly origin: NodeId
-  /** The log's name, which changes when the node starts a new log. Empty in checkpoints that predate log names. */
+  /** The log's name, which changes when the node starts a new log. Empty in old checkpoints, signed before logs had names. */
   readonly log: string
   readonly size: number
   readonly root: Hash
@@ -72,7 +72,9 @@ export function signCheckpoint(
   return `${text}\n${signatureLine(origin, signer.id, ED25519, signer.sign(utf8(text)))}`
 }
 
-/** Returns a witness's cosignature line, which attests that it has seen no checkpoint that contradicts `text`. */
+/**
+ * Returns a witness's cosignature line, which attests that the witness has seen nothing that contradicts the checkpoint `text`.
+ */
 export function cosign(witness: NoteSigner, text: string, now: Timestamp): string {
   const seconds = Math.floor(now / 1000)
   const time = new Uint8Array(8)
@@ -82,8 +84,8 @@ export function cosign(witness: NoteSigner, text: string, now: Timestamp): strin
 }
 
 /**
- * Parses a note and verifies the owner's signature and every cosignature. Signatures of unknown names or
- * types are ignored, as the format requires.
+ * Parses a checkpoint in C2SP signed note format, and verifies the log owner's signature and every cosignature. Signatures of
+ * unknown names or types are ignored, as the format requires.
  * @throws AskeeError `audit/checkpoint`, `audit/signature`
  */
 export function openCheckpoint(note: string): SignedCheckpoint {
@@ -160,7 +162,7 @@ function parseSignature(line: string): SignatureLine {
   return { name, keyHash: bytes.slice(0, KEY_HASH_BYTES), body: bytes.slice(KEY_HASH_BYTES) }
 }
 
-/** A key's id in a note: a prefix of the hash of its name, type and public key. */
+/** The key ID used in a C2SP signed note: a prefix of the hash of the signer's name, type and public key. */
 function keyHash(name: string, kind: number, publicKey: Uint8Array): Uint8Array {
   const hash = createHash('sha256').update(`${name}\n`).update(Uint8Array.of(kind)).update(publicKey).digest()
   return new Uint8Array(hash.subarray(0, KEY_HASH_BYTES))

@@ -49,7 +49,8 @@ const contentSchema = z.strictObject({
 })
 
 /**
- * A leaf of the audit log's Merkle tree. Action, outcome and time are plaintext; the rest is present only as a hash.
+ * A leaf of the audit log's Merkle tree. Action, outcome and time are plaintext; the event's other fields are present only as a
+ * hash.
  */
 export interface LogEntry {
   readonly at: Timestamp

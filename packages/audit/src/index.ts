@@ -1,6 +1,6 @@
 /**
- * A node's tamper-evident log: a Merkle tree (RFC 6962) over entries that commit to their content. Each
- * content is encrypted under its subject's key, so it can be erased without changing the tree.
+ * A node's tamper-evident log: a Merkle tree (RFC 6962) of entries, each with the hash of an event's content. Each content is
+ * encrypted with its subject's key, so it can be erased without changing the tree.
  */
 export {
   type Checkpoint,

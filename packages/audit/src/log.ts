@@ -26,9 +26,9 @@ const MAX_BATCH = 500
 
 /** How many indexes `AuditLog.about` returns by default. */
 const MAX_ABOUT = 1_000
-/** Maximum number of damaged keys logged per transaction. */
+/** Maximum number of audit events about damaged encryption keys that one transaction writes. */
 const MAX_DAMAGED_KEYS_PER_BATCH = 100
-/** The action that logs a damaged encryption key and the number of event contents lost with it. */
+/** The `action` of the audit event that reports a damaged encryption key and the number of event contents lost with it. */
 const KEY_DAMAGED = 'audit.key-damaged'
 const DAMAGE_SUBJECT = 'audit-damage'
 
@@ -56,7 +56,7 @@ export interface DecryptedLogEntry {
 export interface InclusionProof {
   readonly index: number
   readonly size: number
-  /** The encoded entry, whose `leafHash` is the leaf that is proven. */
+  /** The encoded log entry whose inclusion is proven. `leafHash(entry)` is its leaf in the Merkle tree. */
   readonly entry: Uint8Array
   readonly hashes: readonly Hash[]
 }
@@ -264,8 +264,8 @@ class DatabaseLog implements AuditLog {
 }
 
 /**
- * False if the subject's vault key is damaged. Call it outside a transaction, because the vault does not cache keys
- * that are read inside one.
+ * Returns false if the subject's vault key is damaged. Call it outside a transaction, because the vault caches no key that it
+ * reads during a transaction.
  */
 function isKeyUsable(vault: Vault, tag: string): boolean {
   try {

@@ -47,7 +47,7 @@ export function merkleRootHash(size: number, subtrees: CompleteSubtrees): Hash {
   return size === 0 ? EMPTY_ROOT : rangeHash(0, size, subtrees)
 }
 
-/** The Merkle hash of `count` leaves from `start`, which must be aligned to the smallest power of two ≥ `count`. */
+/** The Merkle hash of `count` leaves from `start`, where `start` must be a multiple of the smallest power of two ≥ `count`. */
 function rangeHash(start: number, count: number, subtrees: CompleteSubtrees): Hash {
   const level = Math.log2(count)
   if (Number.isInteger(level)) return subtrees.at(level, start / count)
@@ -108,7 +108,7 @@ function subproof(
       ]
 }
 
-/** Upper bound on the proof length for a tree of 2^53 leaves. */
+/** Maximum number of hashes in a Merkle proof, enough for a tree of 2^53 leaves. */
 export const MAX_PROOF_HASHES = 64
 
 /** Whether `leaf` is entry `index` of the tree of `size` leaves with this root (RFC 9162, section 2.1.3.2). */

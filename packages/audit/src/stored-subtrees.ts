@@ -35,7 +35,7 @@ export class StoredSubtrees implements CompleteSubtrees {
     }
   }
 
-  /** Clears the cache after a commit or rollback. */
+  /** Clears the cache of the current transaction's hashes. Call it after a commit or rollback. */
   written(): void {
     this.#new.clear()
   }

@@ -14,9 +14,9 @@ export type { VerificationFinding } from './verify/findings.ts'
 export interface VerificationReport {
   readonly entries: number
   readonly checkpoints: number
-  /** The number of audit key seals that match the log. */
+  /** How many seals (signatures that audit keys made before their destruction) match the log. */
   readonly seals: number
-  /** The prefix of the log that seals prove unchanged. Null if `verifyLog` got no `notedKey`. */
+  /** The initial part of the log that is unchanged according to the audit keys' seals. Null if `verifyLog` got no `notedKey`. */
   readonly sealed: SealedLogPrefix | null
   readonly contents: ContentCounts
   /** The first hundred findings. */
@@ -33,14 +33,14 @@ export interface VerificationComponents extends YielderComponents {
 
 /** Entries per query. */
 const PAGE = 64
-/** How many entries cost one work unit of `EventLoopYielder` in checks that need no hashing or decryption. */
+/** In checks without hashing or decryption, this many log entries count as one unit of work for `EventLoopYielder`. */
 const LIGHT_ENTRIES = 64
 
 /**
  * Verifies the whole audit log: entries against their stored hashes, checkpoints against the recomputed roots, contents
- * against their entries, and missing contents against the purge and erasure events. A consistent rewrite by someone
- * with all keys is detected only through `known` or `notedKey`. It yields to the event loop, uses four bits per entry,
- * and includes entries appended meanwhile.
+ * against their entries, and missing contents against the purge and erasure events. If an attacker with all keys rewrote the
+ * whole log, only `known` or `notedKey` can reveal that. Verification yields to the event loop, uses four bits of memory per
+ * entry, and includes entries appended meanwhile.
  * @param known signed checkpoints that witnesses have stored
  * @param notedKey the ID of an audit key that was written down outside this machine
  */
@@ -199,7 +199,7 @@ class StoredHashes {
     return hash === undefined ? undefined : Uint8Array.from(hash)
   }
 
-  /** The number of leaves according to the stored hashes. */
+  /** The number of log entries according to the Merkle tree's stored leaf hashes. */
   leaves(): number {
     const last = this.#database.prepare('SELECT max(idx) FROM audit_nodes WHERE level = 0').pluck().get()
     return 1 + ((last as number | null) ?? -1)

@@ -21,7 +21,7 @@ afterEach(async () => {
 const id = (text: string) => text as NodeId
 
 describe('a witness at capacity', () => {
-  it('AUD-1 never evicts consented, connected or long-known nodes during a flood of new identities', () => {
+  it('AUD-1 keeps its consented, connected and long-witnessed nodes when many new identities ask it to cosign', () => {
     const HOUR = 3_600_000
     // An attacker can join with a new id, return with an old one to age it, or wait.
     const step = fc.oneof(
@@ -90,7 +90,7 @@ describe('a witness at capacity', () => {
     expect(decideWitnessAdmission(old, 'consented', 3, () => false)).toMatchObject({ state: 'admitted' })
   })
 
-  /** Requests a cosignature under a new id, then disconnects. */
+  /** Requests a cosignature as a new node, then disconnects that node. */
   async function requestOnce(to: NodeId, identity = createIdentity(systemRandom)): Promise<boolean> {
     const mesh = await network.node(identity)
     const log = '12'.repeat(16)
@@ -109,7 +109,7 @@ describe('a witness at capacity', () => {
     return answered
   }
 
-  it('AUD-1 keeps witnessing a consented node when requests from other peers exceed its limit', async () => {
+  it('AUD-1 keeps witnessing a node that it shares a consent with when more peers ask than it has room for', async () => {
     const friend = createIdentity(systemRandom)
     const newcomers = { burst: 8, perSecond: 0 }
     const { id: to, witness } = await network.addWitness({ maxNodes: 4, newcomers }, [friend.id])

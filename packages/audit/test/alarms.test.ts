@@ -60,7 +60,7 @@ describe('a rollback alarm', () => {
     expect((await reopen()).standing.alarms()).toEqual(own.standing.alarms())
   })
 
-  it('AUD-1 is stored by the periodic checkpoint timer after its first write failed', async () => {
+  it('AUD-1 is written to disk by a periodic retry if its first write failed', async () => {
     const { own, fixture, note, rows } = await node()
     fixture.database.pragma('query_only = 1')
     own.standing.judge(note(7), witness)
@@ -96,7 +96,7 @@ describe('a rollback alarm', () => {
     }
   })
 
-  it('AUD-1 is raised for each lost log, and accepting the state once clears them all', async () => {
+  it('AUD-1 is raised for each lost log, and one acceptance by the owner clears all these alarms', async () => {
     const { own, note } = await node()
     const others = ['ab', 'cd', 'ef'].map((hex) => note(3, hex.repeat(16)))
     for (let i = 0; i < 2; i++) for (const other of others) own.standing.judge(other, witness)

@@ -19,7 +19,7 @@ const NOW = 20_000 * DAY + 12 * HOUR
 const [W1, W2] = [createIdentity(systemRandom).id, createIdentity(systemRandom).id]
 
 describe('pruning checkpoints', () => {
-  it('AUD-1 thins out old checkpoints but retains the last one of each day and of each witness', async () => {
+  it('AUD-1 keeps the last checkpoint of each day and the last one that each witness cosigned', async () => {
     // Sizes grow with time, and the cosigner is random.
     const entry = fc.record({ minutes: fc.integer({ min: 1, max: 900 }), by: fc.constantFrom(0, 0, 0, 1, 2) })
     let opened = 0
@@ -64,7 +64,7 @@ describe('pruning checkpoints', () => {
     )
   })
 
-  it("AUD-1 keeps few of a month's checkpoints and leaves the log verifiable", async () => {
+  it("AUD-1 leaves the log verifiable after deleting most of a month's checkpoints", async () => {
     const owner = createIdentity(systemRandom)
     const fixture = await logs.open()
     const checkpoints = new CheckpointTable(fixture.database)

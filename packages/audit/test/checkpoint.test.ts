@@ -26,7 +26,7 @@ describe('checkpoints', () => {
     ])
   })
 
-  it('AUD-1 ignore a cosignature with the wrong text, witness or time', () => {
+  it('AUD-1 do not count as cosigned if the cosignature is for another text, witness or time', () => {
     const note = signCheckpoint(log, state)
     const { text } = openCheckpoint(note)
     const other = signCheckpoint(log, { ...state, size: 43 })
@@ -40,7 +40,7 @@ describe('checkpoints', () => {
     expect(openCheckpoint(note + backdated).cosignatures).toEqual([])
   })
 
-  it('AUD-1 ignore signatures of unknown types', () => {
+  it('AUD-1 stay valid if they also carry a signature of an unknown type', () => {
     const note = `${signCheckpoint(log, state)}\u2014 example.org/later AAAAAf////8=\n`
     expect(openCheckpoint(note).cosignatures).toEqual([])
   })

@@ -56,7 +56,7 @@ describe('compliance rules', () => {
     )
   })
 
-  it('AUD-2 flag records of machine activity after 90 days in the EU and after a year elsewhere', async () => {
+  it('AUD-2 flag records of machine activity that are older than 90 days in the EU, or a year elsewhere', async () => {
     const { write, check, clock } = await opened()
     await write('consent.granted', 'c1')
     await write('consent.used', 'c1')
@@ -72,7 +72,7 @@ describe('compliance rules', () => {
     expect((await check('hipaa')).filter(({ rule }) => rule === 'documentation')).toEqual([])
   })
 
-  it("AUD-2 flag a consent's use without an earlier grant", async () => {
+  it('AUD-2 flag a consent that was used without a logged grant', async () => {
     const { write, check } = await opened()
     await write('consent.granted', 'c1')
     await write('consent.used', 'c1')
@@ -261,7 +261,7 @@ describe('retention', () => {
     expect((await listRemovals({ log, database, timers })).every(({ left }) => left === 0)).toBe(true)
   })
 
-  it('AUD-2 still accounts for an earlier erasure when a later one is cancelled', async () => {
+  it('AUD-2 keeps the record of an earlier erasure valid when a later erasure is cancelled', async () => {
     const { write, clock, retention, database, vault, timers, log } = await opened()
     await write('consent.granted', 'c1')
     await retention.erase('c1', 'asked for')
@@ -280,7 +280,7 @@ describe('retention', () => {
     expect([findings, contents.erased, contents.lost]).toEqual([[], 2, 0])
   })
 
-  it('AUD-2 neither purges nor erases a subject under legal hold until its release', async () => {
+  it('AUD-2 neither purges nor erases a subject under legal hold until the hold is released', async () => {
     const { write, check, clock, retention, log } = await opened()
     await write('consent.granted', 'c1')
     await write('consent.used', 'c1')

@@ -30,7 +30,7 @@ const LOG = 'cd'.repeat(16)
 const noteOf = (signer: ReturnType<typeof createIdentity>, size: number, fill: number, log = LOG): string =>
   signCheckpoint(signer, { log, size, root: new Uint8Array(32).fill(fill), extensions: [] })
 
-/** Builds evidence of two different roots for one size. */
+/** Builds fork evidence: two signed checkpoints with the same log size but different root hashes. */
 function fork(forger = createIdentity(systemRandom), log = LOG): ForkEvidence {
   const [kept, received] = [noteOf(forger, 5, 1, log), noteOf(forger, 5, 2, log)]
   return openEvidence(encode({ v: 1, kind: 'fork', kept, received }))
@@ -41,7 +41,7 @@ async function until(condition: () => boolean): Promise<void> {
 }
 
 describe('fork evidence', () => {
-  it('AUD-1 can be verified without any other data, for both conflicting roots and invalid consistency proofs', async () => {
+  it('AUD-1 can be verified on its own, whether it shows conflicting root hashes or an invalid consistency proof', async () => {
     const forger = createIdentity(systemRandom)
     const kept = noteOf(forger, 5, 1)
     const claims = [
@@ -189,7 +189,7 @@ describe('fork evidence', () => {
     expect(store.add(fork(own), own?.id as never)).toBe('known')
   })
 
-  it('AUD-1 makes all logs of a node distrusted once the per-node limit is reached', () => {
+  it('AUD-1 counts against all logs of a node once the evidence limit for that node is reached', () => {
     const [forger, accomplice] = [createIdentity(systemRandom), createIdentity(systemRandom)]
     const store = createEvidenceStore(
       { ...systemComponents, database: openDatabase(':memory:', WITNESS_MIGRATIONS), concerns: () => true },
@@ -251,7 +251,7 @@ describe('fork evidence', () => {
     expect(store.untold()).toHaveLength(1)
   })
 
-  it('AUD-1 is stored, but logged only up to a rate limit, if it concerns unrelated nodes', async () => {
+  it('AUD-1 causes only a limited number of audit events if it concerns unrelated nodes, but is still stored', async () => {
     const known = createIdentity(systemRandom)
     const database = openDatabase(':memory:', WITNESS_MIGRATIONS)
     const store = createEvidenceStore({ ...systemComponents, database, concerns: () => true })

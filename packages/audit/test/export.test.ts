@@ -42,7 +42,7 @@ describe('exports', () => {
 
   const file = (i: number) => files[i] as Uint8Array
 
-  it('AUD-3 contain entries, readable contents, a cosigned checkpoint and earlier exports', () => {
+  it('AUD-3 contain entries, readable contents, a cosigned checkpoint and the records of earlier exports', () => {
     const first = verifyExport(file(0), owner.id)
     expect(first).toMatchObject({
       node: owner.id,

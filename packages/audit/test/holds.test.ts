@@ -84,7 +84,7 @@ describe('legal hold', () => {
     await expect(retention.erase('c1', 'asked')).rejects.toMatchObject({ code: 'audit/legal-hold' })
   })
 
-  it('AUD-2 is withdrawn if it cannot be logged, although it takes effect before logging', async () => {
+  it('AUD-2 takes effect before it is logged, and is withdrawn if logging fails', async () => {
     const { clock, database, vault, timers, log } = await opened()
     const holds = () => database.prepare('SELECT held FROM audit_legal_holds').pluck().all()
     let held: unknown[] = []
@@ -103,7 +103,7 @@ describe('legal hold', () => {
     expect(holds()).toEqual([receipt.index])
   })
 
-  it('AUD-2 is linked to its log event at startup after a crash', async () => {
+  it('AUD-2 is linked to its audit event at the next start if a crash prevented that', async () => {
     const { check, retention, database } = await opened()
     const { hold, receipt } = await retention.hold('c1', 'case 12/2026')
     database.prepare('UPDATE audit_legal_holds SET held = -1').run()

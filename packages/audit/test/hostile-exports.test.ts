@@ -63,7 +63,7 @@ describe('a malicious export', () => {
 })
 
 describe('an export while an alarm is open', () => {
-  it('AUD-3 AUD-1 contains the entries signed before the alarm', async () => {
+  it('AUD-3 AUD-1 contains the entries that a checkpoint covered before the alarm', async () => {
     const fixture = await logs.open()
     const { owner, checkpointing, standing, exporter } = await setupExporter(fixture)
     await fixture.log.append(sampleEvent(1))

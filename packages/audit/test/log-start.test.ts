@@ -19,7 +19,7 @@ afterEach(async () => {
 
 const [A, B, C] = ['aa'.repeat(16), 'bb'.repeat(16), 'cc'.repeat(16)] as [string, string, string]
 
-/** Creates a node, its owner and a witness, with a function that submits a new log's first checkpoint. */
+/** Creates a node, its owner and a witness, and returns a function that sends a new log's first checkpoint to the witness. */
 async function parties(consented: 'consented' | 'stranger' = 'consented') {
   const node = createIdentity(systemRandom)
   const owner = createIdentity(systemRandom)
@@ -62,7 +62,7 @@ describe('a log start record', () => {
     expect(fixture.log.size()).toBe(1)
   })
 
-  it('AUD-1 can declare any earlier log ended, even after ten restores that a witness missed', async () => {
+  it('AUD-1 can end the log that a witness knows, even if that witness missed ten restores since', async () => {
     const identity = createIdentity(systemRandom)
     const mesh = await network.node(identity)
     const fixture = await logs.open()
@@ -117,7 +117,7 @@ describe('a log start record', () => {
     )
   })
 
-  it('AUD-1 is not accepted for a second log unless it lists the log that the witness knows', async () => {
+  it('AUD-1 is rejected by a witness that knows an earlier log of the node, unless it lists that log as ended', async () => {
     const { begin, logsKept, addWitness: testWitness, node } = await parties()
     await begin(A, [])
     await begin(B, [])
@@ -147,7 +147,7 @@ describe('a log start record', () => {
     expect(logsKept()).toEqual([A])
   })
 
-  it("AUD-1 is rejected for a node's fifth log, so that the witness retains the first log's checkpoint", async () => {
+  it("AUD-1 is rejected for a node's fifth log, so that a node cannot make a witness forget its first log", async () => {
     const { begin, logsKept } = await parties()
     const names = [A, B, C, 'dd'.repeat(16)]
     for (const [i, name] of names.entries()) await begin(name, names.slice(0, i))

@@ -18,7 +18,7 @@ const tagOf = (database: Database, index: number): string =>
   database.prepare('SELECT subject FROM audit_contents WHERE idx = ?').pluck().get(index) as string
 
 describe('the audit log', () => {
-  it('AUD-1 keeps entries in order and provable across a restart', async () => {
+  it('AUD-1 keeps its entries in order, with valid inclusion proofs, across a restart', async () => {
     const first = await logs.open()
     const receipts = await Promise.all(Array.from({ length: 20 }, (_, i) => first.log.append(sampleEvent(i))))
     expect(receipts.map(({ index }) => index)).toEqual(Array.from({ length: 20 }, (_, i) => i))
@@ -80,7 +80,7 @@ describe('the audit log', () => {
     await expect(log.append(sampleEvent(2))).resolves.toMatchObject({ index: 0 })
   })
 
-  it("AUD-1 replaces a subject's damaged key and logs the loss, without failing the batch", async () => {
+  it("AUD-1 keeps appending when a subject's key is damaged, by replacing the key and logging the loss", async () => {
     const { log, database, vault } = await logs.open()
     for (const subject of ['a', 'b', 'b']) await log.append(sampleEvent(0, subject))
     const [a, b] = ['a', 'b'].map((subject) => tagOf(database, log.about(subject)[0] as number))
@@ -115,7 +115,7 @@ describe('the audit log', () => {
     expect(log.size()).toBe(9)
   })
 
-  it('AUD-1 logs the keys that a vault rotation found damaged, including the key that encrypts those reports', async () => {
+  it('AUD-1 records every damaged encryption key, even if the key for those records is damaged too', async () => {
     const { log, database, vault } = await logs.open()
     for (let i = 0; i < 4; i++) await log.append(sampleEvent(i, `s${i}`))
     database.exec('UPDATE vault_keys SET wrapped = zeroblob(60)')

@@ -74,7 +74,7 @@ describe('the entry indexes in a purge or erasure event', () => {
     )
   })
 
-  it('AUD-2 are cancelled together when one erasure spans several events', () => {
+  it('AUD-2 no longer count as removed when an erasure that spans several events is cancelled', () => {
     fc.assert(
       fc.property(positions, positions, fc.constantFrom(1, 2), (first, second, named) => {
         const both = () => {

@@ -28,7 +28,7 @@ async function node() {
   return { identity, mesh, fixture, own: await createLogServices(fixture, { identity, mesh }) }
 }
 
-/** Starts a peer that returns these notes as its stored checkpoints. */
+/** Starts a peer that returns `notes` when it is asked for its stored checkpoints. */
 async function peerReturning(notes: readonly string[] | Uint8Array): Promise<NodeId> {
   const identity = createIdentity(systemRandom)
   const mesh = await network.node(identity)
@@ -115,7 +115,7 @@ describe('the rollback detector', () => {
     expect(own.standing.alarms()).toEqual([])
   })
 
-  it("AUD-1 does not count a former log's cosignatures for a new log", async () => {
+  it('AUD-1 does not treat a new log as cosigned because its predecessor was', async () => {
     const { identity, own } = await node()
     await network.addWitness()
     own.checkpointing.sign()
@@ -130,7 +130,7 @@ describe('the rollback detector', () => {
     expect(own.checkpointing.cosigned()?.log).toBe(own.name())
   })
 
-  it('STO-1 retries a peer until a local disk error is resolved', async () => {
+  it('STO-1 keeps asking a peer for its checkpoints while a local disk error prevents comparing them', async () => {
     const { identity, fixture, own } = await node()
     // Make the log unreadable.
     fixture.database.exec('ALTER TABLE audit_nodes RENAME TO away')
@@ -152,7 +152,7 @@ describe('the rollback detector', () => {
     await own.inquiry.stop()
   })
 
-  it("AUD-1 gets stored checkpoints from a witness only for the caller's own logs", async () => {
+  it("AUD-1 receives only its own node's checkpoints from a witness", async () => {
     const { identity, mesh, own } = await node()
     const testWitness = await network.addWitness()
     own.checkpointing.sign()
@@ -183,7 +183,7 @@ describe('database fingerprints in checkpoints', () => {
     rmSync(directory, { recursive: true, force: true })
   })
 
-  it('STO-1 let both local and witnessed checkpoints reveal the rollback of a single database', async () => {
+  it('STO-1 reveal the rollback of a single database, whether the checkpoint is local or from a witness', async () => {
     const identity = createIdentity(systemRandom)
     const mesh = await network.node(identity)
     await network.addWitness()

@@ -55,7 +55,7 @@ describe('missing event contents', () => {
   const missing = (index: number) =>
     expect.objectContaining({ code: 'audit/content-missing', from: index, to: index })
 
-  it('AUD-2 are accepted only if a purge event lists them', async () => {
+  it('AUD-2 pass verification only if a purge event lists them', async () => {
     const fixture = await written()
     await fixture.log.append(sampleEvent(20, 'third'))
     const [purged] = await fixture.retention.purge(PURGE_ALL_PROFILE, 'EU')
@@ -126,7 +126,7 @@ describe('missing event contents', () => {
     }
   })
 
-  it('AUD-2 are accepted for events that were logged about a subject while it was being erased', async () => {
+  it('AUD-2 pass verification if their events were logged while their subject was being erased', async () => {
     const fixture = await logs.open()
     await Promise.all(Array.from({ length: 1_100 }, (_, i) => fixture.log.append(sampleEvent(i))))
     const erasing = fixture.retention.erase('consent-1', 'asked for')
@@ -272,7 +272,7 @@ describe('verification', () => {
     expect(found).toBe(150)
   })
 
-  it('AUD-1 uses earlier checkpoints to detect a log that was rewritten with all keys', async () => {
+  it('AUD-1 uses earlier checkpoints to detect a log that was rewritten by someone with all keys', async () => {
     const fixture = await written()
     await rewritten(fixture, 'forged')
     expect((await verify(fixture)).findings).toContainEqual(

@@ -66,7 +66,7 @@ describe('witnesses', () => {
     expect(standing.alarms()).toEqual([])
   })
 
-  it("AUD-1 cannot be the log's own node, whose cosignature does not count", async () => {
+  it("AUD-1 must be other nodes: a node's cosignature on its own log does not count", async () => {
     const { own, owner } = await watched(0)
     const fixture = await logs.open()
     const { checkpointing } = await own(fixture)
@@ -100,7 +100,7 @@ describe('witnesses', () => {
     )
   })
 
-  it('AUD-1 stop cosigning a log and store evidence when its node forks it', async () => {
+  it('AUD-1 store fork evidence and stop cosigning when a node signs two histories of its log', async () => {
     const { own, watchers, owner, mesh } = await watched(1)
     const fixture = await logs.open()
     const { checkpointing, name } = await own(fixture)
@@ -157,7 +157,7 @@ describe('witnesses', () => {
     ).rejects.toMatchObject(refused('audit/claim'))
   })
 
-  it('AUD-1 still get a checkpoint to cosign after an attempt to sign it has failed', async () => {
+  it("AUD-1 are still asked to cosign after the node's first attempt to sign a checkpoint has failed", async () => {
     const { owner, mesh } = await watched(0)
     const fixture = await logs.open()
     const own = await createLogServices(fixture, { identity: owner, mesh })
@@ -208,7 +208,7 @@ describe('witnesses', () => {
     expect(await checkpointing.cosign()).toBe(1)
   })
 
-  it('AUD-1 keep checkpoints stored before logs had names, until a named log replaces them', async () => {
+  it('AUD-1 keep an old-format checkpoint without a log name until the node starts a named log', async () => {
     const file = join(mkdtempSync(join(tmpdir(), 'askee-witness-')), 'witness.db')
     const { owner, mesh, own } = await watched(0)
     const before = openDatabase(file, WITNESS_MIGRATIONS.slice(0, 1))

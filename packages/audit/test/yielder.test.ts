@@ -124,7 +124,7 @@ describe('a long scan of the audit log', () => {
     expect(turns).toBeGreaterThan((ENTRIES / WORK_UNITS_PER_YIELD) * 0.8)
   })
 
-  it('AUD-1 verifies events that are appended during verification', async () => {
+  it('AUD-1 includes events that are appended while it runs', async () => {
     const before = fixture.log.size()
     let written = 0
     const timers: Timers = {
@@ -157,7 +157,7 @@ describe('a long scan of the audit log', () => {
     await expect(ended).rejects.toThrow('the agent stops')
   })
 
-  it('AUD-1 yields to the event loop exactly when the work budget of a turn is used up', async () => {
+  it('AUD-1 yields to the event loop each time it has done a fixed amount of work', async () => {
     let slept = 0
     const turns = createEventLoopYielder({ timers: { ...systemTimers, sleep: async () => void slept++ } })
     for (let i = 1; i < WORK_UNITS_PER_YIELD; i++) await turns.spend(1)

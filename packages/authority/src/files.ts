@@ -6,8 +6,8 @@ import { AskeeError, shellQuote, type Timestamp } from '@askee/core'
 import { type Certificate, fromPem, NODE_REVOCATION_RETENTION } from '@askee/keys/authority'
 
 /**
- * The base name of an issuer's certificate, revocation list and key. Each renewal adds an intermediate with the next
- * number and overwrites nothing, so an interrupted renewal leaves the earlier ones intact.
+ * The base file name of an issuer's certificate, revocation list and key. Each renewal adds an intermediate certificate with the
+ * next number and overwrites no file, so an interrupted renewal leaves the earlier intermediates intact.
  */
 export type IssuerName = 'root' | 'intermediate' | `intermediate-${number}`
 
@@ -64,7 +64,8 @@ export function intermediatesNeedingCrl(
 }
 
 /**
- * Reads an authority's certificates. Call it before creating anything, so that a mistyped directory is not created.
+ * Reads an authority's certificates. Call it before any function that creates files, so that a mistyped path fails instead of
+ * being created.
  * @throws AskeeError `agent/no-authority`, `certificate/malformed`
  */
 export async function readAuthorityCertificates(directory: string): Promise<AuthorityCertificates> {

@@ -49,15 +49,17 @@ const parts = { clock: systemClock, random: systemRandom }
 export interface RecoveredAuthority {
   /** The CRL number of the root's new revocation list, and how many certificates are on it. */
   readonly root: { readonly number: number; readonly revoked: number }
-  /** The CRL number of the newest intermediate's list, and the total number of revoked node certificates. */
+  /**
+   * The CRL number of the newest intermediate certificate's revocation list, and the total number of revoked node certificates.
+   */
   readonly intermediate: { readonly number: number; readonly revoked: number }
 }
 
 /**
  * Creates a certificate authority: a root, an intermediate, and their first revocation lists.
  * @param init.name the organisation's name, at most 40 characters
- * @param init.keys `take` reuses existing keys and continues their revocation lists, as after an interrupted init. The
- *   default, `new`, fails if keys exist, because they belong to an authority in another folder
+ * @param init.keys `take` reuses existing keys and continues their revocation lists, as after an interrupted init. The default,
+ *   `new`, fails if keys exist, because those keys may be in use by an authority in another folder
  * @throws AskeeError `agent/authority-exists`, `agent/authority-keys-held`, `agent/authority-list-older` if published
  *   lists are missing, and the errors of opening the keys
  */
@@ -160,7 +162,7 @@ export async function openAuthority<T>(
 }
 
 /**
- * Rebuilds an authority's lost state from the revocation lists in its folder, which must be the newest ones.
+ * Rebuilds an authority's lost state from the revocation lists in its folder. These must be the newest lists that it published.
  * @param init.loss `accept` also allows outdated or missing lists
  * @throws AskeeError `agent/no-authority`, `agent/authority-list-older`, `agent/authority-key`, `store/in-use`,
  *   `keys/*`
@@ -209,8 +211,8 @@ export interface RenewedIntermediate {
 }
 
 /**
- * Creates a new intermediate certificate with a new key, which issues all further node certificates. Those of the
- * previous intermediate stay valid until they expire, unless it is revoked.
+ * Creates a new intermediate certificate with a new key, which issues all further node certificates. Certificates that the
+ * previous intermediate issued stay valid until they expire or that intermediate is revoked.
  * @param init.revokeOld the reason for revoking the previous intermediate. Default: it is not revoked
  * @throws AskeeError as `openAuthority`
  */

@@ -102,7 +102,7 @@ export function createOpenAuthority(
   }
   const listed = async () =>
     intermediatesNeedingCrl(certificates, await readRevokedSerials(locationOf('root')), systemClock.now())
-  /** Returns the issuers whose revocation lists must include a serial number to revoke it. */
+  /** Returns the issuers whose revocation lists must list `serial` for that certificate to count as revoked. */
   const listsFor = async (serial: string, origin?: 'own' | 'any'): Promise<readonly IssuerName[]> => {
     if (intermediates.some(({ certificate }) => certificateSerial(certificate) === serial)) return ['root']
     const issuer = all.find(({ certificate }) =>

@@ -17,7 +17,7 @@ import { type IssuerName, intermediateName } from './files.ts'
 export interface AuthorityInit {
   /** The folder with the certificates, the revocation lists and, unless a PKCS#11 token has them, the keys. */
   readonly directory: string
-  /** How the private keys are protected. With `pkcs11` they are generated in the token and never leave it. */
+  /** How the private keys are protected. With `pkcs11` they are generated in a hardware token and never leave it. */
   readonly deviceKey: DeviceKeyChoice
 }
 
@@ -79,8 +79,8 @@ function openSigner(
 const MAX_UNKNOWN_KEYS = 100
 
 /**
- * Creates the key of the next intermediate and returns its ordinal. Ordinals that already have a key are skipped,
- * because that key may have signed certificates before an interrupted renewal or a restore.
+ * Creates the key of the next intermediate certificate, and returns that certificate's number (ordinal). Numbers that already
+ * have a key are skipped, because that key may have signed certificates before an interrupted renewal or a restore.
  * @param from the first ordinal to try
  * @throws AskeeError `keys/key-held` if a hundred ordinals are taken
  */

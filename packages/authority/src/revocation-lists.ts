@@ -68,7 +68,7 @@ async function readPublished(
   }
 }
 
-/** The expiry time of the published revocation list, or 0 if it is missing, has another issuer or is not valid yet. */
+/** The expiry time of the published revocation list, or 0 if the list is missing, is from another issuer or is not valid yet. */
 export async function readCrlExpiry(
   location: Pick<RevocationListLocation, 'directory' | 'which' | 'issuer'>,
   now: Timestamp,
@@ -132,7 +132,9 @@ export async function resumeIssuerState(
   return isKnown ? recoverIssuerState(location, now, 'refuse') : { listNumber: freshNumber(now), revoked: [] }
 }
 
-/** A CRL number above all earlier ones: the time in seconds, since fewer than one list per second is published. */
+/**
+ * Returns the Unix time in seconds as a CRL number. It exceeds all earlier numbers, because lists appear less than once a second.
+ */
 function freshNumber(now: Timestamp): number {
   return Math.floor(now / 1000)
 }
@@ -155,7 +157,7 @@ async function reconcile(location: RevocationListLocation, state: StoredState): 
   return { listNumber: number, revoked }
 }
 
-/** Writes a revocation list, then the issuer's state, which can be rebuilt from the list after a crash. */
+/** Writes a revocation list, and then the issuer's state. After a crash in between, the state can be rebuilt from the list. */
 export async function publishRevocationList(
   location: RevocationListLocation,
   state: AuthorityState,

@@ -37,7 +37,10 @@ export async function verifyIssuedCertificate(
   return verifyNodeCertificate({ node, intermediate }, trust, capability)
 }
 
-/** The intermediate that a node certificate names as its issuer, or else the newest, so that verification fails. */
+/**
+ * The intermediate that a node certificate names as its issuer, or else the newest intermediate, with which verification will
+ * then fail.
+ */
 function issuerOf(node: Certificate, certificates: AuthorityCertificates): Intermediate {
   let issuer: string | undefined
   try {

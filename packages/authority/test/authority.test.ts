@@ -44,7 +44,7 @@ const codeOf = (promise: Promise<unknown>): Promise<string> =>
   )
 
 describe('a certificate authority', () => {
-  it('KEY-3 issues certificates that verify with the allowed capabilities until they are revoked', async () => {
+  it('KEY-3 issues certificates that grant the allowed capabilities and stay valid until they are revoked', async () => {
     const init = authorityInit()
     await initAuthority({ ...init, name: 'Test House' })
     const node = createIdentity(systemRandom)
@@ -65,7 +65,7 @@ describe('a certificate authority', () => {
     expect(await verifyIssuedCertificate(init.directory, other.pem)).toMatchObject({ capabilities: [] })
   })
 
-  it('KEY-3 is created by init only once, and never by opening a missing folder', async () => {
+  it('KEY-3 is created only by `initAuthority`, and only once per folder', async () => {
     const init = authorityInit()
     expect(await codeOf(openAuthority(init, (open) => open.publishLists()))).toBe('agent/no-authority')
     expect(existsSync(init.directory)).toBe(false)
@@ -166,7 +166,7 @@ describe('a certificate authority', () => {
     expect(await codeOf(verifyIssuedCertificate(init.directory, first.pem))).toBe('none')
   })
 
-  it('KEY-3 loses no revocation when root.pem is lost, whichever way it is recovered', async () => {
+  it('KEY-3 loses no revocation when its root certificate file is lost, however the authority is recovered', async () => {
     const init = authorityInit()
     await initAuthority({ ...init, name: 'Test House' })
     const { serial, pem } = await issue(init)
@@ -250,7 +250,7 @@ describe('a certificate authority', () => {
     expect(listed.map(({ serial }) => serial).sort()).toEqual([one.serial, two.serial].sort())
   })
 
-  it('KEY-3 refuses to reuse the keys of an existing authority, or to open with another key', async () => {
+  it('KEY-3 works only with its own keys, and refuses those of another authority', async () => {
     const init = authorityInit()
     await initAuthority({ ...init, name: 'Test House' })
     // A folder in which only the keys remain.

@@ -107,7 +107,7 @@ describe('renewing the intermediate', () => {
     expect(await verify(third.pem)).toBe('certificate/intermediate-revoked')
   })
 
-  it('KEY-3 restores issuing after the intermediate has expired', async () => {
+  it('KEY-3 lets the authority issue certificates again after the intermediate has expired', async () => {
     later(366)
     await publish()
     expect(await codeOf(issue())).toBe('agent/authority-intermediate')
@@ -128,7 +128,7 @@ describe('renewing the intermediate', () => {
     expect(certificates()).toEqual(['intermediate-3.pem', 'intermediate.pem', 'root.pem'])
   })
 
-  it('KEY-3 is the only way to replace a revoked intermediate, because init does not reissue it', async () => {
+  it('KEY-3 revokes the old intermediate for good: initializing the authority again does not reissue it', async () => {
     const { pem } = await issue()
     await renewIntermediate({ ...init, revokeOld: 'compromised' })
     const good = await issue()

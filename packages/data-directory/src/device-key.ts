@@ -24,7 +24,7 @@ export type DeviceKeyChoice =
   | {
       readonly provider: 'passphrase'
       readonly passphraseFile: string
-      /** Called if the key opens only when the passphrase file is decoded the way that an earlier version did. */
+      /** Receives a warning if the passphrase works only with the text decoding that an earlier version of Askee used. */
       readonly onWarning?: (warning: string) => void
     }
   | {
@@ -43,8 +43,8 @@ const PARTIAL = /^device\.(?:key|passphrase)\.[0-9a-f]+\.partial$/
 
 /**
  * Opens or creates the device key. The caller must hold the directory lock (`lockDirectory`).
- * @throws AskeeError `keys/*`, `agent/secret-file`, `agent/keys-missing` if the key's file is gone but its secrets
- * exist
+ * @throws AskeeError `keys/*`, `agent/secret-file`, `agent/keys-missing` if the key's file is gone but secrets that it wrapped
+ *   exist
  */
 export async function openDeviceKey(
   choice: DeviceKeyChoice,
@@ -135,7 +135,7 @@ export async function assertCanReopen(choice: DeviceKeyChoice): Promise<void> {
 
 /**
  * Returns the keychain account name of a data directory, which is its real path. Earlier versions used the path as
- * typed, so those spellings are returned as `formerAccounts` if the directory already has secrets.
+ * typed, so the other spellings of the path are returned as `formerAccounts` if the directory already has secrets.
  */
 export async function keychainAccounts(
   paths: Pick<DeviceKeyPaths, 'directory' | 'secrets'>,

@@ -5,7 +5,7 @@ import { lockDirectory } from '@askee/store'
 import { agentPaths } from './paths.ts'
 
 const LOCK = 'lock'
-/** The agent's paths relative to its data directory, whose own spelling and length then do not matter. */
+/** The agent's file paths, relative to its data directory so that they do not depend on how that directory's path is written. */
 const RELATIVE = agentPaths('.', 'control.sock')
 /** The file and folder names that an agent creates in its data directory. The desktop app adds `agent.log`. */
 const OWN_NAMES = new Set([
@@ -46,8 +46,8 @@ export function isInUse(directory: string): boolean {
  * Deletes everything that an agent created in its data directory, including its keys, and then the directory if it is
  * empty.
  * @returns the names of the entries that were left because no agent created them
- * @throws AskeeError `store/in-use` while an agent runs there; `agent/not-erased` if an entry is a symbolic link, whose
- *   target may hold other files too and is therefore left to the user
+ * @throws AskeeError `store/in-use` while an agent runs there; `agent/not-erased` if an entry is a symbolic link. The user must
+ *   delete its target, which may hold unrelated files
  */
 export function eraseData(directory: string): string[] {
   const links: string[] = []

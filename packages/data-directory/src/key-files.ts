@@ -5,13 +5,13 @@ import { type DeviceKey, type KeyStore, openKeyStore } from '@askee/keys'
 import type { FolderRollbackRecord, GenerationsFile } from '@askee/store'
 import type { AgentPaths } from './paths.ts'
 
-/** The key under which the rollback record (the generations file) tracks the secrets folder. */
+/** The name under which the generations file records the secrets folder, for rollback detection. */
 const FOLDER = 'keys/secrets'
 const SUFFIX = '.secret'
 /** The name of the secret that holds the secrets folder's random ID. Restoring a key backup creates a new ID. */
 const EPOCH = 'epoch'
 const EPOCH_BYTES = 16
-/** Matches the secret names of rotating keys, which end in a key ID. A newly created folder has none. */
+/** Matches the secret names of rotating keys, which end in a key ID. A newly created secrets folder has no such secrets. */
 const ROTATING = /\.[0-9a-f]{32}$/
 
 export interface KeyRollbackGuardComponents {
@@ -33,7 +33,9 @@ export interface KeyRollbackGuard {
   forget(): void
 }
 
-/** Gives a new secrets folder its random ID, so that it is not mistaken for a rolled-back copy of an earlier one. */
+/**
+ * Gives a new secrets folder its random ID, so that rollback detection does not mistake it for an old copy of a previous folder.
+ */
 export async function initSecretsFolderId(store: KeyStore): Promise<void> {
   await store.secret(EPOCH, EPOCH_BYTES)
 }

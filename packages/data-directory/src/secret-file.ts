@@ -6,7 +6,7 @@ import { decodeFirstLine } from '@askee/keys'
 const MAX_SECRET_FILE_BYTES = 2048
 /** Matches control characters other than tab, which indicate UTF-32, or UTF-16 without a byte order mark. */
 const CONTROL_CHARACTER = /[^\P{Cc}\t]/u
-/** Advice not to convert the passphrase file in place, because existing keys may open only with its exact bytes. */
+/** Error text that tells the user to keep the original passphrase file, because existing keys may need its exact bytes. */
 const KEEP_FILE_ADVICE =
   'Keep it unchanged, because keys that were locked with it open only with it, and write a new file in UTF-8. To switch such keys to the new file: askee keys passphrase --passphrase-file OLD --new-passphrase-file NEW'
 
@@ -30,8 +30,8 @@ export async function readSecretFile(path: string): Promise<string> {
 }
 
 /**
- * Calls `unlock` with the passphrase in a file. If that fails, it decodes the file as earlier versions did, which kept
- * the byte order mark and replaced every byte that is not UTF-8, and tries again.
+ * Calls `unlock` with the passphrase in a file. If that fails, it tries again with the decoding of earlier versions, which kept
+ * the byte order mark and replaced all bytes that are not valid UTF-8.
  * @param unlock must throw `keys/wrong-passphrase`, and change nothing, if the passphrase is wrong
  * @param onLegacy receives a warning if only the earlier decoding works
  * @throws AskeeError `agent/secret-file`, and whatever `unlock` throws

@@ -27,17 +27,18 @@ export interface Secrets {
   /** The store key and rollback record for all databases and the block store. */
   readonly sealing: DatabaseEncryptionOptions & { readonly generations: GenerationsFile }
   /**
-   * The key files that were rolled back. Empty unless the `olderKeys` option is `report`. While there are any, changes
+   * The key files that were rolled back. Empty unless the `olderKeys` option is `report`. While this list is not empty, changes
    * to secrets are not recorded for rollback detection.
    */
   readonly olderKeys: readonly string[]
-  /** Accepts the rolled-back key files at the next start. */
+  /** Makes the next start accept the rolled-back key files as current. */
   readonly takeOlderKeys: () => void
 }
 
 const KEY_BYTES = 32
 /**
- * The secrets that are created before any database. They are never recreated, which would change the node's identity.
+ * The secrets that are created before any database. A missing one is not recreated, because that would change the node's
+ * identity.
  */
 const REQUIRED_SECRETS = ['node', 'owner', 'audit-subjects'] as const
 
@@ -55,9 +56,9 @@ export interface SecretsInit {
 }
 
 /**
- * Unlocks the secrets of a data directory, or creates them if it is new. Plaintext seeds of an earlier version are
- * migrated once, if no database was ever opened. The generations file records each database and secret before it is
- * created, so a partly wiped directory is not mistaken for a new one.
+ * Unlocks the secrets of a data directory, or creates them if it is new. Unencrypted identity seeds left by an earlier version
+ * are imported, but only if the directory has never had a database. The generations file records each database and secret before
+ * it is created, so a partly wiped directory is not mistaken for a new one.
  * @throws AskeeError `keys/*`, `store/wrong-key`, `store/damaged`, `agent/secret-file`, `agent/keys-missing` if data
  *   exists without its keys, `agent/generations-missing` if keys exist without the generations file,
  *   `store/rolled-back` if a secret is outdated, missing or reappeared
@@ -71,7 +72,7 @@ export async function openSecrets(
   return openSecretsWithDeviceKey(await openDeviceKey(choice, paths, random), paths, random, init)
 }
 
-/** Like `openSecrets`, but with an open device key. It closes that key on failure; otherwise the caller must. */
+/** Like `openSecrets`, but with an open device key. On failure it closes that key; on success the caller must close it later. */
 export async function openSecretsWithDeviceKey(
   deviceKey: DeviceKey,
   paths: AgentPaths,

@@ -5,7 +5,8 @@ import type { KeyWrapping } from '@askee/store'
 export interface VaultKey {
   readonly wrapping: KeyWrapping
   /**
-   * Whether the vault still has a key wrapped by the device key. It must then be rotated to be restorable elsewhere.
+   * Whether a vault key is still wrapped by the device key. If so, the vault cannot be restored on another machine until it is
+   * rotated.
    */
   isOutdated(): boolean
 }

@@ -68,11 +68,11 @@ describe('unlockWithPassphraseFile', () => {
     },
   )
 
-  it('KEY-2 mentions the encoding in the error when a non-Unicode passphrase file does not unlock', async () => {
+  it('KEY-2 mentions the encoding in the error when a passphrase file that is not Unicode fails to unlock the keys', async () => {
     await expect(warningsOf('моя фраза', WINDOWS_1251)).rejects.toThrow('try a copy in UTF-8')
   })
 
-  it('KEY-2 suggests trying the original encoding only if the wrong passphrase is not ASCII', async () => {
+  it('KEY-2 suggests an encoding problem only if the rejected passphrase has non-ASCII characters', async () => {
     await expect(warningsOf('geh\ufffdim', 'gehäim')).rejects.toThrow('original encoding')
     await expect(warningsOf('secret', 'other')).rejects.toThrow(/^wrong$/)
   })

@@ -68,7 +68,7 @@ describe('openSecrets', () => {
     },
   )
 
-  it('STO-1 refuses keys whose rollback record is missing, which indicates a wiped directory', async () => {
+  it('STO-1 refuses to open keys if the generations file is missing, which indicates a partly wiped directory', async () => {
     const { paths, node } = await used()
     const bytes = readFileSync(paths.generations)
     rmSync(paths.generations)
@@ -88,7 +88,7 @@ describe('openSecrets', () => {
     expect((await open(paths)).node.id).toBe(node.id)
   })
 
-  it('STO-1 writes the rollback record before the first secret, so that a crash does not look like a wiped directory', async () => {
+  it('STO-1 writes the generations file before the first secret, so that a crash does not look like a wiped directory', async () => {
     for (let calls = 0; ; calls++) {
       const paths = home()
       const ended = await open(paths, endingAfter(calls)).then(

@@ -78,7 +78,10 @@ async function exchange(
   }
 }
 
-/** Connects over TLS. The server is authenticated by its pinned key, not by name or root, before anything is sent. */
+/**
+ * Connects over TLS. Before sending anything, it checks the server's key against the expected node ID, instead of checking a host
+ * name or a certificate authority.
+ */
 async function open(
   { at, service, identity, certificate }: FleetServerConnection,
   signal: AbortSignal,

@@ -69,7 +69,7 @@ const policySchema = z.strictObject({
   at: z.number().int(),
   /** The text of a rules file. Null leaves each machine's rules unchanged. */
   rules: z.string().max(65_536).nullable(),
-  /** The invitation links that every machine of the fleet accepts, on the terms that they offer. */
+  /** The invitation links that every machine of the fleet accepts, consenting to the terms in each invitation. */
   invitations: z.array(z.string().max(16_384)).max(MAX_INVITATIONS),
   /** Addresses of nodes that every machine stays connected with. */
   peers: z.array(z.string().max(512)).max(MAX_PEERS),
@@ -92,7 +92,7 @@ const base64 = z
   .max(2 * MAX_POLICY_BYTES)
   .transform((text) => new Uint8Array(Buffer.from(text, 'base64')))
 
-/** A machine's certificate request. The first one includes the secret of a join code. */
+/** A machine's certificate request. A machine's first request includes the secret of a join code. */
 export const certificateRequestSchema = z.object({
   request: base64,
   secret: z

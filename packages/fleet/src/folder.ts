@@ -39,7 +39,7 @@ import {
 } from './documents.ts'
 
 const HOUR = 3_600_000
-/** How long to wait for another process to release the keys. */
+/** How long to wait for another process to release its lock on the fleet's keys. */
 const LOCK_TIMEOUT = 20_000
 const LOCK_RETRY_INTERVAL = 100
 const MAX_NAME_LENGTH = 40
@@ -57,7 +57,10 @@ const lastReport = {
   seen: z.number().nullable(),
   report: machineReportSchema.nullable(),
 }
-/** A machine's registration file. It has the last report's fields only because earlier versions stored them here. */
+/**
+ * A machine's registration file. The fields of its last status report are accepted only because earlier versions stored them
+ * here.
+ */
 const machineSchema = z.strictObject({ node: z.string(), joined: z.number(), ...lastReport })
 const lastReportSchema = z.strictObject(lastReport)
 export interface FleetMachine extends z.output<typeof machineSchema> {
@@ -78,7 +81,7 @@ export interface FleetFolder {
   machine(node: string): FleetMachine | undefined
   /** The address to which machines should switch, or undefined if the server has not moved. */
   movedTo(): string | undefined
-  /** Stores a machine's status report. It cannot undo the machine's removal, which is recorded in another file. */
+  /** Stores a machine's status report. A removed machine stays removed, because removal is recorded in another file. */
   keepReport(node: string, report: MachineReport): void
   /** Registers a machine that joined with a code, even if it was removed before. */
   letIn(node: NodeId): void

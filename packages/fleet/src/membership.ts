@@ -34,7 +34,7 @@ import {
 const HOUR = 3_600_000
 const CHECK_IN_INTERVAL: Milliseconds = 60_000
 const CERTIFICATE_HOURS = 72
-/** How long before its expiry a consent granted by the fleet's policy is renewed, if its terms allow that. */
+/** A consent that the fleet's policy granted is renewed this long before it expires, if the consent's terms allow renewal. */
 const RENEW_BEFORE: Milliseconds = 24 * HOUR
 
 const stateSchema = z.strictObject({
@@ -61,7 +61,9 @@ type MembershipState = z.output<typeof stateSchema>
 
 /** The state that this machine keeps after it leaves a fleet. */
 const historySchema = z.strictObject({
-  /** The join code that was in the code file when this machine left. It is not used to rejoin automatically. */
+  /**
+   * The join code that was in the code file when this machine left its fleet. The machine will not rejoin automatically with it.
+   */
   left: z.string().nullable(),
   /** The IDs of consents that a fleet, not the user, revoked. A later policy may grant them again. */
   ended: z.array(z.string()),
@@ -94,7 +96,7 @@ export interface FleetMembershipComponents {
   readonly invitations: Invitations
   readonly executor: Executor
   readonly version: string
-  /** The path of a file with a join code. A machine that is in no fleet joins that fleet automatically. */
+  /** The path of a file with a join code. A machine that is in no fleet automatically joins with that code. */
   readonly codeFile: string | undefined
   readonly governorService: {
     readonly rulesService: { set(rules: Rules): unknown }
@@ -170,8 +172,8 @@ export function createFleetMembership(base: NodeContext, parts: FleetMembershipC
   }
 
   /**
-   * Grants the consent that an invitation asks for, unless the user has already answered it. A consent that expired, or
-   * that a fleet revoked, is granted again.
+   * Grants the consent that an invitation asks for, unless the user has already decided about that invitation. A consent that
+   * expired, or that a fleet revoked, is granted again.
    */
   const accept = async (link: string): Promise<ConsentEntry> => {
     const { manifest, peers } = await invitations.open(link, stopping.signal)
@@ -244,7 +246,7 @@ export function createFleetMembership(base: NodeContext, parts: FleetMembershipC
     }
   }
 
-  /** Applies a policy's rules once. The user may change them until the next policy. */
+  /** Applies the rules of a new policy, once. The user may then change the rules, until the next policy replaces them. */
   const applyPolicy = async (
     fleet: MembershipState,
     { rules, ...policy }: FleetPolicy,

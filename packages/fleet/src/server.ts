@@ -22,7 +22,7 @@ import { certificateRequestSchema, MAX_POLICY_BYTES, machineReportSchema } from 
 import { openFleet, retryWhileLocked, withServerIdentity } from './folder.ts'
 
 const HOUR = 3_600_000
-/** How often the server renews its revocation lists, which last one day, and its certificate, which lasts three. */
+/** How often the server renews its revocation lists (valid for one day) and its certificate (valid for three days). */
 const RENEWAL_INTERVAL = 8 * HOUR
 const SERVER_CERTIFICATE_HOURS = 72
 
@@ -33,7 +33,7 @@ export interface FleetService {
 
 /**
  * Serves certificates and the policy to a fleet's machines over mutual TLS 1.3. A machine without a valid certificate
- * can only request one, with a join code or as a registered machine.
+ * can do nothing but request a certificate, for which it needs a join code or an earlier registration.
  * @throws AskeeError `fleet/none`, `fleet/owner`, `fleet/cannot-listen`
  */
 export async function serveFleet(
@@ -145,8 +145,8 @@ async function issueServerCertificate(init: AuthorityInit, identity: Identity): 
 }
 
 /**
- * Returns a function that runs work with the unlocked authority. Concurrent calls share one unlock, which may take a
- * second, because after a power failure all machines request certificates at once.
+ * Returns a function that unlocks the certificate authority and runs a callback with it. Concurrent calls share one unlock,
+ * because unlocking may take a second and all machines request certificates at once after a power failure.
  */
 function sharedAuthority(
   init: AuthorityInit,

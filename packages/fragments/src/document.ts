@@ -13,7 +13,7 @@ const MAX_FIELDS = 4
 
 const schema = z.strictObject({
   v: z.literal(1),
-  /** The only node that may submit the fragment, so that others cannot replay it to extend its lifetime. */
+  /** The only node that may ask peers to store the fragment, so that no other node can resend it to extend its lifetime. */
   node: z.string().max(64),
   kind: z.enum(FRAGMENT_KIND_NAMES),
   at: z.number().int().min(0).max(Number.MAX_SAFE_INTEGER),

@@ -11,7 +11,7 @@ export type FragmentErrorCode =
 
 /** Total memory for other nodes' fragments. */
 export const MAX_STORED_FRAGMENT_BYTES = 4 * 1024 * 1024
-/** Maximum number of fragments stored for one node: three kinds for each of two owners, as after a restore. */
+/** Maximum number of fragments stored for one node: one of each of the three kinds, for up to two signing identities. */
 const MAX_PER_NODE = 6
 
 interface Entry {
@@ -78,7 +78,9 @@ export class FragmentStore {
     this.#bytes = 0
   }
 
-  /** If the store is full, evicts its largest fragment for a smaller one, so that a few peers cannot fill it. */
+  /**
+   * If the store is full, evicts the largest fragment to make room for a smaller one, so that a few peers cannot fill the store.
+   */
   #evictFor(size: number, growth: number): void {
     if (this.#bytes + growth <= MAX_STORED_FRAGMENT_BYTES) return
     const sizes = [...this.#entries].map(

@@ -9,10 +9,13 @@ interface Kind {
 
 /** The lifetime and replication factor of each kind of fragment. */
 export const FRAGMENT_KINDS = {
-  /** The owner's identity. It stays readable when three of its five holders are offline or dishonest. */
+  /**
+   * The fragment that describes who its owner is. It stays readable when three of the five nodes that hold it are offline or
+   * dishonest.
+   */
   core: { lifetime: 3_600_000, copies: 5 },
   relationships: { lifetime: 300_000, copies: 3 },
-  /** The owner's current activity. */
+  /** The fragment that describes what its owner is currently doing. */
   behavior: { lifetime: 30_000, copies: 2 },
 } as const satisfies Record<string, Kind>
 

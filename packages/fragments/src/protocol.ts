@@ -6,7 +6,7 @@ export const STORE_FRAGMENT_PROTOCOL: ProtocolName = '/askee/fragments/keep/1'
 /** The protocol for fetching the fragment at a 32-byte address. The response is empty if there is none. */
 export const FIND_FRAGMENT_PROTOCOL: ProtocolName = '/askee/fragments/find/1'
 
-/** Limits for store requests. An owner has three fragments, and refreshes each at most every 15 seconds. */
+/** Limits for store requests. An owner has three fragments, and resends each at most once in 15 seconds. */
 export const STORE_FRAGMENT_LIMITS: ProtocolLimits = {
   maxRequestBytes: MAX_FRAGMENT_BYTES,
   maxResponseBytes: 0,

@@ -31,12 +31,13 @@ import { searchForFragment } from './search.ts'
 
 export interface FragmentPublisherComponents {
   readonly mesh: Pick<Mesh, 'self' | 'request' | 'closestPeers' | 'closestKnown' | 'onPeer'>
-  /** Signs the fragments. With this identity they can be found from any node. */
+  /** The identity that signs the fragments. Its ID determines where they are stored, so it can find them from any node. */
   readonly owner: Identity
   /** A 32-byte secret from which each field's encryption key is derived. */
   readonly secret: Uint8Array
   /**
-   * For each kind of fragment, supplies its content at every refresh. Null pauses publishing until `changed` is called.
+   * For each kind of fragment, a function that returns its current content. Returning null pauses publishing until `changed` is
+   * called.
    */
   readonly fields: { readonly [Kind in FragmentKind]?: () => FragmentFields | null }
   readonly clock: Clock
@@ -58,7 +59,9 @@ export interface FragmentPlacement {
 
 /** Keeps this node's fragments replicated on other nodes, and retrieves them. */
 export interface FragmentPublisher extends Startable {
-  /** Reports that a fragment has new content, which is published at the next refresh, or soon if none is scheduled. */
+  /**
+   * Tells the publisher that a fragment has new content. It is published at the next refresh, or soon if no refresh is scheduled.
+   */
   changed(kind: FragmentKind): void
   placements(): readonly FragmentPlacement[]
   /**
@@ -68,15 +71,15 @@ export interface FragmentPublisher extends Startable {
   find<S extends z.ZodType>(kind: FragmentKind, schema: S): Promise<z.output<S> | undefined>
 }
 
-/** How many nodes are tried if too few of the closest ones accept or have a fragment. It is one Kademlia bucket. */
+/** Maximum number of nodes to try when storing or searching for a fragment. It equals the size of a Kademlia bucket. */
 const CANDIDATES = 20
-/** How often to look up the closest nodes again, since they change with churn. */
+/** How often to look up the nodes closest to a fragment's DHT key again, because nodes join and leave. */
 const LOOKUP_PERIOD: Milliseconds = 1_500_000
 /** Initial retry delay for a fragment with too few holders. It doubles on each retry. */
 const FIRST_RETRY: Milliseconds = 30_000
 /** Delay before republishing after a peer connects or disconnects, because such events arrive in bursts. */
 const DEBOUNCE: Milliseconds = 2000
-/** How long to skip a node that declined or does not support the protocol. */
+/** How long to skip a node that refused to store a fragment or does not support the protocol. */
 const DECLINE_BACKOFF: Milliseconds = 60_000
 const MAX_DECLINED = 1000
 const TIMEOUT: Milliseconds = 3000
@@ -91,7 +94,7 @@ interface Publication {
   retry: Milliseconds
   due: Milliseconds
   cancel: () => void
-  /** Whether the fragment is being published. `again` means that another run was requested meanwhile. */
+  /** Whether the fragment is being published. `again` means that it must be published once more when the current attempt ends. */
   placing: 'no' | 'yes' | 'again'
 }
 

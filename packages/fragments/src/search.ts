@@ -8,7 +8,10 @@ export interface FragmentSearchOptions {
   /** Nodes that may have the fragment, most likely first. */
   readonly candidates: readonly NodeId[]
   readonly width: number
-  /** Whether to return the first valid response, as for immutable fragments, or the newest of the parallel ones. */
+  /**
+   * `first` returns the first valid response, for fragments that never change. `newest` returns the newest of a batch of
+   * responses.
+   */
   readonly wanted: 'first' | 'newest'
   /** Queries one node. Returns undefined unless it responds with a valid fragment. */
   readonly ask: (node: NodeId) => Promise<Fragment | undefined>

@@ -62,7 +62,7 @@ describe('the fragment holder', () => {
     expect([store.count, store.bytes]).toEqual([0, 0])
   })
 
-  it('PER-2 stays within its per-node and total limits by evicting large fragments for small ones', () => {
+  it('PER-2 stays within its per-node and total limits, and evicts large fragments to make room for small ones', () => {
     const store = new FragmentStore()
     for (let i = 0; i < 6; i += 1) store.keep(fragment(i), 0)
     expect(refusal(() => store.keep(fragment(9), 0))).toBe('fragments/too-many')

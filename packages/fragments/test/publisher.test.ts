@@ -24,7 +24,7 @@ async function respondWith(one: TestHolder, bytes: () => Uint8Array): Promise<vo
 }
 
 describe('the fragment publisher', () => {
-  it('PER-2 keeps a core fragment on the five closest nodes for as long as it runs', async () => {
+  it('PER-2 keeps a fragment of the kind `core` stored on the five closest nodes until it is stopped', async () => {
     const { time, own, holding, all } = await createHolderNetwork(12)
     const fragments = await own('owner', { core: () => ({ traits }) })
     await fragments.start()
@@ -74,7 +74,7 @@ describe('the fragment publisher', () => {
     expect(await search).toEqual({ traits })
   })
 
-  it('PER-2 retrieves a fragment from a new node when three of its five holders are offline or dishonest', async () => {
+  it('PER-2 finds its fragment after moving to a new node, even if three of the five holders are offline or dishonest', async () => {
     const { time, own, owner, network, node, all } = await createHolderNetwork(5)
     const fragments = await own('owner', { core: () => ({ traits }) })
     await fragments.start()

@@ -24,7 +24,7 @@ export interface EnvelopeRates {
   readonly open: number
   readonly sealDouble: number
   readonly openDouble: number
-  /** The rates of the bare cryptographic primitives, without header, replay protection or parsing. */
+  /** Messages per CPU second with only the cryptographic primitives: no header, replay protection or parsing. */
   readonly rawSeal: number
   readonly rawOpen: number
 }

@@ -12,7 +12,7 @@ import { createSessionPair, type SessionPair } from '../test/support/session-pai
 
 const SESSIONS = 200
 const WINDOW = 1024
-/** The maximum number of messages that a session checkpoint may cover before they arrive. */
+/** The maximum number of messages that a session checkpoint may cover although the receiver has not received them yet. */
 const COVERED_IN_ADVANCE = 256
 /** The maximum number of messages per direction that no session checkpoint covers yet. */
 const UNCOVERED = 511

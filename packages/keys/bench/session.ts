@@ -12,7 +12,7 @@ export interface SessionBenchmarkResult {
   /** Bare Ed25519 verifications of the same bytes per CPU second, as a baseline. */
   readonly rawVerified: number
   readonly rawP99: number
-  /** 99th percentile, in milliseconds, of verifying 100 signatures: the cost if every message were signed. */
+  /** 99th percentile of the milliseconds needed to verify 100 signatures, to show what signing every message would cost. */
   readonly hundredP99: number
 }
 

@@ -89,8 +89,8 @@ export async function createFileIfAbsent(
 }
 
 /**
- * Overwrites and deletes a file. Most modern disks keep the old sectors anyway, so real erasure needs wrapping and
- * key destruction.
+ * Overwrites and deletes a file. Most modern disks keep the old sectors anyway, so data is truly erased only if it was encrypted
+ * and its key is destroyed.
  */
 export async function eraseFile(path: string): Promise<void> {
   let file: Awaited<ReturnType<typeof open>>

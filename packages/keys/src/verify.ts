@@ -3,7 +3,7 @@ import { BoundedMap } from '@askee/core'
 
 /** SubjectPublicKeyInfo header of an Ed25519 key (RFC 8410). */
 const SPKI_PREFIX = Buffer.from('302a300506032b6570032100', 'hex')
-/** Size of the cache of parsed keys. Parsing costs a tenth of a verification. */
+/** Size of the cache of parsed keys. Parsing a key takes a tenth of the time of verifying a signature. */
 const MAX_CACHED_KEYS = 1024
 
 const cache = new BoundedMap<string, KeyObject>(MAX_CACHED_KEYS)

@@ -84,7 +84,7 @@ function begun(): Chain {
 }
 
 describe('key chain state machine', () => {
-  it('KEY-1 lets a compromised key only be destroyed, and a destroyed key never change state', () => {
+  it('KEY-1 never makes a compromised or destroyed key usable again', () => {
     expect(reachable('destroyed')).toEqual([])
     expect(reachable('compromised')).toEqual(['destroyed'])
     expect(reachable('retired')).not.toContain('active')
@@ -149,14 +149,14 @@ describe('key chain state machine', () => {
     expect(chain.state.revocations).toEqual([])
   })
 
-  it('KEY-1 bounds the revocation history, because each revocation covers the earlier ones', () => {
+  it('KEY-1 keeps only a limited number of revocations, because each one includes the earlier ones', () => {
     const chain = begun()
     for (let i = 0; i < 50; i++) chain.send({ type: 'compromised', now: ++chain.now, reason: 'paranoid' })
     expect(chain.state.revocations).toHaveLength(16)
     expect(chain.state.revocations.at(-1)?.kids).toEqual(['key-50'])
   })
 
-  it('KEY-1 retires expired keys and activates a new one after a long suspend', () => {
+  it('KEY-1 retires expired keys and activates a new one after the machine has slept for a long time', () => {
     const chain = begun()
     chain.pass(1000 * HOUR)
     expect(activeKey(chain.state)).toMatchObject({ kid: 'key-2', notBefore: chain.now })
@@ -174,7 +174,7 @@ describe('key chain state machine', () => {
     expect(back.state.making?.sequence).toBe(known)
   })
 
-  it('KEY-1 repeats interrupted effects after a restart', () => {
+  it('KEY-1 repeats interrupted key operations after a restart', () => {
     const chain = begun()
     const { state } = stepKeyChain(chain.state, { type: 'compromised', now: chain.now, reason: 'lost' })
     const { effects } = stepKeyChain(state, { type: 'loaded', now: chain.now })

@@ -152,7 +152,7 @@ describe('peer keys', () => {
     )
   })
 
-  it('KEY-1 accepts an older key that arrives after its successor, if that is not yet valid', () => {
+  it('KEY-1 accepts an older key that arrives after its successor, if the successor is not yet valid', () => {
     const clock = time()
     const keys = createPeerKeys(clock)
     keys.acceptBundle(signKeyBundle(identity, bundleAt(6, clock.now() + HOUR)))
@@ -169,7 +169,7 @@ describe('peer keys', () => {
     expect(codeOf(() => keys.acceptBundle(second))).toBe('keys/bundle-conflict')
   })
 
-  it('KEY-1 rejects every key that a revocation covers, whichever arrives first', () => {
+  it('KEY-1 rejects every key that a revocation covers, whether the key or the revocation arrives first', () => {
     const clock = time()
     const now = clock.now()
     const keys = createPeerKeys(clock)

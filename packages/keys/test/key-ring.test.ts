@@ -281,7 +281,7 @@ describe('key ring', () => {
     for (const one of [a, b]) await one.ring.stop()
   })
 
-  it('KEY-1 gives a late peer the newest revocation, however many emergency revocations preceded it', async () => {
+  it('KEY-1 gives the newest revocation to a peer that missed many emergency revocations', async () => {
     const { all, time, network } = await nodes(1)
     const [a] = all as [Node]
     await a.ring.emergency('compromised', ['sealing'])
@@ -309,7 +309,7 @@ describe('key ring', () => {
     for (const one of all) await one.ring.stop()
   })
 
-  it('KEY-1 destroys revoked keys even if storing the revocation fails, and retries that later', async () => {
+  it('KEY-1 destroys revoked keys even if storing the revocation fails, and stores the revocation later', async () => {
     const time = new VirtualTime()
     const { store } = await keyStore()
     const announced: string[] = []
@@ -377,7 +377,7 @@ describe('key ring', () => {
     for (const one of all) await one.ring.stop()
   })
 
-  it('NET-3 rejects gossip that its author did not sign or that is not a key document', async () => {
+  it("NET-3 rejects a gossip message unless it is a public key or revocation signed by the message's author", async () => {
     const time = new VirtualTime()
     const rules = keyTopics(time).get(KEYS_TOPIC)
     const { all } = await nodes(1)

@@ -58,7 +58,7 @@ function everything(directory: string): Buffer {
 }
 
 describe('the key store', () => {
-  it('KEY-1 destroys a secret even if the rollback record cannot be written first', async () => {
+  it('KEY-1 destroys a secret even if recording the change for rollback detection fails', async () => {
     const { directory, deviceKey, open } = await home()
     await (await open()).replace('stolen', utf8('key'))
     const recorded: string[] = []
@@ -171,7 +171,7 @@ describe('the key store', () => {
     expect(await codeOf(store.secret('short', 32))).toBe('keys/secret-length')
   })
 
-  it('STO-2 keeps every acknowledged write intact when killed while writing', async () => {
+  it('STO-2 keeps every acknowledged write intact when its process is killed during a write', async () => {
     const at = await home()
     const script = fileURLToPath(new URL('support/key-store-writer.ts', import.meta.url))
     const store = await at.open()

@@ -104,7 +104,7 @@ describe('signed document', () => {
   const verify = (bytes: Uint8Array, domain = 'askee/test/1', maxBytes = 100) =>
     verifyDocument(bytes, domain, schema, { maxBytes })
 
-  it('MSG-1 verifies without prior knowledge of its signer', () => {
+  it('MSG-1 can be verified by a node that has never seen the signer', () => {
     expect(verify(document)).toMatchObject({ signer: identity.id, value: { n: 7 } })
   })
 

@@ -190,7 +190,7 @@ describe('owner root documents', () => {
   const adoption = signAdoption(node, root.id, NOW)
   const lost = { at: NOW, reason: 'lost' } as const
 
-  it('KEY-1 let a root certify and revoke a node that adopted it', () => {
+  it('KEY-1 let an owner root certify and revoke a node that has adopted that root', () => {
     expect(verifyAdoption(adoption)).toEqual({ node: node.id, root: root.id })
     const certificate = certifyNode(root, node.id, NOW)
     expect(verifyCertifiedNode(certificate)).toEqual({ node: node.id, root: root.id, at: NOW })
@@ -198,7 +198,7 @@ describe('owner root documents', () => {
     expect(verifyIdentityRevocation(document)).toEqual({ node: node.id, root: root.id, ...lost })
   })
 
-  it('KEY-1 do not let a root revoke a node that did not adopt it', async () => {
+  it('KEY-1 do not let an owner root revoke a node that has not agreed to be revocable by that root', async () => {
     const stranger = createIdentity(random)
     expect(await codeOf(() => signIdentityRevocation(stranger, adoption, lost))).toBe('keys/not-adopted')
     // Forge the document anyway, from the available parts.

@@ -174,7 +174,7 @@ describe('paranoid mode', () => {
     for (const one of [alice, bob]) await one.ring.stop()
   })
 
-  it("MSG-2 is left by the owner's signed alert, which resumes conversations", async () => {
+  it("MSG-2 ends on the owner's signed alert, and suspended conversations then resume", async () => {
     const time = new VirtualTime()
     const [alice, bob] = await nodes(time)
     await bob.messaging.alert(signAlert(bob.identity, alert(bob, 'enter', time.now())))

@@ -94,7 +94,7 @@ describe('certificate revocation lists', () => {
     ])
   })
 
-  it("KEY-3 suffice to restore the authority's state", async () => {
+  it("KEY-3 contain enough to rebuild the certificate authority's lost state", async () => {
     const at = await createTestAuthority()
     const certificate = await at.issue(createIdentity(random))
     const { serialNumber: serial } = new x509.X509Certificate(Uint8Array.from(certificate))
@@ -145,7 +145,7 @@ describe('certificate revocation lists', () => {
     )
   })
 
-  it('KEY-3 still verify when full, and then refuse further revocations', async () => {
+  it('KEY-3 stay valid at their maximum size, at which further revocations are refused', async () => {
     const at = await createTestAuthority()
     const good = await at.issue(createIdentity(random))
     const bad = await at.issue(createIdentity(random))

@@ -229,7 +229,7 @@ describe('key revocations that a peer missed', () => {
     }
   })
 
-  it('KEY-1 are published in the DHT with the newest one for each key purpose, as many as fit', async () => {
+  it('KEY-1 stay available in a size-limited DHT record that keeps the newest revocation for each key purpose', async () => {
     const { time, all } = await three()
     const [own, other] = all
     const records = createRevocationRecords({

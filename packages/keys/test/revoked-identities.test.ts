@@ -23,7 +23,7 @@ afterAll(() => rmSync(folder, { recursive: true }))
 
 const HOUR = 3_600_000
 const NOW = 1_790_000_000_000
-/** Longer than the minimum interval between writes of revoked identities. */
+/** A wait in milliseconds, longer than the minimum interval between disk writes of revoked identities. */
 const PAUSE = 11_000
 const root = createIdentity(random)
 
@@ -75,7 +75,7 @@ describe('revoked identities', () => {
     }
   }
 
-  it('KEY-1 are not evicted by revocations of unknown peers if the user knows the node or its owner root', async () => {
+  it('KEY-1 survive a flood of revocations by unknown peers if the user knows the revoked node or its owner root', async () => {
     const time = new VirtualTime(NOW)
     const store = await newStore()
     const [requester, ownRoot] = [createIdentity(random), createIdentity(random)]
@@ -106,7 +106,7 @@ describe('revoked identities', () => {
     await again.memory.stop()
   })
 
-  it('KEY-1 are not evicted by revocations of known peers if the local user revoked them', async () => {
+  it('KEY-1 survive a flood of revocations by known peers if the local user issued their revocation', async () => {
     const { peerKeys } = await open(await newStore(), new VirtualTime(NOW), () => true)
     const [strange, announced] = [newRevocation(), newRevocation()]
     const flood = (name: string): void =>
@@ -172,7 +172,7 @@ describe('revoked identities', () => {
     await memory.stop()
   })
 
-  it("STO-2 are stored in the known nodes' file before they leave the unknown peers' file", async () => {
+  it('STO-2 are never lost while they move from the file of unknown peers to the file of known nodes', async () => {
     const time = new VirtualTime(NOW)
     const store = await newStore()
     const before = await open(store, time)
@@ -187,7 +187,7 @@ describe('revoked identities', () => {
   })
 })
 
-describe('revoked identities when the known tier is full', () => {
+describe('revoked identities when the list of known nodes is full', () => {
   it("STO-2 stay in the unknown peers' file until the known nodes' file has been written", async () => {
     const time = new VirtualTime(NOW)
     const store = await newStore()
@@ -358,7 +358,7 @@ describe('identity revocation publisher', () => {
     await again.revocationPublisher.stop()
   })
 
-  it('KEY-1 rebroadcasts a single revocation once an hour', async () => {
+  it('KEY-1 rebroadcasts once an hour if it has only one revocation', async () => {
     const time = new VirtualTime(NOW)
     const { revocationPublisher, announced } = await open(await newStore(), time)
     const { node, document } = newRevocation()

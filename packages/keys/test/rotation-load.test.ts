@@ -155,7 +155,7 @@ describe('rotation under load', () => {
     for (const one of [alice, bob]) await one.ring().stop()
   })
 
-  it('KEY-1 cannot decrypt with the old keys after an emergency revocation, even after a restart', async () => {
+  it('KEY-1 leaves no old key that can decrypt after an emergency revocation, even after a restart', async () => {
     const { time, alice, bob } = await twoNodes()
     await alice.exchange.fetch(bob.id)
     await time.advance(23 * HOUR + 30 * MINUTE)

@@ -97,7 +97,7 @@ describe('a sealed mesh', () => {
     expect((await captureErrorCodes(ask(100, 200))).code).toBe('answered')
   })
 
-  it('MSG-1 applies the timeout to both the handshake and the response', async () => {
+  it("MSG-1 applies a request's timeout to both the handshake and the response", async () => {
     const { node, time, network } = createSessionTestNetwork()
     const [alice, bob] = [await node(), await node()]
     const mute = network.node('12D3KooWmute' as SessionNode['id'], { topics: new Map() })

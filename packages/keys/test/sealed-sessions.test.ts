@@ -17,7 +17,7 @@ import { waitForKeyRotations } from './support/settled.ts'
 useTemporaryKeyFolder()
 
 describe('sessions and key changes', () => {
-  it('KEY-1 replaces sessions, dropping messages in flight, after either side revokes its keys', async () => {
+  it('KEY-1 a key revocation by either peer replaces their sessions and drops the messages in flight', async () => {
     const { node, network } = createSessionTestNetwork()
     const [alice, bob] = [await node(), await node()]
     const received = registerEchoHandler(bob)
@@ -45,7 +45,7 @@ describe('sessions and key changes', () => {
     expect((await captureErrorCodes(sendText(alice, bob, 'five'))).peerCode).toBe('keys/identity-revoked')
   })
 
-  it('KEY-1 loses no message during daily key rotation under load', async () => {
+  it('KEY-1 no message is lost during daily key rotation under load', async () => {
     const { node, time } = createSessionTestNetwork()
     const [alice, bob] = [await node(), await node()]
     const received = registerEchoHandler(bob)
@@ -62,7 +62,7 @@ describe('sessions and key changes', () => {
     expect(opened.size).toBeGreaterThanOrEqual(3)
   })
 
-  it('KEY-1 ends a session when its handshake key is destroyed after the grace period', async () => {
+  it('KEY-1 a session ends when the key used in its handshake is destroyed after its grace period', async () => {
     const { node, time } = createSessionTestNetwork()
     const kept = { sessions: { limits: { idleAfter: 1e12, lifetime: 1e12 } } }
     const [alice, bob] = [await node(kept), await node(kept)]
@@ -194,7 +194,7 @@ describe('sessions', () => {
     expect(received).toEqual(['one', 'two'])
   })
 
-  it('MSG-1 end with a warning if the peer does not sign its messages', async () => {
+  it('MSG-1 end with a warning if the peer stops sending signed session checkpoints', async () => {
     const { node, time } = createSessionTestNetwork()
     const wrap = (mesh: Mesh): Mesh =>
       overrideMethods(mesh, {
@@ -243,7 +243,7 @@ describe('sessions', () => {
     ['bare', 'say \u001b[2J', 'mesh/unreachable', 'mesh/refused'],
     ['in the session', 'no \u001b[2J', 'mesh/unreachable', 'codec/schema'],
   ])(
-    "NET-5 pass on a peer's error only if it is a well-formed code (%s)",
+    "NET-5 report a peer's error code to the caller only if the code is well-formed (%s)",
     async (where, text, code, peerCode) => {
       const { node } = createSessionTestNetwork()
       const wire = createRequestInterceptor()
@@ -260,7 +260,7 @@ describe('sessions', () => {
     },
   )
 
-  it('MSG-1 stay within the per-peer and total limits without an unknown peer evicting an active one', async () => {
+  it('MSG-1 are limited in number, and an unknown peer cannot evict an active session', async () => {
     const { node, time } = createSessionTestNetwork()
     // Unknown peers get three of the slots.
     const limits = { acceptedPerPeer: 2, sessions: 12 }

@@ -127,7 +127,7 @@ describe('envelopes', () => {
     )
   })
 
-  it('MSG-2 with two encryption layers hide the message type and need both keys to open', async () => {
+  it('MSG-2 hide the message type and need both keys to open if they have two encryption layers', async () => {
     const { alice, bob } = await pair()
     const sealed = await alice.sealer.seal(message(bob), 'double')
     expect(parseEnvelope(sealed).header.typ).toBe('double/1')
@@ -318,7 +318,7 @@ describe('envelopes', () => {
     expect(new Set(codes)).toEqual(new Set(['opened', 'envelope/replay']))
   })
 
-  it('MSG-1 in a handshake open even if the replay cache is full', async () => {
+  it('MSG-1 can be opened during a session handshake even if the replay cache is full', async () => {
     const clock = new VirtualTime(START)
     const mallory = await party(clock)
     const bob = await party(clock, { messages: 2 })

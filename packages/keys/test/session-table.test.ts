@@ -64,7 +64,7 @@ describe('session table', () => {
     expect(left('stranger')).toBe(STRANGERS)
   })
 
-  it('MSG-1 evicts even active sessions of unknown peers for known ones, and never the reverse', async () => {
+  it('MSG-1 evicts even active sessions of unknown peers to make room for known peers, but never the reverse', async () => {
     const { time, add, crowd, left, table: held } = table()
     crowd('stranger', STRANGERS)
     crowd('friend', ACCEPTED)
@@ -80,7 +80,7 @@ describe('session table', () => {
     expect([held.size, left('mine')]).toEqual([PLACES, PLACES - ACCEPTED + 1])
   })
 
-  it('MSG-1 evicts an idle session for a new unknown peer', async () => {
+  it("MSG-1 evicts an idle session to make room for an unknown peer's new session", async () => {
     const { time, add, crowd, left } = table()
     crowd('stranger', STRANGERS)
     expect(add('newcomer')).toBe('session/limit')

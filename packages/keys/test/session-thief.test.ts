@@ -55,7 +55,7 @@ describe('an attacker with the session keys but not the identity key', () => {
     },
   )
 
-  it('MSG-1 can impersonate the peer for at most three minutes, with any kind of frame', async () => {
+  it('MSG-1 can impersonate the peer for at most three minutes, with any kind of message', async () => {
     const time = new VirtualTime(TEST_START_TIME)
     const pair = createSessionPair(time, { window: 64 })
     const { a, b } = pair
@@ -84,7 +84,7 @@ describe('an attacker with the session keys but not the identity key', () => {
 })
 
 describe('session age', () => {
-  it('MSG-1 ends a session after two hours, whether or not it was renewed', async () => {
+  it('MSG-1 a session ends after two hours, whether or not it was renewed', async () => {
     const time = new VirtualTime(TEST_START_TIME)
     const { a, b } = createSessionPair(time)
     await time.advance(60 * MINUTE - 1)
@@ -101,7 +101,7 @@ describe('session age', () => {
   it.each([
     ['the wall clock is set back', -23, 0],
     ['the monotonic clock stops during system sleep', 0, -23],
-  ])('MSG-1 still expires a session when %s', async (_, wall, monotonic) => {
+  ])('MSG-1 a session still expires when %s', async (_, wall, monotonic) => {
     const time = new VirtualTime(TEST_START_TIME)
     const off = { wall: 0, monotonic: 0 }
     const clock = {

@@ -24,7 +24,7 @@ import {
 } from './support/session-frames.ts'
 import { createSessionPair, type SessionPair } from './support/session-pair.ts'
 
-/** Builds a frame from Alice whose session checkpoint is modified to be invalid. */
+/** Builds a session message from the initiator that carries a deliberately invalid checkpoint. */
 function withCheckpoint(
   pair: SessionPair,
   change: Partial<SessionCheckpoint>,
@@ -216,7 +216,7 @@ describe('a session', () => {
     if (isFatal) expect(thrownErrorCode(() => sealRequest(pair.b))).toBe('session/ended')
   })
 
-  it('MSG-1 rejects a frame with any bit flipped', () => {
+  it('MSG-1 rejects a message with any bit flipped', () => {
     const pair = createSessionPair(new VirtualTime(TEST_START_TIME))
     const bytes = sealRequest(pair.a)
     const at = fc.nat(bytes.byteLength * 8 - 1)
@@ -326,7 +326,7 @@ describe('session checkpoints', () => {
     expect(b.ended).toBeUndefined()
   })
 
-  it('MSG-1 are required within a minute, or the receiver stops accepting messages', async () => {
+  it('MSG-1 become due a minute after a message, and count as overdue after three minutes', async () => {
     const time = new VirtualTime(TEST_START_TIME)
     const { a, b } = createSessionPair(time)
     receiveFrame(b, sealRequest(a))
@@ -374,7 +374,7 @@ describe('session checkpoints', () => {
     expect(thrownErrorCode(() => sealRequest(a))).toBe('session/ended')
   })
 
-  it('MSG-1 reject a late message that differs from the one that they covered', () => {
+  it('MSG-1 cause a late message to be rejected if it does not match the digest that they signed', () => {
     const pair = createSessionPair(new VirtualTime(TEST_START_TIME), { window: 1024 })
     const { a, b } = pair
     const late = sealRequest(a, 'late')

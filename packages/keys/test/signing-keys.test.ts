@@ -28,7 +28,7 @@ async function keyStore(): Promise<KeyStore> {
 }
 
 describe('signing keys', () => {
-  it('KEY-1 unwraps the consent status key only once, because a hardware token may be slow or removed', async () => {
+  it('KEY-1 the consent status key is unwrapped only once, because a hardware token may be slow or removed', async () => {
     const time = new VirtualTime()
     const store = await keyStore()
     const reads: string[] = []
@@ -56,7 +56,7 @@ describe('signing keys', () => {
     await ring.stop()
   })
 
-  it('KEY-1 shortens the 90-day audit keys of version 0.1.0 to one day without breaking their chain', async () => {
+  it('KEY-1 the 90-day audit keys of version 0.1.0 are shortened to one day without breaking their key chain', async () => {
     const time = new VirtualTime()
     const store = await keyStore()
     const sealed: string[] = []
@@ -90,7 +90,7 @@ describe('signing keys', () => {
     await ring.stop()
   })
 
-  it('KEY-1 lets an audit key sign for its successor even after a restart in between', async () => {
+  it("KEY-1 an audit key signs its successor's ID even if the agent restarts during the rotation", async () => {
     const time = new VirtualTime()
     const store = await keyStore()
     const sealed: string[] = []
@@ -128,7 +128,7 @@ describe('signing keys', () => {
     await second.stop()
   })
 
-  it('KEY-1 keeps an audit key until its successor is stored, even while the disk is full', async () => {
+  it('KEY-1 an audit key is kept until its successor is stored, even while the disk is full', async () => {
     const time = new VirtualTime()
     const store = await keyStore()
     const sealed: string[] = []

@@ -32,8 +32,8 @@ export interface BackupHostComponents {
 
 /**
  * Hosts encrypted backups for the nodes that the user allowed, each within its quota. Any peer with a node's
- * recovery key may list and read them, which is how a restore works. Only the node itself may write backups; a
- * standby may write control records.
+ * recovery key may list and read that node's backups, which is how a restore works. Only the node itself may write backups; its
+ * standby may write only failover records.
  */
 export interface BackupHost {
   /**
@@ -54,7 +54,7 @@ interface Quota {
   bytes: number
   /** IDs of the recovery keys that the node has used. */
   readonly keys: Set<NodeId>
-  /** The directories whose disk space is already counted in `bytes`. */
+  /** The directories whose own disk space is already counted in `bytes`. */
   readonly directories: Set<string>
   readonly allocationUnit: number
 }
@@ -185,7 +185,7 @@ async function diskBytesOf(path: string, allocationUnit: number): Promise<number
   return found === undefined ? 0 : fileDiskBytes(found.size, allocationUnit)
 }
 
-/** Lists the parent directories that writing `path` would create. `existing` must contain one of its ancestors. */
+/** Lists the parent directories that writing `path` would create. `existing` must contain at least one ancestor of `path`. */
 function missingDirectories(path: string, existing: ReadonlySet<string>): string[] {
   const parent = dirname(path)
   return existing.has(parent) ? [] : [parent, ...missingDirectories(parent, existing)]

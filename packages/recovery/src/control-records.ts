@@ -6,23 +6,23 @@ import { type BackupTarget, CONTROL_RECORDS } from './target.ts'
 const MAX_LEASE: Milliseconds = 3_600_000
 const machine = z.strictObject({ id: z.string().max(64), since: z.number().min(0) })
 
-/** The failover settings shared by the primary and its standbys, fixed from the appointment until the dismissal. */
+/** The failover settings shared by the primary and its standbys, which do not change until the user dismisses the standby. */
 export const appointmentSchema = z.strictObject({
   id: z.string().max(64),
   /** Time of the appointment, by the primary's clock. */
   at: z.number().min(0),
   lease: z.number().positive().max(MAX_LEASE),
-  /** The primary's names for the backup targets. A target's index is its position here. */
+  /** The primary's names for the backup targets. Lease records identify a target by its index in this list. */
   places: z.array(z.string().max(4096)).min(1).max(16),
 })
 export type Appointment = z.output<typeof appointmentSchema>
 
 const leaseRecordSchema = z.strictObject({
   appointment: appointmentSchema,
-  /** The index of the target that stores this record, so that no target is counted twice. */
+  /** The index of the backup target that stores this record, so that a target reached under two names is counted only once. */
   at: z.int().min(0),
   machine,
-  /** True if the writer is the primary, false if it only claims the lease. */
+  /** True if the primary wrote this record, false if a machine that is trying to become the primary wrote it. */
   isNode: z.boolean(),
 })
 /** The lease record on a backup target, which each writer overwrites. `lease.ts` explains the algorithm. */
@@ -36,7 +36,7 @@ export interface StandbyHeartbeat {
   readonly at: Timestamp
 }
 
-/** A lease record as read from a target, with its fingerprint in `mark`. */
+/** A lease record as read from a backup target. `mark` is a fingerprint that changes with every write. */
 export interface StoredLeaseRecord {
   /** The decoded record. Undefined if it is unreadable, for example after two simultaneous writes. */
   readonly word: LeaseRecord | undefined
@@ -74,7 +74,7 @@ export async function readLeaseRecord(
   return { word, mark: fingerprintOf(object), dismissed: dismissal?.appointment }
 }
 
-/** Records a dismissal, after which no standby takes over under that appointment. */
+/** Records on a backup target that the user has ended an appointment, so that its standbys no longer take over. */
 export async function writeDismissal(
   target: BackupTarget,
   sealing: BackupSealing,
@@ -119,7 +119,9 @@ async function find<S extends z.ZodType>(
   return object === undefined ? undefined : open(sealing, name, object, schema)
 }
 
-/** Decrypts and parses a control record. Returns undefined if it has another key or comes from a newer version. */
+/**
+ * Decrypts and parses a failover record. Returns undefined if it was encrypted with another key or written by a newer version.
+ */
 async function open<S extends z.ZodType>(
   sealing: BackupSealing,
   name: string,

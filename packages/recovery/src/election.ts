@@ -22,15 +22,15 @@ export interface ElectionInit {
   /** The backup targets, in the order in which the appointment lists them. */
   readonly places: readonly BackupTarget[]
   readonly sealing: BackupSealing
-  /** A monotonic clock that keeps running while the machine is suspended. */
+  /** Reads a monotonic clock that keeps running while the machine is suspended. */
   readonly awake: () => Milliseconds
   readonly timers: Timers
   readonly signal: AbortSignal
 }
 
 /**
- * Reads the current standby appointment from the backup targets. The result names each given target as this machine
- * does, and every other target as the primary did.
+ * Reads the current standby appointment from the backup targets. In the result, each of `targets` has the name that this machine
+ * uses for it; all other targets keep the names that the primary gave them.
  * @returns undefined if no standby was appointed, or it was dismissed
  * @throws AskeeError `recovery/place` if no target is reachable
  */
@@ -62,7 +62,10 @@ export async function findAppointment(
   return { ...newest, places: names }
 }
 
-/** Resolves when the primary has not renewed its lease record on a majority of the targets for longer than the lease. */
+/**
+ * Resolves when the primary's lease has expired: on a majority of the backup targets, its record went unrenewed for a lease
+ * period.
+ */
 export async function awaitLeaseExpiry(init: ElectionInit): Promise<void> {
   await contend(init, undefined)
 }
@@ -143,7 +146,7 @@ function isFromOtherAppointment(
   return word !== undefined && word.appointment.id !== id && word.machine.id !== machine?.id
 }
 
-/** Throws if the record shows that another machine is primary: it was restored later, or keeps renewing it. */
+/** Throws if the lease record names another primary that was restored after this machine or that is still renewing the record. */
 function assertNoOtherPrimary(
   { word, mark }: StoredLeaseRecord,
   machine: Machine,

@@ -28,8 +28,8 @@ export interface FolderTarget extends BackupTarget {
 }
 
 /**
- * Opens a backup target in a local folder. A missing folder is never created, and listing fails: it may be the mount
- * point of an absent disk, and backups would then fill the disk that they should protect.
+ * Opens a backup target in a local folder. If the folder is missing, listing fails and the folder is not created: its disk may be
+ * unmounted, and backups would then fill the very disk that they should protect.
  * @param owner the recovery key ID; several owners can share a folder
  */
 export function folderTarget(folder: string, owner: string): FolderTarget {

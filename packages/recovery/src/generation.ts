@@ -4,12 +4,18 @@ import { type BackupSealing, MAX_OBJECT_BYTES, PIECE_BYTES } from './sealing.ts'
 import { type BackupTarget, generationName, generationTime } from './target.ts'
 
 const NAME_BYTES = 32
-/** Size limit of a table of contents. At 32 bytes per piece, it fits the databases and 100,000 campaigns' results. */
+/**
+ * Size limit of a backup's table of contents. At 32 bytes per piece, it can list the databases and the results of 100,000
+ * campaigns.
+ */
 const MAX_CONTENTS_BYTES = 64 * 1024 * 1024
 const MAX_ENTRIES = 1_000_000
 
 const names = z.instanceof(Uint8Array).refine((bytes) => bytes.byteLength % NAME_BYTES === 0)
-/** The header of a generation. It fits in one object, because the table of contents is stored as separate pieces. */
+/**
+ * The header of a backup. It is always small enough for one stored object, because the table of contents is stored as separate
+ * pieces.
+ */
 const HEAD = z.strictObject({
   v: z.literal(1),
   node: z.string().max(128),

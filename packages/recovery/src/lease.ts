@@ -3,9 +3,9 @@ import type { Milliseconds } from '@askee/core'
 /**
  * Parameters of the lease that decides which of several machines is the primary.
  * Machines write lease records to the backup targets, which are trusted only to return the latest record. The primary
- * must renew its record within `lease`, counted from before the write, or step down. Another machine takes over when
- * its own record has stayed unchanged on a majority of the targets for longer than `lease`. Any other record restarts
- * that wait, so delayed messages are harmless. All times are local, so clocks need not agree.
+ * must step down unless it renews its record within `lease`, counted from the start of its previous write. Another machine takes
+ * over by writing a record of its own, which must stay unchanged on a majority of the targets for longer than `lease`. A write by
+ * any other machine restarts that wait, so delayed messages are harmless. All times are local, so clocks need not agree.
  */
 export interface LeaseTerms {
   readonly places: number
@@ -21,10 +21,10 @@ export interface LeaseObservation {
   readonly since: Milliseconds
 }
 
-/** Observations by target index. */
+/** The lease record last observed on each backup target, by the target's index. */
 export type LeaseObservations = ReadonlyMap<number, LeaseObservation>
 
-/** The lease plus a safety margin for 1 % clock drift and for clock granularity. */
+/** The lease duration plus a safety margin for 1 % clock drift and for clock granularity. */
 export function expiryTimeout({ lease }: LeaseTerms): Milliseconds {
   return lease * 1.05
 }
@@ -50,8 +50,8 @@ export interface LeasePoll {
 export type ElectionStep = 'wait' | 'silent' | 'ask' | 'live'
 
 /**
- * How many lease periods a machine waits before it claims the lease. This exceeds the time that an earlier claimant
- * needs to win; otherwise two claimants would block each other for ever.
+ * How many lease periods a machine waits before it tries to become the primary. The wait lets a machine that tried earlier finish
+ * taking over; otherwise the two would block each other for ever.
  */
 const CLAIM_DELAY_LEASES = 1.4
 

@@ -9,7 +9,7 @@ import { generationTime, targetError } from './target.ts'
  * the target, its parent, that inner folder, or something inside it.
  * @param folder an absolute path
  * @param owner the ID of the recovery key
- * @returns `folder` itself if no backups of this key are near it
+ * @returns `folder` itself if none of these places holds backups of this key
  * @throws AskeeError `recovery/place` if the inner folder was renamed or belongs to another key
  */
 export async function locateBackupFolder(folder: string, owner: string): Promise<string> {

@@ -7,7 +7,7 @@ import { CONTROL_RECORDS, generationTime, PIECE_NAME_PATTERN } from './target.ts
 /** The protocol for storing backups on a peer. */
 export const HOSTING_PROTOCOL: ProtocolName = '/askee/recovery/objects/1'
 
-/** A list cursor that sorts after all piece names and before all generation names. */
+/** A listing that starts after this name returns only generations, because all piece names sort before it. */
 export const GENERATIONS_CURSOR = 'g'
 /** Maximum number of names in one message, about 128 KiB. */
 export const MAX_NAMES_PER_MESSAGE = 1900
@@ -45,7 +45,7 @@ export const requestSchema = z.strictObject({
       bytes: bytes.refine((b) => b.byteLength <= MAX_OBJECT_BYTES),
     }),
     z.strictObject({ do: z.literal('remove'), names: z.array(name).max(MAX_NAMES_PER_MESSAGE) }),
-    /** Asks whether the backed-up node is connected to the host. */
+    /** Asks whether the node that owns the backups is connected to the host. */
     z.strictObject({ do: z.literal('sees-owner') }),
   ]),
 })

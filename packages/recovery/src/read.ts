@@ -15,7 +15,7 @@ import type { BackupTarget } from './target.ts'
 /** The newest backup among several targets, with the problems found on the way. */
 export interface FoundBackup {
   readonly generation: Generation
-  /** The reachable targets, starting with the backup's source. The others can supply missing or damaged pieces. */
+  /** The reachable targets, starting with the one that has the newest backup. The others can supply missing or damaged pieces. */
   readonly places: readonly BackupTarget[]
   /** Messages about targets that are unreachable, out of date or damaged. */
   readonly problems: readonly string[]

@@ -5,7 +5,10 @@ import { concat, type Random } from '@askee/core'
 import type { Identity } from '@askee/keys'
 import { createFileCipher, deriveKey } from '@askee/store'
 
-/** The size of a piece. Smaller pieces would deduplicate changes to a database better, but there would be too many. */
+/**
+ * The size of the pieces that backups are split into. Smaller pieces would deduplicate better, but there would be too many of
+ * them.
+ */
 export const PIECE_BYTES = 128 * 1024
 /** Maximum size of a stored object: a piece plus its header, nonce, tag and compression flag. */
 export const MAX_OBJECT_BYTES = PIECE_BYTES + 256
@@ -22,7 +25,7 @@ export interface BackupSealing {
   seal(name: string, piece: Uint8Array): Promise<Uint8Array>
   /**
    * Decrypts an object.
-   * @throws AskeeError `store/damaged` or `store/wrong-key` if it is not what was sealed under that name
+   * @throws AskeeError `store/damaged` or `store/wrong-key` if it is not what was encrypted under that name
    */
   open(name: string, object: Uint8Array): Promise<Uint8Array>
 }

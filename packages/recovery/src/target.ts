@@ -16,7 +16,7 @@ export interface BackupTarget {
   /** Stores an object durably, replacing any of the same name. */
   put(name: string, bytes: Uint8Array): Promise<void>
   remove(names: readonly string[]): Promise<void>
-  /** Whether the target sees the backed-up node online on another machine. */
+  /** Whether the node that owns the backups is connected to this target from another machine. */
   seesOwner(): Promise<boolean>
 }
 

@@ -25,7 +25,7 @@ export interface BackupSource {
 export interface WriteInit {
   readonly place: BackupTarget
   readonly sealing: BackupSealing
-  /** The time of the snapshot. All targets of one run get the same time, so that they can substitute for each other. */
+  /** The time of the snapshot. One backup has the same time on all targets, so that a restore can combine their copies. */
   readonly at: Timestamp
   readonly node: NodeId
   /** The data directory that is being backed up. */
@@ -41,7 +41,7 @@ export interface BackupStats {
   readonly bytes: number
   /** Bytes uploaded. The rest was already on the target. */
   readonly sent: number
-  /** The error from reading an older generation, if any. Nothing is pruned until that generation expires. */
+  /** The error from reading an older generation, if any. No old data is deleted until that generation expires. */
   readonly unreadable: AskeeError | undefined
 }
 
@@ -117,7 +117,7 @@ export async function writeGeneration(init: WriteInit): Promise<BackupStats> {
 }
 
 /**
- * Checks cheaply that the node was not restored on another machine that has made a backup since.
+ * Checks cheaply that no other machine has restored this node and then written a backup to the target.
  * @returns the time of the target's newest backup, or undefined if it has none
  * @throws AskeeError `recovery/elsewhere` with `since`, `recovery/place`
  */

@@ -126,7 +126,7 @@ it('REC-1 keeps the disk usage correct when uploads race with a quota change or 
   await host.start(new Map())
   await host.allow(owner.self, 1e9)
   const target = peerTarget({ mesh: owner, clock, timers: systemTimers }, holder.self, key)
-  /** Starts as many concurrent uploads as allowed, and resolves after the first, while the others are in progress. */
+  /** Starts as many concurrent uploads as allowed, and resolves when the first has finished, while the others are in progress. */
   const putMany = async (): Promise<{ readonly all: Promise<unknown> }> => {
     const begun = Promise.withResolvers<void>()
     const putTen = async (): Promise<void> => {
@@ -155,18 +155,21 @@ it('REC-1 keeps the disk usage correct when uploads race with a quota change or 
   }
 })
 
-it.each([0, 1])('REC-1 limits hosted objects of %i bytes by the disk space that they use', async (length) => {
-  const [holder, owner] = [await newNode(), await newNode()]
-  const host = createBackupHost({ mesh: holder, folder })
-  await host.start(new Map([[owner.self, 100_000]]))
-  const target = peerTarget({ mesh: owner, clock, timers: systemTimers }, holder.self, key)
-  const fill = async (): Promise<void> => {
-    for (let i = 0; i < 100; i++) await target.put(toHex(systemRandom.bytes(32)), new Uint8Array(length))
-  }
-  await expect(fill()).rejects.toThrow('no more room')
-  expect(allocatedBytes(join(folder, owner.self))).toBeLessThanOrEqual(100_000)
-  expect(host.list()[0]?.bytes).toBeGreaterThan(85_000)
-})
+it.each([0, 1])(
+  'REC-1 charges hosted objects of %i bytes to the quota by the disk space that they really use',
+  async (length) => {
+    const [holder, owner] = [await newNode(), await newNode()]
+    const host = createBackupHost({ mesh: holder, folder })
+    await host.start(new Map([[owner.self, 100_000]]))
+    const target = peerTarget({ mesh: owner, clock, timers: systemTimers }, holder.self, key)
+    const fill = async (): Promise<void> => {
+      for (let i = 0; i < 100; i++) await target.put(toHex(systemRandom.bytes(32)), new Uint8Array(length))
+    }
+    await expect(fill()).rejects.toThrow('no more room')
+    expect(allocatedBytes(join(folder, owner.self))).toBeLessThanOrEqual(100_000)
+    expect(host.list()[0]?.bytes).toBeGreaterThan(85_000)
+  },
+)
 
 it('REC-1 prunes only expired generations to make space when the quota is used up', async () => {
   const [holder, owner] = [await newNode(), await newNode()]

@@ -61,7 +61,7 @@ function objects(at = folder): string[] {
 }
 
 describe('backups', () => {
-  it('REC-1 round-trips files through encrypted, deduplicated pieces', async () => {
+  it('REC-1 store files as encrypted, deduplicated pieces and restore them unchanged', async () => {
     const target = folderTarget(folder, key.id)
     const large = systemRandom.bytes(700_000)
     const text = utf8('a purpose that nobody else may read. '.repeat(1000))
@@ -83,7 +83,7 @@ describe('backups', () => {
     for (const file of objects()) expect(readFileSync(file).includes('purpose')).toBe(false)
   })
 
-  it('REC-1 prunes everything but the newest backup of each of the last seven days', async () => {
+  it('REC-1 are deleted except for the newest one of each of the last seven days', async () => {
     const target = folderTarget(folder, key.id)
     for (let day = 1; day <= 9; day++) {
       await write(target, day * DAY, source('daily', utf8(`morning of ${day}`)))
@@ -94,7 +94,7 @@ describe('backups', () => {
     expect((await read(await findNewestBackup([target], sealing), 'daily')).toString()).toBe('evening of 9')
   })
 
-  it('REC-1 falls back to another target when one is damaged or outdated', async () => {
+  it('REC-1 are read from another target when one target is damaged or outdated', async () => {
     const paths = ['one', 'two'].map((name) => join(folder, name))
     const one = folderTarget(join(folder, 'one'), key.id)
     const two = folderTarget(join(folder, 'two'), key.id)
@@ -140,7 +140,7 @@ describe('backups', () => {
     const otherPeer = backupSealing(createIdentity(systemRandom), systemRandom)
     await expect(findNewestBackup([one], otherPeer)).rejects.toMatchObject({ code: 'recovery/nothing' })
   })
-  it('REC-1 lets only the most recently restored machine write, whichever clock is ahead', async () => {
+  it("REC-1 can be written only by the most recently restored machine, even if another machine's clock is ahead", async () => {
     const place = folderTarget(folder, key.id)
     const existing: Machine = { id: 'there', since: 2 * DAY }
     await write(place, 9 * DAY)
@@ -154,7 +154,7 @@ describe('backups', () => {
     await expect(write(place, 10 * DAY)).rejects.toMatchObject(elsewhere)
   })
 
-  it('REC-1 aborts a backup if the node is restored elsewhere while it runs', async () => {
+  it('REC-1 are aborted if the node is restored on another machine while they are being written', async () => {
     const place = folderTarget(folder, key.id)
     const about = { place, sealing, node: NODE }
     const existing: Machine = { id: 'there', since: 2 * DAY }

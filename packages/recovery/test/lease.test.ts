@@ -239,7 +239,7 @@ it('REC-1 never has two primaries at once, despite lost messages, delays and sus
 })
 
 const CALM = { lost: 0, late: 0, suspensions: 0, disconnections: 0, earlyClaims: 0 }
-it('REC-1 gives a claimant enough time to win the lease before another machine claims it', () => {
+it('REC-1 gives a machine enough time to become the primary before another machine tries to', () => {
   const terms = { places: 1, lease: LEASE }
   const word = (since: number) => new Map([[0, { mark: 'last', since }]])
   const own = new Map([[0, 'last']])

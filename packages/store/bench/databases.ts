@@ -1,6 +1,6 @@
 /**
  * Compares the CPU time of encrypted and plaintext databases for batched inserts, cached reads and uncached reads.
- * The ciphers that were not chosen serve as controls. `node packages/store/bench/databases.ts`.
+ * Alternative ciphers are measured for comparison. `node packages/store/bench/databases.ts`.
  */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'

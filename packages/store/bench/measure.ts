@@ -6,9 +6,11 @@ import { type DatabaseRates, measureDatabases } from './databases.ts'
  */
 export function measureEncryption(rounds = 5): {
   readonly ratio: number
-  /** The same ratio with ChaCha20-Poly1305, the alternative cipher that also authenticates pages. */
+  /**
+   * CPU time with ChaCha20-Poly1305, an alternative cipher that also authenticates pages, divided by CPU time without encryption.
+   */
   readonly chacha20: number
-  /** How much slower single-row transactions are than batches: a control that shows that slowdowns are detected. */
+  /** How much slower single-row transactions are than batches. This shows that the benchmark can detect a slowdown. */
   readonly rowByRow: number
 } {
   const rates = measureDatabases(rounds, ['plain', 'sealed', 'chacha20'])

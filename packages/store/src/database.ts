@@ -19,10 +19,10 @@ export interface Migration {
 }
 
 /**
- * Opens or creates a database and migrates it in one transaction, so the previous version can still open it after a
- * failure. Commits survive kill -9 and power loss (write-ahead log with full sync).
+ * Opens or creates a database and migrates it in one transaction, so the previous version of Askee can still open it if the
+ * migration fails. Commits survive kill -9 and power loss (write-ahead log with full sync).
  * With `sealing` the file is encrypted and authenticated, and an existing plaintext database is rejected. All pages
- * are verified before this returns: by the digest recorded at close, or one by one after a crash.
+ * are verified before this returns: against the file's digest from its last close, or page by page after a crash.
  * @param path a file, or `:memory:`, which is never encrypted
  * @throws AskeeError `store/newer-schema` when the file was written by a later version, `store/damaged`; with
  * `sealing` also `store/wrong-key`, `store/swapped`, `store/rolled-back`, `store/not-encrypted`
@@ -48,8 +48,8 @@ export function openDatabase(
 }
 
 /**
- * Verifies an encrypted database as `openDatabase` does, without migrating its schema. It still writes to the file if a
- * restore was accepted or encryption of a plaintext file was requested.
+ * Verifies an encrypted database as `openDatabase` does, without migrating its schema. It still writes to the file if the user has
+ * accepted a restored copy or asked to encrypt a plaintext file.
  * @throws AskeeError as `openDatabase`, except `store/newer-schema`
  */
 export function checkDatabase(path: string, sealing: DatabaseEncryptionOptions): void {

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 const DEFAULT_ALLOCATION_UNIT = 4096
 /** `stat` reports allocated space in units of this size on every platform. */
 const STAT_BLOCK_BYTES = 512
-/** The estimated disk space of one directory entry: a 70-character name, in blocks that may be only a third full. */
+/** The estimated disk space of one directory entry, assuming a 70-character name and directory blocks that are a third full. */
 const DIRECTORY_ENTRY_BYTES = 256
 
 /** The disk space that a file of `length` bytes uses: whole allocation units plus its directory entry. */
@@ -13,9 +13,8 @@ export function fileDiskBytes(length: number, allocationUnit = DEFAULT_ALLOCATIO
 }
 
 /**
- * The space that the file system of `directory` allocates for a one-byte file, and at least 4 KiB. It is measured
- * because `statfs` reports the transfer size on NFS and the largest record size on ZFS. A full or read-only disk gives
- * 4 KiB.
+ * The space that the file system of `directory` allocates for a one-byte file, or 4 KiB if that is more. It is measured because
+ * `statfs` reports the transfer size on NFS and the largest record size on ZFS. A full or read-only disk gives 4 KiB.
  */
 export async function measureAllocationUnit(directory: string): Promise<number> {
   const probe = join(directory, 'allocation-probe.tmp')

@@ -9,8 +9,8 @@ import { type AskeeError, fileError } from '@askee/core'
 const MIN_FREE_BYTES = 128 * 1024
 
 /**
- * Finds the real cause of an SQLite I/O error by querying the file system. It does not open the file, because
- * closing it would drop this process's locks.
+ * Finds the real cause of an SQLite I/O error by querying the file system. It does not open the file, because closing any
+ * descriptor of it would release this process's SQLite locks.
  */
 export function diagnoseSqliteIoError(path: string, error: unknown): AskeeError | undefined {
   const known = fileError(error, path)

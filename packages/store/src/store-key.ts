@@ -10,7 +10,7 @@ const MAX_FILE_BYTES = 65_536
 
 /**
  * Loads or creates the store key, from which all other keys are derived. It is stored at `path`, wrapped by the
- * device key. Losing either makes the store unreadable.
+ * device key. Losing that file or the device key makes the store unreadable.
  * @throws AskeeError `store/damaged`, and whatever `unwrap` throws for another device key or a modified file
  */
 export async function openStoreKey(

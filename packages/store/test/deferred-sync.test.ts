@@ -22,7 +22,7 @@ function copied(path: string, name: string, ends: readonly string[]): string {
 }
 
 describe('deferred sync', () => {
-  it('STO-2 treats lost unsynced commits as damage unless the machine has rebooted', async () => {
+  it('STO-2 tolerates the loss of unsynced commits only if the machine has rebooted', async () => {
     const path = join(folder, 'notes.db')
     const database = openDatabase(path, SCHEMA, { key: KEY, late: true })
     const log = createDeferredSync(database)

@@ -87,7 +87,7 @@ describe('an encrypted database', () => {
     database.close()
   })
 
-  it('STO-1 reopens with its key, with temporary tables held in memory', () => {
+  it('STO-1 can be reopened with its key, and keeps temporary tables in memory', () => {
     const path = join(newFolder(), 'a.db')
     const database = openDatabase(path, SCHEMA, { key: KEY })
     fill(database)
@@ -132,7 +132,7 @@ describe('an encrypted database', () => {
     expect(() => openDatabase(path, SCHEMA, { key: KEY })).toThrow(path)
   })
 
-  it('STO-1 detects a flipped byte anywhere, even without a rollback record', () => {
+  it('STO-1 detects a flipped byte anywhere, even without a generations file', () => {
     const path = join(newFolder(), 'a.db')
     const database = openDatabase(path, SCHEMA, { key: KEY })
     fill(database, 20)
@@ -152,7 +152,7 @@ describe('an encrypted database', () => {
     }
   })
 
-  it('STO-2 stays usable after an older version has refused its newer schema', () => {
+  it('STO-2 stays usable after an older version of Askee has refused to open its newer schema', () => {
     const path = join(newFolder(), 'a.db')
     const newer = [...SCHEMA, { version: 2, sql: 'CREATE TABLE more (x INTEGER) STRICT' }]
     openDatabase(path, newer, { key: KEY }).close()
@@ -160,7 +160,7 @@ describe('an encrypted database', () => {
     openDatabase(path, newer, { key: KEY }).close()
   })
 
-  it('STO-1 does not encrypt or persist an in-memory database', () => {
+  it('STO-1 is neither encrypted nor written to disk if it is opened in memory', () => {
     const database = openDatabase(':memory:', SCHEMA, { key: KEY })
     fill(database)
     expect(count(database)).toBe(200)
@@ -223,7 +223,7 @@ describe('an existing plaintext database', () => {
     database.close()
   })
 
-  it('STO-2 resumes encryption after a crash', () => {
+  it('STO-2 is encrypted at the next open if a crash interrupted its encryption', () => {
     const path = newFolder()
     const file = join(path, 'a.db')
     plain(file)

@@ -216,7 +216,7 @@ describe('database rollback detection', () => {
     expect(thrownErrorCode(open)).toBe('store/rolled-back')
   })
 
-  it('STO-1 withdraws the acceptance of a restored file that belongs to another store', () => {
+  it('STO-1 can undo the acceptance of a restored database, which is then refused again', () => {
     const { path, generations, open } = newStore()
     const whole = openDatabase(`${path}.whole`, SCHEMA, { key: KEY, name: 'a.db' })
     whole.close()

@@ -17,9 +17,11 @@ import { createDatabaseCorruptionTester } from './support/one-database.ts'
 
 const folder = temporaryFolder()
 const work = join(folder, 'work')
-/** Every byte within this distance of a file's start or end is corrupted, which covers all headers. */
+/** The test corrupts, one at a time, every byte within this distance of a file's start or end. That covers all headers. */
 const EDGE_BYTES = 400
-/** How many bytes are corrupted in the rest of a larger file, where the same check protects every byte. */
+/**
+ * How many byte positions are corrupted in the middle of a large file. A sample suffices, because one check protects them all.
+ */
 const MIDDLE_POSITIONS = 500
 /** `ASKEE_FLIPS=all` flips every byte of every file, which is slow. */
 const ALL = process.env.ASKEE_FLIPS === 'all'

@@ -27,7 +27,7 @@ beforeAll(async () => {
   standings = await makeSnapshots(folder, 40)
 })
 
-/** Asserts that a corruption was reported with the file's name, unless it is harmless in that file. */
+/** Asserts that the store reported a corruption with the file's name, unless corrupting that file can be harmless. */
 function expectNamed(
   state: 'closed' | 'crashed',
   file: string,

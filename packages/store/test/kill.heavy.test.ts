@@ -6,7 +6,7 @@ const folder = temporaryFolder()
 
 // test/e2e/killed-writers.heavy.test.ts kills writers 500 times, together with the audit log.
 describe('kill -9', { timeout: 3_600_000 }, () => {
-  it('STO-2 leaves an intact database after 50 kills during encryption', async () => {
+  it('STO-2 leaves the database intact each of 50 times that it interrupts encryption', async () => {
     const { lost, interrupted } = await runEncryptionKillRounds(
       folder,
       await bundleProgramInto(folder, KILL_CHILD_PATH),

@@ -15,13 +15,13 @@ beforeAll(async () => {
 
 // kill.heavy.test.ts and test/e2e/killed-writers.heavy.test.ts run hundreds of rounds.
 describe('kill -9', { timeout: 600_000 }, () => {
-  it('STO-2 loses no acknowledged write in 8 kills', async () => {
+  it('STO-2 loses no acknowledged write when a writing process is killed 8 times', async () => {
     const { acknowledged, lost } = await runWriterKillRounds(folder, program, 8, Math.random)
     expect(lost).toEqual([])
     expect(acknowledged).toBeGreaterThan(10)
   })
 
-  it('STO-2 leaves an intact plaintext or encrypted database when killed during encryption', async () => {
+  it('STO-2 leaves an intact plaintext or encrypted database if it interrupts encryption', async () => {
     const { lost } = await runEncryptionKillRounds(folder, program, 2, Math.random)
     expect(lost).toEqual([])
   })

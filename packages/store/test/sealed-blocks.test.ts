@@ -228,7 +228,7 @@ describe('encrypted blocks', () => {
     expect([await swapped.get(digest), await swapped.readRange(other, 0, 9)]).toEqual([undefined, undefined])
   })
 
-  it('STO-1 are not returned from a byte range that was modified after verification', async () => {
+  it('STO-1 cannot be read in a byte range that was modified on disk after the block was verified', async () => {
     const directory = newFolder()
     const store = await open(directory)
     const digest = await store.put(block(1, 2 * CHUNK))
@@ -240,7 +240,7 @@ describe('encrypted blocks', () => {
     expect(await store.readRange(digest, CHUNK, 10)).toEqual(block(1, 10))
   })
 
-  it('STO-2 replace a damaged file from an earlier run when they are stored again', async () => {
+  it('STO-2 are repaired by storing them again if their file was damaged before a restart', async () => {
     const directory = newFolder()
     const digest = await (await open(directory)).put(block(1))
     const [path = ''] = files(directory)
@@ -265,7 +265,7 @@ describe('encrypted blocks', () => {
     }
   })
 
-  it('STO-1 are created from existing plaintext blocks at startup, except from damaged ones', async () => {
+  it('STO-1 replace the undamaged plaintext blocks at startup', async () => {
     const directory = newFolder()
     const plain = await open(directory, 2 ** 30, PLAIN)
     const text = utf8('in clear until now')
@@ -280,7 +280,7 @@ describe('encrypted blocks', () => {
     expect(store.size()).toBe(SMALL_BLOCK + store.diskBytes(CHUNK + 1) + 4096)
   })
 
-  it('CMP-9 stay within the storage limit across a restart that finds partial files', async () => {
+  it('CMP-9 stay within the storage limit after a restart with partly written files on disk', async () => {
     const directory = newFolder()
     const store = await open(directory, 3 * SMALL_BLOCK)
     const first = await store.put(block(1))

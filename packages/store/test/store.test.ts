@@ -156,7 +156,7 @@ describe('block store', () => {
     expect(turns).toBeGreaterThanOrEqual(size / 2 ** 20)
   })
 
-  it('CON-5 keeps a block indexed if deleting its file fails', async () => {
+  it('CON-5 keeps a block in its index if deleting its file fails', async () => {
     const directory = join(folder, 'stubborn')
     const store = await open(directory)
     const digest = await store.put(block(1, 100))

@@ -16,7 +16,7 @@ export interface ComplianceFinding {
     | 'compliance/erasure-overdue'
     | 'compliance/hold-missing'
   readonly rule: string
-  /** How many entries violate the rule. If an event is missing instead, it is 0, and `first` and `last` are null. */
+  /** How many entries violate the rule. If the violation is a missing event, `count` is 0 and `first` and `last` are null. */
   readonly count: number
   readonly first: number | null
   readonly last: number | null
@@ -28,7 +28,7 @@ export interface ComplianceCheckComponents extends YielderComponents {
   readonly database: Database
 }
 
-/** The action that logs a person's erasure request. The erasure also makes this event unreadable. */
+/** The `action` of the audit event that records a person's erasure request. The erasure also makes that event unreadable. */
 export const ERASURE_REQUESTED_ACTION = 'erasure.requested'
 
 interface CheckContext {
@@ -60,7 +60,7 @@ export async function checkCompliance(
   ]
 }
 
-/** Finds legal holds that were logged and never released, but are not in force. */
+/** Finds legal holds that are active according to the audit log, but not according to the database's table of holds. */
 async function missingHoldFindings(context: CheckContext): Promise<ComplianceFinding[]> {
   const tally = new Tally()
   for (const { index } of await findMissingHolds(context)) tally.add(index)
@@ -114,7 +114,7 @@ async function keptTooLong(
   })
 }
 
-/** Finds event contents removed before their minimum retention period, except under a right to erasure. */
+/** Finds event contents that were removed before their minimum retention period ended, unless a right to erasure allowed it. */
 async function removedTooEarly(
   { log, database, yielder }: CheckContext,
   profile: ComplianceProfile,
@@ -164,7 +164,7 @@ async function missingEvidence(
   return old.count === 0 ? [] : [missing(old, `older than ${rule.days} days and not cosigned`)]
 }
 
-/** Finds events whose required earlier event is missing. */
+/** Finds audit events that lack a required earlier event, such as the use of a consent that was never granted. */
 async function missingPrerequisites(
   { database, yielder }: CheckContext,
   { act, needs }: { act: string; needs: string },
@@ -192,7 +192,7 @@ async function notCosigned({ database, yielder }: CheckContext, since: Timestamp
   return tally
 }
 
-/** Finds erasure requests past their deadline. Erasure makes a request unreadable, so a readable one is still open. */
+/** Finds erasure requests past their deadline. Erasure also destroys the logged request, so a readable request is unfulfilled. */
 async function overdueErasures(
   { log, database, yielder }: CheckContext,
   { erasure }: ComplianceProfile,

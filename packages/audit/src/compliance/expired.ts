@@ -42,7 +42,7 @@ export async function* findExpiredContents(
   }
 }
 
-/** Returns `stated` if it is a valid region, and otherwise the default `region`. */
+/** Returns the region that an event names (`stated`) if it is valid, and otherwise the default `region`. */
 function regionOf(stated: unknown, region: Region): Region {
   const parsed = regionSchema.safeParse(stated)
   return parsed.success ? parsed.data : region

@@ -32,7 +32,8 @@ export function assertNoLegalHold(database: Database, tag: string): void {
 }
 
 /**
- * Checks that a legal hold can be released: it is active, or it was logged but its database row has disappeared.
+ * Checks that a legal hold can be released: it must be active, or recorded in the audit log although its database row has
+ * disappeared.
  * @throws AskeeError `audit/not-held`
  */
 export async function assertHoldReleasable(
@@ -82,7 +83,9 @@ export function withdrawHold(database: Database, hold: number): void {
   database.prepare('DELETE FROM audit_legal_holds WHERE number = ? AND held = ?').run(hold, UNWRITTEN)
 }
 
-/** Links legal holds to their log events where a crash prevented that. A hold without an event stays active. */
+/**
+ * Stores the missing log index of each legal hold whose creation a crash interrupted. A hold that was never logged stays active.
+ */
 export function relinkHoldsAfterCrash(log: AuditLog, database: Database): void {
   const crashed = database
     .prepare('SELECT number, subject FROM audit_legal_holds WHERE held = ?')
@@ -104,7 +107,7 @@ export function countHolds(database: Database): number {
   return count.pluck().get() as number
 }
 
-/** A legal hold that was logged and never released, but is not active because its row was tampered with. */
+/** A legal hold that should be active according to the audit log, but whose database row was deleted or changed. */
 interface MissingHold {
   /** The index of the log event that recorded the hold. */
   readonly index: number
@@ -112,7 +115,9 @@ interface MissingHold {
   readonly hold: number | undefined
 }
 
-/** Finds legal holds that were logged and never released but are not active, for one subject if `tag` is given. */
+/**
+ * Finds legal holds that are active according to the audit log but not in the database. `tag` limits the search to one subject.
+ */
 export async function findMissingHolds(
   { log, database, yielder }: { log: AuditLog; database: Database; yielder: EventLoopYielder },
   tag?: string,

@@ -1,7 +1,7 @@
 import { AskeeError, errorText, parse } from '@askee/core'
 import { z } from 'zod'
 
-/** The jurisdiction of the people whom an event concerns. It selects the retention rule. */
+/** The jurisdiction of the people whom an event concerns. It determines which retention rule applies to the event. */
 export const regionSchema = z.enum(['EU', 'US', 'other'])
 export type Region = z.output<typeof regionSchema>
 
@@ -24,7 +24,7 @@ const retentionSchema = z
     leastDays: days,
     /** Maximum number of days for which an event's content may be retained, or null for no limit. */
     mostDays: days.nullable(),
-    /** The legal basis of the retention periods. It says which periods are this project's own choice. */
+    /** The legal basis of the retention periods. The text also says which periods Askee's authors chose themselves. */
     source: text,
   })
   .refine(({ leastDays, mostDays }) => mostDays === null || leastDays <= mostDays, {
@@ -33,9 +33,9 @@ const retentionSchema = z
 export type RetentionRule = z.output<typeof retentionSchema>
 
 const evidenceSchema = z.discriminatedUnion('kind', [
-  /** Each event with the action `act` requires an earlier one about the same subject with the action `needs`. */
+  /** A rule that each event whose action is `act` must follow an event about the same subject whose action is `needs`. */
   z.strictObject({ kind: z.literal('before'), name, act: z.string(), needs: z.string(), source: text }),
-  /** Requires an event with the action `act` at least every `days` days, once the log is that old. */
+  /** A rule that an event whose action is `act` must occur at least every `days` days. Logs younger than that are exempt. */
   z.strictObject({ kind: z.literal('every'), name, act: z.string(), days: days.min(1), source: text }),
   /** Every entry older than `days` days must be covered by a cosigned checkpoint. */
   z.strictObject({ kind: z.literal('cosigned'), name, days: days.min(1), source: text }),
@@ -46,7 +46,7 @@ const profileSchema = z
   .strictObject({
     id: name,
     title: text,
-    /** The first rule that matches an action and region applies. */
+    /** The retention rules. The first one that matches an audit event's action and region applies. */
     retention: z.array(retentionSchema).min(1),
     evidence: z.array(evidenceSchema),
     /** The deadline for erasure requests, or null if there is no right to erasure. */

@@ -15,7 +15,7 @@ import { findExpiredContents } from './expired.ts'
 import { assertNoLegalHold, isUnderLegalHold } from './holds.ts'
 import type { ComplianceProfile, Region } from './profile.ts'
 
-/** The cost of destroying a key. It syncs to disk, so the cost is set high enough to always yield to the event loop. */
+/** The work units that `EventLoopYielder` counts for destroying a key. That syncs to disk, so the value always forces a yield. */
 const ERASE_UNITS = 1_000
 
 export interface RetentionComponents extends YielderComponents {
@@ -39,7 +39,7 @@ export interface PurgeResult {
 /** The outcome of an erasure. `contents` is the number of event contents that became unreadable. */
 export interface ErasureResult {
   readonly contents: number
-  /** The receipt of the last log event that lists the erased entries. */
+  /** Confirms that the erasure was logged. If it took several audit events, this refers to the last one. */
   readonly receipt: AuditReceipt
 }
 
@@ -189,7 +189,7 @@ export async function destroySubjectKey(
   return { contents, receipt }
 }
 
-/** Logs that a purge or erasure failed after its event `first` had been written. */
+/** Logs that a purge or erasure failed after it had been announced in the audit event `first`. */
 async function cancel(
   log: AuditLog,
   action: typeof PURGED_ACTION | typeof ERASED_ACTION,

@@ -48,8 +48,8 @@ export interface Retention {
    */
   erase(subject: string, reason: string): Promise<ErasureResult>
   /**
-   * Completes a purge or erasure that was logged but interrupted by a crash. Call it at startup. If it fails, `purge`
-   * and `erase` retry it before removing anything else.
+   * Completes a purge or erasure that was logged but interrupted by a crash. Call it at startup. If this call fails, `purge` and
+   * `erase` repeat it before removing anything else.
    * @returns whether there was anything to complete
    */
   resume(): Promise<boolean>

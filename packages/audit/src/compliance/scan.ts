@@ -6,7 +6,7 @@ import type { EventLoopYielder } from '../yielder.ts'
 
 /** Rows per query. */
 const PAGE = 128
-/** The cost of scanning one page of rows without decrypting, in the work units of `EventLoopYielder`. */
+/** The cost of scanning one page of rows without decrypting them, in the work units of `EventLoopYielder`. */
 const PAGE_UNITS = 8
 
 /** A row of the `audit_contents` table without its ciphertext. */
@@ -67,7 +67,10 @@ export async function* scanEntryRows(
   }
 }
 
-/** Returns the event at `index`, or why it is unreadable. Damage is returned, not thrown, so that scans continue. */
+/**
+ * Returns the event at `index`, or why it is unreadable. A damaged event gives `damaged` instead of throwing, so that a scan can
+ * continue.
+ */
 export function tryReadEvent(log: AuditLog, index: number): AuditEvent | 'erased' | 'purged' | 'damaged' {
   try {
     return log.read(index).event

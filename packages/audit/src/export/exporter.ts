@@ -28,7 +28,9 @@ const SUBJECT = 'audit-exports'
 const END_BYTES = 128 * 1024
 /** The cost of exporting one entry with its inclusion proof, in the work units of `EventLoopYielder`. */
 const ITEM_UNITS = 4
-/** How many buffers, of about 700 bytes each, are copied per work unit of `EventLoopYielder`. */
+/**
+ * When an export file is assembled, copying this many buffers (about 700 bytes each) counts as one unit for `EventLoopYielder`.
+ */
 const PARTS_PER_UNIT = 64
 
 export interface ExporterComponents extends YielderComponents {
@@ -56,8 +58,8 @@ export interface ExportRequest {
 export interface Exporter {
   /**
    * Builds an export file for `verifyExport` in memory, and logs the export with its digest. While a rollback or
-   * tampering alarm is open, the log cannot be signed, so an entry can be exported only if an earlier checkpoint covers
-   * it and any removal of its content.
+   * tampering alarm is open, the log cannot be signed, so only entries that an earlier checkpoint covers can be exported. If an
+   * entry's content was removed, that checkpoint must cover the removal event too.
    * @throws AskeeError `audit/export-range`, `audit/export-too-large`, `audit/export-reason`, `audit/export-held`
    */
   make(request: ExportRequest): Promise<Uint8Array>
@@ -130,7 +132,7 @@ async function make(components: ExporterComponents, request: ExportRequest): Pro
   return bytes
 }
 
-/** Builds an export file, hashing incrementally to keep each step short. */
+/** Builds an export file, hashing each item as it is added, so that no call blocks the event loop for long. */
 class ExportFile {
   readonly #parts: Uint8Array[] = []
   readonly #hash: Hashing = createHash('sha256')
@@ -194,11 +196,14 @@ interface CollectOptions {
   readonly content: ExportRequest['content']
   /** The number of entries that the last signed checkpoint covers. */
   readonly signedSize?: number
-  /** The error that prevents signing the entries from `signedSize` on. */
+  /** Why the log's newest entries, from index `signedSize` on, cannot be covered by a signed checkpoint. */
   readonly signError?: AskeeError
 }
 
-/** Reads the entries to export, without proofs. Call it before signing the checkpoint that must cover them. */
+/**
+ * Reads the entries to export, without their inclusion proofs. Call it before signing the export's checkpoint, so that the
+ * checkpoint covers all those entries.
+ */
 async function collect(
   components: ExporterComponents,
   { from, to, content, signedSize = Number.POSITIVE_INFINITY, signError }: CollectOptions,
@@ -306,7 +311,7 @@ function checkRequest(
   return { from, to: end }
 }
 
-/** The log events of earlier exports, oldest first. It goes back no further than the newest unreadable one. */
+/** The log events of earlier exports, oldest first. If one is unreadable, it and all older ones are left out. */
 async function previousExports(
   { log, database }: ExporterComponents,
   yielder: EventLoopYielder,

@@ -9,10 +9,12 @@ import { MAX_PROOF_HASHES } from '../merkle.ts'
 export const MAX_EXPORT_BYTES = 64 * 1024 * 1024
 /** Maximum number of entries per export file. That many take a few seconds to export or verify. */
 export const MAX_EXPORT_ENTRIES = 20_000
-/** Maximum number of earlier exports that an export file lists as its chain of custody. */
+/** Maximum number of earlier exports that an export file lists, to show who has exported the log before. */
 export const MAX_PREVIOUS_EXPORTS = 100
 export const MAX_EXPORT_REASON_LENGTH = 500
-/** Maximum number of items in a file: the entries, one removal event for each, and the earlier exports. */
+/**
+ * Maximum number of items in a file: the log entries, one purge or erasure event per entry, and the records of earlier exports.
+ */
 const MAX_ITEMS = 2 * MAX_EXPORT_ENTRIES + MAX_PREVIOUS_EXPORTS
 
 /** Domain separation string for an export's signature. */
@@ -21,7 +23,7 @@ export const EXPORT_SIGNATURE_DOMAIN = 'askee/audit/export/2'
 export const EXPORTED_ACTION = 'audit.exported'
 
 export const EXPORT_MAGIC_BYTES = utf8('askee audit export 2\n')
-/** Size of a frame header: type and length. */
+/** Size of the header (type and length) before each item and before the trailer of an export file. */
 const FRAME_BYTES = 5
 const ITEM = 0
 const END = 1
@@ -63,7 +65,9 @@ export const exportTrailerSchema = z.strictObject({
   to: position,
   /** This export's sequence number, starting at 1. */
   number: z.int().min(1),
-  /** How many exports just before this one have no inclusion proof, because an alarm prevented signing the log. */
+  /**
+   * How many of the latest earlier exports this file cannot prove to be in the log, because an alarm prevented a new checkpoint.
+   */
   unproven: z.int().min(1).optional(),
   /** Signed checkpoint with its cosignatures. */
   note: z.string().max(MAX_NOTE_CHARACTERS),
@@ -92,7 +96,7 @@ export function exportDigest(file: Uint8Array): string {
   return toHex(new Uint8Array(createHash('sha256').update(file).digest()))
 }
 
-/** Frames an item or the signed trailer. */
+/** Prefixes an export file's item or signed trailer with its type and length. */
 export function encodeExportFrame(kind: 'item' | 'end', body: Uint8Array): Uint8Array {
   const framed = new Uint8Array(FRAME_BYTES + body.byteLength)
   framed[0] = kind === 'item' ? ITEM : END
@@ -101,7 +105,7 @@ export function encodeExportFrame(kind: 'item' | 'end', body: Uint8Array): Uint8
   return framed
 }
 
-/** An export file split into its frames, which are not decoded yet. */
+/** An export file split into its items and its trailer, which are not decoded yet. */
 export interface ExportFrames {
   readonly items: readonly Uint8Array[]
   /** The signed trailer. */
@@ -111,7 +115,7 @@ export interface ExportFrames {
 }
 
 /**
- * Splits a file into its frames.
+ * Splits an export file into its items and its trailer, without decoding them.
  * @throws AskeeError `audit/export-too-large`, `audit/export-format`, `audit/export-truncated`
  */
 export function splitExportFrames(file: Uint8Array): ExportFrames {

@@ -35,7 +35,7 @@ import {
   splitExportFrames,
 } from './format.ts'
 
-/** Maximum size of the signed trailer with its envelope. */
+/** Maximum size of an export file's trailer, including its signature and encoding overhead. */
 const MAX_BODY_BYTES = 128 * 1024
 
 const envelopeSchema = z.strictObject({
@@ -59,7 +59,9 @@ export interface VerifiedExport {
   readonly to: number
   /** This export's sequence number, starting at 1. */
   readonly number: number
-  /** How many exports just before this one have no inclusion proof, because an alarm prevented signing the log. */
+  /**
+   * How many of the latest earlier exports this file cannot prove to be in the log, because an alarm prevented a new checkpoint.
+   */
   readonly unproven: number
   /** SHA-256 of the file, which the node's log also records. */
   readonly digest: string
@@ -81,7 +83,7 @@ export interface ExportedRemoval {
 /**
  * Verifies an export from its bytes alone:
  * - every entry is included under a checkpoint that the node signed, and none is missing
- * - every content matches its entry's commitment, or a purge or erasure event accounts for its absence
+ * - every content matches the hash in its entry, or a purge or erasure event accounts for its absence
  * - earlier exports form a chain
  * - the node signed the whole file
  * @param node the expected owner of the log; by default, the node that the file names
@@ -151,7 +153,7 @@ function parseTrailer(document: Uint8Array): { body: ExportTrailer; signer: stri
 
 const KINDS = ['entry', 'export', 'removal'] as const
 
-/** A decoded item of an export file. Its inclusion proof is dropped after checking, to save memory. */
+/** A decoded item of an export file. Only the result of checking its inclusion proof is kept, to save memory. */
 interface ReadItem {
   readonly index: number
   /** Whether the item's Merkle inclusion proof is valid. */
@@ -244,7 +246,10 @@ function readItem({ index, entry: bytes, content }: ExportItem): ExportedEntry |
   }
 }
 
-/** Parses the purge and erasure events among the exported `entries` and the `added` supporting items. */
+/**
+ * Parses the purge and erasure events among the requested `entries` and among `added`, the events that the exporter included to
+ * explain missing contents.
+ */
 function removalsOf(
   entries: readonly ExportedEntry[],
   added: readonly ExportedEntry[],
@@ -273,8 +278,8 @@ function removalsOf(
 }
 
 /**
- * Checks that a later purge or erasure event accounts for every unreadable content. Positions outside the exported
- * range are ignored, because an attacker could choose huge ones.
+ * Checks that a later purge or erasure event accounts for every unreadable content. Listed entry indexes outside the exported
+ * range are ignored, because an attacker could use huge indexes to exhaust memory.
  */
 function checkRemovedContents(
   { from, to }: ExportTrailer,
@@ -296,7 +301,7 @@ function checkRemovedContents(
   }
 }
 
-/** Checks the chain of custody: each earlier export refers to its predecessor, up to this one. */
+/** Checks that the log's exports form an unbroken chain: each export, including this one, must refer to the one before it. */
 function checkCustody(
   { number, unproven = 0 }: ExportTrailer,
   previous: readonly ExportedEntry[],

@@ -4,21 +4,21 @@ import { openCheckpoint } from '../checkpoint.ts'
 import type { AuditLog } from '../log.ts'
 import { LOG_LIFECYCLE_SUBJECT } from './log-start-store.ts'
 
-/** Maximum number of open alarms, so that peers cannot grow the table. One alarm already suspends the node. */
+/** Maximum number of open alarms, so that peers cannot grow the alarm table without limit. One is enough to block work. */
 const MAX_ALARMS = 32
 const ALARM = 'audit.alarm'
 
 /** Stable codes for evidence that this node's data was rolled back or modified. */
 export type AlarmCode =
-  /** A checkpoint of this log has more entries than the log. */
+  /** A signed checkpoint states more entries than the local log has. */
   | 'audit/rolled-back'
   /** The log does not match the root of one of its checkpoints. */
   | 'audit/forked'
-  /** A witness has a checkpoint of an earlier log of this node, of which this node has no record. */
+  /** A witness has a checkpoint that this node signed for a log that this node no longer knows about. */
   | 'audit/log-anew'
   /** A peer has proof that this log has two histories. */
   | 'audit/convicted'
-  /** A database is older than the state recorded in a checkpoint, or (`store/swapped`) was replaced by another. */
+  /** A database is older than the state recorded in a checkpoint. If it is a different database, the code is `store/swapped`. */
   | 'store/rolled-back'
   | 'store/swapped'
 
@@ -36,7 +36,7 @@ export interface Alarm {
 interface PendingAlarm {
   readonly log: string
   readonly alarm: Alarm
-  /** Whether the alarm is in the alarm table yet. `logged` tracks the separate write to the audit log. */
+  /** Whether the alarm has been written to the database's alarm table. The `logged` field tracks its write to the audit log. */
   isStored: boolean
   logged: 'no' | 'pending' | 'yes'
 }
@@ -53,7 +53,7 @@ interface AlarmsComponents {
  */
 export class AlarmStore {
   readonly #components: AlarmsComponents
-  /** Cache of the alarms of the log named `#cachedLog`, because they are polled every second. */
+  /** The open alarms of the log whose name is in `#cachedLog`. They are cached because callers poll them every second. */
   #open: Alarm[] = []
   #cachedLog: string | undefined
   readonly #unwritten: PendingAlarm[] = []
@@ -91,7 +91,7 @@ export class AlarmStore {
     return true
   }
 
-  /** Retries all pending writes. */
+  /** Retries writing the alarms that are not yet in the database or in the audit log. */
   settle(): void {
     for (const one of this.#unwritten) {
       this.#store(one)
@@ -164,7 +164,10 @@ export class AlarmStore {
   }
 }
 
-/** Whether two alarms are duplicates. One checkpoint can cause different codes as a rolled-back log grows again. */
+/**
+ * Whether two alarms are duplicates. Their codes may differ: as a rolled-back log grows again, the same checkpoint first shows a
+ * rollback and later a fork.
+ */
 function isSame(open: Alarm, alarm: Alarm): boolean {
   if (open.witness !== alarm.witness) return false
   if (open.note !== null && open.note === alarm.note) return true
@@ -177,7 +180,7 @@ function logOf({ note }: Alarm): string | undefined {
   return note === null ? undefined : openCheckpoint(note).log
 }
 
-/** Returns the content of the alarm event at `index` in an array, which is empty for other or unreadable events. */
+/** Returns `[content]` if the audit event at `index` is a readable alarm event, and `[]` otherwise. */
 function contentAt(log: AuditLog, index: number): AuditEvent['content'][] {
   try {
     const { entry, event } = log.read(index)

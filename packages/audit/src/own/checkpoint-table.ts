@@ -4,13 +4,13 @@ import { openCheckpoint, type SignedCheckpoint } from '../checkpoint.ts'
 
 const HOUR_MS = 3_600_000
 const DAY_MS = 86_400_000
-/** Beyond this age in days, at most two checkpoints are retained per thirty-day period. */
+/** Checkpoints older than this many days are thinned out to at most two per thirty-day period. */
 const DAYS_KEPT = 400
 const PERIOD_MS = 30 * DAY_MS
-/** Pruning retains the last cosigned checkpoint of this many of the most recent witnesses. */
+/** Pruning keeps the last checkpoint that each recent witness cosigned, for up to this many witnesses. */
 const WITNESSES_KEPT = 64
 
-/** Selects only recent cosignatures, to keep frequent queries fast. Other witnesses report their size on request. */
+/** Selects only the newest cosignatures, for speed. A witness that is left out can be asked which log size it last cosigned. */
 const RECENT_COSIGNATURES = 'SELECT size, witness FROM audit_cosignatures ORDER BY size DESC LIMIT 1000'
 
 export interface CheckpointRow {
@@ -95,7 +95,7 @@ export class CheckpointTable {
    * Deletes superseded checkpoints and returns their number. It retains:
    * - the newest checkpoint, and all from the last hour
    * - the last one cosigned by each of the `WITNESSES_KEPT` most recent witnesses
-   * - the last one and the last cosigned one of each UTC day, or of each thirty days beyond `DAYS_KEPT`
+   * - each UTC day's last checkpoint and last cosigned checkpoint (each thirty-day period's, if older than `DAYS_KEPT` days)
    */
   prune(now: Timestamp): number {
     const period = `CASE WHEN at >= ${now - DAYS_KEPT * DAY_MS} THEN at / ${DAY_MS} ELSE -1 - at / ${PERIOD_MS} END`

@@ -22,7 +22,7 @@ export interface LogHealthComponents {
 export interface LogHealth {
   /** The current log's alarms, oldest first. They stay open until the owner calls `accept`. */
   alarms(): readonly Alarm[]
-  /** Whether an alarm is open, in which case the node grants no consent, takes no work and requests no cosignatures. */
+  /** Whether an alarm is open, in which case the node grants no consent, takes no work and asks no witness to cosign. */
   isHeld(): boolean
   /** @throws AskeeError with the code of the first open alarm */
   assertGood(): void
@@ -41,7 +41,7 @@ export interface LogHealth {
   /** Raises an alarm because a peer proved that this log has two histories. */
   convicted(log: string, from: NodeId, text: string): void
   /**
-   * Clears the alarms at the owner's request, by starting a new log and declaring the disputed logs ended.
+   * Clears the alarms at the owner's request. It starts a new log, and declares that the logs that caused alarms have ended.
    * @throws AskeeError `audit/nothing-to-accept`, `audit/reason`
    */
   accept(reason: string): Promise<LogStartRecord>

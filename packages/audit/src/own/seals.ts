@@ -18,8 +18,8 @@ const sealSchema = z.strictObject({
 })
 
 /**
- * The signature that an audit key makes just before it is destroyed, over the log's root and the next key's ID. Anyone
- * who noted the key's ID can detect later changes to those entries, even by a thief of all current keys.
+ * The signature that an audit key makes just before it is destroyed, over the log's root hash and the next key's ID. Anyone who
+ * wrote down the signing key's ID can detect later changes to the signed entries, even if an attacker has all current keys.
  */
 export interface LogSeal {
   readonly node: NodeId

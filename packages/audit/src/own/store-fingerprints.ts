@@ -1,7 +1,7 @@
 import { AskeeError } from '@askee/core'
 import { assertNotRolledBack, type Database, type Fingerprint, fingerprint } from '@askee/store'
 
-/** The C2SP extension lines that record each database's fingerprint in a checkpoint. */
+/** Builds the extra checkpoint lines (C2SP extensions) that record each database's current state, for rollback detection. */
 export function storeFingerprintLines(databases: readonly Database[]): string[] {
   return databases.map((database) => {
     const { name, epoch, generation, digest } = fingerprint(database)
@@ -10,8 +10,8 @@ export function storeFingerprintLines(databases: readonly Database[]): string[] 
 }
 
 /**
- * Returns an error if a database is older than the fingerprint in a checkpoint's extension lines. Unrelated lines, and
- * those of databases that are not in `databases`, are ignored.
+ * Returns an error if a database is older than the fingerprint in a checkpoint's extension lines. It ignores lines that hold no
+ * fingerprint or name a database that is not in `databases`.
  */
 export function findStoreRollback(
   databases: readonly Database[],

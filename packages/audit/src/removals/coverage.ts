@@ -1,6 +1,6 @@
 import type { Removal } from './removal-event.ts'
 
-/** A growable bit set of log positions. */
+/** A growable bit set of log entry indexes. */
 export class PositionSet {
   #bits = new Uint8Array(1024)
 
@@ -25,8 +25,8 @@ type EffectiveRemoval = Exclude<Removal, { kind: 'cancelled' }>
 export class RemovalCoverage {
   readonly #covered = { purged: new PositionSet(), erased: new PositionSet() }
   /**
-   * The events of the newest purge or erasure. They are kept out of the bit sets while a later event can still cancel
-   * them.
+   * The events of the newest purge or erasure. They are not marked as removed yet, because a later event may still cancel that
+   * purge or erasure.
    */
   #newest: { index: number; removal: EffectiveRemoval }[] = []
   readonly #from: number

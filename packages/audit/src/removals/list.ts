@@ -31,7 +31,7 @@ export interface RemovalSummary {
   readonly because: string
   readonly count: number
   readonly positions: string
-  /** How many of the listed entries are still readable because the purge or erasure was interrupted. */
+  /** How many of the entries that should have been removed are still readable because the purge or erasure was interrupted. */
   readonly left: number
 }
 
@@ -49,7 +49,7 @@ export async function* scanRemovalEvents(
        ORDER BY idx LIMIT ${PAGE}`,
     )
     .pluck()
-  /** The events of the newest removal, buffered because a later event may cancel them. */
+  /** The audit events of the newest purge or erasure, held back because a later event may cancel them. */
   let newest: RemovalEvent[] = []
   let next = from
   for (;;) {

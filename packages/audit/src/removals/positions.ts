@@ -8,12 +8,12 @@ export interface PositionRange {
 
 /** Maximum number of entry indexes in one purge or erasure event, so that the list fits in the event's content. */
 export const MAX_POSITIONS_PER_EVENT = 500
-/** Maximum length of a formatted list: 15 digits and a comma for each position. */
+/** Maximum length of a list of entry indexes as text: 15 digits and a comma for each index. */
 const MAX_TEXT = 16 * MAX_POSITIONS_PER_EVENT
 const TEXT = /^\d{1,15}(-\d{1,15})?(,\d{1,15}(-\d{1,15})?)*$/
 
 /**
- * Formats positions as ranges: 1, 2, 3, 4 and 9 become `1-4,9`.
+ * Formats log entry indexes as ranges: 1, 2, 3, 4 and 9 become `1-4,9`.
  * @param positions 1 to 500 indexes in ascending order
  */
 export function formatPositions(positions: readonly number[]): string {
@@ -26,7 +26,7 @@ export function formatPositions(positions: readonly number[]): string {
   return formatRanges(ranges)
 }
 
-/** Formats ascending, non-adjacent ranges. */
+/** Formats ranges of entry indexes as text, such as `1-4,9`. The ranges must be ascending and must not touch. */
 export function formatRanges(ranges: readonly PositionRange[]): string {
   return ranges.map(({ first, last }) => (first === last ? `${first}` : `${first}-${last}`)).join(',')
 }

@@ -2,7 +2,7 @@ import { AskeeError, type AuditEvent, errorText, parse } from '@askee/core'
 import { z } from 'zod'
 import { countPositions, formatPositions, type PositionRange, parsePositions } from './positions.ts'
 
-/** The action logged when a retention rule deletes contents. */
+/** The `action` of the audit event that records the deletion of event contents under a retention rule. */
 export const PURGED_ACTION = 'audit.purged'
 /** The action logged when an erasure request destroys a subject's key. */
 export const ERASED_ACTION = 'audit.erased'
@@ -46,7 +46,8 @@ export function buildRemovalEventContent(
 }
 
 /**
- * Parses a purge or erasure event, which may list only entries before `index`. Returns undefined for other events.
+ * Parses the purge or erasure event at log index `index`, which must list only earlier entries. Returns undefined for any other
+ * kind of event.
  * @throws AskeeError `audit/removal`
  */
 export function parseRemoval(index: number, { action, outcome, content }: AuditEvent): Removal | undefined {
@@ -80,7 +81,7 @@ function checkedRanges(
   throw new AskeeError('audit/removal', 'its count, first and last do not match its positions')
 }
 
-/** The `audit.*` actions that concern a person, whose events are erased with that person's data. */
+/** The `audit.*` actions that concern a person. Events with these actions are erased together with that person's other data. */
 const PERSONAL_AUDIT_ACTIONS: ReadonlySet<string> = new Set(['audit.held', 'audit.released'])
 
 /** Whether a subject is reserved for the log's own records, such as removals and exports, and so cannot be erased. */

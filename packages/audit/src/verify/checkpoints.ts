@@ -5,7 +5,7 @@ import type { MerkleFrontier } from '../frontier.ts'
 import { SIGNATURE_CHECK_WORK_UNITS } from '../yielder.ts'
 import { type FindingCollector, MAX_FINDINGS } from './findings.ts'
 
-/** Maximum number of checkpoints per query, more than one page of log entries can have. */
+/** Maximum number of checkpoints read per query. It is enough for all checkpoints that fall within one page of log entries. */
 const MAX_AT_ONCE = 256
 
 interface Note {
@@ -23,7 +23,7 @@ export class CheckpointVerifier {
   /** Unchecked local checkpoints, in descending order of log size. */
   #own: Note[] = []
   #after = -1
-  /** The largest size at which the log matched a checkpoint. */
+  /** The number of entries in the newest checkpoint that has matched the log so far. */
   #trusted = 0
   #checked = 0
 
@@ -40,13 +40,13 @@ export class CheckpointVerifier {
     return this.#checked
   }
 
-  /** Loads the next local checkpoints, up to log size `size`. Call it again before the tree grows beyond that. */
+  /** Loads the next local checkpoints, up to log size `size`. Call it again before verifying entries beyond that size. */
   load(size: number): void {
     this.#own = (this.#select.all(this.#after, size) as Note[]).reverse()
     this.#after = size
   }
 
-  /** Compares the tree's root with the checkpoints of its current size, and returns the cost in work units. */
+  /** Compares the tree's root with every checkpoint of the same log size. Returns the work done, in `EventLoopYielder` units. */
   check(tree: MerkleFrontier): number {
     let units = 0
     for (let next = this.#own.at(-1); next?.size === tree.size; next = this.#own.at(-1)) {
@@ -69,7 +69,7 @@ export class CheckpointVerifier {
     return units
   }
 
-  /** Reports checkpoints beyond the end of the log. Call it last. */
+  /** Reports checkpoints that state more entries than the log has. Call it after the last entry has been verified. */
   end(tree: MerkleFrontier): void {
     const own = this.#select.all(tree.size, Number.MAX_SAFE_INTEGER) as Note[]
     const beyond = [

@@ -32,7 +32,7 @@ const UNEXPLAINED = {
 
 /**
  * Verifies event contents against the hashes in their log entries, and checks that a purge or erasure event accounts
- * for each unreadable one. It uses four bits per entry.
+ * for each unreadable one. It uses four bits of memory per entry.
  */
 export class ContentVerifier {
   readonly #vault: Vault

@@ -13,7 +13,7 @@ export interface VerificationFinding {
     | 'audit/content-missing'
     | 'audit/content-foreign'
     | 'audit/removal'
-  /** The inclusive range of affected entries. */
+  /** The index of the first affected entry. `to` is the index of the last. */
   readonly from: number
   readonly to: number
   readonly text: string

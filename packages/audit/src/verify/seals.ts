@@ -5,14 +5,14 @@ import { type LogSeal, verifyLogSeal } from '../own/seals.ts'
 import { SIGNATURE_CHECK_WORK_UNITS } from '../yielder.ts'
 import type { FindingCollector } from './findings.ts'
 
-/** The prefix of the log that seals prove unchanged. */
+/** The initial part of the audit log that is proven unchanged by the audit keys' signatures (seals). */
 export interface SealedLogPrefix {
   readonly size: number
   /** The time of the last seal in the chain, or null if there is none. */
   readonly at: Timestamp | null
   /**
-   * The ID of the audit key that should sign the next seal. If that is not the active key, the key was revoked or the
-   * log was rewritten after this point.
+   * The ID of the audit key that should sign the next seal. If another key is active, either this key was revoked or the log was
+   * rewritten after the last verified seal.
    */
   readonly next: string
 }
@@ -29,7 +29,7 @@ export class SealVerifier {
   /** Seals not yet checked, newest first. There is one per day. */
   readonly #waiting: Row[]
   readonly #good: LogSeal[] = []
-  /** The largest size at which the log matched a seal. */
+  /** The number of entries covered by the newest seal that has matched the log so far. */
   #trusted = 0
 
   constructor(database: Database, origin: NodeId, findings: FindingCollector) {
@@ -43,7 +43,7 @@ export class SealVerifier {
     return this.#good.length
   }
 
-  /** Compares the tree's root with the seals of its current size, and returns the cost in work units. */
+  /** Compares the tree's root with every seal of the same log size. Returns the work done, in `EventLoopYielder` units. */
   check(tree: MerkleFrontier): number {
     let units = 0
     for (let next = this.#waiting.at(-1); next?.size === tree.size; next = this.#waiting.at(-1)) {
@@ -54,7 +54,7 @@ export class SealVerifier {
     return units
   }
 
-  /** Reports seals beyond the end of the log. Call it last. */
+  /** Reports seals that cover more entries than the log has. Call it after the last entry has been verified. */
   end(tree: MerkleFrontier): void {
     const [last] = this.#waiting
     if (last === undefined) return

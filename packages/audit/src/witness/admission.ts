@@ -7,7 +7,7 @@ export const EVICTION_PROTECTION_AGE_MS: Milliseconds = DAY
 
 export interface WitnessedNode {
   readonly node: NodeId
-  /** When this node first and last cosigned one of its checkpoints. */
+  /** When this witness first cosigned a checkpoint of that node. `last` is the most recent time. */
   readonly first: Timestamp
   readonly last: Timestamp
 }
@@ -19,8 +19,8 @@ export type WitnessAdmission =
 /**
  * Decides whether a witness accepts a new node and, if its table is full, which node it evicts.
  * - Nodes for which `isProtected` is true are never evicted.
- * - A newcomer with a live consent may evict any other node.
- * - An unknown peer may evict only nodes witnessed for less than a day, so a Sybil flood evicts itself.
+ * - A new node that shares a live consent with the witness may evict any unprotected node.
+ * - An unknown peer may evict only nodes witnessed for less than a day, so mass-created identities evict only recent arrivals.
  * Among the candidates, the node witnessed for the shortest time is evicted.
  */
 export function decideWitnessAdmission(

@@ -30,12 +30,12 @@ import type { RollbackDetector } from './rollback-detector.ts'
 
 /** Minimum interval between checkpoints. None is signed if the log has not grown. */
 const SIGN_PERIOD_MS = 1_000
-/** Interval between cosignature requests. It exceeds the signing interval to spare the witnesses' machines. */
+/** Interval between cosignature requests. It is longer than the interval between checkpoints, to reduce the load on witnesses. */
 const COSIGN_PERIOD_MS = 10_000
 const PRUNE_PERIOD_MS = 3_600_000
 /** Target number of cosignatures, which allows for one witness being offline and one colluding with the owner. */
 const WITNESSES = 3
-/** Maximum number of peers contacted in one round. */
+/** Maximum number of peers that are asked to cosign in one round. */
 const ASKED_PER_ROUND = 8
 
 export interface CheckpointingComponents {
@@ -43,7 +43,7 @@ export interface CheckpointingComponents {
   readonly database: Database
   readonly beginnings: LogStartStore
   readonly standing: LogHealth
-  /** Compares the checkpoints that a peer has stored with this log, before that peer is asked to cosign. */
+  /** Checks that this node's log matches the checkpoints that a peer has stored of it, before that peer is asked to cosign. */
   readonly inquiry: RollbackDetector
   readonly identity: Identity
   readonly mesh: Mesh
@@ -93,7 +93,7 @@ class LogCheckpointing implements Checkpointing {
   readonly #components: CheckpointingComponents
   readonly #init: CheckpointingInit
   readonly #checkpoints: CheckpointTable
-  /** The peers whose stored checkpoints of this log have been checked against it since startup. */
+  /** The peers whose copies of this node's checkpoints have been compared with the local log since startup. */
   readonly #checkedPeers = new Set<NodeId>()
   #cancels: (() => void)[] = []
   #round: Promise<number> | undefined

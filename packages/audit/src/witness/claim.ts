@@ -16,7 +16,7 @@ const hash = z.instanceof(Uint8Array).refine((bytes) => bytes.byteLength === 32,
 
 const claimSchema = z.strictObject({
   note: z.string().max(MAX_WITNESSED_CHECKPOINT_LENGTH),
-  /** The log size of the last checkpoint that the witness is believed to have, or 0. */
+  /** The log size in the last checkpoint that the sender believes the witness has stored, or 0 if none. */
   from: z.int().min(0),
   /** The log's Merkle root at size `from`. */
   root: hash,

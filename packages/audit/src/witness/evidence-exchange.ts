@@ -16,7 +16,7 @@ import { EVIDENCE_LIMITS, EVIDENCE_PROTOCOL, evidenceResponseSchema } from './pr
 
 /** How many of the newest pieces of fork evidence are sent to a peer when it connects. */
 const PROOFS_PER_PEER = 8
-/** Interval at which fork evidence is resent to peers that did not accept it, for example while starting. */
+/** Interval at which fork evidence is resent to peers that did not accept it, for example because they were still starting. */
 const RETRY_MS = 30_000
 /** Maximum size of the set that remembers which evidence was sent to which peer. */
 const MAX_SENT = 10_000
@@ -33,8 +33,8 @@ export interface EvidenceExchangeInit {
 }
 
 /**
- * Exchanges fork evidence with connected peers, including the log's owner. Received evidence is verified from
- * its bytes alone, and forwarded if new so that it reaches the log's other witnesses.
+ * Exchanges fork evidence with connected peers, including the owner of the forked log. Received evidence is verified without any
+ * other data. New evidence is forwarded, so that it reaches the log's other witnesses.
  */
 export function createEvidenceExchange(
   { mesh, book, timers, logger }: EvidenceExchangeComponents,

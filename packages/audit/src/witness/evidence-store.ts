@@ -2,11 +2,11 @@ import { type Clock, type NodeId, type Timestamp, tokenBucket } from '@askee/cor
 import type { Database } from '@askee/store'
 import { type ForkEvidence, openEvidence } from './evidence.ts'
 
-/** Maximum number of stored proofs, of up to 16 KiB each. */
+/** Maximum number of stored pieces of fork evidence, each of up to 16 KiB. */
 const MAX_EVIDENCE = 1_000
 /**
- * Rate limit for fork evidence about nodes that this node has no relationship with. An attacker can create identities
- * and fork their logs, to waste disk and bandwidth with valid but irrelevant evidence.
+ * Rate limit for fork evidence about nodes that this node has no relationship with. Without it, an attacker could create many
+ * identities and fork their logs, to waste disk and bandwidth with valid but irrelevant evidence.
  */
 const UNRELATED_NODE_RATE = { burst: 10, perSecond: 1 / 60 }
 
@@ -34,7 +34,7 @@ export interface EvidenceStoreInit {
 export interface EvidenceStore {
   /** Stores verified evidence, and notifies listeners if it is new. */
   add(evidence: ForkEvidence, source: NodeId): 'new' | 'known' | 'full'
-  /** Whether there is fork evidence against this log. A node with four forked logs has all its logs distrusted. */
+  /** Whether there is fork evidence against this log. True for every log of a node that has forked four logs. */
   has(node: NodeId, log: string): boolean
   /** Stored evidence, newest first. */
   list(count?: number): StoredEvidence[]

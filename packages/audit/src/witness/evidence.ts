@@ -17,7 +17,9 @@ const note = z.string().max(MAX_WITNESSED_CHECKPOINT_LENGTH)
 const evidenceSchema = z.discriminatedUnion('kind', [
   /** Two signed checkpoints with the same log size but different roots. */
   z.strictObject({ v: z.literal(1), kind: z.literal('fork'), kept: note, received: note }),
-  /** A signed claim, with an invalid proof, that the log extends the witness's stored checkpoint `kept`. */
+  /**
+   * The log owner's signed claim that a new checkpoint extends the stored checkpoint `kept`, where the claim's proof is invalid.
+   */
   z.strictObject({
     v: z.literal(1),
     kind: z.literal('false-growth'),
@@ -91,7 +93,7 @@ function isFork(a: SignedCheckpoint, b: SignedCheckpoint): boolean {
   return a.size === b.size && !bytesEqual(a.root, b.root)
 }
 
-/** Whether a claim to extend the checkpoint `kept` misstates that checkpoint's root or has an invalid proof. */
+/** Whether a consistency claim that starts from the checkpoint `kept` gives a wrong root hash for `kept` or an invalid proof. */
 function isFalseClaim(kept: SignedCheckpoint, { from, root, proof, checkpoint }: ConsistencyClaim): boolean {
   if (from !== kept.size) return false
   if (!bytesEqual(root, kept.root)) return true

@@ -6,12 +6,12 @@ import { MAX_EVIDENCE_BYTES } from './evidence.ts'
 
 /** The protocol by which a node asks a witness to cosign its checkpoint. */
 export const WITNESS_PROTOCOL: ProtocolName = '/askee/audit/witness/2'
-/** The protocol by which a node asks a witness for the checkpoints that it has stored of that node's logs. */
+/** The protocol by which a node asks a witness for the witness's copies of that node's checkpoints. */
 export const STORED_CHECKPOINTS_PROTOCOL: ProtocolName = '/askee/audit/kept/1'
 /** The protocol by which peers send each other evidence of a forked audit log. */
 export const EVIDENCE_PROTOCOL: ProtocolName = '/askee/audit/evidence/1'
 
-/** Allowance for a document's signature and framing. */
+/** Extra bytes allowed for a signed document's signature and encoding overhead. */
 const ENVELOPE_BYTES = 512
 
 /** Maximum size of a witness request or response. It fits a checkpoint, a consistency proof and a log start record. */
@@ -60,7 +60,10 @@ export const witnessRequestSchema = z.strictObject({
 
 export const witnessResponseSchema = z.discriminatedUnion('state', [
   z.strictObject({ state: z.literal('cosigned'), line: z.string().max(1000) }),
-  /** The witness's last checkpoint of this node is not the one that was assumed. Retry with a proof from `note`. */
+  /**
+   * The witness has stored a different checkpoint than the sender assumed. The sender must retry with a proof that starts at
+   * `note`.
+   */
   z.strictObject({ state: z.literal('known'), size, note: z.string().max(MAX_WITNESSED_CHECKPOINT_LENGTH) }),
   /** The witness does not know this log: retry from size 0 with the start record. */
   z.strictObject({ state: z.literal('unknown') }),

@@ -58,17 +58,17 @@ export interface RollbackDetectorInit {
 }
 
 /**
- * Asks each peer that connects for the checkpoints that it has stored of this node's log, and compares them with the
- * local state. This is the only way to detect a rollback of the whole data directory (STO-1).
+ * When a peer connects, fetches that peer's copies of this node's checkpoints and compares them with the local state. This is the
+ * only way to detect a rollback of the whole data directory (STO-1).
  */
 export interface RollbackDetector extends Startable {
   /**
    * Whether the rollback check has finished with at least one peer since startup, by a response or by running out of
-   * attempts. It stays false without peers, but then no work arrives either.
+   * attempts. Without peers it stays false, which is harmless because no work can arrive.
    */
   isAnswered(): boolean
   /**
-   * Fetches the checkpoints that a peer has stored of this node's logs, and compares them with the local state.
+   * Fetches a peer's copies of this node's checkpoints, and compares them with the local state.
    * @returns whether the peer responded and its checkpoints match
    * @throws if the comparison fails, for example on a disk error; the peer is then queried again
    */

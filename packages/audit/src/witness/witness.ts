@@ -35,11 +35,11 @@ import { type WitnessedLog, WitnessedLogs } from './witnessed-logs.ts'
 
 /** Maximum number of witnessed nodes, at about 6 KiB of disk each. */
 const MAX_NODES = 5_000
-/** Shared rate limit for admitting unknown peers, since each costs a disk write. */
+/** Rate limit, over all unknown peers, for starting to witness a peer's log, which costs a disk write. */
 const NEWCOMER_RATE = { burst: 100, perSecond: 0.1 }
-/** Rate limit, over all peers, for the audit events that record a peer restarting or forking its log. */
+/** Rate limit, over all peers, for the audit events that record that a peer has started a new log or forked one. */
 const PEER_EVENT_RATE = { burst: 20, perSecond: 1 / 3_600 }
-/** How long a witness keeps a node's ended log before it may be evicted for a newer log of that node. */
+/** How long a witness keeps a node's ended log before that log may be evicted to make room for the node's newer logs. */
 const ENDED_LOG_RETENTION_MS = 90 * 86_400_000
 
 export interface WitnessComponents {
@@ -51,7 +51,7 @@ export interface WitnessComponents {
   readonly evidence: EvidenceStore
   /** Receives an audit event when a peer starts a new log or forks one. */
   readonly audit: AuditSink
-  /** Whether this node has a live consent with the given node, which is then never evicted from the witnessed nodes. */
+  /** Whether this node has a live consent with the given node. If so, the witness never evicts that node's checkpoints. */
   readonly isConsented?: (node: NodeId) => boolean
   readonly clock: Clock
   readonly logger: Logger
@@ -195,7 +195,7 @@ class LogWitness implements Witness {
     if (admission.evict !== null) this.#logs.remove(admission.evict)
   }
 
-  /** Checks that a node's new log has the same owner as its previous one, and makes room for it. */
+  /** Checks that a node's new log has the same owner as its previous log, and evicts an old log if the node is at its limit. */
   #replaceLog({ owner, node, log, reason }: LogStartRecord, logs: readonly WitnessedLog[]): void {
     const { clock } = this.#components
     const [last] = logs.flatMap(({ beginning: startRecord }) => startRecord ?? [])

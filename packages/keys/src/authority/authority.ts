@@ -49,8 +49,8 @@ export interface AuthorityComponents extends IssueComponents {
    */
   readonly keep: (state: AuthorityState, list: Uint8Array) => Promise<void>
   /**
-   * How long after its revocation a certificate may be dropped from a full revocation list. It must exceed the
-   * certificate's lifetime: use `NODE_REVOCATION_RETENTION` for nodes. By default nothing is dropped.
+   * When the revocation list is full, a certificate that was revoked at least this long ago may be dropped from it. This must
+   * exceed the certificate's lifetime: use `NODE_REVOCATION_RETENTION` for nodes. By default nothing is dropped.
    */
   readonly keepRevokedFor?: Milliseconds
 }

@@ -9,13 +9,13 @@ export const CAPABILITY_URI_PREFIX = 'askee:capability:'
 const HOUR = 3_600_000
 export const MIN_NODE_CERTIFICATE_HOURS = 24
 export const MAX_NODE_CERTIFICATE_HOURS = 72
-/** How long before its issuance a certificate's validity starts, to allow for clock skew. */
+/** A certificate becomes valid this long before it is issued, to allow for clock skew. */
 export const CERTIFICATE_BACKDATE_MS = 5 * 60_000
 export const MAX_NODE_CERTIFICATE_LIFETIME = MAX_NODE_CERTIFICATE_HOURS * HOUR + CERTIFICATE_BACKDATE_MS
-/** How long a revoked node certificate must stay listed: until one list after its expiry (RFC 5280, 3.3). */
+/** How long a revoked node certificate must stay on the revocation list: its maximum lifetime plus one day (RFC 5280, 3.3). */
 export const NODE_REVOCATION_RETENTION = MAX_NODE_CERTIFICATE_LIFETIME + 24 * HOUR
-/** How long a revocation list is valid, which limits what an attacker gains by withholding a newer one. */
+/** How long a revocation list is valid, which limits how long an attacker can hide a revocation by withholding newer lists. */
 export const REVOCATION_LIST_LIFETIME = 24 * HOUR
-/** Maximum number of entries in a revocation list. At 49 bytes each they fit in `MAX_REVOCATION_LIST_BYTES`. */
+/** Maximum number of entries in a revocation list. At 49 bytes each they fit within `MAX_REVOCATION_LIST_BYTES`. */
 export const MAX_REVOKED_CERTIFICATES = 20_000
 export const MAX_REVOCATION_LIST_BYTES = 1_048_576

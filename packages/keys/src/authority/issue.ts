@@ -35,9 +35,9 @@ export interface IssueComponents {
 
 const DAY = 86_400_000
 const ED25519_SPKI = fromHex('302a300506032b6570032100')
-/** Length of a serial number's random part, which hides how many were issued. RFC 5280 allows 20 bytes in all. */
+/** Length of a serial number's random part, which hides how many certificates were issued. RFC 5280 allows 20 bytes in all. */
 const SERIAL_RANDOM_BYTES = 10
-/** Length of the checksum that ends a serial number, which identifies the issuer and detects typos. */
+/** Length of the checksum at the end of a serial number. The checksum identifies the issuer and detects typos. */
 const SERIAL_CHECK_BYTES = 6
 
 interface CertificateTemplate {

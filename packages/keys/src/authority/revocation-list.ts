@@ -35,7 +35,7 @@ export interface RevokedCertificate {
 export interface RevocationList {
   /** The CRL number, which increases with every list and stays below 2^48. */
   readonly number: number
-  /** The start of the list's validity, rounded to seconds like `until`. */
+  /** When the revocation list becomes valid. This time and `until` are rounded to whole seconds. */
   readonly from: Timestamp
   readonly until: Timestamp
   readonly revoked: readonly RevokedCertificate[]

@@ -32,7 +32,7 @@ export type CertificateErrorCode =
   | 'certificate/intermediate-revoked'
   | 'certificate/capability'
 
-/** The trusted inputs for verifying a certificate. */
+/** The trusted root certificate and the revocation lists against which a node certificate is verified. */
 export interface TrustAnchors {
   /** The root certificate, obtained independently of the chain. */
   readonly root: Certificate
@@ -69,7 +69,7 @@ function refuse(code: CertificateErrorCode, text: string): never {
 
 /**
  * Verifies a node certificate up to the root: signatures, validity, constraints, both revocation lists, and that the
- * key matches the node ID. It fails closed without current lists.
+ * key matches the node ID. It rejects the certificate if a revocation list is out of date.
  * @param required a capability that the node must have
  * @throws AskeeError with a CertificateErrorCode
  */

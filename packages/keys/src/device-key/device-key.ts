@@ -1,6 +1,6 @@
 /**
  * This machine's key-encryption key, which wraps every secret on disk. The provider decides where it is kept: in a
- * file, in the system keychain, behind a passphrase or in a token.
+ * file, in the system keychain, behind a passphrase or in a hardware token.
  */
 export interface DeviceKey {
   readonly provider: 'software' | 'keychain' | 'passphrase' | 'pkcs11'

@@ -4,13 +4,13 @@ import { createInMemoryCipher, DEVICE_KEY_BYTES } from './memory-cipher.ts'
 import { deviceKeyFromCipher } from './wrapping.ts'
 
 export interface KeychainInit {
-  /** The keychain service name, one per installation. */
+  /** The service name of the keychain entry. Each installation has its own. */
   readonly service: string
   /** The keychain account name. If it is a path, it must be canonical, so that every spelling finds the same key. */
   readonly account: string
   /**
-   * Account names that earlier versions used. If `account` has no key, the first one found under these names is copied
-   * to it. The old entry is kept, because another installation may use it.
+   * Account names that earlier versions used. If `account` has no key, the first key found under these names is copied to
+   * `account`. The old entry is kept, because another installation may use it.
    */
   readonly formerAccounts?: readonly string[]
   readonly random: Random

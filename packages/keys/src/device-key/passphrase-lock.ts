@@ -8,11 +8,16 @@ import { deviceKeyFromCipher, WRAPPING_OVERHEAD } from './wrapping.ts'
 
 const derive = promisify(argon2)
 
-/** Argon2id memory cost. With `PASSES` it is over twice OWASP's minimum, about 0.2 s of CPU per guess. */
+/**
+ * Argon2id memory cost. Together with `PASSES` it is over twice OWASP's minimum, so each passphrase guess takes about 0.2 s of
+ * CPU.
+ */
 const MEMORY_KIB = 64 * 1024
 const PASSES = 3
 const LANES = 1
-/** The highest Argon2id memory cost that a file may ask for. More would stall startup for minutes. */
+/**
+ * The highest Argon2id memory cost that is accepted from an encrypted file's parameters. More would stall startup for minutes.
+ */
 const MAX_MEMORY_KIB = 1024 * 1024
 const MAX_PASSES = 16
 const SALT_BYTES = 16

@@ -17,8 +17,8 @@ export interface PassphraseInit {
 }
 
 /**
- * Opens or creates a passphrase-protected device key. The key itself is random, so changing the passphrase rewraps
- * nothing else.
+ * Opens or creates a passphrase-protected device key. The key itself is random, so changing the passphrase does not require
+ * rewrapping any secret.
  * @throws AskeeError `keys/wrong-passphrase`, `keys/device-key-file` when the file is damaged,
  * `keys/passphrase-size`
  */

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto'
 import { AskeeError, bytesEqual, concat, type Random, utf8 } from '@askee/core'
 import { type DeviceKey, MAX_SECRET_BYTES } from './device-key.ts'
 
-/** AES-256-GCM with a key that may be inside a token. `sealed` is the ciphertext followed by a 16-byte tag. */
+/** AES-256-GCM with a key that may be inside a hardware token. `sealed` is the ciphertext followed by a 16-byte tag. */
 export interface WrappingCipher {
   /** Eight bytes that identify the key without revealing it. */
   readonly keyId: Uint8Array
@@ -15,7 +15,7 @@ export interface WrappingCipher {
 const VERSION = 1
 export const KEY_ID_BYTES = 8
 const CONTEXT_ID_BYTES = 8
-/** Length of the random GCM nonce. NIST SP 800-38D, 8.2.2 allows 2^32 per key; a few dozen are used per day. */
+/** Length of the random GCM nonce. NIST SP 800-38D, 8.2.2 allows 2^32 random nonces per key; Askee uses a few dozen per day. */
 const NONCE_BYTES = 12
 export const TAG_BYTES = 16
 const HEADER_BYTES = 1 + KEY_ID_BYTES + CONTEXT_ID_BYTES + NONCE_BYTES

@@ -36,7 +36,7 @@ function fileName(use: string): string {
   return `chain.${use}`
 }
 
-/** Loads the stored chain of rotating keys for `empty.use`, with `empty.policy`. Undefined if none is stored. */
+/** Loads a stored key chain, or returns undefined if there is none. `empty` supplies the chain's purpose and rotation policy. */
 export async function loadChain(store: KeyStore, empty: ChainState): Promise<ChainState | undefined> {
   const bytes = await store.read(fileName(empty.use))
   if (bytes === undefined) return undefined
@@ -48,7 +48,9 @@ export async function loadChain(store: KeyStore, empty: ChainState): Promise<Cha
   }
 }
 
-/** Caps a key's lifetime at `activeFor`, because version 0.1.0 gave 90 days to some keys that now last one day. */
+/**
+ * Caps a key's lifetime at `activeFor`, because version 0.1.0 created some keys with a lifetime of 90 days instead of one day.
+ */
 function shortened(key: KeyRecord, activeFor: Milliseconds): KeyRecord {
   return { ...key, expires: Math.min(key.expires, key.notBefore + activeFor) }
 }

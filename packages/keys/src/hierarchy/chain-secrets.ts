@@ -20,8 +20,8 @@ export async function publicKeyFromSeed(use: RotatingKeyUse, seed: Uint8Array): 
 }
 
 /**
- * At startup, destroys stored secrets that belong to no key of the chain, as after a crash or rollback. Secrets of
- * retired keys are left to the state machine, because such a key may still have to sign for its successor.
+ * At startup, destroys stored secrets that belong to no key of the chain, which a crash or rollback can leave behind. Secrets of
+ * retired keys are kept for now, because a retired audit key may still have to sign its successor's ID.
  * @returns `lost` if the secret of a key that peers may use is missing
  */
 export async function reconcileSecrets(store: KeyStore, chain: ChainState): Promise<'whole' | 'lost'> {

@@ -10,7 +10,7 @@ export interface KeyRecord {
   readonly kid: string
   readonly publicKey: Uint8Array
   readonly state: KeyState
-  /** Peers may use the key from `notBefore` until just before `expires`. */
+  /** When peers may start to use the key. They may use it until just before `expires`. */
   readonly notBefore: Timestamp
   readonly expires: Timestamp
   /** The ID of the previous key in the chain. */
@@ -48,7 +48,7 @@ export interface ChainState {
 }
 
 export type ChainEvent =
-  /** Sent once after every start, so that effects that a crash interrupted are repeated. */
+  /** Sent once after every start, so that the state machine repeats any work that a crash interrupted. */
   | { readonly type: 'loaded'; readonly now: Timestamp }
   | { readonly type: 'tick'; readonly now: Timestamp }
   | {
@@ -68,7 +68,7 @@ export type ChainEffect =
   | ({ readonly type: 'make' } & PendingKey)
   | { readonly type: 'publish'; readonly kid: string }
   | { readonly type: 'revoke'; readonly revocation: RevocationRecord }
-  /** Destroy the secret, then report `secret-gone`. */
+  /** Tells the key ring to destroy this key's secret, and then to send the event `secret-gone`. */
   | { readonly type: 'destroy'; readonly kid: string }
 
 export function emptyChain(use: RotatingKeyUse, policy: RotationPolicy): ChainState {

@@ -14,7 +14,7 @@ const MAX_PUBLIC_KEY_BYTES = 133
 const MAX_KIDS = 64
 export const MAX_BUNDLE_BYTES = 1024
 export const MAX_REVOCATION_BYTES = 4096
-/** Maximum validity of a published key, so that no key outlives the record of its revocation. */
+/** Maximum validity of a published key, so that every revoked key expires before its revocation is forgotten. */
 const MAX_LIFETIME = 400 * 86_400_000
 
 const kidSchema = z.string().regex(/^[0-9a-f]{32}$/)
@@ -50,7 +50,7 @@ export type KeyBundle = z.output<typeof bundleSchema>
  */
 export type KeyRevocation = z.output<typeof revocationSchema>
 
-/** The key ID: 128 bits of a digest over the use and the public key. */
+/** The key ID: 128 bits of a digest of the key's purpose (`use`) and public key. */
 export function computeKeyId(use: KeyUse, publicKey: Uint8Array): string {
   const hash = createHash('sha256')
     .update(utf8(`askee/kid/1\0${use}\0`))

@@ -43,7 +43,9 @@ export interface KeyExchangeComponents {
   readonly peerKeys: PeerKeys
   /** Returns this node's own signed public keys and revocations, which are served to peers. */
   readonly documents: KeyRing['documents']
-  /** Revocations in the DHT. Without them, a node that missed the gossip must ask the revoking node itself. */
+  /**
+   * Access to key revocations in the DHT. Without it, a node that missed a gossiped revocation must ask the node that issued it.
+   */
   readonly records?: RevocationRecords
   readonly logger: Logger
 }
@@ -59,7 +61,10 @@ export interface KeyExchange extends Startable, KeyAnnouncer {
   fetch(node: NodeId, signal?: AbortSignal): Promise<void>
 }
 
-/** Creates the sending half of the key exchange, which the key ring needs before the full exchange can exist. */
+/**
+ * Creates the part of `KeyExchange` that gossips keys. It is separate because the key ring needs it, and the rest needs the key
+ * ring.
+ */
 export function createKeyAnnouncer({
   mesh,
   records,
@@ -90,7 +95,10 @@ export function createKeyExchange(components: KeyExchangeComponents): KeyExchang
   /** Revocation checks in progress, which concurrent callers share. */
   const checks = new Map<NodeId, Promise<void>>()
 
-  /** If due, looks for missed key revocations: at the node if it is connected, else in the DHT. Never throws. */
+  /**
+   * If a check is due, looks for key revocations by `node` that were missed: it asks `node` if connected, else the DHT. Never
+   * throws.
+   */
   const checkIfDue = (node: NodeId): Promise<void> => {
     const { records } = components
     const inProgress = checks.get(node)

@@ -38,7 +38,7 @@ import {
 } from './uses.ts'
 
 /**
- * Gossips this node's signed public keys and revocations. It may fail, because revocations are rebroadcast and keys are
+ * Gossips this node's signed public keys and revocations. Failures are harmless, because revocations are rebroadcast and keys are
  * fetched on demand.
  */
 export interface KeyAnnouncer {
@@ -55,7 +55,7 @@ export interface KeyRingComponents {
   readonly announcer: KeyAnnouncer
   /** Receives an event for every key that is published, revoked or destroyed. */
   readonly audit?: AuditSink
-  /** Called with the outgoing audit key just before it is destroyed, to sign the log and its successor's ID `next`. */
+  /** Called just before the old audit key `key` is destroyed, so that it can sign the audit log and the next key's ID, `next`. */
   readonly sealLog?: (key: Identity, next: string) => void
 }
 
@@ -69,7 +69,7 @@ export interface KeyRing extends Startable {
   /** The signed revocations and signed public keys (bundles) that peers currently need. */
   documents(): { readonly revocations: Uint8Array[]; readonly bundles: Uint8Array[] }
   /**
-   * The key pair that decrypts messages sealed to `kid`.
+   * The key pair that decrypts messages that were encrypted for the key with the ID `kid`.
    * @throws AskeeError `keys/unknown-key`, `keys/key-expired` after its grace period, `keys/key-revoked`
    */
   keyPair(use: SealingUse, kid: string): Promise<SealingKeyPair>
@@ -84,14 +84,14 @@ export interface KeyRing extends Startable {
    * secrets are destroyed. If a step fails, it still runs the others, then rejects with the first error.
    */
   emergency(reason: RevocationReason, uses?: readonly RotatingKeyUse[]): Promise<void>
-  /** Revokes the node's identity permanently. The caller must create a new one. */
+  /** Revokes the node's identity permanently. The caller must create a new identity. */
   revokeIdentity(reason: RevocationReason): Promise<void>
   /**
-   * Registers a listener for keys that are retired or revoked; the use `signing` stands for the node's identity. It is
-   * called before the key is destroyed. Returns a function that unsubscribes.
+   * Registers a listener that is called when a key is retired or revoked, before the key is destroyed. If `use` is `signing`, the
+   * key is the node's identity. Returns a function that unsubscribes.
    */
   onDead(listener: (use: KeyUse, kid: string) => void): () => void
-  /** Subscribes to keys that this process creates, before they are published. Returns a function that unsubscribes. */
+  /** Registers a listener that is called for each new key before the key is published. Returns a function that unsubscribes. */
   onMade(listener: (use: RotatingKeyUse, kid: string) => void): () => void
 }
 
@@ -113,7 +113,7 @@ class StoredKeyRing implements KeyRing {
   readonly #signers = new Map<string, Identity>()
   readonly #cancels: (() => void)[] = []
   readonly #queue = new SerialQueue()
-  /** The key chains whose last step partly failed and must be repeated at the next tick. */
+  /** The key chains whose last update partly failed, and which are retried at the next periodic check. */
   readonly #needsRetry = new Set<RotatingKeyUse>()
   readonly #listeners = new Set<(use: KeyUse, kid: string) => void>()
   readonly #createdListeners = new Set<(use: RotatingKeyUse, kid: string) => void>()
@@ -330,7 +330,10 @@ class StoredKeyRing implements KeyRing {
     }
   }
 
-  /** Seals the audit log with the outgoing audit key, unless it is revoked. A failure does not block the rotation. */
+  /**
+   * Signs the audit log with the audit key that is being replaced, unless that key is revoked. A failure does not block the
+   * rotation.
+   */
   async #sealLog(previous: string | null, next: string): Promise<void> {
     const key = this.#chains.get('audit')?.keys.find(({ kid }) => kid === previous)
     if (key === undefined || key.state === 'compromised') return

@@ -49,8 +49,8 @@ function after(step: Step, effects: readonly ChainEffect[]): Step {
 }
 
 /**
- * Advances every key to its state at `now`, and requests the next key if one is due. That request precedes any
- * destruction, because the outgoing key may have to sign for its successor.
+ * Advances every key to its state at `now`, and requests the next key if one is due. The new key is requested before any key is
+ * destroyed, because the old key may have to sign the new key's ID.
  */
 function settle(state: ChainState, now: Timestamp): Step {
   let keys = state.keys.map((key) => timed(expireIfFutureDated(key, state, now), state.policy.grace, now))
@@ -64,9 +64,7 @@ function settle(state: ChainState, now: Timestamp): Step {
   return { state: next, effects: [...makeEffects(next), ...effects] }
 }
 
-/**
- * Expires a key that was created while the clock was ahead, because peers would reject it and it would block rotation.
- */
+/** Expires a key that was created while the clock was ahead, because peers would reject that key and it would block rotation. */
 function expireIfFutureDated(key: KeyRecord, { policy }: ChainState, now: Timestamp): KeyRecord {
   const lead = key.state === 'pre-active' ? policy.lead : 0
   return key.notBefore > now + lead + CLOCK_SKEW ? { ...key, notBefore: now, expires: now } : key
@@ -79,7 +77,7 @@ function timed(key: KeyRecord, grace: number, now: Timestamp): KeyRecord {
   return key
 }
 
-/** Moves a superseded key into its grace period, or retires it at once if the policy has none. */
+/** Moves a superseded key into its grace period, or retires it at once if the rotation policy has no grace period. */
 function replaced(key: KeyRecord, { policy }: ChainState): KeyRecord {
   const last = move(key, 'grace')
   return policy.grace === 0 ? move(last, 'retired') : last

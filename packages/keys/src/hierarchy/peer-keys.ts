@@ -41,14 +41,14 @@ export interface PeerKeys {
   acceptRevocation(bytes: Uint8Array, from?: NodeId): boolean
   /**
    * Applies the revocation of a node's identity by its owner root. Any peer may deliver it.
-   * @param source `person` if the local user issued it, in which case revocations from the mesh cannot evict it
+   * @param source `person` if the local user issued it, in which case it is never evicted to make room for revocations from peers
    * @returns whether it was new
    * @throws AskeeError `keys/not-adopted`, `keys/revocation-forged`, `codec/*`, `signature/*`
    */
   acceptVoid(bytes: Uint8Array, source?: 'mesh' | 'person'): boolean
   /**
    * Restores revoked identities that this node verified before a restart.
-   * @param as their stored eviction tier, or `told` if the local user revoked them. By default the tier is recomputed
+   * @param as the list that they were stored in, or `told` if the local user revoked them. By default the list is chosen anew
    */
   recallVoid(nodes: Iterable<NodeId>, as?: RevocationTier | 'told'): void
   readonly voids: RevokedIdentities
@@ -89,8 +89,8 @@ type Peer = Map<RotatingKeyUse, Chain>
 /**
  * Creates the cache of peers' public keys.
  * @param maxNodes the limit on cached nodes, and also on revoked identities of unknown peers
- * @param isKnown whether the user has a relationship with a node or owner root, whose revocations then cannot be
- *   evicted by those of unknown peers
+ * @param isKnown whether the user has a relationship with a node or owner root, in which case its revocations are never evicted
+ *   to make room for those of unknown peers
  */
 export function createPeerKeys(
   clock: Clock,

@@ -33,7 +33,7 @@ export interface RevocationRecords {
   /** Schedules the next check of a node's revocations, according to the outcome of this one. */
   looked(node: NodeId, outcome: 'done' | 'failed'): void
   /**
-   * Fetches the unverified key revocations in a node's DHT record. Empty if there is no record.
+   * Fetches the key revocations in a node's DHT record, without verifying them. Empty if there is no record.
    * @throws AskeeError if the lookup fails or takes more than five seconds
    */
   find(node: NodeId): Promise<readonly Uint8Array[]>
@@ -46,7 +46,7 @@ const QUORUM = 1
 const MAX_VALUE_BYTES = 7000
 /** Maximum lifetime of the DHT record. A permanent identity revocation is therefore republished at each start. */
 const MAX_LIFETIME = 400 * 86_400_000
-/** Timeout of a DHT lookup, which visits about a dozen nodes while an outgoing message waits. */
+/** Timeout in milliseconds of a DHT lookup. A lookup visits about a dozen nodes, and delays the message that is being sent. */
 const FIND_TIMEOUT = 5000
 /** How often a node's revocations are checked. It equals the interval at which nodes rebroadcast them. */
 const CHECK_INTERVAL = 3_600_000

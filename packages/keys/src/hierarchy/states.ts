@@ -25,7 +25,7 @@ export function transitionNumber(from: KeyState, to: KeyState): number | undefin
   return found === undefined ? undefined : Number(found[0])
 }
 
-/** Whether a key in this state can decrypt. `pre-active` is included because peers' clocks may be ahead. */
+/** Whether a key in this state can decrypt. A `pre-active` key can, because a peer whose clock is ahead may already use it. */
 export function canDecryptInState(state: KeyState): boolean {
   return state === 'pre-active' || state === 'active' || state === 'grace'
 }

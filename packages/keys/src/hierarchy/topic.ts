@@ -8,7 +8,9 @@ export const KEYS_TOPIC: TopicName = '/askee/topic/keys/1'
 
 const ENVELOPE = 512
 export const MAX_ANNOUNCEMENT_BYTES = Math.max(MAX_BUNDLE_BYTES, MAX_REVOCATION_BYTES) + ENVELOPE
-/** Gossip messages per second per node. The burst fits two emergency revocations of all keys, eight messages each. */
+/**
+ * Allowed gossip messages per second per node. `AUTHOR_BURST` allows two emergency revocations of all keys (eight messages each).
+ */
 const AUTHOR_RATE = 0.05
 const AUTHOR_BURST = 20
 /** Expected messages per second on the topic, for 100,000 nodes that each rotate two encryption keys daily. */
@@ -35,8 +37,8 @@ export function decodeAnnouncement(bytes: Uint8Array): KeyAnnouncement {
 
 /**
  * The keys topic with its validation rules, to be declared when the mesh is created. Only a node may announce its
- * own keys, but anyone may relay a revocation by an owner root. Invalid signatures are rejected with a penalty;
- * expired and future-dated documents are ignored without one.
+ * own keys, but anyone may relay a revocation by an owner root. The sender is penalized for an invalid signature; expired and
+ * future-dated documents are merely ignored.
  */
 export function keyTopics(clock: Clock): ReadonlyMap<TopicName, TopicRules> {
   return new Map([

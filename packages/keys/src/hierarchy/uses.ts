@@ -25,7 +25,7 @@ export function isSigningUse(use: RotatingKeyUse): use is SigningUse {
 export interface RotationPolicy {
   /** How long peers may use a key for new messages. */
   readonly activeFor: Milliseconds
-  /** How long before its activation a successor is published, so that peers always have a valid key. */
+  /** The next key is published this long before it becomes active, so that peers always have a valid key. */
   readonly lead: Milliseconds
   /** How long after its expiry a key still decrypts messages in transit. */
   readonly grace: Milliseconds

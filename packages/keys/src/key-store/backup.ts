@@ -16,8 +16,8 @@ const contentSchema = z.strictObject({
 })
 
 /**
- * Encrypts the named secrets with a passphrase. Include only long-lived ones, such as identities and database keys:
- * a restored sealing key would defeat forward secrecy.
+ * Encrypts the named secrets with a passphrase. Include only long-lived secrets, such as identities and database keys: a restored
+ * message encryption key would defeat forward secrecy.
  * @returns the backup file of at most 64 KiB, to be kept away from this machine
  * @throws AskeeError `keys/backup-name` if a secret is missing, `keys/secret-size` if they are too large together,
  * `keys/passphrase-size`

@@ -33,8 +33,8 @@ export interface KeyStore {
   /** Returns the named Ed25519 identity, creating it if missing. */
   identity(name: string): Promise<Identity>
   /**
-   * Migrates a plaintext 32-byte seed of an earlier version: wraps it, reads it back and erases the file. It does
-   * nothing without that file, and resumes after a crash.
+   * Migrates a plaintext 32-byte seed that an earlier version left at `rawSeedPath`: stores the seed encrypted, verifies the copy
+   * and erases the file. It does nothing if the file is missing, and is safe to repeat after a crash.
    * @throws AskeeError `keys/identity-file` if the file is not a seed, `keys/migration-conflict` if a different one
    * is stored
    */

@@ -20,7 +20,9 @@ const certificateSchema = z.strictObject({ v: z.literal(1), node: nodeId, at: ti
 const identityRevocationSchema = z.strictObject({
   v: z.literal(1),
   node: nodeId,
-  /** The node's signed statement that this owner root may revoke it, so that verifiers need no prior knowledge. */
+  /**
+   * The node's signed statement that this owner root may revoke the node. It is embedded so that a verifier needs no other data.
+   */
   adoption: z.instanceof(Uint8Array).refine((bytes) => bytes.byteLength <= MAX_ADOPTION_BYTES),
   at: timestamp,
   reason: z.enum(['compromised', 'lost', 'ended']),
@@ -37,8 +39,8 @@ export interface IdentityRevocation {
 }
 
 /**
- * Signs an adoption: a node's statement that an owner root may revoke it. It cannot be withdrawn, because a thief of
- * the node's key could then withdraw it too.
+ * Signs an adoption: a node's statement that an owner root may revoke it. It cannot be withdrawn, because otherwise a thief of
+ * the node's key could withdraw it to escape revocation.
  */
 export function signAdoption(node: Identity, root: NodeId, at: Timestamp): Uint8Array {
   return signDocument(node, ADOPTION_DOMAIN, { v: 1, root, at })

@@ -33,7 +33,7 @@ export interface RevocationPublisherComponents {
   readonly logger: Logger
 }
 
-/** Stores and rebroadcasts the revocations that the local user issued, with an owner root, for lost nodes. */
+/** Stores and rebroadcasts the identity revocations that the local user signed with an owner root after losing a machine. */
 export interface RevocationPublisher extends Startable {
   /**
    * Applies, announces and stores a revocation. It resolves when the revocation and its audit event are on disk.
@@ -47,7 +47,10 @@ export interface RevocationPublisher extends Startable {
 export const PUBLISHED_REVOCATIONS_SECRET = 'identity-voids'
 /** How often each identity revocation is rebroadcast. */
 const REBROADCAST_INTERVAL = 3_600_000
-/** How many revocations are announced at startup. Gossip allows a burst of 20, and the node's own keys need eight. */
+/**
+ * How many revocations are announced at startup. The gossip rate limit allows 20 messages at once; the node's own keys need
+ * eight.
+ */
 const INITIAL_ANNOUNCEMENTS = 8
 const SIGNATURE_BYTES = 256
 const storedSchema = z.array(z.instanceof(Uint8Array)).max(MAX_LOCAL_REVOCATIONS)

@@ -1,8 +1,8 @@
 import { BoundedMap, type NodeId } from '@askee/core'
 
 /**
- * The eviction class of a revoked identity. `known` is for nodes that the user has a relationship with or revoked
- * locally. `strangers` is for all others, whose revocations anyone can create in bulk.
+ * Which of two size-limited lists holds a revoked identity. `known` is for nodes that the user has a relationship with or has
+ * revoked. `strangers` is for all others, because anyone can create and revoke identities in bulk.
  */
 export type RevocationTier = 'known' | 'strangers'
 
@@ -21,15 +21,16 @@ export interface RevokedIdentities {
 export interface RevokedIdentitySet extends RevokedIdentities {
   /**
    * Adds a revoked identity.
-   * @param as its eviction tier, or `told` if the local user revoked it, so that only later local revocations evict it
+   * @param as the list to add it to, or `told` if the local user revoked it, in which case only that user's later revocations can
+   *   evict it
    * @returns whether it was new
    */
   add(node: NodeId, as: RevocationTier | 'told'): boolean
 }
 
 /**
- * Creates a set of revoked identities with separate limits for known nodes and unknown peers, so that the latter can
- * evict only each other. The oldest entry is evicted first.
+ * Creates a set of revoked identities with separate limits for known nodes and unknown peers, so that unknown peers can never
+ * displace known nodes. The oldest entry is evicted first.
  */
 export function createRevokedIdentitySet(
   limits: Readonly<Record<RevocationTier, number>>,

@@ -14,7 +14,7 @@ export interface RevokedIdentityStoreComponents {
 
 /** The key store names under which the revoked identities of known nodes and of unknown peers are stored. */
 export const REVOKED_IDENTITY_SECRETS = { known: 'void-known', strangers: 'void-nodes' } as const
-/** How many revoked identities of unknown peers are stored. At 60 bytes each they fit in one secret of 64 KiB. */
+/** How many revoked identities of unknown peers are stored. At 60 bytes each they fit in one key store entry of 64 KiB. */
 const MAX_STRANGERS = 1000
 const MAX_BYTES = 65_536
 /** Minimum interval between writes during a flood of revocations by unknown peers. */
@@ -23,7 +23,7 @@ const strangersSchema = z.strictObject({
   v: z.literal(1),
   nodes: z.array(z.string().max(64)).max(MAX_STRANGERS),
 })
-/** The stored revoked identities of known nodes. Public keys take half the space of IDs in a key backup. */
+/** The stored revoked identities of known nodes. They are stored as public keys, which take half the space of node IDs. */
 const knownSchema = z.strictObject({
   v: z.literal(1),
   keys: z.array(z.instanceof(Uint8Array)).max(MAX_KNOWN_REVOKED),

@@ -201,7 +201,7 @@ function* choices(shares: readonly Share[], size: number): Generator<readonly Sh
   }
 }
 
-/** Finds forged shares by substituting each one into a set that is known to work. */
+/** Finds forged shares by swapping each share into `right`, a set that is known to recover the key. */
 async function wrongOf(shares: readonly Share[], right: readonly Share[]): Promise<number[]> {
   const wrong: number[] = []
   for (const [i, share] of shares.entries()) {

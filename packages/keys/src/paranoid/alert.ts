@@ -9,7 +9,7 @@ const MAX_ALERT_BYTES = 1024
 const alertSchema = z.strictObject({
   v: z.literal(1),
   action: z.enum(['enter', 'leave']),
-  /** The target node, so that an alert cannot be replayed to another. */
+  /** The node that the alert is meant for, so that it cannot be replayed to another node. */
   node: z.string().max(64),
   /** The alert's sequence number, which must be higher than that of every earlier alert. */
   sequence: z.number().int().min(1).max(Number.MAX_SAFE_INTEGER),

@@ -1,4 +1,7 @@
-/** Paranoid mode: two independent encryption layers and only critical conversations, switched by signed alerts. */
+/**
+ * Paranoid mode, in which messages are encrypted twice and only critical conversations continue. Signed alerts turn it on and
+ * off.
+ */
 export { type ParanoidAlert, signAlert, verifyAlert } from './alert.ts'
 export type { AlertErrorCode, ParanoidRules, ParanoidState } from './machine.ts'
 export { openSecureMessaging, type SecureMessaging, type SecureMessagingComponents } from './paranoid.ts'

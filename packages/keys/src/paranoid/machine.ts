@@ -6,17 +6,20 @@ export interface ParanoidRules {
   readonly self: NodeId
   readonly enterBy: readonly NodeId[]
   readonly leaveBy: readonly NodeId[]
-  /** Conversations that continue in paranoid mode. A name that ends with a slash is a prefix. */
+  /**
+   * The names of the conversations that continue in paranoid mode. A name that ends with a slash matches all names with that
+   * prefix.
+   */
   readonly critical: readonly string[]
 }
 
 export interface ParanoidState {
   readonly mode: 'normal' | 'paranoid'
-  /** When the mode began; 0 before any alert. */
+  /** When the current mode, normal or paranoid, began. 0 if no alert has ever been received. */
   readonly since: Timestamp
   /** The sequence number of the last accepted alert. */
   readonly sequence: number
-  /** Whether the emergency key rotation has completed. If not, it is repeated after a crash. */
+  /** Whether the emergency key rotation has completed. A rotation that is still `due` after a crash is repeated. */
   readonly rotation: 'due' | 'done'
 }
 

@@ -38,8 +38,8 @@ export interface SecureMessagingComponents {
 }
 
 /**
- * Seals and opens envelopes according to the current mode: one layer normally, and in paranoid mode two layers and
- * only critical conversations.
+ * Encrypts and decrypts envelopes according to the node's mode. Normal mode uses one encryption layer. Paranoid mode uses two,
+ * and allows only critical conversations.
  */
 export interface SecureMessaging {
   readonly mode: () => ParanoidState['mode']

@@ -10,7 +10,10 @@ export const MAX_ENVELOPE_BYTES = MAX_BODY_BYTES + OVERHEAD_BYTES
 
 /** Maximum difference between an envelope's timestamp and the local clock. */
 export const MAX_CLOCK_SKEW = 5 * 60_000
-/** Maximum time from an envelope's creation to its expiry. Older envelopes fail the clock skew check anyway. */
+/**
+ * Maximum time from an envelope's creation to its expiry. A longer lifetime is useless, because the timestamp check rejects old
+ * envelopes.
+ */
 export const MAX_ENVELOPE_LIFETIME = 10 * 60_000
 
 const SIGNATURE_DOMAIN = utf8('askee/envelope/1\0')

@@ -15,8 +15,8 @@ export type ErrorReply = z.output<typeof errorSchema>
 
 /**
  * Builds an encrypted reply with the error code of a rejected message. Returns undefined if the sender is not
- * authenticated or the message was itself an error reply. The reply has one encryption layer, because the second may be
- * what failed.
+ * authenticated or the message was itself an error reply. The reply has one encryption layer, because the second layer may have
+ * caused the error.
  */
 export async function sealErrorReply(sealer: Sealer, error: unknown): Promise<Uint8Array | undefined> {
   const sender =

@@ -14,8 +14,8 @@ import { p256FromSeed, p256Jwk } from '../p256.ts'
 
 /**
  * The HPKE (RFC 9180) primitives as synchronous node:crypto calls. The library's WebCrypto default needs about
- * twenty thread pool round trips per message, and its ChaCha20-Poly1305 is experimental in Node 24. A test checks
- * each primitive against the library's.
+ * twenty thread pool round trips per message, and its ChaCha20-Poly1305 is experimental in Node 24. A test compares each
+ * primitive with the library's implementation.
  */
 
 const TAG_BYTES = 16
@@ -25,7 +25,7 @@ const EMPTY = new Uint8Array(0)
 
 /**
  * HMAC-SHA-256 (RFC 2104) for keys of at most one block. It uses two one-shot hashes, which is three times faster than
- * `createHmac`, because every message needs nine HMACs.
+ * `createHmac`. That matters because every message needs nine HMACs.
  */
 function hmac(key: Uint8Array, data: Uint8Array): Uint8Array {
   if (key.byteLength > BLOCK_BYTES) throw new RangeError('expected a key of at most one block')

@@ -55,8 +55,9 @@ export interface EnvelopeOpenerComponents {
 }
 
 /**
- * How an envelope is protected against replay. `by-clock` checks its timestamp and the replay cache. `by-exchange`
- * skips the cache, which an attacker could fill, for messages that are bound to a challenge, as in a session handshake.
+ * How an envelope is protected against replay. `by-clock` checks its timestamp and the replay cache. `by-exchange` is for
+ * messages that a challenge already protects, such as those of a session handshake. It skips the cache, which an attacker could
+ * fill.
  */
 export type ReplayProtectionMode = 'by-clock' | 'by-exchange'
 

@@ -28,14 +28,17 @@ interface Sender {
   readonly conversations: Map<string, number>
   /** The earliest time at which one of this sender's cached messages expires. */
   nextSweep: Timestamp
-  /** When the sequence numbers can be forgotten, because any reordered message would then be rejected as too old. */
+  /**
+   * The time after which this sender's sequence numbers can be forgotten, because its earlier messages are then too old to
+   * accept.
+   */
   orderedUntil: Timestamp
 }
 
 /**
  * A bounded replay cache that also enforces message order in each conversation. Messages stay cached until they expire,
- * and setting the clock back does not make them acceptable again. A full cache rejects new messages. Eight senders can
- * fill it, so traffic that must survive a flood uses a session instead.
+ * and setting the clock back does not make them acceptable again. A full cache rejects new messages. Eight senders are enough to
+ * fill it, so traffic that must survive a flood uses encrypted sessions, which need no cache.
  */
 export class ReplayGuard {
   readonly #limits: ReplayGuardLimits
@@ -59,8 +62,8 @@ export class ReplayGuard {
   }
 
   /**
-   * Records a message, rejecting replays and reordering. Call it only for authenticated messages, with no await
-   * since the other checks.
+   * Records a message, rejecting replays and reordering. Call it only for authenticated messages, and do not await anything
+   * between the other checks and this call.
    * @throws AskeeError `envelope/replay`, `envelope/reordered`, `envelope/before-start`, `envelope/replay-memory`
    */
   claim(header: EnvelopeHeader, now: Timestamp): void {

@@ -44,7 +44,7 @@ export interface Sealer {
   seal(message: Message, layers?: EncryptionLayers): Promise<Uint8Array>
 }
 
-/** Maximum number of conversations whose last sequence number is cached. After eviction the clock supplies the next. */
+/** Maximum number of conversations whose last sequence number is cached. An evicted one continues from the current time. */
 const MAX_CONVERSATIONS = 4096
 /** Size of the cache of parsed public keys. */
 const MAX_KEYS = 256

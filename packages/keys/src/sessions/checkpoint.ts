@@ -41,8 +41,8 @@ export interface CheckpointWithDigests {
 }
 
 /**
- * The SHA-256 of an encrypted frame, which a session checkpoint covers. It is returned as a Latin-1 string, because a
- * session stores hundreds and byte arrays would take four times the memory.
+ * The SHA-256 of an encrypted session message, for use in session checkpoints. It is a Latin-1 string, because a session stores
+ * hundreds of digests and byte arrays would take four times the memory.
  */
 export function hashFrame(frame: Uint8Array): string {
   return hash('sha256', frame, 'binary')

@@ -1,6 +1,9 @@
 import { AskeeError, concat, fromUtf8, utf8 } from '@askee/core'
 
-/** The plaintext of a frame: u8 n | n bytes type | [u16 n | n bytes checkpoint | u16 n | n bytes leaves] | body */
+/**
+ * The plaintext of a session message. In this layout each `n` is a length, and the part in brackets is optional:
+ * u8 n | n bytes type | [u16 n | n bytes checkpoint | u16 n | n bytes leaves] | body
+ */
 export interface FrameContent {
   readonly typ: string
   readonly checkpoint: { readonly document: Uint8Array; readonly leaves: Uint8Array } | undefined
@@ -21,7 +24,7 @@ export function encodeContent({ typ, checkpoint, body }: FrameContent): Uint8Arr
 }
 
 /**
- * Parses the plaintext of a frame.
+ * Parses the plaintext of a session message.
  * @throws AskeeError `session/malformed`
  */
 export function readContent(frame: { readonly checkpoint: boolean }, content: Uint8Array): FrameContent {

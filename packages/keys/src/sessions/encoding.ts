@@ -3,7 +3,7 @@ import type { EncryptionLayers } from '../sealing/sealer.ts'
 import { encodeContent, type FrameContent, readContent } from './content.ts'
 import type { FrameKind } from './frame.ts'
 
-/** The header fields of a frame that an encoding may use. */
+/** The header fields of a session message that a `MessageEncoding` may depend on. */
 export interface FrameMetadata {
   readonly kind: FrameKind
   readonly seq: number
@@ -23,7 +23,7 @@ export interface MessageEncoding {
   readonly renewAfter: Milliseconds
 }
 
-/** The properties of a new session from which its encoding is chosen. */
+/** The properties of a new session from which the encoding of its messages is chosen. */
 export interface EncodingContext {
   readonly peer: NodeId
   readonly conv: string
@@ -35,7 +35,7 @@ export interface EncodingContext {
   readonly isMutual: boolean
 }
 
-/** Chooses the encoding of each session. If both sides have a selector, they must reach the same choice. */
+/** Chooses how a session's messages are encoded. If both peers use such a function, both must choose the same encoding. */
 export type EncodingSelector = (session: EncodingContext) => MessageEncoding
 
 /** The default encoding, which every agent supports. */

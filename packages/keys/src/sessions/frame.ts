@@ -1,8 +1,7 @@
 import { AskeeError, concat } from '@askee/core'
 
 /**
- * The kinds of session frame. A frame has a fixed big-endian layout, because a busy session parses thousands per
- * second:
+ * The kinds of session message. A message has a fixed big-endian layout, because a busy session parses thousands per second:
  * u8 version | u8 kind | u8 direction | u8 checkpoint | 16 session | u48 seq | u48 re | u48 ts | u32 life | u48
  * acked | u32 length | sealed
  * Everything before `sealed` is associated data.
@@ -10,7 +9,7 @@ import { AskeeError, concat } from '@askee/core'
 export const FRAME_KINDS = { request: 1, answer: 2, refusal: 3, flush: 4, flushed: 5 } as const
 export type FrameKind = (typeof FRAME_KINDS)[keyof typeof FRAME_KINDS]
 
-/** 0 for frames from the initiator, 1 for frames from the responder. */
+/** 0 for messages from the node that opened the session, 1 for messages from its peer. */
 export type FrameDirection = 0 | 1
 
 const VERSION = 1
@@ -27,19 +26,19 @@ export interface FrameHeader {
   readonly checkpoint: boolean
   /** The session ID in hexadecimal. */
   readonly sid: string
-  /** The frame's sequence number, which starts at 1 in each direction. */
+  /** The message's sequence number, which starts at 1 in each direction. */
   readonly seq: number
   /** For a response, the sequence number of its request; otherwise 0. */
   readonly re: number
   readonly ts: number
-  /** The frame's lifetime in milliseconds from `ts`. */
+  /** How many milliseconds after its timestamp `ts` the message expires. */
   readonly life: number
-  /** The highest sequence number of the peer's messages that a verified session checkpoint has covered. */
+  /** Acknowledges the peer's session checkpoints: the highest sequence number that a verified checkpoint has covered. */
   readonly acked: number
 }
 
 export interface Frame extends FrameHeader {
-  /** The whole frame; `header` and `sealed` are its two parts. */
+  /** The whole encoded message; `header` and `sealed` are its two parts. */
   readonly bytes: Uint8Array
   readonly header: Uint8Array
   readonly sealed: Uint8Array
@@ -66,7 +65,7 @@ export function joinFrame(header: Uint8Array, sealed: readonly Uint8Array[]): Ui
 }
 
 /**
- * Parses a frame header, with the length of the ciphertext that follows.
+ * Parses a session message's header, including the length of the ciphertext that follows.
  * @throws AskeeError `session/malformed`
  */
 export function readFrameHeader(bytes: Uint8Array): FrameHeader & { readonly sealedBytes: number } {
@@ -90,7 +89,7 @@ export function readFrameHeader(bytes: Uint8Array): FrameHeader & { readonly sea
 }
 
 /**
- * Parses a whole frame without decrypting it.
+ * Parses a whole session message without decrypting it.
  * @throws AskeeError `session/malformed`, `session/cut`
  */
 export function parseFrame(bytes: Uint8Array): Frame {

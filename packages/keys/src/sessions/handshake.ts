@@ -11,8 +11,8 @@ export const ACCEPT_MESSAGE_TYPE = 'session-accept/1'
 
 const SECRET_BYTES = 32
 /**
- * Length of the marker at the end of a handshake secret that signals support for negotiated encodings. An older agent's
- * random secret matches it with probability 2^-64.
+ * Length of the marker at the end of a handshake secret that signals support for negotiated encodings. An older agent's random
+ * secret ends with the marker by chance with probability 2^-64.
  */
 const MARKER_BYTES = 8
 const MARKER_DOMAIN = 'askee/session-forms/1\0'
@@ -29,7 +29,7 @@ const offer = {
 }
 const helloSchema = z.strictObject({
   ...offer,
-  /** `ask` makes the responder refetch the initiator's public keys first, because its cached copy is outdated. */
+  /** `ask` tells the responder that its cached copy of the initiator's public keys is outdated and must be fetched again. */
   keys: z.enum(['known', 'ask']),
 })
 const acceptSchema = z.strictObject({ ...offer, hello: bytes(32) })
@@ -48,8 +48,8 @@ export function createHandshakeSecrets(layers: EncryptionLayers, random: Random)
 }
 
 /**
- * Marks a handshake secret to signal support for negotiated encodings, leaving 192 random bits. Older peers see only
- * random bytes, as with the downgrade marker of TLS 1.3 (RFC 8446, 4.1.3).
+ * Replaces the end of a handshake secret with a marker that signals support for negotiated message encodings. 192 random bits
+ * remain. Older peers see only random bytes, as with the downgrade marker of TLS 1.3 (RFC 8446, 4.1.3).
  */
 export function withEncodingMarker(secrets: HandshakeSecrets, sid: string): HandshakeSecrets {
   const secret = Uint8Array.from(secrets.secret)

@@ -18,12 +18,12 @@ const MAX_COVERED_IN_ADVANCE = MAX_MESSAGES_PER_CHECKPOINT
 /** The session ends if a received message is not covered by a checkpoint within this time. */
 const MAX_WAIT: Milliseconds = 3 * CHECKPOINT_PERIOD
 
-/** Resolution of waiting times: messages within this interval share one timestamp. */
+/** Messages that start to wait for a checkpoint within this interval share one timestamp, which saves memory. */
 const MARK_PERIOD: Milliseconds = 1000
 
 /**
- * `waits` for an ordinary message, which a later session checkpoint must cover. `carries` for a message that only
- * delivers a checkpoint, which must not make another one due.
+ * A message's role in session checkpoints. `waits` marks an ordinary message, which a later checkpoint must cover. `carries`
+ * marks a message that only delivers a checkpoint, and so must not trigger another checkpoint.
  */
 export type MessageCheckpointRole = 'waits' | 'carries'
 
@@ -67,7 +67,7 @@ export class SentMessageDigests {
     this.#unacknowledged.add(this.#last, at)
   }
 
-  /** Forgets the messages up to `to`, which the peer acknowledged. Ignored if no sent checkpoint covers them. */
+  /** Forgets the messages up to `to`, which the peer acknowledged. Does nothing if no sent checkpoint covers them. */
   acknowledge(to: number): void {
     if (to < this.#first || to > this.#signedTo) return
     this.#leaves.splice(0, to - this.#first + 1)

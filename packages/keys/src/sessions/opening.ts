@@ -41,7 +41,7 @@ import { Session, type SessionInit } from './session.ts'
 export const SESSION_OPEN_PROTOCOL: ProtocolName = '/askee/session/open/1'
 export const MAX_HANDSHAKE_BYTES = 4096
 
-/** Handshake attempts: the first, and one retry each for a changed key on either side and for paranoid mode. */
+/** Maximum handshake attempts: the first, plus one retry each for a changed local key, a changed peer key, and paranoid mode. */
 const MAX_ATTEMPTS = 4
 
 export interface HandshakeComponents {
@@ -51,7 +51,7 @@ export interface HandshakeComponents {
   readonly random: Random
   /** Returns the service that seals and opens envelopes according to the node's mode, normal or paranoid. */
   readonly conversations: () => SecureMessaging
-  /** Seals error replies, bypassing the restrictions of paranoid mode. */
+  /** Signs and encrypts error replies, bypassing the restrictions of paranoid mode. */
   readonly sealer: Sealer
   readonly keyRing: Pick<KeyRing, 'keys'>
   readonly peerKeys: Pick<PeerKeys, 'current'>
@@ -63,7 +63,7 @@ export interface HandshakeComponents {
   readonly formOf?: EncodingSelector | undefined
 }
 
-/** Age limits of a session, which bound what stolen session keys reveal. */
+/** Age limits of a session, which limit how much traffic stolen session keys can decrypt. */
 export interface SessionAgeLimits {
   /** The age at which a replacement session is opened. The old session stays in use until the new one is ready. */
   readonly renewAfter: Milliseconds
@@ -72,8 +72,8 @@ export interface SessionAgeLimits {
 }
 
 /**
- * Conversation name suffix of the handshake's first message. The response uses another, because order is enforced per
- * conversation and both nodes may open sessions at once.
+ * The suffix of the conversation name in a handshake's first message. The response uses a different suffix, because message order
+ * is enforced per conversation and both nodes may open sessions at once.
  */
 const OPEN = '/open'
 const ACCEPT = '/accept'
@@ -264,7 +264,7 @@ function createOwnSecrets(
 }
 
 /**
- * Builds the session after a handshake.
+ * Builds the session from a completed handshake.
  * @param secret the peer's handshake secret
  */
 function buildSession(

@@ -1,8 +1,8 @@
 import { AskeeError } from '@askee/core'
 
 /**
- * A sliding anti-replay window, after RFC 4303, 3.4.3. It accepts each sequence once and rejects everything behind
- * the window. A size of 0 enforces strict order.
+ * A sliding anti-replay window, after RFC 4303, 3.4.3. It accepts each sequence number once and rejects numbers that are older
+ * than the window. A size of 0 enforces strict order.
  */
 export class ReplayWindow {
   readonly #size: number

@@ -30,7 +30,7 @@ export interface SessionContext {
   readonly layers: EncryptionLayers
   readonly initiator: NodeId
   readonly responder: NodeId
-  /** The ID of the initiator's public key to which the responder's handshake envelope was encrypted. */
+  /** The ID of the initiator's public key, with which the responder encrypted its handshake message. */
   readonly initiatorKid: string
   readonly responderKid: string
   /** SHA-256 over the digests of both handshake envelopes. */

@@ -23,7 +23,9 @@ const DEFAULT_RESPONSE_BYTES = 1024 * 1024
 const MAX_REFUSAL_BYTES = 256
 /** The error code for a request that was handled but whose session ended before the response could be encrypted. */
 const RESPONSE_LOST = 'session/answer-lost'
-/** Matches the error codes that mean that the peer no longer has the session. Other codes concern one message. */
+/**
+ * Matches the error codes that mean that the peer no longer has the session. Any other code means that only one message failed.
+ */
 const SESSION_GONE =
   /^session\/(?:unknown|wrong-peer|ended|unreadable|unsigned|unusual|checkpoint-[a-z]+|answer-lost)$/
 
@@ -31,7 +33,7 @@ const REQUESTS = [FRAME_KINDS.request]
 const RESPONSES = [FRAME_KINDS.answer, FRAME_KINDS.refusal]
 
 const refusalSchema = z.strictObject({
-  /** Whether the protocol's handler rejected the request, or the session did before the handler saw it. */
+  /** Who rejected the request: the protocol's handler, or the session layer before the handler saw the request. */
   origin: z.enum(['handler', 'session']),
   code: z.string().refine(isErrorCode),
 })
@@ -44,7 +46,7 @@ export interface SealedMeshComponents {
 }
 
 export interface SealedMeshInit {
-  /** The name of the conversation whose sessions carry `protocols`. */
+  /** The conversation name of the encrypted sessions in which the requests of `protocols` are sent. */
   readonly conv: string
   readonly protocols: readonly ProtocolName[]
 }

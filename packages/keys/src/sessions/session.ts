@@ -58,7 +58,7 @@ export type SessionErrorCode =
   | 'session/checkpoint-gap'
   | 'session/checkpoint-mismatch'
 
-/** Maximum number of messages per direction and key, far below the limits of AES-GCM. */
+/** Maximum number of messages that one session key may encrypt, far below the safe limit of AES-GCM. */
 const MAX_MESSAGES = 2 ** 20
 
 export interface SessionInit {
@@ -153,7 +153,7 @@ export class Session {
     return this.#age >= renewAfter || this.#seq >= MAX_MESSAGES / 2
   }
 
-  /** Whether a session checkpoint is due in either direction and no ordinary message has carried it. */
+  /** Whether a session checkpoint is due in either direction and must be exchanged in a message of its own. */
   get wantsFlush(): boolean {
     const at = this.#clock.monotonic()
     return this.#sent.isUnacknowledged(at) || this.#received.isDue(at)
@@ -215,7 +215,7 @@ export class Session {
   }
 
   /**
-   * Decrypts a frame. If that fails, the sender is not authenticated and must receive nothing but the error code.
+   * Decrypts a received message. If that fails, the sender is unauthenticated, so reply with nothing but the error code.
    * @throws AskeeError `session/ended`, `session/direction`, `session/unreadable`
    */
   decrypt(frame: Frame): Uint8Array {
@@ -253,8 +253,8 @@ export class Session {
   }
 
   /**
-   * The larger of the wall-clock and monotonic ages, so that neither setting the clock back nor suspending extends
-   * the session.
+   * The session's age by the wall clock or the monotonic clock, whichever is larger, so that neither setting the clock back nor
+   * system sleep extends the session.
    */
   get #age(): Milliseconds {
     const { wall, monotonic } = this.#began

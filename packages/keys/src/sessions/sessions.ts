@@ -26,7 +26,10 @@ import { SESSION_LIMITS, type SessionLimits, SessionTable } from './table.ts'
 /** The protocol for exchanging session checkpoints when there are no ordinary messages to carry them. */
 export const SESSION_CHECKPOINT_PROTOCOL: ProtocolName = '/askee/session/checkpoint/1'
 
-/** Upper bound for what a frame adds to its body: header, tags, type, and a checkpoint with its message digests. */
+/**
+ * Upper bound for the bytes that a session message adds to its body: header, tags, type, and a checkpoint with its message
+ * digests.
+ */
 export const FRAME_OVERHEAD_BYTES = 10_240
 
 const OPEN_LIMITS: ProtocolLimits = {
@@ -86,7 +89,7 @@ export interface Sessions extends Startable {
    */
   to(peer: NodeId, conv: string, signal?: AbortSignal): Promise<Session>
   /**
-   * Looks up the session of a received frame.
+   * Looks up the session that a received message belongs to.
    * @throws AskeeError `session/unknown`, `session/wrong-peer`
    */
   find(sid: string, from: NodeId): Session
@@ -210,7 +213,7 @@ class SessionManager implements Sessions {
     return opening
   }
 
-  /** Stores a new session. Throws if it has only one encryption layer and paranoid mode began during its handshake. */
+  /** Stores a new session. Throws if paranoid mode began during the handshake and the session has only one encryption layer. */
   #add(session: Session): void {
     if (this.#components.conversations().mode() === 'paranoid' && session.layers === 'single') {
       throw new AskeeError('paranoid/single-layer', 'this node accepts only messages with two layers')
@@ -259,7 +262,7 @@ class SessionManager implements Sessions {
   }
 }
 
-/** Whether `use` is the purpose of second-layer keys and the session has two encryption layers. */
+/** Whether the session has a second encryption layer and `use` names the keys of that layer (`sealing-inner`). */
 function isInner(use: KeyUse, { layers }: Session): boolean {
   return use === 'sealing-inner' && layers === 'double'
 }

@@ -23,8 +23,8 @@ export const SESSION_LIMITS: SessionLimits = {
 }
 
 /**
- * Eviction priority of a session, by who opened it: an unknown peer, a known peer or this node. Priorities have
- * separate quotas, because an attacker can create any number of identities.
+ * The priority of a session, by who opened it: an unknown peer (evicted first), a known peer or this node. Each priority has its
+ * own quota, because an attacker can create any number of identities.
  */
 const RANKS = { stranger: 0, known: 1, own: 2 } as const
 type Rank = (typeof RANKS)[keyof typeof RANKS]
@@ -124,9 +124,9 @@ export class SessionTable {
   }
 
   /**
-   * If the quota for priority `shared` and below is full, evicts a session for a newcomer of priority `rank`: an idle
-   * session of no higher priority, or any session of an unknown peer if the newcomer outranks it. Active sessions are
-   * never evicted for equals, or an attacker with many identities could end them all.
+   * Makes room for a new session of priority `rank` if the quota for priorities up to `shared` is full. It evicts an idle session
+   * of at most that priority or, if `rank` is higher than that of unknown peers, any session of an unknown peer. An active
+   * session is never evicted for one of equal priority, because an attacker with many identities could then end all sessions.
    */
   #evictWithin(shared: Rank, rank: Rank): void {
     const slots = Math.max(1, Math.floor(this.#limits.sessions * SHARES[shared]))

@@ -59,7 +59,7 @@ export function deviceKeyAcceptance(
       expect(Buffer.from(a).includes(Buffer.from(secret))).toBe(false)
     })
 
-    it(`KEY-2 ${provider}: opens the same key again for the same name only`, async () => {
+    it(`KEY-2 ${provider}: gives the same key for the same name, and a different key for another name`, async () => {
       const wrapped = await key.wrap(SECRET, CONTEXT)
       const again = await home.open('one')
       expect(await again.unwrap(wrapped, CONTEXT)).toEqual(SECRET)

@@ -1,4 +1,4 @@
-/** Contract test suites for adapters of this package's ports. */
+/** Contract test suites that every device key provider must pass. */
 
 export * from './deprecated.ts'
 export { type DeviceKeyTestFixture, deviceKeyAcceptance } from './device-key-acceptance.ts'

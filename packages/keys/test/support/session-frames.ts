@@ -19,7 +19,7 @@ export const MINUTE = 60_000
 export const TEST_START_TIME = 1_700_000_000_000
 export const TEST_MESSAGE_TYPE = 'text/1'
 
-/** Decrypts and accepts a frame: a request if the session is the responder, and otherwise a response. */
+/** Decrypts and validates a session message. The responder's side expects a request, and the initiator's side a response. */
 export function receiveFrame(session: Session, bytes: Uint8Array): OpenedFrame {
   const kinds = session.role === 'responder' ? [FRAME_KINDS.request] : [FRAME_KINDS.answer]
   return receiveFrameOfKinds(session, bytes, kinds)
@@ -57,14 +57,14 @@ export function thrownErrorCode(work: () => unknown): string {
   }
 }
 
-/** The frame with a modified header and its original ciphertext. */
+/** Returns a copy of a session message with a modified header and unchanged ciphertext. */
 export function alterFrameHeader(bytes: Uint8Array, change: Partial<FrameHeader>): Uint8Array {
   const { sealedBytes, ...header } = readFrameHeader(bytes)
   const encoded = encodeFrameHeader({ ...header, ...change }, sealedBytes)
   return joinFrame(encoded, [bytes.subarray(FRAME_HEADER_BYTES)])
 }
 
-/** Builds a frame with any header and content, as a malicious initiator with the session keys could. */
+/** Builds a session message with any header and content, as a malicious initiator with the session keys could. */
 export function forgeFrame(
   { a, keys }: SessionPair,
   change: Partial<FrameHeader>,

@@ -91,7 +91,7 @@ export function recordTraffic(seen: string[]): (mesh: Mesh) => Mesh {
     })
 }
 
-/** Lets a test intercept the next request in place of the peer. */
+/** Lets a test answer a node's next request itself, so that the request does not reach the peer. */
 export function createRequestInterceptor(): { wrap: (mesh: Mesh) => Mesh; next?: Mesh['request'] } {
   const one: { wrap: (mesh: Mesh) => Mesh; next?: Mesh['request'] } = {
     wrap: (mesh) =>

@@ -77,11 +77,11 @@ export interface SessionNodeInit {
   readonly logger?: Logger
   readonly isKnown?: (peer: NodeId) => boolean
   readonly formOf?: (self: NodeId) => EncodingSelector
-  /** Wraps the mesh below the encryption layer. */
+  /** Wraps the node's underlying mesh, so that a test can see or change the encrypted traffic. */
   wrap?(mesh: Mesh): Mesh
 }
 
-/** A node with everything that encrypted sessions need, on any mesh. */
+/** Starts a test node on the given mesh, with the keys and services that encrypted sessions need. */
 export async function startSessionNode(
   parts: Clock & Timers,
   makeMesh: (identity: Identity, topics: ReadonlyMap<TopicName, TopicRules>) => Mesh,

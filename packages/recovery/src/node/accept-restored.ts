@@ -21,8 +21,8 @@ import { checkDatabase, createVault, lockDirectory, openDatabase } from '@askee/
 export interface DatabaseFinding {
   readonly name: string
   /**
-   * How it differs. `plain`: it is not encrypted. `unknown`: no generation is recorded for it. `changed`: its
-   * generation is current, but it was modified after it was closed.
+   * How the database or folder differs from its recorded state. `plain`: it is not encrypted. `unknown`: no generation is
+   * recorded for it. `changed`: its generation is current, but it was modified after it was closed.
    */
   readonly finding: 'older' | 'unknown' | 'missing' | 'plain' | 'changed'
 }
@@ -43,7 +43,7 @@ export interface AcceptedState {
   readonly suspended: readonly string[]
 }
 
-/** The reason for the restore that is published to peers. The user's own reason stays on this machine. */
+/** The fixed explanation that peers receive after a restore. The reason that the user typed stays on this machine. */
 const PUBLIC_REASON = 'its owner restored older databases'
 
 /**
@@ -123,12 +123,12 @@ async function acceptWith(
   }
 }
 
-/** Whether the agent records this database's generation with a delay (the `late` option of `openDatabase`). */
+/** Whether the agent opens this database with the `late` option of `openDatabase`, which defers syncing commits to disk. */
 function isRecordedLate(path: string, { journal, trust, personality }: AgentPaths): boolean {
   return path === journal || path === trust || path === personality
 }
 
-/** Checks a database, and returns the finding that would stop an agent from opening it, if any. */
+/** Checks a database, and returns the problem that would stop an agent from opening it, if any. */
 function inspect({ sealing }: Secrets, path: string, paths: AgentPaths): DatabaseFinding[] {
   const name = basename(path)
   const seen = sealing.generations?.get(name)
@@ -152,7 +152,7 @@ function inspect({ sealing }: Secrets, path: string, paths: AgentPaths): Databas
 }
 
 /**
- * Accepts a database in its current state, if it has a finding.
+ * Accepts a database's current state as valid, if an agent would otherwise refuse to open that database.
  * @throws AskeeError if that fails; the database then stays refused
  */
 function acceptDatabase(
@@ -173,7 +173,9 @@ function acceptDatabase(
   }
 }
 
-/** Accepts restored keys. Some may have been destroyed since, so all rotating keys are replaced and revoked as lost. */
+/**
+ * Accepts restored keys. The copy may hold keys that were destroyed later, so all rotating keys are revoked as lost and replaced.
+ */
 async function acceptKeys({ keyStore, takeOlderKeys }: Secrets): Promise<void> {
   await revokeKeysAfterRestore(keyStore, systemClock.now())
   takeOlderKeys()
@@ -203,8 +205,8 @@ async function openAudit(
 }
 
 /**
- * Suspends the restored consents: one may have been revoked after the copy was made, and peers may know a later epoch. The
- * database is not accepted yet, so it is opened without the rollback check.
+ * Suspends the restored consents, because any of them may have been revoked after the copy was made, and peers may know a later
+ * consent epoch. The database is not accepted yet, so it is opened without the rollback check.
  */
 async function suspendAfterRestore(
   { sealing, owner, node }: Secrets,

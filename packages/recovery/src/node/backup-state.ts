@@ -18,9 +18,9 @@ const targetStateSchema = z.strictObject({
   drill: z.strictObject({ at: time, problem: z.string().nullable() }).nullable(),
 })
 const backupStateSchema = z.strictObject({
-  /** Distinguishes this data directory from the node's earlier and later ones. */
+  /** Identifies this data directory, to tell it apart from others that a restore of the same node creates. */
   machine: z.strictObject({ id: z.string().max(64), since: time }),
-  /** When the node was restored on another machine, which has run it since; null if that has not happened. */
+  /** When another machine restored this node and took over running it, or null if none has. */
   superseded: time.nullable(),
   places: z.array(targetStateSchema).max(MAX_TARGETS),
 })

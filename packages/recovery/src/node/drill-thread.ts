@@ -38,7 +38,10 @@ const report = async (): Promise<DrillReport> => {
   }
 }
 
-/** Lists a target's damaged pieces, or none if its table of contents is unreadable, which the next backup replaces. */
+/**
+ * Lists the damaged pieces on a backup target. Empty if the table of contents is unreadable, since the next backup replaces that
+ * table.
+ */
 const damageOf = (from: BackupTarget): Promise<readonly string[]> => findDamage(from, sealing).catch(() => [])
 
 rmSync(dataDirectory, { recursive: true, force: true })

@@ -25,8 +25,8 @@ import {
 import { lockDirectory, openGenerations, openStoreKey, saveStoreKey } from '@askee/store'
 
 /**
- * The long-lived secrets, without which a node loses its identity or its data. Rotating keys are excluded, because a restored
- * one would decrypt messages from before its destruction.
+ * The long-lived secrets, without which a node loses its identity or its data. Rotating keys are excluded, because a backup of
+ * them could decrypt old messages after the keys were destroyed.
  */
 const REQUIRED_SECRETS = ['node', 'owner', 'store', 'vault', 'audit-subjects', 'compiled'] as const
 /**

@@ -30,7 +30,7 @@ import { openTarget, openTargets, type TargetConnections } from './targets.ts'
  * its lease on a majority of the backup targets, or the standby takes over.
  */
 export interface LeaderLease {
-  /** The node's key, which refuses to sign while this machine does not hold the lease. */
+  /** The node's identity, wrapped so that it refuses to sign while this machine does not hold the lease. */
   readonly identity: Identity
   /**
    * Resolves when this machine is the primary. After a reboot that takes two to three lease periods.
@@ -42,14 +42,14 @@ export interface LeaderLease {
    * @throws AskeeError `recovery/place` if no majority of the targets is reachable
    */
   appoint(appointment: Appointment): Promise<void>
-  /** Adds the agent's mesh as a fallback for reaching targets that are peers. */
+  /** Lets the lease use the agent's mesh as a second way to reach backup targets that are peers. */
   reachBy(mesh: Mesh): void
   /**
    * Ends the standby appointment, so that no standby takes over.
    * @throws AskeeError `recovery/no-standby`, `recovery/place`
    */
   dismiss(): Promise<void>
-  /** Dismisses any stale appointment that is left on a target, because a standby would otherwise follow it. */
+  /** Ends any old standby appointment that is still recorded on a backup target, so that no standby takes over because of it. */
   clear(target: BackupTarget): Promise<void>
   view(): RecoveryView['standby']
   close(): Promise<void>
@@ -63,7 +63,7 @@ interface ActiveLease {
   readonly endTicking: () => void
 }
 
-/** The interval for retrying the targets that record the appointment. */
+/** How long to wait before trying again to reach the backup targets on which the standby appointment is stored. */
 const RETRY_PERIOD: Milliseconds = 60_000
 
 const NONE: LeaseState = { appointment: null, renewed: null, isOver: false }
@@ -192,8 +192,7 @@ export function openLeaderLease(base: NodeContext, end: () => void): LeaderLease
     return outcome.filter(({ status }) => status === 'fulfilled').length
   }
   /**
-   * Retries a dismissal until a majority of the targets has it. Otherwise a standby could take over from a live
-   * primary.
+   * Retries until a majority of the targets records that the appointment has ended, so that no standby replaces a live primary.
    */
   const publishDismissal = async (appointment: Appointment, targets: TargetConnections): Promise<void> => {
     try {
@@ -238,7 +237,7 @@ export function openLeaderLease(base: NodeContext, end: () => void): LeaderLease
       await targets.close()
     }
   }
-  /** Resolves with the result of `wait`, or with undefined if the user confirms first that no standby is running. */
+  /** Resolves with the result of `wait`, or with undefined as soon as the user confirms that no standby is running. */
   const waitUnlessOverridden = async <T>(
     wait: (signal: AbortSignal) => Promise<T>,
     signal: AbortSignal | undefined,

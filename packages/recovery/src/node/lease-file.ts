@@ -9,7 +9,7 @@ import { appointmentSchema } from '../index.ts'
 const leaseStateSchema = z.strictObject({
   /** The current standby appointment, or null if the standby was dismissed. */
   appointment: appointmentSchema.nullable(),
-  /** The last lease renewal before the agent stopped. A quick restart resumes from it. */
+  /** The last lease renewal before the agent stopped. After a quick restart, the agent continues with that lease. */
   renewed: z
     .strictObject({ at: z.number(), boot: z.string().max(64), machine: z.string().max(64) })
     .nullable(),

@@ -32,7 +32,10 @@ import { leaseFile } from './lease-file.ts'
 import { databasePaths, KEYS_ENTRY_NAME, type SnapshotSection } from './snapshot.ts'
 import { openTargets } from './targets.ts'
 
-/** The state file with the hosting quotas. It is not restored, because the user may have withdrawn them since. */
+/**
+ * The state file with the quotas for hosting other nodes' backups. It is not restored, because the user may have withdrawn a
+ * quota.
+ */
 const HOSTING_STATE_ENTRY = `remembered/${BACKUP_HOSTING_FILE}.sealed`
 
 export interface RestoreNodeInit {
@@ -145,7 +148,7 @@ export async function assertEmptyFolder(folder: string): Promise<void> {
   )
 }
 
-/** Throws unless the disk has room for the databases twice over, so that a drill cannot fill the agent's disk. */
+/** Throws unless the disk has free space of twice the databases' size, so that a restore drill cannot fill the agent's disk. */
 function assertDiskSpace(folder: string, found: FoundBackup): void {
   const needed = 2 * partsOf(found, 'database').reduce((sum, [, { bytes }]) => sum + bytes, 0)
   const { bavail, bsize } = statfsSync(folder)
@@ -194,7 +197,7 @@ async function writeFile(path: string, pieces: AsyncIterable<Uint8Array>): Promi
   }
 }
 
-/** Restores the inputs of running campaigns, large results and the list of backup targets. */
+/** Restores the list of backup targets, large results, and the inputs of running campaigns. */
 async function writeRest(
   { deviceKey, places, appointment }: RestoreNodeInit,
   paths: AgentPaths,

@@ -52,7 +52,8 @@ export interface BackupService extends Startable {
   /** Backs up to every target. `view` reports the results. */
   backUp(): Promise<void>
   /**
-   * Lets a standby take over automatically once this machine has not reached a majority of the targets for `leaseMs`.
+   * Allows a standby to take over automatically when this machine has been unable to reach a majority of the backup targets for
+   * `leaseMs`.
    * @throws AskeeError `recovery/place`
    */
   appointStandby(leaseMs: Milliseconds): Promise<void>
@@ -342,7 +343,7 @@ export function openBackupService(
   }
 }
 
-/** Returns the name under which a folder is already a target, so that one disk does not count as two backups. */
+/** If a folder is already a backup target under another path, returns that path, so that the folder does not count twice. */
 async function knownSpelling(target: string, known: readonly TargetState[]): Promise<string> {
   const names = known.map((one) => one.place)
   if (names.includes(target) || nodeOfTarget(target) !== undefined) return target
@@ -351,7 +352,7 @@ async function knownSpelling(target: string, known: readonly TargetState[]): Pro
   return names[targets.indexOf(await resolved(target))] ?? target
 }
 
-/** Creates the error for a target whose disk is not mounted, so that its folder lies on the disk being backed up. */
+/** Creates the error for a backup folder whose disk is not mounted. Writing there would fill the disk that is being backed up. */
 function notMounted(folder: string): AskeeError {
   return new AskeeError(
     'recovery/place',

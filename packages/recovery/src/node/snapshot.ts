@@ -7,7 +7,7 @@ import type { AgentPaths } from '@askee/data-directory'
 import { type FrozenDatabase, freezeDatabaseFiles } from '@askee/store'
 import type { BackupSource } from '../index.ts'
 
-/** The name of the keys entry in a backup. */
+/** The file name under which a backup stores the node's keys. */
 export const KEYS_ENTRY_NAME = 'keys'
 export const SNAPSHOT_SECTIONS = ['database', 'remembered', 'peers', 'blocks', 'results'] as const
 export type SnapshotSection = (typeof SNAPSHOT_SECTIONS)[number]
@@ -31,7 +31,7 @@ export interface SnapshotComponents {
 /** A consistent snapshot of a running agent's data. */
 export interface Snapshot {
   readonly sources: readonly BackupSource[]
-  /** Ends the snapshot, after which the sources may change. */
+  /** Ends the snapshot, after which the files that it covers may change again. */
   release(): void
 }
 
@@ -117,7 +117,7 @@ function databaseSource(path: string): BackupSource {
   }
 }
 
-/** Returns a block as a backup source. It reads as empty if its campaign ended meanwhile and deleted it. */
+/** Returns a block as a backup source. The source is empty if the block was deleted meanwhile because its campaign ended. */
 function blockSource(part: SnapshotSection, store: BlockStore, digest: Digest): BackupSource {
   return {
     name: `${part}/${digest}`,

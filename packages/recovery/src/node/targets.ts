@@ -28,14 +28,14 @@ export function openTarget(
   throw new AskeeError('recovery/place', `expected the path of a folder, or a node, received ${name}`)
 }
 
-/** Backup targets opened without an agent. Peers are contacted under a temporary identity. */
+/** Connections to backup targets, made while no agent is running. Peers are contacted under a temporary identity. */
 export interface TargetConnections {
   readonly places: readonly BackupTarget[]
   close(): Promise<void>
 }
 
 /**
- * Opens backup targets without an agent.
+ * Connects to backup targets without needing a running agent.
  * @param names peer IDs, peer addresses or absolute folder paths
  * @throws AskeeError `recovery/place`
  */

@@ -144,7 +144,7 @@ describe('a key backup', () => {
 })
 
 describe('the vault key', () => {
-  it('KEY-2 migrates an old vault away from the device key at the next rotation', async () => {
+  it('KEY-2 replaces the device key as the wrapping key of an old vault at the next rotation', async () => {
     const directory = home()
     const secrets = await secretsOf(directory)
     const key = secrets.sealing.key

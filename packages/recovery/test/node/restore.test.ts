@@ -16,7 +16,7 @@ const key = createIdentity(systemRandom)
 const sealing = backupSealing(key, systemRandom)
 const deviceKey = { provider: 'memory', key: systemRandom.bytes(32) } as const
 
-it('REC-1 restores a node without permissions that may have been revoked, and deletes only its own files', async () => {
+it("REC-1 a restore leaves out the quotas for hosting others' backups, and never deletes files that it did not create", async () => {
   const disk = join(folder, 'disk')
   mkdirSync(disk)
   const place = folderTarget(disk, key.id)

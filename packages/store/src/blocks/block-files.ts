@@ -7,7 +7,9 @@ import type { BlockFormat } from './format.ts'
 
 const fsyncAsync = promisify(fsync)
 const writevAsync = promisify(writev)
-/** Writes up to this size are synchronous, because filling the page cache is faster than a thread pool round trip. */
+/**
+ * Writes up to this size are synchronous, because copying them to the page cache is faster than handing them to the thread pool.
+ */
 const SYNCHRONOUS_WRITE_BYTES = 64 * 1024
 
 /**
@@ -54,7 +56,7 @@ export class BlockFiles {
     return join(this.#folder(name), name)
   }
 
-  /** Adds a block file that exists or is about to be written to the disk usage. */
+  /** Increases the disk usage by the size of a block file, which either exists or is about to be written. */
   reserve(name: string, length: number): void {
     const folder = this.#folder(name)
     this.#counts.set(folder, (this.#counts.get(folder) ?? 0) + 1)

@@ -30,7 +30,7 @@ export interface BlockStoreInit {
   readonly maxBytes: number
   /** The 32-byte store key and a source of salts. If set, all blocks are encrypted, including existing ones. */
   readonly sealing?: { readonly key: Uint8Array; readonly random: Random }
-  /** Called with `blocks/damaged` for each damaged file. A block is then deleted, and the key check file recreated. */
+  /** Called with `blocks/damaged` for each damaged file. A damaged block is deleted; a damaged key check file is recreated. */
   readonly onDamaged?: (error: AskeeError) => void
 }
 
@@ -64,8 +64,8 @@ class FileBlockStore implements BlockStore {
   readonly #files: BlockFiles
   readonly #index = new BlockIndex((length) => this.diskBytes(length))
   /**
-   * The tails of 16 write queues, keyed by a file name's first character. Different queues overlap their disk syncs,
-   * while writes of the same block stay in order.
+   * The last write in each of 16 queues, keyed by a file name's first character. Different queues sync to disk in parallel, while
+   * writes of the same block stay in order.
    */
   readonly #lastPuts = new Map<string, Promise<unknown>>()
   #lastRemoval: Promise<unknown> = Promise.resolve()
@@ -197,7 +197,9 @@ class FileBlockStore implements BlockStore {
     return this.#files.diskBytes(bytes)
   }
 
-  /** Runs a removal after all earlier `put` calls, which could restore the block, and before all later ones. */
+  /**
+   * Runs a removal after all earlier `put` calls, so that none of them brings the block back, and before all later `put` calls.
+   */
   #afterPuts<T>(removal: () => Promise<T>): Promise<T> {
     const earlier = Promise.all([this.#lastRemoval, ...this.#lastPuts.values()])
     const result = earlier.then(() => this.#exclusive.run(removal))
@@ -315,7 +317,7 @@ class FileBlockStore implements BlockStore {
     }
   }
 
-  /** Evicts the least recently used blocks until a new one fits. Evicts nothing if it clearly cannot fit. */
+  /** Evicts the least recently used blocks until the new block fits. Evicts nothing if the new block clearly cannot fit. */
   async #evictFor(name: string, length: number): Promise<void> {
     const { maxBytes } = this.#init
     const files = this.#files

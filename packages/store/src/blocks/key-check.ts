@@ -12,7 +12,7 @@ const CHECK_BYTES = 16
 /**
  * Checks that `key` is the one that encrypted a block directory, using the key check value stored there. A missing or
  * damaged check file is recreated, which is safe because every block is authenticated separately.
- * @returns an error to report if the file was damaged, or missing beside encrypted blocks
+ * @returns an error to report if the file was damaged, or was missing although encrypted blocks exist
  * @throws AskeeError `store/wrong-key`
  */
 export async function checkBlockKey(

@@ -2,7 +2,7 @@ import type SQLite from 'better-sqlite3-multiple-ciphers'
 import { deriveKey } from '../derive-key.ts'
 
 /**
- * The cipher of encrypted databases. AEGIS-256 encrypts each page with its own nonce and authenticates it with its page
+ * The cipher of encrypted databases. AEGIS-256 encrypts each page with its own nonce and authenticates the page together with its
  * number. It does not cover the file's first 24 bytes, which `file-header.ts` checks.
  */
 const CIPHER = 'aegis'

@@ -15,8 +15,8 @@ const SETTINGS = Buffer.from('1000ffff40402020', 'hex')
 /** Valid values of SQLite's file format bytes: 1 (rollback journal, only during creation) and 2 (write-ahead log). */
 const FORMATS = [1, 2]
 /**
- * If at least this many of the 16 key check bytes match, a mismatch means a damaged header and not a wrong key. A wrong
- * key matches that many with a probability of about 10^-13.
+ * If at least this many of the 16 bytes that identify the key are correct, the header counts as damaged rather than written with
+ * another key. A wrong key matches that many with a probability of about 10^-13.
  */
 const MIN_MATCHING_BYTES = 8
 

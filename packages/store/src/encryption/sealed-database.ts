@@ -26,11 +26,11 @@ export interface DatabaseEncryptionOptions {
   readonly key: Uint8Array
   /** The name from which the database's key is derived. It must be unique in the store. Default: the file name. */
   readonly name?: string
-  /** The record of the newest generations. Without it, a rollback to an older copy goes undetected. */
+  /** The file that records each database's newest generation. Without it, a rollback to an older copy goes undetected. */
   readonly generations?: GenerationsFile
   /**
-   * What to do on finding a plaintext database that was never encrypted. Anyone could have written it, so choose
-   * `encrypt` only if the user confirms that it is theirs. Default: `refuse`.
+   * What to do on finding a plaintext database instead of an encrypted one. Anyone could have written it, so choose `encrypt`
+   * only if the user confirms that it is theirs. Default: `refuse`.
    */
   readonly plain?: 'refuse' | 'encrypt'
   /** Set this if the database is used with `createDeferredSync`, whose last commits may be lost in a power failure. */
@@ -87,7 +87,7 @@ export class SealedDatabase extends SQLite {
 
   /**
    * Increments the generation.
-   * @returns the new fingerprint, which covers all earlier commits
+   * @returns the new fingerprint, which identifies the state after all earlier commits
    * @throws AskeeError `store/in-transaction`
    */
   advance(): Fingerprint {
@@ -108,7 +108,7 @@ export class SealedDatabase extends SQLite {
     compareFingerprints(this, this.#path, expected)
   }
 
-  /** Closes the database and records its digest. Inside a transaction it records nothing, as after a crash. */
+  /** Closes the database and records its digest. During a transaction it records none, so the next open assumes a crash. */
   override close(): this {
     const last = this.open && !this.inTransaction ? this.#checkpointForClose() : undefined
     super.close()

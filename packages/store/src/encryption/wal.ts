@@ -10,8 +10,8 @@ const INDEX_VERSION = 3007000
 const BIG_ENDIAN_MAGIC = 0x377f0683
 
 /**
- * The number of committed frames according to the WAL index. SQLite silently treats a damaged frame as the end of the
- * log, and this count exposes that.
+ * The number of committed frames in SQLite's write-ahead log (WAL), according to the WAL index. SQLite silently treats a damaged
+ * frame as the end of the log; comparing with this count reveals the loss.
  * @param late whether commits skip fsync, in which case an index from before the last reboot is not trusted
  * @returns 0 if the index is missing, torn or belongs to an older log
  */

@@ -2,10 +2,10 @@ import { createHash } from 'node:crypto'
 import { AskeeError, toHex } from '@askee/core'
 import type SQLite from 'better-sqlite3-multiple-ciphers'
 
-/** How many past generations a database retains. A diverged history is detectable only within this window. */
+/** How many past generations a database retains. A copy that diverged before the oldest of them cannot be detected. */
 const RETAINED_GENERATIONS = 1_000
 
-/** Identifies one state of one database, for rollback detection. It is small enough for every audit checkpoint. */
+/** Identifies one state of one database, for rollback detection. It is small enough to be included in every audit checkpoint. */
 export interface Fingerprint {
   readonly name: string
   /** 16 random bytes in hexadecimal, chosen when the database is created. */
@@ -46,7 +46,10 @@ export function readFingerprint(database: SQLite): Fingerprint {
   return { ...row, epoch: toHex(row.epoch), digest: toHex(row.digest) }
 }
 
-/** The generations file's write counter as this database last recorded it, or 0. It exposes a rollback of that file. */
+/**
+ * The value of the generations file's write counter that this database last stored, or 0. A lower counter in the file shows a
+ * rollback.
+ */
 export function recordedWriteCount(database: SQLite): number {
   const isThere = database.prepare("SELECT 1 FROM sqlite_master WHERE name = 'store_seen'").get()
   if (isThere === undefined) return 0

@@ -3,7 +3,10 @@ import { AskeeError } from '@askee/core'
 import { z } from 'zod'
 import { ACCEPT_RESTORED_COMMAND } from './accept.ts'
 
-/** Maximum number of acceptable digests per file. Each failed write in a row adds one. */
+/**
+ * Maximum number of digests that count as current for one file. Each consecutive failed write adds one, since its outcome is
+ * unknown.
+ */
 const MAX_STATES = 64
 const STATE = z
   .string()
@@ -23,14 +26,13 @@ export type FolderFileDigests = z.output<typeof folderStatesSchema>
  */
 export interface FolderRollbackRecord {
   /**
-   * Whether the record is for this folder, is missing, or is for an earlier folder at the same path. In the last case
-   * the caller must verify that the folder was really recreated.
+   * Returns `this` if the record is for this folder, `none` if there is no record, and `another` if it is for an earlier folder
+   * at the same path. For `another` the caller must verify that the folder was really recreated.
    */
   known(): 'this' | 'none' | 'another'
   /**
-   * Durably announces a write, or a removal if `next` is null, so that both the old and the new state are accepted
-   * after a crash. Call `check` first. If this throws, a removal may still proceed and be announced again
-   * afterwards.
+   * Durably records that a file is about to be written, or removed if `next` is null, so that both its old and its new state are
+   * accepted after a crash. Call `check` first. If `changing` throws, the caller may still remove the file and call it again.
    * @returns a function to call after the change, with the file's actual contents
    */
   changing(file: string, next: Uint8Array | null): (now: Uint8Array | null) => void

@@ -6,7 +6,7 @@ import { writeDurably } from '../durable-file.ts'
 import { createFileCipher, type FileCipher } from '../file-sealing.ts'
 import { createFolderRollbackRecord, type FolderRollbackRecord, folderStatesSchema } from './folder-record.ts'
 
-/** The `createFileCipher` kind with which the generations file is encrypted. */
+/** The `kind` argument of `createFileCipher` with which the generations file is encrypted. */
 const KIND = 'generations'
 const NAME = ''
 const MAX_BYTES = 1024 * 1024
@@ -23,7 +23,10 @@ const ENTRY = z.strictObject({
 const DATABASES = z.record(z.string().max(255), ENTRY)
 const CONTENT = z.strictObject({
   v: z.literal(2),
-  /** This file's write counter. Each database stores the latest value, which exposes a rollback of this file. */
+  /**
+   * How often the generations file has been written. Each database stores a copy, so that a rollback of the generations file is
+   * detected.
+   */
   count: z.int().min(0),
   databases: DATABASES,
   folders: z.record(z.string().max(255), folderStatesSchema),
@@ -60,7 +63,7 @@ export interface GenerationsFile {
   folder(name: string, epoch: string): FolderRollbackRecord
   /** The names of all recorded databases, sorted. */
   names(): readonly string[]
-  /** Durably writes the generations file even if empty, so that its later absence shows that the store was wiped. */
+  /** Durably writes the generations file even if empty, so that a missing file later shows that the store was wiped. */
   persist(): void
 }
 

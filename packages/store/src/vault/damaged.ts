@@ -2,8 +2,8 @@ import type { Timestamp } from '@askee/core'
 import type { Database } from '../database.ts'
 
 /**
- * Creates the table that quarantines data keys that cannot be decrypted. It is not a migration, because other packages
- * number their migrations after the vault's, and those numbers must not shift.
+ * SQL that creates the table into which undecryptable data keys are moved. It is not a migration, because other packages number
+ * their migrations after the vault's, and those numbers must not shift.
  */
 const TABLE = `
   CREATE TABLE IF NOT EXISTS vault_damaged (
@@ -40,7 +40,7 @@ export class DamagedKeyTable {
     this.#database.prepare('DELETE FROM vault_keys WHERE kid = ?').run(kid)
   }
 
-  /** The oldest quarantined keys that have not been reported yet. */
+  /** The oldest damaged keys that have not been reported yet. */
   unreported(limit: number): DamagedKey[] {
     return this.#database
       .prepare('SELECT kid, subject, at FROM vault_damaged WHERE told = 0 ORDER BY at, kid LIMIT ?')
@@ -55,7 +55,7 @@ export class DamagedKeyTable {
     return this.#database.prepare('SELECT 1 FROM vault_damaged WHERE kid = ?').get(kid) !== undefined
   }
 
-  /** Deletes a subject's quarantined keys and returns their IDs. */
+  /** Deletes a subject's damaged keys and returns their IDs. */
   erase(subject: string): Uint8Array[] {
     return this.#database
       .prepare('DELETE FROM vault_damaged WHERE subject = ? RETURNING kid')

@@ -9,7 +9,7 @@ export interface FieldLocation {
   readonly record: string
   /** The field's path within the record. At most 255 characters. */
   readonly path: string
-  /** The record's version, an integer from 0. It prevents replacing a value with an older one. */
+  /** The record's version, an integer from 0. It is authenticated, so a field from an older version does not decrypt. */
   readonly version: number
 }
 

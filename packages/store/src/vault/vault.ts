@@ -48,15 +48,14 @@ export interface Vault {
   /**
    * Decrypts a field.
    * @throws AskeeError `store/erased` when the key was destroyed, `store/unknown-key`, `store/field-refused` when
-   * the field was changed or sealed for another subject, record, path or version, `store/field-format`,
-   * `store/vault-damaged`
+   * the field was changed or encrypted for another subject, record, path or version, `store/field-format`, `store/vault-damaged`
    */
   open(subject: string, location: FieldLocation, sealed: Uint8Array): Uint8Array
   /**
    * Destroys a subject's data key, including old pages in the database files. Must not be called in a transaction.
    * @returns false if there was no key
    * @throws AskeeError `store/in-transaction`; `store/not-settled` if another connection still reads the old page,
-   * in which case the row is deleted and the next `erase` or close clears the file
+   * in which case the key's row is deleted, but its bytes stay in the file until the next `erase` or close
    */
   erase(subject: string): boolean
   /**
@@ -65,20 +64,20 @@ export interface Vault {
    */
   has(subject: string): boolean
   /**
-   * Quarantines the subject's data key if it cannot be decrypted, so that new fields get a new key. Its old fields
-   * fail with `store/vault-damaged`. May be called in a transaction.
-   * @returns whether the key was quarantined
+   * Moves the subject's data key to the table of damaged keys if it cannot be decrypted, so that new fields get a new key. The
+   * subject's old fields fail with `store/vault-damaged`. May be called in a transaction.
+   * @returns whether the key was moved
    */
   setAside(subject: string): boolean
-  /** The oldest `limit` quarantined data keys that have not been marked as reported. */
+  /** The oldest `limit` damaged data keys that have not been marked as reported. */
   damaged(limit: number): readonly DamagedKey[]
-  /** Marks a quarantined key as reported. */
+  /** Records that the caller has reported a damaged key, so that `damaged` no longer lists it. */
   told(kid: Uint8Array): void
   /** Clears the key cache, so that keys are read from disk again. */
   reread(): void
   /**
    * Replaces the vault's master (epoch) key and rewraps all data keys; encrypted fields are unchanged. Data keys that
-   * cannot be decrypted are quarantined.
+   * cannot be decrypted are moved to the table of damaged keys.
    */
   rotate(): Promise<{ rewrapped: number }>
   /** Wipes the keys in memory, as far as the runtime allows. */

@@ -49,11 +49,11 @@ export async function makeSnapshots(
 }
 
 export type CorruptionOutcome =
-  /** An Askee error that names the file was thrown or reported. */
+  /** The store threw or reported an `AskeeError` that names the corrupted file. */
   | { readonly kind: 'named'; readonly code: string; readonly text: string }
   /** All data is present and correct. */
   | { readonly kind: 'whole' }
-  /** A block is missing without a report. */
+  /** A block is missing, and the store reported no error. */
   | { readonly kind: 'lost' }
   /** The store returned wrong data or threw an error without an Askee code, which must never happen. */
   | { readonly kind: 'failed'; readonly text: string }
@@ -128,7 +128,7 @@ export function reportedFileName(file: string): string {
   return normalize(file).replace(/-(wal|shm)$/, '')
 }
 
-/** About `count` byte positions in a file: its beginning, its end, and seeded positions in between. */
+/** About `count` byte positions in a file: its beginning, its end, and pseudorandom positions in between. */
 export function samplePositions(size: number, count: number, seed: number): number[] {
   const positions = new Set<number>([0, size - 1])
   const head = Math.min(size, Math.floor(count / 3))
@@ -140,7 +140,8 @@ export function samplePositions(size: number, count: number, seed: number): numb
 }
 
 /**
- * Whether corrupting this file may be harmless: a WAL index is rebuilt, and after a crash the log may replace pages.
+ * Whether corrupting this file may be harmless. SQLite rebuilds a WAL index, and after a crash the write-ahead log may overwrite
+ * the corrupted database page.
  */
 export function isCorruptionPossiblyHarmless(state: 'closed' | 'crashed', file: string): boolean {
   return /-shm$/.test(file) || (state === 'crashed' && file.endsWith('.db'))

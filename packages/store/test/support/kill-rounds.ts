@@ -44,7 +44,7 @@ export function runAndKillAfterLines(
 
 export interface KillTestResult {
   rounds: number
-  /** Acknowledged rows and fields over all rounds. */
+  /** How many writes of rows and vault fields the child process confirmed, over all rounds. */
   acknowledged: number
   /** The number of rounds in which the child process was killed before it had finished. */
   interrupted: number

@@ -1,7 +1,7 @@
 /** Whether a key must already exist (`held`), must not exist yet (`new`), or is created if missing (`either`). */
 export type KeyOpenMode = 'held' | 'new' | 'either'
 
-/** A request to the worker thread that drives a PKCS#11 token. Its bytes are copied, never shared. */
+/** A request to the worker thread that drives a PKCS#11 token. Byte arrays in it are copied between the threads, never shared. */
 export type TokenCall =
   | { readonly op: 'open'; readonly module: string; readonly tokenLabel: string; readonly pin: string }
   /** Returns the ID of a non-extractable AES-256 key, creating it with `newId` if missing. */

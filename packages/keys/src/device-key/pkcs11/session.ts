@@ -130,7 +130,7 @@ export class TokenSession {
     return new Uint8Array(this.#lib.C_Sign(this.#session, Buffer.from(digest), Buffer.alloc(SIGNATURE_BYTES)))
   }
 
-  /** Destroys every key of that label. */
+  /** Destroys every key in the token that has the given label. */
   destroy({ label }: Call<'destroy'>): void {
     for (const kind of [pkcs11js.CKO_SECRET_KEY, pkcs11js.CKO_PRIVATE_KEY, pkcs11js.CKO_PUBLIC_KEY]) {
       for (let key = this.#find(kind, label); key !== undefined; key = this.#find(kind, label)) {

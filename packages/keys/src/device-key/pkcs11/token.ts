@@ -10,7 +10,7 @@ export interface TokenInit {
   readonly pin: () => Promise<string>
 }
 
-/** A PKCS#11 token behind a worker thread. Calls complete in order. */
+/** A PKCS#11 token (HSM or smart card) that is accessed through a worker thread. Calls complete in order. */
 export interface Token {
   call(call: TokenCall): Promise<Uint8Array>
   close(): Promise<void>

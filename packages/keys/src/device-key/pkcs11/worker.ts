@@ -1,4 +1,7 @@
-/** The worker thread of a token. PKCS#11 calls block, some for seconds, so they must not run on the main thread. */
+/**
+ * The worker thread that talks to a PKCS#11 token. PKCS#11 calls block, some for seconds, so they must not run on the main
+ * thread.
+ */
 import { parentPort } from 'node:worker_threads'
 import type { TokenCall, TokenRequest, TokenResponse } from './protocol.ts'
 import { pkcs11ErrorName, TokenError, TokenSession } from './session.ts'
