@@ -22,7 +22,7 @@ const withRunner = !flags.has('--warden') || !isFirstBuild
 /** Flags for static linking: on Linux the runner starts in an empty root, and Windows lacks vcruntime140.dll. */
 const STATIC = process.platform === 'darwin' ? [] : ['--', '-C', 'target-feature=+crt-static']
 
-/** Cargo's environment. A warden-only build is unoptimized: a user is waiting, and it mostly makes system calls. */
+/** Cargo's environment. A warden-only build skips optimization to finish sooner; the warden mostly makes system calls anyway. */
 const environment = withRunner ? process.env : { ...process.env, CARGO_PROFILE_RELEASE_OPT_LEVEL: '0' }
 
 const BUILD_ARGS = ['rustc', '--release', '--locked', '--offline']

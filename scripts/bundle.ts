@@ -1,6 +1,6 @@
 /**
- * Bundles each program and its imports into a few files, which `apps/cli/bin/bundle.js` runs. Node needs half a
- * millisecond to resolve and link a module, and an agent has 1,650. Does nothing if no source has changed.
+ * Bundles each program and its imports into a few files, which `apps/cli/bin/bundle.js` runs. This speeds up start-up: Node
+ * needs half a millisecond to load each module, and an agent has 1,650 modules. Does nothing if no source has changed.
  */
 import { createHash } from 'node:crypto'
 import { existsSync, mkdirSync, readdirSync, rmSync, statSync } from 'node:fs'

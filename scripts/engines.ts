@@ -1,7 +1,7 @@
 /**
- * Removes the dependencies' `engines` fields from package-lock.json. npm compares them with the system's Node and
- * then warns or skips optional packages, although they all run on the Node that is installed with them. package.json
- * states the version that npm itself needs.
+ * Removes the dependencies' `engines` fields from package-lock.json. npm would compare these fields with the system's Node,
+ * and then warn or skip optional packages, although the dependencies run on the Node version that Askee installs. package.json
+ * states the Node version that is needed to run npm itself.
  */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'

@@ -24,7 +24,7 @@ interface Model {
 interface Mistake {
   readonly mistake: string
   readonly config: string
-  /** The action whose definition is changed, or null to change the configuration. */
+  /** The TLA+ action whose definition the seeded mistake changes, or null if the mistake changes the model's configuration. */
   readonly action: string | null
   readonly replace: string
   readonly with: string
@@ -81,7 +81,7 @@ function report(isExpected: boolean, name: string, result: string, start: number
   console.log(`${isExpected ? '✓' : '✗'} ${name.padEnd(75)} ${result.padStart(20)} ${time.padStart(7)}`)
 }
 
-/** Checks the model with the mistake applied, against only the property that should refute it. */
+/** Model-checks a specification with one seeded mistake, against only the property that should catch that mistake. */
 async function checkMistake(mistake: Mistake): ReturnType<typeof checkModel> {
   const { config, action, refutedBy } = mistake
   const module = models.find((model) => model.config === config)?.module ?? config

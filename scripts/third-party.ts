@@ -14,8 +14,8 @@ export const PLATFORM_DEPENDENCIES: Readonly<Record<string, string>> = {
 }
 
 /**
- * Builds `npm-shrinkwrap.json`, which pins the platform-specific dependencies by digest. Verifying the package then
- * also covers them.
+ * Builds `npm-shrinkwrap.json`, which pins the platform-specific dependencies by digest, so that verifying the `askee` package
+ * also verifies these dependencies.
  */
 export function createShrinkwrap(manifest: Readonly<Record<string, unknown>>): object {
   const lock = JSON.parse(readFileSync(new URL('../package-lock.json', import.meta.url), 'utf8'))

@@ -35,7 +35,10 @@ export interface InstallerBuilder {
   pack(build: InstallerBuild): Promise<readonly string[]>
 }
 
-/** The installer's path without its extension. An installer without Electron is named differently, so that it is not released. */
+/**
+ * The installer's path without its extension. An installer without Electron gets another name, so it is not released by
+ * mistake.
+ */
 export function buildInstallerPath({ target, electron }: InstallerBuild): string {
   const name = join(DIST_DIRECTORY, `Askee-${VERSION}-${target.arch}`)
   if (electron !== undefined) return name
@@ -53,7 +56,7 @@ export function addApp(resources: string, agent?: string): void {
   if (agent !== undefined) renameSync(agent, join(resources, 'askee'))
 }
 
-/** Copies Electron, and prevents other programs from using the copy as Node with the app's permissions. */
+/** Copies Electron and disables its run-as-Node mode, so that other programs cannot run code with the app's permissions. */
 export async function copyElectron({ folder, program }: ElectronBuild, to: string): Promise<string> {
   cpSync(folder, to, { recursive: true, verbatimSymlinks: true })
   const copy = join(to, program.slice(folder.length))

@@ -9,7 +9,7 @@ const WORKSPACE = join(ROOT, 'native-sandbox')
 
 /**
  * Returns the target's native programs by file name: those in `ASKEE_NATIVE_DIR`, or else a fresh build. Prints a warning if
- * the warden or the runner is missing; tasks then run on the portable executor.
+ * the warden or the runner is missing; tasks then run on the portable executor, in Node's own engine.
  */
 export function collectNativePrograms(target: BuildTarget): ReadonlyMap<string, string> {
   const folder = process.env.ASKEE_NATIVE_DIR || build(target)

@@ -155,7 +155,7 @@ async function closeAll(opened: Closable[]): Promise<void> {
 }
 
 /**
- * The composition root: creates each component after its dependencies, without starting any.
+ * Creates each component of the agent after its dependencies, without starting any.
  * @param opened collects the resources that the caller must close, even if this function throws
  * @param acquireLease resolves when this machine is the primary; nothing is signed or sent before that
  */

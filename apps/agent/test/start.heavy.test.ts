@@ -6,7 +6,7 @@ import type { Executor } from '@askee/sandbox'
 import { expect, it } from 'vitest'
 import { DEFAULT_AGENT_INIT, startAgent } from '../src/index.ts'
 
-it('REC-1 an agent starts over if its leader lease expires during a slow start', async () => {
+it('REC-1 an agent repeats its start-up if its lease as primary expires before the start-up is complete', async () => {
   const lease = 3000
   const own = mkdtempSync(join(tmpdir(), 'askee-start-slow-'))
   const place = join(own, 'place')

@@ -23,7 +23,7 @@ describe('an agent that cannot start', () => {
     lockDirectory(dataDirectory)()
   })
 
-  it('STO-2 stops cleanly when aborted during the start, and can start again', async () => {
+  it('STO-2 an aborted start is cleaned up, so that the next start succeeds', async () => {
     const own = mkdtempSync(join(tmpdir(), 'askee-start-told-'))
     const init = {
       ...DEFAULT_AGENT_INIT,

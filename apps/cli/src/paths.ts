@@ -18,7 +18,10 @@ const SEPARATOR = sep === '/' ? '/' : String.raw`[/\\]`
 const HOME_PREFIX = new RegExp(String.raw`^~([\w.-]*)(?=$|${SEPARATOR})`)
 const UP_TO_LAST_PARENT = new RegExp(String.raw`^.+${SEPARATOR}\.\.(?=$|${SEPARATOR})`, 's')
 
-/** The kind of path that a placeholder such as `directory` in `--data <directory>` declares, if any. */
+/**
+ * The kind of path that an option's value name implies, such as `directory` in `--data <directory>`. Undefined for other
+ * names.
+ */
 export function pathKindOfPlaceholder(placeholder: string): PathKind | undefined {
   return (Object.keys(PLACEHOLDERS) as PathKind[]).find((kind) => PLACEHOLDERS[kind].includes(placeholder))
 }

@@ -93,7 +93,7 @@ describe('the output of askee audit verify', () => {
   })
 })
 
-it('AUD-1 fails with --key when an agent of version 0.1.0 ignores the key', async () => {
+it('AUD-1 is an error if --key is given and the agent (version 0.1.0) ignores that option', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'askee-audit-verify-'))
   const socket = join(directory, 'control.sock')
   const former = { ...ALONE, verdict: 'whole', seals: undefined, sealed: undefined, key: undefined }

@@ -26,7 +26,7 @@ describe('resolveCampaignTerms', () => {
     })
   })
 
-  it('CMP-1 takes the largest limits of several invitations to the same work', async () => {
+  it('CMP-1 takes the highest limits if several invitations have the same purpose and kind', async () => {
     const old = { ...one, limits: { ...INVITATION_LIMITS, ramMbMax: 256, maxDurationHours: 1 } }
     const both = client(old, { ...one, id: 'cc33', limits: INVITATION_LIMITS })
     const invited = { memoryBytes: 2 ** 31, timeMs: 8 * 3_600_000 }

@@ -17,7 +17,7 @@ describe('the command line of askee cc', () => {
     expect(parse(line).links).toBe(false)
   })
 
-  it('WSM-6 drops flags that mean nothing for a task', () => {
+  it('WSM-6 drops flags that do not apply to WebAssembly', () => {
     const flags =
       '-march=native -m64 -mavx2 -fPIC -flto -fopenmp -pthread -static -arch arm64 -lm -lpthread -ldl'
     const linker = '-Wl,-z,relro,-E -Wl,--as-needed -Wl,-rpath -Wl,/lib -Xlinker --version-script=x -z now'
@@ -32,7 +32,7 @@ describe('the command line of askee cc', () => {
     expect(parse('-msse4.1 -msse2').compilerFlags).toContain('-D__SSE4_1__')
   })
 
-  it('WSM-6 refuses a shared library and an option without its value', () => {
+  it('WSM-6 is a usage error if it asks for a shared library or omits an option’s value', () => {
     expect(() => parse('-shared a.o')).toThrow('--disable-shared')
     expect(() => parse('a.c -o')).toThrow('-o needs a value')
   })

@@ -26,36 +26,39 @@ describe('askee cc and askee c++', () => {
     ['threads.c', ['-pthread']],
     ['sse.c', ['-msse4.1']],
     ['exceptions.cpp', ['-pthread']],
-  ] as const)('WSM-8 %s gives the output of gcc as a task', ([name, flags], { skip }) => {
-    const [gcc, ours] = name.endsWith('.c') ? ['gcc', 'cc'] : ['g++', 'c++']
-    if (run(gcc, join(PROGRAMS, name), '-o', 'native', ...flags).status !== 0)
-      skip(`${gcc} cannot build it here`)
-    const built = askee(ours, join(PROGRAMS, name), '-o', `${name}.wasm`, ...flags)
-    expect(built.status, built.stderr).toBe(0)
-    const native = run('./native')
-    const task = askee('run', `${name}.wasm`, '--local', '--ok-exit', '3')
-    expect({ status: task.status, stdout: task.stdout }, task.stderr).toEqual({
-      status: 0,
-      stdout: native.stdout,
-    })
-  })
+  ] as const)(
+    'WSM-8 %s, run as a task, prints the same output as its native gcc build',
+    ([name, flags], { skip }) => {
+      const [gcc, ours] = name.endsWith('.c') ? ['gcc', 'cc'] : ['g++', 'c++']
+      if (run(gcc, join(PROGRAMS, name), '-o', 'native', ...flags).status !== 0)
+        skip(`${gcc} cannot build it here`)
+      const built = askee(ours, join(PROGRAMS, name), '-o', `${name}.wasm`, ...flags)
+      expect(built.status, built.stderr).toBe(0)
+      const native = run('./native')
+      const task = askee('run', `${name}.wasm`, '--local', '--ok-exit', '3')
+      expect({ status: task.status, stdout: task.stdout }, task.stderr).toEqual({
+        status: 0,
+        stdout: native.stdout,
+      })
+    },
+  )
 
-  it('WSM-8 reports an exception that nothing catches', () => {
+  it('WSM-8 a compiled program reports an uncaught C++ exception', () => {
     askee('c++', join(PROGRAMS, 'exceptions.cpp'), '-o', 'uncaught.wasm')
     expect(askee('run', 'uncaught.wasm', '--local', '--', 'throw').stderr).toContain('nobody catches this')
   })
 
-  it('WSM-6 reports a deadlock', () => {
+  it('WSM-6 a compiled program reports a deadlock of its threads', () => {
     compile('stuck', '#include <semaphore.h>\nint main(void) { sem_t never = {0}; sem_wait(&never); }')
     expect(askee('run', 'stuck.wasm', '--local').stderr).toContain('deadlock')
   })
 
-  it('WSM-6 names the functions that cannot work, and only those that the program uses', () => {
+  it('WSM-6 the compiler warns about exactly the unsupported functions that the program uses', () => {
     const { status, stderr } = compile('forks', '#include <unistd.h>\nint main(void) { return fork(); }')
     expect([status, stderr]).toEqual([0, expect.stringContaining('forks.wasm refers to fork. ')])
   })
 
-  it('WSM-6 repairs calls with a wrong declaration, and names those that it cannot repair', () => {
+  it('WSM-6 the compiler repairs calls to wrongly declared functions, and names the calls that it cannot repair', () => {
     writeFileSync(
       join(folder, 'real.c'),
       '#include <stdio.h>\nvoid show(long long n) { printf("%lld", n); }\ndouble half(double x) { return x / 2; }',
@@ -70,7 +73,7 @@ describe('askee cc and askee c++', () => {
     expect(askee('run', 'implicit.wasm', '--local').stdout).toBe('-4')
   })
 
-  it('WSM-6 with -fcommon, prefers the definition of a variable that has an initializer', () => {
+  it('WSM-6 with -fcommon, the linker prefers the definition of a variable that has an initializer', () => {
     writeFileSync(join(folder, 'a.c'), 'int n, zero; int get(void) { return n + zero; }')
     writeFileSync(
       join(folder, 'b.c'),
@@ -81,7 +84,7 @@ describe('askee cc and askee c++', () => {
     expect(askee('run', 'common.wasm', '--local').stdout).toBe('5')
   })
 
-  it('WSM-6 refuses an object file of this machine, and says what to do', () => {
+  it('WSM-6 a native object file is refused with advice on what to do', () => {
     writeFileSync(join(folder, 'part.c'), 'int main(void) {}')
     run('gcc', '-c', 'part.c')
     const { status, stderr } = askee('cc', 'part.o')
@@ -92,7 +95,7 @@ describe('askee cc and askee c++', () => {
     ])
   })
 
-  it('WSM-6 links an archive made by the ar of this machine, and passes the environment to main', () => {
+  it('WSM-6 a program linked from an archive that the system’s ar created runs and receives its environment', () => {
     writeFileSync(join(folder, 'show.c'), '#include <stdio.h>\nvoid show(char *text) { puts(text); }')
     askee('cc', '-c', 'show.c')
     run('ar', 'rcs', 'libshow.a', 'show.o')

@@ -25,7 +25,7 @@ describe('the consent and campaign commands', () => {
     expect(excessLimitWarnings({ storageGbMax: 0.5 }, LIMITS)).toEqual([])
   })
 
-  it('CON-3 accept the hash of an older wording as agreement to that wording only', async () => {
+  it('CON-3 treat the hash of an earlier version’s consent text as agreement to that earlier text only', async () => {
     const about = 'The requester may tell others how reliably this computer works.'
     const question = { text: `A\nB\n${about}\n\nC`, differences: null, notes: [], declined: '' }
     const [now, before, details] = [question.text, 'A\nB\n\nC', 'C'].map(textDigest)
@@ -51,7 +51,7 @@ describe('the consent and campaign commands', () => {
     expect(explainManifestError('bad.jwt', other)).toBe(other)
   })
 
-  it('CLI-1 distinguish an offer’s expiry from a consent’s expiry', () => {
+  it('CLI-1 distinguish an invitation’s expiry from a consent’s expiry', () => {
     const one = { id: 'ab'.repeat(16), live: false, expires: 0, requester: 'node', purpose: 'folding' }
     const row = (phase: 'invited' | 'refused' | 'granted'): string =>
       formatConsentTable([{ ...one, phase }])

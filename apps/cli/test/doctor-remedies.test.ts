@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { namespaceRemedy } from '../src/commands/doctor/namespaces.ts'
 import { missingLayerRemedy } from '../src/commands/doctor/remedies.ts'
 
-describe("doctor's remedies", () => {
+describe('the advice of askee doctor', () => {
   it.each([
     [{ 'kernel.apparmor_restrict_unprivileged_userns': '1' }, 'profile askee-local "/opt/my askee/warden"'],
     [{ 'kernel.unprivileged_userns_clone': '0' }, 'kernel.unprivileged_userns_clone=1'],

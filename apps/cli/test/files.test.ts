@@ -14,7 +14,7 @@ function file(name: string, content: string | Uint8Array): string {
 }
 
 describe('a module that the command line names', () => {
-  it('CLI-1 recognizes WebAssembly text by name or content and suggests wat2wasm', async () => {
+  it('CLI-1 is refused with a hint to use wat2wasm if its name or content shows the WebAssembly text format', async () => {
     const text = '(module (func))'
     for (const path of [
       file('task.wat', text),
@@ -29,14 +29,14 @@ describe('a module that the command line names', () => {
   })
 
   it.each(['a$&b', 'my task.wasm'])(
-    'CLI-1 quotes the name %s unchanged in a compile command',
+    'CLI-1 the compile command suggested for a C file quotes the name %s correctly',
     async (name) => {
       const path = file(`${name}.c`, 'int main() {}')
       await expect(readModule(path)).rejects.toThrow(`-o '${name}.wasm' '${path}'`)
     },
   )
 
-  it('CLI-1 accepts only a binary module, and names any other file in the error', async () => {
+  it('CLI-1 is refused with its file name unless it is binary WebAssembly', async () => {
     const binary = Uint8Array.of(0, 0x61, 0x73, 0x6d, 1, 0, 0, 0)
     expect(await readModule(file('task.wasm', binary))).toEqual(binary)
     // The content decides, not the extension.
@@ -58,10 +58,13 @@ describe('a module that the command line names', () => {
     ['native', Buffer.from('7f454c4602010100', 'hex'), /a native executable.*askee cc/],
     ['query.py', 'print(1)', /a script.*interpreter/],
     ['empty.wasm', '', /it is empty/],
-  ])('CLI-1 explains what %s is and how to get a module from it', async (name, content, message) => {
-    await expect(readModule(file(name, content))).rejects.toMatchObject({
-      code: 'wasm/malformed',
-      message: expect.stringMatching(message),
-    })
-  })
+  ])(
+    'CLI-1 the error for %s explains what the file is and how to get a module from it',
+    async (name, content, message) => {
+      await expect(readModule(file(name, content))).rejects.toMatchObject({
+        code: 'wasm/malformed',
+        message: expect.stringMatching(message),
+      })
+    },
+  )
 })

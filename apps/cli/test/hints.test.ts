@@ -11,7 +11,7 @@ function leaves(command: Command, path: string[] = []): [string, Command][] {
   return command.commands.flatMap((inner) => leaves(inner, [...path, inner.name()]))
 }
 
-it('CLI-1 every suggested command inherits --data and --control exactly if it accepts them', () => {
+it('CLI-1 every suggested command inherits --data and --control if and only if it accepts them', () => {
   const argv = ['--data', 'D', '--control', 'C']
   const commands = leaves(createProgram()).filter(([name]) => !INHERIT_NOTHING.includes(name))
   const expected = commands.map(([name, { options }]) => {

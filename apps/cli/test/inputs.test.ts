@@ -33,7 +33,7 @@ function agent(maxBytes = 2 ** 30) {
 }
 
 describe('input files', () => {
-  it('CLI-1 opens one file at a time', () => {
+  it('CLI-1 are opened one at a time', () => {
     const paths = Array.from({ length: 300 }, (_, i) => file(`many ${i}`, new Uint8Array(20_000).fill(i)))
     const list = file('list.json', JSON.stringify(paths))
     const module = new URL('../src/commands/inputs.ts', import.meta.url).href
@@ -46,7 +46,7 @@ describe('input files', () => {
     expect(output.trim()).toBe('256')
   })
 
-  it('CLI-1 refuses an oversized file before reading any input', async () => {
+  it('CLI-1 are checked for their size before any of them is read', async () => {
     const small = file('small', 'x')
     const large = file('large one', '')
     truncateSync(large, MAX_INPUT_BYTES + 1)
@@ -58,7 +58,7 @@ describe('input files', () => {
     await expect(readInputs([join(directory, 'none')])).rejects.toThrow(/none: there is no such file/)
   })
 
-  it('CLI-1 sends small inputs inline, and uploads identical large inputs only once', async () => {
+  it('CLI-1 are sent inline if small, and uploaded only once if large and identical', async () => {
     const content = new Uint8Array(3_000_000).fill(5)
     const paths = [file('s', 'small'), file('a', content), file('b', content), file('e', '')]
     const { client, blocks } = agent()
@@ -73,7 +73,7 @@ describe('input files', () => {
     expect([...blocks.keys()]).toEqual([digest])
   })
 
-  it('CLI-1 fails the upload if a file has changed or the agent has too little storage', async () => {
+  it('CLI-1 cause an upload error if one has changed or the agent has too little storage', async () => {
     const path = file('changing', new Uint8Array(50_000))
     const inputs = await readInputs([path])
     appendFileSync(path, utf8('more'))

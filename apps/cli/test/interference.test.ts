@@ -53,7 +53,7 @@ const judged = (...[factors, machine]: Parameters<typeof roundsOf>) =>
   judgeInterference(roundsOf(factors, machine), true, random)
 
 describe('interference statistics', () => {
-  it('GOV-6 estimates a known slowdown with a confidence interval', () => {
+  it('GOV-6 a known slowdown is estimated with a confidence interval', () => {
     const alone = Array.from({ length: ROUNDS }, () => 10 * noise(0.05))
     const beside = alone.map((value) => value * 1.2 * noise(0.02))
     const { low, middle, high } = estimateSlowdown(alone, beside, random)
@@ -89,7 +89,7 @@ describe('interference statistics', () => {
     },
   )
 
-  it('GOV-6 is inconclusive when the repeated baseline is too noisy', () => {
+  it('GOV-6 the verdict is inconclusive when repeated baseline measurements vary too much', () => {
     const nothing = { least: -0.02, low: -0.01, middle: 0, high: 0.01 }
     const busy = { least: -0.03, low: -0.02, middle: 0, high: 0.02 }
     expect(judgeSlowdown(nothing, nothing, 0.05)).toBe('pass')
@@ -102,7 +102,7 @@ describe('interference statistics', () => {
     expect(judgeSlowdown({ ...slow, least: 0.04 }, nothing, 0.05)).toBe('inconclusive')
   })
 
-  it('GOV-6 passes a 1 % slowdown and fails a 10 % slowdown of a single workload', () => {
+  it('GOV-6 a 1 % slowdown passes, and a 10 % slowdown of a single workload fails', () => {
     expect(judged({ ...CONTROLS, returning: 1.01 })).toMatchObject({ verdict: 'pass', reason: null })
     const report = judged({ ...CONTROLS, returning: 1.1 }, { only: 'disk' })
     expect(report.verdict).toBe('fail')
@@ -115,7 +115,7 @@ describe('interference statistics', () => {
     ).toMatch(/FAIL: the slowdown is noticeable, /)
   })
 
-  it('GOV-6 bases the overall verdict only on the conditions of the default rules', () => {
+  it('GOV-6 the overall verdict ignores situations that cannot occur under the default rules', () => {
     const { verdict, conditions } = judged({ ...CONTROLS, computing: 1.3 })
     const verdicts = Object.fromEntries(conditions.map((one) => [one.condition, one.verdict]))
     expect([verdict, verdicts['computing-quiet'], verdicts.computing]).toEqual(['pass', 'pass', 'fail'])
@@ -125,14 +125,17 @@ describe('interference statistics', () => {
     { why: 'a control caused no slowdown', factors: { 'control-normal': 1.9 }, reason: /control-nice/ },
     { why: 'the tasks did not compute', machine: { own: 1 }, reason: /hardly any/ },
     { why: 'the machine was busy', machine: { spread: 0.9 }, reason: /too much|should have/ },
-  ])('GOV-6 is inconclusive, with the reason, when $why', ({ factors = CONTROLS, machine = {}, reason }) => {
-    expect(judged(factors, machine)).toMatchObject({
-      verdict: 'inconclusive',
-      reason: expect.stringMatching(reason),
-    })
-  })
+  ])(
+    'GOV-6 the verdict is inconclusive, with the reason, when $why',
+    ({ factors = CONTROLS, machine = {}, reason }) => {
+      expect(judged(factors, machine)).toMatchObject({
+        verdict: 'inconclusive',
+        reason: expect.stringMatching(reason),
+      })
+    },
+  )
 
-  it('GOV-6 does not expect the nice-only control run to cause a slowdown when sched_autogroup is off', () => {
+  it('GOV-6 with sched_autogroup off, the measurement is valid even if a control load at low priority (nice) causes no slowdown', () => {
     const rounds = roundsOf({ 'control-normal': 1.9 })
     expect(judgeInterference(rounds, false, random).verdict).toBe('pass')
   })

@@ -65,7 +65,7 @@ describe('a command that hits an I/O error', () => {
     expect(stderr).toContain(`another program uses port ${port}`)
   }, 240_000)
 
-  it('CLI-1 an agent warns about an address that this machine does not have, even with the log off', async () => {
+  it('CLI-1 an agent warns about a listen address that this machine does not have, even with logging off', async () => {
     const args = ['agent', '--data', join(folder, 'foreign'), '--listen', '/ip4/192.0.2.77/tcp/0', ...AGENT]
     const agent = spawn(process.execPath, [ASKEE_BIN_PATH, ...args])
     const ending = waitForCommandExit(agent)

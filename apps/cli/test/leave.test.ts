@@ -10,7 +10,7 @@ afterAll(() => {
   rmSync(folder, { recursive: true, force: true })
 })
 
-it('CON-5 REC-1 askee leave stops waiting for the standby’s status after the time limit', () => {
+it('CON-5 REC-1 askee leave waits only a limited time to learn whether the standby has taken over', () => {
   vi.useFakeTimers()
   const unsure = join(folder, 'unsure')
   const notes: string[] = []

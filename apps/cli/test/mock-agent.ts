@@ -5,7 +5,7 @@ import type { SubmitRequest } from '@askee/client'
 import { INVITATION_LIMITS, type Limits } from '@askee/consent/terms'
 import { concat, digestOf, utf8 } from '@askee/core'
 
-/** One record of a WASI program's output. */
+/** Encodes one record of a WASI program's output, such as a piece of standard output or the exit code. */
 export function outputRecord(kind: number, content: Uint8Array): Uint8Array {
   return concat(Uint8Array.of(kind), new Uint8Array(Uint32Array.of(content.byteLength).buffer), content)
 }

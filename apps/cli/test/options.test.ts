@@ -24,14 +24,14 @@ function codeOf(body: () => unknown): string | undefined {
 }
 
 describe('options of the simulation', () => {
-  it('SIM-1 sets f to the number of faulty nodes, and to at least 1', () => {
+  it('SIM-1 f defaults to the number of faulty nodes, but is at least 1', () => {
     expect(simulationOptions(given, known, limits).f).toBe(1)
     expect(simulationOptions({ ...given, faulty: 3 }, known, limits).f).toBe(3)
     expect(simulationOptions({ ...given, faulty: 3, f: 1 }, known, limits).f).toBe(1)
     expect(simulationOptions(given, known, limits).workloads).toEqual(known)
   })
 
-  it('SIM-1 alternates the engines of nodes when they must differ', () => {
+  it('SIM-1 nodes alternate between the two engines if results need both', () => {
     const of = (engines: 'any' | 'diverse'): string[] => {
       const options = simulationOptions({ ...given, engines }, known, limits)
       return [0, 1, 2, 3].map((node) => executorOfNode(options, node))
@@ -40,7 +40,7 @@ describe('options of the simulation', () => {
     expect(of('diverse')).toEqual(['native', 'v8', 'native', 'v8'])
   })
 
-  it('SIM-1 rejects conflicting options', () => {
+  it('SIM-1 conflicting options are rejected', () => {
     const contradictions: Parameters<typeof simulationOptions>[0][] = [
       { ...given, faulty: 8 },
       { ...given, nodes: 2, f: 2 },
@@ -54,7 +54,7 @@ describe('options of the simulation', () => {
       expect(codeOf(() => simulationOptions(options, known, limits))).toBe('cli/usage')
   })
 
-  it('SIM-2 accepts the number of faulty nodes as a percentage', () => {
+  it('SIM-2 the number of faulty nodes can be a percentage', () => {
     const many = {
       ...given,
       nodes: 100_000,
@@ -69,7 +69,7 @@ describe('options of the simulation', () => {
     expect(simulationOptions({ ...given, faulty: { percent: 30 } }, known, limits).faulty).toBe(2)
   })
 
-  it('SIM-1 assigns every requested fault to some node', () => {
+  it('SIM-1 every requested fault is assigned to some node', () => {
     for (const faulty of [1, 2, 3, 6, 9]) {
       const nodes = faultsByNode({ faulty, faults: FAULT_KINDS })
       expect(nodes).toHaveLength(faulty)
@@ -81,7 +81,7 @@ describe('options of the simulation', () => {
   })
 })
 
-it('SIM-1 warns when too few nodes are honest to decide a task, and suggests a node count', () => {
+it('SIM-1 a warning suggests a node count when too few nodes are honest to decide a task', () => {
   expect(honestNodeShortageWarning({ nodes: 7, faulty: 4, f: 4 })).toMatch(
     /5 equal answers, but only 3 of 7 .* --nodes 9/,
   )

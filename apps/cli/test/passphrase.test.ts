@@ -26,7 +26,7 @@ function fileOf(name: string, contents: string | Uint8Array): string {
 
 const latin1 = fileOf('latin1', Buffer.from('caf\u00e9\n', 'latin1'))
 const decomposed = fileOf('utf16', Buffer.from('\ufeffcafe\u0301\r\n', 'utf16le'))
-/** The passphrase that earlier versions derived from the Latin-1 file, by decoding it as UTF-8. */
+/** The garbled passphrase that earlier versions read from a Latin-1 file, because they decoded the file as UTF-8. */
 const LOSSY = 'caf\ufffd'
 
 const change = (

@@ -61,7 +61,7 @@ test('CLI-1 a folder named ~ that an earlier version created is still used', () 
   expect(normalizePath('~/old', 'directory')).toBe('./~/old')
 })
 
-test('CLI-1 a ~ path that matches both the home folder and a folder named ~ is never erased', async () => {
+test('CLI-1 erasing is refused if ~ in a path could mean either the home folder or a folder named ~', async () => {
   for (const parent of [home, join(root, '~')]) mkdirSync(join(parent, 'both'))
   const [, options] = await received('leave', '--data=~/both')
   expect(options.data).toBe(join(home, 'both'))
@@ -76,7 +76,7 @@ test.each(['-', './-', 'data/*.csv', '~$report.docx', 'a~/b', 'https://example.o
   },
 )
 
-test("CLI-1 run expands its own paths and leaves the program's arguments unchanged", async () => {
+test("CLI-1 askee run expands ~ in its own paths and leaves the program's arguments unchanged", async () => {
   const own = ['~/p.wasm', '--output-dir=~/res/', '--each', '~/a', 'b', '--purpose', '~/why']
   const [args, options] = await received('run', ...own, '--', '~/x', '--data=~/y', '', 'link/../z')
   expect(args).toEqual([join(home, 'p.wasm'), ['~/x', '--data=~/y', '', 'link/../z']])
@@ -94,7 +94,7 @@ test('CLI-1 an empty path is a usage error instead of the current directory', as
   await expect(received('leave', '--erase', '--data', '')).rejects.toThrow('--data <directory> is empty')
 })
 
-/** Placeholders of values that are never paths. A new placeholder belongs either here or in `src/paths.ts`. */
+/** The names of option values that are never paths. A new name must be added either here or in `src/paths.ts`. */
 const NOT_PATHS =
   `action address arguments campaign capabilities consent continent count domain hash host:port hours id
   index key kind label language level list minutes multiaddr n name names node number percent policy provider reason region

@@ -40,7 +40,7 @@ it('CMP-9 shortens long names, and keeps them distinct', () => {
   for (const name of names) expect(Buffer.byteLength(`${name}.failed`)).toBeLessThanOrEqual(255)
 })
 
-it('CMP-9 never places a result inside the output files folder of another result', () => {
+it('CMP-9 never places a result inside the NAME.files folder of another result', () => {
   expect(namesOf(['a', 'a.files/b'])).toEqual(['a', expect.stringMatching(/^b~\w{12}$/)])
 })
 
@@ -53,7 +53,7 @@ it.runIf(process.platform === 'linux')(
   },
 )
 
-it('CMP-9 renames an input’s result once another input has taken that name with different letter case', () => {
+it('CMP-9 gives an input a new result name if another input has since taken its old name in different letter case', () => {
   const directory = mkdtempSync(join(tmpdir(), 'askee-names-'))
   const record = new RunRecord(directory)
   const entry = (source: string) => ({ source, key: 'k', campaign: 'c', index: 0, failure: null })

@@ -42,7 +42,7 @@ describe('the verdict of the revocation scenario', () => {
     expect(verdict({}, 1)).toBe(false)
   })
 
-  it('CON-5 fails if a probe for leftovers did not detect anything even before the revocation', () => {
+  it('CON-5 fails if the search for leftover files and processes found none even while the consent was live', () => {
     expect(verdict({ filesBefore: 0 })).toBe(false)
     expect(verdict({ processesBefore: 0 })).toBe(false)
     expect(verdict({ acceptedBefore: 3 })).toBe(false)

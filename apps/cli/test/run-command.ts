@@ -13,7 +13,7 @@ export const PRINT_ARGS_PROGRAM = Buffer.from(
   'base64',
 )
 
-/** The same program without a maximum for its memory. */
+/** Returns `PRINT_ARGS_PROGRAM` without a declared memory maximum. */
 export function programWithoutMemoryMaximum(): Uint8Array {
   return Buffer.from(PRINT_ARGS_PROGRAM.toString('hex').replace('050401010101', '0503010001'), 'hex')
 }

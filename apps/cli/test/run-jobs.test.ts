@@ -44,7 +44,7 @@ describe('the commands of askee run', () => {
     expect([agent.requests, existsSync(at('out'))]).toEqual([[], false])
   })
 
-  it('CMP-9 fill the replacement strings of GNU parallel', async () => {
+  it('CMP-9 support the placeholders of GNU parallel', async () => {
     const { commands } = await inFolder({ 'd/a.tar.gz': '' })
     expect(await commands('--each d/a.tar.gz -- {} {.} {/} {//} {/.} {#}')).toEqual([
       'p d/a.tar.gz d/a.tar a.tar.gz d a.tar 1  # with d/a.tar.gz',
@@ -57,11 +57,14 @@ describe('the commands of askee run', () => {
   it.each([
     ['{}', "--in=Main$$1$&$'.txt\0@@\0{x}\0"],
     ['@@', "--in={}\0Main$$1$&$'.txt\0{x}\0"],
-  ])('CMP-9 substitute the input’s name only for the custom placeholder %s', async (placeholder, args) => {
-    const { run, inputs } = await inFolder({ "in/Main$$1$&$'.txt": '' })
-    await run(`--input-dir in --placeholder ${placeholder} -- --in={} @@ {x}`)
-    expect(String(inputs())).toContain(args)
-  })
+  ])(
+    'CMP-9 replace only %s with the input’s name when --placeholder selects it',
+    async (placeholder, args) => {
+      const { run, inputs } = await inFolder({ "in/Main$$1$&$'.txt": '' })
+      await run(`--input-dir in --placeholder ${placeholder} -- --in={} @@ {x}`)
+      expect(String(inputs())).toContain(args)
+    },
+  )
 
   it.each([
     ['a,b\n1,2\n', '{c}', /\{c\} is no parameter; there are \{a\}, \{b\}/],
@@ -79,7 +82,7 @@ describe('the commands of askee run', () => {
 })
 
 describe('the files of a task', () => {
-  it('CMP-9 include the files that its table cells name, also relative to the table', async () => {
+  it('CMP-9 include the files named in the task’s table row, even by paths relative to the table’s folder', async () => {
     const table = 'r1,r2,unused\nr/1.fq,2.fq,secret.txt\n'
     const { run, inputs } = await inFolder({
       's/t.csv': table,
@@ -128,7 +131,7 @@ describe('the files of a task', () => {
     expect(agent.requests).toHaveLength(2)
   })
 
-  it('CMP-11 do not invalidate the results that earlier versions computed with --files', async () => {
+  it('CMP-11 a result that an earlier version computed with --files is reused', async () => {
     const { run, write, agent } = await inFolder({ a: '1', 'scripts/q.py': 'Q', 'out/a.out': 'old' })
     const seed = createHash('sha256').update('1').digest()
     const files = [{ path: 'q.py', bytes: utf8('Q') }]
@@ -140,7 +143,7 @@ describe('the files of a task', () => {
   })
 })
 
-it('CMP-9 are updated when a campaign corrects or withdraws a result, even in a later run', async () => {
+it('CMP-9 result files are updated when a campaign corrects or withdraws a result, even in a later run', async () => {
   const { run, agent, results } = await inFolder({ a: '1', b: '2' })
   await run('--each a b --output-dir out')
   const output = Buffer.from(programOutput('right')).toString('base64')

@@ -47,7 +47,7 @@ describe('result names of askee run', () => {
     expect(results()).toEqual({ 'a.out': '2' })
   })
 
-  it('CMP-9 are taken over from a vanished input by a new input with the same file name', async () => {
+  it('CMP-9 a new input reuses the result name of a removed input with the same file name', async () => {
     const { run, at, write, results } = await createResearcherFixture({ 'x/a': '1', 'x/b': '2' })
     await run(['x/a', 'x/b'])
     renameSync(at('x'), at('moved'))
@@ -66,7 +66,7 @@ describe('result names of askee run', () => {
     expect(results()).toMatchObject({ 'a.files/f': '1', 'y/a.files/f': '2' })
   })
 
-  it('CMP-9 do not cause an input that only looks like a result file to be skipped', async () => {
+  it('CMP-9 an input whose name merely looks like a result file is not skipped', async () => {
     const inputs = ['out/j/job', 'out/j/job.out', 'out/j/job.err']
     const { run, agent } = await createResearcherFixture(
       Object.fromEntries(inputs.map((name) => [name, name])),
@@ -122,7 +122,7 @@ describe('askee run with an existing output folder', () => {
     expect([statSync(at('out/b.out')).mtimeMs, agent.requests.length]).toEqual([2000, 1])
   })
 
-  it('CMP-9 resumes a folder of the first release, retrying only the tasks that exceeded its lower limits', async () => {
+  it('CMP-9 resumes a run of Askee’s first release, retrying only the tasks that exceeded that release’s lower limits', async () => {
     const texts = { 'x/a': '1', 'y/a': '2', 'y/b': '3', 'y/c': '4' }
     const { run, write, results, agent } = await createResearcherFixture(texts)
     const failures = [null, null, 'out-of-fuel', 'exit code 2']
@@ -149,7 +149,7 @@ describe('askee run with an existing output folder', () => {
     expect(results()).toEqual({ 'x/a.out': 'old', 'y/a.out': 'old', 'y/b.out': '3', 'y/c.out': '4' })
   })
 
-  it('CMP-9 never deletes the user’s files or a first-release result of a different input', async () => {
+  it('CMP-9 never deletes the user’s files, or a result that Askee’s first release wrote for a different input', async () => {
     const { run, at, results } = await createResearcherFixture({
       'y/a': '2',
       'out/a.out': 'of x/a',
@@ -238,7 +238,7 @@ describe('failed tasks of askee run', () => {
     expect(results()).toEqual({ 'a.out': '1', 'b.out': '2' })
   })
 
-  it('CMP-9 include tasks with malformed output or unwritable files, without affecting other results', async () => {
+  it('CMP-9 a task with malformed output or unwritable files fails without affecting other results', async () => {
     const outputs = [
       Uint8Array.of(9, 0, 0, 0, 0),
       concat(fileRecord('a', 'A'), fileRecord('a/b', 'B'), programOutput('')),

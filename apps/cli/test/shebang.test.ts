@@ -38,7 +38,7 @@ describe.skipIf(process.platform === 'win32')('the shebang line of askee.js', ()
     expect(output(link, ...ARGS)).toEqual([String(process.pid), script, ...ARGS])
   })
 
-  it('CLI-1 starts the Node that npm installed when it is parsed by the rules of macOS', () => {
+  it('CLI-1 starts the Node that npm installed, even when the line is split into arguments as on macOS', () => {
     const [interpreter = '', ...words] = firstLine
       .slice(2)
       .replace(/#.*/, '')

@@ -36,7 +36,7 @@ describe('the cache of tools', () => {
     expect(readdirSync(cache)).toEqual([])
   })
 
-  it('WSM-6 takes over from a process that was killed, and removes its files', async () => {
+  it('WSM-6 fills an entry that a killed process left incomplete, and removes that process’s files', async () => {
     const { pid } = spawnSync(process.execPath, ['--version'])
     writeFileSync(join(cache, 'tool.lock'), String(pid))
     mkdirSync(join(cache, `tool.partial-${pid}`))
@@ -54,12 +54,15 @@ describe('the cache of tools', () => {
     })
   })
 
-  it.skipIf(process.platform === 'win32')('WSM-8 starts pip outside the current folder', async () => {
-    const log = join(cache, 'folders')
-    writeFileSync(join(cache, 'python3'), `#!/bin/sh\npwd -P >> '${log}'\n`, { mode: 0o755 })
-    vi.stubEnv('PATH', cache)
-    await fetchWheel({ name: 'tool', version: '1', sha256: [], description: 'the tool' })
-    const scratch = expect.stringContaining('tool-1.partial-')
-    expect(readFileSync(log, 'utf8').trim().split('\n')).toEqual([scratch, scratch])
-  })
+  it.skipIf(process.platform === 'win32')(
+    'WSM-8 runs pip in a temporary folder instead of the user’s current folder',
+    async () => {
+      const log = join(cache, 'folders')
+      writeFileSync(join(cache, 'python3'), `#!/bin/sh\npwd -P >> '${log}'\n`, { mode: 0o755 })
+      vi.stubEnv('PATH', cache)
+      await fetchWheel({ name: 'tool', version: '1', sha256: [], description: 'the tool' })
+      const scratch = expect.stringContaining('tool-1.partial-')
+      expect(readFileSync(log, 'utf8').trim().split('\n')).toEqual([scratch, scratch])
+    },
+  )
 })

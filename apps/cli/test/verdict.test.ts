@@ -65,13 +65,13 @@ function report(run: Partial<WorkloadRun>, faulty: string[] = [], engines: Engin
 }
 
 describe('verdict of the simulation', () => {
-  it('SIM-1 is sound when every task was decided correctly', () => {
+  it('SIM-1 is a pass when every task was decided correctly', () => {
     expect(isSimulationCorrect(report({}))).toBe(true)
     expect(report({}).workloads[0]).toMatchObject({ fuel: '5', accepted: 1, wrongAccepted: 0, undecided: 0 })
     expect(report({}).tasksPerSecond).toBe(0.5)
   })
 
-  it('SIM-1 is unsound if diverse engines were required but a result came from only one', () => {
+  it('SIM-1 is a failure if two engines were required but a result came from only one', () => {
     const alone = { ...task(right), engines: { v8: 3 } }
     const run = { tasks: [task(right), alone, { ...alone, accepted: false }] }
     expect(report(run).workloads[0]).toMatchObject({ engines: { wasmtime: 2, v8: 4 }, singleEngine: 1 })
@@ -85,7 +85,7 @@ describe('verdict of the simulation', () => {
     }
   })
 
-  it('SIM-1 is unsound if any result is wrong or any task is undecided', () => {
+  it('SIM-1 is a failure if any result is wrong or any task is undecided', () => {
     const unsound = [
       report({ tasks: [task(wrong)] }),
       report({ tasks: [task({ ...right, trap: 'unreachable' })] }),

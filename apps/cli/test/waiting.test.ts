@@ -18,7 +18,7 @@ const any = { f: 1, engines: 'any', assurance: 'strict', purpose: 'folding' } as
 const diverse = { ...any, engines: 'diverse' } as const
 
 describe('messages while waiting for a campaign', () => {
-  it('CLI-1 reports no missing volunteers once there are enough for a quorum', () => {
+  it('CLI-1 mention no missing volunteers once there are enough to decide a task', () => {
     expect(describeMissingVolunteers(any, { ...NOBODY, ready: 3, engines: { v8: 3 } })).toBeNull()
     expect(
       describeMissingVolunteers({ ...any, f: 0 }, { ...NOBODY, ready: 1, engines: { v8: 1 } }),
@@ -65,11 +65,11 @@ describe('messages while waiting for a campaign', () => {
       { ...NOBODY, gone: 1, paused: 1 },
       /^0 volunteers so far, 1 paused by [^,]*; .*consent covers the work/,
     ],
-  ])('CLI-1 counts available and missing volunteers (%#)', (campaign, volunteers, text) => {
+  ])('CLI-1 count available and missing volunteers (%#)', (campaign, volunteers, text) => {
     expect(describeMissingVolunteers(campaign, volunteers)).toMatch(text)
   })
 
-  it('CLI-1 lists each reason for undecided tasks once, with the affected tasks', () => {
+  it('CLI-1 list each reason for undecided tasks once, with the affected tasks', () => {
     const because = (reason: string | null) => (index: number) => ({ index, reason })
     const tasks = [
       ...Array.from({ length: 10 }, (_, i) => because('nobody agreed')(i)),
@@ -82,7 +82,7 @@ describe('messages while waiting for a campaign', () => {
     ])
   })
 
-  it('CMP-4 suggests an option that may fix a task that failed at volunteers', () => {
+  it('CMP-4 suggest an option that may help when volunteers could not run a task', () => {
     const failure = {
       cause: 'time',
       code: 'fault/wall-time',
@@ -100,7 +100,7 @@ describe('messages while waiting for a campaign', () => {
     )
   })
 
-  it('CMP-4 shows the progress of several campaigns and of the longest task', () => {
+  it('CMP-4 show the progress of several campaigns and of the longest task', () => {
     const campaign = {
       volunteers: { ...NOBODY, ready: 2 },
       tasks: 5,
@@ -115,7 +115,7 @@ describe('messages while waiting for a campaign', () => {
     )
   })
 
-  it('CLI-1 pluralizes counts', () => {
+  it('CLI-1 use the singular or plural to match each count', () => {
     expect([0, 1, 2].map((n) => formatCount(n, 'node'))).toEqual(['0 nodes', '1 node', '2 nodes'])
     expect(formatCount(2, 'reply', 'replies')).toBe('2 replies')
   })

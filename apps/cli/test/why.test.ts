@@ -7,7 +7,7 @@ const none = { until: null, measured: null, threshold: null }
 const state: StateView = { state: 'waiting', since: 0, until: null, next: null, reasons: [], running: [] }
 
 describe('askee why and askee pause', () => {
-  it('GOV-4 explains known reason codes in sentences, and prints unknown ones raw', () => {
+  it('GOV-4 askee why explains known reason codes in sentences, and prints unknown codes unchanged', () => {
     const known = { ...none, code: 'work/none', source: 'work', since: 0, action: 'wait' } as const
     const later = { ...known, code: 'rules/cpu-busy', source: 'rules', measured: 31, threshold: 20 } as const
     expect(formatWorkState({ ...state, reasons: [later, known] }).slice(1)).toEqual([
@@ -21,7 +21,7 @@ describe('askee why and askee pause', () => {
     )
   })
 
-  it('GOV-4 prints a remedy after a reason’s measured values', () => {
+  it('GOV-4 askee why prints a remedy after a reason’s measured values', () => {
     const until = new Date(2026, 0, 5, 22).getTime()
     const reason = {
       code: 'rules/user-active',
@@ -36,14 +36,14 @@ describe('askee why and askee pause', () => {
     )
   })
 
-  it('GOV-4 escapes control characters in a requester’s name and purpose', () => {
+  it('GOV-4 askee why escapes control characters in a requester’s name and purpose', () => {
     const task = { lease: 'a', campaign: 'b', requester: 'node', kind: 'ml-training', since: 0, consent: 'c' }
     const running = [{ ...task, name: 'Lab\u001b[2J', purpose: 'x\ny' }]
     const line = formatWorkState({ ...state, state: 'working', running }).at(-1)
     expect(line).toMatch(/^ {2}for "Lab\\u\{1b\}\[2J": "x\\u\{a\}y", since /)
   })
 
-  it('CLI-1 accepts only pause durations with a unit, of at most 31 days', () => {
+  it('CLI-1 askee pause accepts a duration only if it has a unit and is at most 31 days', () => {
     expect(['90s', '15min', '15 m', '1h', '1.5h', '2d'].map(parsePauseDuration)).toEqual([
       90_000, 900_000, 900_000, 3_600_000, 5_400_000, 172_800_000,
     ])

@@ -18,7 +18,7 @@ it('GOV-3 selects the rectangle of hours between two cells, whichever corner the
   expect(setHoursInRectangle(without, corners, true)).toEqual(ALL)
 })
 
-it('GOV-3 fills or clears an hour that the schedule allows only in part', () => {
+it('GOV-3 selecting an hour that the schedule allows only in part allows or forbids the whole hour', () => {
   const cell = { day: 0, hour: 22 }
   const cut = [{ from: 22 * HOUR_MINUTES + 30, to: 23 * HOUR_MINUTES + 15 }]
   expect([21, 22, 23].map((hour) => hourCoverage(cut, { day: 0, hour }))).toEqual(['none', 'some', 'some'])

@@ -11,13 +11,13 @@ const NOW = 1_800_000_000_000
 const MESSAGE = utf8('a message')
 const { Point } = ed25519
 const { Fn } = Point
-/** A point of order eight. */
+/** An Ed25519 curve point of order eight, for building weak keys and signatures. */
 const SMALL = Point.fromHex('c7176a703d4dd84fba3c0b760d10670f2a2053fa2c39ccc64ec7fd7792ac037a')
 
 const little = (value: bigint): Uint8Array => fromHex(value.toString(16).padStart(64, '0')).reverse()
 const number = (bytes: Uint8Array): bigint => BigInt(`0x${toHex(Uint8Array.from(bytes).reverse())}`)
 
-/** A signature whose key or R has a small-order component. */
+/** Creates an Ed25519 signature in which the public key or the signature's point R has a small-order component. */
 function mixed(where: 'key' | 'signature'): readonly [key: Uint8Array, signature: Uint8Array] {
   const [secret, nonce] = [123_456_789n, 987_654_321n]
   const key = Point.BASE.multiply(secret)

@@ -24,7 +24,7 @@ describe('the progress of a campaign', () => {
     expect(bars.map(({ results }) => results)).toEqual([...Array(16).fill(180), 120])
   })
 
-  it('DSH-1 estimates the remaining time from the recent result rate, ignoring the initial wait', () => {
+  it('DSH-1 the remaining time is estimated from the recent result rate, ignoring the wait for the first result', () => {
     expect(estimateTimeLeft(workOf(everyMinute(600, 1200)), 1200 * MINUTE)).toBe(10 * MINUTE)
     expect(estimateTimeLeft(workOf([]), MINUTE)).toBeUndefined()
   })

@@ -27,7 +27,7 @@ export interface ShellInit {
   readonly socket: string
   /** Folder of the tray icons. */
   readonly pictures: string
-  /** The command line that starts this app, for the login item and the link handler. */
+  /** The command line that starts this app, used to start it at login and to register it for invitation links. */
   readonly self: readonly string[]
   /** Command line arguments, which may include an invitation link. */
   readonly args: readonly string[]

@@ -73,7 +73,7 @@ export function createAgentWindow(
 
 /** Names and numbers of the harmless load errors that occur when another navigation interrupts a page load. */
 const IGNORED_LOAD_ERRORS: readonly unknown[] = ['ERR_FAILED', -2, 'ERR_ABORTED', -3]
-/** Electron 9, which the tests use, has unsafe defaults for these options. Current versions have removed them. */
+/** Safe values for options that have unsafe defaults in Electron 9, which the tests use. Current versions lack these options. */
 const OLD_PREFERENCES: object = { enableRemoteModule: false, worldSafeExecuteJavaScript: true }
 
 /** Loads a URL in the window. Errors omit the URL, because it contains a login code. */
@@ -88,7 +88,7 @@ async function load(window: Window, url: string): Promise<void> {
   }
 }
 
-/** Creates a sandboxed window that can show only the agent's page, whose current URL `page` returns. */
+/** Creates a sandboxed window that can show only the agent's page. The function `page` returns that page's current URL. */
 function createGuardedWindow(BrowserWindow: Electron['BrowserWindow'], page: () => string): Window {
   const window = new BrowserWindow({
     width: 1080,

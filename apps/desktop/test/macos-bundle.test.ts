@@ -18,7 +18,10 @@ import { locateBundledCommand } from '../src/agent/command.ts'
 
 const target = { platform: 'darwin', arch: 'arm64' }
 const FRAMEWORK = 'Contents/Frameworks/Electron Framework.framework'
-/** Precedes the fuses in an Electron binary: a marker, the format version and the number of fuses. */
+/**
+ * The bytes that precede the feature switches ("fuses") in an Electron binary: a marker, the format version and the fuse
+ * count.
+ */
 const FUSES = 'dL7pKGdnNz796PbbjQWNKmHXBZaB9tsX\x01\x04'
 
 describe.skipIf(process.platform === 'win32')('the macOS bundle, with stubs for Electron and Node', () => {

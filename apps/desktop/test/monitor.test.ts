@@ -12,7 +12,7 @@ import type { AgentStatus } from '../src/agent/status.ts'
 const ASKEE = fileURLToPath(new URL('../../cli/bin/askee.js', import.meta.url))
 const OPTIONS = ['--network', 'local', '--no-mdns', '--listen', '/ip4/127.0.0.1/tcp/0']
 
-it('DSK-1 shows the end of a consent immediately, even between two tasks', async () => {
+it('DSK-1 reports the end of a consent immediately, without the delay that hides short pauses between tasks', async () => {
   const working = { state: 'working', reasons: [], running: [] }
   const waiting = { ...working, state: 'waiting', reasons: [{ code: 'work/none', source: 'work' }] }
   let state: object = working
@@ -130,7 +130,7 @@ describe('the agent process', () => {
     expect(seen.filter(({ agent }) => agent === 'gone')).toMatchObject([{ why: 'SIGKILL' }])
   })
 
-  it('DSK-1 outlives `npm run app` until the app stops it', async () => {
+  it('DSK-1 keeps running after `npm run app` exits, until the app stops it', async () => {
     const starter = `
       import { existsSync } from 'node:fs'
       import { startAgentProcess } from ${JSON.stringify(new URL('../src/agent/process.ts', import.meta.url).href)}

@@ -10,7 +10,7 @@ import { isPermissionAllowed, mayNavigate } from '../src/window-policy.ts'
 
 const PAGE = 'http://127.0.0.1:4711/#login=x'
 
-describe('links, permissions and startup', () => {
+describe('the desktop app', () => {
   it('DSK-1 finds only invitation links among the arguments', () => {
     expect(findLinkArgument(['--flag', 'askee://join/abc.def-_', 'x'])).toBe('askee://join/abc.def-_')
     for (const link of ['askee://join/a)', '> <askee://join/a\n> b>'])
@@ -45,7 +45,7 @@ describe('links, permissions and startup', () => {
     }
   })
 
-  it('DSK-1 quotes any program path in the login entry', () => {
+  it('DSK-1 quotes any program path correctly in its autostart entry', () => {
     expect(formatDesktopEntry(['/opt/my "apps"/100% $HOME', '--hidden'])).toContain(
       String.raw`Exec="/opt/my \\"apps\\"/100%% \\$HOME" "--hidden"`,
     )
@@ -76,7 +76,7 @@ describe('links, permissions and startup', () => {
     }
   })
 
-  it('DSK-1 uses the configured, the bundled or the installed agent', () => {
+  it('DSK-1 prefers the configured agent command, then the bundled one, then the installed one', () => {
     const resources = mkdtempSync(join(tmpdir(), 'askee-resources-'))
     try {
       expect(locateAskeeCommand(resources, '["node","x.js"]')).toEqual(['node', 'x.js'])

@@ -141,13 +141,13 @@ describe('a consent that is about to expire', () => {
     return items.filter((item) => item.type === 'act' && item.act.type === 'renew')
   }
 
-  it('DSH-1 asks for renewal in its last three days, or in the last quarter of a short term', () => {
+  it('DSH-1 triggers a renewal prompt in its last three days, or in the last quarter of a short lifetime', () => {
     expect(renewals(71, 720)).toMatchObject([{ act: { consent: 'c1' } }])
     expect(renewals(1, 8)).toHaveLength(1)
     expect([...renewals(73, 720), ...renewals(3, 8)]).toEqual([])
   })
 
-  it('DSH-1 does not ask if no renewal is left', () => {
+  it('DSH-1 triggers no renewal prompt if it has used up its renewals', () => {
     expect(renewals(1, 720, 0)).toEqual([])
   })
 })

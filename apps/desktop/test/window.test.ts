@@ -8,7 +8,7 @@ import { createAgentWindow } from '../src/window.ts'
 
 const failure = (code: string, url: string) => Object.assign(new Error(`${code} loading '${url}'`), { code })
 
-it('DSK-1 reuses an open window for a link without leaking the login code in errors', async () => {
+it('DSK-1 opens an invitation link in the existing window without leaking the login code in errors', async () => {
   let shown = ''
   const focus = vi.fn()
   class BrowserWindow {

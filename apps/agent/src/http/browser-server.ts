@@ -29,7 +29,7 @@ export interface BrowserServerInit {
 export interface BrowserServer extends Startable {
   /**
    * Returns a URL that logs a browser in. It is valid once, for one minute.
-   * @param isExposed whether other users may see the URL, as in the process list. Only this user can then use
+   * @param isExposed whether other users may see the URL, as in the process list. Only the agent's user can then use
    * it.
    */
   invite(isExposed?: boolean): Promise<string>

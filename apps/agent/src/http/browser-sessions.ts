@@ -27,13 +27,13 @@ type Runtime = z.output<typeof runtimeSchema>
  *   access.
  */
 export interface BrowserSessions {
-  /** The port that the previous run's windows connect to, or 0 if there are none. */
+  /** The port that windows opened before the agent's restart still connect to, or 0 if there are no such windows. */
   readonly port: number
   /** Records the port that windows use from now on. */
   listenAt(port: number): void
   /**
    * Creates a single-use login code that is valid for one minute.
-   * @param isExposed whether other local users may see the code; only this user can then redeem it
+   * @param isExposed whether other local users may see the code; only the agent's user can then redeem it
    */
   invite(isExposed: boolean): string
   /** Exchanges a code for a token. Returns undefined if the code is unknown, used, expired or another user's. */

@@ -35,7 +35,7 @@ import { type Handlers, registerRoutes } from './register-routes.ts'
 /** The default size limit of a JSON request body. */
 const MAX_JSON_BYTES = 8 * 1024 * 1024
 
-/** Whether a client asked the agent to stop or to restart. */
+/** What a client asked the agent to do: stop, or restart. */
 export type StopRequest = 'stop' | 'restart'
 
 export interface ControlServerComponents

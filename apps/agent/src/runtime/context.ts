@@ -4,7 +4,7 @@ import { type Closable, type NodeContext, openSecrets } from '@askee/data-direct
 import type { AgentEnvironment } from './environment.ts'
 import type { AgentInit } from './init.ts'
 
-/** The configuration, keys and system ports that every feature receives. */
+/** What every feature receives: the configuration, the keys, and the clock, timers, randomness and network. */
 export interface AgentContext extends AgentEnvironment, NodeContext {
   readonly init: AgentInit
 }

@@ -1,7 +1,7 @@
 import { type Clock, type Random, systemClock, systemRandom, systemTimers, type Timers } from '@askee/core'
 import { createLibp2pMesh } from '@askee/network'
 
-/** The system ports of an agent: clock, timers, randomness and network. Tests and simulations supply their own. */
+/** An agent's access to the outside: clock, timers, randomness and network. Tests and simulations supply their own. */
 export interface AgentEnvironment {
   readonly clock: Clock
   readonly timers: Timers

@@ -32,8 +32,8 @@ export interface AgentInit {
    */
   readonly signals: 'watch' | 'none'
   /**
-   * How behavioral markers are used to detect impostors. `watch`, the default, reports a peer that has a partner's keys
-   * but not its markers; `enforce` also ends that peer's sessions.
+   * How behavioral markers are used to detect impostors. `watch`, the default, reports a peer that uses a partner's keys
+   * without showing that partner's markers; `enforce` also ends the peer's sessions.
    */
   readonly behavior?: 'off' | 'watch' | 'enforce'
   /** The sandbox for tasks. `best` uses native containment if this machine supports it. */
@@ -42,7 +42,7 @@ export interface AgentInit {
   readonly deviceKey: DeviceKeyChoice
   /** A file with a join code. The agent joins that fleet automatically unless it belongs to one. */
   readonly fleetCodeFile?: string
-  /** The command line that starts a local simulation. Without it the window offers none. */
+  /** The command line that starts a local simulation. Without it, the dashboard cannot start simulations. */
   readonly simulator?: readonly string[]
   /** The command line of `askee run`. Without it the window cannot start jobs. */
   readonly runner?: readonly string[]

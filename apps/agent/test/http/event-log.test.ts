@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { EventLog } from '../../src/http/event-log.ts'
 
 describe('the event log', () => {
-  it('DSH-2 resumes after an event only while that event is still retained', () => {
+  it('DSH-2 lets a client resume from an event ID only while that event is still buffered', () => {
     const log = new EventLog('ab12')
     const seen: string[] = []
     log.onEvent(({ id }) => seen.push(id))

@@ -70,7 +70,7 @@ describe('the data directory and control socket', () => {
   })
 
   it.skipIf(process.platform === 'win32')(
-    'STO-2 replace a stale socket, but never a regular file or a live socket',
+    'STO-2 a starting agent replaces a stale socket, but never a regular file or a socket in use',
     async () => {
       const note = join(folder, 'note.txt')
       writeFileSync(note, 'of the person')

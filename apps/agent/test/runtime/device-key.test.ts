@@ -25,7 +25,7 @@ const software = { provider: 'software' } as const
 const PARTIALS = ['device.key.0123456789abcdef.partial', 'device.passphrase.0123456789abcdef.partial']
 
 describe('the device key of an agent', () => {
-  it('KEY-2 deletes temporary key files left by kill -9, and no other files', async () => {
+  it('KEY-2 temporary key files left by kill -9 are deleted, and no other files', async () => {
     const paths = agentPaths(join(folder, 'partials'))
     const key = await openDeviceKey(software, paths, systemRandom)
     const wrapped = await key.wrap(Uint8Array.of(1), 'a')
@@ -40,7 +40,7 @@ describe('the device key of an agent', () => {
     await again.close()
   })
 
-  it('KEY-2 keeps a temporary key file that another process may be writing', async () => {
+  it('KEY-2 a temporary key file that another process may be writing is kept', async () => {
     const dataDirectory = join(folder, 'busy')
     const { keys } = agentPaths(dataDirectory)
     const release = lockDirectory(dataDirectory)
@@ -53,7 +53,7 @@ describe('the device key of an agent', () => {
     release()
   })
 
-  it('KEY-2 reports that the directory needs a passphrase when none is given', async () => {
+  it('KEY-2 a missing passphrase is reported if the data directory needs one', async () => {
     const paths = agentPaths(join(folder, 'passphrase'))
     const passphraseFile = join(folder, 'secret')
     writeFileSync(passphraseFile, 'correct horse battery staple', { mode: 0o600 })
@@ -65,7 +65,7 @@ describe('the device key of an agent', () => {
   })
 
   it.skipIf(process.platform === 'win32')(
-    'OPS-1 reads a systemd credential, but no other group-readable file',
+    'OPS-1 a group-readable secret file is accepted only if it is a systemd credential',
     async () => {
       const credential = join(folder, 'credential')
       writeFileSync(credential, 'correct horse\n')

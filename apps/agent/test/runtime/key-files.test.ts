@@ -26,7 +26,7 @@ async function open(paths: AgentPaths, random: Random = systemRandom) {
 const refused = (paths: AgentPaths) => open(paths).then(() => 'opened', errorCode)
 const fileOf = (paths: AgentPaths, name: string) => join(paths.secrets, `${name}.secret`)
 
-/** Creates a data directory, copies its keys, then changes the secret `mode`, destroys `gone` and creates `late`. */
+/** Creates a data directory and copies its key store, then changes, deletes and adds one secret each in the original. */
 async function setUpChangedKeys() {
   const paths = home()
   const { keyStore } = await open(paths)
@@ -133,7 +133,7 @@ describe('the key store of a data directory', () => {
     expect(await refused(paths)).toBe('store/rolled-back')
   })
 
-  it('STO-1 opens after a restore from a key backup, although the databases recorded other keys', async () => {
+  it('STO-1 opens after a restore from a key backup, although the databases remember a different state of the key store', async () => {
     const { paths } = await setUpChangedKeys()
     const { keyStore, sealing, node } = await open(paths)
     const backup = await backUpSecrets(keyStore, sealing.key, 'correct horse battery staple')
@@ -144,7 +144,7 @@ describe('the key store of a data directory', () => {
     expect(readdirSync(paths.secrets).length).toBeGreaterThan(5)
   })
 
-  it('STO-1 is refused if it is a copy from before a restore, even with the matching device key', async () => {
+  it('STO-1 is refused if it was replaced with a copy made before the last restore from a key backup, even with the matching device key', async () => {
     const { paths, copy } = await setUpChangedKeys()
     const { keyStore, sealing } = await open(paths)
     await keyStore.replace(`sealing.${'0'.repeat(32)}`, bytes(1))

@@ -108,7 +108,7 @@ export function agentCommand(): Command {
     .action(runAgent)
 }
 
-/** The command line of `askee update`, if this installation includes a trusted root for releases. */
+/** The command line of `askee update`, if this installation includes the root of trust that verifies releases. */
 function updaterInit(program = ''): Pick<AgentInit, 'updater'> {
   const hasRoot = program !== '' && bundledTufRootPath(detectInstallation(program).command) !== undefined
   return hasRoot ? { updater: [process.execPath, program, 'update'] } : {}
@@ -222,8 +222,8 @@ function rethrowAndExit(error: unknown): never {
 }
 
 /**
- * A signal that is aborted by SIGINT, SIGTERM or the end of `lifeline`, including while the agent starts. A second SIGINT
- * or SIGTERM kills the process.
+ * Returns an abort signal that fires on SIGINT, on SIGTERM or when the stream `lifeline` ends, even while the agent is
+ * starting. A second SIGINT or SIGTERM kills the process.
  */
 export function createStopSignal(lifeline?: NodeJS.ReadStream): AbortSignal {
   const stopping = new AbortController()

@@ -72,7 +72,7 @@ export function formatZoneFileLine({ name, value }: AnnouncementView['record']):
   return `${name}. 3600 IN TXT ${strings.map((text) => `"${text}"`).join(' ')}`
 }
 
-/** Replaces this node's line in the file and keeps the lines of other nodes. */
+/** Replaces this node's participation line in the file, and keeps the lines of other nodes. */
 async function writeLine(path: string, { node, file }: AnnouncementView): Promise<void> {
   try {
     const before = await readFile(path, 'utf8').catch((error: NodeJS.ErrnoException) => {

@@ -10,7 +10,9 @@ import { type MemoryAndTimeLimits, MIB } from './limits.ts'
 export interface CampaignTerms {
   readonly purpose: string
   readonly kind: TaskKind
-  /** The highest limits among the valid invitations for this work. Absent if there is none, or the agent is old. */
+  /**
+   * The highest limits among the valid invitations for this purpose and kind. Absent if there is none, or with an older agent.
+   */
   readonly invited?: MemoryAndTimeLimits
 }
 

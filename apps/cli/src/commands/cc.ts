@@ -2,7 +2,7 @@ import { Command } from 'commander'
 
 const COMPILERS = { cc: 'C', 'c++': 'C++' } as const
 
-/** `askee cc` and `askee c++`, as help lists them. {@link runCompiler} runs them. */
+/** The entries for `askee cc` and `askee c++` in the help text. The commands themselves are run by {@link runCompiler}. */
 export function compilerCommands(): Command[] {
   return Object.entries(COMPILERS).map(([name, language]) =>
     new Command(name)
@@ -14,8 +14,8 @@ export function compilerCommands(): Command[] {
 }
 
 /**
- * Runs a compiler command, and returns false for any other. The arguments bypass commander, which would take `--version`
- * and others for its own.
+ * Runs `askee cc` or `askee c++`, and returns false for any other command. The arguments bypass the parser (commander), which
+ * would otherwise handle compiler options such as `--version` itself.
  */
 export async function runCompiler([name = '', ...args]: readonly string[]): Promise<boolean> {
   const wantsHelp = args.length === 0 || (args.length === 1 && ['--help', '-h'].includes(args[0] as string))

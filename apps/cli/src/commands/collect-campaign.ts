@@ -15,9 +15,9 @@ export interface CollectOptions {
 }
 
 /**
- * Calls `take` for each accepted result of a campaign, and resolves when the campaign has ended and all calls are done.
- * If a result is corrected, `take` is called again after the earlier call has finished. Large outputs are processed one
- * at a time, to limit memory use.
+ * Calls `take` for each accepted result of a campaign, and resolves when the campaign has ended and all calls are done. If a
+ * result is corrected, `take` is called for it again once the earlier call has finished. Large outputs are processed one at a
+ * time, to limit memory use.
  */
 export async function collectCampaign(
   client: Pick<ControlClient, 'results' | 'output'>,

@@ -40,7 +40,9 @@ interface Diagnosis {
   readonly problem: string | null
   /** Missing containment layers, each with a remedy. */
   readonly missing: readonly { readonly name: string; readonly detail: string; readonly remedy: string }[]
-  /** Whether the operating system denies tasks access to the user's files, as it may even at the tier `process`. */
+  /**
+   * Whether the operating system denies tasks access to the user's files. This is possible even at containment tier `process`.
+   */
   readonly isolated: boolean
   readonly signals: SignalSupport
   readonly dataDirectory: { readonly path: string; readonly state: string }
@@ -63,7 +65,10 @@ interface EngineStatus {
   readonly problem: string | null
 }
 
-/** A one-line summary of each protection level. `isolated` is the tier `process` with kernel-enforced isolation. */
+/**
+ * A one-line summary of each protection level. `isolated` means containment tier `process` with file access denied by the
+ * kernel.
+ */
 const PROTECTION: Readonly<Record<string, string>> = {
   contained: 'the operating system keeps tasks from your files and from the network',
   isolated: 'the kernel keeps tasks from your files and from the network, but some layers are missing',
@@ -149,7 +154,7 @@ async function probe(policy: ExecutorPolicy): Promise<StatusView['executor'] | s
   }
 }
 
-/** Probes both engines. V8 is always installed, because it runs this program. */
+/** Tests both engines, wasmtime and V8. V8 is always installed, because it is part of Node. */
 async function probeEngines(): Promise<EngineStatus[]> {
   const found: EngineStatus[] = []
   for (const [engine, policy] of [

@@ -6,7 +6,7 @@ import { escapeText, printNote } from '../terminal/output.ts'
 import { unreadableFileError } from './files.ts'
 
 const WILDCARD = /[*?[]|[@!+]\(/
-/** An innermost `{a,b}`, `{1..9}` or `{a..z}`. A range may have a step: `{0..8..2}`. */
+/** Matches an innermost brace expansion: `{a,b}`, `{1..9}` or `{a..z}`. A range may have a step: `{0..8..2}`. */
 const BRACES = /\{(?:([^{}]*,[^{}]*)|(-?\d{1,6}\.\.-?\d{1,6}|[a-z]\.\.[a-z])(?:\.\.-?(\d{1,6}))?)\}/i
 const SEPARATORS = sep === '/' ? '/' : /[/\\]/
 

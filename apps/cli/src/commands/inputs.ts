@@ -17,7 +17,7 @@ export const MAX_INLINE_INPUT_BYTES = 16 * 1024
 export const MAX_INLINE_TOTAL_BYTES = 32 * MIB
 /** Maximum total size of inline inputs that agents of earlier versions accept. */
 export const LEGACY_MAX_INLINE_TOTAL_BYTES = 3 * MIB
-/** The agent counts the disk space of each input in whole blocks of at least this size. */
+/** The agent rounds the disk space of each input up to whole file system blocks of at least this size. */
 const DISK_BLOCK_BYTES = 4096
 /** The number of concurrent uploads, so that reading some inputs overlaps with the agent storing others. */
 const PARALLEL_UPLOADS = 16

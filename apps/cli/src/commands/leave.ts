@@ -23,7 +23,7 @@ const CONFIRMATION_TIMEOUT_MS = 10_000
 /** How long an agent on a busy machine may need to release its directory after it closes its socket. */
 const SHUTDOWN_TIMEOUT_MS = 120_000
 const POLL_INTERVAL_MS = 200
-/** How long to wait for the leader lease: twice what an agent needs with default settings and reachable targets. */
+/** How long to wait for the agent to become primary: twice what it needs with default settings and reachable backup targets. */
 const STANDBY_MINUTES = 10
 
 /** `askee leave`: ends all consents, stops the agent and optionally erases its data, typically before uninstalling. */
@@ -174,7 +174,8 @@ async function agentFor(options: LeaveOptions): Promise<ReachedAgent> {
 }
 
 /**
- * Limits how long a starting agent waits to learn that its standby did not take over, which could be forever.
+ * Limits how long a starting agent waits for evidence that its standby has not taken over. That wait could otherwise be
+ * endless.
  * @param unsure the marker file that exists while the agent waits
  * @param why the explanation, printed once when the wait begins
  * @returns a signal that aborts the start after {@link STANDBY_MINUTES} of waiting

@@ -10,7 +10,10 @@ export const MAX_OUTPUT_KB = 1_048_576
 /** The default output limit, which is the most that volunteers of earlier versions accept. */
 const DEFAULT_OUTPUT_KB = 16_384
 export const MAX_TASK_TIME: Milliseconds = 172_800_000
-/** Default fuel per millisecond of time limit. It is twenty times what a fast machine uses, so time runs out first. */
+/**
+ * Default fuel per millisecond of the time limit: twenty times what a fast machine consumes, so the time limit is reached
+ * first.
+ */
 const FUEL_PER_MS = 1_000_000_000n
 
 /** The default task limits of `askee submit` and `askee simulate`. */

@@ -1,7 +1,7 @@
 import { silentLogger, systemClock, systemTimers } from '@askee/core'
 import type { Executor, ExecutorPolicy } from '@askee/sandbox'
 
-/** Provides an executor on this machine, without an agent, until `use` settles. */
+/** Starts an executor on this machine without an agent, passes it to `use`, and stops it when `use` has finished. */
 export async function withExecutor<T>(
   policy: ExecutorPolicy,
   use: (executor: Executor) => Promise<T>,

@@ -21,7 +21,10 @@ export const TEMPLATE_BUILD_COMMANDS = {
 
 type Language = keyof typeof TEMPLATE_BUILD_COMMANDS
 
-/** How to install each compiler. Those for C, C++ and AssemblyScript are downloaded on first use. */
+/**
+ * Instructions for installing each language's compiler. C, C++ and AssemblyScript need none: theirs are downloaded on first
+ * use.
+ */
 const COMPILERS: Readonly<Partial<Record<Language, string>>> = {
   rust: 'rustup target add wasm32-wasip1, with Rust from https://rustup.rs',
   go: 'Go 1.21 or newer, from https://go.dev/dl',

@@ -82,7 +82,7 @@ export function collectRepeated(text: string, previous: readonly string[] = []):
   return [...previous, text]
 }
 
-/** `--f`: the number of wrong answers that a task tolerates. */
+/** `--f`: how many conspiring liars a campaign tolerates for each task. */
 export function faultToleranceOption(): Option {
   return new Option('--f <count>', 'wrong answers tolerated per task').argParser(integerParser(0, 10))
 }
@@ -110,7 +110,7 @@ export function assuranceOption(byDefault: Assurance = 'strict'): Option {
 /** The values of {@link addRefereeOptions}. */
 export interface RefereeOptions {
   readonly referee?: boolean
-  /** In percent. */
+  /** The value of `--referee-budget`, in percent. */
   readonly refereeBudget?: number
 }
 

@@ -32,7 +32,7 @@ type Pieces = Iterable<Uint8Array> | AsyncIterable<Uint8Array>
  */
 export class OutputFolder {
   readonly path: string
-  /** Files that {@link compare} found to differ from their result. */
+  /** The result files whose content, according to {@link compare}, differs from the accepted result. */
   readonly changed: string[] = []
   readonly #written: Set<number>
   /** Temporary files that existed when the folder was opened. */
@@ -92,7 +92,10 @@ export class OutputFolder {
     return this.#written.has(index)
   }
 
-  /** Adds a result file to {@link changed} if its content differs. The file stays, as it may be the user's edit. */
+  /**
+   * Adds a result file to {@link changed} if it differs from the accepted result. The file is kept: the user may have edited
+   * it.
+   */
   async compare(index: number, pieces: Pieces, ending: 'out' | 'failed'): Promise<void> {
     const path = join(this.path, `${index}.${ending}`)
     const found = await hashOf(createReadStream(path)).catch(() => undefined)
@@ -148,7 +151,10 @@ export class OutputFolder {
     this.#written.delete(index)
   }
 
-  /** Removes abandoned or obsolete temporary files. Recent ones stay, as another command may be writing them. */
+  /**
+   * Removes temporary files that are abandoned or no longer needed. Other ones are kept, as another command may be writing
+   * them.
+   */
   async #removeParts(isOver: (index: number) => boolean): Promise<void> {
     for (const name of this.#parts) {
       const part = join(this.path, name)

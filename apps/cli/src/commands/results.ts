@@ -73,7 +73,7 @@ export async function showResults(
     process.exitCode = EXIT_CODES.failure
 }
 
-/** Formats the campaign's confidence, and the results that were corrected or withdrawn after delivery. */
+/** Formats how sure the campaign's results are, and which results were corrected or withdrawn after delivery. */
 function confidenceLines({ tasks, confidence }: CampaignOverviewView): string[] {
   const list = (some: typeof tasks, what: string): string[] =>
     some.length === 0
@@ -92,7 +92,10 @@ function confidenceLines({ tasks, confidence }: CampaignOverviewView): string[] 
   ]
 }
 
-/** Formats a note on the tasks that trapped. A trap is an accepted result, so the exit code does not reveal it. */
+/**
+ * Formats a note on the tasks that trapped. A trap counts as an accepted result, so the command's exit code does not reveal
+ * it.
+ */
 export function formatTrappedTasks(
   tasks: readonly {
     readonly index: number

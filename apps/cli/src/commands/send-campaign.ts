@@ -86,7 +86,7 @@ export async function sendCampaign(
   }
 }
 
-/** Stores a module in the agent. A large one, such as an interpreter, is sent only if the agent lacks it. @returns its digest */
+/** Stores a module in the agent, and returns its digest. A large module is sent only if the agent lacks it. */
 export async function sendModule(client: ControlClient, module: Uint8Array): Promise<string> {
   if (module.byteLength <= SMALL_MODULE_BYTES) return client.putBlock(module)
   const input = inputFromBytes(module)
@@ -140,7 +140,7 @@ export function buildSubmitRequest(
   }
 }
 
-/** Builds the description of submitted campaigns that progress reporting needs. */
+/** Collects what the progress display needs to know about submitted campaigns. */
 export function toAwaitedCampaigns(
   ids: readonly string[],
   { work, limits, options }: CampaignPlan,
@@ -152,7 +152,7 @@ export function toAwaitedCampaigns(
 }
 
 /**
- * Warns about running campaigns other than `own`, because forgotten ones still use the volunteers' time.
+ * Warns about running campaigns other than those in `own`, because forgotten campaigns still use the volunteers' time.
  * @param replaced campaigns with tasks that this command has sent again
  */
 export async function reportOtherCampaigns(

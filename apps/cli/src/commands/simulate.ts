@@ -22,7 +22,7 @@ import {
 /** Default time limit of a task with `--faulty`, because some faulty nodes hold a task until the limit. */
 const FAULTY_WALL_SECONDS = 60
 const DEFAULT_AGENTS = 7
-/** Maximum and default values for `--virtual`. */
+/** The maximum number of nodes with `--virtual`. */
 const MAX_NODES = 1_000_000
 const DEFAULT_VIRTUAL_NODES = 10_000
 const DEFAULT_HOURS = 1
@@ -42,7 +42,7 @@ const REAL_ONLY = [
 /** Default number of rounds of `--scenario revoke`; each takes a few seconds. */
 const REVOCATIONS = 50
 
-/** Trials for each kind of impostor, and the number of genuine messages that are checked for false alarms. */
+/** The number of trials for each kind of impostor. */
 const IMPOSTORS = 200
 const GENUINE_MESSAGES = 1_000_000
 

@@ -163,7 +163,7 @@ function causeOf({ cause, task, purpose, against }: TrustChangeView): string {
   }
 }
 
-/** Task ids are zero-based, but inputs are shown counting from 1. */
+/** Names a task for the user, such as "input 1 of campaign …". Inputs are counted from 1, although task IDs count from 0. */
 function taskName(task: string, purpose: string | null): string {
   const [campaign = '', index = ''] = task.split('/')
   const of = purpose === null ? '' : ` "${escapeText(purpose)}"`

@@ -10,7 +10,9 @@ import { type ProgressLine, withProgress } from '../terminal/progress-line.ts'
 import { formatTimeLeft } from '../terminal/time-left.ts'
 import { type FailureContext, formatTaskFailure } from '../terminal/traps.ts'
 
-/** The elapsed times at which missing volunteers are reported. An unchanged report is not repeated. */
+/**
+ * After each of these waiting times, the user is told which volunteers are still needed, unless the message would be the same.
+ */
 const REPORT_AFTER_MS = [3_000, 10_000, 25_000, 60_000, 300_000]
 const POLL_MS = 1_000
 

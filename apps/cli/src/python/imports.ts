@@ -63,7 +63,7 @@ export function findScriptAndImports(script: string, available: ReadonlySet<stri
   return [...files.keys()]
 }
 
-/** Returns the files of a local module. A folder without `__init__.py` counts only if no other module has its name. */
+/** Returns the files of a module in `folder`. A subfolder without `__init__.py` counts only if no other module has its name. */
 function localModule(folder: string, name: string, isAvailable: boolean): string[] {
   const path = join(folder, name)
   const isPackage = tryStat(join(path, '__init__.py')) !== undefined

@@ -12,7 +12,7 @@ import type { EndedTask, TaskWithReference } from './verdict.ts'
 
 /** A round's deadline, as a multiple of the task time limit. It is generous because replicas queue on a busy machine. */
 const DEADLINE_FACTOR = 20
-/** A shorter deadline when more than f nodes are faulty and there is no referee, because some tasks are then never decided. */
+/** The shorter deadline factor for more than f faulty nodes without a referee, where some tasks are never decided. */
 const DEADLINE_FACTOR_BEYOND_BOUND = 4
 const MAX_DEADLINE_MINUTES = 48 * 60
 /** The default of `--provisional`. */
@@ -24,7 +24,7 @@ export const SIMULATION_PURPOSE = 'local simulation of Askee'
 export interface RoundPlan extends RefereeOptions {
   readonly kind: TaskKind
   readonly module: Uint8Array
-  /** A checker module that replaces voting, if the plan is not adaptive and allows any engine. */
+  /** A checker module that replaces voting. It is not used with adaptive assurance, or if engines must differ. */
   readonly checker: Uint8Array | null
   readonly limits: ExecutionLimits
   readonly f: number
@@ -32,7 +32,7 @@ export interface RoundPlan extends RefereeOptions {
   readonly faulty: number
   readonly engines: EnginePolicy
   readonly assurance: Assurance
-  /** How often each input is computed. */
+  /** How many times each input is submitted. */
   readonly rounds: number
 }
 
@@ -44,7 +44,8 @@ export interface Round {
 }
 
 /**
- * Submits one campaign with each input repeated `rounds` times, starts the reference runs, and waits for the campaign.
+ * Submits one campaign with each input repeated `rounds` times, starts computing the expected results locally, and waits for
+ * the campaign to end.
  */
 export async function runRound(
   client: ControlClient,
@@ -83,7 +84,7 @@ export async function runRound(
   return { campaign, tasks, references }
 }
 
-/** Pairs each task of a round with its reference result. */
+/** Pairs each task of a round with its expected result, which was computed locally. */
 export async function pairWithReferences({ tasks, references }: Round): Promise<TaskWithReference[]> {
   const expected = await references
   return tasks.map((task, i) => {

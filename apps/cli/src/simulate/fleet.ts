@@ -46,11 +46,11 @@ export interface AgentPlan {
   readonly name: string
   readonly bootstrap: readonly string[]
   readonly faults: readonly FaultKind[]
-  /** The number of replicas of a task, which a coalition must hold before it lies. */
+  /** The number of replicas of each task. Nodes with the fault `coalition` lie only if they were assigned all replicas. */
   readonly replicas?: number
   readonly seed: number
   readonly executor: ExecutorPolicy
-  /** Set for an agent whose owner's rules apply. By default agents run unattended. */
+  /** If set, the agent obeys the user's rules about when to work. By default agents run unattended. */
   readonly attended?: { readonly slots: number }
   /** Called when the agent restarts under a new identity. */
   readonly onRenamed?: (agent: FleetAgent) => Promise<void>

@@ -40,7 +40,7 @@ export interface SimulationOptions extends RefereeOptions {
   readonly workloads: readonly string[]
   readonly modules?: SimulatedModules
   readonly seed: number
-  /** The executor of the reference runs, and of every agent unless engines must differ. */
+  /** The executor that computes the expected results. The agents use it too, unless their engines must differ. */
   readonly executor: ExecutorPolicy
   readonly engines: EnginePolicy
   readonly assurance: Assurance
@@ -124,8 +124,8 @@ export function simulationOptions(
 }
 
 /**
- * A warning if the honest nodes alone cannot decide a task. It is not an error, because some faulty nodes return
- * correct results.
+ * Returns a warning if there are too few honest nodes to decide a task. This is not an error, because some kinds of faulty
+ * nodes still return correct results.
  */
 export function honestNodeShortageWarning({
   nodes,

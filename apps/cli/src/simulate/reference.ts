@@ -3,9 +3,12 @@ import { AskeeError } from '@askee/core'
 import type { ExecutionLimits, Executor, TaskResult } from '@askee/sandbox'
 import { instrument } from '@askee/wasm'
 
-/** All reference runs are local, so they may share a process. */
+/** The series name of all local runs that compute expected results. Sharing one series lets them reuse a runner process. */
 const SERIES = 'references'
-/** Effectively no time limit. Fuel ends every run, and time says little while a whole simulation shares the machine. */
+/**
+ * Effectively no time limit. The fuel limit ends every run, and elapsed time is unreliable while a simulation loads the
+ * machine.
+ */
 const WALL_MS = 24 * 3_600_000
 
 /** Runs tasks locally through the same executor, to get the expected results. */
@@ -13,7 +16,7 @@ export interface ReferenceRuns {
   run(inputs: readonly Uint8Array[]): Promise<readonly TaskResult[]>
 }
 
-/** Creates reference runners. Concurrency is limited because the simulated volunteers use the same CPUs. */
+/** Computes expected results locally. Concurrency is limited, because the simulated volunteers use the same CPUs. */
 export class ReferenceRunner {
   readonly #executor: Executor
   readonly #waiting: (() => void)[] = []

@@ -24,7 +24,7 @@ const NODE_COLUMNS: readonly Column[] = [
 /** Longer answers and names are truncated so that the table fits 100 columns. `--json` has the full text. */
 const MAX_ANSWER = 26
 const MAX_NAME = 18
-/** Width of a user module's output when no task trapped and the trap column is omitted. */
+/** Width of the output column for a user-supplied module when no task trapped, so that the trap column is omitted. */
 const WIDE_OUTPUT = 70
 
 /** A description of each executor. */
@@ -73,7 +73,7 @@ export function formatReport(report: SimulationReport): string {
 
 type Workload = SimulationReport['workloads'][number]
 
-/** Describes when a result is accepted. */
+/** Describes the rule by which the simulation's campaigns accept a result. */
 function decisionRule({ f, engines, assurance }: SimulationReport): string {
   const answers = `${formatCount(f + 1, 'equal answer')}${engines === 'diverse' ? ' of two engines' : ''}`
   return `${answers} decide${f === 0 ? 's' : ''} a task (f = ${f})${assurance === 'adaptive' ? ', or one answer from a trusted node' : ''}`

@@ -19,7 +19,7 @@ import { buildSimulationReport, type SimulationReport, type WorkloadRun } from '
 /** Time limit of a workload's task. It is generous because all nodes share the machine. */
 const WORKLOAD_WALL_MS = 60_000
 const MEET_TIMEOUT_MS = 240_000
-/** How long to wait after a failure for a Ctrl-C that may have caused it. */
+/** After a failure, how long to wait for a SIGINT, which would show that Ctrl-C caused the failure. */
 const INTERRUPTION_MS = 1000
 const MEET_POLL_MS = 50
 const HOUR_MS = 3_600_000
@@ -214,7 +214,7 @@ function tasksOf(runs: readonly WorkloadRun[]): number {
   return runs.reduce((sum, { tasks }) => sum + tasks.length, 0)
 }
 
-/** The total traffic of the agents. An agent that crashed has lost its earlier counts. */
+/** The total network traffic of the agents. Traffic from before an agent's crash is not counted. */
 async function exchangedBy(agents: readonly FleetAgent[]): Promise<{ messages: number; bytes: number }> {
   const all = { messages: 0, bytes: 0 }
   for (const { client } of agents) {

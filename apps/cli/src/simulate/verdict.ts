@@ -12,7 +12,7 @@ export interface EndedTask {
   readonly engines: VotesByEngine
 }
 
-/** A task's outcome with the result of its reference run. */
+/** A task's outcome, with the expected result that was computed locally. */
 export interface TaskWithReference extends EndedTask {
   readonly reference: TaskResult
 }
@@ -75,7 +75,7 @@ interface Setting {
 export interface SimulationReport extends Setting {
   readonly workloads: readonly WorkloadVerdict[]
   readonly replicasPerTask: number
-  /** Replicas per task in the last quarter of the tasks, when adaptive replication has established trust. */
+  /** Average replicas per task in the last quarter of the tasks, by which time adaptive replication has learned whom to trust. */
   readonly replicasAtEnd: number
   /** The combined confidence statistics of all campaigns. Absent without a referee. */
   readonly confidence?: ConfidenceView

@@ -5,8 +5,8 @@ const TOKEN_OPTIONS = ['--device-key', '--pkcs11-module', '--pkcs11-token', '--p
 const AUTHORITY_OPTIONS = [...TOKEN_OPTIONS, '--device-passphrase-file']
 
 /**
- * Commands that messages suggest, with the options that each inherits from the current command line. Commands that are
- * meant for another machine (`fleet join`, `recovery keep-for`, `status --id`) or a new directory inherit none.
+ * The commands that messages suggest, each with the options that are copied into it from the current command line. Commands
+ * for another machine (`fleet join`, `recovery keep-for`, `status --id`) or for a new directory get no options.
  */
 const INHERITED_OPTIONS: readonly (readonly [commands: string, options: readonly string[]])[] = [
   [
@@ -30,7 +30,7 @@ const INHERITED_OPTIONS: readonly (readonly [commands: string, options: readonly
   ['authority (?:init|issue|lists|recover|renew-intermediate|revoke)', AUTHORITY_OPTIONS],
 ]
 
-/** The word `askee`, unless it ends a path or another word. */
+/** Matches the command name `askee`, but not at the end of a path or of a longer word. */
 const PROGRAM = String.raw`(?<![\w/\\.-])askee `
 
 /** Matches a suggested command, with one capture group for each row of `INHERITED_OPTIONS`. */

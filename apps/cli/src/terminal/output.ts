@@ -41,7 +41,10 @@ export function handleStreamErrors(): void {
   process.stderr.off('error', ignore).on('error', ignore)
 }
 
-/** Stops output failures from changing the exit code. Services call this, because their output is incidental. */
+/**
+ * Keeps a failed write to standard output from changing the exit code. For long-running services, whose output is not
+ * essential.
+ */
 export function makeStdoutOptional(): void {
   isStdoutOptional = true
 }

@@ -2,7 +2,7 @@ import { printNote, printNoteText, supportsAnsi } from './output.ts'
 
 const CLEAR = '\r\x1b[K'
 const REDRAW_MS = 200
-/** In a pipe or a file, the interval between lines grows with the elapsed time, within these bounds. */
+/** When output goes to a pipe or a file, the interval between progress lines grows over time, starting at this minimum. */
 const MIN_INTERVAL_MS = 5000
 const MAX_INTERVAL_MS = 600_000
 

@@ -9,7 +9,7 @@ import { extractCustomRecords, withCustomRecord } from '@askee/wasm'
 
 const SECTION_NAME = 'askee.bitcode'
 
-/** The options of the code generator that `setjmp` needs, when the linker runs it. */
+/** The LLVM code generation options that `setjmp` needs. The linker gets them for link-time optimization. */
 const CODE_GENERATOR_FLAGS = ['-wasm-enable-sjlj', '-exception-model=wasm', '-mattr=+exception-handling']
 
 /** Adds the bitcode from which an object file was generated to that file. */
@@ -17,14 +17,14 @@ export async function embedBitcode(objectPath: string, bitcode: Uint8Array): Pro
   await writeFile(objectPath, withCustomRecord(await readFile(objectPath), SECTION_NAME, bitcode))
 }
 
-/** Splits a linked program into the bitcode of its object files, including those from archives, and the rest. */
+/** Separates a linked program from the LLVM bitcode that was embedded in its object files, including those from archives. */
 export function extractBitcode(program: Uint8Array): { records: Uint8Array[]; module: Uint8Array } {
   return extractCustomRecords(program, SECTION_NAME)
 }
 
 /**
- * Returns linker arguments in which `bitcode`, written to `scratch`, replaces the object files that contained it.
- * Archives stay, but the linker no longer needs their members that are replaced.
+ * Writes `bitcode` to the folder `scratch`, and returns linker arguments that name it instead of the object files it came
+ * from. Archives remain in the arguments; the linker skips those of their members that the bitcode replaces.
  */
 export async function replaceObjectsWithBitcode(
   args: readonly string[],

@@ -48,7 +48,7 @@ export async function ensureCachedFolder(
   return folder
 }
 
-/** Tries to create the folder's lock file. If its holder has exited, removes the stale lock and partial output. */
+/** Tries to create the folder's lock file. If the process that holds the lock has exited, removes its lock and partial output. */
 async function tryLock(folder: string): Promise<boolean> {
   const path = `${folder}.lock`
   try {

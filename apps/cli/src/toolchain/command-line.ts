@@ -73,7 +73,7 @@ export function parseCommandLine(args: readonly string[]): CompilerCommandLine {
   return { links, compilerFlags: [...sseMacros(args), ...compilerFlags], inputs, output }
 }
 
-/** Drops the flags that only a linker for Linux or macOS knows. A flag's value may arrive in a later call. */
+/** Drops the flags that only a linker for Linux or macOS knows. A flag and its value may be passed in separate `filter` calls. */
 class LinkerFlags {
   #pending: string | undefined
 

@@ -9,10 +9,10 @@ import { digestOf, systemClock } from '@askee/core'
 import { printNote } from '../terminal/output.ts'
 import { cacheFolder, ensureCachedFolder } from './cache.ts'
 
-/** Size from which a module's conversion is cached. Smaller modules convert within a second or two. */
+/** For a module of at least this size, the result of converting it to a task is cached. Smaller modules take a second or two. */
 export const LARGE_MODULE_BYTES = 16 * 2 ** 20
 const PREFIX = 'converted-'
-/** Maximum number of cached conversions. Each takes about as much disk space as its module. */
+/** Maximum number of converted modules in the cache. Each takes about as much disk space as the original module. */
 const MAX_ENTRIES = 4
 
 /**

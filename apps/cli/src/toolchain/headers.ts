@@ -1,11 +1,11 @@
-/** The C headers: those of wasi-libc, with the declarations that it leaves out and apps/cli/runtime provides. */
+/** Generates the C headers: those of wasi-libc, plus declarations of the functions that only apps/cli/runtime implements. */
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import type { ZigInstallation } from './zig.ts'
 
 /**
- * Matches the `#ifdef` with which wasi-libc disables musl's declarations. All are enabled, even for functions that are
- * not implemented, so that the linker names the missing function.
+ * Matches the `#ifdef` with which wasi-libc disables declarations from musl. Askee enables all of these declarations, even for
+ * unimplemented functions, so that the linker can name such a function when a program uses it.
  */
 const DISABLED = /^#ifdef __wasilibc_unmodified_upstream (?=\/\* WASI has no )/gm
 const WITH_DISABLED_PARTS = [

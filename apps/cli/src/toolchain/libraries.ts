@@ -61,7 +61,7 @@ export async function compilerFlags(zig: ZigInstallation, isCxx: boolean): Promi
   ]
 }
 
-/** Returns the folder with {@link LIBC_FILES}. Zig builds them as it links an empty program. */
+/** Returns the folder with {@link LIBC_FILES}. They are obtained by having Zig link an empty program. */
 export function buildLibc(zig: ZigInstallation): Promise<string> {
   return ensureCachedFolder(`libc-${REVISION}`, async (folder) => {
     printNote('Building the C library. This happens only once, and takes up to a minute.')
@@ -107,7 +107,7 @@ export function buildRuntime(zig: ZigInstallation): Promise<string> {
   })
 }
 
-/** Returns the folder with `libc++.a`. Zig's own build of it has no exceptions. */
+/** Builds libc++ with C++ exceptions, which Zig's own build lacks, and returns the folder with `libc++.a`. */
 export function buildLibcxx(zig: ZigInstallation): Promise<string> {
   return ensureCachedFolder(`libc++-${REVISION}`, async (folder) => {
     printNote('Building the C++ library. This happens only once, and takes up to a few minutes.')

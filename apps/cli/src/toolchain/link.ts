@@ -1,4 +1,4 @@
-/** Links a program with the libraries of a task, then repairs mismatched calls and adds support for threads. */
+/** Links a program with the task libraries, repairs calls whose signature differs from the callee's, and adds thread support. */
 import { spawnSync } from 'node:child_process'
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'

@@ -16,7 +16,7 @@ const POLL_INTERVAL_MS = 500
 /** How long to wait for the agent to restart. This includes the new version's trial run of up to five minutes. */
 const RESTART_TIMEOUT_MS = 600_000
 
-/** Whether root is running this command for another user's agent. That user cannot replace the installed program. */
+/** Whether root is running this command for an agent that belongs to another user, who cannot replace the installed program. */
 export function isRootForOtherUser(data: string): boolean {
   return process.geteuid?.() === 0 && existsSync(data) && statSync(data).uid !== 0
 }
@@ -69,7 +69,8 @@ export async function install(
 }
 
 /**
- * Restarts an agent that runs an older version than the installed one, as after an update by npm or for another agent.
+ * Restarts an agent that is still running an older version than the installed one. This happens after an update through npm,
+ * or after another agent installed the update.
  * @returns whether an agent was restarted
  * @throws AskeeError `update/older-agent` if it would restart in the same version or not at all
  */

@@ -23,8 +23,8 @@ const run = promisify(execFile)
 /** How long a new version may take to print its version or to open the data, which may migrate large databases. */
 const TRIAL_MS = 300_000
 /**
- * Matches the data directory entries that are not copied for the trial run. The `key-check` files of `blocks` and
- * `results` are copied, so that the trial verifies their keys.
+ * Matches the data directory entries that are not copied for the trial run. In `blocks` and `results` only the `key-check`
+ * files are copied, so that the trial run can verify the encryption keys of these stores.
  */
 const NOT_COPIED =
   /^(?:blocks|results)\/(?!key-check$)|^(?:compiled|kept|drill|updates|lock|control\.sock)(?:\/|$)/

@@ -6,8 +6,8 @@ import { activateNextVersion, resolveVersionFolders, updateFailureFile } from '.
 import { runUnderSupervisor } from './supervise.ts'
 
 /**
- * Restarts the agent in this process, keeping its pid. A staged new version is activated first if it passes the trial run.
- * Call this after the agent has stopped.
+ * Restarts the agent in this process, keeping its pid. If a new version was downloaded and passes its trial run, the agent
+ * restarts in that version. Call this after the agent has stopped.
  */
 export async function restartAgent(data: string): Promise<void> {
   const program = process.argv[1] ?? ''

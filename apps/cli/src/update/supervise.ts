@@ -6,8 +6,9 @@ const SUPERVISOR = 'ASKEE_SUPERVISOR'
 const RESTART_EXIT_CODE = 75
 
 /**
- * Emulates `execve`, which Windows lacks. This process blocks until the command ends and exits with its code, so a terminal
- * or service manager sees one continuous program. A supervised command restarts by exiting, so processes do not accumulate.
+ * Emulates `execve`, which Windows lacks: runs the command as a child and exits with the child's code, so that a terminal or
+ * service manager sees one continuous program. A child restarts by exiting with a special code, so processes do not
+ * accumulate.
  */
 export function runUnderSupervisor(args: readonly string[]): never {
   if (process.env[SUPERVISOR] === String(process.ppid)) process.exit(RESTART_EXIT_CODE)

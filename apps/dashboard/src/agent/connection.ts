@@ -63,7 +63,7 @@ export async function connect(): Promise<void> {
   }
 }
 
-/** Handles the tray or `askee ui` reopening this window: shows the requested screen, and logs in if necessary. */
+/** Called when the tray or `askee ui` opens this window again. Shows the requested screen, and logs in if necessary. */
 function openAgain(): void {
   const code = takeLoginCodeFromUrl()
   if (code === undefined || connection.kind === 'up') return
@@ -85,7 +85,7 @@ export async function stopAgent(): Promise<void> {
     })
 }
 
-/** Returns the address at which this window is logged in to the agent, or null if it is logged out. */
+/** Returns the URL at which this window can reach the agent with a valid login, or null if the window is logged out. */
 async function findLogin(token: string | null): Promise<URL | Location | null> {
   if (resumeSecret !== null) return resumeSession(resumeSecret)
   resumeSecret = token === null ? null : await fetchResumeSecret(token)

@@ -1,8 +1,8 @@
 import { AskeeError, toHex, utf8 } from '@askee/core'
 
 /**
- * Storage key of this tab's session token, which survives reloads and is valid until the agent exits. A program that takes over the
- * agent's port could read it, so no other credential is stored.
+ * Storage key of this tab's session token, which survives reloads and is valid until the agent exits. A program that later
+ * takes over the agent's port could read the browser's storage, so no longer-lived credential is kept there.
  */
 const KEY = 'askee.session'
 const UNAUTHORIZED = 401

@@ -39,7 +39,7 @@ const TRAP_CAUSES: Readonly<Record<string, TaskFailure['cause']>> = {
   'out-of-fuel': 'time',
   'output-too-large': 'output',
 }
-/** The number of recent throughput buckets from which the remaining time is estimated. */
+/** The number of recent time intervals whose result counts are used to estimate the remaining time. */
 const PACE_BUCKETS = 12
 
 /**

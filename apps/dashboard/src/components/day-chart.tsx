@@ -7,7 +7,7 @@ export const DAY = 24 * HOUR
 /** Hours between axis labels. */
 const LABEL_INTERVAL_HOURS = 6
 
-/** The kind of an interval: work, expected work, a pause, a wait, or nothing. */
+/** What the machine does in an interval: it works, is expected to work (`soon`), is paused (`held`), waits, or none of these. */
 export type IntervalKind = 'work' | 'soon' | 'held' | 'wait' | 'none'
 
 export interface ChartInterval {
@@ -52,7 +52,7 @@ export function DayChart(props: {
   )
 }
 
-/** The labeled hours, except those that would touch an edge or overlap the "now" label on a phone. */
+/** The hours that get an axis label. Labels that would touch an edge, or overlap the "now" label on a phone, are left out. */
 function hoursOf(from: number, now: 'first' | 'last'): readonly number[] {
   const first = new Date(from)
   first.setMinutes(60, 0, 0)

@@ -8,7 +8,7 @@ import { Section } from './basics.tsx'
 
 type Difference = NonNullable<ReviewView['differences']>[number]
 
-/** A table of the terms that differ from the live consent. */
+/** A table of the terms in which an invitation differs from the consent that is currently in force. */
 export function TermDifferencesTable({ of }: { of: readonly Difference[] }): JSX.Element {
   const text = messages.review
   return (
@@ -42,7 +42,7 @@ export function TermDifferencesTable({ of }: { of: readonly Difference[] }): JSX
   )
 }
 
-/** The agent identifies terms by their claim names. */
+/** Returns the translated name of a consent term, which the agent identifies by its field name in the consent token. */
 function nameOf(field: string): string {
   const limit = LIMIT_NAMES.find((name) => LIMITS[name].claim === field)
   return limit === undefined ? (messages.terms.names[field] ?? field) : messages.limits[limit].name

@@ -5,9 +5,9 @@ import encodeQR from 'qr'
 import { messages } from '../i18n/index.ts'
 import { saveFile } from './basics.tsx'
 
-/** The quiet zone around a QR code, in modules (ISO/IEC 18004). */
+/** The width of the blank margin around a QR code, counted in the code's squares ("modules" in ISO/IEC 18004). */
 const QUIET = 4
-/** Pixels per module in the saved image: sharp in print, and scannable from two meters. */
+/** Pixels per square of the QR code in the saved image: sharp in print, and scannable from two meters. */
 const MODULE_PIXELS = 12
 
 /** An invitation's QR code, with buttons to copy its link and save its image. */

@@ -23,7 +23,10 @@ interface Stroke {
   readonly before: readonly Span[]
 }
 
-/** A grid of the week's hours to click or drag across. Arrow keys move, Space toggles, and Shift with an arrow paints. */
+/**
+ * A grid of the week's hours to click or drag across. Arrow keys move, Space toggles, and Shift with an arrow acts like
+ * dragging.
+ */
 export function WeekScheduleGrid(props: {
   labelledBy: string
   hours: readonly Span[]
@@ -31,7 +34,7 @@ export function WeekScheduleGrid(props: {
 }): JSX.Element {
   const { hours, onChange } = props
   const stroke = useRef<Stroke | null>(null)
-  /** Whether the last pointer press painted its cell, so that the following click must not toggle it back. */
+  /** Whether pressing the pointer has already changed its cell, so that the click event that follows must not toggle it back. */
   const isDrawn = useRef(false)
   const [active, setActive] = useState<WeekHour>({ day: 0, hour: 0 })
   useEffect(() => {

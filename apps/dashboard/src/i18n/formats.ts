@@ -88,7 +88,10 @@ export function createFormatters(language: Language) {
 
   const rough = new Intl.NumberFormat(language, { maximumSignificantDigits: 2 })
 
-  /** Estimated energy range for this CPU time, such as `['49', '150 Wh']`, to two significant digits. Undefined below 1 Wh. */
+  /**
+   * Formats the lower and upper estimate of the energy used in this CPU time to two significant digits, such as `['49', '150
+   * Wh']`. Undefined below 1 Wh.
+   */
   function energy(
     milliseconds: number,
     [least, most]: readonly [least: number, most: number],

@@ -4,7 +4,7 @@ import { base32 } from 'multiformats/bases/base32'
 import { type Manifest, verifyAndParseManifest } from '../invitation/manifest.ts'
 
 const LINK = /^askee:\/\/join\/1\/([\w.-]+)(?:\?[\w%&=/.:-]*)?$/
-/** Matches a short link's first 24 characters, which encode 15 bytes of the manifest's SHA-256. */
+/** Captures the first 24 characters of the code in a short invitation link, which encode 15 bytes of the manifest's SHA-256. */
 const CODE = /^#askee:\/\/join\/1\/([a-z2-7]{24})/i
 
 /**

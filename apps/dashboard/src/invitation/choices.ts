@@ -7,7 +7,10 @@ import { type Manifest, requestedLimits } from './manifest.ts'
 const HOUR = 3_600_000
 const DAY = 24 * HOUR
 
-/** One adjustable limit. Its first option is the requested value, which allows the most. */
+/**
+ * A consent limit that the volunteer can lower. The first option is the value that the requester asked for, the most
+ * permissive.
+ */
 export interface LimitChoice {
   readonly field: keyof Choices
   readonly name: string

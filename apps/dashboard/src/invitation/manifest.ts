@@ -13,7 +13,7 @@ import { ed25519 } from '@noble/curves/ed25519.js'
 import { base58btc } from 'multiformats/bases/base58'
 import { z } from 'zod'
 
-/** Longest accepted manifest, as in the agent. */
+/** The maximum length of a manifest. The agent enforces the same limit. */
 const MAX_CHARACTERS = 6144
 const TYPE = 'consent-manifest+jwt'
 /** The bytes of a peer id that precede its Ed25519 key (libp2p specification "peer-ids"). */
@@ -27,9 +27,9 @@ const headerSchema = z.strictObject({ alg: z.literal('EdDSA'), typ: z.literal(TY
 const manifestSchema = z.object({
   ver: z.literal(1),
   jti: z.string(),
-  /** The signer. */
+  /** The ID of the node that signed the manifest. */
   iss: z.string().max(64),
-  /** The requester. */
+  /** The ID of the requester's node. */
   aud: z.string().max(64),
   exp: z.number(),
   name: z.string().min(1).max(100).optional(),
@@ -44,7 +44,7 @@ const manifestSchema = z.object({
 /** The signed payload of an invitation. */
 export type Manifest = z.output<typeof manifestSchema>
 
-/** A manifest's limits under their API names. */
+/** Returns a manifest's limits, with the field names that the control API uses. */
 export function requestedLimits({ resources, tasks }: Manifest): Limits {
   const all = { ...resources, ...tasks } as Record<string, unknown>
   return mapLimits((name) => Number(all[LIMITS[name].claim]))
@@ -96,7 +96,7 @@ function keyOf(node: string): Uint8Array {
   throw damaged()
 }
 
-/** Parses canonical JSON only, because parsers differ on other forms. */
+/** Parses JSON, but accepts only its canonical form, because different parsers can read other forms differently. */
 function jsonOf(segment: string): unknown {
   try {
     const text = fromUtf8(bytesOf(segment))

@@ -1,6 +1,6 @@
 /** Longest text that the agent searches for a link. */
 const MAX_LENGTH = 16_384
-/** How many characters before the link are retained when a long text is cut, enough for its quotation marks. */
+/** How many characters before the link are kept when a long text is cut, so that an opening quotation mark is not lost. */
 const CONTEXT = 100
 
 /**

@@ -7,7 +7,7 @@ const MAX_PICTURE_BYTES = 32 * 1024 * 1024
 const MAX_PIXELS = 64_000_000
 /** The side lengths in pixels to which a photo is scaled down for scanning, in the order in which they are tried. */
 const MAX_SIDES = [1600, 800, 2800]
-/** Decoder effort, and its time limit in milliseconds. */
+/** How hard the QR decoder tries, and its time limit in milliseconds. */
 const EFFORT = { effort: 8, timeLimit: 1500 }
 
 /** Maximum size of an SVG or text file, which contains the link as text. */
@@ -64,7 +64,7 @@ async function pixelsOf(file: Blob): Promise<number> {
 
 const canvas = document.createElement('canvas')
 
-/** Decodes the QR code in one frame; undefined if there is none. */
+/** Decodes the QR code in one image or camera frame; undefined if there is none. */
 export function decodeQrFrame(
   frame: CanvasImageSource,
   width: number,

@@ -1,4 +1,4 @@
-/** A run of unquoted characters, or a quoted text. Quotes that a word processor has curled count too. */
+/** Matches a quoted text, a run of unquoted characters, or white space. Typographic double quotes count as quotes. */
 const PART = /["“„]([^"“”]*)["“”]|'([^']*)'|[^\s"“„']+|(\s+)/y
 
 /**

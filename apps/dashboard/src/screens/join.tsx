@@ -122,7 +122,7 @@ export function JoinScreen({ id }: { id: string }): JSX.Element {
   )
 }
 
-/** Opens an invitation from typed text. A web address is tried as a publishing domain or as an invitation page. */
+/** Opens an invitation from typed text. A web address is tried as a domain that lists invitations, or as an invitation page. */
 async function openTyped(text: string): Promise<string> {
   const [domain, page] = [extractDomainIfUrl(text), markInvitationPageUrl(text)]
   if (domain === text) return openInvitation(page)

@@ -26,7 +26,7 @@ interface Form extends FileSelectionsByRole {
 
 type Outcome = { readonly trial: JobTrialRunView; readonly input: string } | { readonly refusal: string }
 
-/** The form's last state, so that it survives a visit to another screen and a failed job can be corrected. */
+/** The form's last state. It is kept so that the user can return from another screen, or correct a job that failed. */
 let lastForm: Form = {
   program: new Map(),
   inputs: new Map(),

@@ -256,7 +256,7 @@ function Disclosures({ manifest, choices, choose }: Chosen): JSX.Element {
   )
 }
 
-/** A button that verifies the requester's domain. It needs a click, because the request reveals the user's address. */
+/** A button that verifies the requester's domain. This is not automatic, because the lookup reveals the user's IP address. */
 function Domain(props: {
   domain: string
   /** The node that the domain must confirm. */

@@ -256,7 +256,7 @@ function namesIn(typed: string): string[] {
     .filter((name) => name !== '')
 }
 
-/** The limits of each live consent, which no rule can exceed. */
+/** Shows the limits of each live consent, which apply whatever the rules allow. */
 function PerConsent(): JSX.Element | null {
   const consents = useAgentQuery((agent) => agent.consents())
   const live = consents.value?.filter((consent) => consent.live) ?? []

@@ -36,7 +36,7 @@ export function monitorAgent(client: ControlClient, program: AgentProgram): Agen
   let status: AgentStatus = { agent: 'starting' }
   let notify: (status: AgentStatus) => void = () => undefined
   let reconnected = (): void => undefined
-  /** Whether this app started the agent, and therefore learns why it exits. */
+  /** Whether this app started the agent as its child process, and can therefore tell why the agent exits. */
   let isChild = false
   let isStopRequested = false
   let isClosed = false

@@ -73,7 +73,7 @@ export function buildTrayModel(status: AgentStatus, { messages, startsAtLogin }:
 export interface RenewalRequest {
   readonly consent: string
   readonly text: string
-  /** Identifies the consent and its current term, so that the user is notified once per term. */
+  /** Identifies the consent and its current validity period, so that the user is notified once per period. */
   readonly key: string
 }
 

@@ -48,7 +48,7 @@ export type AuditAlert =
     }
   | { readonly type: 'audit-evidence'; readonly node: NodeId; readonly log: string; readonly text: string }
 
-/** Has peers witness this node's audit log, witnesses theirs, and detects rollbacks and forks. */
+/** Exchanges audit log checkpoints with peers, which act as each other's witnesses, and detects rollbacks and forks. */
 export interface AuditMonitor {
   readonly beginnings: LogStartStore
   readonly standing: LogHealth

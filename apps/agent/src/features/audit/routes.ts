@@ -17,7 +17,7 @@ export interface AuditRouteComponents {
   readonly audit: AuditService
 }
 
-/** How many entries are decrypted before yielding to the event loop, so that a revocation can still kill tasks promptly. */
+/** How many entries are decrypted before yielding to the event loop, so that revoking a consent still kills tasks promptly. */
 const ENTRIES_PER_YIELD = 32
 
 const indexSchema = z
@@ -79,7 +79,7 @@ type ShownEntry = Omit<DecryptedLogEntry, 'event'> & {
   readonly event: DecryptedLogEntry['event'] | 'damaged'
 }
 
-/** Reads an entry, marking damaged content instead of failing the whole page. Verification reports the cause. */
+/** Reads an audit entry. Damaged content is marked instead of thrown, so that the other entries can still be listed. */
 function readEntry(log: AuditLog, index: number): ShownEntry {
   try {
     return log.read(index)
@@ -98,8 +98,8 @@ function entryView({ index, entry, event }: ShownEntry): AuditEntryView {
 }
 
 /**
- * Verifies the log's integrity, and checks it against its own checkpoints, those stored by connected witnesses, and the
- * audit key that the owner wrote down earlier.
+ * Verifies the log's integrity, and compares the log with its own checkpoints, the checkpoints that connected witnesses store,
+ * and an earlier audit public key that the owner wrote down.
  */
 async function verifyAuditLog(
   { audit, identity, nodeKeys }: AuditRouteComponents,

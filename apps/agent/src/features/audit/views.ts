@@ -2,7 +2,7 @@ import { type AuditLog, evidenceDigest } from '@askee/audit'
 import type { AuditHealthView, AuditVerificationView } from '@askee/client'
 import type { AuditMonitor } from './monitor.ts'
 
-/** Maximum number of fork proofs against other nodes that are shown, newest first. */
+/** Maximum number of pieces of fork evidence against other nodes that are shown, newest first. */
 const MAX_PROOFS_SHOWN = 20
 
 type WitnessView = Pick<AuditHealthView, 'cosigned' | 'alarms' | 'contradicted'>
@@ -36,9 +36,9 @@ export function auditHealthView(log: AuditLog, watch: AuditMonitor): AuditHealth
 }
 
 /**
- * Decides the result of a log verification. A log without findings is `whole` only if a witness or an audit key that
- * the owner wrote down confirms it. If that key's seals do not lead to the current key, witnesses do not count, because
- * an attacker who controls the machine can recruit new ones.
+ * Decides the verdict of a log verification. A log without findings is `whole` only if something outside it confirms it: a
+ * witness, or an earlier audit key that the owner wrote down. If the chain of seals from that earlier key does not reach the
+ * current key, witnesses do not count, because an attacker who controls the machine can recruit new witnesses.
  * @param sealed the part of the log that the written-down key has sealed
  * @param key the current audit key
  */

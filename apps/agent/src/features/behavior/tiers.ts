@@ -4,12 +4,12 @@ import type { ConsentGate, WorkRequest } from '@askee/consent'
 import type { ContainmentTier } from '@askee/sandbox'
 import { createSuspendableGate } from '../consents/suspendable-gate.ts'
 
-/** A task with a higher memory limit runs in its own process, which frees all of its memory on exit. */
+/** A task whose memory limit exceeds this runs in its own process, so that all of its memory is freed when it ends. */
 const LARGE_TASK_BYTES = 1024 ** 3
 
 type Work = Pick<WorkRequest, 'requester' | 'memoryBytes'>
 
-/** A task's isolation tier: the higher of the tiers for its memory limit and for its requester's behavior. */
+/** A task's isolation tier: the tier for its memory limit, or the behavior tier of its requester, whichever is higher. */
 function isolationTier({ requester, memoryBytes }: Work, markers: Pick<Markers, 'tierOf'> | null): Tier {
   const code = memoryBytes > LARGE_TASK_BYTES ? 2 : 1
   const behavior = markers?.tierOf(requester) ?? 1

@@ -6,7 +6,7 @@ import type { AgentContext } from '../../runtime/context.ts'
 export interface Executors {
   /** Runs the tasks of other requesters. */
   readonly executor: Executor
-  /** Runs the checks of this node's own campaigns. User input does not freeze them, because the user asked for them. */
+  /** Runs the local checks of this node's own campaigns. These checks are not frozen when the user uses the machine. */
   readonly checkExecutor: Executor
   /** Freezes tasks on user input. Null on an unattended machine. */
   readonly freezer: Freezer | null

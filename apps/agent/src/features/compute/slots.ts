@@ -5,7 +5,8 @@ const GIB = 1024 ** 3
 const DEFAULT_TASK_BYTES = GIB
 
 /**
- * The number of concurrent tasks that fills the allowed CPU share, at one CPU per task. Tasks get at most half of the memory.
+ * The number of concurrent tasks that fills the allowed CPU share, at one CPU per task. The number is capped so that all tasks
+ * together use at most half of the machine's memory.
  * @param percent the allowed share of all CPUs, above 0
  * @param taskBytes the most memory that any consent allows each task
  */

@@ -23,8 +23,8 @@ interface UnrecordedErasure extends ErasedBlockCounts {
 const NOTHING: ErasedBlockCounts = { erased: 0, shared: 0 }
 
 /**
- * Erases the data of ended consents, even if the erasure cannot be recorded (CON-5). On a full disk the record stays in memory
- * and is written later.
+ * Erases the data of ended consents (requirement CON-5). If the disk is too full to record an erasure in the consent history,
+ * the data is erased anyway and the record is written later.
  */
 export class ConsentDataEraser {
   readonly #components: ConsentDataEraserComponents
@@ -66,8 +66,8 @@ export class ConsentDataEraser {
   }
 
   /**
-   * Erases the blocks that no consent accounts for, as happens after the consents were restored from an older copy.
-   * Blocks of this node's own campaigns are pinned and remain.
+   * Erases the blocks that belong to no known consent, which can exist after the consents were restored from an older copy.
+   * Blocks of this node's own campaigns are kept.
    */
   async #eraseOrphans(): Promise<void> {
     const { holdings, blocks, consents } = this.#components
@@ -77,7 +77,7 @@ export class ConsentDataEraser {
     holdings.complete()
   }
 
-  /** The tokens whose erasure is not fully recorded yet. */
+  /** The IDs of the consent tokens whose data erasure is not fully recorded yet. */
   tokens(): readonly string[] {
     return [...this.#unwritten.values()].flatMap(({ tokens }) => [...tokens])
   }
@@ -138,7 +138,7 @@ function unrecordedCounts(error: unknown): ErasedBlockCounts | undefined {
   return { erased: erased.length, shared: shared.length }
 }
 
-/** Merges the counts of two attempts by taking the maximum, because a retry finds fewer blocks. */
+/** Merges the block counts of two attempts at one erasure by taking the maximum, because a retry finds fewer blocks left. */
 function maxCounts(a: ErasedBlockCounts, b: ErasedBlockCounts): ErasedBlockCounts {
   return { erased: Math.max(a.erased, b.erased), shared: Math.max(a.shared, b.shared) }
 }

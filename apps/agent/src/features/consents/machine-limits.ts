@@ -18,8 +18,8 @@ export function readMachineCapacity(directory: string): MachineCapacity {
 }
 
 /**
- * Rejects consent limits that the owner wrote if they exceed the machine's memory or disk, because they would have no
- * effect. Invitations are not checked, since they are written for many machines.
+ * Rejects limits that the owner typed for a consent if they exceed the machine's memory or disk, because such limits would
+ * have no effect. The limits in an invitation are not checked, since an invitation is meant for many machines.
  * @throws AskeeError `consent/above-machine`
  */
 export function assertLimitsFitMachine(

@@ -136,7 +136,7 @@ export function consentHandlers(components: ConsentRouteComponents): Handlers<ty
   }
 }
 
-/** Checks whether a token, or one of this node's consents, is valid, regardless of its audience. */
+/** Checks whether a consent token is valid, whichever requester it was issued to. The request gives the token or a consent ID. */
 async function verifyConsent(
   components: ConsentRouteComponents,
   request: VerifyRequest,

@@ -30,7 +30,7 @@ export function createConsentService(components: ConsentServiceComponents): Cons
   const erasure = new ConsentDataEraser(components)
   const cleanup: (() => void)[] = []
   let isErasing = false
-  /** Whether data of an ended consent may remain, which the next sweep then erases. */
+  /** Whether data of an ended consent may still be on disk. If so, the next periodic cleanup erases it. */
   let mayHaveLeftovers = true
   const report = (error: unknown): void => {
     mayHaveLeftovers = true

@@ -5,7 +5,7 @@ import { AskeeError, type Clock, type Random, toHex } from '@askee/core'
 import { isDomainLike, readDomain } from '@askee/discovery'
 import type { Identity } from '@askee/keys'
 
-/** Converts the API's flat terms to consent terms. */
+/** Converts consent terms from the flat form of the control API to the nested form of `@askee/consent`. */
 export function toConsentTerms(terms: Omit<Terms, 'requester'>): ConsentTerms {
   return {
     permissions: buildPermissions(
@@ -20,7 +20,7 @@ export function toConsentTerms(terms: Omit<Terms, 'requester'>): ConsentTerms {
   }
 }
 
-/** Converts the API's choices to consent choices, dropping undefined fields so that they do not count as set. */
+/** Converts the volunteer's choices from the control API's form. Undefined fields are dropped, so that they count as unset. */
 export function toConsentChoices({ lifetimeMs, ...choices }: Choices): ConsentChoices {
   const all = { ...choices, ...(lifetimeMs === undefined ? {} : { lifetime: lifetimeMs }) }
   return Object.fromEntries(Object.entries(all).filter(([, value]) => value !== undefined))

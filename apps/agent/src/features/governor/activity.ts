@@ -11,7 +11,7 @@ import {
 import type { StateFile } from '@askee/data-directory'
 
 const SAMPLE_INTERVAL: Milliseconds = 10_000
-/** The length of one activity record. Quarter hours are aligned in every time zone. */
+/** The period that one activity record covers. Quarter hours begin at the same moments in every time zone. */
 const QUARTER: Milliseconds = 15 * 60_000
 const DAY: Milliseconds = 24 * 60 * 60_000
 

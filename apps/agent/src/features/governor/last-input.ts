@@ -2,14 +2,14 @@ import type { Milliseconds, Timestamp } from '@askee/core'
 import { DEFAULT_RULES } from '@askee/governor/rules'
 import type { Signals } from '@askee/profile'
 
-/** How long after the last input the user still counts as present, if nobody is logged in. */
+/** While nobody is logged in, the user counts as present for this long after the last keyboard or mouse input. */
 const PRESENCE_TIMEOUT: Milliseconds = DEFAULT_RULES.awayAfter * 60_000
-/** An input time further in the future than this is ignored, because the clock was set back since. */
+/** An input timestamp that lies further in the future than this is ignored: the clock must have been set back. */
 const MAX_CLOCK_SKEW: Milliseconds = 60_000
 
 /**
- * Returns the time of the last user input, combining the operating system's value with the freezer's. The system alone
- * may lag behind, or miss a user who has not logged in.
+ * Returns the time of the last keyboard or mouse input, from the readings of both the operating system and the freezer. The
+ * operating system's reading alone may lag behind, or miss a user who has not logged in.
  * @param detected when the freezer last detected input
  */
 export function lastUserInputTime(

@@ -149,7 +149,7 @@ export function createRulesService(
   }
 }
 
-/** The evaluation that blocks new tasks until the signals are first read. It expires, in case the reading hangs. */
+/** A provisional evaluation that blocks new tasks until the signals are first read. It expires, in case reading them hangs. */
 function pendingEvaluation(now: Timestamp): RuleEvaluation {
   const none = { measured: null, threshold: null } as const
   const report = {

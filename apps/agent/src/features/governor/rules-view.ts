@@ -14,7 +14,7 @@ import type { Signals } from '@askee/profile'
 const HOUR: Milliseconds = 3_600_000
 const DAY = 24 * HOUR
 const WEEK = 7 * DAY
-/** The minimum length of signal history for warning that the rules would have allowed no work. */
+/** The warning that the rules would have allowed no work is given only if signals were recorded for at least this long. */
 const MIN_HISTORY = DAY
 
 /**
@@ -49,7 +49,10 @@ export function rulesView(
   }
 }
 
-/** Forecasts the next 24 hours from the same hours a week ago, or from the rules' schedule if those were not recorded. */
+/**
+ * Forecasts when this machine will work in the next 24 hours, from the signals of a week ago, or else from the rules'
+ * schedule.
+ */
 export function forecastWork(rules: Rules, past: readonly Signals[], now: Timestamp): ForecastView {
   const same = past.filter(({ at }) => at > now - WEEK && at <= now - WEEK + DAY + RECORD_INTERVAL_MS)
   const isKnown = same.length * RECORD_INTERVAL_MS >= DAY - RECORD_INTERVAL_MS

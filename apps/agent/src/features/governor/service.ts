@@ -37,7 +37,7 @@ const MIB = 1_048_576
 const DRAIN_TIMEOUT_MS = 600_000
 /** How long a restart waits for committed results to be revealed, because they are lost when the process exits. */
 const REVEAL_TIMEOUT_MS = 30_000
-/** How long system pressure is shown as a reason: slightly longer than the interval between measurements. */
+/** How long system overload is shown as a reason for slowing down: slightly longer than the interval between measurements. */
 const PRESSURE_REPORT_MS = 15_000
 
 const overrideSchema = z.union([
@@ -96,7 +96,7 @@ export function createGovernorService(
 
   let tooHot: readonly Report[] = []
   let underPressure: readonly Report[] = []
-  /** The percentage of all CPUs that the rules allow. Under system pressure only `backOffPercent` of it is used. */
+  /** The percentage of all CPUs that the rules allow. While the system is overloaded, tasks get only `backOffPercent` of that. */
   let allowed = 100
   let backOffPercent = 100
   const isAnyway = (): boolean => governor.verdict().reasons.some(({ code }) => code === 'person/run-anyway')
@@ -238,7 +238,7 @@ export function createGovernorService(
   }
 }
 
-/** Returns a report for each pressure threshold that is exceeded. Work then continues at a lower CPU share. */
+/** Returns a report for each measure of system overload that exceeds its threshold. Work continues at a lower CPU share. */
 function pressureReports(pressure: Pressure, until: Timestamp): readonly Report[] {
   return exceededPressures(pressure).map((key) => ({
     code: `safety/felt-${key}`,

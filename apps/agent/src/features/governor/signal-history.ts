@@ -22,7 +22,7 @@ const signalsSchema = z.strictObject({
 })
 const stateSchema = z.strictObject({ past: z.array(signalsSchema).max(10_000) })
 
-/** Five-minute records of how the machine was used, against which rules can be tested. */
+/** The machine's past signals, one record for every five minutes. They show how much work a set of rules would have allowed. */
 export interface SignalHistory {
   add(signals: Signals): void
   /** The completed records, oldest first. */

@@ -25,7 +25,7 @@ export class JobFolder {
   }
 
   /**
-   * Stores a file atomically.
+   * Stores one of the job's files atomically.
    * @param path a relative path that the route's schema has already validated
    * @throws AskeeError `job/file`
    */

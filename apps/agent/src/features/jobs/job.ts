@@ -90,7 +90,7 @@ export class Job {
     await this.folder.clear(role)
   }
 
-  /** Runs the first input on this machine. */
+  /** Runs the job's program on its first input locally, as a test. */
   async try(args: readonly string[], signal: AbortSignal): Promise<JobTrialRunView> {
     await this.#assertIdle()
     await this.folder.clear('trial')

@@ -6,7 +6,7 @@ import { AskeeError, errorText, type Startable, toHex } from '@askee/core'
 import type { AgentContext } from '../../runtime/context.ts'
 import { JOB_STATE_FILE, Job, type JobComponents } from './job.ts'
 
-/** A draft this old is deleted when the next one is created. A restart deletes all drafts. */
+/** A job that was never started is deleted after this long, when the next job is created. A restart deletes all such jobs. */
 const DRAFT_LIFETIME_MS = 24 * 3_600_000
 
 /** The jobs in the data directory. A client names a job only by an ID that this service issued. */

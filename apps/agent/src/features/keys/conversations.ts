@@ -26,16 +26,16 @@ import {
   type SecureMessaging,
 } from '@askee/keys'
 
-/** The conversation between requesters and workers. Its window is large, because requests may arrive out of order. */
+/** The encrypted channel between requesters and workers. Its replay window is large, because requests may arrive out of order. */
 const COMPUTE = { conv: 'compute', window: 1024 }
-/** The conversation for revocations and status lists, which are also published by gossip and in records. */
+/** The encrypted channel for consent revocations and status lists, which are also published by gossip and in signed records. */
 const CONSENT = { conv: 'consent/exchange', window: 64 }
 /** Name prefixes of the conversations that continue in paranoid mode. */
 const CRITICAL = ['consent/']
 
 export interface NodeConversationsComponents {
   readonly identity: Identity
-  /** The key that may put this node into paranoid mode, and the only one that may end it. */
+  /** The owner's key. It may put this node into paranoid mode, and no other key may end that mode. */
   readonly owner: NodeId
   readonly store: KeyStore
   readonly mesh: Mesh
@@ -47,13 +47,13 @@ export interface NodeConversationsComponents {
   readonly timers: Timers
   readonly random: Random
   readonly logger: Logger
-  /** Whether the peer is known, which gives it priority over unknown peers. */
+  /** Whether this is a known peer (see the glossary). Known peers have priority when capacity is short. */
   readonly isKnown: (peer: NodeId) => boolean
   /** Chooses the message encoding of each session. Default: plain. */
   readonly formOf?: EncodingSelector | undefined
 }
 
-/** This node's encrypted conversations. Start them after its keys. */
+/** This node's encrypted message channels to its peers. Start them after the node's keys. */
 export interface NodeConversations extends Startable {
   /** A mesh that sends all compute and consent requests in encrypted sessions. */
   readonly mesh: Mesh

@@ -39,12 +39,12 @@ export interface OwnerRoot {
   /** Signs a permanent statement that the root may revoke this node's identity. It is recorded in the audit log first. */
   adopt(root: NodeId): Promise<Uint8Array>
   /**
-   * Verifies and stores the root's certificate for this node, and this node's adoption of the root.
+   * Verifies and stores two documents: the owner root's certificate for this node, and this node's adoption of that root.
    * @throws AskeeError `agent/owner-root` if either names another node or root, `codec/*`, `signature/*`
    */
   keep(certificate: Uint8Array, adoption: Uint8Array): Promise<OwnerRootBinding>
   /**
-   * Publishes an identity revocation of any node, signed by that node's root.
+   * Publishes the revocation of any node's identity. The revocation must be signed by that node's owner root.
    * @throws AskeeError as `VoidBook.publish`
    */
   publish(document: Uint8Array): Promise<IdentityRevocation>

@@ -10,13 +10,13 @@ export interface RotationLog {
   readonly sink: AuditSink
   /** Subscribes to the keys that the ring creates. */
   follow(ring: KeyRing): void
-  /** Attributes the keys that `work` creates to `cause`, without affecting concurrent operations. */
+  /** Runs `work`, and records `cause` as the reason for each key that `work` creates. Concurrent operations are not affected. */
   during<T>(cause: RotationCause, work: () => Promise<T>): Promise<T>
 }
 
 /**
- * Logs each rotation once, with the previous key and the cause. The key ring itself only logs publications, which repeat after
- * each start.
+ * Records each key rotation once in the audit log, with the previous key and the cause. The key ring itself only records that
+ * a key was published, which happens again after each start.
  */
 export function createRotationLog(audit: AuditSink): RotationLog {
   /** Why each new key was created, for the keys whose rotation is not logged yet. */

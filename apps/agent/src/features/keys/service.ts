@@ -47,8 +47,8 @@ export interface NodeKeysComponents {
   /** Whether this node has a relationship with the peer, which gives its sessions priority. Called only after start. */
   readonly isKnown: (peer: NodeId) => boolean
   /**
-   * Whether the ID is a peer with a live consent or the user's own root. Revocations of such IDs are never evicted to
-   * make space for those of unknown peers.
+   * Whether the ID belongs to a peer with a live consent, or to the user's owner root. Stored identity revocations of such IDs
+   * are never evicted to make space for revocations of unknown peers.
    */
   readonly isAdmitted: (id: NodeId) => boolean
   /** Chooses the message encoding of each session. Default: plain. */
@@ -70,7 +70,7 @@ export interface NodeKeys extends Startable {
   /** Publishes identity revocations that an owner root signed. The caller starts and stops it separately. */
   readonly voids: RevocationPublisher
   /**
-   * The active signing key for a use.
+   * The active signing key for the given purpose.
    * @throws AskeeError `keys/unknown-key`
    */
   signer(use: SigningUse): Promise<Identity>
@@ -88,7 +88,7 @@ export interface NodeKeys extends Startable {
   ask(node: NodeId, signal?: AbortSignal): Promise<void>
 }
 
-/** Wires the key ring to the key exchange, which starts before the ring and stops after it. */
+/** Connects this node's key ring to the service that exchanges public keys with peers, which starts first and stops last. */
 export function createNodeKeys(components: NodeKeysComponents): NodeKeys {
   const { mesh, clock, logger, audit } = components
   const peerKeys = createPeerKeys(clock, undefined, components.isAdmitted)

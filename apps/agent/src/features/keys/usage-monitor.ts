@@ -12,18 +12,23 @@ const AWAY: Milliseconds = DEFAULT_RULES.awayAfter * 60_000
 /** How long an alarm is shown. */
 const ALARM_RETENTION: Milliseconds = 7 * 24 * HOUR
 const MAX_ALARMS = 20
-/** An assumed number of earlier uses with the user present, so that the first use has a baseline. */
+/** The statistics start with this many assumed key uses while the user was present, so that the first real use can be judged. */
 const PRIOR = 9
-/** An alarm is raised for a use while the user is away only if such uses are at most this share of all uses. */
+/** A key use while the user is away raises an alarm only if such uses make up at most this fraction of all key uses. */
 const MAX_UNUSUAL_SHARE = 0.1
-/** A burst is more than `BURST` uses in an hour, and more than `BURST_FACTOR` times the previous hourly peak. */
+/**
+ * An alarm is raised if the key uses in one hour exceed both `BURST` and `BURST_FACTOR` times the highest earlier hourly
+ * count.
+ */
 const BURST = 20
 const BURST_FACTOR = 3
 
 const stateSchema = z.strictObject({
   there: z.number(),
   away: z.number(),
-  /** The current hour. `count` is its number of uses, and `most` the peak of any earlier hour. */
+  /**
+   * The current hour, counted from 1970. `count` is the number of key uses in it, and `most` the highest earlier hourly count.
+   */
   hour: z.number(),
   count: z.number(),
   most: z.number(),

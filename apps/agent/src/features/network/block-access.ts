@@ -1,9 +1,12 @@
 import type { Requester, Worker } from '@askee/compute'
 import type { Libp2pMeshInit } from '@askee/network'
 
-/** Decides which peers may fetch a block from this node, and how fast. It refuses all peers before `delegateTo`. */
+/** Decides which peers may fetch a block from this node, and how fast. Until `delegateTo` is called, it refuses all peers. */
 export interface BlockAccess extends Required<Pick<Libp2pMeshInit, 'mayFetch' | 'paceServing'>> {
-  /** Hands the decisions to the requester and the worker, which need the mesh and are therefore created after it. */
+  /**
+   * Lets the requester and the worker decide from now on. They depend on the mesh, so they do not exist when the mesh is
+   * created.
+   */
   delegateTo(owners: BlockOwners): void
 }
 

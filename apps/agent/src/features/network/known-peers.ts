@@ -12,7 +12,10 @@ const MAX_WORKERS = 4096
 export interface KnownPeers {
   /** Whether the peer holds a live consent of this node's user. */
   isAdmitted(peer: NodeId): boolean
-  /** Whether the peer is admitted, or was assigned a task since this node started. Any peer can get a task, so this is weaker. */
+  /**
+   * Whether the peer holds a live consent or was assigned a task since this node started. Any peer can get a task, so this
+   * proves less than `isAdmitted`.
+   */
   isKnown(peer: NodeId): boolean
   /** From now on, records each worker to which the requester assigns a task. */
   observe(requester: Pick<Requester, 'onEvent'>): void

@@ -12,12 +12,12 @@ import type { BlockAccess } from './block-access.ts'
 export interface AgentMeshComponents {
   /** Validates gossiped proofs of misbehavior. */
   readonly proofs: ProofTopicComponents
-  /** Ranks relays. */
+  /** Ranks the relay nodes through which this node can be reached. */
   readonly routes: Pick<Router, 'relays'>
   readonly blockAccess: BlockAccess
 }
 
-/** Creates the libp2p mesh with the topics of all features. Nothing is sent before it is started. */
+/** Creates the libp2p mesh with the gossip topics of all features. Nothing is sent before the mesh is started. */
 export function createAgentMesh(
   base: AgentContext,
   { blocks }: AgentStores,

@@ -3,7 +3,7 @@ import type { Requester } from '@askee/compute'
 import { BoundedMap, type CampaignId, type Digest, errorCode } from '@askee/core'
 import { readOutput } from '@askee/wasi'
 
-/** Maximum bytes of task output that one call reads. Each output counts as at least `MIN_OUTPUT_BYTES`. */
+/** Maximum bytes of task output that one search for failed programs reads. Each output counts as at least `MIN_OUTPUT_BYTES`. */
 const BUDGET_BYTES = 64 * 1024 * 1024
 const MIN_OUTPUT_BYTES = 32 * 1024
 const MAX_STDERR_BYTES = 2000

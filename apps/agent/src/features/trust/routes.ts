@@ -57,7 +57,10 @@ async function newestProof(requester: Requester, node: NodeId): Promise<Uint8Arr
   return undefined
 }
 
-/** Returns a function that formats nodes from one snapshot of the proofs and reports. */
+/**
+ * Returns a function that converts a node's trust record to its API view. All calls use the same snapshot of proofs and
+ * reports.
+ */
 function createNodeFormatter(trust: TrustStore): (known: KnownNode) => TrustedNodeView {
   const proven = new Set(trust.convicted())
   const { observers, of } = trust.reports.heard()

@@ -29,7 +29,7 @@ export const PROOF_VERIFIERS: ProofKinds = {
   'two-reports': verifyConflictingReports,
 }
 
-/** Publishes reports and proofs about the volunteers who agreed to that. */
+/** Publishes trust reports and proofs of misbehavior, but only about volunteers whose consent allows reporting. */
 export function publishTrustReports(
   requester: Pick<Requester, 'onEvent'>,
   agreements: Pick<TrustStore['reports'], 'agreed'>,

@@ -28,7 +28,7 @@ export interface UpdateService extends Startable {
   view(): UpdateView
   /** Sets whether to check daily or never. */
   set(schedule: CheckSchedule): void
-  /** Starts installing the newest version, into which the agent then restarts. `view` reports any error. */
+  /** Starts installing the newest version; the agent then restarts in that version. Errors are reported by `view`. */
   install(): void
 }
 

@@ -19,7 +19,7 @@ afterAll(async () => {
   rmSync(folder, { recursive: true, force: true })
 })
 
-/** Simulated hours that are added to the clocks of all agents. */
+/** How many simulated hours have passed. They are added to the clocks of all agents. */
 let later = 0
 const clock = { now: () => systemClock.now() + later * HOUR, monotonic: () => systemClock.monotonic() }
 

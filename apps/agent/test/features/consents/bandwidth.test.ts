@@ -35,7 +35,7 @@ async function started(name: string, bootstrap: readonly string[] = []): Promise
   return agent
 }
 
-/** Allows scientific work for the requester. */
+/** Makes `worker` grant `requester` a consent for scientific work. */
 async function grant(worker: Agent, requester: Agent, storageGbMax: number): Promise<string> {
   const client = createControlClient(worker.socket)
   const terms = {

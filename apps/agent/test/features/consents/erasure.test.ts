@@ -65,7 +65,7 @@ async function setUpCrash() {
 }
 
 describe('leftover data of an ended consent', () => {
-  it('CON-5 does not prevent the agent from starting if it cannot be erased yet', async () => {
+  it('CON-5 does not block the agent’s start when erasing the data fails', async () => {
     const { id, time, blocks, holdings, upkeep, acts, repair } = await setUpCrash()
     await upkeep.start()
     await time.advance(3_000)

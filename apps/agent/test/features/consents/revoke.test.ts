@@ -108,7 +108,7 @@ describe('revoking a consent', () => {
     },
   )
 
-  it('CON-5 STO-1 after a restore, erases only the blocks that no restored consent accounts for', async () => {
+  it('CON-5 STO-1 erases, after consents are restored from a copy, only the blocks that belong to none of them', async () => {
     const { time, registry, holdings, blocks, consent, upkeep } = await setUp()
     const put = (fill: number) => blocks.put(new Uint8Array(100).fill(fill))
     const own = await put(10)
@@ -133,7 +133,7 @@ describe('revoking a consent', () => {
     await upkeep.stop()
   })
 
-  it('CON-5 erases the data of an expired consent, even on a full disk', async () => {
+  it('CON-5 the data of a consent that expires is erased too, even on a full disk', async () => {
     const { time, database, registry, blocks, upkeep, consent } = await setUp()
     const empty = simulateFullDisk(database)
     await time.advance(3_600_000 + 2 * SECOND)

@@ -62,7 +62,7 @@ describe('the terms of consents and invitations', () => {
     })
   })
 
-  it('CON-3 lets the volunteer lower each limit', async () => {
+  it('CON-3 the volunteer can lower each limit of an invitation', async () => {
     const id = await open()
     const limits = { ...LIMITS, bandwidthMbpsMax: 1 }
     const review = await volunteer.review(id, { ...limits, lifetimeMs: HOUR })
@@ -71,7 +71,7 @@ describe('the terms of consents and invitations', () => {
     expect(consent.expires).toBeLessThanOrEqual(Date.now() + HOUR)
   })
 
-  it('CON-2 CON-6 grants and renews a lifetime that is not a whole number of seconds', async () => {
+  it('CON-2 CON-6 a consent can be granted and renewed with a lifetime that is not a whole number of seconds', async () => {
     const lifetimeMs = 1_198_999
     const own = await grant({ lifetimeMs })
     const joined = await open()
@@ -80,12 +80,12 @@ describe('the terms of consents and invitations', () => {
       expect(await volunteer.renew(id, {})).toMatchObject({ phase: 'renewed' })
   })
 
-  it('CON-2 counts a repeated kind or data category once', async () => {
+  it('CON-2 a task kind or data category that is listed twice appears once in the consent', async () => {
     const consent = await grant({ kinds: ['ml-training', 'ml-training'], data: ['task', 'task'] })
     expect(consent).toMatchObject({ kinds: ['ml-training'], data: ['task'] })
   })
 
-  it('CON-2 accepts the digest of the consent text’s previous wording', async () => {
+  it('CON-2 a volunteer can agree with the digest of the consent text as an earlier version worded it', async () => {
     const id = await open()
     const { text, textDigest: current } = await volunteer.review(id, {})
     const previous = text
@@ -96,12 +96,12 @@ describe('the terms of consents and invitations', () => {
     expect(await volunteer.agree(id, textDigest(previous))).toMatchObject({ live: true, textDigest: current })
   })
 
-  it('DIS-2 normalizes the domain of an offer', async () => {
+  it('DIS-2 the domain in a manifest is converted to lower case', async () => {
     const offer = { ...ASK, ...LIMITS, lifetimeMs: HOUR, validForMs: HOUR, domain: 'Lab.Example.ORG' }
     expect(verifyConsentManifest(await requester.signManifest(offer)).manifest.domain).toBe('lab.example.org')
   })
 
-  it('CON-3 refuses a minimum reputation that would stop all work, before anything is signed', async () => {
+  it('CON-3 a minimum reputation that the requester does not reach is refused before anything is signed', async () => {
     const minimum = { minReputation: 0.5 }
     const [offered, { id: granted }] = [await open(), await grant()]
     for (const request of [
@@ -122,7 +122,7 @@ describe('the reported reason for being idle', () => {
     [[0.8, 0], 0, { code: 'work/none' }],
     [[0], -1, { code: 'work/requester-isolated' }],
   ])(
-    'GOV-4 is determined by the minimum reputations %j when the requester’s reputation is %d',
+    'GOV-4 is correct for consents with the minimum reputations %j and a requester with reputation %d',
     (minimums, reputation, reason) => {
       const entries = minimums.map((minReputation) => ({
         live: true,

@@ -104,7 +104,7 @@ describe('the fleet server', () => {
     await expect(one.checkIn(shown)).resolves.toBeDefined()
   })
 
-  it('OPS-1 loses only a machine’s report if power fails while the report is being written', async () => {
+  it('OPS-1 keeps a machine’s membership if a power failure truncates its status report', async () => {
     const one = machine()
     const shown = await one.certificate(parseJoinCode(createJoinCode(directory, 1, 24)).secret)
     await one.checkIn(shown)
@@ -118,7 +118,7 @@ describe('the fleet server', () => {
   })
 
   it.runIf(process.geteuid?.() === 0)(
-    'OPS-1 refuses commands by root in a folder that another user owns',
+    'OPS-1 root cannot create a join code in a fleet folder that another user owns',
     () => {
       chownSync(directory, 1000, 1000)
       expect(() => createJoinCode(directory, 1, 24)).toThrow(/sudo -u '#1000'/)
@@ -126,7 +126,7 @@ describe('the fleet server', () => {
     },
   )
 
-  it('OPS-1 does not delay an agent’s stop when it is unresponsive', async ({ onTestFinished }) => {
+  it('OPS-1 an agent stops promptly even if the server does not respond', async ({ onTestFinished }) => {
     // Without its timeout, only the stop can end the request.
     const timeout = vi.spyOn(AbortSignal, 'timeout').mockReturnValue(new AbortController().signal)
     onTestFinished(() => timeout.mockRestore())
@@ -162,7 +162,7 @@ describe('the fleet server', () => {
     await expect(publishPolicy(init, { ...content, peers: [] })).resolves.toBeDefined()
   })
 
-  it('OPS-1 rejects a policy with a foreign signature, and a truncated join code', () => {
+  it('OPS-1 a policy signed by another key and a truncated join code are both rejected', () => {
     const policy = { number: 9, at: 0, rules: null, invitations: [], peers: [] }
     const forged = signPolicy(createIdentity(systemRandom), policy)
     expect(() => verifyFleetPolicy(forged, openFleet(directory).service)).toThrow(/expected a document of/)

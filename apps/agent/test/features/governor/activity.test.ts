@@ -5,7 +5,7 @@ import { expect, it } from 'vitest'
 import { createActivityRecorder } from '../../../src/features/governor/activity.ts'
 
 const MINUTE = 60_000
-/** Midnight of some day. */
+/** Midnight UTC on 1 January 2026. */
 const START = 1_767_225_600_000
 
 interface Machine {

@@ -11,6 +11,9 @@ it.each([
   ['no user is logged in, and the input is ten minutes old', at - 600_000, 'nobody', 'nobody'],
   ['the system does not know', at - 5, null, null],
   ['the clock was two hours fast when it was detected', at + 7_200_000, at - 900_000, at - 900_000],
-] as const)('GOV-2 determines the last user input when %s', (_, detected, input, last) => {
-  expect(lastUserInputTime(detected, { at, input })).toBe(last)
-})
+] as const)(
+  'GOV-2 combines the freezer’s and the system’s time of the last user input when %s',
+  (_, detected, input, last) => {
+    expect(lastUserInputTime(detected, { at, input })).toBe(last)
+  },
+)

@@ -47,7 +47,7 @@ describe('the view of the rules', () => {
     expect(rulesView(noon, 'person', past.slice(0, 100)).contradictions).toEqual([])
   })
 
-  it('GOV-4 forecasts from the same day a week ago, or from the schedule without history', () => {
+  it('GOV-4 forecasts work from the same day a week ago, or from the schedule if that day was not recorded', () => {
     const now = MONDAY + 8 * 24 * HOUR
     const { basis, stretches } = forecastWork(DEFAULT_RULES, past, now)
     expect([basis, stretches[0]?.from, stretches.at(-1)?.to]).toEqual(['last-week', now, now + 24 * HOUR])

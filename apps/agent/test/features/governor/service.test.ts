@@ -35,7 +35,7 @@ async function next(events: AsyncGenerator<EventView>): Promise<EventView> {
 }
 
 describe('the governor service', () => {
-  it('DSH-2 GOV-4 streams every state change, including those missed while disconnected', async () => {
+  it('DSH-2 GOV-4 streams every state change, including those that a client missed while disconnected', async () => {
     const client = await start()
     const [first, second] = [new AbortController(), new AbortController()]
     const events = client.events(first.signal)
@@ -78,7 +78,7 @@ describe('the governor service', () => {
     ])
   })
 
-  it('GOV-4 pauses when the stored override is unreadable', async () => {
+  it('GOV-4 pauses work when the stored user override is unreadable', async () => {
     rmSync(remembered, { recursive: true })
     mkdirSync(remembered)
     writeFileSync(join(remembered, 'governor.sealed'), 'damaged')

@@ -10,7 +10,7 @@ const GRANT = 'a consent was given'
 const textsOf = ({ alarms }: KeyUsage): string[] => alarms.map(({ text }) => text)
 
 describe('the key usage monitor', () => {
-  it('KEY-4 raises an alarm for a use while the user is away, even the first use', () => {
+  it('KEY-4 raises an alarm when a key is used while the user is away, even on its first use', () => {
     const once = recordKeyUse(EMPTY_KEY_USAGE, GRANT, START, START - 3 * HOUR)
     expect(textsOf(once)).toEqual([
       'a consent was given while nobody had touched this computer for 180 minutes',
@@ -27,7 +27,7 @@ describe('the key usage monitor', () => {
     expect(textsOf(recordKeyUse(known, GRANT, START + 12 * DAY, START + 12 * DAY))).toEqual([])
   })
 
-  it('KEY-4 raises an alarm for a burst far above the previous peak', () => {
+  it('KEY-4 raises an alarm when keys are used far more often in one hour than ever before', () => {
     let known = EMPTY_KEY_USAGE
     for (let use = 0; use < 200; use++) known = recordKeyUse(known, GRANT, START + use, START)
     expect(textsOf(known)).toEqual([

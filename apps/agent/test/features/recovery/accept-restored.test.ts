@@ -115,7 +115,7 @@ async function setUpRollback() {
 }
 
 describe('a data directory with a restored copy', () => {
-  it('CON-5 CON-2 can grant new consents that a peer accepts, even if it saw a revoke-all made after the copy', async () => {
+  it('CON-5 CON-2 issues new consents that a peer accepts, even if the peer saw all consents revoked after the copy was made', async () => {
     const paths = home()
     const peer = createRevocationStore({
       database: openDatabase(':memory:', CONSENT_MIGRATIONS),
@@ -144,7 +144,7 @@ describe('a data directory with a restored copy', () => {
   })
 
   it.each(['older', 'plain', 'unknown'])(
-    'STO-1 CON-5 never revives a consent after a crash while accepting a database that is %s',
+    'STO-1 CON-5 keeps a revoked consent from becoming live if a crash interrupts accepting the restored database (%s)',
     async (finding) => {
       const { paths } = await setUpRollback()
       if (finding === 'unknown') rmSync(paths.generations)
@@ -201,7 +201,7 @@ describe('a data directory with a restored copy', () => {
     expect(await codeOf(withConsents(paths, () => 0))).toBe('store/rolled-back')
   })
 
-  it('STO-1 needs the user’s acceptance to open if its generations file or databases are missing', async () => {
+  it('STO-1 does not open without the user’s acceptance if its generations file or databases are missing', async () => {
     const paths = home()
     await withConsents(paths, (registry) => grantForTest(registry, requester.id))
     rmSync(paths.generations)

@@ -38,7 +38,7 @@ beforeAll(() => {
 })
 
 const LEASE = 2000
-/** With this signal, `begin` fails unless it can do without waiting. */
+/** An already aborted signal, which makes `leaderLease.begin` fail if it would have to wait. */
 const WITHOUT_WAITING = AbortSignal.abort()
 const [place, second] = [join(folder, 'place'), join(folder, 'second')]
 const appointment = { id: 'first', at: 1, lease: LEASE, places: [place] }
@@ -70,7 +70,7 @@ async function openLease(name: string) {
   return { leaderLease, sign, end, found, restart, folder: folderTarget(place, key.id) }
 }
 
-/** Resolves once the agent waits for the user to confirm that no standby runs. Earlier confirmations are ignored. */
+/** Resolves once the agent is waiting for the user to confirm that no standby is running. */
 const untilWaiting = (name: string) => expect.poll(() => existsSync(join(folder, name, 'unsure'))).toBe(true)
 
 it('REC-1 the primary stops signing while it cannot renew its lease at the backup targets', async () => {
@@ -114,7 +114,7 @@ it('REC-1 the primary keeps signing without backup targets once its standby is d
   expect(sign()).toBe(64)
 })
 
-it('REC-1 ignores a confirmation that no standby runs if it was given before the current wait', async () => {
+it('REC-1 a starting primary ignores the user’s confirmation that no standby is running if it was given before the primary asked', async () => {
   const first = await openLease('alone')
   await first.leaderLease.appoint(appointment)
   await expect.poll(() => first.found()).toEqual(appointment)
@@ -158,7 +158,7 @@ it('REC-1 a delayed dismissal of a standby does not overwrite a newer dismissal'
 })
 
 it.each(['backups-standby', 'backups', 'standby'])(
-  'REC-1 waits for the user to confirm that no standby runs if no target is reachable and files are damaged (%s)',
+  'REC-1 a primary with damaged files and no reachable backup target waits for the user to confirm that no standby is running (%s)',
   async (name) => {
     const first = await openLease(name)
     await first.leaderLease.appoint(appointment)

@@ -124,7 +124,7 @@ it('REC-1 REC-2 backs up to all targets at the same time, skipping one whose dis
   await backups.stop()
 })
 
-it('REC-1 resumes a first backup that failed', async () => {
+it('REC-1 resumes the first backup to a target after that backup failed', async () => {
   const { node, backups, failures, times, checkAfter } = await openBackups('with-a-peer')
   const holder = network.node(createIdentity(systemRandom).id, { topics: new Map() })
   await holder.start()

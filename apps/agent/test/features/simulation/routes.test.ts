@@ -69,7 +69,7 @@ describe('a simulation started from the dashboard', () => {
     expect(events.at(-1)).toEqual({ type: 'failed', text: 'no room' })
   })
 
-  it('SIM-1 runs only one at a time, until its client disconnects', async () => {
+  it('SIM-1 blocks a second simulation until its client disconnects', async () => {
     const gone = new AbortController()
     const first = await simulate({ nodes: 3, faulty: 0 }, gone.signal)
     await first.body?.getReader().read()
@@ -87,7 +87,7 @@ describe('a simulation started from the dashboard', () => {
     ['a workload name that is a command-line option', { nodes: 7, faulty: 0, workloads: ['--module'] }],
     ['a hundred computers', { nodes: 100, faulty: 0 }],
     ['more cheats than can be outvoted', { nodes: 3, faulty: 2 }],
-  ])('SIM-1 refuses %s', async (_, request) => {
+  ])('SIM-1 is refused for %s', async (_, request) => {
     expect((await simulate(request)).status).toBe(400)
   })
 })

@@ -23,7 +23,7 @@ function forger(honest: Executor): Executor {
 }
 
 describe("a requester's trust in its volunteers", () => {
-  it('TRU-2 CMP-8 isolates a volunteer that loses a dispute, with a fraud proof that verifies offline', async () => {
+  it('TRU-2 CMP-8 a volunteer that loses a dispute is isolated, with a fraud proof that verifies offline', async () => {
     const doubter = await started('doubter')
     const liar = await volunteer('forger', doubter, { executor: forger })
     await volunteer('emil', doubter, {})

@@ -72,7 +72,7 @@ function submit({ requester }: Agent, tasks: number): Promise<CampaignId> {
 }
 
 describe("a requester's trust in its volunteers", () => {
-  it('TRU-2 excludes a volunteer with a wrong result from all campaigns, even after a restart', async () => {
+  it('TRU-2 a volunteer that returned a wrong result is excluded from all campaigns, even after a restart', async () => {
     const first = await started('requester')
     const liar = await volunteer('liar', first, { executor: lyingExecutor })
     for (const name of ['anna', 'bert']) await volunteer(name, first, { executor: createNullExecutor })
@@ -101,7 +101,7 @@ describe("a requester's trust in its volunteers", () => {
     expect(asked.has(liar.node)).toBe(false)
   })
 
-  it('TRU-2 TRU-3 spreads reports on volunteers and proofs of self-contradiction to other nodes', async () => {
+  it('TRU-2 TRU-3 reports on volunteers and proofs that a volunteer contradicted itself reach other nodes', async () => {
     const requester = await started('betrayed')
     const other = await started('other', requester.mesh.addresses())
     // Reports are published hourly to the peers connected by then, whereas a campaign is announced until a peer responds.

@@ -170,7 +170,7 @@ function summary({ entries, checkpoint, removals, ...rest }: VerifiedExport, sho
   }
 }
 
-/** Describes the contents that a purge or erasure removed. Returns an empty list for a cancelled removal. */
+/** Describes the audit contents that a purge or erasure removed. Returns an empty list if the removal was cancelled. */
 function removalView({ index, at, removal }: VerifiedExport['removals'][number]) {
   if (removal.kind === 'cancelled') return []
   const { kind, count, first, last, ranges } = removal
@@ -216,7 +216,7 @@ function exportText(verified: VerifiedExport): string {
   ].join('\n')
 }
 
-/** Maximum number of ranges on one line; `--json` lists all. */
+/** Maximum number of ranges of entry numbers that are printed on one line; `--json` lists all. */
 const MAX_RANGES = 12
 
 function formatRanges(ranges: readonly (readonly number[])[]): string {

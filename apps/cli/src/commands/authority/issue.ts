@@ -15,7 +15,7 @@ export interface AuthorityOptions extends DeviceKeyOptions {
 
 const REASONS = ['compromised', 'superseded', 'ended', 'withdrawn'] as const
 
-/** Creates a command with the directory argument and the options that unlock an authority's keys. */
+/** Creates a command with the directory argument and the options that unlock a certificate authority's keys. */
 export function commandWithAuthorityKeys(name: string, description: string): Command {
   return addDeviceKeyOptions(new Command(name))
     .description(description)
@@ -53,7 +53,7 @@ export function initCommand(): Command {
     })
 }
 
-/** `askee authority issue`: signs a request that `askee keys request` created. */
+/** `askee authority issue`: signs a certificate request that `askee keys request` created. */
 export function issueCommand(): Command {
   return commandWithAuthorityKeys('issue', 'sign the certificate that a node asks for')
     .argument('<request>', 'file written by askee keys request, at most five minutes ago')
@@ -117,7 +117,7 @@ export function revokeCommand(): Command {
     )
 }
 
-/** `askee authority renew-intermediate`: replaces an intermediate that is about to expire or whose key was stolen. */
+/** `askee authority renew-intermediate`: replaces an intermediate certificate that expires soon or whose key was stolen. */
 export function renewCommand(): Command {
   return commandWithAuthorityKeys(
     'renew-intermediate',

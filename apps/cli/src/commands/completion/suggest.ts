@@ -7,7 +7,9 @@ export interface Suggestions {
   readonly candidates: readonly { readonly value: string; readonly description: string }[]
 }
 
-/** The parser's state at the cursor: the current command, its argument count, and any option that awaits a value. */
+/**
+ * The parser's state at the cursor: the current command, how many arguments it has so far, and any option that awaits a value.
+ */
 interface Position {
   command: Command
   arguments: number

@@ -14,7 +14,7 @@ export interface ConsentPrompt extends Pick<ReviewView, 'text' | 'differences'> 
   readonly declined: string
 }
 
-/** Builds the prompt for a stored invitation, narrowed by the user's choices. */
+/** Builds the prompt for a stored invitation, with the lower limits that the user chose. */
 export async function buildConsentPrompt(
   client: ControlClient,
   id: string,
@@ -40,9 +40,9 @@ export async function buildConsentPrompt(
 }
 
 /**
- * Prints the terms and asks the user to agree, by typing yes or by passing their hash in `--accept-terms`.
- * @returns the hash of the accepted text, computed locally from what was printed. If `accepted` is the hash of an
- * earlier wording of the terms, the result covers only the statements of that wording
+ * Prints the consent text and asks the user to agree, by typing yes or by passing the text's hash in `--accept-terms`.
+ * @returns the hash of the accepted text, computed locally from what was printed. If the user passed the hash of the text as
+ *   an earlier version of Askee worded it, the agreement covers only what that earlier text said
  * @throws AskeeError `cli/consent-required`
  */
 export async function askForAgreement(

@@ -48,7 +48,7 @@ export function suspendCommand(): Command {
     })
 }
 
-/** `askee consent refuse`: declines an invitation permanently, so that its manifest can no longer be granted. */
+/** `askee consent refuse`: declines an invitation permanently, so that no consent can be granted for it. */
 export function refuseCommand(): Command {
   return addAgentOptions(new Command('refuse'))
     .description(

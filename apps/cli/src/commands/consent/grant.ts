@@ -124,7 +124,7 @@ async function ownReview(client: ControlClient, options: GrantOptions): Promise<
   }
 }
 
-/** Prepares the review of a requester's signed manifest, narrowed by the command-line options. */
+/** Prepares the review of a requester's signed manifest, with any lower limits from the command line. */
 async function manifestReview(client: ControlClient, file: string, options: GrantOptions): Promise<Review> {
   const manifest = fromUtf8(await readFileArgument(file)).trim()
   const { id } = await client.invite(manifest).catch((error: unknown) => {

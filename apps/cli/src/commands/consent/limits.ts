@@ -72,7 +72,7 @@ export function choicesFromOptions(options: ConsentTermOptions): Choices {
   return { ...limitsFromOptions(options), ...named }
 }
 
-/** Returns a warning for each chosen limit that exceeds the manifest's, because a manifest can only be narrowed. */
+/** Returns a warning for each chosen limit that exceeds the manifest's limit, because a volunteer can only lower limits. */
 export function excessLimitWarnings(choices: Choices, offered: ConsentView['limits']): string[] {
   return LIMIT_NAMES.flatMap((name) => {
     const { option, unit } = LIMITS[name]

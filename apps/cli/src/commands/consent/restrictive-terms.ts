@@ -1,8 +1,8 @@
 import type { Choices } from '@askee/client'
 
-/** With less storage, hardly any program fits on disk together with its input and its result. */
+/** A storage limit below this gets a warning: hardly any program fits on disk together with its input and its result. */
 const MIN_STORAGE_GB = 0.001
-/** With less memory, the stack and static data of many compiled programs do not fit. */
+/** A memory limit below this gets a warning: the stack and static data of many compiled programs do not fit. */
 const MIN_MEMORY_MB = 16
 const MIN_TASK_HOURS = 1 / 3600
 

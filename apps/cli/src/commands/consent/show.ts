@@ -52,7 +52,7 @@ export function formatConsentTable(
   )
 }
 
-/** Formats the "until" column. For an unanswered invitation it shows when the offer expires, and labels it so. */
+/** Formats the "until" column: when the consent expires or, marked "(the offer)", when an unanswered invitation expires. */
 function untilCell({ phase, expires }: Pick<ConsentView, 'phase' | 'expires'>): string {
   const date = new Date(expires).toISOString()
   if (phase === 'refused') return '—'

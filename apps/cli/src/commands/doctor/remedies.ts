@@ -1,12 +1,12 @@
 import { namespaceRemedy } from './namespaces.ts'
 
-/** The remedy for resource limits that the portable executor cannot enforce. */
+/** The advice shown when the portable (pure JavaScript) executor cannot enforce a resource limit. */
 const PORTABLE_LIMITS_REMEDY =
   process.platform === 'linux'
     ? 'mount /proc where the agent runs'
     : 'install Askee again with its optional packages: it needs koffi for the system calls'
 
-/** The remedy for layers that V8 cannot provide. */
+/** The advice shown for containment layers that are unavailable when tasks run on V8. */
 const V8_REMEDY =
   'not possible with V8; wasmtime has this layer: npm run build:native in the checkout builds it'
 

@@ -1,7 +1,7 @@
 import type { SignalsView } from '@askee/client'
 import { systemClock, systemTimers } from '@askee/core'
 
-/** Which of the signals that rules depend on are available on this machine. */
+/** Which signals (user input, battery and so on) this machine can read for the user's rules. */
 export interface SignalSupport {
   /** Whether the user's input is detected; `nobody` if no one is logged in at a screen. */
   readonly input: 'detected' | 'unknown' | 'nobody'
@@ -11,7 +11,7 @@ export interface SignalSupport {
 
 /**
  * Checks which signals are available on this machine.
- * @param agent the running agent's signals, if any. They are preferred, because the agent may run in another session
+ * @param agent the running agent's signals, if any. They are preferred, because the agent may run in another login session
  */
 export async function checkSignalSupport(agent: SignalsView | null): Promise<SignalSupport> {
   const { input, battery, temperature, metered, memory } = agent?.sources.length ? agent : await readSignals()

@@ -135,7 +135,7 @@ export function policyCommand(): Command {
     )
 }
 
-/** Prints the current policy as command-line options, because a new policy must repeat every unchanged setting. */
+/** Prints the current policy as command-line options, because a new policy must repeat the settings that it does not change. */
 async function showPolicy(directory: string, { json }: AuthorityOptions): Promise<void> {
   const { openFleet } = await import('@askee/agent/fleet')
   const policy = openFleet(directory).policy()?.policy ?? null

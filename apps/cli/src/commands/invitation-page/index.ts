@@ -11,7 +11,7 @@ import { writeFileArgument } from '../files.ts'
 import { GENERATOR_META_TAG, renderPageHtml, renderPosterHtml } from './html.ts'
 import { assertInstaller, collectInstallers } from './installers.ts'
 
-/** The page's script, styles and icon, which are built with the window. */
+/** The folder with the invitation page's script, styles and icon, which the dashboard's build produces. */
 const ASSETS = join(fileURLToPath(new URL('../../../../dashboard/build/', import.meta.url)), 'invitation')
 /** Maximum length of the page's address. A longer one makes the QR code hard to scan. */
 const MAX_URL_LENGTH = 200

@@ -4,7 +4,7 @@ import { basename, join, resolve } from 'node:path'
 import { VERSION } from '@askee/agent/version'
 import { usageError } from '../../exit.ts'
 
-/** An installer as the page's script expects it. `node` is the npm package, which runs on every system. */
+/** An installer that the invitation page offers. The system `node` stands for the npm package, which runs everywhere. */
 export interface Installer {
   readonly system: 'windows' | 'mac' | 'linux' | 'node'
   readonly name: string

@@ -20,7 +20,7 @@ export interface WatchOptions {
 
 /** The result of reading the folder once. */
 interface Poll {
-  /** The number of new events, including the `tooLate` ones, whose period was already evaluated. */
+  /** The number of new telemetry events. It includes the events counted in `tooLate`, whose time period was already evaluated. */
   readonly events: number
   readonly tooLate: number
   readonly sources: readonly SourceReport[]
@@ -79,7 +79,7 @@ export async function watchTelemetryFolder(folder: string, options: WatchOptions
   save()
 }
 
-/** Keeps only the sources whose state changed since the previous poll, and updates `states`. */
+/** Filters a poll down to the telemetry sources whose state changed since the previous poll, and updates `states`. */
 function changed(poll: Poll, states: Map<string, string>): Poll {
   const sources = poll.sources.filter(({ source, state, tier }) => {
     const now = `${state} ${tier}`

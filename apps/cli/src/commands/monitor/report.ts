@@ -59,7 +59,7 @@ function oddLines(name: string, { since, until, tier, evidence }: AnomalyEpisode
   ]
 }
 
-/** The minimum score at which a component of an anomaly is listed as a reason. */
+/** A measurement is listed as a reason for an anomaly only if its anomaly score is at least this. */
 const MIN_REASON_SCORE = 0.25
 
 function reasons(evidence: Evidence): string[] {
@@ -79,7 +79,7 @@ function reasons(evidence: Evidence): string[] {
   return lines
 }
 
-/** Formats the lines of a file that could not be parsed. */
+/** Formats the parse errors of a telemetry file. */
 export function formatParseErrors({ file, count: all, first }: FileErrors): string[] {
   const lines = first.map(
     ({ line, why }) => `${escapeText(file)}${line === 0 ? '' : `:${line}`}: ${escapeText(why)}`,

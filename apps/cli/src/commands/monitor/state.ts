@@ -8,7 +8,7 @@ import envPaths from 'env-paths'
 import { z } from 'zod'
 import { normalizePath } from '../../paths.ts'
 
-/** The read positions and baselines that persist between runs. */
+/** What persists between runs: how far each telemetry file was read, and each source's learned normal behavior. */
 const stateSchema = z.object({
   version: z.literal(1),
   files: z.array(fileStateSchema),

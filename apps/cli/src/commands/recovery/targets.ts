@@ -9,13 +9,19 @@ import { controlClient, decimalParser } from '../options.ts'
 const NEEDS_KEY =
   'Only your recovery key opens them. Put it on paper, away from this machine: askee recovery key'
 
-/** Resolves the backup target argument of a restore. A folder resolves to the path of the backups of `key`. */
+/**
+ * Resolves the argument that names the backup target to restore from. For a folder, returns the subfolder with `key`'s
+ * backups.
+ */
 export async function resolveRestoreTarget(name: string, key: { readonly id: string }): Promise<string> {
   const { locateBackupFolder, nodeOfPlace } = await import('@askee/recovery')
   return nodeOfPlace(name) === undefined ? locateBackupFolder(resolve(name), key.id) : name
 }
 
-/** Resolves a backup target argument for a running agent. An `askee-…` backup folder resolves to its parent. */
+/**
+ * Resolves an argument that names a backup target for a running agent. For an `askee-…` subfolder of a target, returns the
+ * target.
+ */
 async function resolveAgentTarget(name: string, client: ControlClient): Promise<string> {
   const { nodeOfPlace } = await import('@askee/recovery')
   if (nodeOfPlace(name) !== undefined) return name
@@ -81,7 +87,7 @@ export function hostBackupsCommand(): Command {
     })
 }
 
-/** The most widely reachable address: public, then relayed, then local network. */
+/** Picks the address that most peers can reach: a public one, else a relayed one, else one in the local network. */
 export function mostReachableAddress(
   addresses: readonly string[],
   isPrivateHost: (host: string) => boolean,

@@ -87,10 +87,7 @@ export class ResultCollector {
     printNote(`${verb} ${escapeText(name)}: the earlier result came from a volunteer that was caught lying`)
   }
 
-  /**
-   * Decodes a task's output. Returns an error message if the output is malformed.
-   * @returns the ending, or why the output is malformed
-   */
+  /** Decodes a task's output. Returns an error message if the output is malformed. */
   async #decode(result: AcceptedResult, pieces: OutputChunks): Promise<TaskOutcome | string> {
     const output = await buffer(pieces)
     try {
@@ -102,10 +99,7 @@ export class ResultCollector {
     }
   }
 
-  /**
-   * Stores a task's outcome. Returns why the task failed, or null if it succeeded.
-   * @returns why the task failed, or null
-   */
+  /** Stores a task's outcome. Returns why the task failed, or null if it succeeded. */
   #store(name: string, ending: TaskOutcome): string | null {
     this.lackedMemory ||=
       applyOkExitCodes(describeFailure(ending), this.#okExit) !== null && reportsOutOfMemory(ending)

@@ -12,9 +12,12 @@ import { MIB } from '../limits.ts'
 import { createInputReader } from './inputs.ts'
 import { duplicateTaskPathError, type MountedFile, toTaskPath, walkFiles } from './task-paths.ts'
 
-/** Common files up to this total size are embedded in each task's input, which volunteers of every version accept. */
+/**
+ * If the common files total at most this size, they are embedded in each task's input, which volunteers of every version
+ * accept.
+ */
 export const MAX_INLINE_FILE_BYTES = 64 * 1024
-/** Maximum number of files that get an alias under their base name, to keep the task's folder and the image small. */
+/** Maximum number of files that a task also sees under their base name. The limit keeps the task's folder and the image small. */
 const MAX_BASE_NAMES = 10_000
 /** Version control folders, which are never sent to volunteers. */
 const PRIVATE_FOLDERS = ['.git', '.hg', '.svn']
@@ -84,10 +87,7 @@ export class CommonFiles {
     this.#shared = [...(isSmall ? [] : all), ...(init.library ?? [])]
   }
 
-  /**
-   * Registers a local file under a task path. Returns false if it was already registered there.
-   * @returns false if the task has this file already
-   */
+  /** Registers a local file at a path in the task. Returns false if the file was already registered at that path. */
   #add(path: string, source: string): boolean {
     const known = this.#sources.get(path)
     if (known !== undefined && known !== source) throw duplicateTaskPathError(path)
@@ -96,7 +96,10 @@ export class CommonFiles {
     return known === undefined
   }
 
-  /** Gives each named file an alias under its base name, where earlier versions put it, unless that is ambiguous. */
+  /**
+   * Makes each file named in `--files` also visible under its base name, as in earlier versions, unless that name is
+   * ambiguous.
+   */
   #baseNames(named: ReadonlySet<string>): MountedFile[] {
     if (named.size > MAX_BASE_NAMES) return []
     const topNames = new Set(this.files.map(({ path }) => path.split('/')[0]))
@@ -148,8 +151,8 @@ export class CommonFiles {
   }
 
   /**
-   * Returns the files as earlier versions embedded them in each input, so that their results can be recognized. Returns
-   * undefined if those versions could not have sent these files.
+   * Returns the files in the form in which earlier versions of Askee embedded them in each input, so that results computed by
+   * those versions can be reused. Returns undefined if those versions could not have sent these files.
    */
   legacyInline(): ProgramFile[] | undefined {
     if (this.#hasFolders || this.files.length === 0 || this.bytes > MAX_INPUT_BYTES) return undefined

@@ -37,7 +37,10 @@ export function normalizeFileName(name: string, { ignoresCase, normalizesUnicode
   return normalizesUnicode ? cased.normalize('NFC') : cased
 }
 
-/** Characters that Windows refuses, a final dot or space, and the first letter of a device name such as `aux.txt`. */
+/**
+ * Matches what Windows refuses in a file name: reserved characters, a final dot or space, and the first letter of a device
+ * name such as `aux.txt`.
+ */
 const RESERVED = /[<>:"\\|?*\p{Cc}]|[. ]$|^(?=(?:con|prn|aux|nul|com\d|lpt\d)(?:\.|$))./giu
 
 /** Percent-encodes the characters of a path segment that the file system refuses: `:` becomes `%3A`. */

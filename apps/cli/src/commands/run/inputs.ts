@@ -73,8 +73,8 @@ function folderInputs(folders: readonly string[]): InputFile[] {
 }
 
 /**
- * Returns a predicate for the files that an earlier run wrote as results of the `named` inputs, so that repeating a
- * command does not treat them as new inputs.
+ * Returns a predicate that tells whether a file is a result that an earlier run wrote for one of the `named` inputs. It keeps
+ * a repeated command from treating its own results as new inputs.
  * @param output the real path of the output folder
  */
 function createResultFilter(

@@ -122,9 +122,8 @@ export class TaskCommandBuilder {
   }
 
   /**
-   * Attaches the file that a parameter value names, unless it is a common file. Returns the value as the program sees
-   * it.
-   * @returns the cell as the program sees it
+   * Adds the file that a parameter value names to the task, unless all tasks have that file already. Returns the value as the
+   * program sees it.
    */
   #attach(
     { text, file }: ParameterValue,
@@ -202,7 +201,7 @@ export class TaskCommandBuilder {
   }
 }
 
-/** Returns the function that encodes a task's input. A module that is not a WASI program gets the input's bytes. */
+/** Returns the function that encodes a task's input. For a module that is not a WASI program, the input is passed unchanged. */
 export async function createInputEncoder(
   kind: PreparedTask['kind'],
   invocation: TaskCommandBuilder,

@@ -36,7 +36,7 @@ interface Combination {
   readonly cells: readonly ParameterValue[]
   /** A unique label that is used in the result's name. It is empty if the run has no parameters. */
   readonly label: string
-  /** The number of earlier combinations with the same values. It gives each repeat a different random seed. */
+  /** The number of earlier combinations with the same parameter values, so that each duplicate gets a different random seed. */
   readonly repeat: number
 }
 
@@ -101,7 +101,7 @@ export async function generateJobs(options: JobOptions, words: readonly string[]
   return { parameters, jobs }
 }
 
-/** Whether `{}` stands for the parameter, as in GNU parallel. It does with one parameter and no input files. */
+/** Whether `{}` stands for the parameter's value, as in GNU parallel. True if the run has one parameter and no input files. */
 export function isParameterUsedAsInput(
   { each, inputDir }: InputOptions,
   parameters: readonly string[],
@@ -143,7 +143,10 @@ function choicesOf(table: Table, options: JobOptions, used: ReadonlySet<unknown>
   })
 }
 
-/** Returns the cells of a column that the command uses, with the files they name. Refuses ambiguous numbers. */
+/**
+ * Returns the cells of a table column that the command uses, with the files they name. Throws for a number whose comma could
+ * be either a decimal or a thousands separator.
+ */
 function usedColumn(
   { columns, rows, delimiter }: Table,
   index: number,
@@ -198,9 +201,9 @@ function checkHeader(params: string, columns: readonly string[]): void {
 }
 
 /**
- * Returns the local file or folder that each value of a parameter names, and reports them, because volunteers can read
- * them. A bare word such as `test` counts as a path only if all values exist. A folder counts only if it is inside one
- * of `folders`.
+ * Returns the local file or folder that each value of a parameter names, and tells the user, because volunteers can read these
+ * files. A plain word such as `test` counts as a path only if every value of the parameter names an existing path. A folder is
+ * sent only if it is inside one of `folders`.
  */
 function findReferencedFiles(
   parameter: string,

@@ -88,7 +88,7 @@ class MeshRun {
   #unsent: RunTask[] = []
   /** A sentence that summarizes how thoroughly the results were verified. */
   #confidence: string | undefined
-  /** How each modified result file differs, by result name. These files may be the user's edits, so they stay. */
+  /** How each modified result file differs, by result name. These files are not overwritten, as the user may have edited them. */
   readonly changed = new Map<string, string>()
 
   constructor(client: ControlClient, plan: RunPlan, record: RunRecord, tasks: readonly RunTask[]) {
@@ -113,7 +113,7 @@ class MeshRun {
       }
     }
     const campaigns = new Map((await this.#client.campaigns()).map((campaign) => [campaign.id, campaign]))
-    /** Campaigns that still compute a task of this run. */
+    /** The IDs of earlier campaigns that are still computing a task of this run. */
     const needed = new Set<string>()
     for (const task of this.#tasks) {
       const entry = this.entryOf(task)
@@ -146,7 +146,7 @@ class MeshRun {
     }
   }
 
-  /** Reconciles a task's record entry with the files in the output folder. Returns the entry if it has changed. */
+  /** Updates a task's entry in the run record to match the files in the output folder. Returns the entry if it has changed. */
   #reconcile(task: RunTask, outputDir: string): [string, RunRecordEntry][] {
     const { name, source, sourceDigest } = task
     const entry = this.entryOf(task)

@@ -31,7 +31,7 @@ export function describeFailure({ trap, output }: TaskOutcome): string | null {
   return output.exitCode === 0 ? null : `exit code ${output.exitCode}`
 }
 
-/** Returns the failure, or null if it is an exit code that `--ok-exit` accepts. */
+/** Returns null if the failure is an exit code that `--ok-exit` accepts, and otherwise the failure unchanged. */
 export function applyOkExitCodes<T extends string | null | undefined>(
   failure: T,
   okExit: readonly number[] = [],
@@ -52,7 +52,7 @@ export function suggestOkExitOption(
   return [`If such an exit code is an answer and not an error, accept it with --ok-exit ${all.join(',')}`]
 }
 
-/** The errors that an invalid name of a task's output file can cause. They fail only that task, not the run. */
+/** The error codes caused by an invalid name of a task's output file. Such an error fails only that task, not the run. */
 const NAME_ERRORS = ['EEXIST', 'EISDIR', 'ENAMETOOLONG', 'ENOTDIR', 'EINVAL', 'EILSEQ', 'ENOENT']
 
 /**
@@ -113,10 +113,7 @@ function isFailedFolder(path: string): boolean {
   }
 }
 
-/**
- * Writes the files that a task created. Returns an error message for the first that could not be written, or null.
- * @returns the first file that the disk refused, with the reason, or null
- */
+/** Writes the files that a task created. Returns an error message for the first that could not be written, or null. */
 function writeFiles(folder: string, files: readonly ProgramFile[]): string | null {
   let problem: string | null = null
   for (const file of files) {

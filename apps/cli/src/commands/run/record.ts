@@ -6,7 +6,10 @@ import { usageError } from '../../exit.ts'
 import { escapeText } from '../../terminal/output.ts'
 import { tryStat } from '../input-files.ts'
 
-/** The append-only record file, with one JSON entry a line. The last entry for a name wins. Commands can share it. */
+/**
+ * The append-only run record, with one JSON entry on each line. The last entry for a result name wins. Several commands may
+ * append to the file at once.
+ */
 const LOG = '.askee-run.jsonl'
 /** The record file of earlier versions, a single JSON object. It is read before the current file, and never changed. */
 const LEGACY_FILE = '.askee-run.json'
@@ -16,11 +19,13 @@ const entrySchema = z.object({
   source: z.string().optional(),
   /** The digest of the input's content, which identifies the input after it was moved. */
   sourceDigest: z.string().optional(),
-  /** The default name of the result, if it had to be given a different one. */
+  /** The name that the result would have had by default. Set only if that name could not be used. */
   insteadOf: z.string().optional(),
   /** The digest of everything that determines the result: the program, its input and the verification options. */
   key: z.string(),
-  /** Whether the files of `--files` kept their paths. Missing in entries of earlier versions, which used base names. */
+  /**
+   * Whether the task saw the files of `--files` at their relative paths. Earlier versions used base names and omit this field.
+   */
   keepsPaths: z.boolean().optional(),
   /** The ID of the task's campaign; empty until the task is submitted. */
   campaign: z.string(),
@@ -44,7 +49,10 @@ const lineSchema = z.tuple([z.string(), entrySchema])
 /** The record of one task, stored under the name of its result. */
 export type RunRecordEntry = z.output<typeof entrySchema>
 
-/** Records a run's tasks by result name in the output folder, if any, so that repeating the command resumes the run. */
+/**
+ * Records a run's tasks by result name, so that repeating the command resumes the run. Saved only if there is an output
+ * folder.
+ */
 export class RunRecord {
   readonly #log: string | undefined
   readonly #entries = new Map<string, RunRecordEntry>()

@@ -78,9 +78,9 @@ class NameTable {
   /** The normalized paths that results occupy in the output folder. `#folders` has their parent folders. */
   readonly #results = new Set<string>()
   readonly #folders = new Set<string>()
-  /** For each folder of inputs, the base folder to which their result names are relative. */
+  /** For each folder that contains inputs, the folder from which the inputs' result names are computed as relative paths. */
   readonly #bases = new Map<string, string>()
-  /** The base folders whose subfolder structure is mirrored in the output folder. */
+  /** The input folders whose subfolder structure is mirrored in the output folder. */
   readonly #trees = new Set<string>()
 
   constructor(directory: string, entries: ReadonlyMap<string, RunRecordEntry>, rules: FileNameRules) {
@@ -115,7 +115,10 @@ class NameTable {
     return this.#sources.get(this.#fold(name))
   }
 
-  /** Claims an unclaimed entry that `isSame` accepts and whose name is a suffix of `path`. The longest name wins. */
+  /**
+   * Reuses a result name from an earlier run for the input at `path`. The name must be unclaimed and a suffix of `path`, and
+   * `isSame` must accept its record entry. The longest such name wins.
+   */
   adopt(
     path: string,
     isSame: (entry: RunRecordEntry, source: string | undefined) => boolean,

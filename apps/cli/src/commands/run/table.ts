@@ -140,7 +140,10 @@ function detectDelimiter(text: string, wanted: ReadonlySet<string>): string {
   )
 }
 
-/** Finds the header: the first record with the most expected names that is over half as wide as the widest of them. */
+/**
+ * Finds the header row. Among the rows that contain the most expected column names, it is the first that has more than half as
+ * many filled cells as the fullest of these rows.
+ */
 function headerIndex(records: readonly Row[], wanted: ReadonlySet<string>): number {
   const filled = ({ cells }: Row): number => cells.filter((cell) => cell !== '').length
   const maxMatches = Math.max(0, ...records.map((row) => matches(row, wanted)))

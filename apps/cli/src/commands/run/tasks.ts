@@ -30,7 +30,7 @@ const UNNAMED = 'output'
 export interface RunTask extends TaskInput {
   readonly job: Job
   readonly name: string
-  /** The input's path, relative to the output folder. See {@link RunRecordEntry} for the next three fields. */
+  /** The input's path, relative to the output folder. The next three fields are described in {@link RunRecordEntry}. */
   readonly source: string
   readonly sourceDigest: string
   readonly insteadOf?: string | undefined
@@ -119,8 +119,9 @@ function namingPathOf({ input, label }: Job, directory: string): string {
 }
 
 /**
- * Returns a function that computes a task's key. Limits are not part of the key, so that raising a limit for failed
- * tasks does not recompute the others. Keys of earlier versions, which included the limits, still match.
+ * Returns a function that computes a task's key, the digest that tells whether an existing result can be reused. Limits are
+ * not part of the key, so that raising a limit for failed tasks does not recompute the others. Keys of earlier versions, which
+ * included the limits, still match.
  */
 function keyMaker({
   task,
@@ -224,7 +225,9 @@ function foreignError(path: string): Error {
   )
 }
 
-/** Moves result files to a backup folder instead of deleting them, as they may be from another input of that name. */
+/**
+ * Moves result files to a backup folder instead of deleting them, because they may belong to another input with the same name.
+ */
 function setAside(paths: readonly string[], outputDir: string): void {
   const [first] = paths
   if (first === undefined) return

@@ -2,7 +2,7 @@ import { mkdir, readdir, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Digest, NodeId } from '@askee/core'
 
-/** The tasks that the members of a coalition were assigned, in a folder that they share. */
+/** Lets conspiring faulty nodes tell each other which tasks they were assigned, through a shared folder. */
 export class SharedAssignments {
   readonly #directory: string
   readonly #replicas: number

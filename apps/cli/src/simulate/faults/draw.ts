@@ -7,7 +7,10 @@ export interface FaultConfig {
   readonly seed: number
 }
 
-/** The fault that applies to the task with this input. Deterministic, so that all parts of the node agree. */
+/**
+ * The fault to inject into the task with this input. It is deterministic, so that the node's executor and mesh pick the same
+ * one.
+ */
 export function faultForInput(config: FaultConfig, input: Digest): FaultKind {
   const draw = Number.parseInt(
     domainHash('askee/simulate/fault', utf8(`${config.seed}`), utf8(input)).slice(0, 8),

@@ -5,13 +5,13 @@ import type { SharedAssignments } from './coalition.ts'
 import { type FaultConfig, falseOutput, faultForInput } from './draw.ts'
 import type { ResultStealer } from './mesh.ts'
 
-/** Time into a task at which a crasher dies. */
+/** How long after a task starts a node with the fault `crasher` kills itself. */
 const CRASH_AFTER_MS = 40
 /** Delay between a `returner` node's first wrong result and its change of identity. */
 const IDENTITY_LIFETIME_MS = 2000
-/** How long a member of a coalition waits to learn who else has its task. */
+/** How long a node with the fault `coalition` waits to learn which of its conspirators were assigned the same task. */
 const CONFER_MS = 200
-/** Fuel that liars claim: plausible, and the same for colluders. */
+/** The fuel that lying nodes report. It is constant, so that the false results of colluding nodes match. */
 const CLAIMED_FUEL = 1_000_000n
 
 /**

@@ -26,10 +26,9 @@ interface Seen {
 }
 
 /**
- * Wraps the mesh of a faulty worker. It omits the leases of "silent" tasks from heartbeats, and records all leases for
- * the copier, which asks other workers to reveal them as if it were their requester. Lease ids are random, so it can
- * only cite its own. packages/compute/test/protocol-handlers.test.ts shows that a worker also refuses a peer that knows
- * the right id.
+ * Wraps the mesh of a faulty worker to inject two faults. `silent` omits a task's lease from heartbeats. `copier` poses as the
+ * requester and asks other workers to reveal their results. Lease IDs are random, so the copier can only ask with its own IDs;
+ * packages/compute/test/protocol-handlers.test.ts shows that a worker also refuses a peer that knows the right ID.
  */
 export function faultyMesh(mesh: Mesh, config: FaultConfig): { mesh: Mesh; stolen: ResultStealer } {
   const seen = new Map<LeaseId, Seen>()

@@ -46,7 +46,7 @@ export function revokeIdentityCommand(): Command {
     })
 }
 
-/** Selects the adoption of the named node, or the only one if none is named. */
+/** Selects the named node's signed adoption of the owner root. If no node is named, there must be exactly one adoption. */
 async function choose(
   root: NodeId,
   adoptions: readonly Uint8Array[],
@@ -69,7 +69,7 @@ async function choose(
   )
 }
 
-/** `askee keys root publish`: hands a revocation to any agent, which keeps rebroadcasting it. */
+/** `askee keys root publish`: hands an identity revocation to any agent, which keeps rebroadcasting it. */
 export function publishCommand(): Command {
   return addAgentOptions(new Command('publish'))
     .description('tell the mesh that a node is void; this agent keeps announcing it')

@@ -5,11 +5,11 @@ import type { OwnerRootWithShares } from '@askee/keys'
 import { usageError } from '../../../exit.ts'
 import { readFileArgument } from '../../files.ts'
 
-/** The contents of a share file. */
+/** The contents of a file that holds one secret share of an owner root. */
 export interface ShareFile {
-  /** The share, as generated or as typed from paper. */
+  /** The secret share as text, either generated or typed in from a paper copy. */
   readonly share: string
-  /** The nodes' signed adoptions of the root, which are not secret. */
+  /** The signed statements by which nodes adopted the owner root. They are not secret. */
   readonly adoptions: readonly Uint8Array[]
 }
 
@@ -65,7 +65,7 @@ export async function assertEmptyFolder(folder: string): Promise<void> {
   if (entries.length > 0) throw usageError(`${folder} is not empty; shares are never overwritten`)
 }
 
-/** Formats a signed adoption as a line of a share file. */
+/** Formats a node's signed adoption of the owner root as a line of a share file. */
 export function formatAdoptionLine(adoption: Uint8Array): string {
   return `adoption ${Buffer.from(adoption).toString('base64')}`
 }
@@ -81,7 +81,7 @@ export async function readShareFile(path: string): Promise<ShareFile> {
   return { share: share ?? text, adoptions: adoptionsIn(text) }
 }
 
-/** Reads the adoption lines of a file. */
+/** Reads the nodes' signed adoptions of the owner root from a file, one on each line. */
 export async function readAdoptions(path: string): Promise<Uint8Array[]> {
   const bytes = await readFileArgument(path)
   if (bytes.byteLength > MAX_BYTES)

@@ -18,7 +18,7 @@ export function addShareOption(command: Command): Command {
 }
 
 /**
- * Recovers the root from share files, with the adoptions that they contain.
+ * Reconstructs the owner root from share files. Also returns the nodes' adoptions of the root that the files contain.
  * @throws AskeeError with a ShareErrorCode
  */
 export async function recoverRootFromShares(
