@@ -11,7 +11,7 @@ const MIN_CHUNK_BYTES = MIB
 export const MAX_CHUNK_BYTES = 4 * MIB
 /** Size of one index entry: a digest and a length. */
 const ENTRY_BYTES = 36
-/** Maximum size of a checkpoint's index: enough for 4 GiB of memory and the largest output in minimum-size chunks. */
+/** Maximum size of a checkpoint's index: enough for a checkpoint of 4 GiB in minimum-size chunks. */
 export const MAX_INDEX_BYTES = 4200 * ENTRY_BYTES
 
 /** Lookup table of the Gear rolling hash: the first four bytes of the SHA-256 of each byte value. */
