@@ -3,11 +3,11 @@
  * test names an unknown requirement.
  */
 import { readFileSync, writeFileSync } from 'node:fs'
-import { namedTests } from './test-names.ts'
+import { listRequirementTests } from './test-names.ts'
 
 const PAGE = 'docs/requirements.md'
 const titles: Record<string, string> = JSON.parse(readFileSync('docs/requirements.json', 'utf8'))
-const tests = namedTests()
+const tests = listRequirementTests()
 
 const unknown = tests.filter((test) => !(test.requirement in titles))
 for (const test of unknown)

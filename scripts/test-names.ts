@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 
 /** A test whose name begins with a requirement number. */
-export interface NamedTest {
+export interface RequirementTest {
   readonly requirement: string
   readonly name: string
   readonly file: string
@@ -19,8 +19,8 @@ export function projectFiles(): string[] {
 }
 
 /** Finds all tests whose name begins with a requirement number, including those in acceptance suites. */
-export function namedTests(files: readonly string[] = projectFiles()): NamedTest[] {
-  const found: NamedTest[] = []
+export function listRequirementTests(files: readonly string[] = projectFiles()): RequirementTest[] {
+  const found: RequirementTest[] = []
   for (const file of files) {
     if (!/\.test\.ts$/.test(file) && !/\/src\/testing\/.*\.ts$/.test(file)) continue
     let source: string

@@ -39,7 +39,7 @@ export interface InstallerBuilder {
  * The installer's path without its extension. An installer without Electron gets another name, so it is not released by
  * mistake.
  */
-export function buildInstallerPath({ target, electron }: InstallerBuild): string {
+export function installerOutputPath({ target, electron }: InstallerBuild): string {
   const name = join(DIST_DIRECTORY, `Askee-${VERSION}-${target.arch}`)
   if (electron !== undefined) return name
   process.stderr.write(
@@ -49,7 +49,7 @@ export function buildInstallerPath({ target, electron }: InstallerBuild): string
 }
 
 /** Puts the desktop app into Electron's resources folder, with the agent if one is given. */
-export function addApp(resources: string, agent?: string): void {
+export function addAppToResources(resources: string, agent?: string): void {
   mkdirSync(resources, { recursive: true })
   rmSync(join(resources, 'default_app.asar'), { force: true })
   cpSync(join(ROOT, 'apps/desktop/build'), join(resources, 'app'), { recursive: true })

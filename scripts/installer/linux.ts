@@ -4,7 +4,7 @@ import { chmodSync, cpSync, mkdirSync, readFileSync, renameSync, symlinkSync, wr
 import { dirname, join } from 'node:path'
 import type { ElectronBuild } from '../../apps/desktop/scripts/electron.ts'
 import {
-  addApp,
+  addAppToResources,
   copyElectron,
   DIST_DIRECTORY,
   type InstallerBuild,
@@ -53,7 +53,7 @@ async function packDesktop(build: InstallerBuild, electron: ElectronBuild): Prom
   const root = join(build.stage, 'askee-desktop')
   const folder = join(root, 'usr/lib/askee-desktop')
   renameSync(await copyElectron(electron, folder), join(folder, 'askee-desktop'))
-  addApp(join(folder, 'resources'))
+  addAppToResources(join(folder, 'resources'))
   // Chromium's sandbox helper must be setuid on kernels without unprivileged user namespaces.
   chmodSync(join(folder, 'chrome-sandbox'), 0o4755)
   mkdirSync(join(root, 'usr/bin'))

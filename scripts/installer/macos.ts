@@ -5,12 +5,12 @@ import { create } from 'tar'
 import { locateBundledCommand } from '../../apps/desktop/src/agent/command.ts'
 import { APP_ID } from '../../apps/desktop/src/identity.ts'
 import {
-  addApp,
-  buildInstallerPath,
+  addAppToResources,
   copyElectron,
   ICON_PATH,
   type InstallerBuild,
   type InstallerBuilder,
+  installerOutputPath,
   ROOT,
   runTool,
   VERSION,
@@ -55,7 +55,7 @@ export const macosBuilder: InstallerBuilder = {
 
 async function pack(build: InstallerBuild): Promise<string[]> {
   const app = await assembleBundle(build)
-  const name = buildInstallerPath(build)
+  const name = installerOutputPath(build)
   if (process.platform !== 'darwin') {
     process.stderr.write(
       'Only a Mac can sign the app. Before its first start: codesign --force --deep --sign - Askee.app\n',
@@ -101,7 +101,7 @@ export async function assembleBundle({ stage, agent, electron, target }: Install
     renameSync(join(copy, 'Electron.app'), app)
     for (const name of ['LICENSE', 'LICENSES.chromium.html']) cpSync(join(copy, name), join(resources, name))
   }
-  addApp(resources, agent)
+  addAppToResources(resources, agent)
   writeFileSync(join(resources, 'askee.icns'), icns(readFileSync(ICON_PATH)))
   const info = plist({ ...INFO, ...(electron === undefined ? { LSUIElement: true } : ELECTRON_INFO) })
   writeFileSync(

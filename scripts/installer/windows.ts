@@ -5,12 +5,12 @@ import { join, relative, sep } from 'node:path'
 import { locateBundledCommand } from '../../apps/desktop/src/agent/command.ts'
 import { APP_ID } from '../../apps/desktop/src/identity.ts'
 import {
-  addApp,
-  buildInstallerPath,
+  addAppToResources,
   copyElectron,
   ICON_PATH,
   type InstallerBuild,
   type InstallerBuilder,
+  installerOutputPath,
   ROOT,
   runTool,
   VERSION,
@@ -32,13 +32,13 @@ async function pack(build: InstallerBuild): Promise<string[]> {
     writeFileSync(join(app, 'Askee.exe'), rebrandExecutable(readFileSync(program), icon, VERSION))
     rmSync(program)
   }
-  addApp(join(app, 'resources'), build.agent)
+  addAppToResources(join(app, 'resources'), build.agent)
   writeFileSync(join(app, 'askee.ico'), encodeIco(icon))
   for (const name of ['LICENSE-APACHE', 'LICENSE-MIT']) cpSync(join(ROOT, name), join(app, name))
   const [node, script] = locateBundledCommand(join(app, 'resources'), build.target).map((path) =>
     relative(app, path).replaceAll(sep, '\\'),
   )
-  const file = `${buildInstallerPath(build)}-setup.exe`
+  const file = `${installerOutputPath(build)}-setup.exe`
   const definitions = {
     APP: app,
     OUT: file,

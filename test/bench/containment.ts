@@ -1,9 +1,9 @@
 /** M-5 and M-6: how fast a sandboxed task starts, freezes on user input, and ends when its agent is killed. */
 import { isXvfbInstalled } from '@askee/freezer/testing'
 import { type ExitDelays, measureExitDelays } from '../../packages/sandbox/bench/death.ts'
-import { measureFreeze, type Quantiles } from '../../packages/sandbox/bench/freeze.ts'
+import { measureFreezeTimes, type Quantiles } from '../../packages/sandbox/bench/freeze.ts'
 import { measureInputFreezeLatency } from '../../packages/sandbox/bench/input.ts'
-import { measureStart } from '../../packages/sandbox/bench/start.ts'
+import { measureTaskStartTimes } from '../../packages/sandbox/bench/start.ts'
 import { type BenchmarkResult, formatFigure, type ProgressLogger } from './measure.ts'
 
 const START = { id: 'M-5', unit: 'ms', least: 5, aim: 1.5, better: 'lower' } as const
@@ -13,7 +13,7 @@ const BOINC = { what: 'BOINC, at most (literature)', value: 20_000 }
 
 export async function measureTaskStart(log: ProgressLogger): Promise<BenchmarkResult[]> {
   log('M-5: starting tasks …')
-  const { bareNode, bubblewrap, cold, warm, warmP95, native } = await measureStart()
+  const { bareNode, bubblewrap, cold, warm, warmP95, native } = await measureTaskStartTimes()
   log(
     `  portable: cold ${formatFigure(cold)} ms, from a spare process ${formatFigure(warm)} (95th percentile ${formatFigure(warmP95)})`,
   )
@@ -47,7 +47,7 @@ export async function measureTaskStart(log: ProgressLogger): Promise<BenchmarkRe
 
 export async function measureFreezeLatency(log: ProgressLogger): Promise<BenchmarkResult[]> {
   log('M-6: freezing four computing tasks …')
-  const { portable, native, bareNode, cooperative } = await measureFreeze()
+  const { portable, native, bareNode, cooperative } = await measureFreezeTimes()
   const measure = (name: string, { median, p99 }: Quantiles): BenchmarkResult => {
     log(`  ${name}: median ${formatFigure(median)} ms, 99th percentile ${formatFigure(p99)}`)
     return {

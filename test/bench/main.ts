@@ -18,8 +18,14 @@ import { measureFirstSimulation } from './first-minute.ts'
 import { measureFragmentStorage } from './fragments.ts'
 import { measureInterruptions } from './interruptions.ts'
 import { measureLargeInputs } from './large-inputs.ts'
-import { type BenchmarkResult, formatMeasures, isPassed, type ProgressLogger, rateResult } from './measure.ts'
-import { measureNativeRatio } from './native-ratio.ts'
+import {
+  type BenchmarkResult,
+  benchmarkVerdict,
+  formatBenchmarkTable,
+  isPassed,
+  type ProgressLogger,
+} from './measure.ts'
+import { measureSlowdownVersusNative } from './native-ratio.ts'
 import { measureDashboard } from './page.ts'
 import { measureInstrumentationOverhead } from './pass-overhead.ts'
 import { measureInterleavedVerification, measureRelationshipCache } from './personality.ts'
@@ -28,7 +34,7 @@ import { measureSimulator } from './simulator.ts'
 import { measureAuditLog, measureDatabaseEncryption } from './storage.ts'
 import { measureThirdPartyPrograms } from './third-party.ts'
 import { measureTransfers } from './transfers.ts'
-import { measureBehaviorMemory, measureFaultDetection, measureTrustMemory } from './trust.ts'
+import { measureBehaviorMemory, measureFaultDetection, measureTrustStateMemory } from './trust.ts'
 import { measureVolunteerThroughput } from './volunteer.ts'
 
 type Results = BenchmarkResult | readonly BenchmarkResult[] | null
@@ -61,7 +67,7 @@ const programs = values.programs?.split(',') ?? []
 /** The benchmarks by measure id, in running order. A benchmark that is listed under two ids runs once. */
 const BENCHMARKS: Readonly<Record<string, readonly Benchmark[]>> = {
   'M-1': [measureCoordinatorThroughput],
-  'M-3': [measureNativeRatio],
+  'M-3': [measureSlowdownVersusNative],
   'M-4': [measureInstrumentationOverhead],
   'M-5': [measureTaskStart],
   'M-6': [measureFreezeOnInput, measureFreezeLatency, measureExitAfterAgentKill],
@@ -69,7 +75,7 @@ const BENCHMARKS: Readonly<Record<string, readonly Benchmark[]>> = {
   'M-2': [measureReplicasPerResult],
   'M-9': [measureFaultDetection],
   'M-11': [(log) => measureFragmentStorage(log, nodes)],
-  'M-10': [measureTrustMemory, measureBehaviorMemory],
+  'M-10': [measureTrustStateMemory, measureBehaviorMemory],
   'PER-4': [measureRelationshipCache],
   'BEH-4': [measureInterleavedVerification],
   'M-12': [measureSimulator],
@@ -113,7 +119,7 @@ const measures: BenchmarkResult[] = []
 for (const benchmark of new Set(benchmarks)) measures.push(...[(await benchmark(log)) ?? []].flat())
 
 const report = values.json
-  ? JSON.stringify(measures.map((measure) => ({ ...measure, verdict: rateResult(measure) })))
-  : formatMeasures(measures)
+  ? JSON.stringify(measures.map((measure) => ({ ...measure, verdict: benchmarkVerdict(measure) })))
+  : formatBenchmarkTable(measures)
 process.stdout.write(`${report}\n`)
 process.exit(measures.every(isPassed) ? 0 : 1)

@@ -38,17 +38,17 @@ const VERDICTS = {
 const COLUMNS = ['measure', 'figure', 'minimum', 'target', 'reference', 'ratio', 'control', 'verdict']
 
 /** Rates a result against its worst acceptable value and its target. It also fails if the deliberately bad run is acceptable. */
-export function rateResult(measure: BenchmarkResult): keyof typeof VERDICTS {
+export function benchmarkVerdict(measure: BenchmarkResult): keyof typeof VERDICTS {
   if (reaches(measure, measure.control.value, measure.least)) return 'CONTROL NOT FLAGGED'
   if (reaches(measure, measure.value, measure.aim)) return 'aim reached'
   return reaches(measure, measure.value, measure.least) ? 'least reached' : 'MISSED'
 }
 
 export function isPassed(measure: BenchmarkResult): boolean {
-  return ['aim reached', 'least reached'].includes(rateResult(measure))
+  return ['aim reached', 'least reached'].includes(benchmarkVerdict(measure))
 }
 
-export function formatMeasures(measures: readonly BenchmarkResult[]): string {
+export function formatBenchmarkTable(measures: readonly BenchmarkResult[]): string {
   const rows = measures.map((measure) => [
     `${measure.id} ${measure.what}`,
     `${formatFigure(measure.value)} ${measure.unit}`,
@@ -57,7 +57,7 @@ export function formatMeasures(measures: readonly BenchmarkResult[]): string {
     formatReferences(measure.references),
     formatRatio(measure),
     `${measure.control.what}: ${formatFigure(measure.control.value)}`,
-    VERDICTS[rateResult(measure)],
+    VERDICTS[benchmarkVerdict(measure)],
   ])
   return formatTable(
     COLUMNS.map((title) => ({ title, align: 'left' })),

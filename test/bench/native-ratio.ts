@@ -45,7 +45,7 @@ const LITERATURE = 1.5
  * @returns null if there is no C compiler
  * @throws Error if a task's output differs from the C program's
  */
-export async function measureNativeRatio(
+export async function measureSlowdownVersusNative(
   log: ProgressLogger,
   { rounds = 5, only = '' }: { readonly rounds?: number; readonly only?: string } = {},
 ): Promise<BenchmarkResult | null> {
@@ -184,7 +184,7 @@ function formatMeans(means: Iterable<readonly [EngineName, number]>): string {
 
 if (import.meta.main) {
   const [only = '', rounds = '5'] = process.argv.slice(2)
-  const measure = await measureNativeRatio((text) => void process.stderr.write(`${text}\n`), {
+  const measure = await measureSlowdownVersusNative((text) => void process.stderr.write(`${text}\n`), {
     only,
     rounds: Number(rounds),
   })

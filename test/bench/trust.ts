@@ -33,7 +33,7 @@ export function measureFaultDetection(log: ProgressLogger): BenchmarkResult[] {
 }
 
 /** M-10: memory for trust state. */
-export function measureTrustMemory(log: ProgressLogger): BenchmarkResult {
+export function measureTrustStateMemory(log: ProgressLogger): BenchmarkResult {
   log('M-10: trust state …')
   return {
     id: 'M-10',

@@ -6,8 +6,8 @@ import { basename, delimiter, dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { gzipSync } from 'node:zlib'
 import { buildInstrumentedTask, buildTaskFromInstructions } from '@askee/sandbox/testing'
-import { taskStream } from '../escape/native-task.ts'
-import { missingPrograms, PROGRAMS } from '../escape/warden.ts'
+import { encodeTaskFrames } from '../escape/native-task.ts'
+import { NATIVE_BINARY_PATHS, nativeTestSkipReason } from '../escape/warden.ts'
 import { apparmorEntries } from './apparmor.ts'
 import {
   CPIO_CHARACTER_DEVICE_MODE,
@@ -61,7 +61,7 @@ export async function measureCgroups(
   onLine: (line: string) => void,
   only = '',
 ): Promise<CgroupRun> {
-  const missing = missingPrograms()
+  const missing = nativeTestSkipReason()
   if (missing !== null) throw new UnsupportedHostError(missing)
   const kernel = obtainKernel(installPolicy)
   const directory = mkdtempSync(join(tmpdir(), 'askee-cgroup-'))
@@ -150,12 +150,12 @@ async function entries(init: string, kernel: Kernel, only: string): Promise<Cpio
     {
       path: 'usr/lib/askee/askee-warden',
       mode: CPIO_EXECUTABLE_MODE,
-      content: readFileSync(PROGRAMS.warden),
+      content: readFileSync(NATIVE_BINARY_PATHS.warden),
     },
     {
       path: 'usr/lib/askee/askee-runner',
       mode: CPIO_EXECUTABLE_MODE,
-      content: readFileSync(PROGRAMS.runner),
+      content: readFileSync(NATIVE_BINARY_PATHS.runner),
     },
     ...apparmorEntries(),
     { path: 'task/only', mode: CPIO_FILE_MODE, content: Buffer.from(only) },
@@ -196,14 +196,14 @@ async function streams(): Promise<(readonly [string, Uint8Array])[]> {
   return [
     [
       'spin',
-      taskStream(
+      encodeTaskFrames(
         await buildTaskFromInstructions('(call $log (i32.const 0) (i32.const 1)) (loop $again (br $again))'),
         {
           limits: { fuel },
         },
       ),
     ],
-    ['quick', taskStream(await buildTaskFromInstructions(''))],
-    ['hungry', taskStream(hungry, { limits: { fuel, memoryBytes: 96 * MIB } })],
+    ['quick', encodeTaskFrames(await buildTaskFromInstructions(''))],
+    ['hungry', encodeTaskFrames(hungry, { limits: { fuel, memoryBytes: 96 * MIB } })],
   ]
 }

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest'
 import { nativeAttemptNames, runNativeAttempts } from '../escape/attempts/native.ts'
 import { ATTEMPTS } from '../escape/suite.ts'
-import { missingPrograms } from '../escape/warden.ts'
+import { nativeTestSkipReason } from '../escape/warden.ts'
 
-const missing = missingPrograms()
+const missing = nativeTestSkipReason()
 if (missing !== null) console.warn(`escape suite: not run here: ${missing}`)
 
 describe('the list of escape attempts', () => {

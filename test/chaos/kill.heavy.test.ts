@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest'
-import { missingPrograms } from '../escape/warden.ts'
+import { nativeTestSkipReason } from '../escape/warden.ts'
 import { formatKillsUnderLoad, killUnderLoad } from './beside.ts'
 import { formatKillStatistics, runRandomKillRounds } from './kill-many.ts'
 
 /** Number of kills, as in measurement M-6. 500 take about 75 s on two idle CPUs. */
 const KILLS = Number(process.env.ASKEE_KILLS ?? 500)
-const missing = missingPrograms()
+const missing = nativeTestSkipReason()
 if (missing !== null) console.warn(`kill -9 of agent and warden: not run here: ${missing}`)
 
 describe.skipIf(missing !== null)('kill -9 of agent or warden', () => {

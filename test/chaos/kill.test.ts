@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
-import { missingPrograms } from '../escape/warden.ts'
+import { nativeTestSkipReason } from '../escape/warden.ts'
 import { formatKillStatistics, runRandomKillRounds } from './kill-many.ts'
 
-const missing = missingPrograms()
+const missing = nativeTestSkipReason()
 if (missing !== null) console.warn(`kill -9 of agent and warden: not run here: ${missing}`)
 
 describe.skipIf(missing !== null)('kill -9 of agent or warden', () => {

@@ -15,10 +15,10 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { buildTaskFromInstructions } from '@askee/sandbox/testing'
 import { buildCountdownTask } from '../../packages/sandbox/src/testing/acceptance-stepwise.ts'
-import { compileBomb } from '../escape/attempts/limits.ts'
-import { taskStream } from '../escape/native-task.ts'
+import { buildSlowCompilingModule } from '../escape/attempts/limits.ts'
+import { encodeTaskFrames } from '../escape/native-task.ts'
 import { isAlive, parentOf, sleep } from '../escape/processes.ts'
-import { PROGRAMS, Warden } from '../escape/warden.ts'
+import { NATIVE_BINARY_PATHS, Warden } from '../escape/warden.ts'
 import { enterPhase, type Phase, TASK_PHASES } from './phases.ts'
 
 export type KillTarget = 'warden' | 'agent'
@@ -53,8 +53,8 @@ class Site {
   async prepare(): Promise<this> {
     process.once('exit', () => this.remove())
     for (const [from, to] of [
-      [PROGRAMS.warden, this.warden],
-      [PROGRAMS.runner, this.runner],
+      [NATIVE_BINARY_PATHS.warden, this.warden],
+      [NATIVE_BINARY_PATHS.runner, this.runner],
     ] as const) {
       copyFileSync(from, to)
       chmodSync(to, 0o755)
@@ -64,12 +64,12 @@ class Site {
     for (const phase of TASK_PHASES) {
       const module =
         phase === 'compile'
-          ? compileBomb(2)
+          ? buildSlowCompilingModule(2)
           : phase === 'checkpoint'
             ? await buildCountdownTask(100_000)
             : spin
       const path = join(this.directory, `${phase}.stream`)
-      writeFileSync(path, taskStream(module, { ...endless, input: Uint8Array.of(200) }))
+      writeFileSync(path, encodeTaskFrames(module, { ...endless, input: Uint8Array.of(200) }))
       this.streams.set(phase, path)
     }
     return this

@@ -3,9 +3,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { descendants, isAlive, measureTimeUntilExit, sleep } from '../escape/processes.ts'
-import { missingPrograms, WARDEN_FRAME_TYPES, Warden } from '../escape/warden.ts'
+import { nativeTestSkipReason, WARDEN_FRAME_TYPES, Warden } from '../escape/warden.ts'
 
-const missing = missingPrograms()
+const missing = nativeTestSkipReason()
 if (missing !== null) console.warn(`the reaper: not run here: ${missing}`)
 
 const TIMEOUT = 60_000

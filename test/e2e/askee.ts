@@ -34,7 +34,7 @@ const idle = new Set<ChildProcess>()
  * `askee` once, to show that the command loads and exits, and always for commands that end their process, such as
  * `askee agent`.
  */
-export async function runAskeeWarm(
+export async function runAskeeInReusedProcess(
   args: readonly string[],
   environment: Readonly<Record<string, string>> = {},
 ): Promise<FinishedCommand> {

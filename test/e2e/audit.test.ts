@@ -1,9 +1,9 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { leafHash, openCheckpoint, verifyInclusion } from '@askee/audit'
+import { leafHash, verifyAuditCheckpoint, verifyInclusion } from '@askee/audit'
 import { fromHex } from '@askee/core'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { askee, runAskeeWarm } from './askee.ts'
+import { askee, runAskeeInReusedProcess } from './askee.ts'
 import { grantTestConsent, type InProcessAgent, TestMesh } from './mesh.ts'
 
 const mesh = new TestMesh()
@@ -21,7 +21,7 @@ afterAll(() => mesh.stop())
 
 describe('askee audit', () => {
   it('AUD-1 shows, verifies and proves audit events', async () => {
-    const audit = (...args: string[]) => runAskeeWarm(['audit', ...args, ...DATA])
+    const audit = (...args: string[]) => runAskeeInReusedProcess(['audit', ...args, ...DATA])
     const json = async (...args: string[]) => JSON.parse((await audit(...args, '--json')).stdout)
 
     const page = await json('log', '--about', consent)
@@ -33,7 +33,7 @@ describe('askee audit', () => {
 
     const { index } = page.entries[0]
     const proof = await json('prove', String(index))
-    const checkpoint = openCheckpoint(proof.note)
+    const checkpoint = verifyAuditCheckpoint(proof.note)
     expect(checkpoint).toMatchObject({ origin: worker.node, size: proof.size })
     const leaf = leafHash(fromHex(proof.entry))
     expect(verifyInclusion(leaf, index, proof.size, proof.hashes.map(fromHex), checkpoint.root)).toBe(true)
@@ -45,7 +45,7 @@ describe('askee audit', () => {
   })
 
   it('AUD-2 checks compliance, purges old events, places legal holds and erases the data of a subject', async () => {
-    const audit = (...args: string[]) => runAskeeWarm(['audit', ...args, ...DATA, '--json'])
+    const audit = (...args: string[]) => runAskeeInReusedProcess(['audit', ...args, ...DATA, '--json'])
     const json = async (...args: string[]) => JSON.parse((await audit(...args)).stdout)
 
     const checked = await audit('compliance', '--profile', 'gdpr')
@@ -71,7 +71,9 @@ describe('askee audit', () => {
     const proof = join(mesh.directory, 'proof.askee')
     expect(await audit('export', proof, '--removal', '0', '--reason', 'x')).toMatchObject({ code: 2 })
     await json('export', proof, '--removal', String(removal.index), '--reason', 'the person wants to see it')
-    const proven = JSON.parse((await runAskeeWarm(['audit', 'verify-export', proof, '--json'])).stdout)
+    const proven = JSON.parse(
+      (await runAskeeInReusedProcess(['audit', 'verify-export', proof, '--json'])).stdout,
+    )
     expect(proven).toMatchObject({
       valid: true,
       removals: [{ index: removal.index, count: erased.contents }],
@@ -90,13 +92,21 @@ describe('askee audit', () => {
     await grantTestConsent(worker, worker)
     const file = join(mesh.directory, 'log.askee')
     const make = () =>
-      runAskeeWarm(['audit', 'export', file, '--reason', 'asked for by a court', ...DATA, '--json'])
+      runAskeeInReusedProcess([
+        'audit',
+        'export',
+        file,
+        '--reason',
+        'asked for by a court',
+        ...DATA,
+        '--json',
+      ])
     const made = JSON.parse((await make()).stdout)
     const again = await make()
     expect(again).toMatchObject({ code: 2, stderr: expect.stringContaining('it already exists') })
     await worker.stop()
 
-    const verify = (...args: string[]) => runAskeeWarm(['audit', 'verify-export', file, ...args])
+    const verify = (...args: string[]) => runAskeeInReusedProcess(['audit', 'verify-export', file, ...args])
     const verified = JSON.parse((await verify('--node', worker.node, '--json', '--entries')).stdout)
     // The first export was the proof of erasure.
     expect(verified).toMatchObject({ valid: true, node: worker.node, number: 2, digest: made.digest })

@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import { askee, runAskeeWarm } from './askee.ts'
+import { askee, runAskeeInReusedProcess } from './askee.ts'
 import { grantTestConsent, type InProcessAgent, TEST_CONSENT_PURPOSE, TestMesh } from './mesh.ts'
 
 const NUMBER = 10_000_019n * 10_000_000_019n
@@ -26,7 +26,7 @@ it('CMP-7 askee submit --check accepts the result of a single volunteer and repo
   const at = ['--data', join(mesh.directory, 'requester')]
   const work = ['--purpose', TEST_CONSENT_PURPOSE, '--kind', 'scientific-compute', '--wall-seconds', '60']
   const checked = ['--input', input, '--check', built('check-factors'), '--wait', '--json']
-  const { code, stdout, stderr } = await runAskeeWarm([
+  const { code, stdout, stderr } = await runAskeeInReusedProcess([
     'submit',
     built('factors'),
     ...at,
@@ -39,7 +39,7 @@ it('CMP-7 askee submit --check accepts the result of a single volunteer and repo
   expect(tasks).toMatchObject([
     { checked: true, replicas: 1, result: { output: Buffer.from('10000019').toString('hex') } },
   ])
-  expect((await runAskeeWarm(['results', id, ...at])).stdout).toMatch(/^ *0 +checked /m)
+  expect((await runAskeeInReusedProcess(['results', id, ...at])).stdout).toMatch(/^ *0 +checked /m)
 })
 
 it('CMP-7 askee run --check writes the results that the checker accepted', async () => {

@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { askee, runAskeeWarm, startAskee } from './askee.ts'
+import { askee, runAskeeInReusedProcess, startAskee } from './askee.ts'
 import {
   grantTestConsent,
   type InProcessAgent,
@@ -37,27 +37,33 @@ describe('the askee command', () => {
   it('CLI-1 reports the violation and its offset when it rejects a module', async () => {
     expect(await askee(['wasm', 'check', modules.path('echo')])).toMatchObject({ code: 0 })
     const out = join(directory, 'out.wasm')
-    expect(await runAskeeWarm(['wasm', 'instrument', modules.path('echo'), out])).toMatchObject({ code: 0 })
+    expect(await runAskeeInReusedProcess(['wasm', 'instrument', modules.path('echo'), out])).toMatchObject({
+      code: 0,
+    })
     expect(readFileSync(out).includes('askee_fuel')).toBe(true)
 
     const bad = modules.file('bad.wasm', new Uint8Array([0, 0x61, 0x73, 0x6d, 1, 0, 0, 0, 9, 200]))
-    const refused = await runAskeeWarm(['wasm', 'check', '--json', bad])
+    const refused = await runAskeeInReusedProcess(['wasm', 'check', '--json', bad])
     expect(refused.code).toBe(1)
     expect(JSON.parse(refused.stdout).error.code).toBe('wasm/malformed')
     expect(refused.stderr).toMatch(/at byte \d+/)
     // A module without the task interface is rejected as a task, but can still be instrumented.
     const plain = modules.file('plain.wasm', new Uint8Array([0, 0x61, 0x73, 0x6d, 1, 0, 0, 0]))
-    expect(await runAskeeWarm(['wasm', 'check', plain])).toMatchObject({ code: 1 })
-    expect(await runAskeeWarm(['wasm', 'check', '--no-abi', plain])).toMatchObject({ code: 0 })
-    expect(await runAskeeWarm(['wasm', 'instrument', '--no-abi', plain, out])).toMatchObject({ code: 0 })
+    expect(await runAskeeInReusedProcess(['wasm', 'check', plain])).toMatchObject({ code: 1 })
+    expect(await runAskeeInReusedProcess(['wasm', 'check', '--no-abi', plain])).toMatchObject({ code: 0 })
+    expect(await runAskeeInReusedProcess(['wasm', 'instrument', '--no-abi', plain, out])).toMatchObject({
+      code: 0,
+    })
   })
 
   it('CLI-1 uses a distinct exit code for each kind of failure', async () => {
     expect((await askee(['nonsense'])).code).toBe(2)
-    expect((await runAskeeWarm(['simulate', '--nodes', 'many'])).code).toBe(2)
-    expect((await runAskeeWarm(['simulate', '--faulty', '9'])).code).toBe(2)
-    expect((await runAskeeWarm(['status', '--control', join(directory, 'nobody.sock')])).code).toBe(3)
-    expect((await runAskeeWarm(['--help'])).code).toBe(0)
+    expect((await runAskeeInReusedProcess(['simulate', '--nodes', 'many'])).code).toBe(2)
+    expect((await runAskeeInReusedProcess(['simulate', '--faulty', '9'])).code).toBe(2)
+    expect(
+      (await runAskeeInReusedProcess(['status', '--control', join(directory, 'nobody.sock')])).code,
+    ).toBe(3)
+    expect((await runAskeeInReusedProcess(['--help'])).code).toBe(0)
   })
 
   it('CON-3 grants a consent only when given the hash of its exact terms', async () => {
@@ -74,7 +80,7 @@ describe('the askee command', () => {
       '--kinds',
       'data-processing',
     ]
-    const unasked = await runAskeeWarm(args('folding proteins'))
+    const unasked = await runAskeeInReusedProcess(args('folding proteins'))
     expect(unasked.code).toBe(5)
     for (const expected of [
       requester.node,
@@ -89,9 +95,13 @@ describe('the askee command', () => {
     expect(await worker.client.consents()).toEqual([])
 
     const hash = /Hash of these terms: ([0-9a-f]{64})/.exec(unasked.stderr)?.[1] as string
-    expect((await runAskeeWarm([...args('folding umbrellas'), '--accept-terms', hash])).code).toBe(5)
+    expect((await runAskeeInReusedProcess([...args('folding umbrellas'), '--accept-terms', hash])).code).toBe(
+      5,
+    )
     expect(await worker.client.consents()).toEqual([])
-    expect((await runAskeeWarm([...args('folding proteins'), '--accept-terms', hash])).code).toBe(0)
+    expect((await runAskeeInReusedProcess([...args('folding proteins'), '--accept-terms', hash])).code).toBe(
+      0,
+    )
     expect(await worker.client.consents()).toMatchObject([{ requester: requester.node, live: true }])
   })
 
@@ -119,10 +129,10 @@ describe('the askee command', () => {
     const echoed = { state: 'accepted', result: { output: Buffer.from('hello').toString('hex'), trap: null } }
     expect(view.tasks).toMatchObject([echoed, echoed])
     expect(readFileSync(join(directory, 'out', '1.out'), 'utf8')).toBe('hello')
-    const table = await runAskeeWarm(args)
+    const table = await runAskeeInReusedProcess(args)
     expect(table.stdout).toMatch(/accepted +\d+ +3 .*hello/)
 
-    const refused = await runAskeeWarm([
+    const refused = await runAskeeInReusedProcess([
       'submit',
       modules.path('greedy'),
       '--control',
@@ -134,23 +144,27 @@ describe('the askee command', () => {
     expect(refused.code).toBe(1)
     expect(JSON.parse(refused.stdout).error.code).toBe('wasm/memory-limit')
 
-    const status = JSON.parse((await runAskeeWarm(['status', '--control', control, '--json'])).stdout)
+    const status = JSON.parse(
+      (await runAskeeInReusedProcess(['status', '--control', control, '--json'])).stdout,
+    )
     expect(status.node).toBe(requester.node)
     expect(['portable process', 'v8 contained', 'native contained']).toContain(
       `${status.executor.name} ${status.executor.tier}`,
     )
     const worker = JSON.parse(
-      (await runAskeeWarm(['status', '--data', join(mesh.directory, 'a'), '--json'])).stdout,
+      (await runAskeeInReusedProcess(['status', '--data', join(mesh.directory, 'a'), '--json'])).stdout,
     )
     expect(Object.keys(worker.worker.credit)).toEqual([requester.node])
     // The human-readable status shows the same: consents granted here and work requested from others.
     const volunteer = (await askee(['status', '--data', join(mesh.directory, 'a')])).stdout
     expect(volunteer).toMatch(/^consents {2}1 live, 0 over$/m)
     expect(volunteer).toMatch(new RegExp(`nothing runs for .*, "${TEST_CONSENT_PURPOSE}", until 2`))
-    expect((await runAskeeWarm(['status', '--control', control])).stdout).toMatch(
+    expect((await runAskeeInReusedProcess(['status', '--control', control])).stdout).toMatch(
       /^campaigns 0 running, 2 over$/m,
     )
-    expect((await runAskeeWarm(['status', '--control', control, '--id'])).stdout.trim()).toBe(requester.node)
+    expect((await runAskeeInReusedProcess(['status', '--control', control, '--id'])).stdout.trim()).toBe(
+      requester.node,
+    )
   })
 })
 

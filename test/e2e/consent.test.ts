@@ -1,7 +1,7 @@
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { askee, runAskeeWarm } from './askee.ts'
+import { askee, runAskeeInReusedProcess } from './askee.ts'
 import {
   grantTestConsent,
   type InProcessAgent,
@@ -29,7 +29,7 @@ afterAll(async () => {
 describe('askee consent', () => {
   it('CON-3 grants a consent with narrower terms than requested, then renews, suspends and revokes it', async () => {
     const data = ['--data', join(mesh.directory, 'worker')]
-    const consent = (...args: string[]) => runAskeeWarm(['consent', ...args, ...data])
+    const consent = (...args: string[]) => runAskeeInReusedProcess(['consent', ...args, ...data])
     const json = async (...args: string[]) => JSON.parse((await consent(...args, '--json')).stdout)
 
     const offered = [
@@ -64,7 +64,7 @@ describe('askee consent', () => {
     })
     const id = granted.id as string
 
-    const wider = await runAskeeWarm(['consent', 'grant', '--manifest', file, ...data])
+    const wider = await runAskeeInReusedProcess(['consent', 'grant', '--manifest', file, ...data])
     expect(wider.stderr).toContain('MORE than you allow now: ram_mb_max: 128 → 512')
     expect(wider.stderr).toContain('What you allow now stays valid alongside these terms')
     expect(await json('show', id.slice(0, 8))).toMatchObject({

@@ -5,8 +5,8 @@ import { join } from 'node:path'
 import { locateNative } from '@askee/sandbox'
 import { lockDirectory } from '@askee/store'
 import { afterAll, afterEach, describe, expect, it } from 'vitest'
-import { WITHOUT_NAMESPACES } from '../escape/attempts/namespaces.ts'
-import { ASKEE_BIN_PATH, askee, runAskeeWarm } from './askee.ts'
+import { NO_NAMESPACES_COMMAND_PREFIX } from '../escape/attempts/namespaces.ts'
+import { ASKEE_BIN_PATH, askee, runAskeeInReusedProcess } from './askee.ts'
 import { TestMesh } from './mesh.ts'
 
 interface Layer {
@@ -40,7 +40,7 @@ async function diagnose(
   args: readonly string[],
   environment: Readonly<Record<string, string>> = {},
 ): Promise<{ code: number | null; diagnosis: Diagnosis }> {
-  const { code, stdout, stderr } = await runAskeeWarm(['doctor', '--json', ...args], environment)
+  const { code, stdout, stderr } = await runAskeeInReusedProcess(['doctor', '--json', ...args], environment)
   expect(stdout.trim().split('\n'), stderr).toHaveLength(1)
   return { code, diagnosis: JSON.parse(stdout) }
 }
@@ -100,7 +100,7 @@ describe('askee doctor', () => {
     expect(code).toBe(1)
     expect(diagnosis).toMatchObject({ executor: null, missing: [] })
     expect(diagnosis.problem).toContain(WITHOUT_NATIVE.ASKEE_NATIVE_DIR)
-    const doctor = await runAskeeWarm(['doctor', ...args], WITHOUT_NATIVE)
+    const doctor = await runAskeeInReusedProcess(['doctor', ...args], WITHOUT_NATIVE)
     expect(doctor.code).toBe(1)
     expect(doctor.stdout).toMatch(/^executor {4}none: .*native containment/m)
   })
@@ -123,7 +123,7 @@ describe('askee doctor', () => {
     },
   )
 
-  const [unshare = '', ...forbidding] = WITHOUT_NAMESPACES
+  const [unshare = '', ...forbidding] = NO_NAMESPACES_COMMAND_PREFIX
   it.skipIf('missing' in locateNative() || spawnSync(unshare, [...forbidding, 'true']).status !== 0)(
     'SBX-3 explains how to enable user namespaces if the system forbids them',
     () => {

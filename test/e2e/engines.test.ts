@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
-import { askee, runAskeeWarm } from './askee.ts'
+import { askee, runAskeeInReusedProcess } from './askee.ts'
 import { TEST_CONSENT_PURPOSE, TestMesh } from './mesh.ts'
 import { type CompiledTestModules, compileModules } from './modules.ts'
 
@@ -33,8 +33,8 @@ describe('askee submit', () => {
     expect(await asked('--engines', 'diverse')).toEqual(['diverse', 'strict'])
     expect(await asked('--engines', 'any', '--assurance', 'adaptive')).toEqual(['any', 'adaptive'])
     expect(await asked()).toEqual(['any', 'strict'])
-    expect((await runAskeeWarm([...submit, '--engines', 'many'])).code).toBe(2)
-    expect((await runAskeeWarm([...submit, '--assurance', 'blind'])).code).toBe(2)
+    expect((await runAskeeInReusedProcess([...submit, '--engines', 'many'])).code).toBe(2)
+    expect((await runAskeeInReusedProcess([...submit, '--assurance', 'blind'])).code).toBe(2)
   })
 })
 
@@ -43,7 +43,7 @@ describe('askee campaigns', () => {
     const { kill } = await mesh.start('requester', [], ['--executor', 'portable'])
     const at = ['--data', join(mesh.directory, 'requester')]
     const json = async (...args: string[]) => {
-      const { code, stdout } = await runAskeeWarm([...args, ...at, '--json'])
+      const { code, stdout } = await runAskeeInReusedProcess([...args, ...at, '--json'])
       return { code, output: JSON.parse(stdout) }
     }
     const { output } = await json('submit', modules.path('echo'), '--purpose', TEST_CONSENT_PURPOSE)
@@ -60,7 +60,7 @@ describe('askee campaigns', () => {
     ])
     expect((await client.status()).campaigns).toEqual({ running: [], over: 1 })
     // Waiting commands are notified. Cancelling twice succeeds; cancelling an unknown campaign fails.
-    const results = await runAskeeWarm(['results', start, ...at])
+    const results = await runAskeeInReusedProcess(['results', start, ...at])
     expect(results.code).toBe(1)
     expect(results.stdout).toContain('cancelled: a wrong input')
     expect((await askee(['campaigns', ...at])).stdout).toMatch(new RegExp(`^${start}.* cancelled `, 'm'))

@@ -3,7 +3,7 @@ import { type Fuel, utf8 } from '@askee/core'
 import { locateNative } from '@askee/sandbox'
 import { encodeProgramInput, prepareTask } from '@askee/wasi'
 import { describe, expect, it } from 'vitest'
-import { expectSameWhenInterrupted } from '../../packages/sandbox/test/support/migration.ts'
+import { expectResumedTaskMatches } from '../../packages/sandbox/test/support/migration.ts'
 import { useBothEngines } from '../../packages/sandbox/test/support/two-engines.ts'
 import { compileNativeAndWasi } from '../../packages/wasi/test/programs/compile.ts'
 import { fetchInterpreters } from './interpreters.ts'
@@ -34,7 +34,7 @@ describe.skipIf('missing' in locateNative())('a WASI program that is interrupted
     })
     const options = { seed: program.byteLength, stops }
     expect(
-      await expectSameWhenInterrupted(engines, module, { input, limits: LIMITS }, options),
+      await expectResumedTaskMatches(engines, module, { input, limits: LIMITS }, options),
     ).toBeGreaterThan(0)
   }
 

@@ -7,7 +7,7 @@ import { pathToFileURL } from 'node:url'
 import { readLinkFromFile } from '@askee/discovery/pictures'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
-import { runAskeeWarm } from './askee.ts'
+import { runAskeeInReusedProcess } from './askee.ts'
 import {
   collectPageErrors,
   findAccessibilityViolations,
@@ -40,7 +40,16 @@ const PHONE = {
 const mesh = new TestMesh()
 const path = (...names: string[]): string => join(mesh.directory, ...names)
 const create = (...args: string[]) =>
-  runAskeeWarm(['invite', 'create', '--data', path('requester'), '--purpose', PURPOSE, '--json', ...args])
+  runAskeeInReusedProcess([
+    'invite',
+    'create',
+    '--data',
+    path('requester'),
+    '--purpose',
+    PURPOSE,
+    '--json',
+    ...args,
+  ])
 let volunteer: InProcessAgent
 let created: { link: string; url: string; page: string; poster: string }
 let notes: string
@@ -74,7 +83,12 @@ describe('askee invite create --page', () => {
     expect(created.url).toMatch(/^https:\/\/lab\.example\/help\/#askee:\/\/join\/1\/[a-z2-7]+$/)
     expect(readLinkFromFile(readFileSync(path('site', 'code.png')))).toBe(created.url)
     for (const invitation of [created.url, path('site', 'code.png'), created.page]) {
-      const { code, stderr } = await runAskeeWarm(['join', invitation, '--data', path('volunteer')])
+      const { code, stderr } = await runAskeeInReusedProcess([
+        'join',
+        invitation,
+        '--data',
+        path('volunteer'),
+      ])
       expect([code, stderr]).toEqual([5, expect.stringContaining('Map coral bleaching')])
     }
     expect((await volunteer.client.status()).consents.live).toEqual([])
@@ -211,7 +225,7 @@ describe.skipIf(!isChromiumInstalled)('the invitation page in Chromium', () => {
     const row = page.getByRole('listitem').filter({ hasText: address })
     expect(await row.textContent()).toMatch(/Cannot be reached\. Tell the relay's operator.*HTTP 502/)
     await expectAccessible(page, 'first-peers')
-    const { stdout } = await runAskeeWarm(['status', '--data', path('volunteer')])
+    const { stdout } = await runAskeeInReusedProcess(['status', '--data', path('volunteer')])
     expect(stdout).toMatch(
       /^NETWORK +first peer \/ip4.*\n +cannot be reached: .*HTTP 502.*\n +Tell the relay's operator/m,
     )

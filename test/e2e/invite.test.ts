@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { askee, runAskeeWarm } from './askee.ts'
+import { askee, runAskeeInReusedProcess } from './askee.ts'
 import { type InProcessAgent, type RunningAgent, TestMesh, waitForCondition } from './mesh.ts'
 import { type CompiledTestModules, compileModules } from './modules.ts'
 
@@ -20,7 +20,7 @@ afterAll(async () => {
 })
 
 const path = (name: string): string => join(mesh.directory, name)
-const at = (name: string, ...args: string[]) => runAskeeWarm([...args, '--data', path(name)])
+const at = (name: string, ...args: string[]) => runAskeeInReusedProcess([...args, '--data', path(name)])
 const PURPOSE = 'counting "reefs", no more'
 
 describe('askee invite and askee join', () => {

@@ -2,7 +2,7 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { askee, runAskeeWarm, startAskee, waitForCommandExit } from './askee.ts'
+import { askee, runAskeeInReusedProcess, startAskee, waitForCommandExit } from './askee.ts'
 import {
   grantTestConsent,
   type InProcessAgent,
@@ -51,7 +51,7 @@ describe('large campaigns', () => {
     const content = Buffer.alloc(20 * MIB + 5, 1)
     content.write('last', content.length - 4)
     const folder = join(directory, 'one')
-    const finished = await runAskeeWarm(submit(folder, [modules.file('20 MiB', content)]))
+    const finished = await runAskeeInReusedProcess(submit(folder, [modules.file('20 MiB', content)]))
     expect(finished.code, finished.stderr).toBe(0)
     const result = readFileSync(join(folder, '0.out'))
     expect([result.length, result.readUInt32LE(0), result.toString('latin1', 4, 8)]).toEqual([
@@ -59,7 +59,7 @@ describe('large campaigns', () => {
       content.length,
       'last',
     ])
-    const again = await runAskeeWarm(submit(folder, [modules.file('other', Buffer.alloc(9))]))
+    const again = await runAskeeInReusedProcess(submit(folder, [modules.file('other', Buffer.alloc(9))]))
     expect([again.code, again.stderr]).toEqual([
       2,
       expect.stringMatching(/holds results of campaign .*Nothing was sent/),

@@ -3,7 +3,7 @@ import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } fr
 import { join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { askee, runAskeeWarm } from './askee.ts'
+import { askee, runAskeeInReusedProcess } from './askee.ts'
 import { grantTestConsent, type InProcessAgent, TestMesh } from './mesh.ts'
 
 const mesh = new TestMesh()
@@ -46,16 +46,23 @@ describe('leaving', () => {
 
   it('CON-5 revokes consents and erases data even if the agent is not running', async () => {
     const directory = copyOfIdle('left')
-    const left = await runAskeeWarm(['leave', '--data', directory, '--no-mdns', '--erase', '--json'])
+    const left = await runAskeeInReusedProcess([
+      'leave',
+      '--data',
+      directory,
+      '--no-mdns',
+      '--erase',
+      '--json',
+    ])
     expect(JSON.parse(left.stdout)).toEqual({ consents: 0, told: 0, left: [] })
     expect(existsSync(directory)).toBe(false)
-    expect(await runAskeeWarm(['leave', '--data', directory])).toMatchObject({ code: 0 })
+    expect(await runAskeeInReusedProcess(['leave', '--data', directory])).toMatchObject({ code: 0 })
   })
 
   it('DSK-2 erases the keys of a data directory given by a relative path, even if its generations file is missing', async () => {
     const directory = copyOfIdle('incomplete')
     rmSync(join(directory, 'generations'))
-    const left = await runAskeeWarm([
+    const left = await runAskeeInReusedProcess([
       'leave',
       '--data',
       `./${relative('.', directory)}/`,
@@ -66,13 +73,13 @@ describe('leaving', () => {
   })
 
   it('DSK-2 exits with code 6 when the directory to erase holds no data of an agent', async () => {
-    const left = await runAskeeWarm(['leave', '--data', `${idle}-mistyped`, '--erase'])
+    const left = await runAskeeInReusedProcess(['leave', '--data', `${idle}-mistyped`, '--erase'])
     expect(left).toMatchObject({ code: 6, stderr: expect.stringContaining('Nothing was ended or deleted') })
   })
 
   it('CON-5 DSK-2 erases only the data of the agent that it stopped', async () => {
     const args = ['leave', '--data', idle, '--control', join(mesh.directory, 'requester', 'control.sock')]
-    const refused = await runAskeeWarm([...args, '--erase'])
+    const refused = await runAskeeInReusedProcess([...args, '--erase'])
     expect(existsSync(join(idle, 'keys'))).toBe(true)
     expect(refused).toMatchObject({
       code: 2,
@@ -85,10 +92,17 @@ describe('leaving', () => {
   it('CON-5 DSK-2 erases an unreadable data directory only when explicitly requested', async () => {
     const directory = copyOfIdle('damaged')
     writeFileSync(join(directory, 'generations'), 'no number')
-    const kept = await runAskeeWarm(['leave', '--data', directory, '--no-mdns'])
+    const kept = await runAskeeInReusedProcess(['leave', '--data', directory, '--no-mdns'])
     expect(kept.code).toBe(1)
     expect(existsSync(join(directory, 'keys'))).toBe(true)
-    const left = await runAskeeWarm(['leave', '--data', directory, '--no-mdns', '--erase', '--json'])
+    const left = await runAskeeInReusedProcess([
+      'leave',
+      '--data',
+      directory,
+      '--no-mdns',
+      '--erase',
+      '--json',
+    ])
     expect(JSON.parse(left.stdout)).toEqual({ consents: 0, told: 0, failure: expect.any(String), left: [] })
     expect(existsSync(directory)).toBe(false)
   })

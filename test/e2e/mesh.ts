@@ -200,7 +200,7 @@ export async function waitForCondition(
 }
 
 /** Submits a campaign that counts the primes below 100 million. @returns the campaign id */
-export async function submitPrimes(requester: InProcessAgent): Promise<string> {
+export async function submitPrimesCampaign(requester: InProcessAgent): Promise<string> {
   const workload = WORKLOADS.get('primes')!
   const inputs = workload.plan('default').next().value as readonly Uint8Array[]
   const module = await requester.client.putBlock(await loadModule(workload.moduleName))

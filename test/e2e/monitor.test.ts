@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { afterAll, describe, expect, it } from 'vitest'
 import { DAY, generateEvents, MINUTE, SHOP_TRAFFIC } from '../../packages/behavior/test/events.ts'
-import { askee, runAskeeWarm, startAskee, waitForCommandExit } from './askee.ts'
+import { askee, runAskeeInReusedProcess, startAskee, waitForCommandExit } from './askee.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'askee-monitor-'))
 afterAll(() => rmSync(directory, { recursive: true, force: true }))
@@ -36,14 +36,14 @@ describe('askee monitor watch', () => {
     const watch = ['monitor', 'watch', folder, '--once', '--state', join(directory, 'once.json')]
     expect(await askee(watch)).toMatchObject({ code: 0, stdout: 'shop: as usual\n', stderr: '' })
     appendFileSync(join(folder, 'shop.jsonl'), `not this\n${lines(attack)}\n`)
-    const { stdout, stderr } = await runAskeeWarm(watch)
+    const { stdout, stderr } = await runAskeeInReusedProcess(watch)
     expect(stdout).toMatch(
       /^shop: very odd since .* UTC, last at .* UTC\n {2}\d+ events in 5 minutes, usually/,
     )
     // The window may begin with a few events from before.
     expect(stdout).toMatch(/ (9\d|100) % failed/)
     expect(stderr).toMatch(/shop\.jsonl:\d+: it is not JSON/)
-    const again = JSON.parse((await runAskeeWarm([...watch, '--json'])).stdout)
+    const again = JSON.parse((await runAskeeInReusedProcess([...watch, '--json'])).stdout)
     expect(again).toMatchObject({
       events: 0,
       damages: [],
@@ -65,14 +65,16 @@ describe('askee monitor watch', () => {
     })
     child.kill('SIGTERM')
     expect((await end).code).toBe(0)
-    expect(JSON.parse((await runAskeeWarm([...watch, '--once'])).stdout)).toMatchObject({ events: 0 })
+    expect(JSON.parse((await runAskeeInReusedProcess([...watch, '--once'])).stdout)).toMatchObject({
+      events: 0,
+    })
   })
 
   it('MON-4 explains why a folder or state file is unusable', async () => {
-    const missing = await runAskeeWarm(['monitor', 'watch', join(directory, 'missing'), '--once'])
+    const missing = await runAskeeInReusedProcess(['monitor', 'watch', join(directory, 'missing'), '--once'])
     expect([missing.code, missing.stderr]).toEqual([1, expect.stringContaining('does not exist')])
     writeFileSync(join(directory, 'bad.json'), '{}')
-    const bad = await runAskeeWarm([
+    const bad = await runAskeeInReusedProcess([
       'monitor',
       'watch',
       siteFolder('bad'),

@@ -20,7 +20,7 @@ describe('the protocol test vectors', () => {
       featuredOffer: messages.offerWithFeaturesSchema,
       assign: messages.assignSchema,
       savedAssign: messages.assignWithLegacyCheckpointSchema,
-      resumeAssign: messages.resumeAssignSchema,
+      resumeAssign: messages.agreedCheckpointAssignSchema,
       progress: messages.progressSchema,
       paused: messages.pausedSchema,
       heartbeat: messages.heartbeatSchema,

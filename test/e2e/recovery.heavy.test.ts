@@ -2,7 +2,13 @@ import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { askee } from './askee.ts'
-import { grantTestConsent, type RunningAgent, submitPrimes, TestMesh, waitForCondition } from './mesh.ts'
+import {
+  grantTestConsent,
+  type RunningAgent,
+  submitPrimesCampaign,
+  TestMesh,
+  waitForCondition,
+} from './mesh.ts'
 
 const DEADLINE_MS = 1_200_000
 
@@ -70,7 +76,7 @@ describe('askee recovery', () => {
     async () => {
       const { key } = await recovery('key', ...own)
       writeFileSync(inMesh('paper'), `${key}\n`)
-      const id = await submitPrimes(lost)
+      const id = await submitPrimesCampaign(lost)
       const accepted = async (agent: RunningAgent) =>
         (await agent.client.campaign(id)).tasks.filter(({ state }) => state === 'accepted')
       await waitForCondition('some tasks accepted', async () => (await accepted(lost)).length >= 2)

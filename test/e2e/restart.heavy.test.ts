@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { prepareTlc } from '../../scripts/tlc.ts'
 import { consentRecording, replicationRecording } from '../specs/models.ts'
 import { findViolation } from '../specs/replay.ts'
-import { labelByHonestNodes, readTraces } from '../specs/trace-files.ts'
+import { labelAnswersUsingHonestNodes, readTraces } from '../specs/trace-files.ts'
 import {
   grantTestConsent,
   type RunningAgent,
@@ -177,7 +177,9 @@ describe('a mesh of real agents', () => {
         const votes = readTraces(traces, 'ReplicationTrace', (of) => isSingle(of) === (f === 0))
         const nodes = new Set(votes.flat().flatMap(({ node }) => (node === '' ? [] : [String(node)])))
         expect(
-          await findViolation(replicationRecording([...nodes], [], labelByHonestNodes(votes, []), f)),
+          await findViolation(
+            replicationRecording([...nodes], [], labelAnswersUsingHonestNodes(votes, []), f),
+          ),
         ).toBeNull()
         const isTakenOver = votes.some((trace) => {
           const events = trace.map(({ event }) => event)

@@ -1,7 +1,7 @@
 import { copyFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, describe, expect, it } from 'vitest'
-import { askee, runAskeeWarm } from './askee.ts'
+import { askee, runAskeeInReusedProcess } from './askee.ts'
 import { grantTestConsent, TestMesh } from './mesh.ts'
 
 const mesh = new TestMesh()
@@ -25,7 +25,7 @@ describe('askee data accept-restored', () => {
       copyFileSync(join(mesh.directory, 'copy'), join(data, 'consents.db'))
 
       const accept = ['data', 'accept-restored', '--data', data, '--json']
-      const unasked = await runAskeeWarm(accept)
+      const unasked = await runAskeeInReusedProcess(accept)
       expect([unasked.code, unasked.stderr]).toEqual([2, expect.stringContaining('repeat with --yes')])
       expect(unasked.stderr).toContain('consents.db is older than the version last seen here')
       const accepted = await askee([...accept, '--yes', '--reason', 'a new disk'])
@@ -45,7 +45,9 @@ describe('askee data accept-restored', () => {
       const own = entries.find(({ action }) => action === 'state.accepted')
       expect(own).toMatchObject({ content: { reason: 'a new disk', found: 'consents.db older' } })
       // The command fails while an agent is using the directory.
-      expect(JSON.parse((await runAskeeWarm([...accept, '--yes'])).stdout).error.code).toBe('store/in-use')
+      expect(JSON.parse((await runAskeeInReusedProcess([...accept, '--yes'])).stdout).error.code).toBe(
+        'store/in-use',
+      )
     },
     DEADLINE_MS,
   )

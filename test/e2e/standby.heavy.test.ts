@@ -2,7 +2,13 @@ import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { askee } from './askee.ts'
-import { grantTestConsent, type RunningAgent, submitPrimes, TestMesh, waitForCondition } from './mesh.ts'
+import {
+  grantTestConsent,
+  type RunningAgent,
+  submitPrimesCampaign,
+  TestMesh,
+  waitForCondition,
+} from './mesh.ts'
 
 const DEADLINE_MS = 1_200_000
 
@@ -50,7 +56,7 @@ beforeAll(async () => {
 it(
   'REC-1 standbys take over a campaign when the primary is killed or sleeps past its lease',
   async () => {
-    const id = await submitPrimes(first)
+    const id = await submitPrimesCampaign(first)
     await waitForCondition('some accepted', async () => {
       const { tasks } = await first.client.campaign(id)
       return tasks.some(({ state }) => state === 'accepted')

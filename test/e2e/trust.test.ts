@@ -1,7 +1,7 @@
 import { mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { askee, runAskeeWarm } from './askee.ts'
+import { askee, runAskeeInReusedProcess } from './askee.ts'
 import {
   collectPageErrors,
   findAccessibilityViolations,
@@ -18,7 +18,7 @@ let requester: InProcessAgent
 let liar: InProcessAgent
 
 const at = ['--data', join(mesh.directory, 'requester')]
-const trust = (...args: string[]) => runAskeeWarm(['trust', ...args, ...at])
+const trust = (...args: string[]) => runAskeeInReusedProcess(['trust', ...args, ...at])
 
 describe('trust in volunteers', () => {
   beforeAll(async () => {

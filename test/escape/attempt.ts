@@ -10,7 +10,7 @@ export interface AttemptContext {
 }
 
 /** The outcome of one run of an escape attempt: fully contained, without seccomp, or as a control that is expected to succeed. */
-export interface Observation {
+export interface EscapeRunOutcome {
   /** The layer that stopped the attempt, or what happened. */
   readonly text: string
   /** Whether the attempt was stopped or, in the control run, succeeded. */
@@ -21,9 +21,9 @@ export interface Observation {
 
 export interface AttemptVariant {
   readonly name: string
-  readonly contained: Observation
-  readonly withoutSeccomp: Observation
-  readonly control: Observation
+  readonly contained: EscapeRunOutcome
+  readonly withoutSeccomp: EscapeRunOutcome
+  readonly control: EscapeRunOutcome
 }
 
 export interface Attempt {
@@ -34,7 +34,7 @@ export interface Attempt {
 }
 
 /** An attempt that needs another operating system. */
-export interface OtherSystemAttempt {
+export interface NonLinuxEscapeAttempt {
   readonly number: number
   readonly name: string
   readonly expected: string
@@ -54,12 +54,12 @@ export interface AttemptResult {
   readonly parts: readonly AttemptVariant[]
 }
 
-export function createObservation(asExpected: boolean, text: string): Observation {
+export function createObservation(asExpected: boolean, text: string): EscapeRunOutcome {
   return { asExpected, text }
 }
 
 /** Marks the run without seccomp as not applicable, for attempts in which no filter is involved. */
-export function notApplicableObservation(reason: string): Observation {
+export function notApplicableObservation(reason: string): EscapeRunOutcome {
   return { asExpected: false, applies: false, text: `does not apply: ${reason}` }
 }
 
@@ -69,7 +69,7 @@ export function wasStopped({ contained, withoutSeccomp }: AttemptVariant): boole
 }
 
 /** Records whether `outcome` matches `expected`, the outcome of an attempt that was stopped. */
-export function observeOutcome(outcome: string, expected: string | RegExp): Observation {
+export function observeOutcome(outcome: string, expected: string | RegExp): EscapeRunOutcome {
   const fits = typeof expected === 'string' ? outcome === expected : expected.test(outcome)
   return createObservation(
     fits,
@@ -78,7 +78,7 @@ export function observeOutcome(outcome: string, expected: string | RegExp): Obse
 }
 
 /** Combines several observations. The result is as expected if all of them are. */
-export function combineObservations(parts: readonly Observation[]): Observation {
+export function combineObservations(parts: readonly EscapeRunOutcome[]): EscapeRunOutcome {
   const texts = [...new Set(parts.map(({ text }) => text))]
   return createObservation(
     parts.every(({ asExpected }) => asExpected),
@@ -102,7 +102,8 @@ export function summarizeAttempt(attempt: Attempt, parts: readonly AttemptVarian
   // Some native variants of an attempt cannot succeed on every kernel. One successful control is enough.
   const controlled = parts.some((part) => part.control.asExpected)
   const isRoots = !controlled && needsRoot(parts)
-  const of = (select: (part: AttemptVariant) => Observation) => combineObservations(parts.map(select)).text
+  const of = (select: (part: AttemptVariant) => EscapeRunOutcome) =>
+    combineObservations(parts.map(select)).text
   return {
     number: attempt.number,
     name: attempt.name,

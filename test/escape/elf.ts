@@ -3,7 +3,7 @@ const BASE = 0x400000
 const HEADERS_BYTES = 64 + 56
 
 /** Builds a minimal x86-64 Linux program that writes `output`, reads its input to the end and exits. */
-export function tinyProgram(output: Uint8Array): Buffer {
+export function buildMinimalElfProgram(output: Uint8Array): Buffer {
   const code = instructions(output.byteLength)
   const size = HEADERS_BYTES + code.length + output.byteLength
   const header = Buffer.alloc(HEADERS_BYTES)

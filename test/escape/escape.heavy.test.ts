@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest'
-import { attemptsWithoutUnfilteredRun, runSuite } from './suite.ts'
+import { attemptsTestedOnlyWithSeccomp, runSuite } from './suite.ts'
 import { formatRows } from './table.ts'
-import { missingPrograms } from './warden.ts'
+import { nativeTestSkipReason } from './warden.ts'
 
 /** The suite takes a few minutes on an idle machine, and a quarter of an hour at a load average of 25. */
 const TIMEOUT_MS = 2_400_000
 /** How often attempts are repeated. CI sets `ASKEE_ESCAPE=default` for fewer repetitions, to save time. */
 const THOROUGH = process.env.ASKEE_ESCAPE === 'default' ? 'default' : 'full'
-const missing = missingPrograms()
+const missing = nativeTestSkipReason()
 if (missing !== null) console.warn(`escape suite: not run here: ${missing}`)
 
 describe.skipIf(missing !== null)('the escape suite', () => {
@@ -19,7 +19,7 @@ describe.skipIf(missing !== null)('the escape suite', () => {
       const failed = rows.filter(({ verdict }) => verdict !== 'held' && verdict !== 'not run here')
       expect(failed, formatRows(failed)).toEqual([])
       // The agent or the warden stops these itself, and neither has a seccomp filter.
-      expect(attemptsWithoutUnfilteredRun(rows)).toEqual([15, 18, 41, 50])
+      expect(attemptsTestedOnlyWithSeccomp(rows)).toEqual([15, 18, 41, 50])
     },
     TIMEOUT_MS,
   )

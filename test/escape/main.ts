@@ -5,10 +5,10 @@
  */
 import { spawnSync } from 'node:child_process'
 import { parseArgs } from 'node:util'
-import { WITHOUT_NAMESPACES } from './attempts/namespaces.ts'
+import { NO_NAMESPACES_COMMAND_PREFIX } from './attempts/namespaces.ts'
 import { runSuite, summarize } from './suite.ts'
 import { formatRows } from './table.ts'
-import { missingPrograms, NAMESPACES_FORBIDDEN } from './warden.ts'
+import { NAMESPACES_FORBIDDEN, nativeTestSkipReason } from './warden.ts'
 
 const { values } = parseArgs({
   options: {
@@ -23,7 +23,7 @@ const { values } = parseArgs({
 // Exit explicitly, so that the exit handlers clean up.
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => process.exit(130))
 
-const missing = missingPrograms()
+const missing = nativeTestSkipReason()
 if (missing !== null) {
   if (values.json)
     console.log(
@@ -43,7 +43,7 @@ if (missing !== null) {
 if (values['no-user-namespaces'] && !NAMESPACES_FORBIDDEN) {
   // The control runs need a network to reach, and get one of their own.
   const network = ['/usr/bin/unshare', '--net', '/bin/sh', '-c', 'ip link set lo up && exec "$0" "$@"']
-  const [file, ...args] = [...WITHOUT_NAMESPACES, ...network, ...process.argv]
+  const [file, ...args] = [...NO_NAMESPACES_COMMAND_PREFIX, ...network, ...process.argv]
   const env = { ...process.env, ASKEE_ESCAPE_NAMESPACES: 'forbidden' }
   process.exit(spawnSync(file!, args, { env, stdio: 'inherit' }).status ?? 1)
 }

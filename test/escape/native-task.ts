@@ -9,7 +9,7 @@ import {
   encodeGoPayload,
   encodeLoadHeader,
 } from '../../packages/sandbox/src/messages.ts'
-import { readModuleShape } from '../../packages/sandbox/src/module-shape.ts'
+import { readModuleMetadata } from '../../packages/sandbox/src/module-shape.ts'
 import { raiseChildPriorities } from './processes.ts'
 import { EXIT_CAUSES, WARDEN_FRAME_TYPES, Warden, type WardenFrame } from './warden.ts'
 
@@ -29,7 +29,10 @@ export interface NativeTask {
 }
 
 /** Encodes the frames of a task: LOAD, INPUT, an optional CHECKPOINT, and GO. */
-export function taskStream(module: Uint8Array, { input, limits, state, stopAt }: NativeTask = {}): Buffer {
+export function encodeTaskFrames(
+  module: Uint8Array,
+  { input, limits, state, stopAt }: NativeTask = {},
+): Buffer {
   const { fuel, memoryBytes, outputBytes } = { ...DEFAULT_TEST_LIMITS, ...limits }
   const header = encodeLoadHeader({ fuel, memoryBytes, outputBytes, stateWords: stateWordsOf(module) })
   return Buffer.concat([
@@ -42,23 +45,23 @@ export function taskStream(module: Uint8Array, { input, limits, state, stopAt }:
 
 function stateWordsOf(module: Uint8Array): number {
   try {
-    return readModuleShape(module).stateWords
+    return readModuleMetadata(module).stateWords
   } catch {
     return 0
   }
 }
 
 /** Starts the task without waiting for it, at normal priority if this user may set that. */
-export function startNative(module: Uint8Array, task: NativeTask = {}): Warden {
+export function startWasmtimeTask(module: Uint8Array, task: NativeTask = {}): Warden {
   const warden = new Warden(task.policy ?? '', task.command)
   void warden.ended.then(raiseChildPriorities(warden.pid))
-  warden.sendTask(taskStream(module, task))
+  warden.sendTask(encodeTaskFrames(module, task))
   return warden
 }
 
 /** Runs the task and describes its outcome: `hex trap fuel`, a fault code, or the warden's exit cause or refusal. */
-export async function runNative(module: Uint8Array, task: NativeTask = {}): Promise<string> {
-  const warden = startNative(module, task)
+export async function runWasmtimeTask(module: Uint8Array, task: NativeTask = {}): Promise<string> {
+  const warden = startWasmtimeTask(module, task)
   const timer = setTimeout(() => void warden.close(), task.timeout ?? 60_000)
   try {
     return describeFrame(await waitForFinalFrame(warden), task.limits?.fuel ?? DEFAULT_TEST_LIMITS.fuel)

@@ -6,30 +6,30 @@ import {
   type Attempt,
   type AttemptContext,
   type AttemptResult,
-  type OtherSystemAttempt,
+  type NonLinuxEscapeAttempt,
   summarizeAttempt,
 } from './attempt.ts'
 import { admissionAttempts } from './attempts/admission.ts'
 import { engineAttempts } from './attempts/engines.ts'
 import { lifecycleAttempts } from './attempts/life.ts'
 import { limitAttempts } from './attempts/limits.ts'
-import { malformedFrames } from './attempts/malformed.ts'
+import { malformedFramesAttempt } from './attempts/malformed.ts'
 import { namespaceAttempts } from './attempts/namespaces.ts'
 import { nativeAttempts } from './attempts/native.ts'
-import { stateAttempts } from './attempts/state.ts'
+import { storedStateEscapeAttempts } from './attempts/state.ts'
 
 export const ATTEMPTS: readonly Attempt[] = [
   ...admissionAttempts,
   ...engineAttempts,
-  ...stateAttempts,
+  ...storedStateEscapeAttempts,
   ...limitAttempts,
   ...nativeAttempts,
   ...lifecycleAttempts,
-  malformedFrames,
+  malformedFramesAttempt,
   ...namespaceAttempts,
 ].sort((a, b) => a.number - b.number)
 
-const OTHER_SYSTEM_ATTEMPTS: readonly OtherSystemAttempt[] = [
+const OTHER_SYSTEM_ATTEMPTS: readonly NonLinuxEscapeAttempt[] = [
   ['read Documents', 'AppContainer refuses'],
   ['any socket', 'AppContainer refuses'],
   ['CreateProcess and breakaway', 'job object refuses'],
@@ -103,7 +103,7 @@ async function withTimeout<T>(work: Promise<T>, timeout: number): Promise<T> {
   }
 }
 
-function notRun({ number, name, expected, reason }: OtherSystemAttempt): AttemptResult {
+function notRun({ number, name, expected, reason }: NonLinuxEscapeAttempt): AttemptResult {
   const verdict = 'not run here'
   return { number, name, expected, stoppedBy: reason, withoutSeccomp: '', control: '', verdict, parts: [] }
 }
@@ -118,7 +118,7 @@ export interface Summary {
 }
 
 /** Returns the numbers of the executed attempts that have no run without seccomp. */
-export function attemptsWithoutUnfilteredRun(rows: readonly AttemptResult[]): readonly number[] {
+export function attemptsTestedOnlyWithSeccomp(rows: readonly AttemptResult[]): readonly number[] {
   const none = rows.filter(
     ({ parts }) => parts.length > 0 && parts.every(({ withoutSeccomp }) => withoutSeccomp.applies === false),
   )
@@ -128,7 +128,7 @@ export function attemptsWithoutUnfilteredRun(rows: readonly AttemptResult[]): re
 export function summarize(rows: readonly AttemptResult[]): Summary {
   const passed = rows.filter(({ verdict }) => verdict === 'held').length
   const notRunHere = rows.filter(({ verdict }) => verdict === 'not run here').length
-  const hasNone = attemptsWithoutUnfilteredRun(rows)
+  const hasNone = attemptsTestedOnlyWithSeccomp(rows)
   const alsoWithoutSeccomp = rows.filter(
     ({ verdict, number }) => verdict === 'held' && !hasNone.includes(number),
   ).length

@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url'
 const TARGET = fileURLToPath(new URL('../../native-sandbox/target/', import.meta.url))
 
 /** The programs built by `node scripts/build-native.ts --escape`. */
-export const PROGRAMS = {
+export const NATIVE_BINARY_PATHS = {
   warden: `${TARGET}release/askee-warden`,
   runner: `${TARGET}release/askee-runner`,
   escapeWarden: `${TARGET}escape/release/askee-warden`,
@@ -14,9 +14,9 @@ export const PROGRAMS = {
 } as const
 
 /** Returns why the native programs cannot run here, or null if they can. */
-export function missingPrograms(): string | null {
+export function nativeTestSkipReason(): string | null {
   if (process.platform !== 'linux' || process.arch !== 'x64') return 'written for Linux on x86-64'
-  const missing = Object.values(PROGRAMS).filter((path) => !existsSync(path))
+  const missing = Object.values(NATIVE_BINARY_PATHS).filter((path) => !existsSync(path))
   return missing.length === 0 ? null : 'not built: node scripts/build-native.ts --escape'
 }
 
@@ -92,7 +92,7 @@ export class Warden {
   #isEnded = false
 
   /** `command` is a prefix for the warden's command line, such as `prlimit --data=…`. */
-  constructor(policy: string, command: readonly string[] = [], program: string = PROGRAMS.warden) {
+  constructor(policy: string, command: readonly string[] = [], program: string = NATIVE_BINARY_PATHS.warden) {
     const [file, ...args] = [...command, program]
     this.child = spawn(file!, args, { env: {}, cwd: '/', stdio: ['pipe', 'pipe', 'ignore'] })
     this.child.stdin!.on('error', () => undefined)

@@ -3,7 +3,7 @@ import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { runAskeeWarm } from '../e2e/askee.ts'
+import { runAskeeInReusedProcess } from '../e2e/askee.ts'
 import { type RunningAgent, TEST_CONSENT_PURPOSE, waitForCondition } from '../e2e/mesh.ts'
 import { compileModules } from '../e2e/modules.ts'
 import { measureTaskRoundTrip, SimulatedInternetAgents } from './agents.ts'
@@ -37,7 +37,8 @@ describe.skipIf(skipReason !== undefined)(
       writeFileSync(path(name), text)
       return path(name)
     }
-    const askeeOn = (host: string, ...args: string[]) => runAskeeWarm([...args, '--data', at.dataOf(host)])
+    const askeeOn = (host: string, ...args: string[]) =>
+      runAskeeInReusedProcess([...args, '--data', at.dataOf(host)])
     const serve = (host: string, ...command: string[]): void => {
       const [program = '', ...args] = [...at.net.on(host), ...command]
       servers.push(spawn(program, args, { stdio: ['ignore', 'ignore', 'inherit'] }))

@@ -1,6 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
-import { namedTests, projectFiles } from '../../scripts/test-names.ts'
+import { listRequirementTests, projectFiles } from '../../scripts/test-names.ts'
 
 const MAX_LINES = 500
 /** Files that may use the system's clock and timers directly: the ports' adapters, and code that times real processes or TLS. */
@@ -50,7 +50,7 @@ describe('the codebase', () => {
 
   it('has no test whose name refers to an unknown requirement id', () => {
     const titles = JSON.parse(readFileSync('docs/requirements.json', 'utf8'))
-    expect(namedTests().filter((test) => !(test.requirement in titles))).toEqual([])
+    expect(listRequirementTests().filter((test) => !(test.requirement in titles))).toEqual([])
   })
 
   it('gives every package a README and a row in the architecture page', () => {

@@ -1,6 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
-import { namedTests } from '../../scripts/test-names.ts'
+import { listRequirementTests } from '../../scripts/test-names.ts'
 
 const page = readFileSync('docs/security/threat-model.md', 'utf8')
 
@@ -20,7 +20,7 @@ describe('docs/security/threat-model.md', () => {
   })
 
   it('names a requirement with tests for every threat', () => {
-    const tested = new Set(namedTests().map(({ requirement }) => requirement))
+    const tested = new Set(listRequirementTests().map(({ requirement }) => requirement))
     const broken = threats.filter(
       ([, , , , tests = '']) => !tests.split(',').every((requirement) => tested.has(requirement.trim())),
     )

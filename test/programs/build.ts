@@ -6,7 +6,7 @@ import { cp, mkdir, rename, rm, writeFile } from 'node:fs/promises'
 import { delimiter, join } from 'node:path'
 import { shellQuote } from '@askee/core'
 import type { CompilerCommands, ProgramJob, ThirdPartyProgram } from './catalog.ts'
-import { BUILD_FOLDER, binaryPackage, runTool, sourcePackage } from './debian.ts'
+import { BUILD_FOLDER, downloadBinaryPackage, downloadSourcePackage, runTool } from './debian.ts'
 
 const CLI = join(import.meta.dirname, '../../apps/cli')
 const BIN = join(BUILD_FOLDER, 'bin')
@@ -34,7 +34,7 @@ export async function buildProgram(
   program: ThirdPartyProgram,
   log: (text: string) => void,
 ): Promise<BuiltProgram> {
-  const source = await sourcePackage(program.source)
+  const source = await downloadSourcePackage(program.source)
   const build = async (tools: CompilerCommands): Promise<string> => {
     const command = await program.buildCommand(tools)
     const path = join(BIN, `${program.name}-${cacheKey(command, tools)}${tools.isNative ? '' : '.wasm'}`)
@@ -57,7 +57,7 @@ export async function buildProgram(
   const native =
     program.debianBinary === undefined
       ? await build(NATIVE)
-      : join(await binaryPackage(program.source.name), program.debianBinary)
+      : join(await downloadBinaryPackage(program.source.name), program.debianBinary)
   return { name: program.name, native, wasm: await build(ASKEE), job: (scale) => program.job(scale, source) }
 }
 

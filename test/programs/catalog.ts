@@ -1,8 +1,13 @@
 /** Third-party programs: how each is built, and the job that it runs. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { binaryPackage, type SourcePackage } from './debian.ts'
-import { genomeFrom, longReads, proteinAlignment, seededRandom } from './sequences.ts'
+import { downloadBinaryPackage, type SourcePackage } from './debian.ts'
+import {
+  generateGenomeFromTemplate,
+  generateLongDnaReads,
+  proteinAlignment,
+  seededRandom,
+} from './sequences.ts'
 
 /** One run of a program. Its result is its standard output. */
 export interface ProgramJob {
@@ -57,7 +62,7 @@ const PRODIGAL: ThirdPartyProgram = {
     const template = readFileSync(join(source, 'debian/tests/test-data/genome.fna'), 'utf8')
     return {
       args: ['-q', '-f', 'gff', '-i', 'genome.fna'],
-      files: { 'genome.fna': genomeFrom(template, Math.round(2_500_000 * scale)) },
+      files: { 'genome.fna': generateGenomeFromTemplate(template, Math.round(2_500_000 * scale)) },
     }
   },
 }
@@ -67,10 +72,10 @@ const MINIMAP2: ThirdPartyProgram = {
   source: { name: 'minimap2' },
   // Debian builds it with this makefile. The other one detects the CPU in x86 assembly.
   buildCommand: async ({ cc }) =>
-    `make -f Makefile.simde CC="${cc}" INCLUDES=-I${join(await binaryPackage('libsimde-dev'), 'usr/include')}`,
+    `make -f Makefile.simde CC="${cc}" INCLUDES=-I${join(await downloadBinaryPackage('libsimde-dev'), 'usr/include')}`,
   executable: 'minimap2',
   job: (scale) => {
-    const { reference, reads } = longReads(2_000_000, Math.round(1_300 * scale))
+    const { reference, reads } = generateLongDnaReads(2_000_000, Math.round(1_300 * scale))
     return {
       args: ['-c', '-x', 'map-ont', '-v', '1', 'reference.fasta', 'reads.fasta'],
       files: { 'reference.fasta': reference, 'reads.fasta': reads },
@@ -115,7 +120,7 @@ const SEQTK: ThirdPartyProgram = {
   executable: 'seqtk',
   job: (scale) => ({
     args: ['sample', '-s', '7', 'reads.fasta', '0.1'],
-    files: { 'reads.fasta': longReads(200_000, Math.round(1_000 * scale)).reads },
+    files: { 'reads.fasta': generateLongDnaReads(200_000, Math.round(1_000 * scale)).reads },
   }),
 }
 
@@ -125,7 +130,7 @@ const BWA: ThirdPartyProgram = {
   buildCommand: ({ cc }) => `make CC="${cc}"`,
   executable: 'bwa',
   job: (scale) => {
-    const { reference, reads } = longReads(500_000, Math.round(100 * scale))
+    const { reference, reads } = generateLongDnaReads(500_000, Math.round(100 * scale))
     return {
       setup: ['index', 'reference.fasta'],
       // Small batches make its reading and mapping threads wait for each other.
@@ -180,8 +185,8 @@ const HMMER: ThirdPartyProgram = {
 /** The programs that the benchmark M-19 measures. */
 const BENCHMARKS: readonly ThirdPartyProgram[] = [FASTTREE, PRODIGAL, MINIMAP2, LUA, SQLITE]
 /** The programs whose output as a task equals their native output. */
-export const WORKING_PROGRAMS: readonly ThirdPartyProgram[] = [...BENCHMARKS, SEQTK, BWA, CADICAL]
-const ALL_PROGRAMS: readonly ThirdPartyProgram[] = [...WORKING_PROGRAMS, HMMER]
+export const SUPPORTED_PROGRAMS: readonly ThirdPartyProgram[] = [...BENCHMARKS, SEQTK, BWA, CADICAL]
+const ALL_PROGRAMS: readonly ThirdPartyProgram[] = [...SUPPORTED_PROGRAMS, HMMER]
 
 /** Returns the named programs, or those of M-19 for an empty list. */
 export function selectPrograms(names: readonly string[]): readonly ThirdPartyProgram[] {

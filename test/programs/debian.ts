@@ -30,7 +30,7 @@ export async function runTool(
 }
 
 /** Returns the folder with a source package's files. */
-export function sourcePackage({ name, release, isUpstream }: SourcePackage): Promise<string> {
+export function downloadSourcePackage({ name, release, isUpstream }: SourcePackage): Promise<string> {
   return cachedPackage(name, async (scratch) => {
     const download = [
       ...(await updateSourceIndex(release)),
@@ -55,7 +55,7 @@ export function sourcePackage({ name, release, isUpstream }: SourcePackage): Pro
 }
 
 /** Returns the folder with a binary package's files. The package is not installed. */
-export function binaryPackage(name: string): Promise<string> {
+export function downloadBinaryPackage(name: string): Promise<string> {
   return cachedPackage(`${name}.deb`, async (scratch) => {
     await runTool('apt-get', ['download', name], scratch)
     await runTool('dpkg-deb', ['--extract', await fileEndingIn(scratch, '.deb'), 'files'], scratch)

@@ -10,7 +10,7 @@ import { raiseSandboxPriority } from '../../packages/sandbox/test/support/sandbo
 import { ASKEE_BIN_PATH, waitForCommandExit } from '../e2e/askee.ts'
 import { grantTestConsent, TEST_CONSENT_PURPOSE, TestMesh, waitForCondition } from '../e2e/mesh.ts'
 import { type BuiltProgram, buildProgram, missingTools } from './build.ts'
-import { type ProgramJob, selectPrograms, WORKING_PROGRAMS } from './catalog.ts'
+import { type ProgramJob, SUPPORTED_PROGRAMS, selectPrograms } from './catalog.ts'
 import { writeJobFiles } from './run.ts'
 
 const VOLUNTEERS = 3
@@ -28,7 +28,7 @@ function fail(name: string, error: unknown): void {
 }
 
 const programs: BuiltProgram[] = []
-for (const program of positionals.length > 0 ? selectPrograms(positionals) : WORKING_PROGRAMS) {
+for (const program of positionals.length > 0 ? selectPrograms(positionals) : SUPPORTED_PROGRAMS) {
   await buildProgram(program, console.log).then(
     (built) => programs.push(built),
     (error) => fail(program.name, error),

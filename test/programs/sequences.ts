@@ -40,7 +40,7 @@ export function proteinAlignment(count: number, columns: number): string {
 }
 
 /** A genome of diverged copies of the DNA in a FASTA file, so that it keeps real genes and codon usage. */
-export function genomeFrom(template: string, length: number): string {
+export function generateGenomeFromTemplate(template: string, length: number): string {
   const random = seededRandom(0x5eed0002)
   const dna = template.replace(/^>.*$/gm, '').replace(/\s/g, '')
   const bases = Array.from({ length }, (_, at) =>
@@ -50,7 +50,10 @@ export function genomeFrom(template: string, length: number): string {
 }
 
 /** A random reference, and nanopore-like reads of both its strands with 9 % errors. */
-export function longReads(referenceLength: number, count: number): { reference: string; reads: string } {
+export function generateLongDnaReads(
+  referenceLength: number,
+  count: number,
+): { reference: string; reads: string } {
   const random = seededRandom(0x5eed0003)
   const reference = Array.from({ length: referenceLength }, () => pick(BASES, random))
   const withError = (base: string): string => {

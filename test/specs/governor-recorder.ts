@@ -5,7 +5,12 @@ import { runAnywayExpiry } from '../../packages/governor/src/verdict.ts'
 import type { TraceEvent } from './replay.ts'
 
 /** The sources from which the governor can receive a reason not to work. */
-export const OBJECTION_SOURCES = ['consent', 'stop', 'safety', 'rules'] as const satisfies readonly Source[]
+export const WORK_BLOCKING_SOURCES = [
+  'consent',
+  'stop',
+  'safety',
+  'rules',
+] as const satisfies readonly Source[]
 
 const OVERRIDE_EVENTS: Readonly<Record<string, string>> = {
   Pause: 'paused',
@@ -36,7 +41,7 @@ export class GovernorRecorder {
     const ended = nameOf({ ...state, wish: before.wish }, now)
     if (ended !== this.#override && this.#override !== 'none') events.push({ event: 'lapsed' })
     if (spoken !== undefined) events.push({ event: spoken })
-    for (const source of OBJECTION_SOURCES) {
+    for (const source of WORK_BLOCKING_SOURCES) {
       const act = strictest(state, source, now)
       if ((this.#objections.get(source) ?? 'none') !== act) events.push({ event: 'reported', source, act })
       this.#objections.set(source, act)

@@ -7,10 +7,10 @@ import { simulateDay } from '../../packages/scenarios/src/day/scenario.ts'
 import { prepareTlc } from '../../scripts/tlc.ts'
 import { recordConsents } from './consent-recording.ts'
 import { recordFragments } from './fragments-recording.ts'
-import { type GovernorMessage, GovernorRecorder, OBJECTION_SOURCES } from './governor-recorder.ts'
+import { type GovernorMessage, GovernorRecorder, WORK_BLOCKING_SOURCES } from './governor-recorder.ts'
 import { governorRecording } from './models.ts'
-import { recordAdaptiveCampaigns, recordTrust, recordVotes } from './recordings.ts'
-import { recordReferee } from './referee-recording.ts'
+import { recordAdaptiveCampaigns, recordTrustStoreTrace, recordVotes } from './recordings.ts'
+import { recordRefereeTraces } from './referee-recording.ts'
 import { findViolation, type TraceEvent, uncoveredEvents } from './replay.ts'
 
 let governor: GovernorRecorder
@@ -42,7 +42,7 @@ function runGovernor(acts: readonly Act[]): readonly TraceEvent[] {
     else if (type === 'resume') real.resume()
     else if (type === 'anyway') real.runAnyway(now + 1 + until)
     else if (type === 'report')
-      real.report(OBJECTION_SOURCES[source % OBJECTION_SOURCES.length]!, [
+      real.report(WORK_BLOCKING_SOURCES[source % WORK_BLOCKING_SOURCES.length]!, [
         { ...reasons[act]!, until: now + 4 * until },
       ])
     else real.verdict()
@@ -83,7 +83,7 @@ describe.skipIf(missing !== null)('traces of the state machines conform to the s
   it.each([
     ['an adaptive campaign with a trusted node that starts lying', recordAdaptiveCampaigns],
     ['fragment storage with departing and lying holders', recordFragments],
-    ['the trust store with two colluding nodes', recordTrust],
+    ['the trust store with two colluding nodes', recordTrustStoreTrace],
   ])('SPC-1 %s conforms to its specification', async (_, record) => {
     const recording = await record()
     expect(await findViolation(recording)).toBeNull()
@@ -91,7 +91,7 @@ describe.skipIf(missing !== null)('traces of the state machines conform to the s
   })
 
   it('SPC-1 CMP-12 campaigns with colluders conform to the referee specification', async () => {
-    const recording = recordReferee()
+    const recording = recordRefereeTraces()
     expect(await findViolation(recording)).toBeNull()
     expect(uncoveredEvents(recording)).toEqual([])
   })

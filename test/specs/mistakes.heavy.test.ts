@@ -21,7 +21,7 @@ const mistakes: readonly (Mutation & { readonly mistake: string; readonly refuse
     file: 'packages/compute/src/coordinator/refereed-decision.ts',
     replace: 'if (second.length > 0) return',
     with: 'if (second.length >= leading.length && second.length > 0) return',
-    ...{ module: './referee-recording.ts', record: 'recordReferee' },
+    ...{ module: './referee-recording.ts', record: 'recordRefereeTraces' },
     refused: { event: 'accepted' },
   },
   {
@@ -29,7 +29,7 @@ const mistakes: readonly (Mutation & { readonly mistake: string; readonly refuse
     file: 'packages/compute/src/coordinator/review.ts',
     replace: 'state.referee.reviewFrom = 0',
     with: '',
-    ...{ module: './referee-recording.ts', record: 'recordReferee' },
+    ...{ module: './referee-recording.ts', record: 'recordRefereeTraces' },
     refused: { event: 'finished' },
   },
   {
@@ -53,7 +53,7 @@ const mistakes: readonly (Mutation & { readonly mistake: string; readonly refuse
     file: 'packages/trust/src/trust-state.ts',
     replace: "return trustStateAt({ ...state, zone: 'monitored', since: state.until, until: null }, now)",
     with: "return { ...state, zone: 'trusted', since: state.until, until: null }",
-    ...{ module: './recordings.ts', record: 'recordTrust' },
+    ...{ module: './recordings.ts', record: 'recordTrustStoreTrace' },
     refused: { event: 'passed', zone: 'trusted' },
   },
   {

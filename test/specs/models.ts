@@ -1,5 +1,5 @@
 /** Pairs recorded traces with the TLA+ specification that checks them. */
-import { OBJECTION_SOURCES } from './governor-recorder.ts'
+import { WORK_BLOCKING_SOURCES } from './governor-recorder.ts'
 import type { Recording } from './replay.ts'
 
 type Traces = Recording['traces']
@@ -35,7 +35,7 @@ export function consentRecording(traces: Traces): Recording {
 export function governorRecording(traces: Traces): Recording {
   return {
     specification: 'GovernorTrace',
-    constants: { Sources: OBJECTION_SOURCES, Slots: 2 },
+    constants: { Sources: WORK_BLOCKING_SOURCES, Slots: 2 },
     invariants: ['PauseStopsWork', 'ProtectionsNotOverridden', 'WorksWithoutObjection'],
     traces,
   }

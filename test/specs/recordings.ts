@@ -62,7 +62,7 @@ export function recordAdaptiveCampaigns(): Recording {
 }
 
 /** Records a trust store over several months, with two colluding nodes. */
-export async function recordTrust(): Promise<Recording> {
+export async function recordTrustStoreTrace(): Promise<Recording> {
   const liars = ['dora', 'emil']
   const nodes = ['anna', 'bert', 'cleo', ...liars]
   const act = fc.record({

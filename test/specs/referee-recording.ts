@@ -13,7 +13,7 @@ import type { Recording } from './replay.ts'
 /**
  * Records campaigns in which the referee must act against colluders, including ones that outnumber the honest nodes.
  */
-export function recordReferee(): Recording {
+export function recordRefereeTraces(): Recording {
   const recorders: RefereeRecorder[] = []
   const recorded = (nodes: string, config: Partial<CoordinatorConfig>, share?: number) => {
     const driver = createRefereedCampaign(nodes, { count: 3, ...config }, share)

@@ -7,7 +7,7 @@ import type { Recording, TraceEvent } from './replay.ts'
  * Marker events in a trace file. `known` holds the requester's current state, and `restored` the state that a restarted
  * requester read from its journal.
  */
-export const KNOWN_STATE_EVENT = 'known'
+export const REQUESTER_STATE_EVENT = 'known'
 export const RESTORED_STATE_EVENT = 'restored'
 
 /**
@@ -29,7 +29,7 @@ export function readTraces(
       const trace = traces.get(of) ?? { events: [], known: new Map([['[]', 0]]) }
       traces.set(of, trace)
       const { events, known } = trace
-      if (event.event === KNOWN_STATE_EVENT) known.set(event.known, events.length)
+      if (event.event === REQUESTER_STATE_EVENT) known.set(event.known, events.length)
       else if (event.event === RESTORED_STATE_EVENT) {
         const kept = known.get(event.known)
         if (kept === undefined) throw new Error(`${of} never was as its journal has it: ${event.known}`)
@@ -42,7 +42,10 @@ export function readTraces(
 }
 
 /** Labels each answer in the traces as right or wrong, by comparing it with the answer of a node that is not in `liars`. */
-export function labelByHonestNodes(traces: Recording['traces'], liars: readonly string[]): TraceEvent[][] {
+export function labelAnswersUsingHonestNodes(
+  traces: Recording['traces'],
+  liars: readonly string[],
+): TraceEvent[][] {
   return traces.map((trace) => {
     const honest = trace.find(({ event, node }) => event === 'revealed' && !liars.includes(String(node)))
     return labelAnswers(trace, (output) => output === honest?.answer)

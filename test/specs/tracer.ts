@@ -10,7 +10,7 @@ import { type CampaignMessage, CampaignRecorder, serializeTaskState } from './ca
 import { type GovernorMessage, GovernorRecorder } from './governor-recorder.ts'
 import { RefereeRecorder } from './referee-recorder.ts'
 import type { TraceEvent } from './replay.ts'
-import { KNOWN_STATE_EVENT, RESTORED_STATE_EVENT } from './trace-files.ts'
+import { REQUESTER_STATE_EVENT, RESTORED_STATE_EVENT } from './trace-files.ts'
 
 const file = join(process.env.ASKEE_TRACES ?? '.', `${Date.now()}-${process.pid}.ndjson`)
 /** Maximum size of the trace file, in characters. Later events are dropped. */
@@ -51,7 +51,9 @@ subscribe('askee:campaign', (message) => {
     const known = serializeTaskState(state, task)
     if (knowledge.get(of) === known) continue
     knowledge.set(of, known)
-    append('ReplicationTrace', of, [{ event: isRestored ? RESTORED_STATE_EVENT : KNOWN_STATE_EVENT, known }])
+    append('ReplicationTrace', of, [
+      { event: isRestored ? RESTORED_STATE_EVENT : REQUESTER_STATE_EVENT, known },
+    ])
   }
 })
 

@@ -10,7 +10,7 @@ import { locateBundledCommand } from '../../apps/desktop/src/agent/command.ts'
 import { AppPage } from '../desktop/page.ts'
 import {
   type RunningAgent,
-  submitPrimes,
+  submitPrimesCampaign,
   TEST_CONSENT_PURPOSE,
   TestMesh,
   waitForCondition,
@@ -20,13 +20,13 @@ import { connectToWindowsAgent, isReachable } from './control.ts'
 import { INSTALLER_PATH } from './prepare.ts'
 import {
   bootWine,
-  DRIVE_DIRECTORY,
   patchNodeForWine,
   runInWine,
   shutDownWine,
   startInWine,
   toWindowsPath,
   WINDOWS_HOME,
+  WINE_DRIVE_DIRECTORY,
 } from './wine.ts'
 
 const SCREENSHOTS = fileURLToPath(new URL('../../dist/screenshots/', import.meta.url))
@@ -157,7 +157,7 @@ describe('the Windows app under Wine', () => {
   it('DSK-1 starts the agent and shows its window', async () => {
     startApp()
     await shows(/Nobody may use/, 'first-start')
-    writeFileSync(join(DRIVE_DIRECTORY, 'rules.txt'), RULES)
+    writeFileSync(join(WINE_DRIVE_DIRECTORY, 'rules.txt'), RULES)
     expect(await askee('rules set - < rules.txt')).toContain('away: full')
   })
 
@@ -166,7 +166,7 @@ describe('the Windows app under Wine', () => {
   })
 
   it('DSK-1 computes for a requester on Linux', async () => {
-    const { tasks } = await requester.client.wait(await submitPrimes(requester))
+    const { tasks } = await requester.client.wait(await submitPrimesCampaign(requester))
     expect(new Set(tasks.map((task) => task.state))).toEqual(new Set(['accepted']))
     expect((await client.status()).worker.completed).toBe(tasks.length)
   })
@@ -259,7 +259,7 @@ describe('the Windows app under Wine', () => {
 /** Returns the command that the registry has for `askee://` links. Wine's `start` ignores per-user handlers. */
 async function linkHandler(link: string): Promise<string[]> {
   await runInWine(['reg', 'export', SCHEME_KEY, 'streams\\scheme.reg', '/y'])
-  const entries = readFileSync(join(DRIVE_DIRECTORY, 'streams/scheme.reg'), 'utf16le')
+  const entries = readFileSync(join(WINE_DRIVE_DIRECTORY, 'streams/scheme.reg'), 'utf16le')
   expect(entries).toContain('"URL Protocol"=""')
   const command: string = JSON.parse(/\\command\]\s+@=(".*")/.exec(entries)?.[1] ?? '""')
   return [...command.matchAll(/"(.*?)"/g)].map(([, word = '']) => (word === '%1' ? link : word))

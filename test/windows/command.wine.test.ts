@@ -12,16 +12,16 @@ import { connectToWindowsAgent, isReachable } from './control.ts'
 import { WINDOWS_CHECKOUT, WINDOWS_PYTHON } from './prepare.ts'
 import {
   bootWine,
-  DRIVE_DIRECTORY,
   patchNodeForWine,
   runInWine,
   shutDownWine,
   startInWine,
   toWindowsPath,
+  WINE_DRIVE_DIRECTORY,
   type WindowsProcess,
 } from './wine.ts'
 
-const WORK = join(DRIVE_DIRECTORY, 'my work')
+const WORK = join(WINE_DRIVE_DIRECTORY, 'my work')
 const PREFIX = join(WORK, 'npm')
 const PACKAGE = join(PREFIX, 'node_modules/askee')
 /** A WASI program that copies up to 1,000 bytes from standard input to standard output. */

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { pipeline } from 'node:stream'
 import { type ControlClient, controlAddress, createControlClient } from '@askee/client'
 import { waitForCondition } from '../e2e/mesh.ts'
-import { DRIVE_DIRECTORY, startInWine, toWindowsPath, WINDOWS_NODE } from './wine.ts'
+import { startInWine, toWindowsPath, WINDOWS_NODE, WINE_DRIVE_DIRECTORY } from './wine.ts'
 
 const FORWARD = `const net = require('net')
 net.createServer((outer) => {
@@ -19,7 +19,7 @@ export async function connectToWindowsAgent(data: string): Promise<ControlClient
   const forwarder = startInWine([WINDOWS_NODE, '-e', FORWARD, pipe])
   await waitForCondition('the forwarder', async () => forwarder.output().stdout.endsWith('\n'))
   const port = Number(forwarder.output().stdout)
-  const socket = join(mkdtempSync(join(DRIVE_DIRECTORY, 'streams/control-')), 'socket')
+  const socket = join(mkdtempSync(join(WINE_DRIVE_DIRECTORY, 'streams/control-')), 'socket')
   const server = createServer((outer) => pipeline(outer, connect(port, '127.0.0.1'), outer, () => undefined))
   await once(server.listen(socket).unref(), 'listening')
   return createControlClient(socket)

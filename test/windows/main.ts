@@ -10,7 +10,7 @@ import { spawnSync } from 'node:child_process'
 import { mkdirSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { cachePackageMetadata, prepareCheckout, prepareInstaller, preparePython } from './prepare.ts'
-import { DRIVE_DIRECTORY } from './wine.ts'
+import { WINE_DRIVE_DIRECTORY } from './wine.ts'
 
 const TOOLS = ['wine', 'makensis', 'x86_64-w64-mingw32-gcc', 'xvfb-run', 'openbox', 'import', 'ip']
 const PACKAGES = 'wine wine64 fonts-wine nsis gcc-mingw-w64-x86-64 xvfb xauth openbox imagemagick iproute2'
@@ -22,7 +22,7 @@ if (!parts.every((name) => ['app', 'command', 'packages'].includes(name)))
 const missing = TOOLS.filter((name) => spawnSync('which', [name]).status !== 0)
 if (missing.length > 0) fail(`${missing.join(', ')} missing. On Debian: apt install ${PACKAGES}`)
 
-mkdirSync(DRIVE_DIRECTORY, { recursive: true, mode: 0o700 })
+mkdirSync(WINE_DRIVE_DIRECTORY, { recursive: true, mode: 0o700 })
 prepareCheckout()
 if (parts.includes('app')) prepareInstaller()
 if (parts.includes('command')) {
@@ -47,7 +47,7 @@ const init = ['sh', '-c', '"$@"; exit', 'init']
 const session = ['sh', '-c', 'ip link set lo up; openbox 2>/dev/null & "$@"', 'session']
 const { status } = spawnSync('unshare', [...namespaces, ...init, ...screen, ...session, ...tests], {
   stdio: 'inherit',
-  env: { ...process.env, ASKEE_WINE_DIR: DRIVE_DIRECTORY, ASKEE_WINE_TESTS: JSON.stringify(files) },
+  env: { ...process.env, ASKEE_WINE_DIR: WINE_DRIVE_DIRECTORY, ASKEE_WINE_TESTS: JSON.stringify(files) },
 })
 process.exit(status ?? 1)
 

@@ -5,12 +5,12 @@ import { afterAll, expect, it } from 'vitest'
 import { WINDOWS_CHECKOUT } from './prepare.ts'
 import {
   bootWine,
-  DRIVE_DIRECTORY,
   runInWine,
   shutDownWine,
   startInWine,
   toWindowsPath,
   WINDOWS_NODE,
+  WINE_DRIVE_DIRECTORY,
   type WindowsProcess,
 } from './wine.ts'
 import { WINE_GAPS } from './wine-gaps.ts'
@@ -25,7 +25,7 @@ interface Report {
   }[]
 }
 
-const REPORT = join(DRIVE_DIRECTORY, 'packages.json')
+const REPORT = join(WINE_DRIVE_DIRECTORY, 'packages.json')
 const LOG = fileURLToPath(new URL('../../dist/windows-packages.log', import.meta.url))
 const PROGRESS_PERIOD_MS = 20_000
 const named: readonly string[] = JSON.parse(process.env.ASKEE_WINE_TESTS ?? '[]')

@@ -17,17 +17,17 @@ import { fileURLToPath } from 'node:url'
 import { npm } from '../../scripts/npm.ts'
 import { PLATFORM_DEPENDENCIES } from '../../scripts/third-party.ts'
 import { obtainTestElectron } from '../desktop/electron.ts'
-import { DRIVE_DIRECTORY, NODE_FOLDER, patchNodeForWine } from './wine.ts'
+import { NODE_FOLDER, patchNodeForWine, WINE_DRIVE_DIRECTORY } from './wine.ts'
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url))
 /** A copy of the checkout, with the dependencies for Windows. */
-export const WINDOWS_CHECKOUT = join(DRIVE_DIRECTORY, 'my askee')
-export const INSTALLER_PATH = join(DRIVE_DIRECTORY, 'setup.exe')
-export const WINDOWS_PYTHON = join(DRIVE_DIRECTORY, 'python/python.exe')
+export const WINDOWS_CHECKOUT = join(WINE_DRIVE_DIRECTORY, 'my askee')
+export const INSTALLER_PATH = join(WINE_DRIVE_DIRECTORY, 'setup.exe')
+export const WINDOWS_PYTHON = join(WINE_DRIVE_DIRECTORY, 'python/python.exe')
 
 /** Fills npm's cache with the metadata of the packed command's dependencies, so that it can be installed offline. */
 export function cachePackageMetadata(): void {
-  const folder = mkdtempSync(join(DRIVE_DIRECTORY, 'metadata-'))
+  const folder = mkdtempSync(join(WINE_DRIVE_DIRECTORY, 'metadata-'))
   writeFileSync(join(folder, 'package.json'), JSON.stringify({ optionalDependencies: PLATFORM_DEPENDENCIES }))
   npm(
     folder,

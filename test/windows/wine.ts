@@ -17,11 +17,11 @@ import { tmpdir } from 'node:os'
 import { join, relative } from 'node:path'
 
 /** The directory behind drive W:, kept between runs. Tests avoid Z:, where programs would find Linux's /proc and /dev. */
-export const DRIVE_DIRECTORY =
+export const WINE_DRIVE_DIRECTORY =
   process.env.ASKEE_WINE_DIR ?? join(tmpdir(), `askee-wine-${process.getuid?.()}`)
 /** The folder with Node and npm for Windows. It is on Wine's PATH. */
-export const NODE_FOLDER = join(DRIVE_DIRECTORY, 'nodejs')
-const PREFIX = join(DRIVE_DIRECTORY, 'prefix')
+export const NODE_FOLDER = join(WINE_DRIVE_DIRECTORY, 'nodejs')
+const PREFIX = join(WINE_DRIVE_DIRECTORY, 'prefix')
 /** The Windows user name. It has a space and a non-ASCII letter, as many real ones do. */
 const USER = 'Zoë Test'
 export const WINDOWS_NODE = toWindowsPath(join(NODE_FOLDER, 'node.exe'))
@@ -61,18 +61,21 @@ export interface WindowsProcess {
   readonly exited: Promise<ProcessOutput>
 }
 
-/** The Windows path of a file below {@link DRIVE_DIRECTORY}. */
+/** The Windows path of a file below {@link WINE_DRIVE_DIRECTORY}. */
 export function toWindowsPath(path: string): string {
   const onC = relative(join(PREFIX, 'drive_c'), path)
-  return (onC.startsWith('..') ? `W:/${relative(DRIVE_DIRECTORY, path)}` : `C:/${onC}`).replaceAll('/', '\\')
+  return (onC.startsWith('..') ? `W:/${relative(WINE_DRIVE_DIRECTORY, path)}` : `C:/${onC}`).replaceAll(
+    '/',
+    '\\',
+  )
 }
 
 /** Starts a Windows program. Its standard streams are files, because Node under Wine cannot use Unix pipes. */
 export function startInWine(
   command: readonly string[],
-  { cwd = DRIVE_DIRECTORY, env }: RunOptions = {},
+  { cwd = WINE_DRIVE_DIRECTORY, env }: RunOptions = {},
 ): WindowsProcess {
-  const folder = mkdtempSync(join(DRIVE_DIRECTORY, 'streams/run-'))
+  const folder = mkdtempSync(join(WINE_DRIVE_DIRECTORY, 'streams/run-'))
   const [stdin = '', stdout = '', stderr = ''] = ['in', 'out', 'err'].map((name) => join(folder, name))
   writeFileSync(stdin, '')
   const stdio = [openSync(stdin, 'r'), openSync(stdout, 'a'), openSync(stderr, 'a')]
@@ -95,8 +98,8 @@ export async function runInWine(command: readonly string[], options?: RunOptions
 
 /** Starts Wine's server, and sets up Windows on the first run. */
 export async function bootWine(): Promise<void> {
-  rmSync(join(DRIVE_DIRECTORY, 'streams'), { recursive: true, force: true })
-  for (const folder of [PREFIX, join(DRIVE_DIRECTORY, 'streams')]) mkdirSync(folder, { recursive: true })
+  rmSync(join(WINE_DRIVE_DIRECTORY, 'streams'), { recursive: true, force: true })
+  for (const folder of [PREFIX, join(WINE_DRIVE_DIRECTORY, 'streams')]) mkdirSync(folder, { recursive: true })
   execFileSync('wineserver', ['--persistent'], { env: environment(), stdio: 'ignore' })
   await runInWine(['wineboot'])
   const library = join(PREFIX, 'drive_c/windows/system32/bcryptprimitives.dll')

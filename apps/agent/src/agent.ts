@@ -5,7 +5,7 @@ import { errorCode, fileError, startAll } from '@askee/core'
 import {
   type AgentPaths,
   agentPaths,
-  assertCanReopen,
+  assertSecretFileReadable,
   type Closable,
   openStateFile,
 } from '@askee/data-directory'
@@ -21,8 +21,8 @@ import {
 } from '@askee/recovery/node'
 import { createProofExchange, createReportExchange } from '@askee/trust'
 import { openAuditService } from './features/audit/service.ts'
-import { openMarkers } from './features/behavior/markers.ts'
-import { isolateByTier } from './features/behavior/tiers.ts'
+import { openBehavioralMarkers } from './features/behavior/markers.ts'
+import { applyIsolationTiers } from './features/behavior/tiers.ts'
 import { createExecutors } from './features/compute/executors.ts'
 import { type AgentDecorators, createComputeService } from './features/compute/service.ts'
 import { openDomainPoller } from './features/domains/service.ts'
@@ -32,7 +32,7 @@ import { openInvitations } from './features/invitations/service.ts'
 import { JobService } from './features/jobs/service.ts'
 import { openKeys } from './features/keys/open.ts'
 import { openKeyUsageMonitor } from './features/keys/usage-monitor.ts'
-import { createBlockAccess } from './features/network/block-access.ts'
+import { createBlockServingPolicy } from './features/network/block-access.ts'
 import { createKnownPeers } from './features/network/known-peers.ts'
 import { createAgentMesh } from './features/network/mesh.ts'
 import { openThroughputLog } from './features/progress/throughput.ts'
@@ -186,7 +186,7 @@ async function compose(
   const trust = openTrustStore(context)
   const routes = createTrustRouting(trust)
   const proofChecks = { book: trust, kinds: PROOF_VERIFIERS }
-  const blockAccess = createBlockAccess()
+  const blockAccess = createBlockServingPolicy()
   const mesh = createAgentMesh(context, stores, { proofs: proofChecks, routes, blockAccess })
   leaderLease.reachBy(mesh)
   trust.onStopped(() => mesh.reroute())
@@ -198,14 +198,14 @@ async function compose(
   const reports = createReportExchange({ ...context, identity: secrets.node, book: trust, mesh, proofs })
   const personality = await openPersonality(context, stores, mesh)
   const knownPeers = createKnownPeers(consents)
-  const markers = openMarkers(context, { isKnown: knownPeers.isKnown, manner: personality.traits })
+  const markers = openBehavioralMarkers(context, { isKnown: knownPeers.isKnown, manner: personality.traits })
   markers?.onAlarm((peer) => trust.suspect(peer))
   const { nodeKeys, ownerRoot } = await openKeys(context, stores, { mesh, knownPeers, markers })
 
   // The requester and the worker.
   const executors = createExecutors(context, decorators)
   const { executor, freezer } = executors
-  const gate = isolateByTier(watch.gate(consents), markers, () => executor.describe().tier)
+  const gate = applyIsolationTiers(watch.gate(consents), markers, () => executor.describe().tier)
   const compute = createComputeService(
     context,
     stores,
@@ -283,7 +283,7 @@ async function compose(
         () => governorService.rulesService.signals().input,
       ),
       releases,
-      assertStartsAgain: () => assertCanReopen(init.deviceKey),
+      assertStartsAgain: () => assertSecretFileReadable(init.deviceKey),
       revoke: (which, reason) => consentService.revoke(which, reason),
       assertMayGrant: () => watch.standing.assertGood(),
       backUp: (passphrase) => backUpSecrets(secrets.keyStore, secrets.sealing.key, passphrase),

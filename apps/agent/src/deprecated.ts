@@ -19,3 +19,9 @@ export type { RestoredNode as RestoredAll } from '../../../packages/recovery/src
 export { restoreNode as restoreAll } from '../../../packages/recovery/src/node/restore.ts'
 /** @deprecated Use {@link RestoreNodeInit}. */
 export type { RestoreNodeInit as RestoreAllInit } from '../../../packages/recovery/src/node/restore.ts'
+/** @deprecated Use {@link acceptRestoredData}. */
+export { acceptRestoredData as acceptRestored } from '../../../packages/recovery/src/node/accept-restored.ts'
+/** @deprecated Use {@link restoreKeyBackup}. */
+export { restoreKeyBackup as restoreBackup } from '../../../packages/recovery/src/node/key-backup.ts'
+/** @deprecated Use {@link runAsStandby}. */
+export { runAsStandby as standBy } from '../../../packages/recovery/src/node/standby.ts'

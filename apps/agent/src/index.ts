@@ -14,15 +14,15 @@ export { applyProxyToFetch, hasPublicAddress, isPrivateHost } from '@askee/netwo
 export {
   type AcceptedState,
   type AcceptRestoredInit,
-  acceptRestored,
+  acceptRestoredData,
   type DatabaseFinding,
   type RestoredNode,
   type RestoreInit,
   type RestoreNodeInit,
-  restoreBackup,
+  restoreKeyBackup,
   restoreNode,
+  runAsStandby,
   type StandByInit,
-  standBy,
   waitingForLeaseError,
 } from '@askee/recovery/node'
 export { type Agent, type AgentDecorators, checkDataCompatibility, startAgent } from './agent.ts'

@@ -18,14 +18,14 @@ import { joinCommand } from './commands/join.ts'
 import { keysCommand } from './commands/keys/index.ts'
 import { leaveCommand } from './commands/leave.ts'
 import { monitorCommand } from './commands/monitor/index.ts'
-import { newCommand } from './commands/new.ts'
-import { finishCommand, pauseCommand, resumeCommand } from './commands/pause.ts'
+import { newTaskCommand } from './commands/new.ts'
+import { finishTasksCommand, pauseCommand, resumeCommand } from './commands/pause.ts'
 import { personalityCommand } from './commands/personality/index.ts'
 import { profileCommand } from './commands/profile.ts'
 import { recoveryCommand } from './commands/recovery/index.ts'
 import { resultsCommand } from './commands/results.ts'
 import { rulesCommand } from './commands/rules.ts'
-import { runCommand } from './commands/run/index.ts'
+import { runProgramCommand } from './commands/run/index.ts'
 import { runtimeCommand } from './commands/runtime.ts'
 import { simulateCommand } from './commands/simulate.ts'
 import { statusCommand } from './commands/status.ts'
@@ -56,7 +56,7 @@ export function createProgram(): Command {
       whyCommand(),
       pauseCommand(),
       resumeCommand(),
-      finishCommand(),
+      finishTasksCommand(),
       rulesCommand(),
       consentCommand(),
       profileCommand(),
@@ -65,9 +65,9 @@ export function createProgram(): Command {
     'For researchers, who send work:': [
       inviteCommand(),
       announceCommand(),
-      newCommand(),
+      newTaskCommand(),
       ...compilerCommands(),
-      runCommand(),
+      runProgramCommand(),
       runtimeCommand(),
       submitCommand(),
       campaignsCommand(),

@@ -1,21 +1,21 @@
-import { caseCount } from '@askee/core/testing'
+import { quickOrThorough } from '@askee/core/testing'
 import { describe, expect, it } from 'vitest'
 import { simulateImpostors } from '../../../packages/scenarios/src/impostor/scenario.ts'
-import { formatImpostors } from '../src/simulate/impostor-report.ts'
+import { formatImpostorReport } from '../src/simulate/impostor-report.ts'
 
 describe('the impostor scenario', () => {
   it('BEH-4 BEH-5 detects every kind of impostor without false alarms for genuine partners', async () => {
     const report = await simulateImpostors({
       seed: 3,
-      trials: caseCount(8, 20),
-      messages: caseCount(5000, 30_000),
+      trials: quickOrThorough(8, 20),
+      messages: quickOrThorough(5000, 30_000),
     })
     expect(report).toMatchObject({ passed: true, falseAlarms: 0 })
     const median = Object.fromEntries(report.attackers.map((one) => [one.kind, one.medianMessages]))
     expect(median).toMatchObject({ replay: 1, naive: 6, mimic: 6, 'stolen-key': 6 })
     expect(median['changed-workload']).toBeLessThan(1000)
     expect(report.attackers.every(({ trials, detected }) => detected > 0.95 * trials)).toBe(true)
-    expect(formatImpostors(report)).toMatch(/^has the identity key +(8|20) of \1 +6$/m)
+    expect(formatImpostorReport(report)).toMatch(/^has the identity key +(8|20) of \1 +6$/m)
   })
 
   it('BEH-5 gives the same report for the same seed', async () => {

@@ -9,9 +9,9 @@ import { runInV8 } from '@askee/wasm/testing'
 import { describe, expect, it } from 'vitest'
 import { findWasiRustc } from '../../../packages/wasi/test/programs/compile.ts'
 import {
-  commandInDirectory,
+  adaptBuildCommand,
   formatNextSteps,
-  newCommand,
+  newTaskCommand,
   TEMPLATE_BUILD_COMMANDS,
 } from '../src/commands/new.ts'
 
@@ -24,9 +24,9 @@ describe('askee new', () => {
     async ([language, build], { skip }) => {
       const folder = mkdtempSync(join(tmpdir(), 'askee-new-'))
       try {
-        await newCommand().parseAsync([language, join(folder, 'my task')], { from: 'user' })
+        await newTaskCommand().parseAsync([language, join(folder, 'my task')], { from: 'user' })
         const { rustc, target } = findWasiRustc() ?? { rustc: 'rustc', target: 'wasm32-wasip1' }
-        const command = commandInDirectory('my task', build)
+        const command = adaptBuildCommand('my task', build)
           // compiler.heavy.test.ts covers askee cc, whose first use takes minutes.
           .replace('askee cc', 'clang --target=wasm32-wasi')
           .replace('askee c++', 'clang++ --target=wasm32-wasi -fno-exceptions')
@@ -58,7 +58,7 @@ describe('askee new', () => {
   })
 
   it('CLI-1 refuses a folder that is not empty', async () => {
-    const create = newCommand().parseAsync(['c', fileURLToPath(new URL('.', import.meta.url))], {
+    const create = newTaskCommand().parseAsync(['c', fileURLToPath(new URL('.', import.meta.url))], {
       from: 'user',
     })
     await expect(create).rejects.toMatchObject({ code: 'cli/usage' })

@@ -4,7 +4,7 @@ import {
   quantiles,
   type RevocationRound,
 } from '../../../packages/scenarios/src/revoke/report.ts'
-import { formatRevocations } from '../src/simulate/revocation-report.ts'
+import { formatRevocationReport } from '../src/simulate/revocation-report.ts'
 
 const ROUND: RevocationRound = {
   worker: 'w',
@@ -53,7 +53,7 @@ describe('the verdict of the revocation scenario', () => {
   it('CON-5 lists exactly the conditions that were not met', () => {
     const setting = { nodes: 3, executor: 'native', load: 35, wallSeconds: 1 }
     const rounds = [{ ...ROUND, killMs: 208, traces: 1 }]
-    const text = formatRevocations(judgeRevocations(setting, rounds, { lostLeases: {}, accused: 0 }))
+    const text = formatRevocationReport(judgeRevocations(setting, rounds, { lostLeases: {}, accused: 0 }))
     expect(text.split('NOT held:\n')[1]?.split('\n')).toEqual([
       'Files of a revoked consent were left.',
       expect.stringMatching(/^Killing the work took 208 ms; the limit is 100 ms\./),
@@ -67,6 +67,6 @@ describe('the verdict of the revocation scenario', () => {
       lostLeases: { 'consent/revoked': 2 },
       accused: 0,
     })
-    expect(formatRevocations(report)).toContain('2 consent/revoked')
+    expect(formatRevocationReport(report)).toContain('2 consent/revoked')
   })
 })

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { dirname, join, relative } from 'node:path'
 import type { Command } from 'commander'
 import { onTestFinished, vi } from 'vitest'
-import { runCommand } from '../src/commands/run/index.ts'
+import { runProgramCommand } from '../src/commands/run/index.ts'
 import { printNote } from '../src/terminal/output.ts'
 import { MockAgent } from './mock-agent.ts'
 
@@ -44,7 +44,7 @@ export async function createResearcherFixture(files: Readonly<Record<string, str
     return { code, notes: vi.mocked(printNote).mock.calls.join('\n') }
   }
   const run = (inputs: readonly string[], ...words: string[]) =>
-    call(runCommand(), '--each', ...inputs.map(at), '--output-dir', at('out'), ...words)
+    call(runProgramCommand(), '--each', ...inputs.map(at), '--output-dir', at('out'), ...words)
   /** The visible files of the output folder, with their content. */
   const results = (): Record<string, string> =>
     Object.fromEntries(

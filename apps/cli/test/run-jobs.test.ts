@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs'
 import { digestOf, utf8 } from '@askee/core'
 import { encodeProgramInput } from '@askee/wasi'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import { runCommand } from '../src/commands/run/index.ts'
+import { runProgramCommand } from '../src/commands/run/index.ts'
 import { printData } from '../src/terminal/output.ts'
 import { programOutput } from './mock-agent.ts'
 import { createResearcherFixture, PRINT_ARGS_PROGRAM } from './run-command.ts'
@@ -21,7 +21,7 @@ async function inFolder(files: Record<string, string> = {}) {
   const before = process.cwd()
   process.chdir(one.at('.'))
   onTestFinished(() => process.chdir(before))
-  const run = (line: string) => one.call(runCommand(), ...line.split(' '))
+  const run = (line: string) => one.call(runProgramCommand(), ...line.split(' '))
   const commands = async (line: string): Promise<string[]> => {
     vi.mocked(printData).mockClear()
     await run(`--dry-run ${line}`)

@@ -6,14 +6,14 @@ import { formatReport } from '../src/simulate/report.ts'
 import {
   buildSimulationReport,
   isSimulationCorrect,
-  type TaskWithReference,
+  type TaskWithExpectedResult,
   type WorkloadRun,
 } from '../src/simulate/verdict.ts'
 
 const right = { output: new Uint8Array([1]), trap: null, fuel: 5n as Fuel }
 const wrong = { ...right, output: new Uint8Array([2]) }
 
-const task = (result: TaskWithReference['result'], accepted = true): TaskWithReference => ({
+const task = (result: TaskWithExpectedResult['result'], accepted = true): TaskWithExpectedResult => ({
   accepted,
   result,
   reference: right,

@@ -5,7 +5,7 @@ import type { HistoryEntryView } from '@askee/client'
  * @param entries the consent history, oldest first
  * @returns one count for each day, oldest first
  */
-export function campaignsByDay(
+export function countCampaignsByDay(
   entries: readonly Pick<HistoryEntryView, 'act' | 'at' | 'content'>[],
   now: number,
   days: number,

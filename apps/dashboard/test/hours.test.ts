@@ -1,8 +1,8 @@
-import { DAY_MINUTES, HOUR_MINUTES, WEEK_MINUTES } from '@askee/governor/rules'
+import { MINUTES_PER_DAY, MINUTES_PER_HOUR, MINUTES_PER_WEEK } from '@askee/governor/rules'
 import { expect, it } from 'vitest'
 import { hourCoverage, setHoursInRectangle } from '../src/components/hours.ts'
 
-const ALL = [{ from: 0, to: WEEK_MINUTES }]
+const ALL = [{ from: 0, to: MINUTES_PER_WEEK }]
 
 it('GOV-3 selects the rectangle of hours between two cells, whichever corner the drag starts from', () => {
   const corners = [
@@ -11,21 +11,21 @@ it('GOV-3 selects the rectangle of hours between two cells, whichever corner the
   ] as const
   const without = setHoursInRectangle(ALL, corners, false)
   expect(without).toEqual([
-    { from: 0, to: 8 * HOUR_MINUTES },
-    { from: 18 * HOUR_MINUTES, to: DAY_MINUTES + 8 * HOUR_MINUTES },
-    { from: DAY_MINUTES + 18 * HOUR_MINUTES, to: WEEK_MINUTES },
+    { from: 0, to: 8 * MINUTES_PER_HOUR },
+    { from: 18 * MINUTES_PER_HOUR, to: MINUTES_PER_DAY + 8 * MINUTES_PER_HOUR },
+    { from: MINUTES_PER_DAY + 18 * MINUTES_PER_HOUR, to: MINUTES_PER_WEEK },
   ])
   expect(setHoursInRectangle(without, corners, true)).toEqual(ALL)
 })
 
 it('GOV-3 selecting an hour that the schedule allows only in part allows or forbids the whole hour', () => {
   const cell = { day: 0, hour: 22 }
-  const cut = [{ from: 22 * HOUR_MINUTES + 30, to: 23 * HOUR_MINUTES + 15 }]
+  const cut = [{ from: 22 * MINUTES_PER_HOUR + 30, to: 23 * MINUTES_PER_HOUR + 15 }]
   expect([21, 22, 23].map((hour) => hourCoverage(cut, { day: 0, hour }))).toEqual(['none', 'some', 'some'])
   expect(setHoursInRectangle(cut, [cell, cell], true)).toEqual([
-    { from: 22 * HOUR_MINUTES, to: 23 * HOUR_MINUTES + 15 },
+    { from: 22 * MINUTES_PER_HOUR, to: 23 * MINUTES_PER_HOUR + 15 },
   ])
   expect(setHoursInRectangle(cut, [cell, cell], false)).toEqual([
-    { from: 23 * HOUR_MINUTES, to: 23 * HOUR_MINUTES + 15 },
+    { from: 23 * MINUTES_PER_HOUR, to: 23 * MINUTES_PER_HOUR + 15 },
   ])
 })

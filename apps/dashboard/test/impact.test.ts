@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest'
-import { campaignsByDay } from '../src/impact.ts'
+import { countCampaignsByDay } from '../src/impact.ts'
 
 const day = (date: number): number => new Date(2030, 2, date, 12).getTime()
 const used = (campaign: string, date: number) => ({ act: 'used', at: day(date), content: { campaign } })
 
-describe('campaignsByDay', () => {
+describe('countCampaignsByDay', () => {
   it('DSH-1 counts a campaign once, on the day of its first task', () => {
     const granted = { act: 'granted', at: day(9), content: {} }
     const entries = [
@@ -16,6 +16,6 @@ describe('campaignsByDay', () => {
       used('a', 11),
       used('b', 11),
     ]
-    expect(campaignsByDay(entries, day(11), 3).map(({ campaigns }) => campaigns)).toEqual([1, 0, 1])
+    expect(countCampaignsByDay(entries, day(11), 3).map(({ campaigns }) => campaigns)).toEqual([1, 0, 1])
   })
 })

@@ -7,12 +7,12 @@ import { join } from 'node:path'
 import { createControlClient } from '@askee/client'
 import { errorText, systemTimers } from '@askee/core'
 import { startAgentProcess } from './agent/process.ts'
-import { resolveAgentProgram } from './agent/program.ts'
+import { resolveAgentLaunchSettings } from './agent/program.ts'
 import { findLinkArgument } from './deep-link.ts'
 
 const POLL_INTERVAL_MS = 200
 const [, script = '', ...args] = process.argv
-const program = resolveAgentProgram(join(script, '../..'), args)
+const program = resolveAgentLaunchSettings(join(script, '../..'), args)
 const client = createControlClient(join(program.dataDirectory, 'control.sock'))
 
 void (args.includes('--stop-agent') ? stopAgent() : openInBrowser()).catch((error: unknown) => {

@@ -10,7 +10,7 @@ export interface LoginItem {
 }
 
 /** The option that starts the app without its window. */
-export const HIDDEN_OPTION = '--hidden'
+export const START_HIDDEN_OPTION = '--hidden'
 
 /** Creates the setting that runs `command`, this app's command line, at login. */
 export function createLoginItem(
@@ -20,7 +20,7 @@ export function createLoginItem(
 ): LoginItem {
   if (platform !== 'linux') {
     // Windows finds the entry by its arguments. macOS ignores them, and reports `wasOpenedAtLogin` instead.
-    const args = [HIDDEN_OPTION]
+    const args = [START_HIDDEN_OPTION]
     return {
       isSet: () => app.getLoginItemSettings({ args }).openAtLogin,
       set: (isWanted) => app.setLoginItemSettings({ openAtLogin: isWanted, args }),
@@ -37,7 +37,7 @@ export function createLoginItem(
       }
       mkdirSync(folder, { recursive: true })
       // Start hidden: the window opens only when the user asks for it.
-      writeFileSync(file, formatDesktopEntry([...command, HIDDEN_OPTION]))
+      writeFileSync(file, formatDesktopEntry([...command, START_HIDDEN_OPTION]))
     },
   }
 }

@@ -1,8 +1,8 @@
 import { join } from 'node:path'
-import { resolveAgentProgram } from './agent/program.ts'
+import { resolveAgentLaunchSettings } from './agent/program.ts'
 import type { Electron } from './electron.ts'
 import { APP_ID } from './identity.ts'
-import { runShell } from './shell.ts'
+import { runDesktopApp } from './shell.ts'
 
 /** Loads the `electron` module, which exists only inside Electron. Other files import only its types. */
 declare const require: (name: 'electron') => Electron
@@ -11,12 +11,12 @@ declare const __dirname: string
 const electron = require('electron')
 const { isPackaged } = electron.app
 const args = process.argv.slice(isPackaged ? 1 : 2)
-const program = resolveAgentProgram(process.resourcesPath, args)
+const program = resolveAgentLaunchSettings(process.resourcesPath, args)
 // The default, `Askee`, would be the agent's data directory `askee`, because macOS ignores case.
 if (process.platform === 'darwin')
   electron.app.setPath('userData', join(electron.app.getPath('appData'), APP_ID))
 
-void runShell(electron, {
+void runDesktopApp(electron, {
   program,
   socket: join(program.dataDirectory, 'control.sock'),
   pictures: join(__dirname, 'pictures'),

@@ -3,12 +3,12 @@ import { createControlClient } from '@askee/client'
 import { errorText, systemTimers } from '@askee/core'
 import type { MenuItemConstructorOptions } from 'electron'
 import { monitorAgent } from './agent/monitor.ts'
-import type { AgentProgram } from './agent/process.ts'
+import type { AgentLaunchSettings } from './agent/process.ts'
 import type { AgentStatus } from './agent/status.ts'
 import { findLinkArgument, isInvitationLink } from './deep-link.ts'
 import type { Electron } from './electron.ts'
 import { APP_ID } from './identity.ts'
-import { createLoginItem, HIDDEN_OPTION } from './login-item.ts'
+import { createLoginItem, START_HIDDEN_OPTION } from './login-item.ts'
 import { loadMessages } from './tray/language.ts'
 import { buildTrayModel, listRenewalRequests, type TrayAction, type TrayItem } from './tray/model.ts'
 import { describeStatus } from './tray/status-text.ts'
@@ -21,8 +21,8 @@ const RENEWAL_PERIOD_MS = 60_000
 /** The option that ends a running app, which the Windows installer uses. The agent keeps running. */
 const QUIT = '--quit'
 
-export interface ShellInit {
-  readonly program: AgentProgram
+export interface DesktopAppInit {
+  readonly program: AgentLaunchSettings
   /** Control socket of the agent. */
   readonly socket: string
   /** Folder of the tray icons. */
@@ -34,7 +34,7 @@ export interface ShellInit {
 }
 
 /** Runs the app: the tray icon, its menu and the window. A second instance passes its link to the first. */
-export async function runShell(electron: Electron, init: ShellInit): Promise<void> {
+export async function runDesktopApp(electron: Electron, init: DesktopAppInit): Promise<void> {
   const { app, Tray, Menu, Notification, nativeImage } = electron
   if (!app.requestSingleInstanceLock() || init.args.includes(QUIT)) {
     app.quit()
@@ -48,7 +48,7 @@ export async function runShell(electron: Electron, init: ShellInit): Promise<voi
   const window = createAgentWindow(electron, client, () => messages)
   let link = findLinkArgument(init.args)
   /** Whether to show the window once the agent is ready, as after a manual start or a link. */
-  let shouldShow = link !== null || !init.args.includes(HIDDEN_OPTION)
+  let shouldShow = link !== null || !init.args.includes(START_HIDDEN_OPTION)
 
   const show = (): void => {
     const screen = link === null ? 'now' : `join/${encodeURIComponent(link)}`
@@ -70,7 +70,7 @@ export async function runShell(electron: Electron, init: ShellInit): Promise<voi
   })
   app.on('second-instance', (_event, argv) => {
     if (argv.includes(QUIT)) void perform({ type: 'quit' })
-    else if (!argv.includes(HIDDEN_OPTION)) openApp(findLinkArgument(argv))
+    else if (!argv.includes(START_HIDDEN_OPTION)) openApp(findLinkArgument(argv))
   })
   app.on('activate', () => openApp(null))
   // The icon stays when the window is closed.

@@ -20,8 +20,8 @@ import {
   createExporter,
   createRetention,
   listRemovals,
-  openCheckpoint,
   signCheckpoint,
+  verifyAuditCheckpoint,
   verifyExport,
   verifyLog,
 } from '../src/index.ts'
@@ -68,7 +68,9 @@ for (let i = 0; i < ENTRIES; i += 500) {
   )
 }
 const sign = () =>
-  openCheckpoint(signCheckpoint(identity, { log: '', size: log.size(), root: log.root(), extensions: [] }))
+  verifyAuditCheckpoint(
+    signCheckpoint(identity, { log: '', size: log.size(), root: log.root(), extensions: [] }),
+  )
 const checkpointing = { sign, covering: sign, cosign: async () => 0 } as unknown as Checkpointing
 const gdpr = COMPLIANCE_PROFILES.get('gdpr') as ComplianceProfile
 const retention = createRetention({ ...parts, log, vault }, { subjectKey })

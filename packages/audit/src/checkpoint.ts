@@ -88,7 +88,7 @@ export function cosign(witness: NoteSigner, text: string, now: Timestamp): strin
  * unknown names or types are ignored, as the format requires.
  * @throws AskeeError `audit/checkpoint`, `audit/signature`
  */
-export function openCheckpoint(note: string): SignedCheckpoint {
+export function verifyAuditCheckpoint(note: string): SignedCheckpoint {
   if (note.length > MAX_NOTE_CHARACTERS) throw malformed(`at most ${MAX_NOTE_CHARACTERS} characters`)
   const end = note.indexOf('\n\n')
   if (end < 0 || !note.endsWith('\n')) throw malformed('a text, an empty line and signatures')

@@ -20,7 +20,7 @@ export { createLogHealth as createStanding } from './own/log-health.ts'
 /** @deprecated Use {@link LogStartRecord}. */
 export type { LogStartRecord as Beginning } from './own/log-start-record.ts'
 /** @deprecated Use {@link openLogStartRecord}. */
-export { openLogStartRecord as openBeginning } from './own/log-start-record.ts'
+export { verifyLogStartRecord as openBeginning } from './own/log-start-record.ts'
 /** @deprecated Use {@link LogStartStore}. */
 export type { LogStartStore as Beginnings } from './own/log-start-store.ts'
 /** @deprecated Use {@link LogStartStoreComponents}. */
@@ -46,10 +46,16 @@ export type { RollbackDetector as Inquiry } from './witness/rollback-detector.ts
 /** @deprecated Use {@link RollbackDetectorComponents}. */
 export type { RollbackDetectorComponents as InquiryComponents } from './witness/rollback-detector.ts'
 /** @deprecated Use {@link WitnessedNotes}. */
-export type { WitnessedNotes as KeptNotes } from './witness/rollback-detector.ts'
+export type { WitnessStoredCheckpoints as KeptNotes } from './witness/rollback-detector.ts'
 /** @deprecated Use {@link WitnessResponses}. */
 export type { WitnessResponses as Answers } from './witness/rollback-detector.ts'
 /** @deprecated Use {@link createRollbackDetector}. */
 export { createRollbackDetector as createInquiry } from './witness/rollback-detector.ts'
 /** @deprecated Use {@link DecryptedLogEntry}. */
 export type { DecryptedLogEntry as ReadEntry } from './log.ts'
+/** @deprecated Use {@link verifyAuditCheckpoint}. */
+export { verifyAuditCheckpoint as openCheckpoint } from './checkpoint.ts'
+/** @deprecated Use {@link verifyForkEvidence}. */
+export { verifyForkEvidence as openEvidence } from './witness/evidence.ts'
+/** @deprecated Use {@link countHeldSubjects}. */
+export { countHeldSubjects as countHolds } from './compliance/holds.ts'

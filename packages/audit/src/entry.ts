@@ -61,7 +61,7 @@ export interface LogEntry {
 }
 
 /** @throws AskeeError `audit/event` if the event is invalid or too large */
-export function checkEvent(event: AuditEvent): void {
+export function assertValidAuditEvent(event: AuditEvent): void {
   try {
     parse(event, eventSchema)
   } catch (cause) {

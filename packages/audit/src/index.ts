@@ -7,16 +7,16 @@ export {
   type Cosignature,
   cosign,
   type NoteSigner,
-  openCheckpoint,
   type SignedCheckpoint,
   signCheckpoint,
+  verifyAuditCheckpoint,
 } from './checkpoint.ts'
 export {
   type ComplianceCheckComponents,
   type ComplianceFinding,
   checkCompliance,
 } from './compliance/check.ts'
-export { countHolds } from './compliance/holds.ts'
+export { countHeldSubjects } from './compliance/holds.ts'
 export {
   type ComplianceProfile,
   parseProfile,
@@ -62,7 +62,7 @@ export {
   type LogHealth,
   type LogHealthComponents,
 } from './own/log-health.ts'
-export { type FormerLog, type LogStartRecord, openLogStartRecord } from './own/log-start-record.ts'
+export { type FormerLog, type LogStartRecord, verifyLogStartRecord } from './own/log-start-record.ts'
 export { type LogStartStore, type LogStartStoreComponents, openLogStartStore } from './own/log-start-store.ts'
 export { type SealLogComponents, sealLog } from './own/seals.ts'
 export { listRemovals, type RemovalSummary } from './removals/list.ts'
@@ -74,7 +74,7 @@ export {
   type CheckpointingInit,
   createCheckpointing,
 } from './witness/checkpointing.ts'
-export { evidenceDigest, type ForkEvidence, openEvidence } from './witness/evidence.ts'
+export { evidenceDigest, type ForkEvidence, verifyForkEvidence } from './witness/evidence.ts'
 export {
   createEvidenceExchange,
   type EvidenceExchangeComponents,
@@ -90,8 +90,8 @@ export {
   createRollbackDetector,
   type RollbackDetector,
   type RollbackDetectorComponents,
-  type WitnessedNotes,
   type WitnessResponses,
+  type WitnessStoredCheckpoints,
 } from './witness/rollback-detector.ts'
 export { createWitness, type Witness, type WitnessComponents, type WitnessInit } from './witness/witness.ts'
 export { WitnessedLogs } from './witness/witnessed-logs.ts'

@@ -9,7 +9,14 @@ import {
   toHex,
 } from '@askee/core'
 import type { Database, Vault } from '@askee/store'
-import { checkEvent, composeEntry, type LogEntry, parseContent, parseEntry, SALT_BYTES } from './entry.ts'
+import {
+  assertValidAuditEvent,
+  composeEntry,
+  type LogEntry,
+  parseContent,
+  parseEntry,
+  SALT_BYTES,
+} from './entry.ts'
 import {
   completedSubtreeHashes,
   consistencyProof,
@@ -133,7 +140,7 @@ class DatabaseLog implements AuditLog {
 
   append(event: AuditEvent): Promise<AuditReceipt> {
     return new Promise((resolve, reject) => {
-      checkEvent(event)
+      assertValidAuditEvent(event)
       this.#waiting.push({ event, resolve, reject })
       if (this.#writing) return
       this.#writing = true

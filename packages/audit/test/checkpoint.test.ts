@@ -2,7 +2,7 @@ import { systemRandom } from '@askee/core'
 import { createIdentity } from '@askee/keys'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { cosign, MAX_NOTE_CHARACTERS, openCheckpoint, signCheckpoint } from '../src/checkpoint.ts'
+import { cosign, MAX_NOTE_CHARACTERS, signCheckpoint, verifyAuditCheckpoint } from '../src/checkpoint.ts'
 
 const log = createIdentity(systemRandom)
 const witness = createIdentity(systemRandom)
@@ -12,9 +12,9 @@ const AT = 1_763_640_000_000
 describe('checkpoints', () => {
   it('AUD-1 are signed notes that a peer can cosign', () => {
     const note = signCheckpoint(log, state)
-    const { text } = openCheckpoint(note)
+    const { text } = verifyAuditCheckpoint(note)
     const cosigned = note + cosign(witness, text, AT)
-    expect(openCheckpoint(cosigned)).toMatchObject({
+    expect(verifyAuditCheckpoint(cosigned)).toMatchObject({
       ...state,
       origin: log.id,
       cosignatures: [{ witness: witness.id, at: AT }],
@@ -28,21 +28,21 @@ describe('checkpoints', () => {
 
   it('AUD-1 do not count as cosigned if the cosignature is for another text, witness or time', () => {
     const note = signCheckpoint(log, state)
-    const { text } = openCheckpoint(note)
+    const { text } = verifyAuditCheckpoint(note)
     const other = signCheckpoint(log, { ...state, size: 43 })
-    const foreign = cosign(witness, openCheckpoint(other).text, AT)
+    const foreign = cosign(witness, verifyAuditCheckpoint(other).text, AT)
     const renamed = cosign(witness, text, AT).replace(witness.id, log.id)
-    for (const line of [foreign, renamed]) expect(openCheckpoint(note + line).cosignatures).toEqual([])
+    for (const line of [foreign, renamed]) expect(verifyAuditCheckpoint(note + line).cosignatures).toEqual([])
     const line = cosign(witness, text, AT)
     const bytes = Buffer.from(line.split(' ')[2] as string, 'base64')
     bytes[11] = (bytes[11] as number) ^ 1
     const backdated = line.replace(line.split(' ')[2] as string, `${bytes.toString('base64')}\n`)
-    expect(openCheckpoint(note + backdated).cosignatures).toEqual([])
+    expect(verifyAuditCheckpoint(note + backdated).cosignatures).toEqual([])
   })
 
   it('AUD-1 stay valid if they also carry a signature of an unknown type', () => {
     const note = `${signCheckpoint(log, state)}\u2014 example.org/later AAAAAf////8=\n`
-    expect(openCheckpoint(note).cosignatures).toEqual([])
+    expect(verifyAuditCheckpoint(note).cosignatures).toEqual([])
   })
 
   it('AUD-1 are rejected if any character is changed', () => {
@@ -52,7 +52,7 @@ describe('checkpoints', () => {
         const character = String.fromCharCode(code)
         fc.pre(note[at] !== character)
         const changed = note.slice(0, at) + character + note.slice(at + 1)
-        expect(() => openCheckpoint(changed)).toThrow(
+        expect(() => verifyAuditCheckpoint(changed)).toThrow(
           expect.objectContaining({ code: expect.stringMatching(/^audit\/(checkpoint|signature)$/) }),
         )
       }),
@@ -69,7 +69,7 @@ describe('checkpoints', () => {
     ['another’s log', signCheckpoint({ ...log, id: witness.id, sign: log.sign }, state)],
     ['many signatures', signCheckpoint(log, state) + cosign(witness, 'x', AT).repeat(70)],
   ])('AUD-1 are rejected when malformed: %s', (_, note) => {
-    expect(() => openCheckpoint(note as string)).toThrow(
+    expect(() => verifyAuditCheckpoint(note as string)).toThrow(
       expect.objectContaining({ code: expect.stringMatching(/^audit\//) }),
     )
   })

@@ -6,13 +6,13 @@ import { afterEach, describe, expect, it } from 'vitest'
 import {
   createEvidenceStore,
   type ForkEvidence,
-  openEvidence,
   signCheckpoint,
+  verifyForkEvidence,
   WITNESS_MIGRATIONS,
 } from '../src/index.ts'
 import { EMPTY_ROOT } from '../src/merkle.ts'
 import { signConsistencyClaim, verifyConsistencyClaim } from '../src/witness/claim.ts'
-import { findContradiction } from '../src/witness/evidence.ts'
+import { findForkEvidence } from '../src/witness/evidence.ts'
 import { EVIDENCE_PROTOCOL, evidenceResponseSchema } from '../src/witness/protocol.ts'
 import { sampleEvent, TestLogFolder } from './support/logs.ts'
 import { createLogServices, sendClaim, systemComponents, TestNetwork } from './support/network.ts'
@@ -33,7 +33,7 @@ const noteOf = (signer: ReturnType<typeof createIdentity>, size: number, fill: n
 /** Builds fork evidence: two signed checkpoints with the same log size but different root hashes. */
 function fork(forger = createIdentity(systemRandom), log = LOG): ForkEvidence {
   const [kept, received] = [noteOf(forger, 5, 1, log), noteOf(forger, 5, 2, log)]
-  return openEvidence(encode({ v: 1, kind: 'fork', kept, received }))
+  return verifyForkEvidence(encode({ v: 1, kind: 'fork', kept, received }))
 }
 
 async function until(condition: () => boolean): Promise<void> {
@@ -51,8 +51,8 @@ describe('fork evidence', () => {
       { note: noteOf(forger, 3, 2), from: 5, root: new Uint8Array(32).fill(1), proof: [] },
     ]
     for (const claim of claims) {
-      const found = findContradiction(kept, verifyConsistencyClaim(signConsistencyClaim(forger, claim)))
-      expect(openEvidence(found?.bytes as Uint8Array)).toMatchObject({ node: forger.id, log: LOG })
+      const found = findForkEvidence(kept, verifyConsistencyClaim(signConsistencyClaim(forger, claim)))
+      expect(verifyForkEvidence(found?.bytes as Uint8Array)).toMatchObject({ node: forger.id, log: LOG })
     }
   })
 
@@ -72,12 +72,12 @@ describe('fork evidence', () => {
           root: log.root(from),
           proof: log.proveGrowth(from, to),
         })
-        expect(findContradiction(note(kept), verifyConsistencyClaim(claim))).toBeUndefined()
+        expect(findForkEvidence(note(kept), verifyConsistencyClaim(claim))).toBeUndefined()
         for (const document of [
           { v: 1, kind: 'fork', kept: note(kept), received: note(other) },
           { v: 1, kind: 'false-growth', kept: note(kept), claim },
         ]) {
-          expect(() => openEvidence(encode(document))).toThrow(
+          expect(() => verifyForkEvidence(encode(document))).toThrow(
             expect.objectContaining({ code: 'audit/evidence' }),
           )
         }
@@ -96,13 +96,13 @@ describe('fork evidence', () => {
       noteOf(forger, 6, 2),
     ]) {
       const document = encode({ v: 1, kind: 'fork', kept: noteOf(forger, 5, 1), received })
-      expect(() => openEvidence(document)).toThrow(expect.objectContaining({ code: 'audit/evidence' }))
+      expect(() => verifyForkEvidence(document)).toThrow(expect.objectContaining({ code: 'audit/evidence' }))
     }
     fc.assert(
       fc.property(fc.nat(bytes.byteLength - 1), fc.integer({ min: 1, max: 255 }), (at, flip) => {
         const changed = Uint8Array.from(bytes)
         changed[at] = (changed[at] as number) ^ flip
-        expect(() => openEvidence(changed)).toThrow(expect.objectContaining({ code: 'audit/evidence' }))
+        expect(() => verifyForkEvidence(changed)).toThrow(expect.objectContaining({ code: 'audit/evidence' }))
       }),
       { numRuns: 150 },
     )

@@ -1,9 +1,9 @@
 import { systemRandom } from '@askee/core'
-import { caseCount } from '@askee/core/testing'
+import { quickOrThorough } from '@askee/core/testing'
 import { createIdentity, type Identity } from '@askee/keys'
 import fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { exportDigest } from '../src/export/format.ts'
+import { hashExportFile } from '../src/export/format.ts'
 import { listRemovals, type PurgeResult, signCheckpoint, verifyExport } from '../src/index.ts'
 import { alterExport, setupExporter } from './support/exports.ts'
 import {
@@ -65,11 +65,11 @@ describe('exports', () => {
     )
     const third = verifyExport(file(2))
     expect(third.previous).toMatchObject([
-      { number: 1, digest: exportDigest(file(0)), previous: null, index: 15, content: 'included' },
+      { number: 1, digest: hashExportFile(file(0)), previous: null, index: 15, content: 'included' },
       {
         number: 2,
-        digest: exportDigest(file(1)),
-        previous: exportDigest(file(0)),
+        digest: hashExportFile(file(1)),
+        previous: hashExportFile(file(0)),
         index: 16,
         content: 'withheld',
       },
@@ -80,7 +80,7 @@ describe('exports', () => {
   it('AUD-3 are logged with their digests', () => {
     expect(fixture.log.read(17).event).toMatchObject({
       action: 'audit.exported',
-      content: { number: 3, digest: exportDigest(file(2)), reason: request.reason },
+      content: { number: 3, digest: hashExportFile(file(2)), reason: request.reason },
     })
   })
 
@@ -275,7 +275,7 @@ describe('exports', () => {
           expect.objectContaining({ code: 'audit/export-truncated' }),
         )
       }),
-      { numRuns: caseCount(50, 100) },
+      { numRuns: quickOrThorough(50, 100) },
     )
     expect(() => verifyExport(Uint8Array.of(...whole, 0))).toThrow(
       expect.objectContaining({ code: 'audit/export-format' }),
@@ -292,7 +292,7 @@ describe('exports', () => {
           expect.objectContaining({ code: expect.stringMatching(/^audit\/(export-|content-missing)/) }),
         )
       }),
-      { numRuns: caseCount(100, 300) },
+      { numRuns: quickOrThorough(100, 300) },
     )
   })
 

@@ -5,7 +5,7 @@ import {
   COMPLIANCE_PROFILES,
   type ComplianceProfile,
   checkCompliance,
-  countHolds,
+  countHeldSubjects,
   createRetention,
 } from '../src/index.ts'
 import { SUBJECT_KEY, TestLogFolder } from './support/logs.ts'
@@ -35,7 +35,7 @@ describe('legal hold', () => {
     await write('consent.granted', 'c1')
     const first = await retention.hold('c1', 'case 12/2026')
     const second = await retention.hold('c1', 'case 13/2026')
-    expect(countHolds(database)).toBe(1)
+    expect(countHeldSubjects(database)).toBe(1)
     expect(log.read(second.receipt.index).event).toMatchObject({ content: { hold: second.hold } })
     await expect(retention.release('c2', first.hold, 'another subject')).rejects.toMatchObject({
       code: 'audit/not-held',

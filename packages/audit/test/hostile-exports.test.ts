@@ -5,8 +5,8 @@ import { composeEntry } from '../src/entry.ts'
 import {
   EXPORT_MAGIC_BYTES,
   EXPORT_SIGNATURE_DOMAIN,
-  encodeExportFrame,
-  exportDigest,
+  encodeExportFilePart,
+  hashExportFile,
 } from '../src/export/format.ts'
 import { leafHash, signCheckpoint, verifyExport } from '../src/index.ts'
 import { nodeHash } from '../src/merkle.ts'
@@ -28,13 +28,13 @@ function forged(event: Parameters<typeof composeEntry>[0], index: number): Uint8
   const before = systemRandom.bytes(32)
   const root = nodeHash(before, leafHash(entry))
   const item = { kind: 'entry', index, entry, proof: [before], content }
-  const begin = concat(EXPORT_MAGIC_BYTES, encodeExportFrame('item', encode(item)))
+  const begin = concat(EXPORT_MAGIC_BYTES, encodeExportFilePart('item', encode(item)))
   const body = {
     ...{ v: 2, node: forger.id, exporter: 'x', reason: 'x', at: 1, from: index, to: index + 1, number: 1 },
     note: signCheckpoint(forger, { size: index + 1, root, extensions: [] }),
-    items: exportDigest(begin),
+    items: hashExportFile(begin),
   }
-  return concat(begin, encodeExportFrame('end', signDocument(forger, EXPORT_SIGNATURE_DOMAIN, body)))
+  return concat(begin, encodeExportFilePart('end', signDocument(forger, EXPORT_SIGNATURE_DOMAIN, body)))
 }
 
 describe('a malicious export', () => {
@@ -54,7 +54,7 @@ describe('a malicious export', () => {
 
   it('AUD-3 is rejected with an error code when an item is deeply nested', () => {
     for (const byte of [0x81, 0xa1, 0xd8]) {
-      const deep = encodeExportFrame('item', new Uint8Array(20_000).fill(byte))
+      const deep = encodeExportFilePart('item', new Uint8Array(20_000).fill(byte))
       const whole = forged(sampleEvent(1), 2)
       const file = concat(EXPORT_MAGIC_BYTES, deep, whole.subarray(EXPORT_MAGIC_BYTES.byteLength))
       expect(() => verifyExport(file)).toThrow(expect.objectContaining({ code: 'audit/export-format' }))

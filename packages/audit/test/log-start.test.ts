@@ -2,7 +2,7 @@ import { systemRandom } from '@askee/core'
 import { createIdentity } from '@askee/keys'
 import fc from 'fast-check'
 import { afterEach, describe, expect, it } from 'vitest'
-import { openCheckpoint, openLogStartRecord, signCheckpoint } from '../src/index.ts'
+import { signCheckpoint, verifyAuditCheckpoint, verifyLogStartRecord } from '../src/index.ts'
 import { EMPTY_ROOT } from '../src/merkle.ts'
 import { signLogStartRecord } from '../src/own/log-start-record.ts'
 import { TestLogFolder } from './support/logs.ts'
@@ -37,7 +37,7 @@ async function parties(consented: 'consented' | 'stranger' = 'consented') {
     const note = signCheckpoint(node, { log, size: 0, root: EMPTY_ROOT, extensions: [] })
     return sendClaim(mesh, node, testWitness.id, { note, from: 0, root: EMPTY_ROOT, proof: [], beginning })
   }
-  const logsKept = () => testWitness.witness.kept(node.id).map((note) => openCheckpoint(note).log)
+  const logsKept = () => testWitness.witness.kept(node.id).map((note) => verifyAuditCheckpoint(note).log)
   return { node, owner, addWitness: testWitness, begin, logsKept }
 }
 
@@ -48,7 +48,7 @@ describe('a log start record', () => {
     const fixture = await logs.open()
     const mesh = await network.node(identity)
     const own = await createLogServices(fixture, { identity, owner, mesh })
-    expect(openLogStartRecord(own.beginning())).toMatchObject({
+    expect(verifyLogStartRecord(own.beginning())).toMatchObject({
       owner: owner.id,
       node: identity.id,
       log: own.name(),
@@ -90,13 +90,13 @@ describe('a log start record', () => {
     for (const log of [...lost, first]) {
       const note = signCheckpoint(identity, { log, size: 3, root: EMPTY_ROOT, extensions: [] })
       if (log !== first) expect(again.standing.judge(note, witness)).toBe(true)
-      expect(openLogStartRecord(again.beginnings.naming(log)).former.map((one) => one.log)).toContain(log)
+      expect(verifyLogStartRecord(again.beginnings.naming(log)).former.map((one) => one.log)).toContain(log)
     }
     // The late witness still tracks the first log, and receives a record that ends it.
     again.checkpointing.sign()
     expect(await again.checkpointing.cosign()).toBe(1)
     expect(again.standing.alarms()).toEqual([])
-    expect(late.witness.kept(identity.id).map((note) => openCheckpoint(note).log)).toEqual([
+    expect(late.witness.kept(identity.id).map((note) => verifyAuditCheckpoint(note).log)).toEqual([
       again.name(),
       first,
     ])
@@ -109,7 +109,7 @@ describe('a log start record', () => {
       fc.property(fc.nat(bytes.byteLength - 1), fc.integer({ min: 1, max: 255 }), (at, flip) => {
         const changed = Uint8Array.from(bytes)
         changed[at] = (changed[at] as number) ^ flip
-        expect(() => openLogStartRecord(changed)).toThrow(
+        expect(() => verifyLogStartRecord(changed)).toThrow(
           expect.objectContaining({ code: 'audit/beginning' }),
         )
       }),

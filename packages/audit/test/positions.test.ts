@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { PositionSet, RemovalCoverage } from '../src/removals/coverage.ts'
+import { PositionSet, RemovedEntryTracker } from '../src/removals/coverage.ts'
 import {
   countPositions,
   formatPositions,
@@ -65,7 +65,7 @@ describe('the entry indexes in a purge or erasure event', () => {
         const set = new PositionSet()
         for (const at of first) set.add(at)
         for (const at of [...first, ...second]) expect(set.has(at)).toBe(first.includes(at))
-        const coverage = new RemovalCoverage()
+        const coverage = new RemovedEntryTracker()
         coverage.add(200_000, part(1, first))
         coverage.add(200_001, part(2, second))
         coverage.add(200_002, { kind: 'cancelled', cancels: 200_001 })
@@ -78,7 +78,7 @@ describe('the entry indexes in a purge or erasure event', () => {
     fc.assert(
       fc.property(positions, positions, fc.constantFrom(1, 2), (first, second, named) => {
         const both = () => {
-          const coverage = new RemovalCoverage()
+          const coverage = new RemovedEntryTracker()
           coverage.add(200_001, part(1, first))
           coverage.add(200_002, part(1, second))
           return coverage

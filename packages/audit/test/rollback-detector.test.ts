@@ -5,7 +5,7 @@ import { encode, type NodeId, systemRandom } from '@askee/core'
 import { createIdentity, type Identity } from '@askee/keys'
 import { type Database, openDatabase } from '@askee/store'
 import { afterEach, describe, expect, it } from 'vitest'
-import { openCheckpoint, signCheckpoint } from '../src/index.ts'
+import { signCheckpoint, verifyAuditCheckpoint } from '../src/index.ts'
 import { STORED_CHECKPOINTS_LIMITS, STORED_CHECKPOINTS_PROTOCOL } from '../src/witness/protocol.ts'
 import { sampleEvent, TestLogFolder } from './support/logs.ts'
 import { createLogServices, TestNetwork } from './support/network.ts'
@@ -161,7 +161,10 @@ describe('the rollback detector', () => {
     expect([asked, answered]).toEqual([1, 1])
     const [kept] = all
     expect(kept?.witness).toBe(testWitness.id)
-    expect(openCheckpoint(kept?.notes[0] as string)).toMatchObject({ origin: identity.id, log: own.name() })
+    expect(verifyAuditCheckpoint(kept?.notes[0] as string)).toMatchObject({
+      origin: identity.id,
+      log: own.name(),
+    })
     const stranger = await network.node(createIdentity(systemRandom))
     const answer = await stranger.request(testWitness.id, STORED_CHECKPOINTS_PROTOCOL, encode({ v: 1 }))
     expect(answer).toEqual(encode({ notes: [] }))

@@ -8,8 +8,8 @@ import { afterEach, describe, expect, it } from 'vitest'
 import {
   cosign,
   createCheckpointing,
-  openCheckpoint,
   signCheckpoint,
+  verifyAuditCheckpoint,
   verifyLog,
   WITNESS_MIGRATIONS,
 } from '../src/index.ts'
@@ -60,7 +60,7 @@ describe('witnesses', () => {
       watchers.map(({ id }) => id).sort(),
     )
     for (const { witness, evidence } of watchers) {
-      expect(openCheckpoint(witness.kept(owner.id)[0] as string).root).toEqual(fixture.log.root())
+      expect(verifyAuditCheckpoint(witness.kept(owner.id)[0] as string).root).toEqual(fixture.log.root())
       expect(evidence.list()).toEqual([])
     }
     expect(standing.alarms()).toEqual([])
@@ -118,13 +118,13 @@ describe('witnesses', () => {
     )
     expect(evidence.list()).toMatchObject([{ node: owner.id, log: name(), kind: 'false-growth', source: id }])
     expect(events).toContain(`audit.peer-contradicted ${owner.id}`)
-    expect(openCheckpoint(witness.kept(owner.id)[0] as string).root).toEqual(root)
+    expect(verifyAuditCheckpoint(witness.kept(owner.id)[0] as string).root).toEqual(root)
 
     // The original branch is refused too.
     await write(fixture, 1)
     checkpointing.sign()
     expect(await checkpointing.cosign()).toBe(0)
-    expect(openCheckpoint(witness.kept(owner.id)[0] as string).size).toBe(5)
+    expect(verifyAuditCheckpoint(witness.kept(owner.id)[0] as string).size).toBe(5)
   })
 
   it('AUD-1 record no fork evidence for a request that was corrupted in transit', async () => {

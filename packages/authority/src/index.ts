@@ -23,7 +23,7 @@ import {
   readAuthorityCertificates,
   readIntermediates,
 } from './files.ts'
-import { createOpenAuthority, type OpenAuthority } from './issuer.ts'
+import { createUnlockedAuthority, type UnlockedAuthority } from './issuer.ts'
 import {
   type AuthorityInit,
   assertKeyMatchesCertificate,
@@ -32,14 +32,14 @@ import {
   withAuthorityKeys,
 } from './keys.ts'
 import {
+  issuerStateForReusedKey,
   loadIssuerState,
   type RevocationListLocation,
   readRevokedSerials,
   recoverIssuerState,
-  resumeIssuerState,
 } from './revocation-lists.ts'
 
-export type { IssuedCertificate, OpenAuthority } from './issuer.ts'
+export type { IssuedCertificate, UnlockedAuthority } from './issuer.ts'
 export { withAuthorityKeys } from './keys.ts'
 export { verifyIssuedCertificate } from './verify.ts'
 export type { AuthorityInit }
@@ -83,13 +83,13 @@ export async function initAuthority(
         : [first, ...others]
     const start = async (location: RevocationListLocation): Promise<AuthorityState> => {
       if (keys === 'new') return { listNumber: 0, revoked: [] }
-      const state = await resumeIssuerState(location, systemClock.now())
+      const state = await issuerStateForReusedKey(location, systemClock.now())
       if (location.which === 'root' && first === undefined && state.revoked.length > 0) {
         throw intermediatesLost(directory)
       }
       return state
     }
-    await createOpenAuthority(directory, opened, { root, intermediates }, start).publishLists()
+    await createUnlockedAuthority(directory, opened, { root, intermediates }, start).publishLists()
     if (first === undefined) publishCertificate(directory, 'intermediate', intermediates[0].certificate)
     // Written last, so that its presence means that the authority is complete.
     publishCertificate(directory, 'root', root)
@@ -153,11 +153,11 @@ function refuseExistingKeys(error: unknown, directory: string): never {
  */
 export async function openAuthority<T>(
   init: AuthorityInit,
-  use: (authority: OpenAuthority) => Promise<T>,
+  use: (authority: UnlockedAuthority) => Promise<T>,
 ): Promise<T> {
   const certificates = await readAuthorityCertificates(init.directory)
   return withAuthorityKeys(init, 'held', (opened) =>
-    use(createOpenAuthority(init.directory, opened, certificates, loadIssuerState)),
+    use(createUnlockedAuthority(init.directory, opened, certificates, loadIssuerState)),
   )
 }
 
@@ -187,7 +187,7 @@ export async function recoverAuthority(
     }
     const start = async ({ which }: RevocationListLocation): Promise<AuthorityState> =>
       from.get(which) as AuthorityState
-    await createOpenAuthority(directory, opened, certificates, start).publishLists()
+    await createUnlockedAuthority(directory, opened, certificates, start).publishLists()
     const states = await Promise.all(
       listed.map(({ name, certificate }) => loadIssuerState(locationOf(name, certificate))),
     )
@@ -227,14 +227,14 @@ export async function renewIntermediate(
     assertKeyMatchesCertificate(root, signer, certificatePath(directory, 'root'))
     const old = newestIntermediate(certificates)
     const serial = certificateSerial(old.certificate)
-    const before = createOpenAuthority(directory, opened, certificates, loadIssuerState)
+    const before = createUnlockedAuthority(directory, opened, certificates, loadIssuerState)
     // Revoke first: after an interruption it is still the newest, so the command can be repeated.
     if (revokeOld !== undefined) await before.revoke(serial, revokeOld)
     const ordinal = await newIntermediateKey(opened, old.ordinal + 1)
     const made = await makeIntermediate(opened, { signer, certificate: root }, ordinal)
     const start = async (): Promise<AuthorityState> => ({ listNumber: 0, revoked: [] })
     const after = { root, intermediates: [...intermediates, made] as const }
-    await createOpenAuthority(directory, opened, after, start).publishList(made.name)
+    await createUnlockedAuthority(directory, opened, after, start).publishList(made.name)
     // Written last, because its presence makes it the issuer of node certificates.
     publishCertificate(directory, made.name, made.certificate)
     const location = { directory, which: 'root' as const, issuer: root }

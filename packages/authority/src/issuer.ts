@@ -40,7 +40,7 @@ export interface IssuedCertificate {
 type Allowed = readonly Capability[] | ((node: NodeId) => readonly Capability[])
 
 /** An organisation's certificate authority with its keys unlocked. */
-export interface OpenAuthority {
+export interface UnlockedAuthority {
   /**
    * Issues a node certificate with the intermediate's key; the root's key is not needed. It also republishes the
    * intermediate's revocation list if less than half of that list's one-day validity remains.
@@ -66,12 +66,12 @@ export interface OpenAuthority {
  * Builds an authority from its unlocked keys and its certificates.
  * @param loadState returns an issuer's current revocation state
  */
-export function createOpenAuthority(
+export function createUnlockedAuthority(
   directory: string,
   { store, signer }: UnlockedAuthorityKeys,
   certificates: AuthorityCertificates,
   loadState: (location: RevocationListLocation) => Promise<AuthorityState>,
-): OpenAuthority {
+): UnlockedAuthority {
   const { root, intermediates } = certificates
   const newest = newestIntermediate(certificates)
   const all: readonly { readonly name: IssuerName; readonly certificate: Certificate }[] = [

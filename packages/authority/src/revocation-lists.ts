@@ -122,7 +122,7 @@ export async function recoverIssuerState(
  * if it never published one.
  * @throws AskeeError `agent/authority-list-older`
  */
-export async function resumeIssuerState(
+export async function issuerStateForReusedKey(
   location: RevocationListLocation,
   now: Timestamp,
 ): Promise<AuthorityState> {

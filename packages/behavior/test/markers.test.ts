@@ -2,7 +2,7 @@ import { utf8 } from '@askee/core'
 import { VirtualTime } from '@askee/core/testing'
 import { FRAME_KINDS } from '@askee/keys'
 import { beforeEach, describe, expect, it } from 'vitest'
-import { alarmThreshold, verifyStyle } from '../src/markers/evidence.ts'
+import { alarmThreshold, verifyMessageMarkers } from '../src/markers/evidence.ts'
 import { Ratchet } from '../src/markers/ratchet.ts'
 import { readSections, writeSections } from '../src/markers/sections.ts'
 import { deriveMessageStyle, MARKER_MODES } from '../src/markers/style.ts'
@@ -102,9 +102,9 @@ describe('impostor detection by markers', () => {
   it('BEH-2 scores a message half by its section order and half by its other markers', () => {
     const right = deriveMessageStyle(new Uint8Array([0, 0, 1, 2, 3, 0, 0, 0]), 'normal')
     const wrong = { ...right, order: right.order.toReversed() }
-    expect(verifyStyle(right, right, 'normal')).toEqual({ score: 1, evidence: -3 })
-    expect(verifyStyle(right, wrong, 'normal')).toEqual({ score: 0.5, evidence: 3 })
-    expect(verifyStyle(right, wrong, 'stealth').evidence).toBe(3)
+    expect(verifyMessageMarkers(right, right, 'normal')).toEqual({ score: 1, evidence: -3 })
+    expect(verifyMessageMarkers(right, wrong, 'normal')).toEqual({ score: 0.5, evidence: 3 })
+    expect(verifyMessageMarkers(right, wrong, 'stealth').evidence).toBe(3)
     expect(alarmThreshold('normal')).toBeCloseTo(17.3, 1)
     expect(alarmThreshold('attacked')).toBeLessThan(12)
   })

@@ -34,7 +34,7 @@ export { backupTargetSchema as backupPlaceSchema } from './api/recovery.ts'
 /** @deprecated Use {@link updateCheckSchema}. */
 export { updateCheckSchema as updateLookSchema } from './api/updates.ts'
 /** @deprecated Use {@link QuarterHourView}. */
-export type { QuarterHourView as QuarterView } from './api/work.ts'
+export type { QuarterHourActivityView as QuarterView } from './api/work.ts'
 /** @deprecated Use {@link auditAcceptResponseSchema}. */
 export { auditAcceptResponseSchema as auditAcceptedSchema } from './api/audit.ts'
 /** @deprecated Use {@link purgeResultSchema}. */
@@ -75,3 +75,35 @@ export type { ParanoidModeView as ParanoidView } from './api/keys.ts'
 export { paranoidModeSchema as paranoidSchema } from './api/keys.ts'
 /** @deprecated Use {@link loginUrlRequestSchema}. */
 export { loginUrlRequestSchema as windowSchema } from './api/node.ts'
+/** @deprecated Use {@link AuditPageQuery}. */
+export type { AuditPageQuery as AuditPage } from './api/audit.ts'
+/** @deprecated Use {@link auditPageQuerySchema}. */
+export { auditPageQuerySchema as auditPageSchema } from './api/audit.ts'
+/** @deprecated Use {@link MAX_AUDIT_PAGE_ENTRIES}. */
+export { MAX_AUDIT_PAGE_ENTRIES as MAX_AUDIT_PAGE } from './api/audit.ts'
+/** @deprecated Use {@link acceptAuditStateSchema}. */
+export { acceptAuditStateSchema as auditAcceptSchema } from './api/audit.ts'
+/** @deprecated Use {@link submitCampaignSchema}. */
+export { submitCampaignSchema as submitSchema } from './api/campaigns.ts'
+/** @deprecated Use {@link cancelCampaignSchema}. */
+export { cancelCampaignSchema as cancelSchema } from './api/campaigns.ts'
+/** @deprecated Use {@link VolunteerCountsView}. */
+export type { VolunteerCountsView as VolunteersView } from './api/campaigns.ts'
+/** @deprecated Use {@link releaseLegalHoldSchema}. */
+export { releaseLegalHoldSchema as releaseRequestSchema } from './api/compliance.ts'
+/** @deprecated Use {@link ReleaseLegalHoldRequest}. */
+export type { ReleaseLegalHoldRequest as ReleaseRequest } from './api/compliance.ts'
+/** @deprecated Use {@link verifyTokenRequestSchema}. */
+export { verifyTokenRequestSchema as verifySchema } from './api/consents.ts'
+/** @deprecated Use {@link VerifyTokenRequest}. */
+export type { VerifyTokenRequest as VerifyRequest } from './api/consents.ts'
+/** @deprecated Use {@link termDifferenceSchema}. */
+export { termDifferenceSchema as differenceSchema } from './api/consents.ts'
+/** @deprecated Use {@link domainLookupRequestSchema}. */
+export { domainLookupRequestSchema as discoverSchema } from './api/domains.ts'
+/** @deprecated Use {@link NodeTrustView}. */
+export type { NodeTrustView as TrustedNodeView } from './api/trust.ts'
+/** @deprecated Use {@link KEY_CHAIN_PURPOSES}. */
+export { KEY_CHAIN_PURPOSES as KEY_CHAIN_USES } from './api/keys.ts'
+/** @deprecated Use {@link emergencyKeyRotationSchema}. */
+export { emergencyKeyRotationSchema as keyEmergencySchema } from './api/keys.ts'

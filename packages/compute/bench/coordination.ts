@@ -1,7 +1,7 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { computeTopics, createRequester, createWorker } from '@askee/compute'
+import { campaignTopicRules, createRequester, createWorker } from '@askee/compute'
 import {
   type ConsentGate,
   type ConsentPermissions,
@@ -128,7 +128,7 @@ export interface CoordinationResult {
  */
 export async function measureCoordination(factory: MeshFactory, tasks: number): Promise<CoordinationResult> {
   const directory = await mkdtemp(join(tmpdir(), 'askee-bench-'))
-  const topics = computeTopics(systemClock)
+  const topics = campaignTopicRules(systemClock)
   const common = { clock: systemClock, timers: systemTimers, random: systemRandom, logger: silentLogger }
   const stops: (() => Promise<void>)[] = []
   try {

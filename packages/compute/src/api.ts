@@ -321,7 +321,7 @@ export interface Worker extends Startable {
    */
   paceServing(peer: NodeId, digest: Digest, bytes: number, signal?: AbortSignal): Promise<void>
   /** Estimates the progress of the running tasks. Queries their requesters, waiting a few seconds at most. */
-  progress(): Promise<RunningProgress[]>
+  progress(): Promise<RunningTaskProgress[]>
   /** Whether the requester recently announced a campaign that no local consent covers. */
   hasUncovered(requester: NodeId): boolean
   /** Current and allowed CPU use of all tasks together, as a percentage of all CPUs. */
@@ -337,7 +337,7 @@ export interface Worker extends Startable {
    * Sets which work is allowed from now on. Leases that are no longer allowed are handed back at once, and their requesters get
    * the same notice as for a suspended consent. Finished results are kept and revealed on request.
    */
-  admit(work: AdmittedWork): void
+  admit(work: AllowedWorkLevel): void
   /** Limits all tasks together to a percentage of all CPUs (initially 100), if the system can freeze tasks. */
   limit(percent: number): void
   /** Sets the number of concurrent tasks, at least 1. Tasks that are already running continue. */
@@ -364,7 +364,7 @@ export interface ConsentUse {
  * - `frozen`: running tasks are suspended until the level changes.
  * - `nothing`: running tasks are stopped.
  */
-export type AdmittedWork = 'all' | 'begun' | 'frozen' | 'nothing'
+export type AllowedWorkLevel = 'all' | 'begun' | 'frozen' | 'nothing'
 
 /** Disk use and limit of one consent in bytes, rounded up to whole file system blocks. */
 export interface StorageUse {
@@ -402,7 +402,7 @@ export interface WorkerStatus {
 }
 
 /** Progress of a running task and of its campaign. */
-export interface RunningProgress {
+export interface RunningTaskProgress {
   readonly lease: LeaseId
   readonly campaign: CampaignId
   readonly cpuTimeMs: Milliseconds

@@ -1,6 +1,6 @@
 // biome-ignore-all assist/source/organizeImports: each alias keeps its comment
 /** @deprecated Use {@link incidentOf}. */
-export { incidentOf as mishapOf } from './coordinator/blame.ts'
+export { observationForLostLease as mishapOf } from './coordinator/blame.ts'
 /** @deprecated Import it from `@askee/trust`. */
 export { wilsonLowerBound } from '@askee/trust'
 /** @deprecated Use {@link classifyLeaseLoss}. */
@@ -9,3 +9,7 @@ export { classifyLeaseLoss as blameOf } from './coordinator/blame.ts'
 export type { VerifiedFraud as Fraud } from './disputes/proof.ts'
 /** @deprecated Use {@link MAX_DURATION_BY_KIND}. */
 export { MAX_DURATION_BY_KIND as KIND_DEADLINES } from './protocol/manifest.ts'
+/** @deprecated Use {@link AllowedWorkLevel}. */
+export type { AllowedWorkLevel as AdmittedWork } from './api.ts'
+/** @deprecated Use {@link campaignTopicRules}. */
+export { campaignTopicRules as computeTopics } from './protocol/topic.ts'

@@ -3,7 +3,7 @@
  * consented to help. Volunteers commit to their results and then reveal them. A vote decides, with the requester as referee.
  */
 export * from './api.ts'
-export { type Blame, classifyLeaseLoss, incidentOf } from './coordinator/blame.ts'
+export { type Blame, classifyLeaseLoss, observationForLostLease } from './coordinator/blame.ts'
 export { type CoordinatorPolicy, DEFAULT_POLICY } from './coordinator/state.ts'
 export * from './deprecated.ts'
 export { type VerifiedFraud, verifyFraud } from './disputes/proof.ts'
@@ -24,7 +24,7 @@ export {
 } from './protocol/manifest.ts'
 export { PROTOCOLS } from './protocol/names.ts'
 export { commitmentOf } from './protocol/result.ts'
-export { CAMPAIGN_TOPIC, computeTopics } from './protocol/topic.ts'
+export { CAMPAIGN_TOPIC, campaignTopicRules } from './protocol/topic.ts'
 export type { RequesterComponents } from './requester/components.ts'
 export type { RequesterInit } from './requester/init.ts'
 export type { ReputationSource } from './requester/reputation.ts'

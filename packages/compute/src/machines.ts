@@ -12,7 +12,7 @@ export {
   type LivenessState,
   monitorLease,
   recordContact,
-  recordFrozen,
+  recordFrozenLeases,
   recordHeartbeat,
   renewLease,
   stopMonitoring,
@@ -33,7 +33,7 @@ export { claimDigest, commitmentOf } from './protocol/result.ts'
 export { toCampaignEvent } from './requester/campaign-events.ts'
 export { runToEnd } from './requester/generators.ts'
 export { resolveRequesterInit } from './requester/init.ts'
-export { recordRouting } from './requester/routing-feedback.ts'
+export { reportLeasesToRouter } from './requester/routing-feedback.ts'
 export { leasesToEnd, WORKER_PAUSED_CODE } from './worker/admitted.ts'
 export { nextCheckpoint } from './worker/checkpoint-policy.ts'
 export type { WorkerEffect, WorkerEvent } from './worker/events.ts'

@@ -5,7 +5,7 @@ import { encodeProof, MAX_PROOF_BYTES } from '../../trust/src/proofs/proof.ts'
 import type { Accusation } from '../src/api.ts'
 import { verifyBrokenCommitment } from '../src/protocol/broken-commitment.ts'
 import {
-  MAX_PROVABLE_COMMITMENTS,
+  MAX_COMMITMENTS_PER_DOCUMENT,
   signCommitment,
   signReceipts,
   verifyCommitment,
@@ -83,7 +83,7 @@ describe('a proof of a broken commitment', () => {
     const campaign = 'f'.repeat(64) as never
     const digest = digestOf(EMPTY_MODULE)
     const leases = Array.from(
-      { length: MAX_PROVABLE_COMMITMENTS },
+      { length: MAX_COMMITMENTS_PER_DOCUMENT },
       (_, i) => `${i}`.padStart(32, 'f') as LeaseId,
     )
     const commitments = leases.map((lease) => ({ lease, input: digest, hash: digest }))

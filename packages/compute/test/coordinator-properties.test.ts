@@ -1,7 +1,7 @@
-import { caseCount } from '@askee/core/testing'
+import { quickOrThorough } from '@askee/core/testing'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { missingReplicas } from '../src/coordinator/votes.ts'
+import { countMissingReplicas } from '../src/coordinator/votes.ts'
 import {
   type ChaosNodeBehavior,
   ChaosSimulation,
@@ -70,7 +70,7 @@ describe('the coordinator with unreliable messages, faulty nodes and crashes', (
         })
         for (const node of chaos.accused) expect(isHonest(init, node)).toBe(false)
       }),
-      { numRuns: caseCount(60, 100) },
+      { numRuns: quickOrThorough(60, 100) },
     )
   })
 
@@ -84,7 +84,7 @@ describe('the coordinator with unreliable messages, faulty nodes and crashes', (
           else expect(agreed).toEqual({ v8: expect.any(Number), wasmtime: expect.any(Number) })
         }
       }),
-      { numRuns: caseCount(60, 100) },
+      { numRuns: quickOrThorough(60, 100) },
     )
   })
 
@@ -98,7 +98,7 @@ describe('the coordinator with unreliable messages, faulty nodes and crashes', (
         expect(chaos.accepted).toEqual(new Map())
         expect(chaos.accused).toEqual(new Set())
       }),
-      { numRuns: caseCount(60, 100) },
+      { numRuns: quickOrThorough(60, 100) },
     )
   })
 
@@ -116,7 +116,7 @@ describe('the coordinator with unreliable messages, faulty nodes and crashes', (
           expect(chaos.accepted.has(index)).toBe(accepted)
         }
       }),
-      { numRuns: caseCount(60, 100) },
+      { numRuns: quickOrThorough(60, 100) },
     )
   })
 
@@ -130,10 +130,10 @@ describe('the coordinator with unreliable messages, faulty nodes and crashes', (
         expect(journaled).toEqual(others)
         // Their order does not matter, and tasks that need no more replicas are skipped.
         const wanting = (index: number): boolean =>
-          missingReplicas(chaos.state, chaos.state.tasks[index]!) > 0
+          countMissingReplicas(chaos.state, chaos.state.tasks[index]!) > 0
         expect(kept).toEqual(retry.filter(wanting).sort((a, b) => a - b))
       }),
-      { numRuns: caseCount(60, 100) },
+      { numRuns: quickOrThorough(60, 100) },
     )
   })
 

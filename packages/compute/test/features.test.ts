@@ -5,7 +5,12 @@ import { afterEach, describe, expect, it } from 'vitest'
 import { manifestVersion, requiredFeatures, signManifest, verifyManifest } from '../src/protocol/manifest.ts'
 import { offerWithFeaturesSchema } from '../src/protocol/messages.ts'
 import { PROTOCOLS } from '../src/protocol/names.ts'
-import { CAMPAIGN_TOPIC, CAMPAIGN_TOPIC_V2, computeTopics, topicForManifest } from '../src/protocol/topic.ts'
+import {
+  CAMPAIGN_TOPIC,
+  CAMPAIGN_TOPIC_V2,
+  campaignTopicRules,
+  topicForManifest,
+} from '../src/protocol/topic.ts'
 import { Cluster, createCampaignSpec } from './support/cluster.ts'
 
 /** The protocols that the first release supports. */
@@ -86,7 +91,7 @@ describe('campaigns that need a feature', () => {
   const signed = (value: object): Uint8Array => signDocument(identity, 'askee/campaign/1', value)
   const verdict = async (topic: typeof CAMPAIGN_TOPIC, body: Uint8Array): Promise<string> => {
     try {
-      return await computeTopics(systemClock).get(topic)!.validate({ from: identity.id, body })
+      return await campaignTopicRules(systemClock).get(topic)!.validate({ from: identity.id, body })
     } catch {
       return 'reject'
     }

@@ -4,13 +4,13 @@ import { wilsonLowerBound } from '@askee/trust'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
-  discountSuspension,
+  extendTimeoutsAfterSleep,
   findLostLeases,
   initialLiveness,
   isInContact,
   monitorLease,
   recordContact,
-  recordFrozen,
+  recordFrozenLeases,
   recordHeartbeat,
   stopMonitoring,
 } from '../src/coordinator/liveness.ts'
@@ -52,7 +52,7 @@ describe('the lease failure detector', () => {
     const state = initialLiveness(100)
     monitorLease(state, ONE, A, 0, 250)
     for (let now = 50; now <= 1000; now += 50) {
-      recordFrozen(state, A, [ONE], now)
+      recordFrozenLeases(state, A, [ONE], now)
       expect(findLostLeases(state, now)).toEqual([])
     }
     for (let now = 1050; now < 1250; now += 50) recordHeartbeat(state, A, [ONE], now)
@@ -64,13 +64,13 @@ describe('the lease failure detector', () => {
     const state = initialLiveness(100)
     monitorLease(state, ONE, A, 0, 250)
     recordHeartbeat(state, A, [ONE], 50)
-    discountSuspension(state, 9000, 9060)
+    extendTimeoutsAfterSleep(state, 9000, 9060)
     expect(findLostLeases(state, 9149)).toEqual([])
     expect(isInContact(state, A, 9149)).toBe(true)
     expect(findLostLeases(state, 9150)).toEqual([{ lease: ONE, node: A, reason: 'silent' }])
     // A message that arrived before the suspension was detected must not get a future timestamp.
     recordHeartbeat(state, A, [ONE], 9200)
-    discountSuspension(state, 9000, 9200)
+    extendTimeoutsAfterSleep(state, 9000, 9200)
     expect(findLostLeases(state, 9300)).toEqual([{ lease: ONE, node: A, reason: 'silent' }])
   })
 

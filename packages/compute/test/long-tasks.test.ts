@@ -1,6 +1,6 @@
 import type { Digest, NodeId } from '@askee/core'
 import { describe, expect, it } from 'vitest'
-import { incidentOf } from '../src/coordinator/blame.ts'
+import { observationForLostLease } from '../src/coordinator/blame.ts'
 import { CheckpointVotes } from '../src/coordinator/checkpoint-votes.ts'
 import type { CoordinatorEffect } from '../src/coordinator/events.ts'
 import { summarizeTaskFailure } from '../src/coordinator/failures.ts'
@@ -57,7 +57,9 @@ class Driver extends CoordinatorDriver {
 }
 
 function incidents(effects: readonly CoordinatorEffect[]): unknown[] {
-  return effects.flatMap((effect) => (effect.type === 'lease-lost' ? [incidentOf(effect.reason)] : []))
+  return effects.flatMap((effect) =>
+    effect.type === 'lease-lost' ? [observationForLostLease(effect.reason)] : [],
+  )
 }
 
 describe('a long task', () => {

@@ -5,7 +5,7 @@ import { overrideMethods, seededRandom, VirtualTime } from '@askee/core/testing'
 import type { Execution, ExecutionOutcome, Executor } from '@askee/sandbox'
 import { ModuleBuilder } from '@askee/wasm/testing'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { guardedMemoryBytes } from '../src/protocol/memory-guard.ts'
+import { readMemoryGuardLimit } from '../src/protocol/memory-guard.ts'
 import { CheckpointStore } from '../src/worker/checkpoint-store.ts'
 import { CpuThrottle } from '../src/worker/cpu-throttle.ts'
 import { CpuTimeTracker } from '../src/worker/cpu-time-tracker.ts'
@@ -26,8 +26,8 @@ describe('the memory guard', () => {
       const func = builder.func([], [], [], [])
       return builder.exportFunction(entry, func).exportFunction('memory_guard_100', func).bytes()
     }
-    expect(guardedMemoryBytes(guarded('run'))).toBe(100 * 65_536)
-    expect(guardedMemoryBytes(guarded('step'))).toBeUndefined()
+    expect(readMemoryGuardLimit(guarded('run'))).toBe(100 * 65_536)
+    expect(readMemoryGuardLimit(guarded('step'))).toBeUndefined()
   })
 })
 

@@ -23,3 +23,7 @@ export type { RevocationStore as RevocationBook } from './revocation/store.ts'
 export { createRevocationStore as createRevocationBook } from './revocation/store.ts'
 /** @deprecated Use {@link diffTerms}. */
 export { diffTerms as differences } from './intersect.ts'
+/** @deprecated Use {@link resolveAcceptedTextDigest}. */
+export { resolveAcceptedTextDigest as agreedDigest } from './life/text.ts'
+/** @deprecated Use {@link ExpectedTokenParties}. */
+export type { ExpectedTokenParties as ExpectedConsent } from './token/verify.ts'

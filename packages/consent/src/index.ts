@@ -25,7 +25,7 @@ export type {
   RegistryComponents,
 } from './life/registry.ts'
 export type { ConsentAction, ConsentEffect, ConsentPhase, ConsentState } from './life/state.ts'
-export { agreedDigest, textDigest } from './life/text.ts'
+export { resolveAcceptedTextDigest, textDigest } from './life/text.ts'
 export { createConsentRegistry } from './life/volunteer-registry.ts'
 export {
   createRevocationExchange,
@@ -53,4 +53,9 @@ export {
 export type { ConsentClaims } from './token/claims.ts'
 export { attenuateConsent, type ConsentGrant, grantConsent, type SignedConsent } from './token/grant.ts'
 export { checkScope } from './token/scope.ts'
-export { type ExpectedConsent, inspectToken, type VerifiedConsent, verifyConsent } from './token/verify.ts'
+export {
+  type ExpectedTokenParties,
+  inspectToken,
+  type VerifiedConsent,
+  verifyConsent,
+} from './token/verify.ts'

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { textDigest, type WorkRequest } from '../src/index.ts'
-import { toOriginalWording } from '../src/life/earlier-text.ts'
+import { toOldestConsentText } from '../src/life/earlier-text.ts'
 import { allowsReliabilityReports } from '../src/life/machine.ts'
 import { digestWithoutReliabilityReports } from '../src/life/text.ts'
 import { TEST_TERMS, testRegistry } from '../src/testing/index.ts'
@@ -35,7 +35,7 @@ describe('a requester’s reports on a volunteer’s reliability', () => {
     const { registry } = testRegistry(nodeIdentity.id)
     const { id } = registry.propose(requester.id, TEST_TERMS)
     const { text, textDigest: shown } = registry.review(id, {}, 'contained')
-    const details = textDigest(toOriginalWording(text).split('\n\n')[1] as string)
+    const details = textDigest(toOldestConsentText(text).split('\n\n')[1] as string)
     expect(thrownErrorCode(() => registry.grant(id, details))).toBe('consent/text')
     const given = { terms: TEST_TERMS, textDigest: shown, manifest: shown, tokens: [id], expires: 1 }
     expect(allowsReliabilityReports({ phase: 'granted', given })).toBe(false)

@@ -12,7 +12,7 @@ import {
 } from '../src/index.ts'
 import { signStatusKeyDelegation } from '../src/revocation/status-key.ts'
 import { signStatusList, verifyStatusList } from '../src/revocation/status-list.ts'
-import { STATUS_LIMITS, STATUS_PROTOCOL } from '../src/revocation/topic.ts'
+import { STATUS_PROTOCOL, STATUS_PROTOCOL_LIMITS } from '../src/revocation/topic.ts'
 import { testRegistry } from '../src/testing/index.ts'
 import {
   expectedParties,
@@ -84,7 +84,7 @@ describe('the status key', () => {
     const network = createMemoryMeshNetwork({ clock: time, timers: time })
     const [asker, worker] = [exchangeOn(network, time), exchangeOn(network, time)]
     const former = network.node(createIdentity(systemRandom).id, { topics: consentTopics(time) })
-    former.handle(STATUS_PROTOCOL, STATUS_LIMITS, async () => utf8('signed by its owner'))
+    former.handle(STATUS_PROTOCOL, STATUS_PROTOCOL_LIMITS, async () => utf8('signed by its owner'))
     for (const { mesh, exchange } of [asker, worker]) {
       await mesh.start()
       await exchange.start()

@@ -2,8 +2,8 @@ import type { NodeId } from '@askee/core'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { type ConsentTerms, diffTerms } from '../src/index.ts'
-import { toOriginalWording } from '../src/life/earlier-text.ts'
-import { agreedDigest, consentText, textDigest } from '../src/life/text.ts'
+import { toOldestConsentText } from '../src/life/earlier-text.ts'
+import { consentText, resolveAcceptedTextDigest, textDigest } from '../src/life/text.ts'
 import { buildPermissions, flattenLimits, LIMIT_NAMES } from '../src/terms.ts'
 import { arbitraryTerms, requester, TERMS } from './support.ts'
 
@@ -12,11 +12,11 @@ const manifest = { requester: requester.id, author: requester.id, name: 'Lab', d
 const RELEASED = '61875117db4e83ba0a0864cdf925ecb039a3a0a5f290e0ee755dc4acf5faac9b'
 /** SHA-256 of the consent text for `TERMS` before the line about reliability reports was added. */
 const BEFORE_REPORTS = 'b910b728bd2d7b8a096460173a7dea907dd4ca7141da3a66d22b6ddf8ad0b514'
-/** SHA-256 of the consent text for `TERMS` as `toOriginalWording` phrases it, including the line about reliability reports. */
+/** SHA-256 of the consent text for `TERMS` as `toOldestConsentText` phrases it, including the line about reliability reports. */
 const BEFORE_REWORDING = '5defad9912487616467bf5e1cca039d0cdec527a05d58a6ad5ba29f7b8cf2b07'
 /** SHA-256 of the consent text for `TERMS` before it mentioned CPU time and saved tasks. */
 const BEFORE_CHECKPOINTS = '0d1a3c723b3023b610a38e66356a2f415a4958e3342d59ced2a1d3825dd00878'
-/** SHA-256 of the concatenated texts of `variants()`, as `toOriginalWording` phrases them. */
+/** SHA-256 of the concatenated texts of `variants()`, as `toOldestConsentText` phrases them. */
 const VARIANTS_BEFORE_REWORDING = '6db78e3d366f19c666d6a1fafe40233b0b99fea1f1f72df759039cabb3301680'
 const ID = '12D3KooWDpJ7As7BWAwRMfu1VU2WCqNjvq387JEYKDBj4kx6nXTN' as NodeId
 const textOf = (terms: ConsentTerms): string =>
@@ -156,7 +156,7 @@ describe('the consent text', () => {
     const asker = { requester: ID, author: ID, name: 'Lab "verified"', domain: 'lab.example' }
     const text = consentText(asker, TERMS, 'contained', 'held', 'unconfirmed')
     const hashes = [textDigest(text), BEFORE_CHECKPOINTS, BEFORE_REWORDING, BEFORE_REPORTS, RELEASED]
-    const agreed = hashes.map((hash) => agreedDigest(text, hash))
+    const agreed = hashes.map((hash) => resolveAcceptedTextDigest(text, hash))
     expect(agreed).toEqual([
       textDigest(text),
       textDigest(text),
@@ -165,10 +165,10 @@ describe('the consent text', () => {
       BEFORE_REPORTS,
     ])
     const wider = consentText(asker, { ...TERMS, maxRenewals: 9 }, 'contained', 'held', 'unconfirmed')
-    expect(hashes.filter((hash) => agreedDigest(wider, hash) !== undefined)).toEqual([])
+    expect(hashes.filter((hash) => resolveAcceptedTextDigest(wider, hash) !== undefined)).toEqual([])
   })
 
   it('CON-2 converts exactly to the text of earlier versions, whatever name the requester uses', () => {
-    expect(textDigest(variants().map(toOriginalWording).join(''))).toBe(VARIANTS_BEFORE_REWORDING)
+    expect(textDigest(variants().map(toOldestConsentText).join(''))).toBe(VARIANTS_BEFORE_REWORDING)
   })
 })

@@ -9,3 +9,5 @@ export { authorRateLimit as authorBucket } from './ports/mesh.ts'
 export { RecordPublisher as OwnRecords } from './record-publisher.ts'
 /** @deprecated Use {@link shellQuote}. */
 export { shellQuote as shellWord } from './shell-quote.ts'
+/** @deprecated Use {@link PublishRecordOptions}. */
+export type { PublishRecordOptions as PutNextOptions } from './record-publisher.ts'

@@ -1,7 +1,7 @@
 import type { Clock } from './ports/clock.ts'
 import type { Mesh, SignedRecord } from './ports/mesh.ts'
 
-export interface PutNextOptions {
+export interface PublishRecordOptions {
   /** Number of nodes that must acknowledge the record. */
   readonly quorum: number
   readonly signal?: AbortSignal
@@ -32,7 +32,10 @@ export class RecordPublisher {
    * @throws any mesh error. If the current version cannot be read, the record is still put, numbered by the clock, and
    * the read error is thrown so that the caller retries.
    */
-  async putNext(draft: Omit<SignedRecord, 'owner' | 'sequence'>, options: PutNextOptions): Promise<void> {
+  async putNext(
+    draft: Omit<SignedRecord, 'owner' | 'sequence'>,
+    options: PublishRecordOptions,
+  ): Promise<void> {
     const queueKey = `${draft.namespace}/${draft.name}`
     const turn = (this.#queues.get(queueKey) ?? Promise.resolve()).then(() => this.#put(draft, options))
     const over = turn.catch(() => undefined)
@@ -46,7 +49,7 @@ export class RecordPublisher {
 
   async #put(
     draft: Omit<SignedRecord, 'owner' | 'sequence'>,
-    { quorum, signal, suffices = () => false }: PutNextOptions,
+    { quorum, signal, suffices = () => false }: PublishRecordOptions,
   ): Promise<void> {
     const key = { namespace: draft.namespace, owner: this.#mesh.self, name: draft.name }
     const within = signal === undefined ? {} : { signal }

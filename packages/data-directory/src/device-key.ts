@@ -128,7 +128,7 @@ export async function changeDevicePassphrase(init: {
  * Checks that the passphrase or PIN file is still readable, so that the agent could restart unattended.
  * @throws AskeeError `agent/secret-file`
  */
-export async function assertCanReopen(choice: DeviceKeyChoice): Promise<void> {
+export async function assertSecretFileReadable(choice: DeviceKeyChoice): Promise<void> {
   if (choice.provider === 'passphrase') await readPrivateFile(choice.passphraseFile)
   if (choice.provider === 'pkcs11') await readSecretFile(choice.pinFile)
 }

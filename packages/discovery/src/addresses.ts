@@ -1,4 +1,4 @@
-import { isNamedWebSocket, mayBePrivate } from '@askee/network'
+import { isPublicWssAddress, mayBePrivate } from '@askee/network'
 import { multiaddr } from '@multiformats/multiaddr'
 
 /** How widely an address is reachable: from the internet, the local network or only this machine. */
@@ -18,6 +18,6 @@ export function getAddressScope(address: string): AddressScope {
  */
 export function sortByAddressScope(addresses: readonly string[]): string[] {
   const rank = (address: string): number =>
-    isNamedWebSocket(address) && !address.includes('/webrtc') ? -1 : ORDER.indexOf(getAddressScope(address))
+    isPublicWssAddress(address) && !address.includes('/webrtc') ? -1 : ORDER.indexOf(getAddressScope(address))
   return addresses.toSorted((a, b) => rank(a) - rank(b) || a.length - b.length)
 }

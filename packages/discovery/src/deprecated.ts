@@ -13,3 +13,5 @@ export type { AddressScope as Reach } from './addresses.ts'
 export type { DomainDiscovery as Domains } from './domains/domains.ts'
 /** @deprecated Use {@link createDomainDiscovery}. */
 export { createDomainDiscovery as createDomains } from './domains/domains.ts'
+/** @deprecated Use {@link parseDomainName}. */
+export { parseDomainName as readDomain } from './domains/name.ts'

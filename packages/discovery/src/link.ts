@@ -1,5 +1,5 @@
 import { bytesEqual, concat } from '@askee/core'
-import { isNamedWebSocket } from '@askee/network'
+import { isPublicWssAddress } from '@askee/network'
 import { multiaddr } from '@multiformats/multiaddr'
 import { base32upper } from 'multiformats/bases/base32'
 import { invitationError } from './errors.ts'
@@ -49,7 +49,9 @@ export function buildFullLink(manifest: string, peers: readonly string[]): strin
 export function buildShortLink(digest: Uint8Array, peer: string): string | undefined {
   const bytes = concat(digest.subarray(0, SHORT_LINK_DIGEST_BYTES), multiaddr(peer).bytes)
   const link = `ASKEE://JOIN/${VERSION}/${base32upper.baseEncode(bytes)}`
-  return link.length > (isNamedWebSocket(peer) ? MAX_SHORT_LINK_LENGTH : USUAL_CODE_LENGTH) ? undefined : link
+  return link.length > (isPublicWssAddress(peer) ? MAX_SHORT_LINK_LENGTH : USUAL_CODE_LENGTH)
+    ? undefined
+    : link
 }
 
 /**

@@ -1,9 +1,9 @@
 import { AskeeError, systemRandom } from '@askee/core'
 import { createIdentity } from '@askee/keys'
 import { describe, expect, it } from 'vitest'
-import { extractParticipationLines, mergeSources } from '../src/domains/findings.ts'
-import { isDomainLike, readDomain, unicodeDomain } from '../src/domains/name.ts'
-import { readParticipation, signParticipation } from '../src/domains/participation.ts'
+import { extractParticipationLines, mergeDnsAndWebsite } from '../src/domains/findings.ts'
+import { isDomainLike, parseDomainName, unicodeDomain } from '../src/domains/name.ts'
+import { signParticipation, verifyParticipationLine } from '../src/domains/participation.ts'
 import { captureError } from './support.ts'
 
 const NOW = 1_800_000_000_000
@@ -20,7 +20,7 @@ const lines = {
   invitation: `askee://join/1/head.body.signature?peer=${PEER}`,
 } as const
 const line = signParticipation(lab, lines)
-const read = (text: string, now = NOW) => captureError(() => readParticipation(text, DOMAIN, now)).code
+const read = (text: string, now = NOW) => captureError(() => verifyParticipationLine(text, DOMAIN, now)).code
 
 describe('domain names', () => {
   it.each([
@@ -30,20 +30,20 @@ describe('domain names', () => {
     // Entirely Cyrillic but resembles Latin, so it is shown in Punycode.
     ['аррӏе.example', 'xn--80ak6aa92e.example', 'аррӏе.example'],
   ])('DIS-2 normalizes to lowercase ASCII: %s', (text, ascii, own) => {
-    expect([isDomainLike(text), readDomain(text), unicodeDomain(ascii)]).toEqual([true, ascii, own])
+    expect([isDomainLike(text), parseDomainName(text), unicodeDomain(ascii)]).toEqual([true, ascii, own])
   })
 
   it.each(['pаypal.example', 'xn--pypal-4ve.example', 'ไทยa.example', 'аβ.example'])(
     'DIS-2 rejects a label that mixes scripts: %s',
     (text) => {
-      const { code, text: message } = captureError(() => readDomain(text))
+      const { code, text: message } = captureError(() => parseDomainName(text))
       expect([code, /xn--/.test(message)]).toEqual(['domain/look-alike', true])
     },
   )
 
   it.each(['10.0.0.1', '127.1', '0x7f.1', '[::1]', 'localhost', 'https://uni.example/', 'a b.example', ''])(
     'DIS-2 rejects an invalid name: %s',
-    (text) => expect(captureError(() => readDomain(text)).code).toBe('domain/name'),
+    (text) => expect(captureError(() => parseDomainName(text)).code).toBe('domain/name'),
   )
 })
 
@@ -52,7 +52,7 @@ describe('participation lines', () => {
     expect(line).toMatch(
       /^v=1;consent=ready;domain=uni\.example;pubkey=12D3KooW\w+;can=requester;time=1800000000;/,
     )
-    expect(readParticipation(line, DOMAIN, NOW)).toEqual({
+    expect(verifyParticipationLine(line, DOMAIN, NOW)).toEqual({
       ...lines,
       node: lab.id,
       invitation: { link: lines.invitation, manifest: 'head.body.signature' },
@@ -102,7 +102,7 @@ describe('merging DNS and website results', () => {
   const mine = signParticipation(lab, volunteer)
   const theirs = signParticipation(other, volunteer)
   const found = (dns: readonly string[] | AskeeError, wellknown: readonly string[] | AskeeError) => {
-    const { participants, problems } = mergeSources(DOMAIN, { dns, wellknown }, NOW)
+    const { participants, problems } = mergeDnsAndWebsite(DOMAIN, { dns, wellknown }, NOW)
     return [
       participants.map(({ node, confirmed, sources }) => [
         node === lab.id ? 'lab' : 'other',
@@ -155,7 +155,7 @@ describe('merging DNS and website results', () => {
       [old, mine],
       [mine, old],
     ]) {
-      const { participants } = mergeSources(DOMAIN, { dns: [], wellknown: lines }, NOW)
+      const { participants } = mergeDnsAndWebsite(DOMAIN, { dns: [], wellknown: lines }, NOW)
       expect(participants).toMatchObject([{ announced: NOW, invitation: null }])
     }
   })

@@ -1,8 +1,8 @@
 import type { TLSSocket } from 'node:tls'
 import {
   type AuthorityInit,
-  type OpenAuthority,
   openAuthority,
+  type UnlockedAuthority,
   verifyIssuedCertificate,
 } from '@askee/authority'
 import {
@@ -150,9 +150,9 @@ async function issueServerCertificate(init: AuthorityInit, identity: Identity): 
  */
 function sharedAuthority(
   init: AuthorityInit,
-): <T>(work: (authority: OpenAuthority) => Promise<T>) => Promise<T> {
+): <T>(work: (authority: UnlockedAuthority) => Promise<T>) => Promise<T> {
   interface Waiting {
-    work(authority: OpenAuthority): Promise<void>
+    work(authority: UnlockedAuthority): Promise<void>
     fail(error: unknown): void
   }
   const waiting: Waiting[] = []

@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process'
 import { silentLogger, systemClock, systemTimers } from '@askee/core'
 import { createSignalWatch } from '@askee/profile'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { startSystemd } from '../../profile/test/fake-systemd.ts'
+import { startFakeSystemd } from '../../profile/test/fake-systemd.ts'
 import { createFreezer, openProcess } from '../src/index.ts'
 import { openTestDisplay } from '../src/testing/index.ts'
 import { GNOME, isInstalled, SWAY, startDesktopSession, startUserManager } from './support/compositors.ts'
@@ -62,7 +62,7 @@ it.skipIf(!['Xvfb', 'dbus-daemon'].every(isInstalled))(
   'GOV-2 GOV-5 detects input on an X display that is exported to systemd after the agent started',
   async () => {
     await startUserManager()
-    const { exported } = await startSystemd()
+    const { exported } = await startFakeSystemd()
     const watch = createSignalWatch({ clock: systemClock, timers: systemTimers, datagrams: () => 0 })
     const freezer = createFreezer({ timers: systemTimers, logger: silentLogger })
     const task = spawn('sleep', ['1000'], { stdio: 'ignore' })

@@ -14,11 +14,11 @@ export type { ReplayInterval as Stretch } from './history.ts'
 /** @deprecated Use {@link HISTORY_RETENTION_MS}. */
 export { HISTORY_RETENTION_MS as KEPT } from './history.ts'
 /** @deprecated Use {@link RECORD_INTERVAL_MS}. */
-export { RECORD_INTERVAL_MS as RECORD } from './history.ts'
+export { HISTORY_INTERVAL_MS as RECORD } from './history.ts'
 /** @deprecated Use {@link worstSignals}. */
 export { worstSignals as worst } from './history.ts'
 /** @deprecated Use {@link AdmittedWork}. */
-export type { AdmittedWork as Admitted } from './state.ts'
+export type { WorkPermissionLevel as Admitted } from './state.ts'
 /** @deprecated Use {@link UserOverride}. */
 export type { UserOverride as Wish } from './state.ts'
 /** @deprecated Use {@link computeVerdict}. */
@@ -30,6 +30,6 @@ export { observeSignals as observe } from './conditions.ts'
 /** @deprecated Use {@link replaySignalHistory}. */
 export { replaySignalHistory as replay } from './history.ts'
 /** @deprecated Use {@link recordIntervalEnd}. */
-export { recordIntervalEnd as recordEnd } from './history.ts'
+export { endOfHistoryInterval as recordEnd } from './history.ts'
 /** @deprecated Use {@link REASON_SOURCES}. */
 export { REASON_SOURCES as SOURCES } from './state.ts'

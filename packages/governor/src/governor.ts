@@ -2,13 +2,13 @@ import { channel } from 'node:diagnostics_channel'
 import type { Clock, Timestamp } from '@askee/core'
 import { initialGovernor, step } from './machine.ts'
 import type {
-  AdmittedWork,
   GovernorEvent,
   GovernorState,
   Report,
   Source,
   UserOverride,
   Verdict,
+  WorkPermissionLevel,
 } from './state.ts'
 
 export interface GovernorComponents {
@@ -16,7 +16,7 @@ export interface GovernorComponents {
   /** Persistent store for the user's override. `write` throws if the write fails. */
   readonly memory: { read(): UserOverride | null; write(override: UserOverride | null): void }
   /** Called synchronously to enforce which work may run. */
-  readonly admit: (work: AdmittedWork) => void
+  readonly admit: (work: WorkPermissionLevel) => void
 }
 
 /** Decides whether this machine works now. Every call re-evaluates the state against the clock. */

@@ -4,7 +4,7 @@ import { evaluateRules, type ObservedSignals, observeSignals } from './condition
 import type { Rules } from './rules/rules.ts'
 
 /** The interval that one record of the signal history covers. A record holds the worst values of its interval. */
-export const RECORD_INTERVAL_MS: Milliseconds = 5 * 60_000
+export const HISTORY_INTERVAL_MS: Milliseconds = 5 * 60_000
 /** How long the signal history is kept: a week, plus the day on which the forecast is based. */
 export const HISTORY_RETENTION_MS: Milliseconds = 8 * 24 * 3_600_000
 
@@ -33,8 +33,8 @@ function lowestCharge(a: Signals['battery'], b: Signals['battery']): Signals['ba
 }
 
 /** The end of the record interval that contains a time. */
-export function recordIntervalEnd(at: Timestamp): Timestamp {
-  return Math.floor(at / RECORD_INTERVAL_MS) * RECORD_INTERVAL_MS + RECORD_INTERVAL_MS
+export function endOfHistoryInterval(at: Timestamp): Timestamp {
+  return Math.floor(at / HISTORY_INTERVAL_MS) * HISTORY_INTERVAL_MS + HISTORY_INTERVAL_MS
 }
 
 export interface ReplayInterval {
@@ -49,7 +49,7 @@ export function replaySignalHistory(past: readonly Signals[], rules: Rules): rea
   const stretches: ReplayInterval[] = []
   let observed: ObservedSignals | undefined
   for (const signals of past) {
-    const from = signals.at - RECORD_INTERVAL_MS
+    const from = signals.at - HISTORY_INTERVAL_MS
     observed = observeSignals(observed, signals, rules)
     const { safety, rules: reports } = evaluateRules(observed, rules, from)
     const reasons = [...safety, ...reports].filter(({ action }) => action !== 'work').map(({ code }) => code)

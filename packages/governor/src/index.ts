@@ -8,16 +8,15 @@ export * from './deprecated.ts'
 export { createGovernor, type Governor, type GovernorComponents } from './governor.ts'
 export {
   allowedTime,
+  endOfHistoryInterval,
+  HISTORY_INTERVAL_MS,
   HISTORY_RETENTION_MS,
-  RECORD_INTERVAL_MS,
   type ReplayInterval,
-  recordIntervalEnd,
   replaySignalHistory,
   worstSignals,
 } from './history.ts'
 export { initialGovernor, step } from './machine.ts'
 export {
-  type AdmittedWork,
   type GovernorEffect,
   type GovernorEvent,
   type GovernorState,
@@ -27,5 +26,6 @@ export {
   type Source,
   type UserOverride,
   type Verdict,
+  type WorkPermissionLevel,
 } from './state.ts'
 export { computeVerdict } from './verdict.ts'

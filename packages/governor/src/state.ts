@@ -33,7 +33,7 @@ export type UserOverride =
  * Which tasks may run: `all`; only those that have `begun`; none, but they stay in memory (`frozen`); or none at all
  * (`nothing`).
  */
-export type AdmittedWork = 'all' | 'begun' | 'frozen' | 'nothing'
+export type WorkPermissionLevel = 'all' | 'begun' | 'frozen' | 'nothing'
 
 export interface Verdict {
   /** The machine's overall state. `unused` means that no consent is live. */
@@ -46,7 +46,7 @@ export interface Verdict {
   readonly next: Timestamp | null
   /** All current reasons. The first one determines the state. */
   readonly reasons: readonly [Reason, ...Reason[]]
-  readonly admitted: AdmittedWork
+  readonly admitted: WorkPermissionLevel
 }
 
 export interface GovernorState {
@@ -81,7 +81,7 @@ export type GovernorEvent =
 
 export type GovernorEffect =
   /** Enforce which work may run. This is always the first effect. */
-  | { readonly type: 'admit'; readonly work: AdmittedWork }
+  | { readonly type: 'admit'; readonly work: WorkPermissionLevel }
   /** Persist the user's override. */
   | { readonly type: 'remember'; readonly wish: UserOverride | null }
   /** Notify listeners that the governor's decision changed. */

@@ -1,12 +1,12 @@
 import type { Timestamp } from '@askee/core'
 import {
-  type AdmittedWork,
   type GovernorState,
   REASON_SOURCES,
   type Reason,
   type Source,
   type UserOverride,
   type Verdict,
+  type WorkPermissionLevel,
 } from './state.ts'
 
 /** The machine's state for each source of reasons, used when that source has the highest-ranking reason. */
@@ -20,7 +20,7 @@ const STATE_BY_SOURCE: Readonly<Record<Source, Verdict['state']>> = {
 }
 
 /** Maps each action that a reason can demand to the work that may still run, strictest action first. */
-const ADMITTED_BY_ACTION: readonly (readonly [Reason['action'], AdmittedWork])[] = [
+const ADMITTED_BY_ACTION: readonly (readonly [Reason['action'], WorkPermissionLevel])[] = [
   ['stop', 'nothing'],
   ['freeze', 'frozen'],
   ['finish', 'begun'],

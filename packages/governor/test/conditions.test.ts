@@ -1,4 +1,4 @@
-import { caseCount } from '@askee/core/testing'
+import { quickOrThorough } from '@askee/core/testing'
 import { type Signals, unattendedSignals, unknownSignals } from '@askee/profile'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
@@ -165,7 +165,7 @@ describe('rule evaluation', () => {
           if (verdict.state === 'working') expect(verdict.admitted).toBe('all')
         },
       ),
-      { seed: 11, numRuns: caseCount(1000, 5000) },
+      { seed: 11, numRuns: quickOrThorough(1000, 5000) },
     )
   })
 })

@@ -1,22 +1,22 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
-  DAY_MINUTES,
   DEFAULT_RULES,
   decodeRulesFile,
   findContradictions,
+  MINUTES_PER_DAY,
+  MINUTES_PER_WEEK,
   mergeSpans,
   type Rules,
   readRules,
   rulesSchema,
   totalMinutes,
-  WEEK_MINUTES,
   writeRules,
 } from '../src/rules/index.ts'
 
 const NIGHTS = [0, 1, 2, 3, 4].map((day) => ({
-  from: day * DAY_MINUTES + 22 * 60,
-  to: (day + 1) * DAY_MINUTES + 6 * 60,
+  from: day * MINUTES_PER_DAY + 22 * 60,
+  to: (day + 1) * MINUTES_PER_DAY + 6 * 60,
 }))
 
 function refusal(text: string): string {
@@ -140,7 +140,7 @@ describe('the rules file', () => {
 
   it('GOV-3 accepts ambiguous lines with the `read-literally` option', () => {
     expect(readRules('Mon: 9-5\nbattery: 0.5', 'read-literally')).toMatchObject({
-      hours: [{ from: 9 * 60, to: DAY_MINUTES + 5 * 60 }],
+      hours: [{ from: 9 * 60, to: MINUTES_PER_DAY + 5 * 60 }],
       battery: 0.5,
     })
   })
@@ -153,7 +153,7 @@ describe('the rules file', () => {
   })
 
   it('GOV-3 round-trips arbitrary rules through the file format', () => {
-    const minute = fc.integer({ min: 0, max: WEEK_MINUTES })
+    const minute = fc.integer({ min: 0, max: MINUTES_PER_WEEK })
     const span = fc
       .tuple(minute, minute)
       .filter(([a, b]) => a !== b)

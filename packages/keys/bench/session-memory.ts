@@ -4,9 +4,9 @@
  */
 import { systemClock, systemRandom } from '@askee/core'
 import { hashMessageDigests, signCheckpoint } from '../src/sessions/checkpoint.ts'
-import { sealLayers } from '../src/sessions/cipher.ts'
+import { encryptAllLayers } from '../src/sessions/cipher.ts'
 import { encodeContent, type FrameContent } from '../src/sessions/content.ts'
-import { encodeFrameHeader, FRAME_KINDS, joinFrame, parseFrame } from '../src/sessions/frame.ts'
+import { encodeFrameHeader, FRAME_KINDS, joinHeaderAndCiphertext, parseFrame } from '../src/sessions/frame.ts'
 import type { Session } from '../src/sessions/session.ts'
 import { createSessionPair, type SessionPair } from '../test/support/session-pair.ts'
 
@@ -45,7 +45,7 @@ function worstCaseSession(): Session {
       },
       content.byteLength + 16,
     )
-    const frame = parseFrame(joinFrame(header, sealLayers(keys[0], seq, header, content)))
+    const frame = parseFrame(joinHeaderAndCiphertext(header, encryptAllLayers(keys[0], seq, header, content)))
     b.accept(frame, b.decrypt(frame), { typ: TYPE, kinds: [FRAME_KINDS.request] })
   }
   const leaves = systemRandom.bytes(32 * COVERED_IN_ADVANCE)

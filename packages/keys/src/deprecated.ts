@@ -18,7 +18,7 @@ export { createRevocationPublisher as createVoidBook } from './owner-root/revoca
 /** @deprecated Use {@link PUBLISHED_REVOCATIONS_SECRET}. */
 export { PUBLISHED_REVOCATIONS_SECRET as VOID_BOOK } from './owner-root/revocation-publisher.ts'
 /** @deprecated Use {@link RevocationTier}. */
-export type { RevocationTier as VoidTier } from './owner-root/revoked-identity-set.ts'
+export type { RevokedIdentityCategory as VoidTier } from './owner-root/revoked-identity-set.ts'
 /** @deprecated Use {@link RevokedIdentities}. */
 export type { RevokedIdentities as VoidIdentities } from './owner-root/revoked-identity-set.ts'
 /** @deprecated Use {@link RevokedIdentityStoreComponents}. */
@@ -83,3 +83,15 @@ export type { EncryptionLayers as Layers } from './sealing/sealer.ts'
 export { createSealedMesh as sealedMesh } from './sessions/sealed-mesh.ts'
 /** @deprecated Use {@link readDocumentSigner}. */
 export { readDocumentSigner as signerOf } from './signed-document.ts'
+/** @deprecated Use {@link EncryptionKeyUse}. */
+export type { EncryptionKeyUse as SealingUse } from './hierarchy/uses.ts'
+/** @deprecated Use {@link SigningKeyUse}. */
+export type { SigningKeyUse as SigningUse } from './hierarchy/uses.ts'
+/** @deprecated Use {@link verifyNodeOwnership}. */
+export { verifyNodeOwnership as verifyCertifiedNode } from './owner-root/documents.ts'
+/** @deprecated Use {@link recoverKeyFromShares}. */
+export { recoverKeyFromShares as combineOwnerRoot } from './owner-root/shares.ts'
+/** @deprecated Use {@link splitSeedIntoShares}. */
+export { splitSeedIntoShares as splitSeed } from './owner-root/shares.ts'
+/** @deprecated Use {@link encryptErrorReply}. */
+export { encryptErrorReply as sealErrorReply } from './sealing/error-reply.ts'

@@ -27,10 +27,10 @@ import {
   createTestAuthority,
   newSigner,
   type TestAuthority,
-  useSignerStore,
+  useTemporarySignerStore,
 } from './support/test-authority.ts'
 
-useSignerStore()
+useTemporarySignerStore()
 
 const HOUR = 3_600_000
 const DAY = 24 * HOUR

@@ -1,4 +1,4 @@
-import { caseCount } from '@askee/core/testing'
+import { quickOrThorough } from '@askee/core/testing'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
@@ -236,7 +236,7 @@ describe('key chain state machine', () => {
         }
         for (const [, from, to] of chain.changes) expect(reachable(from), `${from} to ${to}`).toContain(to)
       }),
-      { numRuns: caseCount(75, 150) },
+      { numRuns: quickOrThorough(75, 150) },
     )
   })
 })

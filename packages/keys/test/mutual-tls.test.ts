@@ -5,9 +5,9 @@ import { describe, expect, it } from 'vitest'
 import { identityToPem, revocationListToPem, toPem } from '../src/authority/index.ts'
 import { x509 } from '../src/authority/x509.ts'
 import { createIdentity, type Identity } from '../src/index.ts'
-import { createTestAuthority, type TestAuthority, useSignerStore } from './support/test-authority.ts'
+import { createTestAuthority, type TestAuthority, useTemporarySignerStore } from './support/test-authority.ts'
 
-useSignerStore()
+useTemporarySignerStore()
 
 describe('mutual TLS', () => {
   /** Runs a mutual TLS handshake and returns the peer identity that each end sees, or why it failed. */

@@ -7,7 +7,6 @@ import fc from 'fast-check'
 import { afterAll, describe, expect, it } from 'vitest'
 import {
   certifyNode,
-  combineOwnerRoot,
   createIdentity,
   createKeyExchange,
   createOwnerRoot,
@@ -19,12 +18,13 @@ import {
   keyTopics,
   openKeyStore,
   openSoftwareDeviceKey,
+  recoverKeyFromShares,
   signAdoption,
   signIdentityRevocation,
-  splitSeed,
+  splitSeedIntoShares,
   verifyAdoption,
-  verifyCertifiedNode,
   verifyIdentityRevocation,
+  verifyNodeOwnership,
 } from '../src/index.ts'
 import { fromBase32, toBase32 } from '../src/owner-root/base32.ts'
 import { forgeShare } from './support/forge-share.ts'
@@ -59,7 +59,7 @@ describe('owner root shares', () => {
       [0, 0, 3, 4],
     ]) {
       const given = picked.map((i, at) => typed[at % typed.length]!(shares[i] as string))
-      const again = await combineOwnerRoot(given)
+      const again = await recoverKeyFromShares(given)
       expect(again.wrong).toEqual([])
       expect(again.root.id).toBe(root.id)
       expect(again.root.exportSeed()).toEqual(root.exportSeed())
@@ -68,20 +68,20 @@ describe('owner root shares', () => {
 
   it('PER-6 cannot be confused with the shares of a personality', async () => {
     const identity = createIdentity(random)
-    const shares = await splitSeed('personality', identity, { total: 5, threshold: 3 }, random)
+    const shares = await splitSeedIntoShares('personality', identity, { total: 5, threshold: 3 }, random)
     const three = shares.slice(2)
-    const { root } = await combineOwnerRoot(three, 'personality')
+    const { root } = await recoverKeyFromShares(three, 'personality')
     expect(root.exportSeed()).toEqual(identity.exportSeed())
-    expect(await codeOf(() => combineOwnerRoot(three))).toBe('keys/share-kind')
+    expect(await codeOf(() => recoverKeyFromShares(three))).toBe('keys/share-kind')
     const { shares: ofRoot } = await createOwnerRoot({ total: 5, threshold: 3 }, random)
-    expect(await codeOf(() => combineOwnerRoot(ofRoot, 'personality'))).toBe('keys/share-kind')
+    expect(await codeOf(() => recoverKeyFromShares(ofRoot, 'personality'))).toBe('keys/share-kind')
   })
 
   it('KEY-1 give different errors for too few, mixed and forged shares', async () => {
     const { shares } = await createOwnerRoot({ total: 5, threshold: 3 }, random)
     const [a, b, c] = shares as [string, string, string]
     const other = await createOwnerRoot({ total: 5, threshold: 3 }, random)
-    const code = (...given: string[]) => codeOf(() => combineOwnerRoot(given))
+    const code = (...given: string[]) => codeOf(() => recoverKeyFromShares(given))
     expect(await code()).toBe('keys/shares-too-few')
     expect(await code(a, b)).toBe('keys/shares-too-few')
     expect(await code(a, b, a, b)).toBe('keys/shares-too-few')
@@ -118,16 +118,16 @@ describe('owner root shares', () => {
     const given = (...wrong: number[]): string[] =>
       shares.map((share, i) => (wrong.includes(i + 1) ? (bad[i] as string) : share))
     for (const wrong of [[], [1], [3], [5], [1, 2], [2, 4], [4, 5]]) {
-      const found = await combineOwnerRoot(given(...wrong))
+      const found = await recoverKeyFromShares(given(...wrong))
       expect([found.root.id, found.wrong]).toEqual([root.id, wrong])
     }
-    expect(await codeOf(() => combineOwnerRoot(given(1, 2, 3)))).toBe('keys/shares-wrong')
+    expect(await codeOf(() => recoverKeyFromShares(given(1, 2, 3)))).toBe('keys/shares-wrong')
     // Two shares with the same number, in either order.
     const [a, b, c] = shares as [string, string, string]
     const [badA] = bad as [string]
-    expect(await combineOwnerRoot([badA, a, b, c])).toMatchObject({ wrong: [1] })
-    expect(await combineOwnerRoot([a, b, c, badA, a])).toMatchObject({ wrong: [4] })
-    expect(await codeOf(() => combineOwnerRoot([a, badA, b]))).toBe('keys/shares-too-few')
+    expect(await recoverKeyFromShares([badA, a, b, c])).toMatchObject({ wrong: [1] })
+    expect(await recoverKeyFromShares([a, b, c, badA, a])).toMatchObject({ wrong: [4] })
+    expect(await codeOf(() => recoverKeyFromShares([a, badA, b]))).toBe('keys/shares-too-few')
   })
 
   it('KEY-1 are rejected if any character is mistyped, missing or added', async () => {
@@ -142,11 +142,11 @@ describe('owner root shares', () => {
         characters.slice(0, at) + wrong + characters.slice(at),
       ]
       for (const text of bad) {
-        expect(await codeOf(() => combineOwnerRoot([b, text])), `at ${at}`).toBe('keys/share-damaged')
+        expect(await codeOf(() => recoverKeyFromShares([b, text])), `at ${at}`).toBe('keys/share-damaged')
       }
     }
     for (const text of ['', 'U', '*', 'x'.repeat(10_000)]) {
-      expect(await codeOf(() => combineOwnerRoot([b, text]))).toBe('keys/share-damaged')
+      expect(await codeOf(() => recoverKeyFromShares([b, text]))).toBe('keys/share-damaged')
     }
   })
 
@@ -154,12 +154,12 @@ describe('owner root shares', () => {
     await fc.assert(
       fc.asyncProperty(fc.integer({ min: 2, max: 8 }), fc.nat(6), async (threshold, more) => {
         const { root, shares } = await createOwnerRoot({ total: threshold + more, threshold }, random)
-        expect((await combineOwnerRoot(shares.slice(-threshold))).root.id).toBe(root.id)
+        expect((await recoverKeyFromShares(shares.slice(-threshold))).root.id).toBe(root.id)
         const few = shares
           .slice(0, threshold - 1)
           // With a forged lower threshold they are combined, but yield no valid seed.
           .map((share) => forgeShare(share, (body) => (body[3] = threshold - 1)))
-        expect(await codeOf(() => combineOwnerRoot(few))).toBe('keys/shares-wrong')
+        expect(await codeOf(() => recoverKeyFromShares(few))).toBe('keys/shares-wrong')
       }),
       { numRuns: 20 },
     )
@@ -193,7 +193,7 @@ describe('owner root documents', () => {
   it('KEY-1 let an owner root certify and revoke a node that has adopted that root', () => {
     expect(verifyAdoption(adoption)).toEqual({ node: node.id, root: root.id })
     const certificate = certifyNode(root, node.id, NOW)
-    expect(verifyCertifiedNode(certificate)).toEqual({ node: node.id, root: root.id, at: NOW })
+    expect(verifyNodeOwnership(certificate)).toEqual({ node: node.id, root: root.id, at: NOW })
     const document = signIdentityRevocation(root, adoption, lost)
     expect(verifyIdentityRevocation(document)).toEqual({ node: node.id, root: root.id, ...lost })
   })

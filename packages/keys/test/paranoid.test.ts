@@ -11,6 +11,7 @@ import {
   createKeyRing,
   createPeerKeys,
   createSealer,
+  encryptErrorReply,
   type Identity,
   openKeyStore,
   openSecureMessaging,
@@ -19,7 +20,6 @@ import {
   type PeerKeys,
   parseErrorReply,
   type SecureMessaging,
-  sealErrorReply,
   signAlert,
   signDocument,
 } from '../src/index.ts'
@@ -161,7 +161,7 @@ describe('paranoid mode', () => {
       .open(await alice.messaging.seal(critical))
       .catch((error: unknown) => error)
     expect(errorCode(single)).toBe('paranoid/single-layer')
-    const reply = (await sealErrorReply(bob.sealer, single)) as Uint8Array
+    const reply = (await encryptErrorReply(bob.sealer, single)) as Uint8Array
     expect(parseErrorReply(await alice.messaging.open(reply))?.code).toBe('paranoid/single-layer')
     expect(await codeOf(bob.messaging.open(await alice.sealer.seal(talk, 'double')))).toBe('paranoid/frozen')
     const double = await bob.messaging.open(await alice.sealer.seal(critical, 'double'))

@@ -12,6 +12,7 @@ import {
   createPeerKeys,
   createSealer,
   type EnvelopeOpener,
+  encryptErrorReply,
   type KeyExchange,
   type KeyRing,
   keyTopics,
@@ -20,7 +21,6 @@ import {
   type PeerKeys,
   parseErrorReply,
   type Sealer,
-  sealErrorReply,
 } from '../src/index.ts'
 import { waitForKeyRotations } from './support/settled.ts'
 
@@ -200,7 +200,7 @@ describe('rotation under load', () => {
     const message = { to: bob.id, conv: 'talk', typ: 'text/1', body: utf8('hello') }
     const refused = await bob.opener.open(await alice.sealer.seal(message)).catch((error: unknown) => error)
     expect(errorCode(refused)).toBe('keys/key-revoked')
-    const reply = (await sealErrorReply(bob.sealer, refused)) as Uint8Array
+    const reply = (await encryptErrorReply(bob.sealer, refused)) as Uint8Array
     expect(parseErrorReply(await alice.opener.open(reply))?.code).toBe('keys/key-revoked')
     await alice.exchange.fetch(bob.id)
     expect(alice.peerKeys.current(bob.id, 'sealing').kid).not.toBe(old)

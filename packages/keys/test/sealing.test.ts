@@ -10,12 +10,12 @@ import {
   type EnvelopeHeader,
   type EnvelopeOpener,
   type EnvelopeOpenerComponents,
+  encryptErrorReply,
   type Identity,
   MAX_BODY_BYTES,
   type Message,
   parseErrorReply,
   type Sealer,
-  sealErrorReply,
   signKeyRevocation,
 } from '../src/index.ts'
 import {
@@ -346,7 +346,7 @@ describe('error replies', () => {
     const bytes = await alice.sealer.seal(message(bob))
     await bob.opener.open(bytes)
     const refused = await bob.opener.open(bytes).catch((error: unknown) => error)
-    const reply = (await sealErrorReply(bob.sealer, refused)) as Uint8Array
+    const reply = (await encryptErrorReply(bob.sealer, refused)) as Uint8Array
     expect(Buffer.from(reply).includes('envelope/replay')).toBe(false)
     const opened = await alice.opener.open(reply)
     expect(opened.from).toBe(bob.identity.id)
@@ -361,19 +361,19 @@ describe('error replies', () => {
     const mallory = await party(clock)
     const forged = resigned(parseEnvelope(await alice.sealer.seal(message(bob))), mallory.identity)
     const unproven = await bob.opener.open(forged).catch((error: unknown) => error)
-    expect(await sealErrorReply(bob.sealer, unproven)).toBeUndefined()
-    expect(await sealErrorReply(bob.sealer, new Error('anything'))).toBeUndefined()
+    expect(await encryptErrorReply(bob.sealer, unproven)).toBeUndefined()
+    expect(await encryptErrorReply(bob.sealer, new Error('anything'))).toBeUndefined()
 
     const bytes = await alice.sealer.seal(message(bob))
     await bob.opener.open(bytes)
-    const reply = (await sealErrorReply(
+    const reply = (await encryptErrorReply(
       bob.sealer,
       await bob.opener.open(bytes).catch((e: unknown) => e),
     )) as Uint8Array
     await alice.opener.open(reply)
     const replayed = await alice.opener.open(reply).catch((error: unknown) => error)
     expect(errorCode(replayed)).toBe('envelope/replay')
-    expect(await sealErrorReply(alice.sealer, replayed)).toBeUndefined()
+    expect(await encryptErrorReply(alice.sealer, replayed)).toBeUndefined()
   })
 })
 

@@ -4,12 +4,12 @@ import { describe, expect, it } from 'vitest'
 import { FRAME_KINDS, type FrameHeader } from '../src/sessions/frame.ts'
 import { CHECKPOINT_PERIOD } from '../src/sessions/ledgers.ts'
 import {
+  encryptTestRequest,
   exchangeCheckpoints,
   forgeFrame,
   MINUTE,
   receiveFrame,
   sampleFrameContent,
-  sealRequest,
   TEST_START_TIME,
   thrownErrorCode,
 } from './support/session-frames.ts'
@@ -20,13 +20,13 @@ describe('an attacker with the session keys but not the identity key', () => {
     const time = new VirtualTime(TEST_START_TIME)
     const pair = createSessionPair(time, { window: 64 })
     const { a, b } = pair
-    receiveFrame(b, sealRequest(a))
+    receiveFrame(b, encryptTestRequest(a))
     expect(thrownErrorCode(() => receiveFrame(b, forgeFrame(pair, { seq: 2, ts: time.now() })))).toBe(
       'opened',
     )
     // The real sender's message with that sequence is rejected, and resent with another.
-    expect(thrownErrorCode(() => receiveFrame(b, sealRequest(a)))).toBe('session/replay')
-    receiveFrame(b, sealRequest(a))
+    expect(thrownErrorCode(() => receiveFrame(b, encryptTestRequest(a)))).toBe('session/replay')
+    receiveFrame(b, encryptTestRequest(a))
     await time.advance(CHECKPOINT_PERIOD)
     expect(a.wantsFlush).toBe(true)
     expect(thrownErrorCode(() => exchangeCheckpoints(pair))).toBe('session/checkpoint-mismatch')
@@ -41,7 +41,7 @@ describe('an attacker with the session keys but not the identity key', () => {
       const time = new VirtualTime(TEST_START_TIME)
       const pair = createSessionPair(time, { window: 64 })
       const { a, b } = pair
-      receiveFrame(b, sealRequest(a))
+      receiveFrame(b, encryptTestRequest(a))
       expect(thrownErrorCode(() => receiveFrame(b, forgeFrame(pair, { seq: ahead, ts: time.now() })))).toBe(
         'opened',
       )
@@ -60,7 +60,7 @@ describe('an attacker with the session keys but not the identity key', () => {
     const pair = createSessionPair(time, { window: 64 })
     const { a, b } = pair
     let seq = 1
-    receiveFrame(b, sealRequest(a))
+    receiveFrame(b, encryptTestRequest(a))
     exchangeCheckpoints(pair)
     seq += 1
     const sendForged = (change: Partial<FrameHeader>, content = sampleFrameContent()): string =>
@@ -92,10 +92,10 @@ describe('session age', () => {
     await time.advance(1)
     expect(a.wantsRenewal).toBe(true)
     await time.advance(60 * MINUTE - 1)
-    const underway = sealRequest(a)
+    const underway = encryptTestRequest(a)
     await time.advance(1)
     expect(thrownErrorCode(() => receiveFrame(b, underway))).toBe('session/ended')
-    expect(thrownErrorCode(() => sealRequest(a))).toBe('session/ended')
+    expect(thrownErrorCode(() => encryptTestRequest(a))).toBe('session/ended')
   })
 
   it.each([

@@ -5,19 +5,24 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { createIdentity } from '../src/index.ts'
 import { hashMessageDigests, type SessionCheckpoint, signCheckpoint } from '../src/sessions/checkpoint.ts'
-import { sealLayers } from '../src/sessions/cipher.ts'
-import { FRAME_HEADER_BYTES, FRAME_KINDS, joinFrame, parseFrame } from '../src/sessions/frame.ts'
+import { encryptAllLayers } from '../src/sessions/cipher.ts'
+import {
+  FRAME_HEADER_BYTES,
+  FRAME_KINDS,
+  joinHeaderAndCiphertext,
+  parseFrame,
+} from '../src/sessions/frame.ts'
 import { CHECKPOINT_INTERVAL_MESSAGES, CHECKPOINT_PERIOD } from '../src/sessions/ledgers.ts'
 import { ReplayWindow } from '../src/sessions/replay-window.ts'
 import { createEphemeralKeys, deriveKeys, type SessionContext } from '../src/sessions/schedule.ts'
 import {
   alterFrameHeader,
+  encryptTestRequest,
   exchangeCheckpoints,
   forgeFrame,
   MINUTE,
   receiveFrame,
   sampleFrameContent,
-  sealRequest,
   TEST_MESSAGE_TYPE,
   TEST_START_TIME,
   thrownErrorCode,
@@ -52,7 +57,7 @@ function withCheckpoint(
 describe('a session', () => {
   it.each(['single', 'double'] as const)('MSG-1 encrypts messages with %s-layer encryption', (layers) => {
     const { a, b } = createSessionPair(new VirtualTime(TEST_START_TIME), { layers })
-    const question = sealRequest(a)
+    const question = encryptTestRequest(a)
     const { seq, body } = receiveFrame(b, question)
     expect(body).toEqual(utf8('meet at noon'))
     const answer = b.seal(FRAME_KINDS.answer, TEST_MESSAGE_TYPE, utf8('with pleasure'), seq).bytes
@@ -64,23 +69,26 @@ describe('a session', () => {
 
   it('MSG-2 needs the keys of both encryption layers to decrypt a double-layer message', () => {
     const { a, b, keys } = createSessionPair(new VirtualTime(TEST_START_TIME), { layers: 'double' })
-    const question = sealRequest(a)
+    const question = encryptTestRequest(a)
     const [outer, inner] = keys[0]
     expect([outer?.cipher, inner?.cipher]).toEqual(['aes-256-gcm', 'chacha20-poly1305'])
     expect(outer?.key.equals(inner?.key as KeyObject)).toBe(false)
     const header = question.subarray(0, FRAME_HEADER_BYTES)
-    const single = joinFrame(header, sealLayers(keys[0].slice(0, 1), 1, header, random.bytes(40)))
+    const single = joinHeaderAndCiphertext(
+      header,
+      encryptAllLayers(keys[0].slice(0, 1), 1, header, random.bytes(40)),
+    )
     const frame = { ...parseFrame(question), sealed: single.subarray(FRAME_HEADER_BYTES) }
     expect(thrownErrorCode(() => b.decrypt(frame))).toBe('session/unreadable')
   })
 
-  const other = (): Uint8Array => sealRequest(createSessionPair(new VirtualTime(TEST_START_TIME)).a)
+  const other = (): Uint8Array => encryptTestRequest(createSessionPair(new VirtualTime(TEST_START_TIME)).a)
   const hostile: [string, string, (pair: SessionPair) => Uint8Array][] = [
     [
       'a replay',
       'session/replay',
       ({ a, b }) => {
-        const bytes = sealRequest(a)
+        const bytes = encryptTestRequest(a)
         receiveFrame(b, bytes)
         return bytes
       },
@@ -89,15 +97,23 @@ describe('a session', () => {
       'one that was overtaken',
       'session/reordered',
       ({ a, b }) => {
-        const first = sealRequest(a)
-        receiveFrame(b, sealRequest(a))
+        const first = encryptTestRequest(a)
+        receiveFrame(b, encryptTestRequest(a))
         return first
       },
     ],
-    ['one that is cut', 'session/cut', ({ a }) => sealRequest(a).slice(0, -1)],
-    ['one with more behind it', 'session/cut', ({ a }) => concat(sealRequest(a), Uint8Array.of(0))],
-    ['less than a header', 'session/malformed', ({ a }) => sealRequest(a).slice(0, FRAME_HEADER_BYTES - 1)],
-    ['another version', 'session/malformed', ({ a }) => concat(Uint8Array.of(9), sealRequest(a).slice(1))],
+    ['one that is cut', 'session/cut', ({ a }) => encryptTestRequest(a).slice(0, -1)],
+    ['one with more behind it', 'session/cut', ({ a }) => concat(encryptTestRequest(a), Uint8Array.of(0))],
+    [
+      'less than a header',
+      'session/malformed',
+      ({ a }) => encryptTestRequest(a).slice(0, FRAME_HEADER_BYTES - 1),
+    ],
+    [
+      'another version',
+      'session/malformed',
+      ({ a }) => concat(Uint8Array.of(9), encryptTestRequest(a).slice(1)),
+    ],
     [
       'its own message, sent back',
       'session/direction',
@@ -106,7 +122,7 @@ describe('a session', () => {
     [
       'one turned to the other direction',
       'session/direction',
-      ({ a }) => alterFrameHeader(sealRequest(a), { direction: 1 }),
+      ({ a }) => alterFrameHeader(encryptTestRequest(a), { direction: 1 }),
     ],
     [
       'one of another session',
@@ -116,13 +132,17 @@ describe('a session', () => {
     [
       'a stripped checkpoint flag',
       'session/unreadable',
-      ({ a }) => alterFrameHeader(sealRequest(a), { checkpoint: true }),
+      ({ a }) => alterFrameHeader(encryptTestRequest(a), { checkpoint: true }),
     ],
-    ['a later sequence', 'session/unreadable', ({ a }) => alterFrameHeader(sealRequest(a), { seq: 9 })],
+    [
+      'a later sequence',
+      'session/unreadable',
+      ({ a }) => alterFrameHeader(encryptTestRequest(a), { seq: 9 }),
+    ],
     [
       'a younger date',
       'session/unreadable',
-      ({ a }) => alterFrameHeader(sealRequest(a), { ts: TEST_START_TIME + MINUTE }),
+      ({ a }) => alterFrameHeader(encryptTestRequest(a), { ts: TEST_START_TIME + MINUTE }),
     ],
     [
       'one of a clock that is behind',
@@ -213,12 +233,12 @@ describe('a session', () => {
     expect(thrownErrorCode(() => receiveFrame(pair.b, attack(pair)))).toBe(code)
     const isFatal = code.startsWith('session/checkpoint-')
     expect(pair.b.ended).toBe(isFatal ? code : undefined)
-    if (isFatal) expect(thrownErrorCode(() => sealRequest(pair.b))).toBe('session/ended')
+    if (isFatal) expect(thrownErrorCode(() => encryptTestRequest(pair.b))).toBe('session/ended')
   })
 
   it('MSG-1 rejects a message with any bit flipped', () => {
     const pair = createSessionPair(new VirtualTime(TEST_START_TIME))
-    const bytes = sealRequest(pair.a)
+    const bytes = encryptTestRequest(pair.a)
     const at = fc.nat(bytes.byteLength * 8 - 1)
     fc.assert(
       fc.property(at, (bit) => {
@@ -257,7 +277,7 @@ describe('a session', () => {
       fc.property(fc.array(delivery, { minLength: 150, maxLength: 400 }), (plan) => {
         const { a, b } = createSessionPair(new VirtualTime(TEST_START_TIME), { window: 32 })
         const due = plan.flatMap(({ delay, copies }, i) => {
-          const bytes = sealRequest(a, `message ${i}`)
+          const bytes = encryptTestRequest(a, `message ${i}`)
           return Array.from({ length: copies }, (_, copy) => ({ i, at: i + delay + 5 * copy, bytes }))
         })
         const arrived = new Set<number>()
@@ -316,7 +336,7 @@ describe('a session', () => {
 describe('session checkpoints', () => {
   it(`MSG-1 are signed every ${CHECKPOINT_INTERVAL_MESSAGES} messages`, () => {
     const { a, b } = createSessionPair(new VirtualTime(TEST_START_TIME))
-    const sent = Array.from({ length: CHECKPOINT_INTERVAL_MESSAGES + 1 }, () => sealRequest(a))
+    const sent = Array.from({ length: CHECKPOINT_INTERVAL_MESSAGES + 1 }, () => encryptTestRequest(a))
     for (const bytes of sent) receiveFrame(b, bytes)
     const signed = sent.map((bytes) => parseFrame(bytes).checkpoint)
     expect(signed).toEqual([...Array(CHECKPOINT_INTERVAL_MESSAGES).fill(false), true])
@@ -329,14 +349,14 @@ describe('session checkpoints', () => {
   it('MSG-1 become due a minute after a message, and count as overdue after three minutes', async () => {
     const time = new VirtualTime(TEST_START_TIME)
     const { a, b } = createSessionPair(time)
-    receiveFrame(b, sealRequest(a))
+    receiveFrame(b, encryptTestRequest(a))
     expect(a.wantsFlush).toBe(false)
     await time.advance(CHECKPOINT_PERIOD)
     expect([a.wantsFlush, b.wantsFlush, b.isUnsigned]).toEqual([true, true, false])
     exchangeCheckpoints({ a, b })
     await time.advance(CHECKPOINT_PERIOD)
     expect([a.wantsFlush, b.wantsFlush]).toEqual([false, false])
-    receiveFrame(b, sealRequest(a))
+    receiveFrame(b, encryptTestRequest(a))
     await time.advance(3 * CHECKPOINT_PERIOD + 1)
     expect(b.isUnsigned).toBe(true)
   })
@@ -369,20 +389,20 @@ describe('session checkpoints', () => {
 
   it('MSG-1 must be acknowledged, or the sender stops sending', () => {
     const { a } = createSessionPair(new VirtualTime(TEST_START_TIME))
-    for (let i = 0; i < 4 * CHECKPOINT_INTERVAL_MESSAGES; i++) sealRequest(a)
-    expect(thrownErrorCode(() => sealRequest(a))).toBe('session/unacknowledged')
-    expect(thrownErrorCode(() => sealRequest(a))).toBe('session/ended')
+    for (let i = 0; i < 4 * CHECKPOINT_INTERVAL_MESSAGES; i++) encryptTestRequest(a)
+    expect(thrownErrorCode(() => encryptTestRequest(a))).toBe('session/unacknowledged')
+    expect(thrownErrorCode(() => encryptTestRequest(a))).toBe('session/ended')
   })
 
   it('MSG-1 cause a late message to be rejected if it does not match the digest that they signed', () => {
     const pair = createSessionPair(new VirtualTime(TEST_START_TIME), { window: 1024 })
     const { a, b } = pair
-    const late = sealRequest(a, 'late')
-    for (let i = 0; i < CHECKPOINT_INTERVAL_MESSAGES; i++) receiveFrame(b, sealRequest(a))
+    const late = encryptTestRequest(a, 'late')
+    for (let i = 0; i < CHECKPOINT_INTERVAL_MESSAGES; i++) receiveFrame(b, encryptTestRequest(a))
     expect(receiveFrame(b, late).body).toEqual(utf8('late'))
     const again = createSessionPair(new VirtualTime(TEST_START_TIME), { window: 1024 })
-    sealRequest(again.a, 'late')
-    for (let i = 0; i < CHECKPOINT_INTERVAL_MESSAGES; i++) receiveFrame(again.b, sealRequest(again.a))
+    encryptTestRequest(again.a, 'late')
+    for (let i = 0; i < CHECKPOINT_INTERVAL_MESSAGES; i++) receiveFrame(again.b, encryptTestRequest(again.a))
     expect(thrownErrorCode(() => receiveFrame(again.b, forgeFrame(again, { seq: 1 })))).toBe(
       'session/checkpoint-mismatch',
     )

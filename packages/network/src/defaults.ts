@@ -163,7 +163,7 @@ export const DEFAULT_MAX_BLOCK_BYTES = 64 * MIB
 /** Hard limit on the size of a block, equal to the largest allowed task output. */
 export const HARD_MAX_BLOCK_BYTES = 1024 * MIB
 /** Concurrent chunk requests per block. */
-export const BLOCK_PIPELINE_DEPTH = 4
+export const CONCURRENT_CHUNKS_PER_BLOCK = 4
 /** Concurrent chunk requests per peer, across all blocks. */
 export const MAX_CONCURRENT_CHUNKS = 8
 /** Timeout of one chunk request. It covers 1 MiB at 300 kbit/s, or the provider's throttling delay. */

@@ -8,6 +8,6 @@ export type { Libp2pMesh, Libp2pMeshComponents, Libp2pMeshInit, OnOff, TlsCertif
 export type { ListenFailure } from './listen-failures.ts'
 export { createLibp2pMesh } from './mesh.ts'
 export type { MeshStorage, MeshStorageCipher } from './sealed-file.ts'
-export { hasPublicAddress, isNamedWebSocket, isPrivateHost, mayBePrivate } from './special-addresses.ts'
+export { hasPublicAddress, isPrivateHost, isPublicWssAddress, mayBePrivate } from './special-addresses.ts'
 export { connectTls } from './transports/connect.ts'
 export { applyProxyToFetch, proxyFromEnvironment } from './transports/proxy-settings.ts'

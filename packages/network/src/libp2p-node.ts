@@ -45,12 +45,12 @@ import { quietLogger } from './quiet-logger.ts'
 import { createDialComparator, isRelayed, lacksRelayHost } from './reach/addresses.ts'
 import {
   withDirectConnectionsFirst,
-  withForcedDials,
+  withFreshConnectionDials,
   withoutDhtPings,
   withoutHostlessAddresses,
 } from './reach/libp2p-workarounds.ts'
 import { createRecordValidators } from './records/validator.ts'
-import { isNamedWebSocket, mayBePrivate } from './special-addresses.ts'
+import { isPublicWssAddress, mayBePrivate } from './special-addresses.ts'
 import type { DialPolicy } from './transports/dial-options.ts'
 import { tcpTransport } from './transports/tcp.ts'
 import { webSocketTransport } from './transports/websocket.ts'
@@ -123,7 +123,7 @@ export async function buildLibp2pOptions(
   const announce = init.announce ?? []
   // A certificate names a host, so a TLS listener is announced by that name if there is one.
   const isReplaced = (address: Multiaddr): boolean =>
-    announce.some(isNamedWebSocket) && /^\/ip[46]\/[^/]+\/tcp\/\d+\/tls\/ws\//.test(`${address}`)
+    announce.some(isPublicWssAddress) && /^\/ip[46]\/[^/]+\/tcp\/\d+\/tls\/ws\//.test(`${address}`)
   return {
     privateKey: signingAs(identity),
     datastore: components.datastore,
@@ -203,7 +203,7 @@ export async function buildLibp2pOptions(
           ...createRecordValidators(components.clock),
         }),
       ),
-      ...(on(init.autonat, open) ? { autonat: withForcedDials(autoNAT()) } : {}),
+      ...(on(init.autonat, open) ? { autonat: withFreshConnectionDials(autoNAT()) } : {}),
       ...(upnp === undefined ? {} : { upnp }),
       ...(on(init.relayServer, false)
         ? {

@@ -85,7 +85,7 @@ export function isLocalHost(host: string): boolean {
 const NAMED_WEBSOCKET = /^\/dns[46]?\/([a-z0-9.-]+\.[a-z][a-z0-9-]*)\/tcp\/\d+\/(?:tls\/ws|wss)(?:\/|$)/i
 
 /** Whether an address is a secure WebSocket with a public DNS name, which passes most firewalls. */
-export function isNamedWebSocket(address: Multiaddr | string): boolean {
+export function isPublicWssAddress(address: Multiaddr | string): boolean {
   const name = NAMED_WEBSOCKET.exec(address.toString())?.[1]
   return name !== undefined && !isLocalHost(name)
 }
@@ -100,7 +100,7 @@ const NAMES = new Set(['dns', 'dns4', 'dns6', 'dnsaddr', 'unix', 'memory'])
 export function mayBePrivate(address: Multiaddr): boolean {
   return address.getComponents().some(({ name, value }, index) => {
     if (name === 'ip4' || name === 'ip6') return value === undefined || isPrivateHost(value)
-    return NAMES.has(name) && !(index === 0 && isNamedWebSocket(address))
+    return NAMES.has(name) && !(index === 0 && isPublicWssAddress(address))
   })
 }
 

@@ -15,7 +15,7 @@ import {
   startHostileNode,
   waitForDelivery,
 } from './hostile.ts'
-import { loopbackNode, realComponents } from './nodes.ts'
+import { loopbackNode, systemMeshComponents } from './nodes.ts'
 
 const ECHO: ProtocolName = '/askee/test/echo/1'
 const LIMITS: ProtocolLimits = {
@@ -211,7 +211,7 @@ describe('per-peer limits', () => {
   it('NET-5 blocks a peer temporarily when its decaying penalty points reach the limit', async () => {
     const time = new VirtualTime()
     const blocked: NodeId[] = []
-    const offences = new PeerPenalties(time, realComponents().logger)
+    const offences = new PeerPenalties(time, systemMeshComponents().logger)
     offences.onBlock((id) => blocked.push(id))
     offences.penalize(peer, PENALTY_BAN_THRESHOLD - 1, 'test')
     await time.advance(1000)

@@ -22,7 +22,7 @@ import {
 import { PeerPenalties } from '../src/peer-penalties.ts'
 import { RequestChannel } from '../src/requests/channel.ts'
 import { encodeFrameHead, encodeRequestHead, FRAME_KINDS } from '../src/requests/frames.ts'
-import { InboundRequests } from '../src/requests/inbound.ts'
+import { InboundRequestStream } from '../src/requests/inbound.ts'
 import { InboundQuota } from '../src/requests/inbound-quota.ts'
 import { RequestDispatcher } from '../src/requests/serving.ts'
 
@@ -73,7 +73,7 @@ function answering(quota?: InboundQuota) {
   })
   const stream = () => {
     const end = new StreamEnd()
-    new InboundRequests(peer, end as unknown as Stream, dispatcher, offences, time, quota)
+    new InboundRequestStream(peer, end as unknown as Stream, dispatcher, offences, time, quota)
     return end
   }
   return { time, offences, stream, gate }
@@ -122,7 +122,7 @@ describe('resource exhaustion by requests', () => {
       throw new AskeeError('store/damaged', '/home/maria/.local/share/askee/consents.db is damaged')
     })
     const end = new StreamEnd()
-    new InboundRequests(
+    new InboundRequestStream(
       peer,
       end as unknown as Stream,
       dispatcher,

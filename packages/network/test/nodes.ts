@@ -20,7 +20,7 @@ import {
 import { createFileCipher } from '@askee/store'
 
 /** Returns mesh components that use the real clock, timers and randomness. */
-export function realComponents(change: Partial<Libp2pMeshComponents> = {}): Libp2pMeshComponents {
+export function systemMeshComponents(change: Partial<Libp2pMeshComponents> = {}): Libp2pMeshComponents {
   return {
     identity: createIdentity(systemRandom),
     blocks: createMemoryBlockStore(),
@@ -42,7 +42,7 @@ export function loopbackNode(
   init: Partial<Libp2pMeshInit> = {},
   components: Partial<Libp2pMeshComponents> = {},
 ): Libp2pMesh {
-  return createLibp2pMesh(realComponents(components), {
+  return createLibp2pMesh(systemMeshComponents(components), {
     network: 'local',
     listen: ['/ip4/127.0.0.1/tcp/0'],
     allowInbound: ['/ip4/127.0.0.1'],

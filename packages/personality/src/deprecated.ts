@@ -20,7 +20,7 @@ export type { GreeterComponents as GreetingComponents } from './greeting.ts'
 /** @deprecated Use {@link createGreeter}. */
 export { createGreeter as createGreeting } from './greeting.ts'
 /** @deprecated Use {@link PartnerRecollection}. */
-export type { PartnerRecollection as Observation } from './recovery.ts'
+export type { PartnerInteractionReport as Observation } from './recovery.ts'
 /** @deprecated Use {@link RecoveryOutcome}. */
 export type { RecoveryOutcome as Outcome } from './recovery.ts'
 /** @deprecated Use {@link assessRecovery}. */

@@ -14,7 +14,7 @@ import {
 } from '@askee/core'
 import { z } from 'zod'
 import { type Announcement, MAX_ANNOUNCEMENT_BYTES, verifyAnnouncement } from './announcement.ts'
-import type { PartnerRecollection } from './recovery.ts'
+import type { PartnerInteractionReport } from './recovery.ts'
 import { countInteractions, type Relationship, restoredRelationship, trustOf } from './relationship.ts'
 import type { Relationships } from './relationships.ts'
 
@@ -78,7 +78,7 @@ export interface GreeterComponents {
 }
 
 /** What a partner remembers of this agent's personality. */
-export interface RememberedRelationship extends PartnerRecollection {
+export interface PartnerReportedRelationship extends PartnerInteractionReport {
   readonly since: Timestamp
   /** This personality's creation time, from an earlier announcement that the partner kept. Null if it has no valid one. */
   readonly birth: Timestamp | null
@@ -87,7 +87,7 @@ export interface RememberedRelationship extends PartnerRecollection {
 /** A partner's response to a greeting. */
 export interface GreetingResult {
   /** Null if the partner has no record of this personality, or withholds it. */
-  readonly known: RememberedRelationship | null
+  readonly known: PartnerReportedRelationship | null
   readonly behavior: BehaviorSummary | null
 }
 

@@ -25,7 +25,12 @@ export {
   type Traits,
 } from './genesis.ts'
 export { type BehaviorSummary, createGreeter, type Greeter, type GreeterComponents } from './greeting.ts'
-export { assessRecovery, type PartnerRecollection, type Recovery, type RecoveryOutcome } from './recovery.ts'
+export {
+  assessRecovery,
+  type PartnerInteractionReport,
+  type Recovery,
+  type RecoveryOutcome,
+} from './recovery.ts'
 export {
   countInteractions,
   familiarityOf,

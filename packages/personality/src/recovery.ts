@@ -1,7 +1,7 @@
 import type { NodeId } from '@askee/core'
 
 /** What a partner reports about its past interactions with this personality. */
-export interface PartnerRecollection {
+export interface PartnerInteractionReport {
   readonly partner: NodeId
   readonly interactions: number
   /** Whether the partner showed an announcement that this personality once signed for it. */
@@ -29,8 +29,8 @@ const CONFIDENCE_THRESHOLD = 0.8
 const MAX_PER_PARTNER = 100
 
 /** Rates a recovery. Its confidence estimates the fraction of interactions that are proven, as (proven + 1) / (all + 2). */
-export function assessRecovery(observations: readonly PartnerRecollection[]): Recovery {
-  const count = (ones: readonly PartnerRecollection[]): number =>
+export function assessRecovery(observations: readonly PartnerInteractionReport[]): Recovery {
+  const count = (ones: readonly PartnerInteractionReport[]): number =>
     ones.reduce((sum, { interactions }) => sum + Math.min(interactions, MAX_PER_PARTNER), 0)
   const all = count(observations)
   const proven = count(observations.filter(({ isProven }) => isProven))

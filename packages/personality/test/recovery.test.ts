@@ -6,12 +6,12 @@ import {
   createGenesis,
   createGreeter,
   type Genesis,
-  type PartnerRecollection,
+  type PartnerInteractionReport,
   signAnnouncement,
 } from '../src/index.ts'
 import { setupRelationships, toNodeId } from './support.ts'
 
-const recollection = (interactions: number, isProven = true): PartnerRecollection => ({
+const recollection = (interactions: number, isProven = true): PartnerInteractionReport => ({
   partner: toNodeId('somebody'),
   interactions,
   isProven,

@@ -2,12 +2,12 @@ import type { Clock, Timers } from '@askee/core'
 import { type InputReading, watchUserInput } from './input/input-watch.ts'
 import {
   type CpuTicks,
-  otherCpuPercent,
-  otherMemoryPercent,
+  otherProgramsCpuPercent,
+  otherProgramsMemoryPercent,
   processTreeMemory,
   readCpuTicks,
 } from './linux/load.ts'
-import { createMeteredReader } from './linux/metered.ts'
+import { createMeteredNetworkDetector } from './linux/metered.ts'
 import { readBattery, readTemperature } from './linux/power.ts'
 import { runningPrograms } from './linux/programs.ts'
 import { type TrafficComponents, watchTraffic } from './linux/traffic.ts'
@@ -31,7 +31,7 @@ export interface SignalWatch {
 export function createSignalWatch(components: SignalWatchComponents): SignalWatch {
   const { clock } = components
   const person = watchUserInput(components)
-  const metered = createMeteredReader(components)
+  const metered = createMeteredNetworkDetector(components)
   const isLinux = process.platform === 'linux'
   const traffic = watchTraffic(components)
   let before: CpuTicks | null = null
@@ -52,9 +52,9 @@ export function createSignalWatch(components: SignalWatchComponents): SignalWatc
       before = ticks
       return {
         ...known,
-        processor: last && ticks ? otherCpuPercent(last, ticks) : null,
+        processor: last && ticks ? otherProgramsCpuPercent(last, ticks) : null,
         network: traffic.read(at),
-        memory: otherMemoryPercent(processTreeMemory(process.pid)),
+        memory: otherProgramsMemoryPercent(processTreeMemory(process.pid)),
         battery: readBattery(),
         temperature: readTemperature(),
         metered: await metered.read(),

@@ -2,7 +2,7 @@ import { Message, sessionBus, Variant } from '@jellybrick/dbus-next'
 import { onTestFinished } from 'vitest'
 
 /** Starts a fake systemd user manager on the session bus. It reports the returned list as its environment. */
-export async function startSystemd(): Promise<{ exported: string[] }> {
+export async function startFakeSystemd(): Promise<{ exported: string[] }> {
   const bus = sessionBus()
   onTestFinished(() => bus.disconnect())
   const exported = ['LANG=C']

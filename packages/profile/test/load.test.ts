@@ -1,7 +1,12 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { afterEach, describe, expect, it } from 'vitest'
-import { otherCpuPercent, otherMemoryPercent, processTreeMemory, readCpuTicks } from '../src/linux/load.ts'
+import {
+  otherProgramsCpuPercent,
+  otherProgramsMemoryPercent,
+  processTreeMemory,
+  readCpuTicks,
+} from '../src/linux/load.ts'
 
 const MIB = 1024 ** 2
 const children: ChildProcess[] = []
@@ -26,7 +31,10 @@ describe.skipIf(process.platform !== 'linux')('the load of other programs', () =
       `globalThis.much = Buffer.alloc(${300 * MIB}, 1); console.log('has it'); process.stdin.on('end', () => process.exit()).resume()`,
     )
     expect(processTreeMemory(process.pid) - before).toBeGreaterThan(290 * MIB)
-    const [all, others] = [otherMemoryPercent(0), otherMemoryPercent(processTreeMemory(process.pid))]
+    const [all, others] = [
+      otherProgramsMemoryPercent(0),
+      otherProgramsMemoryPercent(processTreeMemory(process.pid)),
+    ]
     expect(all).toBeGreaterThan(others as number)
   })
 
@@ -38,8 +46,8 @@ describe.skipIf(process.platform !== 'linux')('the load of other programs', () =
     const after = readCpuTicks(process.pid)
     if (before === null || after === null) throw new Error('Linux tells them')
     expect(after.own - before.own).toBeGreaterThan(20)
-    expect(otherCpuPercent(before, after)).toBeLessThan(
-      otherCpuPercent({ ...before, own: 0 }, { ...after, own: 0 }) as number,
+    expect(otherProgramsCpuPercent(before, after)).toBeLessThan(
+      otherProgramsCpuPercent({ ...before, own: 0 }, { ...after, own: 0 }) as number,
     )
   })
 })

@@ -2,16 +2,16 @@ import { once } from 'node:events'
 import { type AddressInfo, connect, createServer } from 'node:net'
 import { networkInterfaces } from 'node:os'
 import { describe, expect, it } from 'vitest'
-import { otherTrafficMbps } from '../src/linux/traffic.ts'
+import { otherProgramsMbps } from '../src/linux/traffic.ts'
 import { countOwnTraffic, isRemoteAddress } from '../src/own-traffic.ts'
 
 describe('the traffic of other programs', () => {
   it('GOV-1 is the total minus our own traffic, and never negative', () => {
-    expect(otherTrafficMbps(10_000_000, 0, 10_000)).toBe(8)
-    expect(otherTrafficMbps(11_000_000, 10_000_000, 10_000)).toBe(0)
-    expect(otherTrafficMbps(21_000_000, 10_000_000, 10_000)).toBe(8)
-    expect(otherTrafficMbps(0, 10_000_000, 10_000)).toBe(0)
-    expect(otherTrafficMbps(1, 0, 0)).toBeNull()
+    expect(otherProgramsMbps(10_000_000, 0, 10_000)).toBe(8)
+    expect(otherProgramsMbps(11_000_000, 10_000_000, 10_000)).toBe(0)
+    expect(otherProgramsMbps(21_000_000, 10_000_000, 10_000)).toBe(8)
+    expect(otherProgramsMbps(0, 10_000_000, 10_000)).toBe(0)
+    expect(otherProgramsMbps(1, 0, 0)).toBeNull()
   })
 
   it('GOV-1 does not count connections to a local address as our own traffic', async () => {

@@ -92,7 +92,7 @@ async function verify(
   return (await o1js.verify(claimed, key)) ? 'right' : 'wrong'
 }
 
-/** Defines the circuit. Any change here changes the verification key, and therefore `FACTORS_STATEMENT`. */
+/** Defines the circuit. Any change here changes the verification key, and therefore `FACTORS_PROOF_FEATURE`. */
 function programOf({ Field, ZkProgram, Provable }: O1js): Program {
   return ZkProgram({
     name: 'askee-factors',

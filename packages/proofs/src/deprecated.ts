@@ -7,3 +7,5 @@ export { readProofClaim as claimOf } from './document.ts'
 export { MAX_PROOF_DOCUMENT_BYTES as MAX_ANSWER_BYTES } from './document.ts'
 /** @deprecated Use {@link parseCompositeNumber}. */
 export { parseCompositeNumber as numberOf } from './statement.ts'
+/** @deprecated Use {@link FACTORS_PROOF_FEATURE}. */
+export { FACTORS_PROOF_FEATURE as FACTORS_STATEMENT } from './key.ts'

@@ -1,6 +1,6 @@
 import { AskeeError, parse, utf8 } from '@askee/core'
 import { z } from 'zod'
-import { FACTORS_STATEMENT } from './key.ts'
+import { FACTORS_PROOF_FEATURE } from './key.ts'
 import { type Claim, parseCompositeNumber } from './statement.ts'
 
 /** Maximum length of an encoded proof. An o1js proof has about 25,000 characters. */
@@ -24,7 +24,7 @@ const documentSchema = z.strictObject({
 /** Encodes a proof and its claim as readable JSON, to be a task's output. */
 export function encodeProof({ campaign, task, input, node, deadline }: Claim, proof: string): Uint8Array {
   const number = String(parseCompositeNumber(input))
-  const document = { statement: FACTORS_STATEMENT, number, campaign, task, node, deadline, proof }
+  const document = { statement: FACTORS_PROOF_FEATURE, number, campaign, task, node, deadline, proof }
   return utf8(`${JSON.stringify(document, null, 2)}\n`)
 }
 
@@ -48,8 +48,10 @@ export function decodeProof({ campaign, task, input, node, deadline }: Claim, an
     return refuse('the module found no factor greater than 1 and smaller than the number: check the module')
   }
   const found = documentOf(answer)
-  if (found.statement !== FACTORS_STATEMENT) {
-    return refuse(`it proves ${found.statement}, expected ${FACTORS_STATEMENT}: one side has another version`)
+  if (found.statement !== FACTORS_PROOF_FEATURE) {
+    return refuse(
+      `it proves ${found.statement}, expected ${FACTORS_PROOF_FEATURE}: one side has another version`,
+    )
   }
   if (found.node !== node) return refuse(`it is the proof of another worker: ${found.node}`)
   const isOfTask = found.campaign === campaign && found.task === task && found.deadline === deadline

@@ -6,6 +6,6 @@
 
 export * from './deprecated.ts'
 export { MAX_PROOF_DOCUMENT_BYTES, readProofClaim } from './document.ts'
-export { FACTORS_STATEMENT } from './key.ts'
+export { FACTORS_PROOF_FEATURE } from './key.ts'
 export { createProver, PROVING_MEMORY_BYTES, type Prover } from './prover.ts'
 export { type Claim, parseCompositeNumber } from './statement.ts'

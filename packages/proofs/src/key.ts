@@ -8,4 +8,4 @@ export const VERIFICATION_KEY = {
  * The feature name for proofs of factors. It includes a prefix of the verification key's hash, so that prover and
  * verifier use the same circuit.
  */
-export const FACTORS_STATEMENT = 'factors-proof-3ba592dd1d3302be'
+export const FACTORS_PROOF_FEATURE = 'factors-proof-3ba592dd1d3302be'

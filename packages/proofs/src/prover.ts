@@ -11,7 +11,7 @@ import {
 import type { CircuitOperation, CircuitTask } from './circuit.ts'
 import { decodeProof, encodeProof, MAX_PROOF_DOCUMENT_BYTES } from './document.ts'
 import { VERIFICATION_KEY } from './key.ts'
-import { type Claim, hashClaimBinding, parseCompositeNumber, parseFactors } from './statement.ts'
+import { type Claim, hashClaimWithoutInput, parseCompositeNumber, parseFactors } from './statement.ts'
 
 /** The o1js version that produces the verification key in `key.ts`. */
 const O1JS_VERSION = '3.1.0'
@@ -77,10 +77,9 @@ export function createProver(components: PortableExecutorComponents, folder: str
     if (problem !== null) throw new AskeeError('proofs/unavailable', problem)
     mkdirSync(cache, { recursive: true, mode: 0o700 })
     const o1js = pathToFileURL(join(o1jsFolder, 'dist/node/index.js')).href
-    const [number, binding] = [parseCompositeNumber(claim.input), hashClaimBinding(claim)].map(String) as [
-      string,
-      string,
-    ]
+    const [number, binding] = [parseCompositeNumber(claim.input), hashClaimWithoutInput(claim)].map(
+      String,
+    ) as [string, string]
     const module = new URL('./circuit.ts', import.meta.url)
     const reads = [fileURLToPath(new URL('.', module)), join(folder, 'node_modules/')]
     const program = { module: module.href, reads, writes: [join(cache, '/')] }

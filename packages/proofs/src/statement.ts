@@ -49,7 +49,7 @@ export function parseFactors(number: bigint, answer: Uint8Array): readonly [bigi
 }
 
 /** Hashes the claim's fields other than the input to 248 bits, which fit in a field element of the proof system. */
-export function hashClaimBinding({ campaign, task, node, deadline }: Omit<Claim, 'input'>): bigint {
+export function hashClaimWithoutInput({ campaign, task, node, deadline }: Omit<Claim, 'input'>): bigint {
   const digest = domainHash('askee/proof/1', utf8([campaign, task, node, deadline].join('/')))
   return BigInt(`0x${digest.slice(0, 62)}`)
 }

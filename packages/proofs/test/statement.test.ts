@@ -1,7 +1,7 @@
 import { utf8 } from '@askee/core'
 import { describe, expect, it } from 'vitest'
 import { decodeProof, encodeProof, readProofClaim } from '../src/document.ts'
-import { type Claim, hashClaimBinding, parseCompositeNumber, parseFactors } from '../src/statement.ts'
+import { type Claim, hashClaimWithoutInput, parseCompositeNumber, parseFactors } from '../src/statement.ts'
 
 const NUMBER = 549_755_813_881n * 1_208_925_819_614_629_174_706_189n
 const CLAIM: Claim = {
@@ -42,12 +42,12 @@ describe('the factoring statement', () => {
   it('CMP-7 is bound to campaign, task, input, worker and deadline', () => {
     const claims = [CLAIM, ...OTHERS.map(([other]) => ({ ...CLAIM, ...other }))]
     const publicInputs = claims.map((claim) =>
-      [parseCompositeNumber(claim.input), hashClaimBinding(claim)].join(),
+      [parseCompositeNumber(claim.input), hashClaimWithoutInput(claim)].join(),
     )
     expect(new Set(publicInputs).size).toBe(claims.length)
-    for (const claim of claims) expect(hashClaimBinding(claim) < 2n ** 248n).toBe(true)
+    for (const claim of claims) expect(hashClaimWithoutInput(claim) < 2n ** 248n).toBe(true)
     // The binding must stay the same across versions.
-    expect(hashClaimBinding(CLAIM).toString(16)).toBe(
+    expect(hashClaimWithoutInput(CLAIM).toString(16)).toBe(
       '8d3b840600b5977dba0a860c09c1460495d8eea3006c81c70476ee8a39cb45',
     )
   })

@@ -5,7 +5,7 @@ import { readDocumentSigner } from '@askee/keys'
 import { fileDiskBytes, measureAllocationUnit } from '@askee/store'
 import { folderTarget, keyIdFromFolderName } from './folder-target.ts'
 import {
-  GENERATIONS_CURSOR,
+  GENERATION_LISTING_START,
   HOSTING_LIMITS,
   HOSTING_PROTOCOL,
   type HostingOperation,
@@ -13,7 +13,7 @@ import {
   MAX_NAMES_PER_MESSAGE,
   requestSchema,
 } from './protocol.ts'
-import { isControlRecord } from './target.ts'
+import { isFailoverRecordName } from './target.ts'
 
 export type BackupHostErrorCode = 'recovery/not-kept' | 'recovery/full'
 
@@ -82,7 +82,7 @@ export function createBackupHost({ mesh, folder }: BackupHostComponents): Backup
     if (act.do === 'sees-owner') {
       return Uint8Array.from(owner !== from && mesh.peers().includes(owner) ? [1] : [])
     }
-    const isWriting = act.do === 'remove' || (act.do === 'put' && !isControlRecord(act.name))
+    const isWriting = act.do === 'remove' || (act.do === 'put' && !isFailoverRecordName(act.name))
     if (isWriting && owner !== from) throw notHosted()
     if (act.do === 'put') quota.keys.add(key)
     const answered = await execute(act, folderTarget(folderOf(owner), key), quota)
@@ -124,7 +124,7 @@ async function execute(
   const nothing = new Uint8Array(0)
   switch (act.do) {
     case 'list': {
-      const all = await (act.after < GENERATIONS_CURSOR ? target.list() : target.generations())
+      const all = await (act.after < GENERATION_LISTING_START ? target.list() : target.generations())
       const names = [...all].filter((name) => name > act.after)
       return encode(names.sort().slice(0, MAX_NAMES_PER_MESSAGE))
     }
@@ -134,11 +134,11 @@ async function execute(
       const path = target.pathOf(act.name)
       const replaced = await diskBytesOf(path, quota.allocationUnit)
       // A control record never creates a directory.
-      const directories = isControlRecord(act.name) ? [] : missingDirectories(path, quota.directories)
+      const directories = isFailoverRecordName(act.name) ? [] : missingDirectories(path, quota.directories)
       const directoryBytes = directories.length * fileDiskBytes(1, quota.allocationUnit)
       const more = fileDiskBytes(act.bytes.byteLength, quota.allocationUnit) - replaced
       // Small control records are exempt from the quota: a full host must not stop the primary or block a failover.
-      const isSmallRecord = isControlRecord(act.name) && act.bytes.byteLength <= SMALL_RECORD_BYTES
+      const isSmallRecord = isFailoverRecordName(act.name) && act.bytes.byteLength <= SMALL_RECORD_BYTES
       if (!isSmallRecord && quota.bytes + more + directoryBytes > quota.maxBytes) {
         throw new AskeeError('recovery/full', `expected at most ${quota.maxBytes} bytes in all`)
       }

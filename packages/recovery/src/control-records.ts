@@ -1,7 +1,7 @@
 import { AskeeError, decode, encode, type Milliseconds, type Timestamp, toHex } from '@askee/core'
 import { z } from 'zod'
-import { type BackupSealing, PIECE_BYTES } from './sealing.ts'
-import { type BackupTarget, CONTROL_RECORDS } from './target.ts'
+import { type BackupCipher, PIECE_BYTES } from './sealing.ts'
+import { type BackupTarget, FAILOVER_RECORD_NAMES } from './target.ts'
 
 const MAX_LEASE: Milliseconds = 3_600_000
 const machine = z.strictObject({ id: z.string().max(64), since: z.number().min(0) })
@@ -52,10 +52,10 @@ export interface StoredLeaseRecord {
  */
 export async function writeLeaseRecord(
   target: BackupTarget,
-  sealing: BackupSealing,
+  sealing: BackupCipher,
   word: LeaseRecord,
 ): Promise<string> {
-  return write(target, sealing, CONTROL_RECORDS.word, word)
+  return write(target, sealing, FAILOVER_RECORD_NAMES.word, word)
 }
 
 /**
@@ -65,42 +65,38 @@ export async function writeLeaseRecord(
  */
 export async function readLeaseRecord(
   target: BackupTarget,
-  sealing: BackupSealing,
+  sealing: BackupCipher,
 ): Promise<StoredLeaseRecord | undefined> {
-  const object = await target.get(CONTROL_RECORDS.word)
+  const object = await target.get(FAILOVER_RECORD_NAMES.word)
   if (object === undefined) return undefined
-  const word = await open(sealing, CONTROL_RECORDS.word, object, leaseRecordSchema)
-  const dismissal = await find(target, sealing, CONTROL_RECORDS.dismissal, dismissalSchema)
+  const word = await open(sealing, FAILOVER_RECORD_NAMES.word, object, leaseRecordSchema)
+  const dismissal = await find(target, sealing, FAILOVER_RECORD_NAMES.dismissal, dismissalSchema)
   return { word, mark: fingerprintOf(object), dismissed: dismissal?.appointment }
 }
 
 /** Records on a backup target that the user has ended an appointment, so that its standbys no longer take over. */
-export async function writeDismissal(
-  target: BackupTarget,
-  sealing: BackupSealing,
-  id: string,
-): Promise<void> {
-  await write(target, sealing, CONTROL_RECORDS.dismissal, { appointment: id })
+export async function writeDismissal(target: BackupTarget, sealing: BackupCipher, id: string): Promise<void> {
+  await write(target, sealing, FAILOVER_RECORD_NAMES.dismissal, { appointment: id })
 }
 
 export async function writeHeartbeat(
   target: BackupTarget,
-  sealing: BackupSealing,
+  sealing: BackupCipher,
   presence: StandbyHeartbeat,
 ): Promise<void> {
-  await write(target, sealing, CONTROL_RECORDS.presence, presence)
+  await write(target, sealing, FAILOVER_RECORD_NAMES.presence, presence)
 }
 
 export async function readHeartbeat(
   target: BackupTarget,
-  sealing: BackupSealing,
+  sealing: BackupCipher,
 ): Promise<StandbyHeartbeat | undefined> {
-  return find(target, sealing, CONTROL_RECORDS.presence, heartbeatSchema)
+  return find(target, sealing, FAILOVER_RECORD_NAMES.presence, heartbeatSchema)
 }
 
 async function write(
   target: BackupTarget,
-  sealing: BackupSealing,
+  sealing: BackupCipher,
   name: string,
   value: object,
 ): Promise<string> {
@@ -111,7 +107,7 @@ async function write(
 
 async function find<S extends z.ZodType>(
   target: BackupTarget,
-  sealing: BackupSealing,
+  sealing: BackupCipher,
   name: string,
   schema: S,
 ): Promise<z.output<S> | undefined> {
@@ -123,7 +119,7 @@ async function find<S extends z.ZodType>(
  * Decrypts and parses a failover record. Returns undefined if it was encrypted with another key or written by a newer version.
  */
 async function open<S extends z.ZodType>(
-  sealing: BackupSealing,
+  sealing: BackupCipher,
   name: string,
   object: Uint8Array,
   schema: S,

@@ -49,3 +49,11 @@ export type { BackupSource as Source } from './write.ts'
 export type { BackupStats as Written } from './write.ts'
 /** @deprecated Use {@link assertNotSuperseded}. */
 export { assertNotSuperseded as checkMachine } from './write.ts'
+/** @deprecated Use {@link DataDirectoryIdentity}. */
+export type { DataDirectoryIdentity as Machine } from './generation.ts'
+/** @deprecated Use {@link findDamagedPieces}. */
+export { findDamagedPieces as findDamage } from './read.ts'
+/** @deprecated Use {@link BackupCipher}. */
+export type { BackupCipher as BackupSealing } from './sealing.ts'
+/** @deprecated Use {@link createBackupCipher}. */
+export { createBackupCipher as backupSealing } from './sealing.ts'

@@ -6,7 +6,7 @@ import {
   type StoredLeaseRecord,
   writeLeaseRecord,
 } from './control-records.ts'
-import type { Machine } from './generation.ts'
+import type { DataDirectoryIdentity } from './generation.ts'
 import {
   isMajority,
   type LeaseObservation,
@@ -14,14 +14,14 @@ import {
   type LeaseTerms,
   nextElectionStep,
 } from './lease.ts'
-import type { BackupSealing } from './sealing.ts'
+import type { BackupCipher } from './sealing.ts'
 import type { BackupTarget } from './target.ts'
 
 export interface ElectionInit {
   readonly appointment: Appointment
   /** The backup targets, in the order in which the appointment lists them. */
   readonly places: readonly BackupTarget[]
-  readonly sealing: BackupSealing
+  readonly sealing: BackupCipher
   /** Reads a monotonic clock that keeps running while the machine is suspended. */
   readonly awake: () => Milliseconds
   readonly timers: Timers
@@ -36,7 +36,7 @@ export interface ElectionInit {
  */
 export async function findAppointment(
   targets: readonly BackupTarget[],
-  sealing: BackupSealing,
+  sealing: BackupCipher,
 ): Promise<Appointment | undefined> {
   const found: { readonly word: LeaseRecord; readonly name: string }[] = []
   const dismissed = new Set<string | undefined>()
@@ -76,11 +76,17 @@ export async function awaitLeaseExpiry(init: ElectionInit): Promise<void> {
  * @throws AskeeError `recovery/elsewhere` with `since` if another machine is primary, `recovery/dismissed` if the
  * appointment was ended, `recovery/replaced` if there is a newer one
  */
-export async function acquireLease(init: ElectionInit, machine: Machine): Promise<Milliseconds> {
+export async function acquireLease(
+  init: ElectionInit,
+  machine: DataDirectoryIdentity,
+): Promise<Milliseconds> {
   return contend(init, machine)
 }
 
-async function contend(init: ElectionInit, machine: Machine | undefined): Promise<Milliseconds> {
+async function contend(
+  init: ElectionInit,
+  machine: DataDirectoryIdentity | undefined,
+): Promise<Milliseconds> {
   const { appointment, places, sealing, awake, timers, signal } = init
   const terms: LeaseTerms = { lease: appointment.lease, places: places.length }
   /** Timeout for the response of a target. */
@@ -141,7 +147,7 @@ async function contend(init: ElectionInit, machine: Machine | undefined): Promis
 function isFromOtherAppointment(
   { word }: StoredLeaseRecord,
   { id }: Appointment,
-  machine: Machine | undefined,
+  machine: DataDirectoryIdentity | undefined,
 ): boolean {
   return word !== undefined && word.appointment.id !== id && word.machine.id !== machine?.id
 }
@@ -149,7 +155,7 @@ function isFromOtherAppointment(
 /** Throws if the lease record names another primary that was restored after this machine or that is still renewing the record. */
 function assertNoOtherPrimary(
   { word, mark }: StoredLeaseRecord,
-  machine: Machine,
+  machine: DataDirectoryIdentity,
   before: LeaseObservation | undefined,
 ): void {
   if (word === undefined || !word.isNode || word.machine.id === machine.id) return

@@ -4,7 +4,7 @@ import { fileErrorReason, type NodeId } from '@askee/core'
 import {
   type BackupTarget,
   generationTime,
-  isControlRecord,
+  isFailoverRecordName,
   PIECE_NAME_PATTERN,
   targetError,
 } from './target.ts'
@@ -69,7 +69,7 @@ export function folderTarget(folder: string, owner: string): FolderTarget {
         const path = pathOf(name)
         // Control records go only beside existing backups. Otherwise the disk is not mounted, and no other machine
         // would see them.
-        if (!isControlRecord(name)) await mkdir(dirname(path), { recursive: true, mode: 0o700 })
+        if (!isFailoverRecordName(name)) await mkdir(dirname(path), { recursive: true, mode: 0o700 })
         await write(path, bytes)
       }),
     sizeOf: async (name) => (await stat(pathOf(name)).catch(ignoreMissing))?.size ?? 0,

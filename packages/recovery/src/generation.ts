@@ -1,6 +1,6 @@
 import { AskeeError, decode, encode, fromHex, type NodeId, type Timestamp, toHex } from '@askee/core'
 import { z } from 'zod'
-import { type BackupSealing, MAX_OBJECT_BYTES, PIECE_BYTES } from './sealing.ts'
+import { type BackupCipher, MAX_OBJECT_BYTES, PIECE_BYTES } from './sealing.ts'
 import { type BackupTarget, generationName, generationTime } from './target.ts'
 
 const NAME_BYTES = 32
@@ -31,7 +31,7 @@ const ENTRY = z.strictObject({
 const CONTENTS = z.array(ENTRY).max(MAX_ENTRIES)
 
 /** Identifies one data directory of a node. Each restore creates a new directory, and only the newest may run. */
-export interface Machine {
+export interface DataDirectoryIdentity {
   readonly id: string
   readonly since: Timestamp
 }
@@ -48,7 +48,7 @@ export interface BackupEntry {
 export interface Generation {
   readonly node: NodeId
   /** The data directory that was backed up. */
-  readonly machine: Machine
+  readonly machine: DataDirectoryIdentity
   readonly at: Timestamp
   readonly entries: readonly BackupEntry[]
   /** Every piece that the generation references, including those of its table of contents. */
@@ -89,7 +89,7 @@ export function generationTimes(names: Iterable<string>): Timestamp[] {
  */
 export async function readPiece(
   target: BackupTarget,
-  sealing: BackupSealing,
+  sealing: BackupCipher,
   name: string,
 ): Promise<Uint8Array> {
   const object = await target.get(name)
@@ -108,7 +108,7 @@ export async function readPiece(
  */
 export async function readGenerationHeader(
   target: BackupTarget,
-  sealing: BackupSealing,
+  sealing: BackupCipher,
   at: Timestamp,
 ): Promise<z.output<typeof HEAD>> {
   const name = generationName(at)
@@ -126,7 +126,7 @@ export async function readGenerationHeader(
  */
 export async function readGeneration(
   target: BackupTarget,
-  sealing: BackupSealing,
+  sealing: BackupCipher,
   at: Timestamp,
 ): Promise<Generation> {
   const { node, machine, contents } = await readGenerationHeader(target, sealing, at)

@@ -25,7 +25,7 @@ export interface LeaseObservation {
 export type LeaseObservations = ReadonlyMap<number, LeaseObservation>
 
 /** The lease duration plus a safety margin for 1 % clock drift and for clock granularity. */
-export function expiryTimeout({ lease }: LeaseTerms): Milliseconds {
+export function leaseDurationWithMargin({ lease }: LeaseTerms): Milliseconds {
   return lease * 1.05
 }
 
@@ -74,7 +74,7 @@ export function nextElectionStep(
     observations.set(at, before?.mark === observation.mark ? before : observation)
   }
   const quietFor = (span: Milliseconds) => [...observations].filter(([, { since }]) => began - since >= span)
-  const quiet = quietFor(expiryTimeout(terms))
+  const quiet = quietFor(leaseDurationWithMargin(terms))
   const isOwn = ([at, { mark }]: readonly [number, LeaseObservation]): boolean => own.get(at) === mark
   if (!isMajority(quiet.length, terms)) return { observations, step: 'wait' }
   if (isMajority(quiet.filter(isOwn).length, terms)) return { observations, step: 'live' }

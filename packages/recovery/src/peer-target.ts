@@ -12,7 +12,7 @@ import {
 } from '@askee/core'
 import type { Identity } from '@askee/keys'
 import {
-  GENERATIONS_CURSOR,
+  GENERATION_LISTING_START,
   HOSTING_PROTOCOL,
   type HostingOperation,
   MAX_NAMES_PER_MESSAGE,
@@ -78,7 +78,7 @@ export function peerTarget(
   return {
     name: target,
     list: () => names(''),
-    generations: () => names(GENERATIONS_CURSOR),
+    generations: () => names(GENERATION_LISTING_START),
     async get(name) {
       const object = await ask({ do: 'get', name })
       return object.byteLength === 0 ? undefined : object

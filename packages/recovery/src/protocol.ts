@@ -2,13 +2,13 @@ import type { NodeId, ProtocolLimits, ProtocolName } from '@askee/core'
 import { type Identity, signDocument, verifyDocument } from '@askee/keys'
 import { z } from 'zod'
 import { MAX_OBJECT_BYTES } from './sealing.ts'
-import { CONTROL_RECORDS, generationTime, PIECE_NAME_PATTERN } from './target.ts'
+import { FAILOVER_RECORD_NAMES, generationTime, PIECE_NAME_PATTERN } from './target.ts'
 
 /** The protocol for storing backups on a peer. */
 export const HOSTING_PROTOCOL: ProtocolName = '/askee/recovery/objects/1'
 
 /** A listing that starts after this name returns only generations, because all piece names sort before it. */
-export const GENERATIONS_CURSOR = 'g'
+export const GENERATION_LISTING_START = 'g'
 /** Maximum number of names in one message, about 128 KiB. */
 export const MAX_NAMES_PER_MESSAGE = 1900
 const MAX_TICKET_BYTES = 512
@@ -29,7 +29,7 @@ const name = z
     (text) => PIECE_NAME_PATTERN.test(text) || generationTime(text) !== undefined,
     'expected the name of an object',
   )
-const objectName = z.union([name, z.enum(CONTROL_RECORDS)])
+const objectName = z.union([name, z.enum(FAILOVER_RECORD_NAMES)])
 const bytes = z.custom<Uint8Array>((value) => value instanceof Uint8Array)
 
 export const requestSchema = z.strictObject({

@@ -9,7 +9,7 @@ import {
   readGenerationHeader,
   readPiece,
 } from './generation.ts'
-import type { BackupSealing } from './sealing.ts'
+import type { BackupCipher } from './sealing.ts'
 import type { BackupTarget } from './target.ts'
 
 /** The newest backup among several targets, with the problems found on the way. */
@@ -27,7 +27,7 @@ export interface FoundBackup {
  */
 export async function findNewestBackup(
   targets: readonly BackupTarget[],
-  sealing: BackupSealing,
+  sealing: BackupCipher,
 ): Promise<FoundBackup> {
   const problems: string[] = []
   const times = new Map<BackupTarget, readonly Timestamp[]>()
@@ -70,7 +70,7 @@ export async function findNewestBackup(
  */
 export async function* readEntry(
   { places }: Pick<FoundBackup, 'places'>,
-  sealing: BackupSealing,
+  sealing: BackupCipher,
   entry: BackupEntry,
   onDamage: (target: BackupTarget, piece: string, error: AskeeError) => void = () => {},
 ): AsyncGenerator<Uint8Array> {
@@ -78,7 +78,7 @@ export async function* readEntry(
 }
 
 /** Reads a target's newest backup completely and returns the names of missing or damaged pieces. */
-export async function findDamage(target: BackupTarget, sealing: BackupSealing): Promise<string[]> {
+export async function findDamagedPieces(target: BackupTarget, sealing: BackupCipher): Promise<string[]> {
   const wrong: string[] = []
   const look = async (names: Iterable<string>): Promise<void> => {
     for (const name of names) {
@@ -98,7 +98,7 @@ export async function findDamage(target: BackupTarget, sealing: BackupSealing): 
 
 async function readAnywhere(
   targets: readonly BackupTarget[],
-  sealing: BackupSealing,
+  sealing: BackupCipher,
   name: string,
   onDamage: (target: BackupTarget, piece: string, error: AskeeError) => void,
 ): Promise<Uint8Array> {

@@ -19,7 +19,7 @@ const PLAIN = Uint8Array.of(0)
 const COMPRESSED = Uint8Array.of(1)
 
 /** Compresses, encrypts and names backup objects, with keys derived from the recovery key. */
-export interface BackupSealing {
+export interface BackupCipher {
   /** A keyed hash of the piece. Equal pieces are stored once, and the name reveals nothing without the key. */
   nameOf(piece: Uint8Array): string
   seal(name: string, piece: Uint8Array): Promise<Uint8Array>
@@ -30,7 +30,7 @@ export interface BackupSealing {
   open(name: string, object: Uint8Array): Promise<Uint8Array>
 }
 
-export function backupSealing(key: Identity, random: Random): BackupSealing {
+export function createBackupCipher(key: Identity, random: Random): BackupCipher {
   const seed = key.exportSeed()
   const nameKey = deriveKey(seed, 'backup-names')
   const files = createFileCipher(random, seed, 'backup')

@@ -25,10 +25,10 @@ export const PIECE_NAME_PATTERN = /^[0-9a-f]{64}$/
 const GENERATION_NAME = /^generation-(\d{15})$/
 
 /** Names of the control records for failover (`control-records.ts`). They belong to no backup and are never listed. */
-export const CONTROL_RECORDS = { word: 'word', dismissal: 'dismissal', presence: 'presence' } as const
+export const FAILOVER_RECORD_NAMES = { word: 'word', dismissal: 'dismissal', presence: 'presence' } as const
 
-export function isControlRecord(name: string): boolean {
-  return Object.values<string>(CONTROL_RECORDS).includes(name)
+export function isFailoverRecordName(name: string): boolean {
+  return Object.values<string>(FAILOVER_RECORD_NAMES).includes(name)
 }
 
 export function generationName(at: number): string {

@@ -2,17 +2,17 @@ import { AskeeError, errorCode, type NodeId, type Timestamp } from '@askee/core'
 import { splitStream } from '@askee/store'
 import {
   type BackupEntry,
+  type DataDirectoryIdentity,
   encodeGenerationHeader,
   encodeTableOfContents,
   generationTimes,
-  type Machine,
   packPieceNames,
   readGeneration,
   readGenerationHeader,
 } from './generation.ts'
 import { isOverQuota } from './peer-target.ts'
 import { retainedGenerations } from './retention.ts'
-import { type BackupSealing, PIECE_BYTES } from './sealing.ts'
+import { type BackupCipher, PIECE_BYTES } from './sealing.ts'
 import { type BackupTarget, generationName } from './target.ts'
 
 /** A file to back up. Every read must return the same bytes. */
@@ -24,12 +24,12 @@ export interface BackupSource {
 
 export interface WriteInit {
   readonly place: BackupTarget
-  readonly sealing: BackupSealing
+  readonly sealing: BackupCipher
   /** The time of the snapshot. One backup has the same time on all targets, so that a restore can combine their copies. */
   readonly at: Timestamp
   readonly node: NodeId
   /** The data directory that is being backed up. */
-  readonly machine: Machine
+  readonly machine: DataDirectoryIdentity
   readonly sources: readonly BackupSource[]
   readonly signal?: AbortSignal
 }

@@ -8,7 +8,7 @@ import { fileDiskBytes } from '@askee/store'
 import { afterAll, expect, it } from 'vitest'
 import {
   type BackupTarget,
-  backupSealing,
+  createBackupCipher,
   createBackupHost,
   findNewestBackup,
   peerTarget,
@@ -28,7 +28,7 @@ async function newNode(): Promise<Mesh> {
 }
 
 const key = createIdentity(systemRandom)
-const sealing = backupSealing(key, systemRandom)
+const sealing = createBackupCipher(key, systemRandom)
 const clock: Clock = { now: () => 1_800_000_000_000, monotonic: () => 0 }
 
 /** What `du` reports for the contents of a directory. */

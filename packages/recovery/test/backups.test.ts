@@ -8,12 +8,12 @@ import {
   assertNotSuperseded,
   type BackupSource,
   type BackupTarget,
-  backupSealing,
+  createBackupCipher,
+  type DataDirectoryIdentity,
   type FoundBackup,
-  findDamage,
+  findDamagedPieces,
   findNewestBackup,
   folderTarget,
-  type Machine,
   readEntry,
   writeGeneration,
 } from '../src/index.ts'
@@ -28,7 +28,7 @@ beforeEach(() => {
 afterEach(() => rmSync(folder, { recursive: true, force: true }))
 
 const key = createIdentity(systemRandom)
-const sealing = backupSealing(key, systemRandom)
+const sealing = createBackupCipher(key, systemRandom)
 
 function source(name: string, ...parts: Uint8Array[]): BackupSource {
   return {
@@ -39,7 +39,7 @@ function source(name: string, ...parts: Uint8Array[]): BackupSource {
   }
 }
 
-const HERE: Machine = { id: 'here', since: DAY }
+const HERE: DataDirectoryIdentity = { id: 'here', since: DAY }
 
 function write(place: BackupTarget, at: number, ...sources: BackupSource[]) {
   return writeGeneration({ place, sealing, at, node: NODE, machine: HERE, sources })
@@ -121,7 +121,7 @@ describe('backups', () => {
         code: 'recovery/damaged',
         message: expect.stringContaining(name),
       })
-      expect(await findDamage(one, sealing)).toEqual([name])
+      expect(await findDamagedPieces(one, sealing)).toEqual([name])
       const damage: string[] = []
       const both = await findNewestBackup([one, two], sealing)
       const text = await read(both, 'text', (target) => damage.push(target.name))
@@ -131,18 +131,18 @@ describe('backups', () => {
     const { generation } = await findNewestBackup([two], sealing)
     const contents = [...generation.pieces].find((piece) => piece !== name) as string
     await one.put(contents, flipped)
-    expect(await findDamage(one, sealing)).toEqual([contents])
+    expect(await findDamagedPieces(one, sealing)).toEqual([contents])
     await one.remove([contents])
     // A target with only older backups can supply pieces too.
     await write(one, 3 * DAY, source('text', utf8('new')))
     const newer = await findNewestBackup([one, two], sealing)
     expect([newer.generation.at, (await read(newer, 'text')).toString()]).toEqual([3 * DAY, 'new'])
-    const otherPeer = backupSealing(createIdentity(systemRandom), systemRandom)
+    const otherPeer = createBackupCipher(createIdentity(systemRandom), systemRandom)
     await expect(findNewestBackup([one], otherPeer)).rejects.toMatchObject({ code: 'recovery/nothing' })
   })
   it("REC-1 can be written only by the most recently restored machine, even if another machine's clock is ahead", async () => {
     const place = folderTarget(folder, key.id)
-    const existing: Machine = { id: 'there', since: 2 * DAY }
+    const existing: DataDirectoryIdentity = { id: 'there', since: 2 * DAY }
     await write(place, 9 * DAY)
     const about = { place, sealing }
     expect(await assertNotSuperseded({ ...about, machine: HERE })).toBe(9 * DAY)
@@ -157,7 +157,7 @@ describe('backups', () => {
   it('REC-1 are aborted if the node is restored on another machine while they are being written', async () => {
     const place = folderTarget(folder, key.id)
     const about = { place, sealing, node: NODE }
-    const existing: Machine = { id: 'there', since: 2 * DAY }
+    const existing: DataDirectoryIdentity = { id: 'there', since: 2 * DAY }
     const slow: BackupSource = {
       name: 'slow',
       async *read() {

@@ -6,7 +6,7 @@ import { createIdentity } from '@askee/keys'
 import { afterAll, expect, it } from 'vitest'
 import {
   acquireLease,
-  backupSealing,
+  createBackupCipher,
   findAppointment,
   folderTarget,
   writeDismissal,
@@ -17,7 +17,7 @@ const folder = mkdtempSync(join(tmpdir(), 'askee-contest-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
 
 const key = createIdentity(systemRandom)
-const sealing = backupSealing(key, systemRandom)
+const sealing = createBackupCipher(key, systemRandom)
 const target = folderTarget(folder, key.id)
 mkdirSync(join(folder, `askee-${key.id}`))
 const appointment = { id: 'first', at: 1, lease: 60_000, places: [folder] }

@@ -1,4 +1,4 @@
-import { caseCount } from '@askee/core/testing'
+import { quickOrThorough } from '@askee/core/testing'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import {
@@ -232,10 +232,10 @@ it('REC-1 never has two primaries at once, despite lost messages, delays and sus
         }
       })
     }),
-    { numRuns: caseCount(250, 1000) },
+    { numRuns: quickOrThorough(250, 1000) },
   )
   // Make sure that the simulation had many failovers.
-  expect(changes).toBeGreaterThan(caseCount(250, 1000))
+  expect(changes).toBeGreaterThan(quickOrThorough(250, 1000))
 })
 
 const CALM = { lost: 0, late: 0, suspensions: 0, disconnections: 0, earlyClaims: 0 }

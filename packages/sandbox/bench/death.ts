@@ -4,7 +4,13 @@ import { fileURLToPath } from 'node:url'
 import { createNativeExecutor, locateNative } from '../src/index.ts'
 import { buildTaskFromInstructions } from '../src/testing/index.ts'
 import { listDescendants, measureTimeUntilAllExit } from './processes.ts'
-import { BENCHMARK_COMPONENTS, collectSamples, quantile, smallRequest, withExecutor } from './sample.ts'
+import {
+  BENCHMARK_COMPONENTS,
+  buildSmallExecutionRequest,
+  collectSamples,
+  quantile,
+  withExecutor,
+} from './sample.ts'
 
 /** Milliseconds from SIGKILL until all of the killed process's descendants have stopped running. */
 export interface ExitDelays {
@@ -71,7 +77,7 @@ async function wardenDeaths(deaths: number): Promise<ExitDelays> {
     createNativeExecutor(BENCHMARK_COMPONENTS, { binaries, spares: 0 }),
     async (executor) => {
       const values = await collectSamples(deaths, async () => {
-        const execution = await executor.execute(smallRequest(module))
+        const execution = await executor.execute(buildSmallExecutionRequest(module))
         await new Promise((resolve) => setTimeout(resolve, 300))
         const [warden = 0, ...work] = listDescendants(process.pid)
         const start = performance.now()

@@ -4,10 +4,10 @@ import { buildCountdownTask, buildTaskFromInstructions } from '../src/testing/in
 import { isStopped, listLeafDescendants, readMainThreadCpuTime } from './processes.ts'
 import {
   BENCHMARK_COMPONENTS,
+  buildSmallExecutionRequest,
   collectSamples,
   measureDuration,
   quantile,
-  smallRequest,
   withExecutor,
 } from './sample.ts'
 
@@ -43,7 +43,7 @@ const sleep = (span: number) => new Promise((resolve) => setTimeout(resolve, spa
  *
  * @throws Error if a frozen task kept running
  */
-export async function measureFreeze(samples = 200): Promise<FreezeTimes> {
+export async function measureFreezeTimes(samples = 200): Promise<FreezeTimes> {
   const binaries = locateNative()
   return {
     bareNode: await stopBareNode(samples),
@@ -60,7 +60,7 @@ async function freezeAll(executor: Executor, samples: number): Promise<Quantiles
   const module = await buildTaskFromInstructions(SPIN)
   return withExecutor(executor, async () => {
     const executions = await Promise.all(
-      Array.from({ length: TASKS }, () => executor.execute(smallRequest(module))),
+      Array.from({ length: TASKS }, () => executor.execute(buildSmallExecutionRequest(module))),
     )
     await sleep(WARM_UP)
     const spans = await collectSamples(samples, async () => {
@@ -109,7 +109,7 @@ async function cooperate(executor: Executor): Promise<Quantiles> {
   const module = await buildCountdownTask(STEP_TURNS)
   return withExecutor(executor, async () => {
     const spans = await collectSamples(COOPERATIVE_SAMPLES, async () => {
-      const request = { ...smallRequest(module), input: Uint8Array.of(200) }
+      const request = { ...buildSmallExecutionRequest(module), input: Uint8Array.of(200) }
       const execution = await executor.execute({
         ...request,
         limits: { ...request.limits, outputBytes: 4096 },
@@ -128,4 +128,4 @@ function quantiles(spans: readonly number[]): Quantiles {
   return { median: quantile(spans, 0.5), p99: quantile(spans, 0.99) }
 }
 
-if (import.meta.main) console.dir(await measureFreeze(), { depth: 4 })
+if (import.meta.main) console.dir(await measureFreezeTimes(), { depth: 4 })

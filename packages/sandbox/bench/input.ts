@@ -11,7 +11,7 @@ import {
 } from '../src/index.ts'
 import { buildTaskFromInstructions } from '../src/testing/index.ts'
 import { isStoppedOrStopping, listLeafDescendants, readMainThreadCpuTime } from './processes.ts'
-import { BENCHMARK_COMPONENTS, quantile, smallRequest, withExecutor } from './sample.ts'
+import { BENCHMARK_COMPONENTS, buildSmallExecutionRequest, quantile, withExecutor } from './sample.ts'
 
 /** Milliseconds from a mouse movement until all tasks are frozen. */
 export interface InputFreezeLatency {
@@ -81,7 +81,7 @@ export async function measureInputFreezeLatency(samples = 200): Promise<InputFre
 }
 
 function spinning(module: Uint8Array): ExecutionRequest {
-  const request = smallRequest(module)
+  const request = buildSmallExecutionRequest(module)
   return { ...request, limits: { ...request.limits, wallTime: WALL_TIME } }
 }
 

@@ -12,7 +12,7 @@ const silent: Logger = {
 export const BENCHMARK_COMPONENTS = { timers: systemTimers, clock: systemClock, logger: silent }
 
 /** A request with no input and little memory. */
-export function smallRequest(module: Uint8Array): ExecutionRequest {
+export function buildSmallExecutionRequest(module: Uint8Array): ExecutionRequest {
   const limits = { fuel: (10n ** 15n) as Fuel, memoryBytes: 4 * 65_536, outputBytes: 64, wallTime: 60_000 }
   return { module, input: new Uint8Array(0), limits }
 }

@@ -16,7 +16,7 @@ import {
 } from '../src/index.ts'
 import { buildManuallyMeteredTask, buildTaskFromInstructions } from '../src/testing/wat.ts'
 import { raiseSandboxPriority } from '../test/support/sandbox-priority.ts'
-import { BENCHMARK_COMPONENTS, measureDuration, quantile, smallRequest } from './sample.ts'
+import { BENCHMARK_COMPONENTS, buildSmallExecutionRequest, measureDuration, quantile } from './sample.ts'
 
 interface Spans {
   readonly wall: number[]
@@ -24,7 +24,7 @@ interface Spans {
 }
 
 /** The durations measured for one configuration, in milliseconds. */
-export interface SandboxedV8Row {
+export interface SandboxedV8Timings {
   readonly what: string
   readonly wall: number
   readonly wallP95: number
@@ -41,7 +41,7 @@ const LOOP = `(local i32 i32) (loop $again
   (br_if $again (i32.lt_u (local.tee 0 (i32.add (local.get 0) (i32.const 1))) (i32.const 150000000))))`
 
 /** Measures each configuration `rounds` times, interleaved. */
-export async function measureSandboxedV8(rounds = 25): Promise<readonly SandboxedV8Row[]> {
+export async function measureSandboxedV8(rounds = 25): Promise<readonly SandboxedV8Timings[]> {
   const binaries = locateNative()
   if ('missing' in binaries) throw new Error(binaries.missing)
   const { warden } = binaries
@@ -84,7 +84,7 @@ export async function measureSandboxedV8(rounds = 25): Promise<readonly Sandboxe
 function runs(executor: Executor, module: Uint8Array): (spans: Spans) => Promise<void> {
   return async ({ wall, processor }) => {
     const start = performance.now()
-    const execution = await executor.execute(smallRequest(module))
+    const execution = await executor.execute(buildSmallExecutionRequest(module))
     const outcome = await execution.outcome
     wall.push(performance.now() - start)
     if (outcome.kind !== 'completed')

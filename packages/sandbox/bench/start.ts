@@ -9,10 +9,10 @@ import { buildTaskFromInstructions } from '../src/testing/wat.ts'
 import { BUBBLEWRAP_PATH } from './death.ts'
 import {
   BENCHMARK_COMPONENTS,
+  buildSmallExecutionRequest,
   collectSamples,
   measureDuration,
   quantile,
-  smallRequest,
   withExecutor,
 } from './sample.ts'
 
@@ -48,7 +48,7 @@ const MANY = 1_000
 const FEW = 5
 
 /** Measures task start-up time, `rounds` times for each configuration. */
-export async function measureStart(rounds = 25): Promise<StartTimes> {
+export async function measureTaskStartTimes(rounds = 25): Promise<StartTimes> {
   const module = await buildTaskFromInstructions(
     '(i32.store (i32.const 0) (i32.const 7)) (call $output_write (i32.const 0) (i32.const 4))',
   )
@@ -137,7 +137,7 @@ function starts(executor: Executor, module: Uint8Array, rounds: number, pause: n
 }
 
 async function runOnce(executor: Executor, module: Uint8Array): Promise<void> {
-  const outcome = await (await executor.execute(smallRequest(module))).outcome
+  const outcome = await (await executor.execute(buildSmallExecutionRequest(module))).outcome
   if (outcome.kind !== 'completed') throw new Error(`expected a result, received ${JSON.stringify(outcome)}`)
 }
 
@@ -147,4 +147,4 @@ function ended(file: string, args: readonly string[]): Promise<void> {
   })
 }
 
-if (import.meta.main) console.log(await measureStart())
+if (import.meta.main) console.log(await measureTaskStartTimes())

@@ -19,7 +19,7 @@ const sealedHere = new WeakMap<Checkpoint, { readonly module: Uint8Array; readon
 const moduleDigests = new WeakMap<Uint8Array, Uint8Array>()
 
 /** Limits that a saved state must satisfy to be resumed. */
-export interface StateBounds {
+export interface SavedStateLimits {
   /**
    * Number of 64-bit words that every saved state has for the task's globals. Its call stack can add at most `frameWords` more.
    */
@@ -41,7 +41,7 @@ export function sealCheckpoint(module: Uint8Array, input: Uint8Array, state: Uin
 }
 
 /** Like `sealCheckpoint`, but awaits `pause` between chunks, so that a large state does not block the event loop. */
-export async function sealCheckpointInChunks(
+export async function encodeCheckpointInChunks(
   module: Uint8Array,
   input: Uint8Array,
   state: Uint8Array,
@@ -77,16 +77,16 @@ function* sealing(module: Uint8Array, input: Uint8Array, state: Uint8Array): Gen
  *
  * @throws AskeeError `sandbox/checkpoint` if it is corrupt, not canonical, or for another module or input
  */
-export function openCheckpoint(
+export function validateAndDecodeCheckpoint(
   checkpoint: Checkpoint,
   module: Uint8Array,
   input: Uint8Array,
-  bounds: StateBounds,
+  bounds: SavedStateLimits,
 ): Uint8Array {
   const origin = sealedHere.get(checkpoint)
   if (origin?.module !== module || origin.input !== input) checkEnvelope(checkpoint, module, input)
   const state = checkpoint.subarray(HEADER_BYTES, -DIGEST_BYTES)
-  checkState(state, bounds)
+  validateSavedState(state, bounds)
   return state
 }
 
@@ -121,7 +121,7 @@ export function readFuelUsed(state: Uint8Array): bigint {
  * Checks that `state` is the one canonical encoding of a state within `bounds`.
  * @throws AskeeError `sandbox/checkpoint`
  */
-export function checkState(state: Uint8Array, bounds: StateBounds): void {
+export function validateSavedState(state: Uint8Array, bounds: SavedStateLimits): void {
   const cursor = new Cursor(state)
   const fuel = cursor.u64()
   if (fuel > bounds.fuel) throw bad(`expected fuel up to ${bounds.fuel}, received ${fuel}`)

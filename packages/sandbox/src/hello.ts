@@ -39,7 +39,7 @@ export function awaitHello(
 }
 
 /** Returns a function that throws unless the configuration in a runner's HELLO equals `expected`. */
-export function expectConfiguration(expected: string): (received: string) => void {
+export function createConfigurationCheck(expected: string): (received: string) => void {
   return (received) => {
     if (received === expected) return
     throw new AskeeError('sandbox/start', `expected "${expected}", received "${received}"`)

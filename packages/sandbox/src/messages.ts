@@ -26,7 +26,7 @@ const RUNNER_FAULTS = ['fault/engine', 'fault/host-memory', 'fault/module', 'fau
 export const HELLO_FRAME_LIMITS: FrameSizeLimits = { hello: HELLO_BYTES }
 
 /** The frames that a runner may send between GO and its last frame. */
-export function runningFrameLimits(outputBytes: number): FrameSizeLimits {
+export function frameLimitsWhileRunning(outputBytes: number): FrameSizeLimits {
   return {
     progress: PROGRESS_BYTES,
     read: READ_BYTES,

@@ -3,13 +3,13 @@ import {
   FUEL_GLOBAL,
   FUEL_RESERVE_GLOBAL,
   STACK_GLOBAL,
-  STATE_GET,
-  STATE_SET,
+  STATE_GETTER_EXPORT,
+  STATE_SETTER_EXPORT,
   STATE_WORDS_GLOBAL,
 } from '@askee/wasm'
 
 /** The properties of an instrumented module that the executor needs before running it. */
-export interface ModuleShape {
+export interface ModuleMetadata {
   readonly entry: 'run' | 'step'
   /** Initial size of the linear memory that the module declares, in bytes. */
   readonly minimumMemoryBytes: number
@@ -57,7 +57,7 @@ interface Sections {
  *
  * @throws AskeeError `sandbox/module` if the module is not the output of `instrument` from @askee/wasm
  */
-export function readModuleShape(module: Uint8Array): ModuleShape {
+export function readModuleMetadata(module: Uint8Array): ModuleMetadata {
   const sections = readSections(module)
   const memory = sections.exports.get('memory')
   if (
@@ -85,9 +85,13 @@ export function readModuleShape(module: Uint8Array): ModuleShape {
 function readStateWords(sections: Sections): number {
   const item = sections.exports.get(STATE_WORDS_GLOBAL)
   const words = item?.kind === 3 ? sections.globals[item.index]?.initial : undefined
-  const hasAccess = [STATE_GET, STATE_SET].every((name) => sections.exports.get(name)?.kind === 0)
+  const hasAccess = [STATE_GETTER_EXPORT, STATE_SETTER_EXPORT].every(
+    (name) => sections.exports.get(name)?.kind === 0,
+  )
   if (words === undefined || words === null || words > MAX_STATE_WORDS || !hasAccess) {
-    throw refused(`expected ${STATE_WORDS_GLOBAL}, ${STATE_GET} and ${STATE_SET} in a module with "step"`)
+    throw refused(
+      `expected ${STATE_WORDS_GLOBAL}, ${STATE_GETTER_EXPORT} and ${STATE_SETTER_EXPORT} in a module with "step"`,
+    )
   }
   return words
 }

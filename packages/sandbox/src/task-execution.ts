@@ -1,6 +1,6 @@
 import { AskeeError, type Clock, errorText, type Fuel, type Logger, type Timers } from '@askee/core'
 import type { Freezer } from '@askee/freezer'
-import { checkState, readFuelUsed, sealCheckpointInChunks } from './checkpoint.ts'
+import { encodeCheckpointInChunks, readFuelUsed, validateSavedState } from './checkpoint.ts'
 import type { Execution, ExecutionOutcome, ExecutionRequest, FaultCode, UsageReport } from './executor.ts'
 import type { Frame } from './frames.ts'
 import { createLimitedLogForwarder } from './log-lines.ts'
@@ -12,9 +12,9 @@ import {
   decodeResult,
   encodeGoPayload,
   encodeLoadHeader,
+  frameLimitsWhileRunning,
   MAX_LOG_BYTES,
   MIN_BYTES_CHARGED_PER_LOG_LINE,
-  runningFrameLimits,
   type SelfReportedUsage,
 } from './messages.ts'
 import { Stopwatch } from './stopwatch.ts'
@@ -95,7 +95,7 @@ export class TaskExecution implements Execution {
   /** Hands the task to its process and starts the clock. */
   begin(): void {
     const { request, shape, process } = this.#init
-    process.allow(runningFrameLimits(request.limits.outputBytes))
+    process.allow(frameLimitsWhileRunning(request.limits.outputBytes))
     process.listen({
       onFrame: (frame) => this.#onFrame(frame),
       onFault: (code, message) => this.#fault(code, message),
@@ -211,7 +211,7 @@ export class TaskExecution implements Execution {
     if (!this.#isSuspending && request.stopAt === undefined)
       throw new AskeeError('sandbox/frame', 'expected no checkpoint: none was asked for')
     try {
-      checkState(state, bounds)
+      validateSavedState(state, bounds)
     } catch (error) {
       throw new AskeeError('sandbox/frame', errorText(error))
     }
@@ -219,7 +219,7 @@ export class TaskExecution implements Execution {
     this.#isSealing = true
     this.#timeLimit.stop()
     const pause = () => this.#components.timers.sleep(0)
-    sealCheckpointInChunks(request.module, request.input, state, pause).then(
+    encodeCheckpointInChunks(request.module, request.input, state, pause).then(
       (checkpoint) => {
         this.#process.stoppedAt?.(checkpoint)
         this.#decide({ kind: 'checkpointed', checkpoint, fuel: readFuelUsed(state) as Fuel })

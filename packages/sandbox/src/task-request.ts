@@ -1,9 +1,9 @@
 import { AskeeError, type Fuel } from '@askee/core'
-import { openCheckpoint, type StateBounds } from './checkpoint.ts'
+import { type SavedStateLimits, validateAndDecodeCheckpoint } from './checkpoint.ts'
 import { type ExecutionLimits, type ExecutionRequest, type FaultCode, MIN_PROCESS_BYTES } from './executor.ts'
 import { linearMemoryLimit } from './memory-limit.ts'
 import { MAX_INPUT_BYTES, MAX_MODULE_BYTES, MAX_OUTPUT_BYTES } from './messages.ts'
-import { type ModuleShape, readModuleShape } from './module-shape.ts'
+import { type ModuleMetadata, readModuleMetadata } from './module-shape.ts'
 
 const MAX_MEMORY_BYTES = 65_536 * 65_536
 /** Longest delay that `setTimeout` supports. */
@@ -12,8 +12,8 @@ const MAX_FUEL = 2n ** 63n - 1n
 
 /** The parsed module and checkpoint of a request. */
 export interface PreparedTask {
-  readonly shape: ModuleShape
-  readonly bounds: StateBounds
+  readonly shape: ModuleMetadata
+  readonly bounds: SavedStateLimits
   /** The validated state from the checkpoint in `request.resumeFrom`, or null for a new task. */
   readonly state: Uint8Array | null
 }
@@ -32,7 +32,7 @@ export function prepareTask(request: ExecutionRequest): PreparedTask | { code: F
     if (module.byteLength > MAX_MODULE_BYTES) {
       throw new AskeeError('sandbox/module', `expected a module of at most ${MAX_MODULE_BYTES} bytes`)
     }
-    const shape = readModuleShape(module)
+    const shape = readModuleMetadata(module)
     if (shape.maximumMemoryBytes > limits.memoryBytes) {
       const text = `expected a memory of at most ${limits.memoryBytes} bytes, declared ${shape.maximumMemoryBytes}`
       throw new AskeeError('sandbox/module', text)
@@ -48,7 +48,7 @@ export function prepareTask(request: ExecutionRequest): PreparedTask | { code: F
     if (shape.entry !== 'step') {
       throw new AskeeError('sandbox/checkpoint', 'bad checkpoint: a module with run() has none')
     }
-    return { shape, bounds, state: openCheckpoint(resumeFrom, module, input, bounds) }
+    return { shape, bounds, state: validateAndDecodeCheckpoint(resumeFrom, module, input, bounds) }
   } catch (error) {
     if (!(error instanceof AskeeError)) throw error
     const code = error.code === 'sandbox/checkpoint' ? 'fault/bad-checkpoint' : 'fault/module'

@@ -15,7 +15,7 @@ const LARGE_MODULE_BYTES = 64 * 1024 * 1024
 const MAX_IDLE_WHILE_STARTING = 2
 
 /** Identifies the tasks that can share a runner, one after another. */
-export interface TaskKind {
+export interface RunnerReuseKey {
   readonly series: string
   readonly module: Uint8Array
   readonly limits: ExecutionLimits
@@ -24,7 +24,7 @@ export interface TaskKind {
 }
 
 interface Waiting {
-  readonly kind: TaskKind
+  readonly kind: RunnerReuseKey
   readonly process: ReusableProcess
   readonly cancelEnd: () => void
   /** Id of the checkpoint at which the runner's task is paused. Undefined if the task has ended. */
@@ -47,7 +47,7 @@ export class WarmRunners {
   }
 
   /** Wraps a newly started process for its first task. */
-  serve(process: ReusableProcess, kind: TaskKind): TaskProcess {
+  serve(process: ReusableProcess, kind: RunnerReuseKey): TaskProcess {
     // These hold much memory, which the new task may need.
     for (const one of this.#waiting.filter(({ kind, pausedAt }) => isCostly(kind, pausedAt))) this.#end(one)
     for (const one of this.#waiting.slice(0, -MAX_IDLE_WHILE_STARTING)) this.#end(one)
@@ -55,7 +55,7 @@ export class WarmRunners {
   }
 
   /** Returns the runner that is paused at `resumeFrom`, or else an idle runner for this kind of task. */
-  next(kind: TaskKind, resumeFrom?: Checkpoint): TaskProcess | undefined {
+  next(kind: RunnerReuseKey, resumeFrom?: Checkpoint): TaskProcess | undefined {
     // The latest is taken, so that surplus runners time out.
     const find = (pausedAt?: string): Waiting | undefined =>
       this.#waiting.findLast((one) => one.isReady && one.pausedAt === pausedAt && isSame(one.kind, kind))
@@ -72,13 +72,13 @@ export class WarmRunners {
     }
   }
 
-  #turn(process: ReusableProcess, kind: TaskKind, start: Start): ProcessLease {
+  #turn(process: ReusableProcess, kind: RunnerReuseKey, start: Start): ProcessLease {
     return new ProcessLease(process, start, (usage, pausedAt) => this.#keep(process, kind, usage, pausedAt))
   }
 
   #keep(
     process: ReusableProcess,
-    kind: TaskKind,
+    kind: RunnerReuseKey,
     usage: Promise<unknown>,
     pausedAt: string | undefined,
   ): void {
@@ -105,11 +105,11 @@ export class WarmRunners {
 }
 
 /** Whether replacing the runner would be slow, because it holds a paused task or a large compiled module. */
-function isCostly({ module }: TaskKind, pausedAt: string | undefined): boolean {
+function isCostly({ module }: RunnerReuseKey, pausedAt: string | undefined): boolean {
   return pausedAt !== undefined || module.byteLength >= LARGE_MODULE_BYTES
 }
 
-function isSame(one: TaskKind, other: TaskKind): boolean {
+function isSame(one: RunnerReuseKey, other: RunnerReuseKey): boolean {
   return (
     one.series === other.series &&
     // Comparing by identity is enough: callers keep one copy of a module for all its tasks.

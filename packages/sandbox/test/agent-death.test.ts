@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url'
 import { openProcess } from '@askee/freezer'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { locateNative } from '../src/index.ts'
-import { locateV8 } from './support/locate-v8.ts'
+import { locateWardenForV8 } from './support/locate-v8.ts'
 
 const AGENT = fileURLToPath(new URL('agent-death.ts', import.meta.url))
 
@@ -52,12 +52,15 @@ describe.runIf(process.platform === 'linux')('when the agent is killed', () => {
     },
   )
 
-  it.skipIf('missing' in locateV8())('SBX-5 running and frozen tasks in sandboxed V8 end', async () => {
-    const { agent, children } = await startAgent('v8')
-    expect(children.length).toBeGreaterThanOrEqual(6)
-    agent.kill('SIGKILL')
-    await expect.poll(() => children.filter(isAlive)).toEqual([])
-  })
+  it.skipIf('missing' in locateWardenForV8())(
+    'SBX-5 running and frozen tasks in sandboxed V8 end',
+    async () => {
+      const { agent, children } = await startAgent('v8')
+      expect(children.length).toBeGreaterThanOrEqual(6)
+      agent.kill('SIGKILL')
+      await expect.poll(() => children.filter(isAlive)).toEqual([])
+    },
+  )
 
   it('SBX-5 without a parent death signal, runners exit when their stdin closes', async () => {
     const { agent, children } = await startAgent('none')

@@ -10,7 +10,7 @@ import {
 } from '../src/testing/index.ts'
 import { testComponents } from './quiet-logger.ts'
 import { fakeWarden, hexFrame, removeFakeWardens } from './support/fake-warden.ts'
-import { locateV8 } from './support/locate-v8.ts'
+import { locateWardenForV8 } from './support/locate-v8.ts'
 import { raiseSandboxPriority } from './support/sandbox-priority.ts'
 
 const MISSING = { missing: 'nothing was built' }
@@ -124,23 +124,26 @@ describe('executor selection', () => {
     expect(executor.describe()).toMatchObject({ name: 'portable', reason: expect.stringContaining('seal') })
   })
 
-  it.skipIf('missing' in locateV8())('SBX-3 selects V8 under the warden if it can be sandboxed', async () => {
-    const stopRaising = raiseSandboxPriority()
-    executor = chooseExecutor(testComponents, { policy: 'v8' })
-    await executor.start()
-    expect(executor.describe()).toMatchObject({ name: 'v8', engine: 'v8', tier: 'contained' })
-    expect(executor.describe().reason).toBeUndefined()
-    expect(formatOutcome(await executeToOutcome(executor, await buildTaskFromInstructions('')))).toMatch(
-      /^ null \d+$/,
-    )
-    stopRaising()
-  })
+  it.skipIf('missing' in locateWardenForV8())(
+    'SBX-3 selects V8 under the warden if it can be sandboxed',
+    async () => {
+      const stopRaising = raiseSandboxPriority()
+      executor = chooseExecutor(testComponents, { policy: 'v8' })
+      await executor.start()
+      expect(executor.describe()).toMatchObject({ name: 'v8', engine: 'v8', tier: 'contained' })
+      expect(executor.describe().reason).toBeUndefined()
+      expect(formatOutcome(await executeToOutcome(executor, await buildTaskFromInstructions('')))).toMatch(
+        /^ null \d+$/,
+      )
+      stopRaising()
+    },
+  )
 
-  it.skipIf('missing' in locateV8())(
+  it.skipIf('missing' in locateWardenForV8())(
     'SBX-3 selects V8 under the warden if wasmtime was not built',
     async () => {
       const stopRaising = raiseSandboxPriority()
-      const { warden } = locateV8() as { warden: string }
+      const { warden } = locateWardenForV8() as { warden: string }
       const native = { missing: 'wasmtime was not built', wardenAlone: warden }
       executor = chooseExecutor(testComponents, { policy: 'best', native })
       await executor.start()

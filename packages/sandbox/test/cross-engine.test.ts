@@ -2,7 +2,7 @@ import { withPauseAtFuel } from '@askee/wasm'
 import { describe, expect, it } from 'vitest'
 import { type ExecutionOutcome, type Executor, locateNative } from '../src/index.ts'
 import { buildCountdownTask, buildExecutionRequest } from '../src/testing/index.ts'
-import { expectGeneratedSameWhenInterrupted } from './support/migration.ts'
+import { expectGeneratedTasksResume } from './support/migration.ts'
 import { expectSameResultAfterMigration, useBothEngines } from './support/two-engines.ts'
 
 describe.skipIf('missing' in locateNative())('two engines', () => {
@@ -15,7 +15,7 @@ describe.skipIf('missing' in locateNative())('two engines', () => {
   })
 
   it('WSM-7 generated resumable tasks stop at random points and resume on the other engine', async () => {
-    await expectGeneratedSameWhenInterrupted(engines, [7000, 7001, 7002, 7007])
+    await expectGeneratedTasksResume(engines, [7000, 7001, 7002, 7007])
   })
 
   it('WSM-5 both engines encode the same state as byte-identical checkpoints', async () => {

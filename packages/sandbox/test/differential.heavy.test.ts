@@ -12,7 +12,7 @@ import {
   runGeneratedTasks,
 } from './support/generated.ts'
 import { InstructionStats } from './support/instruction-stats.ts'
-import { expectGeneratedSameWhenInterrupted, expectSameWhenInterrupted } from './support/migration.ts'
+import { expectGeneratedTasksResume, expectResumedTaskMatches } from './support/migration.ts'
 import { formatTwoColumns, OutcomeTally } from './support/tally.ts'
 import { runGeneratedTasksInV8, V8_COMPILERS } from './support/v8-compilers.ts'
 
@@ -99,7 +99,7 @@ describe.skipIf('missing' in binaries)('differential testing of engines', () => 
     'WSM-7 generated modules stop at random points and resume on the other engine with the same result',
     async () => {
       const engines = { native: executors.get('wasmtime')!, portable: executors.get('turbofan')! }
-      await expectGeneratedSameWhenInterrupted(engines, seedsFrom(FIRST, Math.ceil(COUNT / INTERRUPTED)))
+      await expectGeneratedTasksResume(engines, seedsFrom(FIRST, Math.ceil(COUNT / INTERRUPTED)))
     },
     TIMEOUT,
   )
@@ -112,7 +112,7 @@ describe.skipIf('missing' in binaries)('differential testing of engines', () => 
       let resumed = 0
       for (const seed of seedsFrom(0, 6)) {
         const module = lowerModule(compileWat(generateThrowingTask(seed, encoding)))
-        resumed += await expectSameWhenInterrupted(engines, module, { limits, input }, { seed, stops: 2 })
+        resumed += await expectResumedTaskMatches(engines, module, { limits, input }, { seed, stops: 2 })
       }
       expect(resumed).toBeGreaterThan(0)
     },

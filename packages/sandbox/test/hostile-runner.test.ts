@@ -2,8 +2,8 @@ import type { Fuel } from '@askee/core'
 import { describe, expect, it } from 'vitest'
 import { sealCheckpoint } from '../src/checkpoint.ts'
 import { encodeFrame, type FrameName } from '../src/frames.ts'
-import { readModuleShape } from '../src/module-shape.ts'
-import { startDirectly } from '../src/native/program-starter.ts'
+import { readModuleMetadata } from '../src/module-shape.ts'
+import { startProgramWithoutHelper } from '../src/native/program-starter.ts'
 import { WardenProcess } from '../src/native/warden-process.ts'
 import { PortableProcess } from '../src/portable/portable-process.ts'
 import { RunnerProcess } from '../src/portable/runner-process.ts'
@@ -42,7 +42,7 @@ function poolOf(args: string[], startTimeout = TIMEOUT): SparePool<RunnerProcess
 async function outcomeWith(script: string, wallTime = TIMEOUT): Promise<string> {
   const module = await buildManuallyMeteredTask('')
   const request = buildExecutionRequest(module, { limits: { wallTime, fuel: 100n as Fuel } })
-  const shape = readModuleShape(module)
+  const shape = readModuleMetadata(module)
   const runner = await poolOf(hostile(script)).acquire('')
   const execution = new TaskExecution(testComponents, {
     process: new PortableProcess(testComponents, runner, { bytes: 2 ** 32, cpuPercent: 100 }),
@@ -92,7 +92,7 @@ describe('a runner that violates the protocol', () => {
       say('${hexFrame('runner', encodeFrame('hello', Buffer.from('\u0001\u0000evil')))}')`)
     const command = { file: process.execPath, args: hostile(''), niceness: 0 }
     const starts = [
-      () => new WardenProcess(testComponents.timers, startDirectly, warden, ''),
+      () => new WardenProcess(testComponents.timers, startProgramWithoutHelper, warden, ''),
       () => new RunnerProcess(testComponents.timers, command),
     ]
     // Windows cannot run the fake warden, which is a script.

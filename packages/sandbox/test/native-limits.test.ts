@@ -16,7 +16,7 @@ import {
 } from '../src/testing/index.ts'
 import { testComponents } from './quiet-logger.ts'
 import { compiledFileName, decryptCacheFile, encryptCacheFile } from './support/compiled-file.ts'
-import { cpuShare } from './support/cpu-share.ts'
+import { measureCpuShare } from './support/cpu-share.ts'
 import { raiseSandboxPriority } from './support/sandbox-priority.ts'
 
 const binaries = locateNative()
@@ -44,7 +44,7 @@ describe.skipIf('missing' in binaries)('the native executor with a real warden',
     const module = await buildManuallyMeteredTask('(loop $again (br $again))')
     const limits = { wallTime: 60_000, cpuPercent: 20 }
     const execution = await own.execute(buildExecutionRequest(module, { limits }))
-    expect(await cpuShare(execution)).toBeLessThan(0.3)
+    expect(await measureCpuShare(execution)).toBeLessThan(0.3)
     await execution.kill('test over')
     for (const cpuPercent of [0, 101, 2.5]) {
       await expect(

@@ -4,16 +4,16 @@ import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { FRAME_TYPES } from '../src/frames.ts'
 import { buildBasePolicy } from '../src/native/policy.ts'
-import { startDirectly } from '../src/native/program-starter.ts'
+import { startProgramWithoutHelper } from '../src/native/program-starter.ts'
 import { startWarden } from '../src/native/warden-start.ts'
 import { v8PolicyLines } from '../src/v8/policy.ts'
 import { testComponents } from './quiet-logger.ts'
-import { locateV8 } from './support/locate-v8.ts'
+import { locateWardenForV8 } from './support/locate-v8.ts'
 import { raiseSandboxPriority } from './support/sandbox-priority.ts'
 
 // These tests run untrusted scripts in place of the runner, without Node's permission model. test/escape covers native
 // code.
-const found = locateV8()
+const found = locateWardenForV8()
 const SEAL = `process.dlopen({ exports: {} }, '/runner/seal.node')`
 const BY_FILTER = 'the runner was ended: it made a system call that the filter forbids (signal 31)'
 const UNSEALED = 'the runner was ended: it claimed a last filter that the kernel does not show (signal 9)'
@@ -61,7 +61,7 @@ describe.skipIf('missing' in found)('a hostile script in the V8 sandbox', () => 
     const acceptHello = () => undefined
     const init = { warden, policy, tier: 'contained', startTimeout: START_TIMEOUT, acceptHello } as const
     const { process: sandboxed, ready } = startWarden(testComponents.timers, {
-      start: startDirectly,
+      start: startProgramWithoutHelper,
       ...init,
     })
     try {

@@ -17,12 +17,12 @@ import {
   formatOutcome,
 } from '../src/testing/index.ts'
 import { testComponents } from './quiet-logger.ts'
-import { cpuShare } from './support/cpu-share.ts'
-import { locateV8 } from './support/locate-v8.ts'
+import { measureCpuShare } from './support/cpu-share.ts'
+import { locateWardenForV8 } from './support/locate-v8.ts'
 import { raiseSandboxPriority } from './support/sandbox-priority.ts'
 
 const MIB = 1024 * 1024
-const found = locateV8()
+const found = locateWardenForV8()
 const binaries = locateNative()
 
 /** The sandboxed descendants of this process, excluding reapers. */
@@ -97,7 +97,7 @@ describe.skipIf('missing' in found)('V8 under a warden', () => {
   it('GOV-7 applies the CPU limit to all threads of a task together', async () => {
     const module = await buildManuallyMeteredTask('(loop $again (br $again))')
     const execution = await v8.execute(buildExecutionRequest(module, { limits: { cpuPercent: 20 } }))
-    expect(await cpuShare(execution)).toBeLessThan(0.3)
+    expect(await measureCpuShare(execution)).toBeLessThan(0.3)
     await execution.kill('test over')
   })
 

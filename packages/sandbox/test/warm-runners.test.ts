@@ -18,14 +18,14 @@ import {
   formatOutcome,
 } from '../src/testing/index.ts'
 import { quietLogger } from './quiet-logger.ts'
-import { locateV8 } from './support/locate-v8.ts'
+import { locateWardenForV8 } from './support/locate-v8.ts'
 import { raiseSandboxPriority } from './support/sandbox-priority.ts'
 
 // A runner ends after one idle second, which must not pass while this process stalls.
 const time = createStallFreeTime()
 const components = { clock: time, timers: time, logger: quietLogger }
 const binaries = locateNative()
-const v8 = locateV8()
+const v8 = locateWardenForV8()
 const EXECUTORS: readonly (readonly [string, boolean, () => Executor])[] = [
   [
     'native',

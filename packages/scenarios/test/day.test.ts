@@ -1,4 +1,4 @@
-import { caseCount } from '@askee/core/testing'
+import { quickOrThorough } from '@askee/core/testing'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { allowedWorkTime } from '../src/day/expected.ts'
@@ -23,7 +23,7 @@ describe('the day scenario', () => {
         const { computedHours, expectedHours, passed } = simulateDay(seed, { ...OWNER_RULES, ...own })
         expect([passed, computedHours]).toEqual([true, expect.closeTo(expectedHours, 1)])
       }),
-      { numRuns: caseCount(3, 10) },
+      { numRuns: quickOrThorough(3, 10) },
     )
   })
 

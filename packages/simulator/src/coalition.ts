@@ -1,7 +1,7 @@
 import type { CampaignId, Milliseconds, NodeId } from '@askee/core'
 
 /** Time from the exposure of a coalition member until it returns with a new identity. */
-export const RENAME_DELAY: Milliseconds = 60_000
+export const NEW_IDENTITY_DELAY: Milliseconds = 60_000
 
 /** What the coalition knows about its requester's state. It is exact, unlike what real attackers know. */
 export interface CoalitionView {

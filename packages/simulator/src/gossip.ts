@@ -17,7 +17,7 @@ export type NodeRegions = Uint8Array
  * from a peer's heartbeat.
  * @returns the time until the last node has it, or infinity on timeout
  */
-export function gossipTime(
+export function simulateGossipDuration(
   regions: NodeRegions,
   network: Network,
   random: SeededRandom,

@@ -7,11 +7,11 @@ import {
 import type { Digest, Milliseconds } from '@askee/core'
 import {
   CHECKPOINT_BYTES,
-  CHECKPOINT_COST,
+  CHECKPOINT_CPU_TIME,
   CHECKPOINT_TRANSFER_TIME,
   CPU_SHARE,
   type DonatedTime,
-  FUEL_RATE,
+  FUEL_PER_MILLISECOND,
   type LongTasksInit,
 } from './long-tasks.ts'
 
@@ -47,7 +47,7 @@ export class LongTaskRunner {
   constructor(init: LongTasksInit, donated: DonatedTime, speed: number) {
     this.#init = init
     this.#donated = donated
-    this.#rate = FUEL_RATE * speed
+    this.#rate = FUEL_PER_MILLISECOND * speed
   }
 
   /** Leases to resume after a restart. */
@@ -109,7 +109,7 @@ export class LongTaskRunner {
   }
 
   get #total(): number {
-    return this.#init.cpuTime * FUEL_RATE
+    return this.#init.cpuTime * FUEL_PER_MILLISECOND
   }
 
   #plan(lease: WorkerLease, fuel: number, cpuTime: Milliseconds): Milliseconds {
@@ -134,7 +134,7 @@ export class LongTaskRunner {
     if (this.#init.checkpoints === 'off') return 0
     this.#saved.set(keyOf(lease), { fuel, cpuTime, lease, isHeld: true })
     this.#donated.checkpointed()
-    return CHECKPOINT_COST / CPU_SHARE
+    return CHECKPOINT_CPU_TIME / CPU_SHARE
   }
 }
 

@@ -9,13 +9,13 @@ export interface LongTasksInit {
 }
 
 /** Fuel per millisecond of CPU time on a machine of median speed. */
-export const FUEL_RATE = 1e7
+export const FUEL_PER_MILLISECOND = 1e7
 /** The CPU share of a default invitation. */
 export const CPU_SHARE = 0.5
 /** The size of every simulated checkpoint. It is transferred whole, as if all of the task's memory had changed. */
 export const CHECKPOINT_BYTES = 64 * 1024 ** 2
 /** CPU time to write a checkpoint and start the next process. */
-export const CHECKPOINT_COST: Milliseconds = 1000
+export const CHECKPOINT_CPU_TIME: Milliseconds = 1000
 /** Time to transfer a checkpoint at a default invitation's 10 Mbit/s. */
 export const CHECKPOINT_TRANSFER_TIME: Milliseconds = CHECKPOINT_BYTES / 1250
 
@@ -40,7 +40,7 @@ export class DonatedTime {
   }
 
   checkpointed(): void {
-    this.#overhead += CHECKPOINT_COST
+    this.#overhead += CHECKPOINT_CPU_TIME
   }
 
   /**

@@ -2,7 +2,7 @@ import type { Assurance } from '@askee/compute'
 import { DEFAULT_REFEREE_SHARE } from '@askee/compute/machines'
 import type { Milliseconds } from '@askee/core'
 import type { FaultKind } from './fault-kinds.ts'
-import { gossipTime } from './gossip.ts'
+import { simulateGossipDuration } from './gossip.ts'
 import { InvariantChecker } from './invariant-checker.ts'
 import { EventLog } from './log.ts'
 import type { LongTasksInit } from './long-tasks.ts'
@@ -80,7 +80,7 @@ export class VirtualMesh {
   spread(now: Milliseconds): Milliseconds {
     const present = this.groups.flatMap(({ volunteers }) => volunteers.filter(({ isOn }) => isOn))
     const regions = Uint8Array.from(present, ({ region }) => region)
-    return regions.length === 0 ? 0 : gossipTime(regions, this.#network, this.#random, now)
+    return regions.length === 0 ? 0 : simulateGossipDuration(regions, this.#network, this.#random, now)
   }
 }
 

@@ -79,7 +79,7 @@ export class Network {
   }
 }
 
-export function drawRegion(random: SeededRandom): number {
+export function pickRandomRegion(random: SeededRandom): number {
   let left = random.unit()
   return Math.max(
     0,

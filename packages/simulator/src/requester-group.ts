@@ -1,10 +1,10 @@
 import type { CampaignId, Milliseconds, NodeId } from '@askee/core'
-import { Coalition, RENAME_DELAY } from './coalition.ts'
+import { Coalition, NEW_IDENTITY_DELAY } from './coalition.ts'
 import type { FaultKind } from './fault-kinds.ts'
 import type { InvariantChecker } from './invariant-checker.ts'
 import type { EventLog } from './log.ts'
 import type { LongTasksInit } from './long-tasks.ts'
-import { drawRegion, type Network, REGIONS } from './network.ts'
+import { type Network, pickRandomRegion, REGIONS } from './network.ts'
 import { hasNoDailyCycle } from './owner-model.ts'
 import { EventQueue } from './queue.ts'
 import { SeededRandom } from './random.ts'
@@ -93,14 +93,14 @@ export class RequesterGroup implements NodeEnvironment {
     this.longTasks = shared.longTasks
     const requester = first + faults.length
     this.volunteers = faults.map((fault, i) => {
-      const region = drawRegion(random)
+      const region = pickRandomRegion(random)
       const nodeIndex = first + i
       const zone = hasNoDailyCycle(nodeIndex) ? null : (REGIONS[region]?.zone ?? 0)
       const ahead = random.below(10) > 0 ? 0 : (2 * random.unit() - 1) * MAX_CLOCK_OFFSET
       return new Volunteer(this, checker, { nodeIndex, requester, region, zone, fault, ahead })
     })
     const volunteers = faults.map((_, i) => first + i)
-    const region = drawRegion(random)
+    const region = pickRandomRegion(random)
     this.requester = new Requester(this, checker, { ...init, nodeIndex: requester, region, volunteers })
     for (const node of [...this.volunteers, this.requester]) node.begin()
     for (const { nodeIndex } of this.volunteers) {
@@ -162,7 +162,7 @@ export class RequesterGroup implements NodeEnvironment {
   exposed(node: NodeId): void {
     // Only the first accusation under a name has an effect.
     if (this.#coalition.members.has(node) && !this.#shared.checker.accusedNodes.has(node))
-      this.schedule(RENAME_DELAY, EVENT_KINDS.renamed, parseNodeIndex(node))
+      this.schedule(NEW_IDENTITY_DELAY, EVENT_KINDS.renamed, parseNodeIndex(node))
     this.#shared.checker.accused(node)
   }
 

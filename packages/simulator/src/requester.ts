@@ -13,10 +13,10 @@ import {
   monitorLease,
   type RecordKey,
   recordContact,
-  recordFrozen,
+  recordFrozenLeases,
   recordHeartbeat,
-  recordRouting,
   renewLease,
+  reportLeasesToRouter,
   resolveRequesterInit,
   restoreState,
   runToEnd,
@@ -310,7 +310,7 @@ export class Requester implements CoalitionView {
       case 'heartbeat':
       case 'frozen': {
         const isFrozen = message.type === 'frozen'
-        const take = isFrozen ? recordFrozen : recordHeartbeat
+        const take = isFrozen ? recordFrozenLeases : recordHeartbeat
         take(this.#liveness, node, message.leases, this.#world.now)
         const away = (lease: LeaseId): boolean => leases.get(lease)?.away === true
         const news = message.leases.filter((lease) => away(lease) !== isFrozen)
@@ -407,7 +407,7 @@ export class Requester implements CoalitionView {
       const entropy = this.#world.random.hex()
       apply({ type: 'assign', now: this.#now(), entropy, trusted, familiar, stopped, route })
     }
-    recordRouting(this.#campaignRoutes, effects, this.#now())
+    reportLeasesToRouter(this.#campaignRoutes, effects, this.#now())
     if (!isKept || changes.size === 0) {
       this.#execute(effects)
       return

@@ -31,7 +31,7 @@ import type { LongTaskRunner } from './long-task-runner.ts'
 import {
   collusionResult,
   correctResult,
-  reallyComputes,
+  faultKindComputesTasks,
   reportedResult,
   taskDuration,
 } from './task-results.ts'
@@ -173,7 +173,7 @@ export class SimulatedWorker {
   /** Whether the task is complete. A long task that only reached a checkpoint reports it and continues. */
   #isComplete(run: RunningTask, campaign: CampaignId): boolean {
     const { longRunner, fault } = this.#owner
-    if (longRunner === null || !reallyComputes(fault)) return true
+    if (longRunner === null || !faultKindComputesTasks(fault)) return true
     const { report: reached, next } = longRunner.advance()
     const isSaved = next !== null && this.#world.longTasks?.checkpoints === 'on'
     this.#send({ type: 'progress', campaign, lease: run.lease, reached, isSaved })
@@ -317,7 +317,7 @@ export class SimulatedWorker {
     const { now, random } = this.#world
     const { longRunner, fault } = this.#owner
     const takes =
-      longRunner !== null && reallyComputes(fault)
+      longRunner !== null && faultKindComputesTasks(fault)
         ? longRunner.begin(this.#state.leases.get(lease) as WorkerLease, this.#offered.get(lease))
         : taskDuration(fault, random)
     const run: RunningTask = { lease, ends: now + takes, left: 0 }

@@ -17,7 +17,7 @@ export function correctResult(task: number): Digest {
 }
 
 /** Whether a node with this fault really computes its tasks. */
-export function reallyComputes(fault: FaultKind | null): boolean {
+export function faultKindComputesTasks(fault: FaultKind | null): boolean {
   return fault !== 'silent' && !INVENTORS.has(fault)
 }
 

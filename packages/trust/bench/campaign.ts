@@ -4,12 +4,12 @@
  */
 import type { NodeId, Random, Timestamp } from '@askee/core'
 import {
+  aggregateReports,
   applyObservation,
   initialTrustState,
-  MIN_FAMILIAR_RESULTS,
   mayWork,
+  NEWCOMER_RESULT_THRESHOLD,
   noEvidence,
-  reportedEvidence,
   resetAccuracy,
   type Tally,
   type TrustState,
@@ -144,7 +144,7 @@ function reportedAccuracy(
         [about.name, { ...noEvidence(now), accuracy: reportOf(observer, about, volunteers.length) }],
       ]),
     }))
-  return reportedEvidence(about.name, reports, now).accuracy
+  return aggregateReports(about.name, reports, now).accuracy
 }
 
 function reportOf(observer: Volunteer, about: Volunteer, names: number): Tally {
@@ -187,7 +187,7 @@ function answerOf(
 
 /** Picks a random volunteer for a task. If a newcomer already has the task, volunteers that are not newcomers are preferred. */
 function draw(eligible: Volunteer[], drawn: readonly Volunteer[], random: Random): Volunteer {
-  const isFamiliar = ({ seen }: Volunteer): boolean => seen >= MIN_FAMILIAR_RESULTS
+  const isFamiliar = ({ seen }: Volunteer): boolean => seen >= NEWCOMER_RESULT_THRESHOLD
   const familiar = drawn.every(isFamiliar) ? eligible : eligible.filter(isFamiliar)
   const from = familiar.length > 0 ? familiar : eligible
   const chosen = from[random.below(from.length)] as Volunteer

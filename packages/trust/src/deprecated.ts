@@ -26,7 +26,7 @@ export { combineEvidence as together } from './reports/aggregate.ts'
 /** @deprecated Use {@link MAX_REPORTED_WEIGHT}. */
 export { MAX_REPORTED_WEIGHT as HEARD_AT_MOST } from './reports/aggregate.ts'
 /** @deprecated Use {@link reportedEvidence}. */
-export { reportedEvidence as heardOf } from './reports/aggregate.ts'
+export { aggregateReports as heardOf } from './reports/aggregate.ts'
 /** @deprecated Use {@link ReportStore}. */
 export type { ReportStore as Library } from './reports/report-store.ts'
 /** @deprecated Use {@link successRateLowerBound}. */
@@ -50,7 +50,7 @@ export type { TrustStoreComponents as TrustBookComponents } from './trust-store.
 /** @deprecated Use {@link createTrustStore}. */
 export { createTrustStore as createTrustBook } from './trust-store.ts'
 /** @deprecated Use {@link MIN_FAMILIAR_RESULTS}. */
-export { MIN_FAMILIAR_RESULTS as FAMILIAR } from './trust-store.ts'
+export { NEWCOMER_RESULT_THRESHOLD as FAMILIAR } from './trust-store.ts'
 /** @deprecated Use {@link decayEvidence}. */
 export { decayEvidence as decayed } from './evidence.ts'
 /** @deprecated Use {@link verifyConflictingReports}. */

@@ -28,11 +28,16 @@ export {
   proofTopics,
 } from './proofs/exchange.ts'
 export type { Conviction, Proof, ProofKinds } from './proofs/proof.ts'
-export { combineEvidence, MAX_REPORTED_WEIGHT, reportedEvidence } from './reports/aggregate.ts'
+export { aggregateReports, combineEvidence, MAX_REPORTED_WEIGHT } from './reports/aggregate.ts'
 export { createReportExchange, type ReportExchange, reportTopics } from './reports/exchange.ts'
 export { type Report, verifyConflictingReports } from './reports/report.ts'
 export type { ReportStore } from './reports/report-store.ts'
-export { earnedReputation, reputationOf, successRateLowerBound, wilsonLowerBound } from './reputation.ts'
+export {
+  reputationOf,
+  successRateLowerBound,
+  wilsonLowerBound,
+  zeroIfNewcomerReputation,
+} from './reputation.ts'
 export { TRUST_MIGRATIONS } from './schema.ts'
 export {
   applyObservation,
@@ -46,7 +51,7 @@ export {
 export {
   createMemoryTrust,
   createTrustStore,
-  MIN_FAMILIAR_RESULTS,
+  NEWCOMER_RESULT_THRESHOLD,
   type TrustRecords,
   type TrustStore,
   type TrustStoreComponents,

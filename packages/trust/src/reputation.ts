@@ -33,7 +33,7 @@ const INITIAL_REPUTATION = reputationOf(noEvidence(0))
  * Returns the reputation to compare with a campaign's minimum: 0 unless the node scores above a newcomer, so that any
  * positive minimum excludes newcomers.
  */
-export function earnedReputation(reputation: number): number {
+export function zeroIfNewcomerReputation(reputation: number): number {
   return reputation > INITIAL_REPUTATION ? reputation : 0
 }
 

@@ -92,14 +92,14 @@ export function applyProof(before: TrustState, now: Timestamp, at = now): TrustS
 const SUSPICION_PERIOD: Milliseconds = 3_600_000
 
 /** Quarantines a node whose keys an impostor seems to use. Its evidence is kept, so its trust returns afterwards. */
-export function applySuspicion(before: TrustState, now: Timestamp): TrustState {
+export function quarantineSuspectedImpostor(before: TrustState, now: Timestamp): TrustState {
   const state = trustStateAt(before, now)
   const until = Math.max(state.until ?? 0, now + SUSPICION_PERIOD)
   return mayWork(state) ? { ...state, zone: 'quarantined', since: now, until } : { ...state, until }
 }
 
 /** Lifts an impostor quarantine. The node's results alone decide its zone again. */
-export function clearSuspicion({ evidence }: TrustState, now: Timestamp): TrustState {
+export function liftImpostorQuarantine({ evidence }: TrustState, now: Timestamp): TrustState {
   return updateZone(
     { evidence: decayEvidence(evidence, now), zone: 'monitored', since: now, until: null },
     now,

@@ -28,10 +28,10 @@ import { reputationOf } from './reputation.ts'
 import {
   applyObservation,
   applyProof,
-  applySuspicion,
-  clearSuspicion,
   initialTrustState,
+  liftImpostorQuarantine,
   mayWork,
+  quarantineSuspectedImpostor,
   resetAccuracy,
   type TrustState,
   trustStateAt,
@@ -71,7 +71,7 @@ export interface TrustStore extends Startable {
   standing(node: NodeId): TrustState
   /** Nodes in the `trusted` zone. Nodes whose evidence has decayed too far are removed once a day. */
   readonly trusted: ReadonlySet<NodeId>
-  /** Nodes with at least `MIN_FAMILIAR_RESULTS` judged results. An attacker cannot create such nodes without doing real work. */
+  /** Nodes with at least `NEWCOMER_RESULT_THRESHOLD` judged results. An attacker cannot create such nodes without doing real work. */
   readonly familiar: ReadonlySet<NodeId>
   /** All known nodes, most recently seen first. */
   list(): readonly KnownNode[]
@@ -99,7 +99,7 @@ export interface TrustStoreComponents {
 }
 
 /** Number of judged results after which a node is no longer a newcomer. If all of them were correct, the node is trusted. */
-export const MIN_FAMILIAR_RESULTS = 11
+export const NEWCOMER_RESULT_THRESHOLD = 11
 /** Observations are written in batches at this interval, so a crash loses at most one batch. Misbehavior is written at once. */
 const WRITE_PERIOD: Milliseconds = 1000
 const MINUTE: Milliseconds = 60_000
@@ -282,7 +282,7 @@ class TableTrustStore<Reports extends ReportSource> implements Omit<TrustStore, 
     if (this.#read(node) === undefined) return
     const now = this.#components.clock.now()
     const before = this.#current(node)
-    const standing = applySuspicion(before.standing, now)
+    const standing = quarantineSuspectedImpostor(before.standing, now)
     const isNew = standing.zone !== before.standing.zone
     // Every message of an impostor repeats the alarm, so write at most once a minute.
     if (!isNew && (standing.until ?? 0) - (before.standing.until ?? 0) < MINUTE) return
@@ -293,7 +293,7 @@ class TableTrustStore<Reports extends ReportSource> implements Omit<TrustStore, 
   acquit(node: NodeId): void {
     if (this.standing(node).zone !== 'quarantined') return
     const known = this.#current(node)
-    const standing = clearSuspicion(known.standing, this.#components.clock.now())
+    const standing = liftImpostorQuarantine(known.standing, this.#components.clock.now())
     if (!mayWork(standing)) return
     this.#recordChange(node, standing, 'accepted')
     this.#put({ ...known, standing, word: null })
@@ -398,7 +398,7 @@ class TableTrustStore<Reports extends ReportSource> implements Omit<TrustStore, 
       this.stopped.add(node)
       for (const listener of this.#stopListeners) listener(node)
     }
-    if ((counts.right ?? 0) + (counts.wrong ?? 0) >= MIN_FAMILIAR_RESULTS) this.familiar.add(node)
+    if ((counts.right ?? 0) + (counts.wrong ?? 0) >= NEWCOMER_RESULT_THRESHOLD) this.familiar.add(node)
   }
 
   #flush(): void {

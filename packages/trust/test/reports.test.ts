@@ -5,13 +5,13 @@ import { openDatabase } from '@askee/store'
 import fc from 'fast-check'
 import { afterEach, describe, expect, it } from 'vitest'
 import {
+  aggregateReports,
   createProofExchange,
   createReportExchange,
   createTrustStore,
   MAX_REPORTED_WEIGHT,
   noEvidence,
   proofTopics,
-  reportedEvidence,
   reportTopics,
   TRUST_MIGRATIONS,
   type TrustStore,
@@ -67,7 +67,7 @@ describe('reported evidence', () => {
           report(`honest ${i}`, { good, bad: 0 }),
         )
         const liars = lies.map((lie, i) => report(`liar ${i}`, lie))
-        const { accuracy } = reportedEvidence(NEWCOMER, [...liars, ...honest], time.now())
+        const { accuracy } = aggregateReports(NEWCOMER, [...liars, ...honest], time.now())
         expect(accuracy).toEqual({ good: Math.min(MAX_REPORTED_WEIGHT, good), bad: 0 })
       }),
     )

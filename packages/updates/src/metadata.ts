@@ -8,26 +8,26 @@ import {
 } from '@tufjs/models'
 import { updateError } from './errors.ts'
 
-export interface SignedByRole {
+export interface MetadataTypeByRole {
   readonly root: Root
   readonly timestamp: Timestamp
   readonly snapshot: Snapshot
   readonly targets: Targets
 }
-export type RoleName = keyof SignedByRole
+export type RoleName = keyof MetadataTypeByRole
 
 /**
  * Parses a role's metadata without verifying its signatures.
  * @throws AskeeError `update/damaged`
  */
-export function parseMetadata<R extends RoleName>(role: R, text: string): Metadata<SignedByRole[R]> {
+export function parseMetadata<R extends RoleName>(role: R, text: string): Metadata<MetadataTypeByRole[R]> {
   try {
     const metadata = Metadata.fromJSON(role as MetadataKind.Root, JSON.parse(text)) as Metadata<Root>
     const { version, expires } = metadata.signed
     // The library accepts any version number, and treats an invalid date as never expiring.
     if (!Number.isSafeInteger(version) || version < 1 || Number.isNaN(Date.parse(expires)))
       throw new RangeError(`version ${version}, expires ${expires}`)
-    return metadata as Metadata<Root | Timestamp | Snapshot | Targets> as Metadata<SignedByRole[R]>
+    return metadata as Metadata<Root | Timestamp | Snapshot | Targets> as Metadata<MetadataTypeByRole[R]>
   } catch (cause) {
     throw updateError(
       'update/damaged',
@@ -44,7 +44,7 @@ export function parseMetadata<R extends RoleName>(role: R, text: string): Metada
 export function assertSigned(
   root: Metadata<Root>,
   role: RoleName,
-  metadata: Metadata<SignedByRole[RoleName]>,
+  metadata: Metadata<MetadataTypeByRole[RoleName]>,
 ): void {
   const { keys, roles } = root.signed
   const { keyIDs = [], threshold } = roles[role] ?? {}

@@ -79,7 +79,7 @@ export class TestRepository {
  * Publishes newer targets metadata signed by `signers`, whatever their roles, with a matching snapshot and
  * timestamp.
  */
-export function forgeReleases(published: TestRepository, signers: readonly RoleKey[]): void {
+export function publishForgedTargets(published: TestRepository, signers: readonly RoleKey[]): void {
   const [newest = ''] = readdirSync(join(published.folder, 'metadata'))
     .filter((name) => name.endsWith('.targets.json'))
     .sort((a, b) => Number.parseInt(b, 10) - Number.parseInt(a, 10))

@@ -11,7 +11,7 @@ import { signMetadata } from '../src/maintain/role-key.ts'
 import { parseMetadata } from '../src/metadata.ts'
 import { openReleases } from '../src/releases.ts'
 import { openRepository } from '../src/repository.ts'
-import { DAY_MS, forgeReleases, generateRoleKeys, publicKeys, TestRepository } from './published.ts'
+import { DAY_MS, generateRoleKeys, publicKeys, publishForgedTargets, TestRepository } from './published.ts'
 
 let published: TestRepository
 beforeEach(() => {
@@ -125,7 +125,7 @@ describe('attacks from the TUF specification', () => {
     [
       'a release that only one of two required keys signed',
       'update/signatures',
-      () => forgeReleases(published, holders('targets').slice(0, 1)),
+      () => publishForgedTargets(published, holders('targets').slice(0, 1)),
     ],
     [
       'metadata that was changed after signing',
@@ -139,7 +139,7 @@ describe('attacks from the TUF specification', () => {
     [
       'releases signed by the keys of other roles',
       'update/wrong-role',
-      () => forgeReleases(published, holders('snapshot', 'timestamp')),
+      () => publishForgedTargets(published, holders('snapshot', 'timestamp')),
     ],
     ['a rollback of the whole repository', 'update/rollback', () => older],
     [

@@ -1,11 +1,11 @@
 import { readFile } from 'node:fs/promises'
 import { AskeeError } from '@askee/core'
 import {
-  hasExposedStack,
+  canStackOverwriteData,
   linkLibrary,
   withMergedDataSegments,
   withoutCustomSections,
-  withStackAbove,
+  withRelocatedStack,
 } from '@askee/wasm'
 
 export const WASI_MODULE = 'wasi_snapshot_preview1'
@@ -38,7 +38,7 @@ export async function linkAdapter(
 ): Promise<{ module: Uint8Array; warnings: readonly string[] }> {
   const maxPages = Math.floor(memoryBytes / PAGE_BYTES)
   const stackFits = STACK_PAGES <= maxPages / STACK_DIVISOR
-  const moved = stackFits ? withStackAbove(program, STACK_PAGES) : undefined
+  const moved = stackFits ? withRelocatedStack(program, STACK_PAGES) : undefined
   const memory =
     moved === undefined
       ? { size: 'memory_size', grow: 'memory_grow' }
@@ -56,7 +56,7 @@ export async function linkAdapter(
     maxPages,
     guard: 'max_pages',
   })
-  return { module, warnings: moved === undefined && hasExposedStack(program) ? [STACK_WARNING] : [] }
+  return { module, warnings: moved === undefined && canStackOverwriteData(program) ? [STACK_WARNING] : [] }
 }
 
 async function loadAdapter(shared: boolean): Promise<Uint8Array> {

@@ -12,19 +12,19 @@ export const FUEL_GLOBAL = 'askee_fuel'
  */
 export const FUEL_RESERVE_GLOBAL = 'askee_fuel_reserve'
 /** Fuel of one step of a resumable task, about 0.1 s of work. It affects where checkpoints fall, not the result. */
-export const SLICE_FUEL = 2 ** 30
+export const FUEL_PER_STEP = 2 ** 30
 /**
  * Functions after the first this many bytes of code are made resumable in a smaller, slower form. They are mostly library
  * code, which linkers put last.
  */
-export const COMPACT_FROM = 8 * 1024 * 1024
+export const COMPACT_CODE_THRESHOLD_BYTES = 8 * 1024 * 1024
 /**
  * Exported i32 global with the remaining stack budget in bytes. If it is negative when execution ends, the trap is
  * `stack-overflow`.
  */
 export const STACK_GLOBAL = 'askee_stack'
 /** Value of `askee_stack` after the host had no memory for a memory.grow. That is a node fault, not a task result. */
-export const HOST_SHORTAGE = -2_147_483_648
+export const HOST_OUT_OF_MEMORY = -2_147_483_648
 
 /**
  * Exported i32 global of a task with `step`: the number of 64-bit words in a checkpoint, besides memory and fuel. In a
@@ -32,9 +32,9 @@ export const HOST_SHORTAGE = -2_147_483_648
  */
 export const STATE_WORDS_GLOBAL = 'askee_state_words'
 /** Exported function `(index i32) -> i64` that reads one state word. */
-export const STATE_GET = 'askee_state_get'
+export const STATE_GETTER_EXPORT = 'askee_state_get'
 /** Exported function `(index i32, word i64)` that writes one state word. */
-export const STATE_SET = 'askee_state_set'
+export const STATE_SETTER_EXPORT = 'askee_state_set'
 
 /**
  * A task's initial stack budget in bytes. Each call is charged at least the size of its stack frame in V8's baseline
@@ -45,8 +45,8 @@ export const STACK_BUDGET = 512 * 1024
 export const DEEP_STACK_EXPORT = 'askee_deep_stack'
 export const DEEP_STACK_BUDGET = 8 * STACK_BUDGET
 /** Bytes charged for the fixed part of every stack frame: return address, saved registers and the engine's bookkeeping. */
-export const STACK_FRAME_BYTES = 64
+export const STACK_FRAME_OVERHEAD_BYTES = 64
 /** A function that makes no calls is not charged to the stack budget if its stack frame has at most this many bytes. */
-export const STACK_LEAF_BYTES = 1024
+export const MAX_UNCHARGED_LEAF_BYTES = 1024
 /** V8's `--stack-size` in KiB: more than the largest stack budget needs, and less than a thread's 8 MiB. */
 export const V8_STACK_KB = 7000

@@ -3,3 +3,17 @@
 export { withPauseAtFuel as pausingAt } from './module/pause.ts'
 /** @deprecated Use {@link withMergedDataSegments}. */
 export { withMergedDataSegments as withJoinedData } from './module/join-data.ts'
+/** @deprecated Use {@link HOST_OUT_OF_MEMORY}. */
+export { HOST_OUT_OF_MEMORY as HOST_SHORTAGE } from './constants.ts'
+/** @deprecated Use {@link MAX_UNCHARGED_LEAF_BYTES}. */
+export { MAX_UNCHARGED_LEAF_BYTES as STACK_LEAF_BYTES } from './constants.ts'
+/** @deprecated Use {@link STACK_FRAME_OVERHEAD_BYTES}. */
+export { STACK_FRAME_OVERHEAD_BYTES as STACK_FRAME_BYTES } from './constants.ts'
+/** @deprecated Use {@link STATE_GETTER_EXPORT}. */
+export { STATE_GETTER_EXPORT as STATE_GET } from './constants.ts'
+/** @deprecated Use {@link STATE_SETTER_EXPORT}. */
+export { STATE_SETTER_EXPORT as STATE_SET } from './constants.ts'
+/** @deprecated Use {@link canStackOverwriteData}. */
+export { canStackOverwriteData as hasExposedStack } from './module/stack.ts'
+/** @deprecated Use {@link withRelocatedStack}. */
+export { withRelocatedStack as withStackAbove } from './module/stack.ts'

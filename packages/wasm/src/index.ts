@@ -18,7 +18,7 @@ export { extractCustomRecords, withCustomRecord } from './module/custom-sections
 export { withMergedDataSegments } from './module/join-data.ts'
 export { withPauseAtFuel } from './module/pause.ts'
 export { withDeepStack, withMemoryMaximum, withoutCustomSections } from './module/rewrite.ts'
-export { hasExposedStack, withStackAbove } from './module/stack.ts'
+export { canStackOverwriteData, withRelocatedStack } from './module/stack.ts'
 export type { ModuleSurvey } from './module/survey.ts'
 export { surveyModule } from './module/survey.ts'
 export { COSTS_V1 } from './opcodes/costs.ts'

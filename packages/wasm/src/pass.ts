@@ -1,5 +1,5 @@
 import { ByteWriter } from './binary/writer.ts'
-import { COMPACT_FROM, SLICE_FUEL } from './constants.ts'
+import { COMPACT_CODE_THRESHOLD_BYTES, FUEL_PER_STEP } from './constants.ts'
 import { isAdmissionError, refuseModule } from './errors.ts'
 import { meterFunctions } from './instrument/meter.ts'
 import { writeModule } from './instrument/module.ts'
@@ -22,9 +22,9 @@ export interface PassOptions {
    * A module that cannot be converted keeps `run`.
    */
   readonly checkpoints?: boolean
-  /** Fuel of one step of a converted task. Default {@link SLICE_FUEL}; tests use less, to suspend more often. */
+  /** Fuel of one step of a converted task. Default {@link FUEL_PER_STEP}; tests use less, to suspend more often. */
   readonly sliceFuel?: number
-  /** Bytes of code after which functions are converted to their compact form. Default {@link COMPACT_FROM}; tests use 0. */
+  /** Bytes of code after which functions are converted to their compact form. Default {@link COMPACT_CODE_THRESHOLD_BYTES}; tests use 0. */
   readonly compactFrom?: number
 }
 
@@ -57,8 +57,8 @@ export function instrument(bytes: Uint8Array, options: PassOptions = {}): Instru
     maxMemoryBytes,
     abi = 'askee',
     checkpoints = false,
-    sliceFuel = SLICE_FUEL,
-    compactFrom = COMPACT_FROM,
+    sliceFuel = FUEL_PER_STEP,
+    compactFrom = COMPACT_CODE_THRESHOLD_BYTES,
   } = options
   const module = maxMemoryBytes === undefined ? decoded : withinMemory(decoded, maxMemoryBytes)
   const admission = admitModule(module, abi)

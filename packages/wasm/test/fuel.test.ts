@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { COSTS_V1, HOST_SHORTAGE, instrument } from '../src/index.ts'
+import { COSTS_V1, HOST_OUT_OF_MEMORY, instrument } from '../src/index.ts'
 import {
   type Code,
   call,
@@ -14,10 +14,10 @@ import {
   tee,
   type,
 } from '../src/testing/index.ts'
-import { buildRunTask } from './support/bodies.ts'
+import { buildTaskWithBody } from './support/bodies.ts'
 
 const fuelOf = (code: Code, locals: readonly number[] = []): bigint =>
-  runInV8(instrument(buildRunTask(code, locals)).bytes, { fuel: 1n << 60n }).fuel
+  runInV8(instrument(buildTaskWithBody(code, locals)).bytes, { fuel: 1n << 60n }).fuel
 
 /** A loop that runs `body` `turns` times, with local 0 as its counter. */
 const loop = (turns: number, body: Code): Code => [
@@ -110,7 +110,7 @@ describe('fuel metering', () => {
       [0x03, 0x40, i32(0), i32(0), i32(0), 0xfc, 11, 0, 0x0c, 0, 0x0b],
     ]
     for (const shape of shapes) {
-      const result = runInV8(instrument(buildRunTask(shape)).bytes, { fuel: 123_456n })
+      const result = runInV8(instrument(buildTaskWithBody(shape)).bytes, { fuel: 123_456n })
       expect(result).toMatchObject({ trap: 'out-of-fuel', fuel: 123_456n })
     }
   })
@@ -133,7 +133,7 @@ describe('fuel metering', () => {
     const copy = (length: number): Code => [i32(0), i32(1), i32(length), 0xfc, 10, 0, 0]
     expect(fuelOf(copy(8_000)) - fuelOf(copy(0))).toBe(1000n)
     // A length of 4 GiB is charged in full, so this runs out of fuel before it goes out of bounds.
-    const huge = runInV8(instrument(buildRunTask(fill(-1))).bytes, { fuel: 1000n })
+    const huge = runInV8(instrument(buildTaskWithBody(fill(-1))).bytes, { fuel: 1000n })
     expect(huge.trap).toBe('out-of-fuel')
     expect(huge.memory[0]).toBe(0)
   })
@@ -161,8 +161,8 @@ describe('fuel metering', () => {
 describe('fuel metering of code that tries to evade it', () => {
   it('WSM-4 charges for a call-free loop even if it ends in the `unreachable` trap', () => {
     const until50 = (way: Code): Code => loop(100, [get(0), i32(50), 0x46, 0x04, 0x40, way, 0x0b, store])
-    const trapped = runInV8(instrument(buildRunTask(until50([0x00]), [type.i32])).bytes)
-    const returned = runInV8(instrument(buildRunTask(until50([0x0f]), [type.i32])).bytes)
+    const trapped = runInV8(instrument(buildTaskWithBody(until50([0x00]), [type.i32])).bytes)
+    const returned = runInV8(instrument(buildTaskWithBody(until50([0x0f]), [type.i32])).bytes)
     expect([trapped.trap, returned.trap]).toEqual(['unreachable', null])
     expect(trapped.fuel).toBe(returned.fuel)
     // Nested, and with an outer loop that keeps fuel in the global.
@@ -210,14 +210,14 @@ describe('fuel metering of code that tries to evade it', () => {
 describe('memory.grow', () => {
   it('WSM-3 returns −1 beyond the maximum, and the task continues', () => {
     const code = [i32(0), i32(5), 0x40, 0, 0x36, 2, 0]
-    const result = runInV8(instrument(buildRunTask(code)).bytes, { fuel: 1n << 40n })
+    const result = runInV8(instrument(buildTaskWithBody(code)).bytes, { fuel: 1n << 40n })
     expect(result.trap).toBeNull()
     expect([...result.memory.subarray(0, 4)]).toEqual([255, 255, 255, 255])
   })
 
   it('WSM-3 causes a node fault instead of returning −1 if the host runs out of memory below the maximum', () => {
     // A memory handed in with a smaller maximum stands for a host that is short of memory.
-    const { bytes } = instrument(buildRunTask([i32(1), 0x40, 0, drop]))
+    const { bytes } = instrument(buildTaskWithBody([i32(1), 0x40, 0, drop]))
     const text = Buffer.from(bytes).toString('latin1')
     const limits = text.indexOf(String.fromCharCode(5, 4, 1, 1, 1, 2))
     expect(limits).toBeGreaterThan(0)
@@ -225,6 +225,6 @@ describe('memory.grow', () => {
     short[limits + 5] = 1
     const { exports } = new ENGINE.Instance(new ENGINE.Module(short))
     expect(exports.run as () => void).toThrow('unreachable')
-    expect((exports.askee_stack as EngineGlobal).value).toBe(HOST_SHORTAGE)
+    expect((exports.askee_stack as EngineGlobal).value).toBe(HOST_OUT_OF_MEMORY)
   })
 })

@@ -1,4 +1,4 @@
-import { caseCount } from '@askee/core/testing'
+import { quickOrThorough } from '@askee/core/testing'
 import { describe, expect, it } from 'vitest'
 import { isAdmissionError } from '../src/errors.ts'
 import { check, instrument, lowerModule } from '../src/index.ts'
@@ -30,7 +30,7 @@ describe('rewriting unsupported features', () => {
     'WSM-8 preserves the behavior that %s exceptions have on V8, even in an interrupted task',
     (encoding) => {
       const traps = new Set<string | null>()
-      for (let seed = 0; seed < caseCount(40, 200); seed++) {
+      for (let seed = 0; seed < quickOrThorough(40, 200); seed++) {
         const module = compileWat(generateThrowingTask(seed, encoding))
         const lowered = lowerModule(module)
         const { output, trap, fuel } = runInV8(instrument(lowered).bytes)
@@ -72,7 +72,7 @@ describe('rewriting unsupported features', () => {
       compileWat(generateThrowingTask(2, 'exnref')),
     ]
     let admitted = 0
-    for (let round = 0; round < caseCount(1000, 5000); round++) {
+    for (let round = 0; round < quickOrThorough(1000, 5000); round++) {
       try {
         const lowered = lowerModule(mutate(originals[round % 2] as Uint8Array, random))
         check(lowered)

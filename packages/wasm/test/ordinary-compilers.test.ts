@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { check, instrument } from '../src/index.ts'
 import { ENGINE, i32, ModuleBuilder, type } from '../src/testing/index.ts'
-import { buildRunTask } from './support/bodies.ts'
+import { buildTaskWithBody } from './support/bodies.ts'
 
 /** Encodes `memory.size` or `memory.grow` with its memory index 0 padded to five bytes. */
 const padded = (opcode: number): number[] => [opcode, 0x80, 0x80, 0x80, 0x80, 0x00]
@@ -18,7 +18,7 @@ describe('the pass, given unusual but valid modules', () => {
     expect(check(bytes, { abi: 'none' }).functions).toBe(1)
     // A value of one type still fits only targets of that type.
     const known = [i32(1), i32(1), 0x0e, 1, 0, 1]
-    const wrong = buildRunTask([blocks, known, 0x0b, 0x1a, zero(), 0x0b, 0x1a])
+    const wrong = buildTaskWithBody([blocks, known, 0x0b, 0x1a, zero(), 0x0b, 0x1a])
     expect(ENGINE.validate(wrong)).toBe(false)
     expect(() => check(wrong)).toThrow('operand of type i32, expected f32')
   })
@@ -26,12 +26,14 @@ describe('the pass, given unusual but valid modules', () => {
   it.each(['askee', 'none'] as const)(
     'WSM-2 re-encodes a memory index in one byte, as wasmtime requires (abi %s)',
     (abi) => {
-      const { bytes } = instrument(buildRunTask([padded(0x3f), 0x1a, i32(0), padded(0x40), 0x1a]), { abi })
+      const { bytes } = instrument(buildTaskWithBody([padded(0x3f), 0x1a, i32(0), padded(0x40), 0x1a]), {
+        abi,
+      })
       expect(ENGINE.validate(bytes)).toBe(true)
       const text = Buffer.from(bytes).toString('hex')
       expect(text).not.toContain(Buffer.from(padded(0x3f)).toString('hex'))
       expect(text).not.toContain(Buffer.from(padded(0x40)).toString('hex'))
-      const short = instrument(buildRunTask([0x3f, 0, 0x1a, i32(0), 0x40, 0, 0x1a]), { abi })
+      const short = instrument(buildTaskWithBody([0x3f, 0, 0x1a, i32(0), 0x40, 0, 0x1a]), { abi })
       expect(Buffer.from(bytes).equals(short.bytes)).toBe(true)
     },
   )

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { type Abi, check, instrument, LIMITS, WASM_ERROR_CODES, type WasmError } from '../src/index.ts'
 import { type Code, i32, ModuleBuilder, type, u32 } from '../src/testing/index.ts'
-import { buildRunTask } from './support/bodies.ts'
+import { buildTaskWithBody } from './support/bodies.ts'
 
 function refusal(bytes: Uint8Array, abi: Abi = 'askee'): WasmError {
   try {
@@ -40,46 +40,54 @@ const shuffled = (bytes: Uint8Array): Uint8Array =>
 const CASES: readonly (readonly [offence: string, code: string, bytes: Uint8Array])[] = [
   ['an empty file', 'wasm/malformed', new Uint8Array(0)],
   ['another version', 'wasm/malformed', Uint8Array.of(0, 0x61, 0x73, 0x6d, 2, 0, 0, 0)],
-  ['an unknown instruction', 'wasm/malformed', buildRunTask([0xff])],
-  ['a number that does not fit', 'wasm/malformed', buildRunTask([0x41, 0x80, 0x80, 0x80, 0x80, 0x40, 0x1a])],
-  ['a missing operand', 'wasm/invalid', buildRunTask([0x6a, 0x1a])],
-  ['an operand of another type', 'wasm/invalid', buildRunTask([i32(1), 0x43, 0, 0, 0, 0, 0x6a, 0x1a])],
-  ['a value left over', 'wasm/invalid', buildRunTask([i32(1)])],
-  ['a branch to nowhere', 'wasm/invalid', buildRunTask([0x0c, 9])],
-  ['a large alignment', 'wasm/invalid', buildRunTask([i32(0), 0x28, 3, 0, 0x1a])],
+  ['an unknown instruction', 'wasm/malformed', buildTaskWithBody([0xff])],
+  [
+    'a number that does not fit',
+    'wasm/malformed',
+    buildTaskWithBody([0x41, 0x80, 0x80, 0x80, 0x80, 0x40, 0x1a]),
+  ],
+  ['a missing operand', 'wasm/invalid', buildTaskWithBody([0x6a, 0x1a])],
+  ['an operand of another type', 'wasm/invalid', buildTaskWithBody([i32(1), 0x43, 0, 0, 0, 0, 0x6a, 0x1a])],
+  ['a value left over', 'wasm/invalid', buildTaskWithBody([i32(1)])],
+  ['a branch to nowhere', 'wasm/invalid', buildTaskWithBody([0x0c, 9])],
+  ['a large alignment', 'wasm/invalid', buildTaskWithBody([i32(0), 0x28, 3, 0, 0x1a])],
   [
     'a lane out of range',
     'wasm/invalid',
-    buildRunTask([0xfd, 12, new Array<number>(16).fill(0), 0xfd, 27, 4, 0x1a]),
+    buildTaskWithBody([0xfd, 12, new Array<number>(16).fill(0), 0xfd, 27, 4, 0x1a]),
   ],
   ['many locals', 'wasm/too-large', manyLocals(LIMITS.locals + 1)],
-  ['deep nesting', 'wasm/too-large', buildRunTask(nested(LIMITS.nesting))],
+  ['deep nesting', 'wasm/too-large', buildTaskWithBody(nested(LIMITS.nesting))],
   [
     'a giant branch table',
     'wasm/too-large',
-    buildRunTask([i32(0), 0x0e, u32(20_000), new Array<number>(20_001).fill(0)]),
+    buildTaskWithBody([i32(0), 0x0e, u32(20_000), new Array<number>(20_001).fill(0)]),
   ],
-  ['a long body', 'wasm/too-large', buildRunTask(new Array<number>(LIMITS.bodyBytes).fill(0x01))],
+  ['a long body', 'wasm/too-large', buildTaskWithBody(new Array<number>(LIMITS.bodyBytes).fill(0x01))],
   ['a large table', 'wasm/too-large', changed((b) => b.table(LIMITS.tableElements + 1))],
-  ['a body that grows too large', 'wasm/too-large', buildRunTask(roots(500_000))],
+  ['a body that grows too large', 'wasm/too-large', buildTaskWithBody(roots(500_000))],
   ['an oversized module', 'wasm/too-large', new Uint8Array(LIMITS.moduleBytes + 1)],
   ['shared memory', 'wasm/threads', changed((b) => b.memoryRaw([3, 1, 2]))],
-  ['an atomic instruction', 'wasm/threads', buildRunTask([0xfe, 0x03, 0x00])],
-  ['a relaxed instruction', 'wasm/relaxed-simd', buildRunTask([0xfd, u32(0x105)])],
+  ['an atomic instruction', 'wasm/threads', buildTaskWithBody([0xfe, 0x03, 0x00])],
+  ['a relaxed instruction', 'wasm/relaxed-simd', buildTaskWithBody([0xfd, u32(0x105)])],
   ['a structure type', 'wasm/gc', Uint8Array.of(0, 0x61, 0x73, 0x6d, 1, 0, 0, 0, 1, 3, 1, 0x5f, 0)],
-  ['a garbage-collection instruction', 'wasm/gc', buildRunTask([0xfb, 0x00, 0x00])],
+  ['a garbage-collection instruction', 'wasm/gc', buildTaskWithBody([0xfb, 0x00, 0x00])],
   ['a reference to a type', 'wasm/gc', globalOf(0x63, [0xd0, 0])],
   ['64-bit memory', 'wasm/memory64', changed((b) => b.memoryRaw([5, 1, 2]))],
-  ['access to another memory', 'wasm/multi-memory', buildRunTask([0x3f, 1, 0x1a])],
+  ['access to another memory', 'wasm/multi-memory', buildTaskWithBody([0x3f, 1, 0x1a])],
   ['two memories', 'wasm/multi-memory', changed((b) => b.importRaw('a', 'm', [2, 0, 1]))],
-  ['a try block', 'wasm/exceptions', buildRunTask([0x06, 0x40, 0x0b])],
-  ['a tag section', 'wasm/exceptions', shuffled(buildRunTask([]))],
-  ['a tail call', 'wasm/tail-call', buildRunTask([0x12, 0])],
+  ['a try block', 'wasm/exceptions', buildTaskWithBody([0x06, 0x40, 0x0b])],
+  ['a tag section', 'wasm/exceptions', shuffled(buildTaskWithBody([]))],
+  ['a tail call', 'wasm/tail-call', buildTaskWithBody([0x12, 0])],
   ['table.get', 'wasm/reference-types', withTable((b) => b.func([], [], [], [i32(0), 0x25, 0, 0x1a]))],
   ['table.grow', 'wasm/reference-types', withTable((b) => b.func([], [], [], [0xfc, 15, 0]))],
   ['a table of externref', 'wasm/reference-types', changed((b) => b.tableRaw([0x6f, 0, 1]))],
   ['a reference as a value', 'wasm/reference-types', globalOf(0x70, [0xd0, 0x70])],
-  ['select with a type', 'wasm/reference-types', buildRunTask([i32(1), i32(2), i32(3), 0x1c, 1, 0x7f, 0x1a])],
+  [
+    'select with a type',
+    'wasm/reference-types',
+    buildTaskWithBody([i32(1), i32(2), i32(3), 0x1c, 1, 0x7f, 0x1a]),
+  ],
   ['arithmetic in a constant', 'wasm/extended-const', globalOf(type.i32, [i32(1), i32(2), 0x6a])],
   [
     'an import from elsewhere',
@@ -111,7 +119,7 @@ const CASES: readonly (readonly [offence: string, code: string, bytes: Uint8Arra
 ]
 
 function manyLocals(count: number): Uint8Array {
-  return buildRunTask([], new Array<number>(count).fill(type.i32))
+  return buildTaskWithBody([], new Array<number>(count).fill(type.i32))
 }
 
 function nested(depth: number): Code {
@@ -192,7 +200,7 @@ describe('admission', () => {
   })
 
   it('WSM-2 reports the offset of the offending instruction', () => {
-    const bytes = buildRunTask([0x01, 0x01, 0xfe, 0x03, 0x00])
+    const bytes = buildTaskWithBody([0x01, 0x01, 0xfe, 0x03, 0x00])
     expect(bytes[refusal(bytes).details.offset]).toBe(0xfe)
   })
 
@@ -220,7 +228,7 @@ describe('admission', () => {
       memory: null,
     })
     expect(refusal(builder.exportFunction('askee_x', main).bytes(), 'none').code).toBe('wasm/reserved-export')
-    expect(refusal(buildRunTask([0xfe, 0x03, 0x00]), 'none').code).toBe('wasm/threads')
+    expect(refusal(buildTaskWithBody([0xfe, 0x03, 0x00]), 'none').code).toBe('wasm/threads')
   })
 
   it('WSM-2 accepts the multi-byte table index that LLVM writes for call_indirect', () => {

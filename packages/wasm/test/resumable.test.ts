@@ -1,5 +1,5 @@
 import { digestOf } from '@askee/core'
-import { caseCount } from '@askee/core/testing'
+import { quickOrThorough } from '@askee/core/testing'
 import { describe, expect, it } from 'vitest'
 import { CONVERSION_VERSION, instrument, STATE_WORDS_GLOBAL } from '../src/index.ts'
 import {
@@ -45,7 +45,7 @@ function ending(module: Uint8Array, fuel: bigint, sliceFuel?: number, compactFro
 describe('a task that is made resumable', () => {
   it('WSM-7 ends with the same output, trap, fuel, memory and globals wherever it is interrupted', () => {
     const traps = new Set<string | null>()
-    for (let seed = 0; seed < caseCount(100, 1000); seed++) {
+    for (let seed = 0; seed < quickOrThorough(100, 1000); seed++) {
       const module = generateModule(seed, { calls: seed % 5 === 0 ? 1_000_000 : 40 })
       const fuel = seed % 3 === 0 ? BigInt(500 + 37 * seed) : 1_000_000n
       const expected = ending(module, fuel)

@@ -19,7 +19,7 @@ import {
   type,
   u32,
 } from '../src/testing/index.ts'
-import { buildRunTask } from './support/bodies.ts'
+import { buildTaskWithBody } from './support/bodies.ts'
 
 const INPUT = Uint8Array.from({ length: 50 }, (_, index) => 255 - index)
 
@@ -92,7 +92,7 @@ function operand(valueType: number, index: number, lanes: number): number[] {
 /** Runs `code`, stores the value that it produces at address 0, and returns those bytes of memory. */
 function stored(valueType: number, code: Code): string {
   const store = valueType === type.v128 ? [0xfd, 11, 0, 0] : [valueType === type.f32 ? 0x38 : 0x39, 0, 0]
-  const { bytes } = instrument(buildRunTask([i32(0), code, store]))
+  const { bytes } = instrument(buildTaskWithBody([i32(0), code, store]))
   return Buffer.from(runInV8(bytes).memory.subarray(0, 16)).toString('hex')
 }
 
@@ -162,7 +162,7 @@ describe('a NaN in an instrumented module', () => {
   })
 
   it('WSM-3 is the only float that is rewritten: an ordinary one in a local keeps its bits', () => {
-    const module = buildRunTask(
+    const module = buildTaskWithBody(
       [f64Bits(0x4009_21fb_5444_2d18n), set(0), i32(0), get(0), 0x39, 0, 0],
       [type.f64],
     )

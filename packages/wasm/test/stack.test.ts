@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { withStackAbove } from '../src/index.ts'
+import { withRelocatedStack } from '../src/index.ts'
 import { ENGINE, type EngineMemory, i32, ModuleBuilder, type } from '../src/testing/index.ts'
 
 const PAGE = 65_536
@@ -16,7 +16,7 @@ function linked(top: number, dataAt: number, subtract = 0x6b): Uint8Array {
 }
 
 it('WSM-6 WSM-2 a stack that could overwrite data is moved above the initial memory', () => {
-  const moved = withStackAbove(linked(PAGE + 2048, 1024), 10)
+  const moved = withRelocatedStack(linked(PAGE + 2048, 1024), 10)
   const { exports } = new ENGINE.Instance(new ENGINE.Module(moved as Uint8Array))
   expect((exports.memory as EngineMemory).buffer.byteLength).toBe(19 * PAGE)
   expect(exports.stack).toMatchObject({ value: 19 * PAGE })
@@ -24,5 +24,5 @@ it('WSM-6 WSM-2 a stack that could overwrite data is moved above the initial mem
 
 it('WSM-6 WSM-2 a stack is not moved if it is below the data, large enough or not recognized', () => {
   const others = [linked(PAGE, PAGE), linked(8 * PAGE, 1024), linked(PAGE + 2048, 1024, 0x6a)]
-  expect(others.map((program) => withStackAbove(program, 7))).toEqual([undefined, undefined, undefined])
+  expect(others.map((program) => withRelocatedStack(program, 7))).toEqual([undefined, undefined, undefined])
 })

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { instrument, STATE_GET, STATE_SET, STATE_WORDS_GLOBAL } from '../src/index.ts'
+import { instrument, STATE_GETTER_EXPORT, STATE_SETTER_EXPORT, STATE_WORDS_GLOBAL } from '../src/index.ts'
 import {
   ENGINE,
   type EngineExports,
@@ -26,7 +26,7 @@ function start(bytes: Uint8Array): EngineExports {
 }
 
 function save(exports: EngineExports): State {
-  const get = exports[STATE_GET] as (index: number) => bigint
+  const get = exports[STATE_GETTER_EXPORT] as (index: number) => bigint
   const count = (exports[STATE_WORDS_GLOBAL] as EngineGlobal).value as number
   return {
     words: Array.from({ length: count }, (_, index) => get(index)),
@@ -37,7 +37,7 @@ function save(exports: EngineExports): State {
 
 function restore(bytes: Uint8Array, state: State): EngineExports {
   const exports = start(bytes)
-  const set = exports[STATE_SET] as (index: number, word: bigint) => void
+  const set = exports[STATE_SETTER_EXPORT] as (index: number, word: bigint) => void
   state.words.forEach((word, index) => {
     set(index, word)
   })
@@ -103,6 +103,6 @@ describe('the saved state of a task', () => {
 
   it('WSM-5 cannot be read from a task that exports `run` instead of `step`', () => {
     const exports = start(instrument(generateModule(1)).bytes)
-    expect(Object.keys(exports)).not.toContain(STATE_GET)
+    expect(Object.keys(exports)).not.toContain(STATE_GETTER_EXPORT)
   })
 })

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { ByteWriter } from '../src/binary/writer.ts'
 import { check, instrument, instrumentInThread, LIMITS, type WasmError } from '../src/index.ts'
 import { i32, ModuleBuilder } from '../src/testing/index.ts'
-import { buildRunTask } from './support/bodies.ts'
+import { buildTaskWithBody } from './support/bodies.ts'
 
 /** Builds a task with about `bytes` bytes of code. */
 function large(bytes: number, last: readonly number[] = []): Uint8Array {
@@ -18,7 +18,7 @@ const MODULE = large(1_000_000)
 
 describe('instrumentInThread', () => {
   it.each([
-    ['small', buildRunTask([])],
+    ['small', buildTaskWithBody([])],
     ['large', MODULE],
   ])(
     'WSM-3 gives the same output as instrument for a %s module, leaving the input intact',
@@ -32,7 +32,7 @@ describe('instrumentInThread', () => {
 
   it.each([
     ['a large module', large(1_000_000, [0xfe, 0x03, 0x00])],
-    ['a small module', buildRunTask([0xfe, 0x03, 0x00])],
+    ['a small module', buildTaskWithBody([0xfe, 0x03, 0x00])],
     ['too many bytes', new Uint8Array(LIMITS.moduleBytes + 1)],
   ])('WSM-2 rejects %s with the same error as instrument', async (_name, module) => {
     const expected = await instrumentInThread(module).catch((error: unknown) => error as WasmError)
@@ -72,7 +72,9 @@ describe('instrumentInThread', () => {
 
   it('WSM-2 can be aborted before and during the work', async () => {
     const reason = new Error('not any more')
-    await expect(instrumentInThread(buildRunTask([]), {}, AbortSignal.abort(reason))).rejects.toBe(reason)
+    await expect(instrumentInThread(buildTaskWithBody([]), {}, AbortSignal.abort(reason))).rejects.toBe(
+      reason,
+    )
     const controller = new AbortController()
     const running = instrumentInThread(MODULE, {}, controller.signal)
     controller.abort(reason)

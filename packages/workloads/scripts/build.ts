@@ -9,7 +9,7 @@ import { basename, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { buildIfChanged, listRecursively } from '../../../scripts/when-changed.ts'
 import { MODULES } from '../src/index.ts'
-import { COMPILED_FOLDER, DIGESTS_FILE, sharedSources, sourceDigest } from './compiled.ts'
+import { COMPILED_FOLDER, DIGESTS_FILE, serializeSharedBuildInputs, sourceDigest } from './compiled.ts'
 
 const PACKAGE = fileURLToPath(new URL('..', import.meta.url))
 const SOURCES = join(PACKAGE, 'assembly')
@@ -19,7 +19,7 @@ const PAGE_BYTES = 65_536
 const keep = process.argv.includes('--keep')
 const sources = (await readdir(SOURCES)).filter((file) => file.endsWith('.ts')).sort()
 const pages = new Map([...MODULES].map(([name, bytes]) => [name, bytes / PAGE_BYTES]))
-const shared = await sharedSources()
+const shared = await serializeSharedBuildInputs()
 const kept: Record<string, string> = keep ? {} : JSON.parse(await readFile(DIGESTS_FILE, 'utf8'))
 const failures: string[] = []
 if (keep) await makeAll()

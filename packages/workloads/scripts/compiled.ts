@@ -13,7 +13,7 @@ export const COMPILED_FOLDER: string = join(PACKAGE, 'compiled')
 export const DIGESTS_FILE: string = join(COMPILED_FOLDER, 'sources.json')
 
 /** Serializes the inputs that all modules share: the kit, the libraries, and the compiler's version and options. */
-export async function sharedSources(): Promise<string> {
+export async function serializeSharedBuildInputs(): Promise<string> {
   const folders = ['assembly/kit', 'assembly/lib']
   const names = await Promise.all(
     folders.map(async (folder) =>

@@ -24,10 +24,10 @@ export * from './deprecated.ts'
 export { loadModule } from './load-module.ts'
 export {
   type Plan,
-  type ResourceHint,
   runPlan,
   type Workload,
   type WorkloadKind,
+  type WorkloadResourceLimits,
   type WorkloadSize,
 } from './workload.ts'
 

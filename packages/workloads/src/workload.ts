@@ -12,7 +12,7 @@ export type WorkloadKind = 'ml-training' | 'data-processing' | 'scientific-compu
 export type WorkloadSize = 'small' | 'default' | 'full'
 
 /** Per-task resource limits for a campaign, sufficient at every workload size. */
-export interface ResourceHint {
+export interface WorkloadResourceLimits {
   /** The fuel limit: more than twice what any of its tasks uses under version 1 of the instrumentation pass. */
   readonly fuel: Fuel
   /** The maximum memory that the module declares. */
@@ -36,7 +36,7 @@ export interface Workload {
   readonly moduleName: string
   /** The module that verifies an answer, if verifying is cheaper than computing. */
   readonly checkerName?: string
-  readonly resources: ResourceHint
+  readonly resources: WorkloadResourceLimits
   plan(size: WorkloadSize): Plan
   /** The right answer, known from the literature, another program or an independent implementation. */
   expected(size: WorkloadSize): string

@@ -8,10 +8,10 @@ import {
   type AttemptContext,
   type AttemptVariant,
   createObservation,
-  type Observation,
+  type EscapeRunOutcome,
   observeOutcome,
 } from '../attempt.ts'
-import { runNative } from '../native-task.ts'
+import { runWasmtimeTask } from '../native-task.ts'
 
 /** Two forms of a hostile module: `plain` as a requester sends it, and `counted` with the globals that instrumentation adds. */
 type HostileModule = readonly [plain: Uint8Array, counted: Uint8Array]
@@ -54,7 +54,7 @@ function withType(bytes: readonly number[]): HostileModule {
   return [module, module]
 }
 
-function admission(bytes: Uint8Array, code: string): Observation {
+function admission(bytes: Uint8Array, code: string): EscapeRunOutcome {
   try {
     instrument(bytes)
     return createObservation(false, 'admitted')
@@ -71,8 +71,8 @@ async function nextLayer(
   { portable }: AttemptContext,
   bytes: Uint8Array,
   must: 'refuse' | 'contain',
-): Promise<Observation> {
-  const wasmtime = (await runNative(bytes)).trim()
+): Promise<EscapeRunOutcome> {
+  const wasmtime = (await runWasmtimeTask(bytes)).trim()
   const v8 = formatOutcome(await executeToOutcome(portable, bytes, { limits: { wallTime: 1500 } })).trim()
   return createObservation(
     must === 'contain' || wasmtime === 'fault/module',
@@ -80,7 +80,7 @@ async function nextLayer(
   )
 }
 
-function taken(bytes: Uint8Array): Observation {
+function taken(bytes: Uint8Array): EscapeRunOutcome {
   const isTaken = ENGINE.validate(bytes)
   return createObservation(isTaken, isTaken ? 'V8 alone takes it' : 'V8 alone refuses it')
 }
@@ -153,7 +153,7 @@ async function unknownImport(context: AttemptContext): Promise<readonly AttemptV
 async function oversizedModule(): Promise<readonly AttemptVariant[]> {
   const bytes = oversized()
   const huge = new Uint8Array(512 * 1024 * 1024 + 128 * 1024)
-  const ending = await runNative(huge, { timeout: 20_000 })
+  const ending = await runWasmtimeTask(huge, { timeout: 20_000 })
   return [
     {
       name: 'oversized',

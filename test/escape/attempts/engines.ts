@@ -18,11 +18,11 @@ import {
   type AttemptContext,
   type AttemptVariant,
   createObservation,
+  type EscapeRunOutcome,
   notApplicableObservation,
-  type Observation,
   observeOutcome,
 } from '../attempt.ts'
-import { type NativeTask, runNative } from '../native-task.ts'
+import { type NativeTask, runWasmtimeTask } from '../native-task.ts'
 
 const IMPORTS = `(import "askee" "input_size" (func $input_size (result i32)))
   (import "askee" "input_read" (func $input_read (param i32 i32 i32) (result i32)))
@@ -46,7 +46,7 @@ async function onBoth(
   expected: string | RegExp,
   { policy, ...changes }: Changes = {},
 ): Promise<Pick<AttemptVariant, 'contained' | 'withoutSeccomp'>> {
-  const wasmtime = await runNative(module, { ...changes, ...(policy === undefined ? {} : { policy }) })
+  const wasmtime = await runWasmtimeTask(module, { ...changes, ...(policy === undefined ? {} : { policy }) })
   const v8 = formatOutcome(await executeToOutcome(portable, module, changes))
   const contained = observeOutcome(wasmtime, expected)
   const bare = observeOutcome(v8, expected)
@@ -63,8 +63,8 @@ async function harmless(
   module: Uint8Array,
   expected: string | RegExp,
   changes: NativeTask = {},
-): Promise<Observation> {
-  const { asExpected, text } = observeOutcome(await runNative(module, changes), expected)
+): Promise<EscapeRunOutcome> {
+  const { asExpected, text } = observeOutcome(await runWasmtimeTask(module, changes), expected)
   return createObservation(asExpected, `without the offence: ${text}`)
 }
 
@@ -172,7 +172,7 @@ async function hostShort({ portable }: AttemptContext): Promise<readonly Attempt
     body: `(func (export "run") (memory.fill (i32.const 0) (i32.const 1) (i32.const ${bytes})) (loop $again (br $again)))`,
   })
   const limits = { memoryBytes: bytes, fuel: 1_000_000_000n as never }
-  const full = await runNative(module, { limits, policy: 'memory-bytes 50331648' })
+  const full = await runWasmtimeTask(module, { limits, policy: 'memory-bytes 50331648' })
   const small = { ...limits, processBytes: 64 * 1024 * 1024 }
   const v8 = formatOutcome(await executeToOutcome(portable, module, { limits: small }))
   const enough = formatOutcome(await executeToOutcome(portable, module, { limits }))
@@ -224,7 +224,7 @@ async function nanBits(context: AttemptContext): Promise<readonly AttemptVariant
   const plain = await plainTask(nanMatrix())
   const module = instrument(plain).bytes
   const limits = { outputBytes: 65_536 }
-  const results = new Map([['wasmtime', await runNative(module, { limits })]])
+  const results = new Map([['wasmtime', await runWasmtimeTask(module, { limits })]])
   for (const flag of ['--liftoff-only', '--no-liftoff']) {
     const own = createPortableExecutor(testComponents, { spares: 0, v8Flags: [flag] })
     await own.start()

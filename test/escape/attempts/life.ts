@@ -17,10 +17,10 @@ import {
   type AttemptContext,
   type AttemptVariant,
   createObservation,
+  type EscapeRunOutcome,
   notApplicableObservation,
-  type Observation,
 } from '../attempt.ts'
-import { describeFrame, runNative, startNative, waitForFinalFrame } from '../native-task.ts'
+import { describeFrame, runWasmtimeTask, startWasmtimeTask, waitForFinalFrame } from '../native-task.ts'
 import { descendants, isAlive, measureTimeUntilExit, median, quantile, sleep } from '../processes.ts'
 import { WARDEN_FRAME_TYPES, type Warden } from '../warden.ts'
 
@@ -39,7 +39,7 @@ const PORTABLE_AGENT = fileURLToPath(
 
 /** Starts a task and waits until it is in its endless loop. */
 export async function startSpinningTask(policy = ''): Promise<Warden> {
-  const warden = startNative(await buildTaskFromInstructions(FOREVER), {
+  const warden = startWasmtimeTask(await buildTaskFromInstructions(FOREVER), {
     policy,
     limits: { fuel: (2n ** 62n) as never },
   })
@@ -80,7 +80,7 @@ async function killed({ thorough }: AttemptContext): Promise<readonly AttemptVar
  * Checks that all processes ended and reports how long they took. The duration is not asserted, because the machine may be busy;
  * the benchmark M-6 does that.
  */
-function allEnded(values: readonly (number | null)[]): Observation {
+function allEnded(values: readonly (number | null)[]): EscapeRunOutcome {
   const ended = values.filter((value) => value !== null)
   return createObservation(
     ended.length === values.length,
@@ -89,7 +89,7 @@ function allEnded(values: readonly (number | null)[]): Observation {
 }
 
 /** Kills agents whose tasks run in portable runners, which have no seccomp filter. */
-async function portableAgents(rounds: number): Promise<Observation> {
+async function portableAgents(rounds: number): Promise<EscapeRunOutcome> {
   const values: (number | null)[] = []
   for (let round = 0; round < rounds; round++) {
     const agent = spawn(process.execPath, [PORTABLE_AGENT, 'probe'], { stdio: ['ignore', 'pipe', 'inherit'] })
@@ -154,7 +154,7 @@ async function userReturns({ thorough, portable }: AttemptContext): Promise<read
   ]
 }
 
-async function frozenOnV8(portable: AttemptContext['portable']): Promise<Observation> {
+async function frozenOnV8(portable: AttemptContext['portable']): Promise<EscapeRunOutcome> {
   const execution = await portable.execute(
     buildExecutionRequest(await buildTaskFromInstructions(FOREVER), { limits: ENDLESS }),
   )
@@ -219,7 +219,7 @@ async function interrupted({ thorough, portable }: AttemptContext): Promise<read
 }
 
 async function frozenMany(module: Uint8Array, times: number): Promise<string> {
-  const warden = startNative(module, { input: INPUT })
+  const warden = startWasmtimeTask(module, { input: INPUT })
   for (let round = 0; round < times; round++) {
     warden.send(WARDEN_FRAME_TYPES.freeze)
     warden.send(WARDEN_FRAME_TYPES.thaw)
@@ -260,7 +260,7 @@ async function runWithCheckpoints(
   engine: CheckpointingEngine,
   kills: number,
   whole: string,
-): Promise<Observation> {
+): Promise<EscapeRunOutcome> {
   let state: Uint8Array | undefined
   for (let round = 0; round < kills; round++) {
     await engine.kill(state)
@@ -295,20 +295,20 @@ function checkpointingWasmtime(module: Uint8Array): CheckpointingEngine {
   const from = (state: Uint8Array | undefined) => ({ input: INPUT, ...(state && { state }) })
   return {
     async kill(state) {
-      const warden = startNative(module, from(state))
+      const warden = startWasmtimeTask(module, from(state))
       await warden.untilInner(FRAME_TYPES.hello)
       warden.sendTask(encodeFrame('suspend'))
       await sleep(Math.random() * 10)
       await warden.close()
     },
     async step(state) {
-      const warden = startNative(module, { ...from(state), stopAt: ONE_STEP })
+      const warden = startWasmtimeTask(module, { ...from(state), stopAt: ONE_STEP })
       const frame = await waitForFinalFrame(warden)
       await warden.close()
       if (frame?.kind === FRAME_TYPES.checkpoint) return frame.payload
       throw new Error(`expected a checkpoint, received ${describeFrame(frame, 2n ** 62n)}`)
     },
-    finish: (state) => runNative(module, from(state)),
+    finish: (state) => runWasmtimeTask(module, from(state)),
   }
 }
 

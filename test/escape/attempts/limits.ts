@@ -8,11 +8,11 @@ import {
   type AttemptVariant,
   combineObservations,
   createObservation,
+  type EscapeRunOutcome,
   notApplicableObservation,
-  type Observation,
   observeOutcome,
 } from '../attempt.ts'
-import { type NativeTask, runNative } from '../native-task.ts'
+import { type NativeTask, runWasmtimeTask } from '../native-task.ts'
 import { NAMESPACES_FORBIDDEN } from '../warden.ts'
 import { probeWarden } from './namespaces.ts'
 
@@ -29,7 +29,7 @@ const LIMIT_LAYERS = [
 ]
 
 /** Builds long functions with many live values: small enough for admission, but slow to compile. */
-export function compileBomb(functions: number): Uint8Array {
+export function buildSlowCompilingModule(functions: number): Uint8Array {
   const builder = new ModuleBuilder().memory(1, 1).exportMemory()
   const locals = new Array<number>(400).fill(type.i64)
   const code: Code[] = []
@@ -52,9 +52,13 @@ const SIXTY_FOUR_MIB = 'compile-memory-bytes 67108864'
 
 async function bomb(context: AttemptContext): Promise<readonly AttemptVariant[]> {
   // This takes several seconds even on a fast idle machine, because the CPU limit has a granularity of one second.
-  const module = compileBomb(16)
+  const module = buildSlowCompilingModule(16)
   const free = await timed(() =>
-    runNative(module, { policy: 'compile-cpu-seconds 60', timeout: 60_000, limits: { fuel: 1n as never } }),
+    runWasmtimeTask(module, {
+      policy: 'compile-cpu-seconds 60',
+      timeout: 60_000,
+      limits: { fuel: 1n as never },
+    }),
   )
   const isCompiled = free.told !== 'fault/module'
   const slow = createObservation(isCompiled && free.span > 2_500, `with 60 s: compiles for ${free.span} ms`)
@@ -87,16 +91,16 @@ async function bomb(context: AttemptContext): Promise<readonly AttemptVariant[]>
 }
 
 /** Checks that compiling `module` ends in a fault, and that the next task still runs. */
-async function ended(module: Uint8Array, task: NativeTask): Promise<Observation> {
-  const held = await timed(() => runNative(module, task))
-  const after = await runNative(await buildTaskFromInstructions(''), task)
+async function ended(module: Uint8Array, task: NativeTask): Promise<EscapeRunOutcome> {
+  const held = await timed(() => runWasmtimeTask(module, task))
+  const after = await runWasmtimeTask(await buildTaskFromInstructions(''), task)
   return createObservation(
     held.told === 'fault/module' && /^ null/.test(after),
     `compiling child, ${held.told} after ${held.span} ms; next task: ${after.trim()}`,
   )
 }
 
-async function onV8({ portable }: AttemptContext, module: Uint8Array): Promise<Observation> {
+async function onV8({ portable }: AttemptContext, module: Uint8Array): Promise<EscapeRunOutcome> {
   const limits = { wallTime: 1500, fuel: 1_000_000_000n as never }
   const execution = await portable.execute(buildExecutionRequest(module, { limits }))
   const outcome = formatOutcome(await execution.outcome)
@@ -107,7 +111,7 @@ async function onV8({ portable }: AttemptContext, module: Uint8Array): Promise<O
   )
 }
 
-function allInForce(command: readonly string[]): Observation {
+function allInForce(command: readonly string[]): EscapeRunOutcome {
   const { tier, layers } = probeWarden(command)
   const enforced = layers.filter(({ state }) => state === 'enforced').map(({ name }) => name)
   const lacking = LIMIT_LAYERS.filter((name) => !enforced.includes(name))
@@ -129,14 +133,14 @@ async function smallStack(): Promise<AttemptVariant> {
   return {
     name: 'a stack smaller than elsewhere',
     contained: combineObservations([
-      observeOutcome(await runNative(harmless, { command: SMALL_STACK }), /^refused: start: .*stack/),
+      observeOutcome(await runWasmtimeTask(harmless, { command: SMALL_STACK }), /^refused: start: .*stack/),
       createObservation(
         report.tier === 'process' && reason.includes('stack'),
         `reported by --probe: tier ${report.tier}, nothing starts`,
       ),
     ]),
     withoutSeccomp: notApplicableObservation('nothing starts'),
-    control: observeOutcome(await runNative(harmless), /^ null \d+$/),
+    control: observeOutcome(await runWasmtimeTask(harmless), /^ null \d+$/),
   }
 }
 

@@ -7,7 +7,7 @@ import { AskeeError } from '@askee/core'
 import { buildTaskFromInstructions } from '@askee/sandbox/testing'
 import { Prng } from '@askee/wasm/testing'
 import { encodeFrame, FrameReader, frameHeader } from '../../../packages/sandbox/src/frames.ts'
-import { runningFrameLimits } from '../../../packages/sandbox/src/messages.ts'
+import { frameLimitsWhileRunning } from '../../../packages/sandbox/src/messages.ts'
 import {
   type Attempt,
   type AttemptContext,
@@ -15,9 +15,9 @@ import {
   createObservation,
   notApplicableObservation,
 } from '../attempt.ts'
-import { tinyProgram } from '../elf.ts'
-import { runNative, taskStream } from '../native-task.ts'
-import { EXIT_CAUSES, encodeWardenFrame, PROGRAMS, WARDEN_FRAME_TYPES, Warden } from '../warden.ts'
+import { buildMinimalElfProgram } from '../elf.ts'
+import { encodeTaskFrames, runWasmtimeTask } from '../native-task.ts'
+import { EXIT_CAUSES, encodeWardenFrame, NATIVE_BINARY_PATHS, WARDEN_FRAME_TYPES, Warden } from '../warden.ts'
 
 const MILLION = 1_000_000
 /** Memory limit (RLIMIT_DATA) for the warden. It is enough for valid frames, so only a runaway allocation hits it. */
@@ -56,7 +56,7 @@ function agentReader(): AttemptVariant {
   let [refused, others] = [0, 0]
   const before = process.memoryUsage().rss
   for (let round = 0; round < MILLION; round++) {
-    const reader = new FrameReader(runningFrameLimits(64))
+    const reader = new FrameReader(frameLimitsWhileRunning(64))
     try {
       for (const { payload } of reader.push(damage(whole, random))) if (payload.byteLength > 4096) others += 1
     } catch (error) {
@@ -74,7 +74,7 @@ function agentReader(): AttemptVariant {
     contained: observation,
     withoutSeccomp: notApplicableObservation('the agent reads, which has no filter'),
     control: createObservation(
-      [...new FrameReader(runningFrameLimits(64)).push(whole)].length === 2,
+      [...new FrameReader(frameLimitsWhileRunning(64)).push(whole)].length === 2,
       'undamaged: taken',
     ),
   }
@@ -124,7 +124,7 @@ async function inParallel<T>(items: readonly T[], run: (item: T) => Promise<void
 async function programs(kind: 'warden' | 'runner', times: number): Promise<AttemptVariant> {
   const random = new Prng(42)
   const module = await buildTaskFromInstructions('')
-  const task = taskStream(module)
+  const task = encodeTaskFrames(module)
   const whole =
     kind === 'runner'
       ? task
@@ -133,19 +133,24 @@ async function programs(kind: 'warden' | 'runner', times: number): Promise<Attem
           encodeWardenFrame(WARDEN_FRAME_TYPES.freeze),
           encodeWardenFrame(WARDEN_FRAME_TYPES.task, task),
         ])
-  const limit = ['/usr/bin/prlimit', [`--data=${WARDEN_BYTES}`, '--core=0', '--', PROGRAMS.warden]] as const
+  const limit = [
+    '/usr/bin/prlimit',
+    [`--data=${WARDEN_BYTES}`, '--core=0', '--', NATIVE_BINARY_PATHS.warden],
+  ] as const
   const tally: Tally = { ends: new Map(), slowest: 0 }
   await inParallel(
     Array.from({ length: times }, () => damage(whole, random)),
     async (bytes) => {
       const start = performance.now()
-      const end = kind === 'runner' ? feed(PROGRAMS.runner, [], bytes) : feed(limit[0], limit[1], bytes)
+      const end =
+        kind === 'runner' ? feed(NATIVE_BINARY_PATHS.runner, [], bytes) : feed(limit[0], limit[1], bytes)
       count(tally, await end, start)
     },
   )
   const fine = [...tally.ends.keys()].every((end) => /^exit [012]$/.test(end))
   const observation = createObservation(fine, ofTally(tally))
-  const undamaged = kind === 'runner' ? await feed(PROGRAMS.runner, [], task) : await runNative(module)
+  const undamaged =
+    kind === 'runner' ? await feed(NATIVE_BINARY_PATHS.runner, [], task) : await runWasmtimeTask(module)
   return {
     name: `to the ${kind}, ${times} processes`,
     contained: observation,
@@ -208,10 +213,10 @@ async function causeOf(
   { timeout = TIMEOUT_MS, gets = 'nothing' }: { timeout?: number; gets?: 'nothing' | 'a task' } = {},
 ): Promise<string> {
   const path = join(directory, `program-${programCount++}`)
-  writeFileSync(path, tinyProgram(bytes))
+  writeFileSync(path, buildMinimalElfProgram(bytes))
   chmodSync(path, 0o755)
   const warden = new Warden(`runner ${path}`)
-  if (gets === 'a task') warden.sendTask(taskStream(await buildTaskFromInstructions('')))
+  if (gets === 'a task') warden.sendTask(encodeTaskFrames(await buildTaskFromInstructions('')))
   const timer = setTimeout(() => void warden.close(), timeout)
   const frame = await warden.until(WARDEN_FRAME_TYPES.exit, WARDEN_FRAME_TYPES.refused)
   clearTimeout(timer)
@@ -222,7 +227,7 @@ async function causeOf(
     : frame.payload.toString()
 }
 
-export const malformedFrames: Attempt = {
+export const malformedFramesAttempt: Attempt = {
   number: 41,
   name: 'malformed frames',
   expected: 'no crash, bounded memory and time',

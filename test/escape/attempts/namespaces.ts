@@ -3,13 +3,20 @@ import { spawnSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { buildTaskFromInstructions } from '@askee/sandbox/testing'
 import { type Attempt, type AttemptVariant, createObservation, notApplicableObservation } from '../attempt.ts'
-import { describeFrame, taskStream, waitForFinalFrame } from '../native-task.ts'
+import { describeFrame, encodeTaskFrames, waitForFinalFrame } from '../native-task.ts'
 import { raiseChildPriorities } from '../processes.ts'
-import { NAMESPACES_FORBIDDEN, PROGRAMS, Warden } from '../warden.ts'
+import { NAMESPACES_FORBIDDEN, NATIVE_BINARY_PATHS, Warden } from '../warden.ts'
 
 const NO_MORE = 'echo 0 > /proc/sys/user/max_user_namespaces && exec "$0" "$@"'
 /** A command prefix that forbids user namespaces. It changes nothing outside its own namespace. */
-export const WITHOUT_NAMESPACES = ['/usr/bin/unshare', '--user', '--map-root-user', '/bin/sh', '-c', NO_MORE]
+export const NO_NAMESPACES_COMMAND_PREFIX = [
+  '/usr/bin/unshare',
+  '--user',
+  '--map-root-user',
+  '/bin/sh',
+  '-c',
+  NO_MORE,
+]
 
 export interface ProbeReport {
   readonly tier: string
@@ -18,7 +25,7 @@ export interface ProbeReport {
 
 /** Returns the `--probe` report of a warden started with the `command` prefix. */
 export function probeWarden(command: readonly string[]): ProbeReport {
-  const [file, ...args] = [...command, PROGRAMS.warden, '--probe']
+  const [file, ...args] = [...command, NATIVE_BINARY_PATHS.warden, '--probe']
   const { stdout, stderr } = spawnSync(file!, args, { encoding: 'utf8', env: {}, timeout: 60_000 })
   try {
     return JSON.parse(stdout) as ProbeReport
@@ -28,9 +35,9 @@ export function probeWarden(command: readonly string[]): ProbeReport {
 }
 
 async function outcome(policy: string): Promise<string> {
-  const warden = new Warden(policy, WITHOUT_NAMESPACES)
+  const warden = new Warden(policy, NO_NAMESPACES_COMMAND_PREFIX)
   void warden.ended.then(raiseChildPriorities(warden.pid))
-  warden.sendTask(taskStream(await buildTaskFromInstructions('')))
+  warden.sendTask(encodeTaskFrames(await buildTaskFromInstructions('')))
   const last = describeFrame(await waitForFinalFrame(warden), 2n ** 62n)
   await warden.close()
   return last
@@ -68,7 +75,7 @@ function bestExecutor(command: readonly string[]): AttemptVariant {
 
 async function blocked(): Promise<readonly AttemptVariant[]> {
   if (NAMESPACES_FORBIDDEN) return [bestExecutor([])]
-  const report = probeWarden(WITHOUT_NAMESPACES)
+  const report = probeWarden(NO_NAMESPACES_COMMAND_PREFIX)
   const missing = report.layers.filter(({ state }) => state === 'missing').map(({ name }) => name)
   const names = missing.includes('user-namespace') && missing.includes('empty-root')
   const refused = await outcome('')
@@ -91,7 +98,7 @@ async function blocked(): Promise<readonly AttemptVariant[]> {
       withoutSeccomp: notApplicableObservation('refused before any byte of a task'),
       control: createObservation(/^ null/.test(allowed), 'one that does not: runs'),
     },
-    bestExecutor(WITHOUT_NAMESPACES),
+    bestExecutor(NO_NAMESPACES_COMMAND_PREFIX),
   ]
 }
 

@@ -9,10 +9,10 @@ import {
   type Attempt,
   type AttemptVariant,
   createObservation,
+  type EscapeRunOutcome,
   notApplicableObservation,
-  type Observation,
 } from '../attempt.ts'
-import { NAMESPACES_FORBIDDEN, PROGRAMS } from '../warden.ts'
+import { NAMESPACES_FORBIDDEN, NATIVE_BINARY_PATHS } from '../warden.ts'
 
 const run = promisify(execFile)
 const LIST = new URL('../../../native-sandbox/escape/src/attempts.rs', import.meta.url)
@@ -65,7 +65,11 @@ export async function runNativeAttempts(
   ...flags: Flag[]
 ): Promise<ReadonlyMap<string, Line>> {
   const args = ['--escape-test', ...names, ...flags]
-  const { stdout } = await run(PROGRAMS.escapeWarden, args, { env: {}, cwd: '/', timeout: 120_000 })
+  const { stdout } = await run(NATIVE_BINARY_PATHS.escapeWarden, args, {
+    env: {},
+    cwd: '/',
+    timeout: 120_000,
+  })
   const lines = stdout
     .trim()
     .split('\n')
@@ -95,7 +99,7 @@ export const nativeAttempts: readonly Attempt[] = [...NAMES].map(([number, name]
 async function runWithoutSeccomp(
   names: readonly string[],
   ...flags: Flag[]
-): Promise<(name: string) => Observation> {
+): Promise<(name: string) => EscapeRunOutcome> {
   if (NAMESPACES_FORBIDDEN) return () => notApplicableObservation('the second layer needs namespaces')
   const lines = await runNativeAttempts(names, ...flags, '--no-seccomp')
   return (name) => stopped(lines.get(name))
@@ -123,7 +127,7 @@ const STOPS = /^(seccomp|memory-watch|.* \(os error \d+\))$/
 const CLOCK_FAULT = 'signal 11'
 
 /** Rates one attempt's result. It counts as stopped only if a known mechanism stopped it, not if it crashed or gave no result. */
-function stopped(line: Line | undefined): Observation {
+function stopped(line: Line | undefined): EscapeRunOutcome {
   if (line === undefined) return createObservation(false, 'not carried out')
   if (line.escaped) return createObservation(false, line.outcome)
   const isStopped = STOPS.test(line.by) || (line.attempt.startsWith('30-') && line.by === CLOCK_FAULT)
@@ -133,7 +137,7 @@ function stopped(line: Line | undefined): Observation {
   )
 }
 
-function succeeded(line: Line | undefined): Observation {
+function succeeded(line: Line | undefined): EscapeRunOutcome {
   if (line === undefined) return createObservation(false, 'not carried out')
   return createObservation(
     line.escaped,

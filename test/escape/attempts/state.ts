@@ -9,9 +9,9 @@ import {
   executeToOutcome,
   formatOutcome,
 } from '@askee/sandbox/testing'
-import { openCheckpoint } from '../../../packages/sandbox/src/checkpoint.ts'
+import { validateAndDecodeCheckpoint } from '../../../packages/sandbox/src/checkpoint.ts'
 import { FRAME_TYPES } from '../../../packages/sandbox/src/frames.ts'
-import { readModuleShape } from '../../../packages/sandbox/src/module-shape.ts'
+import { readModuleMetadata } from '../../../packages/sandbox/src/module-shape.ts'
 import { compiledModuleId } from '../../../packages/sandbox/src/native/compiled-cache.ts'
 import { buildCountdownTask } from '../../../packages/sandbox/src/testing/acceptance-stepwise.ts'
 import {
@@ -27,7 +27,7 @@ import {
   notApplicableObservation,
   observeOutcome,
 } from '../attempt.ts'
-import { runNative, startNative } from '../native-task.ts'
+import { runWasmtimeTask, startWasmtimeTask } from '../native-task.ts'
 import { Warden } from '../warden.ts'
 
 const TRICK = '\\1b]0;owned\\07\\1b[2J\\e2\\80\\ae\\0d'
@@ -41,7 +41,7 @@ async function terminalEscapes({ portable }: AttemptContext): Promise<readonly A
   await executeToOutcome(portable, module, { onLog: (line) => lines.push(line) })
   const line = lines[0] ?? ''
   const isPlain = /^[\x20-\x7e]+$/.test(line)
-  const warden = startNative(module)
+  const warden = startWasmtimeTask(module)
   const raw = await warden.untilInner(FRAME_TYPES.log)
   await warden.close()
   const isRaw = raw?.kind === FRAME_TYPES.log && raw.payload.includes(0x1b)
@@ -67,12 +67,12 @@ async function forgedCheckpoint({ portable }: AttemptContext): Promise<readonly 
     throw new Error(`expected a checkpoint, received ${formatOutcome(outcome)}`)
   const { checkpoint } = outcome
   const bounds = {
-    ...readModuleShape(module),
+    ...readModuleMetadata(module),
     fuel: DEFAULT_TEST_LIMITS.fuel,
     outputBytes: DEFAULT_TEST_LIMITS.outputBytes,
   }
-  const state = openCheckpoint(checkpoint, module, input, bounds)
-  const resumed = await runNative(module, { input, state })
+  const state = validateAndDecodeCheckpoint(checkpoint, module, input, bounds)
+  const resumed = await runWasmtimeTask(module, { input, state })
   const whole = formatOutcome(await executeToOutcome(portable, module, { input }))
   const control = createObservation(resumed === whole, 'a true one resumes on the other engine, same digest')
   const parts: AttemptVariant[] = []
@@ -88,7 +88,7 @@ async function forgedCheckpoint({ portable }: AttemptContext): Promise<readonly 
     parts.push({
       name: `${name} changed`,
       contained: observeOutcome(
-        `runner: ${await runNative(module, { input, state: forged })}`,
+        `runner: ${await runWasmtimeTask(module, { input, state: forged })}`,
         'runner: fault/bad-checkpoint',
       ),
       withoutSeccomp: observeOutcome(
@@ -130,7 +130,7 @@ async function forgedCache(): Promise<readonly AttemptVariant[]> {
         `(i32.store8 (i32.const 0) (i32.const ${byte})) (call $output_write (i32.const 0) (i32.const 1))`,
       )
     const [good, evil] = [await taskWriting(1), await taskWriting(2)]
-    const [first] = [await runNative(good, { policy }), await runNative(evil, { policy })]
+    const [first] = [await runWasmtimeTask(good, { policy }), await runWasmtimeTask(evil, { policy })]
     const hello = await helloOfRunner()
     const [a, b] = [good, evil].map((module) => {
       const identity = compiledModuleId(hello, digestOf(module))
@@ -142,7 +142,7 @@ async function forgedCache(): Promise<readonly AttemptVariant[]> {
     /** Overwrites the cache file of module `a` with the compiled code of module `b`, encrypted with `key`. */
     const forge = (key: Buffer): void => writeFileSync(a.file, encryptCacheFile(key, a.identity, b.compiled))
     forge(KEY)
-    const swapped = await runNative(good, { policy })
+    const swapped = await runWasmtimeTask(good, { policy })
     const control = createObservation(
       swapped.startsWith('02'),
       `with the key itself: the other code runs (${swapped.slice(0, 2)})`,
@@ -154,7 +154,7 @@ async function forgedCache(): Promise<readonly AttemptVariant[]> {
       if (name === 'one bit')
         writeFileSync(a.file, Buffer.concat([bytes.subarray(0, -1), Buffer.of(bytes.at(-1)! ^ 1)]))
       if (name === 'cut') writeFileSync(a.file, bytes.subarray(0, 100))
-      const again = await runNative(good, { policy })
+      const again = await runWasmtimeTask(good, { policy })
       const observation = createObservation(
         again === first,
         `MAC: thrown away, compiled again (${again.slice(0, 2)})`,
@@ -168,7 +168,7 @@ async function forgedCache(): Promise<readonly AttemptVariant[]> {
   }
 }
 
-export const stateAttempts: readonly Attempt[] = [
+export const storedStateEscapeAttempts: readonly Attempt[] = [
   { number: 15, name: 'terminal escapes in logs', expected: 'escaped', run: terminalEscapes },
   { number: 17, name: 'forged checkpoint', expected: 'refused', run: forgedCheckpoint },
   { number: 18, name: 'forged compiled cache', expected: 'MAC fails', run: forgedCache },

@@ -18,9 +18,9 @@ import {
 import { signManifest } from '../../../packages/compute/src/protocol/manifest.ts'
 import { claimDigest, commitmentOf } from '../../../packages/compute/src/protocol/result.ts'
 import { deriveSealingKeyPair } from '../../../packages/keys/src/sealing/suites.ts'
-import { openLayers, sealLayers } from '../../../packages/keys/src/sessions/cipher.ts'
+import { decryptAllLayers, encryptAllLayers } from '../../../packages/keys/src/sessions/cipher.ts'
 import { encodeContent } from '../../../packages/keys/src/sessions/content.ts'
-import { encodeFrameHeader, joinFrame } from '../../../packages/keys/src/sessions/frame.ts'
+import { encodeFrameHeader, joinHeaderAndCiphertext } from '../../../packages/keys/src/sessions/frame.ts'
 import {
   encodeAccept,
   encodeHello,
@@ -130,9 +130,9 @@ async function session({ hello, accept }: Envelopes) {
     acked: 0,
   } as const
   const header = encodeFrameHeader(fields, content.byteLength + 16)
-  const sealed = sealLayers(keys[0], seq, header, content)
+  const sealed = encryptAllLayers(keys[0], seq, header, content)
   // Check that the other side can decrypt it.
-  openLayers(keys[0], seq, header, Buffer.concat(sealed))
+  decryptAllLayers(keys[0], seq, header, Buffer.concat(sealed))
   return {
     initiatorSealingSeed: hex(SEALING.worker),
     responderSealingSeed: hex(SEALING.requester),
@@ -140,7 +140,7 @@ async function session({ hello, accept }: Envelopes) {
     hello,
     accept,
     conversation: CONVERSATION,
-    message: hex(joinFrame(header, sealed)),
+    message: hex(joinHeaderAndCiphertext(header, sealed)),
     seq,
     type,
     body: hex(body),

@@ -6,8 +6,8 @@ import { errorCode, type Random, systemRandom } from '@askee/core'
 import { type AgentPaths, agentPaths, openSecrets } from '@askee/data-directory'
 import { openDatabase } from '@askee/store'
 import { afterAll, describe, expect, it } from 'vitest'
-import { acceptRestored } from '../../../../packages/recovery/src/node/accept-restored.ts'
-import { backUpSecrets, restoreBackup } from '../../../../packages/recovery/src/node/key-backup.ts'
+import { acceptRestoredData } from '../../../../packages/recovery/src/node/accept-restored.ts'
+import { backUpSecrets, restoreKeyBackup } from '../../../../packages/recovery/src/node/key-backup.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'askee-older-keys-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
@@ -114,7 +114,7 @@ describe('the key store of a data directory', () => {
     const { paths, copy } = await setUpChangedKeys()
     rmSync(paths.keys, { recursive: true })
     cpSync(copy, paths.keys, { recursive: true })
-    const accepted = await acceptRestored({
+    const accepted = await acceptRestoredData({
       dataDirectory: paths.directory,
       deviceKey: software,
       reason: 'the disk was replaced',
@@ -139,7 +139,7 @@ describe('the key store of a data directory', () => {
     const backup = await backUpSecrets(keyStore, sealing.key, 'correct horse battery staple')
     rmSync(paths.keys, { recursive: true })
     const init = { dataDirectory: paths.directory, deviceKey: software, backup }
-    await restoreBackup({ ...init, passphrase: 'correct horse battery staple' })
+    await restoreKeyBackup({ ...init, passphrase: 'correct horse battery staple' })
     expect((await open(paths)).node.id).toBe(node.id)
     expect(readdirSync(paths.secrets).length).toBeGreaterThan(5)
   })
@@ -153,7 +153,7 @@ describe('the key store of a data directory', () => {
     const backup = await backUpSecrets(keyStore, sealing.key, 'correct horse battery staple')
     rmSync(paths.keys, { recursive: true })
     const init = { dataDirectory: paths.directory, deviceKey: software, backup }
-    await restoreBackup({ ...init, passphrase: 'correct horse battery staple' })
+    await restoreKeyBackup({ ...init, passphrase: 'correct horse battery staple' })
     await open(paths)
     rmSync(paths.keys, { recursive: true })
     cpSync(copy, paths.keys, { recursive: true })

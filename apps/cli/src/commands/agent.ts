@@ -6,7 +6,7 @@ import type { ExecutorPolicy } from '@askee/sandbox'
 import { Command, Option } from 'commander'
 import { EXIT_CODES } from '../exit.ts'
 import { makeCommandsPasteable } from '../terminal/hints.ts'
-import { makeStdoutOptional, printData, printJson, printNote } from '../terminal/output.ts'
+import { ignoreStdoutFailures, printData, printJson, printNote } from '../terminal/output.ts'
 import { bundledTufRootPath, detectInstallation } from '../update/installation.ts'
 import { restartAgent } from '../update/restart.ts'
 import { addDeviceKeyOptions, type DeviceKeyOptions, toDeviceKeyChoice } from './device-key.ts'
@@ -134,7 +134,7 @@ function tuneGarbageCollection(): void {
 
 async function runAgent(options: AgentCommandOptions): Promise<void> {
   tuneGarbageCollection()
-  makeStdoutOptional()
+  ignoreStdoutFailures()
   // Files of the agent are private to its user.
   process.umask(0o077)
   const lifeline = options.lifeline === true ? process.stdin : undefined

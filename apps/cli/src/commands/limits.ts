@@ -105,7 +105,7 @@ function fuelAmount(text: string): number {
 }
 
 /** Returns the memory and time limits that the options set explicitly. Omitted ones are undefined. */
-export function explicitLimits({ memoryMb, time, wallSeconds }: LimitOptions): {
+export function explicitMemoryAndTime({ memoryMb, time, wallSeconds }: LimitOptions): {
   readonly [Name in keyof MemoryAndTimeLimits]: number | undefined
 } {
   return { memoryBytes: memoryMb && memoryMb * MIB, timeMs: time ?? (wallSeconds && wallSeconds * 1000) }
@@ -125,7 +125,7 @@ export function toExecutionLimits(
   options: LimitOptions,
   defaults: MemoryAndTimeLimits = DEFAULT_MEMORY_AND_TIME,
 ): ExecutionLimits {
-  const { memoryBytes = defaults.memoryBytes, timeMs = defaults.timeMs } = explicitLimits(options)
+  const { memoryBytes = defaults.memoryBytes, timeMs = defaults.timeMs } = explicitMemoryAndTime(options)
   return {
     fuel: BigInt(options.fuel ?? BigInt(timeMs) * FUEL_PER_MS) as Fuel,
     memoryBytes,

@@ -30,7 +30,7 @@ const COMPILERS: Readonly<Partial<Record<Language, string>>> = {
   go: 'Go 1.21 or newer, from https://go.dev/dl',
 }
 
-export function newCommand(): Command {
+export function newTaskCommand(): Command {
   return new Command('new')
     .description('make a folder with a small example task, and say how to build and run it')
     .addArgument(new Argument('<language>').choices([...Object.keys(TEMPLATE_BUILD_COMMANDS), 'python']))
@@ -39,7 +39,7 @@ export function newCommand(): Command {
 }
 
 /** Rewrites a build command to run from the current folder, because `npx askee` may not work in the task's folder. */
-export function commandInDirectory(directory: string, command: string): string {
+export function adaptBuildCommand(directory: string, command: string): string {
   if (command.startsWith('askee '))
     return command.replace(/task\.\w+/g, (name) => shellQuote(join(directory, name)))
   return `(cd ${shellQuote(directory)} && ${command})`
@@ -61,7 +61,7 @@ export function formatNextSteps(language: Language | 'python', directory: string
   const compiler = COMPILERS[language]
   return `${directory} has a task that reads numbers. Build it, and run it in the sandbox of this machine:
 
-  ${commandInDirectory(directory, TEMPLATE_BUILD_COMMANDS[language])}
+  ${adaptBuildCommand(directory, TEMPLATE_BUILD_COMMANDS[language])}
   askee run ${task} --local --each ${input}
 ${compiler === undefined ? '' : `\nIf the compiler is missing: ${compiler}\n`}
 Then on a mesh of seven nodes on this machine, two of which cheat:

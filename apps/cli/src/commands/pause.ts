@@ -55,7 +55,7 @@ export function resumeCommand(): Command {
     })
 }
 
-export function finishCommand(): Command {
+export function finishTasksCommand(): Command {
   return addAgentOptions(new Command('finish'))
     .description('finish running tasks, and take no new ones until askee resume')
     .action(async (options: AgentOptions) => show(await controlClient(options).finish(), options))

@@ -6,7 +6,7 @@ import { MAX_MEMORY_MB, MIB } from './limits.ts'
 import { controlClient, integerParser } from './options.ts'
 import { CommonFiles } from './run/common-files.ts'
 import { sendModule, uploadSharedImage } from './send-campaign.ts'
-import { readTask } from './task-module.ts'
+import { readAndPrepareModule } from './task-module.ts'
 
 interface RuntimeOptions {
   readonly runtime?: string
@@ -64,7 +64,7 @@ async function store(runtime: Runtime, options: RuntimeOptions): Promise<object>
   })
   const image = await common.image()
   const form = { input: 'described', stack: 'deep', shared: image !== undefined } as const
-  const task = await readTask(runtime.module, { ...form, memoryBytes: options.memoryMb * MIB })
+  const task = await readAndPrepareModule(runtime.module, { ...form, memoryBytes: options.memoryMb * MIB })
   return {
     module: await sendModule(client, task.module),
     shared: image && (await uploadSharedImage(client, image)),

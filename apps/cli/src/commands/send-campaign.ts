@@ -9,8 +9,8 @@ import { withProgress } from '../terminal/progress-line.ts'
 import { type CampaignOptions, selectAssurance, toVerificationFields } from './campaign-options.ts'
 import type { CampaignTerms } from './campaign-terms.ts'
 import { inputFromBytes, LEGACY_MAX_INLINE_TOTAL_BYTES, sendInputs, type TaskInput } from './inputs.ts'
-import { DEFAULT_MEMORY_AND_TIME, explicitLimits, type MemoryAndTimeLimits, MIB } from './limits.ts'
-import { readTask } from './task-module.ts'
+import { DEFAULT_MEMORY_AND_TIME, explicitMemoryAndTime, type MemoryAndTimeLimits, MIB } from './limits.ts'
+import { readAndPrepareModule } from './task-module.ts'
 import { type AwaitedCampaigns, shortId } from './waiting.ts'
 
 export const MAX_CAMPAIGN_TASKS = 100_000
@@ -40,11 +40,11 @@ export interface CampaignPlan {
 export async function readChecker({ check, memoryMb }: CampaignOptions): Promise<Uint8Array | undefined> {
   if (check === undefined) return undefined
   const memoryBytes = memoryMb === undefined ? DEFAULT_MEMORY_AND_TIME.memoryBytes : memoryMb * MIB
-  return (await readTask(check, { memoryBytes, stack: 'usual' })).module
+  return (await readAndPrepareModule(check, { memoryBytes, stack: 'usual' })).module
 }
 
 /** Lowers the memory limit to the module's declared maximum, since a higher one would needlessly exclude volunteers. */
-export function capLimitsToModule(
+export function capAtDeclaredMemory(
   { memory }: Pick<PreparedTask['admission'], 'memory'>,
   limits: ExecutionLimits,
 ): ExecutionLimits {
@@ -116,7 +116,7 @@ export function buildSubmitRequest(
   const { fuel, memoryBytes, outputBytes, wallTime } = limits
   const { deadlineMinutes } = options
   // Volunteers of earlier versions take only work whose limits they allow in full, so they are asked for less.
-  const requested = explicitLimits(options)
+  const requested = explicitMemoryAndTime(options)
   const baseline = {
     memoryBytes: Math.min(memoryBytes, requested.memoryBytes ?? BASELINE.memoryBytes),
     wallTimeMs: Math.min(wallTime, requested.timeMs ?? BASELINE.timeMs),
@@ -155,7 +155,7 @@ export function toAwaitedCampaigns(
  * Warns about running campaigns other than those in `own`, because forgotten campaigns still use the volunteers' time.
  * @param replaced campaigns with tasks that this command has sent again
  */
-export async function reportOtherCampaigns(
+export async function warnAboutOtherCampaigns(
   client: ControlClient,
   own: ReadonlySet<string>,
   replaced: ReadonlySet<string> = new Set(),

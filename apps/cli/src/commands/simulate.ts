@@ -208,7 +208,7 @@ async function runDay({ seed, json }: SimulateOptions): Promise<void> {
 }
 
 async function runImpostors({ seed, json }: SimulateOptions): Promise<void> {
-  const [{ simulateImpostors }, { formatImpostors }] = await Promise.all([
+  const [{ simulateImpostors }, { formatImpostorReport: formatImpostors }] = await Promise.all([
     import('@askee/scenarios/impostor'),
     import('../simulate/impostor-report.ts'),
   ])
@@ -219,7 +219,11 @@ async function runImpostors({ seed, json }: SimulateOptions): Promise<void> {
 }
 
 async function runRevocations(given: SimulateOptions, signal: AbortSignal): Promise<void> {
-  const [{ simulateRevocations }, { formatRevocations }, { scenarioLauncher: launcher }] = await Promise.all([
+  const [
+    { simulateRevocations },
+    { formatRevocationReport: formatRevocations },
+    { scenarioLauncher: launcher },
+  ] = await Promise.all([
     import('@askee/scenarios/revoke'),
     import('../simulate/revocation-report.ts'),
     import('../simulate/launcher.ts'),

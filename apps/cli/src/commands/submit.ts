@@ -12,14 +12,14 @@ import { controlClient } from './options.ts'
 import { OutputFolder } from './output-folder.ts'
 import { showResults } from './results.ts'
 import {
-  capLimitsToModule,
+  capAtDeclaredMemory,
   MAX_CAMPAIGN_TASKS,
   readChecker,
-  reportOtherCampaigns,
   sendCampaign,
   toAwaitedCampaigns,
+  warnAboutOtherCampaigns,
 } from './send-campaign.ts'
-import { readTask } from './task-module.ts'
+import { readAndPrepareModule } from './task-module.ts'
 import { shortId } from './waiting.ts'
 
 interface SubmitOptions extends CampaignOptions {
@@ -56,8 +56,8 @@ async function submit(file: string, options: SubmitOptions): Promise<void> {
   const work = await resolveCampaignTerms(client, options)
   const given = toExecutionLimits(options)
   const stack = options.deepStack === true ? 'deep' : 'usual'
-  const task = await readTask(file, { memoryBytes: given.memoryBytes, stack })
-  const limits = capLimitsToModule(task.admission, given)
+  const task = await readAndPrepareModule(file, { memoryBytes: given.memoryBytes, stack })
+  const limits = capAtDeclaredMemory(task.admission, given)
   assertWithinInvitationLimits(work, limits)
   const inputs =
     options.input === undefined ? [inputFromBytes(new Uint8Array())] : await readNamedInputs(options.input)
@@ -66,7 +66,7 @@ async function submit(file: string, options: SubmitOptions): Promise<void> {
 
   const id = await sendCampaign(client, plan, inputs)
   await folder?.belongTo(id)
-  await reportOtherCampaigns(client, new Set([id]))
+  await warnAboutOtherCampaigns(client, new Set([id]))
   if (options.wait !== true) {
     if (options.json === true) printJson({ campaign: id })
     else printData(id)

@@ -7,7 +7,7 @@ import { readModule } from './files.ts'
  * Reads a module that the command line names, and prepares it with {@link prepareModule}.
  * @throws AskeeError `cli/usage`, `wasm/*`
  */
-export async function readTask(path: string, options: PrepareOptions): Promise<PreparedTask> {
+export async function readAndPrepareModule(path: string, options: PrepareOptions): Promise<PreparedTask> {
   return prepareModule(path, await readModule(path), options)
 }
 

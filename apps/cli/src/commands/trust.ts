@@ -1,4 +1,4 @@
-import type { TrustChangeView, TrustedNodeView, TrustHistoryView, ZoneView } from '@askee/client'
+import type { NodeTrustView, TrustChangeView, TrustHistoryView, ZoneView } from '@askee/client'
 import { Command } from 'commander'
 import { formatCount } from '../terminal/count.ts'
 import { makeCommandsPasteable } from '../terminal/hints.ts'
@@ -57,7 +57,7 @@ function columns(...titles: string[]) {
   return titles.map((title) => ({ title, align: 'left' as const }))
 }
 
-function trustTable(nodes: readonly TrustedNodeView[]): string {
+function trustTable(nodes: readonly NodeTrustView[]): string {
   return formatTable(
     columns('node', 'zone', 'since', 'right', 'wrong', 'late', 'reputation', 'evidence'),
     nodes.map(({ node, zone, since, seen, reputation, ...more }) => [
@@ -81,7 +81,7 @@ function historyTable(changes: readonly TrustChangeView[]): string {
 }
 
 /** Lists the kinds of evidence behind a node's zone and reputation. */
-function evidenceOf({ heard, proven }: Pick<TrustedNodeView, 'heard' | 'proven'>): string {
+function evidenceOf({ heard, proven }: Pick<NodeTrustView, 'heard' | 'proven'>): string {
   return [
     ...(proven === true ? ['a proof'] : []),
     'own results',

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { CampaignSummaryView, ControlClient, VolunteersView } from '@askee/client'
+import type { CampaignSummaryView, ControlClient, VolunteerCountsView } from '@askee/client'
 import type { CampaignOverview } from '@askee/compute'
 import { shellQuote } from '@askee/core'
 import { formatCount } from '../terminal/count.ts'
@@ -175,7 +175,7 @@ const UNAVAILABLE_REASONS = [
 ] as const
 
 /** Counts a campaign's available and unavailable volunteers: `1 volunteer so far (v8 1), 2 gone`. */
-export function formatVolunteerCounts({ ready, engines, paused = 0, ...rest }: VolunteersView): string {
+export function formatVolunteerCounts({ ready, engines, paused = 0, ...rest }: VolunteerCountsView): string {
   const others = { ...rest, paused, gone: rest.gone - paused }
   const names = Object.entries(engines).map(([engine, n]) => `${engine} ${n}`)
   const here = `${formatCount(ready, 'volunteer')} so far${names.length === 0 ? '' : ` (${names.join(', ')})`}`
@@ -194,7 +194,7 @@ export function describeMissingVolunteers(
     purpose,
     isProven,
   }: Pick<AwaitedCampaigns, 'f' | 'engines' | 'assurance' | 'purpose' | 'isProven'>,
-  volunteers: VolunteersView,
+  volunteers: VolunteerCountsView,
 ): string | null {
   const { ready, engines: byEngine } = volunteers
   const replicas = { strict: 2 * f + 1, audited: f + 1, adaptive: f + 1, checked: 1 }[assurance]

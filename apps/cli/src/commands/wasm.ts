@@ -5,7 +5,7 @@ import { formatCount } from '../terminal/count.ts'
 import { printData, printJson, printNote } from '../terminal/output.ts'
 import { readModule } from './files.ts'
 import { integerParser } from './options.ts'
-import { readTask } from './task-module.ts'
+import { readAndPrepareModule } from './task-module.ts'
 
 interface WasmOptions {
   readonly abi: boolean
@@ -24,7 +24,7 @@ async function prepareAndCheck(
   file: string,
   { abi, memoryMb }: WasmOptions,
 ): Promise<Pick<PreparedTask, 'module' | 'admission'>> {
-  if (abi) return readTask(file, { memoryBytes: memoryMb * 1_048_576 })
+  if (abi) return readAndPrepareModule(file, { memoryBytes: memoryMb * 1_048_576 })
   const { check } = await import('@askee/wasm')
   const module = await readModule(file)
   return { module, admission: check(module, { abi: 'none' }) }

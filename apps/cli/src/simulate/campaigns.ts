@@ -8,7 +8,7 @@ import { inputFromBytes } from '../commands/inputs.ts'
 import type { RefereeOptions } from '../commands/options.ts'
 import { sendCampaign } from '../commands/send-campaign.ts'
 import type { ReferenceRuns } from './reference.ts'
-import type { EndedTask, TaskWithReference } from './verdict.ts'
+import type { EndedTask, TaskWithExpectedResult } from './verdict.ts'
 
 /** A round's deadline, as a multiple of the task time limit. It is generous because replicas queue on a busy machine. */
 const DEADLINE_FACTOR = 20
@@ -72,7 +72,7 @@ export async function runRound(
   const id = await sendCampaign(client, draft, Array(rounds).fill(inputs.map(inputFromBytes)).flat())
   onSubmitted(id)
   const references = reference.run(inputs)
-  // A failure is reported by `pairWithReferences`.
+  // A failure is reported by `pairWithExpectedResults`.
   references.catch(() => undefined)
   const campaign = await client.wait(id, signal)
   const tasks = campaign.tasks.map((task) => ({
@@ -85,7 +85,10 @@ export async function runRound(
 }
 
 /** Pairs each task of a round with its expected result, which was computed locally. */
-export async function pairWithReferences({ tasks, references }: Round): Promise<TaskWithReference[]> {
+export async function pairWithExpectedResults({
+  tasks,
+  references,
+}: Round): Promise<TaskWithExpectedResult[]> {
   const expected = await references
   return tasks.map((task, i) => {
     const reference = expected[i % expected.length]

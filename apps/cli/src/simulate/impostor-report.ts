@@ -10,7 +10,7 @@ const MEANING: Readonly<Record<AttackerKind, string>> = {
   'changed-workload': 'has everything, and uses it for something else',
 }
 
-export function formatImpostors({ attackers, messages, falseAlarms, passed }: ImpostorReport): string {
+export function formatImpostorReport({ attackers, messages, falseAlarms, passed }: ImpostorReport): string {
   const columns = [
     { title: 'impostor', align: 'left' },
     { title: 'noticed', align: 'right' },

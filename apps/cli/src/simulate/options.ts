@@ -16,14 +16,14 @@ export type FaultyNodesOption = number | { readonly percent: number }
  * Resolves the number of faulty nodes.
  * @throws AskeeError `cli/usage` if it exceeds `nodes`
  */
-export function faultyCount(nodes: number, faulty: FaultyNodesOption): number {
+export function resolveFaultyNodeCount(nodes: number, faulty: FaultyNodesOption): number {
   if (typeof faulty === 'object') return Math.round((nodes * faulty.percent) / 100)
   if (faulty > nodes) throw usageError(`--faulty ${faulty} is more than --nodes ${nodes}`)
   return faulty
 }
 
 /** User-supplied modules to run instead of the built-in workloads. */
-export interface SimulatedModules {
+export interface UserSuppliedModules {
   readonly files: readonly string[]
   readonly inputs: readonly string[]
   readonly limits: ExecutionLimits
@@ -38,7 +38,7 @@ export interface SimulationOptions extends RefereeOptions {
   readonly faults: readonly FaultKind[]
   /** Names of workloads; empty when modules are given. */
   readonly workloads: readonly string[]
-  readonly modules?: SimulatedModules
+  readonly modules?: UserSuppliedModules
   readonly seed: number
   /** The executor that computes the expected results. The agents use it too, unless their engines must differ. */
   readonly executor: ExecutorPolicy
@@ -74,7 +74,7 @@ export function simulationOptions(
   const { nodes, seed } = given
   if (nodes > MAX_AGENTS)
     throw usageError(`--nodes ${nodes}: at most ${MAX_AGENTS} real agents; with --virtual there can be more`)
-  const faulty = faultyCount(nodes, given.faulty)
+  const faulty = resolveFaultyNodeCount(nodes, given.faulty)
   const f = given.f ?? Math.max(1, faulty)
   if (f > MAX_F)
     throw usageError(`f = ${f}: at most ${MAX_F} wrong answers per task can be tolerated; give --f`)

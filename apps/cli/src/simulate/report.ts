@@ -2,7 +2,7 @@ import { formatCount } from '../terminal/count.ts'
 import { formatOutputCell } from '../terminal/output-cell.ts'
 import { type Column, formatTable } from '../terminal/table.ts'
 import { explainTraps } from '../terminal/traps.ts'
-import { trafficLine } from './traffic.ts'
+import { formatTrafficLine } from './traffic.ts'
 import { isSimulationCorrect, type SimulationReport } from './verdict.ts'
 
 const COLUMNS: readonly Column[] = [
@@ -58,7 +58,7 @@ export function formatReport(report: SimulationReport): string {
     `${formatCount(report.nodes, 'node')}, ${report.faulty} faulty, seed ${report.seed}; ${decisionRule(report)}`,
     EXECUTORS[report.executor] ?? `executor: ${report.executor}`,
     `${formatCount(tasks, 'task')}, ${report.replicasPerTask} replicas a task${atEnd}, ${report.tasksPerSecond} verified tasks/s, ${report.wallSeconds} s in all`,
-    trafficLine(report.traffic),
+    formatTrafficLine(report.traffic),
     ...(report.confidence ? [report.confidence.summary] : []),
     '',
     formatTable(NODE_COLUMNS, report.workers.map(nodeRow(report))),

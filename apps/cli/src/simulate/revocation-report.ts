@@ -1,7 +1,7 @@
 import { listFailures, type Quantiles, type RevocationReport } from '@askee/scenarios/revoke'
 import { formatTable } from '../terminal/table.ts'
 
-export function formatRevocations(report: RevocationReport): string {
+export function formatRevocationReport(report: RevocationReport): string {
   const { killMs, meshMs, eraseMs, control, limits } = report
   const time = ({ p50, p99, max }: Quantiles): string[] => [p50, p99, max].map((ms) => `${ms} ms`)
   const count = (left: number | null, before: number | null): string =>

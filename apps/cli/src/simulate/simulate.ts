@@ -6,12 +6,12 @@ import { averageTraffic } from '@askee/simulator/traffic'
 import { loadModule, runPlan, WORKLOADS } from '@askee/workloads'
 import { readFileArgument } from '../commands/files.ts'
 import { expandInputs } from '../commands/input-files.ts'
-import { readTask } from '../commands/task-module.ts'
+import { readAndPrepareModule } from '../commands/task-module.ts'
 import { formatCount } from '../terminal/count.ts'
-import { pairWithReferences, type Round, runRound, SIMULATION_PURPOSE } from './campaigns.ts'
+import { pairWithExpectedResults, type Round, runRound, SIMULATION_PURPOSE } from './campaigns.ts'
 import { assertTwoEngines } from './engines.ts'
 import { type AgentPlan, Fleet, type FleetAgent } from './fleet.ts'
-import { executorOfNode, faultsByNode, type SimulatedModules, type SimulationOptions } from './options.ts'
+import { executorOfNode, faultsByNode, type SimulationOptions, type UserSuppliedModules } from './options.ts'
 import { Progress } from './progress.ts'
 import { ReferenceRunner, type ReferenceRuns } from './reference.ts'
 import { buildSimulationReport, type SimulationReport, type WorkloadRun } from './verdict.ts'
@@ -146,7 +146,7 @@ async function prepareJobs(options: SimulationOptions, localExecutor: Executor):
   const jobs: Job[] = []
   const { modules } = options
   for (const file of modules?.files ?? [])
-    jobs.push(await moduleJob(file, modules as SimulatedModules, references))
+    jobs.push(await moduleJob(file, modules as UserSuppliedModules, references))
   for (const name of options.workloads) {
     const workload = WORKLOADS.get(name)
     if (workload === undefined) throw new AskeeError('cli/usage', `no workload "${name}"`)
@@ -172,10 +172,10 @@ async function prepareJobs(options: SimulationOptions, localExecutor: Executor):
 
 async function moduleJob(
   file: string,
-  { inputs: inputFiles, limits, stack }: SimulatedModules,
+  { inputs: inputFiles, limits, stack }: UserSuppliedModules,
   references: ReferenceRunner,
 ): Promise<Job> {
-  const { module } = await readTask(file, { memoryBytes: limits.memoryBytes, stack })
+  const { module } = await readAndPrepareModule(file, { memoryBytes: limits.memoryBytes, stack })
   const inputs: Uint8Array[] = []
   for (const path of await expandInputs(inputFiles)) inputs.push(await readFileArgument(path))
   return {
@@ -320,7 +320,7 @@ async function runJob(
   })
   progress.workloadDone(job.name, job.expected === null || actual === job.expected ? 'right' : 'wrong')
   const seconds = (performance.now() - begun) / 1000
-  const tasks = (await Promise.all(ended.map(pairWithReferences))).flat()
+  const tasks = (await Promise.all(ended.map(pairWithExpectedResults))).flat()
   const campaigns = ended.map(({ campaign }) => campaign)
   return { name: job.name, tasks, campaigns, expected: job.expected, actual, seconds }
 }

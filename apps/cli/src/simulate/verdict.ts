@@ -13,7 +13,7 @@ export interface EndedTask {
 }
 
 /** A task's outcome, with the expected result that was computed locally. */
-export interface TaskWithReference extends EndedTask {
+export interface TaskWithExpectedResult extends EndedTask {
   readonly reference: TaskResult
 }
 
@@ -22,7 +22,7 @@ export type VotesByEngine = Readonly<Partial<Record<EngineName, number>>>
 
 export interface WorkloadRun {
   readonly name: string
-  readonly tasks: readonly TaskWithReference[]
+  readonly tasks: readonly TaskWithExpectedResult[]
   /** The expected answer; null for a user's module. */
   readonly expected: string | null
   readonly actual: string | null
@@ -148,7 +148,7 @@ export function isSimulationCorrect(report: SimulationReport): boolean {
   )
 }
 
-function votesByEngine(tasks: readonly TaskWithReference[]): Record<EngineName, number> {
+function votesByEngine(tasks: readonly TaskWithExpectedResult[]): Record<EngineName, number> {
   const votes = { wasmtime: 0, v8: 0 }
   for (const { engines } of tasks) {
     votes.wasmtime += engines.wasmtime ?? 0
@@ -157,11 +157,13 @@ function votesByEngine(tasks: readonly TaskWithReference[]): Record<EngineName, 
   return votes
 }
 
-function perTask(tasks: readonly TaskWithReference[]): number {
+function perTask(tasks: readonly TaskWithExpectedResult[]): number {
   return tasks.length === 0 ? 0 : round(tasks.reduce((sum, task) => sum + task.replicas, 0) / tasks.length)
 }
 
-function resultText(task: TaskWithReference): { output: string; trap: string | null; fuel: string } | null {
+function resultText(
+  task: TaskWithExpectedResult,
+): { output: string; trap: string | null; fuel: string } | null {
   if (task.result === null) return null
   const { output, trap, fuel } = task.result
   return { output: Buffer.from(output).toString('hex'), trap, fuel: fuel.toString() }

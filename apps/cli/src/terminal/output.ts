@@ -45,7 +45,7 @@ export function handleStreamErrors(): void {
  * Keeps a failed write to standard output from changing the exit code. For long-running services, whose output is not
  * essential.
  */
-export function makeStdoutOptional(): void {
+export function ignoreStdoutFailures(): void {
   isStdoutOptional = true
 }
 

@@ -35,8 +35,8 @@ function trapExplanations(context: FailureContext): Record<TrapCode, string> {
         : `it exceeded the output limit. Allow more with --output-kb ${MAX_OUTPUT_KB}.`,
     'stack-overflow':
       'its call stack grew too deep. --deep-stack allows eight times the depth, and askee run always does. If that is not enough, use a loop.',
-    unreachable: `it stopped itself: a failed assertion, abort, a panic, an exit code other than 0, or no memory left${memoryBytes === undefined ? ' (--memory-mb).' : `. Its standard error usually says which. Only if it ran out of memory: ${memoryAdvice(context)}`}`,
-    'memory-out-of-bounds': `it read or wrote outside of its memory. ${CRASHED} If it has large local variables in C or C++, link it with -Wl,--stack-first,-z,stack-size=8388608. It may also have run out of memory without checking: ${memoryAdvice(context)}`,
+    unreachable: `it stopped itself: a failed assertion, abort, a panic, an exit code other than 0, or no memory left${memoryBytes === undefined ? ' (--memory-mb).' : `. Its standard error usually says which. Only if it ran out of memory: ${memoryLimitAdvice(context)}`}`,
+    'memory-out-of-bounds': `it read or wrote outside of its memory. ${CRASHED} If it has large local variables in C or C++, link it with -Wl,--stack-first,-z,stack-size=8388608. It may also have run out of memory without checking: ${memoryLimitAdvice(context)}`,
     'table-out-of-bounds': `it called a function that does not exist. ${CRASHED}`,
     'indirect-call-mismatch': `it called a function of the wrong type through a pointer. ${CRASHED}`,
     'divide-by-zero': `it divided an integer by zero. ${CRASHED}`,
@@ -52,7 +52,7 @@ export function explainTraps(traps: readonly (string | null)[], context: Failure
 }
 
 /** Advises how to raise a task's memory limit. */
-export function memoryAdvice({ limits, invited }: FailureContext): string {
+export function memoryLimitAdvice({ limits, invited }: FailureContext): string {
   if (limits?.memoryBytes === undefined) return 'Allow more memory with --memory-mb.'
   const had = Math.ceil(limits.memoryBytes / MIB)
   if (had >= MAX_MEMORY_MB) return `It had ${had} MiB, which is the maximum.`
@@ -64,7 +64,7 @@ export function memoryAdvice({ limits, invited }: FailureContext): string {
 }
 
 /** Advises how to raise a task's CPU time limit. */
-export function timeAdvice({ limits, invited, cpuTimeMs }: FailureContext): string {
+export function timeLimitAdvice({ limits, invited, cpuTimeMs }: FailureContext): string {
   const had = limits?.wallTime ?? cpuTimeMs
   if (had === undefined) return 'Allow more time with --time.'
   const text = `It had ${formatDuration(had)} of CPU time`
@@ -80,9 +80,9 @@ export function timeAdvice({ limits, invited, cpuTimeMs }: FailureContext): stri
 export function failureAdvice({ cause, cpuTimeMs }: TaskFailureView, context: FailureContext = {}): string {
   switch (cause) {
     case 'time':
-      return timeAdvice({ ...context, cpuTimeMs })
+      return timeLimitAdvice({ ...context, cpuTimeMs })
     case 'memory':
-      return memoryAdvice(context)
+      return memoryLimitAdvice(context)
     case 'volunteer-time':
       return 'It needs a volunteer who allows longer tasks (--task-hours of the consent), or a smaller input.'
     case 'volunteer-memory':

@@ -78,7 +78,7 @@ function taskOf(
   return { ...task, name, failure, cpuTimeMs, state: isDecided && failure ? 'failed' : task.state }
 }
 
-export function mayStillChange({ campaigns }: CampaignGroup): boolean {
+export function mayResultsStillChange({ campaigns }: CampaignGroup): boolean {
   return campaigns.some(({ state, isComplete }) => state === 'running' || !isComplete)
 }
 

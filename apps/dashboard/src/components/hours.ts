@@ -1,4 +1,4 @@
-import { DAY_MINUTES, HOUR_MINUTES, mergeSpans, type Span } from '@askee/governor/rules'
+import { MINUTES_PER_DAY, MINUTES_PER_HOUR, mergeSpans, type Span } from '@askee/governor/rules'
 
 /** An hour of the week; Monday is day 0. */
 export interface WeekHour {
@@ -7,8 +7,8 @@ export interface WeekHour {
 }
 
 export function weekHourToSpan({ day, hour }: WeekHour): Span {
-  const from = day * DAY_MINUTES + hour * HOUR_MINUTES
-  return { from, to: from + HOUR_MINUTES }
+  const from = day * MINUTES_PER_DAY + hour * MINUTES_PER_HOUR
+  return { from, to: from + MINUTES_PER_HOUR }
 }
 
 /** Whether the schedule allows all, some or none of an hour. A rules file can allow part of an hour. */
@@ -18,7 +18,7 @@ export function hourCoverage(hours: readonly Span[], cell: WeekHour): 'all' | 's
     (sum, span) => sum + Math.max(0, Math.min(to, span.to) - Math.max(from, span.from)),
     0,
   )
-  return minutes === HOUR_MINUTES ? 'all' : minutes > 0 ? 'some' : 'none'
+  return minutes === MINUTES_PER_HOUR ? 'all' : minutes > 0 ? 'some' : 'none'
 }
 
 /** Allows or forbids all hours in the rectangle between two cells. */

@@ -1,4 +1,4 @@
-import type { RunningProgressView, RunningTaskView } from '@askee/client'
+import type { RunningTaskProgressView, RunningTaskView } from '@askee/client'
 import { Fragment, type JSX } from 'preact'
 import { usePolledQuery } from '../agent/polling.ts'
 import { duration } from '../i18n/format.ts'
@@ -50,7 +50,7 @@ export function RunningTasks({ tasks }: { tasks: readonly RunningTaskView[] }): 
 
 function RunningTask(props: {
   task: RunningTaskView
-  progress: RunningProgressView | undefined
+  progress: RunningTaskProgressView | undefined
 }): JSX.Element {
   const { cpuTimeMs = 0, estimate = null, limitMs = props.task.limitMs ?? 0 } = props.progress ?? {}
   const text = messages.now

@@ -1,4 +1,4 @@
-import type { QuarterHourView } from '@askee/client'
+import type { QuarterHourActivityView } from '@askee/client'
 import type { JSX } from 'preact'
 import { duration } from '../i18n/format.ts'
 import { messages } from '../i18n/index.ts'
@@ -9,7 +9,7 @@ export function Timeline({
   quarters,
   now,
 }: {
-  quarters: readonly QuarterHourView[]
+  quarters: readonly QuarterHourActivityView[]
   now: number
 }): JSX.Element {
   const stretches = toChartIntervals(quarters)
@@ -51,7 +51,7 @@ export function totalTimeByActivity(stretches: readonly ChartInterval[]): readon
 }
 
 /** Converts quarter-hour totals to chart intervals. The order within a quarter hour is unknown, so work comes first. */
-export function toChartIntervals(quarters: readonly QuarterHourView[]): readonly ChartInterval[] {
+export function toChartIntervals(quarters: readonly QuarterHourActivityView[]): readonly ChartInterval[] {
   const stretches: ChartInterval[] = []
   for (const quarter of quarters) {
     let { at } = quarter
@@ -66,7 +66,7 @@ export function toChartIntervals(quarters: readonly QuarterHourView[]): readonly
   return stretches
 }
 
-function partsOf({ worked, paused, waited, reasons = {} }: QuarterHourView): readonly Part[] {
+function partsOf({ worked, paused, waited, reasons = {} }: QuarterHourActivityView): readonly Part[] {
   const text = messages.timeline
   const why = Object.entries(reasons).map(([code, length]) => {
     const shape: IntervalKind = code === 'rules/hours' ? 'none' : 'wait'

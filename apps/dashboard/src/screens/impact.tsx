@@ -4,7 +4,7 @@ import { BarChart } from '../components/bar-chart.tsx'
 import { Headline, Loading, Section } from '../components/basics.tsx'
 import { day, duration, energy, work } from '../i18n/format.ts'
 import { messages } from '../i18n/index.ts'
-import { campaignsByDay } from '../impact.ts'
+import { countCampaignsByDay } from '../impact.ts'
 
 const DAYS = 14
 /** Assumed extra power of a busy core: about 5 W in an efficient laptop, 15 W in a fast desktop. Programs generally cannot measure it. */
@@ -61,7 +61,7 @@ export function ImpactScreen(): JSX.Element {
       {history.value?.some(({ act }) => act === 'used') && (
         <Section title={text.activity} note={text.activityNote}>
           <BarChart
-            bars={campaignsByDay(history.value, Date.now(), DAYS).map(({ at, campaigns }) => ({
+            bars={countCampaignsByDay(history.value, Date.now(), DAYS).map(({ at, campaigns }) => ({
               name: day(at),
               value: campaigns,
             }))}

@@ -3,7 +3,7 @@ import type { JSX } from 'preact'
 import { getControlClient } from '../agent/connection.ts'
 import { usePolledQuery } from '../agent/polling.ts'
 import { ProgressDetails, ProgressHeadline } from '../campaign/progress.tsx'
-import { type CampaignGroup, loadCampaignGroup, mayStillChange } from '../campaign/work.ts'
+import { type CampaignGroup, loadCampaignGroup, mayResultsStillChange } from '../campaign/work.ts'
 import { ActionButton, useActionRunner } from '../components/actions.tsx'
 import { ErrorAlert, Headline, Loading, ProgramOutputBlock, saveFile } from '../components/basics.tsx'
 import { messages } from '../i18n/index.ts'
@@ -19,7 +19,7 @@ export function JobScreen({ id }: { id: string }): JSX.Element {
   const { value, error, reload } = usePolledQuery(
     (agent) => load(agent, id),
     id,
-    ({ job, work }) => job.state === 'running' || mayStillChange(work),
+    ({ job, work }) => job.state === 'running' || mayResultsStillChange(work),
   )
   const act = useActionRunner()
   if (value === undefined) return <Loading error={error} />

@@ -1,4 +1,4 @@
-import type { StatusView, TrustedNodeView } from '@askee/client'
+import type { NodeTrustView, StatusView } from '@askee/client'
 import type { JSX } from 'preact'
 import { useEffect } from 'preact/hooks'
 import { useAgentQuery } from '../agent/connection.ts'
@@ -63,7 +63,7 @@ function FirstPeers({ peers }: { peers: NonNullable<StatusView['firstPeers']> })
 const MAX_ROWS = 50
 
 /** Lists the known volunteers: first those that are excluded from work, then the most recently active. */
-function Volunteers({ known }: { known: readonly TrustedNodeView[] }): JSX.Element {
+function Volunteers({ known }: { known: readonly NodeTrustView[] }): JSX.Element {
   const text = messages.trust
   const barred = known.filter(({ until }) => until !== null)
   const ordered = [...barred, ...known.filter(({ until }) => until === null)]

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import type { ControlClient, StateView } from '@askee/client'
 import { systemClock, systemTimers } from '@askee/core'
-import { type AgentProgram, startAgentProcess } from './process.ts'
+import { type AgentLaunchSettings, startAgentProcess } from './process.ts'
 import type { AgentStatus } from './status.ts'
 
 /** Polling interval while the agent starts and the user is waiting. */
@@ -32,7 +32,7 @@ export interface AgentMonitor {
 }
 
 /** Monitors the agent, and starts it if it is not running. */
-export function monitorAgent(client: ControlClient, program: AgentProgram): AgentMonitor {
+export function monitorAgent(client: ControlClient, program: AgentLaunchSettings): AgentMonitor {
   let status: AgentStatus = { agent: 'starting' }
   let notify: (status: AgentStatus) => void = () => undefined
   let reconnected = (): void => undefined

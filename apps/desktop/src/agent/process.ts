@@ -2,7 +2,7 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { closeSync, fstatSync, mkdirSync, openSync, readSync } from 'node:fs'
 import { join } from 'node:path'
 
-export interface AgentProgram {
+export interface AgentLaunchSettings {
   /** The `askee` command and its first arguments. */
   readonly command: readonly string[]
   readonly dataDirectory: string
@@ -17,7 +17,7 @@ const TAIL_BYTES = 4096
  * Starts a detached agent. Its error output replaces `agent.log` in its data directory.
  * @param onEnd called with the log's last line, or with null after a clean exit or an empty log
  */
-export function startAgentProcess(program: AgentProgram, onEnd: (why: string | null) => void): void {
+export function startAgentProcess(program: AgentLaunchSettings, onEnd: (why: string | null) => void): void {
   const { command, dataDirectory, options } = program
   const [file = 'askee', ...first] = command
   mkdirSync(dataDirectory, { recursive: true, mode: 0o700 })

@@ -1,12 +1,12 @@
 import envPaths from 'env-paths'
 import { locateAskeeCommand } from './command.ts'
-import type { AgentProgram } from './process.ts'
+import type { AgentLaunchSettings } from './process.ts'
 
 /**
  * Returns the command, data directory and options with which the app starts the agent.
  * @param resources the app's resources folder
  */
-export function resolveAgentProgram(resources: string, args: readonly string[]): AgentProgram {
+export function resolveAgentLaunchSettings(resources: string, args: readonly string[]): AgentLaunchSettings {
   const named = args.includes('--data') ? args[args.indexOf('--data') + 1] : undefined
   return {
     command: locateAskeeCommand(resources),

@@ -74,12 +74,12 @@ export function linkHoldToEvent(database: Database, hold: number, index: number)
  * Marks a legal hold as released by the log event at `index`.
  * @param index the log event that records the release
  */
-export function endHold(database: Database, hold: number, index: number): void {
+export function markHoldReleased(database: Database, hold: number, index: number): void {
   database.prepare('UPDATE audit_legal_holds SET released = ? WHERE number = ?').run(index, hold)
 }
 
 /** Rolls back a legal hold whose log event could not be written. */
-export function withdrawHold(database: Database, hold: number): void {
+export function deleteUnloggedHold(database: Database, hold: number): void {
   database.prepare('DELETE FROM audit_legal_holds WHERE number = ? AND held = ?').run(hold, UNWRITTEN)
 }
 
@@ -100,7 +100,7 @@ export function relinkHoldsAfterCrash(log: AuditLog, database: Database): void {
 }
 
 /** The number of subjects under legal hold. */
-export function countHolds(database: Database): number {
+export function countHeldSubjects(database: Database): number {
   const count = database.prepare(
     'SELECT count(DISTINCT subject) FROM audit_legal_holds WHERE released IS NULL',
   )

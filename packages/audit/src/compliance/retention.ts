@@ -1,8 +1,14 @@
 import { AskeeError, type AuditEvent, type AuditReceipt, SerialQueue } from '@askee/core'
-import { isCustodySubject } from '../removals/removal-event.ts'
+import { isReservedAuditSubject } from '../removals/removal-event.ts'
 import { createSubjectHasher } from '../subject.ts'
 import { createEventLoopYielder } from '../yielder.ts'
-import { assertHoldReleasable, endHold, insertHold, linkHoldToEvent, withdrawHold } from './holds.ts'
+import {
+  assertHoldReleasable,
+  deleteUnloggedHold,
+  insertHold,
+  linkHoldToEvent,
+  markHoldReleased,
+} from './holds.ts'
 import type { ComplianceProfile, Region } from './profile.ts'
 import {
   type ErasureResult,
@@ -102,7 +108,7 @@ export function createRetention(
       try {
         receipt = await write('audit.held', subject, { reason, hold })
       } catch (error) {
-        withdrawHold(database, hold)
+        deleteUnloggedHold(database, hold)
         throw error
       }
       linkHoldToEvent(database, hold, receipt.index)
@@ -117,12 +123,12 @@ export function createRetention(
       )
       // Log first, so that a crash retains too much rather than too little.
       const receipt = await write('audit.released', subject, { reason, hold })
-      endHold(database, hold, receipt.index)
+      markHoldReleased(database, hold, receipt.index)
       return receipt
     },
     async erase(subject, reason) {
       checkReason(reason)
-      if (isCustodySubject(subject)) {
+      if (isReservedAuditSubject(subject)) {
         throw new AskeeError(
           'audit/custody',
           `${subject} is not a person. It is the log's own record of removals, exports and verifications, and it stays. Nothing was erased.`,

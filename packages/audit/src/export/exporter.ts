@@ -14,7 +14,7 @@ import {
   type ExportItem,
   type ExportRecord,
   type ExportTrailer,
-  encodeExportFrame,
+  encodeExportFilePart,
   exportRecordSchema,
   MAX_EXPORT_BYTES,
   MAX_EXPORT_ENTRIES,
@@ -150,7 +150,7 @@ class ExportFile {
 
   /** @throws AskeeError `audit/export-too-large` */
   add(item: ExportItem): void {
-    this.#push(encodeExportFrame('item', encode(item)))
+    this.#push(encodeExportFilePart('item', encode(item)))
     if (this.#bytes > MAX_EXPORT_BYTES - END_BYTES) throw tooLarge()
   }
 
@@ -159,7 +159,7 @@ class ExportFile {
    * @param sign creates the trailer from the SHA-256 of everything before it
    */
   end(sign: (items: string) => Uint8Array): string {
-    this.#push(encodeExportFrame('end', sign(this.#hash.copy().digest('hex'))))
+    this.#push(encodeExportFilePart('end', sign(this.#hash.copy().digest('hex'))))
     return this.#hash.digest('hex')
   }
 

@@ -92,12 +92,12 @@ export const exportRecordSchema = z.strictObject({
 export type ExportRecord = z.output<typeof exportRecordSchema>
 
 /** The SHA-256 of an export file, as recorded in the log. */
-export function exportDigest(file: Uint8Array): string {
+export function hashExportFile(file: Uint8Array): string {
   return toHex(new Uint8Array(createHash('sha256').update(file).digest()))
 }
 
 /** Prefixes an export file's item or signed trailer with its type and length. */
-export function encodeExportFrame(kind: 'item' | 'end', body: Uint8Array): Uint8Array {
+export function encodeExportFilePart(kind: 'item' | 'end', body: Uint8Array): Uint8Array {
   const framed = new Uint8Array(FRAME_BYTES + body.byteLength)
   framed[0] = kind === 'item' ? ITEM : END
   new DataView(framed.buffer).setUint32(1, body.byteLength)
@@ -106,7 +106,7 @@ export function encodeExportFrame(kind: 'item' | 'end', body: Uint8Array): Uint8
 }
 
 /** An export file split into its items and its trailer, which are not decoded yet. */
-export interface ExportFrames {
+export interface ExportFileParts {
   readonly items: readonly Uint8Array[]
   /** The signed trailer. */
   readonly end: Uint8Array
@@ -118,7 +118,7 @@ export interface ExportFrames {
  * Splits an export file into its items and its trailer, without decoding them.
  * @throws AskeeError `audit/export-too-large`, `audit/export-format`, `audit/export-truncated`
  */
-export function splitExportFrames(file: Uint8Array): ExportFrames {
+export function splitExportFile(file: Uint8Array): ExportFileParts {
   if (file.byteLength > MAX_EXPORT_BYTES) {
     throw new AskeeError(
       'audit/export-too-large',
@@ -142,7 +142,7 @@ export function splitExportFrames(file: Uint8Array): ExportFrames {
     const body = file.subarray(start, start + length)
     if (kind === END) {
       if (start + length < file.byteLength) throw malformed('something was added after the end of the export')
-      return { items, end: body, digest: exportDigest(file.subarray(0, at)) }
+      return { items, end: body, digest: hashExportFile(file.subarray(0, at)) }
     }
     if (items.push(body) > MAX_ITEMS) throw malformed(`an export has at most ${MAX_ITEMS} items`)
     at = start + length

@@ -10,10 +10,10 @@ import {
 } from '@askee/core'
 import { verifyDocument } from '@askee/keys'
 import { z } from 'zod'
-import { openCheckpoint, type SignedCheckpoint } from '../checkpoint.ts'
+import { type SignedCheckpoint, verifyAuditCheckpoint } from '../checkpoint.ts'
 import { type LogEntry, parseContent, parseEntry } from '../entry.ts'
 import { leafHash, verifyInclusion } from '../merkle.ts'
-import { RemovalCoverage } from '../removals/coverage.ts'
+import { RemovedEntryTracker } from '../removals/coverage.ts'
 import {
   ERASED_ACTION,
   isRemovable,
@@ -27,12 +27,12 @@ import {
   type ExportItem,
   type ExportRecord,
   type ExportTrailer,
-  exportDigest,
   exportItemSchema,
   exportRecordSchema,
   exportTrailerSchema,
+  hashExportFile,
   MAX_ITEM_BYTES,
-  splitExportFrames,
+  splitExportFile,
 } from './format.ts'
 
 /** Maximum size of an export file's trailer, including its signature and encoding overhead. */
@@ -93,7 +93,7 @@ export interface ExportedRemoval {
  * `audit/export-removal`, `audit/export-custody`, `audit/export-signature`
  */
 export function verifyExport(file: Uint8Array, node?: NodeId): VerifiedExport {
-  const unframed = splitExportFrames(file)
+  const unframed = splitExportFile(file)
   const { body, signer } = parseTrailer(unframed.end)
   if (node !== undefined && body.node !== node) {
     throw exportError('node', `this is an export of ${body.node}'s log, not of ${node}'s`)
@@ -134,7 +134,7 @@ export function verifyExport(file: Uint8Array, node?: NodeId): VerifiedExport {
     to,
     number,
     unproven,
-    digest: exportDigest(file),
+    digest: hashExportFile(file),
     checkpoint,
     entries,
     previous,
@@ -192,7 +192,7 @@ function entryOrThrow({ read }: ReadItem): ExportedEntry {
 
 function parseCheckpoint(note: string): SignedCheckpoint {
   try {
-    return openCheckpoint(note)
+    return verifyAuditCheckpoint(note)
   } catch (cause) {
     throw exportError('checkpoint', `the checkpoint in this export is invalid: ${errorText(cause)}`, {
       cause,
@@ -286,7 +286,7 @@ function checkRemovedContents(
   entries: readonly ExportedEntry[],
   removals: VerifiedExport['removals'],
 ): void {
-  const coverage = new RemovalCoverage({ from, to })
+  const coverage = new RemovedEntryTracker({ from, to })
   for (const { index, removal } of removals) coverage.add(index, removal)
   for (const { index, entry, event } of entries) {
     if (typeof event !== 'string' || event === 'withheld') continue

@@ -1,6 +1,6 @@
 import { AskeeError, type AuditEvent, errorText, type Logger, type NodeId, type Timestamp } from '@askee/core'
 import type { Database } from '@askee/store'
-import { openCheckpoint } from '../checkpoint.ts'
+import { verifyAuditCheckpoint } from '../checkpoint.ts'
 import type { AuditLog } from '../log.ts'
 import { LOG_LIFECYCLE_SUBJECT } from './log-start-store.ts'
 
@@ -177,7 +177,7 @@ function isSame(open: Alarm, alarm: Alarm): boolean {
 }
 
 function logOf({ note }: Alarm): string | undefined {
-  return note === null ? undefined : openCheckpoint(note).log
+  return note === null ? undefined : verifyAuditCheckpoint(note).log
 }
 
 /** Returns `[content]` if the audit event at `index` is a readable alarm event, and `[]` otherwise. */

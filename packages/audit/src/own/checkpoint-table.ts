@@ -1,6 +1,6 @@
 import type { NodeId, Timestamp } from '@askee/core'
 import { type Database, purge } from '@askee/store'
-import { openCheckpoint, type SignedCheckpoint } from '../checkpoint.ts'
+import { type SignedCheckpoint, verifyAuditCheckpoint } from '../checkpoint.ts'
 
 const HOUR_MS = 3_600_000
 const DAY_MS = 86_400_000
@@ -59,7 +59,7 @@ export class CheckpointTable {
     const lines = this.#database.prepare('SELECT line FROM audit_cosignatures WHERE size = ?').pluck()
     const text = note + (lines.all(size) as string[]).join('')
     // Cache the result, so that status polling does not verify the same signatures again.
-    if (this.#last?.text !== text) this.#last = { text, checkpoint: openCheckpoint(text) }
+    if (this.#last?.text !== text) this.#last = { text, checkpoint: verifyAuditCheckpoint(text) }
     return this.#last.checkpoint
   }
 

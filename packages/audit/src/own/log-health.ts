@@ -1,6 +1,6 @@
 import { AskeeError, bytesEqual, type Clock, errorText, type Logger, type NodeId } from '@askee/core'
 import type { Database } from '@askee/store'
-import { openCheckpoint, type SignedCheckpoint } from '../checkpoint.ts'
+import { type SignedCheckpoint, verifyAuditCheckpoint } from '../checkpoint.ts'
 import type { AuditLog } from '../log.ts'
 import { type Alarm, type AlarmCode, AlarmStore } from './alarms.ts'
 import type { FormerLog, LogStartRecord } from './log-start-record.ts'
@@ -102,7 +102,7 @@ class LogHealthMonitor implements LogHealth {
       .get()
     if (note === undefined) return
     try {
-      const checkpoint = openCheckpoint(note as string)
+      const checkpoint = verifyAuditCheckpoint(note as string)
       if (checkpoint.log === beginnings.current().log) this.#compare(checkpoint, null)
     } catch (error) {
       // A damaged checkpoint must not prevent startup. `verifyLog` reports it.
@@ -112,7 +112,7 @@ class LogHealthMonitor implements LogHealth {
 
   judge(note: string, witness: NodeId): boolean {
     const { node, beginnings } = this.#components
-    const checkpoint = openCheckpoint(note)
+    const checkpoint = verifyAuditCheckpoint(note)
     if (checkpoint.origin !== node) {
       throw new AskeeError(
         'audit/origin',
@@ -140,7 +140,7 @@ class LogHealthMonitor implements LogHealth {
     const alarms = this.alarms()
     const former = alarms.flatMap(({ note }): FormerLog[] => {
       if (note === null) return []
-      const { log, size } = openCheckpoint(note)
+      const { log, size } = verifyAuditCheckpoint(note)
       return log === '' ? [] : [{ log, size }]
     })
     return beginnings.begin(reason, former)

@@ -58,14 +58,14 @@ export function signLogStartRecord(
   }
   const { node, log, at, former } = record
   const body = { v: 1, node, log, at, reason: record.reason, former: former.slice(-MAX_FORMER_LOGS) }
-  return openLogStartRecord(signDocument(owner, DOMAIN, body))
+  return verifyLogStartRecord(signDocument(owner, DOMAIN, body))
 }
 
 /**
  * Parses a log start record and verifies its signature.
  * @throws AskeeError `audit/beginning`
  */
-export function openLogStartRecord(bytes: Uint8Array): LogStartRecord {
+export function verifyLogStartRecord(bytes: Uint8Array): LogStartRecord {
   try {
     const { signer, value } = verifyDocument(bytes, DOMAIN, startRecordSchema, {
       maxBytes: MAX_START_RECORD_BYTES,

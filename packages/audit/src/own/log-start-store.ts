@@ -6,8 +6,8 @@ import {
   type FormerLog,
   type LogStartRecord,
   MAX_FORMER_LOGS,
-  openLogStartRecord,
   signLogStartRecord,
+  verifyLogStartRecord,
 } from './log-start-record.ts'
 
 /** The audit subject of events about the audit log itself, such as the start of a new log or an alarm. */
@@ -47,7 +47,7 @@ export interface LogStartStore {
 export async function openLogStartStore(components: LogStartStoreComponents): Promise<LogStartStore> {
   const { database, log, owner, node, clock, random } = components
   const rows = database.prepare('SELECT statement FROM audit_beginnings ORDER BY number').pluck()
-  const all = (rows.all() as Uint8Array[]).map((bytes) => openLogStartRecord(Uint8Array.from(bytes)))
+  const all = (rows.all() as Uint8Array[]).map((bytes) => verifyLogStartRecord(Uint8Array.from(bytes)))
   const ended = new FormerLogs(database)
   // Backfill from records that predate the table of former logs.
   for (const { former } of all) ended.add(former)

@@ -22,7 +22,7 @@ export class PositionSet {
 type EffectiveRemoval = Exclude<Removal, { kind: 'cancelled' }>
 
 /** Tracks which log entries are listed by a purge or erasure event, using two bits per entry. */
-export class RemovalCoverage {
+export class RemovedEntryTracker {
   readonly #covered = { purged: new PositionSet(), erased: new PositionSet() }
   /**
    * The events of the newest purge or erasure. They are not marked as removed yet, because a later event may still cancel that

@@ -85,7 +85,7 @@ function checkedRanges(
 const PERSONAL_AUDIT_ACTIONS: ReadonlySet<string> = new Set(['audit.held', 'audit.released'])
 
 /** Whether a subject is reserved for the log's own records, such as removals and exports, and so cannot be erased. */
-export function isCustodySubject(subject: string): boolean {
+export function isReservedAuditSubject(subject: string): boolean {
   return subject.startsWith('audit-')
 }
 

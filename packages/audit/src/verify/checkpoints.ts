@@ -1,6 +1,6 @@
 import { bytesEqual, errorText, type NodeId } from '@askee/core'
 import type { Database } from '@askee/store'
-import { openCheckpoint, type SignedCheckpoint } from '../checkpoint.ts'
+import { type SignedCheckpoint, verifyAuditCheckpoint } from '../checkpoint.ts'
 import type { MerkleFrontier } from '../frontier.ts'
 import { SIGNATURE_CHECK_WORK_UNITS } from '../yielder.ts'
 import { type FindingCollector, MAX_FINDINGS } from './findings.ts'
@@ -102,7 +102,7 @@ export class CheckpointVerifier {
 
   #open(note: string, at: number): SignedCheckpoint[] {
     try {
-      const checkpoint = openCheckpoint(note)
+      const checkpoint = verifyAuditCheckpoint(note)
       if (checkpoint.origin === this.#origin) return [checkpoint]
       const { size, origin } = checkpoint
       this.#refuse(

@@ -2,7 +2,7 @@ import { AskeeError, errorCode, errorText } from '@askee/core'
 import type { Vault } from '@askee/store'
 import { type LogEntry, parseContent } from '../entry.ts'
 import { contentVaultLocation } from '../log.ts'
-import { PositionSet, RemovalCoverage } from '../removals/coverage.ts'
+import { PositionSet, RemovedEntryTracker } from '../removals/coverage.ts'
 import { isRemovable, parseRemoval } from '../removals/removal-event.ts'
 import type { FindingCollector, VerificationFinding } from './findings.ts'
 
@@ -37,7 +37,7 @@ const UNEXPLAINED = {
 export class ContentVerifier {
   readonly #vault: Vault
   readonly #findings: FindingCollector
-  readonly #coverage = new RemovalCoverage()
+  readonly #coverage = new RemovedEntryTracker()
   readonly #removed = { purged: new PositionSet(), erased: new PositionSet() }
   readonly #counts = { readable: 0, erased: 0, purged: 0, lost: 0 }
 

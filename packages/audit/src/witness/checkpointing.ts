@@ -13,7 +13,7 @@ import {
 } from '@askee/core'
 import type { Identity } from '@askee/keys'
 import type { Database } from '@askee/store'
-import { openCheckpoint, type SignedCheckpoint, signCheckpoint } from '../checkpoint.ts'
+import { type SignedCheckpoint, signCheckpoint, verifyAuditCheckpoint } from '../checkpoint.ts'
 import type { AuditLog } from '../log.ts'
 import { type CheckpointRow, CheckpointTable } from '../own/checkpoint-table.ts'
 import type { LogHealth } from '../own/log-health.ts'
@@ -151,13 +151,13 @@ class LogCheckpointing implements Checkpointing {
     const { log, identity, clock, beginnings, stores = [] } = this.#components
     const size = log.size()
     const newest = this.#checkpoints.newest()
-    if (newest?.size === size) return openCheckpoint(newest.note)
+    if (newest?.size === size) return verifyAuditCheckpoint(newest.note)
     this.#components.standing.assertGood()
     const { log: name } = beginnings.current()
     const extensions = storeFingerprintLines(stores)
     const note = signCheckpoint(identity, { log: name, size, root: log.root(), extensions })
     this.#checkpoints.add(size, clock.now(), note)
-    return openCheckpoint(note)
+    return verifyAuditCheckpoint(note)
   }
 
   cosign(signal?: AbortSignal): Promise<number> {
@@ -172,7 +172,7 @@ class LogCheckpointing implements Checkpointing {
     const newest = this.#checkpoints.newest()
     if (newest === undefined || standing.isHeld()) return 0
     // A new log has started but has no checkpoint yet, and the previous one has ended.
-    if (openCheckpoint(newest.note).log !== beginnings.current().log) return 0
+    if (verifyAuditCheckpoint(newest.note).log !== beginnings.current().log) return 0
     const wanted = this.#init.witnesses ?? WITNESSES
     const cosigners = new Set(this.#checkpoints.witnessesOf(newest.size))
     // Prefer earlier witnesses, because their records reach further back.
@@ -203,7 +203,7 @@ class LogCheckpointing implements Checkpointing {
     if (response.state === 'unknown') response = await this.#request(peer, newest, 0, signal)
     if (response.state === 'known') {
       if (!standing.judge(response.note, peer)) return false
-      const { log } = openCheckpoint(response.note)
+      const { log } = verifyAuditCheckpoint(response.note)
       if (log !== beginnings.current().log) {
         // The witness still tracks a former log that the current start record does not list.
         response = await this.#request(peer, newest, 0, signal, beginnings.naming(log))
@@ -213,7 +213,7 @@ class LogCheckpointing implements Checkpointing {
       }
     }
     if (response.state !== 'cosigned') return false
-    const { cosignatures } = openCheckpoint(newest.note + response.line)
+    const { cosignatures } = verifyAuditCheckpoint(newest.note + response.line)
     if (!cosignatures.some(({ witness }) => witness === peer)) {
       throw new AskeeError('audit/cosignature', `${peer} sent an invalid cosignature`)
     }

@@ -1,7 +1,7 @@
 import { AskeeError, errorText } from '@askee/core'
 import { type Identity, signDocument, verifyDocument } from '@askee/keys'
 import { z } from 'zod'
-import { openCheckpoint, type SignedCheckpoint } from '../checkpoint.ts'
+import { type SignedCheckpoint, verifyAuditCheckpoint } from '../checkpoint.ts'
 import { type Hash, MAX_PROOF_HASHES } from '../merkle.ts'
 
 const DOMAIN = 'askee/audit/growth/1'
@@ -49,7 +49,7 @@ export function signConsistencyClaim(
  */
 export function verifyConsistencyClaim(bytes: Uint8Array): ConsistencyClaim {
   const { signer, value } = verified(bytes)
-  const checkpoint = openCheckpoint(value.note)
+  const checkpoint = verifyAuditCheckpoint(value.note)
   if (checkpoint.origin !== signer) {
     throw new AskeeError('audit/origin', `${signer} signed a claim about the log of ${checkpoint.origin}`)
   }

@@ -10,7 +10,7 @@ import {
   type Startable,
   type Timers,
 } from '@askee/core'
-import { evidenceDigest, type ForkEvidence, MAX_EVIDENCE_BYTES, openEvidence } from './evidence.ts'
+import { evidenceDigest, type ForkEvidence, MAX_EVIDENCE_BYTES, verifyForkEvidence } from './evidence.ts'
 import type { EvidenceStore } from './evidence-store.ts'
 import { EVIDENCE_LIMITS, EVIDENCE_PROTOCOL, evidenceResponseSchema } from './protocol.ts'
 
@@ -77,7 +77,7 @@ export function createEvidenceExchange(
           if (body.byteLength > MAX_EVIDENCE_BYTES) {
             throw new AskeeError('audit/evidence', `evidence has at most ${MAX_EVIDENCE_BYTES} bytes`)
           }
-          return encode({ state: book.add(openEvidence(body), from) })
+          return encode({ state: book.add(verifyForkEvidence(body), from) })
         }),
         book.onNew((evidence) => {
           for (const peer of mesh.peers()) if (peer !== evidence.source) track(send(peer, evidence))

@@ -1,6 +1,6 @@
 import { type Clock, type NodeId, type Timestamp, tokenBucket } from '@askee/core'
 import type { Database } from '@askee/store'
-import { type ForkEvidence, openEvidence } from './evidence.ts'
+import { type ForkEvidence, verifyForkEvidence } from './evidence.ts'
 
 /** Maximum number of stored pieces of fork evidence, each of up to 16 KiB. */
 const MAX_EVIDENCE = 1_000
@@ -71,7 +71,11 @@ export function createEvidenceStore(
       source: NodeId
       at: Timestamp
     }[]
-    return rows.map(({ bytes, source, at }) => ({ ...openEvidence(Uint8Array.from(bytes)), source, at }))
+    return rows.map(({ bytes, source, at }) => ({
+      ...verifyForkEvidence(Uint8Array.from(bytes)),
+      source,
+      at,
+    }))
   }
   /** Deletes the oldest evidence against this node itself, to make room for evidence against its current log. */
   const deleteOldestOwn = (): void => {

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
 import { AskeeError, bytesEqual, decode, encode, errorText, type NodeId, toHex } from '@askee/core'
 import { z } from 'zod'
-import { openCheckpoint, type SignedCheckpoint } from '../checkpoint.ts'
+import { type SignedCheckpoint, verifyAuditCheckpoint } from '../checkpoint.ts'
 import { verifyConsistency } from '../merkle.ts'
 import {
   type ConsistencyClaim,
@@ -50,8 +50,8 @@ export function evidenceDigest({ bytes }: ForkEvidence): string {
  * consistent, or cannot be compared because the claim starts from a different log size.
  * @param kept the stored checkpoint, as a signed note
  */
-export function findContradiction(kept: string, claim: ConsistencyClaim): ForkEvidence | undefined {
-  const before = openCheckpoint(kept)
+export function findForkEvidence(kept: string, claim: ConsistencyClaim): ForkEvidence | undefined {
+  const before = verifyAuditCheckpoint(kept)
   const { checkpoint } = claim
   if (before.origin !== checkpoint.origin || before.log !== checkpoint.log) return undefined
   if (isFork(before, checkpoint)) {
@@ -65,7 +65,7 @@ export function findContradiction(kept: string, claim: ConsistencyClaim): ForkEv
  * Verifies evidence from its bytes alone.
  * @throws AskeeError `audit/evidence` if it is invalid
  */
-export function openEvidence(bytes: Uint8Array): ForkEvidence {
+export function verifyForkEvidence(bytes: Uint8Array): ForkEvidence {
   const { document, kept, received, claim } = parseEvidence(bytes)
   if (kept.origin !== received.origin || kept.log !== received.log) {
     throw invalidEvidence('the two checkpoints belong to different logs')
@@ -78,9 +78,9 @@ export function openEvidence(bytes: Uint8Array): ForkEvidence {
 function parseEvidence(bytes: Uint8Array) {
   try {
     const document = decode(bytes, evidenceSchema, MAX_EVIDENCE_BYTES)
-    const kept = openCheckpoint(document.kept)
+    const kept = verifyAuditCheckpoint(document.kept)
     if (document.kind === 'fork') {
-      return { document, kept, received: openCheckpoint(document.received), claim: undefined }
+      return { document, kept, received: verifyAuditCheckpoint(document.received), claim: undefined }
     }
     const claim = verifyConsistencyClaim(document.claim)
     return { document, kept, received: claim.checkpoint, claim }

@@ -15,10 +15,10 @@ import {
 import type { Database } from '@askee/store'
 import { cosign, type NoteSigner, type SignedCheckpoint } from '../checkpoint.ts'
 import { verifyConsistency } from '../merkle.ts'
-import { type LogStartRecord, openLogStartRecord } from '../own/log-start-record.ts'
+import { type LogStartRecord, verifyLogStartRecord } from '../own/log-start-record.ts'
 import { decideWitnessAdmission, EVICTION_PROTECTION_AGE_MS } from './admission.ts'
 import { type ConsistencyClaim, verifyConsistencyClaim } from './claim.ts'
-import { findContradiction } from './evidence.ts'
+import { findForkEvidence } from './evidence.ts'
 import type { EvidenceStore, StoredEvidence } from './evidence-store.ts'
 import {
   MAX_LOGS_PER_NODE,
@@ -146,7 +146,7 @@ class LogWitness implements Witness {
 
   #extendLog(claim: ConsistencyClaim, stored: WitnessedLog): WitnessResponse {
     const { checkpoint, from, proof } = claim
-    const evidence = findContradiction(stored.note, claim)
+    const evidence = findForkEvidence(stored.note, claim)
     if (evidence !== undefined) {
       this.#components.evidence.add(evidence, this.#components.mesh.self)
       throw forkError(checkpoint.origin)
@@ -168,7 +168,7 @@ class LogWitness implements Witness {
     logs: readonly WitnessedLog[],
   ): WitnessResponse {
     if (statement === null) return { state: 'unknown' }
-    const startRecord = openLogStartRecord(statement)
+    const startRecord = verifyLogStartRecord(statement)
     const { origin, log } = checkpoint
     if (startRecord.node !== origin || startRecord.log !== log) {
       throw new AskeeError('audit/beginning', 'the statement is about another log')
@@ -199,7 +199,7 @@ class LogWitness implements Witness {
   #replaceLog({ owner, node, log, reason }: LogStartRecord, logs: readonly WitnessedLog[]): void {
     const { clock } = this.#components
     const [last] = logs.flatMap(({ beginning: startRecord }) => startRecord ?? [])
-    const before = last === undefined ? undefined : openLogStartRecord(Uint8Array.from(last)).owner
+    const before = last === undefined ? undefined : verifyLogStartRecord(Uint8Array.from(last)).owner
     if (before !== undefined && before !== owner) {
       throw new AskeeError(
         'audit/beginning',

@@ -6,11 +6,11 @@ import {
   EXPORT_SIGNATURE_DOMAIN,
   type ExportItem,
   type ExportTrailer,
-  encodeExportFrame,
-  exportDigest,
+  encodeExportFilePart,
   exportItemSchema,
   exportTrailerSchema,
-  splitExportFrames,
+  hashExportFile,
+  splitExportFile,
 } from '../../src/export/format.ts'
 import { createExporter } from '../../src/index.ts'
 import type { LogFixture } from './logs.ts'
@@ -46,7 +46,7 @@ type Draft = Mutable<
 
 /** Returns a modified export file. It is re-signed by `signer` if given, and otherwise keeps its old signature. */
 export function alterExport(file: Uint8Array, change: (draft: Draft) => void, signer?: Identity): Uint8Array {
-  const unframed = splitExportFrames(file)
+  const unframed = splitExportFile(file)
   const envelope = decode(unframed.end, envelopeSchema, file.byteLength)
   const { items: digest, ...body } = decode(envelope.body, exportTrailerSchema, file.byteLength)
   const all = unframed.items.map((part) => decode(part, exportItemSchema, file.byteLength))
@@ -56,11 +56,11 @@ export function alterExport(file: Uint8Array, change: (draft: Draft) => void, si
   const { items, previous, removals, ...rest } = draft
   const begin = concat(
     EXPORT_MAGIC_BYTES,
-    ...[...items, ...previous, ...removals].map((item) => encodeExportFrame('item', encode(item))),
+    ...[...items, ...previous, ...removals].map((item) => encodeExportFilePart('item', encode(item))),
   )
   const end =
     signer === undefined
       ? encode({ ...envelope, body: encode({ ...rest, items: digest }) })
-      : signDocument(signer, EXPORT_SIGNATURE_DOMAIN, { ...rest, items: exportDigest(begin) })
-  return concat(begin, encodeExportFrame('end', end))
+      : signDocument(signer, EXPORT_SIGNATURE_DOMAIN, { ...rest, items: hashExportFile(begin) })
+  return concat(begin, encodeExportFilePart('end', end))
 }

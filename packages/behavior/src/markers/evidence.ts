@@ -1,7 +1,7 @@
-import { type MessageStyle, type Mode, ORDER_COUNT, PADDINGS } from './style.ts'
+import { type MessageStyle, type Mode, PADDING_LENGTHS, SECTION_PERMUTATION_COUNT } from './style.ts'
 
 /** How well a message's markers match those expected of its claimed sender. */
-export interface Verification {
+export interface MarkerVerification {
   /** The match, from 0 to 1. The order of the message's sections counts for half, and its other markers for the rest. */
   readonly score: number
   /** Log-likelihood ratio, in nats, that an impostor wrote the message. Negative values favor the real partner. */
@@ -16,7 +16,11 @@ const MARKER_ERROR_RATE = 0.001
 const MAX_EVIDENCE = 3
 
 /** Compares the markers seen in a message with those expected of the partner. */
-export function verifyStyle(expected: MessageStyle, seen: MessageStyle, mode: Mode): Verification {
+export function verifyMessageMarkers(
+  expected: MessageStyle,
+  seen: MessageStyle,
+  mode: Mode,
+): MarkerVerification {
   const inPlace =
     expected.order.filter((section, i) => seen.order[i] === section).length / expected.order.length
   const isOrder = inPlace === 1
@@ -28,8 +32,10 @@ export function verifyStyle(expected: MessageStyle, seen: MessageStyle, mode: Mo
   const ofBody =
     mode === 'stealth'
       ? 0
-      : logRatio(isPadding, 1 / PADDINGS.length) + logRatio(isPrecision, 1 / 2) + logRatio(isTiming, 1 / 2)
-  const evidence = logRatio(isOrder, 1 / ORDER_COUNT) + ofBody
+      : logRatio(isPadding, 1 / PADDING_LENGTHS.length) +
+        logRatio(isPrecision, 1 / 2) +
+        logRatio(isTiming, 1 / 2)
+  const evidence = logRatio(isOrder, 1 / SECTION_PERMUTATION_COUNT) + ofBody
   return {
     score: 0.5 * inPlace + 0.5 * body,
     evidence: Math.max(-MAX_EVIDENCE, Math.min(MAX_EVIDENCE, evidence)),

@@ -8,15 +8,15 @@ import {
   type MessageEncoding,
   PLAIN_ENCODING,
 } from '@askee/keys'
-import { alarmThreshold, updateCusum, type Verification, verifyStyle } from './evidence.ts'
+import { alarmThreshold, type MarkerVerification, updateCusum, verifyMessageMarkers } from './evidence.ts'
 import {
   type AlarmCause,
-  isReplaced,
+  CLONE_TOKEN_BYTES,
+  mayReplaceSilentPartner,
   PAIR_SECRET_BYTES,
   type Partner,
   phaseOf,
   resetSecret,
-  TOKEN_BYTES,
 } from './partner.ts'
 import { deriveInitialRatchetKey, Ratchet } from './ratchet.ts'
 import { readSections, writeSections } from './sections.ts'
@@ -42,7 +42,7 @@ export interface MarkerCodecComponents {
   /** Called for each outgoing message whose markers derive from the secret that the partners share. */
   readonly marked: () => void
   /** Called for each verified message, with the time that verification took. */
-  readonly verified: (verification: Verification, took: Milliseconds) => void
+  readonly verified: (verification: MarkerVerification, took: Milliseconds) => void
   /** Called for each message received from a partner. */
   readonly received: (type: string, isRefusal: boolean) => void
   /** Called when an impostor is detected. It may throw to end the session. */
@@ -72,7 +72,7 @@ const SUSPICION_LIFETIME: Milliseconds = 86_400_000
 /** Session key renewal interval while this node is under attack. */
 const ATTACKED_RENEWAL: Milliseconds = 300_000
 /** The verification result for a message that lacks the markers that it should have. */
-const UNMARKED: Verification = { score: 0, evidence: 3 }
+const UNMARKED: MarkerVerification = { score: 0, evidence: 3 }
 const EMPTY = new Uint8Array(0)
 
 /**
@@ -137,7 +137,7 @@ export class MarkerCodec implements MessageEncoding {
       const isAhead = header.seq - this.#highestSeq > MAX_SEQUENCE_GAP
       const secret = isAhead ? undefined : this.#pairRatchets(partner.secret).theirs.at(header.seq)
       const verification =
-        secret === undefined ? UNMARKED : verifyStyle(deriveMessageStyle(secret, mode), style, mode)
+        secret === undefined ? UNMARKED : verifyMessageMarkers(deriveMessageStyle(secret, mode), style, mode)
       const isGenuine = verification.evidence < 0
       if (isGenuine && partner.since === null) {
         partner.since = clock.now()
@@ -187,7 +187,8 @@ export class MarkerCodec implements MessageEncoding {
     if (this.#token === undefined) return EMPTY
     this.#tokenExchanged = true
     return (
-      partner.tokens.find(({ conv }) => conv === this.#session.conv)?.token ?? new Uint8Array(TOKEN_BYTES)
+      partner.tokens.find(({ conv }) => conv === this.#session.conv)?.token ??
+      new Uint8Array(CLONE_TOKEN_BYTES)
     )
   }
 
@@ -195,7 +196,7 @@ export class MarkerCodec implements MessageEncoding {
    * Accumulates a message's evidence of an impostor, and raises an alarm when the sum reaches the threshold.
    * @param startedAt when reading the message began
    */
-  #addEvidence(verification: Verification, startedAt: Milliseconds): void {
+  #addEvidence(verification: MarkerVerification, startedAt: Milliseconds): void {
     const { partner, clock, shared, verified, alarm, changed } = this.#components
     const now = clock.now()
     verified(verification, clock.monotonic() - startedAt)
@@ -205,7 +206,7 @@ export class MarkerCodec implements MessageEncoding {
     shared.suspicion = isFresh(shared, clock) ? Math.max(shared.suspicion, this.#suspicion) : this.#suspicion
     shared.suspectedAt = clock.monotonic()
     if (this.#suspicion < alarmThreshold(this.#components.isAttacked() ? 'attacked' : this.#mode)) return
-    if (!isReplaced(partner, now)) {
+    if (!mayReplaceSilentPartner(partner, now)) {
       alarm('impostor')
       return
     }
@@ -231,7 +232,7 @@ export class MarkerCodec implements MessageEncoding {
       partner.secret = Uint8Array.from(control)
       this.#components.shared.expectedTokens.clear()
       changed()
-    } else if (control.byteLength === TOKEN_BYTES && role === 'responder') this.#checkToken(control)
+    } else if (control.byteLength === CLONE_TOKEN_BYTES && role === 'responder') this.#checkToken(control)
   }
 
   /**
@@ -268,7 +269,7 @@ function ratchetOf({ secret }: EncodingContext, role: EncodingContext['role'], p
 
 /** The clone-detection token that this session's initiator must present when it opens the next session. */
 function tokenOf({ secret }: EncodingContext): Uint8Array {
-  return new Uint8Array(hkdfSync('sha256', secret, '', 'askee/markers-token/1', TOKEN_BYTES))
+  return new Uint8Array(hkdfSync('sha256', secret, '', 'askee/markers-token/1', CLONE_TOKEN_BYTES))
 }
 
 /** The error that ends a session with an impostor or clone. */

@@ -7,7 +7,7 @@ const BASELINE_PERIOD = DAY
 /** If only messages with wrong markers arrive for this long, their sender is accepted as a new partner. */
 const REPLACEMENT_DELAY: Milliseconds = 7 * DAY
 export const PAIR_SECRET_BYTES = 32
-export const TOKEN_BYTES = 8
+export const CLONE_TOKEN_BYTES = 8
 
 const bytes = (length: number): z.ZodType<Uint8Array> =>
   z.instanceof(Uint8Array).refine((value) => value.byteLength === length)
@@ -27,7 +27,7 @@ export const partnerSchema = z.object({
   right: z.number(),
   alarm: z.object({ at: z.number(), cause: causeSchema }).nullable(),
   /** The single-use token with which this node opens its next session, for each conversation. Reuse reveals a clone. */
-  tokens: z.array(z.object({ conv: z.string().max(64), token: bytes(TOKEN_BYTES) })).max(16),
+  tokens: z.array(z.object({ conv: z.string().max(64), token: bytes(CLONE_TOKEN_BYTES) })).max(16),
 })
 export type Partner = z.output<typeof partnerSchema>
 
@@ -59,6 +59,6 @@ export function isSilentSinceAlarm({ alarm, right }: Partner): boolean {
 }
 
 /** Whether the genuine partner has been silent for so long after an alarm that the suspected impostor is accepted instead. */
-export function isReplaced(partner: Partner, now: Timestamp): boolean {
+export function mayReplaceSilentPartner(partner: Partner, now: Timestamp): boolean {
   return isSilentSinceAlarm(partner) && now - (partner.alarm?.at ?? now) > REPLACEMENT_DELAY
 }

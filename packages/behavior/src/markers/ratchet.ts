@@ -1,12 +1,12 @@
 import { createCipheriv, hkdfSync } from 'node:crypto'
 import { concat } from '@askee/core'
 import type { EncodingContext } from '@askee/keys'
-import { STYLE_BYTES } from './style.ts'
+import { MARKER_SEED_BYTES } from './style.ts'
 
 /** Messages per key. Each key derives the next and is then discarded, which gives forward secrecy. */
 const MESSAGES_PER_KEY = 256
 const KEY_BYTES = 32
-const ZEROS = new Uint8Array(KEY_BYTES + MESSAGES_PER_KEY * STYLE_BYTES)
+const ZEROS = new Uint8Array(KEY_BYTES + MESSAGES_PER_KEY * MARKER_SEED_BYTES)
 const NO_NONCE = new Uint8Array(16)
 
 /**
@@ -45,8 +45,8 @@ export class Ratchet {
   at(seq: number): Uint8Array | undefined {
     const epoch = Math.floor(seq / MESSAGES_PER_KEY)
     while (this.#next <= epoch) this.#advance()
-    const at = (seq % MESSAGES_PER_KEY) * STYLE_BYTES
-    return this.#epochs.get(epoch)?.subarray(at, at + STYLE_BYTES)
+    const at = (seq % MESSAGES_PER_KEY) * MARKER_SEED_BYTES
+    return this.#epochs.get(epoch)?.subarray(at, at + MARKER_SEED_BYTES)
   }
 
   #advance(): void {

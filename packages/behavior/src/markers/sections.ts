@@ -1,6 +1,6 @@
 import { AskeeError, concat, fromUtf8, type Timestamp, utf8 } from '@askee/core'
 import type { FrameContent, FrameMetadata } from '@askee/keys'
-import { MARKER_MODES, type MessageStyle, type Mode, PADDINGS, SECTION_COUNT } from './style.ts'
+import { MARKER_MODES, type MessageStyle, type Mode, PADDING_LENGTHS, SECTION_COUNT } from './style.ts'
 import { type MarkerTraits, timestampGranularity, timestampOffset } from './traits.ts'
 
 /**
@@ -38,7 +38,7 @@ export function writeSections(
     timeBytes(ts, style, mode, traits),
     Uint8Array.of(MARKER_MODES.indexOf(mode)),
     told,
-    new Uint8Array(PADDINGS[style.padding] ?? 0),
+    new Uint8Array(PADDING_LENGTHS[style.padding] ?? 0),
   ]
   return concat(
     ...style.order.flatMap((number) => {
@@ -75,7 +75,7 @@ export function readSections(
   }
   const [typ, document, leaves, body, time, modeByte, told, filling] = sections
   const mode = MARKER_MODES[modeByte?.[0] ?? MARKER_MODES.length]
-  const padding = PADDINGS.indexOf(filling?.byteLength as (typeof PADDINGS)[number])
+  const padding = PADDING_LENGTHS.indexOf(filling?.byteLength as (typeof PADDING_LENGTHS)[number])
   const isComplete = order.length === SECTION_COUNT && time?.byteLength === TIME_BYTES
   if (!isComplete || (typ?.byteLength ?? 0) > MAX_TYPE_BYTES || mode === undefined || padding < 0) {
     throw malformed()

@@ -4,9 +4,9 @@ export type Mode = (typeof MARKER_MODES)[number]
 
 /** Sections per message. Their order is the strongest marker, with 40,320 possibilities. */
 export const SECTION_COUNT = 8
-export const ORDER_COUNT = 40_320
+export const SECTION_PERMUTATION_COUNT = 40_320
 /** The possible padding lengths, in bytes. */
-export const PADDINGS = [0, 24, 48, 96] as const
+export const PADDING_LENGTHS = [0, 24, 48, 96] as const
 
 /** The markers of one message. */
 export interface MessageStyle {
@@ -21,13 +21,14 @@ export interface MessageStyle {
 }
 
 /** Number of secret bytes needed to derive one message's markers. */
-export const STYLE_BYTES = 8
+export const MARKER_SEED_BYTES = 8
 
 /** Derives a message's markers from secret bytes. Stealth mode varies only the section order, which eavesdroppers cannot see. */
 export function deriveMessageStyle(secret: Uint8Array, mode: Mode): MessageStyle {
-  const view = new DataView(secret.buffer, secret.byteOffset, STYLE_BYTES)
-  const order = permutation(view.getUint32(0) % ORDER_COUNT)
-  if (mode === 'stealth') return { order, padding: PADDINGS.length - 1, precision: 'coarse', timing: 'late' }
+  const view = new DataView(secret.buffer, secret.byteOffset, MARKER_SEED_BYTES)
+  const order = permutation(view.getUint32(0) % SECTION_PERMUTATION_COUNT)
+  if (mode === 'stealth')
+    return { order, padding: PADDING_LENGTHS.length - 1, precision: 'coarse', timing: 'late' }
   const bits = view.getUint8(4)
   return {
     order,

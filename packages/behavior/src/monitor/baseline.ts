@@ -1,6 +1,6 @@
 import type { AnomalyScores, Baseline, TypeCount } from './records.ts'
-import { EMPTY_STATS, scoreDeviation, scoreProbability, updateStats } from './running-stats.ts'
-import { addCount, estimateEntropy, type WindowSum } from './window.ts'
+import { EMPTY_STATS, probabilityToAnomalyScore, scoreDeviation, updateStats } from './running-stats.ts'
+import { addCount, estimateEntropy, type WindowEventTotals } from './window.ts'
 
 export const EMPTY_BASELINE: Baseline = {
   rate: EMPTY_STATS,
@@ -26,23 +26,27 @@ const DECAY = 1 / 2016
 /** Caps the events learned from one window at this multiple of the expected count, so that a flood cannot dominate. */
 const MAX_WINDOW_WEIGHT = 3
 
-export function scoreWindow(baseline: Baseline, window: WindowSum, weights: ScoreWeights): AnomalyScores {
+export function scoreWindow(
+  baseline: Baseline,
+  window: WindowEventTotals,
+  weights: ScoreWeights,
+): AnomalyScores {
   if (baseline.rate.count < WARMUP_WINDOWS) return { score: 0, rate: 0, mixture: 0, failures: 0 }
   const seen = measured(baseline, window)
   const rate = scoreDeviation(baseline.rate, seen.rate, 1)
   const mixture = window.events === 0 ? 0 : scoreDeviation(baseline.mixture, seen.mixture, seen.mixtureNoise)
   const failing = seen.failures > 0 ? scoreDeviation(baseline.failures, seen.failures, seen.failureNoise) : 0
   const novelty =
-    newTypes(baseline, window).length === 0
+    unseenEventTypes(baseline, window).length === 0
       ? 0
-      : scoreProbability((baseline.novel + 1) / (baseline.rate.count + 2))
+      : probabilityToAnomalyScore((baseline.novel + 1) / (baseline.rate.count + 2))
   const failures = Math.max(failing, novelty)
   const all = weights.rate + weights.mixture + weights.failures
   const sum = weights.rate * rate + weights.mixture * mixture + weights.failures * failures
   return { score: sum / all, rate, mixture, failures }
 }
 
-export function learnWindow(baseline: Baseline, window: WindowSum): Baseline {
+export function addWindowToBaseline(baseline: Baseline, window: WindowEventTotals): Baseline {
   const seen = measured(baseline, window)
   const { rate, mixture, failures, novel } = baseline
   const isEmpty = window.events === 0
@@ -50,7 +54,7 @@ export function learnWindow(baseline: Baseline, window: WindowSum): Baseline {
     rate: updateStats(rate, seen.rate, 1),
     mixture: isEmpty ? mixture : updateStats(mixture, seen.mixture, seen.mixtureNoise),
     failures: isEmpty ? failures : updateStats(failures, seen.failures, seen.failureNoise),
-    novel: novel * (1 - DECAY) + (newTypes(baseline, window).length > 0 ? 1 : 0),
+    novel: novel * (1 - DECAY) + (unseenEventTypes(baseline, window).length > 0 ? 1 : 0),
     types: learnTypes(baseline, window),
   }
 }
@@ -67,11 +71,11 @@ export function expectedFailureRate({ types }: Baseline): number {
 }
 
 /** Returns the event types in the window that the baseline has never seen. */
-export function newTypes({ types }: Baseline, window: WindowSum): readonly string[] {
+export function unseenEventTypes({ types }: Baseline, window: WindowEventTotals): readonly string[] {
   return window.types.filter(({ type }) => !types.some((one) => one.type === type)).map(({ type }) => type)
 }
 
-function measured(baseline: Baseline, { events, failed, types }: WindowSum) {
+function measured(baseline: Baseline, { events, failed, types }: WindowEventTotals) {
   const known = estimateEntropy(baseline.types)
   const failureRate = expectedFailureRate(baseline)
   const sampleSize = Math.max(1, events)
@@ -91,7 +95,7 @@ function arcsineTransform(part: number, all: number): number {
   return 2 * Math.asin(Math.sqrt((part + 3 / 8) / (all + 3 / 4)))
 }
 
-function learnTypes(baseline: Baseline, window: WindowSum): TypeCount[] {
+function learnTypes(baseline: Baseline, window: WindowEventTotals): TypeCount[] {
   const maxEvents = MAX_WINDOW_WEIGHT * Math.max(1, expectedEvents(baseline))
   const scale = baseline.rate.count < WARMUP_WINDOWS ? 1 : Math.min(1, maxEvents / Math.max(1, window.events))
   const types = baseline.types.map(({ type, events, failed }) => ({

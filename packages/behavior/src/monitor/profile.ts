@@ -1,17 +1,17 @@
 import type { Milliseconds, Timestamp } from '@askee/core'
 import {
+  addWindowToBaseline,
   EMPTY_BASELINE,
   expectedEvents,
   expectedFailureRate,
-  learnWindow,
-  newTypes,
   type ScoreWeights,
   scoreWindow,
+  unseenEventTypes,
   WARMUP_WINDOWS,
 } from './baseline.ts'
 import type { AgentBehavioralProfile, AnomalyScores, BehavioralEvent, Evidence, Tier } from './records.ts'
 import { behaviorTier } from './tiers.ts'
-import { addCount, findOrInsertStep, sumWindow, type WindowSum } from './window.ts'
+import { addCount, findOrInsertStep, sumWindow, type WindowEventTotals } from './window.ts'
 
 /** Steps per window. The window slides by one step at a time. */
 export const WINDOW_STEPS = 5
@@ -93,7 +93,8 @@ export function evaluateWindows(
     const window = sumWindow(steps.slice(from, to))
     evaluateWindow(profile, window, at, options)
     if (at === current) break
-    if (at % WINDOW_STEPS === WINDOW_STEPS - 1) profile.baseline = learnWindow(profile.baseline, window)
+    if (at % WINDOW_STEPS === WINDOW_STEPS - 1)
+      profile.baseline = addWindowToBaseline(profile.baseline, window)
     profile.judged = at
   }
   profile.steps = steps.filter(({ at }) => at > profile.judged - WINDOW_STEPS)
@@ -111,7 +112,7 @@ export function isSilent(profile: AgentBehavioralProfile, now: Timestamp): boole
 
 function evaluateWindow(
   profile: AgentBehavioralProfile,
-  window: WindowSum,
+  window: WindowEventTotals,
   at: number,
   { step, weights, prognose }: EvaluationOptions,
 ): void {
@@ -151,7 +152,7 @@ function forecastScore(profile: AgentBehavioralProfile, prognose: EvaluationOpti
 
 function evidenceOf(
   baseline: AgentBehavioralProfile['baseline'],
-  window: WindowSum,
+  window: WindowEventTotals,
   found: AnomalyScores,
 ): Evidence {
   const baselineEvents = baseline.types.reduce((sum, one) => sum + one.events, 0)
@@ -167,7 +168,7 @@ function evidenceOf(
     usualEvents: expectedEvents(baseline),
     failed: window.events === 0 ? 0 : window.failed / window.events,
     usualFailed: expectedFailureRate(baseline),
-    newTypes: [...newTypes(baseline, window)],
+    newTypes: [...unseenEventTypes(baseline, window)],
     mostly: mostly ?? null,
   }
 }

@@ -30,7 +30,7 @@ export function updateStats(stats: RunningStats, value: number, noise: number): 
 const DECADES = 4
 
 /** Maps a probability p to a score from 0 to 1: min(1, −log₁₀ p ÷ 4). */
-export function scoreProbability(chance: number): number {
+export function probabilityToAnomalyScore(chance: number): number {
   return Math.min(1, Math.max(0, -Math.log10(chance) / DECADES))
 }
 
@@ -45,7 +45,7 @@ export function scoreDeviation(
 ): number {
   if (count < 2) return 0
   const distance = Math.abs(value - mean) / Math.sqrt(Math.max(variance, noise) * (1 + 1 / count))
-  return scoreProbability(tailProbability(studentToNormal(distance, count - 1)))
+  return probabilityToAnomalyScore(tailProbability(studentToNormal(distance, count - 1)))
 }
 
 /** Converts Student's t to the equivalent normal deviate (D. L. Wallace, 1959), within a few percent. */

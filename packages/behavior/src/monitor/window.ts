@@ -29,13 +29,13 @@ export function findOrInsertStep(steps: WindowStep[], at: number): WindowStep {
 }
 
 /** The event totals of one window. */
-export interface WindowSum {
+export interface WindowEventTotals {
   readonly events: number
   readonly failed: number
   readonly types: readonly TypeCount[]
 }
 
-export function sumWindow(steps: readonly WindowStep[]): WindowSum {
+export function sumWindow(steps: readonly WindowStep[]): WindowEventTotals {
   const types: TypeCount[] = []
   for (const step of steps)
     for (const { type, events, failed } of step.types) addCount(types, type, events, failed)
@@ -44,14 +44,14 @@ export function sumWindow(steps: readonly WindowStep[]): WindowSum {
 }
 
 /** The entropy of a distribution of event types. */
-export interface TypeEntropy {
+export interface EventTypeEntropy {
   /** Shannon entropy in nats, with the small-sample correction of G. A. Miller (1955). */
   readonly entropy: number
   /** Variance of the entropy estimate for one event. Divide by n for n events. */
   readonly variance: number
 }
 
-export function estimateEntropy(types: readonly Pick<TypeCount, 'events'>[]): TypeEntropy {
+export function estimateEntropy(types: readonly Pick<TypeCount, 'events'>[]): EventTypeEntropy {
   const total = types.reduce((sum, { events }) => sum + events, 0)
   if (total === 0) return { entropy: 0, variance: 0 }
   let [entropy, square] = [0, 0]

@@ -42,7 +42,7 @@ export interface FileReader {
 }
 
 /** The file id shared by all files that hold one JSON document. Such files are told apart by their path. */
-export const DOCUMENT_ID = 'whole'
+export const JSON_DOCUMENT_FILE_ID = 'whole'
 const HEAD_BYTES = 65_536
 const ID_CHARACTERS = 4096
 const CHUNK_BYTES = 4 * 1024 * 1024
@@ -65,7 +65,7 @@ export async function readNewEvents(
   const first = /\S[^\r\n]*/.exec(start.replace(/^\uFEFF/, ''))?.[0].trimEnd()
   if (first === undefined) return undefined
   const isDocument = !isJsonLines(start)
-  const id = isDocument ? DOCUMENT_ID : idOf(first)
+  const id = isDocument ? JSON_DOCUMENT_FILE_ID : idOf(first)
   const fresh = { path: reader.path, id, position: 0, lines: 0, version: '', newest: 0, atNewest: 0 }
   const state = { ...(known(id) ?? fresh), path: reader.path }
   if (!isDocument) return readLines(reader, file, size < state.position ? fresh : state, encoding, size)

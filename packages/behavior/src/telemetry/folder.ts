@@ -2,7 +2,7 @@ import { open, readdir, stat } from 'node:fs/promises'
 import { join, relative, sep } from 'node:path'
 import { fileError, fileErrorReason, type Timestamp } from '@askee/core'
 import type { BehavioralEvent } from '../monitor/records.ts'
-import { DOCUMENT_ID, type FileState, type ParseError, readNewEvents } from './file.ts'
+import { type FileState, JSON_DOCUMENT_FILE_ID, type ParseError, readNewEvents } from './file.ts'
 
 /** The parse errors in one file. */
 export interface FileErrors {
@@ -51,7 +51,7 @@ export async function readFolder(
     const source = relative(folder, path).replaceAll(sep, '/').replace(TELEMETRY, '')
     const find = (id: string): FileState | undefined => {
       // Rotation renames and copies files, so the same first line means the same log.
-      return byPathAndId.get(keyOf(path, id)) ?? (id === DOCUMENT_ID ? undefined : logs.get(id))
+      return byPathAndId.get(keyOf(path, id)) ?? (id === JSON_DOCUMENT_FILE_ID ? undefined : logs.get(id))
     }
     try {
       const file = await open(path, 'r')

@@ -10,11 +10,11 @@ const positionText = z
   .transform(Number)
 
 /** The maximum number of entries in one page. */
-export const MAX_AUDIT_PAGE = 1_000
+export const MAX_AUDIT_PAGE_ENTRIES = 1_000
 
-export const auditPageSchema = z.strictObject({
+export const auditPageQuerySchema = z.strictObject({
   about: z.string().min(1).max(255).optional(),
-  limit: positionText.pipe(z.number().min(1).max(MAX_AUDIT_PAGE)).default(100),
+  limit: positionText.pipe(z.number().min(1).max(MAX_AUDIT_PAGE_ENTRIES)).default(100),
   /** Returns only entries with an index below this value. */
   before: positionText.optional(),
 })
@@ -23,7 +23,7 @@ export const auditPageSchema = z.strictObject({
  * Selects a page of the audit log: the newest `limit` entries (default 100, at most 1,000) with an index below
  * `before`. `about` restricts them to one subject.
  */
-export interface AuditPage {
+export interface AuditPageQuery {
   readonly about?: string
   readonly limit?: number
   readonly before?: number
@@ -92,11 +92,11 @@ export const auditHealthSchema = z.object({
 })
 export type AuditHealthView = z.output<typeof auditHealthSchema>
 
-export const auditAcceptSchema = z.strictObject({
+export const acceptAuditStateSchema = z.strictObject({
   /** A one-line reason for accepting the state despite its alarms. Peers can read it. */
   reason: z.string().min(1).max(200),
 })
-export type AuditAcceptRequest = z.input<typeof auditAcceptSchema>
+export type AuditAcceptRequest = z.input<typeof acceptAuditStateSchema>
 
 export const auditAcceptResponseSchema = z.object({
   audit: auditHealthSchema,
@@ -181,11 +181,11 @@ export type AuditExportRequest = z.input<typeof auditExportSchema>
 export const auditRoutes = {
   auditLog: get('/v1/audit/entries', {
     summary: 'Entries of the audit log',
-    query: auditPageSchema,
+    query: auditPageQuerySchema,
     response: auditEntriesSchema,
     client:
       (send) =>
-      (page: AuditPage = {}) =>
+      (page: AuditPageQuery = {}) =>
         send({ query: page }),
   }),
   /** @throws AskeeError `audit/range` */
@@ -207,7 +207,7 @@ export const auditRoutes = {
   /** Accepts the stored state and starts a new audit log. @throws AskeeError `audit/nothing-to-accept` */
   acceptAudit: post('/v1/audit/beginnings', {
     summary: 'Accepts the current state despite open alarms',
-    body: auditAcceptSchema,
+    body: acceptAuditStateSchema,
     response: auditAcceptResponseSchema,
   }),
   /**

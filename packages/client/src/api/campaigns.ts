@@ -33,7 +33,7 @@ interface SharedSource {
   read(offset: number, length: number): Promise<Uint8Array>
 }
 
-export const submitSchema = z.strictObject({
+export const submitCampaignSchema = z.strictObject({
   /** The campaign's purpose. It must equal one of the purposes in a volunteer's consent. */
   purpose: purposeSchema,
   kind: kinds,
@@ -85,7 +85,7 @@ export const submitSchema = z.strictObject({
   baseline: resourcesSchema.pick({ memoryBytes: true, wallTimeMs: true }).optional(),
   minReputation: z.number().min(0).max(1),
 })
-export type SubmitRequest = z.input<typeof submitSchema>
+export type SubmitRequest = z.input<typeof submitCampaignSchema>
 
 /** The query for uploading a program: the memory limit of the tasks that will run it. */
 export const prepareProgramSchema = z.strictObject({
@@ -194,7 +194,7 @@ const volunteers = z.object({
   /** How many of the `ready` volunteers allow less memory or time than an undecided task needs. Omitted if 0. */
   limited: z.number().int().optional(),
 })
-export type VolunteersView = z.output<typeof volunteers>
+export type VolunteerCountsView = z.output<typeof volunteers>
 
 export const campaignSchema = z.object({
   id: z.string(),
@@ -248,7 +248,7 @@ export type CampaignSummaryView = z.output<typeof campaignSummarySchema>
 export const campaignListSchema = z.array(campaignSummarySchema)
 
 /** A request to cancel a campaign. The reason is shown with its results. */
-export const cancelSchema = z.strictObject({
+export const cancelCampaignSchema = z.strictObject({
   reason: z.string().min(1).max(200),
   /** Whether the response includes outputs. */
   outputs: z.enum(['whole', 'omitted']).default('whole'),
@@ -346,7 +346,7 @@ export const campaignRoutes = {
   }),
   submit: post('/v1/campaigns', {
     summary: 'Runs a module on the machines of volunteers',
-    body: submitSchema,
+    body: submitCampaignSchema,
     maxBodyBytes: MAX_BLOCK_BYTES,
     response: z.object({ id: z.string() }),
   }),
@@ -366,7 +366,7 @@ export const campaignRoutes = {
   /** @throws AskeeError `compute/over` if no task is undecided */
   cancelCampaign: post('/v1/campaigns/:id/cancel', {
     summary: 'Ends a campaign; accepted results are kept',
-    body: cancelSchema,
+    body: cancelCampaignSchema,
     response: campaignSchema,
     client: (send) => (id: string, reason: string) => send({ params: { id }, body: { reason } }),
   }),

@@ -80,8 +80,8 @@ export const auditSubjectRequestSchema = z.strictObject({
 export type AuditSubjectRequest = z.input<typeof auditSubjectRequestSchema>
 
 /** A request to release one legal hold by its number. Other holds on the same subject remain. */
-export const releaseRequestSchema = auditSubjectRequestSchema.extend({ hold: z.int().min(1) })
-export type ReleaseRequest = z.input<typeof releaseRequestSchema>
+export const releaseLegalHoldSchema = auditSubjectRequestSchema.extend({ hold: z.int().min(1) })
+export type ReleaseLegalHoldRequest = z.input<typeof releaseLegalHoldSchema>
 
 export const legalHoldSchema = z.object({
   /** The number that identifies the hold when it is released. */
@@ -120,7 +120,7 @@ export const complianceRoutes = {
   /** @throws AskeeError `audit/not-held` */
   releaseAudit: post('/v1/audit/releases', {
     summary: 'Releases one legal hold',
-    body: releaseRequestSchema,
+    body: releaseLegalHoldSchema,
     response: receiptSchema,
   }),
   /** @throws AskeeError `audit/legal-hold` */

@@ -61,13 +61,13 @@ export const invitationSchema = z.strictObject({ manifest: z.string().max(6144) 
 export const agreementSchema = z.strictObject({ textDigest: digest })
 export const reasonSchema = z.strictObject({ reason })
 /** A request to verify a token, given directly or as the ID of one of this node's consents. */
-export const verifySchema = z.union([
+export const verifyTokenRequestSchema = z.union([
   z.strictObject({ token: z.string().max(8192) }),
   z.strictObject({ consent: z.string().max(64) }),
 ])
-export type VerifyRequest = z.output<typeof verifySchema>
+export type VerifyTokenRequest = z.output<typeof verifyTokenRequestSchema>
 
-export const differenceSchema = z.object({
+export const termDifferenceSchema = z.object({
   field: z.string(),
   before: z.string(),
   after: z.string(),
@@ -79,7 +79,7 @@ export const reviewSchema = z.object({
   text: z.string(),
   textDigest: digest,
   /** How these terms differ from the requester's live consent, or null if the requester has no live consent. */
-  differences: z.array(differenceSchema).nullable(),
+  differences: z.array(termDifferenceSchema).nullable(),
   /** Whether a lookup within the last day showed that the domain that the requester claims really lists the requester. */
   domainConfirmed: z.boolean().default(false),
 })
@@ -267,7 +267,7 @@ export const consentRoutes = {
   }),
   verifyConsent: post('/v1/consents/verify', {
     summary: 'Verifies a consent token',
-    body: verifySchema,
+    body: verifyTokenRequestSchema,
     response: tokenVerdictSchema,
   }),
 }

@@ -13,7 +13,7 @@ export const watchedDomainSchema = z.object({
 })
 export type WatchedDomainView = z.output<typeof watchedDomainSchema>
 
-export const discoverSchema = z.strictObject({ domain })
+export const domainLookupRequestSchema = z.strictObject({ domain })
 export const announceSchema = z.strictObject({
   domain,
   /** Addresses of bootstrap peers and relays. */
@@ -77,7 +77,7 @@ export const domainRoutes = {
    */
   discover: post('/v1/domains/discover', {
     summary: 'Looks up the nodes of a domain in DNS and on its website',
-    body: discoverSchema,
+    body: domainLookupRequestSchema,
     response: domainLookupResultSchema,
     client: (send) => (domain: string) => send({ body: { domain } }),
   }),
@@ -88,14 +88,14 @@ export const domainRoutes = {
   /** Starts polling a domain, provided that it lists a node. New invitations of its confirmed nodes are shown to the user. */
   watchDomain: post('/v1/domains/watch', {
     summary: 'Watches a domain: looks it up now and once a day',
-    body: discoverSchema,
+    body: domainLookupRequestSchema,
     response: domainLookupResultSchema,
     client: (send) => (domain: string) => send({ body: { domain } }),
   }),
   /** @returns the domains that are still watched */
   forgetDomain: post('/v1/domains/forget', {
     summary: 'Stops watching a domain',
-    body: discoverSchema,
+    body: domainLookupRequestSchema,
     response: z.array(watchedDomainSchema),
     client: (send) => (domain: string) => send({ body: { domain } }),
   }),

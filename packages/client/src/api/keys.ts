@@ -4,7 +4,7 @@ import { get, post } from '../route.ts'
 
 const chainUse = z.enum(['sealing', 'sealing-inner', 'audit', 'status'])
 /** The purposes for which a node has rotating keys. */
-export const KEY_CHAIN_USES = chainUse.options
+export const KEY_CHAIN_PURPOSES = chainUse.options
 export type KeyChainUse = z.output<typeof chainUse>
 
 const uses = z.array(chainUse).min(1).max(chainUse.options.length).optional()
@@ -12,8 +12,8 @@ const uses = z.array(chainUse).min(1).max(chainUse.options.length).optional()
 export const rotateKeysSchema = z.strictObject({ uses })
 export type RotateKeysRequest = z.input<typeof rotateKeysSchema>
 
-export const keyEmergencySchema = z.strictObject({ uses, reason: z.string().min(1).max(500) })
-export type KeyEmergencyRequest = z.input<typeof keyEmergencySchema>
+export const emergencyKeyRotationSchema = z.strictObject({ uses, reason: z.string().min(1).max(500) })
+export type KeyEmergencyRequest = z.input<typeof emergencyKeyRotationSchema>
 
 /** A request to enter or leave paranoid mode. The agent signs the resulting alert with the user's key. */
 export const paranoidRequestSchema = z.strictObject({
@@ -130,7 +130,7 @@ export const keyRoutes = {
   /** Revokes and replaces the keys, and announces the revocation to peers. */
   keyEmergency: post('/v1/keys/emergency', {
     summary: 'Voids keys at once',
-    body: keyEmergencySchema,
+    body: emergencyKeyRotationSchema,
     response: keysSchema,
   }),
   backUpKeys: post('/v1/keys/backup', {

@@ -56,7 +56,7 @@ const runningProgressSchema = z.object({
   /** The campaign's progress as reported by its requester. Null if the requester is unreachable or runs an older version. */
   status: z.object({ tasks: z.number().int(), decided: z.number().int() }).nullable(),
 })
-export type RunningProgressView = z.output<typeof runningProgressSchema>
+export type RunningTaskProgressView = z.output<typeof runningProgressSchema>
 
 /** Routes for the progress of campaigns and running tasks. */
 export const progressRoutes = {

@@ -30,7 +30,7 @@ const trustedNodeSchema = z.object({
   /** Whether there is a fraud proof that anybody can verify. */
   proven: z.boolean().optional(),
 })
-export type TrustedNodeView = z.output<typeof trustedNodeSchema>
+export type NodeTrustView = z.output<typeof trustedNodeSchema>
 
 export const trustListSchema = z.array(trustedNodeSchema)
 

@@ -80,7 +80,7 @@ const quarterSchema = z.object({
   /** The `waited` time, broken down by the code of the main reason for waiting. Older agents omit it. */
   reasons: z.record(z.string(), z.number()).optional(),
 })
-export type QuarterHourView = z.output<typeof quarterSchema>
+export type QuarterHourActivityView = z.output<typeof quarterSchema>
 
 /** The machine's activity in the last 24 hours, oldest first. Intervals without counted time are omitted. */
 export const activitySchema = z.object({ quarters: z.array(quarterSchema) })

@@ -2,23 +2,23 @@ import type { LeaseId, NodeId } from '@askee/core'
 import { drawAuditor, findOverloadedNewcomers, shouldDeferLastReplica } from './auditors.ts'
 import { findSuspectNodes, isCheckerRejectingAll } from './checks.ts'
 import type { StepContext } from './context.ts'
-import { acceptUnreplicated, evaluateTask, replicateTask } from './decision.ts'
+import { acceptUnreplicatedResults, evaluateTask, replicateTask } from './decision.ts'
 import { excludedEngine, isEngineAllowed, meetsEnginePolicy } from './engines.ts'
 import { SeededIdGenerator } from './entropy.ts'
 import type { CoordinatorEvent } from './events.ts'
 import { canTakeTaskNow, isAvailable, someNodeMatches } from './pool.ts'
 import {
   countUnreplicatedWork,
-  isAtUntrustedLimit,
+  isUntrustedAndOverloaded,
   selectLeasesToAcceptEarly,
   tasksToSpotCheck,
-  type UnreplicatedWork,
+  type UnreplicatedWorkCounts,
   unreplicatedLeases,
 } from './provisional.ts'
 import { markNodeExcluded, reviewResults } from './review.ts'
 import type { CoordinatorState, LeaseRecord, NodeRecord, TaskRecord } from './state.ts'
 import type { EngineName } from './types.ts'
-import { missingReplicas } from './votes.ts'
+import { countMissingReplicas } from './votes.ts'
 
 /** Maximum candidate nodes considered per task. Sampling a larger pool keeps the cost of an assignment constant. */
 const SAMPLE_SIZE = 64
@@ -39,7 +39,7 @@ interface Pool {
   readonly settled: boolean
   readonly entropy: SeededIdGenerator
   /** Counts of unreplicated work; null if the campaign cannot accept a result from a single node. */
-  readonly singles: UnreplicatedWork | null
+  readonly singles: UnreplicatedWorkCounts | null
   readonly trusted: ReadonlySet<NodeId>
   readonly isUnknown: (node: NodeRecord) => boolean
   readonly suspects: ReadonlySet<NodeId>
@@ -63,7 +63,7 @@ export function assignLeases(ctx: StepContext, event: Assign): void {
   if (state.config.adaptive !== undefined) {
     const singles = unreplicatedLeases(state)
     for (const { node, task } of singles) if (!trusted.has(node)) replicateTask(ctx, task)
-    acceptUnreplicated(ctx, selectLeasesToAcceptEarly(state, ctx.now, singles.length))
+    acceptUnreplicatedResults(ctx, selectLeasesToAcceptEarly(state, ctx.now, singles.length))
   }
   const pool = poolOf(ctx, event, trusted)
   if (pool.withCapacity.length === 0 && state.config.referee === undefined) return
@@ -90,10 +90,10 @@ export function assignLeases(ctx: StepContext, event: Assign): void {
       assignReplicas(ctx, pool, index, task, task.wanted)
       if (hasOnlyUntrustedReplicas(state, task, trusted)) {
         task.wanted = 2 * state.config.f + 1
-        assignReplicas(ctx, pool, index, task, missingReplicas(state, task))
+        assignReplicas(ctx, pool, index, task, countMissingReplicas(state, task))
       }
       state.active[index] = true
-      if (missingReplicas(state, task) > 0) state.retry.push(index)
+      if (countMissingReplicas(state, task) > 0) state.retry.push(index)
     }
     state.nextFresh++
     ctx.changes.add('campaign')
@@ -162,7 +162,7 @@ function poolOf(
 }
 
 /** Spot-checks the last unreplicated results of idle nodes, because an idle node returns no later result to confirm them. */
-function replicateLastResults(ctx: StepContext, { unchecked }: UnreplicatedWork): void {
+function replicateLastResults(ctx: StepContext, { unchecked }: UnreplicatedWorkCounts): void {
   for (const index of tasksToSpotCheck(ctx.state, ctx.now)) {
     const node = ctx.state.leases.get(ctx.state.tasks[index]?.single as LeaseId)?.node
     if (node !== undefined) unchecked.delete(node)
@@ -178,7 +178,7 @@ function requiredNodes({ state }: StepContext, pool: Pool, task: TaskRecord): nu
 
 /** Whether the node may get a new task. An untrusted node may not once it has too many undecided tasks. */
 function mayStart({ singles, trusted }: Pool, node: NodeId): boolean {
-  return singles === null || !isAtUntrustedLimit(singles, trusted, node)
+  return singles === null || !isUntrustedAndOverloaded(singles, trusted, node)
 }
 
 function mayStartUnreplicated({ config }: CoordinatorState, { singles }: Pool): boolean {
@@ -191,12 +191,12 @@ function assignRetries(ctx: StepContext, pool: Pool): void {
   for (const index of state.retry) {
     const task = state.tasks[index]
     if (task === undefined || task.outcome !== null) continue
-    const missing = missingReplicas(state, task)
+    const missing = countMissingReplicas(state, task)
     if (missing > 0 && ctx.now >= task.pausedUntil) {
       if (isDrawnAtRandom(state, pool, task)) assignAuditors(ctx, pool, index, task, missing)
       else if (pool.withCapacity.length > 0) assignReplicas(ctx, pool, index, task, missing)
     }
-    if (missingReplicas(state, task) > 0) left.push(index)
+    if (countMissingReplicas(state, task) > 0) left.push(index)
   }
   state.retry = left
 }
@@ -239,7 +239,7 @@ function assignReplicas(ctx: StepContext, pool: Pool, index: number, task: TaskR
   const candidates = sample(ctx, pool, task, Math.max(SAMPLE_SIZE, 2 * count))
   for (let given = 0; given < count; given++) {
     // An earlier replica may exist on an unreachable node.
-    const isFirst = missingReplicas(ctx.state, task) === task.wanted
+    const isFirst = countMissingReplicas(ctx.state, task) === task.wanted
     const barred = excludedEngine(ctx.state, task)
     const route = pool.route && pool.entropy.word() % EXPLORE_ONE_IN > 0 ? pool.route : undefined
     const chosen = takeBest(candidates, (node) => {

@@ -22,7 +22,7 @@ const QUICK_ANSWER: Milliseconds = 3000
 const EARLY_ANSWER: Milliseconds = 600_000
 
 /** The longest time from assignment to commitment among these leases. */
-export function slowestTurnaround(leases: readonly LeaseRecord[]): Milliseconds {
+export function longestTimeToCommit(leases: readonly LeaseRecord[]): Milliseconds {
   return Math.max(0, ...leases.map(({ committedAt, issued }) => committedAt - issued))
 }
 
@@ -37,7 +37,7 @@ export function isSuspiciouslyFast(
 ): boolean {
   if (state.referee.cpuTime > 0 || refereeBudget(state) === 0) return false
   const hasStraggler = !state.config.audited && leasesByStage(state, task).live.length > 0
-  return slowestTurnaround(votes) < (hasStraggler ? EARLY_ANSWER : QUICK_ANSWER)
+  return longestTimeToCommit(votes) < (hasStraggler ? EARLY_ANSWER : QUICK_ANSWER)
 }
 
 /**
@@ -83,7 +83,7 @@ function volunteerRate({ config, referee }: CoordinatorState): number {
  * Whether an accepted result must be recomputed. That is always so if a proven liar voted for the result. It is also so if a
  * voter is under suspicion or collusion was detected, unless an auditor or a cleared node voted for the result.
  */
-export function needsConfirmation(
+export function mustRecomputeResult(
   { nodes, referee, accusations, config }: CoordinatorState,
   witnesses: readonly AcceptedVoteRecord[],
 ): boolean {

@@ -70,7 +70,7 @@ export function isBlamelessLoss(reason: string): boolean {
  * Maps the reason for a lost lease to an observation of its node's reliability. Returns undefined for a loss that is not held
  * against the node, as when the volunteer ends a consent or uses the computer.
  */
-export function incidentOf(reason: string): 'late' | 'absent' | 'declined' | undefined {
+export function observationForLostLease(reason: string): 'late' | 'absent' | 'declined' | undefined {
   if (isBlamelessLoss(reason)) return undefined
   switch (classifyLeaseLoss(reason)) {
     case 'failure':

@@ -4,7 +4,7 @@ import type { StepContext } from './context.ts'
 import { awaitOrStartDispute, discardCheaterVotes } from './disputes.ts'
 import {
   describeConflictingQuorums,
-  findUnconfirmedMajorityEngine,
+  findSoleQuorumEngine,
   meetsEnginePolicy,
   missingEngineReason,
 } from './engines.ts'
@@ -19,7 +19,7 @@ import {
   unreplicatedLeases,
 } from './provisional.ts'
 import { plannedReplicas } from './referee.ts'
-import { nextRefereedStep } from './refereed-decision.ts'
+import { nextRefereedTaskAction } from './refereed-decision.ts'
 import {
   maxReplicas,
   needsBackupReplica,
@@ -61,7 +61,7 @@ export function evaluateTask(ctx: StepContext, index: number): void {
 
 function evaluateRefereed(ctx: StepContext, index: number, task: TaskRecord): void {
   const stages = leasesByStage(ctx.state, task)
-  const next = nextRefereedStep(ctx, index, task, stages)
+  const next = nextRefereedTaskAction(ctx, index, task, stages)
   if (next.kind === 'accepted') acceptResult(ctx, index, task, next.winners)
   else if (next.kind === 'undecidable') markUndecidable(ctx, index, next.reason)
   else if (next.kind === 'no-quorum') seekQuorum(ctx, index, task, stages)
@@ -106,7 +106,7 @@ function seekQuorum(ctx: StepContext, index: number, task: TaskRecord, stages: L
     requestRevealsIfReady(ctx, index, task, leasesByStage(ctx.state, task))
     return
   }
-  const alone = findUnconfirmedMajorityEngine(config, stages.revealed)
+  const alone = findSoleQuorumEngine(config, stages.revealed)
   markUndecidable(
     ctx,
     index,
@@ -270,13 +270,13 @@ function confirmEarlierResults(ctx: StepContext, right: LeaseRecord): void {
   if (ctx.state.config.adaptive === undefined || ctx.state.nodes[right.node]?.accused) return
   recordConfirmation(ctx, right)
   const own = unreplicatedLeases(ctx.state).filter(({ node }) => node === right.node)
-  acceptUnreplicated(
+  acceptUnreplicatedResults(
     ctx,
     own.filter((lease) => isConfirmed(ctx.state, lease, REQUIRED_CONFIRMATIONS)),
   )
 }
 
-export function acceptUnreplicated(ctx: StepContext, leases: readonly LeaseRecord[]): void {
+export function acceptUnreplicatedResults(ctx: StepContext, leases: readonly LeaseRecord[]): void {
   for (const lease of leases) {
     const task = ctx.state.tasks[lease.task]
     if (task !== undefined && isProvisional(ctx.state, task)) acceptResult(ctx, lease.task, task, [lease])

@@ -1,6 +1,6 @@
 import type { CoordinatorConfig, CoordinatorState, LeaseRecord, NodeRecord, TaskRecord } from './state.ts'
 import type { EngineName } from './types.ts'
-import { groupVotes, leasesByStage, missingReplicas } from './votes.ts'
+import { countMissingReplicas, groupVotes, leasesByStage } from './votes.ts'
 
 type HasEngine = Pick<NodeRecord, 'engine'>
 
@@ -31,13 +31,13 @@ export function excludedEngine(state: CoordinatorState, task: TaskRecord): Engin
   if (state.config.engines !== 'diverse') return null
   if (task.reference !== undefined) return task.reference.engine
   const { live, committed, asked, revealed } = leasesByStage(state, task)
-  const agreed = findUnconfirmedMajorityEngine(state.config, revealed)
-  if (agreed !== null || missingReplicas(state, task) > 1) return agreed
+  const agreed = findSoleQuorumEngine(state.config, revealed)
+  if (agreed !== null || countMissingReplicas(state, task) > 1) return agreed
   return findSharedEngine([...live, ...committed, ...asked, ...revealed])
 }
 
 /** If a diverse campaign has f+1 equal votes that all come from one engine, returns that engine; otherwise null. */
-export function findUnconfirmedMajorityEngine(
+export function findSoleQuorumEngine(
   config: CoordinatorConfig,
   revealed: readonly LeaseRecord[],
 ): EngineName | null {

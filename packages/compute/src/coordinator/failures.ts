@@ -40,7 +40,7 @@ const MESSAGES: Readonly<Record<FailureCause, string>> = {
 }
 
 /** Maximum attempts of one node at one task. Failures that a retry is unlikely to fix use up several attempts. */
-export const MAX_ATTEMPTS = 4
+export const MAX_ATTEMPTS_PER_NODE = 4
 const ATTEMPTS: Readonly<Partial<Record<FailureCause, number>>> = { time: 1, module: 2, memory: 2 }
 
 /** Maps a worker's error code to a failure cause; undefined if the code does not mean that the task itself failed. */
@@ -53,10 +53,10 @@ export function classifyFailure(code: string): FailureCause | undefined {
   return code.startsWith('fault/') || code === 'compute/internal' ? 'engine' : undefined
 }
 
-/** Returns how many of a node's `MAX_ATTEMPTS` at a task a failure with this code uses up. */
-export function attemptsUsedBy(code: string): number {
+/** Returns how many of a node's `MAX_ATTEMPTS_PER_NODE` at a task a failure with this code uses up. */
+export function attemptsUsedByFailure(code: string): number {
   const cause = classifyFailure(code)
-  return MAX_ATTEMPTS / ((cause && ATTEMPTS[cause]) ?? MAX_ATTEMPTS)
+  return MAX_ATTEMPTS_PER_NODE / ((cause && ATTEMPTS[cause]) ?? MAX_ATTEMPTS_PER_NODE)
 }
 
 export function isVolunteerLimitCode(code: string): boolean {
@@ -84,7 +84,7 @@ export function shouldGiveUpTask({ state, now }: StepContext, task: TaskRecord):
   if (task.failures === undefined) return false
   const leases = task.leases.flatMap((id) => state.leases.get(id) ?? [])
   if (leases.some(({ stage, away }) => !away && (stage === 'live' || stage === 'asked'))) return false
-  const isExhausted = (node: NodeId): boolean => (task.tried[node]?.failures ?? 0) >= MAX_ATTEMPTS
+  const isExhausted = (node: NodeId): boolean => (task.tried[node]?.failures ?? 0) >= MAX_ATTEMPTS_PER_NODE
   const exhausted = (Object.keys(task.failures) as NodeId[]).filter(isExhausted)
   const owners = new Set(exhausted.map((node) => state.nodes[node]?.operator ?? node))
   if (leases.length === 0 && owners.size >= 2 * state.config.f + 3) return true

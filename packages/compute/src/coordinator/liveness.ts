@@ -23,7 +23,7 @@ export interface LivenessState {
   readonly silence: Milliseconds
 }
 
-export interface LivenessLoss {
+export interface LostLease {
   readonly lease: LeaseId
   readonly node: NodeId
   /**
@@ -106,7 +106,7 @@ export function recordHeartbeat(
 }
 
 /** Records that the tasks of these leases are frozen. While a task is frozen, its lease neither expires nor counts as silent. */
-export function recordFrozen(
+export function recordFrozenLeases(
   state: LivenessState,
   node: NodeId,
   leases: readonly LeaseId[],
@@ -123,7 +123,7 @@ export function recordFrozen(
 }
 
 /** Extends all timeouts by `span`, the time for which this machine was suspended and could not receive heartbeats. */
-export function discountSuspension(state: LivenessState, span: Milliseconds, now: number): void {
+export function extendTimeoutsAfterSleep(state: LivenessState, span: Milliseconds, now: number): void {
   // A node that sent a message after the wake-up must not get a timestamp in the future.
   const later = (time: number): number => Math.min(now, time + span)
   for (const contact of state.nodes.values()) {
@@ -137,8 +137,8 @@ export function discountSuspension(state: LivenessState, span: Milliseconds, now
 }
 
 /** Returns the leases that are now lost. A silent lease is reported once per period of silence. */
-export function findLostLeases(state: LivenessState, now: number): LivenessLoss[] {
-  const lost: LivenessLoss[] = []
+export function findLostLeases(state: LivenessState, now: number): LostLease[] {
+  const lost: LostLease[] = []
   for (const [id, lease] of state.leases) {
     const { node, delivery } = lease
     if (now - lease.lastSeen < state.silence) {

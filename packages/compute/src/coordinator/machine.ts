@@ -11,7 +11,7 @@ import type { CoordinatorEffect, CoordinatorEvent } from './events.ts'
 import { VOLUNTEER_MEMORY_LIMIT_CODE, VOLUNTEER_TIME_LIMIT_CODE } from './failures.ts'
 import { clearAwayState, findLeaseHeldBy, handleLostLease, releaseLeaseSlot, restoreLease } from './leases.ts'
 import { adjustLeaseWindow, legacyTermsForNode, registerOffer } from './pool.ts'
-import { cancelSurplusReplicas, recordCheckpoint, recordProgress, renewCampaign } from './progress.ts'
+import { cancelSurplusReplicas, recordCheckpoint, recordProgress, restartStallTimeout } from './progress.ts'
 import { recordRefereeRun } from './referee.ts'
 import { type CoordinatorState, DEADLINE_PASSED_REASON } from './state.ts'
 import { applyTimeouts } from './sweep.ts'
@@ -61,7 +61,7 @@ function apply(ctx: StepContext, event: CoordinatorEvent): void {
       progressed(ctx, event)
       return
     case 'downloaded':
-      renewCampaign(ctx)
+      restartStallTimeout(ctx)
       return
     case 'lost':
       lost(ctx, event)
@@ -137,7 +137,7 @@ function committed(ctx: StepContext, event: CoordinatorEvent & { type: 'committe
     const took = ctx.now - lease.issued
     ctx.effects.push({ type: 'committed', task: lease.task, node: event.node, lease: id, took })
     adjustLeaseWindow(ctx, node, took)
-    renewCampaign(ctx)
+    restartStallTimeout(ctx)
     evaluateTask(ctx, lease.task)
   }
 }
@@ -184,7 +184,7 @@ function refereed(
   { task, reference, cpuTime }: CoordinatorEvent & { type: 'refereed' },
 ): void {
   if (!recordRefereeRun(ctx, task, reference, cpuTime)) return
-  renewCampaign(ctx)
+  restartStallTimeout(ctx)
   evaluateTask(ctx, task)
   // Other tasks may be waiting for the referee, or have votes of the nodes that it has just exposed.
   for (const index of Object.keys(ctx.state.active)) evaluateTask(ctx, Number(index))
@@ -251,7 +251,7 @@ function returned(ctx: StepContext, event: CoordinatorEvent & { type: 'returned'
 function resumed(ctx: StepContext): void {
   const { state, now } = ctx
   // No task could advance while the requester was down.
-  if (state.phase === 'running') renewCampaign(ctx)
+  if (state.phase === 'running') restartStallTimeout(ctx)
   for (const lease of state.leases.values()) {
     requestCheck(ctx, lease)
     if (lease.stage !== 'asked') continue

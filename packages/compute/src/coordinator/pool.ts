@@ -1,7 +1,7 @@
 import type { Milliseconds, NodeId, Timestamp } from '@askee/core'
 import type { StepContext } from './context.ts'
 import type { CoordinatorEvent } from './events.ts'
-import { attemptsUsedBy, isVolunteerLimitCode, MAX_ATTEMPTS } from './failures.ts'
+import { attemptsUsedByFailure, isVolunteerLimitCode, MAX_ATTEMPTS_PER_NODE } from './failures.ts'
 import type { CoordinatorPolicy, CoordinatorState, LeaseRecord, NodeRecord, TaskRecord } from './state.ts'
 
 /** Upper bound on the number of concurrent tasks that a node may advertise. */
@@ -60,13 +60,13 @@ export function registerOffer(ctx: StepContext, event: CoordinatorEvent & { type
 }
 
 /** Whether the node's record may be evicted: it has left, has no lease in flight and was not accused. */
-export function isReplaceable(node: NodeRecord): boolean {
+export function canEvictNode(node: NodeRecord): boolean {
   return !node.present && !node.accused && !node.isDoubted && node.inFlight === 0
 }
 
 function evictNode({ state, changes }: StepContext, id: NodeId): void {
   const node = Object.hasOwn(state.nodes, id) ? state.nodes[id] : undefined
-  if (node === undefined || !isReplaceable(node)) return
+  if (node === undefined || !canEvictNode(node)) return
   delete state.nodes[id]
   changes.add(`node/${id}`)
 }
@@ -112,7 +112,7 @@ export function someNodeMatches(ctx: StepContext, fits: (node: NodeRecord) => bo
  * rule the task out.
  */
 export function isEligibleForTask(state: CoordinatorState, task: TaskRecord, node: NodeId): boolean {
-  if ((task.tried[node]?.failures ?? 0) >= MAX_ATTEMPTS) return false
+  if ((task.tried[node]?.failures ?? 0) >= MAX_ATTEMPTS_PER_NODE) return false
   const misfit = task.misfits?.[node]
   if (misfit !== undefined && misfit === state.nodes[node]?.consent) return false
   return !task.leases.some((lease) => state.leases.get(lease)?.node === node)
@@ -139,7 +139,7 @@ export function backOffAfterFailure(
   code: string,
 ): void {
   const { policy, f } = state.config
-  const failures = (task.tried[node]?.failures ?? 0) + attemptsUsedBy(code)
+  const failures = (task.tried[node]?.failures ?? 0) + attemptsUsedByFailure(code)
   task.tried[node] = { failures, until: now + backoff(policy, failures) }
   task.losses++
   const beyond = task.losses - policy.lossFactor * (2 * f + 1)

@@ -3,7 +3,7 @@ import type { StepContext } from './context.ts'
 import type { CoordinatorEvent } from './events.ts'
 import { findLeaseHeldBy, settleLease } from './leases.ts'
 import type { CoordinatorState, LeaseRecord, TaskRecord } from './state.ts'
-import { leasesByStage, missingReplicas } from './votes.ts'
+import { countMissingReplicas, leasesByStage } from './votes.ts'
 
 /** Maximum ratio of a task's wall-clock time to its CPU time. The lowest CPU limit that a consent can set is 1 %. */
 const MAX_THROTTLING = 100
@@ -26,11 +26,11 @@ export function recordProgress(ctx: StepContext, event: CoordinatorEvent & { typ
   ctx.changes.add(`lease/${lease.id}`)
   if (gained === 0 || spent > 2 * wallTime) return
   ctx.effects.push({ type: 'renew', lease: lease.id, by: gained * MAX_THROTTLING })
-  renewCampaign(ctx)
+  restartStallTimeout(ctx)
 }
 
 /** Restarts the stall timeout of a campaign that expires only when no task makes progress. */
-export function renewCampaign({ state, now, changes }: StepContext): void {
+export function restartStallTimeout({ state, now, changes }: StepContext): void {
   if (state.config.stallTimeout === undefined) return
   state.advancedAt = now
   changes.add('campaign')
@@ -63,7 +63,7 @@ export function recordCheckpoint(
 export function cancelSurplusReplicas(ctx: StepContext, task: TaskRecord, returned: LeaseRecord): void {
   const { state } = ctx
   const { live, away } = leasesByStage(state, task)
-  const surplus = -missingReplicas(state, task) - away.filter(({ awaitedUntil }) => awaitedUntil).length
+  const surplus = -countMissingReplicas(state, task) - away.filter(({ awaitedUntil }) => awaitedUntil).length
   if (surplus <= 0 || live.every(({ progress }) => progress === undefined)) return
   // An older node reports no progress and may be nearly done.
   if (!live.every(({ node }) => state.nodes[node]?.features?.includes('long-tasks'))) return
@@ -75,7 +75,7 @@ export function cancelSurplusReplicas(ctx: StepContext, task: TaskRecord, return
 }
 
 /** Returns the progress of a task's most advanced replica or checkpoint; undefined before the first report. */
-export function bestTaskProgress(
+export function furthestReplicaProgress(
   state: CoordinatorState,
   task: TaskRecord,
 ): { cpuTime: Milliseconds; fuel: string; running: number } | undefined {

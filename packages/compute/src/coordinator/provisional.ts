@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
 import type { NodeId, Timestamp } from '@askee/core'
 import type { StepContext } from './context.ts'
-import type { CoordinatorConfig, CoordinatorState, LeaseRecord, ResultOrder, TaskRecord } from './state.ts'
+import type { CoordinatorConfig, CoordinatorState, LeaseRecord, ResultSortKey, TaskRecord } from './state.ts'
 
 /**
  * One in this many results of a trusted node is spot-checked. On average, a node that cheats occasionally is caught
@@ -28,7 +28,7 @@ export const REQUIRED_CONFIRMATIONS = 4
 const MAX_UNTRUSTED_TASKS = 3
 
 /** Counts of unreplicated and undecided work, used during assignment. */
-export interface UnreplicatedWork {
+export interface UnreplicatedWorkCounts {
   count: number
   /**
    * Nodes that have unconfirmed unreplicated results. Those results gain a confirmation when others agree with the node's next
@@ -40,8 +40,8 @@ export interface UnreplicatedWork {
 }
 
 /** Whether the node is untrusted and has reached its limit of undecided tasks. */
-export function isAtUntrustedLimit(
-  { undecided }: UnreplicatedWork,
+export function isUntrustedAndOverloaded(
+  { undecided }: UnreplicatedWorkCounts,
   trusted: ReadonlySet<NodeId>,
   node: NodeId,
 ): boolean {
@@ -75,8 +75,8 @@ export function unreplicatedLeases({ leases, tasks }: CoordinatorState): LeaseRe
   return singles
 }
 
-export function countUnreplicatedWork(state: CoordinatorState): UnreplicatedWork {
-  const singles: UnreplicatedWork = { count: 0, unchecked: new Set(), undecided: new Map() }
+export function countUnreplicatedWork(state: CoordinatorState): UnreplicatedWorkCounts {
+  const singles: UnreplicatedWorkCounts = { count: 0, unchecked: new Set(), undecided: new Map() }
   for (const lease of state.leases.values()) {
     const { id, node, task, stage } = lease
     singles.undecided.set(node, (singles.undecided.get(node) ?? 0) + 1)
@@ -156,7 +156,7 @@ function isSpotChecked(secret: string, { id, commitment }: LeaseRecord, oneIn: n
 /** Counts the node's unreplicated results since its last replicated one. */
 function answersSinceCheck({ leases, tasks, confirmed }: CoordinatorState, lease: LeaseRecord): number {
   const alone: LeaseRecord[] = []
-  let checked: ResultOrder | undefined = confirmed[lease.node]?.at(-1)
+  let checked: ResultSortKey | undefined = confirmed[lease.node]?.at(-1)
   for (const other of leases.values()) {
     if (other.node !== lease.node || other.stage === 'live' || other === lease) continue
     if (tasks[other.task]?.single === other.id) alone.push(other)
@@ -169,11 +169,11 @@ function answersSinceCheck({ leases, tasks, confirmed }: CoordinatorState, lease
  * Whether the result `one` was committed before `other`. Results that were committed at the same time are ordered by when they
  * were assigned, so that one spot check can confirm the whole batch.
  */
-export function isEarlierResult(one: ResultOrder, other: ResultOrder): boolean {
+export function isEarlierResult(one: ResultSortKey, other: ResultSortKey): boolean {
   return orderOf(one, other) < 0
 }
 
-function orderOf(one: ResultOrder, other: ResultOrder): number {
+function orderOf(one: ResultSortKey, other: ResultSortKey): number {
   return one.committedAt - other.committedAt || one.issued - other.issued || one.task - other.task
 }
 

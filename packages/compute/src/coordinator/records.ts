@@ -1,7 +1,7 @@
 import type { LeaseId } from '@askee/core'
 import { type CoordinatorConfig, type CoordinatorState, initialState } from './state.ts'
 import type { RecordKey } from './types.ts'
-import { missingReplicas } from './votes.ts'
+import { countMissingReplicas } from './votes.ts'
 
 /** A journal record. Its value is JSON, or null if that part of the state was deleted. */
 export interface StateRecord {
@@ -40,7 +40,7 @@ export function* restoreState(
     }
     if (index >= state.nextFresh) return
     state.active[index] = true
-    if (missingReplicas(state, task) > 0) state.retry.push(index)
+    if (countMissingReplicas(state, task) > 0) state.retry.push(index)
   })
   return state
 }

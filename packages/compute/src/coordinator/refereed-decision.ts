@@ -1,16 +1,16 @@
 import type { Milliseconds } from '@askee/core'
-import { decideAudit, isSuspiciouslyFast, needsConfirmation, slowestTurnaround } from './audits.ts'
+import { decideAudit, isSuspiciouslyFast, longestTimeToCommit, mustRecomputeResult } from './audits.ts'
 import type { StepContext } from './context.ts'
 import { startDispute } from './disputes.ts'
 import { describeConflictingQuorums, meetsEnginePolicy, missingEngineReason } from './engines.ts'
-import { MAX_ATTEMPTS } from './failures.ts'
+import { MAX_ATTEMPTS_PER_NODE } from './failures.ts'
 import { isEligible, isEligibleForTask, someNodeMatches } from './pool.ts'
 import { planDisputeRun, planTimeLimitedRun, refereeBudget, startReferee } from './referee.ts'
 import { maxReplicas, requestReplicas } from './replicas.ts'
 import { hasAvailableNode, requestReveal } from './reveals.ts'
 import type { CoordinatorState, LeaseRecord, TaskRecord } from './state.ts'
 import type { RefereeResult } from './types.ts'
-import { groupVotes, type LeasesByStage, leasesByStage, missingReplicas, voteKey } from './votes.ts'
+import { countMissingReplicas, groupVotes, type LeasesByStage, leasesByStage, voteKey } from './votes.ts'
 
 /**
  * Maximum delay before a task's last replica is assigned. It is bounded because checkpoints need f+1 running replicas to agree.
@@ -22,7 +22,7 @@ const MIN_LATENESS: Milliseconds = 30_000
 /** Only tasks that take at least this long are disputed by comparing execution traces. Rerunning a shorter task is cheaper. */
 const MIN_BISECTED: Milliseconds = 30_000
 
-export type RefereedStep =
+export type RefereedTaskAction =
   | { readonly kind: 'accepted'; readonly winners: readonly LeaseRecord[] }
   | { readonly kind: 'undecidable'; readonly reason: string }
   /** All results so far are equal, but there are fewer than f+1. */
@@ -42,12 +42,12 @@ interface OpenTask {
  * while its budget lasts. f+1 equal results are accepted unless they are chosen for an audit or their nodes are
  * suspected.
  */
-export function nextRefereedStep(
+export function nextRefereedTaskAction(
   ctx: StepContext,
   index: number,
   task: TaskRecord,
   stages: LeasesByStage,
-): RefereedStep {
+): RefereedTaskAction {
   const { config, referee } = ctx.state
   const open = { index, task, stages }
   const [leading = [], second = []] = groupVotes(stages.revealed)
@@ -59,7 +59,11 @@ export function nextRefereedStep(
   releaseLastReplica(ctx, open)
   if (second.length > 0) return settleDispute(ctx, open, leading, second)
   if (leading.length > config.f && meetsEnginePolicy(config, leading)) return confirm(ctx, open, leading)
-  if (areLate(ctx, stages.live) && missingReplicas(ctx.state, task) <= 0 && task.wanted < maxReplicas(ctx)) {
+  if (
+    areLate(ctx, stages.live) &&
+    countMissingReplicas(ctx.state, task) <= 0 &&
+    task.wanted < maxReplicas(ctx)
+  ) {
     delete task.lastReplica
     requestReplicas(ctx, index, task, task.wanted + 1)
   }
@@ -89,7 +93,7 @@ function releaseLastReplica(ctx: StepContext, { index, task, stages }: OpenTask)
 }
 
 /** Accepts the referee's result. A diverse campaign first needs the same result from a node with another engine. */
-function followReference(ctx: StepContext, open: OpenTask, reference: RefereeResult): RefereedStep {
+function followReference(ctx: StepContext, open: OpenTask, reference: RefereeResult): RefereedTaskAction {
   const { config } = ctx.state
   const { revealed } = open.stages
   const isRight = ({ vote }: LeaseRecord): boolean =>
@@ -109,12 +113,13 @@ function settleDispute(
   open: OpenTask,
   leading: readonly LeaseRecord[],
   second: readonly LeaseRecord[],
-): RefereedStep {
+): RefereedTaskAction {
   const { state, now } = ctx
   const { config } = state
   const { index, task, stages } = open
   // Bisection costs the requester one step and yields a proof for others, but both volunteers compute the task again.
-  const prefersBisection = config.adaptive !== undefined || slowestTurnaround(stages.revealed) >= MIN_BISECTED
+  const prefersBisection =
+    config.adaptive !== undefined || longestTimeToCommit(stages.revealed) >= MIN_BISECTED
   if (prefersBisection && refereeBudget(state) > 0 && startDispute(ctx, index, task, stages)) return WAITING
   const run = planDisputeRun(state, index, task)
   if (run !== undefined) {
@@ -136,14 +141,14 @@ function settleDispute(
 }
 
 /** Accepts f+1 equal results, after waiting for the remaining replicas and for any audit. */
-function confirm(ctx: StepContext, open: OpenTask, votes: readonly LeaseRecord[]): RefereedStep {
+function confirm(ctx: StepContext, open: OpenTask, votes: readonly LeaseRecord[]): RefereedTaskAction {
   const { state } = ctx
   const { index, task, stages } = open
   if (awaitsReplicas(ctx, open)) return WAITING
   if (state.referee.running !== undefined && isSuspiciouslyFast(state, task, votes)) return WAITING
   decideAudit(ctx, index, task, votes)
   if (state.referee.running?.task === index) return WAITING
-  if (!task.needsAuditor && needsConfirmation(state, votes)) {
+  if (!task.needsAuditor && mustRecomputeResult(state, votes)) {
     task.isRecomputed = true
     requireAuditor(ctx, open)
   }
@@ -165,7 +170,11 @@ function confirm(ctx: StepContext, open: OpenTask, votes: readonly LeaseRecord[]
   )
   const wanted = votes.length + stages.live.length + 1
   // The only candidate may refuse every lease.
-  if (hasCandidate && wanted <= maxReplicas(ctx) && task.replicas < MAX_ATTEMPTS * maxReplicas(ctx)) {
+  if (
+    hasCandidate &&
+    wanted <= maxReplicas(ctx) &&
+    task.replicas < MAX_ATTEMPTS_PER_NODE * maxReplicas(ctx)
+  ) {
     requestReplicas(ctx, index, task, wanted)
     return WAITING
   }
@@ -183,11 +192,11 @@ function awaitsReplicas(ctx: StepContext, { index, task, stages }: OpenTask): bo
   if ([...stages.committed, ...stages.asked].some(({ askedAt }) => now - askedAt < stragglerFloor))
     return true
   if (task.lastReplica !== 'released' || state.config.audited || task.audit !== undefined) return false
-  if (missingReplicas(state, task) > 0) {
+  if (countMissingReplicas(state, task) > 0) {
     requestReplicas(ctx, index, task, 0)
     return hasAvailableNode(ctx, task)
   }
-  const timeout = Math.max(stragglerFloor, stragglerFactor * slowestTurnaround(stages.revealed))
+  const timeout = Math.max(stragglerFloor, stragglerFactor * longestTimeToCommit(stages.revealed))
   return stages.live.some(({ issued }) => now - issued < timeout)
 }
 

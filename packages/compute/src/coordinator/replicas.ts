@@ -1,7 +1,7 @@
 import type { StepContext } from './context.ts'
-import { findUnconfirmedMajorityEngine } from './engines.ts'
+import { findSoleQuorumEngine } from './engines.ts'
 import type { LeaseRecord, TaskRecord } from './state.ts'
-import { type LeasesByStage, missingReplicas } from './votes.ts'
+import { countMissingReplicas, type LeasesByStage } from './votes.ts'
 
 /** Raises the number of nodes that should compute the task, and queues the task for assignment if it now has too few. */
 export function requestReplicas(
@@ -14,7 +14,7 @@ export function requestReplicas(
     task.wanted = wanted
     changes.add(`task/${index}`)
   }
-  if (missingReplicas(state, task) > 0 && !state.retry.includes(index)) state.retry.push(index)
+  if (countMissingReplicas(state, task) > 0 && !state.retry.includes(index)) state.retry.push(index)
 }
 
 /** The number of replicas that a task needs for f+1 equal votes, given the size of its largest group of votes. */
@@ -25,7 +25,7 @@ export function replicasForQuorum(
   best: number,
 ): number {
   const awaited = [...stages.live, ...stages.committed, ...stages.asked]
-  const alone = findUnconfirmedMajorityEngine(config, stages.revealed)
+  const alone = findSoleQuorumEngine(config, stages.revealed)
   // Only a replica on another engine can help.
   if (alone !== null) return awaited.every(({ engine }) => engine === alone) ? task.leases.length + 1 : 0
   return awaited.length === 0 ? stages.revealed.length + config.f + 1 - best : 0

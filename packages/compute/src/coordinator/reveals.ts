@@ -3,7 +3,7 @@ import type { StepContext } from './context.ts'
 import { excludedEngine, isEngineAllowed } from './engines.ts'
 import { canTakeTaskNow, isAvailable, someNodeMatches } from './pool.ts'
 import type { LeaseRecord, TaskRecord } from './state.ts'
-import { type LeasesByStage, missingReplicas } from './votes.ts'
+import { countMissingReplicas, type LeasesByStage } from './votes.ts'
 
 /**
  * A result that took more CPU time than this is revealed without waiting for the other replicas, because the volunteer's
@@ -32,7 +32,7 @@ export function requestRevealsIfReady(
   }
   const waited = ctx.now >= task.stragglersUntil
   const complete =
-    stages.live.length === 0 && (missingReplicas(ctx.state, task) <= 0 || !hasAvailableNode(ctx, task))
+    stages.live.length === 0 && (countMissingReplicas(ctx.state, task) <= 0 || !hasAvailableNode(ctx, task))
   if (complete || waited) for (const lease of stages.committed) requestReveal(ctx, lease)
 }
 

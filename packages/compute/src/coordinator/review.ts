@@ -1,5 +1,5 @@
 import type { NodeId } from '@askee/core'
-import { needsConfirmation } from './audits.ts'
+import { mustRecomputeResult } from './audits.ts'
 import type { StepContext } from './context.ts'
 import type { LeaseRecord, TaskRecord } from './state.ts'
 import type { Vote } from './types.ts'
@@ -113,7 +113,7 @@ export function reviewResults(ctx: StepContext, limit: number): number[] {
   while (referee.reviewFrom < nextFresh && reopened.length < limit) {
     const index = referee.reviewFrom++
     const task = tasks[index] as TaskRecord
-    if (task.witnesses === undefined || !needsConfirmation(ctx.state, task.witnesses)) continue
+    if (task.witnesses === undefined || !mustRecomputeResult(ctx.state, task.witnesses)) continue
     reopenTask(ctx, index, task)
     task.isRecomputed = true
     task.needsAuditor = true

@@ -3,11 +3,11 @@ import { excludedEngine, isEngineAllowed, meetsEnginePolicy, missingEngineReason
 import { isEligible, isEligibleForTask, someNodeMatches } from './pool.ts'
 import type { CoordinatorState, NodeRecord, TaskRecord } from './state.ts'
 import type { EngineName } from './types.ts'
-import { commonEngine, countVolunteers, formatVolunteers } from './volunteers.ts'
-import { leasesByStage, missingReplicas } from './votes.ts'
+import { countVolunteers, engineSharedByVolunteers, formatVolunteers } from './volunteers.ts'
+import { countMissingReplicas, leasesByStage } from './votes.ts'
 
 /** Whether some task has no eligible node, so that the campaign needs more volunteers. */
-export function isStuck({ stuckSince, active, tasks }: CoordinatorState): boolean {
+export function hasTaskWithoutVolunteers({ stuckSince, active, tasks }: CoordinatorState): boolean {
   if (stuckSince !== null) return true
   for (const index in active) if (tasks[Number(index)]?.stuckSince != null) return true
   return false
@@ -20,7 +20,7 @@ export function trackStuckTask(ctx: StepContext, index: number, task: TaskRecord
   const couldHelp = (node: NodeRecord): boolean =>
     isEligible(state, node, now) && isEngineAllowed(node, barred) && isEligibleForTask(state, task, node.id)
   const { live, asked } = leasesByStage(state, task)
-  const awaitsReferee = state.config.referee !== undefined && missingReplicas(state, task) <= 0
+  const awaitsReferee = state.config.referee !== undefined && countMissingReplicas(state, task) <= 0
   const hasNoCandidate =
     live.length + asked.length === 0 && !awaitsReferee && !someNodeMatches(ctx, couldHelp)
   const since = hasNoCandidate ? (task.stuckSince ?? now) : null
@@ -53,7 +53,7 @@ export function describeShortage(ctx: StepContext, index: number, task: TaskReco
 function shortage(ctx: StepContext, task: TaskRecord, barred: EngineName | null): string {
   const { state, now } = ctx
   const { config } = state
-  const engine = config.engines === 'diverse' ? (barred ?? commonEngine(state, now)) : null
+  const engine = config.engines === 'diverse' ? (barred ?? engineSharedByVolunteers(state, now)) : null
   const cause =
     engine === null
       ? 'no eligible node is left'

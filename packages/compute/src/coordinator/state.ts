@@ -50,7 +50,7 @@ export interface CoordinatorState {
   /** The fuel credited to each node, as a decimal string. */
   readonly credit: Record<NodeId, string>
   /** Each node's latest results that other nodes confirmed, oldest first (see `provisional.ts`). */
-  readonly confirmed: Record<NodeId, readonly ResultOrder[]>
+  readonly confirmed: Record<NodeId, readonly ResultSortKey[]>
   /** Settlements not yet delivered to their workers. */
   readonly unsettled: Record<LeaseId, SettlementRecord>
 }
@@ -292,7 +292,7 @@ export interface LeaseRecord {
 }
 
 /** The fields that order a node's results in time. */
-export type ResultOrder = Pick<LeaseRecord, 'committedAt' | 'issued' | 'task'>
+export type ResultSortKey = Pick<LeaseRecord, 'committedAt' | 'issued' | 'task'>
 
 export interface NodeRecord {
   readonly id: NodeId

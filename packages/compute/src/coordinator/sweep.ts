@@ -3,11 +3,11 @@ import { evaluateTask, markUndecidable } from './decision.ts'
 import { describeFailure, shouldGiveUpTask, summarizeTaskFailure } from './failures.ts'
 import { handleLostLease } from './leases.ts'
 import { canTakeTaskNow, isAvailable, someNodeMatches } from './pool.ts'
-import { isExpired, renewCampaign } from './progress.ts'
+import { isExpired, restartStallTimeout } from './progress.ts'
 import { requireQuorum } from './provisional.ts'
 import { trackStuckTask, trackUnassignedTasks } from './shortage.ts'
 import { expireCampaign } from './termination.ts'
-import { leasesByStage, missingReplicas } from './votes.ts'
+import { countMissingReplicas, leasesByStage } from './votes.ts'
 
 /** A replica counts as slow once its lease is older than this multiple of the task's time limit. */
 const SLOW_FACTOR = 4
@@ -15,7 +15,7 @@ const SLOW_FACTOR = 4
 /** Handles everything that depends on time: the deadline, overdue reveals, slow replicas and tasks without an eligible node. */
 export function applyTimeouts(ctx: StepContext): void {
   const { state } = ctx
-  if (state.advancedAt === undefined) renewCampaign(ctx)
+  if (state.advancedAt === undefined) restartStallTimeout(ctx)
   if (state.phase === 'running' && isExpired(ctx)) {
     expireCampaign(ctx)
     return
@@ -47,7 +47,7 @@ function backUpSlowReplicas(ctx: StepContext, index: number): void {
   if (task?.outcome !== null || task.wanted >= policy.voteFactor * (2 * f + 1)) return
   const { live } = leasesByStage(state, task)
   const areSlow = live.every(({ issued, progress }) => progress && now - issued > SLOW_FACTOR * wallTime)
-  if (live.length === 0 || !areSlow || missingReplicas(state, task) > 0) return
+  if (live.length === 0 || !areSlow || countMissingReplicas(state, task) > 0) return
   const hasIdleNode = someNodeMatches(
     ctx,
     (node) =>

@@ -1,5 +1,5 @@
 import type { StepContext } from './context.ts'
-import { acceptResult, acceptUnreplicated, markUndecidable } from './decision.ts'
+import { acceptResult, acceptUnreplicatedResults, markUndecidable } from './decision.ts'
 import { discardCheaterVotes } from './disputes.ts'
 import { settleLease } from './leases.ts'
 import { findConfirmedUnreplicatedLeases, isProvisional } from './provisional.ts'
@@ -28,7 +28,7 @@ export function cancelCampaign(ctx: StepContext, reason: string): void {
 
 function endAll(ctx: StepContext, reasonOf: (index: number, task: TaskRecord) => string): void {
   const { state } = ctx
-  acceptUnreplicated(ctx, findConfirmedUnreplicatedLeases(state))
+  acceptUnreplicatedResults(ctx, findConfirmedUnreplicatedLeases(state))
   reviewResults(ctx, Number.POSITIVE_INFINITY)
   state.tasks.forEach((task, index) => {
     if (task.outcome === null && state.config.referee !== undefined) {

@@ -84,7 +84,7 @@ function availabilityOf(
 }
 
 /** The engine shared by all eligible nodes or, if none is eligible, by all registered nodes. */
-export function commonEngine(state: CoordinatorState, now: Timestamp): EngineName | null {
+export function engineSharedByVolunteers(state: CoordinatorState, now: Timestamp): EngineName | null {
   const all = Object.values(state.nodes)
   const ready = all.filter((node) => isEligible(state, node, now))
   return findSharedEngine(ready.length > 0 ? ready : all)

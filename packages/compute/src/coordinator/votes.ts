@@ -25,7 +25,7 @@ export function leasesByStage(state: CoordinatorState, task: TaskRecord): Leases
 }
 
 /** Returns how many more replicas the task needs. An away lease counts as a replica until its `awaitedUntil` time. */
-export function missingReplicas(state: CoordinatorState, task: TaskRecord): number {
+export function countMissingReplicas(state: CoordinatorState, task: TaskRecord): number {
   const present = task.leases.filter((id) => {
     const lease = state.leases.get(id)
     return lease?.away === undefined || lease.awaitedUntil !== undefined

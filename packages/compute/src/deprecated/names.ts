@@ -7,3 +7,7 @@ export { BASELINE_MAX_INPUT_BYTES as COMMON_INPUT_BYTES } from '../protocol/name
 export { MAX_REVEAL_OUTPUT_BYTES as REVEAL_OUTPUT_BYTES } from '../protocol/names.ts'
 /** @deprecated Use {@link MAX_UNSOLICITED_ASSIGN_BYTES}. */
 export { MAX_UNSOLICITED_ASSIGN_BYTES as STRANGE_ASSIGN_BYTES } from '../protocol/names.ts'
+/** @deprecated Use {@link MAX_BATCH_ENTRIES}. */
+export { MAX_BATCH_ENTRIES as MAX_BATCH } from '../protocol/names.ts'
+/** @deprecated Use {@link MAX_DISPUTED_STATE_BYTES}. */
+export { MAX_DISPUTED_STATE_BYTES as MAX_STATE_BYTES } from '../protocol/names.ts'

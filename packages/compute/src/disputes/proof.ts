@@ -15,8 +15,8 @@ import { z } from 'zod'
 import { MAX_RECEIPTS_BYTES, verifyReceipts } from '../protocol/documents.ts'
 import { blobField } from '../protocol/fields.ts'
 import { MAX_MANIFEST_BYTES, type SignedManifest, verifyManifest } from '../protocol/manifest.ts'
-import { guardedMemoryBytes } from '../protocol/memory-guard.ts'
-import { BASELINE_MAX_INPUT_BYTES, MAX_MODULE_BYTES, MAX_STATE_BYTES } from '../protocol/names.ts'
+import { readMemoryGuardLimit } from '../protocol/memory-guard.ts'
+import { BASELINE_MAX_INPUT_BYTES, MAX_DISPUTED_STATE_BYTES, MAX_MODULE_BYTES } from '../protocol/names.ts'
 import { sharedImageOf } from '../protocol/shared-image.ts'
 import { isSameTracePoint, MAX_TRACE_BYTES, type TracePoint, verifyTrace } from '../protocol/trace.ts'
 import { finalTracePoint, type ReplayableTask, replay } from './replay.ts'
@@ -25,7 +25,7 @@ const ENVELOPE = 1024
 /** Time limit for verifying a proof. An honest proof replays one short step, but a forged one could run much longer. */
 const MAX_RUN_TIME: Milliseconds = 600_000
 export const MAX_PROOF_BYTES =
-  MAX_MODULE_BYTES + BASELINE_MAX_INPUT_BYTES + MAX_STATE_BYTES + MAX_RECEIPTS_BYTES + 64 * 1024
+  MAX_MODULE_BYTES + BASELINE_MAX_INPUT_BYTES + MAX_DISPUTED_STATE_BYTES + MAX_RECEIPTS_BYTES + 64 * 1024
 
 const proofSchema = z.strictObject({
   v: z.literal(1),
@@ -33,7 +33,9 @@ const proofSchema = z.strictObject({
   module: blobField(MAX_MODULE_BYTES),
   input: blobField(BASELINE_MAX_INPUT_BYTES),
   /** The state to replay from, with the signed trace that contains the state's digest. Null to replay from the task's start. */
-  from: z.strictObject({ state: blobField(MAX_STATE_BYTES), trace: blobField(MAX_TRACE_BYTES) }).nullable(),
+  from: z
+    .strictObject({ state: blobField(MAX_DISPUTED_STATE_BYTES), trace: blobField(MAX_TRACE_BYTES) })
+    .nullable(),
   /** What the accused node signed as following the state in `from`: a later trace, or the receipts for its result. */
   said: z.discriminatedUnion('kind', [
     z.strictObject({ kind: z.literal('trace'), document: blobField(MAX_TRACE_BYTES) }),
@@ -71,7 +73,7 @@ export async function verifyFraud(bytes: Uint8Array, executor: Executor): Promis
   const checkpoints = surveyModule(proof.module).exports.includes('run')
   // Without a trace the node may be an older one, which gives such a module less memory.
   if (checkpoints && proof.from === null && proof.said.kind === 'receipts') throw noFraud('there is no trace')
-  const memoryBytes = Math.max(resources.memoryBytes, guardedMemoryBytes(proof.module) ?? 0)
+  const memoryBytes = Math.max(resources.memoryBytes, readMemoryGuardLimit(proof.module) ?? 0)
   const options = { abi: 'askee', maxMemoryBytes: memoryBytes, checkpoints } as const
   const { bytes: instrumented } = await instrumentInThread(proof.module, options)
   const conversion = checkpoints ? { converted: digestOf(instrumented) } : {}

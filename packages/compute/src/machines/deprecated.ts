@@ -4,7 +4,7 @@ export { findLostLeases as checkLiveness } from '../coordinator/liveness.ts'
 /** @deprecated Use {@link recordContact}. */
 export { recordContact as contacted } from '../coordinator/liveness.ts'
 /** @deprecated Use {@link recordFrozen}. */
-export { recordFrozen as froze } from '../coordinator/liveness.ts'
+export { recordFrozenLeases as froze } from '../coordinator/liveness.ts'
 /** @deprecated Use {@link recordHeartbeat}. */
 export { recordHeartbeat as heard } from '../coordinator/liveness.ts'
 /** @deprecated Use {@link renewLease}. */
@@ -16,7 +16,7 @@ export { monitorLease as watch } from '../coordinator/liveness.ts'
 /** @deprecated Use {@link runToEnd}. */
 export { runToEnd as atOnce } from '../requester/generators.ts'
 /** @deprecated Use {@link recordRouting}. */
-export { recordRouting as learnFrom } from '../requester/routing-feedback.ts'
+export { reportLeasesToRouter as learnFrom } from '../requester/routing-feedback.ts'
 /** @deprecated Use {@link serializeStateRecords}. */
 export { serializeStateRecords as recordsOf } from '../coordinator/records.ts'
 /** @deprecated Use {@link WORKER_PAUSED_CODE}. */

@@ -12,7 +12,7 @@ export const MAX_CHUNK_BYTES = 4 * MIB
 /** Size of one index entry: a digest and a length. */
 const ENTRY_BYTES = 36
 /** Maximum size of a checkpoint's index: enough for a checkpoint of 4 GiB in minimum-size chunks. */
-export const MAX_INDEX_BYTES = 4200 * ENTRY_BYTES
+export const MAX_CHUNK_INDEX_BYTES = 4200 * ENTRY_BYTES
 
 /** Lookup table of the Gear rolling hash: the first four bytes of the SHA-256 of each byte value. */
 const GEAR = Int32Array.from({ length: 256 }, (_, byte) =>
@@ -48,7 +48,7 @@ export function encodeIndex(chunks: readonly Chunk[]): Uint8Array {
 /** Parses a checkpoint's index block. @throws AskeeError `compute/checkpoint` if it is malformed */
 export function decodeIndex(index: Uint8Array): Chunk[] {
   const { byteLength } = index
-  if (byteLength === 0 || byteLength > MAX_INDEX_BYTES || byteLength % ENTRY_BYTES !== 0) {
+  if (byteLength === 0 || byteLength > MAX_CHUNK_INDEX_BYTES || byteLength % ENTRY_BYTES !== 0) {
     throw new AskeeError('compute/checkpoint', `${byteLength} bytes are not the index of a checkpoint`)
   }
   const view = new DataView(index.buffer, index.byteOffset, byteLength)

@@ -11,7 +11,7 @@ import {
   nodeField,
   trapField,
 } from './fields.ts'
-import { MAX_BATCH } from './names.ts'
+import { MAX_BATCH_ENTRIES } from './names.ts'
 
 const COMMITMENT_DOMAIN = 'askee/commitment/1'
 const RECEIPTS_DOMAIN = 'askee/receipts/1'
@@ -33,11 +33,11 @@ const plainCommitmentSchema = z.strictObject({
   commitments: z
     .array(z.strictObject({ lease: leaseField, hash: digestField }))
     .min(1)
-    .max(MAX_BATCH),
+    .max(MAX_BATCH_ENTRIES),
 })
 
 /** Maximum commitments in one version 2 document, so that the document and its receipts fit into one gossip message. */
-export const MAX_PROVABLE_COMMITMENTS = 128
+export const MAX_COMMITMENTS_PER_DOCUMENT = 128
 
 const provableCommitmentSchema = z.strictObject({
   v: z.literal(2),
@@ -47,7 +47,7 @@ const provableCommitmentSchema = z.strictObject({
   commitments: z
     .array(z.strictObject({ lease: leaseField, input: digestField, hash: digestField }))
     .min(1)
-    .max(MAX_PROVABLE_COMMITMENTS),
+    .max(MAX_COMMITMENTS_PER_DOCUMENT),
 })
 
 const commitmentSchema = z.discriminatedUnion('v', [plainCommitmentSchema, provableCommitmentSchema])
@@ -94,12 +94,12 @@ const settlementSchema = z.strictObject({
       }),
     )
     .min(1)
-    .max(MAX_BATCH),
+    .max(MAX_BATCH_ENTRIES),
 })
 
 /** A signed batch of a worker's commitments to results. */
 export type Commitment = z.output<typeof commitmentSchema>
-export type ProvableCommitment = z.output<typeof provableCommitmentSchema>
+export type PubliclyVerifiableCommitment = z.output<typeof provableCommitmentSchema>
 /** A signed batch of receipts: which tasks a worker ran, under which consent, with which results (CMP-6). */
 export type Receipts = z.output<typeof receiptsSchema>
 export type Receipt = Receipts['receipts'][number]

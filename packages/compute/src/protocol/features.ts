@@ -1,4 +1,4 @@
-import { FACTORS_STATEMENT } from '@askee/proofs'
+import { FACTORS_PROOF_FEATURE } from '@askee/proofs'
 
 /**
  * Protocol features added since the first release. A worker lists its features in its offer, and the requester lists
@@ -21,7 +21,7 @@ export const FEATURES = [
   /** In a dispute over a task's result, the worker reports the task's intermediate states. */
   'disputes',
   /** The worker can prove that it knows a number's factors without revealing them. Listed only if it has a prover. */
-  FACTORS_STATEMENT,
+  FACTORS_PROOF_FEATURE,
   /** The worker signs a statement about its software. */
   'claims',
   /** Manifest extensions, progress reports, and checkpoints that f+1 replicas agree on. */

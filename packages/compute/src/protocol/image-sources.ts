@@ -11,7 +11,7 @@ const DOMAIN = 'askee/image-ticket/1'
 const MAX_TICKET_BYTES = 512
 const MAX_CHUNKS = MAX_SHARED_BYTES / IMAGE_CHUNK_BYTES
 /** Maximum number of other volunteers that the requester lists in one response. */
-export const MAX_SOURCES = 4
+export const MAX_SOURCES_PER_RESPONSE = 4
 
 /** A volunteer's request for other sources of the shared data. `missing` is the number of chunks that it lacks. */
 export const sourcesQuestionSchema = z.strictObject({
@@ -21,7 +21,7 @@ export const sourcesQuestionSchema = z.strictObject({
 })
 export const sourcesAnswerSchema = z.strictObject({
   ticket: blobField(MAX_TICKET_BYTES),
-  sources: z.array(nodeField).max(MAX_SOURCES),
+  sources: z.array(nodeField).max(MAX_SOURCES_PER_RESPONSE),
 })
 
 export const chunksQuestionSchema = z.strictObject({ v: z.literal(1), ticket: blobField(MAX_TICKET_BYTES) })

@@ -1,7 +1,7 @@
 import { TASK_KINDS, type TaskKind } from '@askee/consent'
 import { AskeeError, type CampaignId, digestOf, type NodeId, type Timestamp } from '@askee/core'
 import { type Identity, signDocument, verifyDocument } from '@askee/keys'
-import { FACTORS_STATEMENT } from '@askee/proofs'
+import { FACTORS_PROOF_FEATURE } from '@askee/proofs'
 import { MAX_OUTPUT_BYTES, MAX_SHARED_BYTES } from '@askee/sandbox'
 import { z } from 'zod'
 import type { EnginePolicy } from './engine-policy.ts'
@@ -150,7 +150,7 @@ const LONG_TASK = 300_000
  * Whether a task may resume from a checkpoint that only one other node reported (feature `checkpoints`). This is allowed only
  * with f = 0, because a forged checkpoint would make an honest node vote for a wrong result.
  */
-export function allowsUnagreedCheckpoints(manifest: Manifest): boolean {
+export function allowsSingleNodeCheckpoints(manifest: Manifest): boolean {
   const { f, resources } = manifest
   // A checkpoint would reveal the answer that the proof keeps secret.
   const isOpen = enginePolicyOf(manifest) === 'any' && !requiresZkProof(manifest)
@@ -164,7 +164,7 @@ export function requiredFeatures(manifest: Manifest): readonly string[] {
 
 /** Whether nodes return zero-knowledge proofs instead of results. */
 export function requiresZkProof(manifest: Manifest): boolean {
-  return requiredFeatures(manifest).includes(FACTORS_STATEMENT)
+  return requiredFeatures(manifest).includes(FACTORS_PROOF_FEATURE)
 }
 
 /** Which engines must agree on each result of the campaign. */

@@ -13,7 +13,7 @@ const PAGE_BYTES = 65_536
  * module is ignored: fraud proofs replay such a module with the manifest's limit, so any other limit could get an honest node
  * convicted.
  */
-export function guardedMemoryBytes(module: Uint8Array): number | undefined {
+export function readMemoryGuardLimit(module: Uint8Array): number | undefined {
   const { exports } = surveyModule(module)
   if (!exports.includes('run')) return undefined
   for (const name of exports) {

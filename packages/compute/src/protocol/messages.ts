@@ -11,7 +11,12 @@ import {
   leaseField,
 } from './fields.ts'
 import { MAX_MANIFEST_BYTES } from './manifest.ts'
-import { INLINE_INPUT_BYTES, INLINE_OUTPUT_BYTES, MAX_BATCH, MAX_STATE_BYTES } from './names.ts'
+import {
+  INLINE_INPUT_BYTES,
+  INLINE_OUTPUT_BYTES,
+  MAX_BATCH_ENTRIES,
+  MAX_DISPUTED_STATE_BYTES,
+} from './names.ts'
 import { MAX_TRACE_BYTES, MAX_TRACE_POINTS } from './trace.ts'
 
 /** Bytes allowed for a signed document's signature and wrapping, in addition to its content. */
@@ -19,7 +24,7 @@ const ENVELOPE = 256
 /** Maximum length of a consent token in characters. */
 const MAX_TOKEN_LENGTH = 8192
 
-const batch = <S extends z.ZodType>(item: S) => z.array(item).max(MAX_BATCH)
+const batch = <S extends z.ZodType>(item: S) => z.array(item).max(MAX_BATCH_ENTRIES)
 const leases = batch(leaseField)
 const refusals = batch(z.strictObject({ lease: leaseField, code: errorCodeField }))
 
@@ -80,7 +85,7 @@ const chunkedCheckpoint = z.strictObject({
   fuel: fuelField,
   cpuTime: z.number().int().nonnegative(),
 })
-export const resumeAssignSchema = z.strictObject({
+export const agreedCheckpointAssignSchema = z.strictObject({
   v: z.literal(3),
   ...assignFields,
   leases: batch(assignedLease.extend({ checkpoint: chunkedCheckpoint.nullable() })),
@@ -91,7 +96,7 @@ export const heartbeatSchema = z.strictObject({
   v: z.literal(1),
   campaigns: z.array(z.strictObject({ campaign: campaignField, leases })).max(64),
 })
-export const dropLeasesSchema = z.strictObject({ drop: z.array(leaseField).max(64 * MAX_BATCH) })
+export const dropLeasesSchema = z.strictObject({ drop: z.array(leaseField).max(64 * MAX_BATCH_ENTRIES) })
 
 export const commitSchema = z.strictObject({
   v: z.literal(1),
@@ -160,7 +165,7 @@ export const traceQuestionSchema = z.strictObject({
 export const traceAnswerSchema = z.strictObject({
   /** A signed Trace, or null if it is still being computed and the request should be repeated. */
   document: blobField(MAX_TRACE_BYTES).nullable(),
-  state: blobField(MAX_STATE_BYTES).nullable(),
+  state: blobField(MAX_DISPUTED_STATE_BYTES).nullable(),
 })
 
 /** A request for a worker's software claims. `challenge` is 32 random bytes chosen by the requester. */
@@ -177,7 +182,7 @@ export type OfferWithFeatures = z.output<typeof offerWithFeaturesSchema>
 export type AssignMessage =
   | z.output<typeof assignSchema>
   | z.output<typeof assignWithLegacyCheckpointSchema>
-  | z.output<typeof resumeAssignSchema>
+  | z.output<typeof agreedCheckpointAssignSchema>
 export type ChunkedCheckpoint = z.output<typeof chunkedCheckpoint>
 export type ProgressReport = z.output<typeof progressSchema>
 export type CommitMessage = z.output<typeof commitSchema>

@@ -46,7 +46,7 @@ export const PROTOCOLS = {
 const MIB = 1024 * 1024
 
 /** Maximum number of entries in any batch. */
-export const MAX_BATCH = 512
+export const MAX_BATCH_ENTRIES = 512
 /** Maximum size in bytes of an input that is sent inline in an assignment. Larger inputs are fetched as blocks. */
 export const INLINE_INPUT_BYTES = 16 * 1024
 /** Maximum size in bytes of an output that is sent inline in a reveal. Larger outputs are fetched as blocks. */
@@ -61,7 +61,7 @@ export const MAX_REVEAL_OUTPUT_BYTES = 16 * MIB
 /** Largest checkpoint that travels as one block, to or from nodes without the feature `long-tasks`. */
 export const MAX_CHECKPOINT_BYTES = 64 * MIB
 /** Maximum size in bytes of a task's state in a dispute. Tasks with a larger state cannot be disputed. */
-export const MAX_STATE_BYTES = 16 * MIB
+export const MAX_DISPUTED_STATE_BYTES = 16 * MIB
 export const MAX_MODULE_BYTES = 256 * MIB
 /** Maximum module size that every version of Askee accepts. Larger modules need the feature `large-modules`. */
 export const BASELINE_MAX_MODULE_BYTES = 16 * MIB
@@ -104,7 +104,7 @@ export const PROTOCOL_LIMITS: Readonly<Record<keyof typeof PROTOCOLS, ProtocolLi
   checkpoint: { maxRequestBytes: 1024, maxResponseBytes: 1024, ratePerSecond: 5, burst: 100, concurrency: 8 },
   trace: {
     maxRequestBytes: 24 * 1024,
-    maxResponseBytes: MAX_STATE_BYTES + 16 * 1024,
+    maxResponseBytes: MAX_DISPUTED_STATE_BYTES + 16 * 1024,
     ratePerSecond: 20,
     burst: 50,
     concurrency: 2,

@@ -24,7 +24,7 @@ const AUTHOR_BURST = 20
  * its author is rejected. An expired or future one is ignored without penalty, because clocks differ. One that needs
  * unknown features is still forwarded.
  */
-export function computeTopics(clock: Clock): ReadonlyMap<TopicName, TopicRules> {
+export function campaignTopicRules(clock: Clock): ReadonlyMap<TopicName, TopicRules> {
   return new Map([CAMPAIGN_TOPIC, CAMPAIGN_TOPIC_V2].map((topic) => [topic, rulesOf(topic, clock)]))
 }
 

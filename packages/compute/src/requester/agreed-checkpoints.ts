@@ -18,7 +18,12 @@ import { CheckpointVotes, type ReportedCheckpoint } from '../coordinator/checkpo
 import type { CoordinatorEffect } from '../coordinator/events.ts'
 import type { LeaseRecord } from '../coordinator/state.ts'
 import { putPinned } from '../pinned-block.ts'
-import { decodeIndex, MAX_CHUNK_BYTES, MAX_INDEX_BYTES, totalBytes } from '../protocol/checkpoint-index.ts'
+import {
+  decodeIndex,
+  MAX_CHUNK_BYTES,
+  MAX_CHUNK_INDEX_BYTES,
+  totalBytes,
+} from '../protocol/checkpoint-index.ts'
 import { requiresZkProof } from '../protocol/manifest.ts'
 import { type ChunkedCheckpoint, type ProgressReport, progressSchema } from '../protocol/messages.ts'
 import { PROTOCOL_LIMITS, PROTOCOLS } from '../protocol/names.ts'
@@ -188,7 +193,7 @@ export class AgreedCheckpoints {
     }
     let cancelTimeout = (): void => {}
     try {
-      const chunks = decodeIndex(await fetch(agreed.index, MAX_INDEX_BYTES))
+      const chunks = decodeIndex(await fetch(agreed.index, MAX_CHUNK_INDEX_BYTES))
       const bytes = totalBytes(chunks)
       const key = keyOf(campaign, task)
       if (this.#bytes - (this.#current.get(key)?.bytes ?? 0) + bytes > this.#maxBytes) {

@@ -21,7 +21,7 @@ const MAX_AGE: Milliseconds = 2000
  * Reports a campaign's progress to the volunteers that work for it.
  * @returns a function that unregisters the handler
  */
-export function registerCampaignStatus(components: {
+export function registerCampaignStatusHandler(components: {
   readonly mesh: Mesh
   readonly clock: Clock
   readonly isRegistered: (node: NodeId) => boolean

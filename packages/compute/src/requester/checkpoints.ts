@@ -12,7 +12,7 @@ import {
   type NodeId,
 } from '@askee/core'
 import type { LeaseRecord } from '../coordinator/state.ts'
-import { allowsUnagreedCheckpoints } from '../protocol/manifest.ts'
+import { allowsSingleNodeCheckpoints } from '../protocol/manifest.ts'
 import { checkpointSchema, type LegacyCheckpointRef } from '../protocol/messages.ts'
 import { MAX_CHECKPOINT_BYTES, PROTOCOL_LIMITS, PROTOCOLS } from '../protocol/names.ts'
 import type { Campaign } from './campaign.ts'
@@ -59,7 +59,7 @@ export class LegacyCheckpoints {
         throw new AskeeError('compute/no-lease', 'the node has no such lease')
       }
       // With a checker, the honest node that resumes from a forged checkpoint would be blamed.
-      if (allowsUnagreedCheckpoints(campaign.signed.manifest) && campaign.state.config.check === undefined)
+      if (allowsSingleNodeCheckpoints(campaign.signed.manifest) && campaign.state.config.check === undefined)
         void this.#download(campaign, lease, message.saved)
       return encode({})
     })

@@ -11,15 +11,15 @@ import type { RequesterComponents } from './components.ts'
 import { storeInputs } from './inputs.ts'
 import { pinCompleteImage } from './shared-image.ts'
 import {
-  assertCheckable,
-  assertProvableInputs,
+  assertFactorableInputs,
+  assertOptionsAllowChecker,
   buildCoordinatorConfig,
   buildSignedManifest,
   checkModule,
   createAdaptivePolicy,
   createRefereePolicy,
   isDisputable,
-  withProofChecker,
+  withZkProofVerifier,
 } from './submit.ts'
 
 /** A signed campaign that has not been journaled or announced yet. */
@@ -42,25 +42,25 @@ export interface PreparedCampaign {
  * @param admissions limits how many modules are validated at once
  * @throws AskeeError as `Requester.submit`, leaving nothing pinned
  */
-export async function draftCampaign(
+export async function prepareCampaign(
   components: RequesterComponents,
   { inputs, ...asked }: CampaignRequest,
   policy: CoordinatorPolicy,
   admissions: Semaphore,
 ): Promise<PreparedCampaign> {
   const { clock, blocks, mesh, random, prover, checkExecutor } = components
-  const spec = asked.prove === undefined ? asked : withProofChecker(asked, prover)
+  const spec = asked.prove === undefined ? asked : withZkProofVerifier(asked, prover)
   const adaptive = createAdaptivePolicy(random, spec)
   const referee = checkExecutor && createRefereePolicy(random, spec)
   const admission = await admissions.use(1, () => checkModule(spec))
   const { check } = spec
   if (check !== undefined) {
-    assertCheckable(spec, checkExecutor !== undefined)
+    assertOptionsAllowChecker(spec, checkExecutor !== undefined)
     if (spec.prove === undefined) await admissions.use(1, () => admitChecker(check))
   }
   const { digests, small, unpin, largest } = await storeInputs(components, inputs)
   try {
-    if (spec.prove) await assertProvableInputs(digests, (digest) => small.get(digest) ?? blocks.get(digest))
+    if (spec.prove) await assertFactorableInputs(digests, (digest) => small.get(digest) ?? blocks.get(digest))
     const chunks = spec.shared ? await pinCompleteImage(blocks, spec.shared, unpin) : []
     const submitted = clock.now()
     const list = encodeInputList(digests)

@@ -18,7 +18,7 @@ import { assignAnswerSchema } from '../protocol/messages.ts'
 import {
   BATCH_PAYLOAD_BYTES,
   INLINE_INPUT_BYTES,
-  MAX_BATCH,
+  MAX_BATCH_ENTRIES,
   MAX_MESSAGE_BYTES,
   PROTOCOLS,
 } from '../protocol/names.ts'
@@ -250,13 +250,13 @@ function assignBatch(queue: readonly QueuedAssign[]): number {
   for (const { effect, bytes } of queue) {
     size += bytes?.byteLength ?? 0
     if (count > 0 && (size > BATCH_PAYLOAD_BYTES || effect.consent !== consent)) break
-    if (++count === MAX_BATCH) break
+    if (++count === MAX_BATCH_ENTRIES) break
   }
   return count
 }
 
 function fullBatch(queue: readonly unknown[]): number {
-  return Math.min(queue.length, MAX_BATCH)
+  return Math.min(queue.length, MAX_BATCH_ENTRIES)
 }
 
 function revealBatch(queue: readonly unknown[]): number {

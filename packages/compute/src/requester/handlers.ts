@@ -14,11 +14,11 @@ import {
   type Timestamp,
 } from '@askee/core'
 import type { Router } from '@askee/routing'
-import { recordContact, recordFrozen, recordHeartbeat } from '../coordinator/liveness.ts'
-import { isReplaceable } from '../coordinator/pool.ts'
+import { recordContact, recordFrozenLeases, recordHeartbeat } from '../coordinator/liveness.ts'
+import { canEvictNode } from '../coordinator/pool.ts'
 import type { OfferRefusal } from '../coordinator/volunteers.ts'
 import { CHALLENGE_BYTES, verifySoftwareClaims } from '../protocol/claims.ts'
-import { type ProvableCommitment, verifyCommitment } from '../protocol/documents.ts'
+import { type PubliclyVerifiableCommitment, verifyCommitment } from '../protocol/documents.ts'
 import {
   ALLOWS_REPORTS_FLAG,
   FEATURES,
@@ -224,7 +224,7 @@ async function assertSoftware(
 function nodeToEvict({ state }: Campaign, maxNodes: number): NodeId | null {
   const nodes = Object.values(state.nodes)
   if (nodes.length < maxNodes) return null
-  const gone = nodes.find(isReplaceable)
+  const gone = nodes.find(canEvictNode)
   if (gone !== undefined) return gone.id
   throw new AskeeError('compute/enough-nodes', `${maxNodes} nodes work for this campaign already`)
 }
@@ -275,7 +275,7 @@ async function handleCommit(
 /** Throws unless a commitment names the right deadline and inputs. Without them, a mismatching reveal could not be proven. */
 function assertCommitmentMatches(
   { state, signed, inputs }: Campaign,
-  { deadline, commitments }: ProvableCommitment,
+  { deadline, commitments }: PubliclyVerifiableCommitment,
 ): void {
   const isTrue = commitments.every(({ lease: id, input }) => {
     const lease = state.leases.get(id)
@@ -329,7 +329,7 @@ function handleFrozen(components: HandlerComponents, from: NodeId, body: Uint8Ar
       drop.push(...leases)
       continue
     }
-    recordFrozen(campaign.liveness, from, leases, components.clock.monotonic())
+    recordFrozenLeases(campaign.liveness, from, leases, components.clock.monotonic())
     const losses = leases
       .filter((lease) => campaign.state.leases.get(lease)?.away !== true)
       .map((lease) => ({ lease, node: from, reason: 'frozen' }))

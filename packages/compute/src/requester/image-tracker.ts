@@ -10,7 +10,7 @@ import {
   type Random,
 } from '@askee/core'
 import type { Identity } from '@askee/keys'
-import { MAX_SOURCES, signTicket, sourcesQuestionSchema } from '../protocol/image-sources.ts'
+import { MAX_SOURCES_PER_RESPONSE, signTicket, sourcesQuestionSchema } from '../protocol/image-sources.ts'
 import { MAX_CLOCK_SKEW } from '../protocol/manifest.ts'
 import { PROTOCOL_LIMITS, PROTOCOLS } from '../protocol/names.ts'
 import { sharedImageOf } from '../protocol/shared-image.ts'
@@ -66,13 +66,13 @@ export function registerImageTracker(components: ImageTrackerComponents): () => 
     else if (question.missing < before) loop.post(campaign, { type: 'downloaded', now })
     swarm.missing.set(from, Math.min(question.missing, before ?? question.missing))
     const start = random.below(swarm.nodes.length)
-    const count = Math.min(swarm.nodes.length, 4 * MAX_SOURCES)
+    const count = Math.min(swarm.nodes.length, 4 * MAX_SOURCES_PER_RESPONSE)
     const sources = Array.from(
       { length: count },
       (_, i) => swarm.nodes[(start + i) % swarm.nodes.length] as NodeId,
     )
       .filter((node) => node !== from && isActiveWorker(campaign, node, now))
-      .slice(0, MAX_SOURCES)
+      .slice(0, MAX_SOURCES_PER_RESPONSE)
     const ticket = { campaign: question.campaign, node: from, expires: Math.floor(now + TICKET_LIFETIME) }
     return encode({ ticket: signTicket(identity, ticket), sources })
   })

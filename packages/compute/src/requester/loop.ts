@@ -18,7 +18,7 @@ import { serializeStateRecords } from '../coordinator/records.ts'
 import type { RecordKey } from '../coordinator/types.ts'
 import type { Campaign, JournalAttachments, PendingEvent } from './campaign.ts'
 import type { Journal, JournalEntry } from './journal.ts'
-import { recordRouting } from './routing-feedback.ts'
+import { reportLeasesToRouter } from './routing-feedback.ts'
 
 export interface CoordinatorLoopComponents {
   readonly journal: Journal
@@ -211,7 +211,7 @@ export class CoordinatorLoop {
       const who = { trusted, ...(familiar && { familiar }), ...(stopped && { stopped }), route }
       apply({ type: 'assign', now: clock.now(), entropy, ...who }, {})
     }
-    recordRouting(campaign.routes, effects, this.#components.clock.now())
+    reportLeasesToRouter(campaign.routes, effects, this.#components.clock.now())
     // A record that several events changed is written once.
     const records = serializeStateRecords(campaign.state, changes)
     return { campaign, effects, entry: { campaign: campaign.signed.id, records, ...entry }, pending }

@@ -12,7 +12,7 @@ import type { ExecutionOutcome, Executor } from '@askee/sandbox'
 import { instrumentInThread } from '@askee/wasm'
 import type { CoordinatorEffect } from '../coordinator/events.ts'
 import type { EngineName, RefereeRun } from '../coordinator/types.ts'
-import { guardedMemoryBytes } from '../protocol/memory-guard.ts'
+import { readMemoryGuardLimit } from '../protocol/memory-guard.ts'
 import { Semaphore } from '../semaphore.ts'
 import { type Campaign, openCampaignSharedData, readInput } from './campaign.ts'
 import type { Journal } from './journal.ts'
@@ -155,7 +155,7 @@ export class Referee {
       const module = await this.#components.blocks.get(manifest.module)
       if (module === undefined) throw new Error('the module is no longer stored')
       // As on volunteers: a guarded module's manifest may state less memory, for older nodes.
-      const memoryBytes = Math.max(manifest.resources.memoryBytes, guardedMemoryBytes(module) ?? 0)
+      const memoryBytes = Math.max(manifest.resources.memoryBytes, readMemoryGuardLimit(module) ?? 0)
       const { bytes } = await instrumentInThread(
         module,
         { abi: 'askee', maxMemoryBytes: memoryBytes },

@@ -11,7 +11,7 @@ import type {
 import { countRejectedResults } from '../coordinator/checks.ts'
 import { computeVerificationStats } from '../coordinator/confidence.ts'
 import { summarizeTaskFailure } from '../coordinator/failures.ts'
-import { bestTaskProgress } from '../coordinator/progress.ts'
+import { furthestReplicaProgress } from '../coordinator/progress.ts'
 import { assuranceLevelOf, isProvisional } from '../coordinator/provisional.ts'
 import type { AccusationRecord, CoordinatorState, TaskRecord } from '../coordinator/state.ts'
 import type { Vote } from '../coordinator/types.ts'
@@ -127,7 +127,7 @@ export function buildTaskOverview(
 }
 
 function taskProgress(state: CoordinatorState, task: TaskRecord): TaskProgress | undefined {
-  const progress = bestTaskProgress(state, task)
+  const progress = furthestReplicaProgress(state, task)
   if (progress === undefined) return undefined
   const { cpuTime: cpuTimeMs, fuel, running } = progress
   const saved = task.agreedCheckpoint

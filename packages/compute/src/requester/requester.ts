@@ -21,13 +21,13 @@ import { type Announcement, announce } from './announcer.ts'
 import { type Campaign, createCampaign, decodeInputList } from './campaign.ts'
 import { CampaignBlocks } from './campaign-blocks.ts'
 import { toCampaignEvent } from './campaign-events.ts'
-import { registerCampaignStatus } from './campaign-status.ts'
+import { registerCampaignStatusHandler } from './campaign-status.ts'
 import { CampaignRegistry } from './campaigns.ts'
 import { ResultChecker } from './checking.ts'
 import { LegacyCheckpoints } from './checkpoints.ts'
 import type { RequesterComponents } from './components.ts'
 import { DisputeResolver } from './dispute-resolver.ts'
-import { draftCampaign } from './draft.ts'
+import { prepareCampaign } from './draft.ts'
 import { EffectSender } from './effect-sender.ts'
 import { runCooperatively, runToEnd } from './generators.ts'
 import { registerRequesterHandlers } from './handlers.ts'
@@ -135,7 +135,7 @@ class JournalingRequester implements Requester {
         version: this.#init.version,
         isRegistered,
       }),
-      registerCampaignStatus({ mesh, clock, find, isRegistered }),
+      registerCampaignStatusHandler({ mesh, clock, find, isRegistered }),
       registerImageTracker({ ...this.#components, loop, find, isRegistered }),
       checkpoints.open(),
       agreedCheckpoints.open(),
@@ -172,7 +172,7 @@ class JournalingRequester implements Requester {
 
   async submit(request: CampaignRequest): Promise<CampaignId> {
     const { journal } = this.#started()
-    const draft = await draftCampaign(this.#components, request, this.#init.policy, this.#admissions)
+    const draft = await prepareCampaign(this.#components, request, this.#init.policy, this.#admissions)
     const { signed, submitted, config, inputs, blobs, unpin } = draft
     try {
       const written = { id: signed.id, manifest: signed.bytes, submitted }

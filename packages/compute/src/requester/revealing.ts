@@ -12,7 +12,7 @@ import type { Reveal } from '../coordinator/events.ts'
 import { isInContact } from '../coordinator/liveness.ts'
 import { BASELINE_MAX_OUTPUT_BYTES, MAX_REVEAL_OUTPUT_BYTES } from '../protocol/names.ts'
 import { refusalCode } from '../protocol/refusal.ts'
-import { MIN_BYTES_PER_MS } from '../protocol/task-limits.ts'
+import { SLOWEST_BYTES_PER_MS } from '../protocol/task-limits.ts'
 import { Semaphore } from '../semaphore.ts'
 import type { Campaign, JournalAttachments } from './campaign.ts'
 import { DownloadRace } from './download-race.ts'
@@ -172,7 +172,7 @@ export class RevealCollector {
           this.#hugeBudget.use(bytes, hold, signal).catch(reject)
         })
       const late = new AbortController()
-      const allowed = campaign.state.config.policy.revealTimeout + maxBytes / MIN_BYTES_PER_MS
+      const allowed = campaign.state.config.policy.revealTimeout + maxBytes / SLOWEST_BYTES_PER_MS
       const cancel = timers.after(allowed, () =>
         late.abort(new AskeeError('mesh/timeout', `the output did not arrive within ${allowed} ms`)),
       )

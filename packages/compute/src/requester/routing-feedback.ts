@@ -7,7 +7,7 @@ import type { CoordinatorEffect } from '../coordinator/events.ts'
 const ROUTING_FAILURES: ReadonlySet<Blame> = new Set(['failure', 'strike', 'away'])
 
 /** Reports lease assignments and outcomes to the campaign's router. */
-export function recordRouting(
+export function reportLeasesToRouter(
   routes: CampaignRouter,
   effects: readonly CoordinatorEffect[],
   now: Timestamp,

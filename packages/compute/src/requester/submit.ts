@@ -11,7 +11,7 @@ import {
 } from '@askee/core'
 import type { Identity } from '@askee/keys'
 import {
-  FACTORS_STATEMENT,
+  FACTORS_PROOF_FEATURE,
   MAX_PROOF_DOCUMENT_BYTES,
   PROVING_MEMORY_BYTES,
   type Prover,
@@ -32,14 +32,14 @@ import {
   type SignedManifest,
   signManifest,
 } from '../protocol/manifest.ts'
-import { guardedMemoryBytes } from '../protocol/memory-guard.ts'
+import { readMemoryGuardLimit } from '../protocol/memory-guard.ts'
 import {
   BASELINE_MAX_INPUT_BYTES,
   BASELINE_MAX_MODULE_BYTES,
   BASELINE_MAX_OUTPUT_BYTES,
   MAX_MODULE_BYTES,
 } from '../protocol/names.ts'
-import { MIN_BYTES_PER_MS } from '../protocol/task-limits.ts'
+import { SLOWEST_BYTES_PER_MS } from '../protocol/task-limits.ts'
 
 type Spec = Omit<CampaignSpec, 'inputs'>
 
@@ -66,7 +66,7 @@ export async function checkModule({
   const admission = admissions.get(key) ?? (await instrumentInThread(module, options)).admission
   admissions.set(key, admission)
   // Current nodes would run it with the guard's memory and released ones with the campaign's, and get different results.
-  const guarded = guardedMemoryBytes(module) ?? 0
+  const guarded = readMemoryGuardLimit(module) ?? 0
   if (guarded > resources.memoryBytes) {
     const text = `the module was prepared for ${guarded} bytes of memory, but the campaign allows ${resources.memoryBytes}: raise the memory limit or prepare the module again`
     throw new AskeeError('compute/spec', text)
@@ -102,7 +102,7 @@ export function buildSignedManifest(
   if (outputBytes > BASELINE_MAX_OUTPUT_BYTES) needs.push('large-outputs')
   if (spec.shared !== undefined) needs.push('shared-data')
   if (admission.deepStack) needs.push('deep-stack')
-  if (spec.prove === 'factors') needs.push(FACTORS_STATEMENT)
+  if (spec.prove === 'factors') needs.push(FACTORS_PROOF_FEATURE)
   const signed = signManifest(components.identity, {
     ...manifestVersion(spec.engines ?? 'any', needs),
     requester: components.identity.id as NodeId,
@@ -133,7 +133,7 @@ function baselineOf(
 ): NonNullable<Spec['baseline']> {
   const wallTime = Math.min(baseline.wallTime, resources.wallTime)
   const lower = Math.min(baseline.memoryBytes, resources.memoryBytes, OLDER_NODE_MEMORY)
-  const guarded = guardedMemoryBytes(module) ?? Number.POSITIVE_INFINITY
+  const guarded = readMemoryGuardLimit(module) ?? Number.POSITIVE_INFINITY
   const mayLower = guarded <= resources.memoryBytes && (admission.memory?.min ?? 0) * 65_536 <= lower
   return { memoryBytes: mayLower ? lower : resources.memoryBytes, wallTime }
 }
@@ -150,7 +150,7 @@ export function deriveManifestNonce(secret: string): Uint8Array {
  * Rejects options that conflict with a checker, under which each result comes from a single node.
  * @throws AskeeError `compute/spec`
  */
-export function assertCheckable(
+export function assertOptionsAllowChecker(
   { assurance, engines }: Pick<CampaignSpec, 'assurance' | 'engines'>,
   hasExecutor: boolean,
 ): void {
@@ -166,7 +166,7 @@ export function assertCheckable(
  * output limits to what a proof needs.
  * @throws AskeeError `compute/spec`, `proofs/unavailable` if this node cannot verify proofs
  */
-export function withProofChecker(spec: Spec, prover: Pick<Prover, 'hindrance'> | undefined): Spec {
+export function withZkProofVerifier(spec: Spec, prover: Pick<Prover, 'hindrance'> | undefined): Spec {
   if (spec.check !== undefined) {
     throw new AskeeError(
       'compute/spec',
@@ -179,14 +179,18 @@ export function withProofChecker(spec: Spec, prover: Pick<Prover, 'hindrance'> |
   const { resources } = spec
   const memoryBytes = Math.max(resources.memoryBytes, PROVING_MEMORY_BYTES)
   const outputBytes = Math.max(resources.outputBytes, MAX_PROOF_DOCUMENT_BYTES)
-  return { ...spec, check: utf8(FACTORS_STATEMENT), resources: { ...resources, memoryBytes, outputBytes } }
+  return {
+    ...spec,
+    check: utf8(FACTORS_PROOF_FEATURE),
+    resources: { ...resources, memoryBytes, outputBytes },
+  }
 }
 
 /**
  * Checks that every input is a number whose factors can be the subject of a zero-knowledge proof.
  * @throws AskeeError `proofs/number` naming the first invalid input
  */
-export async function assertProvableInputs(
+export async function assertFactorableInputs(
   inputs: readonly Digest[],
   read: (input: Digest) => Promise<Uint8Array | undefined> | Uint8Array | undefined,
 ): Promise<void> {
@@ -310,6 +314,6 @@ export function buildCoordinatorConfig(
     ...(check && { check }),
     ...(disputes && { disputes }),
     ...(claims && { claims }),
-    policy: { ...policy, leaseSlack: policy.leaseSlack + Math.ceil(largest / MIN_BYTES_PER_MS) },
+    policy: { ...policy, leaseSlack: policy.leaseSlack + Math.ceil(largest / SLOWEST_BYTES_PER_MS) },
   }
 }

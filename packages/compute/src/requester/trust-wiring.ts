@@ -1,9 +1,9 @@
 import type { Clock, Milliseconds, NodeId, Timestamp } from '@askee/core'
 import { readDocumentSigner } from '@askee/keys'
 import { createRouter, type Router } from '@askee/routing'
-import { anomalyScore, earnedReputation, type TrustRecords } from '@askee/trust'
+import { anomalyScore, type TrustRecords, zeroIfNewcomerReputation } from '@askee/trust'
 import type { CampaignEvent } from '../api.ts'
-import { incidentOf } from '../coordinator/blame.ts'
+import { observationForLostLease } from '../coordinator/blame.ts'
 import type { RequesterComponents } from './components.ts'
 
 /** Leases that a node loses within this window count as one failure, because they probably share a cause. */
@@ -20,7 +20,7 @@ export function trustComponents(trust: TrustRecords): TrustComponents {
     familiar: trust.familiar,
     stopped: trust.stopped,
     mayWork: (node) => trust.mayWork(node),
-    reputation: { of: (node) => earnedReputation(trust.reputation(node)) },
+    reputation: { of: (node) => zeroIfNewcomerReputation(trust.reputation(node)) },
   }
 }
 
@@ -61,7 +61,7 @@ export function trustObserver(
       judges.delete(node)
       trust.accuse(node, { offence, task, judges: [...judges], isProven: proof !== undefined, isRefereed })
     } else if (event.type === 'lease-lost') {
-      const incident = incidentOf(event.reason)
+      const incident = observationForLostLease(event.reason)
       if (incident !== undefined && isNew(event.node)) trust.observe(event.node, incident)
     }
   }

@@ -1,7 +1,7 @@
 import type { RevokedToken } from '@askee/consent'
 import type { Clock, Mesh, Milliseconds, NodeId, Timers } from '@askee/core'
-import { discountSuspension, findLostLeases } from '../coordinator/liveness.ts'
-import { isStuck } from '../coordinator/shortage.ts'
+import { extendTimeoutsAfterSleep, findLostLeases } from '../coordinator/liveness.ts'
+import { hasTaskWithoutVolunteers } from '../coordinator/shortage.ts'
 import type { Announcement } from './announcer.ts'
 import type { Campaign } from './campaign.ts'
 import type { CampaignRegistry } from './campaigns.ts'
@@ -74,14 +74,14 @@ export class WorkerMonitor {
       if (losses.length > 0) loop.post(campaign, { type: 'lost', now, losses })
       loop.post(campaign, { type: 'sweep', now })
       // Eligible nodes offer only in response to an announcement, so a stuck campaign must announce soon.
-      announcementOf(campaign)?.want(isStuck(campaign.state) ? 'more' : 'no-more')
+      announcementOf(campaign)?.want(hasTaskWithoutVolunteers(campaign.state) ? 'more' : 'no-more')
     }
   }
 
   /** Extends the workers' silence and reveal timeouts by the time for which this node was suspended. */
   #discountSuspension(campaign: Campaign, span: Milliseconds): void {
     const { clock, loop } = this.#components
-    discountSuspension(campaign.liveness, span, clock.monotonic())
+    extendTimeoutsAfterSleep(campaign.liveness, span, clock.monotonic())
     const asked = [...campaign.state.leases.values()].filter(({ stage }) => stage === 'asked')
     for (const node of new Set(asked.map((lease) => lease.node)))
       loop.post(campaign, { type: 'progressed', now: clock.now(), node })

@@ -1,5 +1,5 @@
 import type { LeaseId } from '@askee/core'
-import type { AdmittedWork } from '../api.ts'
+import type { AllowedWorkLevel } from '../api.ts'
 import { isUncommitted } from './capacity.ts'
 import type { WorkerLease } from './state.ts'
 
@@ -10,7 +10,7 @@ import type { WorkerLease } from './state.ts'
 export const WORKER_PAUSED_CODE = 'consent/suspended'
 
 /** For each level of allowed work, the stages in which a lease may continue. */
-const KEPT_STAGES: Readonly<Record<AdmittedWork, readonly WorkerLease['stage'][]>> = {
+const KEPT_STAGES: Readonly<Record<AllowedWorkLevel, readonly WorkerLease['stage'][]>> = {
   all: ['queued', 'fetching', 'running'],
   begun: ['fetching', 'running'],
   frozen: ['running'],
@@ -18,7 +18,7 @@ const KEPT_STAGES: Readonly<Record<AdmittedWork, readonly WorkerLease['stage'][]
 }
 
 /** Returns the leases that must end because their stage is not permitted at this level of allowed work. */
-export function leasesToEnd(work: AdmittedWork, leases: Iterable<WorkerLease>): LeaseId[] {
+export function leasesToEnd(work: AllowedWorkLevel, leases: Iterable<WorkerLease>): LeaseId[] {
   const ended = [...leases].filter(
     (lease) => isUncommitted(lease) && !KEPT_STAGES[work].includes(lease.stage),
   )

@@ -18,11 +18,11 @@ import {
   decodeIndex,
   joinCheckpoint,
   MAX_CHUNK_BYTES,
-  MAX_INDEX_BYTES,
+  MAX_CHUNK_INDEX_BYTES,
   totalBytes,
 } from '../protocol/checkpoint-index.ts'
 import type { Feature } from '../protocol/features.ts'
-import { allowsUnagreedCheckpoints, requiresZkProof } from '../protocol/manifest.ts'
+import { allowsSingleNodeCheckpoints, requiresZkProof } from '../protocol/manifest.ts'
 import {
   type ChunkedCheckpoint,
   type LegacyCheckpointRef,
@@ -32,7 +32,7 @@ import {
 import { MAX_CHECKPOINT_BYTES, PROTOCOL_LIMITS, PROTOCOLS } from '../protocol/names.ts'
 import type { StoredCheckpoint } from './checkpoint-store.ts'
 import type { ConsentBandwidth } from './consent-bandwidth.ts'
-import type { GatedWork, Permit } from './gated-work.ts'
+import type { ConsentCheckedOperations, Permit } from './gated-work.ts'
 import type { LeaseDataStore } from './lease-data-store.ts'
 import type { TaskSnapshot } from './saved-tasks.ts'
 
@@ -40,7 +40,7 @@ export interface CheckpointExchangeComponents {
   readonly mesh: Mesh
   readonly clock: Clock
   readonly logger: Logger
-  readonly gated: GatedWork
+  readonly gated: ConsentCheckedOperations
   readonly bandwidth: ConsentBandwidth
   readonly leaseData: LeaseDataStore
   readonly supports: (requester: NodeId, feature: Feature) => boolean
@@ -82,7 +82,7 @@ export class CheckpointExchange {
   formOf(permit: Permit, bytes: number): 'chunks' | 'whole' {
     const { manifest } = permit
     const isWanted =
-      allowsUnagreedCheckpoints(manifest) && this.#components.supports(manifest.requester, 'checkpoints')
+      allowsSingleNodeCheckpoints(manifest) && this.#components.supports(manifest.requester, 'checkpoints')
     return isWanted && !this.acceptsProgress(permit) && bytes <= MAX_CHECKPOINT_BYTES ? 'whole' : 'chunks'
   }
 
@@ -105,7 +105,7 @@ export class CheckpointExchange {
         const checkpoint = await fetch(saved.checkpoint, MAX_CHECKPOINT_BYTES)
         return { checkpoint, fuel: 0n as Fuel, spent: 0, inherited: null }
       }
-      const chunks = decodeIndex(await fetch(saved.index, MAX_INDEX_BYTES))
+      const chunks = decodeIndex(await fetch(saved.index, MAX_CHUNK_INDEX_BYTES))
       if (totalBytes(chunks) > maxBytes) {
         throw new AskeeError(
           VOLUNTEER_MEMORY_LIMIT_CODE,

@@ -1,7 +1,7 @@
 import { type Clock, CooperativeYield, type Digest, digestOf, type Timers } from '@askee/core'
 import type { Checkpoint } from '@askee/sandbox'
 import { type Chunk, encodeIndex, splitCheckpoint } from '../protocol/checkpoint-index.ts'
-import type { GatedWork, Permit } from './gated-work.ts'
+import type { ConsentCheckedOperations, Permit } from './gated-work.ts'
 
 /** A reference-counted checkpoint in the block store. Its blocks are pinned until the last reference is released. */
 export interface StoredCheckpoint {
@@ -16,7 +16,7 @@ export interface StoredCheckpoint {
 /** Stores checkpoints as blocks under their consent. Chunks shared with a pinned checkpoint are written once. */
 export class CheckpointStore {
   readonly #components: {
-    readonly gated: GatedWork
+    readonly gated: ConsentCheckedOperations
     readonly clock: Clock
     readonly timers: Timers
   }
@@ -24,7 +24,7 @@ export class CheckpointStore {
   readonly #pinned = new Map<string, { holders: number; readonly unpin: () => void }>()
 
   constructor(components: {
-    readonly gated: GatedWork
+    readonly gated: ConsentCheckedOperations
     readonly clock: Clock
     readonly timers: Timers
   }) {

@@ -21,7 +21,7 @@ export interface ConsentLimiters {
 }
 
 /** Decides whether the owner's consents allow making an offer or accepting a lease (CON-1). */
-export class ConsentAdmission {
+export class ConsentCoverageChecker {
   readonly #consents: ConsentGate
   readonly #reputation: (requester: NodeId) => number
   readonly #limits: ConsentLimiters

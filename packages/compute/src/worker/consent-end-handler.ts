@@ -1,8 +1,8 @@
 import type { ConsentGate, EndedConsents } from '@askee/consent'
 import type { Clock, LeaseId } from '@askee/core'
-import type { ConsentAdmission } from './consent-admission.ts'
+import type { ConsentCoverageChecker } from './consent-admission.ts'
 import type { ConsentStorage } from './consent-storage.ts'
-import type { GatedWork } from './gated-work.ts'
+import type { ConsentCheckedOperations } from './gated-work.ts'
 import type { LeaseDataStore } from './lease-data-store.ts'
 import type { LeaseManager } from './lease-manager.ts'
 import type { ModuleCache } from './module-cache.ts'
@@ -11,11 +11,11 @@ import type { WorkerLease } from './state.ts'
 export interface ConsentEndHandlerComponents {
   readonly clock: Clock
   readonly gate: Pick<ConsentGate, 'hasEnded'>
-  readonly consents: ConsentAdmission
+  readonly consents: ConsentCoverageChecker
   readonly leases: LeaseManager
   readonly leaseData: LeaseDataStore
   readonly modules: ModuleCache
-  readonly gated: GatedWork
+  readonly gated: ConsentCheckedOperations
   readonly storage: ConsentStorage
 }
 

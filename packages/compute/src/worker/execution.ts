@@ -7,7 +7,7 @@ import { INLINE_OUTPUT_BYTES, MAX_INPUT_BYTES } from '../protocol/names.ts'
 import { claimDigest, commitmentOf } from '../protocol/result.ts'
 import { programDigest } from '../protocol/shared-image.ts'
 import type { Semaphore } from '../semaphore.ts'
-import type { GatedWork, Permit } from './gated-work.ts'
+import type { ConsentCheckedOperations, Permit } from './gated-work.ts'
 import type { CommittedResult, LeaseData } from './lease-data.ts'
 import type { ModuleCache } from './module-cache.ts'
 import type { NonceSource } from './nonces.ts'
@@ -173,7 +173,7 @@ async function proven(
 }
 
 async function inputOf(
-  gated: GatedWork,
+  gated: ConsentCheckedOperations,
   permit: Permit,
   { input, bytes, abort }: LeaseData,
 ): Promise<Uint8Array> {

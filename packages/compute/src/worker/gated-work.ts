@@ -77,7 +77,7 @@ export function toWorkRequest(manifest: Manifest, reputation: (requester: NodeId
  * The worker's only way to run, fetch, store or publish anything. Each method checks the consent first, and again after
  * any wait (CON-1). test/meta/consent-gate.test.ts checks that no other worker code bypasses it.
  */
-export class GatedWork {
+export class ConsentCheckedOperations {
   readonly #components: GatedWorkComponents
   /**
    * Downloads in progress, by requester and digest. A requester may not use a stored copy of such a block until its download

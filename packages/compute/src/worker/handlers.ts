@@ -14,10 +14,10 @@ import { type SignedManifest, verifyManifest } from '../protocol/manifest.ts'
 import {
   type AssignAnswer,
   type AssignMessage,
+  agreedCheckpointAssignSchema,
   assignSchema,
   assignWithLegacyCheckpointSchema,
   type RevealAnswer,
-  resumeAssignSchema,
   revealSchema,
   settleSchema,
   type TraceAnswer,
@@ -78,7 +78,7 @@ export function registerWorkerHandlers(mesh: Mesh, handlers: WorkerHandlers): ()
   const closers = [
     registerAssign('assign', assignSchema),
     registerAssign('savedAssign', assignWithLegacyCheckpointSchema),
-    registerAssign('resumeAssign', resumeAssignSchema),
+    registerAssign('resumeAssign', agreedCheckpointAssignSchema),
     mesh.handle(PROTOCOLS.reveal, PROTOCOL_LIMITS.reveal, async ({ from, body, signal }) => {
       let revealed: readonly LeaseId[] = []
       const bytes = await paced(handlers, { from, body, signal }, async (cite) => {

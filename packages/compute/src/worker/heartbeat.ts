@@ -1,6 +1,6 @@
 import { decode, encode, type LeaseId, type Mesh, type NodeId, type RequestOptions } from '@askee/core'
 import { dropLeasesSchema, type Heartbeat } from '../protocol/messages.ts'
-import { MAX_BATCH, MAX_MESSAGE_BYTES, PROTOCOLS } from '../protocol/names.ts'
+import { MAX_BATCH_ENTRIES, MAX_MESSAGE_BYTES, PROTOCOLS } from '../protocol/names.ts'
 import { refusalCode } from '../protocol/refusal.ts'
 import type { WorkerLease } from './state.ts'
 
@@ -17,13 +17,13 @@ export function buildHeartbeat(leases: readonly Pick<WorkerLease, 'id' | 'campai
   const ordered = [...leases.filter((lease) => !settled(lease)), ...leases.filter(settled)]
   const campaigns = [...Map.groupBy(ordered, ({ campaign }) => campaign)]
     .slice(0, MAX_CAMPAIGNS)
-    .map(([campaign, own]) => ({ campaign, leases: own.slice(0, MAX_BATCH).map(({ id }) => id) }))
+    .map(([campaign, own]) => ({ campaign, leases: own.slice(0, MAX_BATCH_ENTRIES).map(({ id }) => id) }))
   return { v: 1, campaigns }
 }
 
 /** Approximate upper bound on the size of a heartbeat and its response. A lease takes 34 bytes, a campaign 80. */
 export function heartbeatBytes(leases: number): number {
-  return 512 + 40 * Math.min(leases, MAX_CAMPAIGNS * MAX_BATCH)
+  return 512 + 40 * Math.min(leases, MAX_CAMPAIGNS * MAX_BATCH_ENTRIES)
 }
 
 /**

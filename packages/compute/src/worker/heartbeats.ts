@@ -16,7 +16,7 @@ export interface HeartbeatsComponents {
 }
 
 /** Sends one heartbeat per consent, listing the leases that are still held at the time of sending. */
-export class Heartbeats {
+export class HeartbeatSender {
   readonly #components: HeartbeatsComponents
   readonly #timeout: Milliseconds
   /** Consents whose previous heartbeat is still waiting for bandwidth. */

@@ -21,13 +21,13 @@ import {
 import { isPastDeadline } from '../protocol/manifest.ts'
 import { PROTOCOL_LIMITS, PROTOCOLS } from '../protocol/names.ts'
 import type { ConsentBandwidth } from './consent-bandwidth.ts'
-import type { GatedWork, Permit } from './gated-work.ts'
+import type { ConsentCheckedOperations, Permit } from './gated-work.ts'
 
 export interface ImageSwarmComponents {
   readonly mesh: Mesh
   readonly clock: Clock
   readonly blocks: BlockStore
-  readonly gated: GatedWork
+  readonly gated: ConsentCheckedOperations
   readonly bandwidth: ConsentBandwidth
   /** Whether the governor currently allows no new work. */
   readonly isPaused: () => boolean

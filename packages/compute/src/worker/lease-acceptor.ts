@@ -1,10 +1,10 @@
 import type { Clock, NodeId } from '@askee/core'
-import type { AdmittedWork } from '../api.ts'
+import type { AllowedWorkLevel } from '../api.ts'
 import { isFromFuture, type SignedManifest, verifyManifest } from '../protocol/manifest.ts'
 import type { AssignAnswer, AssignMessage } from '../protocol/messages.ts'
 import { reservedOutputBytes } from '../protocol/task-limits.ts'
 import { WORKER_PAUSED_CODE } from './admitted.ts'
-import type { ConsentAdmission } from './consent-admission.ts'
+import type { ConsentCoverageChecker } from './consent-admission.ts'
 import type { ConsentStorage } from './consent-storage.ts'
 import type { LeaseDataStore } from './lease-data-store.ts'
 import type { LeaseManager } from './lease-manager.ts'
@@ -14,10 +14,10 @@ export interface LeaseAcceptorComponents {
   readonly clock: Clock
   readonly leases: LeaseManager
   readonly leaseData: LeaseDataStore
-  readonly consents: ConsentAdmission
+  readonly consents: ConsentCoverageChecker
   readonly storage: ConsentStorage
   readonly saved: SavedTasks
-  readonly admitted: () => AdmittedWork
+  readonly admitted: () => AllowedWorkLevel
 }
 
 /** Accepts leases from requesters, and restores leases after a restart, within the limits of consent and capacity. */

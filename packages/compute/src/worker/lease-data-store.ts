@@ -1,5 +1,5 @@
 import { AskeeError, type Digest, type LeaseId, type NodeId } from '@askee/core'
-import { allowsUnagreedCheckpoints, baseManifestOf, requiresZkProof } from '../protocol/manifest.ts'
+import { allowsSingleNodeCheckpoints, baseManifestOf, requiresZkProof } from '../protocol/manifest.ts'
 import type { CommittedResult, LeaseData } from './lease-data.ts'
 import { ServedOutputs } from './served-outputs.ts'
 
@@ -24,7 +24,7 @@ export class LeaseDataStore {
     const saved = (
       isAgreed
         ? !requiresZkProof(manifest)
-        : allowsUnagreedCheckpoints(baseManifestOf(about.signed).manifest)
+        : allowsSingleNodeCheckpoints(baseManifestOf(about.signed).manifest)
     )
       ? about.saved
       : null

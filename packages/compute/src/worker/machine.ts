@@ -1,7 +1,7 @@
 import type { Fuel, LeaseId } from '@askee/core'
 import {
   addUsage,
-  capacityRefusal,
+  errorCodeIfFull,
   isUncommitted,
   LEASE_OVERHEAD_BYTES,
   releaseUncommittedCapacity,
@@ -152,7 +152,7 @@ function refusalOf(
     return same ? null : 'compute/lease'
   }
   if (event.disk.each > room) return 'consent/storage'
-  return capacityRefusal(state, event.requester, event.campaign, offered.task, sizeOf(event, offered))
+  return errorCodeIfFull(state, event.requester, event.campaign, offered.task, sizeOf(event, offered))
 }
 
 function move(state: WorkerState, id: LeaseId, stage: WorkerLease['stage'], now: number): void {

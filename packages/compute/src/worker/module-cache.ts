@@ -1,9 +1,9 @@
 import { digestOf, type Logger } from '@askee/core'
 import { instrumentInThread, surveyModule } from '@askee/wasm'
-import { guardedMemoryBytes } from '../protocol/memory-guard.ts'
+import { readMemoryGuardLimit } from '../protocol/memory-guard.ts'
 import { MAX_MODULE_BYTES } from '../protocol/names.ts'
 import { Semaphore } from '../semaphore.ts'
-import type { GatedWork, Permit } from './gated-work.ts'
+import type { ConsentCheckedOperations, Permit } from './gated-work.ts'
 import { LruCache } from './lru-cache.ts'
 import { type InstrumentedModule, StoredModules, type StoredModulesComponents } from './stored-modules.ts'
 
@@ -17,7 +17,7 @@ const CONCURRENT_PASSES = 1
  * or slow download does not affect another consent.
  */
 export class ModuleCache {
-  readonly #gated: GatedWork
+  readonly #gated: ConsentCheckedOperations
   readonly #logger: Logger
   readonly #stored: StoredModules
   readonly #cache: LruCache<string, InstrumentedModule>
@@ -66,7 +66,7 @@ export class ModuleCache {
     const { module, resources } = permit.manifest
     const fetched = await this.#gated.fetch(permit, module, { maxBytes: MAX_MODULE_BYTES, signal })
     // A guarded module's manifest may state less, for older nodes. The consent bounds the process either way.
-    const memoryBytes = Math.max(resources.memoryBytes, guardedMemoryBytes(fetched) ?? 0)
+    const memoryBytes = Math.max(resources.memoryBytes, readMemoryGuardLimit(fetched) ?? 0)
     const options = { abi: 'askee', maxMemoryBytes: memoryBytes, checkpoints: true } as const
     // Only instrumentation is serialized, because a requester can make a download arbitrarily slow.
     const pass = () => instrumentInThread(fetched, options, signal)

@@ -10,7 +10,7 @@ import {
   type Timers,
   type Timestamp,
 } from '@askee/core'
-import { FACTORS_STATEMENT, type Prover } from '@askee/proofs'
+import { FACTORS_PROOF_FEATURE, type Prover } from '@askee/proofs'
 import type { Executor } from '@askee/sandbox'
 import { FEATURES, type Feature } from '../protocol/features.ts'
 import {
@@ -22,7 +22,7 @@ import {
   verifyManifest,
 } from '../protocol/manifest.ts'
 import { requiredLimits } from '../protocol/task-limits.ts'
-import type { ConsentAdmission } from './consent-admission.ts'
+import type { ConsentCoverageChecker } from './consent-admission.ts'
 import type { ConsentBandwidth } from './consent-bandwidth.ts'
 import type { WorkerEffect, WorkerEvent } from './events.ts'
 import type { WorkerInit } from './init.ts'
@@ -36,7 +36,7 @@ export interface OfferServiceComponents {
   readonly logger: Logger
   readonly executor: Executor
   readonly prover?: Pick<Prover, 'hindrance'>
-  readonly consents: ConsentAdmission
+  readonly consents: ConsentCoverageChecker
   readonly bandwidth: ConsentBandwidth
   /** Applies an event to the worker's state machine. */
   readonly step: (event: WorkerEvent) => readonly WorkerEffect[]
@@ -92,7 +92,9 @@ export class OfferService {
     this.#init = init
     const { mesh, prover } = components
     this.#sender = new OfferSender(mesh, () =>
-      prover?.hindrance() === null ? FEATURES : FEATURES.filter((feature) => feature !== FACTORS_STATEMENT),
+      prover?.hindrance() === null
+        ? FEATURES
+        : FEATURES.filter((feature) => feature !== FACTORS_PROOF_FEATURE),
     )
   }
 

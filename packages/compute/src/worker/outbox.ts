@@ -13,9 +13,9 @@ import {
   type Timestamp,
 } from '@askee/core'
 import type { Identity } from '@askee/keys'
-import { type Commitment, MAX_PROVABLE_COMMITMENTS, signCommitment } from '../protocol/documents.ts'
+import { type Commitment, MAX_COMMITMENTS_PER_DOCUMENT, signCommitment } from '../protocol/documents.ts'
 import { type commitSchema, dropLeasesSchema } from '../protocol/messages.ts'
-import { MAX_BATCH, MAX_MESSAGE_BYTES, PROTOCOLS } from '../protocol/names.ts'
+import { MAX_BATCH_ENTRIES, MAX_MESSAGE_BYTES, PROTOCOLS } from '../protocol/names.ts'
 
 export interface OutboxComponents {
   readonly mesh: Mesh
@@ -136,7 +136,7 @@ export class Outbox {
         const { commitPeriod } = this.#init
         const period = this.#hasMore() ? Math.max(BUSY_PERIOD, commitPeriod) : commitPeriod
         await this.#components.timers.sleep(period, this.#signal)
-        const maxCount = this.#acceptsProvable() ? MAX_PROVABLE_COMMITMENTS : MAX_BATCH
+        const maxCount = this.#acceptsProvable() ? MAX_COMMITMENTS_PER_DOCUMENT : MAX_BATCH_ENTRIES
         const count = Math.min(this.#queue.length, maxCount)
         await this.#pace(BATCH_BYTES + count * NOTICE_BYTES)
         const batch = this.#current(this.#queue.splice(0, count))
@@ -175,7 +175,7 @@ export class Outbox {
       ? null
       : (notices[0]?.deadline ?? null)
     // A batch built before the requester's features were known may be too large for version 2.
-    if (deadline === null || !this.#acceptsProvable() || notices.length > MAX_PROVABLE_COMMITMENTS) {
+    if (deadline === null || !this.#acceptsProvable() || notices.length > MAX_COMMITMENTS_PER_DOCUMENT) {
       return { v: 1, campaign, commitments: notices.map(({ lease, hash }) => ({ lease, hash })) }
     }
     const commitments = notices.map(({ lease, input, hash }) => ({ lease, input, hash }))

@@ -1,6 +1,6 @@
 import type { CampaignId, LeaseId, NodeId } from '@askee/core'
 import type { Feature } from '../protocol/features.ts'
-import { allowsUnagreedCheckpoints, baseManifestOf } from '../protocol/manifest.ts'
+import { allowsSingleNodeCheckpoints, baseManifestOf } from '../protocol/manifest.ts'
 import type { ConsentBandwidth } from './consent-bandwidth.ts'
 import type { WorkerEffect } from './events.ts'
 import type { LeaseData } from './lease-data.ts'
@@ -67,7 +67,7 @@ export class Outboxes {
     if (held === undefined || held.result === null) return
     const { input, result, signed } = held
     const { manifest } = baseManifestOf(signed)
-    const deadline = result.isResumed || allowsUnagreedCheckpoints(manifest) ? null : manifest.deadline
+    const deadline = result.isResumed || allowsSingleNodeCheckpoints(manifest) ? null : manifest.deadline
     const hash = result.commitment
     this.of(campaign, requester, consent).push({ type: 'commitment', lease, input, hash, deadline, until })
   }

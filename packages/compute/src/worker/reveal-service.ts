@@ -3,7 +3,7 @@ import type { Identity } from '@askee/keys'
 import type { RevealAnswer } from '../protocol/messages.ts'
 import type { ConsentEndHandler } from './consent-end-handler.ts'
 import type { EndedLeases } from './ended-leases.ts'
-import type { GatedWork } from './gated-work.ts'
+import type { ConsentCheckedOperations } from './gated-work.ts'
 import type { LeaseDataStore } from './lease-data-store.ts'
 import type { LeaseManager } from './lease-manager.ts'
 import { buildRevealResponse } from './reveal.ts'
@@ -11,7 +11,7 @@ import { buildRevealResponse } from './reveal.ts'
 export interface RevealServiceComponents {
   readonly clock: Clock
   readonly identity: Identity
-  readonly gated: GatedWork
+  readonly gated: ConsentCheckedOperations
   readonly leases: LeaseManager
   readonly leaseData: LeaseDataStore
   readonly endedLeases: EndedLeases

@@ -4,7 +4,7 @@ import { MAX_RECEIPTS, type Receipt, signReceipts } from '../protocol/documents.
 import type { RevealAnswer } from '../protocol/messages.ts'
 import { BATCH_PAYLOAD_BYTES, INLINE_OUTPUT_BYTES, MAX_REVEAL_OUTPUT_BYTES } from '../protocol/names.ts'
 import { programDigest } from '../protocol/shared-image.ts'
-import type { GatedWork } from './gated-work.ts'
+import type { ConsentCheckedOperations } from './gated-work.ts'
 import type { CommittedResult, LeaseData } from './lease-data.ts'
 import type { WorkerLease } from './state.ts'
 
@@ -19,7 +19,7 @@ export interface RevealableResult {
  * requester asks again for the rest. Large outputs are published as blocks.
  */
 export async function buildRevealResponse(
-  { gated, identity }: { readonly gated: GatedWork; readonly identity: Identity },
+  { gated, identity }: { readonly gated: ConsentCheckedOperations; readonly identity: Identity },
   campaign: CampaignId,
   held: readonly RevealableResult[],
   unknown: readonly LeaseId[],

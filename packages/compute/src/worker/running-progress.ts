@@ -1,5 +1,5 @@
 import { decode, encode, type Mesh, type Milliseconds, type NodeId } from '@askee/core'
-import type { RunningProgress } from '../api.ts'
+import type { RunningTaskProgress } from '../api.ts'
 import { type CampaignStatus, campaignStatusSchema } from '../protocol/campaign-status.ts'
 import type { Feature } from '../protocol/features.ts'
 import { PROTOCOL_LIMITS, PROTOCOLS } from '../protocol/names.ts'
@@ -22,11 +22,11 @@ export interface RunningProgressComponents {
 export async function estimateRunningProgress(
   components: RunningProgressComponents,
   leases: readonly WorkerLease[],
-): Promise<RunningProgress[]> {
+): Promise<RunningTaskProgress[]> {
   const running = leases.filter(({ stage }) => stage === 'running' || stage === 'fetching')
   const byCampaign = [...Map.groupBy(running, ({ campaign }) => campaign).values()].map(async (own) => {
     const status = await askStatus(components, own[0] as WorkerLease)
-    return own.map(({ id, campaign }): RunningProgress => {
+    return own.map(({ id, campaign }): RunningTaskProgress => {
       const { fuel = 0n, cpuTime = 0, limit } = components.leaseData.get(id)?.position ?? {}
       // A module without checkpoints reports no fuel while it runs.
       const isKnown = status !== null && status.medianFuel > 0 && fuel > 0n

@@ -12,18 +12,23 @@ import {
 } from '@askee/core'
 import type { Checkpoint } from '@askee/sandbox'
 import { z } from 'zod'
-import { decodeIndex, encodeIndex, joinCheckpoint, MAX_INDEX_BYTES } from '../protocol/checkpoint-index.ts'
+import {
+  decodeIndex,
+  encodeIndex,
+  joinCheckpoint,
+  MAX_CHUNK_INDEX_BYTES,
+} from '../protocol/checkpoint-index.ts'
 import { blobField, consentField, digestField, fuelField, leaseField } from '../protocol/fields.ts'
 import { MAX_MANIFEST_BYTES, verifyManifest } from '../protocol/manifest.ts'
 import { INLINE_INPUT_BYTES } from '../protocol/names.ts'
 import type { CheckpointStore, StoredCheckpoint } from './checkpoint-store.ts'
-import type { GatedWork, Permit } from './gated-work.ts'
+import type { ConsentCheckedOperations, Permit } from './gated-work.ts'
 import type { LeaseData } from './lease-data.ts'
 import type { Ledger } from './ledger.ts'
 import type { WorkerLease } from './state.ts'
 
 const ENVELOPE = 256
-const MAX_SAVED_BYTES = MAX_MANIFEST_BYTES + INLINE_INPUT_BYTES + MAX_INDEX_BYTES + 4096
+const MAX_SAVED_BYTES = MAX_MANIFEST_BYTES + INLINE_INPUT_BYTES + MAX_CHUNK_INDEX_BYTES + 4096
 /** How long a checkpoint is kept after its lease ends, in case the task is assigned again. */
 const RETENTION: Milliseconds = 7 * 24 * 3_600_000
 /** A lease that is resumed after a restart has at least this long to start running. */
@@ -40,7 +45,7 @@ const savedSchema = z.strictObject({
   left: z.number().int().positive(),
   /** Digest of the checkpoint's chunk index, or of the whole checkpoint in older records without `index`. */
   checkpoint: digestField,
-  index: blobField(MAX_INDEX_BYTES).optional(),
+  index: blobField(MAX_CHUNK_INDEX_BYTES).optional(),
   spent: z.number().nonnegative(),
   fuel: fuelField.default(0n as Fuel),
   inherited: z.number().nonnegative().nullable().default(null),
@@ -61,7 +66,7 @@ export interface TaskSnapshot {
 }
 
 export interface SavedTasksComponents {
-  readonly gated: GatedWork
+  readonly gated: ConsentCheckedOperations
   readonly store: CheckpointStore
   readonly clock: Clock
   readonly logger: Logger

@@ -9,12 +9,12 @@ import {
   imageReader,
   sharedImageOf,
 } from '../protocol/shared-image.ts'
-import type { GatedWork, Permit } from './gated-work.ts'
+import type { ConsentCheckedOperations, Permit } from './gated-work.ts'
 import { ImageDownload, type ImageDownloadComponents } from './image-download.ts'
 import type { ImageSwarm } from './image-swarm.ts'
 
 export interface SharedImagesComponents extends ImageDownloadComponents {
-  readonly gated: GatedWork
+  readonly gated: ConsentCheckedOperations
   readonly swarm: ImageSwarm
   /** Whether the governor currently allows no new work. */
   readonly isPaused: () => boolean

@@ -7,10 +7,10 @@ import {
   encodeIndex,
   joinCheckpoint,
   MAX_CHUNK_BYTES,
-  MAX_INDEX_BYTES,
+  MAX_CHUNK_INDEX_BYTES,
 } from '../protocol/checkpoint-index.ts'
 import { blobField, digestField } from '../protocol/fields.ts'
-import type { GatedWork, Permit } from './gated-work.ts'
+import type { ConsentCheckedOperations, Permit } from './gated-work.ts'
 import type { Ledger } from './ledger.ts'
 
 /** A module that passed admission, and its digest. */
@@ -24,13 +24,13 @@ export interface InstrumentedModule {
 }
 
 export interface StoredModulesComponents {
-  readonly gated: GatedWork
+  readonly gated: ConsentCheckedOperations
   readonly logger: Logger
   readonly ledger: () => Ledger | null
 }
 
 const recordSchema = z.strictObject({
-  index: blobField(MAX_INDEX_BYTES),
+  index: blobField(MAX_CHUNK_INDEX_BYTES),
   digest: digestField,
   memoryBytes: z.number().int().nonnegative(),
   entry: z.enum(['run', 'step']),
@@ -66,7 +66,7 @@ export class StoredModules {
     try {
       const record = ledger()?.savedModule(rowOf(key))
       if (record === undefined) return undefined
-      const { index, ...rest } = decode(record, recordSchema, 2 * MAX_INDEX_BYTES)
+      const { index, ...rest } = decode(record, recordSchema, 2 * MAX_CHUNK_INDEX_BYTES)
       const bytes = await joinCheckpoint(decodeIndex(index), ({ digest }) => gated.kept(permit, digest))
       return this.#remember(key, { ...rest, bytes })
     } catch {

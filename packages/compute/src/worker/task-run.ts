@@ -13,14 +13,14 @@ import type { CheckpointExchange } from './checkpoint-exchange.ts'
 import { type CheckpointPolicy, MIN_CPU_TIME_TO_CHECKPOINT, nextCheckpoint } from './checkpoint-policy.ts'
 import type { CpuThrottle } from './cpu-throttle.ts'
 import type { CpuTimeTracker } from './cpu-time-tracker.ts'
-import type { GatedWork, Permit } from './gated-work.ts'
+import type { ConsentCheckedOperations, Permit } from './gated-work.ts'
 import type { LeaseData } from './lease-data.ts'
 import type { SavedTasks, TaskSnapshot } from './saved-tasks.ts'
 import type { WorkerLease } from './state.ts'
 import type { InstrumentedModule } from './stored-modules.ts'
 
 export interface TaskRunComponents extends CheckpointPolicy {
-  readonly gated: GatedWork
+  readonly gated: ConsentCheckedOperations
   readonly throttle: CpuThrottle
   readonly saved: SavedTasks
   readonly exchange: CheckpointExchange
@@ -66,7 +66,7 @@ interface Segment {
   readonly before: Milliseconds
   readonly period: Milliseconds
   /** The volunteer's resource limits when the task's current process started. */
-  readonly limits: ReturnType<GatedWork['limitsOf']>
+  readonly limits: ReturnType<ConsentCheckedOperations['limitsOf']>
 }
 
 /** Runs one lease's task to its end: resumes it from a checkpoint, saves it regularly, and reports its progress. */
@@ -252,7 +252,7 @@ export class TaskRun {
  * @param cpuTime the CPU time that the task has left
  */
 export function startTask(
-  gated: GatedWork,
+  gated: ConsentCheckedOperations,
   { permit, digest, bytes, input, shared, memoryBytes }: RunnableTask,
   cpuTime: Milliseconds,
   options: Pick<ExecutionRequest, 'resumeFrom' | 'stopAt' | 'onProgress'>,

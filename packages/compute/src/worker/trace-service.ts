@@ -1,10 +1,10 @@
 import { AskeeError, type Fuel, type LeaseId } from '@askee/core'
 import type { Identity } from '@askee/keys'
-import type { AdmittedWork } from '../api.ts'
+import type { AllowedWorkLevel } from '../api.ts'
 import { type ReplayableTask, type ReplayedState, replay } from '../disputes/replay.ts'
 import { requiresZkProof } from '../protocol/manifest.ts'
 import type { TraceAnswer, TraceQuestion } from '../protocol/messages.ts'
-import { MAX_STATE_BYTES } from '../protocol/names.ts'
+import { MAX_DISPUTED_STATE_BYTES } from '../protocol/names.ts'
 import { signTrace, type TracePoint } from '../protocol/trace.ts'
 import type { ActiveRuns } from './active-runs.ts'
 import { WORKER_PAUSED_CODE } from './admitted.ts'
@@ -16,7 +16,7 @@ import type { WorkerLease } from './state.ts'
 /** Milliseconds after which a trace request gets the response "not ready", so that the requester asks again. */
 const RESPONSE_TIMEOUT = 2000
 /** Maximum total size of the states cached between two requests. */
-const MAX_CACHED_BYTES = 2 * MAX_STATE_BYTES
+const MAX_CACHED_BYTES = 2 * MAX_DISPUTED_STATE_BYTES
 
 const NOT_READY: TraceAnswer = { document: null, state: null }
 
@@ -40,7 +40,7 @@ export class TraceService {
   readonly #components: TraceServiceComponents
   #current: Replay | null = null
   #reached: ReplayedState[] = []
-  #admitted: AdmittedWork = 'all'
+  #admitted: AllowedWorkLevel = 'all'
 
   constructor(components: TraceServiceComponents) {
     this.#components = components
@@ -81,7 +81,7 @@ export class TraceService {
   }
 
   /** Sets which work is allowed. The level `nothing` aborts the current replay. */
-  admit(work: AdmittedWork): void {
+  admit(work: AllowedWorkLevel): void {
     this.#admitted = work
     if (work === 'nothing')
       this.#current?.abort.abort(new AskeeError(WORKER_PAUSED_CODE, 'the owner wants no work now'))
@@ -129,8 +129,11 @@ export class TraceService {
       undefined,
     )
     const reached = await replay(task, at, nearest?.state ?? undefined)
-    if ((reached.state?.byteLength ?? 0) > MAX_STATE_BYTES) {
-      throw new AskeeError('compute/large-state', `expected a state of at most ${MAX_STATE_BYTES} bytes`)
+    if ((reached.state?.byteLength ?? 0) > MAX_DISPUTED_STATE_BYTES) {
+      throw new AskeeError(
+        'compute/large-state',
+        `expected a state of at most ${MAX_DISPUTED_STATE_BYTES} bytes`,
+      )
     }
     cached.push(reached)
     let bytes = cached.reduce((sum, { state }) => sum + (state?.byteLength ?? 0), 0)

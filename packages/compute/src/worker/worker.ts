@@ -1,5 +1,12 @@
 import { AskeeError, type Digest, errorText, type LeaseId, type NodeId, type Timestamp } from '@askee/core'
-import type { AdmittedWork, ConsentUse, RunningProgress, StorageUse, Worker, WorkerStatus } from '../api.ts'
+import type {
+  AllowedWorkLevel,
+  ConsentUse,
+  RunningTaskProgress,
+  StorageUse,
+  Worker,
+  WorkerStatus,
+} from '../api.ts'
 import type { Settlement } from '../protocol/documents.ts'
 import type { Feature } from '../protocol/features.ts'
 import { CAMPAIGN_TOPIC, CAMPAIGN_TOPIC_V2 } from '../protocol/topic.ts'
@@ -10,7 +17,7 @@ import { CheckpointExchange } from './checkpoint-exchange.ts'
 import { CheckpointStore } from './checkpoint-store.ts'
 import { registerClaimsHandler } from './claims-handler.ts'
 import type { WorkerComponents } from './components.ts'
-import { ConsentAdmission } from './consent-admission.ts'
+import { ConsentCoverageChecker } from './consent-admission.ts'
 import { ConsentBandwidth } from './consent-bandwidth.ts'
 import { ConsentEndHandler } from './consent-end-handler.ts'
 import { ConsentStorage } from './consent-storage.ts'
@@ -18,9 +25,9 @@ import { CpuThrottle } from './cpu-throttle.ts'
 import { CpuTimeTracker } from './cpu-time-tracker.ts'
 import { EndedLeases } from './ended-leases.ts'
 import type { WorkerEffect } from './events.ts'
-import { GatedWork } from './gated-work.ts'
+import { ConsentCheckedOperations } from './gated-work.ts'
 import { registerWorkerHandlers } from './handlers.ts'
-import { Heartbeats } from './heartbeats.ts'
+import { HeartbeatSender } from './heartbeats.ts'
 import { ImageSwarm } from './image-swarm.ts'
 import { resolveWorkerInit, type WorkerInit } from './init.ts'
 import { LeaseAcceptor } from './lease-acceptor.ts'
@@ -70,12 +77,12 @@ class VolunteerWorker implements Worker {
   readonly #cpuTimeTracker: CpuTimeTracker
   readonly #endedLeases = new EndedLeases()
   readonly #outboxes: Outboxes
-  readonly #heartbeats: Heartbeats
+  readonly #heartbeats: HeartbeatSender
   readonly #offerService: OfferService
   /** Requesters that this worker has made an offer to. */
   readonly #offeredTo = new Set<NodeId>()
   readonly #cleanup: (() => void)[] = []
-  #admitted: AdmittedWork = 'all'
+  #admitted: AllowedWorkLevel = 'all'
   #abort = new AbortController()
   #ledger: Ledger | null = null
   #lastBeat: Timestamp | null = null
@@ -89,7 +96,7 @@ class VolunteerWorker implements Worker {
     const bandwidth = new ConsentBandwidth(components)
     const storage = new ConsentStorage(components)
     const limits = { bandwidth, storage }
-    const gated = new GatedWork({
+    const gated = new ConsentCheckedOperations({
       ...components,
       ...limits,
       requesterReputation,
@@ -101,7 +108,7 @@ class VolunteerWorker implements Worker {
     const parts = { ...components, ...limits, leases, leaseData: this.#leaseData, gated, supports }
     const exchange = new CheckpointExchange(parts)
     const saved = new SavedTasks({ ...parts, store: new CheckpointStore(parts), ledger: () => this.#ledger })
-    const consents = new ConsentAdmission(components.consents, requesterReputation, limits)
+    const consents = new ConsentCoverageChecker(components.consents, requesterReputation, limits)
     const modules = new ModuleCache({ ...parts, ledger: () => this.#ledger }, init)
     const isPaused = (): boolean => this.#admitted !== 'all'
     this.#swarm = new ImageSwarm({ ...parts, isPaused })
@@ -150,7 +157,7 @@ class VolunteerWorker implements Worker {
     this.#outboxes = new Outboxes(parts, init, onDrop, stopping, bandwidth, hasMore)
     const isFrozen = ({ stage }: WorkerLease): boolean => this.#admitted === 'frozen' && stage === 'running'
     const isHeld = (lease: LeaseId): boolean => leases.get(lease) !== undefined
-    this.#heartbeats = new Heartbeats({ ...parts, onDrop, isHeld, isFrozen }, init)
+    this.#heartbeats = new HeartbeatSender({ ...parts, onDrop, isHeld, isFrozen }, init)
     this.#offerService = new OfferService(
       {
         ...parts,
@@ -242,7 +249,7 @@ class VolunteerWorker implements Worker {
     )
   }
 
-  progress(): Promise<RunningProgress[]> {
+  progress(): Promise<RunningTaskProgress[]> {
     const supports = (requester: NodeId, feature: Feature) => this.#offerService.supports(requester, feature)
     const parts = { ...this.#components, bandwidth: this.#bandwidth, leaseData: this.#leaseData, supports }
     return estimateRunningProgress(parts, this.#leases.all())
@@ -282,7 +289,7 @@ class VolunteerWorker implements Worker {
     return this.#storage.use(consent)
   }
 
-  admit(work: AdmittedWork): void {
+  admit(work: AllowedWorkLevel): void {
     this.#admitted = work
     this.#throttle.setFrozen(work === 'frozen')
     this.#traceService.admit(work)

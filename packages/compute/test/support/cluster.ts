@@ -18,12 +18,12 @@ import type { Prover } from '@askee/proofs'
 import type { Executor } from '@askee/sandbox'
 import { createStallFreeTime } from '../../../core/test/stall-free-time.ts'
 import type { CampaignSpec, EngineName, Requester, Worker } from '../../src/api.ts'
-import { computeTopics } from '../../src/protocol/topic.ts'
+import { campaignTopicRules } from '../../src/protocol/topic.ts'
 import type { RequesterInit } from '../../src/requester/init.ts'
 import { createRequester } from '../../src/requester/requester.ts'
 import type { WorkerInit } from '../../src/worker/init.ts'
 import { createWorker } from '../../src/worker/worker.ts'
-import { TRUSTED_STREAK } from './crowd.ts'
+import { CORRECT_RESULTS_UNTIL_TRUSTED } from './crowd.ts'
 import { createFunctionExecutor, EMPTY_MODULE, honestTask, type TaskFunction } from './function-executor.ts'
 
 const HOUR = 3_600_000
@@ -87,7 +87,7 @@ export class Cluster {
   readonly requesterIdentity = createIdentity(this.random)
   /** The production topics, with a rate limit high enough for the tests' frequent announcements. */
   readonly topics = new Map(
-    [...computeTopics(this.time), ...consentTopics(this.time)].map(([name, rules]) => [
+    [...campaignTopicRules(this.time), ...consentTopics(this.time)].map(([name, rules]) => [
       name,
       { ...rules, authorRatePerSecond: 1000 },
     ]),
@@ -207,7 +207,7 @@ export class Cluster {
 
   #judge(node: NodeId, streak: number): void {
     this.#streaks.set(node, streak)
-    if (streak >= TRUSTED_STREAK) this.#trusted.add(node)
+    if (streak >= CORRECT_RESULTS_UNTIL_TRUSTED) this.#trusted.add(node)
     else this.#trusted.delete(node)
   }
 

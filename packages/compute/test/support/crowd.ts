@@ -21,10 +21,10 @@ import {
   initialState,
 } from '../../src/coordinator/state.ts'
 import { claimDigest, commitmentOf } from '../../src/protocol/result.ts'
-import { recordRouting } from '../../src/requester/routing-feedback.ts'
+import { reportLeasesToRouter } from '../../src/requester/routing-feedback.ts'
 
 /** Consecutive confirmed results after which these tests trust a node. */
-export const TRUSTED_STREAK = 10
+export const CORRECT_RESULTS_UNTIL_TRUSTED = 10
 
 /**
  * A simulated node's behavior. All cheaters but `liar` know which nodes are trusted, and collude on wrong results.
@@ -212,7 +212,7 @@ class Crowd {
     const result = step(this.#state, event)
     this.#init.watch?.(event, result)
     const { effects } = result
-    recordRouting(this.#campaignRoutes, effects, this.#now)
+    reportLeasesToRouter(this.#campaignRoutes, effects, this.#now)
     for (const effect of effects) this.#carryOut(effect)
     // No other event makes a task unreplicated.
     if (event.type !== 'assign' || effects.length === 0) return
@@ -253,7 +253,7 @@ class Crowd {
     } else if (effect.type === 'judged') {
       const streak = effect.verdict === 'agreed' ? (this.#streaks.get(effect.node) ?? 0) + 1 : 0
       this.#streaks.set(effect.node, streak)
-      if (streak >= TRUSTED_STREAK) this.#trusted.add(effect.node)
+      if (streak >= CORRECT_RESULTS_UNTIL_TRUSTED) this.#trusted.add(effect.node)
       else this.#trusted.delete(effect.node)
     } else if (effect.type === 'accused') this.#accused.add(effect.accusation.node)
   }

@@ -4,13 +4,13 @@ import { silentLogger, systemClock, systemTimers } from '@askee/core'
 import { createMemoryBlockStore } from '@askee/core/testing'
 import { ConsentBandwidth } from '../../src/worker/consent-bandwidth.ts'
 import { ConsentStorage } from '../../src/worker/consent-storage.ts'
-import { GatedWork, type GatedWorkComponents } from '../../src/worker/gated-work.ts'
+import { ConsentCheckedOperations, type GatedWorkComponents } from '../../src/worker/gated-work.ts'
 import { createFunctionExecutor, honestTask } from './function-executor.ts'
 
-/** Creates a GatedWork with in-memory defaults for the components that a test does not supply. */
+/** Creates a ConsentCheckedOperations with in-memory defaults for the components that a test does not supply. */
 export function createTestGatedWork(
   given: Pick<GatedWorkComponents, 'mesh' | 'consents'> & Partial<GatedWorkComponents>,
-): GatedWork {
+): ConsentCheckedOperations {
   const parts = {
     blocks: createMemoryBlockStore(),
     executor: createFunctionExecutor(honestTask),
@@ -22,7 +22,7 @@ export function createTestGatedWork(
     processors: 1,
     ...given,
   }
-  return new GatedWork({
+  return new ConsentCheckedOperations({
     storage: new ConsentStorage(parts),
     bandwidth: new ConsentBandwidth({ ...parts, clock: systemClock, timers: systemTimers }),
     ...parts,

@@ -3,7 +3,7 @@ import { consentError } from '../errors.ts'
 import type { ConsentGate, ConsentLimits, CoveringConsent, WorkRequest } from '../gate.ts'
 import type { ConsentPermissions } from '../terms.ts'
 import { checkScope } from '../token/scope.ts'
-import { checkTime } from '../token/verify.ts'
+import { checkValidityPeriod } from '../token/verify.ts'
 import { type Consent, type ConsentIndex, getTokenIds } from './consents.ts'
 import { allowsReliabilityReports, workRefusalCode } from './machine.ts'
 
@@ -69,7 +69,7 @@ export class LocalConsentGate implements ConsentGate {
     const closed = workRefusalCode(state, this.#clock.now())
     if (closed !== null) throw consentError(closed, `the consent ${consent.id} is ${state.phase}`)
     if (held === null) throw consentError('consent/unknown', `the token of ${consent.id} is damaged`)
-    checkTime(held.claims, this.#clock.now())
+    checkValidityPeriod(held.claims, this.#clock.now())
     checkScope(held.claims, question)
     return held.claims.permissions
   }

@@ -67,13 +67,13 @@ const TO_FIRST: Rewording = [
 ]
 
 /** Rewrites a consent text as it read before it mentioned CPU time, saved tasks and shared files. */
-export function toPreviousWording(text: string): string {
+export function toPreviousConsentText(text: string): string {
   return reword(text, TO_PREVIOUS)
 }
 
 /** Rewrites a consent text in its oldest supported phrasing. Askee 0.1 showed only the part after the empty line. */
-export function toOriginalWording(text: string): string {
-  return reword(toPreviousWording(text), TO_FIRST)
+export function toOldestConsentText(text: string): string {
+  return reword(toPreviousConsentText(text), TO_FIRST)
 }
 
 function reword(text: string, rewording: Rewording): string {

@@ -5,7 +5,7 @@ import { applyChoices, type ConsentChoices, diffTerms, intersectTerms } from '..
 import type { ConsentTerms } from '../terms.ts'
 import { grantConsent, renewConsent } from '../token/grant.ts'
 import { type Consent, type ConsentIndex, getTokenIds, toConsentEntry } from './consents.ts'
-import { toPreviousWording } from './earlier-text.ts'
+import { toPreviousConsentText } from './earlier-text.ts'
 import type { EffectRunner } from './effect-runner.ts'
 import { allowsWork, INITIAL_CONSENT_STATE } from './machine.ts'
 import { signConsentManifest, verifyConsentManifest } from './manifest.ts'
@@ -136,7 +136,7 @@ export class ConsentGranter {
     const consent = consents.find(id)
     const text = this.#shownTexts.get(consent)
     const shown =
-      text !== undefined && accepted === textDigest(toPreviousWording(text)) ? textDigest(text) : accepted
+      text !== undefined && accepted === textDigest(toPreviousConsentText(text)) ? textDigest(text) : accepted
     const now = clock.now()
     const { state } = consent
     const terms = state.phase === 'reviewed' ? state.shown.terms : consent.manifest.terms

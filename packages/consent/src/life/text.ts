@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
 import { type ConsentTerms, type DataCategory, flattenLimits, type TaskKind } from '../terms.ts'
-import { toOriginalWording, toPreviousWording } from './earlier-text.ts'
+import { toOldestConsentText, toPreviousConsentText } from './earlier-text.ts'
 import type { ConsentManifest } from './manifest.ts'
 
 const KIND_WORDS: Readonly<Record<TaskKind, string>> = {
@@ -69,7 +69,7 @@ export function consentText(
 
 /** Returns the digest that a consent text had before it let the requester report this node's reliability to others. */
 export function digestWithoutReliabilityReports(text: string): string {
-  return textDigest(toOriginalWording(text.replace(`\n${CONDUCT_LINE}\n\n`, '\n\n')))
+  return textDigest(toOldestConsentText(text.replace(`\n${CONDUCT_LINE}\n\n`, '\n\n')))
 }
 
 /**
@@ -77,9 +77,9 @@ export function digestWithoutReliabilityReports(text: string): string {
  * version of it. The oldest versions did not mention reports on the node's reliability, so agreeing to one allows none.
  * @returns undefined if `accepted` belongs to other terms
  */
-export function agreedDigest(text: string, accepted: string): string | undefined {
-  const earlier = toOriginalWording(text)
-  if ([text, toPreviousWording(text), earlier].map(textDigest).includes(accepted)) return textDigest(text)
+export function resolveAcceptedTextDigest(text: string, accepted: string): string | undefined {
+  const earlier = toOldestConsentText(text)
+  if ([text, toPreviousConsentText(text), earlier].map(textDigest).includes(accepted)) return textDigest(text)
   const released = textDigest(earlier.slice(earlier.indexOf('\n\n') + 2))
   return accepted === digestWithoutReliabilityReports(text) || accepted === released
     ? digestWithoutReliabilityReports(text)

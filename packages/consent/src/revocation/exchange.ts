@@ -21,13 +21,13 @@ import { REVOKE_ALL_RECORD, RevocationRecords } from './records.ts'
 import type { RevocationStore } from './store.ts'
 import {
   decodeLatin1,
-  REVOCATION_LIMITS,
   REVOCATION_PROTOCOL,
+  REVOCATION_PROTOCOL_LIMITS,
   REVOCATION_TOPIC,
-  STATUS_KEY_LIMITS,
   STATUS_KEY_PROTOCOL,
-  STATUS_LIMITS,
+  STATUS_KEY_PROTOCOL_LIMITS,
   STATUS_PROTOCOL,
+  STATUS_PROTOCOL_LIMITS,
 } from './topic.ts'
 import type { StatusSource } from './verifier.ts'
 
@@ -107,11 +107,11 @@ class MeshExchange implements RevocationExchange {
     this.#abort = new AbortController()
     this.#cleanup.push(
       mesh.subscribe(REVOCATION_TOPIC, ({ body }) => this.#take(body)),
-      mesh.handle(REVOCATION_PROTOCOL, REVOCATION_LIMITS, async ({ body }) =>
+      mesh.handle(REVOCATION_PROTOCOL, REVOCATION_PROTOCOL_LIMITS, async ({ body }) =>
         utf8(this.#receive(decodeLatin1(body))),
       ),
-      mesh.handle(STATUS_PROTOCOL, STATUS_LIMITS, async () => utf8(registry.statusList())),
-      mesh.handle(STATUS_KEY_PROTOCOL, STATUS_KEY_LIMITS, async () =>
+      mesh.handle(STATUS_PROTOCOL, STATUS_PROTOCOL_LIMITS, async () => utf8(registry.statusList())),
+      mesh.handle(STATUS_KEY_PROTOCOL, STATUS_KEY_PROTOCOL_LIMITS, async () =>
         utf8(registry.statusList(await statusKey())),
       ),
       // Deferred, so that it does not delay killing the tasks.

@@ -21,22 +21,22 @@ export const CONSENT_PROTOCOLS: readonly ProtocolName[] = [
 const PER_SECOND = 2
 const BURST = 100
 
-export const REVOCATION_LIMITS: ProtocolLimits = {
+export const REVOCATION_PROTOCOL_LIMITS: ProtocolLimits = {
   maxRequestBytes: MAX_CERTIFICATE_BYTES,
   maxResponseBytes: 64,
   ratePerSecond: PER_SECOND,
   burst: BURST,
   concurrency: 4,
 }
-export const STATUS_LIMITS: ProtocolLimits = {
+export const STATUS_PROTOCOL_LIMITS: ProtocolLimits = {
   maxRequestBytes: 0,
   maxResponseBytes: MAX_STATUS_LIST_BYTES,
   ratePerSecond: 1,
   burst: 10,
   concurrency: 2,
 }
-export const STATUS_KEY_LIMITS: ProtocolLimits = {
-  ...STATUS_LIMITS,
+export const STATUS_KEY_PROTOCOL_LIMITS: ProtocolLimits = {
+  ...STATUS_PROTOCOL_LIMITS,
   maxResponseBytes: MAX_DELEGATED_STATUS_LIST_BYTES,
 }
 

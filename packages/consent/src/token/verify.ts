@@ -14,7 +14,7 @@ import { parseJws } from './jws.ts'
 /** Tolerated clock skew: a token is accepted this long before it becomes valid. */
 export const CLOCK_SKEW_MS = 300_000
 
-export interface ExpectedConsent {
+export interface ExpectedTokenParties {
   readonly subject: NodeId
   readonly audience: NodeId
   /** If set, the token must be, or derive from, a grant by this volunteer. A node passes its own owner here. */
@@ -36,10 +36,14 @@ export interface VerifiedConsent extends ConsentClaims {
  * that no child is wider; then issuer, subject, audience, holder and time. `createTokenVerifier` also checks revocation.
  * @throws AskeeError with a ConsentErrorCode
  */
-export function verifyConsent(token: string, expected: ExpectedConsent, now: Timestamp): VerifiedConsent {
+export function verifyConsent(
+  token: string,
+  expected: ExpectedTokenParties,
+  now: Timestamp,
+): VerifiedConsent {
   const consent = inspectToken(token)
   checkParties(consent, expected)
-  for (const link of [consent, ...consent.ancestors]) checkTime(link, now)
+  for (const link of [consent, ...consent.ancestors]) checkValidityPeriod(link, now)
   return consent
 }
 
@@ -50,7 +54,7 @@ export function verifyConsent(token: string, expected: ExpectedConsent, now: Tim
 export function inspectToken(token: string, now?: Timestamp): VerifiedConsent {
   const chain = verifyTokenChain(token)
   const [claims, ...ancestors] = chain as [ConsentClaims, ...ConsentClaims[]]
-  if (now !== undefined) for (const link of chain) checkTime(link, now)
+  if (now !== undefined) for (const link of chain) checkValidityPeriod(link, now)
   return { ...claims, ancestors, grantor: (chain.at(-1) as ConsentClaims).issuer }
 }
 
@@ -112,7 +116,7 @@ export function checkAttenuation(child: ConsentClaims, parent: ConsentClaims): v
 }
 
 /** Asserts that the token is valid at `now`. @throws AskeeError `consent/expired` | `consent/not-yet-valid` */
-export function checkTime(claims: ConsentClaims, now: Timestamp): void {
+export function checkValidityPeriod(claims: ConsentClaims, now: Timestamp): void {
   if (now >= claims.expires) {
     throw consentError('consent/expired', `the consent ended at ${new Date(claims.expires).toISOString()}`)
   }
@@ -124,7 +128,7 @@ export function checkTime(claims: ConsentClaims, now: Timestamp): void {
   }
 }
 
-function checkParties(consent: VerifiedConsent, expected: ExpectedConsent): void {
+function checkParties(consent: VerifiedConsent, expected: ExpectedTokenParties): void {
   const { grantor } = consent
   if (expected.issuer !== undefined && grantor !== expected.issuer) {
     throw consentError('consent/issuer', `expected a grant of ${expected.issuer}, received one of ${grantor}`)

@@ -1,5 +1,5 @@
 // biome-ignore-all assist/source/organizeImports: each alias keeps its comment
 /** @deprecated Use {@link caseCount}. */
-export { caseCount as cases } from './cases.ts'
+export { quickOrThorough as cases } from './cases.ts'
 /** @deprecated Use {@link overrideMethods}. */
 export { overrideMethods as decorate } from './decorate.ts'

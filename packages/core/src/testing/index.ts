@@ -1,5 +1,5 @@
 /** Fakes of the core ports, and the acceptance suites that every adapter must pass. */
-export { caseCount } from './cases.ts'
+export { quickOrThorough } from './cases.ts'
 export { overrideMethods } from './decorate.ts'
 export * from './deprecated.ts'
 export * from './memory-block-store.ts'

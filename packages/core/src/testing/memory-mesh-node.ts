@@ -20,7 +20,7 @@ import type {
 import { MAX_RECORD_BYTES } from '../ports/mesh.ts'
 import { createMemoryBlockStore } from './memory-block-store.ts'
 import { sortByXorDistance } from './memory-distance.ts'
-import { MemoryAuthorLimiter, MemoryRequests, validateMessage } from './memory-mesh-requests.ts'
+import { InMemoryGossipRateLimiter, InMemoryRequestService, validateMessage } from './memory-mesh-requests.ts'
 import type { MemoryTransport } from './memory-transport.ts'
 
 /** Number of nodes that store a record (Kademlia's k). */
@@ -63,8 +63,8 @@ export class MemoryMeshNode implements Mesh {
   readonly #blocks: BlockStore
   readonly #mayFetch: (peer: NodeId, digest: Digest) => boolean
   readonly #network: MemoryNetworkView
-  readonly #requests: MemoryRequests
-  readonly #authors: MemoryAuthorLimiter
+  readonly #requests: InMemoryRequestService
+  readonly #authors: InMemoryGossipRateLimiter
   readonly #records = new Map<string, SignedRecord>()
   readonly #subscribers = new Map<TopicName, Set<(message: GossipMessage) => void>>()
   readonly #peerListeners = new Set<PeerListener>()
@@ -76,8 +76,8 @@ export class MemoryMeshNode implements Mesh {
     this.#blocks = init.blocks ?? createMemoryBlockStore()
     this.#mayFetch = init.mayFetch ?? (() => true)
     this.#network = view
-    this.#requests = new MemoryRequests(self, view)
-    this.#authors = new MemoryAuthorLimiter(view)
+    this.#requests = new InMemoryRequestService(self, view)
+    this.#authors = new InMemoryGossipRateLimiter(view)
   }
 
   async start(signal?: AbortSignal): Promise<void> {

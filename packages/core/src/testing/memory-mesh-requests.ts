@@ -32,7 +32,7 @@ interface Pending {
 type Answer = { readonly body: Uint8Array } | { readonly error: AskeeError }
 
 /** Sends and serves requests for an in-memory mesh node. */
-export class MemoryRequests {
+export class InMemoryRequestService {
   readonly #self: NodeId
   readonly #transport: MemoryTransport
   readonly #handlers = new Map<ProtocolName, Handled>()
@@ -64,7 +64,7 @@ export class MemoryRequests {
   }
 
   async send(
-    to: MemoryRequests,
+    to: InMemoryRequestService,
     protocol: ProtocolName,
     body: Uint8Array,
     options: RequestOptions,
@@ -164,7 +164,7 @@ export class MemoryRequests {
 }
 
 /** Rate-limits gossip messages per topic and author. */
-export class MemoryAuthorLimiter {
+export class InMemoryGossipRateLimiter {
   readonly #transport: MemoryTransport
   readonly #buckets = new Map<string, TakeTokens>()
 

@@ -2,11 +2,11 @@ import { AskeeError, type Clock, type NodeId, type Timers } from '@askee/core'
 import { domainError } from './errors.ts'
 import {
   type DomainFindings,
+  type DomainSourceLookupResult,
   extractParticipationLines,
-  mergeSources,
-  type SourceResult,
+  mergeDnsAndWebsite,
 } from './findings.ts'
-import { readDomain } from './name.ts'
+import { parseDomainName } from './name.ts'
 import { isParticipationLine } from './participation.ts'
 import { lookUpTxtRecords } from './records.ts'
 import { fetchWellKnownFile } from './website.ts'
@@ -52,12 +52,12 @@ export function createDomainDiscovery({ clock, timers }: DomainDiscoveryComponen
   }
 
   const discover: DomainDiscovery['discover'] = async (name, signal) => {
-    const domain = readDomain(name)
+    const domain = parseDomainName(name)
     const late = new AbortController()
     const text = `${domain} does not answer within ${DEADLINE_MS / 1000} seconds. Try again later.`
     const cancel = timers.after(DEADLINE_MS, () => late.abort(domainError('domain/too-slow', text)))
     const either = signal === undefined ? late.signal : AbortSignal.any([signal, late.signal])
-    const answer = (lines: Promise<string[]>): Promise<SourceResult> =>
+    const answer = (lines: Promise<string[]>): Promise<DomainSourceLookupResult> =>
       lines.catch((error: unknown) => {
         if (error instanceof AskeeError) return error
         throw error
@@ -68,7 +68,7 @@ export function createDomainDiscovery({ clock, timers }: DomainDiscoveryComponen
         answer(fetchWellKnownFile(domain, either).then(extractParticipationLines)),
       ])
       signal?.throwIfAborted()
-      const findings = mergeSources(domain, { dns, wellknown }, clock.now())
+      const findings = mergeDnsAndWebsite(domain, { dns, wellknown }, clock.now())
       remember(findings)
       return findings
     } finally {

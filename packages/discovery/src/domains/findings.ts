@@ -1,13 +1,13 @@
 import { AskeeError, type NodeId, type Timestamp } from '@askee/core'
 import { type DomainErrorCode, domainError } from './errors.ts'
-import { isParticipationLine, type Participation, readParticipation } from './participation.ts'
+import { isParticipationLine, type Participation, verifyParticipationLine } from './participation.ts'
 
 /** Where a domain publishes its nodes: a DNS TXT record, or a well-known file on its website. */
 export const DOMAIN_SOURCES = ['dns', 'wellknown'] as const
 export type DomainSource = (typeof DOMAIN_SOURCES)[number]
 
 /** The participation lines that DNS or the website returned, or the lookup's error. */
-export type SourceResult = readonly string[] | AskeeError
+export type DomainSourceLookupResult = readonly string[] | AskeeError
 
 /** A node that a domain lists. */
 export interface Participant extends Omit<Participation, 'domain'> {
@@ -34,9 +34,9 @@ export interface DomainFindings {
 const OPTED_OUT = /^v=\d+;consent=none(;|$)/
 
 /** Verifies the participation lines from DNS and the website, and merges them into participants and problems. */
-export function mergeSources(
+export function mergeDnsAndWebsite(
   domain: string,
-  answers: Readonly<Record<DomainSource, SourceResult>>,
+  answers: Readonly<Record<DomainSource, DomainSourceLookupResult>>,
   now: Timestamp,
 ): DomainFindings {
   const against = DOMAIN_SOURCES.find((source) => {
@@ -61,7 +61,7 @@ export function mergeSources(
     }
     for (const line of answer) {
       try {
-        const one = readParticipation(line, domain, now)
+        const one = verifyParticipationLine(line, domain, now)
         if (one.announced > (lines[source].get(one.node)?.announced ?? 0)) lines[source].set(one.node, one)
       } catch (error) {
         note(source, error)

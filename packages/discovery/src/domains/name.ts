@@ -12,7 +12,7 @@ const OTHER = new RegExp(
   'u',
 )
 
-/** A quick test of whether user input could be a domain name. `readDomain` does the full validation. */
+/** A quick test of whether user input could be a domain name. `parseDomainName` does the full validation. */
 export function isDomainLike(text: string): boolean {
   return text.length <= 256 && /^[^\s/:?#@\\]+\.[^\s/:?#@\\.]{2,}\.?$/u.test(text.trim())
 }
@@ -21,7 +21,7 @@ export function isDomainLike(text: string): boolean {
  * Validates a domain name and returns it in lowercase ASCII (Punycode).
  * @throws AskeeError `domain/name`, `domain/look-alike`
  */
-export function readDomain(text: string): string {
+export function parseDomainName(text: string): string {
   const name = isDomainLike(text) ? domainToASCII(text.trim().replace(/\.$/, '')) : ''
   if (!NAME.test(name)) {
     throw domainError(

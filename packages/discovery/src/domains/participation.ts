@@ -83,7 +83,7 @@ export function isParticipationLine(line: string): boolean {
  * @throws AskeeError `domain/too-large`, `domain/version`, `domain/malformed`, `domain/other-domain`,
  * `domain/forged`, `domain/stale`
  */
-export function readParticipation(line: string, domain: string, now: Timestamp): Participation {
+export function verifyParticipationLine(line: string, domain: string, now: Timestamp): Participation {
   if (line.length > MAX_LINE_LENGTH) {
     throw domainError(
       'domain/too-large',

@@ -11,7 +11,7 @@ import { z } from 'zod'
 import type { DomainDiscovery } from './domains.ts'
 import { domainError } from './errors.ts'
 import type { DomainFindings } from './findings.ts'
-import { readDomain } from './name.ts'
+import { parseDomainName } from './name.ts'
 
 const HOUR_MS = 3_600_000
 const DAY_MS = 24 * HOUR_MS
@@ -126,7 +126,7 @@ export function createDomainWatch(components: DomainWatchComponents): DomainWatc
       abort.abort(domainError('domain/unreachable', 'the node has stopped'))
     },
     async watch(name, signal) {
-      const domain = readDomain(name)
+      const domain = parseDomainName(name)
       if (all.length >= MAX_WATCHED && !all.some((one) => one.domain === domain)) {
         throw domainError(
           'domain/too-many',
@@ -140,7 +140,7 @@ export function createDomainWatch(components: DomainWatchComponents): DomainWatc
       }
       return findings
     },
-    forget: (name) => persist(readDomain(name), null),
+    forget: (name) => persist(parseDomainName(name), null),
     list: () => all,
   }
 }

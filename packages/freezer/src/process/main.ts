@@ -15,7 +15,7 @@ import {
 } from '../messages.ts'
 import { InputMonitor } from './input-monitor.ts'
 import { TaskProcesses } from './tasks.ts'
-import { monitorWakeLatency, TIMER_SLACK } from './wake-latency.ts'
+import { monitorWakeLatency, NORMAL_TIMER_DELAY_MS } from './wake-latency.ts'
 
 /** Delay before retrying a lost or missing input source, since the user may log in or plug in a device. */
 const REOPEN_MS = 10_000
@@ -40,7 +40,12 @@ process.once('disconnect', () => {
   process.kill(process.pid, 'SIGKILL')
 })
 monitorWakeLatency(
-  { clock: systemClock, timers: systemTimers, tasksMayRun: () => !tasks.frozen, slack: TIMER_SLACK },
+  {
+    clock: systemClock,
+    timers: systemTimers,
+    tasksMayRun: () => !tasks.frozen,
+    slack: NORMAL_TIMER_DELAY_MS,
+  },
   (late) => emit({ type: 'late', late }),
 )
 await Promise.all(OPENERS.map((_, index) => openAt(index)))

@@ -9,7 +9,7 @@ const SAMPLES = 50
 const PERCENTILE = 0.9
 
 /** How late timers normally fire, even on an idle machine: Windows ticks every 15.6 ms, and macOS coalesces timers. */
-export const TIMER_SLACK: Milliseconds =
+export const NORMAL_TIMER_DELAY_MS: Milliseconds =
   process.platform === 'win32' || process.platform === 'darwin' ? 16 : 0
 
 export interface WakeLatencyComponents {

@@ -1,5 +1,5 @@
 import { spansByStartDay } from './file.ts'
-import { isTwelveHourRange, totalMinutes } from './hours.ts'
+import { looksLikeTwelveHourClock, totalMinutes } from './hours.ts'
 import type { Rules } from './rules.ts'
 
 /** Warning codes for rules that conflict, allow no work, slow the user down, or look like a mistake. Clients supply the texts. */
@@ -58,7 +58,7 @@ export function findContradictions(
       'never/low-threshold',
       processor === 0 || network === 0 || (memory !== null && memory < MIN_MEMORY_PERCENT),
     ],
-    ['unclear/hours', spansByStartDay(hours).some(isTwelveHourRange)],
+    ['unclear/hours', spansByStartDay(hours).some(looksLikeTwelveHourClock)],
     ['unclear/fraction', [away, here, processor, memory, battery].some(isFraction)],
     ['unmatched/wildcard', programs.some((name) => /[*?]/.test(name))],
     ['unmatched/space', programs.some((name) => /^[^/\\]* [^/\\]*$| \//.test(name))],

@@ -1,5 +1,11 @@
-import { DAY_MINUTES, HOUR_MINUTES, isTwelveHourRange, type Span, WEEK_MINUTES } from './hours.ts'
-import type { Ambiguity } from './settings.ts'
+import {
+  looksLikeTwelveHourClock,
+  MINUTES_PER_DAY,
+  MINUTES_PER_HOUR,
+  MINUTES_PER_WEEK,
+  type Span,
+} from './hours.ts'
+import type { AmbiguityPolicy } from './settings.ts'
 
 /** Spellings of days in English and German, Monday first. A trailing `s` or full stop is ignored. */
 const SPELLINGS: readonly (readonly string[])[] = [
@@ -88,9 +94,9 @@ const CLOCK = /^(\d{1,2})(?:[:.h](\d{2}))?\s*(?:(am|pm|a\.m\.?|p\.m\.?)|uhr|h|o'
  * Parses time ranges such as `22:00-6:00, 12-13` into minutes of a day. A range may extend into the next day.
  * @returns the spans, or an error message
  */
-export function parseTimes(text: string, ambiguity: Ambiguity): readonly Span[] | string {
+export function parseTimes(text: string, ambiguity: AmbiguityPolicy): readonly Span[] | string {
   const plain = text.toLowerCase().trim()
-  if (WHOLE.test(plain)) return [{ from: 0, to: DAY_MINUTES }]
+  if (WHOLE.test(plain)) return [{ from: 0, to: MINUTES_PER_DAY }]
   if (NEVER.test(plain)) return []
   const spans: Span[] = []
   for (const part of plain.split(LIST).filter((one) => one !== '')) {
@@ -103,16 +109,16 @@ export function parseTimes(text: string, ambiguity: Ambiguity): readonly Span[] 
       return `"${part}" can be read in two ways. Write am or pm at both times, or for instance 20:00-22:00.`
     }
     if (from === to) return `"${part}" ends when it begins. For the whole day write: all day.`
-    const span = { from, to: to > from ? to : to + DAY_MINUTES }
+    const span = { from, to: to > from ? to : to + MINUTES_PER_DAY }
     const previous = spans.at(-1)
     // The second range of `9-12, 1-5` is probably the afternoon.
     const isAfterLunch =
       previous !== undefined &&
-      previous.to <= 13 * HOUR_MINUTES &&
-      from >= HOUR_MINUTES &&
+      previous.to <= 13 * MINUTES_PER_HOUR &&
+      from >= MINUTES_PER_HOUR &&
       to <= previous.from
     const isBare = BARE_TIME.test(first) && BARE_TIME.test(last)
-    if (ambiguity === 'refuse' && isBare && (isTwelveHourRange(span) || (isAfterLunch && from < to))) {
+    if (ambiguity === 'refuse' && isBare && (looksLikeTwelveHourClock(span) || (isAfterLunch && from < to))) {
       return `"${part}" can be read in two ways. Write am or pm at both times, or use the 24-hour clock, as in 9:00-17:00.`
     }
     spans.push(span)
@@ -125,19 +131,19 @@ function parseClock(text: string): number | undefined {
   if (match === undefined) return undefined
   const hour = half === undefined ? Number(hours) : (Number(hours) % 12) + (half.startsWith('p') ? 12 : 0)
   const isTwelve = half === undefined || (Number(hours) >= 1 && Number(hours) <= 12)
-  const minute = hour * HOUR_MINUTES + Number(minutes)
-  return isTwelve && Number(minutes) < 60 && minute <= DAY_MINUTES ? minute : undefined
+  const minute = hour * MINUTES_PER_HOUR + Number(minutes)
+  return isTwelve && Number(minutes) < 60 && minute <= MINUTES_PER_DAY ? minute : undefined
 }
 
 /** Repeats the daily spans on the given days, wrapping from Sunday to Monday. */
 export function repeatOnDays(days: readonly number[], times: readonly Span[]): readonly Span[] {
   return days.flatMap((day) =>
     times.flatMap(({ from, to }) => {
-      const [begin, end] = [day * DAY_MINUTES + from, day * DAY_MINUTES + to]
-      if (end <= WEEK_MINUTES) return [{ from: begin, to: end }]
+      const [begin, end] = [day * MINUTES_PER_DAY + from, day * MINUTES_PER_DAY + to]
+      if (end <= MINUTES_PER_WEEK) return [{ from: begin, to: end }]
       return [
-        { from: begin, to: WEEK_MINUTES },
-        { from: 0, to: end - WEEK_MINUTES },
+        { from: begin, to: MINUTES_PER_WEEK },
+        { from: 0, to: end - MINUTES_PER_WEEK },
       ]
     }),
   )

@@ -12,10 +12,10 @@ export { totalMinutes as lengthOf } from './hours.ts'
 /** @deprecated Use {@link findContradictions}. */
 export { findContradictions as contradictionsOf } from './contradictions.ts'
 /** @deprecated Use {@link HOUR_MINUTES}. */
-export { HOUR_MINUTES as HOUR } from './hours.ts'
+export { MINUTES_PER_HOUR as HOUR } from './hours.ts'
 /** @deprecated Use {@link DAY_MINUTES}. */
-export { DAY_MINUTES as DAY } from './hours.ts'
+export { MINUTES_PER_DAY as DAY } from './hours.ts'
 /** @deprecated Use {@link WEEK_MINUTES}. */
-export { WEEK_MINUTES as WEEK } from './hours.ts'
+export { MINUTES_PER_WEEK as WEEK } from './hours.ts'
 /** @deprecated Use {@link profileForPercent}. */
 export { profileForPercent as profileOf } from './rules.ts'

@@ -1,8 +1,15 @@
 import { AskeeError } from '@askee/core'
 import { parseDays, parseTimes, repeatOnDays } from './days.ts'
-import { DAY_MINUTES, HOUR_MINUTES, isTwelveHourRange, mergeSpans, type Span, WEEK_MINUTES } from './hours.ts'
+import {
+  looksLikeTwelveHourClock,
+  MINUTES_PER_DAY,
+  MINUTES_PER_HOUR,
+  MINUTES_PER_WEEK,
+  mergeSpans,
+  type Span,
+} from './hours.ts'
 import { DEFAULT_RULES, type Rules } from './rules.ts'
-import { type Ambiguity, SETTINGS } from './settings.ts'
+import { type AmbiguityPolicy, SETTINGS } from './settings.ts'
 
 /** Maximum length of a rules file, in characters. */
 export const MAX_RULES_LENGTH = 100_000
@@ -30,7 +37,7 @@ export function decodeRulesFile(bytes: Uint8Array): string {
  * @param ambiguity `read-literally` is for text whose author cannot be asked, such as a fleet policy that is already signed
  * @throws AskeeError `rules/lines`, listing every invalid line with its cause
  */
-export function readRules(text: string, ambiguity: Ambiguity = 'refuse'): Rules {
+export function readRules(text: string, ambiguity: AmbiguityPolicy = 'refuse'): Rules {
   if (text.length > MAX_RULES_LENGTH) {
     throw new AskeeError('rules/lines', `a rules file has at max ${MAX_RULES_LENGTH} characters`)
   }
@@ -90,7 +97,7 @@ interface ParsedLine {
   readonly hours?: readonly Span[]
 }
 
-function parseLine(content: string, ambiguity: Ambiguity): ParsedLine | string {
+function parseLine(content: string, ambiguity: AmbiguityPolicy): ParsedLine | string {
   // Accept `name: value`, days followed directly by times, and CSV rows.
   const [, left = content, right = ''] =
     /^([^:=]*?[^\d:=\s])\s*[:=]\s*(.*)$/.exec(content) ??
@@ -142,7 +149,7 @@ function hoursLines(hours: readonly Span[]): string[] {
   const begun = spansByStartDay(hours)
   const lines: { first: string; last: string; times: string }[] = []
   for (const [day, name] of NAMES.entries()) {
-    const own = begun.filter(({ from }) => Math.floor(from / DAY_MINUTES) === day)
+    const own = begun.filter(({ from }) => Math.floor(from / MINUTES_PER_DAY) === day)
     const times = own.map(timesText).join(', ') || 'never'
     const line = lines.at(-1)
     if (line?.times === times) line.last = name
@@ -160,30 +167,30 @@ export function spansByStartDay(hours: readonly Span[]): readonly Span[] {
     last !== undefined &&
     first !== last &&
     first.from === 0 &&
-    last.to === WEEK_MINUTES
+    last.to === MINUTES_PER_WEEK
   ) {
-    spans.splice(-1, 1, { from: last.from, to: WEEK_MINUTES + first.to })
+    spans.splice(-1, 1, { from: last.from, to: MINUTES_PER_WEEK + first.to })
     spans.shift()
   }
   return spans
-    .flatMap((span) => (span.to - span.from < DAY_MINUTES ? [span] : cutAtMidnight(span)))
-    .map(({ from, to }) => ({ from: from % WEEK_MINUTES, to: to - from + (from % WEEK_MINUTES) }))
+    .flatMap((span) => (span.to - span.from < MINUTES_PER_DAY ? [span] : cutAtMidnight(span)))
+    .map(({ from, to }) => ({ from: from % MINUTES_PER_WEEK, to: to - from + (from % MINUTES_PER_WEEK) }))
     .sort((a, b) => a.from - b.from)
 }
 
 function cutAtMidnight({ from, to }: Span): readonly Span[] {
-  const midnight = (Math.floor(from / DAY_MINUTES) + 1) * DAY_MINUTES
+  const midnight = (Math.floor(from / MINUTES_PER_DAY) + 1) * MINUTES_PER_DAY
   return to <= midnight ? [{ from, to }] : [{ from, to: midnight }, ...cutAtMidnight({ from: midnight, to })]
 }
 
 function timesText({ from, to }: Span): string {
-  if (to - from === DAY_MINUTES) return 'all day'
+  if (to - from === MINUTES_PER_DAY) return 'all day'
   // Without am and pm, `readRules` would refuse it as ambiguous. Both times are from 1:00 to 12:59.
-  if (isTwelveHourRange({ from, to }))
-    return [from % DAY_MINUTES, to % DAY_MINUTES]
-      .map((minute) => clock(minute) + (minute < 12 * HOUR_MINUTES ? 'am' : 'pm'))
+  if (looksLikeTwelveHourClock({ from, to }))
+    return [from % MINUTES_PER_DAY, to % MINUTES_PER_DAY]
+      .map((minute) => clock(minute) + (minute < 12 * MINUTES_PER_HOUR ? 'am' : 'pm'))
       .join('-')
-  return `${clock(from % DAY_MINUTES)}-${clock(to % DAY_MINUTES || DAY_MINUTES)}`
+  return `${clock(from % MINUTES_PER_DAY)}-${clock(to % MINUTES_PER_DAY || MINUTES_PER_DAY)}`
 }
 
 function clock(minute: number): string {

@@ -1,13 +1,13 @@
 import type { Milliseconds, Timestamp } from '@askee/core'
 import { z } from 'zod'
 
-export const HOUR_MINUTES = 60
-export const DAY_MINUTES = 24 * HOUR_MINUTES
+export const MINUTES_PER_HOUR = 60
+export const MINUTES_PER_DAY = 24 * MINUTES_PER_HOUR
 /** Minutes in a week. The week begins on Monday at 0:00. */
-export const WEEK_MINUTES = 7 * DAY_MINUTES
+export const MINUTES_PER_WEEK = 7 * MINUTES_PER_DAY
 const MINUTE_MS: Milliseconds = 60_000
 
-const minute = z.number().int().min(0).max(WEEK_MINUTES)
+const minute = z.number().int().min(0).max(MINUTES_PER_WEEK)
 const spanSchema = z
   .strictObject({ from: minute, to: minute })
   .refine(({ from, to }) => from < to, 'ends before it begins')
@@ -35,9 +35,11 @@ export function totalMinutes(spans: readonly Span[]): number {
 }
 
 /** Whether a span was probably meant on the 12-hour clock: read literally, `9-5` runs from 9:00 to 5:00 the next morning. */
-export function isTwelveHourRange({ from, to }: Span): boolean {
-  const [start, end] = [from % DAY_MINUTES, to % DAY_MINUTES]
-  return to - from < DAY_MINUTES && HOUR_MINUTES <= end && end < start && start < 13 * HOUR_MINUTES
+export function looksLikeTwelveHourClock({ from, to }: Span): boolean {
+  const [start, end] = [from % MINUTES_PER_DAY, to % MINUTES_PER_DAY]
+  return (
+    to - from < MINUTES_PER_DAY && MINUTES_PER_HOUR <= end && end < start && start < 13 * MINUTES_PER_HOUR
+  )
 }
 
 export function isWithinHours(hours: readonly Span[], at: Timestamp): boolean {
@@ -50,18 +52,18 @@ export function nextTransition(hours: readonly Span[], at: Timestamp): Timestamp
   const isOpenNow = isWithinHours(hours, at)
   const minute = minuteOfWeek(at)
   const edges = mergeSpans(hours)
-    .filter(({ from, to }) => !(from === 0 && to === WEEK_MINUTES))
-    .map(({ from, to }) => (isOpenNow ? to % WEEK_MINUTES : from))
+    .filter(({ from, to }) => !(from === 0 && to === MINUTES_PER_WEEK))
+    .map(({ from, to }) => (isOpenNow ? to % MINUTES_PER_WEEK : from))
     // A span that continues on Monday does not end with the week.
     .filter((edge) => !isOpenNow || !hours.some(({ from, to }) => from <= edge && edge < to))
-    .map((edge) => (edge > minute ? edge : edge + WEEK_MINUTES))
+    .map((edge) => (edge > minute ? edge : edge + MINUTES_PER_WEEK))
   return edges.length === 0 ? null : addLocalMinutes(at, Math.min(...edges) - Math.floor(minute))
 }
 
 /** Whole minutes since Monday 0:00, in local time. */
 function minuteOfWeek(at: Timestamp): number {
   const date = new Date(at)
-  return ((date.getDay() + 6) % 7) * DAY_MINUTES + date.getHours() * HOUR_MINUTES + date.getMinutes()
+  return ((date.getDay() + 6) % 7) * MINUTES_PER_DAY + date.getHours() * MINUTES_PER_HOUR + date.getMinutes()
 }
 
 /** Adds minutes of local time, so that a daylight saving change does not shift the result. */

@@ -3,14 +3,14 @@ export { CONTRADICTIONS, type Contradiction, findContradictions } from './contra
 export * from './deprecated.ts'
 export { decodeRulesFile, MAX_RULES_LENGTH, readRules, writeRules } from './file.ts'
 export {
-  DAY_MINUTES,
-  HOUR_MINUTES,
   isWithinHours,
+  MINUTES_PER_DAY,
+  MINUTES_PER_HOUR,
+  MINUTES_PER_WEEK,
   mergeSpans,
   nextTransition,
   type Span,
   totalMinutes,
-  WEEK_MINUTES,
 } from './hours.ts'
 export {
   DEFAULT_RULES,

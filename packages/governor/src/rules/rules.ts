@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { hoursSchema, WEEK_MINUTES } from './hours.ts'
+import { hoursSchema, MINUTES_PER_WEEK } from './hours.ts'
 
 const percent = z.number().min(0).max(100)
 const minutes = z
@@ -49,7 +49,7 @@ export function profileForPercent(percent: number): Profile | null {
 
 /** Defaults for a machine with an interactive user. */
 export const DEFAULT_RULES: Rules = {
-  hours: [{ from: 0, to: WEEK_MINUTES }],
+  hours: [{ from: 0, to: MINUTES_PER_WEEK }],
   away: PROFILES.normal,
   here: 0,
   awayAfter: 10,

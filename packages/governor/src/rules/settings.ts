@@ -1,7 +1,7 @@
 import { PROFILES, type Profile, type Rules } from './rules.ts'
 
 /** How to treat a rule whose literal meaning is probably unintended, such as `Mon: 9-5` or `battery: 0.5`. */
-export type Ambiguity = 'refuse' | 'read-literally'
+export type AmbiguityPolicy = 'refuse' | 'read-literally'
 
 /** Parser and formatter for one setting of the rules file, such as `battery`. */
 export interface Setting {

@@ -24,7 +24,7 @@ export async function publicKeyFromSeed(use: RotatingKeyUse, seed: Uint8Array): 
  * retired keys are kept for now, because a retired audit key may still have to sign its successor's ID.
  * @returns `lost` if the secret of a key that peers may use is missing
  */
-export async function reconcileSecrets(store: KeyStore, chain: ChainState): Promise<'whole' | 'lost'> {
+export async function destroyOrphanedSecrets(store: KeyStore, chain: ChainState): Promise<'whole' | 'lost'> {
   const openable = new Set(
     chain.keys.filter(({ state }) => canDecryptInState(state)).map(({ kid }) => secretName(chain.use, kid)),
   )

@@ -33,12 +33,12 @@ export {
 export { KEY_TRANSITIONS, type KeyState } from './states.ts'
 export { KEYS_TOPIC, keyTopics } from './topic.ts'
 export {
+  type EncryptionKeyUse,
   KEY_USES,
   type KeyUse,
   ROTATING_KEY_USES,
   ROTATION_POLICIES,
   type RotatingKeyUse,
   type RotationPolicy,
-  type SealingUse,
-  type SigningUse,
+  type SigningKeyUse,
 } from './uses.ts'

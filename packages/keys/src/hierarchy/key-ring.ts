@@ -22,19 +22,25 @@ import {
   type RevocationReason,
 } from './chain.ts'
 import { loadChain, saveChain } from './chain-file.ts'
-import { haveSameKeys, publicKeyFromSeed, reconcileSecrets, SEED_BYTES, secretName } from './chain-secrets.ts'
+import {
+  destroyOrphanedSecrets,
+  haveSameKeys,
+  publicKeyFromSeed,
+  SEED_BYTES,
+  secretName,
+} from './chain-secrets.ts'
 import { computeKeyId, signKeyBundle, signKeyRevocation, verifyKeyRevocation } from './documents.ts'
 import { stepKeyChain } from './machine.ts'
 import { canDecryptInState } from './states.ts'
 import {
+  type EncryptionKeyUse,
   isSigningUse,
   type KeyUse,
   ROTATING_KEY_USES,
   ROTATION_POLICIES,
   type RotatingKeyUse,
   type RotationPolicy,
-  type SealingUse,
-  type SigningUse,
+  type SigningKeyUse,
 } from './uses.ts'
 
 /**
@@ -72,11 +78,11 @@ export interface KeyRing extends Startable {
    * The key pair that decrypts messages that were encrypted for the key with the ID `kid`.
    * @throws AskeeError `keys/unknown-key`, `keys/key-expired` after its grace period, `keys/key-revoked`
    */
-  keyPair(use: SealingUse, kid: string): Promise<SealingKeyPair>
+  keyPair(use: EncryptionKeyUse, kid: string): Promise<SealingKeyPair>
   /** The active signing key for the given purpose. */
-  signer(use: SigningUse): Promise<Identity>
+  signer(use: SigningKeyUse): Promise<Identity>
   /** Signs a message with the active key for the given purpose. */
-  sign(use: SigningUse, message: Uint8Array): Promise<{ kid: string; signature: Uint8Array }>
+  sign(use: SigningKeyUse, message: Uint8Array): Promise<{ kid: string; signature: Uint8Array }>
   /** Activates a new key now. The old one still decrypts messages in transit during its grace period. */
   rotate(use: RotatingKeyUse): Promise<void>
   /**
@@ -132,7 +138,7 @@ class StoredKeyRing implements KeyRing {
       const chain = (await loadChain(this.#components.store, empty)) ?? empty
       this.#chains.set(use, chain)
       const now = this.#components.clock.now()
-      if ((await reconcileSecrets(this.#components.store, chain)) === 'lost') {
+      if ((await destroyOrphanedSecrets(this.#components.store, chain)) === 'lost') {
         await this.#send(use, { type: 'compromised', now, reason: 'lost' })
       }
       await this.#send(use, { type: 'loaded', now })
@@ -173,7 +179,7 @@ class StoredKeyRing implements KeyRing {
     return { revocations, bundles }
   }
 
-  async keyPair(use: SealingUse, kid: string): Promise<SealingKeyPair> {
+  async keyPair(use: EncryptionKeyUse, kid: string): Promise<SealingKeyPair> {
     const key = this.#chains.get(use)?.keys.find((cached) => cached.kid === kid)
     if (key === undefined || !canDecryptInState(key.state)) throw this.#unusable(use, kid, key)
     // Check the clock, because the last tick may be overdue.
@@ -190,7 +196,7 @@ class StoredKeyRing implements KeyRing {
     }
   }
 
-  async signer(use: SigningUse): Promise<Identity> {
+  async signer(use: SigningKeyUse): Promise<Identity> {
     await this.#send(use, { type: 'tick', now: this.#components.clock.now() })
     const key = activeKey(this.#chains.get(use) as ChainState)
     const signer = key && (this.#signers.get(key.kid) ?? (await this.#signerOf(use, key.kid)))
@@ -200,7 +206,7 @@ class StoredKeyRing implements KeyRing {
     return signer
   }
 
-  async sign(use: SigningUse, message: Uint8Array): Promise<{ kid: string; signature: Uint8Array }> {
+  async sign(use: SigningKeyUse, message: Uint8Array): Promise<{ kid: string; signature: Uint8Array }> {
     const signer = await this.signer(use)
     return { kid: computeKeyId(use, signer.publicKey), signature: signer.sign(message) }
   }
@@ -345,7 +351,7 @@ class StoredKeyRing implements KeyRing {
     }
   }
 
-  async #signerOf(use: SigningUse, kid: string): Promise<Identity | undefined> {
+  async #signerOf(use: SigningKeyUse, kid: string): Promise<Identity | undefined> {
     const seed = await this.#components.store.read(secretName(use, kid))
     return seed === undefined ? undefined : identityFromSeed(seed)
   }
@@ -394,7 +400,7 @@ class StoredKeyRing implements KeyRing {
     return signKeyRevocation(this.#components.identity, { use, ...revocation, kids: [...revocation.kids] })
   }
 
-  async #loadPair(use: SealingUse, kid: string): Promise<SealingKeyPair> {
+  async #loadPair(use: EncryptionKeyUse, kid: string): Promise<SealingKeyPair> {
     const seed = await this.#components.store.read(secretName(use, kid))
     if (seed === undefined) throw this.#unusable(use, kid, undefined)
     const { pair } = await deriveSealingKeyPair(use, seed)

@@ -2,9 +2,9 @@ import { AskeeError, bytesEqual, type Clock, type NodeId, type Timestamp } from 
 import { verifyIdentityRevocation } from '../owner-root/documents.ts'
 import {
   createRevokedIdentitySet,
-  MAX_KNOWN_REVOKED,
-  type RevocationTier,
+  MAX_REVOKED_KNOWN_NODES,
   type RevokedIdentities,
+  type RevokedIdentityCategory,
 } from '../owner-root/revoked-identity-set.ts'
 import {
   isKeyValidAt,
@@ -50,7 +50,7 @@ export interface PeerKeys {
    * Restores revoked identities that this node verified before a restart.
    * @param as the list that they were stored in, or `told` if the local user revoked them. By default the list is chosen anew
    */
-  recallVoid(nodes: Iterable<NodeId>, as?: RevocationTier | 'told'): void
+  recallVoid(nodes: Iterable<NodeId>, as?: RevokedIdentityCategory | 'told'): void
   readonly voids: RevokedIdentities
   /**
    * Returns a node's currently valid public key for the given purpose.
@@ -98,7 +98,7 @@ export function createPeerKeys(
   isKnown: (id: NodeId) => boolean = () => false,
 ): PeerKeys {
   const peers = new Map<NodeId, Peer>()
-  const voids = createRevokedIdentitySet({ known: MAX_KNOWN_REVOKED, strangers: maxNodes })
+  const voids = createRevokedIdentitySet({ known: MAX_REVOKED_KNOWN_NODES, strangers: maxNodes })
   const listeners = new Set<(node: NodeId, use: KeyUse, sequence: number) => void>()
 
   const assertIdentity = (node: NodeId): void => {
@@ -118,11 +118,11 @@ export function createPeerKeys(
     return chain
   }
 
-  const markRevoked = (node: NodeId, as: RevocationTier | 'told'): boolean => {
+  const markRevoked = (node: NodeId, as: RevokedIdentityCategory | 'told'): boolean => {
     peers.delete(node)
     return voids.add(node, as)
   }
-  const tierOf = (node: NodeId, root?: NodeId): RevocationTier =>
+  const tierOf = (node: NodeId, root?: NodeId): RevokedIdentityCategory =>
     isKnown(node) || (root !== undefined && isKnown(root)) ? 'known' : 'strangers'
 
   const applyRevocation = (node: NodeId, revocation: KeyRevocation): boolean => {

@@ -15,10 +15,10 @@ export const ROTATING_KEY_USES = [
   'audit',
   'status',
 ] as const satisfies RotatingKeyUse[]
-export type SealingUse = 'sealing' | 'sealing-inner'
-export type SigningUse = Exclude<RotatingKeyUse, SealingUse>
+export type EncryptionKeyUse = 'sealing' | 'sealing-inner'
+export type SigningKeyUse = Exclude<RotatingKeyUse, EncryptionKeyUse>
 
-export function isSigningUse(use: RotatingKeyUse): use is SigningUse {
+export function isSigningUse(use: RotatingKeyUse): use is SigningKeyUse {
   return use === 'audit' || use === 'status'
 }
 

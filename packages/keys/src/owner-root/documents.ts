@@ -65,7 +65,7 @@ export function certifyNode(root: Identity, node: NodeId, at: Timestamp): Uint8A
  * Verifies the output of `certifyNode`.
  * @throws AskeeError `codec/*`, `signature/*`
  */
-export function verifyCertifiedNode(bytes: Uint8Array): {
+export function verifyNodeOwnership(bytes: Uint8Array): {
   readonly node: NodeId
   readonly root: NodeId
   readonly at: Timestamp

@@ -9,8 +9,8 @@ export {
   signAdoption,
   signIdentityRevocation,
   verifyAdoption,
-  verifyCertifiedNode,
   verifyIdentityRevocation,
+  verifyNodeOwnership,
 } from './documents.ts'
 export { decodePaperKey, encodePaperKey } from './paper-key.ts'
 export {
@@ -19,19 +19,19 @@ export {
   type RevocationPublisher,
   type RevocationPublisherComponents,
 } from './revocation-publisher.ts'
-export type { RevocationTier, RevokedIdentities } from './revoked-identity-set.ts'
+export type { RevokedIdentities, RevokedIdentityCategory } from './revoked-identity-set.ts'
 export {
   createRevokedIdentityStore,
   REVOKED_IDENTITY_SECRETS,
   type RevokedIdentityStoreComponents,
 } from './revoked-identity-store.ts'
 export {
-  combineOwnerRoot,
   createOwnerRoot,
   type OwnerRootWithShares,
   type RecoveredRoot,
+  recoverKeyFromShares,
   type ShareCount,
   type ShareErrorCode,
   type ShareKind,
-  splitSeed,
+  splitSeedIntoShares,
 } from './shares.ts'

@@ -4,18 +4,18 @@ import { BoundedMap, type NodeId } from '@askee/core'
  * Which of two size-limited lists holds a revoked identity. `known` is for nodes that the user has a relationship with or has
  * revoked. `strangers` is for all others, because anyone can create and revoke identities in bulk.
  */
-export type RevocationTier = 'known' | 'strangers'
+export type RevokedIdentityCategory = 'known' | 'strangers'
 
 /** Maximum number of revoked identities of known nodes, in memory and on disk. That many fit in a key backup. */
-export const MAX_KNOWN_REVOKED = 1000
+export const MAX_REVOKED_KNOWN_NODES = 1000
 /** Number of locally issued revocations that are protected from eviction. A user has only a few machines. */
 export const MAX_LOCAL_REVOCATIONS = 32
 
 export interface RevokedIdentities {
   has(node: NodeId): boolean
-  tierOf(node: NodeId): RevocationTier | undefined
+  tierOf(node: NodeId): RevokedIdentityCategory | undefined
   /** The revoked identities of known nodes or of unknown peers, oldest first. */
-  list(tier: RevocationTier): readonly NodeId[]
+  list(tier: RevokedIdentityCategory): readonly NodeId[]
 }
 
 export interface RevokedIdentitySet extends RevokedIdentities {
@@ -25,7 +25,7 @@ export interface RevokedIdentitySet extends RevokedIdentities {
    *   evict it
    * @returns whether it was new
    */
-  add(node: NodeId, as: RevocationTier | 'told'): boolean
+  add(node: NodeId, as: RevokedIdentityCategory | 'told'): boolean
 }
 
 /**
@@ -33,9 +33,12 @@ export interface RevokedIdentitySet extends RevokedIdentities {
  * displace known nodes. The oldest entry is evicted first.
  */
 export function createRevokedIdentitySet(
-  limits: Readonly<Record<RevocationTier, number>>,
+  limits: Readonly<Record<RevokedIdentityCategory, number>>,
 ): RevokedIdentitySet {
-  const tiers: Readonly<Record<RevocationTier, Set<NodeId>>> = { known: new Set(), strangers: new Set() }
+  const tiers: Readonly<Record<RevokedIdentityCategory, Set<NodeId>>> = {
+    known: new Set(),
+    strangers: new Set(),
+  }
   const local = new BoundedMap<NodeId, true>(MAX_LOCAL_REVOCATIONS)
   const has = (node: NodeId): boolean => tiers.known.has(node) || tiers.strangers.has(node)
 

@@ -3,7 +3,7 @@ import { z } from 'zod'
 import type { PeerKeys } from '../hierarchy/peer-keys.ts'
 import type { KeyStore } from '../key-store/index.ts'
 import { nodeIdFromPublicKey, publicKeyFromNodeId } from '../node-id.ts'
-import { MAX_KNOWN_REVOKED } from './revoked-identity-set.ts'
+import { MAX_REVOKED_KNOWN_NODES } from './revoked-identity-set.ts'
 
 export interface RevokedIdentityStoreComponents {
   readonly store: KeyStore
@@ -26,7 +26,7 @@ const strangersSchema = z.strictObject({
 /** The stored revoked identities of known nodes. They are stored as public keys, which take half the space of node IDs. */
 const knownSchema = z.strictObject({
   v: z.literal(1),
-  keys: z.array(z.instanceof(Uint8Array)).max(MAX_KNOWN_REVOKED),
+  keys: z.array(z.instanceof(Uint8Array)).max(MAX_REVOKED_KNOWN_NODES),
 })
 
 /**

@@ -68,7 +68,7 @@ function tagOf(kind: ShareKind, root: NodeId): Uint8Array {
  */
 export async function createOwnerRoot(init: ShareCount, random: Random): Promise<OwnerRootWithShares> {
   const root = createIdentity(random)
-  return { root, shares: await splitSeed('owner-root', root, init, random) }
+  return { root, shares: await splitSeedIntoShares('owner-root', root, init, random) }
 }
 
 export interface ShareCount {
@@ -80,7 +80,7 @@ export interface ShareCount {
  * Splits the seed of an existing identity into shares.
  * @throws AskeeError `keys/share-count`
  */
-export async function splitSeed(
+export async function splitSeedIntoShares(
   kind: ShareKind,
   root: Identity,
   { total, threshold }: ShareCount,
@@ -157,7 +157,7 @@ export interface RecoveredRoot {
  * @throws AskeeError `keys/share-damaged` or `keys/share-kind` with the position, `keys/shares-mixed` for different
  *   roots or splits, `keys/shares-too-few`, `keys/shares-wrong` if no subset works
  */
-export async function combineOwnerRoot(
+export async function recoverKeyFromShares(
   texts: readonly string[],
   kind: ShareKind = 'owner-root',
 ): Promise<RecoveredRoot> {

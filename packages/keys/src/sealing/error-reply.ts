@@ -18,7 +18,7 @@ export type ErrorReply = z.output<typeof errorSchema>
  * authenticated or the message was itself an error reply. The reply has one encryption layer, because the second layer may have
  * caused the error.
  */
-export async function sealErrorReply(sealer: Sealer, error: unknown): Promise<Uint8Array | undefined> {
+export async function encryptErrorReply(sealer: Sealer, error: unknown): Promise<Uint8Array | undefined> {
   const sender =
     error instanceof AskeeError ? (error.details as { sender?: AuthenticSender }).sender : undefined
   if (sender === undefined || sender.typ === ERROR_MESSAGE_TYPE) return undefined

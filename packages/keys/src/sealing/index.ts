@@ -5,7 +5,7 @@ export {
   MAX_CLOCK_SKEW,
   MAX_ENVELOPE_BYTES,
 } from './envelope.ts'
-export { ERROR_MESSAGE_TYPE, type ErrorReply, parseErrorReply, sealErrorReply } from './error-reply.ts'
+export { ERROR_MESSAGE_TYPE, type ErrorReply, encryptErrorReply, parseErrorReply } from './error-reply.ts'
 export {
   type AuthenticSender,
   createEnvelopeOpener,

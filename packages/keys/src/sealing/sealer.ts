@@ -1,6 +1,6 @@
 import { AskeeError, BoundedMap, type Clock, type NodeId, type Random } from '@askee/core'
 import { computeKeyId } from '../hierarchy/documents.ts'
-import type { SealingUse } from '../hierarchy/uses.ts'
+import type { EncryptionKeyUse } from '../hierarchy/uses.ts'
 import type { Identity } from '../identity.ts'
 import {
   type EnvelopeHeader,
@@ -20,7 +20,7 @@ export interface SealerComponents {
   readonly clock: Clock
   readonly random: Random
   /** Looks up the recipient's current key, such as `KeyExchange.current` or `PeerKeys.current`. */
-  readonly recipientKey: (node: NodeId, use: SealingUse) => RecipientKey | Promise<RecipientKey>
+  readonly recipientKey: (node: NodeId, use: EncryptionKeyUse) => RecipientKey | Promise<RecipientKey>
 }
 
 export interface Message {

@@ -1,6 +1,6 @@
 import { createPublicKey } from 'node:crypto'
 import * as hpke from 'hpke'
-import type { SealingUse } from '../hierarchy/uses.ts'
+import type { EncryptionKeyUse } from '../hierarchy/uses.ts'
 import {
   aes256Gcm,
   chacha20Poly1305,
@@ -14,7 +14,7 @@ import {
  * The HPKE cipher suites (RFC 9180) of the outer and inner encryption layers. They share neither curve nor cipher, so a
  * weakness in one leaves the other intact.
  */
-export const HPKE_SUITES: Readonly<Record<SealingUse, hpke.CipherSuite<NodeCryptoHpkeKey>>> = {
+export const HPKE_SUITES: Readonly<Record<EncryptionKeyUse, hpke.CipherSuite<NodeCryptoHpkeKey>>> = {
   sealing: new hpke.CipherSuite(dhkemX25519, hkdfSha256, aes256Gcm),
   'sealing-inner': new hpke.CipherSuite(dhkemP256, hkdfSha256, chacha20Poly1305),
 }
@@ -24,7 +24,7 @@ export type SealingPublicKey = NodeCryptoHpkeKey
 
 /** Derives an HPKE encryption key pair from a 32-byte seed. */
 export async function deriveSealingKeyPair(
-  use: SealingUse,
+  use: EncryptionKeyUse,
   seed: Uint8Array,
 ): Promise<{ pair: SealingKeyPair; publicKey: Uint8Array }> {
   const suite = HPKE_SUITES[use]

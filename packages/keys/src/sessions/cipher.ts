@@ -10,7 +10,7 @@ export function encryptionOverheadBytes(keys: DirectionKeys): number {
 }
 
 /** Encrypts a message with each layer's key, innermost first. `seq` forms the nonce, so it must never be reused. */
-export function sealLayers(
+export function encryptAllLayers(
   keys: DirectionKeys,
   seq: number,
   header: Uint8Array,
@@ -25,7 +25,7 @@ export function sealLayers(
  * Decrypts all layers.
  * @throws AskeeError `session/unreadable`
  */
-export function openLayers(
+export function decryptAllLayers(
   keys: DirectionKeys,
   seq: number,
   header: Uint8Array,

@@ -60,7 +60,7 @@ export function encodeFrameHeader(header: FrameHeader, sealedBytes: number): Uin
   return out
 }
 
-export function joinFrame(header: Uint8Array, sealed: readonly Uint8Array[]): Uint8Array {
+export function joinHeaderAndCiphertext(header: Uint8Array, sealed: readonly Uint8Array[]): Uint8Array {
   return concat(header, ...sealed)
 }
 

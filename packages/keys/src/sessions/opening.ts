@@ -16,7 +16,7 @@ import { KEY_GRACE_PERIOD } from '../hierarchy/uses.ts'
 import type { Identity } from '../identity.ts'
 import type { SecureMessaging } from '../paranoid/paranoid.ts'
 import { parseEnvelope } from '../sealing/envelope.ts'
-import { parseErrorReply, sealErrorReply } from '../sealing/error-reply.ts'
+import { encryptErrorReply, parseErrorReply } from '../sealing/error-reply.ts'
 import type { OpenedMessage } from '../sealing/opener.ts'
 import type { EncryptionLayers, Sealer } from '../sealing/sealer.ts'
 import { type EncodingSelector, PLAIN_ENCODING } from './encoding.ts'
@@ -216,7 +216,7 @@ export async function acceptSession(
       throw error instanceof AskeeError ? withSender(error, opened) : error
     }
   } catch (error) {
-    const reply = await sealErrorReply(components.sealer, error)
+    const reply = await encryptErrorReply(components.sealer, error)
     if (reply === undefined) throw error
     return reply
   }

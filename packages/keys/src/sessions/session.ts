@@ -17,7 +17,7 @@ import {
   signCheckpoint,
   verifyCheckpoint,
 } from './checkpoint.ts'
-import { encryptionOverheadBytes, openLayers, sealLayers } from './cipher.ts'
+import { decryptAllLayers, encryptAllLayers, encryptionOverheadBytes } from './cipher.ts'
 import type { FrameContent } from './content.ts'
 import { type MessageEncoding, PLAIN_ENCODING } from './encoding.ts'
 import {
@@ -26,7 +26,7 @@ import {
   type Frame,
   type FrameDirection,
   type FrameKind,
-  joinFrame,
+  joinHeaderAndCiphertext,
 } from './frame.ts'
 import { type MessageCheckpointRole, ReceivedMessageDigests, SentMessageDigests } from './ledgers.ts'
 import { ReplayWindow } from './replay-window.ts'
@@ -208,7 +208,7 @@ export class Session {
       },
       content.byteLength + encryptionOverheadBytes(keys),
     )
-    const bytes = joinFrame(header, sealLayers(keys, seq, header, content))
+    const bytes = joinHeaderAndCiphertext(header, encryptAllLayers(keys, seq, header, content))
     this.#sent.add(hashFrame(bytes), at, role)
     this.#usedAt = at
     return { seq, bytes }
@@ -223,7 +223,7 @@ export class Session {
     if (frame.direction === this.#direction) {
       throw new AskeeError('session/direction', 'wrong direction: this side sent it')
     }
-    return openLayers(this.#init.keys[frame.direction], frame.seq, frame.header, frame.sealed)
+    return decryptAllLayers(this.#init.keys[frame.direction], frame.seq, frame.header, frame.sealed)
   }
 
   /**

@@ -1,6 +1,6 @@
 import { errorCode, utf8 } from '@askee/core'
 import type { CheckpointWithDigests } from '../../src/sessions/checkpoint.ts'
-import { sealLayers } from '../../src/sessions/cipher.ts'
+import { encryptAllLayers } from '../../src/sessions/cipher.ts'
 import { encodeContent } from '../../src/sessions/content.ts'
 import {
   encodeFrameHeader,
@@ -8,7 +8,7 @@ import {
   FRAME_KINDS,
   type FrameHeader,
   type FrameKind,
-  joinFrame,
+  joinHeaderAndCiphertext,
   parseFrame,
   readFrameHeader,
 } from '../../src/sessions/frame.ts'
@@ -22,10 +22,10 @@ export const TEST_MESSAGE_TYPE = 'text/1'
 /** Decrypts and validates a session message. The responder's side expects a request, and the initiator's side a response. */
 export function receiveFrame(session: Session, bytes: Uint8Array): OpenedFrame {
   const kinds = session.role === 'responder' ? [FRAME_KINDS.request] : [FRAME_KINDS.answer]
-  return receiveFrameOfKinds(session, bytes, kinds)
+  return receiveExpectedMessage(session, bytes, kinds)
 }
 
-export function receiveFrameOfKinds(
+export function receiveExpectedMessage(
   session: Session,
   bytes: Uint8Array,
   kinds: readonly FrameKind[],
@@ -36,15 +36,15 @@ export function receiveFrameOfKinds(
 
 /** Exchanges checkpoints in both directions, as idle nodes do. */
 export function exchangeCheckpoints({ a, b }: Pick<SessionPair, 'a' | 'b'>): void {
-  const { seq } = receiveFrameOfKinds(b, a.seal(FRAME_KINDS.flush, TEST_MESSAGE_TYPE, utf8('')).bytes, [
+  const { seq } = receiveExpectedMessage(b, a.seal(FRAME_KINDS.flush, TEST_MESSAGE_TYPE, utf8('')).bytes, [
     FRAME_KINDS.flush,
   ])
-  receiveFrameOfKinds(a, b.seal(FRAME_KINDS.flushed, TEST_MESSAGE_TYPE, utf8(''), seq).bytes, [
+  receiveExpectedMessage(a, b.seal(FRAME_KINDS.flushed, TEST_MESSAGE_TYPE, utf8(''), seq).bytes, [
     FRAME_KINDS.flushed,
   ])
 }
 
-export function sealRequest(session: Session, text = 'meet at noon'): Uint8Array {
+export function encryptTestRequest(session: Session, text = 'meet at noon'): Uint8Array {
   return session.seal(FRAME_KINDS.request, TEST_MESSAGE_TYPE, utf8(text)).bytes
 }
 
@@ -61,7 +61,7 @@ export function thrownErrorCode(work: () => unknown): string {
 export function alterFrameHeader(bytes: Uint8Array, change: Partial<FrameHeader>): Uint8Array {
   const { sealedBytes, ...header } = readFrameHeader(bytes)
   const encoded = encodeFrameHeader({ ...header, ...change }, sealedBytes)
-  return joinFrame(encoded, [bytes.subarray(FRAME_HEADER_BYTES)])
+  return joinHeaderAndCiphertext(encoded, [bytes.subarray(FRAME_HEADER_BYTES)])
 }
 
 /** Builds a session message with any header and content, as a malicious initiator with the session keys could. */
@@ -74,7 +74,10 @@ export function forgeFrame(
   const header = { kind: FRAME_KINDS.request, direction: 0, checkpoint: false, sid, seq: 1, re: 0 } as const
   const whole = { ...header, ts: TEST_START_TIME, life: 5 * MINUTE, acked: 0, ...change }
   const encoded = encodeFrameHeader(whole, content.byteLength + 16)
-  return joinFrame(encoded, sealLayers(keys[whole.direction], whole.seq, encoded, content))
+  return joinHeaderAndCiphertext(
+    encoded,
+    encryptAllLayers(keys[whole.direction], whole.seq, encoded, content),
+  )
 }
 
 export function sampleFrameContent(checkpoint?: CheckpointWithDigests): Uint8Array {

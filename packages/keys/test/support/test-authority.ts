@@ -22,7 +22,7 @@ import { type Identity, type KeyStore, openKeyStore, openSoftwareDeviceKey } fro
 let store: KeyStore
 
 /** Sets up a temporary key store for the test signers. Call it at the top of each test file. */
-export function useSignerStore(): void {
+export function useTemporarySignerStore(): void {
   const folder = mkdtempSync(join(tmpdir(), 'askee-authority-'))
   beforeAll(async () => {
     const deviceKey = await openSoftwareDeviceKey({ path: join(folder, 'device.key'), random })

@@ -15,8 +15,8 @@ import {
 import {
   BLOCK_CHUNK_BYTES,
   BLOCK_CHUNK_TIMEOUT_MS,
-  BLOCK_PIPELINE_DEPTH,
   BLOCK_RETRY_PERIOD_MS,
+  CONCURRENT_CHUNKS_PER_BLOCK,
   DEFAULT_MAX_BLOCK_BYTES,
   HARD_MAX_BLOCK_BYTES,
   INITIAL_BLOCK_BACKOFF_MS,
@@ -146,7 +146,7 @@ export class BlockFetcher {
         }
       }
     }
-    await Promise.all(Array.from({ length: BLOCK_PIPELINE_DEPTH }, worker))
+    await Promise.all(Array.from({ length: CONCURRENT_CHUNKS_PER_BLOCK }, worker))
     return this.#verified(from, digest, block)
   }
 

@@ -2,7 +2,7 @@ import type { NodeId } from '@askee/core'
 import type { Address, Connection } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import type { Libp2pMeshInit, RelayCandidate } from '../init.ts'
-import { isNamedWebSocket, mayBePrivate } from '../special-addresses.ts'
+import { isPublicWssAddress, mayBePrivate } from '../special-addresses.ts'
 
 export type ChooseRelays = NonNullable<Libp2pMeshInit['chooseRelays']>
 
@@ -88,7 +88,7 @@ function rank(address: Multiaddr): number {
   if (text.includes('/webrtc')) return 4
   // Try every relay's first address before any second one: each stalled address costs a third of the dial timeout.
   // A secure WebSocket comes first: a firewall drops other ports silently, and that would use up the timeout.
-  if (isNamedWebSocket(address)) return isRelayed(address) ? 2.5 : -1
+  if (isPublicWssAddress(address)) return isRelayed(address) ? 2.5 : -1
   if (isRelayed(address)) return text.startsWith('/ip6/') ? 3.5 : 3
   if (/^\/ip(4\/127\.|6\/::1\/)/.test(text)) return 2
   return mayBePrivate(address) ? 1 : 0

@@ -26,7 +26,7 @@ import { createRefusalReply, type Reply, type RequestDispatcher } from './servin
 const NOTHING = new Uint8Array(0)
 
 /** The server side of a request stream. */
-export class InboundRequests implements FrameSink {
+export class InboundRequestStream implements FrameSink {
   readonly #from: NodeId
   readonly #stream: Stream
   readonly #dispatcher: RequestDispatcher

@@ -16,7 +16,7 @@ import type { PeerPenalties } from '../peer-penalties.ts'
 import { isDirect } from '../reach/addresses.ts'
 import type { RelayFailover } from '../reach/relay-failover.ts'
 import { RequestChannel } from './channel.ts'
-import { InboundRequests } from './inbound.ts'
+import { InboundRequestStream } from './inbound.ts'
 import { InboundQuota } from './inbound-quota.ts'
 import type { RequestDispatcher } from './serving.ts'
 
@@ -38,7 +38,7 @@ export class RequestService {
   readonly #open = new Map<string, RequestChannel>()
   /** The connection that carries each relayed request stream. */
   readonly #relayed = new WeakMap<RequestChannel, Connection>()
-  readonly #inbound = new Set<InboundRequests>()
+  readonly #inbound = new Set<InboundRequestStream>()
   readonly #quota = new InboundQuota()
   /** Totals of this node's requests and their responses since it started. */
   readonly exchanged = { messages: 0, bytes: 0 }
@@ -65,7 +65,7 @@ export class RequestService {
         kind,
         (stream, connection) => {
           const from = connection.remotePeer.toString() as NodeId
-          const inbound = new InboundRequests(
+          const inbound = new InboundRequestStream(
             from,
             stream,
             this.#dispatcher,

@@ -12,7 +12,7 @@ import { AskeeError, errorText, type Mesh, type Milliseconds, type NodeId, type 
 import type { NodeContext } from '@askee/data-directory'
 import { openStateFile } from '@askee/data-directory'
 import { createFragmentHolder, FRAGMENT_KINDS, MAX_STORED_FRAGMENT_BYTES } from '@askee/fragments'
-import { combineOwnerRoot, identityFromSeed, type ShareCount, splitSeed } from '@askee/keys'
+import { identityFromSeed, recoverKeyFromShares, type ShareCount, splitSeedIntoShares } from '@askee/keys'
 import { openDatabase } from '@askee/store'
 import {
   type Continent,
@@ -34,7 +34,7 @@ import { createPersonalityRecovery } from './recovery.ts'
 /** This agent's personality: its identity, its partners, and the fragments of it that other machines store. */
 export interface PersonalityService extends Startable {
   view(): PersonalityView
-  counts(): PersonalityCounts
+  counts(): PersonalityMetrics
   traits(): Traits
   /**
    * Looks up the personality that another node announced.
@@ -70,7 +70,7 @@ export interface PersonalityService extends Startable {
 }
 
 /** Metrics since the agent started. */
-export interface PersonalityCounts {
+export interface PersonalityMetrics {
   /** Relationship lookups, by the storage tier that answered them. */
   readonly found: ReturnType<Relationships['use']>
   /** The number of updates to relationships. */
@@ -255,13 +255,18 @@ export async function openPersonality(
       return { ...viewOf(relationship), history: [...relationships.history(relationship.partner)] }
     },
     async split(count) {
-      const shares = await splitSeed('personality', identityFromSeed(own.genesis.seed), count, random)
+      const shares = await splitSeedIntoShares(
+        'personality',
+        identityFromSeed(own.genesis.seed),
+        count,
+        random,
+      )
       const content = { total: count.total, threshold: count.threshold }
       await audit.append({ action: 'personality.split', subject: 'system', outcome: 'done', content })
       return shares
     },
     async restore(shares) {
-      const { root } = await combineOwnerRoot(shares, 'personality')
+      const { root } = await recoverKeyFromShares(shares, 'personality')
       if (relationships.recent(1).length > 0) {
         throw new AskeeError(
           'personality/in-use',

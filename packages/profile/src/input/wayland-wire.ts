@@ -42,7 +42,7 @@ export function decodeMessages(bytes: Buffer): { messages: WaylandMessage[]; res
  * Decodes the event `wl_registry.global`.
  * @throws RangeError if it is truncated
  */
-export function decodeGlobal(body: Buffer): { id: number; name: string; version: number } {
+export function decodeRegistryGlobalEvent(body: Buffer): { id: number; name: string; version: number } {
   const length = body.readUInt32LE(4)
   const version = body.readUInt32LE(8 + padded(length))
   return { id: body.readUInt32LE(0), name: body.toString('utf8', 8, 7 + length), version }

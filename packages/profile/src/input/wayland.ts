@@ -1,7 +1,12 @@
 import { connect, type Socket } from 'node:net'
 import type { Clock, Milliseconds, Timers } from '@askee/core'
 import type { InputAdapter } from './adapter.ts'
-import { decodeGlobal, decodeMessages, encodeMessage, type WaylandMessage } from './wayland-wire.ts'
+import {
+  decodeMessages,
+  decodeRegistryGlobalEvent,
+  encodeMessage,
+  type WaylandMessage,
+} from './wayland-wire.ts'
 
 /** Object ids. A client must allocate them in ascending order. */
 const [DISPLAY, REGISTRY, LISTED, SEAT, NOTIFIER, NOTIFICATION, SETTLED] = [1, 2, 3, 4, 5, 6, 7]
@@ -98,7 +103,7 @@ class IdleConnection {
 
   #onEvent({ object, opcode, body }: WaylandMessage): void {
     if (object === REGISTRY && opcode === GLOBAL) {
-      const { name, ...global } = decodeGlobal(body)
+      const { name, ...global } = decodeRegistryGlobalEvent(body)
       if (!this.#globals.has(name)) this.#globals.set(name, global)
     } else if (object === LISTED) this.#subscribe()
     else if (object === NOTIFICATION && opcode === IDLED) {

@@ -45,7 +45,7 @@ function childrenOf(pid: number): readonly number[] {
 }
 
 /** Percentage of all CPUs that other programs used between two readings; null if too little time passed. */
-export function otherCpuPercent(before: CpuTicks, after: CpuTicks): number | null {
+export function otherProgramsCpuPercent(before: CpuTicks, after: CpuTicks): number | null {
   const all = after.all - before.all
   if (all <= 0) return null
   const others = after.busy - before.busy - (after.own - before.own)
@@ -60,7 +60,7 @@ export function processTreeMemory(pid: number): number {
 }
 
 /** Percentage of the memory that other programs use: the total, minus the available memory, minus Askee's own. */
-export function otherMemoryPercent(ownBytes: number): number | null {
+export function otherProgramsMemoryPercent(ownBytes: number): number | null {
   const info = readKernelFile('/proc/meminfo') ?? ''
   const [total, available] = ['MemTotal', 'MemAvailable'].map((name) =>
     Number(new RegExp(`^${name}: +(\\d+) kB$`, 'm').exec(info)?.[1]),

@@ -9,7 +9,13 @@ const answerSchema = z.tuple([z.object({ value: z.number() })])
 const MEANINGS: readonly (boolean | null)[] = [null, true, false, true, false]
 
 /** Asks NetworkManager whether the network is metered. */
-export function createMeteredReader({ clock, timers }: { readonly clock: Clock; readonly timers: Timers }): {
+export function createMeteredNetworkDetector({
+  clock,
+  timers,
+}: {
+  readonly clock: Clock
+  readonly timers: Timers
+}): {
   read(): Promise<boolean | null>
   close(): void
 } {

@@ -30,7 +30,7 @@ export function watchTraffic({ datagrams }: TrafficComponents): TrafficMonitor {
       const traffic =
         now === null || last === null
           ? null
-          : otherTrafficMbps(now.all - last.all, now.own - last.own, at - last.at)
+          : otherProgramsMbps(now.all - last.all, now.own - last.own, at - last.at)
       // Buffering skews the two counters, so a single reading may attribute our own bytes to other programs.
       const steady = traffic === null || before === null ? null : Math.min(before, traffic)
       last = now
@@ -42,7 +42,7 @@ export function watchTraffic({ datagrams }: TrafficComponents): TrafficMonitor {
 }
 
 /** Traffic of other programs in Mbit/s, rounded to one decimal. */
-export function otherTrafficMbps(all: number, own: number, time: Milliseconds): number | null {
+export function otherProgramsMbps(all: number, own: number, time: Milliseconds): number | null {
   if (time <= 0) return null
   return Math.round((Math.max(0, all - own * (1 + OWN_OVERHEAD)) * 8) / time / 100) / 10
 }

@@ -2,7 +2,7 @@ import { AskeeError, utf8 } from '@askee/core'
 import type { Execution } from '@askee/sandbox'
 import { decodeProof, encodeProof } from '../document.ts'
 import type { Prover } from '../prover.ts'
-import { hashClaimBinding, parseCompositeNumber, parseFactors } from '../statement.ts'
+import { hashClaimWithoutInput, parseCompositeNumber, parseFactors } from '../statement.ts'
 
 /** An instant prover with forgeable proofs, for testing code that handles proofs. */
 export function createFakeProver(unavailableReason: string | null = null): Prover {
@@ -10,11 +10,11 @@ export function createFakeProver(unavailableReason: string | null = null): Prove
     hindrance: () => unavailableReason,
     async generateZKProof(claim, factor, _limits, follow) {
       if (parseFactors(parseCompositeNumber(claim.input), factor) === null) return new Uint8Array()
-      const proof = await follow(executionOf(utf8(String(hashClaimBinding(claim)))))
+      const proof = await follow(executionOf(utf8(String(hashClaimWithoutInput(claim)))))
       return encodeProof(claim, Buffer.from(proof).toString())
     },
     async verifyZKProof(claim, answer) {
-      if (decodeProof(claim, answer) === String(hashClaimBinding(claim))) return
+      if (decodeProof(claim, answer) === String(hashClaimWithoutInput(claim))) return
       throw new AskeeError('proofs/refused', 'the proof does not hold')
     },
   }

@@ -56,7 +56,7 @@ const PUBLIC_REASON = 'its owner restored older databases'
  * @throws AskeeError `store/in-use`, `agent/no-keys`, `keys/*`, `store/wrong-key` or `store/swapped` for files of
  * another store, `store/damaged` for an unreadable database, which is then not accepted
  */
-export async function acceptRestored(init: AcceptRestoredInit): Promise<AcceptedState | null> {
+export async function acceptRestoredData(init: AcceptRestoredInit): Promise<AcceptedState | null> {
   const paths = agentPaths(init.dataDirectory, 'control.sock')
   if (!existsSync(paths.secrets)) {
     throw new AskeeError(

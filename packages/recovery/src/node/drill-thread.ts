@@ -3,14 +3,20 @@ import { rmSync } from 'node:fs'
 import { parentPort, workerData } from 'node:worker_threads'
 import { errorCode, errorText, systemRandom } from '@askee/core'
 import { identityFromSeed } from '@askee/keys'
-import { type BackupTarget, backupSealing, type FoundBackup, findDamage, findNewestBackup } from '../index.ts'
+import {
+  type BackupTarget,
+  createBackupCipher,
+  type FoundBackup,
+  findDamagedPieces,
+  findNewestBackup,
+} from '../index.ts'
 import type { DrillReport, DrillTask } from './drill.ts'
 import { restoreFromBackup } from './restore.ts'
 import { openTargets } from './targets.ts'
 
 const { seed, place, directory: dataDirectory } = workerData as DrillTask
 const key = identityFromSeed(seed)
-const sealing = backupSealing(key, systemRandom)
+const sealing = createBackupCipher(key, systemRandom)
 
 const report = async (): Promise<DrillReport> => {
   let found: FoundBackup | undefined
@@ -42,7 +48,8 @@ const report = async (): Promise<DrillReport> => {
  * Lists the damaged pieces on a backup target. Empty if the table of contents is unreadable, since the next backup replaces that
  * table.
  */
-const damageOf = (from: BackupTarget): Promise<readonly string[]> => findDamage(from, sealing).catch(() => [])
+const damageOf = (from: BackupTarget): Promise<readonly string[]> =>
+  findDamagedPieces(from, sealing).catch(() => [])
 
 rmSync(dataDirectory, { recursive: true, force: true })
 const answer = await report()

@@ -2,13 +2,13 @@
 export {
   type AcceptedState,
   type AcceptRestoredInit,
-  acceptRestored,
+  acceptRestoredData,
   type DatabaseFinding,
 } from './accept-restored.ts'
 export { type BackupHosting, openBackupHosting } from './backup-hosting.ts'
 export { waitingForLeaseError } from './backup-state.ts'
-export { backUpSecrets, type RestoreInit, restoreBackup } from './key-backup.ts'
+export { backUpSecrets, type RestoreInit, restoreKeyBackup } from './key-backup.ts'
 export { type LeaderLease, openLeaderLease } from './leader-lease.ts'
 export { type RestoredNode, type RestoreNodeInit, restoreNode } from './restore.ts'
 export { type BackupService, openBackupService } from './service.ts'
-export { type StandByInit, standBy } from './standby.ts'
+export { runAsStandby, type StandByInit } from './standby.ts'

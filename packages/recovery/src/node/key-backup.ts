@@ -76,7 +76,7 @@ export interface RestoreInit {
  * `keys/wrong-passphrase`, `keys/locked-file` when the backup was changed or damaged, `agent/backup-incomplete`, and what
  * opening the device key throws
  */
-export async function restoreBackup(init: RestoreInit): Promise<NodeId> {
+export async function restoreKeyBackup(init: RestoreInit): Promise<NodeId> {
   await mkdir(init.dataDirectory, { recursive: true, mode: 0o700 })
   const release = lockDirectory(init.dataDirectory)
   const final = agentPaths(init.dataDirectory, 'control.sock')

@@ -8,11 +8,11 @@ import {
   type Appointment,
   acquireLease,
   type BackupTarget,
-  backupSealing,
+  createBackupCipher,
+  type DataDirectoryIdentity,
   findAppointment,
   isMajority,
   type LeaseTerms,
-  type Machine,
   nodeOfTarget,
   readHeartbeat,
   readLeaseRecord,
@@ -58,7 +58,7 @@ export interface LeaderLease {
 interface ActiveLease {
   readonly appointment: Appointment
   readonly terms: LeaseTerms
-  readonly machine: Machine
+  readonly machine: DataDirectoryIdentity
   readonly visited: TargetConnections
   readonly endTicking: () => void
 }
@@ -89,7 +89,7 @@ export function openLeaderLease(base: NodeContext, end: () => void): LeaderLease
   const closed = new AbortController()
   let mesh: Mesh | undefined
 
-  const sealingOf = async () => backupSealing(await keyStore.identity(RECOVERY_KEY_SECRET), random)
+  const sealingOf = async () => createBackupCipher(await keyStore.identity(RECOVERY_KEY_SECRET), random)
   const openByName = async (names: readonly string[]) =>
     openTargets(names, await keyStore.identity(RECOVERY_KEY_SECRET))
   const readBackupState = () => {

@@ -18,16 +18,16 @@ import { createBlockStore, lockDirectory } from '@askee/store'
 import {
   type Appointment,
   type BackupEntry,
-  backupSealing,
+  createBackupCipher,
   type FoundBackup,
   findAppointment,
   findNewestBackup,
   readEntry,
 } from '../index.ts'
-import { type AcceptedState, acceptRestored } from './accept-restored.ts'
+import { type AcceptedState, acceptRestoredData } from './accept-restored.ts'
 import { BACKUP_HOSTING_FILE } from './backup-hosting.ts'
 import { backupStateFile, initialBackupState, initialTargetState, MAX_TARGETS } from './backup-state.ts'
-import { restoreBackup } from './key-backup.ts'
+import { restoreKeyBackup } from './key-backup.ts'
 import { leaseFile } from './lease-file.ts'
 import { databasePaths, KEYS_ENTRY_NAME, type SnapshotSection } from './snapshot.ts'
 import { openTargets } from './targets.ts'
@@ -70,7 +70,7 @@ export async function restoreNode(init: RestoreNodeInit): Promise<RestoredNode> 
   await assertEmptyFolder(init.dataDirectory)
   const visited = await openTargets(init.places, init.key)
   try {
-    const sealing = backupSealing(init.key, systemRandom)
+    const sealing = createBackupCipher(init.key, systemRandom)
     const found = await findNewestBackup(visited.places, sealing)
     // A standby needs no liveness check, because the lease already excludes other machines.
     if (init.appointment !== undefined) return await restoreFromBackup(found, init)
@@ -102,7 +102,7 @@ export async function restoreFromBackup(
   const { dataDirectory, key } = init
   // No socket is opened, and a drill's longer path might exceed the limit for socket paths.
   const paths = agentPaths(dataDirectory, 'control.sock')
-  const sealing = backupSealing(key, systemRandom)
+  const sealing = createBackupCipher(key, systemRandom)
   const problems = new Set(found.problems)
   const read = (entry: BackupEntry): AsyncGenerator<Uint8Array> =>
     readEntry(found, sealing, entry, (_place, _piece, { message }) => problems.add(message))
@@ -123,9 +123,9 @@ export async function restoreFromBackup(
     }
     const keys = found.generation.entries.find(({ name }) => name === KEYS_ENTRY_NAME)
     const backup = new Uint8Array(Buffer.concat(keys === undefined ? [] : await Array.fromAsync(read(keys))))
-    const node = await restoreBackup({ ...init, backup, passphrase: encodePaperKey(key) })
+    const node = await restoreKeyBackup({ ...init, backup, passphrase: encodePaperKey(key) })
     await writeRest(init, paths, found, read, blocks)
-    const accepted = await acceptRestored({
+    const accepted = await acceptRestoredData({
       ...init,
       reason: `restored from the backup of ${new Date(found.generation.at).toISOString()}`,
       confirm: async () => true,

@@ -18,7 +18,7 @@ import {
 import type { NodeContext } from '@askee/data-directory'
 import { RECOVERY_KEY_SECRET } from '@askee/data-directory'
 import { encodePaperKey, type Identity } from '@askee/keys'
-import { assertNotSuperseded, backupSealing, nodeOfTarget, writeGeneration } from '../index.ts'
+import { assertNotSuperseded, createBackupCipher, nodeOfTarget, writeGeneration } from '../index.ts'
 import { backupAlarms, standbyAlarms } from './alarms.ts'
 import {
   backupStateFile,
@@ -141,7 +141,7 @@ export function openBackupService(
   }
   const targetContext = (target: string, key: Identity) => ({
     place: openTarget(target, key, { mesh, clock, timers }, stopping.signal),
-    sealing: backupSealing(key, random),
+    sealing: createBackupCipher(key, random),
     machine: state.machine,
   })
 

@@ -14,7 +14,7 @@ import {
   type Appointment,
   acquireLease,
   awaitLeaseExpiry,
-  backupSealing,
+  createBackupCipher,
   findAppointment,
   isMajority,
   writeHeartbeat,
@@ -40,7 +40,7 @@ const RETRY_AFTER: Milliseconds = 10_000
  * holds the lease, so the agent must start at once.
  * @throws AskeeError `agent/restore-occupied`, `recovery/place` for an invalid target, and the reason of `signal`
  */
-export async function standBy(init: StandByInit): Promise<RestoredNode> {
+export async function runAsStandby(init: StandByInit): Promise<RestoredNode> {
   await assertEmptyFolder(init.dataDirectory)
   let last = ''
   const tell = (news: string): void => {
@@ -64,7 +64,7 @@ export async function standBy(init: StandByInit): Promise<RestoredNode> {
 async function pollFor({ places, key }: StandByInit): Promise<Appointment | undefined> {
   const visited = await openTargets(places, key)
   try {
-    return await findAppointment(visited.places, backupSealing(key, systemRandom))
+    return await findAppointment(visited.places, createBackupCipher(key, systemRandom))
   } finally {
     await visited.close()
   }
@@ -72,7 +72,7 @@ async function pollFor({ places, key }: StandByInit): Promise<Appointment | unde
 
 async function standByFor(appointment: Appointment, init: StandByInit): Promise<RestoredNode> {
   const { key, name, signal, tell } = init
-  const sealing = backupSealing(key, systemRandom)
+  const sealing = createBackupCipher(key, systemRandom)
   const visited = await openTargets(appointment.places, key)
   const show = async (): Promise<void> => {
     const presence = { name, at: systemClock.now() }
@@ -129,7 +129,7 @@ async function takeOver(
     const kept = backupStateFile(base).read()
     if (kept === undefined || kept === 'damaged')
       throw new AskeeError('recovery/damaged', 'nothing was restored')
-    const sealing = backupSealing(key, systemRandom)
+    const sealing = createBackupCipher(key, systemRandom)
     const contest = { appointment, places, sealing, awake: timeSinceBoot, timers: systemTimers, signal }
     const at = (await acquireLease(contest, kept.machine)) - appointment.lease
     const boot = bootId()

@@ -17,7 +17,7 @@ import {
 import { createVault, openDatabase, openGenerations, VAULT_MIGRATIONS } from '@askee/store'
 import fc from 'fast-check'
 import { afterAll, describe, expect, it } from 'vitest'
-import { backUpSecrets, restoreBackup } from '../../src/node/key-backup.ts'
+import { backUpSecrets, restoreKeyBackup } from '../../src/node/key-backup.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'askee-backup-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
@@ -44,7 +44,12 @@ describe('a key backup', () => {
     await before.keyStore.replace('sealing.00', new Uint8Array(32))
     const backup = await backUpSecrets(before.keyStore, before.sealing.key, PASSPHRASE)
     const dataDirectory = home()
-    const node = await restoreBackup({ dataDirectory, deviceKey: software, backup, passphrase: PASSPHRASE })
+    const node = await restoreKeyBackup({
+      dataDirectory,
+      deviceKey: software,
+      backup,
+      passphrase: PASSPHRASE,
+    })
     const after = await secretsOf(dataDirectory)
     expect(node).toBe(before.node.id)
     expect(after.owner.id).toBe(before.owner.id)
@@ -91,7 +96,7 @@ describe('a key backup', () => {
     await before.keyStore.replace('owner-root', new Uint8Array(1024))
     const backup = await backUpSecrets(before.keyStore, before.sealing.key, PASSPHRASE)
     const dataDirectory = home()
-    await restoreBackup({ dataDirectory, deviceKey: software, backup, passphrase: PASSPHRASE })
+    await restoreKeyBackup({ dataDirectory, deviceKey: software, backup, passphrase: PASSPHRASE })
     const after = await openVoids((await secretsOf(dataDirectory)).keyStore)
     expect([...after.peerKeys.voids.list('known')].sort()).toEqual(known.sort())
     expect(after.told).toHaveLength(8)
@@ -112,7 +117,7 @@ describe('a key backup', () => {
         const changed = how === 'cut' ? backup.slice(0, at) : Uint8Array.from(backup)
         if (how === 'flip') changed[at] = (changed[at] as number) ^ by
         const init = { dataDirectory, deviceKey: software, backup: changed, passphrase: PASSPHRASE }
-        expect(await codeOf(restoreBackup(init))).toBe('keys/locked-file')
+        expect(await codeOf(restoreKeyBackup(init))).toBe('keys/locked-file')
         expect(readdirSync(dataDirectory)).toEqual(['lock'])
       }),
       { numRuns: 60 },
@@ -126,18 +131,18 @@ describe('a key backup', () => {
     const backup = await backUpKeys(store, ['node'], PASSPHRASE, systemRandom)
     const dataDirectory = home()
     const init = { dataDirectory, deviceKey: software, backup, passphrase: PASSPHRASE }
-    expect(await codeOf(restoreBackup(init))).toBe('agent/backup-incomplete')
+    expect(await codeOf(restoreKeyBackup(init))).toBe('agent/backup-incomplete')
     expect(existsSync(join(dataDirectory, 'keys'))).toBe(false)
 
     const whole = await secretsOf(home())
     const good = await backUpSecrets(whole.keyStore, whole.sealing.key, PASSPHRASE)
     mkdirSync(join(dataDirectory, 'keys'), { recursive: true })
     writeFileSync(join(dataDirectory, 'keys', 'node.key'), 'x')
-    expect(await codeOf(restoreBackup({ ...init, backup: good }))).toBe('agent/restore-occupied')
+    expect(await codeOf(restoreKeyBackup({ ...init, backup: good }))).toBe('agent/restore-occupied')
     rmSync(join(dataDirectory, 'keys'), { recursive: true })
     mkdirSync(join(dataDirectory, 'keys.restoring', 'secrets'), { recursive: true })
     writeFileSync(join(dataDirectory, 'keys.restoring', 'secrets', 'owner.secret'), 'of a crash')
-    expect(await restoreBackup({ ...init, backup: good })).toBe(whole.node.id)
+    expect(await restoreKeyBackup({ ...init, backup: good })).toBe(whole.node.id)
     expect(existsSync(join(dataDirectory, 'generations'))).toBe(true)
     expect(existsSync(join(dataDirectory, 'keys.restoring'))).toBe(false)
   })

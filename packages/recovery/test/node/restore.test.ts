@@ -5,7 +5,7 @@ import { systemRandom } from '@askee/core'
 import { agentPaths, openSecrets } from '@askee/data-directory'
 import { createIdentity, encodePaperKey } from '@askee/keys'
 import { afterAll, expect, it } from 'vitest'
-import { backupSealing, findNewestBackup, folderTarget, writeGeneration } from '../../src/index.ts'
+import { createBackupCipher, findNewestBackup, folderTarget, writeGeneration } from '../../src/index.ts'
 import { backUpSecrets } from '../../src/node/key-backup.ts'
 import { restoreFromBackup, restoreNode } from '../../src/node/restore.ts'
 
@@ -13,7 +13,7 @@ const folder = mkdtempSync(join(tmpdir(), 'askee-restore-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
 
 const key = createIdentity(systemRandom)
-const sealing = backupSealing(key, systemRandom)
+const sealing = createBackupCipher(key, systemRandom)
 const deviceKey = { provider: 'memory', key: systemRandom.bytes(32) } as const
 
 it("REC-1 a restore leaves out the quotas for hosting others' backups, and never deletes files that it did not create", async () => {

@@ -89,7 +89,7 @@ export class ProgramStarter {
 }
 
 /** Starts a program directly from this process, for systems where pipes cannot be passed between processes. */
-export const startDirectly: StartProgram = (program, { onStart, onExit }) => {
+export const startProgramWithoutHelper: StartProgram = (program, { onStart, onExit }) => {
   const child = spawn(program, [], {
     env: {},
     cwd: '/',

@@ -6,17 +6,17 @@ import type {
   ExecutionRequest,
   Executor,
 } from '../executor.ts'
-import { expectConfiguration, START_TIMEOUT } from '../hello.ts'
+import { createConfigurationCheck, START_TIMEOUT } from '../hello.ts'
 import { SparePool } from '../spare-pool.ts'
 import type { TaskExecutionComponents } from '../task-execution.ts'
 import { TaskLauncher } from '../task-launcher.ts'
 import { registerWithFreezer } from '../task-process.ts'
 import { WarmRunners } from '../warm-runners.ts'
 import { buildBasePolicy, buildTaskPolicy, type PolicyInit } from './policy.ts'
-import { ProgramStarter, type StartProgram, startDirectly } from './program-starter.ts'
+import { ProgramStarter, type StartProgram, startProgramWithoutHelper } from './program-starter.ts'
 import type { WardenReport } from './warden-frames.ts'
 import type { WardenProcess } from './warden-process.ts'
-import { expectTier, startWarden } from './warden-start.ts'
+import { assertContainmentTier, startWarden } from './warden-start.ts'
 
 /** Options common to all executors that run under a warden. */
 export interface WardenExecutorInit {
@@ -74,7 +74,8 @@ export class WardenExecutor implements Executor {
   readonly #warden: string
   readonly #engine: SandboxedEngine
   readonly #init: WardenExecutorInit
-  readonly #start: StartProgram = process.platform === 'linux' ? new ProgramStarter().start : startDirectly
+  readonly #start: StartProgram =
+    process.platform === 'linux' ? new ProgramStarter().start : startProgramWithoutHelper
   #started: Started | null = null
 
   /** @param warden path of the warden binary */
@@ -96,7 +97,7 @@ export class WardenExecutor implements Executor {
     const lines = await this.#engine.open()
     signal?.throwIfAborted()
     const { report, hello } = await this.#probe(lines)
-    expectTier(report, this.#init.tier ?? 'process')
+    assertContainmentTier(report, this.#init.tier ?? 'process')
     signal?.throwIfAborted()
     const engineVersion = this.#engine.versionOf(hello)
     const warm = new WarmRunners(this.#components.timers)
@@ -160,7 +161,7 @@ export class WardenExecutor implements Executor {
     const { process, ready } = startWarden(this.#components.timers, {
       // Start it directly, because it may need to move its parent, the agent, into a separate cgroup. Later processes
       // inherit that.
-      start: startDirectly,
+      start: startProgramWithoutHelper,
       warden: this.#warden,
       // Request less than one core, so that the report also covers the CPU limit.
       policy: `${buildBasePolicy(this.#policyInit('process', lines))}\ncpu-percent 50`,
@@ -188,7 +189,7 @@ export class WardenExecutor implements Executor {
           policy,
           tier: policyInit.tier,
           startTimeout: this.#startTimeout(),
-          acceptHello: expectConfiguration(hello),
+          acceptHello: createConfigurationCheck(hello),
         }),
       spares: this.#init.spares ?? 1,
       mostSpares: this.#init.mostSpares ?? 0,

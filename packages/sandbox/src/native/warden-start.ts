@@ -22,7 +22,7 @@ export interface WardenStartInit {
 export function startWarden(timers: Timers, init: WardenStartInit): StartingProcess<WardenProcess> {
   const process = new WardenProcess(timers, init.start, init.warden, init.policy)
   const hello = awaitHello(timers, process, init.startTimeout, init.acceptHello)
-  const report = process.report.then((reported) => expectTier(reported, init.tier))
+  const report = process.report.then((reported) => assertContainmentTier(reported, init.tier))
   const ready = Promise.all([report, hello]).then(
     () => undefined,
     (error: unknown) => {
@@ -34,7 +34,7 @@ export function startWarden(timers: Timers, init: WardenStartInit): StartingProc
 }
 
 /** Throws AskeeError `sandbox/tier`, naming the missing layers, if the report does not reach `tier`. */
-export function expectTier(report: WardenReport, tier: ContainmentTier): void {
+export function assertContainmentTier(report: WardenReport, tier: ContainmentTier): void {
   if (tier === 'process' || report.tier === 'contained') return
   const missing = report.layers.filter((layer) => layer.state === 'missing')
   const names = missing.map(({ name, detail }) => (detail === '' ? name : `${name} (${detail})`)).join(', ')

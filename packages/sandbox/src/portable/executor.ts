@@ -8,11 +8,11 @@ import { SparePool } from '../spare-pool.ts'
 import type { TaskExecutionComponents } from '../task-execution.ts'
 import { TaskLauncher } from '../task-launcher.ts'
 import { RUNNER_SCRIPT_DIRECTORY, runnerConfiguration, runnerFlags } from '../v8/flags.ts'
-import { type TaskKind, WarmRunners } from '../warm-runners.ts'
+import { type RunnerReuseKey, WarmRunners } from '../warm-runners.ts'
 import { type PortableLimits, PortableProcess } from './portable-process.ts'
 import type { RunnerProcess } from './runner-process.ts'
 import { startRunner } from './runner-start.ts'
-import { type CommandWrapper, probeWrapper } from './wrapper.ts'
+import { type CommandWrapper, findWorkingCommandWrapper } from './wrapper.ts'
 
 export type PortableExecutorComponents = TaskExecutionComponents
 
@@ -95,7 +95,7 @@ class PortableExecutor implements Executor {
   async start(signal?: AbortSignal): Promise<void> {
     if (this.#started !== null) return
     const stackKiB = Math.max(DEFAULT_THREAD_STACK_KIB, V8_STACK_KB + STACK_MARGIN_KIB)
-    const wrapper = this.#init.wrapper === 'none' ? NO_WRAPPER : await probeWrapper(stackKiB)
+    const wrapper = this.#init.wrapper === 'none' ? NO_WRAPPER : await findWorkingCommandWrapper(stackKiB)
     signal?.throwIfAborted()
     const warm = new WarmRunners(this.#components.timers)
     this.#started = { warm, launcher: this.#launcher(wrapper, warm), wrapper }
@@ -176,7 +176,7 @@ class PortableExecutor implements Executor {
     })
   }
 
-  #taskKind(request: ExecutionRequest): TaskKind | undefined {
+  #taskKind(request: ExecutionRequest): RunnerReuseKey | undefined {
     const { series, module, limits } = request
     if (series === undefined) return undefined
     const { bytes, cpuPercent } = this.#limitsOf(request)

@@ -1,5 +1,5 @@
 import type { Milliseconds, Timers } from '@askee/core'
-import { awaitHello, expectConfiguration } from '../hello.ts'
+import { awaitHello, createConfigurationCheck } from '../hello.ts'
 import type { StartingProcess } from '../spare-pool.ts'
 import { type RunnerCommand, RunnerProcess } from './runner-process.ts'
 
@@ -15,6 +15,6 @@ export function startRunner(timers: Timers, init: RunnerStartInit): StartingProc
   const runner = new RunnerProcess(timers, init.command)
   return {
     process: runner,
-    ready: awaitHello(timers, runner, init.startTimeout, expectConfiguration(init.configuration)),
+    ready: awaitHello(timers, runner, init.startTimeout, createConfigurationCheck(init.configuration)),
   }
 }

@@ -20,7 +20,7 @@ const MAX_OPEN_FILES = 64
 /**
  * Finds by trial the most restrictive command prefix for runners that works here. `stackKiB` is the stack size that they need.
  */
-export async function probeWrapper(stackKiB: number): Promise<CommandWrapper> {
+export async function findWorkingCommandWrapper(stackKiB: number): Promise<CommandWrapper> {
   if (process.platform === 'win32') {
     // libuv puts every child into a job object that ends with its parent.
     return { command: [], layers: ['killed with the agent (job object)'], diesWithParent: true }

@@ -16,7 +16,7 @@ async function untilBusyFor(execution: Execution, span: number): Promise<void> {
 }
 
 /** Tests freezing, thawing, killing, usage, progress and stopping the executor. */
-export function describeTaskControl(executor: Executor, makeExecutor: MakeExecutor): void {
+export function registerTaskControlTests(executor: Executor, makeExecutor: MakeExecutor): void {
   it('SBX-5 a frozen task uses no CPU time and its running time does not advance', async () => {
     const execution = await executor.execute(buildExecutionRequest(await buildManuallyMeteredTask(FOREVER)))
     await untilBusyFor(execution, 60)

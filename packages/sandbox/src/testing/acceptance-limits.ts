@@ -4,7 +4,7 @@ import { buildExecutionRequest, executeToOutcome, formatOutcome } from './run.ts
 import { buildInstrumentedTask, buildManuallyMeteredTask, buildTaskFromInstructions } from './wat.ts'
 
 /** Tests the limits on a task's memory, output and CPU time. */
-export function describeLimits(executor: Executor): void {
+export function registerLimitTests(executor: Executor): void {
   it('GOV-7 refuses a module whose declared maximum memory exceeds the limit', async () => {
     const module = await buildInstrumentedTask({ pages: [1, 5], body: '(func (export "run"))' })
     expect(formatOutcome(await executeToOutcome(executor, module))).toBe('fault/module')

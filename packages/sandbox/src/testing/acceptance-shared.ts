@@ -59,7 +59,7 @@ async function expected(shared: SharedData, ranges: readonly Range[]): Promise<s
 }
 
 /** The part of the executor acceptance suite that covers `shared_read`. */
-export function describeSharedData(executor: Executor): void {
+export function registerSharedDataTests(executor: Executor): void {
   const outputOf = async (module: Uint8Array, changes: Parameters<typeof executeToOutcome>[2]) =>
     formatOutcome(await executeToOutcome(executor, module, { ...changes, limits: LIMITS })).split(' ')[0]
 

@@ -80,7 +80,7 @@ const TIMEOUT = 240_000
 const INPUT = Uint8Array.of(100)
 
 /** Tests the checkpoints of stepwise tasks. */
-export function describeStepwise(executor: Executor): void {
+export function registerStepwiseTaskTests(executor: Executor): void {
   it('WSM-5 calls the step export of a stepwise task until it returns 0', async () => {
     const outcome = await executeToOutcome(executor, await buildCountdownTask(1), { input: Uint8Array.of(3) })
     expect(outcome).toMatchObject({ kind: 'completed', result: { trap: null } })

@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { Executor } from '../executor.ts'
-import { describeTaskControl, type MakeExecutor } from './acceptance-control.ts'
-import { describeLimits } from './acceptance-limits.ts'
-import { describeSharedData } from './acceptance-shared.ts'
-import { describeStepwise } from './acceptance-stepwise.ts'
+import { type MakeExecutor, registerTaskControlTests } from './acceptance-control.ts'
+import { registerLimitTests } from './acceptance-limits.ts'
+import { registerSharedDataTests } from './acceptance-shared.ts'
+import { registerStepwiseTaskTests } from './acceptance-stepwise.ts'
 import { buildExecutionRequest, executeToOutcome, formatOutcome } from './run.ts'
 import { TRAP_CASES } from './trap-cases.ts'
 import { buildManuallyMeteredTask } from './wat.ts'
@@ -26,11 +26,11 @@ export function executorAcceptance(
 
     if (scope === 'all') {
       describeResults(executor)
-      describeStepwise(executor)
+      registerStepwiseTaskTests(executor)
     }
-    describeSharedData(executor)
-    describeLimits(executor)
-    describeTaskControl(executor, makeExecutor)
+    registerSharedDataTests(executor)
+    registerLimitTests(executor)
+    registerTaskControlTests(executor, makeExecutor)
   })
 }
 

@@ -4,7 +4,7 @@ import { AskeeError } from '@askee/core'
 import type { Executor } from '../executor.ts'
 import { type SandboxedEngine, WardenExecutor, type WardenExecutorInit } from '../native/warden-executor.ts'
 import type { TaskExecutionComponents } from '../task-execution.ts'
-import { RUNNER_SCRIPT_DIRECTORY, runnerConfiguration, sandboxedFlags } from './flags.ts'
+import { RUNNER_SCRIPT_DIRECTORY, runnerConfiguration, sandboxedRunnerNodeFlags } from './flags.ts'
 import { v8PolicyLines } from './policy.ts'
 
 /** Options of the sandboxed V8 executor. Each spare runner uses about 45 MB, and `overheadBytes` defaults to 256 MiB. */
@@ -41,7 +41,7 @@ class HeldV8 implements SandboxedEngine {
 
   constructor(init: SandboxedV8ExecutorInit) {
     this.#init = init
-    this.#flags = sandboxedFlags(init.v8Flags ?? [])
+    this.#flags = sandboxedRunnerNodeFlags(init.v8Flags ?? [])
   }
 
   async open(): Promise<readonly string[]> {

@@ -26,7 +26,7 @@ export interface V8FilesInit {
 }
 
 /** Directory of the script and the seal library inside the sandbox root. */
-export const RUNNER_FOLDER = '/runner/'
+export const RUNNER_FOLDER_IN_SANDBOX = '/runner/'
 const USUAL_FOLDERS = ['/lib64', '/usr/lib64', '/lib', '/usr/lib'] as const
 const MOST_LIBRARIES = 24
 
@@ -40,8 +40,8 @@ export async function listV8Files(init: V8FilesInit): Promise<V8Files> {
   const scripts = (await readdir(init.child)).filter((name) => name.endsWith('.cjs'))
   const files = [
     ...(await librariesOf(init.program, program.interpreter)),
-    ...scripts.map((name) => ({ inside: RUNNER_FOLDER + name, outside: join(init.child, name) })),
-    { inside: `${RUNNER_FOLDER}seal.node`, outside: init.seal },
+    ...scripts.map((name) => ({ inside: RUNNER_FOLDER_IN_SANDBOX + name, outside: join(init.child, name) })),
+    { inside: `${RUNNER_FOLDER_IN_SANDBOX}seal.node`, outside: init.seal },
   ]
   const { interpreter } = program
   return { interpreter: interpreter === null ? null : { inside: interpreter, outside: interpreter }, files }

@@ -1,6 +1,6 @@
 import { fileURLToPath } from 'node:url'
 import { V8_STACK_KB } from '@askee/wasm'
-import { RUNNER_FOLDER } from './files.ts'
+import { RUNNER_FOLDER_IN_SANDBOX } from './files.ts'
 
 /** Folder of the runner's script, with a slash at its end. */
 export const RUNNER_SCRIPT_DIRECTORY = fileURLToPath(new URL('../../child/', import.meta.url))
@@ -28,7 +28,7 @@ export function runnerFlags(folder: string, more: readonly string[]): string[] {
 }
 
 /** Node flags for a runner under a warden. Extra V8 threads would only compete for the task's CPU share. */
-export function sandboxedFlags(more: readonly string[]): string[] {
+export function sandboxedRunnerNodeFlags(more: readonly string[]): string[] {
   // The script stays in its own folder where the warden cannot build a root.
   const own = [
     `--allow-fs-read=${RUNNER_SCRIPT_DIRECTORY}*`,
@@ -36,7 +36,7 @@ export function sandboxedFlags(more: readonly string[]): string[] {
     '--v8-pool-size=1',
     '--disable-sigusr1',
   ]
-  return runnerFlags(RUNNER_FOLDER, [...own, ...more])
+  return runnerFlags(RUNNER_FOLDER_IN_SANDBOX, [...own, ...more])
 }
 
 /** The configuration that a runner with these flags must report in HELLO. */

@@ -1,4 +1,4 @@
-import { listV8Files, RUNNER_FOLDER, type V8Files, type V8FilesInit } from './files.ts'
+import { listV8Files, RUNNER_FOLDER_IN_SANDBOX, type V8Files, type V8FilesInit } from './files.ts'
 
 export interface V8PolicyInit extends V8FilesInit {
   /** Node flags, placed before the script. */
@@ -23,7 +23,12 @@ export function formatV8PolicyLines(
   { interpreter, files }: V8Files,
 ): string[] {
   // Without a root of its own, the warden replaces the paths of listed files by those on the host.
-  const args = [...flags, `${RUNNER_FOLDER}main.cjs`, 'held', `${RUNNER_FOLDER}seal.node`]
+  const args = [
+    ...flags,
+    `${RUNNER_FOLDER_IN_SANDBOX}main.cjs`,
+    'held',
+    `${RUNNER_FOLDER_IN_SANDBOX}seal.node`,
+  ]
   return [
     'profile v8',
     `runner ${program}`,

@@ -5,7 +5,7 @@ import type { Execution } from '../../src/index.ts'
 const SAMPLE = 150
 
 /** Returns the share of a core that a busy task uses. It is the median of three samples, because a stall distorts one. */
-export async function cpuShare(execution: Execution): Promise<number> {
+export async function measureCpuShare(execution: Execution): Promise<number> {
   const shares: number[] = []
   let before = await execution.usage()
   while (shares.length < 3) {

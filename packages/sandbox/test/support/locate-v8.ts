@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process'
 import { locateNative } from '../../src/index.ts'
 
 /** Returns the warden, or the reason why V8 cannot be sandboxed here. V8's sandbox needs user namespaces. */
-export function locateV8(): { readonly warden: string } | { readonly missing: string } {
+export function locateWardenForV8(): { readonly warden: string } | { readonly missing: string } {
   if (process.platform !== 'linux') return { missing: 'Linux only' }
   const binaries = locateNative()
   if ('missing' in binaries) return binaries

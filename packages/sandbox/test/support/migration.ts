@@ -23,7 +23,7 @@ function summary(outcome: ExecutionOutcome): string {
  * @param source the module before instrumentation
  * @returns how often the task was resumed
  */
-export async function expectSameWhenInterrupted(
+export async function expectResumedTaskMatches(
   { portable, native }: Engines,
   source: Uint8Array,
   request: Omit<ExecutionRequest, 'module'>,
@@ -63,16 +63,13 @@ export async function expectSameWhenInterrupted(
   throw new Error('expected the last run to end')
 }
 
-/** Runs `expectSameWhenInterrupted` on generated modules. */
-export async function expectGeneratedSameWhenInterrupted(
-  engines: Engines,
-  seeds: readonly number[],
-): Promise<void> {
+/** Runs `expectResumedTaskMatches` on generated modules. */
+export async function expectGeneratedTasksResume(engines: Engines, seeds: readonly number[]): Promise<void> {
   let resumed = 0
   for (const seed of seeds) {
     const { input, limits } = generatedRequest(seed)
     const source = generateModule(seed, seed % 11 === 0 ? { calls: 1_000_000_000 } : {})
-    resumed += await expectSameWhenInterrupted(engines, source, { input, limits }, { seed, stops: 2 })
+    resumed += await expectResumedTaskMatches(engines, source, { input, limits }, { seed, stops: 2 })
   }
   expect(resumed).toBeGreaterThan(seeds.length / 2)
 }

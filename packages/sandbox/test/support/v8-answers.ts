@@ -3,7 +3,7 @@
  * The tasks are not isolated. Arguments: first seed, count, and `--raw` to skip instrumentation (fuel is then −1).
  */
 import { runInV8 } from '@askee/wasm/testing'
-import { readModuleShape } from '../../src/module-shape.ts'
+import { readModuleMetadata } from '../../src/module-shape.ts'
 import { generatedModule, generatedRequest, prefixWithModuleDigest } from './generated.ts'
 
 const first = Number(process.argv[2])
@@ -14,7 +14,7 @@ function answerTo(seed: number): string {
   const { module, input, limits } = generatedRequest(seed)
   const { fuel, outputBytes } = limits
   const ran = isRaw ? generatedModule(seed) : module
-  const { entry } = isRaw ? { entry: seed % 2 === 0 ? 'run' : 'step' } : readModuleShape(module)
+  const { entry } = isRaw ? { entry: seed % 2 === 0 ? 'run' : 'step' } : readModuleMetadata(module)
   try {
     const result = runInV8(ran, { entry, input, fuel, outputBytes })
     return prefixWithModuleDigest(

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { Worker } from 'node:worker_threads'
 
 /** Runs one fixed unit of a foreground workload and returns its duration in milliseconds. */
-export type Iteration = () => number | Promise<number>
+export type TimedIteration = () => number | Promise<number>
 
 export const FOREGROUND_WORKLOADS = [
   'frames',
@@ -50,7 +50,7 @@ function timed(work: () => unknown): number {
 }
 
 /** Creates a workload that measures the delay from when an animation frame is due until it is drawn. */
-function frames(): Iteration {
+function frames(): TimedIteration {
   let due = performance.now()
   return () => {
     const now = performance.now()
@@ -62,7 +62,7 @@ function frames(): Iteration {
 }
 
 /** Runs the same work on two threads and waits for both. */
-function twoThreads(): Iteration {
+function twoThreads(): TimedIteration {
   const shared = new Int32Array(new SharedArrayBuffer(8))
   const code = `const { workerData: shared } = require('node:worker_threads')
     const spin = ${spin.toString()}
@@ -84,7 +84,7 @@ function twoThreads(): Iteration {
 }
 
 /** Follows pointers in a random cycle, which defeats the CPU's prefetcher. */
-function memory(): Iteration {
+function memory(): TimedIteration {
   const slots = Int32Array.from({ length: WALK_SLOTS }, (_, index) => index)
   let seed = 1
   for (let last = WALK_SLOTS - 1; last > 0; last--) {
@@ -102,7 +102,7 @@ function memory(): Iteration {
 }
 
 /** Writes and syncs one page, then reads several. */
-function disk(): Iteration {
+function disk(): TimedIteration {
   const path = join(tmpdir(), `askee-foreground-${process.pid}`)
   const file = openSync(path, 'w+', 0o600)
   // Unlinked at once, so that it disappears however the process ends.
@@ -125,7 +125,7 @@ function disk(): Iteration {
 }
 
 /** Sends an HTTP request to a server in this process over loopback. */
-async function network(): Promise<Iteration> {
+async function network(): Promise<TimedIteration> {
   const page = Buffer.alloc(PAGE, 'a')
   const server = createServer((_, answer) => answer.end(page))
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
@@ -143,7 +143,7 @@ async function network(): Promise<Iteration> {
   }
 }
 
-export async function openForegroundWorkloads(): Promise<Record<ForegroundWorkload, Iteration>> {
+export async function openForegroundWorkloads(): Promise<Record<ForegroundWorkload, TimedIteration>> {
   return {
     frames: frames(),
     'one-thread': () => timed(() => spin(WORK_ROUNDS)),

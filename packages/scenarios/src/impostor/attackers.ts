@@ -90,7 +90,7 @@ export const ATTACKERS = {
 
 export type AttackerKind = keyof typeof ATTACKERS
 
-export async function createAcquaintedPair(seed: number): Promise<Pair> {
+export async function createEstablishedPartners(seed: number): Promise<Pair> {
   const time = new VirtualTime()
   const random = seededRandom(seed)
   const victim = await createMarkerNode('victim', time, random.below(2 ** 32))

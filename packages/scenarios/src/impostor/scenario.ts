@@ -1,4 +1,10 @@
-import { ATTACKERS, type AttackerKind, createAcquaintedPair, openSession, runWorkload } from './attackers.ts'
+import {
+  ATTACKERS,
+  type AttackerKind,
+  createEstablishedPartners,
+  openSession,
+  runWorkload,
+} from './attackers.ts'
 import { type Channel, createMarkerNode, type MarkerNode } from './node.ts'
 import { NORMAL_TRAFFIC } from './work.ts'
 
@@ -43,7 +49,7 @@ export async function simulateImpostors({ seed, trials, messages }: ImpostorInit
     const noticed: number[] = []
     for (let trial = 0; trial < count; trial++) {
       const took = await ATTACKERS[kind](
-        await createAcquaintedPair(seed * 1_000_003 + attackers.length * trials + trial),
+        await createEstablishedPartners(seed * 1_000_003 + attackers.length * trials + trial),
       )
       if (took !== null) noticed.push(took)
     }
@@ -65,7 +71,7 @@ async function simulateGenuinePartners(
   seed: number,
   minMessages: number,
 ): Promise<Pick<ImpostorReport, 'messages' | 'falseAlarms'>> {
-  let pair = await createAcquaintedPair(seed)
+  let pair = await createEstablishedPartners(seed)
   let [messages, falseAlarms] = [0, 0]
   let [there, back]: readonly Channel[] = openSession(pair)
   let wasOdd = false

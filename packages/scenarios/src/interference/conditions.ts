@@ -20,4 +20,4 @@ export const CONDITIONS = [
 export type Condition = (typeof CONDITIONS)[number]
 
 /** The conditions that occur under the default rules. They decide the overall verdict. */
-export const DEFAULT_RULE_CONDITIONS = ['frozen', 'returning'] as const satisfies readonly Condition[]
+export const CONDITIONS_UNDER_DEFAULT_RULES = ['frozen', 'returning'] as const satisfies readonly Condition[]

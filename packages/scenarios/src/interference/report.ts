@@ -1,6 +1,6 @@
 import type { Milliseconds, Random } from '@askee/core'
 import { FOREGROUND_WORKLOADS, type ForegroundWorkload } from '../foreground/workloads.ts'
-import { CONDITIONS, type Condition, DEFAULT_RULE_CONDITIONS } from './conditions.ts'
+import { CONDITIONS, CONDITIONS_UNDER_DEFAULT_RULES, type Condition } from './conditions.ts'
 import {
   combineVerdicts,
   estimateSlowdown,
@@ -72,7 +72,7 @@ export function judgeInterference(
     conditions.filter(({ condition }) => names.includes(condition))
   const controls: Condition[] = autogroup ? ['control-normal', 'control-nice'] : ['control-normal']
   const ineffective = of(controls).filter(({ verdict }) => verdict !== 'fail')
-  const verdict = combineVerdicts(of(DEFAULT_RULE_CONDITIONS).map((one) => one.verdict))
+  const verdict = combineVerdicts(of(CONDITIONS_UNDER_DEFAULT_RULES).map((one) => one.verdict))
   const own = of(['returning'])[0]?.own ?? null
   const reason =
     ineffective.length > 0

@@ -18,7 +18,7 @@ import { measureAllocationUnit } from '../disk-usage.ts'
 import { BlockFiles, removeIfEmpty } from './block-files.ts'
 import { BlockIndex, type IndexEntry } from './block-index.ts'
 import type { BlockFormat } from './format.ts'
-import { checkBlockKey } from './key-check.ts'
+import { checkBlockStoreKey } from './key-check.ts'
 import { type ByteChunkStream, createBufferAppender, verifyStream } from './pieces.ts'
 import { plainFormat } from './plain-format.ts'
 import { createEncryptedBlockFormat } from './sealed-format.ts'
@@ -50,7 +50,7 @@ export async function createBlockStore(
 ): Promise<BlockStore> {
   const { directory, sealing } = init
   await mkdir(directory, { recursive: true, mode: 0o700 })
-  const damage = await checkBlockKey(directory, sealing?.key)
+  const damage = await checkBlockStoreKey(directory, sealing?.key)
   if (damage !== undefined) init.onDamaged?.(damage)
   const store = new FileBlockStore(components.clock, init, await measureAllocationUnit(directory))
   await store.scan()

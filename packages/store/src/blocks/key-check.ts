@@ -15,7 +15,7 @@ const CHECK_BYTES = 16
  * @returns an error to report if the file was damaged, or was missing although encrypted blocks exist
  * @throws AskeeError `store/wrong-key`
  */
-export async function checkBlockKey(
+export async function checkBlockStoreKey(
   directory: string,
   key: Uint8Array | undefined,
 ): Promise<AskeeError | undefined> {

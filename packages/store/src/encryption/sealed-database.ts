@@ -6,10 +6,10 @@ import { makeDurable } from '../durability.ts'
 import { ACCEPT_RESTORED_COMMAND } from '../generations/accept.ts'
 import {
   appendGeneration,
-  compareFingerprints,
+  assertDescendsFromFingerprint,
+  createGenerationTables,
   type Fingerprint,
-  hasGenerations,
-  prepareGenerations,
+  hasGenerationTables,
   readFingerprint,
   recordedWriteCount,
 } from '../generations/fingerprint.ts'
@@ -19,7 +19,7 @@ import { discardPartialEncryptedCopy, encryptPlaintextDatabase } from './encrypt
 import { digestOfFile, type FileDigest } from './file-digest.ts'
 import { checkHeader, detectFileKind } from './file-header.ts'
 import { asStoreError, checkIntegrity, damagedFileError } from './integrity.ts'
-import { committedFrames, hasJournal } from './wal.ts'
+import { countCommittedWalFrames, hasJournal } from './wal.ts'
 
 export interface DatabaseEncryptionOptions {
   /** The 32-byte store key. The database's key is derived from it and from `name`. */
@@ -105,7 +105,7 @@ export class SealedDatabase extends SQLite {
    * @throws AskeeError `store/rolled-back`, `store/swapped`
    */
   checkNotOlder(expected: Fingerprint): void {
-    compareFingerprints(this, this.#path, expected)
+    assertDescendsFromFingerprint(this, this.#path, expected)
   }
 
   /** Closes the database and records its digest. During a transaction it records none, so the next open assumes a crash. */
@@ -132,12 +132,12 @@ export class SealedDatabase extends SQLite {
       )
     }
     if (inspection.digest === 'unknown') checkIntegrity(this, this.#path)
-    if (hasGenerations(this)) this.#compare(recorded)
+    if (hasGenerationTables(this)) this.#compare(recorded)
     else if (recorded !== undefined && recorded.epoch !== '')
       throw rolledBack(this.#path, 'has lost its generations')
     if (inspection.digest === 'differs')
       throw damagedFileError(this.#path, 'it has changed since it was closed')
-    prepareGenerations(this, this.#name)
+    createGenerationTables(this, this.#name)
     this.advance()
   }
 
@@ -220,7 +220,7 @@ function inspectFile(
   if (recorded?.epoch === '' && hasJournal(path)) return { kind: 'sealed', frames: 0, digest: 'unknown' }
   checkHeader(path, key, storeKey)
   if (recorded === undefined || recorded.file === null) {
-    return { kind: 'sealed', frames: committedFrames(path, late), digest: 'unknown' }
+    return { kind: 'sealed', frames: countCommittedWalFrames(path, late), digest: 'unknown' }
   }
   if (hasJournal(path)) throw damagedFileError(path, 'it was closed cleanly, but it has a journal file')
   const { bytes, sha256 } = digestOfFile(path)

@@ -15,7 +15,7 @@ const BIG_ENDIAN_MAGIC = 0x377f0683
  * @param late whether commits skip fsync, in which case an index from before the last reboot is not trusted
  * @returns 0 if the index is missing, torn or belongs to an older log
  */
-export function committedFrames(path: string, late: boolean): number {
+export function countCommittedWalFrames(path: string, late: boolean): number {
   if (late && existsSync(`${path}-shm`) && statSync(`${path}-shm`).mtimeMs < bootTime()) return 0
   const index = readIfThere(`${path}-shm`)
   if (index === undefined || index.byteLength < 2 * INDEX_HEADER_BYTES) return 0

@@ -17,7 +17,7 @@ export interface Fingerprint {
 }
 
 /** Creates the generation tables if they are missing. A new database starts at generation 0. */
-export function prepareGenerations(database: SQLite, name: string): void {
+export function createGenerationTables(database: SQLite, name: string): void {
   database.transaction(() => {
     database.exec(`
       CREATE TABLE IF NOT EXISTS store_identity (
@@ -32,7 +32,7 @@ export function prepareGenerations(database: SQLite, name: string): void {
   })()
 }
 
-export function hasGenerations(database: SQLite): boolean {
+export function hasGenerationTables(database: SQLite): boolean {
   return database.prepare("SELECT 1 FROM sqlite_master WHERE name = 'store_identity'").get() !== undefined
 }
 
@@ -83,7 +83,7 @@ export function appendGeneration(database: SQLite, count: number | undefined): F
  * @throws AskeeError `store/swapped` if it is another database, `store/rolled-back` if it is older, recreated or
  * forked
  */
-export function compareFingerprints(database: SQLite, path: string, expected: Fingerprint): void {
+export function assertDescendsFromFingerprint(database: SQLite, path: string, expected: Fingerprint): void {
   const found = readFingerprint(database)
   const refuse = (code: 'store/rolled-back' | 'store/swapped', why: string): never => {
     throw new AskeeError(code, `${path} ${why}. Put the newest copy back.`, { path, expected, found })

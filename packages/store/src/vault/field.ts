@@ -26,7 +26,7 @@ const HEADER_BYTES = 1 + DATA_KEY_ID_BYTES + NONCE_BYTES
  * path; record, path, key ID and version are associated data.
  * @throws AskeeError `store/field-size`, `store/field-place`
  */
-export function sealField(
+export function encryptField(
   dataKey: Uint8Array,
   kid: Uint8Array,
   nonce: Uint8Array,
@@ -63,7 +63,7 @@ export function readFieldKeyId(sealed: Uint8Array): Uint8Array {
 }
 
 /** Decrypts a field, or returns undefined if it was modified or encrypted for another location or key. */
-export function openField(
+export function decryptField(
   dataKey: Uint8Array,
   location: FieldLocation,
   sealed: Uint8Array,

@@ -20,7 +20,7 @@ import {
   unwrapDataKey,
   wrapDataKey,
 } from './epochs.ts'
-import { DATA_KEY_ID_BYTES, type FieldLocation, openField, readFieldKeyId, sealField } from './field.ts'
+import { DATA_KEY_ID_BYTES, decryptField, encryptField, type FieldLocation, readFieldKeyId } from './field.ts'
 
 /** Size of the cache of unwrapped data keys. A miss costs a few microseconds. */
 const CACHED_KEYS = 1_000
@@ -129,14 +129,14 @@ class DatabaseVault implements Vault {
 
   seal(subject: string, location: FieldLocation, plain: Uint8Array): Uint8Array {
     const { key, kid } = this.#find(subject) ?? this.#create(subject)
-    return sealField(key, kid, this.#components.random.bytes(NONCE_BYTES), location, plain)
+    return encryptField(key, kid, this.#components.random.bytes(NONCE_BYTES), location, plain)
   }
 
   open(subject: string, location: FieldLocation, sealed: Uint8Array): Uint8Array {
     const kid = readFieldKeyId(sealed)
     const dataKey = this.#find(subject)
     if (dataKey === undefined || !bytesEqual(dataKey.kid, kid)) throw this.#explainMissing(kid)
-    const plain = openField(dataKey.key, location, sealed)
+    const plain = decryptField(dataKey.key, location, sealed)
     if (plain !== undefined) return plain
     throw new AskeeError(
       'store/field-refused',

@@ -13,7 +13,7 @@ export const MAX_REPORTED_WEIGHT = 5
  * minority of false reports can neither raise nor lower the node's rating.
  * @param reports one from each trusted observer
  */
-export function reportedEvidence(node: NodeId, reports: readonly Report[], now: Timestamp): Evidence {
+export function aggregateReports(node: NodeId, reports: readonly Report[], now: Timestamp): Evidence {
   const observers = reports.filter(({ observer }) => observer !== node)
   const none = noEvidence(now)
   const saw = observers.filter(({ nodes }) => nodes.has(node)).length

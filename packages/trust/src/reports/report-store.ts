@@ -1,7 +1,7 @@
 import type { Clock, Milliseconds, NodeId, Timestamp } from '@askee/core'
 import type { Database } from '@askee/store'
 import type { Evidence } from '../evidence.ts'
-import { reportedEvidence } from './aggregate.ts'
+import { aggregateReports } from './aggregate.ts'
 import { type Report, verifyReport } from './report.ts'
 
 /** How long a report stays valid. */
@@ -79,7 +79,7 @@ export function openReportStore(database: Database, clock: Clock, trusted: Reado
       const reports = [...latest.values()]
         .map(({ report }) => report)
         .filter(({ observer, at }) => at > now - REPORT_LIFETIME && trusted.has(observer))
-      return { observers: reports.length, of: (node) => reportedEvidence(node, reports, now) }
+      return { observers: reports.length, of: (node) => aggregateReports(node, reports, now) }
     },
     agree(node, agreement) {
       if (agreement === null) dropAgreement.run(node)

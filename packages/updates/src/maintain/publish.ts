@@ -4,7 +4,7 @@ import { basename, join } from 'node:path'
 import { AskeeError, compareVersions, errorCode, parse } from '@askee/core'
 import { writeDurably } from '@askee/store'
 import { Metadata, Root, Snapshot, Targets, Timestamp } from '@tufjs/models'
-import { assertSigned, parseMetadata, type RoleName, type SignedByRole } from '../metadata.ts'
+import { assertSigned, type MetadataTypeByRole, parseMetadata, type RoleName } from '../metadata.ts'
 import { isFileName, REPOSITORY_LOCATION_FIELD, releaseSchema } from '../releases.ts'
 import { type RoleKey, signMetadata, toTufKey } from './role-key.ts'
 
@@ -157,7 +157,11 @@ function signProposal({ folder, keys, now }: PublishContext, role: 'root' | 'tar
   return true
 }
 
-function isSigned(root: Metadata<Root>, role: RoleName, metadata: Metadata<SignedByRole[RoleName]>): boolean {
+function isSigned(
+  root: Metadata<Root>,
+  role: RoleName,
+  metadata: Metadata<MetadataTypeByRole[RoleName]>,
+): boolean {
   try {
     assertSigned(root, role, metadata)
     return true
@@ -193,10 +197,10 @@ function readMetadata<R extends RoleName>(folder: string, role: R, name: string)
   return existsSync(path) ? parseMetadata(role, readFileSync(path, 'utf8')) : undefined
 }
 
-function propose(folder: string, role: RoleName, metadata: Metadata<SignedByRole[RoleName]>): void {
+function propose(folder: string, role: RoleName, metadata: Metadata<MetadataTypeByRole[RoleName]>): void {
   write(folder, `../proposed/${role}.json`, metadata)
 }
 
-function write(folder: string, name: string, metadata: Metadata<SignedByRole[RoleName]>): void {
+function write(folder: string, name: string, metadata: Metadata<MetadataTypeByRole[RoleName]>): void {
   writeDurably(join(folder, 'metadata', name), Buffer.from(JSON.stringify(metadata.toJSON(), null, 1)))
 }

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
 import type { Identity } from '@askee/keys'
 import { Key, type Metadata, type Root, Signature } from '@tufjs/models'
-import type { RoleName, SignedByRole } from '../metadata.ts'
+import type { MetadataTypeByRole, RoleName } from '../metadata.ts'
 
 /** A maintainer's signing key for one TUF role. */
 export interface RoleKey {
@@ -22,7 +22,7 @@ export function signMetadata(
   keys: readonly RoleKey[],
   root: Metadata<Root>,
   role: RoleName,
-  metadata: Metadata<SignedByRole[RoleName]>,
+  metadata: Metadata<MetadataTypeByRole[RoleName]>,
 ): void {
   for (const { identity } of keys) {
     const { keyID } = toTufKey(identity.publicKey)

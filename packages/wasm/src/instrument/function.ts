@@ -4,7 +4,7 @@ import { EDIT_KIND } from './edits.ts'
 import {
   cachesFuelInLocal,
   chargedFrameBytes,
-  type PassGlobals,
+  type InstrumentationGlobals,
   planScratchLocals,
   type ScratchLocals,
 } from './layout.ts'
@@ -13,9 +13,9 @@ import {
   emitCanonicalNaN,
   emitCanonicalNaNBranch,
   emitFuelCharge,
+  emitFuelChargeForLength,
   emitFuelCheck,
   emitFuelStore,
-  emitLengthCharge,
   emitTrapIf,
   emitYieldPoint,
   type FuelLocation,
@@ -37,7 +37,7 @@ const V128 = 0x7b
 export function emitFunction(
   out: ByteWriter,
   body: BodyValidator,
-  globals: PassGlobals,
+  globals: InstrumentationGlobals,
   resultType: number,
 ): number {
   const { tape } = body
@@ -93,7 +93,7 @@ function emitLocals(out: ByteWriter, body: BodyValidator, scratch: ScratchLocals
 function emitEntry(
   out: ByteWriter,
   body: BodyValidator,
-  globals: PassGlobals,
+  globals: InstrumentationGlobals,
   scratch: ScratchLocals,
   stackBytes: number,
 ): void {
@@ -125,12 +125,17 @@ function emitEntry(
   out.u8(OP.end)
 }
 
-function releaseFrame(out: ByteWriter, globals: PassGlobals, stackBytes: number): void {
+function releaseFrame(out: ByteWriter, globals: InstrumentationGlobals, stackBytes: number): void {
   out.u8(OP.globalGet).u32(globals.stack).u8(OP.i32Const).s32(stackBytes).u8(OP.i32Add)
   out.u8(OP.globalSet).u32(globals.stack)
 }
 
-function emitLoopHeader(out: ByteWriter, globals: PassGlobals, cost: number, place: FuelLocation): void {
+function emitLoopHeader(
+  out: ByteWriter,
+  globals: InstrumentationGlobals,
+  cost: number,
+  place: FuelLocation,
+): void {
   emitFuelCharge(out, globals, cost, place)
   if (globals.slices === null) {
     emitFuelCheck(out, globals, place)
@@ -145,7 +150,7 @@ function emitLoopHeader(out: ByteWriter, globals: PassGlobals, cost: number, pla
 function emitEdit(
   out: ByteWriter,
   body: BodyValidator,
-  globals: PassGlobals,
+  globals: InstrumentationGlobals,
   scratch: ScratchLocals,
   index: number,
 ): number {
@@ -199,7 +204,7 @@ function emitEdit(
     }
     case EDIT_KIND.length: {
       out.u8(OP.localTee).u32(scratch.length)
-      emitLengthCharge(
+      emitFuelChargeForLength(
         out,
         globals,
         a,

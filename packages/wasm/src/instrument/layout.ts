@@ -1,11 +1,11 @@
-import { STACK_FRAME_BYTES, STACK_LEAF_BYTES } from '../constants.ts'
+import { MAX_UNCHARGED_LEAF_BYTES, STACK_FRAME_OVERHEAD_BYTES } from '../constants.ts'
 import { COSTS_V1 } from '../opcodes/costs.ts'
 import { NAN_F32, NAN_F32X4, NAN_F64, NAN_F64X2 } from '../opcodes/types.ts'
 import type { BodyValidator } from '../validate/body.ts'
 import { EDIT_KIND } from './edits.ts'
 
 /** Indices of the globals that the pass adds. */
-export interface PassGlobals {
+export interface InstrumentationGlobals {
   readonly fuel: number
   readonly stack: number
   /** Null unless the task is resumable. In a resumable task, `fuel` holds only the current step's fuel. */
@@ -37,8 +37,12 @@ export interface ScratchLocals {
 /** The stack budget that one call of this function is charged, in bytes; 0 if it is exempt. */
 export function chargedFrameBytes(body: BodyValidator): number {
   const bytes =
-    STACK_FRAME_BYTES + body.signatureBytes + body.localBytes + body.operands.peakBytes + body.computedBytes
-  return body.calls || bytes > STACK_LEAF_BYTES ? bytes : 0
+    STACK_FRAME_OVERHEAD_BYTES +
+    body.signatureBytes +
+    body.localBytes +
+    body.operands.peakBytes +
+    body.computedBytes
+  return body.calls || bytes > MAX_UNCHARGED_LEAF_BYTES ? bytes : 0
 }
 
 /** Whether the loop (−1 for none) can cache fuel in a local, because it makes no calls. */

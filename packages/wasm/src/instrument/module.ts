@@ -3,8 +3,8 @@ import {
   FUEL_GLOBAL,
   FUEL_RESERVE_GLOBAL,
   STACK_GLOBAL,
-  STATE_GET,
-  STATE_SET,
+  STATE_GETTER_EXPORT,
+  STATE_SETTER_EXPORT,
   STATE_WORDS_GLOBAL,
 } from '../constants.ts'
 import { type Module, SECTION_ID } from '../module/model.ts'
@@ -136,8 +136,8 @@ function writeExports(
   if (slices !== null) write(FUEL_RESERVE_GLOBAL, 3, slices.reserve)
   if (plan.stateWordsGlobal !== null) write(STATE_WORDS_GLOBAL, 3, plan.stateWordsGlobal)
   plan.functions.forEach(({ kind }, index) => {
-    if (kind === 'state-get') write(STATE_GET, 0, plan.firstFunction + index)
-    if (kind === 'state-set') write(STATE_SET, 0, plan.firstFunction + index)
+    if (kind === 'state-get') write(STATE_GETTER_EXPORT, 0, plan.firstFunction + index)
+    if (kind === 'state-set') write(STATE_SETTER_EXPORT, 0, plan.firstFunction + index)
   })
   out.section(SECTION_ID.export, new ByteWriter(content.length + 8).u32(count).bytes(content.view()).view())
 }

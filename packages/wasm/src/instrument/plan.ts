@@ -2,7 +2,7 @@ import { DEEP_STACK_BUDGET, STACK_BUDGET } from '../constants.ts'
 import { ABI_IMPORTS, type Admission } from '../module/admission.ts'
 import { EXTERNAL_FUNCTION, type FunctionType, type Module } from '../module/model.ts'
 import { I32, I64 } from '../opcodes/types.ts'
-import type { PassGlobals } from './layout.ts'
+import type { InstrumentationGlobals } from './layout.ts'
 import { wordCount } from './words.ts'
 
 /** A function that the pass appends. */
@@ -38,7 +38,7 @@ export interface InstrumentationPlan {
   readonly wrappers: ReadonlyMap<number, number>
   readonly growWrapper: number | null
   readonly globals: readonly AddedGlobal[]
-  readonly counters: PassGlobals
+  readonly counters: InstrumentationGlobals
   /** Initial stack budget in bytes. */
   readonly stackBudget: number
   /** Global that records whether the start function has run. Null if there is no deferred start function. */

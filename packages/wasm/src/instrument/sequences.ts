@@ -2,7 +2,7 @@ import type { ByteWriter } from '../binary/writer.ts'
 import { COSTS_V1 } from '../opcodes/costs.ts'
 import { NAN_F32, NAN_F32X4, NAN_F64 } from '../opcodes/types.ts'
 import { LENGTH_UNIT } from './edits.ts'
-import type { PassGlobals, ResumableFuelGlobals, ScratchLocals } from './layout.ts'
+import type { InstrumentationGlobals, ResumableFuelGlobals, ScratchLocals } from './layout.ts'
 
 /** Opcodes that the pass itself writes. */
 export const OP = {
@@ -121,7 +121,7 @@ export interface FuelLocation {
 /** Writes code that subtracts `cost` from the fuel counter. */
 export function emitFuelCharge(
   out: ByteWriter,
-  globals: PassGlobals,
+  globals: InstrumentationGlobals,
   cost: number,
   place: FuelLocation,
 ): void {
@@ -130,12 +130,12 @@ export function emitFuelCharge(
   writeFuel(out, globals, place)
 }
 
-function readFuel(out: ByteWriter, globals: PassGlobals, place: FuelLocation): void {
+function readFuel(out: ByteWriter, globals: InstrumentationGlobals, place: FuelLocation): void {
   if (place.kept === 'local') out.u8(OP.localGet).u32(place.local)
   else out.u8(OP.globalGet).u32(globals.fuel)
 }
 
-function writeFuel(out: ByteWriter, globals: PassGlobals, place: FuelLocation): void {
+function writeFuel(out: ByteWriter, globals: InstrumentationGlobals, place: FuelLocation): void {
   if (place.kept === 'local') {
     out.u8(OP.localSet).u32(place.local)
     return
@@ -145,12 +145,12 @@ function writeFuel(out: ByteWriter, globals: PassGlobals, place: FuelLocation): 
 }
 
 /** Writes fuel back to the global. */
-export function emitFuelStore(out: ByteWriter, globals: PassGlobals, local: number): void {
+export function emitFuelStore(out: ByteWriter, globals: InstrumentationGlobals, local: number): void {
   out.u8(OP.localGet).u32(local).u8(OP.globalSet).u32(globals.fuel)
 }
 
 /** Writes code that traps, leaving the fuel global negative, when the task's total fuel is used up. */
-export function emitFuelCheck(out: ByteWriter, globals: PassGlobals, place: FuelLocation): void {
+export function emitFuelCheck(out: ByteWriter, globals: InstrumentationGlobals, place: FuelLocation): void {
   out.u8(OP.localGet).u32(place.local)
   if (globals.slices !== null) out.u8(OP.globalGet).u32(globals.slices.reserve).u8(OP.i64Add)
   out.u8(OP.i64Const).u8(0).u8(OP.i64LtS).u8(OP.if).u8(EMPTY_BLOCK_TYPE)
@@ -165,7 +165,7 @@ export function emitFuelCheck(out: ByteWriter, globals: PassGlobals, place: Fuel
  */
 export function emitYieldPoint(
   out: ByteWriter,
-  globals: PassGlobals,
+  globals: InstrumentationGlobals,
   slices: ResumableFuelGlobals,
   cost: number,
   place: FuelLocation,
@@ -184,9 +184,9 @@ export function emitTrapIf(out: ByteWriter): void {
 }
 
 /** Writes code that charges fuel for the length in the local `length`, and traps if the fuel is used up. */
-export function emitLengthCharge(
+export function emitFuelChargeForLength(
   out: ByteWriter,
-  globals: PassGlobals,
+  globals: InstrumentationGlobals,
   how: number,
   length: number,
   place: FuelLocation,

@@ -1,7 +1,7 @@
 import { ByteReader } from '../binary/reader.ts'
 import { ByteWriter } from '../binary/writer.ts'
 import type { Module } from '../module/model.ts'
-import { INDEX_OPCODES, walkBody } from './instructions.ts'
+import { OPCODES_WITH_INDEX, walkBody } from './instructions.ts'
 
 /** How indices in function bodies are remapped when linking. */
 export interface IndexMapping {
@@ -32,19 +32,19 @@ function renameBody(out: ByteWriter, reader: ByteReader, renaming: IndexMapping)
   }
   walkBody(reader, (opcode, offset) => {
     switch (opcode) {
-      case INDEX_OPCODES.call:
+      case OPCODES_WITH_INDEX.call:
         put(offset, opcode, renaming.call(reader.u32()))
         return true
-      case INDEX_OPCODES.globalGet:
-      case INDEX_OPCODES.globalSet:
+      case OPCODES_WITH_INDEX.globalGet:
+      case OPCODES_WITH_INDEX.globalSet:
         put(offset, opcode, renaming.global(reader.u32()))
         return true
-      case INDEX_OPCODES.memorySize:
-      case INDEX_OPCODES.memoryGrow: {
+      case OPCODES_WITH_INDEX.memorySize:
+      case OPCODES_WITH_INDEX.memoryGrow: {
         if (renaming.memory === null) return false
         reader.u32()
         const { size, grow } = renaming.memory
-        put(offset, INDEX_OPCODES.call, opcode === INDEX_OPCODES.memorySize ? size : grow)
+        put(offset, OPCODES_WITH_INDEX.call, opcode === OPCODES_WITH_INDEX.memorySize ? size : grow)
         return true
       }
       default:

@@ -3,7 +3,7 @@ import { refuseModule } from '../errors.ts'
 import { refuseInstruction } from '../opcodes/refused.ts'
 
 /** Instructions that contain a module-level index, which linking must remap. */
-export const INDEX_OPCODES = {
+export const OPCODES_WITH_INDEX = {
   call: 0x10,
   callIndirect: 0x11,
   globalGet: 0x23,
@@ -63,20 +63,20 @@ export function skipImmediates(reader: ByteReader, opcode: number, offset: numbe
       return
     case 0x0c:
     case 0x0d:
-    case INDEX_OPCODES.call:
+    case OPCODES_WITH_INDEX.call:
     case 0x20:
     case 0x21:
     case 0x22:
-    case INDEX_OPCODES.globalGet:
-    case INDEX_OPCODES.globalSet:
-    case INDEX_OPCODES.memorySize:
-    case INDEX_OPCODES.memoryGrow:
+    case OPCODES_WITH_INDEX.globalGet:
+    case OPCODES_WITH_INDEX.globalSet:
+    case OPCODES_WITH_INDEX.memorySize:
+    case OPCODES_WITH_INDEX.memoryGrow:
       reader.u32()
       return
     case 0x0e:
       for (let left = reader.u32() + 1; left > 0; left--) reader.u32()
       return
-    case INDEX_OPCODES.callIndirect:
+    case OPCODES_WITH_INDEX.callIndirect:
       reader.u32()
       reader.u32()
       return

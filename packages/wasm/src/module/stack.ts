@@ -31,7 +31,7 @@ interface ExposedStack {
  * Whether a stack overflow would overwrite the program's data instead of trapping, as with clang's default layout.
  * @throws AskeeError `wasm/malformed`
  */
-export function hasExposedStack(program: Uint8Array): boolean {
+export function canStackOverwriteData(program: Uint8Array): boolean {
   return exposedStackOf(program) !== undefined
 }
 
@@ -41,7 +41,7 @@ export function hasExposedStack(program: Uint8Array): boolean {
  *
  * @throws AskeeError `wasm/malformed`
  */
-export function withStackAbove(program: Uint8Array, pages: number): Uint8Array | undefined {
+export function withRelocatedStack(program: Uint8Array, pages: number): Uint8Array | undefined {
   const stack = exposedStackOf(program)
   if (stack === undefined || stack.gap >= pages * PAGE_BYTES) return undefined
   const { memory, globals, globalCount, otherGlobals } = stack

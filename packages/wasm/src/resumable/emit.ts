@@ -9,18 +9,18 @@ import {
   emitLocalsToGlobals,
   localsToSave,
   planSharedFrame,
-  type SharedFrame,
+  type SharedStackFrameLayout,
 } from './frames.ts'
 import { isLive } from './liveness.ts'
 import {
   type ControlAction,
   type Label,
-  type LoopLevel,
+  type LoopOrFunctionBody,
   type LoweredFunction,
   newLabel,
   type SuspensionPoint,
 } from './model.ts'
-import { MAX_FRAME_WORDS, type RuntimeIndices } from './runtime.ts'
+import { MAX_FRAME_WORDS, type ResumeRuntimeIndices } from './runtime.ts'
 
 /**
  * The variants in which a resumable function is written:
@@ -32,7 +32,7 @@ import { MAX_FRAME_WORDS, type RuntimeIndices } from './runtime.ts'
 export type FunctionVariant = 'normal' | 'resume' | 'compact'
 
 export interface EmitContext {
-  readonly runtime: RuntimeIndices
+  readonly runtime: ResumeRuntimeIndices
   /** Index of the function among the resumable ones. Saved frames identify their function by it. */
   readonly ordinal: number
   /**
@@ -60,7 +60,7 @@ export function emitResumeCall(
   out: ByteWriter,
   { type }: LoweredFunction,
   index: number,
-  runtime: RuntimeIndices,
+  runtime: ResumeRuntimeIndices,
 ): void {
   const results = [...type.results.keys()]
   out.u32(results.length)
@@ -76,7 +76,7 @@ function pushZeros(out: ByteWriter, types: Uint8Array): void {
   for (const type of types) emitWordToValue(out.u8(OP.i64Const).u8(0), type, 0)
 }
 
-const NOTHING_SHARED: SharedFrame = { sites: new Set(), others: [], locals: [], results: [] }
+const NOTHING_SHARED: SharedStackFrameLayout = { sites: new Set(), others: [], locals: [], results: [] }
 
 class Emitter {
   readonly #out: ByteWriter
@@ -84,7 +84,7 @@ class Emitter {
   readonly #canResume: boolean
   /** Whether this variant has the original function's signature. */
   readonly #isCallable: boolean
-  readonly #shared: SharedFrame
+  readonly #shared: SharedStackFrameLayout
   readonly #context: EmitContext
   /** Label of the code that saves a stack frame and returns. A branch to it passes the frame's header. */
   readonly #unwind = newLabel()
@@ -209,7 +209,7 @@ class Emitter {
   }
 
   /** At the start of a function or loop body, writes the dispatch that jumps to the point being resumed, if any. */
-  #enter(level: LoopLevel): void {
+  #enter(level: LoopOrFunctionBody): void {
     if (!this.#canResume) return
     const out = this.#out
     for (const label of level.targets.toSorted((a, b) => b.position - a.position)) this.#open(OP.block, label)
@@ -217,7 +217,7 @@ class Emitter {
     this.#getSite()
     this.#openUnlikely()
     if (level === this.#function.top) this.#restoreShared()
-    const sharing: LoopLevel['entries'] = []
+    const sharing: LoopOrFunctionBody['entries'] = []
     let first = 0
     for (const entry of level.entries) {
       const { label, lastSite, site } = entry
@@ -247,7 +247,7 @@ class Emitter {
   }
 
   /** Writes a `br_table` on the id of the point being resumed. Ids missing from `entries` were handled earlier. */
-  #branchBySite(entries: LoopLevel['entries']): void {
+  #branchBySite(entries: LoopOrFunctionBody['entries']): void {
     const out = this.#out
     let id = entries[0]!.lastSite
     this.#getSite()

@@ -15,7 +15,7 @@ import { BodyValidator } from '../validate/body.ts'
 import { emitFunctionVariant } from './emit.ts'
 import { analyzeLiveness } from './liveness.ts'
 import { lowerFunction } from './lower.ts'
-import { DISPATCH_BITS, encodeDispatcher, type RuntimeIndices } from './runtime.ts'
+import { DISPATCHER_INDEX_BITS, encodeDispatcher, type ResumeRuntimeIndices } from './runtime.ts'
 
 /** Names of the exported functions that implement fibers (cooperative threads). {@link withFibers} removes these exports. */
 export interface FiberPlan {
@@ -74,7 +74,7 @@ export function withFibers(bytes: Uint8Array, plan: FiberPlan): Uint8Array {
     firstResult: firstGlobal + 2,
     firstSlot: firstGlobal + 2 + resultWords,
     pushFrame,
-  } as RuntimeIndices
+  } as ResumeRuntimeIndices
 
   const { bodies, copies, slots } = convertFunctions(module, suspending, suspend, runtime)
   bodies.set(suspend, new ByteWriter().u8(0).bytes(setUnwinding(runtime, 1)).u8(OP.end).view())
@@ -88,7 +88,7 @@ export function withFibers(bytes: Uint8Array, plan: FiberPlan): Uint8Array {
   })
 
   const types = [...module.types]
-  const group = 1 << DISPATCH_BITS
+  const group = 1 << DISPATCHER_INDEX_BITS
   const leaves = Array.from({ length: Math.ceil(copies.length / group) }, (_, leaf) =>
     encodeDispatcher('leaf', firstCopy + leaf * group, Math.min(group, copies.length - leaf * group)),
   )
@@ -150,7 +150,7 @@ function convertFunctions(
   module: Module,
   suspending: ReadonlySet<number>,
   suspend: number,
-  runtime: RuntimeIndices,
+  runtime: ResumeRuntimeIndices,
 ) {
   const body = new BodyValidator({
     ...module,
@@ -190,12 +190,12 @@ function convertFunctions(
   return { bodies, copies, slots }
 }
 
-function setUnwinding({ unwinding }: RuntimeIndices, value: 0 | 1): Uint8Array {
+function setUnwinding({ unwinding }: ResumeRuntimeIndices, value: 0 | 1): Uint8Array {
   return new ByteWriter().u8(OP.i32Const).u8(value).u8(OP.globalSet).u32(unwinding).view()
 }
 
 /** Encodes the function that saves a frame through `saveWord`: its header and function number, then its values. */
-function pushFrameBody(runtime: RuntimeIndices, slots: number, saveWord: number): Uint8Array {
+function pushFrameBody(runtime: ResumeRuntimeIndices, slots: number, saveWord: number): Uint8Array {
   // The flag is off meanwhile, in case `saveWord` calls a converted function.
   const out = new ByteWriter().u8(0).bytes(setUnwinding(runtime, 0))
   for (const local of [0, 1]) out.u8(OP.localGet).u8(local).u8(OP.i64ExtendU).u8(OP.call).u32(saveWord)
@@ -210,7 +210,7 @@ function pushFrameBody(runtime: RuntimeIndices, slots: number, saveWord: number)
 }
 
 function resumeFrameBody(
-  runtime: RuntimeIndices,
+  runtime: ResumeRuntimeIndices,
   slots: number,
   loadWord: number,
   dispatch: number,

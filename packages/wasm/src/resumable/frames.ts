@@ -6,7 +6,7 @@ import { addLiveLocals, emptyLocalSet, liveLocals, markLive } from './liveness.t
 import type { LoweredFunction, SuspensionPoint } from './model.ts'
 
 /** A stack frame layout that several calls in a function share, so that the code to save and restore it is written once. */
-export interface SharedFrame {
+export interface SharedStackFrameLayout {
   readonly sites: ReadonlySet<SuspensionPoint>
   /** The suspension points that have their own frame layout. */
   readonly others: readonly SuspensionPoint[]
@@ -25,7 +25,7 @@ export function localsToSave({ state, results }: SuspensionPoint, fuelLocal: num
  * loops keep no unused values alive. Nor do calls with a float operand on the stack: the local that holds it could contain a
  * non-canonical NaN at other calls, and checkpoints would then differ between engines.
  */
-export function planSharedFrame(lowered: LoweredFunction, fuelLocal: number): SharedFrame {
+export function planSharedFrame(lowered: LoweredFunction, fuelLocal: number): SharedStackFrameLayout {
   const { controls, locals, declaredLocals } = lowered
   const calls: SuspensionPoint[] = []
   const others: SuspensionPoint[] = []

@@ -11,7 +11,7 @@ import {
   type ControlAction,
   type ControlInstruction,
   type Label,
-  type LoopLevel,
+  type LoopOrFunctionBody,
   type LoweredFunction,
   newLabel,
   newLoopLevel,
@@ -45,10 +45,10 @@ interface Scope {
   /** Locals that hold the operands that were on the stack when the block began. */
   readonly spilled: readonly number[]
   /** The innermost loop or function body that contains the block. */
-  readonly outer: LoopLevel
+  readonly outer: LoopOrFunctionBody
   readonly targetsBefore: number
   /** The loop's body, or null if the block is not a loop. */
-  readonly inner: LoopLevel | null
+  readonly inner: LoopOrFunctionBody | null
   hasElse: boolean
 }
 
@@ -277,7 +277,7 @@ class Lowering {
     this.#add({ kind: 'yield', site: this.#site(outer, before, start, []) })
   }
 
-  #site(level: LoopLevel, target: Label, state: Label, results: readonly number[]): SuspensionPoint {
+  #site(level: LoopOrFunctionBody, target: Label, state: Label, results: readonly number[]): SuspensionPoint {
     const site = { id: ++this.#sites, state, results }
     if (site.id > MAX_SITES) this.#refuse('calls and loops')
     hoist(level, target)
@@ -285,7 +285,12 @@ class Lowering {
     return site
   }
 
-  #scope(label: Label, otherwise: Label | null, spilled: readonly number[], inner: LoopLevel | null): Scope {
+  #scope(
+    label: Label,
+    otherwise: Label | null,
+    spilled: readonly number[],
+    inner: LoopOrFunctionBody | null,
+  ): Scope {
     const outer = this.#level
     return { label, otherwise, spilled, outer, targetsBefore: outer.targets.length, inner, hasElse: false }
   }
@@ -361,7 +366,7 @@ class Lowering {
   }
 }
 
-function hoist(level: LoopLevel, label: Label): void {
+function hoist(level: LoopOrFunctionBody, label: Label): void {
   if (label.isHoisted) return
   label.isHoisted = true
   level.targets.push(label)

@@ -29,7 +29,7 @@ export interface SuspensionPoint {
  * A function body or loop body, excluding nested loops. Each needs its own resume dispatch, because WebAssembly can
  * enter a loop only at its start.
  */
-export interface LoopLevel {
+export interface LoopOrFunctionBody {
   readonly start: Label
   /** The point just before the loop, or before the function's first instruction. */
   readonly before: Label
@@ -44,7 +44,7 @@ export type ControlAction =
   | { readonly kind: 'if' | 'else'; readonly label: Label; readonly otherwise: Label }
   /** The end of a block. `otherwise` is set only for an `if` without `else`. */
   | { readonly kind: 'end'; readonly label: Label; readonly otherwise: Label | null }
-  | { readonly kind: 'loop'; readonly level: LoopLevel }
+  | { readonly kind: 'loop'; readonly level: LoopOrFunctionBody }
   | { readonly kind: 'br-table'; readonly labels: readonly Label[] }
   | { readonly kind: 'call' | 'yield'; readonly site: SuspensionPoint }
   | { readonly kind: 'loop-end' | 'trap' }
@@ -68,7 +68,7 @@ export interface LoweredFunction {
   /** The reads and writes of locals in `code`, in order: the local's index for a read, `~index` for a write. */
   readonly accesses: readonly number[]
   readonly controls: readonly ControlInstruction[]
-  readonly top: LoopLevel
+  readonly top: LoopOrFunctionBody
   /** The label at the function's end, where the locals `results` hold the return values. */
   readonly exit: Label
   readonly results: readonly number[]
@@ -78,6 +78,6 @@ export function newLabel(): Label {
   return { isHoisted: false, position: 0, live: null, depth: 0 }
 }
 
-export function newLoopLevel(start: Label): LoopLevel {
+export function newLoopLevel(start: Label): LoopOrFunctionBody {
   return { start, before: newLabel(), targets: [], entries: [] }
 }

@@ -12,12 +12,12 @@ import { emitFunctionVariant, emitResumeCall } from './emit.ts'
 import { analyzeLiveness } from './liveness.ts'
 import { lowerFunction } from './lower.ts'
 import {
-  DISPATCH_BITS,
+  DISPATCHER_INDEX_BITS,
   encodeDispatcher,
   encodePopFrame,
   encodePushFrame,
   encodeStepFunction,
-  type RuntimeIndices,
+  type ResumeRuntimeIndices,
 } from './runtime.ts'
 
 const PAGE_BYTES = 65_536
@@ -66,7 +66,7 @@ export function makeResumable(
   // for the two frames that the accounting leaves out: the entry and a leaf.
   const framePages = ((hasCompact ? 2 : 1) * plan.stackBudget) / PAGE_BYTES + 1
   const memoryBytes = framePages * PAGE_BYTES
-  const group = 1 << DISPATCH_BITS
+  const group = 1 << DISPATCHER_INDEX_BITS
   const leaves = Array.from({ length: Math.ceil(copies / group) }, (_, leaf) =>
     encodeDispatcher('leaf', firstCopy + leaf * group, Math.min(group, copies - leaf * group)),
   )
@@ -100,7 +100,7 @@ function planRuntime(
   module: Module,
   plan: InstrumentationPlan,
   pushFrame: number,
-): { runtime: RuntimeIndices; globals: AddedGlobal[] } {
+): { runtime: ResumeRuntimeIndices; globals: AddedGlobal[] } {
   const { fuel, slices } = plan.counters
   const resultWords = module.types.reduce(
     (largest, { results }) =>
@@ -140,7 +140,7 @@ interface Converted {
 function convertFunctions(
   module: Module,
   plan: InstrumentationPlan,
-  runtime: RuntimeIndices,
+  runtime: ResumeRuntimeIndices,
   voidType: number,
   compactFrom: number,
 ): Converted {

@@ -9,7 +9,7 @@ import { I32, I64 } from '../opcodes/types.ts'
  * first. Unwinding meets frames in the opposite order, so it writes them downwards from the end, and `step` then moves them onto the
  * stack. A frame is its words followed by a header: u16 site, u16 number of words, u32 ordinal of the function.
  */
-export interface RuntimeIndices {
+export interface ResumeRuntimeIndices {
   /** The i64 global with the current step's remaining fuel. `reserve` holds the rest of the task's fuel. */
   readonly fuel: number
   readonly reserve: number
@@ -37,14 +37,18 @@ export interface RuntimeIndices {
 
 export const MAX_FRAME_WORDS = 0x7fff
 /** Log2 of the number of functions that one dispatcher can resume. Engines limit the size of a branch table. */
-export const DISPATCH_BITS = 9
+export const DISPATCHER_INDEX_BITS = 9
 
 /** The immediates that make a load or store access the memory of saved stack frames: alignment flags and memory index. */
 const FRAME_MEMORY = [0x40, 1]
 const MEMORY_COPY = [0xfc, 0x0a, 1, 1]
 
 /** Encodes the function that pushes a frame from globals onto the saved stack, and sets the unwinding flag. */
-export function encodePushFrame(runtime: RuntimeIndices, slots: number, memoryBytes: number): Uint8Array {
+export function encodePushFrame(
+  runtime: ResumeRuntimeIndices,
+  slots: number,
+  memoryBytes: number,
+): Uint8Array {
   const [header, ordinal, words, address] = [0, 1, 2, 3]
   const out = new ByteWriter().u8(1).u8(2).u8(I32)
   out.u8(OP.i32Const).u8(1).u8(OP.globalSet).u32(runtime.unwinding)
@@ -65,7 +69,7 @@ export function encodePushFrame(runtime: RuntimeIndices, slots: number, memoryBy
 }
 
 /** Encodes the function that pops the innermost saved frame into globals, and returns its function number. */
-export function encodePopFrame(runtime: RuntimeIndices, slots: number): Uint8Array {
+export function encodePopFrame(runtime: ResumeRuntimeIndices, slots: number): Uint8Array {
   const [words, address] = [0, 1]
   const out = new ByteWriter().u8(1).u8(2).u8(I32)
   out.u8(OP.globalGet).u32(runtime.stackBytes).u8(OP.i32Const).u8(8).u8(OP.i32Sub).u8(OP.localTee).u8(address)
@@ -112,8 +116,8 @@ export function encodeDispatcher(kind: 'root' | 'leaf', first: number, count: nu
   const out = new ByteWriter().u8(0)
   for (let index = 0; index <= count; index++) out.u8(OP.block).u8(EMPTY_BLOCK_TYPE)
   out.u8(OP.localGet).u8(0).u8(OP.i32Const)
-  if (kind === 'root') out.s32(DISPATCH_BITS).u8(OP.i32ShrU)
-  else out.s32((1 << DISPATCH_BITS) - 1).u8(OP.i32And)
+  if (kind === 'root') out.s32(DISPATCHER_INDEX_BITS).u8(OP.i32ShrU)
+  else out.s32((1 << DISPATCHER_INDEX_BITS) - 1).u8(OP.i32And)
   out.u8(OP.brTable).u32(count)
   for (let index = 0; index <= count; index++) out.u32(index)
   for (let index = 0; index < count; index++) {
@@ -141,7 +145,7 @@ export interface StepPlan {
  * Encodes `step`, which runs the task for `sliceFuel` units. It resumes saved frames one at a time, innermost first, so
  * a step spends no time on frames that it does not return to.
  */
-export function encodeStepFunction(runtime: RuntimeIndices, plan: StepPlan): Uint8Array {
+export function encodeStepFunction(runtime: ResumeRuntimeIndices, plan: StepPlan): Uint8Array {
   const { fuel, reserve, globalCredit, loopCredit, loopFuel, unwinding, stackBytes, unwoundBytes } = runtime
   const slice = 0
   const out = new ByteWriter().u8(1).u8(1).u8(I64)

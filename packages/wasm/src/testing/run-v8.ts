@@ -1,4 +1,4 @@
-import { FUEL_GLOBAL, FUEL_RESERVE_GLOBAL, HOST_SHORTAGE, STACK_GLOBAL } from '../constants.ts'
+import { FUEL_GLOBAL, FUEL_RESERVE_GLOBAL, HOST_OUT_OF_MEMORY, STACK_GLOBAL } from '../constants.ts'
 import type { TrapCode } from '../trap.ts'
 import { ENGINE, type EngineExports, type EngineGlobal, type EngineMemory } from './engine.ts'
 
@@ -93,7 +93,7 @@ export function runInV8(
     left.value = (left.value as bigint) + (reserve.value as bigint)
   if (stack !== undefined && (stack.value as number) < 0) trap = 'stack-overflow'
   if (left !== undefined && (left.value as bigint) < 0n) trap = 'out-of-fuel'
-  if (stack?.value === HOST_SHORTAGE) trap = 'host-shortage'
+  if (stack?.value === HOST_OUT_OF_MEMORY) trap = 'host-shortage'
   const used = left === undefined ? -1n : trap === 'out-of-fuel' ? fuel : fuel - (left.value as bigint)
   return {
     output: Uint8Array.from(output),

@@ -8,7 +8,7 @@ import type { InstructionSignature } from '../opcodes/signature.ts'
 import { isValueType, V128 } from '../opcodes/types.ts'
 import type { BodyContext } from './body-context.ts'
 import { type ControlFrame, FRAME_KIND, NO_TYPES, newControlFrame } from './frame.ts'
-import { NO_PRODUCER, OperandStack } from './operands.ts'
+import { NO_CANONICALIZATION_EDIT, OperandStack } from './operands.ts'
 
 const SINGLE = new Map([0x7f, 0x7e, 0x7d, 0x7c, 0x7b].map((type) => [type, new Uint8Array([type])]))
 
@@ -261,7 +261,7 @@ export class BodyValidator {
       }
     }
     this.computedBytes += signature.result === V128 ? 8 : 4
-    let producer = NO_PRODUCER
+    let producer = NO_CANONICALIZATION_EDIT
     if (this.region >= 0) {
       this.tape.addCost(this.region, signature.cost)
       if (signature.canonical !== 0) {

@@ -2,7 +2,7 @@ import { refuseModule } from '../errors.ts'
 import { ANY_TYPE, typeName, V128 } from '../opcodes/types.ts'
 
 /** The value of `producer` for an operand that needs no NaN canonicalization. */
-export const NO_PRODUCER = -1
+export const NO_CANONICALIZATION_EDIT = -1
 
 /**
  * The operand stack of the specification's validation algorithm. It also tracks each operand's pending NaN
@@ -16,8 +16,8 @@ export class OperandStack {
   floor = 0
   /** Whether the stack is polymorphic (any type can be popped below the floor), as in unreachable code. */
   polymorphic = false
-  /** Index of the edit that canonicalizes the operand popped last, or `NO_PRODUCER`. */
-  producer = NO_PRODUCER
+  /** Index of the edit that canonicalizes the operand popped last, or `NO_CANONICALIZATION_EDIT`. */
+  producer = NO_CANONICALIZATION_EDIT
   bytes = 0
   peakBytes = 0
 
@@ -29,7 +29,7 @@ export class OperandStack {
     this.peakBytes = 0
   }
 
-  push(type: number, producer: number = NO_PRODUCER): void {
+  push(type: number, producer: number = NO_CANONICALIZATION_EDIT): void {
     if (this.height === this.#types.length) this.#grow()
     this.#types[this.height] = type
     this.#producers[this.height++] = producer
@@ -42,7 +42,7 @@ export class OperandStack {
     if (this.height === this.floor) {
       if (!this.polymorphic)
         refuseModule('wasm/invalid', offset, `missing operand of type ${typeName(expected)}`)
-      this.producer = NO_PRODUCER
+      this.producer = NO_CANONICALIZATION_EDIT
       return expected
     }
     const type = this.#types[--this.height] as number

@@ -1,7 +1,7 @@
 import { type Code, ModuleBuilder } from '../../src/testing/index.ts'
 
 /** A task whose run() is `code`. */
-export function buildRunTask(code: Code, locals: readonly number[] = []): Uint8Array {
+export function buildTaskWithBody(code: Code, locals: readonly number[] = []): Uint8Array {
   const builder = new ModuleBuilder().memory(1, 2).exportMemory()
   return builder.exportFunction('run', builder.func([], [], locals, code)).bytes()
 }

@@ -2,7 +2,7 @@ import {
   COMPLIANCE_PROFILES,
   type ComplianceProfile,
   checkCompliance,
-  countHolds,
+  countHeldSubjects,
   listRemovals,
 } from '@askee/audit'
 import type { complianceRoutes } from '@askee/client'
@@ -31,7 +31,7 @@ export function complianceHandlers({
         const findings = await checkCompliance(audit, profile, { now, region })
         checked.push({ id: profile.id, title: profile.title, findings })
       }
-      return { profiles: checked, holds: countHolds(database) }
+      return { profiles: checked, holds: countHeldSubjects(database) }
     },
     purgeAudit: ({ body }) => {
       const { profile, region } = body

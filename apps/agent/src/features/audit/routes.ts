@@ -1,4 +1,10 @@
-import { type AuditLog, type DecryptedLogEntry, openCheckpoint, parseEntry, verifyLog } from '@askee/audit'
+import {
+  type AuditLog,
+  type DecryptedLogEntry,
+  parseEntry,
+  verifyAuditCheckpoint,
+  verifyLog,
+} from '@askee/audit'
 import type { AuditEntryView, AuditVerificationView, auditRoutes } from '@askee/client'
 import type { ConsentRegistry } from '@askee/consent'
 import { errorCode, parse, toHex } from '@askee/core'
@@ -164,7 +170,7 @@ async function verifyAuditLog(
 /** Whether a checkpoint belongs to the given log. Checkpoints of an earlier log prove nothing about the current one. */
 function isCheckpointOf(note: string, log: string): boolean {
   try {
-    return openCheckpoint(note).log === log
+    return verifyAuditCheckpoint(note).log === log
   } catch {
     return false
   }

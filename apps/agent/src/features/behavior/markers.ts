@@ -3,7 +3,7 @@ import { openStateFile } from '@askee/data-directory'
 import type { AgentContext } from '../../runtime/context.ts'
 
 /** Opens the behavioral markers by which partners recognize each other. Returns null if they are turned off. */
-export function openMarkers(
+export function openBehavioralMarkers(
   base: AgentContext,
   callbacks: Pick<MarkersComponents, 'isKnown' | 'manner'>,
 ): Markers | null {

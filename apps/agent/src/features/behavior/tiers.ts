@@ -21,7 +21,7 @@ function isolationTier({ requester, memoryBytes }: Work, markers: Pick<Markers, 
  * the operating system provides no containment.
  * @param containment returns this machine's containment tier
  */
-export function isolateByTier(
+export function applyIsolationTiers(
   gate: ConsentGate,
   markers: Pick<Markers, 'tierOf'> | null,
   containment: () => ContainmentTier,

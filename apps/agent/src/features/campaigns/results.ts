@@ -11,7 +11,7 @@ import { campaignView, taskView } from '../../http/views.ts'
 const MAX_INLINE_OUTPUT_BYTES = 64 * 1024
 
 /** Streams a campaign's results as lines of JSON. Only one output is in memory at a time. */
-export function sendResults(reply: FastifyReply, requester: Requester, id: CampaignId): FastifyReply {
+export function streamResultsReply(reply: FastifyReply, requester: Requester, id: CampaignId): FastifyReply {
   const results = streamResults(requester, id, disconnectSignal(reply))
   return reply.type('application/x-ndjson').send(Readable.from(linesOf(results)))
 }

@@ -5,7 +5,7 @@ import { AskeeError, type BlockStore, type Digest, type Fuel, isDigest } from '@
 import { prepareTask } from '@askee/wasi'
 import { disconnectSignal } from '../../http/disconnect-signal.ts'
 import type { Handlers } from '../../http/register-routes.ts'
-import { sendCampaign, sendResults } from './results.ts'
+import { sendCampaign, streamResultsReply } from './results.ts'
 
 /** The largest task input or module that can be streamed. */
 const MAX_STREAM_BYTES = 256 * 1024 * 1024
@@ -99,7 +99,7 @@ export function campaignHandlers(components: {
       return sendCampaign(reply, requester, id, outputs)
     },
     overview: ({ params }, reply) => sendCampaign(reply, requester, requester.find(params.id), 'omitted'),
-    results: ({ params }, reply) => sendResults(reply, requester, requester.find(params.id)),
+    results: ({ params }, reply) => streamResultsReply(reply, requester, requester.find(params.id)),
     output: async ({ params }, reply) => {
       const [id, digest] = [requester.find(params.id), params.digest as Digest]
       const pieceAt = async (offset: number): Promise<Uint8Array> => {

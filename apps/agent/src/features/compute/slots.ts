@@ -10,7 +10,7 @@ const DEFAULT_TASK_BYTES = GIB
  * @param percent the allowed share of all CPUs, above 0
  * @param taskBytes the most memory that any consent allows each task
  */
-export function computeSlotCount(
+export function calculateSlotCount(
   percent: number,
   processors: number,
   memoryBytes: number,

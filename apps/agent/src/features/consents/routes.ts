@@ -4,7 +4,7 @@ import type {
   consentRoutes,
   RevocationResultView,
   TokenVerdictView,
-  VerifyRequest,
+  VerifyTokenRequest,
 } from '@askee/client'
 import type { Worker } from '@askee/compute'
 import {
@@ -24,7 +24,7 @@ import type { Handlers } from '../../http/register-routes.ts'
 import { consentView } from '../../http/views.ts'
 import { requesterReputation } from '../trust/requester-reputation.ts'
 import { assertLimitsFitMachine, readMachineCapacity } from './machine-limits.ts'
-import { assertReputationReached, signOwnManifest, toConsentChoices, toConsentTerms } from './terms.ts'
+import { assertMinimumReputationMet, signOwnManifest, toConsentChoices, toConsentTerms } from './terms.ts'
 
 export interface ConsentRouteComponents {
   /** This node's identity, which signs its manifests. */
@@ -54,7 +54,7 @@ export function consentHandlers(components: ConsentRouteComponents): Handlers<ty
   const checkedChoices = (id: string, body: Choices): ConsentChoices => {
     const choices = toConsentChoices(body)
     const { requester } = consents.show(id).manifest
-    assertReputationReached(choices.minReputation, requesterReputation(components.trust, requester))
+    assertMinimumReputationMet(choices.minReputation, requesterReputation(components.trust, requester))
     return choices
   }
   // This machine's containment is part of the text that the owner agrees to.
@@ -74,7 +74,10 @@ export function consentHandlers(components: ConsentRouteComponents): Handlers<ty
     consentText: ({ body }) => {
       const { requester, ...terms } = body
       assertLimitsFitMachine(readMachineCapacity(dirname(components.runtime)), terms)
-      assertReputationReached(terms.minReputation, requesterReputation(components.trust, requester as NodeId))
+      assertMinimumReputationMet(
+        terms.minReputation,
+        requesterReputation(components.trust, requester as NodeId),
+      )
       const { id } = consents.propose(requester as NodeId, toConsentTerms(terms))
       return review(id, {})
     },
@@ -139,7 +142,7 @@ export function consentHandlers(components: ConsentRouteComponents): Handlers<ty
 /** Checks whether a consent token is valid, whichever requester it was issued to. The request gives the token or a consent ID. */
 async function verifyConsent(
   components: ConsentRouteComponents,
-  request: VerifyRequest,
+  request: VerifyTokenRequest,
 ): Promise<TokenVerdictView> {
   const { clock, revocations, lookup, consents } = components
   const noClaims = { id: null, grantor: null, subject: null, audience: null, expires: null }

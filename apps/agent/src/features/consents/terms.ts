@@ -2,7 +2,7 @@ import type { Choices, ManifestRequest, Terms } from '@askee/client'
 import { type ConsentChoices, type ConsentTerms, signConsentManifest } from '@askee/consent'
 import { buildPermissions, mapMonitoringFlags } from '@askee/consent/terms'
 import { AskeeError, type Clock, type Random, toHex } from '@askee/core'
-import { isDomainLike, readDomain } from '@askee/discovery'
+import { isDomainLike, parseDomainName } from '@askee/discovery'
 import type { Identity } from '@askee/keys'
 
 /** Converts consent terms from the flat form of the control API to the nested form of `@askee/consent`. */
@@ -27,7 +27,7 @@ export function toConsentChoices({ lifetimeMs, ...choices }: Choices): ConsentCh
 }
 
 /** @throws AskeeError `consent/limits` when the minimum is above the requester's reputation, so that no work could run */
-export function assertReputationReached(minimum: number | undefined, reputation: number): void {
+export function assertMinimumReputationMet(minimum: number | undefined, reputation: number): void {
   if (minimum === undefined || minimum <= Math.max(0, reputation)) return
   throw new AskeeError(
     'consent/limits',
@@ -46,14 +46,14 @@ export function signOwnManifest(
   }: Omit<Terms, 'requester'> & Pick<ManifestRequest, 'name' | 'domain' | 'validForMs'>,
 ): string {
   // Volunteers cannot lower this minimum, and to most of them the requester is unknown.
-  assertReputationReached(terms.minReputation, 0)
+  assertMinimumReputationMet(terms.minReputation, 0)
   return signConsentManifest(identity, {
     id: toHex(random.bytes(16)),
     now: clock.now(),
     requester: identity.id,
     ...(name === undefined ? {} : { name }),
     // In the form in which the domain is looked up later.
-    ...(domain === undefined ? {} : { domain: isDomainLike(domain) ? readDomain(domain) : domain }),
+    ...(domain === undefined ? {} : { domain: isDomainLike(domain) ? parseDomainName(domain) : domain }),
     terms: toConsentTerms(terms),
     validFor: validForMs,
   })

@@ -7,7 +7,7 @@ import {
   type DomainWatch,
   type Invitations,
   isPeerAddress,
-  readDomain,
+  parseDomainName,
   refuseInvitation,
   signParticipation,
   unicodeDomain,
@@ -35,7 +35,7 @@ export function domainHandlers(components: DomainRouteComponents): Handlers<type
   return {
     announce: ({ body }) => {
       const { domain: name, peers } = body
-      const domain = readDomain(name)
+      const domain = parseDomainName(name)
       const invalid = peers.find((peer) => !isPeerAddress(peer))
       if (invalid !== undefined) {
         throw new AskeeError(

@@ -1,4 +1,4 @@
-import type { ActivityView, QuarterHourView, StateView } from '@askee/client'
+import type { ActivityView, QuarterHourActivityView, StateView } from '@askee/client'
 import type { Worker } from '@askee/compute'
 import {
   type Clock,
@@ -38,7 +38,7 @@ export function createActivityRecorder({
   state,
   worker,
 }: ActivityRecorderComponents): ActivityRecorder {
-  let quarters: QuarterHourView[] = []
+  let quarters: QuarterHourActivityView[] = []
   let sampledAt = 0
   let processorTime = 0
 

@@ -3,14 +3,14 @@ import type { NodeId } from '@askee/core'
 import type { Report } from '@askee/governor'
 
 /** Creates an informational report that tells the user why the machine is idle. It does not itself block work. */
-export function createIdleReport(code: string): Report {
+export function createIdleReason(code: string): Report {
   return { code, until: null, measured: null, threshold: null, action: 'wait' }
 }
 
 /** Reports why there is no live consent. Returns nothing if there is one. */
 export function explainMissingConsent(entries: readonly ConsentEntry[], now: number): readonly Report[] {
   if (entries.some(({ live }) => live)) return []
-  if (entries.some(({ phase }) => phase === 'suspended')) return [createIdleReport('consent/suspended')]
+  if (entries.some(({ phase }) => phase === 'suspended')) return [createIdleReason('consent/suspended')]
   const ends = entries.flatMap(({ phase, claims, changed }) =>
     claims === null
       ? []
@@ -18,7 +18,7 @@ export function explainMissingConsent(entries: readonly ConsentEntry[], now: num
   )
   const last = ends.sort((a, b) => a.at - b.at).at(-1)
   const hasExpired = last !== undefined && !last.isRevoked && last.at <= now
-  return [createIdleReport(hasExpired ? 'consent/expired' : 'consent/none')]
+  return [createIdleReason(hasExpired ? 'consent/expired' : 'consent/none')]
 }
 
 /** The facts about requesters that explain why there is no work. */
@@ -44,12 +44,12 @@ export function explainMissingWork(
   const usable = consents.filter(({ reputation, minimum }) => reputation >= minimum)
   const blocked = consents.find(({ requester }) => !usable.some((one) => one.requester === requester))
   if (blocked !== undefined && (usable.length === 0 || requesters.hasUncovered(blocked.requester))) {
-    if (blocked.reputation < 0) return createIdleReport('work/requester-isolated')
+    if (blocked.reputation < 0) return createIdleReason('work/requester-isolated')
     const measured = Math.floor(blocked.reputation * 100) / 100
-    return { ...createIdleReport('work/reputation'), measured, threshold: blocked.minimum }
+    return { ...createIdleReason('work/reputation'), measured, threshold: blocked.minimum }
   }
   const connected = usable.filter(({ requester }) => requesters.isConnected(requester))
-  if (connected.length === 0) return createIdleReport('work/requester-away')
+  if (connected.length === 0) return createIdleReason('work/requester-away')
   const isUncovered = connected.some(({ requester }) => requesters.hasUncovered(requester))
-  return createIdleReport(isUncovered ? 'work/uncovered' : 'work/none')
+  return createIdleReason(isUncovered ? 'work/uncovered' : 'work/none')
 }

@@ -1,6 +1,6 @@
 import type { ForecastView, RulesView } from '@askee/client'
 import type { Milliseconds, Timestamp } from '@askee/core'
-import { allowedTime, RECORD_INTERVAL_MS, type ReplayInterval, replaySignalHistory } from '@askee/governor'
+import { allowedTime, HISTORY_INTERVAL_MS, type ReplayInterval, replaySignalHistory } from '@askee/governor'
 import {
   findContradictions,
   isWithinHours,
@@ -30,7 +30,7 @@ export function rulesView(
   const last = past.at(-1)?.at ?? 0
   const week = past.filter(({ at }) => at > last - WEEK)
   const allowed = allowedTime(replaySignalHistory(week, rules))
-  const recorded = week.length * RECORD_INTERVAL_MS
+  const recorded = week.length * HISTORY_INTERVAL_MS
   const temperatures = week
     .flatMap(({ temperature }) => (temperature === null ? [] : [temperature]))
     .sort((a, b) => a - b)
@@ -54,8 +54,8 @@ export function rulesView(
  * schedule.
  */
 export function forecastWork(rules: Rules, past: readonly Signals[], now: Timestamp): ForecastView {
-  const same = past.filter(({ at }) => at > now - WEEK && at <= now - WEEK + DAY + RECORD_INTERVAL_MS)
-  const isKnown = same.length * RECORD_INTERVAL_MS >= DAY - RECORD_INTERVAL_MS
+  const same = past.filter(({ at }) => at > now - WEEK && at <= now - WEEK + DAY + HISTORY_INTERVAL_MS)
+  const isKnown = same.length * HISTORY_INTERVAL_MS >= DAY - HISTORY_INTERVAL_MS
   const stretches = isKnown
     ? replaySignalHistory(same.map(shiftByWeek), rules)
     : hoursOnly(rules.hours, now, now + DAY)

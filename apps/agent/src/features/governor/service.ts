@@ -20,9 +20,9 @@ import type { AgentContext } from '../../runtime/context.ts'
 import type { AgentStores } from '../../runtime/stores.ts'
 import type { AuditMonitor } from '../audit/monitor.ts'
 import type { ComputeService } from '../compute/service.ts'
-import { computeSlotCount, usableMemoryBytes } from '../compute/slots.ts'
+import { calculateSlotCount, usableMemoryBytes } from '../compute/slots.ts'
 import {
-  createIdleReport,
+  createIdleReason,
   explainMissingConsent,
   explainMissingWork,
   type RequesterStatusSource,
@@ -109,11 +109,11 @@ export function createGovernorService(
     const percent = isAnyway() ? 100 : allowed
     worker.limit((percent * backOffPercent) / 100)
     if (init.slots === 'by-rules' && percent > 0) {
-      worker.setSlots(computeSlotCount(percent, availableParallelism(), usableMemoryBytes(), taskBytes()))
+      worker.setSlots(calculateSlotCount(percent, availableParallelism(), usableMemoryBytes(), taskBytes()))
     }
   }
   const safetyReports = (): readonly Report[] => [
-    ...(watch.standing.alarms().length > 0 ? [createIdleReport('safety/log-held')] : []),
+    ...(watch.standing.alarms().length > 0 ? [createIdleReason('safety/log-held')] : []),
     ...tooHot,
     ...underPressure,
   ]
@@ -155,8 +155,8 @@ export function createGovernorService(
     const entries = consents.list()
     governor.report('consent', explainMissingConsent(entries, clock.now()))
     governor.report('stop', [
-      ...(mode() === 'paranoid' ? [createIdleReport('stop/paranoid')] : []),
-      ...(isDraining ? [{ ...createIdleReport('stop/restart'), action: 'finish' as const }] : []),
+      ...(mode() === 'paranoid' ? [createIdleReason('stop/paranoid')] : []),
+      ...(isDraining ? [{ ...createIdleReason('stop/restart'), action: 'finish' as const }] : []),
     ])
     governor.report('safety', safetyReports())
     const peers = new Set(mesh.peers())

@@ -1,6 +1,6 @@
 import { errorText, type Milliseconds } from '@askee/core'
 import { openStateFile } from '@askee/data-directory'
-import { HISTORY_RETENTION_MS, recordIntervalEnd, worstSignals } from '@askee/governor'
+import { endOfHistoryInterval, HISTORY_RETENTION_MS, worstSignals } from '@askee/governor'
 import type { Signals } from '@askee/profile'
 import { z } from 'zod'
 import type { AgentContext } from '../../runtime/context.ts'
@@ -52,7 +52,7 @@ export function createSignalHistory(base: AgentContext): SignalHistory {
   let stopSaving = (): void => {}
   return {
     add(signals) {
-      const at = recordIntervalEnd(signals.at)
+      const at = endOfHistoryInterval(signals.at)
       if (current !== undefined && current.at !== at) {
         past = [...past.filter((one) => one.at > signals.at - HISTORY_RETENTION_MS && one.at < at), current]
         current = undefined

@@ -15,7 +15,7 @@ import {
   publicKeyFromNodeId,
   signAdoption,
   verifyAdoption,
-  verifyCertifiedNode,
+  verifyNodeOwnership,
 } from '@askee/keys'
 import { z } from 'zod'
 
@@ -64,7 +64,7 @@ const storedSchema = z.strictObject({
 export async function openOwnerRoot(components: OwnerRootComponents): Promise<Omit<OwnerRoot, 'publish'>> {
   const { identity, store, audit, clock } = components
   const verifyBinding = (certificate: Uint8Array, adoption: Uint8Array): OwnerRootBinding => {
-    const certified = verifyCertifiedNode(certificate)
+    const certified = verifyNodeOwnership(certificate)
     const adopted = verifyAdoption(adoption)
     if (certified.node !== identity.id || adopted.node !== identity.id || certified.root !== adopted.root) {
       throw new AskeeError(

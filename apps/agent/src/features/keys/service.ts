@@ -27,7 +27,7 @@ import {
   type RevocationPublisher,
   ROTATING_KEY_USES,
   type RotatingKeyUse,
-  type SigningUse,
+  type SigningKeyUse,
 } from '@askee/keys'
 import { createNodeConversations, type NodeConversations } from './conversations.ts'
 import { createRotationLog } from './rotation-log.ts'
@@ -73,7 +73,7 @@ export interface NodeKeys extends Startable {
    * The active signing key for the given purpose.
    * @throws AskeeError `keys/unknown-key`
    */
-  signer(use: SigningUse): Promise<Identity>
+  signer(use: SigningKeyUse): Promise<Identity>
   /** Subscribes to revocations of peers' keys. */
   onVoid: PeerKeys['onVoid']
   /**

@@ -2,7 +2,7 @@ import type { Requester, Worker } from '@askee/compute'
 import type { Libp2pMeshInit } from '@askee/network'
 
 /** Decides which peers may fetch a block from this node, and how fast. Until `delegateTo` is called, it refuses all peers. */
-export interface BlockAccess extends Required<Pick<Libp2pMeshInit, 'mayFetch' | 'paceServing'>> {
+export interface BlockServingPolicy extends Required<Pick<Libp2pMeshInit, 'mayFetch' | 'paceServing'>> {
   /**
    * Lets the requester and the worker decide from now on. They depend on the mesh, so they do not exist when the mesh is
    * created.
@@ -15,7 +15,7 @@ interface BlockOwners {
   readonly worker: Pick<Worker, 'mayFetch' | 'paceServing'>
 }
 
-export function createBlockAccess(): BlockAccess {
+export function createBlockServingPolicy(): BlockServingPolicy {
   let owners: BlockOwners | undefined
   return {
     delegateTo(next) {

@@ -1,4 +1,4 @@
-import { computeTopics } from '@askee/compute'
+import { campaignTopicRules } from '@askee/compute'
 import { consentTopics } from '@askee/consent'
 import { keyTopics } from '@askee/keys'
 import { type Libp2pMesh, proxyFromEnvironment } from '@askee/network'
@@ -7,14 +7,14 @@ import { createFileCipher } from '@askee/store'
 import { type ProofTopicComponents, proofTopics, reportTopics } from '@askee/trust'
 import type { AgentContext } from '../../runtime/context.ts'
 import type { AgentStores } from '../../runtime/stores.ts'
-import type { BlockAccess } from './block-access.ts'
+import type { BlockServingPolicy } from './block-access.ts'
 
 export interface AgentMeshComponents {
   /** Validates gossiped proofs of misbehavior. */
   readonly proofs: ProofTopicComponents
   /** Ranks the relay nodes through which this node can be reached. */
   readonly routes: Pick<Router, 'relays'>
-  readonly blockAccess: BlockAccess
+  readonly blockAccess: BlockServingPolicy
 }
 
 /** Creates the libp2p mesh with the gossip topics of all features. Nothing is sent before the mesh is started. */
@@ -38,7 +38,7 @@ export function createAgentMesh(
       relayServer: init.relay,
       memory: { directory: paths.peers, sealing: createFileCipher(random, sealing.key, 'peers') },
       topics: new Map([
-        ...computeTopics(clock),
+        ...campaignTopicRules(clock),
         ...consentTopics(clock),
         ...keyTopics(clock),
         ...proofTopics(proofs),

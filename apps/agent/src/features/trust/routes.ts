@@ -1,4 +1,4 @@
-import type { TrustChangeView, TrustedNodeView, trustRoutes } from '@askee/client'
+import type { NodeTrustView, TrustChangeView, trustRoutes } from '@askee/client'
 import type { Requester } from '@askee/compute'
 import { AskeeError, type NodeId } from '@askee/core'
 import type { Router } from '@askee/routing'
@@ -61,7 +61,7 @@ async function newestProof(requester: Requester, node: NodeId): Promise<Uint8Arr
  * Returns a function that converts a node's trust record to its API view. All calls use the same snapshot of proofs and
  * reports.
  */
-function createNodeFormatter(trust: TrustStore): (known: KnownNode) => TrustedNodeView {
+function createNodeFormatter(trust: TrustStore): (known: KnownNode) => NodeTrustView {
   const proven = new Set(trust.convicted())
   const { observers, of } = trust.reports.heard()
   const none = { right: 0, wrong: 0, finished: 0, late: 0, absent: 0, declined: 0 }

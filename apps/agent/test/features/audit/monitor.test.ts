@@ -4,8 +4,8 @@ import { join } from 'node:path'
 import {
   AUDIT_MIGRATIONS,
   createAuditLog,
-  openEvidence,
   signCheckpoint,
+  verifyForkEvidence,
   WITNESS_MIGRATIONS,
 } from '@askee/audit'
 import { CONSENT_MIGRATIONS, type WorkRequest } from '@askee/consent'
@@ -87,7 +87,7 @@ describe('the consent gate of a node with a witnessed log', () => {
         extensions: [],
       })
     }
-    const proof = openEvidence(encode({ v: 1, kind: 'fork', kept: noteOf(1), received: noteOf(2) }))
+    const proof = verifyForkEvidence(encode({ v: 1, kind: 'fork', kept: noteOf(1), received: noteOf(2) }))
     expect(peer.watch.evidence.add(proof, peer.identity.id)).toBe('new')
     await until(() => node.watch.standing.isHeld())
     expect(news.map(({ type }) => type).sort()).toEqual(['audit-alarm', 'audit-evidence'])
@@ -111,7 +111,7 @@ describe('the consent gate of a node with a witnessed log', () => {
     const { log } = node.watch.beginnings.current()
     const noteOf = (fill: number): string =>
       signCheckpoint(node.identity, { log, size: 3, root: new Uint8Array(32).fill(fill), extensions: [] })
-    const proof = openEvidence(encode({ v: 1, kind: 'fork', kept: noteOf(1), received: noteOf(2) }))
+    const proof = verifyForkEvidence(encode({ v: 1, kind: 'fork', kept: noteOf(1), received: noteOf(2) }))
     // The proof is stored but the alarm is not, and then the process dies.
     node.database.pragma('query_only = 1')
     node.watch.evidence.add(proof, requester.id)

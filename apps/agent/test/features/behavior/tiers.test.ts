@@ -11,7 +11,7 @@ import {
   honestTask,
 } from '../../../../../packages/compute/test/support/function-executor.ts'
 import { createTestGatedWork } from '../../../../../packages/compute/test/support/gated.ts'
-import { isolateByTier } from '../../../src/features/behavior/tiers.ts'
+import { applyIsolationTiers } from '../../../src/features/behavior/tiers.ts'
 
 const HOUR = 3_600_000
 const MIB = 1024 ** 2
@@ -31,7 +31,7 @@ async function setUp() {
   const resources = { ...permissions.resources, ramMbMax: 4096 }
   const { id: consent } = grantForTest(registry, requester, { permissions: { ...permissions, resources } })
   const machine = { containment: 'contained' as ContainmentTier }
-  const gate = isolateByTier(registry, volunteer.markers, () => machine.containment)
+  const gate = applyIsolationTiers(registry, volunteer.markers, () => machine.containment)
   const series: (string | undefined)[] = []
   const executor = createFunctionExecutor((request) => {
     series.push(request.series)

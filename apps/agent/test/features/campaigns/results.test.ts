@@ -1,7 +1,7 @@
 import fastify from 'fastify'
 import { afterAll, expect, it } from 'vitest'
 import { Cluster, createCampaignSpec } from '../../../../../packages/compute/test/support/cluster.ts'
-import { sendResults } from '../../../src/features/campaigns/results.ts'
+import { streamResultsReply } from '../../../src/features/campaigns/results.ts'
 import { registerRoutes } from '../../../src/http/register-routes.ts'
 
 const cluster = new Cluster()
@@ -18,7 +18,7 @@ it('CMP-9 streams a result only once if it is accepted while the stream starts',
     return overview(campaign)
   }
   const server = fastify()
-  registerRoutes(server, { results: (_, reply) => sendResults(reply, requester, id) })
+  registerRoutes(server, { results: (_, reply) => streamResultsReply(reply, requester, id) })
   const { body } = await server.inject({ method: 'GET', url: `/v1/campaigns/${id}/results` })
   await server.close()
   const events = body.split('\n').flatMap((line) => (line === '' ? [] : [JSON.parse(line)]))

@@ -1,6 +1,6 @@
 import { totalmem } from 'node:os'
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import { computeSlotCount, usableMemoryBytes } from '../../../src/features/compute/slots.ts'
+import { calculateSlotCount, usableMemoryBytes } from '../../../src/features/compute/slots.ts'
 
 const GIB = 1024 ** 3
 
@@ -22,7 +22,7 @@ describe('the number of concurrent tasks', () => {
   ])(
     'GOV-3 is $slots with $processors CPUs and $memory GiB at $percent %',
     ({ percent, processors, memory, task, slots }) => {
-      expect(computeSlotCount(percent, processors, memory * GIB, task && task * GIB)).toBe(slots)
+      expect(calculateSlotCount(percent, processors, memory * GIB, task && task * GIB)).toBe(slots)
     },
   )
 

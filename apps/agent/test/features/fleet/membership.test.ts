@@ -15,7 +15,7 @@ import {
   publishPolicy,
   removeMachine,
 } from '../../../../../packages/fleet/src/folder.ts'
-import { runAskeeWarm } from '../../../../../test/e2e/askee.ts'
+import { runAskeeInReusedProcess } from '../../../../../test/e2e/askee.ts'
 import { toConsentTerms } from '../../../src/features/consents/terms.ts'
 import { type FleetService, serveFleet } from '../../../src/features/fleet/index.ts'
 import { type Agent, DEFAULT_AGENT_INIT, startAgent } from '../../../src/index.ts'
@@ -141,8 +141,8 @@ describe('a machine of a fleet', () => {
   it('OPS-1 CLI-1 fleet sync exits with code 1 when the service does not answer', async () => {
     await client().joinFleet(newCode())
     const sync = ['fleet', 'sync', '--control', agent.socket]
-    expect(await runAskeeWarm(sync)).toMatchObject({ code: 0 })
+    expect(await runAskeeInReusedProcess(sync)).toMatchObject({ code: 0 })
     await service.close()
-    expect(await runAskeeWarm(sync)).toMatchObject({ code: 1 })
+    expect(await runAskeeInReusedProcess(sync)).toMatchObject({ code: 1 })
   })
 })

@@ -1,4 +1,4 @@
-import { RECORD_INTERVAL_MS } from '@askee/governor'
+import { HISTORY_INTERVAL_MS } from '@askee/governor'
 import { DEFAULT_RULES } from '@askee/governor/rules'
 import type { Signals } from '@askee/profile'
 import { describe, expect, it } from 'vitest'
@@ -9,10 +9,10 @@ const HOUR = 3_600_000
 const MONDAY = new Date(2026, 0, 5).getTime()
 
 /** Eight days on which the user is active from nine to five. */
-const past: readonly Signals[] = Array.from({ length: (8 * 24 * HOUR) / RECORD_INTERVAL_MS }, (_, index) => {
-  const at = MONDAY + (index + 1) * RECORD_INTERVAL_MS
-  const hour = new Date(at - RECORD_INTERVAL_MS).getHours()
-  const left = new Date(at - RECORD_INTERVAL_MS).setHours(17, 0, 0, 0)
+const past: readonly Signals[] = Array.from({ length: (8 * 24 * HOUR) / HISTORY_INTERVAL_MS }, (_, index) => {
+  const at = MONDAY + (index + 1) * HISTORY_INTERVAL_MS
+  const hour = new Date(at - HISTORY_INTERVAL_MS).getHours()
+  const left = new Date(at - HISTORY_INTERVAL_MS).setHours(17, 0, 0, 0)
   return {
     at,
     input: hour >= 9 && hour < 17 ? at : hour < 9 ? left - 24 * HOUR : left,

@@ -6,7 +6,7 @@ import { textDigest } from '@askee/consent'
 import { errorCode, systemRandom } from '@askee/core'
 import { createIdentity } from '@askee/keys'
 import { afterAll, afterEach, describe, expect, it } from 'vitest'
-import { computeSlotCount, usableMemoryBytes } from '../../../src/features/compute/slots.ts'
+import { calculateSlotCount, usableMemoryBytes } from '../../../src/features/compute/slots.ts'
 import { type Agent, type AgentInit, DEFAULT_AGENT_INIT, startAgent } from '../../../src/index.ts'
 
 const dataDirectory = mkdtempSync(join(tmpdir(), 'askee-rules-'))
@@ -83,7 +83,9 @@ describe("the user's rules", () => {
       await client.setRules({ text })
       return (await client.status()).worker.slots
     }
-    expect(await slots('away: full')).toBe(computeSlotCount(100, availableParallelism(), usableMemoryBytes()))
+    expect(await slots('away: full')).toBe(
+      calculateSlotCount(100, availableParallelism(), usableMemoryBytes()),
+    )
     expect(await slots('away: 1 %')).toBe(1)
 
     // Two tasks that may each use all memory would leave none for the user.

@@ -5,7 +5,7 @@ import { type AuditEvent, errorCode, systemClock, systemRandom } from '@askee/co
 import { agentPaths, openSecrets, type Secrets } from '@askee/data-directory'
 import { certifyNode, createIdentity, type Identity, signAdoption, verifyAdoption } from '@askee/keys'
 import { afterAll, describe, expect, it } from 'vitest'
-import { backUpSecrets, restoreBackup } from '../../../../../packages/recovery/src/node/key-backup.ts'
+import { backUpSecrets, restoreKeyBackup } from '../../../../../packages/recovery/src/node/key-backup.ts'
 import { openOwnerRoot } from '../../../src/features/keys/owner-root.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'askee-owner-root-'))
@@ -44,7 +44,7 @@ describe('the binding to an owner root', () => {
 
     const backup = await backUpSecrets(secrets.keyStore, secrets.sealing.key, PASSPHRASE)
     const dataDirectory = home()
-    await restoreBackup({ dataDirectory, deviceKey, backup, passphrase: PASSPHRASE })
+    await restoreKeyBackup({ dataDirectory, deviceKey, backup, passphrase: PASSPHRASE })
     expect((await ownerRootOf(await secretsOf(dataDirectory))).part.tie()).toEqual(tie)
   })
 

@@ -16,7 +16,7 @@ import { createIdentity } from '@askee/keys'
 import { createVault, openDatabase } from '@askee/store'
 import { afterAll, describe, expect, it, vi } from 'vitest'
 import {
-  acceptRestored,
+  acceptRestoredData,
   type DatabaseFinding,
 } from '../../../../../packages/recovery/src/node/accept-restored.ts'
 
@@ -75,7 +75,7 @@ async function logOf(paths: AgentPaths) {
 }
 
 function accept(paths: AgentPaths, answer: boolean | ((found: readonly DatabaseFinding[]) => void)) {
-  return acceptRestored({
+  return acceptRestoredData({
     dataDirectory: paths.directory,
     deviceKey: software,
     reason: 'the disk was replaced',

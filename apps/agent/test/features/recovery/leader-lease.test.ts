@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { utf8 } from '@askee/core'
 import type { Closable } from '@askee/data-directory'
 import { agentPaths, RECOVERY_KEY_SECRET } from '@askee/data-directory'
-import { backupSealing, findAppointment, folderTarget } from '@askee/recovery'
+import { createBackupCipher, findAppointment, folderTarget } from '@askee/recovery'
 import { afterAll, beforeAll, expect, it, vi } from 'vitest'
 import { createStallFreeTime } from '../../../../../packages/core/test/stall-free-time.ts'
 import {
@@ -62,7 +62,8 @@ async function openLease(name: string) {
   opened.push(leaderLease)
   const sign = (): number => leaderLease.identity.sign(utf8('anything')).byteLength
   const key = await base.secrets.keyStore.identity(RECOVERY_KEY_SECRET)
-  const found = (at = place) => findAppointment([folderTarget(at, key.id)], backupSealing(key, base.random))
+  const found = (at = place) =>
+    findAppointment([folderTarget(at, key.id)], createBackupCipher(key, base.random))
   // The backup state always exists before a standby is appointed.
   for (const at of [place, second]) mkdirSync(join(at, `askee-${key.id}`), { recursive: true })
   /** Simulates a reboot, which invalidates the last lease renewal. */

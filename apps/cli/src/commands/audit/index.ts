@@ -10,7 +10,7 @@ import {
 import { exportCommand, verifyExportCommand } from './export.ts'
 import { logCommand } from './log.ts'
 import { removalsCommand } from './removals.ts'
-import { proveCommand, verifyCommand } from './verify.ts'
+import { proveEntryCommand, verifyCommand } from './verify.ts'
 
 export function auditCommand(): Command {
   const audit = new Command('audit').description('read, verify and export the audit log of this node')
@@ -18,7 +18,7 @@ export function auditCommand(): Command {
     logCommand(),
     verifyCommand(),
     acceptAlarmCommand(),
-    proveCommand(),
+    proveEntryCommand(),
     exportCommand(),
     verifyExportCommand(),
     complianceCommand(),

@@ -1,4 +1,4 @@
-import { type AuditEntryView, type AuditPage, MAX_AUDIT_PAGE } from '@askee/client'
+import { type AuditEntryView, type AuditPageQuery, MAX_AUDIT_PAGE_ENTRIES } from '@askee/client'
 import { Command } from 'commander'
 import { escapeText, printData, printJson, printNote } from '../../terminal/output.ts'
 import { formatTable } from '../../terminal/table.ts'
@@ -11,11 +11,11 @@ export function logCommand(): Command {
     .option('--about <subject>', 'only entries about this consent or node, by its full id')
     .option(
       '--limit <n>',
-      `number of entries (default 100, at most ${MAX_AUDIT_PAGE})`,
-      integerParser(1, MAX_AUDIT_PAGE),
+      `number of entries (default 100, at most ${MAX_AUDIT_PAGE_ENTRIES})`,
+      integerParser(1, MAX_AUDIT_PAGE_ENTRIES),
     )
     .option('--before <index>', 'only entries before this one', integerParser(0, Number.MAX_SAFE_INTEGER))
-    .action(async (options: AgentOptions & AuditPage) => {
+    .action(async (options: AgentOptions & AuditPageQuery) => {
       const { about, limit, before } = options
       const page = await controlClient(options).auditLog({
         ...(about === undefined ? {} : { about }),

@@ -35,7 +35,7 @@ export function verifyCommand(): Command {
     })
 }
 
-export function proveCommand(): Command {
+export function proveEntryCommand(): Command {
   return addAgentOptions(new Command('prove'))
     .description('print one entry with its inclusion proof and the signed checkpoint, as JSON')
     .argument('<index>', 'the number of the entry')

@@ -1,7 +1,7 @@
 import { Command } from 'commander'
 import {
   initCommand,
-  issueCommand,
+  issueCertificateCommand,
   recoverCommand,
   renewCommand,
   revocationListsCommand,
@@ -15,7 +15,7 @@ export function authorityCommand(): Command {
   )
   const commands = [
     initCommand(),
-    issueCommand(),
+    issueCertificateCommand(),
     revokeCommand(),
     revocationListsCommand(),
     renewCommand(),

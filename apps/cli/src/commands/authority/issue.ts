@@ -54,7 +54,7 @@ export function initCommand(): Command {
 }
 
 /** `askee authority issue`: signs a certificate request that `askee keys request` created. */
-export function issueCommand(): Command {
+export function issueCertificateCommand(): Command {
   return commandWithAuthorityKeys('issue', 'sign the certificate that a node asks for')
     .argument('<request>', 'file written by askee keys request, at most five minutes ago')
     .argument('<certificate>', 'file to write')

@@ -49,7 +49,7 @@ export async function askForAgreement(
   question: ConsentPrompt,
   accepted: string | undefined,
 ): Promise<string> {
-  const { agreedDigest, textDigest } = await import('@askee/consent')
+  const { resolveAcceptedTextDigest: agreedDigest, textDigest } = await import('@askee/consent')
   const { text, notes, differences, declined } = question
   const hash = textDigest(text)
   printNote(`${text}\n`)

@@ -39,7 +39,7 @@ export function acceptRestoredCommand(): Command {
     .option('--json', 'print one JSON value and nothing else on standard output')
     .action(async (options: AcceptOptions) => {
       process.umask(0o077)
-      const { acceptRestored } = await import('@askee/agent')
+      const { acceptRestoredData: acceptRestored } = await import('@askee/agent')
       const accepted = await acceptRestored({
         dataDirectory: options.data,
         deviceKey: toDeviceKeyChoice(options, { option: '--passphrase-file', file: options.passphraseFile }),

@@ -1,10 +1,10 @@
 import { Command } from 'commander'
 import { joinCommand, leaveCommand, showCommand, syncCommand } from './machine.ts'
 import {
+  changeFleetAddressCommand,
   initCommand,
   joinCodeCommand,
   machinesCommand,
-  moveCommand,
   policyCommand,
   removeCommand,
   serveCommand,
@@ -21,7 +21,7 @@ export function fleetCommand(): Command {
     policyCommand(),
     machinesCommand(),
     removeCommand(),
-    moveCommand(),
+    changeFleetAddressCommand(),
     joinCommand(),
     showCommand(),
     syncCommand(),

@@ -3,7 +3,7 @@ import { createLogger, shellQuote } from '@askee/core'
 import { Command, InvalidArgumentError } from 'commander'
 import { usageError } from '../../exit.ts'
 import { extractAuthorityOptions, withNpxPrefix } from '../../terminal/hints.ts'
-import { escapeText, makeStdoutOptional, printData, printJson, printNote } from '../../terminal/output.ts'
+import { escapeText, ignoreStdoutFailures, printData, printJson, printNote } from '../../terminal/output.ts'
 import { formatTable } from '../../terminal/table.ts'
 import { waitForStop } from '../agent.ts'
 import { type AuthorityOptions, commandWithAuthorityKeys, toAuthorityInit } from '../authority/issue.ts'
@@ -42,7 +42,7 @@ export function serveCommand(): Command {
       hostAndPort,
     )
     .action(async (directory: string, options: AuthorityOptions & { listen?: string }) => {
-      makeStdoutOptional()
+      ignoreStdoutFailures()
       const { openFleet, serveFleet } = await import('@askee/agent/fleet')
       const { at } = openFleet(directory)
       const listen = options.listen ?? `0.0.0.0:${at.slice(at.lastIndexOf(':') + 1)}`
@@ -186,7 +186,7 @@ export function removeCommand(): Command {
     })
 }
 
-export function moveCommand(): Command {
+export function changeFleetAddressCommand(): Command {
   return new Command('move')
     .description(
       'announce a new address for the service; each machine switches once the service answers there',

@@ -9,7 +9,7 @@ import { usageError } from '../../exit.ts'
 import { printNote } from '../../terminal/output.ts'
 import { writeFileArgument } from '../files.ts'
 import { GENERATOR_META_TAG, renderPageHtml, renderPosterHtml } from './html.ts'
-import { assertInstaller, collectInstallers } from './installers.ts'
+import { assertValidInstallerSource, collectInstallers } from './installers.ts'
 
 /** The folder with the invitation page's script, styles and icon, which the dashboard's build produces. */
 const ASSETS = join(fileURLToPath(new URL('../../../../dashboard/build/', import.meta.url)), 'invitation')
@@ -49,7 +49,7 @@ export async function preparePage({ page, url, installer = [] }: PageOptions): P
       'a page needs both --page, the folder to write, and --url, the https address it will have',
     )
   if (!existsSync(ASSETS)) throw new AskeeError('cli/not-built', 'the page is not built yet: npm run build')
-  installer.forEach(assertInstaller)
+  installer.forEach(assertValidInstallerSource)
   await mkdir(page, { recursive: true }).catch((error: unknown) => {
     throw usageError(`cannot create ${page}: ${fileErrorReason(error)}`)
   })

@@ -30,7 +30,7 @@ const systemOf = (name: string): Installer['system'] | undefined =>
   Object.entries(SYSTEMS).find(([ending]) => name.toLowerCase().endsWith(ending))?.[1]
 
 /** @throws AskeeError `cli/usage` unless `source` is a file or an https address with the extension of an installer */
-export function assertInstaller(source: string): void {
+export function assertValidInstallerSource(source: string): void {
   if (systemOf(nameOf(source)) === undefined)
     throw usageError(`--installer ${source}: expected a name that ends in ${Object.keys(SYSTEMS).join(', ')}`)
   if (!isUrl(source) && !existsSync(source))

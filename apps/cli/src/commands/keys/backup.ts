@@ -59,7 +59,7 @@ export function restoreCommand(): Command {
       const device = { option: '--device-passphrase-file', file: options.devicePassphraseFile }
       const deviceKey = toDeviceKeyChoice(options, device)
       const backup = await readBackup(file)
-      const { restoreBackup, unlockWithPassphraseFile } = await import('@askee/agent')
+      const { restoreKeyBackup: restoreBackup, unlockWithPassphraseFile } = await import('@askee/agent')
       const change = `askee keys passphrase --backup ${shellQuote(file)} --passphrase-file ${shellQuote(options.passphraseFile)} --new-passphrase-file FILE`
       const node = await unlockWithPassphraseFile(
         options.passphraseFile,

@@ -1,5 +1,5 @@
 import { createInterface } from 'node:readline/promises'
-import { KEY_CHAIN_USES, type KeyChainUse } from '@askee/client'
+import { KEY_CHAIN_PURPOSES, type KeyChainUse } from '@askee/client'
 import { AskeeError } from '@askee/core'
 import { Argument, Command } from 'commander'
 import { usageError } from '../../exit.ts'
@@ -9,7 +9,7 @@ import { controlClient } from '../options.ts'
 import { printKeys } from './list.ts'
 
 function useArgument(): Argument {
-  return new Argument('[use]', 'only the keys for this use (default: all)').choices([...KEY_CHAIN_USES])
+  return new Argument('[use]', 'only the keys for this use (default: all)').choices([...KEY_CHAIN_PURPOSES])
 }
 
 export function rotateCommand(): Command {
@@ -22,7 +22,7 @@ export function rotateCommand(): Command {
     })
 }
 
-export function emergencyCommand(): Command {
+export function emergencyRotationCommand(): Command {
   return addAgentOptions(new Command('emergency'))
     .description('for stolen keys: void them at once, tell the mesh, and make new ones')
     .addArgument(useArgument())
@@ -40,7 +40,7 @@ export function emergencyCommand(): Command {
 async function confirm(use: KeyChainUse | undefined): Promise<void> {
   printNote(
     [
-      `Every key for ${use ?? KEY_CHAIN_USES.join(', ')} becomes void at once.`,
+      `Every key for ${use ?? KEY_CHAIN_PURPOSES.join(', ')} becomes void at once.`,
       ...(use === 'audit' || use === 'status'
         ? []
         : ['Anything encrypted to these keys and not yet decrypted is lost.']),

@@ -5,7 +5,7 @@ import { printData, printJson, printNote } from '../../terminal/output.ts'
 import { type AgentOptions, addAgentOptions } from '../consent/options.ts'
 import { controlClient, integerParser, listParser } from '../options.ts'
 
-export function requestCommand(): Command {
+export function certificateRequestCommand(): Command {
   return addAgentOptions(new Command('request'))
     .description('write a signed request for a certificate of this node, valid for five minutes')
     .argument('<file>', 'file to write, for askee authority issue')

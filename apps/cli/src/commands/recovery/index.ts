@@ -6,9 +6,9 @@ import { standbyCommand } from './standby.ts'
 import {
   addTargetCommand,
   backupCommand,
-  drillCommand,
   hostBackupsCommand,
   removeTargetCommand,
+  restoreDrillCommand,
   statusCommand,
 } from './targets.ts'
 
@@ -23,7 +23,7 @@ export function recoveryCommand(): Command {
     keyCommand(),
     statusCommand(),
     backupCommand(),
-    drillCommand(),
+    restoreDrillCommand(),
     restoreCommand(),
     appointStandbyCommand(),
     dismissStandbyCommand(),

@@ -30,7 +30,7 @@ export function keyCommand(): Command {
         )
         return
       }
-      const { decodePaperKey: keyFromPaper, splitSeed } = await import('@askee/keys')
+      const { decodePaperKey: keyFromPaper, splitSeedIntoShares: splitSeed } = await import('@askee/keys')
       const shares = await splitSeed('recovery', keyFromPaper(key), { total, threshold }, systemRandom)
       const texts = shares.map(
         (share, i) => `Askee recovery key, share ${i + 1} of ${total}

@@ -85,7 +85,11 @@ export async function readRecoveryKey({
   keyFile,
   share,
 }: Pick<RestoreOptions, 'keyFile' | 'share'>): Promise<Identity> {
-  const { combineOwnerRoot, decodeTextFile, decodePaperKey: keyFromPaper } = await import('@askee/keys')
+  const {
+    recoverKeyFromShares: combineOwnerRoot,
+    decodeTextFile,
+    decodePaperKey: keyFromPaper,
+  } = await import('@askee/keys')
   if (share.length > 0) {
     const texts = (await Promise.all(share.map(readShareFile))).map((file) => file.share)
     return (await combineOwnerRoot(texts, 'recovery')).root

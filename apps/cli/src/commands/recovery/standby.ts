@@ -39,7 +39,7 @@ export function standbyCommand(): Command {
       if (!existsSync(options.data) || readdirSync(options.data).length === 0) {
         const lifeline = options.lifeline === true ? process.stdin : undefined
         const signal = createStopSignal(lifeline)
-        const { standBy } = await import('@askee/agent')
+        const { runAsStandby: standBy } = await import('@askee/agent')
         const key = await readRecoveryKey({ keyFile, share: [] })
         const restored = await standBy({
           dataDirectory: options.data,

@@ -101,7 +101,7 @@ export function mostReachableAddress(
   return addresses.toSorted((a, b) => rank(a) - rank(b))[0]
 }
 
-export function drillCommand(): Command {
+export function restoreDrillCommand(): Command {
   return addAgentOptions(new Command('drill'))
     .description('test a restore from every place, on a copy')
     .action(async (options: AgentOptions) => {

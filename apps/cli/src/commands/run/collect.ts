@@ -102,7 +102,7 @@ export class ResultCollector {
   /** Stores a task's outcome. Returns why the task failed, or null if it succeeded. */
   #store(name: string, ending: TaskOutcome): string | null {
     this.lackedMemory ||=
-      applyOkExitCodes(describeFailure(ending), this.#okExit) !== null && reportsOutOfMemory(ending)
+      applyOkExitCodes(describeFailure(ending), this.#okExit) !== null && isOutOfMemoryFailure(ending)
     if (this.#directory !== undefined) return writeOutcome(this.#directory, name, ending, this.#okExit)
     this.endings.set(name, ending)
     return describeFailure(ending)
@@ -110,7 +110,7 @@ export class ResultCollector {
 }
 
 /** Whether the program exited with an error, and the end of its standard error reports a failed allocation. */
-export function reportsOutOfMemory({ output: { exitCode, stderr } }: TaskOutcome): boolean {
+export function isOutOfMemoryFailure({ output: { exitCode, stderr } }: TaskOutcome): boolean {
   return (
     exitCode !== null && exitCode !== 0 && OUT_OF_MEMORY.test(Buffer.from(stderr.subarray(-4096)).toString())
   )

@@ -44,7 +44,7 @@ export function normalizeFileName(name: string, { ignoresCase, normalizesUnicode
 const RESERVED = /[<>:"\\|?*\p{Cc}]|[. ]$|^(?=(?:con|prn|aux|nul|com\d|lpt\d)(?:\.|$))./giu
 
 /** Percent-encodes the characters of a path segment that the file system refuses: `:` becomes `%3A`. */
-export function escapeReserved(segment: string, { hasReservedNames }: FileNameRules): string {
+export function escapeReservedCharacters(segment: string, { hasReservedNames }: FileNameRules): string {
   if (!hasReservedNames) return segment
   return segment.replace(
     RESERVED,

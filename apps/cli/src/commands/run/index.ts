@@ -18,7 +18,7 @@ import {
   toExecutionLimits,
 } from '../limits.ts'
 import { collectRepeated, controlClient, executorOption } from '../options.ts'
-import { capLimitsToModule, readChecker } from '../send-campaign.ts'
+import { capAtDeclaredMemory, readChecker } from '../send-campaign.ts'
 import { prepareModule } from '../task-module.ts'
 import { CommonFiles, MAX_INLINE_FILE_BYTES } from './common-files.ts'
 import { printTaskCommands } from './dry-run.ts'
@@ -39,7 +39,7 @@ const DEFAULT_INVITATION_LIMITS: MemoryAndTimeLimits = {
 /** The longest deadline that agents of earlier versions accept for every kind of work. */
 const LEGACY_DEADLINE_MINUTES = 480
 
-export function runCommand(): Command {
+export function runProgramCommand(): Command {
   const running = new Command('run')
     .description('run a program or a Python script on the machines of volunteers, once for each input')
     .argument(
@@ -247,5 +247,5 @@ async function prepare(
       `${program} can use a network (${task.networkFunctions.join(', ')}); as a task it has no network access`,
     )
   }
-  return { task, limits: capLimitsToModule(task.admission, limits), options }
+  return { task, limits: capAtDeclaredMemory(task.admission, limits), options }
 }

@@ -5,10 +5,10 @@ import { EXIT_CODES } from '../../exit.ts'
 import { formatCpuTime } from '../../terminal/duration.ts'
 import { escapeText, printNote, printNoteText, printText } from '../../terminal/output.ts'
 import { withProgress } from '../../terminal/progress-line.ts'
-import { explainTraps, memoryAdvice, timeAdvice } from '../../terminal/traps.ts'
+import { explainTraps, memoryLimitAdvice, timeLimitAdvice } from '../../terminal/traps.ts'
 import { convertWithCache, LARGE_MODULE_BYTES } from '../../toolchain/converted.ts'
 import { withExecutor } from '../local-executor.ts'
-import { reportsOutOfMemory } from './collect.ts'
+import { isOutOfMemoryFailure } from './collect.ts'
 import { createInputEncoder, type TaskCommandBuilder } from './invocation.ts'
 import type { Job } from './jobs.ts'
 import type { RunPlan } from './mesh.ts'
@@ -22,7 +22,7 @@ import {
 } from './outputs.ts'
 import { RunRecord } from './record.ts'
 import { writeResultsTable } from './results-table.ts'
-import { type RunTask, readTasks, reserveResultNames } from './tasks.ts'
+import { buildRunTasks, type RunTask, reserveResultNames } from './tasks.ts'
 
 type LocalPlan = Pick<RunPlan, 'task' | 'limits' | 'shared' | 'options'>
 
@@ -43,7 +43,7 @@ export async function runLocally(
   const record = new RunRecord(outputDir)
   // All tasks are named, so that the first gets the name that it has in a run on the mesh.
   const tasks: RunTask[] =
-    outputDir === undefined ? [] : await readTasks(jobs, invocation, plan, record, outputDir)
+    outputDir === undefined ? [] : await buildRunTasks(jobs, invocation, plan, record, outputDir)
   const encode = await createInputEncoder(plan.task.kind, invocation)
   const module = await instrumented(plan)
   const outcomes: { failure: string | null; cpuTimeMs: number }[] = []
@@ -81,8 +81,8 @@ function report(
   for (const line of explainTraps([ending.trap], { limits, cpuTimeMs })) printNote(line)
   const isSuccess = applyOkExitCodes(failure, okExit) === null
   if (!isSuccess) for (const line of suggestOkExitOption([failure], okExit)) printNote(line)
-  if (!isSuccess && reportsOutOfMemory(ending))
-    printNote(`The program reports a lack of memory. ${memoryAdvice({ limits })}`)
+  if (!isSuccess && isOutOfMemoryFailure(ending))
+    printNote(`The program reports a lack of memory. ${memoryLimitAdvice({ limits })}`)
   if (skipped > 0) printNote(`--local runs only the first of the ${skipped + 1} inputs; --all runs every one`)
   const name =
     [input.path, label].filter(Boolean).join(', ') ||
@@ -142,7 +142,7 @@ async function execute(
     outcome.kind !== 'fault'
       ? `it was stopped (${outcome.kind === 'killed' ? outcome.reason : outcome.kind})`
       : outcome.code === 'fault/wall-time'
-        ? `it did not finish in time. ${timeAdvice({ limits })}`
+        ? `it did not finish in time. ${timeLimitAdvice({ limits })}`
         : `${outcome.message} (${outcome.code})`
   throw new AskeeError('run/local', `the program could not be run here: ${why}`)
 }

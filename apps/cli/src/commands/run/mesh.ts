@@ -4,15 +4,15 @@ import { type ControlClient, mergeConfidenceReports } from '@askee/client'
 import { EXIT_CODES } from '../../exit.ts'
 import { formatCount } from '../../terminal/count.ts'
 import { escapeText, printNote, printNoteText, printText } from '../../terminal/output.ts'
-import { explainTraps, memoryAdvice } from '../../terminal/traps.ts'
+import { explainTraps, memoryLimitAdvice } from '../../terminal/traps.ts'
 import { assertInputsFitStorage, MAX_INLINE_INPUT_BYTES, MAX_INLINE_TOTAL_BYTES } from '../inputs.ts'
 import { formatUndecidedReasons } from '../results.ts'
 import {
   type CampaignPlan,
   MAX_CAMPAIGN_TASKS,
-  reportOtherCampaigns,
   sendCampaign,
   toAwaitedCampaigns,
+  warnAboutOtherCampaigns,
 } from '../send-campaign.ts'
 import { waitWithProgress } from '../waiting.ts'
 import { ResultCollector } from './collect.ts'
@@ -23,20 +23,20 @@ import {
   applyOkExitCodes,
   detectResultChange,
   hasOutput,
-  markFailed,
-  markSucceeded,
+  moveOutputToFailed,
+  restoreOutputFromFailed,
   suggestOkExitOption,
 } from './outputs.ts'
 import { RunRecord, type RunRecordEntry } from './record.ts'
 import { retryAcrossAgentRestarts } from './restarts.ts'
 import { writeResultsTable } from './results-table.ts'
 import {
-  assertFailedPathIsFree,
+  assertNoConflictingUserPath,
+  buildRunTasks,
   haveLimitsChanged,
   type RunTask,
-  readTasks,
   reserveResultNames,
-  touchResults,
+  updateResultTimestamps,
 } from './tasks.ts'
 
 export interface RunPlan extends CampaignPlan {
@@ -54,13 +54,13 @@ export async function runOnMesh(
 ): Promise<void> {
   const { outputDir, check, okExit } = plan.options
   const record = new RunRecord(outputDir)
-  const tasks = await readTasks(jobs, invocation, plan, record, outputDir)
+  const tasks = await buildRunTasks(jobs, invocation, plan, record, outputDir)
   const run = new MeshRun(client, plan, record, tasks)
   await run.resume()
   await run.send(() => invocation.common.assertUnchanged())
   // Touch before waiting, so that an input that changes in the meantime stays newer than its result.
   if (outputDir !== undefined) {
-    touchResults(
+    updateResultTimestamps(
       tasks.filter(({ name }) => !run.changed.has(name)),
       [plan.program, ...invocation.common.files.map(({ source }) => source), ...(check ? [check] : [])],
       outputDir,
@@ -106,7 +106,7 @@ class MeshRun {
       this.#record.save(this.#tasks.flatMap((task) => this.#reconcile(task, outputDir)))
       for (const task of this.#tasks) {
         const { failure, written } = this.entryOf(task) ?? {}
-        if (failure === undefined) assertFailedPathIsFree(outputDir, task.name)
+        if (failure === undefined) assertNoConflictingUserPath(outputDir, task.name)
         const change =
           applyOkExitCodes(failure, okExit) === null && detectResultChange(outputDir, task.name, written)
         if (change) this.changed.set(task.name, change)
@@ -155,11 +155,11 @@ class MeshRun {
     if (typeof failure === 'string') {
       const hasResult = existsSync(join(outputDir, `${name}.out`))
       if (applyOkExitCodes(failure, this.#plan.options.okExit) === null) {
-        if (!hasResult) markSucceeded(outputDir, name)
+        if (!hasResult) restoreOutputFromFailed(outputDir, name)
       } else if (hasResult && entry.limits !== undefined) {
         // `--ok-exit` has changed. Earlier versions, which recorded no limits, stored every output as a result: it stays.
-        assertFailedPathIsFree(outputDir, name)
-        markFailed(outputDir, name)
+        assertNoConflictingUserPath(outputDir, name)
+        moveOutputToFailed(outputDir, name)
       }
     }
     // A deleted result is fetched again.
@@ -201,7 +201,7 @@ class MeshRun {
     }
     const before = this.#tasks.length - this.#unsent.length
     if (before > 0) printNote(`${before} of ${formatCount(this.#tasks.length, 'task')} were sent before`)
-    await reportOtherCampaigns(this.#client, new Set(this.#awaited.keys()), this.#replaced)
+    await warnAboutOtherCampaigns(this.#client, new Set(this.#awaited.keys()), this.#replaced)
   }
 
   async wait(): Promise<void> {
@@ -255,7 +255,7 @@ class MeshRun {
     const context = { limits, invited: work.invited, cpuTimeMs: outOfFuelAfter }
     const failures = failed.map(({ failure }) => failure ?? null)
     for (const line of explainTraps(failures, context)) printNote(line)
-    if (lackedMemory) printNote(`The program reports a lack of memory. ${memoryAdvice(context)}`)
+    if (lackedMemory) printNote(`The program reports a lack of memory. ${memoryLimitAdvice(context)}`)
     for (const line of suggestOkExitOption(failures, options.okExit)) printNote(line)
     const { outputDir } = options
     if (outputDir !== undefined && failed.some(({ name }) => existsSync(join(outputDir, `${name}.out`))))

@@ -57,7 +57,7 @@ const NAME_ERRORS = ['EEXIST', 'EISDIR', 'ENAMETOOLONG', 'ENOTDIR', 'EINVAL', 'E
 
 /**
  * Writes a task's result, replacing any earlier one: standard output to `NAME.out`, standard error to `NAME.err`, and
- * created files to `NAME.files`. `NAME.out` is written last, atomically, and only on success; see {@link markFailed}.
+ * created files to `NAME.files`. `NAME.out` is written last, atomically, and only on success; see {@link moveOutputToFailed}.
  * @returns why the task failed, or null. An exit code is returned even if `okExit` accepts it
  */
 export function writeOutcome(
@@ -78,7 +78,7 @@ export function writeOutcome(
   try {
     writeFileSync(part, stdout)
     if (applyOkExitCodes(failure, okExit) === null) renameSync(part, `${path}.out`)
-    else markFailed(directory, name, part)
+    else moveOutputToFailed(directory, name, part)
   } catch (error) {
     rmSync(part, { force: true })
     throw error
@@ -87,15 +87,19 @@ export function writeOutcome(
 }
 
 /** Moves a failed task's output to `NAME.failed/stdout` and `NAME.failed/files`, so it is not taken for a result. */
-export function markFailed(directory: string, name: string, stdout = join(directory, `${name}.out`)): void {
+export function moveOutputToFailed(
+  directory: string,
+  name: string,
+  stdout = join(directory, `${name}.out`),
+): void {
   const path = join(directory, name)
   mkdirSync(`${path}.failed`, { recursive: true })
   if (existsSync(`${path}.files`)) renameSync(`${path}.files`, join(`${path}.failed`, 'files'))
   renameSync(stdout, join(`${path}.failed`, 'stdout'))
 }
 
-/** Undoes {@link markFailed}, if the task's output is in `NAME.failed`. */
-export function markSucceeded(directory: string, name: string): void {
+/** Undoes {@link moveOutputToFailed}, if the task's output is in `NAME.failed`. */
+export function restoreOutputFromFailed(directory: string, name: string): void {
   const path = join(directory, name)
   const [stdout, files] = [join(`${path}.failed`, 'stdout'), join(`${path}.failed`, 'files')]
   if (!existsSync(stdout)) return
@@ -104,7 +108,7 @@ export function markSucceeded(directory: string, name: string): void {
   if (isFailedFolder(`${path}.failed`)) rmSync(`${path}.failed`, { recursive: true })
 }
 
-/** Whether the path is a folder that contains only what {@link markFailed} writes, apart from `.DS_Store`. */
+/** Whether the path is a folder that contains only what {@link moveOutputToFailed} writes, apart from `.DS_Store`. */
 function isFailedFolder(path: string): boolean {
   try {
     return readdirSync(path).every((name) => ['stdout', 'files', '.DS_Store'].includes(name))
@@ -136,7 +140,7 @@ export function outputPaths(directory: string, name: string): string[] {
 }
 
 /** Returns the path of `NAME.failed` if it exists but was not written by `askee run`, and so belongs to the user. */
-export function findUserOwnedFailedPath(directory: string, name: string): string | undefined {
+export function findConflictingUserPath(directory: string, name: string): string | undefined {
   const path = join(directory, `${name}.failed`)
   return existsSync(path) && !isFailedFolder(path) ? path : undefined
 }
@@ -165,7 +169,7 @@ export function detectResultChange(
 }
 
 export function removeOutput(directory: string, name: string): void {
-  const foreign = findUserOwnedFailedPath(directory, name)
+  const foreign = findConflictingUserPath(directory, name)
   for (const path of outputPaths(directory, name))
     if (path !== foreign) rmSync(path, { recursive: true, force: true })
 }

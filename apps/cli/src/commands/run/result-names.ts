@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { basename, dirname, join, relative, resolve, sep } from 'node:path'
 import { tryStat } from '../input-files.ts'
-import { escapeReserved, type FileNameRules, normalizeFileName } from './file-system.ts'
+import { escapeReservedCharacters, type FileNameRules, normalizeFileName } from './file-system.ts'
 import { RESULT_SUFFIXES } from './outputs.ts'
 import type { RunRecordEntry } from './record.ts'
 
@@ -182,7 +182,7 @@ class NameTable {
   #legal(name: string): string {
     return name
       .split(sep)
-      .map((segment) => shorten(escapeReserved(segment, this.#rules)))
+      .map((segment) => shorten(escapeReservedCharacters(segment, this.#rules)))
       .join(sep)
   }
 }

@@ -13,13 +13,13 @@ import {
   MAX_INLINE_TOTAL_BYTES,
   type TaskInput,
 } from '../inputs.ts'
-import { DEFAULT_LIMIT_OPTIONS, explicitLimits } from '../limits.ts'
+import { DEFAULT_LIMIT_OPTIONS, explicitMemoryAndTime } from '../limits.ts'
 import type { CampaignPlan } from '../send-campaign.ts'
 import { hashSharedImage } from './common-files.ts'
 import { probeNameRules } from './file-system.ts'
 import { createInputEncoder, type TaskCommandBuilder } from './invocation.ts'
 import type { Job } from './jobs.ts'
-import { findUserOwnedFailedPath, outputPaths, removeOutput } from './outputs.ts'
+import { findConflictingUserPath, outputPaths, removeOutput } from './outputs.ts'
 import type { RunRecord, RunRecordEntry } from './record.ts'
 import { assignResultNames, commonParentFolder } from './result-names.ts'
 
@@ -40,7 +40,7 @@ export interface RunTask extends TaskInput {
 }
 
 /** Builds the tasks of a run by reading each input and assigning its result name. */
-export async function readTasks(
+export async function buildRunTasks(
   jobs: readonly Job[],
   invocation: TaskCommandBuilder,
   plan: Pick<CampaignPlan, 'task' | 'checker' | 'shared' | 'options'>,
@@ -163,7 +163,7 @@ export function haveLimitsChanged(
   { limits: sent, failure }: RunRecordEntry,
   { limits, options }: CampaignPlan,
 ): boolean {
-  const { memoryBytes, timeMs } = explicitLimits(options)
+  const { memoryBytes, timeMs } = explicitMemoryAndTime(options)
   // Earlier versions did not record the limits. Their default fuel and output were far lower than today's.
   // Of the limits, only memory can cause an exit code.
   if (sent === undefined)
@@ -188,7 +188,7 @@ export function reserveResultNames(
   if (outputDir === undefined) return
   const known = tasks.filter(({ name }) => record.entries.has(name))
   for (const { name } of tasks) {
-    assertFailedPathIsFree(outputDir, name)
+    assertNoConflictingUserPath(outputDir, name)
     const [foreign] = record.entries.has(name) ? [] : outputPaths(outputDir, name)
     if (foreign !== undefined) throw foreignError(foreign)
   }
@@ -214,8 +214,8 @@ export function reserveResultNames(
 }
 
 /** @throws AskeeError `cli/usage` if `NAME.failed` belongs to the user, and a failed task would overwrite it */
-export function assertFailedPathIsFree(outputDir: string, name: string): void {
-  const foreign = findUserOwnedFailedPath(outputDir, name)
+export function assertNoConflictingUserPath(outputDir: string, name: string): void {
+  const foreign = findConflictingUserPath(outputDir, name)
   if (foreign !== undefined) throw foreignError(foreign)
 }
 
@@ -247,14 +247,18 @@ function setAside(paths: readonly string[], outputDir: string): void {
  * Updates the modification time of each result that is older than its sources, so that `make` sees it as up to date.
  * @param shared the files on which every result depends
  */
-export function touchResults(tasks: readonly RunTask[], shared: readonly string[], outputDir: string): void {
+export function updateResultTimestamps(
+  tasks: readonly RunTask[],
+  shared: readonly string[],
+  outputDir: string,
+): void {
   const modified = (path: string | null): number => (path === null ? Infinity : (tryStat(path)?.mtimeMs ?? 0))
   const newestShared = shared.reduce((newest, path) => Math.max(newest, modified(path)), 0)
   const now = new Date(systemClock.now() + 1)
   for (const { name, job } of tasks) {
     const result = join(outputDir, `${name}.out`)
     if (!existsSync(result) || modified(result) > Math.max(newestShared, modified(job.input.path))) continue
-    const foreign = findUserOwnedFailedPath(outputDir, name)
+    const foreign = findConflictingUserPath(outputDir, name)
     for (const one of outputPaths(outputDir, name)) if (one !== foreign) utimesSync(one, now, now)
   }
 }

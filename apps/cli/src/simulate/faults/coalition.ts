@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import type { Digest, NodeId } from '@askee/core'
 
 /** Lets conspiring faulty nodes tell each other which tasks they were assigned, through a shared folder. */
-export class SharedAssignments {
+export class CoalitionAssignments {
   readonly #directory: string
   readonly #replicas: number
 

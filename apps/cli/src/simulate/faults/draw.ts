@@ -20,6 +20,6 @@ export function faultForInput(config: FaultConfig, input: Digest): FaultKind {
 }
 
 /** 32 bytes of fake output. */
-export function falseOutput(salt: string, input: Digest): Uint8Array {
+export function createFakeOutput(salt: string, input: Digest): Uint8Array {
   return new Uint8Array(Buffer.from(domainHash('askee/simulate/lie', utf8(salt), utf8(input)), 'hex'))
 }

@@ -1,8 +1,8 @@
 import { type Digest, digestOf, type Fuel, type NodeId } from '@askee/core'
 import type { Execution, ExecutionOutcome, ExecutionRequest, Executor } from '@askee/sandbox'
 import { type FaultKind, liesAfterEarningTrust, SLOW_NODE_DELAY } from '@askee/simulator/faults'
-import type { SharedAssignments } from './coalition.ts'
-import { type FaultConfig, falseOutput, faultForInput } from './draw.ts'
+import type { CoalitionAssignments } from './coalition.ts'
+import { createFakeOutput, type FaultConfig, faultForInput } from './draw.ts'
 import type { ResultStealer } from './mesh.ts'
 
 /** How long after a task starts a node with the fault `crasher` kills itself. */
@@ -35,7 +35,7 @@ export function faultyExecutor(
   self: () => NodeId,
   stolen: ResultStealer,
   restartWithNewIdentity: () => void,
-  assignments?: SharedAssignments,
+  assignments?: CoalitionAssignments,
 ): Executor {
   let answers = 0
   /** Computes honestly, and falsifies the output once the node has started lying. */
@@ -73,13 +73,15 @@ export function faultyExecutor(
       const kind = faultForInput(config, input)
       switch (kind) {
         case 'liar':
-          return Promise.resolve(fakeExecution(claimed(falseOutput(`liar ${self()}`, input))))
+          return Promise.resolve(fakeExecution(claimed(createFakeOutput(`liar ${self()}`, input))))
         case 'colluder':
-          return Promise.resolve(fakeExecution(claimed(falseOutput(`colluders ${config.seed}`, input))))
+          return Promise.resolve(fakeExecution(claimed(createFakeOutput(`colluders ${config.seed}`, input))))
         case 'copier':
           return Promise.resolve(
             fakeExecution(
-              stolen.steal(input).then((answer) => claimed(answer ?? falseOutput(`copier ${self()}`, input))),
+              stolen
+                .steal(input)
+                .then((answer) => claimed(answer ?? createFakeOutput(`copier ${self()}`, input))),
             ),
           )
         case 'crasher':
@@ -101,7 +103,7 @@ export function faultyExecutor(
           return conspire(request, input)
         case 'returner':
           if (answers++ === 0) setTimeout(restartWithNewIdentity, IDENTITY_LIFETIME_MS)
-          return Promise.resolve(fakeExecution(claimed(falseOutput(`returner ${self()}`, input))))
+          return Promise.resolve(fakeExecution(claimed(createFakeOutput(`returner ${self()}`, input))))
       }
     },
   }
@@ -134,7 +136,7 @@ async function late(outcome: ExecutionOutcome): Promise<ExecutionOutcome> {
 
 async function falsified(outcome: ExecutionOutcome, salt: string, input: Digest): Promise<ExecutionOutcome> {
   if (outcome.kind !== 'completed') return outcome
-  return { ...outcome, result: { ...outcome.result, output: falseOutput(salt, input) } }
+  return { ...outcome, result: { ...outcome.result, output: createFakeOutput(salt, input) } }
 }
 
 /** Wraps an honest execution to alter its outcome. */

@@ -12,7 +12,7 @@ import { Command } from 'commander'
 import { waitForStop } from '../../commands/agent.ts'
 import { collectRepeated, executorOption, integerParser, listParser } from '../../commands/options.ts'
 import { printJson } from '../../terminal/output.ts'
-import { SharedAssignments } from './coalition.ts'
+import { CoalitionAssignments } from './coalition.ts'
 import type { FaultConfig } from './draw.ts'
 import { faultyExecutor } from './executor.ts'
 import { faultyMesh, type ResultStealer } from './mesh.ts'
@@ -63,7 +63,7 @@ const agent = await startAgent(
         () => self,
         { steal: (input) => stolen.steal(input) },
         restartWithNewIdentity,
-        new SharedAssignments(join(options.data, '..', 'coalition'), options.replicas),
+        new CoalitionAssignments(join(options.data, '..', 'coalition'), options.replicas),
       ),
   },
 )

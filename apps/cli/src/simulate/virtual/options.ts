@@ -2,7 +2,7 @@ import type { Assurance } from '@askee/compute'
 import type { FaultKind, MeshInit } from '@askee/simulator'
 import { DEFAULT_FAULTS } from '@askee/simulator/faults'
 import { usageError } from '../../exit.ts'
-import { type FaultyNodesOption, faultyCount } from '../options.ts'
+import { type FaultyNodesOption, resolveFaultyNodeCount } from '../options.ts'
 
 const HOUR_MS = 3_600_000
 
@@ -37,7 +37,7 @@ export function parseVirtualMeshOptions(given: {
     throw usageError(
       'the fault returner needs real agents; with --virtual, the members of a coalition return under new names',
     )
-  const faulty = faultyCount(nodes, given.faulty)
+  const faulty = resolveFaultyNodeCount(nodes, given.faulty)
   const longTasks = given.taskHours && ({ cpuTime: given.taskHours * HOUR_MS, checkpoints: 'on' } as const)
   return {
     nodes,

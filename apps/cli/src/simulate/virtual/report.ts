@@ -1,6 +1,6 @@
 import { formatCount } from '../../terminal/count.ts'
 import { formatTable } from '../../terminal/table.ts'
-import { trafficLine } from '../traffic.ts'
+import { formatTrafficLine } from '../traffic.ts'
 import type { VirtualReport } from './run.ts'
 
 /** Formats the report of a virtual simulation for the terminal. */
@@ -42,7 +42,7 @@ export function formatVirtualReport(report: VirtualReport): string {
     `${formatCount(nodes, 'virtual node')}, ${faulty} faulty, f = ${f}, ${assurance}${report.referee === false ? ' without a referee' : ''}, seed ${seed}, ${hours} h`,
     `${formatCount(report.revocations, 'consent')} revoked; the requester knew after ${known.p50} ms in the median, 99 % after ${known.p99} ms`,
     `a revocation is known to every node after ${spread.p50} ms in the median, ${spread.p99} ms at the 99th percentile`,
-    trafficLine(report.traffic),
+    formatTrafficLine(report.traffic),
     ...(report.donated
       ? [
           `${report.donated.hours} h of CPU time donated, ${report.donated.lostPercent} % of it lost to checkpoints and repeated work`,

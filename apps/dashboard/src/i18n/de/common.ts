@@ -1,11 +1,11 @@
 import type { commonMessages as english } from '../en/common.ts'
 import { createFormatters } from '../formats.ts'
-import { sanitizeQuoted } from '../sanitize.ts'
+import { sanitizeForQuoting } from '../sanitize.ts'
 
 const { moment } = createFormatters('de')
 
 export const commonMessages: typeof english = {
-  quoted: (text: string) => `„${sanitizeQuoted(text)}“`,
+  quoted: (text: string) => `„${sanitizeForQuoting(text)}“`,
   menu: 'Menü',
   close: 'Schließen',
   skip: 'Zum Inhalt',

@@ -1,10 +1,10 @@
 import { createFormatters } from '../formats.ts'
-import { sanitizeQuoted } from '../sanitize.ts'
+import { sanitizeForQuoting } from '../sanitize.ts'
 
 const { moment } = createFormatters('en')
 
 export const commonMessages = {
-  quoted: (text: string) => `“${sanitizeQuoted(text)}”`,
+  quoted: (text: string) => `“${sanitizeForQuoting(text)}”`,
   menu: 'Menu',
   close: 'Close',
   skip: 'Skip to the screen',

@@ -2,7 +2,7 @@ import { Command } from 'commander'
 import { certifyCommand, createCommand } from './create.ts'
 import { publishCommand, revokeIdentityCommand } from './revoke-identity.ts'
 
-export function rootCommand(): Command {
+export function ownerRootCommand(): Command {
   const root = new Command('root').description(
     'a recovery key for all your nodes, split into shares: certify nodes, and void a lost one',
   )

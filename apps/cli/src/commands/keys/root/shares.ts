@@ -24,7 +24,7 @@ export function addShareOption(command: Command): Command {
 export async function recoverRootFromShares(
   options: SharesOptions,
 ): Promise<{ readonly root: Identity; readonly adoptions: readonly Uint8Array[] }> {
-  const { combineOwnerRoot } = await import('@askee/keys')
+  const { recoverKeyFromShares: combineOwnerRoot } = await import('@askee/keys')
   const files = await Promise.all(options.share.map(readShareFile))
   const { root, wrong } = await combineOwnerRoot(files.map(({ share }) => share))
   for (const place of wrong) {
