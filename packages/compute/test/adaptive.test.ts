@@ -36,7 +36,7 @@ function crowds(
   )
 }
 
-/** Returns a coordinator with `count` tasks and one trusted node, which has `answers` unreplicated results. */
+/** Creates a coordinator with `count` tasks and one trusted node. The node has returned `answers` unreplicated results. */
 function answeredAlone(answers: number, count = 2): CoordinatorDriver {
   const drivers = ['a secret', 'another', 'a third'].map((secret) => {
     const driver = new CoordinatorDriver({ count, adaptive: { secret, provisional: 9 } })
@@ -51,7 +51,7 @@ function answeredAlone(answers: number, count = 2): CoordinatorDriver {
 }
 
 describe('adaptive replication', () => {
-  it('CMP-5 accepts no wrong result with at most f cheaters, even ones that are honest until trusted', () => {
+  it('CMP-5 accepts no wrong result from up to f cheaters, including those that start cheating only once they are trusted', () => {
     fc.assert(
       fc.property(crowds(['liar', 'colluder', 'turncoat'], [0, 5, 1000]), (init) => {
         const { wrong, undecided, honestAccused } = simulateCrowd(init)
@@ -161,7 +161,7 @@ describe('adaptive replication', () => {
       other: undefined,
     },
   ])(
-    'CMP-5 accepts an unreplicated result early, once a single later result of its node is confirmed, $how',
+    'CMP-5 needs only one confirmed later result from a node to accept its unreplicated result $how',
     ({ end, other }) => {
       const driver = answeredAlone(2, 3)
       driver.assign('a')

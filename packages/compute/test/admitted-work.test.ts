@@ -50,7 +50,7 @@ describe('a worker that is paused or limited', () => {
     expect(worker.status()).toMatchObject({ completed: 6, failed: 0 })
   })
 
-  it('GOV-4 finishes started tasks and drops queued ones when only begun work is allowed', async () => {
+  it('GOV-4 finishes started tasks and drops queued ones when told to start no new work', async () => {
     const requester = await cluster.requester(':memory:', { silence: 10_000 })
     const { task, open } = gated()
     const { worker } = await cluster.volunteer(task)

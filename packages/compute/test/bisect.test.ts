@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { type Divergence, narrowDivergence, nextBisectionPoints, type Pair } from '../src/disputes/bisect.ts'
 import { isSameTracePoint, type TracePoint } from '../src/protocol/trace.ts'
 
-/** A simulated task execution: `steps` lists the fuel of each step, and states are wrong from step index `lie` on. */
+/** A simulated run of a task. `steps` lists the fuel of each step. `lie` is the index of the first step with a wrong state. */
 interface Run {
   readonly steps: readonly number[]
   readonly lie: number

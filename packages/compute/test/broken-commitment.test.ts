@@ -108,7 +108,7 @@ describe('a proof of a broken commitment', () => {
     expect(encodeProof('broken-commitment', documents).byteLength).toBeLessThanOrEqual(MAX_PROOF_BYTES)
   })
 
-  it('TRU-3 cannot be obtained against an honest node by assigning it the same lease twice', async () => {
+  it('TRU-3 cannot be made against an honest node that is assigned the same lease twice', async () => {
     const { id, consent, worker } = await cluster.volunteer()
     const mesh = await cluster.node(cluster.requesterIdentity)
     await mesh.putBlock(EMPTY_MODULE)

@@ -150,7 +150,7 @@ describe('a manifest extension', () => {
     )
   }
 
-  it('CMP-1 extends the deadline to 90 days while wrapping a manifest that older nodes accept', () => {
+  it('CMP-1 sets a 90-day deadline and contains an 8-hour manifest for older nodes', () => {
     const { id, manifest, base } = verifyManifest(sign(campaign(1, { kind: 'data-processing' })).bytes)
     expect(manifest).toMatchObject({ deadline: 90 * DAY, ceilings: true })
     expect(verifyManifest(base?.bytes as Uint8Array)).toMatchObject({

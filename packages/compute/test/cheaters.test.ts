@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { CheaterSimulation, type NodeBehavior } from './support/cheaters.ts'
 
-it('CMP-3 CMP-5 however many nodes cheat, an accepted result has f+1 votes or comes from a trusted node that passed a later check', () => {
+it('CMP-3 CMP-5 with any number of cheaters, each accepted result has f+1 votes or comes from a trusted node with a later confirmed result', () => {
   let unreplicated = 0
   const pool = fc.record(
     {

@@ -76,7 +76,7 @@ describe('a requester with a checker', () => {
     expect(tasks[0]?.result?.trap).toBe('unreachable')
   })
 
-  it('CMP-7 starts no check once it is stopped, even for a result that it was already reading', async () => {
+  it('CMP-7 does not run the checker on a result that was still being read when the requester stopped', async () => {
     const [asked, goOn] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
     const store = createMemoryBlockStore()
     const results = overrideMethods(store, {

@@ -7,7 +7,7 @@ import { CoordinatorDriver, type Lease } from './support/coordinator-driver.ts'
 
 const CAMPAIGN = digestOf(utf8('campaign'))
 
-it("CMP-9 a checkpoint that lists one of the requester's private blocks as a chunk is rejected, even with f = 0", async () => {
+it('CMP-9 the requester rejects a checkpoint that names one of its private blocks as a chunk, even with f = 0', async () => {
   const driver = new CoordinatorDriver({ f: 0, count: 3 })
   for (const name of ['a', 'b', 'c']) driver.join(name)
   const [first, second, third] = driver.assign() as [Lease, Lease, Lease]

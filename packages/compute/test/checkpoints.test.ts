@@ -201,7 +201,7 @@ describe('agreed checkpoints', () => {
     await expect.poll(() => agreedStep(requester, id)).toBe(10)
   })
 
-  it('CMP-3 a node that resumed from one signs version 2 receipts, which cannot be used in a fraud proof', async () => {
+  it('CMP-3 make a node that resumes from them sign version 2 receipts, which fraud proofs cannot use', async () => {
     const versions: number[] = []
     const requester = await cluster.requester(':memory:', {}, (mesh) =>
       overrideMethods(mesh, {

@@ -63,7 +63,7 @@ describe('a campaign with a checker', () => {
     expect(driver.task().outcome).toMatchObject({ kind: 'accepted', checked: true })
   })
 
-  it('CMP-7 accuses a node whose result was rejected only after another result for the task passes', () => {
+  it("CMP-7 accuses the sender of a rejected result only after another node's result passes the checker", () => {
     const driver = campaign('ab')
     const first = next(driver)!
     answer(driver, first, 'a lie', 'wrong')
@@ -87,7 +87,7 @@ describe('a campaign with a checker', () => {
     expect(given).toMatchObject([{ node: first.node, task: second.task }])
   })
 
-  it('CMP-7 starts no new task and ends without blaming any node if the checker rejects every result', () => {
+  it('CMP-7 ends without blaming any node when the checker rejects every result', () => {
     for (const verdict of ['wrong', 'none'] as const) {
       const driver = campaign('abcd', { f: 0, count: 50 })
       const leases = driver.assign()
@@ -120,7 +120,7 @@ describe('a campaign with a checker', () => {
     expect(Object.keys(driver.state.credit)).toEqual(expect.arrayContaining([late.node, quick.node]))
   })
 
-  it('CMP-7 adds one backup replica when the node with the last task is silent', () => {
+  it('CMP-7 assigns the last task to one more node when its first node does not respond', () => {
     const driver = campaign('abc', { count: 2 })
     const [first, silent] = driver.assign() as [Lease, Lease]
     driver.now += 1000

@@ -64,7 +64,7 @@ describe('a campaign that requires signed software claims', () => {
     await small.stop()
   })
 
-  it('CMP-10 enforces the node limit when another node registers while claims are being verified', async () => {
+  it("CMP-10 stays within its node limit when one node joins while another node's claims are being verified", async () => {
     const small = new Cluster()
     const requester = await small.requester(':memory:', { maxNodes: 1 })
     const [secondAsked, firstWorks] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]

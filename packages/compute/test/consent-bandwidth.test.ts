@@ -118,7 +118,7 @@ describe('the bandwidth limit of a consent', () => {
     expect(sent).toBe(1000)
   })
 
-  it('CON-2 uses one token bucket per consent, even across renewals of the consent', async () => {
+  it('CON-2 is tracked separately for each consent, and is not reset by a renewal', async () => {
     const consents = {
       hasEnded: () => false,
       limitsOf: (token: string) => {

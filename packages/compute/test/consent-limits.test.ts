@@ -16,7 +16,7 @@ beforeEach(() => {
 })
 afterEach(() => cluster.stop())
 
-/** A volunteer whose consent has these limits, and the peak size of its block store. */
+/** Starts a volunteer whose consent has these limits. The returned `peakBytes` gives the peak size of its block store. */
 async function volunteerWith(limits: { storageGbMax?: number; bandwidthMbpsMax?: number }) {
   const store = createMemoryBlockStore()
   let peakBytes = 0
@@ -82,7 +82,7 @@ describe('a volunteer with tight consent limits', () => {
     expect(blocks.size()).toBe(0)
   })
 
-  it('CON-2 is not given a task again whose input can never fit within the disk limit', async () => {
+  it("CON-2 is assigned a task only once if the task's input can never fit within the disk limit", async () => {
     const requester = await cluster.requester()
     // Enough space for a result, but not for an input as well.
     await volunteerWith({ storageGbMax: 0.0001 })

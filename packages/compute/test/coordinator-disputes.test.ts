@@ -51,7 +51,7 @@ describe('a task of an adaptive campaign', () => {
 })
 
 describe('a dispute between two results', () => {
-  it('CMP-8 does not make the winning result final until another node returns the same result, even across a restart', () => {
+  it('CMP-8 leaves the winning result unaccepted until a third node confirms it, even across a restart', () => {
     const { driver, leases } = startDispute()
     const [first, second] = leases as [Lease, Lease]
     driver.restart()
@@ -103,7 +103,7 @@ describe('a dispute between two results', () => {
     )
   })
 
-  it('CMP-8 CMP-5 stops a node that provides no trace from getting unreplicated tasks', () => {
+  it('CMP-8 CMP-5 disqualifies a node from unreplicated tasks if the node provides no trace', () => {
     const adaptive = { secret: '00', provisional: 9 }
     const driver = new CoordinatorDriver({ adaptive, disputes: true, count: 9 })
     for (const name of ['a', 'b']) join(driver, name)
@@ -134,7 +134,7 @@ describe('a dispute between two results', () => {
     expect(driver.task().outcome).toMatchObject({ vote: { output: outputDigestOf('right') } })
   })
 
-  it("CMP-8 can start between two new replicas after the task's first voter was proven to cheat on another task", () => {
+  it("CMP-8 can start between two replacement nodes after a task's first voter is caught cheating elsewhere", () => {
     const { driver, leases } = startDispute(undefined, 2, 1)
     const first = leases.filter(({ task }) => task === 0)
     const [liar, gone] = leases.filter(({ task }) => task === 1) as [Lease, Lease]
@@ -164,7 +164,7 @@ describe('a dispute between two results', () => {
   })
 })
 
-it('CMP-8 holds up the next dispute for at most 20 s when neither node provides a trace', async () => {
+it('CMP-8 delays the next dispute by at most 20 s when neither node provides a trace', async () => {
   const { driver } = startDispute(undefined, 2)
   // The tasks waited in their queues.
   for (const lease of [...driver.state.leases.values()]) lease.committedAt += 3_600_000

@@ -161,7 +161,7 @@ describe('task assignment', () => {
 })
 
 describe('the coordinator after lost leases', () => {
-  /** Runs two minutes of sweeps, with nodes repeating their offers as they do at every announcement. */
+  /** Advances time by `seconds`. Each second, the named nodes offer again and tasks are assigned. Returns the new leases. */
   function pass(names: readonly string[], seconds = 120): Lease[] {
     const given: Lease[] = []
     for (let i = 0; i < seconds; i++) {
@@ -431,7 +431,7 @@ describe('deciding a task', () => {
     expect(state.accusations).toEqual([])
   })
 
-  it("CMP-3 accuses neither node when results differ and one node resumed from the other's checkpoint (f = 0)", () => {
+  it("CMP-3 accuses neither of two disagreeing nodes if one resumed from the other's checkpoint (f = 0)", () => {
     open(1, 0)
     for (const name of ['a', 'b']) join(name)
     now += 3000

@@ -93,7 +93,7 @@ describe('the CPU limit of all tasks together', () => {
     expect(task.used).toBe(1000)
   })
 
-  it('GOV-5 lets a task that cannot be frozen exceed the limit, but gives it up when a freeze is requested', async () => {
+  it('GOV-5 gives up on an unfreezable task when a freeze is requested, but not when the task only exceeds the limit', async () => {
     const time = new VirtualTime()
     const throttle = new CpuThrottle({ clock: time, timers: time })
     const task = new Busy(time)

@@ -61,7 +61,7 @@ describe('engine diversity: assignment', () => {
     expect(initials(campaign.assign())).toBe('vww')
   })
 
-  it('CMP-3 replaces the only replica on the second engine with another node of that engine', () => {
+  it("CMP-3 replaces a task's lost V8 replica only with another V8 node when its other replicas use wasmtime", () => {
     const campaign = pool('w1 w2 w3 w4 v1 v2')
     const leases = campaign.assign()
     const lost = leases.find(({ node }) => node.startsWith('v')) as Lease
@@ -127,7 +127,7 @@ describe('engine diversity: decision', () => {
     })
   })
 
-  it('CMP-3 assigns only to other engines once f+1 nodes of one engine agree, even after a restart', () => {
+  it('CMP-3 assigns further replicas only to V8 nodes once f+1 wasmtime nodes agree, even after a restart', () => {
     const { campaign, late } = agreedByOne('w1 w2 w3 w4 v1 v2')
     campaign.vote([late], () => 'y')
     expect(campaign.task().outcome).toBeNull()

@@ -88,7 +88,7 @@ it('CON-2 still counts and evicts a block whose size could not be read', async (
   expect(await store.has(DIGEST)).toBe(false)
 })
 
-it('CON-2 only logs a warning when a disk error occurs while releasing a storage reservation', async () => {
+it('CON-2 logs a warning instead of throwing when releasing a storage reservation hits a disk error', async () => {
   const { failing, gated, permit, warnings } = setUp()
   const limits = { fuel: 1n as never, memoryBytes: 65_536, outputBytes: 10, wallTime: 1000 as never }
   const request = { module: EMPTY_MODULE, input: Uint8Array.of(1), limits }

@@ -35,7 +35,7 @@ let cluster: Cluster
 afterEach(() => cluster?.stop())
 
 describe('protocol features', () => {
-  it('CMP-10 a worker falls back to the old offer protocol after one failed attempt with a first-release requester', async () => {
+  it('CMP-10 a worker switches to the old offer protocol after a requester rejects the new one once', async () => {
     cluster = new Cluster()
     const requester = await cluster.requester(':memory:', {}, asReleased)
     const asked: string[] = []
@@ -109,7 +109,7 @@ describe('campaigns that need a feature', () => {
     ])
   })
 
-  it('NET-3 are forwarded by nodes that lack the feature, on a topic that the first release does not use', async () => {
+  it('NET-3 are gossiped on a separate topic, where even nodes without the feature forward them', async () => {
     const newer = signed(manifest({ v: 7, needs: ['from-the-future'] }, { shape: 'unknown here' }))
     expect(await verdict(CAMPAIGN_TOPIC_V2, newer)).toBe('accept')
     expect(await verdict(CAMPAIGN_TOPIC, newer)).toBe('reject')
@@ -117,7 +117,7 @@ describe('campaigns that need a feature', () => {
     expect(() => verifyManifest(newer)).toThrow(/needs a newer version of Askee.*from-the-future/)
   })
 
-  it('CMP-1 a version 1 manifest requires no feature', () => {
+  it('CMP-1 do not include campaigns with a version 1 manifest', () => {
     const { bytes } = signManifest(identity, manifest({ v: 1 }) as never)
     expect(requiredFeatures(verifyManifest(bytes).manifest)).toEqual([])
   })

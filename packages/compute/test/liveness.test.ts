@@ -102,7 +102,7 @@ describe('the lease failure detector', () => {
     expect(findLostLeases(state, 250)).toEqual([{ lease: ONE, node: A, reason: 'expired' }])
   })
 
-  it("CMP-4 reports a lease from before a restart as undelivered if its node's heartbeats omit it", () => {
+  it("CMP-4 reports a lease restored after a restart as undelivered if the node's heartbeats omit the lease", () => {
     const state = initialLiveness(100)
     monitorLease(state, ONE, A, 0, 1000, 'unknown')
     monitorLease(state, TWO, A, 0, 1000, 'unknown')
@@ -166,7 +166,7 @@ describe('journal reputation', () => {
     expect(wilsonLowerBound(99, 100)).toBeLessThan(wilsonLowerBound(100, 100))
   })
 
-  it('CMP-10 is used when it is higher than the score from the external source', () => {
+  it('CMP-10 is combined with an external score by taking the higher of the two', () => {
     const database = openDatabase(':memory:', JOURNAL_MIGRATIONS)
     database.prepare("INSERT INTO conduct (node, agreed, decided) VALUES ('anna', 10, 10)").run()
     const since = new Map([

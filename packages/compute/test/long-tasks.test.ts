@@ -42,7 +42,7 @@ class Driver extends CoordinatorDriver {
     return this.feed({ type: 'lost', losses: [{ lease, node, reason }] })
   }
 
-  /** Advances time while the nodes selected by `fails` fail every lease at once. Returns the number of failures. */
+  /** Advances time by up to `span`. The nodes that `fails` selects fail each lease at once. Returns the number of failures. */
   run(span: number, reason: string, fails: (node: string) => boolean = () => true): number {
     let attempts = 0
     for (let passed = 0; passed < span && this.task().outcome === null; passed += 5000) {
@@ -63,7 +63,7 @@ function incidents(effects: readonly CoordinatorEffect[]): unknown[] {
 }
 
 describe('a long task', () => {
-  /** Returns the second at which a one-minute lease expires if its task gains `gain` ms of CPU time per second. */
+  /** Returns how many seconds a one-minute lease lasts when its task reports `gain` ms more CPU time each second. */
   function expiry(gain: number): number {
     const driver = new Driver(['a'], { f: 0, wallTime: 10_000 })
     const [lease] = driver.assign() as [Lease]
@@ -98,7 +98,7 @@ describe('a long task', () => {
     expect(Object.values(driver.state.nodes).map(({ strikes }) => strikes)).toEqual([0, 0, 0, 0, 0])
   })
 
-  it('CMP-4 has its replacement replica cancelled when the original node returns with more progress', () => {
+  it('CMP-4 stays on its original node if that node returns with more progress than its replacement', () => {
     const driver = new Driver(['a'], { f: 0 })
     const [first] = driver.assign() as [Lease]
     driver.arrive('b')
@@ -160,7 +160,7 @@ describe('a campaign that expires only when it stalls', () => {
     expect(driver.state.phase).toBe('expired')
   })
 
-  it("CMP-1 assigns no work to nodes without manifest extensions once the manifest's own deadline has passed", () => {
+  it('CMP-1 assigns no work to older nodes once the unextended deadline, the only one that they know, has passed', () => {
     const driver = new Driver([], { f: 0, count: 9, base: { deadline: HOUR, hasLessMemory: false } })
     driver.now = HOUR
     driver.join('older')
@@ -194,7 +194,7 @@ describe('a task that fails on volunteers', () => {
     expect(driver.task().outcome?.kind).toBe('undecidable')
   })
 
-  it('CMP-4 is not given up after failing on one volunteer while another volunteer is offline', () => {
+  it('CMP-4 is not abandoned after failing on one volunteer while a second volunteer is offline', () => {
     const driver = new Driver(['hostile', 'honest'], { f: 0 })
     driver.feed({ type: 'departed', node: 'honest' as NodeId, reason: 'disconnected' })
     driver.run(2 * HOUR, 'fault/wall-time')
@@ -204,7 +204,7 @@ describe('a task that fails on volunteers', () => {
     expect(summarizeTaskFailure(driver.task())).toBeUndefined()
   })
 
-  it('CMP-4 is not given up after failing on one volunteer while it is frozen on another', () => {
+  it('CMP-4 is not abandoned after failing on one volunteer while its replica on a second volunteer is frozen', () => {
     const driver = new Driver(['honest'], { f: 0 })
     driver.lose(driver.assign()[0] as Lease, 'frozen')
     driver.arrive('hostile')
@@ -258,7 +258,7 @@ describe('downloading a checkpoint', () => {
     expect([report(0, 'x'), report(1, 'x'), report(2, 'x')?.index]).toEqual([undefined, undefined, 'x'])
   })
 
-  it('CON-2 is followed by a pause of three times its duration before the same node is asked again', () => {
+  it("CON-2 is not repeated from the same node until three times the last download's duration has passed", () => {
     const { report, votes, leaseOf } = voting(['v8'], { f: 0 })
     expect(report(0, 'a')).toBeDefined()
     expect(report(0, 'b', { fuel: 20n, now: 50 })).toBeUndefined()

@@ -35,7 +35,7 @@ function largeModule(functions: number): Uint8Array {
   ])
 }
 
-/** This thread's CPU time in milliseconds, which other programs do not affect. */
+/** Returns this thread's CPU time in milliseconds. Unlike elapsed time, it does not grow when the machine is busy. */
 function computed(): number {
   const { user, system } = process.threadCpuUsage()
   return (user + system) / 1000

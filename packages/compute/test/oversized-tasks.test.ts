@@ -30,7 +30,7 @@ describe('a node whose consent allows too little storage for a task', () => {
     expect(driver.assign()).toHaveLength(1)
   })
 
-  it('CMP-3 is mentioned in the failure reason when no other node joins', () => {
+  it('CMP-3 is counted in the reason given for the undecidable task when no other node joins', () => {
     const driver = new CoordinatorDriver({ f: 0 })
     driver.join('a', 'v8')
     driver.now += 3000

@@ -348,7 +348,7 @@ describe('protocol message validation', () => {
     expect(await answerTo(soon, '0b'.repeat(16))).toMatchObject({ accepted: ['0b'.repeat(16)] })
   })
 
-  it("CMP-1 refuses offers while the requester's clock shows a time before the campaign was created", async () => {
+  it("CMP-1 refuses offers while the requester's clock is set back to before the campaign's creation", async () => {
     let behind = 0
     const clock = { now: () => cluster.time.now() - behind, monotonic: () => cluster.time.monotonic() }
     const requester = await cluster.requester(':memory:', { clock })

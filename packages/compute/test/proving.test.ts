@@ -85,7 +85,7 @@ describe('a requester that asks for zero-knowledge proofs', () => {
     expect([tasks[0]?.state, tasks[0]?.replicas, [...credit.keys()]]).toEqual(['accepted', 1, [id]])
   })
 
-  it('CMP-7 reports why there is no proof when the module returns 1 or the number itself', async () => {
+  it('CMP-7 reports that no factor was found when the module returns only trivial factors', async () => {
     await volunteer(createFakeProver(), finds('1'))
     await volunteer(createFakeProver(), finds(String(NUMBER)))
     await volunteer(createFakeProver(), () => ({
@@ -101,7 +101,7 @@ describe('a requester that asks for zero-knowledge proofs', () => {
     expect(accused).toEqual([])
   })
 
-  it('CMP-7 refuses a campaign whose proofs could not be generated, or not be verified locally', async () => {
+  it('CMP-7 refuses a campaign with an unprovable input, conflicting options or no local verifier', async () => {
     const asking = await requester()
     const other = createFakeProver('o1js is not installed for this agent. To install it: npm install')
     const refusals: readonly (readonly [CampaignSpec, string])[] = [

@@ -81,7 +81,7 @@ describe('a requester with adaptive replication', () => {
     expect(new Set(report.accused.map(({ node }) => node))).toEqual(new Set([turncoat.id]))
   })
 
-  it('CMP-5 derives the manifest nonce from its spot-check secret, in a format that every released version accepts', async () => {
+  it("CMP-5 derives the manifest's nonce from the spot-check secret without needing a newer manifest version", async () => {
     const journal = join(directory, 'journal.db')
     const requester = await cluster.requester(journal)
     await requester.submit(createCampaignSpec(1, ADAPTIVE))

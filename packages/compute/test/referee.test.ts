@@ -59,7 +59,7 @@ describe('a disagreement between replicas', () => {
     expect(accused(driver)).toBe('AB')
   })
 
-  it('CMP-12 is detected even if the colluders answer before the honest replica of a single-task campaign', () => {
+  it('CMP-12 is detected in a single-task campaign even if the colluders answer before the honest node', () => {
     const driver = createRefereedCampaign('ABc')
     commitAndReveal(
       driver,
@@ -85,7 +85,7 @@ describe('a disagreement between replicas', () => {
     expect(driver.feed({ type: 'resumed' })).toContainEqual({ type: 'referee', task: 0 })
   })
 
-  it("CMP-12 does not lead to accusing a node that resumed from other nodes' checkpoint", () => {
+  it('CMP-12 leads to no accusation of a node that resumed from a checkpoint made by other nodes', () => {
     const driver = createRefereedCampaign('ABc')
     const leases = driver.assign()
     const checkpoint = { index: CORRECT_VOTE.output, fuel: '1', cpuTime: 1, bytes: 1 }
@@ -129,7 +129,7 @@ describe('colluding nodes', () => {
     },
   )
 
-  it('CMP-5 cannot get a suspiciously fast result accepted before the referee has run a task', () => {
+  it('CMP-5 cannot get a suspiciously fast result accepted until the referee has run a task itself', () => {
     const driver = createRefereedCampaign('AB', { audited: true, count: 2 })
     for (const lease of driver.assign()) driver.commit(lease, 'wrong')
     revealAll(driver)
@@ -138,7 +138,7 @@ describe('colluding nodes', () => {
     expect(accused(driver)).toBe('AB')
   })
 
-  it("CMP-5 cannot learn who will check them, because a task's last replica is assigned only after a result arrives", () => {
+  it('CMP-5 cannot know in advance which node will get the last replica of their task', () => {
     const driver = createRefereedCampaign('ABcd', { audited: true, count: 16 })
     const first = driver.assign()
     expect(new Set(first.map(({ task }) => task)).size).toBe(first.length)
@@ -146,7 +146,7 @@ describe('colluding nodes', () => {
     expect(driver.assign().map(({ task }) => task)).toContain(0)
   })
 
-  it('CMP-5 trigger an audit when a node that was unreachable and its replacement return the same result', () => {
+  it('CMP-5 are audited when one of them replaces the other on a task and both return the same result', () => {
     const driver = createRefereedCampaign('ABcd', { audited: true, count: 16 })
     const [first] = driver.assign() as [Lease]
     driver.feed({ type: 'lost', losses: [{ ...first, reason: 'frozen' }] })
@@ -186,7 +186,7 @@ describe('colluding nodes', () => {
     })
   })
 
-  it('CMP-5 have their accepted results withdrawn if the campaign ends before these are recomputed', () => {
+  it('CMP-5 lose their accepted results if the campaign ends before those tasks are recomputed', () => {
     const driver = exposed()
     driver.assign()
     driver.feed({ type: 'cancelled', reason: 'enough' })

@@ -43,7 +43,7 @@ beforeAll(async () => {
 })
 afterAll(() => executor.stop())
 
-/** Creates a trace service that holds the results of two tasks. The service awaits the callback `counted` after each replay. */
+/** Creates a trace service that holds the results of two tasks. After each replay, the service waits for `counted()`. */
 function volunteer(counted: () => Promise<void>) {
   const leaseData = new LeaseDataStore()
   const manifest = { module: digestOf(module), resources: RESOURCES, requester: IDENTITY.id }

@@ -118,7 +118,7 @@ describe('large outputs', () => {
     expect(lost).toEqual([])
   })
 
-  it('NET-5 are limited to 16 MiB in total per reveal response, unless there is only one output', async () => {
+  it('NET-5 fill a reveal response up to 16 MiB, a limit that only a single output may exceed', async () => {
     const { identity, mesh } = await cluster.volunteer()
     const consents = {
       covering: () => undefined,

@@ -53,7 +53,7 @@ const readRange: TaskFunction = async ({ shared }) => ({
   fuel: 1n as Fuel,
 })
 
-/** A volunteer that records where each chunk that it downloads comes from. `before` may delay or fail a download. */
+/** Starts a volunteer that records the source of each downloaded chunk. The hook `before` can delay or fail a download. */
 async function volunteer({
   storageGbMax = 1,
   task = readRange,
@@ -242,7 +242,7 @@ describe('sending shared data', () => {
 
 describe('cached shared data', () => {
   it.each([0, 1])(
-    'CON-1 is not used for another requester that knows the digests but cannot supply block %i itself',
+    'CON-1 is not reused for a second requester that cannot itself supply block %i of the data',
     async (lost) => {
       const [requester, shared] = [await cluster.requester(), await store()]
       const digests = [shared.digest, ...(await storedChunks(cluster.blocks, shared))]

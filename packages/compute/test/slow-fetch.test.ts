@@ -30,7 +30,9 @@ beforeEach(() => {
 })
 afterEach(() => cluster.stop())
 
-/** A volunteer whose fetches of `SLOW` hang until aborted, and the number of such fetches. */
+/**
+ * Starts a volunteer whose fetches of the block `SLOW` hang until aborted. The returned `fetching` counts the hanging fetches.
+ */
 async function volunteerOf(slots: number, task = honestTask) {
   let fetching = 0
   const slow = async (signal: AbortSignal | undefined): Promise<never> => {
@@ -66,7 +68,7 @@ interface TaskBatch {
 }
 
 let leases = 0
-/** Assigns leases of a new campaign, which the volunteer accepts. */
+/** Assigns the volunteer tasks of a new campaign. The volunteer is expected to accept them all. */
 async function assign(
   { id }: Volunteer,
   { identity, mesh, consent }: { identity: Identity; mesh: Mesh; consent: string },
@@ -110,7 +112,7 @@ const states = ({ worker }: Volunteer, of: string): string[] =>
     .map(({ state }) => state)
 
 describe('a worker with a slow block download', () => {
-  it('CON-5 stops the work under a different consent, once that is revoked, without waiting for the download', async () => {
+  it("CON-5 stops the work of a revoked consent without waiting for another consent's download", async () => {
     const { volunteer, fetching } = await volunteerOf(4)
     const slow = await requesterOf(volunteer)
     const other = await requesterOf(volunteer)
@@ -128,7 +130,7 @@ describe('a worker with a slow block download', () => {
     ['module', { module: SLOW, tasks: 3 }],
     ['input', { module: QUICK, tasks: 3, input: SLOW }],
   ])(
-    "NET-5 still runs other requesters' tasks on a single slot when the slow block is the %s",
+    "NET-5 runs other requesters' tasks in its only slot while the slow %s downloads",
     async (_, batch) => {
       const { volunteer, fetching } = await volunteerOf(1)
       const slow = await requesterOf(volunteer)

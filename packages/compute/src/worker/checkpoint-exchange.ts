@@ -62,11 +62,11 @@ const SHORT_REPORT_BURST = 100
 export class CheckpointExchange {
   readonly #components: CheckpointExchangeComponents
   /**
-   * For each lease, the checkpoints offered for download, oldest first: a map from index digest to a function that withdraws
-   * it.
+   * The checkpoints that each lease offers for download, oldest first. The inner map goes from the digest of a checkpoint's chunk
+   * index to a function that withdraws the offer.
    */
   readonly #offered = new Map<LeaseId, Map<Digest, () => void>>()
-  /** The monotonic time at which the rate limiter for short tasks' final reports has its full burst available again. */
+  /** Rate limiter for the final reports of short tasks: the monotonic time from which a full burst is allowed again. */
   #refilledAt: Milliseconds = 0
 
   constructor(components: CheckpointExchangeComponents) {
@@ -78,7 +78,10 @@ export class CheckpointExchange {
     return manifest.ceilings !== undefined || this.#components.supports(manifest.requester, 'long-tasks')
   }
 
-  /** Chooses how to store a checkpoint: `whole` (one block) if an older requester will download it, else `chunks`. */
+  /**
+   * Chooses whether to store a checkpoint as one block (`whole`) or in `chunks`. One block is used only for a requester that runs
+   * an older version and will download the checkpoint.
+   */
   formOf(permit: Permit, bytes: number): 'chunks' | 'whole' {
     const { manifest } = permit
     const isWanted =
@@ -191,7 +194,7 @@ export class CheckpointExchange {
     await this.report(permit, report, signal)
   }
 
-  /** Withdraws the checkpoints offered for a lease. Blocks of the task's saved checkpoint stay pinned. */
+  /** Stops offering a lease's checkpoints for download. The checkpoint that the task saved locally stays pinned. */
   withdraw(lease: LeaseId): void {
     for (const withdraw of this.#offered.get(lease)?.values() ?? []) withdraw()
     this.#offered.delete(lease)

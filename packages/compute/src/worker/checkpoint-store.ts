@@ -9,11 +9,11 @@ export interface StoredCheckpoint {
   readonly chunks: readonly Chunk[]
   /** Adds a reference, which must be released with `release`. */
   retain(): void
-  /** Releases a reference. With `keep`, the unpinned blocks stay on disk until the consent needs the space. */
+  /** Releases one reference. After the last one, the blocks are deleted, or with `keep` left on disk until they are evicted. */
   release(blocks: 'delete' | 'keep'): void
 }
 
-/** Stores checkpoints as blocks under their consent. Chunks shared with a pinned checkpoint are written once. */
+/** Stores checkpoints as blocks that count against a consent. A chunk that is already pinned is not written again. */
 export class CheckpointStore {
   readonly #components: {
     readonly gated: ConsentCheckedOperations
@@ -34,7 +34,7 @@ export class CheckpointStore {
   /**
    * Stores and pins a checkpoint.
    * @param form `whole` for a requester that downloads checkpoints as one block
-   * @param isReferenced whether a saved task still needs a block, which is then never deleted on release
+   * @param isReferenced tells whether a saved task still needs a block; releasing the checkpoint never deletes such a block
    * @throws AskeeError `consent/*`, `blocks/full`, or an I/O error; the partial checkpoint is then deleted
    */
   async write(

@@ -5,7 +5,8 @@ import { PROTOCOL_LIMITS, PROTOCOLS } from '../protocol/names.ts'
 import type { WorkerComponents } from './components.ts'
 
 /**
- * Serves this node's signed statement about its software, only to requesters that it is currently making an offer to (CON-1).
+ * Registers the handler that returns this node's signed software claims. A requester gets the claims only while this node is
+ * making an offer to that requester (CON-1).
  * @returns a function that unregisters the handler
  */
 export function registerClaimsHandler(

@@ -8,7 +8,7 @@ import type { ConsentStorage } from './consent-storage.ts'
 import { toWorkRequest } from './gated-work.ts'
 import type { WorkerLease } from './state.ts'
 
-/** The leases under one ended consent, and the error code that gives the reason. */
+/** The leases of a consent that has ended, and the error code that says why the consent ended. */
 export interface EndedConsent {
   readonly leases: readonly LeaseId[]
   readonly code: string

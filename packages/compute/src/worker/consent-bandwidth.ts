@@ -34,7 +34,7 @@ export class ConsentBandwidth {
     return this.#accounts.size
   }
 
-  /** Drops the token buckets of ended consents, once all their traffic is paid off and no transfer is waiting. */
+  /** Drops the token bucket of each ended consent, once the bucket has refilled and no transfer is waiting. */
   prune(): void {
     for (const [consent, { bucket, token }] of this.#accounts) {
       const hasEnded = this.#components.consents.hasEnded(token)
@@ -75,8 +75,9 @@ export class ConsentBandwidth {
   }
 
   /**
-   * Charges a received message, even one that is rejected, which delays the consent's other traffic.
-   * @param token the consent that the message names; if that consent is not for `from`, another one for `from` is charged
+   * Counts a received message against a consent's bandwidth limit, even if the message is rejected. The consent's later traffic
+   * is delayed accordingly.
+   * @param token the consent that the message names; if it was not granted to the sender, a consent of the sender is charged
    */
   received(from: NodeId, token: string | undefined, bytes: number): void {
     const account = this.#accountFor(from, token)
@@ -97,7 +98,7 @@ export class ConsentBandwidth {
     account?.meter.add(all)
   }
 
-  /** Corrects the bandwidth accounting for a transfer that was charged as `taken` bytes but turned out to be `received` bytes. */
+  /** Corrects the charge for a transfer whose size was estimated as `taken` bytes, but was in fact `received` bytes. */
   correct(token: string, taken: number, received: number): void {
     const account = this.#accountOf(token)
     const more = wireBytes(received) - wireBytes(taken)

@@ -38,7 +38,10 @@ export class ConsentEndHandler {
     storage.forget(tokens.filter((token) => gate.hasEnded(token)))
   }
 
-  /** Ends the given leases whose consent has ended (CON-1), and returns each with its error code. */
+  /**
+   * Checks the consent of each given lease, and ends the lease if its consent has ended (CON-1). Returns the ended leases with
+   * their error codes.
+   */
   check(those: readonly WorkerLease[]): { lease: LeaseId; code: string }[] {
     const { clock, consents, leases, leaseData } = this.#components
     const now = clock.now()

@@ -85,9 +85,9 @@ export class ConsentStorage {
   }
 
   /**
-   * Reserves space for a block before it is written.
-   * @param bytes the size of its content
-   * @param promised the lease whose reserved result space the block uses
+   * Reserves space for a block before the block is written.
+   * @param bytes the size of the block's content
+   * @param promised if the block is a result, its lease; the space already reserved for that result is then used
    * @throws AskeeError `consent/storage`, `consent/unknown`
    */
   async block(token: string, digest: Digest, bytes: number, promised?: LeaseId): Promise<Reservation> {
@@ -133,7 +133,7 @@ export class ConsentStorage {
       .catch(() => undefined)
   }
 
-  /** Deletes a block of the consent unless it is reserved. */
+  /** Deletes a block that is stored under the consent, unless the block is still reserved. */
   async discard(token: string, digest: Digest): Promise<void> {
     const limits = this.#components.consents.limitsOf(token)
     if (limits !== undefined) await this.#quotas.get(limits.consent)?.discard(limits, digest)

@@ -34,7 +34,7 @@ export class CpuThrottle {
   #isFreezeRequested = false
   #processors = Number.POSITIVE_INFINITY
   #pace: ThrottleState = INITIAL_THROTTLE
-  /** CPU time counted since the last sample, and the time of that sample. */
+  /** The CPU time that all tasks have used since the last sample. */
   #spent: Milliseconds = 0
   #sampledAt: Milliseconds
   #isSampling = false

@@ -109,7 +109,7 @@ export type WorkerEffect =
       readonly campaign: CampaignId
       readonly requester: NodeId
       readonly consent: string
-      /** When the lease ends, after which the commitment is no longer sent. */
+      /** The time at which the lease ends. The commitment is not sent after that time. */
       readonly until: Timestamp
     }
   /** Report to the requester that the lease failed. */
@@ -127,7 +127,7 @@ export type WorkerEffect =
       readonly leases: readonly LeaseId[]
       readonly unknown: readonly LeaseId[]
     }
-  /** A settlement added this much credit, after being checked against this node's receipts. */
+  /** A settlement matched this node's receipts and added this much credit. */
   | { readonly type: 'credited'; readonly requester: NodeId; readonly credit: Fuel }
   /** Stop the lease's task, if it is running, and drop its data. */
   | { readonly type: 'forget'; readonly lease: LeaseId; readonly reason: string }

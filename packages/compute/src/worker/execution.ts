@@ -79,8 +79,8 @@ export async function executeLease(
 }
 
 /**
- * Runs the task once a slot is free. Another task may hold the slot for hours, so after `queueTimeout` the lease is
- * handed back if its requester supports that.
+ * Runs the task once a slot is free. Another task may hold the slot for hours, so the wait fails after `queueTimeout` and the
+ * lease goes back to the requester. That timeout applies only if the requester accepts progress reports.
  */
 async function inSlot<T>(
   { slots, timers, exchange, queueTimeout }: ExecutionComponents,
@@ -152,8 +152,8 @@ export async function prepareReplay(
 }
 
 /**
- * Replaces a result with a zero-knowledge proof that the node knows the result. Fuel use and traps would leak information, so
- * the task always reports its full fuel limit as used, and no trap.
+ * Replaces a task's result with a zero-knowledge proof that the node knows the result. The real fuel use and any trap would leak
+ * information, so the returned result always states the full fuel limit and no trap.
  * @param wallTime the time that the task has left
  */
 async function proven(

@@ -80,8 +80,8 @@ export function toWorkRequest(manifest: Manifest, reputation: (requester: NodeId
 export class ConsentCheckedOperations {
   readonly #components: GatedWorkComponents
   /**
-   * Downloads in progress, by requester and digest. A requester may not use a stored copy of such a block until its download
-   * ends.
+   * Downloads in progress of blocks that the requester has not supplied before, keyed by requester and digest. Until such a
+   * download succeeds, the requester's tasks may not use a copy that was stored for someone else.
    */
   readonly #unproven = new Map<string, Set<object>>()
 
@@ -173,9 +173,8 @@ export class ConsentCheckedOperations {
   }
 
   /**
-   * Pins a block of the campaign, and counts it against the consent's disk limit, until the returned function is
-   * called.
-   * @param source where to fetch the block if it is not stored; if omitted, a missing block returns undefined
+   * Pins a block of the campaign and counts the block against the consent's disk limit. Returns a function that undoes both.
+   * @param source where to fetch the block if it is not stored; without a source, the call returns undefined for a missing block
    * @throws AskeeError `consent/*`, `mesh/*`, `blocks/full`
    */
   async pin(
@@ -229,8 +228,8 @@ export class ConsentCheckedOperations {
   }
 
   /**
-   * Stores and pins a result or a checkpoint until the returned function is called.
-   * @param lease the lease whose reserved space a result uses; null for a checkpoint
+   * Stores and pins a result or a checkpoint. Returns a function that unpins it.
+   * @param lease for a result, the lease that reserved space for it; null for a checkpoint
    * @throws AskeeError `consent/storage`, `blocks/full`
    */
   async keep(
@@ -324,7 +323,7 @@ export class ConsentCheckedOperations {
   }
 
   /**
-   * Generates the proof of a task's answer, within that task's limits.
+   * Generates a zero-knowledge proof of a task's answer, within the task's resource limits.
    * @param wallTime the time that the task has left
    * @param follow supervises the prover's process until it exits
    */

@@ -44,8 +44,8 @@ export interface WorkerHandlers {
   /** The consents under which the requester's leases are held. */
   consentsOf(from: NodeId, leases: readonly LeaseId[]): readonly string[]
   /**
-   * Counts a received request against the bandwidth limit of the consent that it names, or else of another consent for its
-   * sender.
+   * Counts a received request against the bandwidth limit of the consent that the request names. If the request names none of its
+   * sender's consents, one of those is charged instead.
    */
   received(from: NodeId, consent: string | undefined, bytes: number): void
   /** Resolves when the bandwidth limit allows a response of `bytes` to `from`. */
@@ -126,9 +126,9 @@ interface IncomingRequest {
 }
 
 /**
- * Returns the response of `handle` once the bandwidth limit allows it. The request is charged before any waiting, even
- * if it is invalid or its sender gives up (CON-2).
- * @param handle calls `cite` with the request's consent as soon as that is known
+ * Calls `handle`, and returns its response once the bandwidth limit allows. The request counts against the limit before that
+ * wait, even if the request is invalid or its sender gives up (CON-2).
+ * @param handle builds the response, and calls `cite` as soon as it knows which consent the request names
  */
 async function paced(
   handlers: WorkerHandlers,

@@ -7,9 +7,9 @@ import type { WorkerLease } from './state.ts'
 const MAX_CAMPAIGNS = 64
 
 /**
- * Builds the heartbeat for one requester. Uncommitted leases come first, because the list may be truncated and the requester
- * treats an omitted one as lost. Committed leases are listed only so that the requester can say which results it no longer
- * needs.
+ * Builds the heartbeat for one requester. The list of leases may be truncated, and the requester treats an omitted uncommitted
+ * lease as lost, so uncommitted leases come first. Committed leases are listed only so that the requester can say which results
+ * it no longer needs.
  */
 export function buildHeartbeat(leases: readonly Pick<WorkerLease, 'id' | 'campaign' | 'stage'>[]): Heartbeat {
   const settled = (lease: { stage: WorkerLease['stage'] }): boolean =>

@@ -31,8 +31,8 @@ export interface ImageDownloadInit {
 const REQUESTER_REQUESTS = 8
 const PEER_REQUESTS = 4
 /**
- * Target time to fetch one chunk from the requester. More chunks are requested at once while they arrive faster than this, and
- * fewer otherwise, which avoids timeouts on a slow uplink.
+ * Target time to fetch one chunk from the requester. The number of parallel requests grows while chunks arrive faster than this,
+ * and shrinks otherwise. This avoids timeouts when the requester's uplink is slow.
  */
 const TARGET_LATENCY: Milliseconds = 2000
 /** Interval at which other volunteers are asked which chunks they have. */
@@ -159,7 +159,8 @@ export class ImageDownload {
 
   /**
    * Polls for other volunteers and their chunks until the download ends. Failed requests are ignored.
-   * @param signal outlives the download, so that even a node with nothing to download registers as a source
+   * @param signal aborts the request for other volunteers. That request also registers this node as a source, so the signal must
+   *   not fire just because the download has ended.
    */
   async #poll(signal: AbortSignal): Promise<void> {
     const { swarm, timers } = this.#components

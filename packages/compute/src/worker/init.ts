@@ -45,7 +45,7 @@ export interface WorkerInit {
   readonly progressPeriod?: Milliseconds
   /** How long a lease waits for a slot before it is handed back for an idle node to take. Default 30 s. */
   readonly queueTimeout?: Milliseconds
-  /** Maximum number and total size of cached instrumented modules. Defaults 16 and 128 MiB. */
+  /** Maximum number of cached instrumented modules (default 16). `moduleBytes` limits their total size (default 128 MiB). */
   readonly modules?: number
   readonly moduleBytes?: number
 }

@@ -16,7 +16,7 @@ export interface LeaseData {
   readonly saved: LegacyCheckpointRef | ChunkedCheckpoint | null
   /** Aborts fetching and execution. */
   readonly abort: AbortController
-  /** Set if the task may save a checkpoint when `abort` fires. Aborting this second controller kills the task without waiting. */
+  /** Set if the task gets time to save a checkpoint after `abort` fires. Aborting `suspension` kills the task at once. */
   suspension: AbortController | null
   /** When the running task will reach its time limit. */
   ends: Timestamp | null

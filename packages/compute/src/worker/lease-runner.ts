@@ -55,7 +55,7 @@ export class LeaseRunner {
     else if (data.result === null) this.#releaseCheckpoint(lease, reason)
   }
 
-  /** Deletes an ended lease's checkpoint if this node will not get the task again, and otherwise only unpins it. */
+  /** Unpins the checkpoint of an ended lease. Also deletes the checkpoint if this node will not be assigned the task again. */
   #releaseCheckpoint(lease: Pick<WorkerLease, 'campaign' | 'task'>, reason: string): void {
     const { saved } = this.#components
     if (reason === 'cancelled' || (classifyFailure(reason) ?? 'engine') !== 'engine') saved.forget(lease)

@@ -10,7 +10,7 @@ import {
 } from '@askee/core'
 import { type Database, type DatabaseEncryptionOptions, type Migration, openDatabase } from '@askee/store'
 
-/** Number of signed settlements to keep. Older ones remain only in the totals. */
+/** Number of signed settlements to keep. Older settlements are deleted, but their credit stays in the totals. */
 const KEPT_SETTLEMENTS = 10_000
 const KEPT_MODULES = 64
 

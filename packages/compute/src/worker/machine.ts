@@ -17,8 +17,8 @@ export interface WorkerStep {
 }
 
 /**
- * Number of signed receipt documents remembered per lease. Each repeated reveal makes one, and a settlement may refer to any of
- * them.
+ * Maximum number of signed receipt documents to remember per lease. Each reveal of the lease produces a new document, and the
+ * settlement may refer to any of them.
  */
 const KEPT_RECEIPTS = 8
 
@@ -123,7 +123,10 @@ function assigned(state: WorkerState, event: Of<'assigned'>, effects: WorkerEffe
   effects.push({ type: 'answer', accepted, refused })
 }
 
-/** Caps the requested lease duration at the campaign's deadline, and at the longest time needed to work through a full queue. */
+/**
+ * Returns the requested lease duration, shortened if necessary. A lease lasts neither past the campaign's deadline nor longer
+ * than a full queue of the campaign's tasks could take.
+ */
 function leaseDuration(state: WorkerState, event: Of<'assigned'>, asked: number): number {
   const { queue, leaseSlack } = state.config
   return Math.min(asked, event.deadline - event.now, event.wallTime * queue + leaseSlack)
@@ -245,7 +248,10 @@ function settled(state: WorkerState, event: Of<'settled'>, effects: WorkerEffect
   effects.push({ type: 'credited', requester: event.from, credit: sum as Fuel })
 }
 
-/** Returns a settlement's credit, or 0 unless it refers to this node's receipt and does not exceed the result's fuel (CMP-6). */
+/**
+ * Returns the credit to accept from a settlement (CMP-6). That is 0 if the settlement names none of the lease's receipts, or
+ * grants more credit than the fuel that the task used.
+ */
 function creditFor(
   lease: WorkerLease,
   { outcome, credit, receipt }: Of<'settled'>['settlements'][number],

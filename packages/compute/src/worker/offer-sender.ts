@@ -22,8 +22,8 @@ export class OfferSender {
 
   /**
    * Sends an offer to a requester.
-   * @returns `over` if the offer was accepted, or `unknown` if the requester supports only the first release's format,
-   *   in which case the caller must send it again
+   * @returns `over` if the requester accepted the offer. `unknown` if the requester did not know the newer offer format; the
+   *   caller must then call again, and the first release's format is used.
    * @throws AskeeError `mesh/*`, with the requester's error code in `details.code` if it refused
    */
   async send(

@@ -77,14 +77,15 @@ export class OfferService {
   >(MAX_UNCOVERED)
 
   /**
-   * The manifest extension of each campaign that a consent covers. It still applies when the manifest is announced without it.
+   * The manifest extension of each campaign that a consent covers. The extension is remembered because it still applies when a
+   * later announcement carries only the plain manifest.
    */
   readonly #extensions = new BoundedMap<CampaignId, SignedManifest>(MAX_EXTENSIONS)
 
   /** Campaigns with an offer in flight, so that repeated announcements do not duplicate it. */
   readonly #inFlight = new Set<CampaignId>()
 
-  /** The last campaign that was skipped because this node cannot make zero-knowledge proofs. Prevents repeating the warning. */
+  /** The last campaign skipped because this node cannot make zero-knowledge proofs. Kept to avoid repeating the warning. */
   #unproven: CampaignId | null = null
 
   constructor(components: OfferServiceComponents, init: OfferServiceInit) {

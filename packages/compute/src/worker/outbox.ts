@@ -62,8 +62,8 @@ export type OutboxNotice = (
       readonly input: Digest
       readonly hash: Digest
       /**
-       * The campaign's deadline. Null if the result may depend on another node's checkpoint, and so must not be usable as
-       * evidence.
+       * The campaign's deadline. Null if the result may depend on another node's checkpoint, because such a result must not be
+       * usable as evidence against this node.
        */
       readonly deadline: Timestamp | null
     }

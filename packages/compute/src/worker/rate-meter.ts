@@ -27,7 +27,10 @@ export class RateMeter {
     return (1000 * (sum + this.#sum)) / Math.max(MIN_WINDOW, span + elapsed)
   }
 
-  /** Starts a new measuring interval (half of the averaging window) if one is due, and returns the current interval's age. */
+  /**
+   * Returns how long the current measuring interval has run. Starts a new interval first if the current one has lasted half of
+   * the averaging window.
+   */
   #rotate(): Milliseconds {
     const now = this.#clock.monotonic()
     const elapsed = now - this.#begun

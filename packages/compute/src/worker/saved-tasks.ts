@@ -49,7 +49,7 @@ const savedSchema = z.strictObject({
   spent: z.number().nonnegative(),
   fuel: fuelField.default(0n as Fuel),
   inherited: z.number().nonnegative().nullable().default(null),
-  /** When the checkpoint is deleted unless a new lease resumes from it. Set once the lease has ended. */
+  /** The time at which the checkpoint will be deleted, unless a new lease resumes from it. Set when the lease ends. */
   expires: z.number().optional(),
 })
 
@@ -75,7 +75,7 @@ export interface SavedTasksComponents {
 
 interface Entry {
   record: SavedTask
-  /** The pinned checkpoint. Null while its blocks may be evicted: after a restart, and while no lease needs them. */
+  /** The checkpoint while its blocks are pinned. Null after a restart, and while no lease needs the checkpoint. */
   stored: StoredCheckpoint | null
 }
 
@@ -87,7 +87,7 @@ export class SavedTasks {
   readonly #entries = new Map<string, Entry>()
   /** Reference count of each block. Tasks of one module often share chunks. */
   readonly #references = new Map<Digest, number>()
-  /** The running computation of each task, for as long as it may still write a checkpoint. */
+  /** A promise for each task that is running and may still write a checkpoint. */
   readonly #runs = new Map<string, Promise<unknown>>()
 
   constructor(components: SavedTasksComponents) {
@@ -113,7 +113,7 @@ export class SavedTasks {
       .filter(({ expires }) => expires === undefined)
   }
 
-  /** Runs `run` once the task's previous lease has written its last checkpoint. */
+  /** Calls `run` after any earlier run of the same task has finished and written its last checkpoint. */
   async exclusively<T>(task: Task, run: () => Promise<T>): Promise<T> {
     const key = keyOf(task)
     const result = this.#runs.get(key)?.then(run, run) ?? run()
@@ -154,7 +154,7 @@ export class SavedTasks {
     }
   }
 
-  /** Fuel and CPU time used at the task's local checkpoint; zero if it has none. */
+  /** The fuel and CPU time that the task had used when its local checkpoint was saved; zero if there is no checkpoint. */
   positionOf(task: Task): Pick<TaskSnapshot, 'fuel' | 'spent'> {
     return this.#entries.get(keyOf(task))?.record ?? { fuel: 0n as Fuel, spent: 0 }
   }
@@ -249,7 +249,7 @@ export class SavedTasks {
     }
   }
 
-  /** Updates the ledger and only logs errors: a stale record is harmless, so a full disk must not fail the task. */
+  /** Updates the ledger. Errors are logged, not thrown: a stale record is harmless, so a full disk must not fail the task. */
   #write(change: (ledger: Ledger) => void): void {
     const ledger = this.#components.ledger()
     try {

@@ -22,7 +22,7 @@ export interface WorkerState {
   readonly leases: Map<LeaseId, WorkerLease>
   /** Leases that are accepted but not started, oldest first. */
   queued: LeaseId[]
-  /** The campaign and task of each live lease. A task has at most one live lease here. */
+  /** One key, made of campaign id and task index, for each live lease. This worker holds at most one live lease per task. */
   readonly liveTasks: Set<string>
   /** Capacity used per requester, and in total. */
   readonly usage: Map<NodeId, CapacityUsage>

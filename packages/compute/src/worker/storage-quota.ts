@@ -11,7 +11,7 @@ export interface ConsentStorageComponents {
 
 /** Disk space that is reserved for one write. */
 export interface Reservation {
-  /** Ends the write: the file's real size is counted, and it becomes evictable. Idempotent. Rejects on an I/O error. */
+  /** Ends the reservation: counts the file's real size and allows evicting the file. Idempotent. Rejects on an I/O error. */
   release(): Promise<void>
 }
 
@@ -90,8 +90,8 @@ export class StorageQuota {
   }
 
   /**
-   * Reserves space for a file and records it, before it is written.
-   * @param begin called under the lock, before anything is counted
+   * Reserves space for a file that is about to be written, and records the file as stored under the consent.
+   * @param begin called when this operation's turn in the queue comes, before any space is counted
    * @throws AskeeError `consent/storage`
    */
   reserve(limits: ConsentLimits, wanted: FileRequest, begin: () => void): Promise<Reservation> {
@@ -171,7 +171,7 @@ export class StorageQuota {
     return isEnough()
   }
 
-  /** Deletes a file unless another consent needs it. Returns whether it no longer counts for this consent. */
+  /** Deletes a file unless another consent needs the file. Returns false only if the deletion failed. */
   async #erase(limits: ConsentLimits, { kind, digest }: StoredFile): Promise<boolean> {
     const { blocks, executor, holdings } = this.#components
     if (holdings.isHeldElsewhere(limits.tokens, digest)) return true

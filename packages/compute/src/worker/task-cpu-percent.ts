@@ -1,6 +1,6 @@
 /**
- * The percentage of one CPU that each task may use under a consent (GOV-7). The consent limits the percentage of all CPUs. Each
- * task gets the same percentage of one CPU, scaled down if there are more slots than CPUs.
+ * Returns the percentage of one CPU that each task may use under a consent (GOV-7). The consent's limit applies to all CPUs
+ * together: a limit of 50 % gives each task 50 % of one CPU. With more slots than CPUs, each task gets proportionally less.
  * @param cpuPercentMax the consent's limit, from 1 to 100
  * @param slots the number of concurrent tasks
  * @param processors the number of CPUs

@@ -88,7 +88,7 @@ export class TaskRun {
   }
 
   /**
-   * Runs the task to its end. `isResumed` is true if the outcome depends on other nodes' agreed checkpoint.
+   * Runs the task to its end. The returned `isResumed` is true if the task resumed from a checkpoint that other nodes agreed on.
    * @param onStart called whenever a process of the task starts
    * @throws AskeeError `consent/*`, `mesh/*`, or the reason for which the lease was aborted
    */

@@ -8,7 +8,7 @@ interface Waiter {
   readonly grant: () => void
 }
 
-/** Size of the largest message or block chunk, including framing. */
+/** Minimum capacity of the bucket. It must fit the largest message or block chunk, including framing. */
 const MIN_BURST_BYTES = 1.25 * 1024 * 1024
 /** The bucket holds at least this many milliseconds of traffic at the full rate, so that late timers do not waste bandwidth. */
 const SLACK_MS = 100

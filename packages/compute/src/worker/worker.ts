@@ -367,7 +367,9 @@ class VolunteerWorker implements Worker {
       this.#leases.step({ type: 'dropped', now: this.#components.clock.now(), from, leases })
   }
 
-  /** Keeps unfreezing tasks that are being stopped, because user input would freeze them before they can save a checkpoint. */
+  /**
+   * Repeatedly unfreezes the tasks that are being stopped. Otherwise user input would freeze them before they save a checkpoint.
+   */
   #thawUntilStopped(isStopping: () => boolean): void {
     const { thaw, timers } = this.#components
     if (thaw === undefined) return

@@ -97,7 +97,7 @@ export class ChaosSimulation {
   readonly accused = new Set<number>()
   readonly #streaks = new Map<NodeId, number>()
   #last: CoordinatorEvent | null = null
-  /** Nodes that have crashed or are about to, until they offer themselves again. */
+  /** Nodes that have crashed or are about to crash. A node is removed when it offers to work again. */
   readonly #crashes = new Set<NodeId>()
   /** How many times each node has been disconnected. */
   readonly #blips = new Map<number, number>()
@@ -289,8 +289,8 @@ export class ChaosSimulation {
   }
 
   /**
-   * Returns a node's commitment. A `copier` uses another node's id in it, and a `breaker` commits to a different result
-   * than it reveals.
+   * Returns a node's commitment. A `copier` computes the commitment with another node's id. A `breaker` commits to a different
+   * result than the one it reveals.
    */
   #hash(i: number, behavior: ChaosNodeBehavior, task: number, lease: LeaseId): Digest {
     const text = behavior === 'breaker' ? `other than said on ${task}` : answer(this.#init, i, task)

@@ -4,10 +4,10 @@ import type { CoordinatorEffect } from '../../src/coordinator/events.ts'
 import { CoordinatorDriver, type Lease, outputDigestOf } from './coordinator-driver.ts'
 
 /**
- * A simulated node's behavior. Nodes do not collude: each fabricates its own results.
- * - `inventor`: always fabricates
- * - `turncoat`: correct until some time after it is trusted, then fabricates
- * - `sneak`: fabricates occasionally once it is trusted
+ * A simulated node's behavior. Cheaters do not collude: each makes up its own wrong results.
+ * - `inventor`: always returns wrong results
+ * - `turncoat`: starts returning wrong results some time after it becomes trusted
+ * - `sneak`: returns an occasional wrong result once it is trusted
  */
 export type NodeBehavior = 'honest' | 'inventor' | 'turncoat' | 'sneak'
 
@@ -16,7 +16,7 @@ export interface CheaterSimulationInit {
   readonly f: number
   readonly tasks: number
   readonly nodes: readonly NodeBehavior[]
-  /** Limit on unreplicated tasks. If absent, every task gets 2f+1 replicas. */
+  /** Maximum number of provisional (unreplicated) results. If absent, every task gets 2f+1 replicas. */
   readonly provisional?: number
 }
 
@@ -35,9 +35,9 @@ const STREAK = 2
 const RIGHT = 'right'
 
 /**
- * Simulates nodes that return or withhold results, leave, come back (also under new identities) and take part in disputes, in
- * random order and with restarts. Checks each accepted result against what the nodes revealed, not against the coordinator's
- * state.
+ * Simulates a campaign with cheaters. In random order, nodes return or withhold results, leave, rejoin (sometimes under a new
+ * identity) and take part in disputes, and the requester restarts. Each accepted result is checked against what the nodes really
+ * revealed, rather than against the coordinator's own state.
  */
 export class CheaterSimulation {
   readonly #driver: CoordinatorDriver
@@ -175,8 +175,8 @@ export class CheaterSimulation {
   }
 
   /**
-   * Checks that an accepted result has f+1 votes from nodes not proven to cheat, or comes from a trusted node that has
-   * a later confirmed result.
+   * Checks that accepting a result was justified. Either f+1 nodes voted for the result, not counting proven cheaters, or a
+   * trusted node returned it and a later result of that node was confirmed.
    */
   #judge({ task, output }: { task: number; output: Digest }): void {
     const revealed = [...this.#answers.values()].filter(({ isRevealed }) => isRevealed)
