@@ -17,7 +17,8 @@ pub enum CgroupChoice {
     None,
     /// Create the task's cgroup under the warden's own.
     Own,
-    /// Create the task's cgroup under this one, which must be delegated to the warden and contain no processes.
+    /// Create the task's cgroup under the cgroup at this path. That parent must be delegated to the
+    /// warden and must contain no processes.
     Below(PathBuf),
 }
 

@@ -64,7 +64,8 @@ pub struct TierRequirements {
     pub all: &'static [&'static str],
     /// Layers that block file access, of which at least one is required. Empty if a layer in `all` already blocks it.
     pub one_of: &'static [&'static str],
-    /// Layers that only some processes have. Each is required only if the report mentions it.
+    /// Layers that apply to only some processes. Such a layer must be enforced if the report lists
+    /// it, and is not required otherwise.
     pub if_reported: &'static [&'static str],
 }
 

@@ -1,6 +1,6 @@
 /**
- * Measures the CPU time of appending events to the encrypted audit log, against plain SQL inserts with the same row and batch
- * sizes. A third variant appends each event in its own transaction. Run `node packages/audit/bench/append.ts`.
+ * Measures the CPU time of appending events to the encrypted audit log, both in batches and one per transaction. The baseline is
+ * plain SQL inserts of equally large rows and batches. Run `node packages/audit/bench/append.ts`.
  */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'

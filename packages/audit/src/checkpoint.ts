@@ -11,7 +11,7 @@ const MAX_EXTENSIONS = 32
 const SIGNATURE_BYTES = 64
 const KEY_HASH_BYTES = 4
 
-/** Signature types of a C2SP signed note: plain Ed25519, and timestamped cosignature/v1. */
+/** The type codes of signatures in a C2SP signed note: Ed25519 for the log's node, cosignature/v1 for witnesses. */
 const ED25519 = 1
 const COSIGNATURE_V1 = 4
 

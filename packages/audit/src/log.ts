@@ -42,7 +42,7 @@ const DAMAGE_SUBJECT = 'audit-damage'
 export interface AuditLogComponents {
   /** The log's database, which must be opened with `AUDIT_MIGRATIONS`. */
   readonly database: Database
-  /** Encrypts the event contents. It must be stored in `database`. */
+  /** Encrypts the event contents. The vault must store its keys in `database`. */
   readonly vault: Vault
   readonly clock: Clock
   readonly random: Random
@@ -87,7 +87,10 @@ export interface AuditLog extends AuditSink {
    * @throws AskeeError `audit/range`, `store/*`
    */
   content(index: number): Uint8Array | 'erased' | 'purged'
-  /** The indexes of the newest `limit` entries about a subject that come before index `before`, in ascending order. */
+  /**
+   * The indexes of a subject's entries, in ascending order. Only entries before index `before` count, and only the newest `limit`
+   * of those are returned.
+   */
   about(subject: string, limit?: number, before?: number): readonly number[]
   /**
    * Proves that entry `index` is in the Merkle tree of the first `size` entries, by default all.
@@ -95,7 +98,7 @@ export interface AuditLog extends AuditSink {
    */
   prove(index: number, size?: number): InclusionProof
   /**
-   * A consistency proof that the log of size `first` is a prefix of that of size `second`.
+   * Proves that the log only grew from `first` entries to `second` entries (a Merkle consistency proof).
    * @throws AskeeError `audit/range`
    */
   proveGrowth(first: number, second?: number): readonly Hash[]
@@ -176,7 +179,7 @@ class DatabaseLog implements AuditLog {
     }
   }
 
-  /** Appends an event for each damaged vault key that is not logged yet, so that no data loss goes unrecorded. */
+  /** Logs the damage to each vault key whose damage is not in the log yet, so that no data loss goes unrecorded. */
   #logDamagedKeys(): void {
     const { vault, database } = this.#components
     if (vault.damaged(1).length === 0) return
@@ -271,8 +274,8 @@ class DatabaseLog implements AuditLog {
 }
 
 /**
- * Returns false if the subject's vault key is damaged. Call it outside a transaction, because the vault caches no key that it
- * reads during a transaction.
+ * Returns false if the subject's vault key is damaged. Call it outside a transaction: only then does the vault cache the key that
+ * it reads.
  */
 function isKeyUsable(vault: Vault, tag: string): boolean {
   try {

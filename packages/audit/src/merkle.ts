@@ -137,7 +137,10 @@ export function verifyInclusion(
   return last === 0 && bytesEqual(hash, root)
 }
 
-/** Whether the tree of `first` leaves is a prefix of that of `second` (RFC 9162, section 2.1.4.2). */
+/**
+ * Whether `proof` shows that the tree with `first` leaves is a prefix of the tree with `second` leaves (RFC 9162, section
+ * 2.1.4.2).
+ */
 export function verifyConsistency(
   first: number,
   firstRoot: Hash,

@@ -16,7 +16,7 @@ export interface VerificationReport {
   readonly checkpoints: number
   /** How many seals (signatures that audit keys made before their destruction) match the log. */
   readonly seals: number
-  /** The initial part of the log that is unchanged according to the audit keys' seals. Null if `verifyLog` got no `notedKey`. */
+  /** The initial part of the log that the seals prove to be unchanged. Null if `verifyLog` was called without `notedKey`. */
   readonly sealed: SealedLogPrefix | null
   readonly contents: ContentCounts
   /** The first hundred findings. */
@@ -37,12 +37,15 @@ const PAGE = 64
 const LIGHT_ENTRIES = 64
 
 /**
- * Verifies the whole audit log: entries against their stored hashes, checkpoints against the recomputed roots, contents
- * against their entries, and missing contents against the purge and erasure events. If an attacker with all keys rewrote the
- * whole log, only `known` or `notedKey` can reveal that. Verification yields to the event loop, uses four bits of memory per
- * entry, and includes entries appended meanwhile.
+ * Verifies the whole audit log, including entries that are appended meanwhile. It checks:
+ * - entries against their stored hashes
+ * - checkpoints against the recomputed roots
+ * - contents against their entries
+ * - missing contents against the purge and erasure events
+ * If an attacker with all keys rewrote the whole log, only `known` or `notedKey` can reveal that.
+ * Verification yields to the event loop, and uses four bits of memory per entry.
  * @param known signed checkpoints that witnesses have stored
- * @param notedKey the ID of an audit key that was written down outside this machine
+ * @param notedKey the ID of an audit key, from a note that was kept outside this machine
  */
 export async function verifyLog(
   components: VerificationComponents,
@@ -133,8 +136,8 @@ async function readEntries(database: Database, state: VerificationState): Promis
 }
 
 /**
- * Skips missing entries by using their stored leaf hashes, so that later entries can still be verified.
- * @returns false if a hash is missing too, which ends verification
+ * Adds the stored leaf hashes of missing entries to the recomputed tree, so that later entries can still be verified.
+ * @returns false if such a hash is missing too; verification cannot continue then
  */
 async function skipMissing(
   to: number,

@@ -1,8 +1,8 @@
 import type { Timers } from '@askee/core'
 
 /**
- * How many units of work run before yielding to the event loop. A unit, such as decrypting one event, takes 40 µs on an
- * idle machine and ten times that under load. This bounds the delay of urgent work, such as a revocation.
+ * How many units of work run before yielding to the event loop. A unit, such as decrypting one event, takes 40 µs on an idle
+ * machine and ten times as long under load. Yielding this often keeps urgent work, such as a revocation, from waiting long.
  */
 export const WORK_UNITS_PER_YIELD = 8
 /** The cost of verifying one signature, in the work units of `EventLoopYielder`. */
@@ -16,7 +16,10 @@ export interface YielderComponents {
 
 /** Cooperatively yields to the event loop during long work, based on counted units rather than time. */
 export interface EventLoopYielder {
-  /** Counts work and yields after every `WORK_UNITS_PER_YIELD`. Other writes may run then, so keep no cursor open. */
+  /**
+   * Counts work, and yields to the event loop after every `WORK_UNITS_PER_YIELD` units. Other code may write to the database
+   * meanwhile, so keep no database cursor open across this call.
+   */
   spend(units: number): Promise<void>
 }
 

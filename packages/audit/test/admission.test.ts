@@ -21,7 +21,7 @@ afterEach(async () => {
 const id = (text: string) => text as NodeId
 
 describe('a witness at capacity', () => {
-  it('AUD-1 keeps its consented, connected and long-witnessed nodes when many new identities ask it to cosign', () => {
+  it('AUD-1 evicts no consented, connected or long-witnessed node when many new identities ask for cosignatures', () => {
     const HOUR = 3_600_000
     // An attacker can join with a new id, return with an old one to age it, or wait.
     const step = fc.oneof(
@@ -70,7 +70,7 @@ describe('a witness at capacity', () => {
     )
   })
 
-  it('AUD-1 evicts the node that it has witnessed for the shortest time, and breaks ties by least recent contact', () => {
+  it('AUD-1 evicts the most briefly witnessed node, or in a tie the one that has been silent longest', () => {
     const entries: WitnessedNode[] = [
       { node: id('a'), first: 0, last: 5 },
       { node: id('b'), first: 10, last: 12 },
@@ -109,7 +109,7 @@ describe('a witness at capacity', () => {
     return answered
   }
 
-  it('AUD-1 keeps witnessing a node that it shares a consent with when more peers ask than it has room for', async () => {
+  it('AUD-1 does not evict a consented node when too many other peers ask for cosignatures', async () => {
     const friend = createIdentity(systemRandom)
     const newcomers = { burst: 8, perSecond: 0 }
     const { id: to, witness } = await network.addWitness({ maxNodes: 4, newcomers }, [friend.id])

@@ -96,7 +96,7 @@ describe('a rollback alarm', () => {
     }
   })
 
-  it('AUD-1 is raised for each lost log, and one acceptance by the owner clears all these alarms', async () => {
+  it('AUD-1 is raised once per lost log, until the owner accepts the current state and so clears them all', async () => {
     const { own, note } = await node()
     const others = ['ab', 'cd', 'ef'].map((hex) => note(3, hex.repeat(16)))
     for (let i = 0; i < 2; i++) for (const other of others) own.standing.judge(other, witness)

@@ -26,7 +26,7 @@ describe('checkpoints', () => {
     ])
   })
 
-  it('AUD-1 do not count as cosigned if the cosignature is for another text, witness or time', () => {
+  it('AUD-1 ignore a cosignature whose text, witness or time does not match its signature', () => {
     const note = signCheckpoint(log, state)
     const { text } = verifyAuditCheckpoint(note)
     const other = signCheckpoint(log, { ...state, size: 43 })

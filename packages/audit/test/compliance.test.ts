@@ -56,7 +56,7 @@ describe('compliance rules', () => {
     )
   })
 
-  it('AUD-2 flag records of machine activity that are older than 90 days in the EU, or a year elsewhere', async () => {
+  it('AUD-2 flag records of machine activity after 90 days in the EU, and after a year elsewhere', async () => {
     const { write, check, clock } = await opened()
     await write('consent.granted', 'c1')
     await write('consent.used', 'c1')
@@ -204,7 +204,7 @@ describe('retention', () => {
     expect(await retention.resume()).toBe(false)
   })
 
-  it('AUD-2 completes an erasure that a crash interrupted, without erasing later events', async () => {
+  it('AUD-2 completes an erasure that a crash interrupted, but keeps events logged after the completion', async () => {
     const { write, clock, retention, database, vault, timers, log } = await opened()
     await write('consent.granted', 'c1')
     await write('consent.granted', 'c2')

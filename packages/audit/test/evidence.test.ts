@@ -41,7 +41,7 @@ async function until(condition: () => boolean): Promise<void> {
 }
 
 describe('fork evidence', () => {
-  it('AUD-1 can be verified on its own, whether it shows conflicting root hashes or an invalid consistency proof', async () => {
+  it('AUD-1 needs no other data to be verified, both for conflicting root hashes and for an invalid consistency proof', async () => {
     const forger = createIdentity(systemRandom)
     const kept = noteOf(forger, 5, 1)
     const claims = [
@@ -108,7 +108,7 @@ describe('fork evidence', () => {
     )
   })
 
-  it('AUD-1 reaches the other witnesses, which stop cosigning that log', async () => {
+  it("AUD-1 spreads to the forked log's other witnesses, which then stop cosigning the log", async () => {
     const forger = createIdentity(systemRandom)
     const mesh = await network.node(forger)
     const [first, second] = [await network.addWitness({}, [forger.id]), await network.addWitness()]
@@ -146,7 +146,7 @@ describe('fork evidence', () => {
     expect(first.events).toContain(`audit.peer-began-anew ${forger.id}`)
   })
 
-  it('AUD-1 is rejected if a peer sends it and it does not verify', async () => {
+  it('AUD-1 is rejected when a peer sends an invalid piece of it', async () => {
     const testWitness = await network.addWitness()
     const mesh = await network.node(createIdentity(systemRandom))
     const victim = createIdentity(systemRandom)
@@ -160,7 +160,7 @@ describe('fork evidence', () => {
     expect(testWitness.evidence.list()).toEqual([])
   })
 
-  it('AUD-1 is rate limited if it concerns nodes that the receiver has no relationship with', async () => {
+  it('AUD-1 is rate limited if it accuses nodes that the receiver neither witnesses nor works with', async () => {
     const testWitness = await network.addWitness()
     const mesh = await network.node(createIdentity(systemRandom))
     const states: string[] = []
@@ -172,7 +172,7 @@ describe('fork evidence', () => {
     expect(states.at(-1)).toBe('full')
   })
 
-  it('AUD-1 is evicted first if it concerns a node that the receiver has no relationship with', () => {
+  it('AUD-1 is evicted first from a full store if it accuses a node that the receiver neither witnesses nor works with', () => {
     const forgers = Array.from({ length: 6 }, () => createIdentity(systemRandom))
     const [own] = forgers
     const store = createEvidenceStore(
@@ -189,7 +189,7 @@ describe('fork evidence', () => {
     expect(store.add(fork(own), own?.id as never)).toBe('known')
   })
 
-  it('AUD-1 counts against all logs of a node once the evidence limit for that node is reached', () => {
+  it('AUD-1 makes all logs of a node count as forked once that node has forked too many logs', () => {
     const [forger, accomplice] = [createIdentity(systemRandom), createIdentity(systemRandom)]
     const store = createEvidenceStore(
       { ...systemComponents, database: openDatabase(':memory:', WITNESS_MIGRATIONS), concerns: () => true },
@@ -208,7 +208,7 @@ describe('fork evidence', () => {
     expect([accomplice, forger, other].map(({ id }) => store.has(id, LOG))).toEqual([true, false, true])
   })
 
-  it('AUD-1 is exempt from the per-node limit if it concerns the local node', () => {
+  it('AUD-1 is stored beyond the limit per node if it accuses this node itself', () => {
     const own = createIdentity(systemRandom)
     const store = createEvidenceStore({
       ...systemComponents,
@@ -236,7 +236,7 @@ describe('fork evidence', () => {
     expect((await network.addWitness({}, [], database)).events).toEqual([])
   })
 
-  it('AUD-1 is logged again at the next start if marking it as logged fails', async () => {
+  it('AUD-1 is written to the audit log again after a restart if the store failed to record the first write', async () => {
     const database = openDatabase(':memory:', WITNESS_MIGRATIONS)
     const store = createEvidenceStore({ ...systemComponents, database, concerns: () => true })
     database.exec("CREATE TRIGGER full BEFORE UPDATE ON evidence BEGIN SELECT RAISE(ABORT, 'disk full'); END")
@@ -251,7 +251,7 @@ describe('fork evidence', () => {
     expect(store.untold()).toHaveLength(1)
   })
 
-  it('AUD-1 causes only a limited number of audit events if it concerns unrelated nodes, but is still stored', async () => {
+  it('AUD-1 is stored even when a rate limit keeps it out of the audit log', async () => {
     const known = createIdentity(systemRandom)
     const database = openDatabase(':memory:', WITNESS_MIGRATIONS)
     const store = createEvidenceStore({ ...systemComponents, database, concerns: () => true })

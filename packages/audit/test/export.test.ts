@@ -109,7 +109,7 @@ describe('exports', () => {
       'owner',
     ],
     ['a removed entry', 'missing', ({ items }) => void items.splice(4, 1), 'owner'],
-    ['a removed end', 'missing', ({ items }) => void items.pop(), 'owner'],
+    ['a removed last entry', 'missing', ({ items }) => void items.pop(), 'owner'],
     ['reordered entries', 'order', ({ items }) => void items.reverse(), 'owner'],
     ['duplicate entries', 'order', ({ items }) => void items.push(items[0]!), 'owner'],
     [
@@ -138,7 +138,7 @@ describe('exports', () => {
       },
     ],
     [
-      'a content that is called purged',
+      'a content that is falsely marked as purged',
       'content-missing',
       ({ items }) => {
         items[3]!.content = 'purged'
@@ -146,7 +146,7 @@ describe('exports', () => {
       'owner',
     ],
     [
-      'a content that is called damaged',
+      'a content that is falsely marked as damaged',
       'content-missing',
       ({ items }) => {
         items[3]!.content = 'damaged'
@@ -241,7 +241,7 @@ describe('exports', () => {
       },
       'owner',
     ],
-    ['another number', 'custody', (body) => void body.number++, 'owner'],
+    ['a changed export number', 'custody', (body) => void body.number++, 'owner'],
     [
       'a range beyond the checkpoint',
       'missing',
@@ -251,7 +251,7 @@ describe('exports', () => {
       'owner',
     ],
   ]
-  it.each(bad)('AUD-3 are rejected with %s', (_, code, change, signer) => {
+  it.each(bad)('AUD-3 fail verification after this tampering: %s', (_, code, change, signer) => {
     const by = signer === undefined ? undefined : { owner, stranger }[signer]
     const forged = alterExport(file(2), change, by)
     expect(() => verifyExport(forged)).toThrow(
@@ -341,7 +341,7 @@ describe('exports', () => {
   it.each([
     ['no reason', { reason: '' }, 'reason'],
     ['an overlong reason', { reason: 'x'.repeat(501) }, 'reason'],
-    ['entries that are not there', { to: 99 }, 'range'],
+    ['a range beyond the end of the log', { to: 99 }, 'range'],
     ['no entries', { from: 3, to: 3 }, 'range'],
   ])('AUD-3 are refused for a request with %s', async (_, change, code) => {
     const { exporter } = await setupExporter(fixture, owner)

@@ -84,7 +84,7 @@ describe('legal hold', () => {
     await expect(retention.erase('c1', 'asked')).rejects.toMatchObject({ code: 'audit/legal-hold' })
   })
 
-  it('AUD-2 takes effect before it is logged, and is withdrawn if logging fails', async () => {
+  it('AUD-2 is active while its audit event is being written, and is withdrawn if that write fails', async () => {
     const { clock, database, vault, timers, log } = await opened()
     const holds = () => database.prepare('SELECT held FROM audit_legal_holds').pluck().all()
     let held: unknown[] = []

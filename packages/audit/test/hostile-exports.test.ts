@@ -89,7 +89,7 @@ describe('an export while an alarm is open', () => {
     expect(third.previous.map(({ number }) => number)).toEqual([1, 2])
   })
 
-  it('AUD-3 is refused if it includes an entry whose purge or erasure no checkpoint covers yet', async () => {
+  it('AUD-3 is refused if one of its entries was purged or erased after the last checkpoint', async () => {
     const fixture = await logs.open()
     const { owner, checkpointing, standing, exporter } = await setupExporter(fixture)
     for (const [i, subject] of ['stays', 'before', 'after', 'stays'].entries()) {

@@ -62,7 +62,7 @@ describe('a log start record', () => {
     expect(fixture.log.size()).toBe(1)
   })
 
-  it('AUD-1 can end the log that a witness knows, even if that witness missed ten restores since', async () => {
+  it("AUD-1 is accepted by a witness that missed the node's last ten log starts", async () => {
     const identity = createIdentity(systemRandom)
     const mesh = await network.node(identity)
     const fixture = await logs.open()
@@ -117,7 +117,7 @@ describe('a log start record', () => {
     )
   })
 
-  it('AUD-1 is rejected by a witness that knows an earlier log of the node, unless it lists that log as ended', async () => {
+  it('AUD-1 is rejected by a witness unless it ends the earlier log that the witness knows', async () => {
     const { begin, logsKept, addWitness: testWitness, node } = await parties()
     await begin(A, [])
     await begin(B, [])
@@ -137,7 +137,7 @@ describe('a log start record', () => {
     expect(testWitness.events).toEqual([])
   })
 
-  it('AUD-1 is rejected if it has another owner or names another node', async () => {
+  it('AUD-1 is rejected if it comes from a different owner than before or names another node', async () => {
     const { begin, logsKept } = await parties()
     const thief = createIdentity(systemRandom)
     await begin(A, [])

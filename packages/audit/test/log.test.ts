@@ -47,7 +47,7 @@ describe('the audit log', () => {
     }
   })
 
-  it("AUD-1 lists a subject's entries, with paging from the newest", async () => {
+  it("AUD-1 lists a subject's entries page by page, starting with the newest page", async () => {
     const { log } = await logs.open()
     await Promise.all(
       Array.from({ length: 9 }, (_, i) => log.append(sampleEvent(i, i % 3 === 0 ? 'a' : 'b'))),
@@ -115,7 +115,7 @@ describe('the audit log', () => {
     expect(log.size()).toBe(9)
   })
 
-  it('AUD-1 records every damaged encryption key, even if the key for those records is damaged too', async () => {
+  it('AUD-1 logs every damaged encryption key, even if the key that encrypts these damage reports is damaged too', async () => {
     const { log, database, vault } = await logs.open()
     for (let i = 0; i < 4; i++) await log.append(sampleEvent(i, `s${i}`))
     database.exec('UPDATE vault_keys SET wrapped = zeroblob(60)')
@@ -133,7 +133,7 @@ describe('the audit log', () => {
     expect(vault.damaged(9)).toEqual([])
   })
 
-  it('AUD-1 rejects only the failing event of a batch', async () => {
+  it('AUD-1 writes the other events of a batch when one event fails', async () => {
     const { log, vault } = await logs.open()
     const seal = vault.seal.bind(vault)
     const refused = tagOfSubject('refused')

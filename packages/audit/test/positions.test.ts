@@ -59,7 +59,7 @@ describe('the entry indexes in a purge or erasure event', () => {
     ranges: parsePositions(formatPositions(all)),
   })
 
-  it('AUD-2 still count as removed when a later removal of the same entries is cancelled', () => {
+  it('AUD-2 still count as removed when a second removal lists them again and is cancelled', () => {
     fc.assert(
       fc.property(positions, positions, (first, second) => {
         const set = new PositionSet()

@@ -115,7 +115,7 @@ describe('the rollback detector', () => {
     expect(own.standing.alarms()).toEqual([])
   })
 
-  it('AUD-1 does not treat a new log as cosigned because its predecessor was', async () => {
+  it('AUD-1 leaves no cosigned checkpoint after an accepted alarm, until a witness cosigns the new log', async () => {
     const { identity, own } = await node()
     await network.addWitness()
     own.checkpointing.sign()
@@ -186,7 +186,7 @@ describe('database fingerprints in checkpoints', () => {
     rmSync(directory, { recursive: true, force: true })
   })
 
-  it('STO-1 reveal the rollback of a single database, whether the checkpoint is local or from a witness', async () => {
+  it("STO-1 reveal that one database was rolled back, in both the local checkpoint and a witness's copy", async () => {
     const identity = createIdentity(systemRandom)
     const mesh = await network.node(identity)
     await network.addWitness()

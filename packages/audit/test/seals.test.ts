@@ -58,7 +58,7 @@ function verified(own: LogFixture, key?: string) {
 }
 
 describe('log seals', () => {
-  it("AUD-1 let anyone who wrote down an earlier audit key's ID verify that entries are unchanged", async () => {
+  it('AUD-1 prove that entries are unchanged to anyone who wrote down the ID of an earlier audit key', async () => {
     const own = await sealedLog('audit', 4)
     await own.log.append(sampleEvent(4))
     const { findings, seals, sealed } = await verified(own, own.first)
@@ -98,7 +98,7 @@ describe('log seals', () => {
     await own.ring.stop()
   })
 
-  it('AUD-1 form an unbroken chain despite a crash between signing a seal and storing the next key', async () => {
+  it('AUD-1 form an unbroken chain even if the node crashes after signing a seal but before storing the next key', async () => {
     const own = await logs.open()
     const [one, lost, two, three] = Array.from({ length: 4 }, () => createIdentity(random))
     const seal = async (key: typeof one, next: typeof one) => {
@@ -113,7 +113,7 @@ describe('log seals', () => {
     expect([found, sealed?.size]).toEqual([0, 3])
   })
 
-  it("AUD-1 still reveal a truncated log after an audit key's revocation has broken their chain", async () => {
+  it('AUD-1 reveal a truncated log even after an audit key was revoked, which breaks the chain of seals', async () => {
     const own = await sealedLog('audit', 2)
     await own.ring.emergency('compromised', ['audit'])
     await own.pass(2)

@@ -101,7 +101,7 @@ describe('missing event contents', () => {
     content: { rule: 'x', count, first: 3, last, positions },
   })
 
-  it('AUD-2 are reported if their purge event is inconsistent or lists entries that come after it', async () => {
+  it('AUD-2 are reported if the purge event that lists them is inconsistent or also lists future entries', async () => {
     const fixture = await written()
     await fixture.log.append(covering('3-25', 25, 23))
     await fixture.log.append(covering('3', 3, 2))
@@ -113,7 +113,7 @@ describe('missing event contents', () => {
     ])
   })
 
-  it("AUD-2 are always reported if they are the log's own records, which must never be removed", async () => {
+  it('AUD-2 are reported despite a purge event if they belong to events about the log itself, such as exports', async () => {
     const fixture = await written()
     await fixture.log.append({ ...sampleEvent(20), action: 'audit.exported', subject: 'audit-exports' })
     await fixture.log.append({ ...covering('3,20', 20, 2) })
@@ -126,7 +126,7 @@ describe('missing event contents', () => {
     }
   })
 
-  it('AUD-2 pass verification if their events were logged while their subject was being erased', async () => {
+  it('AUD-2 pass verification if they were appended during the erasure of their subject', async () => {
     const fixture = await logs.open()
     await Promise.all(Array.from({ length: 1_100 }, (_, i) => fixture.log.append(sampleEvent(i))))
     const erasing = fixture.retention.erase('consent-1', 'asked for')

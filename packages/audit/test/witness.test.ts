@@ -78,7 +78,7 @@ describe('witnesses', () => {
     expect(checkpointing.cosigned()).toBeUndefined()
   })
 
-  it('AUD-1 never receive a checkpoint of a rolled-back log, because its node detects the rollback first', async () => {
+  it("AUD-1 are not asked to cosign a rolled-back log, because the log's node detects the rollback first", async () => {
     const { own, watchers, owner } = await watched()
     const fixture = await logs.open()
     const before = await own(fixture)
@@ -208,7 +208,7 @@ describe('witnesses', () => {
     expect(await checkpointing.cosign()).toBe(1)
   })
 
-  it('AUD-1 keep an old-format checkpoint without a log name until the node starts a named log', async () => {
+  it("AUD-1 keep a checkpoint that they stored before logs had names, and then cosign that node's first named log", async () => {
     const file = join(mkdtempSync(join(tmpdir(), 'askee-witness-')), 'witness.db')
     const { owner, mesh, own } = await watched(0)
     const before = openDatabase(file, WITNESS_MIGRATIONS.slice(0, 1))

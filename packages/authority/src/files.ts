@@ -7,7 +7,7 @@ import { type Certificate, fromPem, NODE_REVOCATION_RETENTION } from '@askee/key
 
 /**
  * The base file name of an issuer's certificate, revocation list and key. Each renewal adds an intermediate certificate with the
- * next number and overwrites no file, so an interrupted renewal leaves the earlier intermediates intact.
+ * next number. A renewal overwrites no file, so interrupting it cannot damage the earlier intermediates.
  */
 export type IssuerName = 'root' | 'intermediate' | `intermediate-${number}`
 
@@ -48,7 +48,8 @@ export function newestIntermediate({
 }
 
 /**
- * The intermediates that still need a revocation list, because certificates that they issued may still be valid.
+ * Returns the intermediate certificates that still need a revocation list (CRL). An intermediate needs one for as long as a node
+ * certificate that it issued may be valid.
  * @param revoked the serial numbers that the root has revoked
  */
 export function intermediatesNeedingCrl(
@@ -64,8 +65,8 @@ export function intermediatesNeedingCrl(
 }
 
 /**
- * Reads an authority's certificates. Call it before any function that creates files, so that a mistyped path fails instead of
- * being created.
+ * Reads an authority's certificates. Call it before any function that creates files. A mistyped `directory` then causes an error,
+ * and no folder is created there.
  * @throws AskeeError `agent/no-authority`, `certificate/malformed`
  */
 export async function readAuthorityCertificates(directory: string): Promise<AuthorityCertificates> {

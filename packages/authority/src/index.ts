@@ -49,19 +49,17 @@ const parts = { clock: systemClock, random: systemRandom }
 export interface RecoveredAuthority {
   /** The CRL number of the root's new revocation list, and how many certificates are on it. */
   readonly root: { readonly number: number; readonly revoked: number }
-  /**
-   * The CRL number of the newest intermediate certificate's revocation list, and the total number of revoked node certificates.
-   */
+  /** `number` is the CRL number of the newest intermediate's revocation list. `revoked` counts all revoked node certificates. */
   readonly intermediate: { readonly number: number; readonly revoked: number }
 }
 
 /**
- * Creates a certificate authority: a root, an intermediate, and their first revocation lists.
+ * Creates a certificate authority: a root certificate, an intermediate certificate, and their first revocation lists.
  * @param init.name the organisation's name, at most 40 characters
- * @param init.keys `take` reuses existing keys and continues their revocation lists, as after an interrupted init. The default,
- *   `new`, fails if keys exist, because those keys may be in use by an authority in another folder
- * @throws AskeeError `agent/authority-exists`, `agent/authority-keys-held`, `agent/authority-list-older` if published
- *   lists are missing, and the errors of opening the keys
+ * @param init.keys what to do if keys already exist. `new`, the default, fails, because an authority in another folder may be
+ *   using the keys. `take` reuses the keys and continues their revocation lists, for example after an interrupted call
+ * @throws AskeeError `agent/authority-exists`, `agent/authority-keys-held`, any error from opening the keys, or
+ *   `agent/authority-list-older` if revocation lists that were published are missing
  */
 export async function initAuthority(
   init: AuthorityInit & { readonly name: string; readonly keys?: 'new' | 'take' },
@@ -147,9 +145,9 @@ function refuseExistingKeys(error: unknown, directory: string): never {
 }
 
 /**
- * Opens an authority, calls `use`, and closes it again.
- * @throws AskeeError `agent/no-authority`, `agent/authority-key`, `store/in-use`, `keys/*`, and
- *   `agent/authority-state-missing` or `agent/authority-list-older` if its revocations are uncertain
+ * Opens an authority, passes it to `use`, and closes the authority afterwards.
+ * @throws AskeeError `agent/no-authority`, `agent/authority-key`, `store/in-use`, `keys/*`. Throws
+ *   `agent/authority-state-missing` or `agent/authority-list-older` if the record of revoked certificates may be incomplete
  */
 export async function openAuthority<T>(
   init: AuthorityInit,
@@ -162,10 +160,10 @@ export async function openAuthority<T>(
 }
 
 /**
- * Rebuilds an authority's lost state from the revocation lists in its folder. These must be the newest lists that it published.
- * @param init.loss `accept` also allows outdated or missing lists
- * @throws AskeeError `agent/no-authority`, `agent/authority-list-older`, `agent/authority-key`, `store/in-use`,
- *   `keys/*`
+ * Rebuilds an authority's lost state from the revocation lists in its folder. The folder must hold the newest lists that the
+ * authority published.
+ * @param init.loss `accept` continues even if a list is outdated or missing
+ * @throws AskeeError `agent/no-authority`, `agent/authority-list-older`, `agent/authority-key`, `store/in-use`, `keys/*`
  */
 export async function recoverAuthority(
   init: AuthorityInit & { readonly loss?: 'refuse' | 'accept' },

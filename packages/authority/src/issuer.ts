@@ -42,11 +42,12 @@ type Allowed = readonly Capability[] | ((node: NodeId) => readonly Capability[])
 /** An organisation's certificate authority with its keys unlocked. */
 export interface UnlockedAuthority {
   /**
-   * Issues a node certificate with the intermediate's key; the root's key is not needed. It also republishes the
-   * intermediate's revocation list if less than half of that list's one-day validity remains.
+   * Issues a node certificate with the intermediate's key; the root's key is not needed. Also republishes the intermediate's
+   * revocation list, which is valid for one day, if that list expires within twelve hours.
    * @param request a node's certificate request, at most five minutes old
-   * @param allowed the capabilities that may be granted. A function can refuse the node by throwing
-   * @throws AskeeError `certificate/request`, `codec/*`, `signature/*`, `agent/authority-root-list` if the root's list
+   * @param allowed the capabilities that may be granted, or a function that returns them. The function may throw to refuse the
+   *   node
+   * @throws AskeeError `certificate/request`, `codec/*`, `signature/*`, `agent/authority-root-list` if the root's revocation list
    *   is not current, `agent/authority-intermediate` if the intermediate is expired or revoked
    */
   issue(request: Uint8Array, allowed: Allowed): Promise<IssuedCertificate>

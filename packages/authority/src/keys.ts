@@ -24,7 +24,7 @@ export interface AuthorityInit {
 export interface UnlockedAuthorityKeys {
   readonly store: KeyStore
   /**
-   * Opens an issuer's key on first use.
+   * Returns the signer for an issuer's key. The key is opened by the first call for that issuer.
    * @param wanted whether the key must be new or must exist. Default: the value passed to `withAuthorityKeys`
    */
   signer(which: IssuerName, wanted?: KeyOpenMode): Promise<CertificateSigner>
@@ -79,10 +79,10 @@ function openSigner(
 const MAX_UNKNOWN_KEYS = 100
 
 /**
- * Creates the key of the next intermediate certificate, and returns that certificate's number (ordinal). Numbers that already
- * have a key are skipped, because that key may have signed certificates before an interrupted renewal or a restore.
- * @param from the first ordinal to try
- * @throws AskeeError `keys/key-held` if a hundred ordinals are taken
+ * Creates the key of the next intermediate certificate, and returns that certificate's number. Skips numbers that already have a
+ * key. Such a key is left over from an interrupted renewal or from before a restore, and may have signed certificates.
+ * @param from the first number to try
+ * @throws AskeeError `keys/key-held` if a hundred numbers in a row already have a key
  */
 export async function newIntermediateKey({ signer }: UnlockedAuthorityKeys, from: number): Promise<number> {
   for (let ordinal = from; ; ordinal++) {

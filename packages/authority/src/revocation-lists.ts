@@ -86,8 +86,8 @@ export async function readRevokedSerials(
 }
 
 /**
- * Reads an issuer's state from its last published revocation list. A validly signed list that is newer than the stored
- * state is accepted, so that neither a crash nor a restored backup loses a revocation.
+ * Loads an issuer's state: its CRL number and the certificates that it has revoked. If the published revocation list is validly
+ * signed and newer than the stored state, the list wins. So neither a crash nor a restored backup loses a revocation.
  * @throws AskeeError `agent/authority-state-missing`, `agent/authority-list-older`
  */
 export async function loadIssuerState(location: RevocationListLocation): Promise<AuthorityState> {
@@ -97,8 +97,8 @@ export async function loadIssuerState(location: RevocationListLocation): Promise
 }
 
 /**
- * Rebuilds an issuer's lost state from its published revocation list, with a CRL number above all earlier ones.
- * @param loss `accept` also allows an outdated or missing list, which undoes any later revocations
+ * Rebuilds an issuer's lost state from its published revocation list. The new state's CRL number exceeds all earlier ones.
+ * @param loss `accept` continues even if the list is outdated or missing. Revocations that are not on the list are then lost
  * @throws AskeeError `agent/authority-list-older`
  */
 export async function recoverIssuerState(
@@ -118,8 +118,8 @@ export async function recoverIssuerState(
 }
 
 /**
- * The initial state of an issuer that reuses an existing key: that of its published revocation list, or an empty state
- * if it never published one.
+ * Returns the initial state of an issuer that reuses an existing key. The state is rebuilt from the issuer's published revocation
+ * list. If the issuer never published a list, the state has no revocations.
  * @throws AskeeError `agent/authority-list-older`
  */
 export async function issuerStateForReusedKey(
@@ -133,7 +133,8 @@ export async function issuerStateForReusedKey(
 }
 
 /**
- * Returns the Unix time in seconds as a CRL number. It exceeds all earlier numbers, because lists appear less than once a second.
+ * Returns the Unix time in seconds, for use as a CRL number. This exceeds every earlier CRL number, because an issuer publishes
+ * fewer than one revocation list per second.
  */
 function freshNumber(now: Timestamp): number {
   return Math.floor(now / 1000)

@@ -10,7 +10,8 @@ pub trait Containment {
     /// Starts a confined process that compiles one module.
     fn start_compiler(&mut self, policy: &Policy) -> Result<(), String>;
     fn stop_compiler(&mut self);
-    /// Whether the runner has installed its last filter, or the platform's equivalent.
+    /// Whether the runner has dropped its remaining rights. On Linux it does so by installing its
+    /// last seccomp filter.
     fn is_sealed(&self) -> bool;
     /// Sets the suspend flag, which a stepwise task checks between steps.
     fn request_suspend(&mut self);
@@ -34,7 +35,7 @@ pub struct Usage {
     pub throttled: u64,
 }
 
-/// Why a runner ended, in addition to its exit code or signal.
+/// Why a runner ended. The warden reports this together with the runner's exit code or signal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u8)]
 pub enum Cause {

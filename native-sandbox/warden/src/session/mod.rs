@@ -145,8 +145,8 @@ impl Session {
         Ok(())
     }
 
-    /// Loads the compiled module from the cache, or starts the compiler. Does nothing until both LOAD and HELLO,
-    /// which names the engine, have arrived.
+    /// Loads the compiled module from the cache, or starts the compiler. Does nothing until the
+    /// agent has sent the module (LOAD) and the runner has named its engine (HELLO).
     fn compile(&mut self, host: &mut impl Containment) -> Result<(), String> {
         if self.engine.is_empty() || self.load.is_empty() {
             return Ok(());

@@ -1,6 +1,7 @@
 //! The write buffer of a pipe.
 
-/// A FIFO byte buffer. Bytes that were written are freed once they are more than half of the buffer.
+/// A queue of bytes that wait to be written to a pipe. The bytes that are already written are freed
+/// once they fill more than half of the buffer.
 #[derive(Default)]
 pub struct Outbox {
     bytes: Vec<u8>,

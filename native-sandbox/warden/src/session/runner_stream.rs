@@ -89,7 +89,7 @@ impl RunnerStream {
         Ok(events)
     }
 
-    /// Accepts frames from the runner again, because it has received another task.
+    /// Accepts frames from the runner again. Call it when the runner is given more work.
     pub fn begin_again(&mut self) {
         self.stage = Stage::Running;
     }

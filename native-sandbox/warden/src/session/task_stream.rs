@@ -21,7 +21,8 @@ enum Stage {
     Running,
     /// The runner has sent its result. Another task with the same module may follow.
     Done,
-    /// The runner has sent the checkpoint that GO asked for: another GO continues the task.
+    /// The runner has paused the task and sent a checkpoint, as the agent's GO frame asked. Another
+    /// GO frame continues the task.
     Paused,
     Suspending,
 }
@@ -45,14 +46,16 @@ pub enum TaskEvent {
     /// The LOAD frame has arrived completely. Holds its payload.
     Loaded(Vec<u8>),
     Suspend,
-    /// The agent has sent the same runner another task, or told it to continue a paused one.
+    /// The agent has sent another task to the same runner, or has told the runner to continue a
+    /// paused task.
     Again,
 }
 
 enum Item {
-    /// Bytes from the agent. Once they are written to the runner, the agent may send as many again.
+    /// Bytes from the agent. Each byte that is written to the runner allows the agent to send one
+    /// more (flow control).
     Task(Vec<u8>),
-    /// Bytes that the warden inserted. They do not count in the flow control with the agent.
+    /// Bytes that the warden inserted. Writing them earns the agent no flow-control credit.
     Own(Vec<u8>),
     /// A barrier: later items wait until the runner is sealed.
     Gate,
@@ -69,7 +72,7 @@ pub struct TaskStream {
     has_load: bool,
     /// Whether SUSPEND frames are forwarded to the runner, in addition to setting the flag in its control page.
     pub passes_suspend: bool,
-    /// Flow-control credit, in bytes, that has not yet been returned to the agent.
+    /// How many more bytes the next CREDIT frame will allow the agent to send.
     pub credit: usize,
 }
 
@@ -142,8 +145,9 @@ impl TaskStream {
         }
     }
 
-    /// Queues the compiled module and LOAD ahead of everything else, and starts writing to the runner. Both are moved,
-    /// not copied, because they may be hundreds of megabytes.
+    /// Queues the compiled module and the LOAD frame ahead of everything else, and starts writing
+    /// to the runner. Both buffers are moved instead of copied, because they may hold hundreds of
+    /// megabytes.
     pub fn release(&mut self, compiled: Vec<u8>, load: Vec<u8>) {
         self.release_uncompiled(load);
         self.put_in_front(inner::COMPILED, compiled);

@@ -16,7 +16,10 @@ export interface ComplianceFinding {
     | 'compliance/erasure-overdue'
     | 'compliance/hold-missing'
   readonly rule: string
-  /** How many entries violate the rule. If the violation is a missing event, `count` is 0 and `first` and `last` are null. */
+  /**
+   * How many log entries violate the rule. If the violation is that a required event never happened, `count` is 0, and `first`
+   * and `last` are null.
+   */
   readonly count: number
   readonly first: number | null
   readonly last: number | null
@@ -28,7 +31,10 @@ export interface ComplianceCheckComponents extends YielderComponents {
   readonly database: Database
 }
 
-/** The `action` of the audit event that records a person's erasure request. The erasure also makes that event unreadable. */
+/**
+ * The `action` of the audit event that records a person's erasure request. Carrying out the request makes this event unreadable
+ * too.
+ */
 export const ERASURE_REQUESTED_ACTION = 'erasure.requested'
 
 interface CheckContext {
@@ -38,9 +44,9 @@ interface CheckContext {
 }
 
 /**
- * Checks the audit log against a compliance profile at the time `now`. It reads the log in pages (about 30 µs per
- * event), yields to the event loop between them, and retains no event.
- * @param region the default for events that name no region
+ * Checks the audit log against a compliance profile at the time `now`. The check takes about 30 µs per event. It reads the log
+ * page by page, yields to the event loop between pages, and keeps no event in memory.
+ * @param region the region to assume for events that name none
  */
 export async function checkCompliance(
   checked: ComplianceCheckComponents,
@@ -114,7 +120,10 @@ async function keptTooLong(
   })
 }
 
-/** Finds event contents that were removed before their minimum retention period ended, unless a right to erasure allowed it. */
+/**
+ * Finds event contents that were removed before their minimum retention period ended. Erased contents are not reported if the
+ * profile grants a right to erasure.
+ */
 async function removedTooEarly(
   { log, database, yielder }: CheckContext,
   profile: ComplianceProfile,
@@ -181,7 +190,7 @@ async function missingPrerequisites(
   return tally
 }
 
-/** Finds log entries older than `since` that are not covered by any checkpoint that a witness cosigned. */
+/** Finds the log entries written before `since` that no cosigned checkpoint covers. */
 async function notCosigned({ database, yielder }: CheckContext, since: Timestamp): Promise<Tally> {
   const covered = database.prepare('SELECT max(size) FROM audit_cosignatures').pluck().get() as number | null
   const tally = new Tally()
@@ -192,7 +201,10 @@ async function notCosigned({ database, yielder }: CheckContext, since: Timestamp
   return tally
 }
 
-/** Finds erasure requests past their deadline. Erasure also destroys the logged request, so a readable request is unfulfilled. */
+/**
+ * Finds erasure requests that were not carried out by their deadline. An erasure makes its own request unreadable, so every
+ * request that can still be read is still open.
+ */
 async function overdueErasures(
   { log, database, yielder }: CheckContext,
   { erasure }: ComplianceProfile,

@@ -19,7 +19,7 @@ export interface ExpiredContent {
   readonly index: number
 }
 
-/** Yields the entries whose contents have expired, in log order, except those erased or under legal hold. */
+/** Yields, in log order, the entries whose contents have expired. Skips contents that are erased or under legal hold. */
 export async function* findExpiredContents(
   { log, database, yielder }: { log: AuditLog; database: Database; yielder: EventLoopYielder },
   profile: ComplianceProfile,

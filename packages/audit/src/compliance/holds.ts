@@ -54,26 +54,20 @@ export async function assertHoldReleasable(
 }
 
 /**
- * Activates a legal hold and returns its ID. Call it before logging the hold, so that a crash retains too much data
- * rather than too little. A subject can have several independent holds.
+ * Activates a legal hold and returns its ID. A subject can have several independent holds. Call this before logging the hold: if
+ * the node crashes in between, the subject's data is then already protected.
  */
 export function insertHold(database: Database, tag: string): number {
   const insert = database.prepare('INSERT INTO audit_legal_holds (subject, held) VALUES (?, ?)')
   return Number(insert.run(tag, UNWRITTEN).lastInsertRowid)
 }
 
-/**
- * Stores the index of the log event that recorded a legal hold.
- * @param index the log event that records the hold
- */
+/** Stores, in a legal hold's database row, the `index` of the audit event that recorded the hold. */
 export function linkHoldToEvent(database: Database, hold: number, index: number): void {
   database.prepare('UPDATE audit_legal_holds SET held = ? WHERE number = ?').run(index, hold)
 }
 
-/**
- * Marks a legal hold as released by the log event at `index`.
- * @param index the log event that records the release
- */
+/** Marks a legal hold as released. `index` is the position of the audit event that recorded the release. */
 export function markHoldReleased(database: Database, hold: number, index: number): void {
   database.prepare('UPDATE audit_legal_holds SET released = ? WHERE number = ?').run(index, hold)
 }
@@ -84,7 +78,8 @@ export function deleteUnloggedHold(database: Database, hold: number): void {
 }
 
 /**
- * Stores the missing log index of each legal hold whose creation a crash interrupted. A hold that was never logged stays active.
+ * Links legal holds to their audit events where a crash prevented `linkHoldToEvent` from doing so. If the crash came before the
+ * event was logged, the hold stays active without a link.
  */
 export function relinkHoldsAfterCrash(log: AuditLog, database: Database): void {
   const crashed = database

@@ -35,7 +35,10 @@ export type RetentionRule = z.output<typeof retentionSchema>
 const evidenceSchema = z.discriminatedUnion('kind', [
   /** A rule that each event whose action is `act` must follow an event about the same subject whose action is `needs`. */
   z.strictObject({ kind: z.literal('before'), name, act: z.string(), needs: z.string(), source: text }),
-  /** A rule that an event whose action is `act` must occur at least every `days` days. Logs younger than that are exempt. */
+  /**
+   * A rule that an event whose action is `act` must occur at least every `days` days. The rule does not apply until the log is
+   * `days` days old.
+   */
   z.strictObject({ kind: z.literal('every'), name, act: z.string(), days: days.min(1), source: text }),
   /** Every entry older than `days` days must be covered by a cosigned checkpoint. */
   z.strictObject({ kind: z.literal('cosigned'), name, days: days.min(1), source: text }),

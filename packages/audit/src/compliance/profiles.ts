@@ -1,6 +1,6 @@
 import { type ComplianceProfile, parseProfile } from './profile.ts'
 
-/** The retention rule for events about the audit log itself, such as exports. They identify no person and are never purged. */
+/** The retention rule for events about the audit log itself, such as exports. These events are never purged. */
 const CUSTODY = {
   name: 'custody',
   actions: ['audit.*', 'erasure.*'],

@@ -15,7 +15,10 @@ import { findExpiredContents } from './expired.ts'
 import { assertNoLegalHold, isUnderLegalHold } from './holds.ts'
 import type { ComplianceProfile, Region } from './profile.ts'
 
-/** The work units that `EventLoopYielder` counts for destroying a key. That syncs to disk, so the value always forces a yield. */
+/**
+ * The cost of destroying a key, in the work units of `EventLoopYielder`. Destroying a key waits for the disk, so the cost is set
+ * high enough to force a yield every time.
+ */
 const ERASE_UNITS = 1_000
 
 export interface RetentionComponents extends YielderComponents {
@@ -39,7 +42,10 @@ export interface PurgeResult {
 /** The outcome of an erasure. `contents` is the number of event contents that became unreadable. */
 export interface ErasureResult {
   readonly contents: number
-  /** Confirms that the erasure was logged. If it took several audit events, this refers to the last one. */
+  /**
+   * The receipt for the audit event that records the erasure. If the erasure needed several events, this is the receipt for the
+   * last one.
+   */
   readonly receipt: AuditReceipt
 }
 
@@ -95,7 +101,7 @@ async function purgeBatch(
 
 /**
  * Deletes the contents of the given entries, and destroys the keys of subjects that have no contents left.
- * @param event the log event that announced the purge
+ * @param event the audit event, already logged, that lists the entries of this purge
  */
 export async function deleteContents(
   { log, database, vault, clock, yielder }: PurgeContext,
@@ -189,7 +195,10 @@ export async function destroySubjectKey(
   return { contents, receipt }
 }
 
-/** Logs that a purge or erasure failed after it had been announced in the audit event `first`. */
+/**
+ * Logs the cancellation of a purge or erasure that was already logged but then failed. `first` identifies the first audit event
+ * of that purge or erasure.
+ */
 async function cancel(
   log: AuditLog,
   action: typeof PURGED_ACTION | typeof ERASED_ACTION,

@@ -54,8 +54,8 @@ export interface Retention {
    */
   erase(subject: string, reason: string): Promise<ErasureResult>
   /**
-   * Completes a purge or erasure that was logged but interrupted by a crash. Call it at startup. If this call fails, `purge` and
-   * `erase` repeat it before removing anything else.
+   * Completes a purge or erasure that was logged but then interrupted by a crash. Call it at startup. If it fails, the next
+   * `purge` or `erase` tries to complete the interrupted work before removing anything else.
    * @returns whether there was anything to complete
    */
   resume(): Promise<boolean>
@@ -70,7 +70,7 @@ export function createRetention(
   const tagOf = createSubjectHasher(subjectKey)
   // Removals run one at a time, so a cancellation always refers to the newest.
   const queue = new SerialQueue()
-  /** False while an interrupted purge or erasure may exist, which must be completed before the next one starts. */
+  /** True once no interrupted purge or erasure is left to complete. Until then, no new purge or erasure may start. */
   let isResumed = false
   const enqueue = <T>(work: () => Promise<T>): Promise<T> =>
     queue.run(async () => {

@@ -39,7 +39,7 @@ export async function* scanContentRows(
   }
 }
 
-/** An encoded log entry with the keyed hash of its subject, which is null if the entry's content was purged. */
+/** An encoded log entry and the keyed hash of its subject. `subject` is null if the entry's content was purged. */
 export interface EntryRow {
   readonly idx: number
   readonly entry: Uint8Array

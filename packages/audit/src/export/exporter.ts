@@ -28,9 +28,7 @@ const SUBJECT = 'audit-exports'
 const END_BYTES = 128 * 1024
 /** The cost of exporting one entry with its inclusion proof, in the work units of `EventLoopYielder`. */
 const ITEM_UNITS = 4
-/**
- * When an export file is assembled, copying this many buffers (about 700 bytes each) counts as one unit for `EventLoopYielder`.
- */
+/** How many buffers of an export file (about 700 bytes each) can be copied for one work unit of `EventLoopYielder`. */
 const PARTS_PER_UNIT = 64
 
 export interface ExporterComponents extends YielderComponents {
@@ -57,9 +55,9 @@ export interface ExportRequest {
 /** Exports parts of the log for others to verify (AUD-3). */
 export interface Exporter {
   /**
-   * Builds an export file for `verifyExport` in memory, and logs the export with its digest. While a rollback or
-   * tampering alarm is open, the log cannot be signed, so only entries that an earlier checkpoint covers can be exported. If an
-   * entry's content was removed, that checkpoint must cover the removal event too.
+   * Builds an export file in memory, and logs the export with the file's digest. `verifyExport` checks such a file.
+   * While a rollback or tampering alarm is open, the node signs no new checkpoint. The export may then contain only entries that
+   * an earlier checkpoint covers. That checkpoint must also cover every purge or erasure of those entries.
    * @throws AskeeError `audit/export-range`, `audit/export-too-large`, `audit/export-reason`, `audit/export-held`
    */
   make(request: ExportRequest): Promise<Uint8Array>
@@ -196,7 +194,7 @@ interface CollectOptions {
   readonly content: ExportRequest['content']
   /** The number of entries that the last signed checkpoint covers. */
   readonly signedSize?: number
-  /** Why the log's newest entries, from index `signedSize` on, cannot be covered by a signed checkpoint. */
+  /** The error that prevented signing a new checkpoint. Entries from index `signedSize` on are then not covered by any. */
   readonly signError?: AskeeError
 }
 

@@ -9,7 +9,7 @@ import { MAX_PROOF_HASHES } from '../merkle.ts'
 export const MAX_EXPORT_BYTES = 64 * 1024 * 1024
 /** Maximum number of entries per export file. That many take a few seconds to export or verify. */
 export const MAX_EXPORT_ENTRIES = 20_000
-/** Maximum number of earlier exports that an export file lists, to show who has exported the log before. */
+/** Maximum number of earlier exports that an export file lists. The list shows who has exported the log before. */
 export const MAX_PREVIOUS_EXPORTS = 100
 export const MAX_EXPORT_REASON_LENGTH = 500
 /**
@@ -66,7 +66,8 @@ export const exportTrailerSchema = z.strictObject({
   /** This export's sequence number, starting at 1. */
   number: z.int().min(1),
   /**
-   * How many of the latest earlier exports this file cannot prove to be in the log, because an alarm prevented a new checkpoint.
+   * The number of earlier exports that were logged after this file's checkpoint, so that the file has no proof of them. This
+   * happens when an alarm prevents the node from signing a new checkpoint.
    */
   unproven: z.int().min(1).optional(),
   /** Signed checkpoint with its cosignatures. */

@@ -60,7 +60,8 @@ export interface VerifiedExport {
   /** This export's sequence number, starting at 1. */
   readonly number: number
   /**
-   * How many of the latest earlier exports this file cannot prove to be in the log, because an alarm prevented a new checkpoint.
+   * The number of earlier exports that were logged after this file's checkpoint, so that the file has no proof of them. This
+   * happens when an alarm prevents the node from signing a new checkpoint.
    */
   readonly unproven: number
   /** SHA-256 of the file, which the node's log also records. */
@@ -153,7 +154,7 @@ function parseTrailer(document: Uint8Array): { body: ExportTrailer; signer: stri
 
 const KINDS = ['entry', 'export', 'removal'] as const
 
-/** A decoded item of an export file. Only the result of checking its inclusion proof is kept, to save memory. */
+/** A decoded item of an export file. To save memory, its inclusion proof is discarded once it has been checked. */
 interface ReadItem {
   readonly index: number
   /** Whether the item's Merkle inclusion proof is valid. */
@@ -247,8 +248,9 @@ function readItem({ index, entry: bytes, content }: ExportItem): ExportedEntry |
 }
 
 /**
- * Parses the purge and erasure events among the requested `entries` and among `added`, the events that the exporter included to
- * explain missing contents.
+ * Parses all purge and erasure events of an export file.
+ * @param entries the entries that the export was asked for
+ * @param added further events, which the exporter included to explain missing contents
  */
 function removalsOf(
   entries: readonly ExportedEntry[],
@@ -278,8 +280,8 @@ function removalsOf(
 }
 
 /**
- * Checks that a later purge or erasure event accounts for every unreadable content. Listed entry indexes outside the exported
- * range are ignored, because an attacker could use huge indexes to exhaust memory.
+ * Checks that every unreadable content is listed by a later purge or erasure event. Such an event may also list entries outside
+ * the exported range. Those are ignored, because an attacker could list huge indexes to exhaust memory.
  */
 function checkRemovedContents(
   { from, to }: ExportTrailer,

@@ -4,7 +4,10 @@ import { verifyAuditCheckpoint } from '../checkpoint.ts'
 import type { AuditLog } from '../log.ts'
 import { LOG_LIFECYCLE_SUBJECT } from './log-start-store.ts'
 
-/** Maximum number of open alarms, so that peers cannot grow the alarm table without limit. One is enough to block work. */
+/**
+ * Maximum number of open alarms, so that peers cannot grow the alarm table without limit. Dropping further alarms is safe,
+ * because a single alarm already blocks all work.
+ */
 const MAX_ALARMS = 32
 const ALARM = 'audit.alarm'
 
@@ -14,21 +17,24 @@ export type AlarmCode =
   | 'audit/rolled-back'
   /** The log does not match the root of one of its checkpoints. */
   | 'audit/forked'
-  /** A witness has a checkpoint that this node signed for a log that this node no longer knows about. */
+  /** A witness holds a checkpoint that this node signed, but this node has no record of the log that the checkpoint names. */
   | 'audit/log-anew'
   /** A peer has proof that this log has two histories. */
   | 'audit/convicted'
-  /** A database is older than the state recorded in a checkpoint. If it is a different database, the code is `store/swapped`. */
+  /**
+   * A database is older than a checkpoint says it should be. The next code, `store/swapped`, means that the database was replaced
+   * by a different one.
+   */
   | 'store/rolled-back'
   | 'store/swapped'
 
 /** A reason why this node's stored state cannot be trusted. */
 export interface Alarm {
   readonly code: AlarmCode
-  /** The witness that supplied the evidence. Null if it came from this node's own checkpoints. */
+  /** The witness that supplied the evidence for the alarm. Null if the evidence is one of this node's own stored checkpoints. */
   readonly witness: NodeId | null
   readonly text: string
-  /** The signed checkpoint that contradicts the local state. It can be passed to `verifyLog`. */
+  /** The signed checkpoint that contradicts this node's data. `verifyLog` accepts it in its `known` parameter. */
   readonly note: string | null
   readonly at: Timestamp
 }
@@ -36,7 +42,7 @@ export interface Alarm {
 interface PendingAlarm {
   readonly log: string
   readonly alarm: Alarm
-  /** Whether the alarm has been written to the database's alarm table. The `logged` field tracks its write to the audit log. */
+  /** Whether the alarm is in the database's alarm table. Whether it is in the audit log is tracked separately, in `logged`. */
   isStored: boolean
   logged: 'no' | 'pending' | 'yes'
 }
@@ -165,8 +171,8 @@ export class AlarmStore {
 }
 
 /**
- * Whether two alarms are duplicates. Their codes may differ: as a rolled-back log grows again, the same checkpoint first shows a
- * rollback and later a fork.
+ * Whether two alarms are duplicates. Duplicates can have different codes: a checkpoint that reveals a rollback looks like a fork
+ * once the log has grown to the checkpoint's size again.
  */
 function isSame(open: Alarm, alarm: Alarm): boolean {
   if (open.witness !== alarm.witness) return false

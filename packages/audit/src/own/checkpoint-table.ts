@@ -10,7 +10,10 @@ const PERIOD_MS = 30 * DAY_MS
 /** Pruning keeps the last checkpoint that each recent witness cosigned, for up to this many witnesses. */
 const WITNESSES_KEPT = 64
 
-/** Selects only the newest cosignatures, for speed. A witness that is left out can be asked which log size it last cosigned. */
+/**
+ * Selects only the newest cosignatures, for speed. Missing an older one is harmless: that witness tells the node which checkpoint
+ * it last cosigned when the node next asks it to cosign.
+ */
 const RECENT_COSIGNATURES = 'SELECT size, witness FROM audit_cosignatures ORDER BY size DESC LIMIT 1000'
 
 export interface CheckpointRow {
@@ -92,10 +95,11 @@ export class CheckpointTable {
   }
 
   /**
-   * Deletes superseded checkpoints and returns their number. It retains:
+   * Deletes superseded checkpoints and returns how many it deleted. It retains:
    * - the newest checkpoint, and all from the last hour
-   * - the last one cosigned by each of the `WITNESSES_KEPT` most recent witnesses
-   * - each UTC day's last checkpoint and last cosigned checkpoint (each thirty-day period's, if older than `DAYS_KEPT` days)
+   * - for each of the `WITNESSES_KEPT` most recent witnesses, the last checkpoint that the witness cosigned
+   * - for each UTC day, the last checkpoint and the last cosigned checkpoint
+   * Beyond an age of `DAYS_KEPT` days, the last rule applies to thirty-day periods instead of days.
    */
   prune(now: Timestamp): number {
     const period = `CASE WHEN at >= ${now - DAYS_KEPT * DAY_MS} THEN at / ${DAY_MS} ELSE -1 - at / ${PERIOD_MS} END`

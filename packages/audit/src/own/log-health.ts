@@ -28,7 +28,10 @@ export interface LogHealth {
   assertGood(): void
   /** @throws AskeeError `audit/nothing-to-accept` if no alarm is open */
   assertHeld(): void
-  /** Compares the log and databases with the newest local checkpoint, and logs any alarm that a crash left unlogged. */
+  /**
+   * Compares the log and the databases with the newest checkpoint that this node has stored. Also writes to the audit log any
+   * alarm that is missing there because of a crash.
+   */
   checkOwn(): void
   /** Retries storing the alarms whose writes failed. Call it periodically. */
   settle(): void
@@ -38,10 +41,11 @@ export interface LogHealth {
    * @throws AskeeError `audit/checkpoint`, `audit/signature`, or `audit/origin` for another node's checkpoint
    */
   judge(note: string, witness: NodeId): boolean
-  /** Raises an alarm because a peer proved that this log has two histories. */
+  /** Raises an alarm because the peer `from` has proved that this node signed two different histories of the log named `log`. */
   convicted(log: string, from: NodeId, text: string): void
   /**
-   * Clears the alarms at the owner's request. It starts a new log, and declares that the logs that caused alarms have ended.
+   * Clears the alarms because the owner accepts the node's data as it is now. The node starts a new log, and declares that the
+   * logs that caused the alarms have ended.
    * @throws AskeeError `audit/nothing-to-accept`, `audit/reason`
    */
   accept(reason: string): Promise<LogStartRecord>

@@ -34,8 +34,8 @@ export interface FormerLog {
 }
 
 /**
- * The owner's signed statement that a node starts a new audit log and that the listed former logs have ended. It lets a
- * node recover from a lost or rolled-back log without witnesses treating it as a forger forever.
+ * The owner's signed statement that a node starts a new audit log and that the listed former logs have ended. Without this
+ * statement, witnesses would forever treat a node whose log was lost or rolled back as a forger.
  */
 export interface LogStartRecord {
   readonly owner: NodeId

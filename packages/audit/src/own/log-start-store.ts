@@ -27,11 +27,11 @@ export interface LogStartStoreComponents {
 /** Stores this node's log start records. A new log gets a new name but continues the same Merkle tree. */
 export interface LogStartStore {
   current(): LogStartRecord
-  /** Whether this node has a record of the named log, because it started that log or declared that it has ended. */
+  /** Whether this node has ever started the named log, or has declared that the named log has ended. */
   knows(log: string): boolean
   /**
-   * Returns a start record for the current log that declares the earlier `log` ended, for a witness that still tracks `log`. The
-   * stored start record may omit `log`, because a record lists at most `MAX_FORMER_LOGS` logs.
+   * Returns a start record of the current log that lists the earlier `log` as ended. A witness that still tracks `log` needs such
+   * a record. The stored start record may not list `log`, because a record lists at most `MAX_FORMER_LOGS` logs.
    * @param log a name for which `knows` is true
    */
   naming(log: string): Uint8Array
@@ -110,7 +110,10 @@ class FormerLogs {
   }
 }
 
-/** Merges two lists of ended logs, keeping each log's largest size. The log that this node used last is placed at the end. */
+/**
+ * Merges two lists of ended logs. A log that is in both lists keeps the larger of its two sizes. The log that this node used last
+ * is placed at the end.
+ */
 function merge(own: readonly FormerLog[], more: readonly FormerLog[]): FormerLog[] {
   const sizes = new Map<string, number>()
   for (const { log, size } of [...own, ...more]) {

@@ -18,8 +18,9 @@ const sealSchema = z.strictObject({
 })
 
 /**
- * The signature that an audit key makes just before it is destroyed, over the log's root hash and the next key's ID. Anyone who
- * wrote down the signing key's ID can detect later changes to the signed entries, even if an attacker has all current keys.
+ * An audit key's last signature before the key is destroyed. It covers the log's root hash and the ID of the next audit key.
+ * Anyone who wrote down the destroyed key's ID can detect later changes to the signed entries, even by an attacker who has all
+ * current keys.
  */
 export interface LogSeal {
   readonly node: NodeId

@@ -10,8 +10,8 @@ export function storeFingerprintLines(databases: readonly Database[]): string[] 
 }
 
 /**
- * Returns an error if a database is older than the fingerprint in a checkpoint's extension lines. It ignores lines that hold no
- * fingerprint or name a database that is not in `databases`.
+ * Compares databases with the fingerprints in a checkpoint's extension lines, and returns an error if a database is older than
+ * its fingerprint. Other extension lines, and fingerprints of databases that are not in `databases`, are ignored.
  */
 export function findStoreRollback(
   databases: readonly Database[],

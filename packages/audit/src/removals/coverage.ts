@@ -25,8 +25,8 @@ type EffectiveRemoval = Exclude<Removal, { kind: 'cancelled' }>
 export class RemovedEntryTracker {
   readonly #covered = { purged: new PositionSet(), erased: new PositionSet() }
   /**
-   * The events of the newest purge or erasure. They are not marked as removed yet, because a later event may still cancel that
-   * purge or erasure.
+   * The events of the newest purge or erasure. The entries that they list do not count as removed yet, because a later event may
+   * still cancel that purge or erasure.
    */
   #newest: { index: number; removal: EffectiveRemoval }[] = []
   readonly #from: number

@@ -31,7 +31,7 @@ export interface RemovalSummary {
   readonly because: string
   readonly count: number
   readonly positions: string
-  /** How many of the entries that should have been removed are still readable because the purge or erasure was interrupted. */
+  /** How many of the listed entries are still readable. More than 0 means that the purge or erasure was interrupted. */
   readonly left: number
 }
 

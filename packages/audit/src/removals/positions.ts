@@ -26,7 +26,7 @@ export function formatPositions(positions: readonly number[]): string {
   return formatRanges(ranges)
 }
 
-/** Formats ranges of entry indexes as text, such as `1-4,9`. The ranges must be ascending and must not touch. */
+/** Formats ranges of entry indexes as text, such as `1-4,9`. The ranges must be in ascending order, with gaps between them. */
 export function formatRanges(ranges: readonly PositionRange[]): string {
   return ranges.map(({ first, last }) => (first === last ? `${first}` : `${first}-${last}`)).join(',')
 }

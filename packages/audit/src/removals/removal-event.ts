@@ -89,7 +89,10 @@ export function isReservedAuditSubject(subject: string): boolean {
   return subject.startsWith('audit-')
 }
 
-/** Whether the content of an event with this action may be purged or erased. `audit.*` events are never purged. */
+/**
+ * Whether the content of an event with this action may be removed in the way that `kind` names. Events with an `audit.*` action
+ * may never be purged, and may be erased only if they concern a person.
+ */
 export function isRemovable(kind: 'purged' | 'erased', action: string): boolean {
   return !action.startsWith('audit.') || (kind === 'erased' && PERSONAL_AUDIT_ACTIONS.has(action))
 }

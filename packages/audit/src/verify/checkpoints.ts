@@ -40,7 +40,9 @@ export class CheckpointVerifier {
     return this.#checked
   }
 
-  /** Loads the next local checkpoints, up to log size `size`. Call it again before verifying entries beyond that size. */
+  /**
+   * Loads the next stored checkpoints, as far as those that cover `size` entries. Call it again before verifying later entries.
+   */
   load(size: number): void {
     this.#own = (this.#select.all(this.#after, size) as Note[]).reverse()
     this.#after = size

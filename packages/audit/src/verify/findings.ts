@@ -13,7 +13,7 @@ export interface VerificationFinding {
     | 'audit/content-missing'
     | 'audit/content-foreign'
     | 'audit/removal'
-  /** The index of the first affected entry. `to` is the index of the last. */
+  /** The index of the first log entry that has the problem. `to` is the index of the last such entry. */
   readonly from: number
   readonly to: number
   readonly text: string

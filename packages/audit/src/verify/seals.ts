@@ -11,8 +11,8 @@ export interface SealedLogPrefix {
   /** The time of the last seal in the chain, or null if there is none. */
   readonly at: Timestamp | null
   /**
-   * The ID of the audit key that should sign the next seal. If another key is active, either this key was revoked or the log was
-   * rewritten after the last verified seal.
+   * The ID of the audit key that the last verified seal names as its successor. If the node now uses a different key, then either
+   * the named key was revoked, or the log was rewritten after that seal.
    */
   readonly next: string
 }

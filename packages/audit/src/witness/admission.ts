@@ -2,12 +2,12 @@ import type { Milliseconds, NodeId, Timestamp } from '@askee/core'
 
 const DAY: Milliseconds = 86_400_000
 
-/** Once a node's log has been witnessed for this long, an unknown peer cannot evict it from the witness's table. */
+/** Once a witness has cosigned a node's log for this long, it no longer evicts that node to make room for an unknown peer. */
 export const EVICTION_PROTECTION_AGE_MS: Milliseconds = DAY
 
 export interface WitnessedNode {
   readonly node: NodeId
-  /** When this witness first cosigned a checkpoint of that node. `last` is the most recent time. */
+  /** When this witness first cosigned a checkpoint of the node. `last` is when the witness last did so. */
   readonly first: Timestamp
   readonly last: Timestamp
 }
@@ -17,11 +17,12 @@ export type WitnessAdmission =
   | { readonly state: 'refused' }
 
 /**
- * Decides whether a witness accepts a new node and, if its table is full, which node it evicts.
+ * Decides whether a witness accepts a new node. If the witness's table is full, also decides which node to evict.
  * - Nodes for which `isProtected` is true are never evicted.
- * - A new node that shares a live consent with the witness may evict any unprotected node.
- * - An unknown peer may evict only nodes witnessed for less than a day, so mass-created identities evict only recent arrivals.
- * Among the candidates, the node witnessed for the shortest time is evicted.
+ * - A new node that shares a live consent with the witness may replace any unprotected node.
+ * - An unknown peer may replace only a node that has been witnessed for less than a day. So an attacker who creates many
+ *   identities can push out only recent arrivals.
+ * Among the candidates, the node that has been witnessed for the shortest time is evicted.
  */
 export function decideWitnessAdmission(
   entries: readonly WitnessedNode[],

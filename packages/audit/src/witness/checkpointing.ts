@@ -33,7 +33,10 @@ const SIGN_PERIOD_MS = 1_000
 /** Interval between cosignature requests. It is longer than the interval between checkpoints, to reduce the load on witnesses. */
 const COSIGN_PERIOD_MS = 10_000
 const PRUNE_PERIOD_MS = 3_600_000
-/** Target number of cosignatures, which allows for one witness being offline and one colluding with the owner. */
+/**
+ * How many cosignatures a checkpoint should get. With three, one honest witness remains if another is offline and the third
+ * colludes with the log's owner.
+ */
 const WITNESSES = 3
 /** Maximum number of peers that are asked to cosign in one round. */
 const ASKED_PER_ROUND = 8
@@ -43,7 +46,7 @@ export interface CheckpointingComponents {
   readonly database: Database
   readonly beginnings: LogStartStore
   readonly standing: LogHealth
-  /** Checks that this node's log matches the checkpoints that a peer has stored of it, before that peer is asked to cosign. */
+  /** Compares this node's log with a peer's copies of this node's checkpoints. It runs before that peer is asked to cosign. */
   readonly inquiry: RollbackDetector
   readonly identity: Identity
   readonly mesh: Mesh
@@ -75,8 +78,8 @@ export interface Checkpointing extends Startable {
    */
   sign(): SignedCheckpoint
   /**
-   * Asks witnesses to cosign the newest checkpoint until enough have. Does nothing while an alarm is open, because the
-   * checkpoint might contradict one that they have.
+   * Asks witnesses to cosign the newest checkpoint, until it has enough cosignatures. Does nothing while an alarm is open,
+   * because the checkpoint might contradict an earlier checkpoint that a witness has stored.
    * @returns the number of cosignatures
    */
   cosign(signal?: AbortSignal): Promise<number>

@@ -16,7 +16,7 @@ const hash = z.instanceof(Uint8Array).refine((bytes) => bytes.byteLength === 32,
 
 const claimSchema = z.strictObject({
   note: z.string().max(MAX_WITNESSED_CHECKPOINT_LENGTH),
-  /** The log size in the last checkpoint that the sender believes the witness has stored, or 0 if none. */
+  /** The log size at which the proof starts. The sender assumes that the witness last cosigned this size; 0 means never. */
   from: z.int().min(0),
   /** The log's Merkle root at size `from`. */
   root: hash,
@@ -25,8 +25,8 @@ const claimSchema = z.strictObject({
 })
 
 /**
- * A node's signed claim that a checkpoint extends an earlier state of its log. The signature covers the consistency
- * proof, so that an invalid proof is evidence against the node and cannot be blamed on a relay.
+ * A node's signed claim that a checkpoint extends an earlier state of the node's log. The signature covers the consistency proof
+ * too. So an invalid proof is evidence against the node, which cannot claim that the proof was changed in transit.
  */
 export interface ConsistencyClaim {
   readonly checkpoint: SignedCheckpoint

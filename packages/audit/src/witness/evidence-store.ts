@@ -5,8 +5,8 @@ import { type ForkEvidence, verifyForkEvidence } from './evidence.ts'
 /** Maximum number of stored pieces of fork evidence, each of up to 16 KiB. */
 const MAX_EVIDENCE = 1_000
 /**
- * Rate limit for fork evidence about nodes that this node has no relationship with. Without it, an attacker could create many
- * identities and fork their logs, to waste disk and bandwidth with valid but irrelevant evidence.
+ * Rate limit for fork evidence about nodes that this node neither witnesses nor works with. Without the limit, an attacker could
+ * create many identities and fork their logs, to waste disk and bandwidth with valid but irrelevant evidence.
  */
 const UNRELATED_NODE_RATE = { burst: 10, perSecond: 1 / 60 }
 
@@ -22,7 +22,7 @@ export interface EvidenceStoreComponents {
   readonly clock: Clock
   /** Whether this node witnesses the given node or works with it. Evidence about other nodes is rate limited. */
   readonly concerns: (node: NodeId) => boolean
-  /** This node's ID. Evidence against this node is exempt from the per-node limit. */
+  /** This node's ID. The limit on stored evidence per node (`MAX_PER_NODE`) does not apply to evidence against this node. */
   readonly self?: NodeId
 }
 
@@ -34,7 +34,7 @@ export interface EvidenceStoreInit {
 export interface EvidenceStore {
   /** Stores verified evidence, and notifies listeners if it is new. */
   add(evidence: ForkEvidence, source: NodeId): 'new' | 'known' | 'full'
-  /** Whether there is fork evidence against this log. True for every log of a node that has forked four logs. */
+  /** Whether there is fork evidence against this log. Once a node has forked four logs, this is true for all its logs. */
   has(node: NodeId, log: string): boolean
   /** Stored evidence, newest first. */
   list(count?: number): StoredEvidence[]

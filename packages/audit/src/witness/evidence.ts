@@ -18,7 +18,8 @@ const evidenceSchema = z.discriminatedUnion('kind', [
   /** Two signed checkpoints with the same log size but different roots. */
   z.strictObject({ v: z.literal(1), kind: z.literal('fork'), kept: note, received: note }),
   /**
-   * The log owner's signed claim that a new checkpoint extends the stored checkpoint `kept`, where the claim's proof is invalid.
+   * A false consistency claim. The log's node signed that a new checkpoint extends the checkpoint `kept`, but the proof that the
+   * node gave is invalid.
    */
   z.strictObject({
     v: z.literal(1),
@@ -29,8 +30,8 @@ const evidenceSchema = z.discriminatedUnion('kind', [
 ])
 
 /**
- * Proof that a log's owner signed two histories of it. The owner signed every part, so anyone can verify it
- * from its bytes, and it cannot be built from an honest log.
+ * Proof that a node signed two different histories of its log. The node signed every part of the proof. So anyone can verify the
+ * proof without other data, and nobody can build one from an honest log.
  */
 export interface ForkEvidence {
   readonly node: NodeId
@@ -93,7 +94,10 @@ function isFork(a: SignedCheckpoint, b: SignedCheckpoint): boolean {
   return a.size === b.size && !bytesEqual(a.root, b.root)
 }
 
-/** Whether a consistency claim that starts from the checkpoint `kept` gives a wrong root hash for `kept` or an invalid proof. */
+/**
+ * Whether a consistency claim is false: it misstates the root hash of the checkpoint `kept`, or its proof is invalid. Returns
+ * false for a claim that does not start at the size of `kept`.
+ */
 function isFalseClaim(kept: SignedCheckpoint, { from, root, proof, checkpoint }: ConsistencyClaim): boolean {
   if (from !== kept.size) return false
   if (!bytesEqual(root, kept.root)) return true

@@ -4,9 +4,9 @@ import { MAX_START_RECORD_BYTES } from '../own/log-start-record.ts'
 import { MAX_CLAIM_BYTES, MAX_WITNESSED_CHECKPOINT_LENGTH } from './claim.ts'
 import { MAX_EVIDENCE_BYTES } from './evidence.ts'
 
-/** The protocol by which a node asks a witness to cosign its checkpoint. */
+/** The protocol by which a node sends a checkpoint to a witness and asks for a cosignature. */
 export const WITNESS_PROTOCOL: ProtocolName = '/askee/audit/witness/2'
-/** The protocol by which a node asks a witness for the witness's copies of that node's checkpoints. */
+/** The protocol by which a node fetches the copies of its own checkpoints that a witness has stored. */
 export const STORED_CHECKPOINTS_PROTOCOL: ProtocolName = '/askee/audit/kept/1'
 /** The protocol by which peers send each other evidence of a forked audit log. */
 export const EVIDENCE_PROTOCOL: ProtocolName = '/askee/audit/evidence/1'
@@ -61,11 +61,11 @@ export const witnessRequestSchema = z.strictObject({
 export const witnessResponseSchema = z.discriminatedUnion('state', [
   z.strictObject({ state: z.literal('cosigned'), line: z.string().max(1000) }),
   /**
-   * The witness has stored a different checkpoint than the sender assumed. The sender must retry with a proof that starts at
-   * `note`.
+   * The witness has stored a different checkpoint than the sender assumed, and returns that checkpoint in `note`. The sender must
+   * retry with a proof that starts from that checkpoint.
    */
   z.strictObject({ state: z.literal('known'), size, note: z.string().max(MAX_WITNESSED_CHECKPOINT_LENGTH) }),
-  /** The witness does not know this log: retry from size 0 with the start record. */
+  /** The witness does not know this log. The sender must retry with a proof from size 0, and attach the log start record. */
   z.strictObject({ state: z.literal('unknown') }),
 ])
 export type WitnessResponse = z.output<typeof witnessResponseSchema>

@@ -22,7 +22,7 @@ const TIMEOUT_MS = 5_000
 /** Number of attempts per peer, because a peer that has just started may not be ready. */
 const ATTEMPTS = 3
 const RETRY_MS = 2_000
-/** Maximum peers queried by `askAll`. One stored checkpoint is enough to detect a rewritten log. */
+/** Maximum number of peers that `askAll` queries. A few suffice, because one stored checkpoint reveals a rewritten log. */
 const MAX_QUERIED = 8
 
 /** The error codes with which `LogHealth.judge` rejects a checkpoint that is malformed or belongs to another node. */
@@ -63,8 +63,8 @@ export interface RollbackDetectorInit {
  */
 export interface RollbackDetector extends Startable {
   /**
-   * Whether the rollback check has finished with at least one peer since startup, by a response or by running out of
-   * attempts. Without peers it stays false, which is harmless because no work can arrive.
+   * Whether at least one peer has been asked since startup, and has either responded or failed all attempts. Without peers this
+   * stays false. That is harmless, because a node without peers receives no work.
    */
   isAnswered(): boolean
   /**

@@ -35,11 +35,17 @@ import { type WitnessedLog, WitnessedLogs } from './witnessed-logs.ts'
 
 /** Maximum number of witnessed nodes, at about 6 KiB of disk each. */
 const MAX_NODES = 5_000
-/** Rate limit, over all unknown peers, for starting to witness a peer's log, which costs a disk write. */
+/**
+ * Limits how often this witness takes on the log of an unknown peer, because each new log costs a disk write. All unknown peers
+ * share this limit.
+ */
 const NEWCOMER_RATE = { burst: 100, perSecond: 0.1 }
 /** Rate limit, over all peers, for the audit events that record that a peer has started a new log or forked one. */
 const PEER_EVENT_RATE = { burst: 20, perSecond: 1 / 3_600 }
-/** How long a witness keeps a node's ended log before that log may be evicted to make room for the node's newer logs. */
+/**
+ * How long a witness keeps a log after the log has ended. After that, the witness may evict it to make room for a newer log of
+ * the same node.
+ */
 const ENDED_LOG_RETENTION_MS = 90 * 86_400_000
 
 export interface WitnessComponents {
@@ -195,7 +201,10 @@ class LogWitness implements Witness {
     if (admission.evict !== null) this.#logs.remove(admission.evict)
   }
 
-  /** Checks that a node's new log has the same owner as its previous log, and evicts an old log if the node is at its limit. */
+  /**
+   * Checks that a node's new log has the same owner as the node's previous log. Evicts the node's oldest log if the witness
+   * already stores `MAX_LOGS_PER_NODE` logs of that node.
+   */
   #replaceLog({ owner, node, log, reason }: LogStartRecord, logs: readonly WitnessedLog[]): void {
     const { clock } = this.#components
     const [last] = logs.flatMap(({ beginning: startRecord }) => startRecord ?? [])
@@ -230,7 +239,10 @@ class LogWitness implements Witness {
     return { state: 'cosigned', line: cosign(identity, text, clock.now()) }
   }
 
-  /** Records fork evidence in the audit log. Events about unrelated nodes are skipped beyond a rate limit. */
+  /**
+   * Records fork evidence in the audit log. Evidence against another node that fails `#isPartner` is recorded only up to a rate
+   * limit.
+   */
   #logEvidence(stored: StoredEvidence): void {
     const { node, log, kind, source } = stored
     const { evidence, mesh } = this.#components

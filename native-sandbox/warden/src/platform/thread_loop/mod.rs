@@ -15,8 +15,8 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender, channel};
 use std::thread;
 use std::time::Duration;
 
-/// Backpressure threshold: the agent and the runner are not read while this many bytes wait to be sent to the
-/// agent.
+/// While this many bytes wait to be sent to the agent, the warden reads nothing more from the agent
+/// or the runner.
 const MAX_UNSENT: usize = 256 * 1024;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -53,8 +53,8 @@ pub trait ProcessHost: Containment {
     /// Time until the next call of [`Self::on_timer`] is due.
     fn timeout(&self) -> Option<Duration>;
     fn on_timer(&mut self);
-    /// Derives from its exit status why the runner ended. If the protocol state machine has already
-    /// recorded a cause, that one is reported instead.
+    /// Works out why the runner ended, given the runner's exit status. If the session has already
+    /// recorded a cause, the warden reports the recorded cause instead.
     fn cause_of(&self, end: ExitStatus) -> Cause;
     /// Whether a compiler is active. Late output of a stopped compiler is discarded.
     fn is_compiling(&self) -> bool;

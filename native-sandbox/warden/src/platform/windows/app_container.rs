@@ -8,8 +8,8 @@ use std::ptr::{null, null_mut};
 /// The error for a profile that already exists: `HRESULT_FROM_WIN32(ERROR_ALREADY_EXISTS)`.
 const ALREADY_EXISTS: i32 = 0x8007_00b7_u32 as i32;
 
-/// An AppContainer profile, registered for this user until it is dropped. If a killed warden leaves
-/// its profile behind, a later warden that picks the same profile name reuses it.
+/// An AppContainer profile. It stays registered for this user until this value is dropped. A killed
+/// warden leaves its profile behind; the next warden that picks the same name reuses the profile.
 pub struct AppContainer {
     name: Vec<u16>,
     pub sid: ffi::Sid,

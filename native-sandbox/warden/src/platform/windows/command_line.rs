@@ -1,11 +1,12 @@
-//! The command line and the environment of a Windows process. The C runtime and Rust parse the line back unchanged.
+//! Builds the command line and the environment of a Windows process. Arguments are quoted so that a
+//! C or Rust program receives them unchanged.
 
 /// Quotes and joins arguments into a command line for `CreateProcessW`, without the final NUL.
 pub fn join(arguments: &[&str]) -> String {
     arguments.iter().map(|argument| quote(argument)).collect::<Vec<_>>().join(" ")
 }
 
-/// Quotes one argument. Backslashes are literal unless they precede a quotation mark, where they are doubled.
+/// Quotes one argument. Backslashes are doubled only if they come right before a quotation mark.
 fn quote(argument: &str) -> String {
     let is_plain = !argument.is_empty() && !argument.contains([' ', '\t', '\n', '\u{b}', '"']);
     if is_plain {

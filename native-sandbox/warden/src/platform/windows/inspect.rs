@@ -17,7 +17,8 @@ const IS_LESS_PRIVILEGED: u32 = 46;
 /// The low integrity level (`SECURITY_MANDATORY_LOW_RID`).
 const LOW_INTEGRITY: u32 = 0x1000;
 
-/// Pairs of a `PROCESS_MITIGATION_POLICY` and the flag that must be set in it.
+/// Each pair identifies one mitigation: its `PROCESS_MITIGATION_POLICY` number, and the flag that
+/// is set in that policy while the mitigation is active.
 const NO_WIN32K: (u32, u32) = (4, 1);
 const NO_CHILDREN: (u32, u32) = (13, 1);
 const DYNAMIC_CODE: (u32, u32) = (2, 1);
@@ -91,7 +92,8 @@ fn information(token: &OwnedHandle, class: u32) -> io::Result<Vec<u64>> {
     Ok(words)
 }
 
-/// Reads the first 32 bits of a token information class: its value, or a list's number of entries.
+/// Reads the first 32 bits of the access token's information of the given class. Depending on the
+/// class, they hold either the value itself or the length of a list.
 fn first_number(token: &OwnedHandle, class: u32) -> io::Result<u32> {
     Ok(information(token, class)?[0] as u32)
 }
@@ -100,7 +102,8 @@ fn flag(token: &OwnedHandle, class: u32) -> io::Result<bool> {
     Ok(first_number(token, class)? != 0)
 }
 
-/// Returns the SID pointer at the start of a token information structure. It points into `words`.
+/// Returns the SID pointer at the start of a token information structure. The SID itself is stored
+/// inside `words`.
 fn first_sid(words: &[u64]) -> io::Result<ffi::Sid> {
     let sid = words[0] as usize as ffi::Sid;
     if sid.is_null() { Err(io::ErrorKind::NotFound.into()) } else { Ok(sid) }

@@ -53,7 +53,7 @@ impl Job {
         Ok(job)
     }
 
-    /// Sets a hard CPU rate limit. Fails if an outer job already has one.
+    /// Sets a hard CPU rate limit. Fails if an enclosing Job Object already has such a limit.
     pub fn cap_cpu(&self, rate: u32) -> io::Result<()> {
         self.set(CPU_RATE_CONTROL, &ffi::CpuRate { flags: CPU_RATE_ENABLE | CPU_RATE_HARD_CAP, rate })?;
         let mut seen = ffi::CpuRate::default();
@@ -67,7 +67,8 @@ impl Job {
         self.set(UI_RESTRICTIONS, &EVERY_UI_RESTRICTION)
     }
 
-    /// Assigns a process to the job, and verifies its membership and the limits.
+    /// Assigns a process to the job. Then verifies that the process is in the job and that the
+    /// job's limits are in force.
     pub fn take(&self, process: RawHandle, limits: &JobLimits) -> io::Result<()> {
         // SAFETY: two open handles.
         sys::check(unsafe { ffi::AssignProcessToJobObject(self.handle.as_raw_handle(), process) })?;

@@ -25,7 +25,7 @@ pub struct Supervisor {
     started: Vec<StartedProcess>,
     next_tick: Option<Instant>,
     is_frozen: bool,
-    /// CPU microseconds and peak bytes of compilers that have exited.
+    /// The CPU time, in microseconds, of the compilers that have exited.
     exited_cpu_us: u64,
     exited_peak_bytes: u64,
 }

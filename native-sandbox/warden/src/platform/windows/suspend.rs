@@ -8,7 +8,8 @@ use std::os::windows::io::{AsRawHandle, OwnedHandle};
 #[repr(C, align(16))]
 struct Context([u32; 512]);
 
-/// The index of `ContextFlags` in 32-bit words, and the value of `CONTEXT_CONTROL`.
+/// Two values for `CONTEXT`: the offset of its `ContextFlags` field, counted in 32-bit words, and
+/// the flag `CONTEXT_CONTROL`.
 #[cfg(target_arch = "x86_64")]
 const CONTROL: (usize, u32) = (0x30 / 4, 0x0010_0001);
 #[cfg(target_arch = "aarch64")]
