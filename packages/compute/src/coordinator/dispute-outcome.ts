@@ -4,7 +4,10 @@ import type { CoordinatorEvent } from './events.ts'
 import { handleLostLease, settleLease } from './leases.ts'
 import type { LeaseRecord } from './state.ts'
 
-/** Applies a dispute's outcome: accuses nodes with a fraud proof against them, and drops unresponsive nodes' leases. */
+/**
+ * Applies a dispute's outcome. Accuses each node that a fraud proof convicts. In a campaign without a referee, also drops the
+ * leases of nodes that did not respond.
+ */
 export function endDispute(ctx: StepContext, event: CoordinatorEvent & { type: 'disputed' }): void {
   const task = ctx.state.tasks[event.task]
   // The task may have been decided meanwhile, or be in a dispute between other leases.

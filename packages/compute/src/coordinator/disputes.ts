@@ -22,7 +22,9 @@ function disputantsOf(
   return one === undefined || other === undefined ? undefined : [one, other]
 }
 
-/** Returns whether the task must wait for a dispute. If no replica is outstanding, first tries to start a dispute. */
+/**
+ * Returns whether the task must wait for a dispute. If all of the task's replicas are revealed, tries to start a dispute first.
+ */
 export function awaitOrStartDispute(
   ctx: StepContext,
   index: number,

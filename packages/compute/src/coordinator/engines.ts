@@ -24,8 +24,10 @@ export function meetsEnginePolicy(
 }
 
 /**
- * Returns the engine that the task's next replica must not use, or null. An engine is excluded if the referee used it, if f+1
- * equal votes all came from it, or if only one replica is left to assign and all the others use that engine.
+ * In a diverse campaign, returns the engine that the task's next replica must not use, or null. That engine is one of:
+ * - the engine on which the referee ran the task
+ * - the engine that produced all of f+1 equal votes
+ * - the engine that all other replicas use, when only one replica is left to assign
  */
 export function excludedEngine(state: CoordinatorState, task: TaskRecord): EngineName | null {
   if (state.config.engines !== 'diverse') return null
@@ -58,7 +60,7 @@ export function missingEngineReason(engine: EngineName): string {
   return `needs an engine other than ${engine}`
 }
 
-/** Returns the reason reported for a task that is undecidable because two results have f+1 votes each. */
+/** Explains that a task is undecidable because two different results have f+1 votes each. */
 export function describeConflictingQuorums(one: readonly HasEngine[], other: readonly HasEngine[]): string {
   const engines = [findSharedEngine(one), findSharedEngine(other)]
   const differ = engines[0] !== engines[1] && !engines.includes(null)

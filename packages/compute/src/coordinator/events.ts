@@ -32,7 +32,7 @@ export type CoordinatorEvent =
       readonly features?: readonly Feature[]
       /** The node's consecutive failures in other campaigns; absent if its last task succeeded. */
       readonly failures?: FailureStreak
-      /** A node that has left and is evicted to make room, if the campaign is at its node limit; otherwise null. */
+      /** The departed node whose record is evicted to make room for this one. Null unless the campaign is at its node limit. */
       readonly replaces: NodeId | null
     }
   /** A worker refused these leases. */
@@ -88,7 +88,7 @@ export type CoordinatorEvent =
       readonly node: NodeId
       readonly leases: readonly LeaseId[]
     }
-  /** The requester has downloaded a single node's checkpoint of the task. */
+  /** The requester has downloaded a checkpoint that one node reported and no other node has confirmed. */
   | {
       readonly type: 'saved'
       readonly now: Timestamp
@@ -209,7 +209,10 @@ export type CoordinatorEffect =
       readonly lease: LeaseId
       readonly reason: string
     }
-  /** Monitor a committed lease whose node is unreachable. When the node returns, its heartbeats must list the lease. */
+  /**
+   * Monitor a lease whose node committed to a result and then became unreachable. When the node returns, its heartbeats must
+   * list the lease.
+   */
   | { readonly type: 'watch'; readonly lease: LeaseId; readonly node: NodeId }
   /** Extend the lease by up to `by` milliseconds, because its task made progress. */
   | { readonly type: 'renew'; readonly lease: LeaseId; readonly by: Milliseconds }

@@ -39,7 +39,7 @@ const MESSAGES: Readonly<Record<FailureCause, string>> = {
   engine: 'the engine failed',
 }
 
-/** Maximum attempts of one node at one task. Failures that a retry is unlikely to fix use up several attempts. */
+/** How often one node may attempt one task. A failure that is likely to recur counts as several attempts. */
 export const MAX_ATTEMPTS_PER_NODE = 4
 const ATTEMPTS: Readonly<Partial<Record<FailureCause, number>>> = { time: 1, module: 2, memory: 2 }
 
@@ -53,7 +53,7 @@ export function classifyFailure(code: string): FailureCause | undefined {
   return code.startsWith('fault/') || code === 'compute/internal' ? 'engine' : undefined
 }
 
-/** Returns how many of a node's `MAX_ATTEMPTS_PER_NODE` at a task a failure with this code uses up. */
+/** Returns how many attempts a failure with this error code counts as, out of `MAX_ATTEMPTS_PER_NODE`. */
 export function attemptsUsedByFailure(code: string): number {
   const cause = classifyFailure(code)
   return MAX_ATTEMPTS_PER_NODE / ((cause && ATTEMPTS[cause]) ?? MAX_ATTEMPTS_PER_NODE)
@@ -77,8 +77,10 @@ export function recordFailure(
 }
 
 /**
- * Whether to give up on a task that no node is computing. The task must have failed on the nodes of 2f+3 different owners, or
- * have had no eligible volunteer for a grace period. One volunteer thus cannot end a task that another could compute.
+ * Whether to give up on a failed task that no node is computing. One of these must hold, so that a single volunteer cannot end
+ * a task that others could compute:
+ * - the task has failed on the nodes of 2f+3 different owners
+ * - no volunteer has been eligible for the task during a grace period
  */
 export function shouldGiveUpTask({ state, now }: StepContext, task: TaskRecord): boolean {
   if (task.failures === undefined) return false
@@ -107,9 +109,7 @@ function hasRunningTasks({ leases }: CoordinatorState): boolean {
   return leases.values().some(({ stage, away }) => stage === 'live' && !away)
 }
 
-/**
- * Returns a task's most frequent failure. Failures due to a volunteer's own limits are considered only if there are no others.
- */
+/** Returns a task's most frequent failure. Exceeding a volunteer's own limit counts only if the task had no other failure. */
 export function summarizeTaskFailure({ failures, outcome }: TaskRecord): TaskFailure | undefined {
   if (failures === undefined || outcome?.kind === 'accepted') return undefined
   const all: FailureRecord[] = Object.values(failures)

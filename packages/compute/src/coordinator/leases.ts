@@ -5,7 +5,7 @@ import { recordFailure } from './failures.ts'
 import { backOffAfterFailure, backOffBusyNode, markTaskTooLarge, penalizeNode } from './pool.ts'
 import type { LeaseRecord, SettlementRecord, TaskRecord } from './state.ts'
 
-/** Longest wait for an absent replica before another node gets its task. */
+/** How long a task waits at most for an unreachable or frozen node before the task is also assigned to another node. */
 const MAX_ABSENCE_WAIT: Milliseconds = 600_000
 
 /** Returns the lease only if this node holds it, so that a node's messages cannot affect other nodes' leases. */
@@ -14,7 +14,7 @@ export function findLeaseHeldBy(ctx: StepContext, lease: LeaseId, node: NodeId):
   return record?.node === node ? record : undefined
 }
 
-/** Stops monitoring a lease that has committed or ended, and subtracts it from its node's in-flight count. */
+/** Stops monitoring a lease that has committed or ended, and subtracts the lease from its node's count of uncommitted leases. */
 export function releaseLeaseSlot(ctx: StepContext, lease: LeaseRecord): void {
   if (lease.stage === 'live' || lease.away) ctx.effects.push({ type: 'unwatch', lease: lease.id })
   if (lease.stage === 'live' && !lease.away) changeLoad(ctx, lease.node, -1)
@@ -77,8 +77,8 @@ export function handleLostLease(
 }
 
 /**
- * Marks a node that committed to a result but never revealed it, so that its future tasks are always replicated. Otherwise a
- * cheater could disappear whenever a delayed reveal request shows that its result is being checked.
+ * Marks a node that committed to a result but never revealed it. From then on, the node's tasks are always replicated.
+ * Otherwise a cheater could notice a spot check by the late reveal request, and disconnect to avoid being caught.
  */
 function markWithholder({ state, changes }: StepContext, { node: id, commitment }: LeaseRecord): void {
   const node = state.nodes[id]
@@ -105,7 +105,7 @@ function setAway(ctx: StepContext, task: TaskRecord, lease: LeaseRecord, isFroze
   ctx.changes.add(`lease/${lease.id}`)
 }
 
-/** Restores an away lease whose node has returned. The caller must evaluate its task. */
+/** Makes an away lease active again after its node has returned. The caller must then re-evaluate the lease's task. */
 export function restoreLease(ctx: StepContext, lease: LeaseRecord): void {
   if (!lease.away) return
   if (lease.stage === 'live') changeLoad(ctx, lease.node, 1)

@@ -16,7 +16,7 @@ interface Contact {
   last: number
 }
 
-/** State of the failure detector for uncommitted and away leases. Heartbeats and offers update it; it is not journaled. */
+/** State of the failure detector, which monitors uncommitted leases and away leases. The state is kept only in memory. */
 export interface LivenessState {
   readonly leases: Map<LeaseId, WatchedLease>
   readonly nodes: Map<NodeId, Contact>
@@ -45,8 +45,8 @@ export function initialLiveness(silence: Milliseconds): LivenessState {
 }
 
 /**
- * Starts monitoring a newly assigned or away lease. Times are monotonic.
- * @param delivery `unknown` for a lease from before a restart: it may have been journaled and never sent
+ * Starts monitoring a new lease or an away lease. All times come from the monotonic clock.
+ * @param delivery `unknown` if the lease was assigned before a restart, so that its assignment may never have been sent
  */
 export function monitorLease(
   state: LivenessState,
@@ -67,7 +67,7 @@ export function stopMonitoring(state: LivenessState, lease: LeaseId): void {
 /** A renewal moves a lease's expiry at most this far into the future. */
 const MAX_RENEWAL: Milliseconds = 600_000
 
-/** Extends a lease whose task made progress, however slowly a throttled machine computes it. */
+/** Postpones a lease's expiry by `by` after its task made progress, so that a slow or throttled machine keeps the lease. */
 export function renewLease(state: LivenessState, id: LeaseId, by: Milliseconds, now: number): void {
   const lease = state.leases.get(id)
   if (lease !== undefined)
@@ -136,7 +136,7 @@ export function extendTimeoutsAfterSleep(state: LivenessState, span: Millisecond
   }
 }
 
-/** Returns the leases that are now lost. A silent lease is reported once per period of silence. */
+/** Returns the leases that are now lost. A lease whose node stays silent is returned only once, until the node is heard again. */
 export function findLostLeases(state: LivenessState, now: number): LostLease[] {
   const lost: LostLease[] = []
   for (const [id, lease] of state.leases) {

@@ -270,7 +270,7 @@ function resumed(ctx: StepContext): void {
   }
 }
 
-/** Ends the campaign when every task is decided and reviewed, and no reveal is outstanding. */
+/** Ends the campaign once every task is decided, no accepted result awaits re-examination, and no reveal is outstanding. */
 function finish(ctx: StepContext): void {
   const { state } = ctx
   if (state.phase !== 'running' || state.open > 0) return

@@ -6,11 +6,11 @@ import type { CoordinatorPolicy, CoordinatorState, LeaseRecord, NodeRecord, Task
 
 /** Upper bound on the number of concurrent tasks that a node may advertise. */
 const MAX_SLOTS = 64
-/** Maximum uncommitted leases per node, however fast. It limits how many tasks one stalled node can block. */
+/** Maximum uncommitted leases per node, even for the fastest nodes. This limits how many tasks one stalled node can block. */
 const MAX_WINDOW = 256
 /**
- * How long a node's consent must remain valid for the node to get work in a campaign with ceilings. The consent need not last
- * for the full time limit, because most tasks finish sooner and longer ones save checkpoints.
+ * In a campaign with ceilings, a node gets work only if its consent is valid for at least this much longer. The consent need
+ * not cover a task's whole time limit, because most tasks finish sooner and longer ones save checkpoints.
  */
 const MIN_CONSENT_LEFT: Milliseconds = 60_000
 
@@ -59,7 +59,7 @@ export function registerOffer(ctx: StepContext, event: CoordinatorEvent & { type
   ctx.changes.add(`node/${event.node}`)
 }
 
-/** Whether the node's record may be evicted: it has left, has no lease in flight and was not accused. */
+/** Whether the node's record may be evicted: the node has left, holds no uncommitted lease and was not accused of cheating. */
 export function canEvictNode(node: NodeRecord): boolean {
   return !node.present && !node.accused && !node.isDoubted && node.inFlight === 0
 }
@@ -85,8 +85,8 @@ export function isEligible(state: CoordinatorState, node: NodeRecord, now: Times
 }
 
 /**
- * For a node that does not support the campaign's manifest extension, returns the terms of the manifest without the extension.
- * Returns undefined for other nodes.
+ * Returns the campaign's terms without the manifest extension, if the node is too old to support extensions. Returns undefined
+ * if the node supports them or the campaign has no extension.
  */
 export function legacyTermsForNode(
   { config, nodes }: CoordinatorState,
@@ -108,8 +108,8 @@ export function someNodeMatches(ctx: StepContext, fits: (node: NodeRecord) => bo
 }
 
 /**
- * Whether the node may get the task: the node has no replica of the task, has attempts left, and its consent is not known to
- * rule the task out.
+ * Whether the node may get the task. The node must hold no replica of the task and must have attempts left. The task must not
+ * be known to exceed the limits of the node's consent.
  */
 export function isEligibleForTask(state: CoordinatorState, task: TaskRecord, node: NodeId): boolean {
   if ((task.tried[node]?.failures ?? 0) >= MAX_ATTEMPTS_PER_NODE) return false

@@ -7,12 +7,12 @@ import { countMissingReplicas, leasesByStage } from './votes.ts'
 
 /** Maximum ratio of a task's wall-clock time to its CPU time. The lowest CPU limit that a consent can set is 1 %. */
 const MAX_THROTTLING = 100
-/** A replacement replica that has used more CPU time than this is not cancelled when the original node returns. */
+/** When an unreachable node returns, the replica that replaced it is cancelled only if it has used at most this much CPU time. */
 const MAX_DISCARDED_TIME: Milliseconds = 600_000
 
 /**
- * Records a replica's progress, which renews its lease and the campaign. Renewals stop once the replica has used twice
- * the task's time limit; the margin allows for work repeated after a crash.
+ * Records a replica's progress, extends its lease and restarts the campaign's stall timeout. Nothing is extended once the
+ * replica has used twice the task's time limit. That margin allows for work that is repeated after a crash.
  */
 export function recordProgress(ctx: StepContext, event: CoordinatorEvent & { type: 'advanced' }): void {
   const lease = findLeaseHeldBy(ctx, event.lease, event.node)
@@ -29,7 +29,7 @@ export function recordProgress(ctx: StepContext, event: CoordinatorEvent & { typ
   restartStallTimeout(ctx)
 }
 
-/** Restarts the stall timeout of a campaign that expires only when no task makes progress. */
+/** Restarts the stall timeout, if the campaign has one. The campaign expires if no task makes progress within that timeout. */
 export function restartStallTimeout({ state, now, changes }: StepContext): void {
   if (state.config.stallTimeout === undefined) return
   state.advancedAt = now
@@ -57,8 +57,8 @@ export function recordCheckpoint(
 }
 
 /**
- * Cancels the least advanced replicas of a task that has too many because an unreachable node came back. That node's reported
- * progress cannot be verified, so another node's replica is cancelled only if the replica has used little CPU time.
+ * When an unreachable node returns, its task may have too many replicas. Cancels the least advanced ones. The returning node
+ * could lie about its progress, so another node's replica is cancelled only if that replica has used little CPU time.
  */
 export function cancelSurplusReplicas(ctx: StepContext, task: TaskRecord, returned: LeaseRecord): void {
   const { state } = ctx

@@ -4,20 +4,20 @@ import type { StepContext } from './context.ts'
 import type { CoordinatorConfig, CoordinatorState, LeaseRecord, ResultSortKey, TaskRecord } from './state.ts'
 
 /**
- * One in this many results of a trusted node is spot-checked. On average, a node that cheats occasionally is caught
- * before this many of its wrong results are accepted.
+ * One in this many results of a trusted node is spot-checked. So a node that cheats occasionally gets, on average, fewer than
+ * this many wrong results accepted before it is caught.
  */
 export const SPOT_CHECK_ONE_IN = 32
 
 /**
- * At least one of this many consecutive results of a node is spot-checked. A node that returns this many wrong results in a row
- * is therefore caught before any of them is accepted.
+ * The longest interval between two spot checks of a node, counted in results. A node that returns this many wrong results in a
+ * row is therefore caught before any of them is accepted.
  */
 const MAX_SPOT_CHECK_INTERVAL = 10
 
 /**
- * A node's unreplicated result is accepted once other nodes have confirmed this many of the same node's later results.
- * Requiring several catches a node that alternates correct and wrong results.
+ * How many of a node's later results must be confirmed by other nodes before its unreplicated result is accepted. Requiring
+ * several confirmations catches a node that alternates correct and wrong results.
  */
 export const REQUIRED_CONFIRMATIONS = 4
 
@@ -30,10 +30,7 @@ const MAX_UNTRUSTED_TASKS = 3
 /** Counts of unreplicated and undecided work, used during assignment. */
 export interface UnreplicatedWorkCounts {
   count: number
-  /**
-   * Nodes that have unconfirmed unreplicated results. Those results gain a confirmation when others agree with the node's next
-   * vote.
-   */
+  /** Nodes whose unreplicated results still await confirmation. */
   readonly unchecked: Set<NodeId>
   /** Number of undecided tasks of each node. */
   readonly undecided: Map<NodeId, number>
@@ -88,9 +85,10 @@ export function countUnreplicatedWork(state: CoordinatorState): UnreplicatedWork
 }
 
 /**
- * Decides the next step for an unreplicated task. Returns the lease to reveal, `wait`, or `vote` if the task now needs
- * f+1 nodes because it was chosen for a spot check, lost its node or has another replica. A node cannot predict a spot
- * check before it commits.
+ * Decides the next step for an unreplicated task. A node cannot predict a spot check before it commits. Returns:
+ * - the lease, if its result should be revealed now
+ * - `wait`, if there is nothing to do yet
+ * - `vote`, if the task now needs f+1 nodes: it was chosen for a spot check, lost its node or has a second replica
  */
 export function nextUnreplicatedStep(
   ctx: StepContext,
@@ -116,8 +114,8 @@ export function nextUnreplicatedStep(
 }
 
 /**
- * Whether to keep waiting for the unreachable node of an unreplicated task. The wait lasts while unassigned tasks remain, up to
- * the task's time limit. A node that has already committed is not awaited, because it may be a cheater avoiding a check.
+ * Whether an unreplicated task keeps waiting for its unreachable node. The task waits only while other tasks are unassigned,
+ * and no longer than its time limit. It never waits for a node that has committed, which may be a cheater avoiding a check.
  */
 function isAwaited({ state, now }: StepContext, { stage, issued }: LeaseRecord): boolean {
   const { config, nextFresh } = state
@@ -136,9 +134,10 @@ function isAnsweredByOthers(state: CoordinatorState, task: TaskRecord): boolean 
 }
 
 /**
- * Counts one more unreplicated result of the node, and returns n, where one in n of its results is spot-checked. With a
- * referee, a node's first unreplicated results are checked more often, because colluding nodes may have earned their trust by
- * being honest only on tasks that they knew to be replicated.
+ * Counts another unreplicated result of the node, and returns the node's spot-check interval: n means one check in n results.
+ *
+ * In a campaign with a referee, the interval starts short and grows. Colluding nodes may have earned trust by being honest only
+ * on tasks that they knew were replicated, so their first unreplicated results need more checks.
  */
 function spotCheckInterval({ state, changes }: StepContext, id: NodeId): number {
   const node = state.nodes[id]
@@ -153,7 +152,7 @@ function isSpotChecked(secret: string, { id, commitment }: LeaseRecord, oneIn: n
   return draw.readUInt32LE(0) % oneIn === 0
 }
 
-/** Counts the node's unreplicated results since its last replicated one. */
+/** Counts the unreplicated results that the lease's node has returned since its last replicated result. */
 function answersSinceCheck({ leases, tasks, confirmed }: CoordinatorState, lease: LeaseRecord): number {
   const alone: LeaseRecord[] = []
   let checked: ResultSortKey | undefined = confirmed[lease.node]?.at(-1)
@@ -166,8 +165,8 @@ function answersSinceCheck({ leases, tasks, confirmed }: CoordinatorState, lease
 }
 
 /**
- * Whether the result `one` was committed before `other`. Results that were committed at the same time are ordered by when they
- * were assigned, so that one spot check can confirm the whole batch.
+ * Whether the node committed to the result `one` before the result `other`. Results from the same batch of commitments are
+ * ordered by assignment time, so that a spot check of the last one can confirm the others.
  */
 export function isEarlierResult(one: ResultSortKey, other: ResultSortKey): boolean {
   return orderOf(one, other) < 0
@@ -193,7 +192,10 @@ export function isConfirmed({ confirmed }: CoordinatorState, lease: LeaseRecord,
   return later !== undefined && isEarlierResult(lease, later)
 }
 
-/** Returns the unreplicated leases whose node is not accused and has had a later result confirmed by other nodes. */
+/**
+ * Returns the unreplicated leases that have a confirmation: other nodes agreed with a later result of the same node. Leases of
+ * accused nodes are left out.
+ */
 export function findConfirmedUnreplicatedLeases(state: CoordinatorState): LeaseRecord[] {
   return unreplicatedLeases(state).filter(
     (lease) =>
@@ -228,7 +230,10 @@ export function selectLeasesToAcceptEarly(
   return confirmed.filter(({ node }, i) => i < excess || done.has(node))
 }
 
-/** Returns the last unreplicated result of each node that has no work left or has long been idle. */
+/**
+ * Returns the latest unreplicated result of each node that has been idle for a while. When the campaign has no work left for
+ * any node, returns those results without waiting.
+ */
 function lastUnreplicated(
   { leases, tasks, config, nextFresh }: CoordinatorState,
   now: Timestamp,
@@ -253,8 +258,8 @@ function lastUnreplicated(
 }
 
 /**
- * Picks tasks to spot-check among the last unreplicated results of idle nodes. Only one in f+1 is picked, because each check
- * uses f other nodes and also confirms the unreplicated results of those nodes.
+ * Picks tasks to spot-check from the latest unreplicated results of idle nodes. Picking one in f+1 of these results is enough:
+ * each check involves f other nodes, and their agreement confirms their own earlier results too.
  */
 export function tasksToSpotCheck(state: CoordinatorState, now: Timestamp): number[] {
   const due = lastUnreplicated(state, now).filter((lease) => !isConfirmed(state, lease))

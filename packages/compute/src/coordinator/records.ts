@@ -18,8 +18,8 @@ export function serializeStateRecords(state: CoordinatorState, keys: Iterable<Re
 }
 
 /**
- * Rebuilds the state from its records. No decision is recomputed, so assignments and accepted results survive a change
- * of rules between versions.
+ * Rebuilds the coordinator's state from its journal records. No decision is recomputed, so assignments and accepted results
+ * stay valid even if a new version of Askee would decide differently.
  * @yields after each page of records
  */
 export function* restoreState(

@@ -5,7 +5,7 @@ import type { RefereeResult, RefereeRun } from './types.ts'
 
 export const DEFAULT_REFEREE_SHARE = 0.03
 
-/** CPU time that the referee may use regardless of its budget, so that it can check small campaigns of short tasks. */
+/** CPU time that the referee may use even beyond its budget, so that small campaigns with short tasks are still checked. */
 const MIN_ALLOWANCE: Milliseconds = 30_000
 /** Minimum CPU time charged for one referee run, to cover its start-up cost. */
 const MIN_CHARGE: Milliseconds = 500
@@ -17,8 +17,8 @@ export function plannedReplicas({ f, adaptive, audited }: CoordinatorConfig): nu
 }
 
 /**
- * Returns how many tasks the referee may compute: a fixed share of the campaign's replicas (planned, or actual if that is
- * more).
+ * Returns how many tasks the referee may compute. The budget is a fixed share of the campaign's number of replicas: the planned
+ * number or the actual number, whichever is larger.
  */
 export function refereeBudget({ config, referee }: CoordinatorState): number {
   const share = config.referee?.share ?? 0
@@ -40,7 +40,7 @@ export function canAffordAudit(state: CoordinatorState): boolean {
   return audits + 1 <= part * budget
 }
 
-/** Whether the referee's budget allows another dispute. At least f+1 are allowed, because each one exposes a liar. */
+/** Whether the referee's budget allows another dispute. Even a small budget allows f+1 disputes, since each exposes a liar. */
 function canAffordDispute(state: CoordinatorState): boolean {
   const { computed, audits = 0, failures = 0, shortRuns = 0 } = state.referee
   const budget = refereeBudget(state)
@@ -48,7 +48,7 @@ function canAffordDispute(state: CoordinatorState): boolean {
   return budget > 0 && computed + failures - audits - shortRuns < Math.max(state.config.f + 1, allowed)
 }
 
-/** Plans a referee run with a time limit: the unused part of `MIN_ALLOWANCE`. Returns undefined if that CPU time is used up. */
+/** Plans a referee run that may use what is left of the CPU time in `MIN_ALLOWANCE`. Returns undefined if none is left. */
 export function planTimeLimitedRun(state: CoordinatorState, task: number): RefereeRun | undefined {
   const timeLimit = Math.ceil(MIN_ALLOWANCE - state.referee.cpuTime)
   return refereeBudget(state) > 0 && timeLimit > 0 ? { task, timeLimit } : undefined
@@ -73,8 +73,8 @@ export function startReferee({ state, changes, effects }: StepContext, run: Refe
 }
 
 /**
- * Records the end of the current run. Returns false if the task is not the one being run.
- * @param reference null if the requester's machine could not finish the task
+ * Records the end of the referee's current run. Returns false if the referee was not running this task.
+ * @param reference the referee's result, or null if the requester's machine could not finish the task
  */
 export function recordRefereeRun(
   { state, changes }: StepContext,

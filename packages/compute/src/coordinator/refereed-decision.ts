@@ -13,7 +13,8 @@ import type { RefereeResult } from './types.ts'
 import { countMissingReplicas, groupVotes, type LeasesByStage, leasesByStage, voteKey } from './votes.ts'
 
 /**
- * Maximum delay before a task's last replica is assigned. It is bounded because checkpoints need f+1 running replicas to agree.
+ * How long a task's last replica may be held back until another replica has a result. The delay is limited because a long task
+ * needs f+1 running replicas to agree on its checkpoints.
  */
 const MAX_HOLD: Milliseconds = 600_000
 /** Minimum time before a replica that reports no progress is considered late. */
@@ -38,9 +39,9 @@ interface OpenTask {
 }
 
 /**
- * Decides the next step for a task in a campaign with a referee. If results differ, the requester runs the task itself
- * while its budget lasts. f+1 equal results are accepted unless they are chosen for an audit or their nodes are
- * suspected.
+ * Decides the next step for a task in a campaign with a referee. If results differ, the referee runs the task, provided that
+ * its budget allows this. If f+1 results are equal, they are accepted, unless the task is chosen for an audit or the voters are
+ * under suspicion.
  */
 export function nextRefereedTaskAction(
   ctx: StepContext,
@@ -185,7 +186,10 @@ function confirm(ctx: StepContext, open: OpenTask, votes: readonly LeaseRecord[]
   return WAITING
 }
 
-/** Whether to wait briefly for replicas beyond the first f+1. A later, different result still reopens the task. */
+/**
+ * Whether to wait briefly for the remaining replicas after f+1 have agreed. If a replica disagrees after the wait has ended,
+ * the task is reopened.
+ */
 function awaitsReplicas(ctx: StepContext, { index, task, stages }: OpenTask): boolean {
   const { state, now } = ctx
   const { stragglerFloor, stragglerFactor } = state.config.policy

@@ -44,8 +44,8 @@ export function recordTurnaround({ state, changes }: StepContext, answers: reado
 }
 
 /**
- * Whether the task needs an extra replica: its replicas are taking far longer than earlier tasks did, and all other tasks have
- * been assigned. At most f nodes are assumed to be unresponsive.
+ * Whether to give a task an extra replica near the end of the campaign, when no task is left unassigned. This is done if the
+ * task waits for at most f replicas, and all of those are taking far longer than earlier tasks did.
  */
 export function needsBackupReplica(
   { state, now }: StepContext,

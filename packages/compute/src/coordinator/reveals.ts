@@ -6,8 +6,8 @@ import type { LeaseRecord, TaskRecord } from './state.ts'
 import { countMissingReplicas, type LeasesByStage } from './votes.ts'
 
 /**
- * A result that took more CPU time than this is revealed without waiting for the other replicas, because the volunteer's
- * machine may be switched off before they finish. Only the requester sees the result, so no replica can copy it.
+ * A result that took more CPU time than this is revealed without waiting for the other replicas. Otherwise the volunteer's
+ * machine might be switched off before the reveal. Only the requester sees the result, so no replica can copy it.
  */
 const LONG_TASK: Milliseconds = 60_000
 

@@ -40,7 +40,7 @@ export function recordAcceptedVote(
   changes.add(`node/${node}`)
 }
 
-/** Schedules a review of all accepted results after a proven offence. */
+/** Handles a proven lie: schedules a re-examination of all accepted results, and records collusion if there are signs of it. */
 export function recordLie(ctx: StepContext, { id, node, task: index, vote }: LeaseRecord): void {
   const { state } = ctx
   const task = state.tasks[index]
@@ -62,7 +62,7 @@ export function recordLie(ctx: StepContext, { id, node, task: index, vote }: Lea
   }
 }
 
-/** Marks a node that may have lied, and schedules a review of its results. */
+/** Marks a node that may have lied, and schedules a re-examination of the accepted results that it voted for. */
 export function markNodeSuspect(ctx: StepContext, id: NodeId): void {
   const node = ctx.state.nodes[id]
   if (node === undefined || node.accused || node.isDoubted) return
@@ -71,7 +71,9 @@ export function markNodeSuspect(ctx: StepContext, id: NodeId): void {
   scheduleReview(ctx)
 }
 
-/** Marks a node that the requester has excluded from all campaigns. Its next accepted offer lifts the exclusion. */
+/**
+ * Marks a node that the requester has excluded from all campaigns. The mark is removed when an offer from the node is accepted.
+ */
 export function markNodeExcluded(ctx: StepContext, id: NodeId): void {
   const node = ctx.state.nodes[id]
   if (node === undefined || node.isStopped) return
@@ -90,7 +92,10 @@ export function recordCorrection(ctx: StepContext, task: TaskRecord, vote: Vote)
   if (delivered.witnesses > 1) recordCollusion(ctx)
 }
 
-/** Records detected collusion, and schedules a review of all results that no auditor or cleared node confirmed. */
+/**
+ * Records that nodes have colluded. Every accepted result will be re-examined, unless an auditor or a cleared node confirmed
+ * it.
+ */
 export function recordCollusion(ctx: StepContext): void {
   if (ctx.state.referee.hasConspiracy) return
   ctx.state.referee.hasConspiracy = true
@@ -103,7 +108,7 @@ function scheduleReview({ state, changes }: StepContext): void {
 }
 
 /**
- * Continues the review of accepted results: reopens up to `limit` tasks whose voters are no longer credible.
+ * Continues re-examining accepted results: reopens up to `limit` tasks whose voters are no longer credible.
  * @returns the reopened tasks, which the caller must evaluate
  */
 export function reviewResults(ctx: StepContext, limit: number): number[] {

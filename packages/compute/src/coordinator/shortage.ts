@@ -13,7 +13,7 @@ export function hasTaskWithoutVolunteers({ stuckSince, active, tasks }: Coordina
   return false
 }
 
-/** Updates the task's `stuckSince`: the time since which it has needed a replica that no registered node can take. */
+/** Records in the task's `stuckSince` when it began to need a replica that no registered node can take. */
 export function trackStuckTask(ctx: StepContext, index: number, task: TaskRecord): void {
   const { state, now } = ctx
   const barred = excludedEngine(state, task)
@@ -28,7 +28,7 @@ export function trackStuckTask(ctx: StepContext, index: number, task: TaskRecord
   task.stuckSince = since
 }
 
-/** Updates the campaign's `stuckSince`: the time since which no registered node can take the unassigned tasks. */
+/** Records in the campaign's `stuckSince` when its unassigned tasks began to lack a registered node that can take them. */
 export function trackUnassignedTasks(ctx: StepContext): void {
   const { state, now } = ctx
   const isWaiting = state.nextFresh < state.config.count && Object.keys(state.nodes).length > 0
@@ -39,7 +39,7 @@ export function trackUnassignedTasks(ctx: StepContext): void {
   state.stuckSince = since
 }
 
-/** Describes which volunteers the task lacks, or returns null if it is not stuck. */
+/** Describes what kind of volunteer the task is waiting for. Returns null if the task does not lack volunteers. */
 export function describeShortage(ctx: StepContext, index: number, task: TaskRecord): string | null {
   const isFresh = index >= ctx.state.nextFresh
   if ((isFresh ? ctx.state.stuckSince : task.stuckSince) === null) return null

@@ -14,8 +14,8 @@ import type {
 } from './types.ts'
 
 /**
- * The coordinator's state for one campaign. Each part is plain JSON data, with fuel as decimal strings. `step` mutates the
- * state, because copying it for every event would be too slow, and reports which parts the journal must write (`records.ts`).
+ * The coordinator's state for one campaign. Each part is plain JSON data, with fuel as decimal strings. Events mutate the state
+ * in place, because copying it would be too slow. The changed parts are then written to the journal (`records.ts`).
  */
 export interface CoordinatorState {
   readonly config: CoordinatorConfig
@@ -30,7 +30,7 @@ export interface CoordinatorState {
   nextFresh: number
   /** Assigned tasks that need more replicas, oldest first. */
   retry: number[]
-  /** Indices of assigned, undecided tasks, so that sweeps need not visit all tasks. */
+  /** Indices of the tasks that are assigned but undecided, so that the periodic timeout check need not visit all tasks. */
   readonly active: Record<string, true>
   /** Number of undecided tasks. */
   open: number
@@ -38,9 +38,9 @@ export interface CoordinatorState {
   poolChangedAt: Timestamp
   /** The time since which none of the registered nodes has been eligible for the unassigned tasks. */
   stuckSince: Timestamp | null
-  /** Set once the checker has passed a result, which shows that it works. */
+  /** Set once the checker has passed a result, which shows that the checker itself works. */
   isCheckerProven?: true
-  /** The longest time from assignment to commitment of an accepted result. Set only with a checker or a referee. */
+  /** The longest time that a node or the referee took to produce an accepted result. Set only with a checker or a referee. */
   slowestRight?: Milliseconds
   /** When a task last advanced; missing unless the campaign has a `stallTimeout`. */
   advancedAt?: Timestamp
@@ -68,12 +68,12 @@ export interface CoordinatorConfig {
    */
   readonly base?: {
     readonly deadline: Timestamp
-    /** Whether these terms give the module less memory than it declares. */
+    /** Whether the manifest without its extension allows less memory than the module declares. */
     readonly hasLessMemory: boolean
   }
   readonly minReputation: number
   readonly wallTime: Milliseconds
-  /** Which engines must agree on a result. Absent in older journals, where it means `any`. */
+  /** Which engines must agree on a result. Absent in journals of older versions, where any engine counts. */
   readonly engines?: EnginePolicy
   /** Set if a trusted node may compute a task alone. */
   readonly adaptive?: AdaptivePolicy
@@ -81,7 +81,7 @@ export interface CoordinatorConfig {
   readonly audited?: true
   /** The referee's settings. Absent if a checker or the majority decides, as in all campaigns of earlier versions. */
   readonly referee?: RefereePolicy
-  /** If set, only nodes with a signed claim that they sandbox tasks get work. */
+  /** If set, a node gets work only after it has signed a statement that it runs tasks in a sandbox. */
   readonly claims?: true
   /** Digest of the checker module that verifies each result locally; absent if votes decide. */
   readonly check?: Digest
@@ -100,7 +100,7 @@ export interface CoordinatorPolicy {
   readonly stragglerFactor: number
   /** A reveal that has not arrived within this time, including its outputs, counts as withheld. */
   readonly revealTimeout: Milliseconds
-  /** If fewer than 2f+1 nodes are available, tasks start on those nodes once no node has joined for this long. */
+  /** How long to wait for more nodes to join while fewer than 2f+1 are available. Each node that joins restarts the wait. */
   readonly poolSettle: Milliseconds
   /** A task's new replicas are delayed with exponential backoff once it has failed `lossFactor` × (2f+1) times. */
   readonly lossFactor: number
@@ -111,7 +111,7 @@ export interface CoordinatorPolicy {
   readonly backoffCap: Milliseconds
   /** Back-off of a node that reported being busy. */
   readonly busyBackoff: Milliseconds
-  /** How many leases a node initially gets beyond its number of slots. */
+  /** How many more leases than it has slots a new node may hold. */
   readonly prefetch: number
   /** A commitment within this time of the assignment grows the node's lease window. */
   readonly quickTurnaround: Milliseconds
@@ -120,7 +120,8 @@ export interface CoordinatorPolicy {
   /** How long a task that failed on every volunteer waits for a new volunteer. Absent in journals of older versions. */
   readonly failureGrace: Milliseconds
   /**
-   * Used instead of `failureGrace` if the task failed only on volunteers' own lower limits, or if some volunteer completed it.
+   * Replaces `failureGrace` if another volunteer is likely to succeed: the task exceeded only volunteers' own limits, or one
+   * volunteer has already completed it.
    */
   readonly misfitGrace: Milliseconds
   /** Replaces `failureGrace` while a volunteer that has not failed at the task is offline or paused. */
@@ -159,18 +160,16 @@ export interface TaskRecord {
   wanted: number
   /** Each node's failure count for this task and the end of its backoff. */
   tried: Record<NodeId, { readonly failures: number; readonly until: Timestamp }>
-  /** Nodes whose consent rules this task out, each with the id of that consent. */
+  /** Nodes whose consent allows too little disk, memory or time for this task. Each maps to the id of that consent. */
   misfits?: Record<NodeId, string>
   /** The time at which the task stops waiting for slow replicas. */
   stragglersUntil: Timestamp | null
   /** The time since which no node has been eligible for the task. */
   stuckSince: Timestamp | null
   outcome: TaskOutcome | null
-  /** The leases in an ongoing dispute, or `over` after an inconclusive one. */
+  /** The two leases whose results are being disputed, or `over` once a dispute has ended without a conclusion. */
   dispute?: Disputants | 'over'
-  /**
-   * The lease of a task that only one trusted node computes. It stays set after acceptance, and is absent for replicated tasks.
-   */
+  /** If one trusted node computes the task alone, that node's lease. The field stays set after the result is accepted. */
   single?: LeaseId
   /** The newest checkpoint from a node without the feature `long-tasks`. */
   checkpoint?: LegacyCheckpointRef
@@ -180,9 +179,9 @@ export interface TaskRecord {
   failures?: Record<NodeId, FailureRecord>
   /** CPU time of the accepted result, if a node reported it. */
   cpuTime?: Milliseconds
-  /** How many votes for the accepted result came from each engine; missing while there is none. */
+  /** How many votes for the accepted result came from each engine; absent until a result is accepted. */
   agreed?: Readonly<Partial<Record<EngineName, number>>>
-  /** `held` while assigning the last replica waits for another replica's result; `released` afterwards. */
+  /** `held` while the task's last replica is held back until another replica has a result; `released` afterwards. */
   lastReplica?: 'held' | 'released'
   /** Who audits the result, as chosen at random; absent until that choice is made. */
   audit?: 'referee' | 'volunteer' | 'none'
@@ -205,7 +204,7 @@ export interface TaskRecord {
   isCorrected?: true
 }
 
-/** The fields of an accepted lease that are retained so that its task can be reopened. */
+/** The fields of a lease that are kept after its result is accepted, so that the task can be reopened. */
 export type AcceptedVoteRecord = Pick<
   LeaseRecord,
   'id' | 'node' | 'engine' | 'receipt' | 'isResumed' | 'isAuditor'
@@ -237,7 +236,7 @@ export type TaskOutcome =
     }
   | { readonly kind: 'undecidable'; readonly reason: string }
 
-/** The reason for a task that expired. A description of the volunteer shortage may follow it. */
+/** Why a task is undecidable when its campaign has expired. A description of missing volunteers may be appended to this text. */
 export const DEADLINE_PASSED_REASON = 'the deadline passed'
 
 type LeaseStage =
@@ -266,7 +265,7 @@ export interface LeaseRecord {
   awaitedUntil?: Timestamp
   /** Set if the lease is away because its task is frozen while a person uses the machine. */
   frozen?: true
-  /** The node's last progress report; absent for short tasks and older nodes. */
+  /** The node's last progress report. Absent for short tasks, and for nodes whose Askee version sends no such reports. */
   progress?: {
     readonly cpuTime: Milliseconds
     /** Fuel used so far, as a decimal string. */
@@ -279,7 +278,7 @@ export interface LeaseRecord {
   committedAt: Timestamp
   askedAt: Timestamp
   vote: Vote | null
-  /** The checker's verdict and, if it gave none, the reason; absent until checked. */
+  /** The checker's verdict, with an explanation if the verdict is `none`. Absent until the result is checked. */
   check?: { readonly verdict: CheckVerdict; readonly remark: string }
   /** Digest of the signed document that contains the lease's receipt. */
   receipt: Digest | null
@@ -287,7 +286,7 @@ export interface LeaseRecord {
   isResumed?: true
   /** Set if the node is an auditor: it was picked at random after others had answered, and computes the task from the start. */
   isAuditor?: true
-  /** Set if the lease was restored for a reopened task. Its node is already credited and no longer holds the result. */
+  /** Set if the lease was restored when its task was reopened. The node has already received credit and discarded the result. */
   isSettled?: true
 }
 
@@ -320,7 +319,10 @@ export interface NodeRecord {
   isStopped?: true
   /** Set while the node is still computing a task that is already decided. The node gets no new work meanwhile. */
   isBehind?: true
-  /** Number of the node's unreplicated results since any trusted node was last caught cheating. Tracked only with a referee. */
+  /**
+   * How many unreplicated results the node has returned. The count restarts whenever any trusted node is caught cheating.
+   * Tracked only in campaigns with a referee.
+   */
   singles?: number
   /** Set if the node failed to reveal a result, or to respond to a dispute, in this adaptive campaign. */
   isSecretive?: true
@@ -346,7 +348,7 @@ export interface AccusationRecord {
   readonly evidence: readonly Digest[]
   /** Digest of a publicly verifiable fraud proof; absent if there is none. */
   readonly proof?: Digest
-  /** Set if the requester computed the task itself and got another result. */
+  /** Set if the referee computed the task and got a different result from the accused node's. */
   readonly refereed?: true
 }
 

@@ -36,8 +36,8 @@ export function applyTimeouts(ctx: StepContext): void {
 }
 
 /**
- * Adds a replica on an idle node to a task whose running replicas are all slow. Without this, one node could hold a task for
- * months by renewing its lease with false progress reports. The slow replicas continue, and their nodes are not blamed.
+ * If all running replicas of a task are slow, assigns an extra replica to an idle node. Otherwise one node could hold a task
+ * for months by renewing its lease with false progress reports. The slow replicas continue, and their nodes are not blamed.
  */
 function backUpSlowReplicas(ctx: StepContext, index: number): void {
   const { state, now } = ctx

@@ -9,7 +9,7 @@ export type CheckVerdict = 'right' | 'wrong' | 'none'
 export type Disputants = readonly [LeaseId, LeaseId]
 
 export interface DisputeOutcome {
-  /** Leases whose signed documents contradict the task's actual execution. */
+  /** Leases whose nodes signed a state or result that the task does not produce, each with its fraud proof. */
   readonly guilty: readonly {
     readonly lease: LeaseId
     readonly proof: Digest
@@ -44,23 +44,28 @@ export interface RefereeState {
   /** Number of referee runs that were audits. */
   audits?: number
   failures?: number
-  /** Number of tasks that the referee computed beyond its budget, using the CPU time that it is always allowed. */
+  /** Number of referee runs beyond the budget. These runs share a small fixed allowance of CPU time. */
   shortRuns?: number
   /** Number of leases in the campaign whose nodes have committed to a result. */
   answers: number
   /** Number of audits that were given to volunteers. */
   volunteerAudits: number
-  /** The referee's current run. It runs one task at a time, because exposing one liar often settles other disputes too. */
+  /**
+   * The referee's current run. The referee runs one task at a time, because exposing one liar often settles other disputes too.
+   */
   running?: RefereeRun
   /** Set once several nodes have been proven to give the same wrong answer, or to lie after earning trust. */
   hasConspiracy?: true
-  /** Index of the next task to review after a node came under suspicion; absent when no review is pending. */
+  /**
+   * After a node comes under suspicion, accepted results are re-examined in order. This is the index of the next task to
+   * re-examine; absent when there is none.
+   */
   reviewFrom?: number
 }
 
 export interface RefereeRun {
   readonly task: number
-  /** A CPU time limit below the campaign's, set for a run that the referee makes beyond its budget. */
+  /** Set only for a run beyond the referee's budget: the CPU time that the run may use. */
   readonly timeLimit?: Milliseconds
 }
 

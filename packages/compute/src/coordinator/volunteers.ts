@@ -23,11 +23,11 @@ export interface VolunteerCounts {
   readonly disreputable: number
   /** Nodes without the software claims that the campaign requires. */
   readonly unattested: number
-  /** The `gone` nodes that were paused by their owners or rules. Absent when 0. */
+  /** How many of the nodes counted in `gone` were paused by their owners or rules. Absent when 0. */
   readonly paused?: number
-  /** The `ready` nodes whose tasks are frozen while a person uses the machine. Absent when 0. */
+  /** How many of the nodes counted in `ready` have frozen their tasks because a person uses the machine. Absent when 0. */
   readonly frozen?: number
-  /** The `ready` nodes that allow less memory or time than an undecided task needs. Absent when 0. */
+  /** How many of the nodes counted in `ready` allow less memory or time than an undecided task needs. Absent when 0. */
   readonly limited?: number
 }
 

@@ -9,7 +9,7 @@ export interface Divergence {
   /** The last state that both nodes agree on, or null for the start of the task. */
   readonly from: TracePoint | null
   readonly until: Pair<TracePoint>
-  /** Set when bisection cannot continue, because the answers inside the interval contradict an earlier answer. */
+  /** Set when bisection cannot continue, because the nodes' latest trace points contradict those that they reported earlier. */
   readonly isClosed?: true
 }
 

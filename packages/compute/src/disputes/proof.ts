@@ -36,7 +36,7 @@ const proofSchema = z.strictObject({
   from: z
     .strictObject({ state: blobField(MAX_DISPUTED_STATE_BYTES), trace: blobField(MAX_TRACE_BYTES) })
     .nullable(),
-  /** What the accused node signed as following the state in `from`: a later trace, or the receipts for its result. */
+  /** The accused node's signed claim about what comes after the state in `from`: a later trace, or a receipt with its result. */
   said: z.discriminatedUnion('kind', [
     z.strictObject({ kind: z.literal('trace'), document: blobField(MAX_TRACE_BYTES) }),
     z.strictObject({ kind: z.literal('receipts'), document: blobField(MAX_RECEIPTS_BYTES) }),
@@ -57,7 +57,8 @@ export function encodeProof(proof: FraudProof): Uint8Array {
 }
 
 /**
- * Verifies a fraud proof by running the task from the given state, usually for one step, and comparing.
+ * Verifies a fraud proof. Runs the task from the proof's starting state, usually for one step, and compares the outcome with
+ * what the accused node signed.
  * @throws AskeeError `compute/no-fraud` if the documents prove nothing; `codec/*`, `signature/*`, `wasm/*`;
  * `compute/replay` if this machine could not run the task, which is no evidence about the node
  */
@@ -118,7 +119,7 @@ function startingFuel({ state, trace }: NonNullable<FraudProof['from']>, subject
   return point.reached
 }
 
-/** The trace points that the node claims follow the starting state. */
+/** Returns the trace points after the starting state, as the accused node signed them. */
 function claimedPointsAfter(
   from: bigint,
   { kind, document }: FraudProof['said'],

@@ -20,10 +20,7 @@ export interface ReplayableTask {
   readonly input: Uint8Array
   /** Fuel limit of the whole task. */
   readonly fuel: Fuel
-  /**
-   * Runs the given module. It also requests a checkpoint at once, unless instrumentation converted the module from `run` to
-   * `step`.
-   */
+  /** Runs the given module. Unless `converted` is set, the function also asks the task for a checkpoint as soon as it starts. */
   readonly run: (
     module: Uint8Array,
     range: Pick<ExecutionRequest, 'resumeFrom' | 'stopAt'>,

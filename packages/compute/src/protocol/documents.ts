@@ -19,8 +19,8 @@ const SETTLEMENT_DOMAIN = 'askee/settlement/1'
 
 const MAX_COMMITMENT_BYTES = 128 * 1024
 /**
- * Maximum receipts in one signed document. Receipts share a signature because verifying it is half the cost of a single
- * receipt.
+ * Maximum receipts in one signed document. Receipts share one signature because verifying a signature for each would double the
+ * cost of processing them.
  */
 export const MAX_RECEIPTS = 128
 export const MAX_RECEIPTS_BYTES = 64 * 1024
@@ -29,7 +29,7 @@ const MAX_SETTLEMENT_BYTES = 128 * 1024
 const plainCommitmentSchema = z.strictObject({
   v: z.literal(1),
   campaign: campaignField,
-  /** A batch of commitments under one signature. Signing each separately would cost a tenth of the throughput. */
+  /** A batch of commitments under one signature. Signing each commitment separately would lower throughput by a tenth. */
   commitments: z
     .array(z.strictObject({ lease: leaseField, hash: digestField }))
     .min(1)
@@ -54,8 +54,8 @@ const commitmentSchema = z.discriminatedUnion('v', [plainCommitmentSchema, prova
 
 const receiptsSchema = z.strictObject({
   /**
-   * Version 2 marks tasks that resumed from other nodes' checkpoints. Such receipts cannot be used in a fraud proof, because
-   * the requester could have forged the checkpoints.
+   * Version 2 marks the receipts of tasks that resumed from other nodes' checkpoints. A marked receipt cannot be used in a
+   * fraud proof, because the requester could have forged the checkpoint.
    */
   v: z.literal([1, 2]),
   campaign: campaignField,

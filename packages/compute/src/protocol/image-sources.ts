@@ -35,7 +35,10 @@ const ticketSchema = z.strictObject({
   expires: z.number().int().nonnegative(),
 })
 
-/** The requester's statement that a node works for its campaign, and may therefore have the shared data. */
+/**
+ * The requester's signed statement that a node works for its campaign, so that other volunteers may send the node the shared
+ * data.
+ */
 export interface ImageAccessTicket {
   readonly campaign: CampaignId
   readonly node: NodeId

@@ -14,8 +14,8 @@ export const MAX_MANIFEST_BYTES = 8192
 const HOUR = 3_600_000
 
 /**
- * The maximum time in milliseconds, by task kind, that one task may run. A campaign without a manifest extension has the same
- * limit (CMP-1).
+ * How long one task may run, in milliseconds, for each kind of task. Unless a campaign has a manifest extension, the whole
+ * campaign must also end within this time (CMP-1).
  */
 export const MAX_DURATION_BY_KIND: Readonly<Record<TaskKind, number>> = {
   'ml-training': 24 * HOUR,
@@ -27,7 +27,7 @@ export const MAX_DURATION_BY_KIND: Readonly<Record<TaskKind, number>> = {
 export const MAX_CAMPAIGN_DURATION = 90 * 24 * HOUR
 
 const MAX_TASKS = 100_000
-/** Largest allowed `f`, which gives 21 replicas per task. More would cost more than the protection is worth. */
+/** Largest allowed `f`, which gives 21 replicas per task. The extra protection of more replicas would not justify their cost. */
 const MAX_F = 10
 const MAX_PURPOSE_LENGTH = 2000
 
@@ -98,8 +98,8 @@ type BaseManifest = z.output<typeof manifestSchema>
 export type Manifest = BaseManifest & { readonly ceilings?: boolean }
 
 /**
- * Schema of a manifest extension, which wraps a signed manifest and overrides its deadline and time limit for nodes
- * with the feature `long-tasks`. Older nodes work under the wrapped manifest and only forward the extension.
+ * Schema of a manifest extension. An extension wraps a signed manifest and overrides its deadline and time limit. Nodes without
+ * the feature `long-tasks` only forward the extension, and work under the wrapped manifest.
  */
 const extensionSchema = z
   .strictObject({
@@ -110,7 +110,10 @@ const extensionSchema = z
     needs: z.tuple([z.literal('long-tasks' satisfies Feature)]),
     manifest: blobField(MAX_MANIFEST_BYTES),
     wallTime: common.resources.shape.wallTime,
-    /** Whether nodes with lower limits than the campaign's may take tasks and hand back those that do not fit. */
+    /**
+     * Whether a node with lower limits than the campaign's may take tasks. Such a node gives up any task that exceeds its
+     * limits.
+     */
     ceilings: z.boolean(),
   })
   .refine((e) => e.deadline > e.created && e.deadline - e.created <= MAX_CAMPAIGN_DURATION, {
@@ -134,7 +137,7 @@ const newerSchema = z.object({
 
 const announcedSchema = z.union([newerSchema, extensionSchema, manifestSchema])
 
-/** The lowest manifest version that can express these requirements, with the fields specific to that version. */
+/** Returns the lowest manifest version that can express a campaign's requirements, with the fields specific to that version. */
 export function manifestVersion(
   engines: EnginePolicy,
   needs: readonly Feature[],

@@ -9,9 +9,10 @@ export const MEMORY_GUARD_TRAP: TrapCode = 'integer-overflow'
 const PAGE_BYTES = 65_536
 
 /**
- * Returns the memory limit that a module's memory guard declares, or undefined if it has no guard. The guard of a stepwise
- * module is ignored: fraud proofs replay such a module with the manifest's limit, so any other limit could get an honest node
- * convicted.
+ * Returns the memory limit that a module's memory guard declares, or undefined if the module has no guard.
+ *
+ * A stepwise module's guard is ignored. Fraud proofs replay stepwise modules with the manifest's memory limit, so an honest
+ * node that ran with a different limit could appear to have cheated.
  */
 export function readMemoryGuardLimit(module: Uint8Array): number | undefined {
   const { exports } = surveyModule(module)

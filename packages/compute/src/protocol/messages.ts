@@ -76,7 +76,7 @@ export const assignSchema = z.strictObject({
 export const assignWithLegacyCheckpointSchema = z.strictObject({
   v: z.literal(2),
   ...assignFields,
-  /** The assigned leases. Each has `saved`, another node's checkpoint of the task, or null. */
+  /** The assigned leases. In each lease, `saved` is another node's checkpoint to resume from, or null. */
   leases: batch(assignedLease.extend({ saved: savedProgress.nullable() })),
 })
 /** Identifies a checkpoint by `index`, the digest of its chunk list. `cpuTime` is the task's CPU time so far, in ms. */

@@ -17,7 +17,7 @@ export const PROTOCOLS = {
   resumeAssign: '/askee/compute/assign/3',
   /** worker → requester: the CPU time and newest checkpoint of a running task. Feature `long-tasks`. */
   progress: '/askee/compute/progress/1',
-  /** worker → requester: a consent covers the campaign, but the worker is paused. Feature `long-tasks`. */
+  /** worker → requester: a notice that the worker consents to the campaign but is paused. Feature `long-tasks`. */
   paused: '/askee/compute/paused/1',
   /** worker → requester: a heartbeat that lists the leases that the worker still holds. */
   heartbeat: '/askee/compute/heartbeat/1',
@@ -54,9 +54,11 @@ export const INLINE_OUTPUT_BYTES = 64 * 1024
 /** Maximum payload bytes in one batch, so that the whole message, with its headers, stays below `maxRequestBytes`. */
 export const BATCH_PAYLOAD_BYTES = 512 * 1024
 export const MAX_MESSAGE_BYTES = MIB
-/** Maximum size of an assignment from a requester to which this node made no offer: enough for a manifest and a few leases. */
+/**
+ * Maximum size of an assignment from a requester that this node has not offered to help. A manifest and a few leases fit in it.
+ */
 export const MAX_UNSOLICITED_ASSIGN_BYTES = 16 * 1024
-/** Maximum total output size in one reveal, inline or not. A single output is always allowed. */
+/** Maximum total size of the outputs in one reveal, whether inline or fetched as blocks. A reveal of one output may exceed it. */
 export const MAX_REVEAL_OUTPUT_BYTES = 16 * MIB
 /** Largest checkpoint that travels as one block, to or from nodes without the feature `long-tasks`. */
 export const MAX_CHECKPOINT_BYTES = 64 * MIB
@@ -71,8 +73,8 @@ export const MAX_INPUT_BYTES = 256 * MIB
 export const BASELINE_MAX_INPUT_BYTES = 16 * MIB
 
 /**
- * Per-peer limits for protocols that carry batches (NET-5). A busy pair of nodes exchanges at most one batch per 10 ms
- * in each direction, so 200 per second leaves headroom without admitting a flood.
+ * Per-peer limits for protocols that carry batches (NET-5). A busy node sends a peer at most 100 batches per second, so a limit
+ * of 200 leaves headroom and still stops a flood.
  */
 const BATCHES: ProtocolLimits = {
   maxRequestBytes: MAX_MESSAGE_BYTES,

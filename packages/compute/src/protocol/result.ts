@@ -11,16 +11,16 @@ export interface ResultClaim {
 }
 
 /**
- * The digest that a worker commits to. It covers the output's digest instead of its bytes, so a signed commitment and
- * receipt are enough to prove a broken commitment.
+ * Hashes a result for a worker's commitment. The hash covers the output's digest instead of the output itself, so a broken
+ * commitment can be proven from the signed commitment and receipt alone.
  */
 export function claimDigest({ module, input, output, trap, fuel }: ResultClaim): Digest {
   return domainHash('askee/claim/1', utf8([module, input, output, trap ?? '', fuel].join('/')))
 }
 
 /**
- * The commitment that a worker sends before any result is revealed. The nonce hides a guessable result. The node and
- * lease ids make a copied commitment useless to another node.
+ * Computes the commitment that a worker sends before any result is revealed. The nonce keeps others from guessing the result.
+ * The node id and the lease id are included so that another node cannot reuse the commitment.
  * @param nonce 32 bytes
  */
 export function commitmentOf(claim: Digest, nonce: Uint8Array, node: NodeId, lease: LeaseId): Digest {

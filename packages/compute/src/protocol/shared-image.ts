@@ -29,8 +29,8 @@ export function sharedImageOf(manifest: Manifest): ImageRef | undefined {
 }
 
 /**
- * Returns the digest that identifies a campaign's program in claims and receipts: the module's digest, combined with
- * that of the shared data if there is any, because results depend on both.
+ * Returns the digest that identifies a campaign's program in commitments and receipts. Without shared data, this is the
+ * module's digest. Otherwise it is a hash of the module's and the shared data's digests, because results depend on both.
  */
 export function programDigest(manifest: Manifest): Digest {
   const image = sharedImageOf(manifest)

@@ -6,7 +6,7 @@ import { BASELINE_MAX_OUTPUT_BYTES } from './names.ts'
 /** The slowest connection that transfer timeouts are sized for, in bytes per millisecond (1 Mbit/s). */
 export const SLOWEST_BYTES_PER_MS = 125
 
-/** Bytes reserved for each result in a campaign with ceilings, instead of the maximum output size. */
+/** In a campaign with ceilings, a worker reserves this many bytes for each result instead of the maximum output size. */
 const TYPICAL_OUTPUT_BYTES = 256 * 1024
 
 /**

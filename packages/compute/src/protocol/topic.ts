@@ -3,7 +3,10 @@ import { isFromFuture, isPastDeadline, MAX_MANIFEST_BYTES, verifyAnnouncement } 
 
 /** The pubsub topic for signed manifests of versions 1 and 2, which every release supports. */
 export const CAMPAIGN_TOPIC: TopicName = '/askee/topic/campaigns/1'
-/** The topic for manifests of version 3 and above. On `CAMPAIGN_TOPIC`, first-release nodes would penalize their senders. */
+/**
+ * The topic for manifests of version 3 and above. They need their own topic because nodes of the first release penalize a peer
+ * that sends such a manifest on `CAMPAIGN_TOPIC`.
+ */
 export const CAMPAIGN_TOPIC_V2: TopicName = '/askee/topic/campaigns/2'
 
 /** The topic on which a manifest of this version is announced. */
@@ -13,16 +16,17 @@ export function topicForManifest({ v }: { readonly v: number }): TopicName {
 
 const ENVELOPE = 256
 /**
- * Maximum announcements per second from one requester, which bounds what volunteers spend on verifying them. A campaign is
- * announced every second at first and later once a minute, so the rate is enough for 100 campaigns, 20 of them just starting.
+ * Maximum announcements per second from one requester, which limits the work of verifying them. A campaign is announced every
+ * second at first and later once a minute. This rate allows 100 campaigns, of which 20 may be starting.
  */
 const AUTHOR_RATE = 2
 const AUTHOR_BURST = 20
 
 /**
- * This package's pubsub topics and validation rules, to be passed when the mesh is created. A manifest not signed by
- * its author is rejected. An expired or future one is ignored without penalty, because clocks differ. One that needs
- * unknown features is still forwarded.
+ * Returns this package's pubsub topics and their validation rules, to be passed when the mesh is created.
+ * - A manifest that its author did not sign is rejected.
+ * - A manifest that has expired or is dated in the future is ignored without penalty, because clocks differ.
+ * - A manifest that needs unknown features is still forwarded.
  */
 export function campaignTopicRules(clock: Clock): ReadonlyMap<TopicName, TopicRules> {
   return new Map([CAMPAIGN_TOPIC, CAMPAIGN_TOPIC_V2].map((topic) => [topic, rulesOf(topic, clock)]))

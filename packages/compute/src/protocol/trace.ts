@@ -4,7 +4,10 @@ import { z } from 'zod'
 import { campaignField, digestField, fuelField, nodeField } from './fields.ts'
 
 const DOMAIN = 'askee/trace/1'
-/** Maximum trace points per request. More points would start more processes; fewer would need more round trips. */
+/**
+ * Maximum trace points per request. A higher limit would make the worker start more processes; a lower one would need more
+ * round trips.
+ */
 export const MAX_TRACE_POINTS = 4
 export const MAX_TRACE_BYTES = 8 * 1024
 
@@ -13,7 +16,7 @@ const tracePointSchema = z.strictObject({
   at: fuelField,
   /** The fuel actually used at that point. */
   reached: fuelField,
-  /** SHA-256 of the state (see "State of a checkpoint" in FRAMES.md), or the result's claim digest at the end. */
+  /** SHA-256 of the task's state (see "State of a checkpoint" in FRAMES.md). At the end of the task, the digest of its result. */
   digest: digestField,
   end: z.boolean(),
 })

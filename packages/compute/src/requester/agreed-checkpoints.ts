@@ -42,14 +42,16 @@ export interface AgreedCheckpointsComponents {
   readonly isRegistered: (node: NodeId) => boolean
 }
 
-/** The blocks of one checkpoint, pinned while its task or a downloading replica needs them. */
+/** The blocks of one checkpoint. They stay pinned while the task needs them or a node is downloading them. */
 interface Pinned {
   readonly pins: Map<Digest, () => void>
   bytes: number
   users: number
 }
 
-/** Minimum download rate in bytes per ms (0.25 Mbit/s), so that a slow node cannot block a task's checkpoints. */
+/**
+ * The slowest accepted checkpoint download, in bytes per ms (0.25 Mbit/s), so that a slow node cannot block later checkpoints.
+ */
 const MIN_DOWNLOAD_RATE = 31
 const DOWNLOAD_SLACK = 60_000
 
@@ -108,8 +110,8 @@ export class AgreedCheckpoints {
   }
 
   /**
-   * Returns the checkpoint that a new lease resumes from, or null. The lease's node may download it until it first reports
-   * progress.
+   * Returns the checkpoint from which a new lease resumes, or null. Allows the lease's node to download the checkpoint until
+   * the node sends its first progress report.
    */
   lend(
     campaign: Campaign,
@@ -134,7 +136,7 @@ export class AgreedCheckpoints {
     )
   }
 
-  /** Deletes the checkpoints that are no longer needed because these effects decide a task or end a lease. */
+  /** Deletes the checkpoints that become unnecessary when the given effects decide a task or end a lease. */
   carryOut(campaign: Campaign, effects: readonly CoordinatorEffect[]): void {
     for (const effect of effects) {
       if (effect.type === 'unwatch') this.#reclaim(effect.lease)
@@ -221,8 +223,9 @@ export class AgreedCheckpoints {
   }
 
   /**
-   * Throws if a checkpoint lists a local block that is not checkpoint data, such as another campaign's input, because the block
-   * would leak to the next replica. Chunks of other checkpoints are allowed, because tasks often have equal memory contents.
+   * Throws if this node already stores the block for something other than a checkpoint, such as another campaign's input. By
+   * listing that block in a checkpoint, a worker could make the requester leak it to the next replica. Blocks of other
+   * checkpoints are allowed, because tasks often have equal memory contents.
    */
   async #assertNotPrivate(digest: Digest): Promise<void> {
     if (!(await this.#components.blocks.has(digest))) return

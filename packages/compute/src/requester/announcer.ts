@@ -26,8 +26,8 @@ export interface Announcement {
 }
 
 /**
- * Announces a campaign repeatedly, less and less often. Each interval is a third of the time since the first announcement or
- * the last reset, but at least `first` and at most `longest`.
+ * Announces a campaign repeatedly, at growing intervals. Each interval is a third of the time that has passed since the
+ * announcements began or were last reset. The interval is clamped between `first` and `longest`.
  */
 export function announce(
   { mesh, clock, timers, logger }: AnnouncerComponents,

@@ -1,6 +1,6 @@
 /**
- * A queue that sends items to one peer in sequential batches. The next batch fills while one is in flight, so batches
- * grow with load and a single item is sent without delay.
+ * A queue that sends items to one peer, one batch at a time. Items that arrive while a batch is being sent form the next batch.
+ * Batches therefore grow with the load, and an idle queue sends an item at once.
  */
 export class BatchQueue<T> {
   readonly #send: (batch: T[]) => Promise<void>

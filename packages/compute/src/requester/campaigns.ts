@@ -48,7 +48,7 @@ export class CampaignRegistry {
     return findCampaign(this.#all, id).signed.id
   }
 
-  /** Reads a campaign from memory if it is active, otherwise from the journal, page by page. */
+  /** Reads an active campaign from memory. Reads an ended campaign from the journal, yielding after each page of records. */
   *read(id: CampaignId, journal: Journal): Generator<void, ReportSource> {
     const found = findCampaign(this.#all, id)
     if (!isEnded(found)) return found

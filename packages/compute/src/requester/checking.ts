@@ -26,7 +26,7 @@ import type { OutputStore } from './outputs.ts'
 const PAGE_BYTES = 65_536
 /** Output limit of a checker, in bytes. */
 const VERDICT_BYTES = 1024
-/** Attempts to verify one proof when the local verifier fails. */
+/** How many times to try verifying a proof if the verifier itself fails to run. */
 const VERIFY_ATTEMPTS = 3
 /** Maximum concurrent checks across all campaigns. */
 const MAX_CONCURRENT_CHECKS = 2
@@ -186,14 +186,17 @@ function memoryOf({ memory }: Admission): number {
   return Math.max(1, memory?.max ?? 1) * PAGE_BYTES
 }
 
-/** Encodes a checker's input: the length of the task's input (4 bytes, little-endian), that input, then the result. */
+/**
+ * Encodes a checker's input as three parts: the length of the task's input (4 bytes, little-endian), that input, and the
+ * output.
+ */
 export function checkerInput(input: Uint8Array, answer: Uint8Array): Uint8Array {
   const length = new Uint8Array(4)
   new DataView(length.buffer).setUint32(0, input.byteLength, true)
   return concat(length, input, answer)
 }
 
-/** Converts a checker's outcome to a verdict. Any outcome but the output `right` or `wrong` gives `none`. */
+/** Converts the outcome of a checker's run to a verdict. The verdict is `none` unless the checker wrote `right` or `wrong`. */
 function verdictOf(outcome: ExecutionOutcome): Verdict {
   if (outcome.kind === 'fault') return noVerdict(`${outcome.code}: ${outcome.message}`)
   if (outcome.kind !== 'completed') return noVerdict(outcome.kind)

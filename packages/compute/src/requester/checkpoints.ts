@@ -30,14 +30,15 @@ export interface LegacyCheckpointsComponents {
 }
 
 /**
- * Handles the single-block checkpoints of workers without the feature `long-tasks`. No other replica confirms them, so
- * they are used only with f = 0: a forged one would make the node that resumes from it vote for a wrong result.
+ * Handles checkpoints from workers without the feature `long-tasks`, which send each checkpoint as one block. No other replica
+ * confirms these checkpoints, so they are used only with f = 0. A node that resumed from a forged checkpoint would vote for a
+ * wrong result.
  */
 export class LegacyCheckpoints {
   readonly #components: LegacyCheckpointsComponents
   /** Unpin functions for each task's checkpoint. */
   readonly #pins = new Map<string, () => void>()
-  /** The `node/digest` pairs of checkpoints that nodes were assigned to resume from. */
+  /** Which node may download which checkpoint, as strings of the form `node/digest`. */
   readonly #given = new Set<string>()
 
   constructor(components: LegacyCheckpointsComponents) {
@@ -76,7 +77,7 @@ export class LegacyCheckpoints {
     return this.#given.has(`${peer}/${digest}`)
   }
 
-  /** Returns the checkpoints of these tasks that the node can resume from, and allows it to fetch them. */
+  /** Returns the checkpoints from which the node can resume these tasks, and allows the node to download them. */
   async give(
     campaign: Campaign,
     node: NodeId,

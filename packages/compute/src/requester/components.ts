@@ -23,23 +23,23 @@ export interface RequesterComponents {
   readonly blocks: BlockStore
   /** Private, unbounded store for outputs above 64 KiB. Without it they go into the journal. */
   readonly results?: BlockStore
-  /** External reputation scores, used where they exceed the score from the requester's own journal. */
+  /** Reputation scores from another source. A node gets the higher of this score and the one from the requester's journal. */
   readonly reputation?: ReputationSource
   /** Nodes whose results may be accepted provisionally without a second replica. Default: none. */
   readonly trusted?: ReadonlySet<NodeId>
   /**
-   * Nodes that have computed for this requester before. A task goes to at most one unknown node while known nodes have
-   * capacity. Default: all nodes count as known.
+   * Nodes that have computed for this requester before. While these nodes have capacity, at most one replica of each task goes
+   * to a node outside the set. By default, every node is treated as a member.
    */
   readonly familiar?: ReadonlySet<NodeId>
-  /** Ranks nodes for assignment across all campaigns. Default: learns only from this requester's leases. */
+  /** Ranks nodes for assignment across all campaigns. The default ranks them only by the outcomes of this requester's leases. */
   readonly routes?: Router
   /** Whether to accept a node's offers, for any campaign. Default: all are accepted. */
   readonly mayWork?: (node: NodeId) => boolean
   /** Nodes that get no new work even in campaigns for which they are already registered. */
   readonly stopped?: ReadonlySet<NodeId>
   readonly onConsent?: ConsentListener
-  /** Runs checkers and the referee's tasks; started on first use. Without it, campaigns have no checker or referee. */
+  /** Runs checkers and the referee's tasks; started on first use. If absent, campaigns can have no checker and no referee. */
   readonly checkExecutor?: Executor
   /** Verifies zero-knowledge proofs. Without it, campaigns cannot require proofs. */
   readonly prover?: Prover

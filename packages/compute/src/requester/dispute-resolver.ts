@@ -31,9 +31,8 @@ import type { Journal, SignedEvidence } from './journal.ts'
 import type { CoordinatorLoop } from './loop.ts'
 
 /**
- * The time that nodes get to answer trace requests, as a multiple of the time that the slower node took for the task. Answering
- * takes longer because parts of the task are rerun several times. The timeout is capped at the task's time limit, plus start-up
- * time.
+ * Nodes get this multiple of the slower node's time for the task to answer trace requests, because answering reruns parts of
+ * the task several times. The product is capped at the task's time limit, and `STARTUP_ALLOWANCE` is then added.
  */
 const TIMEOUT_FACTOR = 3
 const STARTUP_ALLOWANCE: Milliseconds = 20_000
@@ -89,8 +88,8 @@ class UnresponsiveError extends Error {
 }
 
 /**
- * Determines which of two nodes cheated on a task. It narrows their execution traces down to one step where they agree
- * on the start state but not on the end state, and runs that step locally.
+ * Determines which of two nodes cheated on a task. Bisects their execution traces to find a step before which the nodes agree
+ * and after which they differ. Then runs that step locally.
  */
 export class DisputeResolver {
   readonly #components: DisputeResolverComponents
@@ -215,8 +214,8 @@ export class DisputeResolver {
   }
 
   /**
-   * Queries both parties. The first response shortens the other party's deadline, so that a node that committed without
-   * computing cannot stall the task.
+   * Requests trace points from both parties. Once one party answers, the other gets only a limited time more, so that a node
+   * that committed without computing cannot stall the task.
    */
   #askBoth(
     campaign: Campaign,

@@ -1,4 +1,4 @@
-/** Races concurrent downloads of the same block from different peers: the first to finish completes them all. */
+/** Races concurrent downloads of the same block from different peers. All callers get the bytes of the fastest download. */
 export class DownloadRace {
   readonly #waiting = new Map<string, Set<(bytes: Uint8Array) => void>>()
 

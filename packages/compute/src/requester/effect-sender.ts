@@ -82,7 +82,7 @@ export class EffectSender {
     this.#revealCollector = new RevealCollector({ ...components, loop, ask }, init)
   }
 
-  /** Runs the effects that concern workers and their liveness, and ignores all others. */
+  /** Runs the effects that send messages to workers or change which leases are monitored. Ignores all other effects. */
   carryOut(campaign: Campaign, effects: readonly CoordinatorEffect[]): void {
     const inputs = new Map<number, Uint8Array | null>()
     for (const effect of effects) {
@@ -242,7 +242,7 @@ export class EffectSender {
   }
 }
 
-/** Returns how many queued assignments go into the next batch. They must share a consent and fit into one message. */
+/** Returns how many queued assignments go into the next batch. A batch must fit into one message and use a single consent. */
 function assignBatch(queue: readonly QueuedAssign[]): number {
   const consent = queue[0]?.effect.consent
   let size = 0

@@ -60,7 +60,7 @@ export interface HandlerComponents {
   readonly find: (id: CampaignId) => Campaign | undefined
   readonly maxNodes: number
   readonly random: Random
-  /** This node's Askee version. Older nodes get no work in campaigns that require software claims. */
+  /** This node's Askee version. In campaigns that require software claims, nodes with an older version get no work. */
   readonly version: string
   /** Whether the node has registered for any of this requester's campaigns. */
   readonly isRegistered: (node: NodeId) => boolean
@@ -229,7 +229,7 @@ function nodeToEvict({ state }: Campaign, maxNodes: number): NodeId | null {
   throw new AskeeError('compute/enough-nodes', `${maxNodes} nodes work for this campaign already`)
 }
 
-/** Handles a commit message. It is acknowledged only once it is on disk, so that the worker can rely on it. */
+/** Handles a worker's commitments. They are acknowledged only once they are on disk, so that a restart cannot lose them. */
 async function handleCommit(
   components: HandlerComponents,
   from: NodeId,
@@ -272,7 +272,10 @@ async function handleCommit(
   return encode({ drop: leasesNotHeld(campaign, from, named) })
 }
 
-/** Throws unless a commitment names the right deadline and inputs. Without them, a mismatching reveal could not be proven. */
+/**
+ * Throws unless a commitment names the campaign's deadline and its tasks' inputs. These fields are needed to prove later that a
+ * node broke its commitment.
+ */
 function assertCommitmentMatches(
   { state, signed, inputs }: Campaign,
   { deadline, commitments }: PubliclyVerifiableCommitment,
@@ -318,7 +321,10 @@ function handleHeartbeat(components: HandlerComponents, from: NodeId, body: Uint
   return encode({ drop })
 }
 
-/** Handles a notice of frozen tasks. Other nodes may take them over, but a result that arrives in time still counts. */
+/**
+ * Handles a worker's notice that its tasks are frozen. Other nodes may take the tasks over, but the worker's result still
+ * counts if it arrives before the decision.
+ */
 function handleFrozen(components: HandlerComponents, from: NodeId, body: Uint8Array): Uint8Array {
   assertKnown(components, from)
   const message = decode(body, heartbeatSchema, MAX_MESSAGE_BYTES)
@@ -340,7 +346,7 @@ function handleFrozen(components: HandlerComponents, from: NodeId, body: Uint8Ar
   return encode({ drop })
 }
 
-/** Rejects unregistered nodes before their message, which may be up to 1 MiB, is decoded (NET-5). */
+/** Throws if the sender has not registered. Called before decoding a message, which may be up to 1 MiB long (NET-5). */
 function assertKnown({ isRegistered }: HandlerComponents, from: NodeId): void {
   if (!isRegistered(from)) {
     throw new AskeeError('compute/not-registered', `${from} has not offered itself for any campaign`)

@@ -5,7 +5,9 @@ import { type CoordinatorPolicy, DEFAULT_POLICY } from '../coordinator/state.ts'
 export interface RequesterInit {
   /** Path of the journal's database file, or `:memory:`. */
   readonly journal: string
-  /** This node's Askee version. Older nodes get no work in campaigns that require software claims. Default 0.0. */
+  /**
+   * This node's Askee version. In campaigns that require software claims, nodes with an older version get no work. Default 0.0.
+   */
   readonly version?: string
   /** Scheduling timeouts and limits. Each campaign keeps the policy that it was submitted with. */
   readonly policy?: Partial<CoordinatorPolicy>

@@ -12,7 +12,8 @@ import { putPinned } from '../pinned-block.ts'
 import { INLINE_INPUT_BYTES, MAX_INPUT_BYTES } from '../protocol/names.ts'
 
 /**
- * Maximum total size of a campaign's small inputs that are kept in the journal and sent inline. The rest are fetched as blocks.
+ * How many bytes of a campaign's small inputs are kept in the journal and sent inline. Workers fetch all other inputs as
+ * blocks.
  */
 const JOURNALED_BYTES = 32 * 1024 * 1024
 

@@ -27,7 +27,7 @@ export interface JournaledCampaign {
   readonly manifest: Uint8Array
   readonly submitted: Timestamp
   readonly state: CoordinatorState
-  /** Whether the campaign has ended and the data that only a running campaign needs was deleted. */
+  /** Whether the campaign has ended and `tidy` has deleted its data, except for results and evidence. */
   readonly isTidy: boolean
 }
 
@@ -76,7 +76,10 @@ export interface Journal {
   tidy(campaign: CampaignId, state: CoordinatorState): Generator<void>
 }
 
-/** Deletes blobs without a campaign. It seeks from one campaign id to the next instead of scanning all blobs. */
+/**
+ * Deletes blobs whose campaign no longer exists. The query skips from one campaign id to the next instead of scanning all
+ * blobs.
+ */
 const DELETE_ORPHANED_BLOBS = `
   WITH RECURSIVE named (id) AS (
     SELECT min(campaign) FROM blobs

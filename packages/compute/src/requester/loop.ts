@@ -43,8 +43,8 @@ const steps = channel('askee:campaign')
 const SYNC_RETRY_DELAY: Milliseconds = 1000
 
 /**
- * Feeds events to the coordinators of all campaigns. Events are batched briefly, applied and journaled in one
- * transaction. Their effects run, and they are acknowledged, only once that transaction is on disk.
+ * Feeds events to the coordinators of all campaigns. Events are collected briefly, then applied and journaled in one
+ * transaction. Only when that transaction is on disk does the loop run the effects and acknowledge the events.
  */
 export class CoordinatorLoop {
   readonly #components: CoordinatorLoopComponents

@@ -31,14 +31,14 @@ export interface RevealCollectorComponents {
 }
 
 export interface RevealCollectorInit {
-  /** How long an unresponsive worker is retried. A responsive one gets the policy's `revealTimeout`. */
+  /** How long to retry a worker that does not respond. A worker that responds is retried for the policy's `revealTimeout`. */
   readonly retryFor: Milliseconds
   readonly retryDelay: Milliseconds
 }
 
 /** Maximum bytes of large outputs being downloaded at once, across all workers. */
 const FETCH_BUDGET_BYTES = 64 * 1024 * 1024
-/** Maximum bytes being downloaded at once for outputs above 16 MiB. An output above this limit is downloaded alone. */
+/** Outputs above 16 MiB share this separate budget of bytes being downloaded. An output that exceeds it is downloaded alone. */
 const HUGE_FETCH_BUDGET_BYTES = 256 * 1024 * 1024
 
 /**

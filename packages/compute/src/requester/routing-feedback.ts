@@ -3,7 +3,7 @@ import type { CampaignRouter } from '@askee/routing'
 import { type Blame, classifyLeaseLoss, isBlamelessLoss } from '../coordinator/blame.ts'
 import type { CoordinatorEffect } from '../coordinator/events.ts'
 
-/** Kinds of lost lease that lower a node's routing score. They delayed a task, even if the node was not at fault. */
+/** The kinds of lease loss that lower a node's routing score. Each of them delays a task, even if the node is not at fault. */
 const ROUTING_FAILURES: ReadonlySet<Blame> = new Set(['failure', 'strike', 'away'])
 
 /** Reports lease assignments and outcomes to the campaign's router. */

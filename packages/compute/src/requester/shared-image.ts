@@ -66,8 +66,8 @@ function assertFits(blocks: BlockStore, length: number, limit: number): void {
 
 /**
  * Pins the blocks of an image.
- * @param unpin receives the functions that release them, even if this fails
- * @returns the digests of the chunks, and whether all are stored
+ * @param unpin collects the functions that unpin the blocks; the caller must run them even if pinning fails
+ * @returns the digests of the chunks, and whether all chunks are stored
  * @throws AskeeError `compute/shared` if the chunk list is missing
  */
 export async function pinImage(

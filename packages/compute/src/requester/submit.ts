@@ -139,15 +139,15 @@ function baselineOf(
 }
 
 /**
- * Derives the manifest's nonce from the spot-check secret, so that the requester cannot change the secret later. The nonce has
- * the usual 16 bytes, so that every Askee version accepts the manifest.
+ * Derives the manifest's nonce from the spot-check secret, so that the requester cannot change the secret later. The nonce is
+ * 16 bytes long like a random one, so that every Askee version accepts the manifest.
  */
 export function deriveManifestNonce(secret: string): Uint8Array {
   return fromHex(digestOf(fromHex(secret))).subarray(0, 16)
 }
 
 /**
- * Rejects options that conflict with a checker, under which each result comes from a single node.
+ * Rejects options that conflict with using a checker. In a campaign with a checker, each result comes from a single node.
  * @throws AskeeError `compute/spec`
  */
 export function assertOptionsAllowChecker(
@@ -162,7 +162,7 @@ export function assertOptionsAllowChecker(
 }
 
 /**
- * Turns a campaign that asks for zero-knowledge proofs into one whose checker is the proof verifier. Raises the memory and
+ * Makes the proof verifier the checker of a campaign that asks for zero-knowledge proofs. Also raises the campaign's memory and
  * output limits to what a proof needs.
  * @throws AskeeError `compute/spec`, `proofs/unavailable` if this node cannot verify proofs
  */
@@ -187,7 +187,7 @@ export function withZkProofVerifier(spec: Spec, prover: Pick<Prover, 'hindrance'
 }
 
 /**
- * Checks that every input is a number whose factors can be the subject of a zero-knowledge proof.
+ * Checks that every input is a number that the zero-knowledge proof of factors supports.
  * @throws AskeeError `proofs/number` naming the first invalid input
  */
 export async function assertFactorableInputs(

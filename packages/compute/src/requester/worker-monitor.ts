@@ -44,9 +44,7 @@ export class WorkerMonitor {
     this.#init = init
   }
 
-  /**
-   * Starts the periodic timeout checks. They stop when no campaign is running, so that a node that only volunteers stays idle.
-   */
+  /** Starts the periodic timeout checks. The checks stop when no campaign is running, so they cost a pure volunteer nothing. */
   begin(): void {
     this.#endSweeps ??= this.#components.timers.every(this.#init.sweepPeriod, () => {
       if (this.#running().length > 0) this.#sweep()
@@ -87,7 +85,7 @@ export class WorkerMonitor {
       loop.post(campaign, { type: 'progressed', now: clock.now(), node })
   }
 
-  /** Marks nodes with a revoked consent as departed until they offer again, without blame (CON-5). */
+  /** Treats nodes whose consent was revoked as having left, until they offer again. The nodes are not penalized (CON-5). */
   revoked(tokens: readonly RevokedToken[]): void {
     const { clock, loop, announcementOf } = this.#components
     const isRevoked = (consent: string, node: NodeId): boolean =>
