@@ -20,7 +20,7 @@ const RESOURCES = { fuel: 1_000_000n as Fuel, memoryBytes: 65_536, outputBytes: 
 afterEach(() => void vi.restoreAllMocks())
 
 describe('the memory guard', () => {
-  it("CMP-8 is ignored for a stepwise module, which fraud proofs replay with the manifest's limit", () => {
+  it('CMP-8 is ignored for a stepwise module, because fraud proofs replay such a module with the manifest’s memory limit', () => {
     const guarded = (entry: string): Uint8Array => {
       const builder = new ModuleBuilder().memory(1, 100).exportMemory()
       const func = builder.func([], [], [], [])
@@ -33,7 +33,7 @@ describe('the memory guard', () => {
 
 describe('checkpoints that share chunks', () => {
   it.each(['pinned', 'unpinned'])(
-    'WSM-5 deleting one that is %s keeps the chunks that another still needs',
+    'WSM-5 keep a shared chunk until the last of them is deleted (the first deleted checkpoint is %s)',
     async (state) => {
       const disk = new Map<Digest, Uint8Array>()
       const gated = {
@@ -70,7 +70,7 @@ describe('a task run', () => {
     cpuTimeTracker: new CpuTimeTracker({ timers: time, logger: silentLogger }),
   })
 
-  /** Starts a task whose checkpoints are due after the fuel of 10 steps or the CPU time of 12 steps. */
+  /** Starts a task that is due for a checkpoint whenever it has used 10 steps' worth of fuel or 12 steps' worth of CPU time. */
   function start(
     executor: Executor,
     time: VirtualTime,
@@ -147,7 +147,7 @@ describe('a task run', () => {
     expect(await Promise.race([ended, time.advance(1).then(() => 'running')])).toBe('running')
   })
 
-  it('CON-2 keeps counting the CPU time used locally after resuming from a newer agreed checkpoint', async () => {
+  it('CON-2 still counts the CPU time that this node already spent on a task when the task resumes from a downloaded checkpoint', async () => {
     const executor = new SteppingExecutor(5)
     const remote = { fuel: 1n, cpuTime: 50_000 }
     const { ended, reports } = start(executor, new VirtualTime(), { localSpent: 30_000, remote })
@@ -181,7 +181,7 @@ describe('a task run', () => {
     { bytes: 0, allowance: 1000 },
     { bytes: 1024 * MIB, allowance: 3000 },
   ])(
-    'GOV-4 kills an interrupted task of $bytes bytes that saves no checkpoint within $allowance ms of CPU time',
+    'GOV-4 kills an interrupted task that saves no checkpoint within $allowance ms of CPU time (task memory: $bytes bytes)',
     async ({ bytes, allowance }) => {
       const { time, usage, kill, warnings, ended } = suspendStuckTask(bytes)
       usage.cpuTime += allowance
@@ -218,7 +218,7 @@ describe('a worker near its disk limit', () => {
   })
   afterEach(() => cluster.stop())
 
-  it('CON-2 evicts the checkpoint of a finished task to store its output', async () => {
+  it('CON-2 deletes a finished task’s checkpoint to make room for the task’s output', async () => {
     const stepping = new SteppingExecutor(15)
     const output = new Uint8Array(RESOURCES.outputBytes)
     const executor = overrideMethods<Executor>(stepping, {

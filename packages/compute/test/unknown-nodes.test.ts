@@ -4,7 +4,7 @@ import { CoordinatorDriver } from './support/coordinator-driver.ts'
 
 const FAMILIAR = ['anna', 'bert', 'carl'] as NodeId[]
 
-/** Returns how many unknown nodes each task gets when 40 unknown nodes join three known ones. */
+/** Assigns tasks to 3 known and 40 unknown nodes. Returns, for each task, how many of its replicas went to unknown nodes. */
 function countUnknownNodes(tasks: number): number[] {
   const driver = new CoordinatorDriver({ count: tasks })
   for (const name of FAMILIAR) driver.join(name)

@@ -5,7 +5,7 @@ import { CoordinatorDriver } from './support/coordinator-driver.ts'
 
 const HOUR = 3_600_000
 
-/** Lets a campaign expire without further volunteers, and returns the reason for its first task. */
+/** Lets a campaign expire without further volunteers. Returns the explanation of why its first task has no result. */
 function causeOf(driver: CoordinatorDriver): string {
   driver.sweep(3000)
   driver.assign()
@@ -60,7 +60,7 @@ describe('the explanation of why a campaign expired', () => {
     expect(causeOf(any)).toMatch(/^no eligible node is left: /)
   })
 
-  it('CMP-3 distinguishes a consent that expires too soon from an absent volunteer', () => {
+  it('CMP-3 says when a volunteer’s consent ends before a task could finish, instead of counting the volunteer as gone', () => {
     const driver = new CoordinatorDriver({ wallTime: 20_000_000 })
     driver.join('a', 'v8')
     expect(causeOf(driver)).toMatch(/1 is under a consent that ends before a task could$/)
@@ -98,7 +98,7 @@ describe('the explanation of why a campaign expired', () => {
     driver.feed({ type: 'lost', losses })
   }
 
-  it('CON-5 CMP-3 is not given early: tasks keep waiting for a volunteer whose consent is only suspended', () => {
+  it('CON-5 CMP-3 is not given while the campaign can still wait for a suspended consent to be resumed', () => {
     for (const count of [1, 3]) {
       const driver = new CoordinatorDriver({ f: 0, count })
       driver.join('a')

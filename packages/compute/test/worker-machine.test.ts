@@ -98,7 +98,7 @@ describe('the worker state machine', () => {
     expect(assign(['5', '6']).refused).toEqual([{ lease: '6', code: 'compute/busy' }])
   })
 
-  it('NET-5 caps a requested lease duration at the deadline, and at the time needed to work through a full queue', () => {
+  it('NET-5 shortens a lease that would outlast the campaign’s deadline or the time needed to run a full queue of tasks', () => {
     const far = (id: string): { lease: LeaseId; task: number; expiresIn: number; inputBytes: number } => ({
       lease: id as LeaseId,
       task: Number(id),
@@ -187,7 +187,7 @@ describe('the worker state machine', () => {
     expect(state.leases.size).toBe(0)
   })
 
-  it("CMP-6 accepts credit only if the credit refers to the worker's own receipt and does not exceed the fuel used", () => {
+  it('CMP-6 refuses credit that does not cite the worker’s own receipt or that exceeds the fuel used', () => {
     const receipt = digestOf(utf8('receipt'))
     const credited = (
       more: Partial<(WorkerEvent & { type: 'settled' })['settlements'][number]>,
@@ -222,7 +222,7 @@ describe('the worker state machine', () => {
     expect(state.failed).toBe(1)
   })
 
-  it('CMP-4 does not count leases that lost their consent or never started as failed tasks', () => {
+  it('CMP-4 does not count a task as failed if its consent ended or it never started', () => {
     assign(['1', '2', '3'])
     feed({ type: 'consent-ended', now, leases: ['1' as LeaseId], code: 'consent/suspended' })
     feed({ type: 'failed', now, lease: '2' as LeaseId, code: 'consent/suspended' })
@@ -248,7 +248,7 @@ describe('the worker state machine', () => {
     expect(state.leases.size).toBe(0)
   })
 
-  it('CMP-4 extends live leases by the time that the machine slept', () => {
+  it('CMP-4 extends its unexpired leases by as long as the machine was asleep', () => {
     assign(['1'])
     feed({ type: 'started', now, lease: '1' as LeaseId })
     now += 50_000

@@ -1,6 +1,7 @@
 /**
- * Compares the CPU time of a full token verification (signature, form, parties, time, known revocations) with that of a bare
- * Ed25519 verification of the same bytes. It also measures a token derived twice, which has three signatures.
+ * Measures how much more CPU time it takes to verify a consent token fully than to verify only its Ed25519 signature. A full
+ * verification also checks the token's form, parties, validity period and known revocations. The benchmark also measures a
+ * token with two ancestors, which has three signatures.
  * Run it with `node packages/consent/bench/tokens.ts`.
  */
 import { createPublicKey, type KeyObject, verify } from 'node:crypto'

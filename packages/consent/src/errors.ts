@@ -26,7 +26,7 @@ export type ConsentErrorCode =
   /** The machine's owner has already refused this manifest. */
   | 'consent/refused'
   | 'consent/suspended'
-  /** There is no recent enough evidence that the consent is not revoked. */
+  /** This node has no recent evidence that the consent is still valid, so it may have been revoked. */
   | 'consent/stale'
   | 'consent/kind'
   /** The work states a purpose that the consent does not name. */
@@ -41,7 +41,7 @@ export type ConsentErrorCode =
   | 'consent/unknown'
   /** The id prefix matches several consents. */
   | 'consent/ambiguous'
-  /** The digest that the user accepted is not that of the consent text that was shown. */
+  /** The digest that the user accepted does not match the consent text that was shown. */
   | 'consent/text'
   | 'consent/unreviewed'
   /** The operation is not allowed in the consent's current phase. */

@@ -7,11 +7,17 @@ import type { VerifiedConsent } from './token/verify.ts'
 export interface WorkRequest {
   readonly requester: NodeId
   readonly kind: TaskKind
-  /** The purpose that the requester states. It must equal one of the consent's purposes; nobody can verify that it is true. */
+  /**
+   * The purpose that the requester states for the work. It must equal one of the consent's purposes. Nobody can verify that
+   * the stated purpose is true.
+   */
   readonly purpose: string
   readonly memoryBytes: number
   readonly durationMs: number
-  /** The requester's reputation on this node, from 0 (unknown) to 1. No consent covers a negative reputation. */
+  /**
+   * The requester's reputation on this node, from 0 (unknown) to 1. If it is negative, no consent covers the requester's
+   * work.
+   */
   readonly requesterReputation: number
 }
 
@@ -40,11 +46,14 @@ export interface ConsentGate {
   check(consentId: string, question: WorkRequest): ConsentPermissions
   /** Whether the consent is revoked or expired, so that its data must be erased. */
   hasEnded(consentId: string): boolean
-  /** Returns the limits of the consent that this token belongs to, even if it has ended. Undefined for an unknown token. */
+  /**
+   * Returns the limits of the consent that the token `consentId` belongs to, even if that consent has ended. Returns
+   * undefined for an unknown token.
+   */
   limitsOf(consentId: string): ConsentLimits | undefined
 }
 
-/** The limits that apply to all tasks of a consent together, from its newest token. */
+/** The limits that all tasks under one consent share. They are taken from the consent's newest token. */
 export interface ConsentLimits {
   /** The consent's id, which is the same for all its tokens. */
   readonly consent: string
@@ -70,7 +79,10 @@ export interface ConsentEndEvents {
 }
 
 export interface ConsentUseRecorder {
-  /** Records that a task is about to start under a consent. A campaign's first use is stored at once, later ones in batches. */
+  /**
+   * Records that a task is about to start under a consent. The first task of a campaign is written to the consent history at
+   * once. Later tasks are counted and written in batches.
+   */
   used(consentId: string, use: { readonly campaign: string; readonly purpose: string }): void
 }
 

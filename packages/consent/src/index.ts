@@ -1,6 +1,6 @@
 /**
- * Layer 4: a volunteer's consents. Tokens that anyone can verify offline, their life cycle and history, revocation across the mesh, and
- * the gate that all work must pass.
+ * Layer 4: a volunteer's consents. This package has the consent tokens, which anyone can verify offline. It manages their
+ * life cycle and history, spreads revocations across the mesh, and provides the gate that all work must pass.
  */
 
 export * from './deprecated.ts'

@@ -23,7 +23,7 @@ export interface ConsentChoices extends Partial<Limits> {
   readonly maxRenewals?: number
 }
 
-/** Every grant includes these protections, whatever the manifest or an earlier grant says. */
+/** Every granted consent pauses tasks for the user and keeps an audit log, even if the manifest or an earlier token does not. */
 const PROTECTIONS = { userActivityYield: true, auditLogging: true } as const
 
 /**
@@ -61,7 +61,8 @@ export function intersectTerms(asked: ConsentTerms, chosen: ConsentChoices): Con
 }
 
 /**
- * Applies the user's choices to terms without capping them. The caller must check that the result is not wider.
+ * Overwrites the terms `held` with the user's choices, even with choices that allow more. The caller must check that the
+ * result allows no more than `held`.
  * @throws AskeeError `consent/limits` if no task kind or no purpose was chosen
  */
 export function applyChoices(held: ConsentTerms, chosen: ConsentChoices): ConsentTerms {
@@ -97,7 +98,7 @@ export interface TermDifference {
   readonly effect: 'wider' | 'narrower'
 }
 
-/** Lists the differences between two sets of terms. `after` is within `before` if no difference is `wider`. */
+/** Lists the differences between two sets of terms. If none is marked `wider`, then `after` allows no more than `before`. */
 export function diffTerms(before: ConsentTerms, after: ConsentTerms): readonly TermDifference[] {
   const found: TermDifference[] = []
   const add = (field: string, from: unknown, to: unknown, effect: TermDifference['effect']): void => {

@@ -111,7 +111,10 @@ export type LimitName = keyof typeof LIMITS
 export type Limits = { readonly [Name in LimitName]: number }
 export const LIMIT_NAMES = Object.keys(LIMITS) as readonly LimitName[]
 
-/** The limits that a new invitation asks for by default. They are high enough for real programs, and reserve nothing. */
+/**
+ * The limits that a new invitation asks for by default. They are high enough for real programs. They are only upper bounds,
+ * so they do not reserve any of the volunteer's resources.
+ */
 export const INVITATION_LIMITS: Limits = {
   ...mapLimits((name) => LIMITS[name].usual),
   cpuPercentMax: 50,
@@ -123,8 +126,8 @@ export const INVITATION_LIMITS: Limits = {
 export const INVITATION_LIFETIME_MS: Milliseconds = 90 * 24 * 3600_000
 
 /**
- * The monitoring flags of a consent. A `protection` always applies, even if the manifest or an older grant omits it. A
- * `permission` can be declined.
+ * The monitoring flags of a consent. A flag marked `protection` is always on, even if the manifest or an older token omits
+ * it. The user can decline a flag marked `permission`.
  */
 export const MONITORING_FLAGS = {
   /** Tasks pause while the user needs the machine, according to the user's rules. */

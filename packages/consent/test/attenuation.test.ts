@@ -226,7 +226,7 @@ describe('narrowing a consent', () => {
     expect(thrownErrorCode(() => renewConsent(volunteer, first.claims, [], longer))).toBe('consent/widened')
   })
 
-  it('CON-4 accepts a derived token if and only if no term is wider than in its ancestors', () => {
+  it('CON-4 accepts a derived token if and only if it allows no more than its ancestors', () => {
     let taken = 0
     const claims = fc.record({
       terms: arbitraryTerms,

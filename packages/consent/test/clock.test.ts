@@ -137,7 +137,7 @@ async function pair() {
 }
 
 describe('a clock that is temporarily ahead', () => {
-  it('CON-5 a requester whose clock is ahead still receives a revocation once its clock is corrected', async () => {
+  it('CON-5 does not stop a requester from receiving a revocation after its clock is corrected', async () => {
     const { time, worker, asker, revoke, told, verdict } = await pair()
     await Promise.all([worker.start(), asker.start()])
     asker.clock.shift = 200 * HOUR
@@ -150,7 +150,7 @@ describe('a clock that is temporarily ahead', () => {
     await Promise.all([worker.stop(), asker.stop()])
   })
 
-  it('CON-5 a volunteer whose clock is ahead still publishes a revocation once its clock is corrected', async () => {
+  it('CON-5 does not stop a volunteer from publishing a revocation after its clock is corrected', async () => {
     const { time, worker, asker, revoke, told, verdict } = await pair()
     await worker.start()
     revoke()
@@ -200,7 +200,7 @@ describe('a status list dated in the future', () => {
     ])
   })
 
-  it('CON-5 does not hide a revocation in a later, correctly dated list', async () => {
+  it('CON-5 does not make the verifier ignore a revocation in a correctly dated list that arrives later', async () => {
     const clock = new VirtualTime(NOW)
     const { token } = grantTestConsent({ data: ['personal'], lifetime: 100 * HOUR })
     let list = listOf(NOW + 50 * HOUR)

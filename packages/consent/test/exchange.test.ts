@@ -174,7 +174,7 @@ describe('the exchange of revocations', () => {
     expect(thrownErrorCode(() => book.check(inspectToken(other.token)))).toBeUndefined()
   })
 
-  it('CON-5 finds a revocation of all consents when looking up any of the owner’s tokens', async () => {
+  it('CON-5 returns the certificate that revokes all of an owner’s consents, whichever of the owner’s tokens is looked up', async () => {
     const [worker, holder] = await Promise.all(Array.from({ length: 2 }, node))
     const lost = grantForTest(worker!.registry, holder!.id).token
     worker!.registry.revokeAll('sold')
@@ -190,7 +190,7 @@ describe('the exchange of revocations', () => {
     expect(thrownErrorCode(() => late.book.check(inspectToken(lost)))).toBe('consent/revoked')
   })
 
-  it('CON-5 CON-4 looks up a token’s revocation once per lookup period, and accepts only one signed by its issuer', async () => {
+  it('CON-5 CON-4 searches the DHT once per lookup period until it finds a revocation that the token’s issuer signed', async () => {
     const clock = new VirtualTime(systemClock.now())
     const { registry, database, volunteer } = testRegistry(createIdentity(systemRandom).id, { clock })
     const subject = registry.statusUri.split('/')[2] as NodeId
@@ -234,7 +234,7 @@ describe('the exchange of revocations', () => {
     await expect(verify(token, parties)).rejects.toMatchObject({ code: 'consent/revoked' })
   })
 
-  it('CON-5 looks up all of many tokens that arrive at once, a limited number at a time', async () => {
+  it('CON-5 looks up every token in a large burst, with a limit on concurrent lookups', async () => {
     const { registry, database } = testRegistry(createIdentity(systemRandom).id)
     const book = createRevocationStore({ database, clock: systemClock })
     const audience = createIdentity(systemRandom).id

@@ -85,7 +85,7 @@ describe('consent registry on a full disk', () => {
     expect(thrownErrorCode(() => again.resume(id))).toBe('consent/phase')
   })
 
-  it('CON-5 does not let a retried write of a suspension undo a later revocation of all consents', () => {
+  it('CON-5 keeps a consent revoked when an earlier, failed write of its suspension is retried', () => {
     const { registry, database, volunteer: owner, clock } = setUp()
     const { id } = grantForTest(registry, requester.id, TERMS)
     database.exec(

@@ -75,7 +75,7 @@ describe('the DHT storage of revocations', () => {
     expect(await during(records.readList(self, signal))).toBe('a new list')
   })
 
-  it('CON-5 replaces a future-dated record even if the first node to acknowledge the write never stored that record', async () => {
+  it('CON-5 replaces a future-dated record even if a newly joined node has never seen it', async () => {
     const { clock, network, mesh, self, records, signal, during } = await setUp()
     clock.shift = 48 * HOUR
     await during(records.put(ending(1), [], clock.now() + 999 * HOUR, signal))
@@ -118,7 +118,7 @@ describe('the DHT storage of revocations', () => {
   })
 
   it.each([0, 1])(
-    'CON-5 finds a revocation even if the token’s record or the revoke-all record is unreadable (case %i)',
+    'CON-5 finds a revocation in one DHT record when the other cannot be read (case %i)',
     async (which) => {
       const own = grantTestConsent()
       const isBroken = ({ name }: RecordKey) => (name === 'all') === (which === 0)
@@ -158,7 +158,7 @@ describe('the DHT storage of revocations', () => {
 })
 
 describe('status list fetches', () => {
-  it('CON-5 are shared by tokens with the same list and queued per node, so that one node cannot delay the others', async () => {
+  it('CON-5 are queued fairly and without duplicates, so that one node with many tokens cannot delay other nodes', async () => {
     const clock = new VirtualTime(NOW + 20 * HOUR)
     const asked: { uri: string; answer: () => void }[] = []
     const uris: string[] = []

@@ -63,7 +63,7 @@ function manifestOf(
 }
 
 describe('consent registry', () => {
-  it('CON-3 always grants with audit logging and with pausing for the user, whatever the manifest says', () => {
+  it('CON-3 turns on audit logging and pausing for the user in every consent, even if the manifest turns them off', () => {
     const { registry } = setUp()
     const wishes = { userActivityYield: false, resourceMonitoring: true, auditLogging: false }
     const permissions = { ...TERMS.permissions, monitoring: wishes }
@@ -241,7 +241,7 @@ describe('consent registry', () => {
     expect(registry.invite(first).phase).toBe('invited')
   })
 
-  it('CON-6 shows how a new invitation differs from the live consent, and renews that consent only as often as agreed', async () => {
+  it('CON-6 lets a live consent be compared with a new invitation and renewed up to the agreed number of times', async () => {
     const { registry, clock } = setUp()
     const { id, claims } = grantForTest(registry, requester.id, TERMS)
     const resources = { ...TERMS.permissions.resources, ramMbMax: 128 }
@@ -318,7 +318,7 @@ describe('consent registry', () => {
     })
   })
 
-  it('CON-5 revokes all consents with an unexpired certificate, even years after the last grant', () => {
+  it('CON-5 uses a certificate that is still valid when it revokes all consents years after the last grant', () => {
     const { registry, clock } = setUp()
     grantForTest(registry, requester.id, TERMS)
     clock.advance(800 * 24 * 3_600_000)
@@ -329,7 +329,7 @@ describe('consent registry', () => {
     expect(until).toBeGreaterThan(clock.now() + 365 * 24 * 3_600_000)
   })
 
-  it('CON-5 signs revocation certificates in advance, for each grant and for all grants', () => {
+  it('CON-5 signs in advance one revocation certificate per consent and one that revokes all consents', () => {
     const { registry, database } = setUp()
     const { certificate, tokens, claims } = grantForTest(registry, requester.id, TERMS)
     expect(verifyCertificate(certificate as string).consents).toEqual(tokens)
@@ -409,7 +409,7 @@ describe('consent registry', () => {
     expect(registry.covering(question)).toBeDefined()
   })
 
-  it('CON-2 allows work after a restart only under consents that are unrevoked and untampered', async () => {
+  it('CON-2 allows no work after a restart under a consent that was revoked or tampered with', async () => {
     const file = join(directory, 'consents.db')
     const { registry, database, clock } = setUp(file)
     const live = grantForTest(registry, requester.id, TERMS)
@@ -446,7 +446,7 @@ describe('consent registry', () => {
     other.database.close()
   })
 
-  it('CON-7 records every event and use of a consent in its history, with the position in the audit log', async () => {
+  it('CON-7 records every event and use of a consent in the history, each with its position in the audit log', async () => {
     const { registry, database } = setUp()
     const { id } = grantForTest(registry, requester.id, TERMS)
     const use = { campaign: 'c1', purpose: 'counting primes' }

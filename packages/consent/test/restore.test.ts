@@ -80,7 +80,7 @@ function setUp() {
 }
 
 describe('a consent database restored from a backup', () => {
-  it('CON-5 CON-2 gives new tokens an epoch above any that peers know to be revoked, after any number of restores', async () => {
+  it('CON-5 CON-2 issues new tokens that peers do not consider revoked, even after repeated restores', async () => {
     const { clock, registry, copy, putBack, verdict } = setUp()
     const before = grantForTest(registry, requester.id)
     copy()
@@ -120,7 +120,7 @@ describe('a consent database restored from a backup', () => {
     expect(grantForTest(restarted, requester.id).claims?.epoch).toBeGreaterThan(1000)
   })
 
-  it('CON-5 CON-3 does not reopen expired consents when a wrong clock is corrected', async () => {
+  it('CON-5 CON-3 keeps expired consents expired when the clock is later set back', async () => {
     const { clock, registry, copy, putBack } = setUp()
     const { id } = grantForTest(registry, requester.id, { lifetime: HOUR })
     copy()
@@ -174,7 +174,7 @@ describe('a consent database restored from a backup', () => {
     },
   )
 
-  it('CON-5 marks its list of stored blocks as incomplete until that list is checked', () => {
+  it('CON-5 marks its block inventory as incomplete until the caller declares it complete', () => {
     const { registry, copy, putBack } = setUp()
     grantForTest(registry, requester.id)
     copy()
@@ -187,7 +187,7 @@ describe('a consent database restored from a backup', () => {
 })
 
 describe('a revocation missing from a restored database', () => {
-  it('CON-5 revokes the consent again when a peer sends it, but only if the owner signed it', () => {
+  it('CON-5 takes effect again when a peer sends it, provided that the owner signed it', () => {
     const { clock, registry, copy, putBack } = setUp()
     const [one, two] = ['one', 'two'].map((purpose) =>
       grantForTest(registry, requester.id, { purposes: [purpose] }),

@@ -65,7 +65,7 @@ describe('revocation certificate', () => {
     expect(own.claims.revocation).toMatch(/^[0-9a-f]{64}$/)
   })
 
-  it('CON-5 revokes derived tokens with their parent, whether by token id or by epoch', () => {
+  it('CON-5 revokes derived tokens together with their parent, whether it names the parent’s id or a higher epoch', () => {
     const parent = grantTestConsent()
     const draft = { id: freshId(), now: NOW, choices: {}, status: parent.claims.status }
     const child = attenuateConsent(nodeIdentity, parent.token, draft)
@@ -312,7 +312,7 @@ describe('the verifier', () => {
     expect(await verify()).toBeUndefined()
   })
 
-  it('CON-5 judges a token stale only by whether it covers personal data and when it was last confirmed valid', () => {
+  it('CON-5 refuses a token as stale exactly when its last confirmation is older than its data category allows', () => {
     const MINUTE = 60_000
     const ages = fc.record({
       issued: fc.integer({ min: 0, max: 3000 }),

@@ -53,7 +53,7 @@ describe('the status key', () => {
   const uri = 'askee://list'
   const parties = { uri, issuer: volunteer.id }
 
-  it('CON-5 is accepted only for the status list that the owner delegated to it', () => {
+  it('CON-5 can sign only the status list that the owner’s delegation names', () => {
     const list = listBy(statusKey, uri)
     const read = (grant: string, of = list, now = NOW) =>
       thrownErrorCode(() => verifyStatusList(`${grant}~${of}`, parties, now).at(0))
@@ -79,7 +79,7 @@ describe('the status key', () => {
     expect(read(list)).toBe('consent/type')
   })
 
-  it('CON-5 signs successive lists under the same delegation, and is not required of version 0.1.0 nodes', async () => {
+  it('CON-5 signs successive lists under one delegation, while version 0.1.0 nodes may still sign with the owner’s key', async () => {
     const time = new VirtualTime(NOW)
     const network = createMemoryMeshNetwork({ clock: time, timers: time })
     const [asker, worker] = [exchangeOn(network, time), exchangeOn(network, time)]
@@ -103,7 +103,7 @@ describe('the status key', () => {
     await former.stop()
   })
 
-  it('CON-5 has a valid delegation as soon as a wrong clock is corrected', () => {
+  it('CON-5 gets a new, valid delegation as soon as the node’s wrong clock is corrected', () => {
     let ahead = -30 * 24 * HOUR
     let uptime = 0
     const clock = { now: () => NOW + ahead, monotonic: () => uptime }
@@ -120,7 +120,7 @@ describe('the status key', () => {
     expect(read()).toBeUndefined()
   })
 
-  it('CON-5 cached status lists stop confirming tokens once the status key is revoked', async () => {
+  it('CON-5 no longer confirms tokens through cached status lists once it is revoked', async () => {
     const clock = new VirtualTime(NOW)
     const { token, claims } = grantTestConsent({ data: ['personal'], lifetime: 100 * HOUR })
     let list: string | undefined

@@ -101,7 +101,7 @@ describe('the revocation store', () => {
     expect(dead).toHaveLength(1)
   })
 
-  it('CON-5 keeps the revocations of tokens that peers presented, even when unknown peers flood it with others', () => {
+  it('CON-5 keeps the revocations of presented tokens during a flood of revocations from unknown issuers', () => {
     const { book, dead, database, open, clock } = setUp()
     const [revoked, below, good] = [
       grantTestConsent(),

@@ -152,7 +152,7 @@ describe('the consent text', () => {
     expect(empty).toBe('')
   })
 
-  it('CON-2 can be accepted by the hash that any earlier version of the text had for the same terms', () => {
+  it('CON-2 can be accepted with the hash of any earlier wording of the same terms', () => {
     const asker = { requester: ID, author: ID, name: 'Lab "verified"', domain: 'lab.example' }
     const text = consentText(asker, TERMS, 'contained', 'held', 'unconfirmed')
     const hashes = [textDigest(text), BEFORE_CHECKPOINTS, BEFORE_REWORDING, BEFORE_REPORTS, RELEASED]
@@ -168,7 +168,7 @@ describe('the consent text', () => {
     expect(hashes.filter((hash) => resolveAcceptedTextDigest(wider, hash) !== undefined)).toEqual([])
   })
 
-  it('CON-2 converts exactly to the text of earlier versions, whatever name the requester uses', () => {
+  it('CON-2 can be rewritten exactly into its oldest wording, even if the requester’s name imitates lines of the text', () => {
     expect(textDigest(variants().map(toOldestConsentText).join(''))).toBe(VARIANTS_BEFORE_REWORDING)
   })
 })

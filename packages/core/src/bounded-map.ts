@@ -1,6 +1,7 @@
 /**
- * A map with a capacity, beyond which it evicts the least recently set entry. Reading does not refresh an entry, so a
- * peer's requests cannot keep it alive. `set` moves the entry to the end, so do not call it while iterating.
+ * A map with a maximum size. When it is full, it evicts the entry that was set longest ago. Reading an entry does not delay
+ * its eviction, so a peer cannot keep an entry alive by requesting it. Do not call `set` while iterating, because it moves
+ * the entry to the end.
  */
 export class BoundedMap<K, V> extends Map<K, V> {
   readonly #capacity: number

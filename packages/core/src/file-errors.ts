@@ -19,7 +19,8 @@ const FILE_ERRORS: readonly [codes: RegExp, kind: string, text: string][] = [
 /**
  * Converts a file system or SQLite error into one that names the file, the cause and the remedy.
  * @param path the file, if the error does not name it
- * @returns a `file/*` error, or undefined if the error is not recognized or its message would need a path that is unknown
+ * @returns a `file/*` error. Returns undefined if `error` is not recognized, or if the message must name a file and none is
+ *   known.
  */
 export function fileError(error: unknown, path?: string): AskeeError | undefined {
   if (error instanceof AskeeError) return undefined

@@ -5,13 +5,16 @@ export interface PublishRecordOptions {
   /** Number of nodes that must acknowledge the record. */
   readonly quorum: number
   readonly signal?: AbortSignal
-  /** Receives the record that is currently in the DHT. If it returns true, nothing is published. Default: always publish. */
+  /**
+   * Decides whether the record that is already in the DHT is good enough. If so, nothing is published. Default: always
+   * publish.
+   */
   readonly suffices?: (current: SignedRecord) => boolean
 }
 
 /**
- * Publishes this node's records with a sequence number above the one currently in the DHT. If the number came from the
- * clock alone, a record written while the clock was ahead would hide all later versions.
+ * Publishes this node's DHT records. Each new version gets a higher sequence number than the version that is in the DHT. The
+ * clock alone cannot supply that number: a version written while the clock was ahead would hide all later versions.
  */
 export class RecordPublisher {
   readonly #mesh: Pick<Mesh, 'self' | 'getRecord' | 'putRecord'>
@@ -28,9 +31,9 @@ export class RecordPublisher {
   }
 
   /**
-   * Publishes the next version of a record.
-   * @throws any mesh error. If the current version cannot be read, the record is still put, numbered by the clock, and
-   * the read error is thrown so that the caller retries.
+   * Publishes the next version of a record. If the current version cannot be read, the new one is still published, with a
+   * sequence number taken from the clock. The read error is then thrown, so that the caller retries.
+   * @throws any error of the mesh
    */
   async putNext(
     draft: Omit<SignedRecord, 'owner' | 'sequence'>,

@@ -77,8 +77,8 @@ export interface Volunteer {
 /** A requester and volunteers in one process on the in-memory mesh, with real keys, consents and journal. */
 export class Cluster {
   /**
-   * The clock and timers of all nodes. The clock skips stalls of the shared thread, which would otherwise trigger short
-   * timeouts.
+   * The clock and timers of all nodes. The nodes share one thread, so the clock does not count time during which that thread
+   * is blocked. Otherwise a blocked thread would trigger short timeouts.
    */
   readonly time = createStallFreeTime()
   readonly network = createMemoryMeshNetwork({ clock: this.time, timers: this.time })
@@ -92,7 +92,7 @@ export class Cluster {
       { ...rules, authorRatePerSecond: 1000 },
     ]),
   )
-  /** Each node's number of consecutive correct results. Survives restarts of the requester. */
+  /** How many correct results each node has returned in a row. The counts survive restarts of the requester. */
   readonly #streaks = new Map<NodeId, number>()
   readonly #trusted = new Set<NodeId>()
   readonly #stops: (() => Promise<void>)[] = []

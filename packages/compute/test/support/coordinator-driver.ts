@@ -61,7 +61,10 @@ export class CoordinatorDriver {
     this.state = runToEnd(restoreState(config, [this.#journal.values()]))
   }
 
-  /** Registers a node by feeding its offer. Omit `engine` to simulate an older node that reports none. */
+  /**
+   * Joins a node to the campaign by sending its offer to the coordinator. Omit `engine` to simulate an older node that does
+   * not report its engine.
+   */
   join(name: string, engine?: EngineName, consent = 'c0', features: readonly Feature[] = []): void {
     this.feed({
       type: 'offered',
@@ -101,8 +104,8 @@ export class CoordinatorDriver {
   }
 
   /**
-   * Commits and reveals the outstanding leases with the result that `resultOf` gives for each node. Replicas added meanwhile
-   * are left open.
+   * Commits to a result for each of `leases`, then reveals the results that the coordinator asks for. `resultOf` gives each
+   * node's result. Leases that the coordinator assigns meanwhile get no answer.
    */
   vote(leases: readonly Lease[], resultOf: (node: string) => string): void {
     for (const lease of leases) this.commit(lease, resultOf(lease.node))

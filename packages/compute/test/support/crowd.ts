@@ -33,8 +33,10 @@ export const CORRECT_RESULTS_UNTIL_TRUSTED = 10
  * - `turncoat`: correct until some time after it is trusted, then wrong
  * - `sneak`: correct until it is trusted, then occasionally wrong
  * - `oscillator`: correct until it is trusted, then alternates ten wrong and ten correct results
- * - `dodger`: like `sneak`, but disappears when a delayed reveal request shows that a wrong result is being checked
- * - `silent`: accepts tasks and forgets them; `crasher`: does so every second time, going offline for a while
+ * - `dodger`: like `sneak`, but disappears if it suspects that its wrong result is being checked, because the reveal
+ *   request is late
+ * - `silent`: accepts tasks and never answers
+ * - `crasher`: loses half of its tasks at random, and goes offline for a while each time
  */
 export type CrowdNodeBehavior =
   | 'honest'
@@ -53,9 +55,9 @@ export interface CrowdInit {
   readonly nodes: readonly CrowdNodeBehavior[]
   /** Number of tasks in each campaign. The campaigns run sequentially with the same nodes. */
   readonly campaigns: readonly number[]
-  /** Limit on unreplicated tasks in adaptive mode. If absent, every task gets 2f+1 replicas. */
+  /** In an adaptive campaign, the maximum number of provisional results at one time. If absent, every task gets 2f+1 replicas. */
   readonly provisional?: number
-  /** Whether the requester is the referee, with the default budget. Otherwise the majority decides. */
+  /** If true, the requester acts as referee, with the default budget for running tasks itself. Otherwise the majority decides. */
   readonly referee?: boolean
   /** The probability that a trusted `sneak` node returns a wrong result. */
   readonly lies?: number

@@ -7,7 +7,7 @@ import { ConsentStorage } from '../../src/worker/consent-storage.ts'
 import { ConsentCheckedOperations, type GatedWorkComponents } from '../../src/worker/gated-work.ts'
 import { createFunctionExecutor, honestTask } from './function-executor.ts'
 
-/** Creates a ConsentCheckedOperations with in-memory defaults for the components that a test does not supply. */
+/** Creates a `ConsentCheckedOperations` for a test. Components that the test does not supply get in-memory defaults. */
 export function createTestGatedWork(
   given: Pick<GatedWorkComponents, 'mesh' | 'consents'> & Partial<GatedWorkComponents>,
 ): ConsentCheckedOperations {

@@ -3,7 +3,10 @@ import type { Identity } from '@askee/keys'
 import { type Manifest, type SignedManifest, signManifest } from '../../src/protocol/manifest.ts'
 import { EMPTY_MODULE } from './function-executor.ts'
 
-/** Signs a manifest for five tasks of the empty module that test consents allow. It expires after a minute. */
+/**
+ * Signs a campaign manifest for five tasks that run the empty module. The test consents cover this campaign. The manifest
+ * expires after a minute.
+ */
 export function signTestManifest(
   identity: Identity,
   random: Random,

@@ -2,7 +2,7 @@
 import type { CoordinatorConfig } from '../../src/coordinator/state.ts'
 import { CoordinatorDriver, type Lease, outputDigestOf } from './coordinator-driver.ts'
 
-/** Simulated task duration in milliseconds. It is long enough not to trigger the audit of suspiciously fast results. */
+/** How long a simulated task takes, in milliseconds. A much shorter time would look suspicious and trigger an audit. */
 export const TASK_TIME = 5000
 export const CORRECT_VOTE = { output: outputDigestOf('right'), trap: null, fuel: '5' }
 

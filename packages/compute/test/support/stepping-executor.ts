@@ -21,8 +21,8 @@ export class SteppingExecutor implements Executor {
   #wake = (): void => {}
 
   /**
-   * @param options `allowed`: the task pauses at this step until `advanceTo` is called; `forges`: corrupt its
-   *   checkpoints
+   * @param options.allowed the step at which the task pauses until the test calls `advanceTo`
+   * @param options.forges whether the executor corrupts the task's checkpoints
    */
   constructor(
     steps: number,

@@ -26,7 +26,10 @@ export interface Consent {
   state: ConsentState
   statusIndex: number | null
   changed: Timestamp
-  /** The newest token. Null, which allows no work, before the grant or if the stored token fails verification. */
+  /**
+   * The consent's newest token. It is null before the grant, and if the stored token fails verification. A consent without a
+   * token allows no work.
+   */
   held: StoredToken | null
 }
 

@@ -1,7 +1,7 @@
 /**
- * Replacements that turn the consent text into the text that an earlier release showed for the same terms, so that hashes in
- * users' scripts (`--accept-terms HASH`) stay valid. Any change of wording in text.ts needs a row here. Each pattern is
- * anchored to the start or end of a line, where text from a requester cannot appear.
+ * Replacements that turn the consent text into the text that an earlier release showed for the same terms. They keep the
+ * hashes in users' scripts (`--accept-terms HASH`) valid. Any change of wording in text.ts needs a row here.
+ * Each pattern is anchored to the start or end of a line, where text from a requester cannot appear.
  */
 type Rewording = readonly (readonly [newer: RegExp, older: string])[]
 
@@ -71,7 +71,10 @@ export function toPreviousConsentText(text: string): string {
   return reword(text, TO_PREVIOUS)
 }
 
-/** Rewrites a consent text in its oldest supported phrasing. Askee 0.1 showed only the part after the empty line. */
+/**
+ * Rewrites a consent text in the oldest wording that is still accepted. The result includes the opening summary, which Askee
+ * 0.1 did not show.
+ */
 export function toOldestConsentText(text: string): string {
   return reword(toPreviousConsentText(text), TO_FIRST)
 }

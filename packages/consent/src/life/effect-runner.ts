@@ -25,7 +25,10 @@ export interface EffectRunnerComponents {
   readonly revocationListeners: Listeners<OwnRevocation>
 }
 
-/** Runs the state machine's effects in order: close the gate and kill work, persist, open the gate, notify. */
+/**
+ * Runs the effects that the consent state machine returns. It first closes the gate and kills work, then stores the new
+ * state, then opens the gate, and finally notifies listeners.
+ */
 export class EffectRunner {
   readonly #components: EffectRunnerComponents
   /** Retry callbacks for ended or suspended consents whose new state could not be written. */

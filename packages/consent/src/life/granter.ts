@@ -22,7 +22,7 @@ import {
 
 /** Maximum number of unanswered invitations. Beyond it the oldest is evicted. */
 const MAX_OPEN = 64
-/** How long the machine's owner has to grant terms that they wrote themselves. */
+/** When the owner writes the terms of a consent themselves, the resulting invitation expires after this time. */
 const PROPOSAL_LIFETIME_MS = 24 * 3_600_000
 
 export interface ConsentGranterComponents {
@@ -46,7 +46,10 @@ function inWholeSeconds(terms: ConsentTerms): ConsentTerms {
 /** Opens invitations, and reviews, grants and renews consents. */
 export class ConsentGranter {
   readonly #components: ConsentGranterComponents
-  /** The text shown at each consent's last review. It is kept so that the hash of an older version of it can be accepted. */
+  /**
+   * The consent text that the user was last shown for each invitation. It is needed to recognize the hash of an older wording
+   * of that text.
+   */
   readonly #shownTexts = new WeakMap<Consent, string>()
 
   constructor(components: ConsentGranterComponents) {

@@ -124,8 +124,8 @@ export function openHistory(components: {
 }
 
 /**
- * Appends an event to the audit log. If the log rejects the event, a placeholder with the event's row number is appended
- * instead, so that the event neither blocks later rows nor is lost silently.
+ * Appends an event to the audit log. If the log rejects the event, this appends a placeholder that holds the event's row
+ * number. That way a rejected event leaves a trace and does not block later events.
  */
 async function written(audit: AuditSink, event: AuditEvent, sequence: number): Promise<AuditReceipt> {
   try {

@@ -15,10 +15,12 @@ export interface ConsentInventory {
   /** The tokens under which the block is recorded. */
   holdersOf(digest: Digest): readonly string[]
   /**
-   * Erases the blocks that no other token uses, continuing past failures. After a crash, the next call finishes the job.
+   * Erases the blocks recorded under `tokens`, except those that another token also uses. One failure does not stop the other
+   * blocks from being erased. After a crash, the next call erases the remaining blocks.
    * @param forget erases data derived from a block, such as compiled code
-   * @throws the first error from erasing a block; or AskeeError `consent/not-written`, with the `ErasureResult` as details, if
-   *   only updating the inventory failed. The next call repairs the inventory.
+   * @throws the first error from erasing a block
+   * @throws AskeeError `consent/not-written` if the blocks were erased but the inventory could not be updated. The error's
+   *   details hold the `ErasureResult`, and the next call repairs the inventory.
    */
   erase(
     tokens: readonly string[],
@@ -38,11 +40,11 @@ export interface ConsentInventory {
   of(tokens: readonly string[]): readonly Digest[]
   /** Whether the block is also recorded under another token. */
   isHeldElsewhere(tokens: readonly string[], digest: Digest): boolean
-  /** Removes the records of a block that is gone or that these tokens no longer need. */
+  /** Removes a block from the inventory of these tokens, because the block is gone or they no longer need it. */
   drop(tokens: readonly string[], digest: Digest): void
 }
 
-/** Size of the cache that avoids inserting a record twice. Inserting an evicted record again is harmless. */
+/** How many recent records are remembered so that they are not inserted again. Inserting a record twice is harmless. */
 const CACHE_SIZE = 65_536
 
 /** Creates the block inventory on a database that was migrated with `CONSENT_MIGRATIONS`. */

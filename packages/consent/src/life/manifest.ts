@@ -11,15 +11,15 @@ import { decodePermissions, encodePermissions, permissionsShape } from '../token
 const MANIFEST_TYPE = 'consent-manifest+jwt'
 const MAX_MANIFEST_BYTES = 6144
 
-/** A requester's signed request for consent. It allows nothing until the user reviews and grants it. */
+/** A requester's signed request for consent. It allows no work until the user has read its terms and agreed to them. */
 export interface ConsentManifest {
   readonly id: string
   /** The signer: the requester, or the volunteer who wrote the terms. */
   readonly author: NodeId
   readonly requester: NodeId
-  /** The name that the requester claims. The signature does not verify it. */
+  /** The name that the requester gives for itself. The signature does not prove that the name is true. */
   readonly name: string | null
-  /** The domain that the requester claims. The signature does not verify it. */
+  /** The domain that the requester gives as its own. The signature does not prove that the requester controls the domain. */
   readonly domain: string | null
   readonly terms: ConsentTerms
   readonly issuedAt: Timestamp

@@ -6,13 +6,14 @@ import { MAX_LIFETIME_MS } from '../terms.ts'
 import type { ConsentRecords } from './records.ts'
 
 /**
- * After a database restore, the new epoch is the current time divided by this interval. That exceeds every earlier epoch,
- * unless the owner raised the epoch more than once per interval on average.
+ * After a database restore, the new epoch is the current Unix time in units of this interval. This number exceeds every
+ * earlier epoch, unless the owner has raised the epoch more than once per interval on average.
  */
 const EPOCH_MS: Milliseconds = 4000
 /**
- * The highest epoch that is derived from the clock after a restore. It is half the maximum, so that the epoch can still be
- * raised if the clock was far ahead. A correct clock reaches it in 2106; from then on, earlier epochs may be higher.
+ * Upper limit on the epoch that is computed from the clock after a database restore. The limit is half the largest valid
+ * epoch, so that the owner can still raise the epoch if the clock was far ahead. A correct clock reaches the limit in 2106.
+ * After that year, the computed epoch may be lower than one used before the restore.
  */
 const MAX_JUMP = 2 ** 30
 
@@ -47,8 +48,8 @@ export class RevocationEpoch {
   }
 
   /**
-   * Signs in advance the certificate that raises the epoch, so that all consents can be revoked even if the owner's key is
-   * lost.
+   * Signs and stores the revocation certificate for the next epoch in advance, so that all consents can be revoked even if
+   * the owner's key is lost.
    */
   keepCertificate(): void {
     this.settle()
@@ -84,7 +85,8 @@ export class RevocationEpoch {
   }
 
   /**
-   * After a database restore, gives new grants an epoch above any that was used before. It revokes nothing.
+   * Skips ahead to an epoch above any that was used before the database was restored. New grants get that epoch, and no token
+   * is revoked.
    * @param record runs inside the transaction that stores the new epoch
    * @throws if the write fails
    */
@@ -99,7 +101,8 @@ export class RevocationEpoch {
   }
 
   /**
-   * Adopts a higher epoch that is missing from this database because it was restored from a backup; `settle` stores it.
+   * Adopts `epoch` if it is higher than the current one, which happens after the database is restored from a backup. The
+   * change stays in memory until `settle` stores it.
    * @param record runs inside the transaction that stores the new epoch
    */
   learn(epoch: number, certificate: string, record: (epoch: number) => void): void {

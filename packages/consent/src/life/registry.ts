@@ -37,7 +37,7 @@ export interface ConsentEntry {
   readonly manifest: ConsentManifest
   /** The signed manifest. */
   readonly signed: string
-  /** The granted terms; before the grant, the reviewed or requested ones. */
+  /** The granted terms. Before the grant, the terms last shown to the user, or the requested terms if none were shown yet. */
   readonly terms: ConsentTerms
   /** The claims of the newest token, or null before the grant. */
   readonly claims: ConsentClaims | null
@@ -55,7 +55,7 @@ export interface ConsentReview {
   readonly text: string
   readonly textDigest: string
   readonly terms: ConsentTerms
-  /** Differences from the requester's live consent, or null if it has none. */
+  /** How these terms differ from those of the live consent that the same requester already holds. Null if it holds none. */
   readonly differences: readonly TermDifference[] | null
 }
 
@@ -75,13 +75,15 @@ export interface OwnRevocation {
 export interface ConsentRegistry extends ConsentGate, ConsentEndEvents, ConsentUseRecorder {
   /**
    * Opens an invitation from a signed manifest. Opening the same manifest twice returns the same invitation.
-   * @throws AskeeError `consent/refused` if the owner refused this manifest; a newly signed one counts as different
+   * @throws AskeeError `consent/refused` if the owner refused this manifest earlier. A newly signed manifest with the same
+   *   terms is not affected.
    */
   invite(manifest: string): ConsentEntry
   /** Creates an invitation from terms that the owner wrote. */
   propose(requester: NodeId, terms: ConsentTerms): ConsentEntry
   /**
-   * Returns the consent text for an invitation, narrowed by the user's choices. Only reviewed terms can be granted.
+   * Narrows an invitation's terms by the user's choices, and returns the consent text to show for them. Call this before
+   * `grant`, which grants only the terms that were shown.
    * @param processor whether this machine enforces the consent's CPU limit; default: not enforced
    * @param domain whether the manifest's domain is confirmed as the requester's; default: unconfirmed
    */
@@ -92,7 +94,10 @@ export interface ConsentRegistry extends ConsentGate, ConsentEndEvents, ConsentU
     processor?: CpuEnforcement,
     domain?: DomainConfirmation,
   ): ConsentReview
-  /** Grants the reviewed terms. @param shown SHA-256 of the text that the user agreed to */
+  /**
+   * Grants the terms that `review` last returned for this invitation.
+   * @param shown SHA-256 of the text that the user agreed to
+   */
   grant(id: string, shown: string): ConsentEntry
   /** Refuses an invitation permanently: the same manifest cannot be opened again. */
   refuse(id: string, reason: string): ConsentEntry
@@ -109,22 +114,23 @@ export interface ConsentRegistry extends ConsentGate, ConsentEndEvents, ConsentU
   /** Revokes all consents and raises the epoch, which also revokes tokens that this database does not know. */
   revokeAll(reason: string): readonly ConsentEntry[]
   /**
-   * Call this after restoring the database from a backup. It suspends all live consents, because they may have been revoked
-   * after the backup, and gives new grants an epoch above any published one. All changes are stored on return.
+   * Suspends all live consents after the database was restored from a backup, because the owner may have revoked them since
+   * the backup. Later grants get an epoch above any that was published. All changes are stored when this returns.
    * @returns the suspended consents
-   * @throws AskeeError `consent/not-written` if a write failed; the consents are still suspended, and another call retries
+   * @throws AskeeError `consent/not-written` if a write failed. The consents are suspended anyway; call again to retry the
+   *   write.
    */
   suspendAfterRestore(reason: string): readonly ConsentEntry[]
   /** @deprecated Use `suspendAfterRestore`. */
   putBack(reason: string): readonly ConsentEntry[]
   /**
-   * Applies one of the owner's revocation certificates that a peer sent, because a database restored from a backup may still
-   * show the revoked consents as granted. Certificates of other owners are ignored.
-   * @throws AskeeError with a ConsentErrorCode; `consent/not-written` if it took effect but could not be stored
+   * Applies a revocation certificate that came from a peer, if this machine's owner signed it. This is needed because a
+   * database restored from a backup may still show revoked consents as granted. Certificates of other owners are ignored.
+   * @throws AskeeError with a ConsentErrorCode; `consent/not-written` if the revocation took effect but could not be stored
    */
   learn(certificate: string): void
   /**
-   * Retries the failed write of an ended consent, if there is one.
+   * If a consent has ended but its new state could not be stored, tries again to store it.
    * @throws AskeeError `consent/not-written`
    */
   settle(id: string): void

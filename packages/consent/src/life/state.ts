@@ -9,13 +9,13 @@ export interface RequestedTerms {
   readonly until: Timestamp
 }
 
-/** The reviewed terms, and the SHA-256 of the text that was shown for them. */
+/** The terms that the user was shown before deciding, and the SHA-256 of the consent text that described them. */
 export interface ReviewedTerms {
   readonly terms: ConsentTerms
   readonly textDigest: string
   /**
-   * Digest of the same consent text without the line that lets the requester report this node's reliability. Reviews stored by
-   * older versions lack it.
+   * The digest of the consent text in an old wording, which did not let the requester report this node's reliability to
+   * others. Absent if an older version of Askee stored these terms.
    */
   readonly untold?: string
 }
@@ -39,7 +39,10 @@ export type ConsentState =
   | { readonly phase: 'revoked'; readonly given: GrantedTerms; readonly at: Timestamp }
   /** The consent or invitation has expired. `given` is null for an invitation that was never answered. */
   | { readonly phase: 'expired'; readonly given: GrantedTerms | null; readonly at: Timestamp }
-  /** The user refused the invitation for good. If `crowded` is set, it was only evicted by newer ones and can be reopened. */
+  /**
+   * The user refused the invitation permanently. The exception is when `crowded` is set: then the invitation was dropped
+   * because too many were open, and it can be opened again.
+   */
   | { readonly phase: 'refused'; readonly at: Timestamp; readonly crowded?: true }
 
 export type ConsentPhase = ConsentState['phase']

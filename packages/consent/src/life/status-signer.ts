@@ -12,7 +12,10 @@ const RESIGN_MS = 60_000
 /** The owner's delegation to a status key is renewed after this time. */
 const REDELEGATE_MS = 24 * 3_600_000
 
-/** A cached, signed status list. Its age is measured on the monotonic clock, so that setting the clock back has no effect. */
+/**
+ * A cached, signed status list. Its age is measured on the monotonic clock, so that a wall clock that is set back does not
+ * keep it in the cache.
+ */
 interface CachedList {
   readonly text: string
   readonly at: Milliseconds

@@ -39,7 +39,7 @@ const PROCESSOR_WORDS: Readonly<Record<CpuEnforcement, string>> = {
     ' (recorded, but not enforced on this machine: tasks use the processor time that your programs leave)',
 }
 
-/** Whether the domain named in a manifest was found to list the requester's key. */
+/** `confirmed` if the domain that a manifest names lists the requester's key, which shows that the domain is the requester's. */
 export type DomainConfirmation = 'confirmed' | 'unconfirmed'
 
 type Requester = Pick<ConsentManifest, 'requester' | 'author' | 'name' | 'domain'>
@@ -49,13 +49,13 @@ type Containment = keyof typeof CONTAINMENT_WORDS
 const CONDUCT_LINE = 'The requester may tell others how reliably this computer works.'
 
 /**
- * The exact text that a user reads before granting: a four-line summary, an empty line, and the details. Its SHA-256 goes into the
- * token as proof of what was shown. It is deterministic for a manifest, terms and machine. Scripts depend on its hash: see
- * earlier-text.ts before you change the wording.
+ * Returns the exact text that a user reads before granting a consent: a four-line summary, an empty line, and the details.
+ * The text's SHA-256 goes into the token as proof of what was shown. The same arguments always give the same text. Users'
+ * scripts depend on the hash, so read earlier-text.ts before you change the wording.
  * @param terms the terms to grant, possibly narrowed
  * @param containment how this machine sandboxes tasks
  * @param processor whether this machine enforces the consent's CPU limit
- * @param domain only a confirmed domain appears in the first line
+ * @param domain whether the requester's domain is confirmed; only a confirmed domain appears in the first line
  */
 export function consentText(
   manifest: Requester,
@@ -67,15 +67,20 @@ export function consentText(
   return `${summary(manifest, terms, containment, processor, domain)}\n\n${details(manifest, terms, containment, processor)}`
 }
 
-/** Returns the digest that a consent text had before it let the requester report this node's reliability to others. */
+/**
+ * Returns the digest of a consent text in its oldest wording, without the line that lets the requester report this node's
+ * reliability to others.
+ */
 export function digestWithoutReliabilityReports(text: string): string {
   return textDigest(toOldestConsentText(text.replace(`\n${CONDUCT_LINE}\n\n`, '\n\n')))
 }
 
 /**
- * Returns the text digest to put into the token. `accepted` is the hash that the user agreed to: that of `text`, or of an older
- * version of it. The oldest versions did not mention reports on the node's reliability, so agreeing to one allows none.
- * @returns undefined if `accepted` belongs to other terms
+ * Checks the hash that the user agreed to, and returns the text digest to put into the token.
+ * The oldest wordings of the consent text did not mention reports on this node's reliability. If the user agreed to one of
+ * those, the returned digest is that of a text that does not allow such reports.
+ * @param accepted the hash of `text`, in its current or an older wording
+ * @returns undefined if `accepted` matches no wording of `text`
  */
 export function resolveAcceptedTextDigest(text: string, accepted: string): string | undefined {
   const earlier = toOldestConsentText(text)

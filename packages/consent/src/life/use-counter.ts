@@ -1,4 +1,4 @@
-/** The number of a campaign's tasks that ran under one consent and that the consent history does not record yet. */
+/** Counts the tasks that one campaign has run under one consent since the count was last written to the consent history. */
 interface UseCount {
   readonly consent: string
   readonly campaign: string
@@ -6,12 +6,15 @@ interface UseCount {
   tasks: number
 }
 
-/** Maximum campaigns tracked. After eviction, a campaign's next use is written at once, like a first use. */
+/**
+ * Maximum number of campaigns whose tasks are counted. If an evicted campaign runs another task, that task is written at
+ * once.
+ */
 const MAX_CAMPAIGNS = 4096
 
 /**
- * Counts uses of consents. The first use by each campaign is written at once and later ones in batches, because a row for each short
- * task would cost more than the task.
+ * Counts the tasks that run under each consent. A campaign's first task is written to the consent history at once. Later
+ * tasks are written in batches, because writing a row would cost more than running a short task.
  */
 export class UseCounter {
   readonly #write: (use: Readonly<UseCount>) => void

@@ -193,7 +193,7 @@ class VolunteerRegistry implements ConsentRegistry {
   }
 }
 
-/** Opens the registry; tokens are verified again whenever they are loaded. */
+/** Opens the consent registry. Stored tokens are not trusted: each is verified when it is loaded from the database. */
 export function createConsentRegistry(
   components: RegistryComponents,
   init: ConsentRegistryInit,

@@ -50,9 +50,12 @@ export interface ExchangeInit {
   readonly requestTimeout?: Milliseconds
 }
 
-/** Delay before publishing a revocation: the time allowed for killing the consent's tasks, which comes first (CON-5). */
+/** How long to wait before publishing a revocation, so that the consent's tasks are killed first (CON-5). */
 const PUBLISH_DELAY_MS: Milliseconds = 100
-/** Delays after start-up at which this node looks up its own revocations in the DHT. The second covers peers found late. */
+/**
+ * How long after start-up this node searches the DHT for revocations of its own consents. The second search reaches peers
+ * that connected after the first.
+ */
 const OWN_LOOKUP_DELAYS_MS: readonly Milliseconds[] = [15_000, 300_000]
 /** Maximum number of this node's own consents that are checked for a revocation in the DHT. */
 const MAX_OWN_LOOKUPS = 64
@@ -60,8 +63,10 @@ const LOOKED_UP_PHASES: readonly ConsentPhase[] = ['granted', 'renewed', 'suspen
 /** Responses that confirm that a node has stored the revocation. */
 const ACKNOWLEDGEMENTS: readonly string[] = ['new', 'known'] satisfies Verdict[]
 /**
- * Publishes and receives revocations in three ways (CON-5): gossip for connected nodes, an acknowledged request to the consent's
- * requester, and DHT records and status lists for nodes that join later.
+ * Publishes and receives revocations in three ways (CON-5):
+ * - Gossip reaches the nodes that are connected now.
+ * - A direct request reaches the consent's requester, which acknowledges it.
+ * - DHT records and status lists reach nodes that join later.
  */
 export interface RevocationExchange extends Startable, StatusSource, RevocationSource {}
 
@@ -154,7 +159,10 @@ class MeshExchange implements RevocationExchange {
     return this.#records.find(token, subject, this.#abort.signal)
   }
 
-  /** Stores our own revocation for local verifiers. A failed write must not prevent publishing. */
+  /**
+   * Adds a revocation made on this node to the local revocation store. A failed write is only logged, so that the revocation
+   * is still published.
+   */
   #note(certificate: string): void {
     try {
       this.#components.book.take(certificate)
@@ -164,8 +172,8 @@ class MeshExchange implements RevocationExchange {
   }
 
   /**
-   * Stores a received revocation certificate. The registry gets it too, in case it is this node's own and was lost in a
-   * restore.
+   * Stores a revocation certificate from a peer. The certificate is also passed to the consent registry, because it may
+   * revoke one of this node's own consents that a database restore brought back.
    */
   #receive(text: string): Verdict {
     const { book, registry, logger } = this.#components

@@ -1,13 +1,13 @@
 import { BoundedMap, type Milliseconds, type NodeId } from '@askee/core'
 import type { ConsentClaims } from '../token/claims.ts'
 
-/** Maximum queued lookups per node. A token whose lookup is dropped is looked up when it is presented again. */
+/** Maximum queued lookups per node. Further lookups are dropped, and tried again when the token is next presented. */
 const MAX_QUEUED_PER_NODE = 64
 /** Maximum length of each of the two lookup queues: one for tokens that were looked up before, and one for new tokens. */
 const MAX_QUEUED = 4096
 /** Concurrent lookups reserved for tokens that were looked up before, so that a flood of new tokens cannot starve them. */
 const RESERVED_PERMITS = 2
-/** Maximum nodes whose tokens' lookup times are tracked. After eviction, a token is simply looked up again. */
+/** For how many nodes the times of past lookups are remembered. The tokens of a forgotten node are simply looked up again. */
 const NODES = 4096
 const TOKENS_OF_NODE = 64
 

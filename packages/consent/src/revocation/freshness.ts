@@ -20,12 +20,15 @@ export function classifyDataSensitivity(data: readonly DataCategory[]): DataSens
   return data.includes('personal') ? 'personal' : 'plain'
 }
 
-/** When the token was last known to be valid: its issue time, or that of a newer status list. */
+/** When the token was last known to be valid: the issue time of the token or of the status list, whichever is later. */
 export function lastConfirmedValidAt(claims: ConsentClaims, list: StatusList | undefined): Timestamp {
   return Math.max(claims.issuedAt, list?.issuedAt ?? 0)
 }
 
-/** Whether to fetch a new status list. That is due at half of `MAX_EVIDENCE_AGE_MS`, so one lost response blocks no work. */
+/**
+ * Whether a new status list should be fetched for this token. The fetch is due after half of `MAX_EVIDENCE_AGE_MS`, which
+ * leaves time to retry before work is blocked.
+ */
 export function needsRefresh(claims: ConsentClaims, list: StatusList | undefined, now: Timestamp): boolean {
   return (
     now - lastConfirmedValidAt(claims, list) > MAX_EVIDENCE_AGE_MS[classifyDataSensitivity(claims.data)] / 2

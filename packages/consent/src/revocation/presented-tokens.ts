@@ -102,7 +102,7 @@ export class PresentedTokenStore {
     return this.#ofToken.all(issuer, token) as PresentedToken[]
   }
 
-  /** Returns the unrevoked tokens that this issuer signed below `epoch`, and those derived from them. */
+  /** Returns the unrevoked tokens that this issuer signed with an epoch lower than `epoch`, and the tokens derived from them. */
   belowEpoch(issuer: NodeId, epoch: number): readonly PresentedToken[] {
     return this.#belowEpoch.all(issuer, epoch) as PresentedToken[]
   }

@@ -9,7 +9,10 @@ import {
 } from '@askee/core'
 import { REVOCATION_TOPIC } from './topic.ts'
 
-/** Number of times a revocation is gossiped, over about four minutes. After that, requests and DHT records deliver it. */
+/**
+ * How many times a revocation is gossiped, over about four minutes. After that, only direct requests and DHT records deliver
+ * it.
+ */
 const ROUNDS = 8
 
 interface Broadcast {

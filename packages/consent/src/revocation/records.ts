@@ -21,7 +21,10 @@ const RERECORD_LIST_MS: Milliseconds = LIST_RECORD_MS / 2
 
 interface RecordedList {
   readonly text: string
-  /** When the list was published. It is monotonic, so that setting the clock back does not delay republishing. */
+  /**
+   * When the status list was published, on the monotonic clock, so that setting the wall clock back does not delay
+   * republishing.
+   */
   readonly at: Milliseconds
 }
 
@@ -72,9 +75,9 @@ export class RevocationRecords {
   }
 
   /**
-   * Publishes a certificate under each token id of its renewal chain, because a verifier knows only one of them. If
-   * there are no tokens, it is published as `REVOKE_ALL_RECORD`.
-   * @throws the first error, after all puts were tried
+   * Publishes a revocation certificate in one DHT record for each of `tokens`, because a verifier knows only one token of a
+   * renewal chain. If `tokens` is empty, the certificate goes into the record `REVOKE_ALL_RECORD`.
+   * @throws the first error, after all records were tried
    */
   async put(
     certificate: string,
@@ -95,12 +98,15 @@ export class RevocationRecords {
     if (errors.length > 0) throw errors[0]
   }
 
-  /** Whether the unchanged list must be republished before its record expires. */
+  /** Whether it is time to publish the status list again, even if it has not changed, so that its DHT record does not expire. */
   isListDue(): boolean {
     return this.#clock.monotonic() - this.#list.at >= RERECORD_LIST_MS
   }
 
-  /** Publishes the list unless it is already published. The mesh republishes a record until it expires. */
+  /**
+   * Publishes the status list in the DHT, unless the same list was published recently. The mesh then keeps the record
+   * available until it expires.
+   */
   async putList(text: string, signal: AbortSignal): Promise<void> {
     if (text === this.#list.text && !this.isListDue()) return
     this.#list = { text, at: this.#clock.monotonic() }
@@ -116,7 +122,10 @@ export class RevocationRecords {
   }
 }
 
-/** Returns a test for whether a DHT record holds a readable certificate with a higher epoch than `certificate`. */
+/**
+ * Returns a predicate that is true for a DHT record whose certificate has a higher epoch than `certificate`. It is false for
+ * a record that cannot be read.
+ */
 function hasHigherEpochThan(certificate: string): (stored: SignedRecord) => boolean {
   return ({ value }) => {
     try {

@@ -12,11 +12,14 @@ import { MAX_DELEGATION_BYTES, verifyStatusKeyDelegation } from './status-key.ts
 /** Tolerated clock skew, the same as for tokens. */
 const MAX_AHEAD_MS = 5 * 60_000
 const LIST_TYPE = 'statuslist+jwt'
-/** Maximum size of a status list, to fit in one DHT record. 4,096 entries with 1,000 revoked take about 1 KiB. */
+/**
+ * Maximum size of a status list, so that it fits in one DHT record. A list of 4,096 tokens, 1,000 of them revoked, takes
+ * about 1 KiB.
+ */
 export const MAX_STATUS_LIST_BYTES = 6144
 /** Maximum size of a status list together with the owner's delegation to the key that signed it. */
 export const MAX_DELEGATED_STATUS_LIST_BYTES = MAX_DELEGATION_BYTES + 1 + MAX_STATUS_LIST_BYTES
-/** Maximum inflated size, against decompression bombs: 4 million entries of two bits. */
+/** Maximum size of a decompressed status list, as a guard against decompression bombs. It allows 4 million entries. */
 const MAX_INFLATED_BYTES = 1024 * 1024
 /** Bits per entry, enough for the statuses valid, invalid and suspended. */
 const BITS = 2

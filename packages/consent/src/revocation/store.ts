@@ -19,15 +19,24 @@ export interface RevocationStore extends RevocationEvents {
    * @throws AskeeError with a ConsentErrorCode if it is invalid
    */
   take(text: string): 'new' | 'known' | 'over'
-  /** Throws `consent/revoked` if the token or an ancestor is revoked, and records that the token was presented here. */
+  /** Records that a peer presented this token. Throws `consent/revoked` if the token or one of its ancestors is revoked. */
   check(consent: VerifiedConsent): void
 }
 
-/** Capacity limits. Tokens presented to this node have their own quota, so unknown peers cannot evict them. */
+/**
+ * Capacity limits of the revocation store. Tokens that were presented to this node have a separate quota, so a flood of other
+ * revocations cannot evict them.
+ */
 export interface RevocationStoreInit {
-  /** How many revocations of tokens never presented to this node are kept (the newest; 250 bytes each). Default 50,000. */
+  /**
+   * How many revocations to keep for tokens that were never presented to this node. The newest are kept, and each takes 250
+   * bytes. Default 50,000.
+   */
   readonly tokensOfStrangers?: number
-  /** How many epochs are kept for issuers with no token presented to this node (the newest; 150 bytes each). Default 20,000. */
+  /**
+   * How many minimum epochs to keep for issuers whose tokens were never presented to this node. The newest are kept, and each
+   * takes 150 bytes. Default 20,000.
+   */
   readonly epochsOfStrangers?: number
   /** Maximum nodes whose presented tokens are tracked. Default 4,096. */
   readonly nodes?: number
@@ -128,5 +137,5 @@ export function createRevocationStore(
   }
 }
 
-/** The stored epochs of unknown issuers may exceed their limit by this many before the oldest are deleted. */
+/** How far the number of stored epochs may exceed `epochsOfStrangers` before the oldest are deleted. */
 const SLACK = 256

@@ -17,7 +17,7 @@ export const CONSENT_PROTOCOLS: readonly ProtocolName[] = [
   STATUS_KEY_PROTOCOL,
 ]
 
-/** Rate limit for revocations. The burst allows revoking many consents at once; verifying one takes 0.3 ms. */
+/** Rate limit for revocation messages. `BURST` lets an owner revoke many consents at once. Verifying one message takes 0.3 ms. */
 const PER_SECOND = 2
 const BURST = 100
 
@@ -45,8 +45,9 @@ export const REVOCATION_RECORD_NAMESPACE = 'consent-revocation'
 export const STATUS_RECORD_NAMESPACE = 'consent-status'
 
 /**
- * Returns the revocation topic with its rules, to pass to the mesh at creation. An invalid certificate is rejected and
- * penalized; an expired or future-dated one is ignored. A duplicate is still forwarded, for nodes behind a partition.
+ * Returns the gossip topic for revocations and its rules. Pass them to the mesh when creating it.
+ * The rules reject an invalid certificate and penalize its sender. They ignore a certificate that has expired or is dated in
+ * the future. They forward a duplicate, because nodes behind a network partition may have missed the original.
  */
 export function consentTopics(clock: Clock): ReadonlyMap<TopicName, TopicRules> {
   return new Map([

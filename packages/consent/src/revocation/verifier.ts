@@ -33,8 +33,9 @@ const MAX_FETCHES = 16
 const FETCH_PAUSE_MS = 10_000
 
 /**
- * Creates a verifier for presented tokens. It checks a token offline, then against known revocations, then against its
- * status list if the token was not recently known to be valid.
+ * Creates a verifier for the tokens that peers present. The verifier checks a token offline and against the known
+ * revocations. Unless the token was recently confirmed as valid, the verifier also fetches the issuer's status list and
+ * checks that.
  */
 export function createTokenVerifier(components: VerifierComponents): TokenVerifier {
   const lists = new Lists(components)
@@ -54,7 +55,10 @@ export function createTokenVerifier(components: VerifierComponents): TokenVerifi
 
 interface CachedList {
   readonly list: StatusList | undefined
-  /** Time of the last fetch. It is monotonic, so that setting the clock back does not delay the next one. */
+  /**
+   * When the list was last fetched, on the monotonic clock, so that setting the wall clock back does not delay the next
+   * fetch.
+   */
   readonly asked: Milliseconds
 }
 

@@ -41,7 +41,7 @@ export interface ConsentClaims {
   readonly maxRenewals: number
   /** The key that may present the token and derive narrower tokens from it. */
   readonly holder: NodeId
-  /** The issuer's epoch at signing. The token is revoked once the issuer's minimum epoch exceeds it. */
+  /** The issuer's epoch when the token was signed. The issuer revokes the token by publishing a higher epoch. */
   readonly epoch: number
   readonly status: { readonly list: string; readonly index: number }
   /** Hexadecimal SHA-256 of the revocation certificate that was signed together with the token. */
@@ -114,7 +114,8 @@ export function toPayload(claims: ConsentClaims): ConsentPayload {
 }
 
 /**
- * Parses an untrusted payload. The version is checked first, so that another format is not reported as damage.
+ * Parses an untrusted token payload. The version is checked first, so that a token of another version is not reported as
+ * malformed.
  * @throws AskeeError `consent/version` or `consent/malformed`
  */
 export function fromPayload(value: unknown): ConsentClaims {

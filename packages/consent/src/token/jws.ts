@@ -3,9 +3,12 @@ import { type Identity, publicKeyFromNodeId, verifySignature } from '@askee/keys
 import { consentError } from '../errors.ts'
 
 /**
- * Compact JWS (RFC 7515) with EdDSA (RFC 8037), in one canonical form: the header is `{alg, typ, kid}`, `kid` is the issuer's id and
- * embeds its key, both parts are JSON as `JSON.stringify` writes it, and base64url has no padding or stray bits. A document therefore
- * has one encoding, and cannot select a key or an algorithm.
+ * Compact JWS (RFC 7515) with EdDSA (RFC 8037). Only one canonical form is accepted:
+ * - The header is `{alg, typ, kid}`, where `kid` is the issuer's id, which contains the issuer's public key.
+ * - The header and the payload are JSON exactly as `JSON.stringify` writes it.
+ * - The base64url encoding has no padding or stray bits.
+ *
+ * A document therefore has only one encoding, and cannot select a key or an algorithm.
  */
 
 /** A parsed JWS, whose signature is not checked until `verify` is called. */
@@ -31,7 +34,7 @@ export function signJws(identity: Identity, type: string, payload: { readonly is
 }
 
 /**
- * Parses a JWS. Trust nothing but its version field before calling `verify`.
+ * Parses a JWS without checking its signature. Until `verify` has succeeded, use only the payload's version field.
  * @throws AskeeError `consent/malformed`, `consent/type`, `consent/algorithm` or `consent/header`
  */
 export function parseJws(text: string, type: string, maxBytes: number): UnverifiedJws {

@@ -32,8 +32,12 @@ export interface VerifiedConsent extends ConsentClaims {
 }
 
 /**
- * Verifies a token offline, in this order: size, form, type, algorithm, header, version and signature; the same for each parent, and
- * that no child is wider; then issuer, subject, audience, holder and time. `createTokenVerifier` also checks revocation.
+ * Verifies a token offline, in this order:
+ * 1. The token's size, form, type, algorithm, header, version and signature.
+ * 2. The same for each ancestor, and that no token allows more than its parent.
+ * 3. The issuer, subject, audience, holder and validity period.
+ *
+ * This does not check for revocation; `createTokenVerifier` does.
  * @throws AskeeError with a ConsentErrorCode
  */
 export function verifyConsent(
@@ -48,7 +52,8 @@ export function verifyConsent(
 }
 
 /**
- * Verifies a token and its parents, and its validity period if `now` is given. It does not check whom the token names.
+ * Verifies a token and its ancestors. If `now` is given, their validity periods are checked too. The token's issuer, subject,
+ * audience and holder are not compared with expected values.
  * @throws AskeeError with a ConsentErrorCode
  */
 export function inspectToken(token: string, now?: Timestamp): VerifiedConsent {
@@ -59,8 +64,8 @@ export function inspectToken(token: string, now?: Timestamp): VerifiedConsent {
 }
 
 /**
- * Returns the claims of a token and its parents, nearest first. Checks the signatures, and that no token is wider than its
- * parent. It checks neither whom the tokens name nor their validity period.
+ * Returns the claims of a token, then of its parent, and so on. Checks every signature, and that no token allows more than
+ * its parent. It does not check validity periods, or that the token names the expected parties.
  * @throws AskeeError with a ConsentErrorCode
  */
 export function verifyTokenChain(token: string): readonly ConsentClaims[] {

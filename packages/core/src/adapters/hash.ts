@@ -6,7 +6,10 @@ export function digestOf(bytes: Uint8Array): Digest {
   return hash('sha256', bytes, 'hex') as Digest
 }
 
-/** Domain-separated SHA-256 of the domain, a zero byte, and each part prefixed by its length (big-endian u32). */
+/**
+ * Returns a domain-separated SHA-256. The hashed bytes are `domain`, a zero byte, and then each part preceded by its length
+ * as a big-endian u32.
+ */
 export function domainHash(domain: string, ...parts: readonly Uint8Array[]): Digest {
   // Hash one buffer: an extra call to the hash costs more than copying the parts.
   let length = Buffer.byteLength(domain) + 1

@@ -2,14 +2,14 @@ import { writeSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import type { Logger } from '../ports/logger.ts'
 
-/** Field names whose values are redacted in the first two levels of a log entry. */
+/** Names of log fields whose values are redacted, both at the top level of a log entry and one level below. */
 const REDACTED = ['token', 'secret', 'privateKey', 'seed', 'passphrase', 'authorization']
 /** Delay before retrying a write to a full non-blocking pipe. */
 const PIPE_RETRY_MS = 5
 
 /**
- * Creates a logger that writes JSON lines to a file descriptor. The default is standard error, because standard output
- * is for data.
+ * Creates a logger that writes JSON lines to a file descriptor. It writes to standard error by default, because standard
+ * output is reserved for a command's results.
  * @param level minimum level: debug, info, warn, error or silent
  */
 export function createLogger(level: string, fields: object = {}, fd = 2): Logger {

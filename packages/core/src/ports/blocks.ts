@@ -11,9 +11,9 @@ export interface BlockStore {
   /** Returns the size of a block without reading it, or undefined if it is not stored. */
   sizeOf(digest: Digest): Promise<number | undefined>
   /**
-   * Reads up to `length` bytes at `offset`, or returns undefined if the block is not stored. The first read after
-   * start-up verifies the whole block and deletes it if corrupt. Later ranges are not verified again, so a caller that
-   * reassembles them must check the digest.
+   * Reads up to `length` bytes at `offset`, or returns undefined if the block is not stored. The first read of a block after
+   * start-up verifies the whole block, and deletes it if it is corrupt. Later reads do not verify it, so a caller that
+   * assembles a block from ranges must check the digest.
    */
   readRange(digest: Digest, offset: number, length: number): Promise<Uint8Array | undefined>
   /**

@@ -76,11 +76,14 @@ export interface BlockOptions {
   readonly skipLocal?: boolean
   /** Whether the block travels compressed. Only for providers that are known to support it. Default: false. */
   readonly compressed?: boolean
-  /** Called with the block's size before any of it is stored. A rejection cancels the fetch and stores nothing. */
+  /**
+   * Called with the block's size before the block is stored. If the returned promise rejects, the fetch is cancelled and
+   * nothing is stored.
+   */
   admit?(bytes: number): Promise<void>
   /**
-   * Throttles the download. It is awaited before each request with the maximum response size, and the returned function
-   * is called with the bytes actually received.
+   * Throttles the download. Before each request, the mesh calls this with the largest possible response size and waits for
+   * the result, which is a function. The mesh then calls that function with the number of bytes that it received.
    */
   pace?(bytes: number): Promise<(received: number) => void>
 }
@@ -105,7 +108,10 @@ export interface TopicRules {
   readonly authorRatePerSecond?: number
   /** Maximum burst of messages from one author. Default: ten seconds' worth, and at least one. */
   readonly authorBurst?: number
-  /** Whether subscribers send requests to a message's author. If so, the author also announces its addresses. Default: false. */
+  /**
+   * Set this if subscribers reply to a message by sending a request to its author. The author then also announces its
+   * addresses, so that subscribers can reach it. Default: false.
+   */
   readonly answered?: boolean
   /** Validates a message before it is forwarded. An exception counts as `reject`. */
   validate(message: GossipMessage): GossipVerdict | Promise<GossipVerdict>
@@ -166,9 +172,10 @@ export interface Mesh extends Startable {
   subscribe(topic: TopicName, listener: (message: GossipMessage) => void): () => void
 
   /**
-   * Signs a record and stores it at the closest nodes.
-   * @returns the number of other nodes that acknowledged it
-   * @throws AskeeError `mesh/no-quorum` if that is below `quorum`, `mesh/invalid-record`, `mesh/stale-record`
+   * Signs a record and stores it at the nodes closest to its key.
+   * @returns the number of other nodes that acknowledged the record
+   * @throws AskeeError `mesh/no-quorum` if fewer than `quorum` nodes acknowledged it; `mesh/invalid-record`;
+   *   `mesh/stale-record`
    */
   putRecord(
     record: Omit<SignedRecord, 'owner'>,

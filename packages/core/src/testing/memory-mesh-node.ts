@@ -321,7 +321,7 @@ export class MemoryMeshNode implements Mesh {
     }
   }
 
-  /** Stores the record if it is newer. Returns whether it is now the stored version. */
+  /** Stores the record if it is newer than the stored version. Returns whether this node now holds the given version. */
   #store(key: string, record: SignedRecord): boolean {
     const existing = this.#stored(key)
     if (existing !== undefined && existing.sequence > record.sequence) return false
@@ -337,7 +337,7 @@ export class MemoryMeshNode implements Mesh {
     return record !== undefined && record.expires > this.#network.clock.now() ? record : undefined
   }
 
-  /** Resolves once earlier messages to `holders` have arrived, by making a round trip to each. */
+  /** Makes a round trip to each of `holders`, and so waits until the messages sent to them earlier have arrived. */
   async #settle(holders: readonly MemoryMeshNode[]): Promise<void> {
     await Promise.all(holders.map((holder) => this.#requests.roundTrip(holder.self)))
   }
