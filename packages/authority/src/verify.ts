@@ -38,8 +38,8 @@ export async function verifyIssuedCertificate(
 }
 
 /**
- * The intermediate that a node certificate names as its issuer, or else the newest intermediate, with which verification will
- * then fail.
+ * Returns the intermediate certificate that a node certificate names as its issuer. If no intermediate has that name, returns
+ * the newest one, so that the caller's verification fails.
  */
 function issuerOf(node: Certificate, certificates: AuthorityCertificates): Intermediate {
   let issuer: string | undefined

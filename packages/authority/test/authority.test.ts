@@ -95,7 +95,7 @@ describe('a certificate authority', () => {
       fromPem(readFileSync(at(init, LIST), 'latin1'), 'X509 CRL'),
       fromPem(readFileSync(at(init, 'intermediate.pem'), 'latin1'), 'CERTIFICATE'),
     )
-  /** Opens the authority's key store directly, to simulate an earlier version or tampering. */
+  /** Opens the authority's key store directly, so that a test can write an earlier version's state or tamper with the store. */
   const withStore = async (
     { directory, deviceKey }: AuthorityInit,
     use: (store: Awaited<ReturnType<typeof openKeyStore>>) => Promise<void>,
@@ -166,7 +166,7 @@ describe('a certificate authority', () => {
     expect(await codeOf(verifyIssuedCertificate(init.directory, first.pem))).toBe('none')
   })
 
-  it('KEY-3 loses no revocation when its root certificate file is lost, however the authority is recovered', async () => {
+  it('KEY-3 keeps every revocation when it is recovered after losing its root certificate file', async () => {
     const init = authorityInit()
     await initAuthority({ ...init, name: 'Test House' })
     const { serial, pem } = await issue(init)
@@ -186,7 +186,7 @@ describe('a certificate authority', () => {
     expect(await codeOf(verifyIssuedCertificate(init.directory, pem))).toBe('certificate/revoked')
   })
 
-  it('KEY-3 treats a revocation list dated in the future as not current', async () => {
+  it('KEY-3 treats a revocation list with a future date as not yet valid', async () => {
     const init = authorityInit()
     await initAuthority({ ...init, name: 'Test House' })
     const { serial } = await issue(init)

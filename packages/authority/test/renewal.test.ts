@@ -128,7 +128,7 @@ describe('renewing the intermediate', () => {
     expect(certificates()).toEqual(['intermediate-3.pem', 'intermediate.pem', 'root.pem'])
   })
 
-  it('KEY-3 revokes the old intermediate for good: initializing the authority again does not reissue it', async () => {
+  it('KEY-3 cannot be undone by initializing the authority again: a revoked intermediate stays revoked', async () => {
     const { pem } = await issue()
     await renewIntermediate({ ...init, revokeOld: 'compromised' })
     const good = await issue()

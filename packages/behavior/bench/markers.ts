@@ -82,8 +82,10 @@ const MESSAGES_PER_PARTNER = 16
 const BATCHES = 10
 
 /**
- * Measures the CPU time to decode messages from interleaved senders, relative to the same messages sorted by sender. The
- * ratio `mixed` is with each partner's state cached, and `unprepared` with that state rebuilt for every message.
+ * Measures how much more CPU time decoding takes when the senders' messages are interleaved than when they are sorted by
+ * sender.
+ * @returns two ratios to the sorted case: `mixed` caches each partner's state, and `unprepared` rebuilds that state for every
+ *   message
  */
 export async function measureSenderInterleaving(
   partners: number,

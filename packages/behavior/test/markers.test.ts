@@ -40,7 +40,7 @@ function messagesToAlarm(at: MarkerTestNode, send: () => unknown, maxMessages = 
 }
 
 describe('impostor detection by markers', () => {
-  it.each(MARKER_MODES)('BEH-1 BEH-3 markers survive encoding and decoding in %s mode', (mode) => {
+  it.each(MARKER_MODES)('BEH-1 BEH-3 recovers the markers of an encoded message in %s mode', (mode) => {
     const ratchet = new Ratchet(new Uint8Array(32).fill(7), 64)
     for (let seq = 1; seq < 1000; seq++) {
       const style = deriveMessageStyle(ratchet.at(seq) as Uint8Array, mode)
@@ -60,7 +60,7 @@ describe('impostor detection by markers', () => {
     }
   })
 
-  it('BEH-3 varies only the order of message sections in stealth mode', () => {
+  it('BEH-3 varies only the order of message sections when the marker mode is `stealth`', () => {
     const ratchet = new Ratchet(new Uint8Array(32), 64)
     const styles = Array.from({ length: 500 }, (_, i) =>
       deriveMessageStyle(ratchet.at(i) as Uint8Array, 'stealth'),
@@ -69,7 +69,7 @@ describe('impostor detection by markers', () => {
     expect(new Set(styles.map(({ order }) => String(order))).size).toBeGreaterThan(480)
   })
 
-  it("PER-1 BEH-1 shifts timestamps by the node's traits, except in stealth mode", () => {
+  it('PER-1 BEH-1 shifts timestamps according to personality traits, unless the marker mode is `stealth`', () => {
     const ts = 1_790_000_000_123
     const header = { kind: FRAME_KINDS.request, seq: 1, ts, checkpoint: false }
     const content = { typ: 'test', checkpoint: undefined, body: utf8('') }
@@ -190,7 +190,7 @@ describe('impostor detection by markers', () => {
     expect(await alertHours(1)).toBe(2)
   })
 
-  it('BEH-5 detects an impostor that opens a new session for each message while the real partner also sends', async () => {
+  it('BEH-5 detects an impostor that opens a new session for each message, even while the real partner is active', async () => {
     await becomePartners()
     const thief = await createMarkerTestNode('alice', time, undefined, { seed: 9 })
     const own = openMarkerTestSession(alice, bob, time)
@@ -223,7 +223,7 @@ describe('impostor detection by markers', () => {
     expect(session).toBe(6)
   })
 
-  it('BEH-5 detects a cloned node at the second session that opens with an unexpected token', async () => {
+  it('BEH-5 detects a cloned node once two sessions have opened with an unexpected token', async () => {
     await becomePartners()
     openMarkerTestSession(alice, bob, time).ask()
     await time.advance(60_000)

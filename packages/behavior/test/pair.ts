@@ -13,7 +13,7 @@ export interface MarkerTestNode {
   readonly markers: Markers
 }
 
-/** Creates a test node. Passing another node's disk makes it a clone. */
+/** Creates a test node. If it is given another node's disk, the new node is a clone of that node. */
 export async function createMarkerTestNode(
   id: string,
   time: VirtualTime,

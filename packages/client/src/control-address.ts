@@ -5,8 +5,9 @@ const PIPE = /^[\\/]{2}[.?][\\/]pipe[\\/]/i
 const DIGITS = 32
 
 /**
- * Returns the address to listen on or connect to for a control socket's path. On Windows, where Node has no socket
- * files, this is a named pipe derived from the path. A pipe's name is returned unchanged.
+ * Converts a control socket's path to the address to listen on or connect to. On Windows, where Node has no socket files, the
+ * address is a named pipe derived from the path. Any other system uses the path itself. A path that already names a pipe is
+ * returned unchanged.
  */
 export function controlAddress(path: string, platform: NodeJS.Platform = process.platform): string {
   if (platform !== 'win32' || PIPE.test(path)) return path

@@ -3,8 +3,8 @@ import { type ControlClient, createClient } from './client.ts'
 import { type HttpCall, type Transport, toAskeeError } from './transport.ts'
 
 /**
- * Creates the client for the page that the agent serves to browsers.
- * @param token the token that the agent returned for a login code
+ * Creates the control API client that the dashboard uses in a browser.
+ * @param token the token that the agent returned in exchange for a login code
  */
 export function createBrowserClient(token: string): ControlClient {
   return createClient(fetchTransport(token))

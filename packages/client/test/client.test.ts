@@ -14,7 +14,7 @@ async function exchange(use: (client: ControlClient) => Promise<unknown>, respon
 }
 
 describe('the control API client', () => {
-  it('DSH-2 sends its leading arguments as escaped path parameters and the last as the body', async () => {
+  it('DSH-2 sends the first arguments of a method as escaped path parameters, and the last argument as the body', async () => {
     const { request } = await exchange((client) => client.renew('a/b', { maxRenewals: 1 }))
     expect(request).toBe('POST /v1/consents/a%2Fb/renew {"maxRenewals":1}')
   })

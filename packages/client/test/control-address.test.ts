@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { controlAddress } from '../src/index.ts'
 
 describe('the address of a control socket', () => {
-  it('CLI-1 is the same named pipe on Windows however the data directory’s path is spelled', () => {
+  it('CLI-1 is the same named pipe on Windows for every spelling of the socket’s path', () => {
     const pipe = controlAddress('C:\\Users\\Ada\\askee\\control.sock', 'win32')
     expect(pipe).toMatch(/^\\\\\.\\pipe\\askee-[0-9a-f]{32}$/)
     for (const spelling of [

@@ -47,8 +47,8 @@ function crowdRule(provisional: number | undefined): Rule {
 }
 
 /**
- * Measures replicas per task and wrong final results (M-2).
- * @param bad the number of nodes that collude with this strategy; the others are honest
+ * Measures the number of replicas per task and the number of wrong final results (M-2).
+ * @param bad how many nodes cheat together in the way that `conduct` names; the other nodes are honest
  */
 export function measureReplication(rule: Rule, conduct: CrowdNodeBehavior, bad: number): ReplicationFigures {
   const nodes = Array.from({ length: NODES }, (_, i): CrowdNodeBehavior => (i < bad ? conduct : 'honest'))
@@ -60,16 +60,19 @@ export function measureReplication(rule: Rule, conduct: CrowdNodeBehavior, bad: 
 
 /** Number of consecutive valid results after which BOINC sends a host unreplicated jobs. */
 const CONSECUTIVE_VALID = 10
-/** Maximum number of correct results that a `turncoat` node returns once trusted, as in `simulateCrowd`. */
+/**
+ * A `turncoat` node starts to lie after it has become trusted. It first returns at most this many more correct results, as in
+ * `simulateCrowd`.
+ */
 const MAX_HONEST_RESULTS = 30
 const LIES = 0.1
-/** Length of the alternating runs of wrong and correct results of an `oscillator` node, as in `simulateCrowd`. */
+/** An `oscillator` node switches between wrong and correct results after this many results, as in `simulateCrowd`. */
 const TURN = 10
 
 /**
- * Simulates BOINC's adaptive replication (https://scienceunited.org/trac/wiki/AdaptiveReplication). A host with n ≥ 10
- * consecutive valid results is checked with probability 1/n; otherwise its result is final at once. Replicated tasks
- * need two equal results.
+ * Simulates BOINC's adaptive replication (https://scienceunited.org/trac/wiki/AdaptiveReplication). Once a host has returned n
+ * ≥ 10 valid results in a row, its next task is replicated only with probability 1/n. An unreplicated result is final at once.
+ * A replicated task needs two equal results.
  */
 function boincRule(seed: number, nodes: readonly (CrowdNodeBehavior | 'coalition')[]): ReplicationFigures {
   const bytes = seededRandom(seed)

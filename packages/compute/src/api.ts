@@ -31,8 +31,8 @@ export type {
  * How results are verified.
  * - `strict`: 2f+1 nodes compute each task.
  * - `audited`: f+1 nodes compute each task, and a random sample of the results is computed once more.
- * - `adaptive`: f+1 nodes compute each task, and more if their results differ. A single trusted node gives a
- *   provisional result, which becomes final if that node passes later spot checks and is recomputed otherwise.
+ * - `adaptive`: f+1 nodes compute each task, and more if their results differ. A trusted node may compute a task alone. Its
+ *   result is provisional: it becomes final if the node passes later spot checks, and is otherwise recomputed.
  */
 export type Assurance = 'strict' | 'audited' | 'adaptive'
 
@@ -56,7 +56,7 @@ export interface CampaignSpec {
   /** Reference to data that every task can read, as returned by `storeImage`. */
   readonly shared?: ImageRef
   readonly resources: TaskResources
-  /** Faulty nodes tolerated per task: 2f+1 replicas, f+1 equal results decide. */
+  /** How many faulty nodes are tolerated for each task. A task gets up to 2f+1 replicas, and f+1 equal results decide it. */
   readonly f: number
   /** Whether matching results must come from different WebAssembly engines. Default `any`. */
   readonly engines?: EnginePolicy
@@ -76,13 +76,14 @@ export interface CampaignSpec {
    */
   readonly check?: Uint8Array
   /**
-   * `factors`: each input is a number and the module finds a factor. The result is a zero-knowledge proof that the node
-   * knows a factor. Otherwise behaves like `check`, and cannot be combined with it.
+   * With `factors`, each input is a number and the module finds a factor of it. The result is a zero-knowledge proof that the
+   * node knows a factor. As with `check`, one node computes each task and a valid result is final. Cannot be combined with
+   * `check`.
    */
   readonly prove?: 'factors'
   /**
-   * Use only nodes that sign a claim that they run tasks in the native sandbox, with the requester's version of Askee
-   * or a newer one. By default any node is used.
+   * Whether nodes must sign a claim about their software to get tasks. The claim must state that the node uses the native
+   * sandbox, and the requester's version of Askee or a newer one. Default false.
    */
   readonly claims?: boolean
   /** Time until the campaign expires; at most 90 days. */
@@ -98,9 +99,9 @@ export interface CampaignSpec {
    */
   readonly limits?: 'required' | 'ceilings'
   /**
-   * With `limits: 'ceilings'`, the memory and time that volunteers on older versions must allow, because they do not
-   * support ceilings. The memory value applies only to modules with a memory guard. Default: `resources`, with memory
-   * capped at 1 GiB, the most that those versions accept.
+   * With `limits: 'ceilings'`: the fixed limits for volunteers whose version of Askee is too old to support ceilings. Such a
+   * volunteer must allow these limits in full. The memory limit applies only to modules with a memory guard. The default is
+   * `resources` with at most 1 GiB of memory, the most that those versions accept.
    */
   readonly baseline?: Pick<TaskResources, 'memoryBytes' | 'wallTime'>
   /**
@@ -167,8 +168,8 @@ export interface Accusation {
   readonly task: TaskId
   readonly lease: LeaseId
   /**
-   * `wrong-result`: proven wrong or, without a referee, outvoted by f+1 equal results.
-   * `broken-commitment`: the revealed result does not match the commitment.
+   * `wrong-result`: the node's result was proven wrong. In a campaign without a referee, f+1 equal results outvoted it.
+   * `broken-commitment`: the result that the node revealed does not match its commitment.
    */
   readonly offence: 'wrong-result' | 'broken-commitment'
   /** The signed documents that prove the offence. */
@@ -313,7 +314,10 @@ export interface Requester extends Startable {
 /** The volunteer's side: offers to work for campaigns that a consent covers, and runs their tasks. */
 export interface Worker extends Startable {
   status(): WorkerStatus
-  /** Whether `peer` may download this block: requesters may fetch their tasks' outputs, and other volunteers shared data. */
+  /**
+   * Whether `peer` may download this block. A requester may download its tasks' outputs. Other volunteers may download shared
+   * data.
+   */
   mayFetch(peer: NodeId, digest: Digest): boolean
   /**
    * Resolves when the consent's bandwidth limit allows sending `bytes` of this block to `peer`.
@@ -334,8 +338,8 @@ export interface Worker extends Startable {
   /** Disk use and limit of the consent that a token belongs to, or undefined if the consent is unknown. */
   storageUse(consent: string): Promise<StorageUse | undefined>
   /**
-   * Sets which work is allowed from now on. Leases that are no longer allowed are handed back at once, and their requesters get
-   * the same notice as for a suspended consent. Finished results are kept and revealed on request.
+   * Sets which work is allowed from now on. The worker at once hands back the leases that are no longer allowed, and notifies
+   * their requesters as if the consent were suspended. It keeps finished results, and reveals them on request.
    */
   admit(work: AllowedWorkLevel): void
   /** Limits all tasks together to a percentage of all CPUs (initially 100), if the system can freeze tasks. */
@@ -392,7 +396,7 @@ export interface WorkerStatus {
     readonly ends: Timestamp | null
   }[]
   readonly completed: number
-  /** Number of tasks that failed on this node, not counting those that lost their consent or did not start in time. */
+  /** Number of tasks that failed on this node. Tasks are not counted if their consent ended or if they did not start in time. */
   readonly failed: number
   readonly refused: number
   /** Total CPU time of tasks per requester. Survives restarts. */

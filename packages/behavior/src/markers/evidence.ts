@@ -2,7 +2,10 @@ import { type MessageStyle, type Mode, PADDING_LENGTHS, SECTION_PERMUTATION_COUN
 
 /** How well a message's markers match those expected of its claimed sender. */
 export interface MarkerVerification {
-  /** The match, from 0 to 1. The order of the message's sections counts for half, and its other markers for the rest. */
+  /**
+   * The score, from 0 (no marker matches) to 1 (all match). The order of the message's sections makes up half of the score,
+   * and the other markers make up the other half.
+   */
   readonly score: number
   /** Log-likelihood ratio, in nats, that an impostor wrote the message. Negative values favor the real partner. */
   readonly evidence: number
@@ -50,7 +53,10 @@ function logRatio(isRight: boolean, guessed: number): number {
   return isRight ? Math.log(guessed / (1 - MARKER_ERROR_RATE)) : Math.log((1 - guessed) / MARKER_ERROR_RATE)
 }
 
-/** Target for the mean number of messages between false alarms: at one per second, a year, or a day in `attacked` mode. */
+/**
+ * The intended mean number of messages between two false alarms, for each marker mode. At one message per second, that is one
+ * false alarm a year, or one a day in `attacked` mode.
+ */
 const BETWEEN_ALARMS: Readonly<Record<Mode, number>> = { normal: 3.15e7, stealth: 3.15e7, attacked: 86_400 }
 
 /**

@@ -28,7 +28,7 @@ export interface MarkerCodecComponents {
   readonly partner: Partner
   /** Whether this node, rather than its partner, generates the shared secret. */
   readonly makesSecret: boolean
-  /** Whether this node works with the peer. No state is stored for other peers. */
+  /** Whether the peer is a known peer: one that this node works with. This node stores state only for known peers. */
   readonly isKnown: () => boolean
   readonly manner: () => MarkerTraits
   readonly clock: Clock
@@ -51,7 +51,10 @@ export interface MarkerCodecComponents {
 
 /** In-memory evidence about one partner, across its sessions. */
 export interface SharedEvidence {
-  /** The highest suspicion of any session, so that opening a new session does not reset it. */
+  /**
+   * The highest sum of impostor evidence in any of the partner's sessions. An impostor thus cannot reset the sum by opening a
+   * new session.
+   */
   suspicion: number
   suspectedAt: Milliseconds
   /** The time and cause of the last logged alarm. */
@@ -64,7 +67,7 @@ export interface SharedEvidence {
   readonly expectedTokens: Map<string, readonly [Uint8Array, Uint8Array]>
 }
 
-/** How far out of order a message may arrive, in sequence numbers. No conversation allows more. */
+/** How many sequence numbers a message may arrive out of order. No conversation accepts a message that is later than that. */
 const REORDER_WINDOW = 1024
 /** Maximum gap in sequence numbers. Deriving the keys for a larger gap would take too long. */
 const MAX_SEQUENCE_GAP = 4096
@@ -82,10 +85,13 @@ const EMPTY = new Uint8Array(0)
 export class MarkerCodec implements MessageEncoding {
   readonly #components: MarkerCodecComponents
   readonly #session: EncodingContext
-  /** The key ratchet for markers until the partners share a secret. Its key derives only from the session's secret. */
+  /**
+   * The key ratchet that selects markers until the partners share a long-term secret. It is seeded only by the session's
+   * secret.
+   */
   readonly #first: Ratchet
   #pair: (Ratchets & { readonly secret: Uint8Array }) | undefined
-  /** The clone-detection token for this node's next session. It is persisted once this session gets a response. */
+  /** The clone-detection token for this node's next session. The token is saved once the current session gets a response. */
   #token: Uint8Array | undefined
   /** Whether this session's clone-detection token was sent or received. */
   #tokenExchanged = false
@@ -178,8 +184,8 @@ export class MarkerCodec implements MessageEncoding {
   }
 
   /**
-   * Returns a message's control data: the shared secret until the partner has it, then the clone-detection token until a
-   * response arrives.
+   * Returns the control data for an outgoing message. At first this is the shared secret, until the partner has received it.
+   * Afterwards it is the clone-detection token, until a response arrives.
    */
   #controlData(): Uint8Array {
     const { partner, makesSecret } = this.#components

@@ -28,7 +28,7 @@ import {
 } from './partner.ts'
 import { alertDuration, type MarkerTraits } from './traits.ts'
 
-/** Maximum number of partners whose state is stored. Those verified least recently are dropped first. */
+/** Maximum number of partners whose state is stored. The partners whose messages were verified longest ago are dropped first. */
 const MAX_PARTNERS = 10_000
 export const partnersSchema = z.object({
   v: z.literal(1),
@@ -41,7 +41,7 @@ export interface MarkersComponents {
   readonly timers: Timers
   readonly random: Random
   readonly logger: Logger
-  /** Whether this node works with a peer. No state is stored for other peers. */
+  /** Whether a peer is a known peer: one that this node works with. This node stores state only for known peers. */
   readonly isKnown: (peer: NodeId) => boolean
   /** This node's personality traits. */
   readonly manner: () => MarkerTraits
@@ -60,7 +60,10 @@ export interface PartnerStatus {
   readonly phase: PartnershipPhase
   readonly since: Timestamp | null
   readonly alarm: { readonly at: Timestamp; readonly cause: AlarmCause } | null
-  /** The current episode of unusual message types or rates, if any. It raises no alarm, because workloads vary. */
+  /**
+   * The ongoing period in which the partner's message types or rates are unusual, or null if there is none. Such a period
+   * raises no alarm, because workloads vary.
+   */
   readonly odd: AnomalyEpisode | null
   readonly tier: Tier
 }
@@ -84,13 +87,14 @@ export interface Markers extends Startable {
   readonly formOf: EncodingSelector
   partners(): readonly PartnerStatus[]
   /**
-   * A peer's risk tier: 3 for an hour after an impostor used its keys, 2 while its workload is unusual, and
-   * otherwise 1.
+   * Returns a peer's risk tier. The tier is 3 for an hour after an impostor used the peer's keys, 2 while the peer's message
+   * types or rates are unusual, and otherwise 1.
    */
   tierOf(peer: NodeId): Tier
   /**
-   * Registers a listener that is called for each message from a detected impostor. Only someone who holds the partner's keys
-   * can cause such a call. Returns a function that unsubscribes.
+   * Registers a listener that is called for each message from a detected impostor. A stranger cannot trigger the listener,
+   * because sending such a message requires the partner's keys.
+   * @returns a function that removes the listener
    */
   onAlarm(listener: (peer: NodeId) => void): () => void
   /**
@@ -105,7 +109,10 @@ export interface Markers extends Startable {
 
 /** Delay between a change and writing it to disk. */
 const WRITE_DELAY: Milliseconds = 30_000
-/** Base duration for which a node stays alert after an alarm. Meanwhile it raises alarms sooner and renews keys more often. */
+/**
+ * How long a node stays alert after an alarm, before its paranoia trait scales that time. An alert node needs less evidence
+ * for further alarms, and renews its keys more often.
+ */
 const ALERT_DURATION: Milliseconds = 3_600_000
 /** Minimum interval between logs of the same alarm. */
 const ALARM_LOG_INTERVAL: Milliseconds = 86_400_000
@@ -125,7 +132,10 @@ export function createMarkers(components: MarkersComponents, policy: MarkersPoli
   let cancelEvaluation = (): void => undefined
   let cancelWrite: (() => void) | undefined
 
-  /** Selects the partners to persist. Established partners come before new ones, because new identities are cheap. */
+  /**
+   * Selects the partners to persist. Established partners have priority, because an attacker can create new identities
+   * cheaply.
+   */
   const partnersToRetain = (): Partner[] => {
     const isActive = ({ since }: Partner): number => Number(phaseOf({ since }, clock.now()) === 'active')
     return [...partners.values()]

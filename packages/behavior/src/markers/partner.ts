@@ -2,9 +2,12 @@ import type { Milliseconds, Timestamp } from '@askee/core'
 import { z } from 'zod'
 
 const DAY: Milliseconds = 86_400_000
-/** For this long after two partners first share a secret, losing it raises no alarm: they just exchange a new one. */
+/**
+ * The grace period after two partners first share a secret. If one of them loses the secret in this period, they exchange a
+ * new secret and no alarm is raised.
+ */
 const BASELINE_PERIOD = DAY
-/** If only messages with wrong markers arrive for this long, their sender is accepted as a new partner. */
+/** If all messages in a partner's name have had wrong markers for this long, their sender is accepted as a new partner. */
 const REPLACEMENT_DELAY: Milliseconds = 7 * DAY
 export const PAIR_SECRET_BYTES = 32
 export const CLONE_TOKEN_BYTES = 8
@@ -12,7 +15,10 @@ export const CLONE_TOKEN_BYTES = 8
 const bytes = (length: number): z.ZodType<Uint8Array> =>
   z.instanceof(Uint8Array).refine((value) => value.byteLength === length)
 
-/** Why an alarm was raised: messages lack the partner's markers (`impostor`), or two nodes use its secret (`copy`). */
+/**
+ * Why an alarm was raised. `impostor`: messages in the partner's name have wrong markers. `copy`: two nodes use the partner's
+ * secret.
+ */
 const causeSchema = z.enum(['impostor', 'copy'])
 export type AlarmCause = z.output<typeof causeSchema>
 
@@ -53,12 +59,15 @@ export function resetSecret(partner: Partner): void {
   Object.assign(partner, { secret: null, since: null, tokens: [] })
 }
 
-/** Whether no correctly marked message has arrived since an impostor alarm. */
+/** Whether the partner has an open impostor alarm, and no correctly marked message has arrived since that alarm. */
 export function isSilentSinceAlarm({ alarm, right }: Partner): boolean {
   return alarm !== null && alarm.cause === 'impostor' && right < alarm.at
 }
 
-/** Whether the genuine partner has been silent for so long after an alarm that the suspected impostor is accepted instead. */
+/**
+ * Whether the suspected impostor may be accepted as the new partner. That is allowed once no correctly marked message has
+ * arrived for `REPLACEMENT_DELAY` after the alarm.
+ */
 export function mayReplaceSilentPartner(partner: Partner, now: Timestamp): boolean {
   return isSilentSinceAlarm(partner) && now - (partner.alarm?.at ?? now) > REPLACEMENT_DELAY
 }

@@ -4,8 +4,9 @@ import { MARKER_MODES, type MessageStyle, type Mode, PADDING_LENGTHS, SECTION_CO
 import { type MarkerTraits, timestampGranularity, timestampOffset } from './traits.ts'
 
 /**
- * A message that is encoded as eight sections in any order, each as `u8 number | u32 length | bytes`.
- * The sections: 0 type, 1 checkpoint, 2 leaves, 3 body, 4 time (six bytes), 5 mode, 6 control data, 7 padding.
+ * A message with markers. It is encoded as eight sections in any order, each as `u8 number | u32 length | bytes`.
+ * The section numbers are: 0 message type, 1 session checkpoint, 2 that checkpoint's leaf hashes, 3 body, 4 time (six bytes),
+ * 5 marker mode, 6 control data, 7 padding.
  */
 export interface MarkedMessage {
   readonly content: FrameContent
@@ -16,9 +17,12 @@ export interface MarkedMessage {
 
 const HEAD_BYTES = 5
 const TIME_BYTES = 6
-/** Maximum length of a message type. Unmarked messages have the same limit, because of their one-byte length field. */
+/** Maximum length of a message's type name. It equals the limit for unmarked messages, which store that length in one byte. */
 const MAX_TYPE_BYTES = 255
-/** Minimum offset in milliseconds between the timestamp in a message's time section and the one in its header. */
+/**
+ * For each marker mode, the minimum difference in milliseconds between a message's two timestamps: the one in its time section
+ * and the one in its header.
+ */
 const OFFSETS: Readonly<Record<Mode, number>> = { normal: 20, attacked: 40, stealth: 20 }
 const HUNDREDTH = 10
 const EMPTY = new Uint8Array(0)

@@ -1,4 +1,7 @@
-/** How a node writes markers: `attacked` after it detected an impostor; `stealth` to keep padding and timestamps from varying. */
+/**
+ * The modes in which a node writes markers. `attacked` applies after the node detected an impostor. `stealth` applies to
+ * sessions with two encryption layers, as in paranoid mode. It uses fixed padding and a fixed timestamp style.
+ */
 export const MARKER_MODES = ['normal', 'attacked', 'stealth'] as const
 export type Mode = (typeof MARKER_MODES)[number]
 
@@ -23,7 +26,10 @@ export interface MessageStyle {
 /** Number of secret bytes needed to derive one message's markers. */
 export const MARKER_SEED_BYTES = 8
 
-/** Derives a message's markers from secret bytes. Stealth mode varies only the section order, which eavesdroppers cannot see. */
+/**
+ * Derives a message's markers from secret bytes. In the mode `stealth` only the order of the sections varies, because an
+ * eavesdropper cannot see that order.
+ */
 export function deriveMessageStyle(secret: Uint8Array, mode: Mode): MessageStyle {
   const view = new DataView(secret.buffer, secret.byteOffset, MARKER_SEED_BYTES)
   const order = permutation(view.getUint32(0) % SECTION_PERMUTATION_COUNT)

@@ -1,8 +1,8 @@
 import type { Milliseconds } from '@askee/core'
 
 /**
- * The personality traits that affect markers, each from 0 to 1. They tune details only: an observer can learn
- * them, so authentication relies on secrets alone.
+ * The personality traits that affect markers, each from 0 to 1. An observer can learn the traits, so they only adjust details.
+ * Authentication relies on secrets alone.
  */
 export interface MarkerTraits {
   readonly paranoia: number
@@ -15,7 +15,10 @@ export function alertDuration({ paranoia }: MarkerTraits, base: Milliseconds): M
   return base * 2 ** (2 * paranoia - 1)
 }
 
-/** The marker timestamp's offset from the header's: from `minimum` to twice that, as the patience trait rises. */
+/**
+ * Returns how far a message's marker timestamp is shifted from the timestamp in its header. The shift grows with the patience
+ * trait, from `minimum` to twice `minimum`.
+ */
 export function timestampOffset({ patience }: MarkerTraits, minimum: Milliseconds): Milliseconds {
   return Math.round(minimum * (1 + patience))
 }

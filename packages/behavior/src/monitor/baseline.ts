@@ -19,11 +19,14 @@ export interface ScoreWeights {
 
 export const DEFAULT_WEIGHTS: ScoreWeights = { rate: 40, mixture: 30, failures: 30 }
 
-/** How many time windows the baseline learns from before anomalies are scored: an hour, with five-minute windows. */
+/** How many time windows the baseline learns from before anomalies are scored. With five-minute windows, this takes an hour. */
 export const WARMUP_WINDOWS = 12
 /** Fraction by which the accumulated counts decay with each window. */
 const DECAY = 1 / 2016
-/** Caps the events learned from one window at this multiple of the expected count, so that a flood cannot dominate. */
+/**
+ * The baseline learns from at most this multiple of a window's expected event count, so that a flood of events cannot distort
+ * it.
+ */
 const MAX_WINDOW_WEIGHT = 3
 
 export function scoreWindow(

@@ -23,11 +23,14 @@ export type MonitorState = z.output<typeof monitorStateSchema>
 
 /** Learns each agent's baseline and detects deviations from it, using the events' own timestamps. */
 export interface Monitor {
-  /** Records an event, creating a profile if needed. Returns false if the event's window was already evaluated. */
+  /**
+   * Records an event, and creates a profile if its agent has none. Returns false if the event's time window was already
+   * evaluated.
+   */
   record(event: BehavioralEvent): boolean
   /** Evaluates events up to `now`. Later events stay buffered, so that a future-dated event cannot hide an attack. */
   judge(now?: Timestamp): void
-  /** An agent's tier at its last evaluation, or 1 if it is unknown. */
+  /** Returns an agent's risk tier as of its last evaluation, or 1 for an unknown agent. */
   tierOf(agent: string): Tier
   /** All profiles, sorted by agent name. */
   profiles(): readonly AgentBehavioralProfile[]

@@ -17,7 +17,7 @@ import { addCount, findOrInsertStep, sumWindow, type WindowEventTotals } from '.
 export const WINDOW_STEPS = 5
 /** The risk tier drops by one after this many window steps without an anomaly (half an hour by default). */
 const CALM_STEPS = 30
-/** A period without events is skipped if it is longer than this many window steps: a day, with five-minute windows. */
+/** Evaluation skips over a period without events that is longer than this many window steps (by default one day). */
 const LONG_PAUSE = 1440
 /** Maximum number of buffered steps. Older ones are dropped unevaluated. */
 const MAX_STEPS = 14_400
@@ -29,8 +29,8 @@ export interface EvaluationOptions {
   readonly step: Milliseconds
   readonly weights: ScoreWeights
   /**
-   * An optional external forecast of trouble for an agent, from 0 (none) to 1 (certain). A window's anomaly score is raised
-   * to at least this value. A forecast that throws or is out of range is ignored.
+   * An optional function that predicts how likely an agent is to cause trouble, from 0 to 1. A window's anomaly score is
+   * raised to at least that prediction. The prediction is ignored if it is out of range or the function throws.
    */
   readonly prognose?: ((profile: Readonly<AgentBehavioralProfile>) => number) | undefined
 }

@@ -24,9 +24,12 @@ export type RunningStats = Readonly<z.output<typeof runningStats>>
 
 /** One agent's learned statistics per window. */
 const baseline = z.object({
-  /** Statistics of the events per window, transformed by 2 √(n + 3/8) so that Poisson counts have variance 1 (Anscombe, 1948). */
+  /**
+   * Statistics of the number of events per window. Each count n is first transformed to 2 √(n + 3/8), which gives Poisson
+   * counts a variance of 1 (Anscombe, 1948).
+   */
   rate: runningStats,
-  /** Statistics of how far a window's entropy of event types deviates from the long-term entropy. */
+  /** Statistics of the difference between the entropy of the event types in one window and their long-term entropy. */
   mixture: runningStats,
   /** Statistics of how far a window's failure rate (arcsine-transformed) deviates from the long-term rate. */
   failures: runningStats,

@@ -1,6 +1,6 @@
 import type { Tier } from './records.ts'
 
-/** Anomaly scores from which an agent is in risk tier 2 and in tier 3. */
+/** The lowest anomaly score that puts an agent in risk tier 2. */
 export const TIER_2_THRESHOLD = 0.5
 export const TIER_3_THRESHOLD = 0.8
 

@@ -16,8 +16,9 @@ export const fileStateSchema = z.object({
   position: z.int().min(0),
   lines: z.int().min(0),
   /**
-   * `version` is the size and mtime of a JSON document (not JSON Lines) at the last read. `newest` is the time of its newest
-   * event, and `atNewest` the number of events with that time.
+   * This field and the next two apply only to a file that is one JSON document, not JSON Lines. `version` is the file's size
+   * and modification time at the last read. `newest` is the time of the file's newest event, and `atNewest` is the number of
+   * events with that time.
    */
   version: z.string(),
   newest: z.number(),
@@ -116,7 +117,7 @@ function takeLine({ source, now, onEvent, onError }: FileReader, text: string, l
   if (why !== undefined) onError({ line, why })
 }
 
-/** Reads a document that is rewritten as it grows, skipping events counted in earlier reads. */
+/** Reads the new events of a JSON document that is rewritten whenever it grows. Events from earlier reads are skipped. */
 function readNewEntries(
   { source, now, onEvent, onError }: FileReader,
   text: string,

@@ -20,8 +20,8 @@ export const auditPageQuerySchema = z.strictObject({
 })
 
 /**
- * Selects a page of the audit log: the newest `limit` entries (default 100, at most 1,000) with an index below
- * `before`. `about` restricts them to one subject.
+ * Selects a page of the audit log: the newest entries with an index below `before`. `limit` is the page size (default 100, at
+ * most 1,000). `about` selects only the entries about one subject.
  */
 export interface AuditPageQuery {
   readonly about?: string
@@ -35,8 +35,8 @@ export const auditEntrySchema = z.object({
   action: z.string(),
   outcome: z.enum(['done', 'refused', 'failed']),
   /**
-   * Whether the entry's subject and content are available; both are null unless this is `readable`. `purged` is shown for any
-   * missing content: only verifying the log tells whether its removal was logged.
+   * Whether the entry's subject and content can still be read. Both are null unless the state is `readable`. Any missing
+   * content is shown as `purged`, even if nobody logged its removal. Verify the log to detect that case.
    */
   state: z.enum(['readable', 'erased', 'purged', 'damaged']),
   subject: z.string().nullable(),
@@ -54,7 +54,7 @@ export const auditEntriesSchema = z.object({
 })
 export type AuditEntriesView = z.output<typeof auditEntriesSchema>
 
-/** An alarm: a reason to distrust this node's stored state. It stays open until the owner accepts the state. */
+/** An alarm: evidence that this node's data was rolled back or changed. The alarm stays open until the owner accepts the data. */
 const alarm = z.object({
   code: z.string(),
   text: z.string(),
@@ -100,7 +100,10 @@ export type AuditAcceptRequest = z.input<typeof acceptAuditStateSchema>
 
 export const auditAcceptResponseSchema = z.object({
   audit: auditHealthSchema,
-  /** The consents that were live in the accepted state. They are now suspended, because that state may lack later revocations. */
+  /**
+   * The consents that were live when the owner accepted the stored state. They are now suspended, because a rollback may have
+   * lost their revocations.
+   */
   suspended: z.array(z.string()),
 })
 export type AuditAcceptedView = z.output<typeof auditAcceptResponseSchema>
@@ -115,16 +118,20 @@ export const auditVerifySchema = z.strictObject({
 export type AuditVerifyRequest = z.input<typeof auditVerifySchema>
 
 export const auditVerificationSchema = z.object({
-  /** The verification's outcome. `unwitnessed` is not a pass: neither a witness nor a key noted by the user confirms the log. */
+  /**
+   * The outcome of the verification. `unwitnessed` does not count as success: it means that the log was confirmed neither by a
+   * witness nor by a key that the user noted down.
+   */
   verdict: z.enum(['whole', 'unwitnessed', 'changed']),
   entries: auditIndexSchema,
   checkpoints: auditIndexSchema,
   /** The number of valid seals, which are the last signatures of the log's retired keys. Agents of version 0.1.0 omit it. */
   seals: auditIndexSchema.default(0),
   /**
-   * The result of checking the log against a key that the user noted earlier, or null if none was given. That key and its
-   * successors signed the first `size` entries, most recently at time `at`. `next` is the key that should sign next; if the
-   * log's current key differs from `next`, the later entries are unproven.
+   * The result of checking the log against a signing key that the user noted down earlier, or null if the request had no key.
+   * - `size`: how many entries that key and its successors signed.
+   * - `at`: the time of the last of these signatures.
+   * - `next`: the key that should sign next. If the log's current key is a different one, the later entries are unproven.
    */
   sealed: z
     .object({ size: auditIndexSchema, at: z.number().nullable(), next: z.string() })
@@ -145,7 +152,7 @@ export const auditVerificationSchema = z.object({
   found: auditIndexSchema,
   /** The newest checkpoint, or null if there is none yet. */
   latest: z.object({ size: auditIndexSchema, cosignedBy: z.array(z.string()) }).nullable(),
-  /** The number of connected nodes that were asked which checkpoints of this log they store. */
+  /** How many connected nodes were asked for their stored checkpoints of this log. */
   asked: auditIndexSchema,
   answered: auditIndexSchema,
   /** The nodes that returned checkpoints of this log. */

@@ -1,24 +1,24 @@
 import { z } from 'zod'
 import { get, post } from '../route.ts'
 
-/** For each partner, whether it behaves as it did in the past. Times are milliseconds since 1970. */
+/** The state of impostor and anomaly detection for each partner. Times are milliseconds since 1970. */
 export const behaviorListSchema = z.array(
   z.object({
     peer: z.string(),
     /**
-     * How far this node has learned the partner's behavior. `genesis`: the two share no history yet. `baseline`: the first day,
-     * which raises no alarms. `active`: impostors are detected.
+     * The phase of impostor detection for this partner. `genesis`: the two nodes share no secret yet. `baseline`: their first
+     * day with a secret, in which no alarms are raised. `active`: impostors raise alarms.
      */
     phase: z.enum(['genesis', 'baseline', 'active']),
     since: z.number().nullable(),
     /**
-     * The open alarm. `impostor`: a peer has the partner's keys but behaves differently. `copy`: two peers both have the
-     * partner's keys and behavior.
+     * The open alarm, or null. `impostor`: a peer uses the partner's keys, but its messages have the wrong markers. `copy`:
+     * two peers use the partner's keys, and both send the right markers.
      */
     alarm: z.object({ at: z.number(), cause: z.enum(['impostor', 'copy']) }).nullable(),
     /** Set while the kinds or the rate of the partner's messages are unusual. This is no alarm: a campaign can be the cause. */
     odd: z.object({ since: z.number() }).nullable(),
-    /** Isolation tier of the partner's tasks: 1 by default, 2 while it is `odd`, 3 for an hour after an alarm. */
+    /** The isolation tier for the partner's tasks: 1 by default, 2 while `odd` is set, and 3 for an hour after an alarm. */
     tier: z.union([z.literal(1), z.literal(2), z.literal(3)]),
   }),
 )

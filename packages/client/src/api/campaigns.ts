@@ -37,7 +37,7 @@ export const submitCampaignSchema = z.strictObject({
   /** The campaign's purpose. It must equal one of the purposes in a volunteer's consent. */
   purpose: purposeSchema,
   kind: kinds,
-  /** The digest of the module. The module, and every input that is not inline, must already be uploaded as a block. */
+  /** The digest of the module. Upload the module as a block first, and likewise every input that is given by its digest. */
   module: digest,
   inputs: z
     .array(z.union([digest, z.strictObject({ base64: z.base64().max(MAX_INLINE_CHARACTERS) })]))
@@ -58,7 +58,7 @@ export const submitCampaignSchema = z.strictObject({
   referee: z.boolean().optional(),
   /** The share of the computations that this node may do itself as referee, in percent. Default: 3. */
   refereeBudget: z.number().min(0).max(100).optional(),
-  /** With `adaptive` assurance: how many results that only one node computed may await confirmation at a time. */
+  /** With `adaptive` assurance: the maximum number of unreplicated results that may await confirmation at the same time. */
   provisional: z.number().int().min(0).max(100_000).default(1000),
   /** The digest of a checker module that runs locally on each result. A result that passes is final. */
   check: digest.optional(),
@@ -71,16 +71,19 @@ export const submitCampaignSchema = z.strictObject({
   claims: z.boolean().default(false),
   /** Time allowed for the whole campaign, at most 90 days. */
   deadlineMs: z.number().int().positive(),
-  /** When `deadlineMs` starts: at `submission` (default), or anew at each `progress` of any task, for up to 90 days in all. */
+  /**
+   * What `deadlineMs` counts from. `submission` (default): the campaign's submission. `progress`: the last time that any task
+   * made progress; the campaign then lasts at most 90 days.
+   */
   deadlineFrom: z.enum(['submission', 'progress']).optional(),
   /**
-   * How `resources` applies. `required` (default): only volunteers who allow all of it get tasks. `ceilings`: volunteers who
-   * allow less memory or time still get the tasks that fit.
+   * Whether volunteers must allow the full `resources`. `required` (default): only volunteers who do get tasks. `ceilings`:
+   * volunteers who allow less memory or time still get the tasks that fit within their limits.
    */
   limits: z.enum(['required', 'ceilings']).optional(),
   /**
-   * With `limits: 'ceilings'`: the limits used on volunteers whose older version does not support ceilings. The memory limit
-   * applies only to WASI programs. Default: `resources`.
+   * With `limits: 'ceilings'`: the fixed limits for volunteers whose version of Askee is too old to support ceilings. The
+   * memory limit applies only to WASI programs. Default: `resources`.
    */
   baseline: resourcesSchema.pick({ memoryBytes: true, wallTimeMs: true }).optional(),
   minReputation: z.number().min(0).max(1),
@@ -91,7 +94,10 @@ export type SubmitRequest = z.input<typeof submitCampaignSchema>
 export const prepareProgramSchema = z.strictObject({
   memoryBytes: z.coerce.number().int().positive().max(4_294_967_296),
 })
-/** The module to use in a campaign. A `program` encodes input and output as @askee/wasi does; a `task` uses plain bytes. */
+/**
+ * The result of uploading a program: the module to use in a campaign. A module of the kind `program` takes input and gives
+ * output in the encoding of @askee/wasi. A module of the kind `task` uses plain bytes.
+ */
 export const preparedProgramSchema = z.object({
   module: digest,
   kind: z.enum(['program', 'task']),
@@ -116,7 +122,7 @@ export const taskFailureSchema = z.object({
 })
 export type TaskFailureView = z.output<typeof taskFailureSchema>
 
-/** The reported progress of an undecided task's most advanced replica. */
+/** The progress of an undecided task, as reported by the replica that has come furthest. */
 const taskProgressSchema = z.object({
   cpuTimeMs: z.number(),
   fuel: decimalStringSchema,
@@ -136,7 +142,7 @@ export const taskSchema = z.object({
   /** Whether the requester's checker accepted the result. */
   checked: z.boolean().default(false),
   replicas: z.number().int(),
-  /** The number of votes for the accepted result, by the engine that each node reports. */
+  /** How many votes the accepted result got from each engine. Each node reports its own engine. */
   engines: z.partialRecord(z.enum(['v8', 'wasmtime']), z.number().int()).default({}),
   reason: z.string().nullable(),
   /** Set if the task failed on some volunteer and has no result. The task may still succeed until it is `undecidable`. */
@@ -174,7 +180,10 @@ export type ConfidenceView = z.output<typeof confidenceSchema>
 
 export const campaignStateSchema = z.enum(['running', 'finished', 'expired', 'cancelled'])
 
-/** Counts of the volunteers that offered to work on a campaign: the usable ones by engine, and the others by reason. */
+/**
+ * How many volunteers offered to work on a campaign. Usable volunteers are counted by engine. Unusable volunteers are counted
+ * by the reason why they get no tasks.
+ */
 const volunteers = z.object({
   ready: z.number().int(),
   engines: z.partialRecord(z.enum(['v8', 'wasmtime']), z.number().int()),
@@ -254,7 +263,7 @@ export const cancelCampaignSchema = z.strictObject({
   outputs: z.enum(['whole', 'omitted']).default('whole'),
 })
 
-/** A task whose result has the output's digest instead of the output. */
+/** A task whose result contains only the digest of its output, not the output itself. */
 const taskOverviewSchema = taskSchema.extend({
   result: taskSchema.shape.result.unwrap().extend({ output: digest }).nullable(),
 })

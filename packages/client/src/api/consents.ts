@@ -18,7 +18,7 @@ const renewals = z.number().int().min(0).max(MAX_RENEWALS)
 const lifetimeMs = z.number().int().min(1000)
 const reason = z.string().min(1).max(200)
 
-/** Terms that a volunteer writes for a requester. The agent generates the consent text from them. */
+/** The terms of a consent that a volunteer writes for a requester. The agent generates the consent text from these terms. */
 export const termsSchema = z.strictObject({
   requester: z.string().max(64),
   purpose: purposeSchema,
@@ -32,7 +32,7 @@ export const termsSchema = z.strictObject({
 export type TermsRequest = z.input<typeof termsSchema>
 export type Terms = z.output<typeof termsSchema>
 
-/** Terms, with the SHA-256 digest of the exact text that the user was shown for them. */
+/** A request to grant a consent: its terms, and the SHA-256 digest of the consent text that the user was shown. */
 export const grantSchema = termsSchema.extend({ textDigest: digest })
 export type GrantRequest = z.input<typeof grantSchema>
 
@@ -45,7 +45,7 @@ export const manifestRequestSchema = termsSchema.omit({ requester: true }).exten
 })
 export type ManifestRequest = z.input<typeof manifestRequestSchema>
 
-/** The terms that a volunteer narrows or declines. Omitted fields stay as requested. */
+/** A volunteer's restrictions of the terms that a requester asked for. An omitted field keeps the requested value. */
 export const choicesSchema = z.strictObject({
   ...mapLimits((name) => LIMITS[name].schema.optional()),
   kinds: kindsSchema.optional(),
@@ -80,7 +80,7 @@ export const reviewSchema = z.object({
   textDigest: digest,
   /** How these terms differ from the requester's live consent, or null if the requester has no live consent. */
   differences: z.array(termDifferenceSchema).nullable(),
-  /** Whether a lookup within the last day showed that the domain that the requester claims really lists the requester. */
+  /** Whether the domain that the requester claims really lists the requester. Only a lookup within the last day counts. */
   domainConfirmed: z.boolean().default(false),
 })
 export type ReviewView = z.output<typeof reviewSchema>

@@ -30,7 +30,7 @@ export const announcementSchema = z.object({
   record: z.object({ name: z.string(), value: z.string() }),
   /** A line for the well-known file on the domain's website. */
   file: z.object({ url: z.string(), line: z.string() }),
-  /** The ID of the invitation that the published line links to: this node's newest invitation for the domain. */
+  /** The ID of this node's newest invitation for the domain. The participation line links to that invitation. */
   invitation: z.string().nullable(),
 })
 export type AnnouncementView = z.output<typeof announcementSchema>
@@ -53,7 +53,10 @@ export const domainLookupResultSchema = z.object({
       invitation: z
         .object({
           link: z.string(),
-          /** A summary of the invitation's terms. Null if only a short link was published; `join` then fetches them. */
+          /**
+           * A summary of the invitation's terms. Null if the domain published only a short link; `join` then fetches the
+           * terms.
+           */
           asks: consentSchema.pick({ name: true, purpose: true, kinds: true, expires: true }).nullable(),
         })
         .nullable(),
@@ -85,7 +88,10 @@ export const domainRoutes = {
     summary: 'Watched domains',
     response: z.array(watchedDomainSchema),
   }),
-  /** Starts polling a domain, provided that it lists a node. New invitations of its confirmed nodes are shown to the user. */
+  /**
+   * Starts looking up a domain regularly, provided that the domain lists a node. The user is shown each new invitation from a
+   * node that the domain's website lists and its DNS records do not contradict.
+   */
   watchDomain: post('/v1/domains/watch', {
     summary: 'Watches a domain: looks it up now and once a day',
     body: domainLookupRequestSchema,

@@ -30,7 +30,7 @@ export const fleetRoutes = {
     response: fleetSchema,
   }),
   /**
-   * After joining, the fleet's operator sets the rules and accepts invitations for this machine.
+   * Once this machine has joined, the fleet's operator sets its rules and accepts invitations on its behalf.
    * @throws AskeeError `fleet/*`
    */
   joinFleet: post('/v1/fleet/join', {

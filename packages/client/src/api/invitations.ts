@@ -22,9 +22,12 @@ export const ownInvitationSchema = z.object({
   id: z.string(),
   /** `askee://join/…` with the signed manifest and bootstrap peers, so that it can be reviewed offline. */
   link: z.string(),
-  /** The short link for a QR code: digest of the manifest and one address to fetch it from. */
+  /** The short link for a QR code. It contains the manifest's digest and one address from which to fetch the manifest. */
   code: z.string(),
-  /** How widely the address in `code` is reachable. A volunteer who is farther away cannot use the short link. */
+  /**
+   * From where the address in `code` can be reached: the internet, the local network, or only this machine. Volunteers
+   * elsewhere cannot use the short link.
+   */
   reach: z.enum(['internet', 'network', 'machine']),
   /** The deadline for accepting the invitation. */
   expires: z.number(),
@@ -41,7 +44,7 @@ export type OwnInvitationView = z.output<typeof ownInvitationSchema>
 /** A request to open an invitation, given as a pasted link or a scanned QR code's text. */
 export const joinSchema = z.strictObject({ link: z.string().min(1).max(MAX_LINK_LENGTH) })
 
-/** An opened invitation: a consent in phase `invited`, never a granted one. */
+/** An invitation that a volunteer opened. It appears as a consent in the phase `invited`, because opening grants nothing. */
 export const openedInvitationSchema = consentSchema.extend({
   /** The manifest as a compact JWS signed by `author`, so that a client can verify the signature itself. */
   manifest: z.string(),

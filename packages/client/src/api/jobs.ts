@@ -72,8 +72,8 @@ const trialSchema = z.object({
 export type JobTrialRunView = z.output<typeof trialSchema>
 
 /**
- * Routes for jobs. A job runs `askee run` on uploaded files, and so serves clients such as the dashboard, which may not name
- * paths on this machine. A job's files can be changed until the job has submitted a campaign.
+ * Routes for jobs. A job runs `askee run` on uploaded files. Jobs exist for clients that are not allowed to name paths on this
+ * machine, such as the dashboard. A job's files can be changed until the job has submitted a campaign.
  */
 export const jobRoutes = {
   createJob: post('/v1/jobs', {

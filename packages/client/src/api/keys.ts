@@ -15,7 +15,7 @@ export type RotateKeysRequest = z.input<typeof rotateKeysSchema>
 export const emergencyKeyRotationSchema = z.strictObject({ uses, reason: z.string().min(1).max(500) })
 export type KeyEmergencyRequest = z.input<typeof emergencyKeyRotationSchema>
 
-/** A request to enter or leave paranoid mode. The agent signs the resulting alert with the user's key. */
+/** A request to enter or leave paranoid mode. The agent announces the change in an alert that it signs with the user's key. */
 export const paranoidRequestSchema = z.strictObject({
   action: z.enum(['enter', 'leave']),
   reason: z.string().min(1).max(200),
@@ -65,7 +65,7 @@ export type RevokedIdentityView = z.output<typeof revokedIdentitySchema>
 
 export const keysSchema = z.object({
   node: z.string(),
-  /** The owner's root that certified this node, if there is one. */
+  /** The owner root that certified this node, or null if there is none. */
   root: ownerRootSchema.nullable(),
   deviceKey: deviceKeySchema,
   keys: z.array(
@@ -105,7 +105,7 @@ export const keyRoutes = {
     summary: "This node's keys",
     response: keysSchema,
   }),
-  /** With `how=known`, reads the cached keys; with `how=ask`, first fetches them from the peer. */
+  /** Returns the peer's cached keys. With `how=ask` instead of `how=known`, the agent first fetches them from the peer. */
   peerKeys: get('/v1/keys/peers/:node', {
     summary: 'The keys of another node',
     query: z.object({ how: z.enum(['known', 'ask']).optional() }),

@@ -92,7 +92,10 @@ export const statusSchema = z.object({
         /** Current resource usage and limits. Older agents omit it. */
         use: z
           .object({
-            /** CPU usage and limit of the consent's busiest task, in percent of one CPU. `memory` is also for one task. */
+            /**
+             * The CPU usage and limit of the consent's busiest task, in percent of one CPU. `memoryBytes` also refers to a
+             * single task.
+             */
             processor: usageSchema,
             memoryBytes: usageSchema,
             storageBytes: usageSchema,
@@ -126,8 +129,8 @@ export const eventSchema = z.looseObject({
 export type EventView = z.output<typeof eventSchema>
 
 /**
- * A request for a login URL. Set `isSeen` if other users of this machine could see the URL, for example in the process list.
- * The URL then works only in browsers that run as the agent's user.
+ * A request for a URL that logs a browser in to the dashboard. Set `isSeen` if other users of this machine could see the URL,
+ * for example in the process list. The URL then works only in a browser that runs under the same user account as the agent.
  */
 export const loginUrlRequestSchema = z.strictObject({ isSeen: z.boolean().default(false) })
 

@@ -19,15 +19,17 @@ export const personalitySchema = z.object({
     formality: trait,
     creativity: trait,
   }),
-  /** The personality's habits by name. Clients display a habit that they do not know as it is. */
+  /** The personality's habits by name. Clients display unknown habits unchanged. */
   quirks: z.record(z.string(), z.string()),
   /** What former partners reported after this agent lost its state, or null if nothing was lost. */
   recovery: z
     .object({
       since: z.number(),
       /**
-       * The result of the recovery. `new`: partners remember fewer than ten interactions with this personality. `restored`:
-       * they can prove nearly all that they remember. `hybrid`: they can prove too few.
+       * The result of the recovery.
+       * - `new`: partners remember fewer than ten interactions with this personality.
+       * - `restored`: partners can prove nearly all of the interactions that they remember.
+       * - `hybrid`: partners can prove too few interactions for `restored`, and the unproven ones are ignored.
        */
       outcome: z.enum(['new', 'restored', 'hybrid']),
       observations: z.number().int(),
@@ -35,7 +37,10 @@ export const personalitySchema = z.object({
     })
     .nullable(),
   fragments: z.object({
-    /** When fragments are exchanged with peers: always, never, or by default only while a consent is live. */
+    /**
+     * When this agent exchanges fragments with peers: `on` always, `off` never, `with-consent` (default) while a consent is
+     * live.
+     */
     setting: z.enum(['on', 'off', 'with-consent']),
     /** Whether fragments are currently exchanged with peers. */
     active: z.boolean(),
@@ -99,7 +104,10 @@ export const announcedPersonalitySchema = personalitySchema
     node: z.string(),
     /** What the other node remembers of this agent. Null if it remembers nothing, is unreachable or declines to tell. */
     remembers: z.object({ since: z.number(), interactions: z.number().int() }).nullable(),
-    /** The other node's number of recent interactions and its `patience` trait. Null unless it works for this agent. */
+    /**
+     * The other node's number of recent interactions, and its `patience` trait. Null unless that node is a volunteer for this
+     * agent.
+     */
     behavior: z.object({ interactions: z.number().int(), patience: z.number() }).nullable(),
   })
 export type AnnouncedPersonalityView = z.output<typeof announcedPersonalitySchema>

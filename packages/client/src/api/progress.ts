@@ -36,7 +36,10 @@ export function mergeThroughput(
 
 const campaignProgressSchema = z.object({
   throughput: throughputSchema,
-  /** Decided tasks whose program trapped or exited with an error. The first few of each cause include the end of stderr. */
+  /**
+   * The decided tasks whose program trapped or exited with an error. For each cause of error, only the first few tasks include
+   * the end of their standard error output.
+   */
   errors: z.array(
     z.object({ index: z.number().int(), exitCode: z.number().nullable(), stderr: z.string().optional() }),
   ),

@@ -47,7 +47,7 @@ export const recoverySchema = z.object({
     .object({
       /** The backup targets that record which machine, primary or standby, currently runs the node. */
       places: z.array(z.string()),
-      /** How long this machine may fail to reach a majority of the backup targets before it stops all activity. */
+      /** If this machine cannot reach a majority of the backup targets for this many milliseconds, it stops all activity. */
       leaseMs: z.number(),
       /** The standby's last heartbeat, or null if there was none yet. */
       seen: z.object({ name: z.string(), at: z.number() }).nullable(),

@@ -17,7 +17,10 @@ export const rulesViewSchema = z.object({
   origin: z.enum(['default', 'person']),
   /** Codes for rules that conflict or leave no time to work. Clients display unknown codes unchanged. */
   contradictions: z.array(z.union([z.enum(CONTRADICTIONS), z.string()])),
-  /** Of the last seven days: the milliseconds for which signals were `recorded`, and those in which the rules `allowed` work. */
+  /**
+   * Totals for the last seven days, in milliseconds. `recorded` is the time for which signals were recorded. `allowed` is the
+   * part of that time in which the rules allowed work.
+   */
   lastWeek: z.object({ allowed: z.number(), recorded: z.number() }),
 })
 export type RulesView = z.output<typeof rulesViewSchema>

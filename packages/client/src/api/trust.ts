@@ -23,8 +23,8 @@ const trustedNodeSchema = z.object({
     declined: z.number().int(),
   }),
   /**
-   * The median of what other requesters report about this node. Only requesters that have computed correctly for this agent
-   * count. Omitted if there are too few of them, and by agents of version 0.1.
+   * The median of other requesters' reports about this node. A report counts only if its author has also computed correct
+   * results for this agent. Omitted if there are too few such reports. Agents of version 0.1 always omit it.
    */
   heard: z.object({ observers: z.number().int(), right: z.number(), wrong: z.number() }).optional(),
   /** Whether there is a fraud proof that anybody can verify. */
@@ -50,7 +50,7 @@ const changeSchema = z.object({
 export type TrustChangeView = z.output<typeof changeSchema>
 
 const rankSchema = z.object({
-  /** How many other volunteers rank below this node when tasks are assigned, out of `others`. */
+  /** How many other volunteers rank below this node when tasks are assigned. `others` is the number of all other volunteers. */
   before: z.number().int(),
   others: z.number().int(),
   /** Reasons for the rank: `reliable`, `unreliable`, `reputable`, `unproven`, `quick` or `slow`. More may be added. */

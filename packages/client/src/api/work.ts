@@ -13,7 +13,7 @@ export const stateReasonSchema = z.object({
   since: at,
   /** When the reason stops applying by itself. Null if it never does, or if the time is unknown. */
   until: at.nullable(),
-  /** The measured value that was compared with `threshold`, or null if the reason has none. */
+  /** The measured value that was compared with `threshold`, or null if this reason is not based on a measurement. */
   measured: measure,
   threshold: measure,
   /**
@@ -56,7 +56,7 @@ export const stateSchema = z.object({
 })
 export type StateView = z.output<typeof stateSchema>
 
-/** Maximum duration of a timed pause. To pause for longer, pause until resumed. */
+/** Maximum duration of a timed pause. A longer pause has no end time, and lasts until the user resumes work. */
 export const MAX_PAUSE_MS = 31 * 24 * 3_600_000
 
 /** A request to pause work: for a duration, until 06:00 local time (`tomorrow`), or until the user resumes (`resumed`). */
@@ -73,7 +73,10 @@ export type PauseRequest = z.input<typeof pauseSchema>
 const quarterSchema = z.object({
   /** The start of the interval. */
   at: z.number(),
-  /** Milliseconds in which tasks ran. `paused` counts the user's pauses, and `waited` other time without a task. */
+  /**
+   * The milliseconds in which tasks ran. `paused` is the time in which the user had paused work. `waited` is all other time
+   * without a running task.
+   */
   worked: z.number(),
   paused: z.number(),
   waited: z.number(),

@@ -23,10 +23,15 @@ import { countMissingReplicas } from './votes.ts'
 /** Maximum candidate nodes considered per task. Sampling a larger pool keeps the cost of an assignment constant. */
 const SAMPLE_SIZE = 64
 
-/** Routing scores are ignored for one in this many replicas, so that new nodes can earn a score. */
+/**
+ * One in this many replicas is assigned without regard to the nodes' past performance, so that new nodes can prove themselves.
+ */
 const EXPLORE_ONE_IN = 8
 
-/** Accepted tasks are not reopened while this many tasks are waiting for a node, which keeps each coordinator step short. */
+/**
+ * While this many tasks are waiting for a node, no accepted task is reopened for recomputation. This limit keeps each
+ * coordinator step short.
+ */
 const MAX_WAITING_TASKS = 256
 
 type Assign = CoordinatorEvent & { type: 'assign' }
@@ -161,7 +166,10 @@ function poolOf(
   }
 }
 
-/** Spot-checks the last unreplicated results of idle nodes, because an idle node returns no later result to confirm them. */
+/**
+ * Replicates the last tasks that idle nodes computed alone. A node's later results normally confirm its unreplicated ones, but
+ * an idle node returns no more results.
+ */
 function replicateLastResults(ctx: StepContext, { unchecked }: UnreplicatedWorkCounts): void {
   for (const index of tasksToSpotCheck(ctx.state, ctx.now)) {
     const node = ctx.state.leases.get(ctx.state.tasks[index]?.single as LeaseId)?.node
@@ -176,7 +184,7 @@ function requiredNodes({ state }: StepContext, pool: Pool, task: TaskRecord): nu
   return pool.settled ? Math.min(task.wanted, pool.available.length) : task.wanted
 }
 
-/** Whether the node may get a new task. An untrusted node may not once it has too many undecided tasks. */
+/** Whether the node may get a new task. An untrusted node gets none while too many of its tasks are undecided. */
 function mayStart({ singles, trusted }: Pool, node: NodeId): boolean {
   return singles === null || !isUntrustedAndOverloaded(singles, trusted, node)
 }
@@ -305,9 +313,11 @@ function takeBest(candidates: NodeRecord[], rankOf: (node: NodeRecord) => number
 }
 
 /**
- * Extra cost of choosing a node that might collude with the task's other nodes: 6 if it has the same operator as one of them,
- * plus 3 if it would be the task's second unknown node, because one person may control all unknown nodes. The penalty outweighs
- * all other costs, which sum to less than 3.
+ * Returns the extra cost of choosing a node that might collude with the task's other nodes. The cost is the sum of:
+ * - 6 if the node has the same operator as one of those nodes;
+ * - 3 if both the node and one of those nodes are unknown, because one person may control all unknown nodes.
+ *
+ * Either penalty outweighs all other costs, which sum to less than 3.
  */
 function collusionPenalty(
   node: NodeRecord,
@@ -320,8 +330,9 @@ function collusionPenalty(
 }
 
 /**
- * Cost of assigning a task to the node; the cheapest node is chosen. Nodes with a free slot are cheapest, ordered by routing
- * score; the others follow, ordered by load. The cost is below 1 while the node's lease window has room.
+ * Returns the cost of assigning a task to the node; the cheapest node is chosen. Nodes with a free slot cost least, and are
+ * ranked by their past performance. Nodes without a free slot are ranked by their load. The cost is below 1 while the node's
+ * lease window has room.
  */
 function schedulingCost(node: NodeRecord, route: Assign['route']): number {
   const load = node.inFlight / node.window
@@ -331,8 +342,10 @@ function schedulingCost(node: NodeRecord, route: Assign['route']): number {
 }
 
 /**
- * Cost of giving the node a replica of a task: 0 if the result can also confirm the node's earlier unreplicated results, 2 if
- * the node is untrusted and has many undecided tasks, otherwise 1.
+ * Returns the cost of giving the node a replica of a task:
+ * - 0 if the replica's result can also confirm the node's earlier unreplicated results;
+ * - 2 if the node is untrusted and has many undecided tasks;
+ * - otherwise 1.
  */
 function voterCost(pool: Pool, node: NodeId): 0 | 1 | 2 {
   if (pool.singles === null || pool.singles.unchecked.has(node)) return 0

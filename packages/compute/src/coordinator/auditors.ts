@@ -6,13 +6,18 @@ import { canTakeTaskNow } from './pool.ts'
 import { plannedReplicas } from './referee.ts'
 import type { CoordinatorState, NodeRecord, TaskRecord } from './state.ts'
 
-/** How many leases an auditor may hold beyond its lease window. Otherwise only the fastest nodes would ever audit. */
+/**
+ * How many leases an auditor may hold beyond its lease window. Without this allowance only the fastest nodes would ever audit.
+ */
 const AUDITOR_OVERLOAD = 2
 /** Maximum candidate nodes considered when picking an auditor, which keeps the cost constant in a large pool. */
 const SAMPLE_SIZE = 64
-/** A campaign delays each task's last replica only if it has this many tasks per slot. The delay would slow smaller campaigns. */
+/**
+ * `shouldDeferLastReplica` applies only to campaigns with at least this many tasks for each volunteer slot. Deferring replicas
+ * would slow down smaller campaigns.
+ */
 const MIN_TASKS_PER_SLOT = 4
-/** A newcomer gets no new task while its unconfirmed results exceed its slots by more than this number. */
+/** A newcomer gets no new task while it has more unconfirmed results than its number of slots plus this allowance. */
 const MAX_UNCONFIRMED = 1
 
 /**

@@ -16,9 +16,9 @@ const VOLUNTEER_RATE = 0.05
 const MAX_VOLUNTEER_RATE = 0.1
 /** The probability of a volunteer audit in any campaign once collusion has been detected. */
 const CONSPIRACY_RATE = 0.2
-/** A result that arrives within this time may be fabricated, so the referee checks how long a task really takes. */
+/** A result that arrives less than this long after its assignment is suspiciously fast: it may be fabricated. */
 const QUICK_ANSWER: Milliseconds = 3000
-/** While another replica is still running, a result is suspiciously fast within this time, instead of `QUICK_ANSWER`. */
+/** Replaces `QUICK_ANSWER` as the limit for suspiciously fast results while another replica of the task is still running. */
 const EARLY_ANSWER: Milliseconds = 600_000
 
 /** The longest time from assignment to commitment among these leases. */
@@ -27,8 +27,8 @@ export function longestTimeToCommit(leases: readonly LeaseRecord[]): Millisecond
 }
 
 /**
- * Whether the results arrived suspiciously fast, and the referee does not know yet how long a task really takes. The referee
- * then runs this task before it is accepted, to learn whether the task is cheap or the results were fabricated.
+ * Whether a task's results arrived so fast that they may be fabricated. The referee then runs the task itself before a result
+ * is accepted. Always false once the referee has run a task, and so knows how long a task really takes.
  */
 export function isSuspiciouslyFast(
   state: CoordinatorState,
@@ -41,8 +41,8 @@ export function isSuspiciouslyFast(
 }
 
 /**
- * Decides, once per task, whether its matching results are audited and by whom. The random choice depends on the
- * requester's secret and on the commitments, so no node can predict it before committing.
+ * Decides, once per task, whether the task's matching results are audited and by whom. The random choice depends on the
+ * requester's secret and on the commitments, so no node can predict the choice before committing.
  */
 export function decideAudit(
   ctx: StepContext,
@@ -80,8 +80,9 @@ function volunteerRate({ config, referee }: CoordinatorState): number {
 }
 
 /**
- * Whether an accepted result must be recomputed. That is always so if a proven liar voted for the result. It is also so if a
- * voter is under suspicion or collusion was detected, unless an auditor or a cleared node voted for the result.
+ * Whether an accepted result must be recomputed. A result is always recomputed if a proven liar voted for it. Otherwise, the
+ * vote of a credible auditor or cleared node lets the result stand. Without such a vote, the result is recomputed if one of
+ * its voters is under suspicion or if collusion was detected.
  */
 export function mustRecomputeResult(
   { nodes, referee, accusations, config }: CoordinatorState,

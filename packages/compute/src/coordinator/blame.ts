@@ -1,12 +1,12 @@
 import { classifyFailure, isVolunteerLimitCode } from './failures.ts'
 
 /**
- * How a lost lease is attributed to its node.
- * - `failure`: the node is at fault; the loss uses up its attempts at this task and counts as a failure of the task.
- * - `strike`: the node or the network is at fault; the node gets less work and backs off, but is never excluded.
- * - `rest`: the node is overloaded.
- * - `misfit`: the node's consent can never allow this task; its backoff grows until it completes another task.
- * - `away`: the node is unreachable or its tasks are frozen; its result still counts if it returns in time.
+ * Who or what is to blame for a lost lease, and what follows for its node.
+ * - `failure`: the node is at fault. The loss counts as a failure of the task, and against the node's attempts at that task.
+ * - `strike`: the node or the network is at fault. The node gets less work and a backoff, but is never excluded.
+ * - `rest`: the node is overloaded, and gets a backoff.
+ * - `misfit`: the node's consent can never allow this task. The node's backoff grows until it completes another task.
+ * - `away`: the node is unreachable or its tasks are frozen. The result still counts if the node returns in time.
  * - `none`: the node is not at fault.
  */
 export type Blame = 'failure' | 'strike' | 'rest' | 'misfit' | 'away' | 'none'
@@ -48,8 +48,9 @@ const BLAMELESS: ReadonlySet<string> = new Set(['frozen', 'interrupted', 'comput
 const UNATTRIBUTED: ReadonlySet<string> = new Set(['accused', 'not-needed', 'undelivered'])
 
 /**
- * Classifies a lost lease. Only a node's own faults count against it for a task: honest nodes also lose leases to
- * broken connections, restarts and ended consents, and must stay eligible, or a task runs out of nodes (CMP-4).
+ * Decides who or what is to blame for a lost lease. Only a node's own faults can bar the node from a task. Honest nodes also
+ * lose leases, through broken connections, restarts and ended consents. If those losses barred them too, a task could run out
+ * of nodes (CMP-4).
  * @param reason the requester's loss reason, or an error code from the worker or the mesh
  */
 export function classifyLeaseLoss(reason: string): Blame {

@@ -15,11 +15,14 @@ interface Vote extends ReportedCheckpoint {
   readonly engine: EngineName | null
 }
 
-/** Maximum checkpoint reports stored per node and task. One replica may be almost a day ahead of the others. */
+/**
+ * Maximum number of checkpoint reports stored for each node and task. The limit is high because one replica may be almost a
+ * day ahead of the others.
+ */
 const MAX_VOTES = 2048
 /**
- * After uploading a checkpoint, a node pauses for this multiple of the upload's duration, so it uploads 25 % of the time at
- * most.
+ * The pause after a node's checkpoint upload, as a multiple of that upload's duration. A node thus spends at most 25 % of its
+ * time uploading.
  */
 const UPLOAD_PAUSE = 3
 

@@ -90,7 +90,7 @@ export function findSuspectNodes(state: CoordinatorState): ReadonlySet<NodeId> {
   return suspects
 }
 
-/** Whether the checker has only ever rejected results. No new task starts then, in case the checker is faulty. */
+/** Whether the checker has rejected some results and passed none. No new task starts then, because the checker may be faulty. */
 export function isCheckerRejectingAll(state: CoordinatorState): boolean {
   return state.config.check !== undefined && !state.isCheckerProven && countRejectedResults(state) > 0
 }

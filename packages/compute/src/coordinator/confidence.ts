@@ -27,9 +27,11 @@ const ALPHA = 0.05
 const HONEST_SHARE = 0.5
 
 /**
- * Computes the verification statistics of a campaign; undefined if it has no referee. If audits expose each wrong
- * result with probability q, n wrong results all escape with probability (1 - q)^n. `wrongAtMost` is the largest n for
- * which that probability is at least 5 %, plus the number of disputed results that only a majority decided.
+ * Computes a campaign's verification statistics. Returns undefined if the campaign has no referee.
+ *
+ * Suppose that audits expose each wrong result with probability q. Then n wrong results all stay undetected with probability
+ * (1 - q)^n. `wrongAtMost` starts from the largest n for which that probability is at least 5 %. It adds the number of
+ * disputed results that only a majority decided.
  */
 export function computeVerificationStats(state: CoordinatorState): VerificationStats | undefined {
   if (state.config.referee === undefined) return undefined

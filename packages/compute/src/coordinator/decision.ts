@@ -68,9 +68,12 @@ function evaluateRefereed(ctx: StepContext, index: number, task: TaskRecord): vo
 }
 
 /**
- * Evaluates a task without a referee. A result is accepted only when f+1 nodes revealed it after committing, on as many
- * engines as the campaign requires, and no other group could still reach f+1. With at most f faulty voters one of the f+1
- * is honest, so the result is correct.
+ * Evaluates a task of a campaign without a referee. A result is accepted only if all of these hold:
+ * - f+1 nodes committed to the result and then revealed it;
+ * - these nodes used as many different engines as the campaign requires;
+ * - no other result could still get f+1 votes.
+ *
+ * If at most f voters are faulty, one of the f+1 nodes is honest, so the result is correct.
  */
 function evaluateVotes(ctx: StepContext, index: number, task: TaskRecord): void {
   const { config } = ctx.state
@@ -243,9 +246,9 @@ function creditAnswer(ctx: StepContext, task: TaskRecord, lease: LeaseRecord, wr
 }
 
 /**
- * Handles a result that differs from the accepted one. In a campaign with a referee, the result's node is accused only if the
- * referee ran the task. A node that resumed from another node's checkpoint is then spared, as the checkpoint may have been
- * forged.
+ * Handles a result that differs from the accepted one, normally by accusing the node that sent it. In a campaign with a
+ * referee, the node is only marked as suspect in two cases: the referee did not run the task, or the node may have resumed
+ * from a forged checkpoint.
  */
 function rejectAnswer(
   ctx: StepContext,
@@ -265,7 +268,10 @@ function rejectAnswer(
   accuseNode(ctx, lease, 'wrong-result', lease.task, against)
 }
 
-/** Records a confirmed result, and accepts the same node's earlier unreplicated results that now have enough confirmations. */
+/**
+ * Records that a node's result was confirmed. Then accepts that node's earlier unreplicated results if they now have enough
+ * confirmations.
+ */
 function confirmEarlierResults(ctx: StepContext, right: LeaseRecord): void {
   if (ctx.state.config.adaptive === undefined || ctx.state.nodes[right.node]?.accused) return
   recordConfirmation(ctx, right)
@@ -300,7 +306,7 @@ export function cancelStraggler(ctx: StepContext, lease: LeaseRecord): void {
   ctx.effects.push({ type: 'settle', lease: id, node, outcome: 'cancelled', credit: '0', receipt: null })
 }
 
-/** The signed evidence for these leases: their receipts, plus the commitment if there is only one lease. */
+/** Returns the digests of the leases' signed receipts, as evidence. For a single lease, its signed commitment is included too. */
 function documentsOf(leases: readonly LeaseRecord[]): Digest[] {
   const commitment = leases.length === 1 ? leases[0]?.commitment?.document : undefined
   const receipts = leases.map(({ receipt }) => receipt)
@@ -355,7 +361,10 @@ export function replicateTask(ctx: StepContext, index: number): void {
   evaluateTask(ctx, index)
 }
 
-/** Reassigns the uncommitted leases of a node that left or was excluded. If it only disconnected, they become away leases. */
+/**
+ * Reassigns the uncommitted leases of a node that left or was excluded. If the node merely disconnected, its leases become
+ * away leases.
+ */
 export function dropLiveLeases(ctx: StepContext, node: LeaseRecord['node'], reason: string): void {
   const touched = new Set<number>()
   for (const lease of [...ctx.state.leases.values()]) {
