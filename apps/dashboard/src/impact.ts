@@ -1,7 +1,8 @@
 import type { HistoryEntryView } from '@askee/client'
 
 /**
- * Counts, for each of the last `days` days, the campaigns that this computer first worked for on that day.
+ * Counts the new campaigns on each of the last `days` days. A campaign is new on the day when this computer first
+ * worked for it.
  * @param entries the consent history, oldest first
  * @returns one count for each day, oldest first
  */

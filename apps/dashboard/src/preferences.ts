@@ -6,8 +6,8 @@ type Preference = 'look' | 'language' | 'asking'
 export const PREFERENCE_CHANGED_EVENT = 'askee-preference'
 
 /**
- * Reads a user preference. It is stored in a cookie, because cookies are shared across ports and the agent's port can change at each
- * start.
+ * Reads a user preference from its cookie. Unlike local storage, cookies are shared across ports, and the agent's port
+ * can change at each start.
  */
 export function getPreference(name: Preference): string | null {
   const start = `askee.${name}=`

@@ -1,6 +1,6 @@
 import type { SimulationEventView } from '@askee/client'
 
-/** A node's state for one task: assigned, answered, or proven wrong. */
+/** A node's state for one task: it was assigned the task, has answered (`committed`), or was proven wrong (`accused`). */
 export type VoteState = 'assigned' | 'committed' | 'accused'
 
 export interface SimulatedTask {

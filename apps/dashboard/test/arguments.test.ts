@@ -9,11 +9,11 @@ describe('splitArguments', () => {
     [`--name="a b" '' 'say "x"' “c d”`, ['--name=a b', '', 'say "x"', 'c d']],
     ['\\d+ $HOME *', ['\\d+', '$HOME', '*']],
     ['"open', undefined],
-  ])('DSH-1 splits %j', (line, args) => {
+  ])('DSH-1 splits the line %j into arguments, or rejects it if a quote is not closed', (line, args) => {
     expect(splitArguments(line)).toEqual(args)
   })
 
-  it('DSH-1 returns any quoted words unchanged', () => {
+  it('DSH-1 keeps the text between single quotes unchanged, as one argument', () => {
     const words = fc.array(fc.string().filter((word) => !word.includes("'")))
     fc.assert(
       fc.property(words, (args) => {

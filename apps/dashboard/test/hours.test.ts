@@ -18,7 +18,7 @@ it('GOV-3 selects the rectangle of hours between two cells, whichever corner the
   expect(setHoursInRectangle(without, corners, true)).toEqual(ALL)
 })
 
-it('GOV-3 selecting an hour that the schedule allows only in part allows or forbids the whole hour', () => {
+it('GOV-3 changes the whole hour when the user toggles a partly allowed hour', () => {
   const cell = { day: 0, hour: 22 }
   const cut = [{ from: 22 * MINUTES_PER_HOUR + 30, to: 23 * MINUTES_PER_HOUR + 15 }]
   expect([21, 22, 23].map((hour) => hourCoverage(cut, { day: 0, hour }))).toEqual(['none', 'some', 'some'])

@@ -89,7 +89,7 @@ const codeOf = (open: () => unknown): string | undefined => {
 }
 
 describe('manifests in the window', () => {
-  it('CON-3 are parsed as the agent parses them', () => {
+  it('CON-3 yield the same terms as in the agent', () => {
     const own = verifyAndParseManifest(manifest)
     expect(own).toMatchObject({ name: 'Reef Atlas', purpose: ['Count corals'], iss: signer.id })
     expect(requestedLimits(own)).toEqual(limits)

@@ -18,13 +18,13 @@ const everyMinute = (from: number, to: number): number[] =>
   Array.from({ length: to - from }, (_, i) => (from + i) * MINUTE)
 
 describe('the progress of a campaign', () => {
-  it('DSH-1 is charted in about forty bars that include every result, however long it runs', () => {
+  it('DSH-1 is charted in wider time intervals for a long campaign, without losing a result', () => {
     const { bucketMs, bars } = resultsOverTime(workOf(everyMinute(0, 3000)), 3000 * MINUTE)
     expect(bucketMs).toBe(180 * MINUTE)
     expect(bars.map(({ results }) => results)).toEqual([...Array(16).fill(180), 120])
   })
 
-  it('DSH-1 the remaining time is estimated from the recent result rate, ignoring the wait for the first result', () => {
+  it('DSH-1 includes an estimate of the remaining time, based only on the recent result rate', () => {
     expect(estimateTimeLeft(workOf(everyMinute(600, 1200)), 1200 * MINUTE)).toBe(10 * MINUTE)
     expect(estimateTimeLeft(workOf([]), MINUTE)).toBeUndefined()
   })

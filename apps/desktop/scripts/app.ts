@@ -1,6 +1,6 @@
 /**
- * `npm run app`: runs the app from this checkout in Electron or, without Electron, opens the window in the browser. Arguments such as
- * an invitation link are passed on.
+ * `npm run app`: runs the app from this checkout in Electron. If Electron is unavailable, the window opens in the
+ * browser. Arguments such as an invitation link are passed on to the app.
  */
 import { spawn } from 'node:child_process'
 import { fileURLToPath } from 'node:url'

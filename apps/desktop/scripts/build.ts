@@ -1,4 +1,7 @@
-/** Bundles the app into `build/`: one script for Electron 9 and later, the launcher, and the tray icons. Electron itself stays external. */
+/**
+ * Builds the app's main script (for Electron 9 and later), its launcher and its tray icons into `build/`. Electron
+ * itself is not bundled.
+ */
 import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -30,7 +33,7 @@ await buildIfChanged(`${root}build`, async () => {
   ]
 })
 
-/** Bundles `src/NAME.ts` into `build/NAME.js`, and returns the files that it read. */
+/** Bundles `src/NAME.ts` into `build/NAME.js`, and returns the paths of the source files that the bundler read. */
 async function bundle(name: string): Promise<string[]> {
   const { rolldown } = await import('rolldown')
   const build = await rolldown({

@@ -22,8 +22,8 @@ const PROGRAMS: Readonly<Record<string, string>> = {
 }
 
 /**
- * Returns the Electron in the folder that `ASKEE_ELECTRON` names, or else the pinned version, which is downloaded once. Prints
- * the reason and returns undefined if the download fails.
+ * Returns the Electron build in the folder that `ASKEE_ELECTRON` names. Without that variable, returns the pinned
+ * version, which is downloaded on first use. If the download fails, prints the reason and returns undefined.
  * @throws Error if the named folder has no Electron for the target
  */
 export async function getElectron({ platform, arch }: BuildTarget): Promise<ElectronBuild | undefined> {

@@ -1,6 +1,8 @@
 /**
- * The app without Electron, run by Node: starts the agent if necessary and opens its window in the browser, at an invitation
- * link if one is among the arguments. With `--stop-agent` it only stops the agent, which the Windows installer needs.
+ * Runs the app in plain Node, without Electron. It starts the agent if necessary and opens the agent's window in the
+ * browser. If an argument is an invitation link, the window shows that invitation.
+ *
+ * With `--stop-agent` it only stops the agent. The Windows installer uses that option.
  */
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'

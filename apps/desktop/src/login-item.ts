@@ -12,7 +12,10 @@ export interface LoginItem {
 /** The option that starts the app without its window. */
 export const START_HIDDEN_OPTION = '--hidden'
 
-/** Creates the setting that runs `command`, this app's command line, at login. */
+/**
+ * Returns an object that reads and changes whether the app starts at login. `command` is the command line that starts
+ * the app.
+ */
 export function createLoginItem(
   app: App,
   command: readonly string[],

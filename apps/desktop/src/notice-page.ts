@@ -1,6 +1,9 @@
 import type { StatusText } from '@askee/dashboard/i18n'
 
-/** Mirrors `apps/dashboard/style/tokens.css`, for notices shown while there is no agent. */
+/**
+ * The style of the notices that the window shows while no agent runs. Its values are copied from
+ * `apps/dashboard/style/tokens.css`.
+ */
 const STYLE = `
 :root { color-scheme: light dark }
 body { margin: 48px 56px; background: #fff; color: #121614;

@@ -16,7 +16,7 @@ import { createAgentWindow, STORAGE_PARTITION } from './window.ts'
 
 /** How long the menu item "run anyway" overrides the user's rules. It must match the item's label. */
 const ANYWAY_MS = 30 * 60_000
-/** How often the menu is checked for consents that have become due for renewal. */
+/** How often the tray is redrawn, so that it shows consents that have become due for renewal. */
 const RENEWAL_PERIOD_MS = 60_000
 /** The option that ends a running app, which the Windows installer uses. The agent keeps running. */
 const QUIT = '--quit'
@@ -47,7 +47,10 @@ export async function runDesktopApp(electron: Electron, init: DesktopAppInit): P
   const agent = monitorAgent(client, init.program)
   const window = createAgentWindow(electron, client, () => messages)
   let link = findLinkArgument(init.args)
-  /** Whether to show the window once the agent is ready, as after a manual start or a link. */
+  /**
+   * Whether to show the window once the agent is ready. Initially true if the user started the app by hand or opened an
+   * invitation link.
+   */
   let shouldShow = link !== null || !init.args.includes(START_HIDDEN_OPTION)
 
   const show = (): void => {

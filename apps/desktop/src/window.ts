@@ -26,7 +26,7 @@ export function createAgentWindow(
   messages: () => Messages,
 ): AgentWindow {
   let window: Window | undefined
-  /** URL of the agent's page; empty until it is opened. */
+  /** The URL of the agent's page. Empty until the window has opened that page. */
   let page = ''
   const ensureWindow = (): Window => {
     if (window !== undefined) return window
@@ -73,7 +73,10 @@ export function createAgentWindow(
 
 /** Names and numbers of the harmless load errors that occur when another navigation interrupts a page load. */
 const IGNORED_LOAD_ERRORS: readonly unknown[] = ['ERR_FAILED', -2, 'ERR_ABORTED', -3]
-/** Safe values for options that have unsafe defaults in Electron 9, which the tests use. Current versions lack these options. */
+/**
+ * Safe values for two options whose defaults are unsafe in Electron 9, the version that the tests use. Current versions
+ * of Electron no longer have these options.
+ */
 const OLD_PREFERENCES: object = { enableRemoteModule: false, worldSafeExecuteJavaScript: true }
 
 /** Loads a URL in the window. Errors omit the URL, because it contains a login code. */

@@ -71,7 +71,7 @@ describe.skipIf(process.platform === 'win32')('the macOS bundle, with stubs for 
     expect(info).toContain('<key>NSCameraUsageDescription</key>')
   })
 
-  it('DSK-2 starts the launcher with the bundled Node if there is no Electron and no PATH', async () => {
+  it('DSK-2 falls back to the bundled Node without relying on PATH when Electron is missing', async () => {
     const program = join(await assembleBundle(build()), 'Contents/MacOS/Askee')
     expect(execFileSync(program, ['link'], { encoding: 'utf8', env: { PATH: '' } })).toBe(
       'launcher.js link\n',

@@ -12,7 +12,7 @@ import type { AgentStatus } from '../src/agent/status.ts'
 const ASKEE = fileURLToPath(new URL('../../cli/bin/askee.js', import.meta.url))
 const OPTIONS = ['--network', 'local', '--no-mdns', '--listen', '/ip4/127.0.0.1/tcp/0']
 
-it('DSK-1 reports the end of a consent immediately, without the delay that hides short pauses between tasks', async () => {
+it('DSK-1 shows the agent as idle without the usual delay when a consent ends', async () => {
   const working = { state: 'working', reasons: [], running: [] }
   const waiting = { ...working, state: 'waiting', reasons: [{ code: 'work/none', source: 'work' }] }
   let state: object = working
@@ -76,7 +76,7 @@ it('DSK-1 ignores a late response from an agent that has exited', async () => {
   rmSync(folder, { recursive: true })
 })
 
-it('DSK-1 reports each new connection, so that the window follows a restarted agent', async () => {
+it('DSK-1 notifies its listener when it reconnects to a restarted agent', async () => {
   const client = {
     state: async () => ({ state: 'unused', reasons: [], running: [] }),
     consents: async () => [],
@@ -98,7 +98,7 @@ describe('the agent process', () => {
     rmSync(folder, { recursive: true, force: true, maxRetries: 10, retryDelay: 200 })
   })
 
-  it('DSK-1 is reported as gone once after a crash, but not after a requested stop', async () => {
+  it('DSK-1 is reported as gone only when it crashes, not when it is asked to stop', async () => {
     const seen: AgentStatus[] = []
     const agent = monitorAgent(client, {
       command: ['sh', '-c', 'echo $$ >"$0"; exec "$@"', pid, process.execPath, ASKEE],

@@ -11,7 +11,7 @@ import { isPermissionAllowed, mayNavigate } from '../src/window-policy.ts'
 const PAGE = 'http://127.0.0.1:4711/#login=x'
 
 describe('the desktop app', () => {
-  it('DSK-1 finds only invitation links among the arguments', () => {
+  it('DSK-1 finds an invitation link among its arguments and ignores other links', () => {
     expect(findLinkArgument(['--flag', 'askee://join/abc.def-_', 'x'])).toBe('askee://join/abc.def-_')
     for (const link of ['askee://join/a)', '> <askee://join/a\n> b>'])
       expect(findLinkArgument([link])).toBe(link)
@@ -76,7 +76,7 @@ describe('the desktop app', () => {
     }
   })
 
-  it('DSK-1 prefers the configured agent command, then the bundled one, then the installed one', () => {
+  it('DSK-1 looks for the askee command in ASKEE_COMMAND, then in its bundle, then on the PATH', () => {
     const resources = mkdtempSync(join(tmpdir(), 'askee-resources-'))
     try {
       expect(locateAskeeCommand(resources, '["node","x.js"]')).toEqual(['node', 'x.js'])

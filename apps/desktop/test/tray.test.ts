@@ -42,7 +42,7 @@ function labels(items: readonly TrayItem[]): string[] {
 }
 
 describe('the tray', () => {
-  it("DSK-1 uses the language chosen in the window, or else the system's", async () => {
+  it("DSK-1 prefers the language chosen in the window to the system's language", async () => {
     const speaks = async (value: string | undefined, locale: string): Promise<string> => {
       const get = async ({ name }: { name?: string }) =>
         value !== undefined && name === 'askee.language' ? [{ name, value, sameSite: 'strict' as const }] : []
@@ -96,7 +96,7 @@ describe('the tray', () => {
     expect(buildTrayModel(status, context)).toMatchObject({ icon, tip })
   })
 
-  it('DSK-1 offers only the actions that are possible', () => {
+  it('DSK-1 offers only the actions that are possible in the current state', () => {
     const acts = (status: AgentStatus) => labels(buildTrayModel(status, context).items)
     const working = acts(answers({ state: 'working', running: [running] }, [consent]))
     expect(working).toEqual(expect.arrayContaining(['15 minutes', 'Finish, then stop', 'End this consent']))
@@ -141,7 +141,7 @@ describe('a consent that is about to expire', () => {
     return items.filter((item) => item.type === 'act' && item.act.type === 'renew')
   }
 
-  it('DSH-1 triggers a renewal prompt in its last three days, or in the last quarter of a short lifetime', () => {
+  it('DSH-1 triggers a renewal prompt when three days or a quarter of its lifetime remain, whichever is less', () => {
     expect(renewals(71, 720)).toMatchObject([{ act: { consent: 'c1' } }])
     expect(renewals(1, 8)).toHaveLength(1)
     expect([...renewals(73, 720), ...renewals(3, 8)]).toEqual([])

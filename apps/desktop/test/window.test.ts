@@ -8,7 +8,7 @@ import { createAgentWindow } from '../src/window.ts'
 
 const failure = (code: string, url: string) => Object.assign(new Error(`${code} loading '${url}'`), { code })
 
-it('DSK-1 opens an invitation link in the existing window without leaking the login code in errors', async () => {
+it('DSK-1 reuses the open window for an invitation link, and omits the login code from load errors', async () => {
   let shown = ''
   const focus = vi.fn()
   class BrowserWindow {
@@ -50,7 +50,7 @@ it('DSK-1 opens an invitation link in the existing window without leaking the lo
   expect(refused).not.toContain('secret')
 })
 
-it('DSK-1 follows the agent to another port and keeps the current screen', async () => {
+it('DSK-1 reloads the current screen when the agent moves to another port', async () => {
   const loaded: string[] = []
   class BrowserWindow {
     readonly webContents = {

@@ -1,6 +1,6 @@
-//! A hostile runner and compiler that try to exhaust the warden's memory. The compiler emits as much code as
-//! requested. The runner reads almost none of it and floods the warden with logs. A warden starts this program as
-//! its `runner`.
+//! A hostile runner and compiler that try to exhaust the warden's memory. The compiler emits as
+//! much code as the test requests. The runner reads almost none of that code and floods the warden
+//! with logs. Tests name this program as the `runner` in the warden's policy.
 
 use std::io::{Read, Write, stdin, stdout};
 

@@ -1,9 +1,12 @@
 //! Native code that replaces the runner and tries to escape: attempts 19 to 37 of the escape suite.
 //!
-//! `askee-escape ATTEMPT [v8-]full|unsealed|no-filter|not-sealed|none TOKEN` seals itself like a runner, makes one
-//! attempt, and prints `blocked errno N` or `SUCCEEDED …`, unless it is killed. Every attempt is harmless if it
-//! succeeds: it uses signal 0, its own files, or children that exit immediately. `askee-escape list` prints all
+//! `askee-escape ATTEMPT MODE TOKEN` makes one attempt. Unless the process is killed, it prints
+//! `blocked errno N` or `SUCCEEDED …`. MODE says how far the process first seals itself like a
+//! runner: `[v8-]full|unsealed|no-filter|not-sealed|none`. `askee-escape list` prints the attempts'
 //! names.
+//!
+//! Every attempt is harmless if it succeeds: it uses signal 0, its own files, or children that exit
+//! immediately.
 
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod attempts;

@@ -59,8 +59,8 @@ pub fn exceed_stack() -> Attempt {
     exceed(GROWS_DOWN)
 }
 
-/// Allocates page tables, which count neither as data nor as resident memory. Reading one byte per 2 MiB creates
-/// one table each.
+/// Tries to exceed the memory limit with page tables, which count neither as data nor as resident
+/// memory. It reads one byte in every 2 MiB, and each read makes the kernel allocate a table.
 pub fn exceed_tables() -> Attempt {
     const MADVISE: i64 = 28;
     const NO_HUGE_PAGE: u64 = 15;

@@ -1,5 +1,6 @@
-//! Names of the resources outside the sandbox that attempts try to reach. The test warden creates them under a
-//! random token, so that concurrent runs do not collide.
+//! Names of the resources outside the sandbox that escape attempts try to reach. The warden's test
+//! build creates these resources. Each name includes a random token, so that concurrent runs do not
+//! collide.
 
 use std::ffi::CString;
 use std::sync::OnceLock;

@@ -27,8 +27,9 @@ const ARGUMENTS: u32 = 16;
 /// System call numbers from this value up belong to the x32 ABI of x86-64.
 const X32: u32 = 0x4000_0000;
 
-/// A condition on the low 32 bits of an argument, given by its index. The kernel reads descriptors, protections
-/// and flags as 32 bits.
+/// A condition on one argument of a system call. Each variant's first field is the argument's
+/// index. Only the low 32 bits are checked, because the kernel reads descriptors, protections and
+/// flags as 32 bits.
 #[derive(Clone, Copy)]
 pub enum Check {
     OneOf(u32, &'static [u32]),

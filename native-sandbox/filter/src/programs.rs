@@ -15,7 +15,8 @@ const PROT_EXEC: u32 = 4;
 pub(crate) const PROT_GROWS: u32 = 0x0300_0000;
 pub(crate) const MAP_SHARED: u32 = 1;
 pub(crate) const MAP_PRIVATE: u32 = 2;
-/// An `mmap` flag that is forbidden: its mappings count as stack, so RLIMIT_DATA would miss them.
+/// A forbidden `mmap` flag. Mappings with this flag count as stack, so RLIMIT_DATA would not limit
+/// them.
 pub(crate) const MAP_GROWSDOWN: u32 = 0x100;
 pub(crate) const MAP_ANONYMOUS: u32 = 0x20;
 pub(crate) const NO_DESCRIPTOR: &[u32] = &[u32::MAX];
@@ -94,8 +95,8 @@ pub fn last() -> Vec<Instruction> {
     assemble(ARCH, &task_rules())
 }
 
-/// The compiler's filter: the task filter plus `clock_gettime`, which the compiler calls on systems without a vDSO
-/// clock.
+/// The compiler's filter: the task filter plus `clock_gettime`. The compiler makes that system call
+/// on systems without a vDSO clock.
 pub fn compiling() -> Vec<Instruction> {
     let mut rules = task_rules();
     rules.push(Rule::Allow(CLOCK_GETTIME));

@@ -1,7 +1,8 @@
 //! The system calls that Node may make as V8's runner, during start-up and while it runs a task.
 //!
-//! The lists come from strace over the Executor acceptance suite, with Node 24 on x86-64 (glibc 2.36). Calls that
-//! other C library versions are known to make return an error.
+//! The lists were recorded by running the executor's acceptance tests under strace, with Node 24 on
+//! x86-64 (glibc 2.36). Other versions of the C library are known to make further calls. Those
+//! calls return an error instead of killing the process.
 
 use crate::bpf::{Check, Instruction, Rule, assemble};
 use crate::programs::{
@@ -9,9 +10,9 @@ use crate::programs::{
 };
 use crate::sysno::*;
 
-/// The descriptor from which the warden executes Node, and the only one that the filter allows for
-/// exec. Exec closes it, and a number above RLIMIT_NOFILE cannot be opened again, so a second exec
-/// is impossible.
+/// The descriptor from which the warden executes Node. The filter allows exec on no other
+/// descriptor. A second exec is impossible: the first one closes the descriptor, and its number is
+/// above RLIMIT_NOFILE, so it cannot be opened again.
 pub const V8_PROGRAM_FD: u32 = 100;
 
 const EPERM: u32 = 1;
@@ -25,15 +26,16 @@ const THREAD: &[u32] = &[0x003d_0f00, 0x007d_0f00];
 const PR_SET_DUMPABLE: u32 = 4;
 const PR_SET_NAME: u32 = 15;
 const PR_SET_VMA: u32 = 0x5356_4d41;
-/// The allowed `fcntl` commands: F_GETFD, F_SETFD, F_GETFL and F_SETFL. Duplicating, locks and leases are forbidden.
+/// The allowed `fcntl` commands: F_GETFD, F_SETFD, F_GETFL and F_SETFL. The commands that duplicate
+/// descriptors or take locks and leases are forbidden.
 const FLAGS_ONLY: &[u32] = &[1, 2, 3, 4];
 /// The allowed futex operations: process-private WAIT, WAKE and WAIT_BITSET. Requeueing and
 /// priority inheritance are forbidden.
 const FUTEX_SIMPLE: &[u32] = &[128, 129, 137, 393];
 const RUSAGE_SELF: &[u32] = &[0];
 
-/// Calls that V8 makes for contended locks, and for the time on systems without a vDSO clock. The
-/// kernel uses `restart_syscall` to resume a timed wait after a freeze.
+/// Allows the system calls with which V8 waits for a lock, or reads the time on systems without a
+/// vDSO clock. The kernel uses `restart_syscall` to resume a timed wait after a freeze.
 fn waiting_rules() -> [Rule; 7] {
     [
         Rule::Allow(SCHED_YIELD),
@@ -46,8 +48,8 @@ fn waiting_rules() -> [Rule; 7] {
     ]
 }
 
-/// The start-up filter, which applies alone until Node seals itself. Files can be opened only for
-/// reading; the sandbox's root file system and Landlock determine which files.
+/// The start-up filter, which is Node's only filter until Node seals itself. Files can be opened
+/// only for reading. The sandbox's root file system and Landlock decide which files are readable.
 pub fn v8_loader() -> Vec<Instruction> {
     let mut rules = memory_rules();
     rules.extend(waiting_rules());
@@ -119,9 +121,9 @@ pub fn v8_loader() -> Vec<Instruction> {
     assemble(ARCH, &rules)
 }
 
-/// The task filter, installed on every thread. V8 generates code at run time, so memory may become executable. The
-/// process cannot open, spawn, connect or signal. Its only descriptors are two pipes and those that its threads
-/// use to wake each other.
+/// The task filter, installed on every thread. V8 generates code at run time, so memory may become
+/// executable. The process cannot open files, start processes, connect or send signals. Its only
+/// descriptors are two pipes and those that its threads use to wake each other.
 pub fn v8_last() -> Vec<Instruction> {
     let mut rules = memory_rules();
     rules.extend(waiting_rules());

@@ -30,8 +30,8 @@ unsafe extern "C" {
     fn syscall(number: c_long, ...) -> c_long;
 }
 
-/// Seals a runner: forbids new descriptors, new executable memory, the clock and debuggers, and installs the last
-/// filter.
+/// Seals a runner and installs its final seccomp filter. Afterwards the runner cannot open
+/// descriptors, make memory executable, read the clock or be debugged.
 pub fn for_task() -> Result<(), String> {
     without_filter()?;
     install(&crate::last())
@@ -72,8 +72,9 @@ fn drop_rights() -> Result<(), String> {
     forbid_descriptors_and_debuggers()
 }
 
-/// Seals all of Node's threads: forbids new descriptors, threads, processes and debuggers, and installs V8's last
-/// filter. Code generation and the clock remain available.
+/// Seals all of Node's threads and installs V8's final seccomp filter. Afterwards Node cannot open
+/// descriptors, start threads or processes, or be debugged. It can still generate code and read the
+/// clock.
 pub fn for_v8() -> Result<(), String> {
     v8_without_filter()?;
     install_on_all_threads(&crate::v8_last())

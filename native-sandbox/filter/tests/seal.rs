@@ -29,7 +29,8 @@ unsafe extern "C" {
     fn prctl(option: c_int, ...) -> c_int;
 }
 
-/// Builds a filter that returns the given errno for each prctl option.
+/// Builds a filter that makes prctl return a fixed errno. `answers` pairs each prctl option with
+/// its errno.
 fn fake_prctl(answers: &[(u32, u32)]) -> Vec<Instruction> {
     const LOAD: u16 = 0x20;
     const EQUAL: u16 = 0x15;

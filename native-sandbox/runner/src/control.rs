@@ -1,7 +1,7 @@
 //! Signals to a running task: timer ticks, and requests to stop between two steps.
 //!
-//! Under a warden they come from a shared page that only the warden can write, so no system call or
-//! clock is needed. Without a warden, two threads provide them.
+//! Under a warden, the runner reads these signals from a shared page that only the warden can
+//! write, and so needs no system call or clock. Without a warden, two threads provide the signals.
 
 use crate::frames::{self, DATA};
 use crate::shared;
@@ -49,7 +49,8 @@ impl Control {
         Ok(Self { ticks, suspend, last_tick: 0, is_asked: false })
     }
 
-    /// Maps the warden's control page from the handle given as the second argument.
+    /// Maps the warden's control page. The page's handle is the runner's second command-line
+    /// argument.
     #[cfg(target_os = "windows")]
     pub fn of_warden() -> Result<Self, String> {
         use std::ffi::c_void;
@@ -74,8 +75,8 @@ impl Control {
         Ok(Self { ticks, suspend, last_tick: 0, is_asked: false })
     }
 
-    /// Provides timer ticks and stop requests when there is no warden. A thread reads SUSPEND and
-    /// DATA frames from stdin, and exits at end of file.
+    /// Provides timer ticks and stop requests when there is no warden. One thread counts ticks.
+    /// Another reads SUSPEND and DATA frames from stdin, and ends the process at end of file.
     pub fn of_threads() -> Self {
         static TICKS: AtomicU32 = AtomicU32::new(0);
         static SUSPEND: AtomicU32 = AtomicU32::new(0);

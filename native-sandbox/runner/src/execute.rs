@@ -12,8 +12,8 @@ use crate::{Mode, engine, seal};
 use std::io::{Read, stdin};
 use wasmtime::{Engine, Instance, Memory, Module, Store, StoreLimitsBuilder, Trap, TypedFunc};
 
-/// The value that an instrumented module puts in its global `askee_stack` to report that
-/// `memory.grow` failed because the host ran out of memory.
+/// An instrumented module sets its global `askee_stack` to this value when `memory.grow` fails
+/// because the host is out of memory.
 const HOST_SHORTAGE: i32 = i32::MIN;
 
 enum Entry {
@@ -165,7 +165,8 @@ fn load_module(engine: &Engine, module: &Module, task: &Task) -> Result<Start, F
     Ok(Start::Loaded(Box::new(Loaded { store, memory, counters, words, entry })))
 }
 
-/// Reads frames up to GO, restoring a checkpoint if one is sent. Returns the fuel at which the task must stop, if any.
+/// Reads frames up to GO, and restores a checkpoint if one is sent. Returns the amount of used fuel
+/// at which the task must stop, if GO specifies one.
 fn read_until_go(loaded: &mut Loaded) -> Result<Option<u64>, Fault> {
     let (kind, mut length) = frames::read_header(&[CHECKPOINT, GO]);
     if kind == CHECKPOINT {
@@ -237,8 +238,8 @@ fn drive(loaded: &mut Loaded, mut stop_at: Option<u64>) -> Result<Stop, wasmtime
     }
 }
 
-/// Returns the trap code. If the task's counters show that it ran out of fuel or stack, that
-/// overrides the engine's error.
+/// Returns the task's trap code, or 0 if it did not trap. If the task's counters show that it ran
+/// out of fuel or stack, that cause takes precedence over the engine's error.
 fn end_code(loaded: &mut Loaded, error: Option<wasmtime::Error>, module: &[u8]) -> Result<u8, Fault> {
     let stack = loaded.counters.stack.get(&mut loaded.store).i32().unwrap_or(0);
     if stack == HOST_SHORTAGE {

@@ -81,7 +81,8 @@ pub fn write(kind: u8, parts: &[&[u8]]) {
     flush();
 }
 
-/// Starts a frame whose `length` bytes the caller then gives to [`write_all`].
+/// Writes a frame's header. The caller must then write `length` bytes of payload with
+/// [`write_all`].
 pub fn begin(kind: u8, length: usize) {
     let length = u32::try_from(length).unwrap_or_else(|_| exit(BROKEN_RULE));
     let [a, b, c, d] = length.to_le_bytes();

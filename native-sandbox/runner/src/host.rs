@@ -7,7 +7,8 @@ use crate::traps::TrapCode;
 use wasmtime::{AsContext, AsContextMut, Caller, Extern, Func, Global, Memory, Module, Store, StoreLimits, Val};
 
 const MOST_LOG_LINE: usize = 4096;
-/// Minimum bytes charged for a log line, so that a task cannot flood the log with empty lines.
+/// Each log line counts as at least this many bytes toward the log's size limit, so that a task
+/// cannot flood the log with empty lines.
 const LEAST_LOG_CHARGE: usize = 16;
 
 /// A trap raised by a host function that the task misused, such as with a pointer out of bounds.
@@ -26,7 +27,7 @@ impl std::error::Error for HostTrap {}
 #[derive(Clone, Copy)]
 pub struct Counters {
     pub fuel: Global,
-    /// For a resumable task, the remaining fuel beyond what the current step may use.
+    /// The part of a resumable task's remaining fuel that is held back for later steps.
     pub reserve: Option<Global>,
     pub stack: Global,
 }
@@ -61,7 +62,8 @@ pub fn fuel_used(store: &mut impl AsContextMut<Data = Host>) -> u64 {
     u64::try_from(used.clamp(0, i128::from(host))).unwrap_or(0)
 }
 
-/// Sends PROGRESS if it is due, with the fuel used. CPU time and memory are left to the warden.
+/// Sends a PROGRESS frame with the fuel used, if one is due. The frame's fields for CPU time and
+/// memory are zero, because the warden measures those.
 pub fn progress(store: &mut impl AsContextMut<Data = Host>) {
     let mut context = store.as_context_mut();
     if context.data_mut().control.as_mut().is_some_and(Control::is_time) {

@@ -9,7 +9,7 @@ use std::sync::{Mutex, PoisonError};
 
 const PAGE_BYTES: usize = 32 * 1024;
 const SLOTS: usize = 256;
-/// Number of pages requested at once for sequential reads, and the maximum for any request.
+/// How many pages are requested at once when the task reads sequentially. No request is larger.
 const READ_AHEAD_PAGES: usize = 8;
 const MAX_PAGES: usize = frames::MAX_DATA_BYTES / PAGE_BYTES;
 /// Upper bound on the size of shared data, which keeps offset arithmetic from overflowing.

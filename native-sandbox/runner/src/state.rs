@@ -13,7 +13,8 @@ const BLOCK_BYTES: usize = 4096;
 /// Access to a stepwise task's globals, which instrumentation exposes as a list of 64-bit "state
 /// words".
 pub struct Words {
-    /// Number of 64-bit words of saved state at the task's start. It can grow while the task runs.
+    /// How many 64-bit state words the task starts with. The number can grow while the task runs,
+    /// so a checkpoint has at least this many.
     minimum: u32,
     count: Global,
     get: TypedFunc<u32, u64>,
@@ -41,7 +42,8 @@ fn encode_scalars(store: &mut Store<Host>, words: &Words) -> Result<Vec<u8>, was
     Ok(out)
 }
 
-/// Splits memory into alternating runs of zero and nonzero blocks, and returns their lengths in pairs.
+/// Splits memory into alternating runs of zero and nonzero blocks. Each returned pair holds the
+/// number of zero blocks and the number of nonzero blocks that follow them.
 fn find_runs(memory: &[u8]) -> Vec<(usize, usize)> {
     let mut blocks = memory.chunks(BLOCK_BYTES).map(is_zero).peekable();
     let mut runs = Vec::new();
@@ -116,8 +118,8 @@ pub fn restore(
 }
 
 /// Restores memory from a saved state. Blocks of zeros are written only in the first
-/// `initial_bytes`, where the module may have initial data. Later memory is already zero, and
-/// writing it would use RAM.
+/// `initial_bytes`, where the module may have initial data. The rest of the memory is already zero,
+/// and writing to it would use RAM.
 fn fill(memory: &mut [u8], initial_bytes: usize, state: &mut impl Read) -> Option<()> {
     let mut at = 0;
     while at < memory.len() {

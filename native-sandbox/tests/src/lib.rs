@@ -29,7 +29,8 @@ pub const FAULT: u8 = 10;
 const LOAD: u8 = 2;
 const CHUNK: usize = 64 * 1024;
 
-/// The environment variable that turns skipped tests into failures. test/native sets it.
+/// The environment variable that turns skipped tests into failures. The tests in test/native set
+/// it.
 const EVERYTHING: &str = "ASKEE_TEST_EVERYTHING";
 
 /// Reports a skipped test. It writes directly to stderr, because the harness discards `eprintln!` output of
@@ -121,7 +122,8 @@ impl Warden {
         let _ = self.child.stdin.as_mut().expect("piped").write_all(bytes);
     }
 
-    /// Sends bytes for the runner to the warden, wrapped in TASK frames.
+    /// Wraps `bytes` in TASK frames and sends them to the warden, which forwards them to the
+    /// runner.
     pub fn send_task(&mut self, bytes: &[u8]) {
         for chunk in bytes.chunks(CHUNK) {
             self.send(&frame(TASK, chunk));

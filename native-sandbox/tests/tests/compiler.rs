@@ -13,7 +13,8 @@ const TIMEOUT: Duration = Duration::from_secs(120);
 const STOP_COST_US: u64 = 5_000;
 static BOMB: LazyLock<Vec<u8>> = LazyLock::new(compile_bomb);
 
-/// Starts a warden, sends the frames `first`, and then loads a module that takes seconds to compile.
+/// Starts a warden, sends it the encoded frames in `first`, and then loads a module that takes
+/// seconds to compile.
 fn compiling(policy: &str, first: &[u8]) -> Warden {
     let mut warden = Warden::start(&format!("cgroup none\ncompile-cpu-seconds 600\n{policy}"));
     warden.until(REPORT);

@@ -31,10 +31,12 @@ fn is_alive(pid: u32) -> bool {
     !is_ending && (pending("SigPnd:") | pending("ShdPnd:")) & KILLED == 0
 }
 
-/// Returns the CPU time that a just-frozen task is still charged before its CPU clock stops.
+/// Waits until a just-frozen task's CPU clock stops, and returns how far the clock advanced
+/// meanwhile.
 ///
-/// Linux updates another process's clock only at a tick or a context switch, so a frozen task may be charged once
-/// more for the time since the last tick. The clock of a running task never stops.
+/// Linux updates another process's clock only at a tick or a context switch, so a frozen task's
+/// clock may advance once more, by the time since the last tick. The clock of a running task never
+/// stops.
 fn charged_until_stopped(warden: &mut Warden) -> Duration {
     let first = warden.used();
     let mut last = first;

@@ -10,7 +10,8 @@ fn names() -> Vec<String> {
     names.map(str::to_owned).collect()
 }
 
-/// Returns one line of JSON per attempt, or reports a skip and returns `None` if they cannot run here.
+/// Runs the escape attempts and returns one line of JSON for each. If they cannot run on this
+/// machine, reports the test as skipped and returns `None`.
 fn suite(flags: &[&str]) -> Option<Vec<String>> {
     if !cfg!(all(target_os = "linux", target_arch = "x86_64")) {
         not_run("the attempts are written for Linux on x86-64");

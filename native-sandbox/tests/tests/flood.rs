@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 const MIB: u64 = 1024 * 1024;
 const COMPILE_BYTES: u32 = 64 * 1024 * 1024;
-/// The bound on the warden's memory that docs/security/containment.md states.
+/// The upper bound on the warden's memory use, as stated in docs/security/containment.md.
 const BOUND: u64 = (64 + 1026) * MIB + COMPILE_BYTES as u64;
 /// Test timeout. It is long because tasks have the lowest priority and wait on a busy machine.
 const TIMEOUT: Duration = Duration::from_secs(120);

@@ -44,7 +44,8 @@ fn limits() -> Limits {
     Limits { fuel: 1000, state_words: 2, ..Limits::default() }
 }
 
-/// Runs the task in wasmtime, resuming from `state` if given, and requests a checkpoint after `interrupt` if given.
+/// Runs the task in wasmtime. With `state`, the task resumes from that checkpoint. With
+/// `interrupt`, a checkpoint is requested after that delay.
 fn native(state: Option<&[u8]>, interrupt: Option<Duration>) -> (u8, Vec<u8>) {
     let mut warden = Warden::start("");
     warden.send_task(&task(&countdown(), &[STEPS], state, &limits()));

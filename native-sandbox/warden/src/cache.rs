@@ -2,9 +2,9 @@
 //! authenticates under the agent's key.
 //!
 //! The construction is SIV, the deterministic authenticated encryption of Rogaway and Shrimpton
-//! (2006): the tag is HMAC-SHA-256 over the hash of module and engine and over the plaintext, and
-//! the stream cipher's key is HMAC-SHA-256 over the tag. Different plaintexts have different tags,
-//! so no key stream is reused and the warden needs no entropy.
+//! (2006). The tag is an HMAC-SHA-256 of two inputs: the hash that identifies module and engine,
+//! and the plaintext. The stream cipher's key is an HMAC-SHA-256 of the tag. Different plaintexts
+//! have different tags, so no key stream is reused and the warden needs no entropy.
 
 use chacha20::ChaCha20;
 use chacha20::cipher::{KeyIvInit, StreamCipher};
@@ -22,8 +22,9 @@ const TAG: &[u8] = b"askee/compiled/2/tag";
 const STREAM: &[u8] = b"askee/compiled/2/stream";
 /// A constant nonce is safe because each stream key encrypts only one file.
 const NONCE: [u8; 12] = [0; 12];
-/// Size limit of a cached module. File I/O blocks the warden's only thread for 2 ms per MiB, which delays freezing and
-/// killing, and a compromised compiler must not fill the disk.
+/// The size limit of a cached module, which keeps a compromised compiler from filling the disk. It
+/// also bounds how long a freeze or kill can be delayed: file I/O blocks the warden's only thread
+/// for 2 ms per MiB.
 const MAX_CACHED_BYTES: usize = 8 * 1024 * 1024;
 /// Maximum size of a compiled module.
 pub const MAX_BYTES: usize = 512 * 1024 * 1024;
@@ -71,8 +72,8 @@ impl<'a> Cache<'a> {
         self.directory.join(format!("{}.compiled", hex(&name)))
     }
 
-    /// Computes a file's authentication tag. The tag includes the hash of module and engine, so a
-    /// file renamed to stand for another module is rejected.
+    /// Computes a cache file's authentication tag. The tag covers `identity`, so a file is rejected
+    /// if someone gives it the name of another module's file.
     fn tag(&self, identity: &[u8; 32], compiled: &[u8]) -> Hmac<Sha256> {
         self.mac(&[TAG, identity, compiled])
     }

@@ -18,8 +18,8 @@ pub mod outer {
     pub const REFUSED: u8 = 87;
 }
 
-/// Frame types between agent and runner (FRAMES.md), plus three that only the warden and its child
-/// processes exchange.
+/// The types of the frames that agent and runner exchange (FRAMES.md). Three further types are used
+/// only between the warden and its child processes.
 pub mod inner {
     pub const HELLO: u8 = 1;
     pub const LOAD: u8 = 2;
@@ -82,9 +82,11 @@ pub struct Splitter {
 }
 
 impl Splitter {
-    /// Consumes the next piece from the front of `bytes`. Returns `None` if more bytes are needed.
+    /// Consumes the next piece of a frame from the front of `bytes`. Returns `None` if more bytes
+    /// are needed.
     ///
-    /// `cap` returns the maximum payload size for a frame type, or `None` if that type is not allowed now.
+    /// `cap` returns the maximum payload size for a frame type, or `None` if that type is not
+    /// allowed now.
     pub fn next<'a>(
         &mut self,
         bytes: &mut &'a [u8],

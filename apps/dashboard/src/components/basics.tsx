@@ -15,7 +15,7 @@ export function Icon({ name, size = 16 }: { name: IconName; size?: 16 | 22 }): J
   )
 }
 
-/** A screen's heading and explanation. It takes the focus when the screen changes. */
+/** A screen's heading and explanation. The heading takes the keyboard focus when the screen opens. */
 export function Headline({ say, because }: { say: string; because?: ComponentChildren }): JSX.Element {
   const heading = useRef<HTMLHeadingElement>(null)
   useEffect(() => {

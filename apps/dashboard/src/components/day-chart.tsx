@@ -7,7 +7,10 @@ export const DAY = 24 * HOUR
 /** Hours between axis labels. */
 const LABEL_INTERVAL_HOURS = 6
 
-/** What the machine does in an interval: it works, is expected to work (`soon`), is paused (`held`), waits, or none of these. */
+/**
+ * What the machine does in an interval: it works, is expected to work (`soon`), is paused (`held`) or waits. `none`
+ * marks time that is outside the allowed hours or has no recorded activity.
+ */
 export type IntervalKind = 'work' | 'soon' | 'held' | 'wait' | 'none'
 
 export interface ChartInterval {

@@ -11,7 +11,7 @@ export function weekHourToSpan({ day, hour }: WeekHour): Span {
   return { from, to: from + MINUTES_PER_HOUR }
 }
 
-/** Whether the schedule allows all, some or none of an hour. A rules file can allow part of an hour. */
+/** Whether the schedule allows work during all, some or none of an hour. A rules file may allow only part of an hour. */
 export function hourCoverage(hours: readonly Span[], cell: WeekHour): 'all' | 'some' | 'none' {
   const { from, to } = weekHourToSpan(cell)
   const minutes = hours.reduce(

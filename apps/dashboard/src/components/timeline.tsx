@@ -38,7 +38,7 @@ export function Timeline({
 
 type Part = Pick<ChartInterval, 'shape' | 'name' | 'length'>
 
-/** Sums the time spent in each activity. Work comes first, even if zero, then the others by descending duration. */
+/** Sums the time spent in each activity. Work is always listed first. The other activities follow, longest first. */
 export function totalTimeByActivity(stretches: readonly ChartInterval[]): readonly Part[] {
   const sums = new Map<string, Part>()
   for (const { name, shape, length } of stretches) {
@@ -50,7 +50,10 @@ export function totalTimeByActivity(stretches: readonly ChartInterval[]): readon
   return [worked, ...[...sums.values()].sort((a, b) => b.length - a.length)]
 }
 
-/** Converts quarter-hour totals to chart intervals. The order within a quarter hour is unknown, so work comes first. */
+/**
+ * Converts each quarter hour's activity totals to chart intervals. The totals do not say in which order the activities
+ * happened, so work is drawn first.
+ */
 export function toChartIntervals(quarters: readonly QuarterHourActivityView[]): readonly ChartInterval[] {
   const stretches: ChartInterval[] = []
   for (const quarter of quarters) {

@@ -7,7 +7,7 @@ import { hourCoverage, setHoursInRectangle, type WeekHour } from './hours.ts'
 const HOURS = Array.from({ length: 24 }, (_, hour) => hour)
 /** Hours that have a label. */
 const LABELED_HOURS = HOURS.filter((hour) => hour % 6 === 0)
-/** The style sheet's breakpoint, below which each day is a column. */
+/** Matches narrow screens, on which the style sheet shows each day as a column instead of a row. */
 const NARROW_SCREEN_QUERY = '(max-width: 720px)'
 const STEPS: Readonly<Record<string, readonly [right: number, down: number]>> = {
   ArrowRight: [1, 0],
@@ -24,8 +24,8 @@ interface Stroke {
 }
 
 /**
- * A grid of the week's hours to click or drag across. Arrow keys move, Space toggles, and Shift with an arrow acts like
- * dragging.
+ * A grid in which the user selects the week's hours by clicking or dragging. The arrow keys move the focus, Space
+ * toggles an hour, and Shift with an arrow key acts like dragging.
  */
 export function WeekScheduleGrid(props: {
   labelledBy: string
@@ -34,7 +34,10 @@ export function WeekScheduleGrid(props: {
 }): JSX.Element {
   const { hours, onChange } = props
   const stroke = useRef<Stroke | null>(null)
-  /** Whether pressing the pointer has already changed its cell, so that the click event that follows must not toggle it back. */
+  /**
+   * True if pressing the pointer has already toggled a cell. The click event that follows must then not toggle the cell
+   * again.
+   */
   const isDrawn = useRef(false)
   const [active, setActive] = useState<WeekHour>({ day: 0, hour: 0 })
   useEffect(() => {

@@ -8,7 +8,7 @@ import { trayMessages } from './en/tray.ts'
 import { trustMessages } from './en/trust.ts'
 import { volunteerMessages } from './en/volunteer.ts'
 
-/** All messages of the window and the tray. Text from a requester is always quoted. */
+/** All English messages of the window and the tray. Messages always put a requester's text in quotation marks. */
 export const en = {
   ...commonMessages,
   ...volunteerMessages,

@@ -89,8 +89,8 @@ export function createFormatters(language: Language) {
   const rough = new Intl.NumberFormat(language, { maximumSignificantDigits: 2 })
 
   /**
-   * Formats the lower and upper estimate of the energy used in this CPU time to two significant digits, such as `['49', '150
-   * Wh']`. Undefined below 1 Wh.
+   * Formats the lower and upper estimate of the energy used in `milliseconds` of CPU time, such as `['49', '150 Wh']`.
+   * Both have two significant digits. Returns undefined if the upper estimate is below 1 Wh.
    */
   function energy(
     milliseconds: number,

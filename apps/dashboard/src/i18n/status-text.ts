@@ -46,7 +46,7 @@ export function describeWorkState(
   return { say: text.waiting, because: [why, ...endOf(reason, next, messages)].join(' ') }
 }
 
-/** Describes when work resumes. It uses no countdown, because a changing text would close an open tray menu. */
+/** Describes when work resumes. The text has no countdown, because updating the tray's text would close its open menu. */
 function endOf(
   { code, threshold }: StateReasonView,
   next: number | null,

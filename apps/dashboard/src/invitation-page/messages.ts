@@ -66,5 +66,5 @@ const de: typeof en = {
   ],
 }
 
-/** The messages that only the invitation page uses. It shares the others with the window. */
+/** The messages that only the invitation page uses. The page's other messages come from the window's catalog. */
 export const pageMessages = language === 'de' ? de : en

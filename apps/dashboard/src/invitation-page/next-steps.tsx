@@ -5,7 +5,7 @@ import { detectSystem } from './system.ts'
 
 const SYSTEM_NAMES = { windows: 'Windows', mac: 'macOS', linux: 'Linux', node: 'Node.js' }
 
-/** An installer that `askee invite create` listed. The system `node` stands for the npm package, which runs everywhere. */
+/** An installer that the invitation page offers. A `system` of `node` means the npm package, which runs on every system. */
 export interface Installer {
   readonly system: keyof typeof SYSTEM_NAMES
   readonly name: string

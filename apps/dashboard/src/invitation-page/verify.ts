@@ -4,12 +4,15 @@ import { base32 } from 'multiformats/bases/base32'
 import { type Manifest, verifyAndParseManifest } from '../invitation/manifest.ts'
 
 const LINK = /^askee:\/\/join\/1\/([\w.-]+)(?:\?[\w%&=/.:-]*)?$/
-/** Captures the first 24 characters of the code in a short invitation link, which encode 15 bytes of the manifest's SHA-256. */
+/**
+ * Captures the first 24 characters of a short invitation link's code. These characters encode 15 bytes of the
+ * manifest's SHA-256.
+ */
 const CODE = /^#askee:\/\/join\/1\/([a-z2-7]{24})/i
 
 /**
- * Verifies the page's invitation. Anybody can sign with a new key, so if the visitor scanned a QR code, the invitation
- * must also match the digest in that code.
+ * Verifies the invitation that the page shows. A valid signature is not enough, because anybody can sign with a new
+ * key. If the visitor came from a QR code, the invitation must therefore also match the digest in that code.
  * @param fragment the fragment of the page's address, with its `#`
  * @throws AskeeError `invitation/damaged`, `invitation/version`, `invitation/forged`, `invitation/replaced`,
  * `invitation/expired`

@@ -8,8 +8,8 @@ const HOUR = 3_600_000
 const DAY = 24 * HOUR
 
 /**
- * A consent limit that the volunteer can lower. The first option is the value that the requester asked for, the most
- * permissive.
+ * A consent limit that the volunteer can lower. The first of `options` is the most permissive: it is the value that the
+ * requester asked for.
  */
 export interface LimitChoice {
   readonly field: keyof Choices

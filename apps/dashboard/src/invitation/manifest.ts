@@ -51,7 +51,8 @@ export function requestedLimits({ resources, tasks }: Manifest): Limits {
 }
 
 /**
- * Verifies and parses a manifest. The window shows only text whose signature it has checked itself.
+ * Verifies a manifest's signature and parses the manifest. The window checks the signature itself before it shows any
+ * of the text.
  * @throws AskeeError `invitation/damaged`, `invitation/version`, `invitation/forged`
  */
 export function verifyAndParseManifest(text: string): Manifest {

@@ -3,7 +3,8 @@ import { type Manifest, verifyAndParseManifest } from './manifest.ts'
 import { truncateAroundLink } from './pasted-text.ts'
 
 /**
- * Opens an invitation through the agent and verifies its signature again here. It grants nothing.
+ * Asks the agent to open an invitation, and verifies the signature of the returned manifest. Opening an invitation
+ * grants no consent.
  * @returns the consent id
  * @throws AskeeError `invitation/*`, `domain/*`
  */
@@ -13,7 +14,7 @@ export async function openInvitation(text: string): Promise<string> {
   return id
 }
 
-/** The manifest of an open invitation; undefined if it is missing or not signed by the requester. */
+/** Verifies and parses a signed manifest. Returns undefined if `text` is null, malformed or wrongly signed. */
 export function tryParseManifest(text: string | null): Manifest | undefined {
   if (text === null) return undefined
   try {

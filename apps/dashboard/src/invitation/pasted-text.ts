@@ -11,12 +11,15 @@ export function extractDomainIfUrl(text: string): string {
   return /^\s*https?:\/\/([^/?#\s]+)\/?\s*$/i.exec(text)?.[1] ?? text
 }
 
-/** Appends `#askee` to a typed https address, so that the agent fetches it as an invitation page. */
+/**
+ * Appends `#askee` to an https address that the user typed. The suffix tells the agent to fetch the address as an
+ * invitation page.
+ */
 export function markInvitationPageUrl(text: string): string {
   return /^\s*https:\/\/[^\s?#]+\s*$/i.test(text) ? `${text.trim()}#askee` : text
 }
 
-/** Truncates a long message to the part around its invitation link, which the agent then extracts. */
+/** Truncates a long message to the part around its invitation link. The agent then extracts the link from that part. */
 export function truncateAroundLink(text: string): string {
   const start = text.length > MAX_LENGTH ? Math.max(0, text.search(/askee:/i) - CONTEXT) : 0
   return text.slice(start, start + MAX_LENGTH).trim()

@@ -10,7 +10,7 @@ const MAX_SIDES = [1600, 800, 2800]
 /** How hard the QR decoder tries, and its time limit in milliseconds. */
 const EFFORT = { effort: 8, timeLimit: 1500 }
 
-/** Maximum size of an SVG or text file, which contains the link as text. */
+/** The size limit for SVG and text files, which are searched for an invitation link instead of being scanned for a QR code. */
 const MAX_TEXT_BYTES = 1024 * 1024
 
 /** Reads a text file. Zero bytes are dropped, so that an ASCII link in a UTF-16 file is found too. */

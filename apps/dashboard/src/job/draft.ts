@@ -16,7 +16,10 @@ export function addFilesToSelection(selection: FileSelection, files: readonly Fi
   return new Map([...new Map([...selection, ...added])].sort(([a], [b]) => (a < b ? -1 : 1)))
 }
 
-/** A job that is being set up. It uploads the chosen files to the agent, because a browser cannot pass their paths. */
+/**
+ * A job that the user is still setting up. The draft uploads the chosen files, because a browser cannot tell the agent
+ * their paths.
+ */
 export class JobDraft {
   #id: string | undefined
   #uploaded: Partial<Record<JobFileRole, FileSelection>> = {}
@@ -74,7 +77,10 @@ async function assertUnchanged([path, file]: readonly [string, File]): Promise<v
     })
 }
 
-/** Runs `act` on the items concurrently. After a failure it starts no more, and rejects once all calls have ended. */
+/**
+ * Runs `act` on several items at a time. If a call fails, no further calls start, and the promise rejects once the
+ * running calls have ended.
+ */
 async function inParallel<T>(
   items: T[],
   signal: AbortSignal,

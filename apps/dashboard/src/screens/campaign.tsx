@@ -54,7 +54,10 @@ export function CampaignScreen({ id }: { id: string }): JSX.Element {
   )
 }
 
-/** One line of JSON for each result: its text, or base64 for binary output. A task that trapped also has `trap`. */
+/**
+ * Formats each task's result as one line of JSON. The output is in the field `text`, or in `base64` if it is binary.
+ * The line of a task that trapped also has the field `trap`.
+ */
 function linesOf(campaign: Pick<CampaignView, 'tasks'>): string {
   return campaign.tasks
     .flatMap(({ index, result }) =>

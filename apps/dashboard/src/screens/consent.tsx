@@ -8,7 +8,10 @@ import { tryParseManifest } from '../invitation/open.ts'
 import { ConsentDetails } from './consent-details.tsx'
 import { InvitationReview } from './review.tsx'
 
-/** Shows the review of an unanswered invitation, or the details of an answered one. */
+/**
+ * Shows an invitation for the user to accept or decline. Once the user has answered, shows the details of the consent
+ * instead.
+ */
 export function ConsentScreen({ id }: { id: string }): JSX.Element {
   const consent = useAgentQuery((agent) => agent.consent(id), id)
   const signed = consent.value?.manifest ?? null

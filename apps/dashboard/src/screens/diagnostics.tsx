@@ -48,7 +48,7 @@ export function DiagnosticsScreen(): JSX.Element {
   )
 }
 
-/** The sandbox layers, named as in `askee doctor` and the documentation. */
+/** Lists the sandbox's containment layers, under the names that `askee doctor` and the documentation use. */
 function Layers({ of }: { of: StatusView['executor']['report'] }): JSX.Element {
   return (
     <ul class="rows wide">

@@ -7,7 +7,10 @@ import { messages } from '../i18n/index.ts'
 import { countCampaignsByDay } from '../impact.ts'
 
 const DAYS = 14
-/** Assumed extra power of a busy core: about 5 W in an efficient laptop, 15 W in a fast desktop. Programs generally cannot measure it. */
+/**
+ * The assumed extra power draw of one busy core: about 5 W in an efficient laptop, 15 W in a fast desktop. Programs
+ * generally cannot measure the real value.
+ */
 const WATTS = [5, 15] as const
 
 /** What this computer did for others. */

@@ -122,7 +122,10 @@ export function JoinScreen({ id }: { id: string }): JSX.Element {
   )
 }
 
-/** Opens an invitation from typed text. A web address is tried as a domain that lists invitations, or as an invitation page. */
+/**
+ * Opens an invitation from text that the user typed. A web address without a path is first tried as a domain that lists
+ * invitations. Otherwise, or if that fails, an https address is fetched as an invitation page.
+ */
 async function openTyped(text: string): Promise<string> {
   const [domain, page] = [extractDomainIfUrl(text), markInvitationPageUrl(text)]
   if (domain === text) return openInvitation(page)

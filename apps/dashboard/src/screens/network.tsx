@@ -31,7 +31,7 @@ export function NetworkScreen(): JSX.Element {
   )
 }
 
-/** Lists the bootstrap peers. For an unreachable one it shows a remedy and the agent's error message. */
+/** Lists the bootstrap peers. Each unreachable peer is shown with a suggested fix and the agent's error message. */
 function FirstPeers({ peers }: { peers: NonNullable<StatusView['firstPeers']> }): JSX.Element {
   const text = messages.network.first
   return (

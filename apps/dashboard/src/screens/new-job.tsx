@@ -12,7 +12,7 @@ import { type FileSelectionsByRole, JobDraft } from '../job/draft.ts'
 import { FilePickerRow } from '../job/file-row.tsx'
 import { navigateTo } from '../routes.ts'
 
-/** Maximum number of inputs that the user can choose from for a trial run. */
+/** The most inputs that the form offers when the user picks one input to try on this computer. */
 const TRIAL_CHOICES = 500
 const START_POLL_MS = 300
 
@@ -191,7 +191,7 @@ export function NewJobScreen(): JSX.Element {
   )
 }
 
-/** The purposes of this node's invitations, keyed by the label that the form shows. */
+/** The purposes and kinds of work that this node's invitations state, keyed by their label in the form. */
 function purposesOf(
   invitations: readonly OwnInvitationView[],
 ): Map<string, Pick<JobSettings, 'purpose' | 'kind'>> {

@@ -8,7 +8,7 @@ import { messages } from '../i18n/index.ts'
 /** Polling interval during an installation. */
 const POLL_PERIOD_MS = 2000
 
-/** Announces a new version with its notes. It is installed only when the user asks. */
+/** Announces a new version with its release notes. The version is installed only when the user asks. */
 export function NewVersionNotice(): JSX.Element | null {
   const { value, reload } = useAgentQuery((agent) => agent.updates())
   const act = useActionRunner()

@@ -13,7 +13,7 @@ import type { Manifest } from '../invitation/manifest.ts'
 import { navigateTo } from '../routes.ts'
 
 const TRY_MS = 10 * 60_000
-/** Delay before the Agree button is enabled, in case a link replaces the invitation just as the user clicks. */
+/** Delay before the Agree button is enabled. Without it, a link could swap in another invitation just as the user clicks. */
 const CLICK_GUARD_MS = 1000
 const DECLINED = 'declined in the window'
 
@@ -33,7 +33,7 @@ export function InvitationReview({ id, manifest }: { id: string; manifest: Manif
     await getControlClient().agree(id, shown.textDigest)
     navigateTo('now')
   }
-  /** Rethrows an error, as `invitation/expired` if the invitation expired while the user was reading it. */
+  /** Rethrows `error`. If the invitation expired while the user was reading it, throws `invitation/expired` instead. */
   const explained = (error: unknown): never => {
     throw Date.now() < manifest.exp * 1000 ? error : new AskeeError('invitation/expired', errorText(error))
   }
@@ -133,7 +133,10 @@ function useClickGuard(): boolean {
   return isClickable
 }
 
-/** Fetches the consent text for these choices. The returned `latest` resolves to the text for the newest choices. */
+/**
+ * Fetches the consent text for the limits that the user has chosen. `latest()` waits for the text that matches the
+ * user's most recent choices.
+ */
 function useReview(
   id: string,
   choices: Choices,
@@ -256,13 +259,16 @@ function Disclosures({ manifest, choices, choose }: Chosen): JSX.Element {
   )
 }
 
-/** A button that verifies the requester's domain. This is not automatic, because the lookup reveals the user's IP address. */
+/**
+ * A button that verifies the requester's domain. The user must ask for this, because the lookup reveals the user's IP
+ * address.
+ */
 function Domain(props: {
   domain: string
   /** The node that the domain must confirm. */
   node: string
   isConfirmed: boolean
-  /** Reloads the consent text, which includes the domain's confirmation. */
+  /** Reloads the consent text, which says whether the domain has been verified. */
   again: () => void
 }): JSX.Element {
   const { domain, node, isConfirmed, again } = props

@@ -224,7 +224,10 @@ function valueText(limit: Limit, value: number | null): string {
   return `${count(value)} ${limit === 'temperature' ? '°C' : limit === 'network' ? 'Mbit/s' : '%'}`
 }
 
-/** The input field for the programs that block work. It holds the raw text, so that a trailing comma can be typed. */
+/**
+ * The input field for the names of programs that block work. It keeps the text as typed, so that a trailing comma is
+ * not removed.
+ */
 function Programs({ programs, change }: { programs: readonly string[]; change: Change }): JSX.Element {
   const [typed, setTyped] = useState('')
   const isTyped = String(namesIn(typed)) === String(programs)
@@ -256,7 +259,7 @@ function namesIn(typed: string): string[] {
     .filter((name) => name !== '')
 }
 
-/** Shows the limits of each live consent, which apply whatever the rules allow. */
+/** Shows the limits of each live consent. These limits apply even if the user's rules allow more. */
 function PerConsent(): JSX.Element | null {
   const consents = useAgentQuery((agent) => agent.consents())
   const live = consents.value?.filter((consent) => consent.live) ?? []

@@ -51,7 +51,7 @@ function causeOf(change: TrustChangeView): string {
   return `${messages.trust.causes[change.cause] ?? change.cause} ${details(change)}`.trim()
 }
 
-/** Describes a volunteer's wrong result: the task, and the nodes that disagreed with it. */
+/** Describes a volunteer's wrong result by naming the task and the nodes that returned a different result. */
 function details({ task, purpose, against }: TrustChangeView): string {
   const text = messages.trust
   const index = Number(task?.split('/')[1])

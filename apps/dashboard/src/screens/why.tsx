@@ -10,7 +10,7 @@ import { describeWorkState } from '../i18n/status-text.ts'
 
 const ANYWAY_MS = 30 * 60_000
 
-/** Lists the reasons for the current state with their remedies, and forecasts the next work. */
+/** Explains why the computer is or is not working, what the user can do about each reason, and when work is expected next. */
 export function IdleReasonsScreen(): JSX.Element {
   const { value, error, reload } = useAgentQuery((agent) => agent.state())
   const forecast = useAgentQuery((agent) => agent.forecast())
@@ -66,7 +66,7 @@ function factsOf({ code, measured, threshold, since, until }: StateReasonView): 
     .join(' ')
 }
 
-/** For each reason code, the control in the rule editor that changes it. */
+/** Maps each reason for not working to the control in the rule editor that changes the responsible rule. */
 const RULES: Readonly<Record<string, string>> = {
   'safety/hot': 'temperature',
   'rules/hours': 'hours',

@@ -3,8 +3,8 @@ import { request as begin, type ClientRequest, type RequestOptions } from 'node:
 export type { IncomingMessage } from 'node:http'
 
 /**
- * Electron 9 stalls a connection opened between two turns of its event loop until another event arrives; delays of seven seconds were
- * measured. A `setTimeout` wakes the loop.
+ * Like `http.request`, but also wakes the event loop with a timer. In Electron 9, a connection that is opened while the
+ * loop is idle stalls until the next event. Delays of seven seconds were measured.
  */
 export function request(options: RequestOptions, answer: Parameters<typeof begin>[1]): ClientRequest {
   const request = begin(options, answer)

@@ -16,7 +16,10 @@ export function locateBundledCommand(
   return [join(askee, 'node_modules', name, program), join(askee, 'lib/apps/cli/bin/askee.js')]
 }
 
-/** Locates the `askee` command: `ASKEE_COMMAND` (as JSON), the bundled one, or the installed one (Debian). */
+/**
+ * Returns the command line that runs `askee`. A JSON array in `ASKEE_COMMAND` takes precedence. Next comes the copy
+ * that is bundled with the app, and last the `askee` on the PATH, which the Debian package installs.
+ */
 export function locateAskeeCommand(resources: string, named = process.env.ASKEE_COMMAND): readonly string[] {
   if (named !== undefined) return JSON.parse(named)
   const bundled = locateBundledCommand(resources)

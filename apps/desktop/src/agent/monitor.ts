@@ -9,9 +9,9 @@ import type { AgentStatus } from './status.ts'
 const START_PERIOD_MS = 50
 /** Polling interval while the agent is unreachable. */
 const RETRY_PERIOD_MS = 1000
-/** Polling interval while the agent is reachable but sends no events. */
+/** How often a reachable agent is polled for changes that emit no event, such as the expiry of a consent. */
 const REFRESH_PERIOD_MS = 10_000
-/** An idle state is shown only after this delay, so that the icon does not flicker between tasks. */
+/** The app shows the agent as idle only after this long without work, so that the tray icon does not flicker between tasks. */
 const PAUSE_BETWEEN_TASKS_MS = 5_000
 /** An agent that has not answered for this long is reported as gone. */
 const TIMEOUT_MS = 60_000
@@ -20,7 +20,10 @@ export interface AgentMonitor {
   status(): AgentStatus
   /** Calls the listener with the current status and with every change. */
   onChange(listener: (status: AgentStatus) => void): void
-  /** Calls the listener on every reconnection, even after a restart too quick to change the status. */
+  /**
+   * Calls the listener whenever the app reconnects to the agent, even if the agent restarted too quickly for its status
+   * to change.
+   */
   onReconnect(listener: () => void): void
   /** Starts the agent if it is not running. */
   start(): void
@@ -49,7 +52,7 @@ export function monitorAgent(client: ControlClient, program: AgentLaunchSettings
     notify(status)
   }
   let pollCount = 0
-  /** Responses to polls with a lower sequence number than this are stale. */
+  /** A poll's response is stale if the poll's sequence number is below this value. */
   let minSequence = 0
   const handleExit = (why: string | null): void => {
     minSequence = ++pollCount

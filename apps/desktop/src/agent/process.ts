@@ -3,18 +3,18 @@ import { closeSync, fstatSync, mkdirSync, openSync, readSync } from 'node:fs'
 import { join } from 'node:path'
 
 export interface AgentLaunchSettings {
-  /** The `askee` command and its first arguments. */
+  /** The executable and leading arguments that run `askee`, such as the paths of Node and of the script. */
   readonly command: readonly string[]
   readonly dataDirectory: string
   /** Extra options for `askee agent`. */
   readonly options: readonly string[]
 }
 
-/** Bytes at the end of the log that are searched for its last line. */
+/** How many bytes are read from the end of the log to find its last line. */
 const TAIL_BYTES = 4096
 
 /**
- * Starts a detached agent. Its error output replaces `agent.log` in its data directory.
+ * Starts the agent as a detached process. The agent's error output overwrites `agent.log` in the data directory.
  * @param onEnd called with the log's last line, or with null after a clean exit or an empty log
  */
 export function startAgentProcess(program: AgentLaunchSettings, onEnd: (why: string | null) => void): void {

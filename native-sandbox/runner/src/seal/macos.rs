@@ -5,7 +5,8 @@ use std::ffi::{CStr, c_char, c_int, c_void};
 use std::io::Error;
 use std::ptr::null_mut;
 
-/// Descriptors passed by the warden, in addition to the standard three and the control page.
+/// The descriptors of two pipes from the warden. The lifeline pipe closes when the warden exits. On
+/// the status pipe, the runner reports that it has entered the sandbox.
 const LIFELINE_PLACE: c_int = 4;
 const STATUS_PLACE: c_int = 5;
 /// The macOS sandbox profile, which denies everything. Memory and open descriptors need no
@@ -29,8 +30,8 @@ unsafe extern "C" {
     fn _exit(code: c_int) -> !;
 }
 
-/// Call this after creating the engine (which queries CPU features) and mapping the control page,
-/// but before reading any input.
+/// Enters the sandbox. Call this before reading any input, but after mapping the control page and
+/// creating the engine, which queries CPU features.
 pub fn into_sandbox() -> Result<(), String> {
     hold_the_lifeline();
     let mut why = null_mut();
@@ -60,7 +61,7 @@ pub fn into_sandbox() -> Result<(), String> {
     if written == 1 { Ok(()) } else { Err("the warden is gone".to_owned()) }
 }
 
-/// Nothing to do: all privileges were dropped before any input was read.
+/// Does nothing on macOS, where [`into_sandbox`] has already dropped all privileges.
 pub fn for_task() -> Result<(), String> {
     Ok(())
 }

@@ -1,4 +1,4 @@
-//! Privileges that the runner drops by itself on systems without seccomp.
+//! Drops the runner's privileges on systems without seccomp.
 
 #[cfg(target_os = "macos")]
 mod macos;

@@ -1,12 +1,14 @@
 //! Enforces a CPU limit without a cgroup, by alternately running and pausing the task.
 //!
-//! It is a token bucket: elapsed time adds credit, and the CPU time that the kernel measures spends
-//! it. An overrun in one period is deducted from the next, so the average meets the limit.
+//! The algorithm is a token bucket. The task earns credit as time passes, and spends credit by
+//! using CPU time, which the kernel measures. An overrun in one period is deducted from the next,
+//! so the average meets the limit.
 
 const MILLISECOND: u64 = 1_000_000;
 /// Longest time for which the task runs or pauses before the next decision, in nanoseconds.
 pub const QUANTUM: u64 = 20 * MILLISECOND;
-/// Shortest time for which a task is resumed. Less is not worth the resume and stop signals.
+/// The shortest time for which a paused task is resumed. A shorter run would not be worth the cost
+/// of the two signals that resume and stop the task.
 const MIN_RUN: i64 = MILLISECOND as i64;
 /// If a timer fires late, the task earns CPU credit for at most this much of the delay.
 const MAX_TIMER_DELAY: i64 = 100 * MILLISECOND as i64;
@@ -31,13 +33,14 @@ pub struct DutyCycle {
 }
 
 impl DutyCycle {
-    /// Starts limiting at the time `clock`. `used`, the task's CPU time so far, is not counted.
+    /// Starts enforcing the limit at time `clock`. `used` is the CPU time that the task has used so
+    /// far, which does not count against the limit.
     pub fn new(percent: u32, clock: u64, used: u64) -> Self {
         Self { percent, credit: 0, last_clock: clock, last_used: used, is_paused: false }
     }
 
-    /// Advances to `clock` without granting CPU time for the interval, in which the task was
-    /// frozen.
+    /// Skips the time up to `clock`, during which the task was frozen. The task earns no CPU credit
+    /// for that time.
     pub fn skip_to(&mut self, clock: u64) {
         self.last_clock = clock;
     }
@@ -66,8 +69,8 @@ impl DutyCycle {
         Phase::Run(lasts.clamp(MILLISECOND / 2, QUANTUM))
     }
 
-    /// Returns how long the task runs next, so that running and pausing fit into [`QUANTUM`] if
-    /// possible.
+    /// Returns the length of the task's next run. If possible, one run and the pause after it
+    /// together fit into [`QUANTUM`].
     fn run_length(&self) -> i64 {
         (QUANTUM as i64 * i64::from(self.percent) / 100).clamp(MIN_RUN, MAX_CREDIT)
     }

@@ -19,7 +19,7 @@ export const jobMessages = {
   noInvitation: 'Volunteers work only for the purpose of an invitation.',
   invite: 'Invite volunteers',
   agreement: 'Verification',
-  /** Labels indexed by f, the number of wrong answers that are tolerated. */
+  /** The labels for each value of f, the number of wrong answers that a task tolerates. The array index is f. */
   agreements: ['Trust a single computer', 'Two computers must agree', 'Three computers must agree'],
   trialInput: 'Input to try',
   start: (tasks: number) => `Start ${several(tasks, 'task', 'tasks')}`,

@@ -14,7 +14,10 @@ export const machineMessages = {
       title: 'First peers',
       note: 'From invitations and from how Askee was started',
       states: { connected: 'Connected.', connecting: 'Connecting.', failed: 'Cannot be reached.' },
-      /** Translations of the agent's remedies, by cause. Empty here, because the agent sends them in English. */
+      /**
+       * Translations of the fixes that the agent suggests, keyed by the problem's cause. English needs none, because
+       * the agent sends English.
+       */
       remedies: {} as Record<string, string>,
     },
   },

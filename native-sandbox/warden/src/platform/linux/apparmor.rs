@@ -1,4 +1,4 @@
-//! Whether AppArmor confines a process (installers/linux/apparmor).
+//! Checks whether AppArmor confines a process. Askee's profile is in installers/linux/apparmor.
 
 use crate::report::Layer;
 use std::fs;

@@ -8,7 +8,8 @@ const PR_SET_SECUREBITS: i32 = 28;
 const PR_SET_NO_NEW_PRIVS: i32 = 38;
 const PR_CAP_AMBIENT: i32 = 47;
 const PR_CAP_AMBIENT_CLEAR_ALL: u64 = 4;
-/// Locked securebits that deny root its implicit capabilities and keep user id changes from affecting capabilities.
+/// The securebits flags to set and lock. With them, root gets no implicit capabilities, and
+/// changing the user id does not change a process's capabilities.
 const SECUREBITS: u64 = 0b1110_1111;
 const CAPABILITY_VERSION_3: u32 = 0x2008_0522;
 const MAX_CAPABILITIES: u64 = 64;

@@ -122,7 +122,8 @@ impl Cgroup {
         fs::File::open(&self.path)
     }
 
-    /// Moves a process into the cgroup, if it could not be forked directly into it.
+    /// Moves a process into the cgroup. This is the fallback when a process cannot be forked
+    /// directly into the cgroup.
     pub fn add(&self, pid: i32) -> io::Result<()> {
         fs::write(self.path.join("cgroup.procs"), pid.to_string())
     }
@@ -179,8 +180,8 @@ pub fn release(pid: i32) {
     }
 }
 
-/// Removes empty cgroups left by killed wardens. It never kills processes: a warden in another PID namespace is
-/// invisible from here, but may still be running a task.
+/// Removes the empty cgroups that killed wardens left behind. Processes are never killed here: a
+/// warden that seems dead may be running a task in another PID namespace.
 pub fn remove_stale(parent: &Path) {
     for entry in fs::read_dir(parent).into_iter().flatten().flatten() {
         let name = entry.file_name();

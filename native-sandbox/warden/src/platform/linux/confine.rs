@@ -11,7 +11,8 @@ use std::ffi::{CStr, CString};
 use std::io;
 use std::os::fd::RawFd;
 
-/// A confinement step. The child reports each as one byte and an errno, which is 0 on success.
+/// A step that the child process takes to confine itself. The child reports each step to the parent
+/// as one byte and an errno, which is 0 on success.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u8)]
 pub enum Step {
@@ -79,7 +80,8 @@ pub struct Child<'a> {
     pub status: RawFd,
     /// The pipe on which the child waits for the parent's permission to continue.
     pub gate: RawFd,
-    /// The inherited copy of the parent's end of `gate`. The child must close it to detect the parent's death.
+    /// The child's inherited copy of the write end of the `gate` pipe. The child must close this
+    /// copy, or it would never see end of file when the parent dies.
     pub other_gate_end: RawFd,
     pub control: Option<RawFd>,
     pub program: RawFd,
@@ -179,7 +181,8 @@ fn program_fd(child: &Child) -> RawFd {
     }
 }
 
-/// Waits for one byte from the parent. End of file means that the parent has died.
+/// Waits for the parent's permission to continue, which is one byte, and returns whether that byte
+/// is 1. Fails at end of file, which means that the parent has died.
 fn wait_at_gate(child: &Child) -> io::Result<bool> {
     let mut byte = 0u8;
     // SAFETY: `byte` is a valid buffer of one byte.
@@ -203,8 +206,8 @@ fn report(child: &Child, step: Step, result: io::Result<()>) {
     };
 }
 
-/// Executes the runner. Without a private root file system, paths in its arguments are translated
-/// to host paths. Returns only on failure.
+/// Executes the runner, and returns only on failure. If there is no private root file system, paths
+/// in the runner's arguments are first translated to host paths.
 fn execute(child: &Child, has_root: bool) -> io::Error {
     let mut arguments = [std::ptr::null(); MAX_ARGUMENTS + 1];
     for (slot, text) in arguments.iter_mut().take(MAX_ARGUMENTS).zip(child.arguments) {

@@ -10,7 +10,8 @@ use std::mem::ManuallyDrop;
 use std::os::fd::{AsRawFd, FromRawFd, OwnedFd, RawFd};
 
 const BUFFER_BYTES: usize = 64 * 1024;
-/// Backpressure threshold: the runner is not read while this many bytes wait to be sent to the agent.
+/// The warden stops reading the runner's output while this many bytes are waiting to be sent to the
+/// agent.
 const MAX_UNSENT: usize = 256 * 1024;
 const PR_SET_PDEATHSIG: i32 = 1;
 
@@ -61,9 +62,9 @@ fn serve() -> io::Result<()> {
     Ok(())
 }
 
-/// Returns a pidfd that detects the agent's death even if another process keeps the pipe open. This
-/// lets the warden kill the task immediately. Without pidfd support, it asks the kernel to kill the
-/// warden when the agent dies.
+/// Returns a pidfd for the agent, so that the warden can kill the task as soon as the agent dies.
+/// Watching the agent's pipe is not enough, because another process may keep it open. If pidfds are
+/// unsupported, returns `None` and asks the kernel to kill the warden when the agent dies.
 fn watch_parent() -> io::Result<Option<OwnedFd>> {
     let parent = sys::parent_id();
     let watched = sys::pidfd(parent).ok();

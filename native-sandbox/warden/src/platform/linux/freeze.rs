@@ -11,7 +11,8 @@ use std::time::{Duration, Instant};
 
 const ESRCH: i32 = 3;
 const POLL_INTERVAL: Duration = Duration::from_micros(50);
-/// How long to wait for processes to stop. One in an uninterruptible call, such as disk I/O, stops only afterwards.
+/// How long to wait for processes to stop. A process in an uninterruptible system call, such as
+/// disk I/O, stops only when that call returns.
 const TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Freezes the processes and blocks until they have stopped. Returns how long that took.
@@ -41,8 +42,9 @@ pub fn stop(group: Option<&Cgroup>, processes: &[&Process]) -> Result<Duration, 
     Ok(start.elapsed())
 }
 
-/// Thaws the cgroup and also sends SIGCONT: a cgroup without the cpu controller can be frozen while the duty cycle
-/// has stopped its processes.
+/// Thaws the cgroup and also sends SIGCONT to the processes. Thawing alone may not be enough: if
+/// the cgroup has no cpu controller, the warden enforces the CPU limit with SIGSTOP, and may have
+/// stopped the processes before the freeze.
 pub fn resume(group: Option<&Cgroup>, processes: &[&Process]) -> Result<(), String> {
     // Before Linux 5.2 there is no freezer, so the write fails but nothing is frozen.
     if let Some(group) = group
@@ -90,12 +92,12 @@ fn is_gone(error: &io::Error) -> bool {
     error.kind() == io::ErrorKind::NotFound || error.raw_os_error() == Some(ESRCH)
 }
 
-/// Whether the process is stopped or will stop before its next instruction. On a busy machine it
-/// may wait long for a CPU, but Linux then delivers the pending SIGSTOP before running it. The
-/// caller must also check that its CPU time has stopped growing.
+/// Whether the process is stopped or will stop before its next instruction. On a busy machine a
+/// process may wait a long time for a CPU, but Linux delivers a pending SIGSTOP before the process
+/// runs again. The caller must also check that the process's CPU time has stopped growing.
 ///
-/// In a multithreaded process, one thread dequeues the signal and stops the others, so the signal must no longer
-/// be pending.
+/// A multithreaded process counts as stopping only once SIGSTOP is no longer pending, because one
+/// thread must first take the signal and stop the others.
 fn is_stopping(pid: i32) -> bool {
     const STOP: u64 = 1 << (sys::SIGSTOP - 1);
     let is_single = threads_of(pid).is_ok_and(|threads| threads.len() <= 1);
@@ -117,7 +119,8 @@ mod tests {
         assert!(!is_thread_stopped(Path::new("/proc")), "a file without a state");
     }
 
-    /// Uses a cgroup with only the memory and pids controllers, as systemd before version 252 delegates to users.
+    /// Uses a cgroup that has only the memory and pids controllers. Before version 252, systemd
+    /// delegates only these two to users.
     #[test]
     #[expect(clippy::zombie_processes, reason = "`Process` reaps it")]
     fn sbx_5_thawing_a_cgroup_also_resumes_a_process_paused_by_the_duty_cycle() {

@@ -1,8 +1,9 @@
-//! Receives freeze and resume signals from the input monitor (the freezer's watcher process). That
-//! process must not wait for the agent, so it cannot use the agent's pipe.
+//! Receives freeze and resume signals from the input monitor, the freezer's process that detects
+//! user input. The monitor must not wait for the agent, so it cannot use the agent's pipe.
 //!
-//! Both signals are ignored by default, so they are harmless if a warden's pid was reused. To avoid waiting for
-//! the warden, the monitor also stops the task itself, but only the warden resumes it.
+//! Processes ignore both signals by default, so a signal is harmless if another process has reused
+//! the warden's pid. The monitor also stops the task directly, to avoid waiting for the warden.
+//! Only the warden resumes the task.
 
 use super::sys;
 use std::io;

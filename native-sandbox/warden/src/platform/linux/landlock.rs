@@ -28,8 +28,9 @@ pub fn version() -> io::Result<u32> {
     sys::call(sys::number::LANDLOCK_CREATE_RULESET, 0, 0, CREATE_RULESET_VERSION).map(|version| version as u32)
 }
 
-/// Returns all rights of an ABI version (files, TCP, and scopes for signals and abstract sockets) and the size of
-/// its ruleset structure. Versions above 7 have at least the rights of 7.
+/// Returns a ruleset that restricts everything that this Landlock ABI version can restrict: files,
+/// TCP, signals and abstract sockets. Also returns the structure's size in that version. Versions
+/// above 7 are treated like version 7.
 fn ruleset(version: u32) -> (Ruleset, usize) {
     let file_rights = match version {
         1 => 13,

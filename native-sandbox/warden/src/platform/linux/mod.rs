@@ -36,11 +36,12 @@ pub use escape_test::escape_test;
 pub use event_loop::run;
 
 const RUNNER: &str = "askee-runner";
-/// The descriptor at which the runner expects its control page. The warden reserves this number, so
-/// that no other file is opened under it.
+/// The descriptor number at which the runner expects its control page. The warden reserves this
+/// number, so that no other open file gets it.
 const CONTROL_FD: u64 = 3;
 
-/// Starts a runner under every available layer, inspects it and kills it.
+/// Reports which containment layers work on this machine, by starting a confined runner, inspecting
+/// it and killing it.
 pub fn probe() -> Report {
     let policy = Policy { cpu_percent: 50, ..Policy::default() };
     // Without its control page the runner would exit before it could be inspected.

@@ -32,8 +32,8 @@ const MAX_FILES: usize = 48;
 
 /// The contents of the new root, prepared before the fork.
 pub struct Root {
-    /// Mount options of the tmpfs, which is just large enough for the empty files that others are
-    /// mounted on.
+    /// Mount options of the root's tmpfs. The tmpfs is just large enough for the empty files that
+    /// serve as mount points.
     options: CString,
     /// Relative paths, with parents before their children.
     directories: Vec<CString>,
@@ -100,8 +100,8 @@ impl OpenFiles {
     }
 }
 
-/// Opens the listed files, as detached mounts if `may_mount` is set. This runs before the user id changes, so that
-/// files in directories that only root may enter can be opened.
+/// Opens the listed files, as detached mounts if `may_mount` is set. Call this before the user id
+/// changes, because a file may be in a directory that only root can enter.
 pub fn open_files(root: &Root, may_mount: bool) -> io::Result<OpenFiles> {
     // AppArmor may grant a user namespace and deny the capabilities in it.
     if may_mount && let Ok(detached) = open_mounts(root) {
@@ -175,8 +175,8 @@ pub fn enter_root(root: &Root, detached: &OpenFiles) -> io::Result<()> {
     sys::mount_at(c"none", c"/", c"none", RESTRICTIONS | MS_REMOUNT | MS_RDONLY, &root.options)
 }
 
-/// Switches to the new root. `pivot_root(".", ".")` mounts the old root on top of the new one, so
-/// the old root is then unmounted (pivot_root(2)).
+/// Switches to the new root and unmounts the old one. `pivot_root(".", ".")` leaves the old root
+/// mounted on top of the new one; see pivot_root(2).
 fn pivot() -> io::Result<()> {
     let here = c".".as_ptr();
     // SAFETY: two pointers to a constant C string.

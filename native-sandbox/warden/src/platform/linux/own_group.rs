@@ -1,6 +1,6 @@
-//! Prepares the warden's own cgroup as the parent of task cgroups. A cgroup that contains processes cannot enable
-//! controllers for its children, so the agent and its descendants move into a leaf cgroup, where later wardens
-//! also start.
+//! Prepares the warden's own cgroup to be the parent of task cgroups. A cgroup that contains
+//! processes cannot enable controllers for its children. The agent and its descendants are
+//! therefore moved into a leaf cgroup. Wardens that the agent starts later begin in that leaf.
 
 use super::sys;
 use std::ffi::{CString, OsStr};
@@ -9,7 +9,8 @@ use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 const LEAF: &str = "askee-agent";
-/// Maximum attempts to empty the cgroup. One may not suffice, because processes can fork meanwhile.
+/// How many times to try to empty the cgroup. One attempt may not be enough, because processes can
+/// fork while they are being moved.
 const MAX_ATTEMPTS: u32 = 10;
 const SYSTEMD: &str = "/run/systemd/system";
 
@@ -36,8 +37,8 @@ pub fn task_parent() -> Result<PathBuf, String> {
     }
 }
 
-/// Checks that the warden may start a process in `group`. The kernel requires write access to the common ancestor
-/// of both cgroups.
+/// Checks that the warden may start a process in `group`. The kernel requires write access to the
+/// common ancestor of `group` and the warden's own cgroup.
 pub fn check_can_move_to(group: &Path) -> Result<(), String> {
     let Ok(own) = current() else { return Ok(()) };
     let Some(ancestor) = group.ancestors().find(|above| own.starts_with(above)) else { return Ok(()) };

@@ -22,13 +22,14 @@ pub fn set_idle_priority() -> io::Result<()> {
     sys::set_scheduler(0, SCHED_IDLE)
 }
 
-/// The file through which the warden sets the nice value of a child's session. It is kept open,
-/// because sealing makes the runner's /proc files inaccessible. The kernel accepts one change per
-/// 100 ms from an unprivileged user.
+/// The /proc file through which the warden sets the nice value of a child's session. The warden
+/// keeps the file open, because the runner's /proc files cannot be opened once the runner is
+/// sealed. The kernel accepts one change per 100 ms from an unprivileged user.
 pub struct Autogroup(File);
 
 impl Autogroup {
-    /// Opens the autogroup file of process `pid`. Writes apply to the session that the process is in at that time.
+    /// Opens the autogroup file of process `pid`. Each write affects the session that the process
+    /// belongs to at the time of the write.
     pub fn of(pid: i32) -> io::Result<Self> {
         File::options().write(true).open(format!("/proc/{pid}/autogroup")).map(Self)
     }
@@ -64,8 +65,8 @@ fn threads_of(pid: i32) -> Vec<i32> {
     threads
 }
 
-/// Restores normal priority before a kill. Exiting needs CPU time, which a process of idle priority
-/// may not get for long.
+/// Restores a process's normal priority before the process is killed. Exiting needs CPU time, and
+/// at idle priority a process may wait a long time for it.
 pub fn restore_priority(pid: i32, autogroup: Option<&Autogroup>) {
     // Errors are ignored: the process may be gone or the change rate-limited, and then exiting only takes longer.
     for thread in threads_of(pid) {

@@ -15,8 +15,8 @@ use std::io::{self, Read, Write};
 use std::os::fd::{AsRawFd, OwnedFd};
 use std::path::Path;
 
-/// Interval between attempts to raise a killed process's priority. The kernel accepts only one autogroup change
-/// per 100 ms.
+/// Interval between attempts to raise a killed process's priority. An attempt can fail because the
+/// kernel accepts only one change of an autogroup's nice value per 100 ms.
 pub const KILL_RETRY_NS: u64 = 10_000_000;
 
 /// How strictly the process is confined. Variants other than `Full` exist only in test builds.
@@ -63,7 +63,8 @@ pub enum ExitStatus {
 pub struct Process {
     pub pid: i32,
     pub pidfd: OwnedFd,
-    /// The write end of its stdin and the read end of its stdout. `None` once closed.
+    /// The pipe ends that write to the process's stdin (`input`) and read its stdout (`output`).
+    /// Each is `None` once closed.
     pub input: Option<OwnedFd>,
     pub output: Option<OwnedFd>,
     pub layers: Vec<Layer>,
@@ -134,8 +135,8 @@ pub fn start(spec: &Spec) -> io::Result<Process> {
     Ok(child)
 }
 
-/// Forks into new namespaces, or without them if the system forbids that. The inner `Result` says
-/// why namespaces could not be created.
+/// Forks into new namespaces. If the system forbids that, forks without namespaces and returns the
+/// reason in the inner `Result`.
 fn fork(confinement: Confinement, group: Option<i32>) -> io::Result<(Result<(), io::Error>, namespaces::Forked)> {
     #[cfg(feature = "escape")]
     if confinement == Confinement::None {
@@ -284,7 +285,8 @@ impl Process {
         Self { pid, pidfd, input, output, layers, autogroup: None, reaper: None, in_group: false, end: None }
     }
 
-    /// Whether /proc confirms the seal: a second seccomp filter, and no right to open descriptors.
+    /// Whether /proc confirms that the process has sealed itself: it has a second seccomp filter
+    /// and cannot open descriptors.
     pub fn is_sealed(&self) -> bool {
         seccomp::own_filters_of(self.pid).is_none_or(|count| count >= 2) && rlimits::cannot_open_files(self.pid)
     }

@@ -8,7 +8,8 @@ use crate::report::Layer;
 use askee_filter::Instruction;
 use std::ffi::CStr;
 
-/// V8 maps a writable code range of this size at start-up. It counts towards RLIMIT_DATA even if it is untouched.
+/// V8 maps this much writable memory for generated code at start-up. The mapping counts towards
+/// RLIMIT_DATA even if V8 never touches it.
 const V8_CODE_RANGE: u64 = 512 * 1024 * 1024;
 /// Containment layers that apply to wasmtime's runner but not to V8's, each with the reason.
 const V8_LACKS: [(&str, &str); 4] = [
@@ -27,10 +28,10 @@ impl Profile {
         }
     }
 
-    /// The runner's environment variables. For V8 they point the dynamic loader to /lib. One malloc
-    /// arena and one libuv thread keep Node's memory small and stop the allocator from reading
-    /// /proc. OpenSSL's configuration file is overridden, because Node does not start if Landlock
-    /// denies reading it.
+    /// The runner's environment variables. For V8 they point the dynamic loader to /lib. They also
+    /// limit Node to one malloc arena and one libuv thread, which saves memory and keeps the
+    /// allocator from reading /proc. Finally they override the path of OpenSSL's configuration
+    /// file, because Node does not start if Landlock denies access to that file.
     pub fn environment(self) -> &'static [&'static CStr] {
         match self {
             Self::Wasmtime => &[],
@@ -43,8 +44,8 @@ impl Profile {
         }
     }
 
-    /// The layer name of `step` in the containment report. The root file system's layer has another
-    /// name for V8, whose root is not empty.
+    /// The name under which the containment report lists `step`. V8's root file system is not
+    /// empty, so that step is called `listed-root` for V8.
     pub fn layer_of(self, step: Step) -> &'static str {
         match (step, self) {
             (Step::EmptyRoot, Self::V8) => "listed-root",
@@ -52,9 +53,10 @@ impl Profile {
         }
     }
 
-    /// The layers that the runner applies when it seals itself, which the warden cannot observe.
-    /// Each is reported as enforced if the kernel supports it, because no task starts if applying a
-    /// supported layer fails (`askee_filter::seal`).
+    /// The containment layers that the runner applies when it seals itself. The warden cannot
+    /// observe them, and reports each layer as enforced if the kernel supports it. That is safe
+    /// because the runner starts no task if it fails to apply a supported layer
+    /// (`askee_filter::seal`).
     pub fn sealed_layers(self) -> Vec<Layer> {
         let has = |option: i32| sys::prctl_set(option, 0, 0).is_ok();
         match self {

@@ -1,5 +1,6 @@
-//! Cleans up after a killed warden. The reaper is a process of normal priority that waits for the warden to exit,
-//! raises the task's priority so that it can exit, and removes its cgroup and temporary files. It reads no input.
+//! Cleans up after a killed warden. The reaper is a process of normal priority that reads no input
+//! and waits for the warden to exit. It then raises the task's priority, so that the task can exit
+//! quickly, and removes the task's cgroup and temporary files.
 //!
 //! The parent-death signal kills the task in any case. Without the reaper, the task exits slowly on
 //! a busy machine and an empty cgroup remains.
@@ -15,7 +16,8 @@ use std::os::fd::{AsRawFd, OwnedFd, RawFd};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-/// SIGHUP, SIGINT and SIGTERM: a terminal or service manager that stops the agent must not kill the reaper first.
+/// The reaper ignores SIGHUP, SIGINT and SIGTERM, so that it survives when a terminal or service
+/// manager stops the agent.
 const IGNORED: [i32; 3] = [1, 2, 15];
 const TIMEOUT: Duration = Duration::from_secs(10);
 /// The descriptors that the reaper keeps open.
@@ -30,8 +32,8 @@ struct Leftovers {
     cache_directory: Option<PathBuf>,
 }
 
-/// A handle to the reaper. Dropping it kills the reaper, which a warden that ends normally does not
-/// need.
+/// A handle to the reaper. Dropping the handle kills the reaper, because a warden that ends
+/// normally cleans up by itself.
 pub struct Reaper {
     pid: i32,
     _pidfd: OwnedFd,
@@ -67,7 +69,8 @@ impl Drop for Reaper {
     }
 }
 
-/// Detaches from the warden and closes all other descriptors, so that the reaper never keeps a pipe open.
+/// Detaches the reaper from the warden. Closes the descriptors that the reaper does not need, so
+/// that it never keeps a pipe open.
 fn detach(watched: &OwnedFd, child: &Process) -> io::Result<Option<Autogroup>> {
     // A new session gets its own autogroup at nice 0.
     sys::new_session()?;

@@ -95,9 +95,10 @@ const WARDEN_BYTES: u64 = 64 * 1024 * 1024;
 /// The warden's memory allowance for two copies of a module: in the LOAD and the MODULE frame.
 const MODULES_BYTES: u64 = 2 * 513 * 1024 * 1024;
 
-/// Limits the warden's own memory, in which it buffers its children's output. This is a backstop
-/// for bugs in the buffers' own size limits: the warden and its task die before the machine runs
-/// out of memory. Only the soft limit is set, because the children set their own.
+/// Limits the warden's own memory, in which it buffers its children's output. Each buffer has its
+/// own size limit, so this only guards against bugs: the warden and its task then die before the
+/// machine runs out of memory. The hard limit is left unchanged, so that the children can set their
+/// own limits.
 pub fn limit_warden_memory(compile_memory_bytes: u64) -> io::Result<()> {
     let Limit { resource, max, .. } =
         data(WARDEN_BYTES + MODULES_BYTES + compile_memory_bytes.min(cache::MAX_BYTES as u64));
@@ -105,8 +106,8 @@ pub fn limit_warden_memory(compile_memory_bytes: u64) -> io::Result<()> {
     sys::set_limits(resource, max.min(hard), hard)
 }
 
-/// Applies the limits in the child. A lower inherited hard limit is kept. Every limit is attempted even if one
-/// fails, and the first error is returned.
+/// Applies the resource limits in the child process. If the child inherited a lower hard limit,
+/// that limit is kept. Tries every limit even after a failure, and returns the first error.
 pub fn apply(bounds: ResourceLimits, has_user_namespace: bool) -> io::Result<()> {
     let mut result = Ok(());
     for Limit { resource, max, .. } in bounds.limits() {

@@ -50,12 +50,14 @@ pub struct Supervisor {
     next_phase: u64,
     next_watch: u64,
     next_tick: u64,
-    /// The task stays frozen while the agent or the freezer's watcher process requests it.
+    /// Whether the agent and the freezer's watcher each request a freeze. The task stays frozen
+    /// while either does.
     requests: FreezeRequests,
     is_frozen: bool,
     /// Whether the task is currently paused to keep it within its CPU limit.
     is_paused: bool,
-    /// False until a module arrives. Many wardens may be waiting for work, so they run no timers until then.
+    /// Whether a module has arrived. Until then the warden runs no timers, because many wardens may
+    /// be idle at once.
     has_work: bool,
     is_running: bool,
     is_killed: bool,
@@ -66,7 +68,8 @@ pub struct Supervisor {
     pub over_memory: bool,
     /// Whether lowering the autogroup's priority must be retried. The kernel accepts only one change per 100 ms.
     retry_autogroup: bool,
-    /// The runner's reaper. It is declared last so that it is dropped after the resources that it would clean up.
+    /// The runner's reaper. This field is declared last, so that the reaper outlives the resources
+    /// that it would clean up if the warden were killed.
     runner_reaper: Option<Reaper>,
 }
 
@@ -232,14 +235,14 @@ impl Supervisor {
         }
     }
 
-    /// Sets whether the freezer's watcher process requests a freeze because of user input.
+    /// Sets whether the freezer's watcher requests a freeze because the user is using the machine.
     pub fn set_input_freeze(&mut self, input_monitor: bool) -> Result<(), String> {
         self.apply_requests(FreezeRequests { input_monitor, ..self.requests }).map(drop)
     }
 
-    /// Undoes a SIGSTOP that the freezer's watcher process sent directly to the task. If the
-    /// watcher's freeze and resume requests reach the warden together, they cancel out, and nothing
-    /// else would resume the task.
+    /// Undoes a SIGSTOP that the freezer's watcher sent directly to the task. If the watcher's
+    /// freeze and resume requests reach the warden together, they cancel out, and nothing else
+    /// would resume the task.
     pub fn resume_after_external_stop(&self) {
         if self.is_frozen || self.is_paused || self.is_killed {
             return;
@@ -273,8 +276,8 @@ impl Supervisor {
         self.exited_cpu_ns + self.runner.iter().chain(&self.compiler).map(Process::cpu_ns).sum::<u64>()
     }
 
-    /// Derives from its exit status why the runner ended. If the protocol state machine has already
-    /// recorded a cause, that one is reported instead.
+    /// Determines why the runner ended, given its exit status. If the protocol state machine has
+    /// already recorded a cause, the warden reports the recorded cause instead.
     pub fn cause_of(&self, end: ExitStatus) -> Cause {
         const SIGSYS: i32 = 31;
         if self.over_memory || self.group.as_ref().is_some_and(Cgroup::ran_out_of_memory) {

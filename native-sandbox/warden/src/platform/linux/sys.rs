@@ -1,5 +1,5 @@
-//! Hand-written bindings to the C library and the kernel, with safe wrappers where the caller need not uphold any
-//! invariant.
+//! Hand-written bindings to the C library and the kernel. Calls that need no guarantees from the
+//! caller have safe wrappers.
 
 use std::ffi::{CStr, c_char, c_int, c_long, c_uint, c_ulong, c_void};
 use std::io;
@@ -170,7 +170,7 @@ pub fn pipe() -> io::Result<(OwnedFd, OwnedFd)> {
     Ok(unsafe { (OwnedFd::from_raw_fd(ends[0]), OwnedFd::from_raw_fd(ends[1])) })
 }
 
-/// A descriptor that becomes readable when the process ends (all its threads).
+/// Opens a descriptor that becomes readable when all threads of process `pid` have ended.
 pub fn pidfd(pid: i32) -> io::Result<OwnedFd> {
     let fd = call(number::PIDFD_OPEN, pid as u64, 0, 0)?;
     // SAFETY: the descriptor is new and has no other owner.

@@ -1,9 +1,10 @@
-//! Reads a process's memory usage from /proc, in KiB because page sizes vary. A process that has exited uses 0
-//! bytes.
+//! Reads a process's memory usage from /proc. It uses the values in KiB, not those in pages,
+//! because page sizes vary. A process that has exited uses 0 bytes.
 
 use std::fs;
 
-/// Returns a process's resident memory plus its page tables, which sparse reads can grow to hundreds of megabytes.
+/// Returns the size of a process's resident memory plus its page tables. A process can grow its
+/// page tables to hundreds of megabytes by reading scattered addresses.
 pub fn used_bytes(pid: i32) -> u64 {
     let status = status_of(pid);
     bytes_of(&status, "VmRSS:") + bytes_of(&status, "VmPTE:")

@@ -78,8 +78,8 @@ pub fn descriptors_of(pid: c_int) -> Option<Vec<i32>> {
     (count > 0).then(|| list[..count].iter().map(|[fd, _]| *fd).collect())
 }
 
-/// Whether the process's sandbox denies `operation` for every target. With `None`, whether the process is
-/// sandboxed at all.
+/// Whether the process's sandbox denies `operation` on every resource. If `operation` is `None`,
+/// returns whether the process is sandboxed at all.
 pub fn is_denied(pid: c_int, operation: Option<&CStr>) -> bool {
     const FILTER_NONE: c_int = 0;
     // SAFETY: a C string or null. With no filter, no variadic argument is read.

@@ -23,7 +23,8 @@ const SETSIGMASK: c_short = 0x0008;
 const CLOEXEC_DEFAULT: c_short = 0x4000;
 
 const POLL_INTERVAL: Duration = Duration::from_micros(50);
-/// How long to wait for a process to stop. One in an uninterruptible call stops only when that call returns.
+/// How long to wait for a process to stop. A process in an uninterruptible system call stops only
+/// when that call returns.
 const TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Operations that the runner's sandbox profile must deny. The warden checks each with the kernel.
@@ -115,8 +116,8 @@ fn check_spawn(error: c_int) -> io::Result<()> {
     if error == 0 { Ok(()) } else { Err(io::Error::from_raw_os_error(error)) }
 }
 
-/// Spawns a process that inherits only the given `(source, target)` descriptors: no environment, signal actions or
-/// signal mask.
+/// Spawns a process that inherits only `descriptors`, given as pairs of the parent's and the
+/// child's number. It inherits no environment, signal actions or signal mask.
 fn spawn(program: &Path, arguments: &[&str], descriptors: &[(RawFd, RawFd)]) -> io::Result<c_int> {
     const O_WRONLY: c_int = 1;
     let path = CString::new(program.as_os_str().as_encoded_bytes())?;
@@ -191,7 +192,7 @@ fn layers(pid: c_int, background: io::Result<()>) -> Vec<Layer> {
 }
 
 impl Process {
-    /// Whether the kernel reports the process as sandboxed. A sandbox cannot be left.
+    /// Whether the kernel reports the process as sandboxed. A process can never leave its sandbox.
     pub fn is_sealed(&self) -> bool {
         inspect::is_denied(self.pid, None)
     }

@@ -24,7 +24,8 @@ struct TimeVal {
     microseconds: i32,
 }
 
-/// `struct rusage`: two times, the peak of resident bytes, thirteen more counters.
+/// C's `struct rusage`: user and system CPU time, the peak resident size in bytes, and thirteen
+/// more counters.
 #[repr(C)]
 #[derive(Clone, Copy, Default)]
 pub struct RUsage {
@@ -108,8 +109,8 @@ fn own(fd: RawFd) -> io::Result<OwnedFd> {
     Ok(unsafe { OwnedFd::from_raw_fd(fd) })
 }
 
-/// Creates a pipe and returns its read and write ends, with numbers above those reserved for the
-/// child's descriptors.
+/// Creates a pipe and returns its read and write ends. Their descriptor numbers are above those
+/// that are reserved for the child.
 pub fn make_pipe() -> io::Result<(OwnedFd, OwnedFd)> {
     let mut fds = [0; 2];
     // SAFETY: `fds` has room for two descriptors.
@@ -117,7 +118,8 @@ pub fn make_pipe() -> io::Result<(OwnedFd, OwnedFd)> {
     Ok((above_fixed_fds(own(fds[0])?)?, above_fixed_fds(own(fds[1])?)?))
 }
 
-/// Renumbers a descriptor, so that assigning the child's fixed descriptors cannot overwrite it.
+/// Moves a descriptor to a number above those that are reserved for the child, so that setting up
+/// the child's descriptors cannot overwrite it.
 fn above_fixed_fds(fd: OwnedFd) -> io::Result<OwnedFd> {
     const FIRST: c_int = 16;
     // SAFETY: an open descriptor.

@@ -61,8 +61,8 @@ fn gov_7_kills_both_processes_when_the_runner_exceeds_its_memory_limit() {
     assert_eq!(supervisor.cause_of(ExitStatus::Signalled(sys::SIGKILL)), Cause::Memory);
 }
 
-/// Whether the task is using CPU time. Up to 1 ms is ignored, because handling SIGSTOP takes CPU
-/// time, and on a busy machine that can happen late.
+/// Whether the task is using CPU time. Up to 1 ms does not count: a stopped task needs a little CPU
+/// time to handle SIGSTOP, and on a busy machine it may get that time late.
 fn is_computing(supervisor: &Supervisor) -> bool {
     const TURN_NS: u64 = 1_000_000;
     let before = supervisor.cpu_ns();
