@@ -35,8 +35,8 @@ async function main(argv: string[]): Promise<void> {
 }
 
 /**
- * Handles a usage error that commander has printed: sets the exit code, and adds a hint or the JSON form. Commander
- * also throws after `--help` and `--version`, which is ignored.
+ * Handles a usage error after commander has printed it: sets the exit code, and may print a hint or the error as JSON.
+ * Commander also throws after `--help` and `--version`; this function ignores those exceptions.
  */
 function reportUsage({ code, exitCode, message }: CommanderError, argv: readonly string[]): void {
   if (exitCode === 0) return

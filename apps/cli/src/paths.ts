@@ -19,14 +19,14 @@ const HOME_PREFIX = new RegExp(String.raw`^~([\w.-]*)(?=$|${SEPARATOR})`)
 const UP_TO_LAST_PARENT = new RegExp(String.raw`^.+${SEPARATOR}\.\.(?=$|${SEPARATOR})`, 's')
 
 /**
- * The kind of path that an option's value name implies, such as `directory` in `--data <directory>`. Undefined for other
- * names.
+ * Returns the kind of path that an option's placeholder stands for, such as `directory` in `--data <directory>`. Returns
+ * undefined if the placeholder does not stand for a path.
  */
 export function pathKindOfPlaceholder(placeholder: string): PathKind | undefined {
   return (Object.keys(PLACEHOLDERS) as PathKind[]).find((kind) => PLACEHOLDERS[kind].includes(placeholder))
 }
 
-/** The name of an option's value: `file` for `--each <file...>`, and empty for a switch. */
+/** Returns the placeholder of an option's value: `file` for `--each <file...>`. It is empty if the option takes no value. */
 export function optionPlaceholder(flags: string): string {
   return /[<[](.+?)(?:\.\.\.)?[>\]]/.exec(flags)?.[1] ?? ''
 }
@@ -59,9 +59,9 @@ export function normalizePathArguments(command: Command): void {
 }
 
 /**
- * Rewrites a path that a user typed so that `path.join` and the operating system agree on its meaning. It expands `~`
- * and `~user`, which shells leave alone in `--option=~/x` and in quotes, and resolves `..` after a symbolic link. A
- * directory also loses `./` and its trailing separator. A relative path stays relative.
+ * Rewrites a path that a user typed so that `path.join` and the operating system agree on its meaning. It expands `~` and
+ * `~user`, which shells do not expand in `--option=~/x` or in quotes. It resolves `..` after a symbolic link. From a
+ * directory's path it also removes `./` and a trailing separator. A relative path stays relative.
  * @param isErasing whether the command deletes what the path names
  * @throws AskeeError `cli/usage` if `isErasing` is set and the path is ambiguous, because `~/x` and `./~/x` both exist
  */
@@ -101,7 +101,10 @@ function homeOf(user: string): string | undefined {
   return accounts.find((line) => line.startsWith(`${user}:`))?.split(':')[5]
 }
 
-/** Resolves `link/..` to the parent of the link's target, as the operating system does. `path.join` would drop both. */
+/**
+ * Resolves `link/..` to the parent of the link's target, as the operating system does. `path.join` would instead cancel `link`
+ * against `..`.
+ */
 function resolveParentOfLink(path: string): string {
   const [prefix] = UP_TO_LAST_PARENT.exec(path) ?? []
   if (prefix === undefined || !existsSync(prefix)) return path

@@ -96,7 +96,7 @@ export function createProgram(): Command {
   return program
 }
 
-/** Makes a command and its subcommands throw instead of exiting, and point to `--help` after a usage error. */
+/** Configures a command and its subcommands to throw instead of exiting, and to suggest `--help` after a usage error. */
 function prepare(command: Command, path: string): void {
   command.exitOverride().showHelpAfterError(withNpxPrefix(`(${path} --help shows how it is used)`))
   for (const inner of command.commands) prepare(inner, `${path} ${inner.name()}`)

@@ -13,7 +13,10 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }))
 const ROOT = fileURLToPath(new URL('../../../', import.meta.url))
 const BIN = fileURLToPath(new URL('../bin/askee.js', import.meta.url))
 
-/** Fakes an outdated Node version, so that the command starts the installed Node as a child. */
+/**
+ * A module that makes Node report an outdated version. `askee` then starts the newer Node that npm installed, as a child
+ * process.
+ */
 const OLD_NODE =
   'data:text/javascript,Object.defineProperty(process,"versions",{value:{...process.versions,node:"20.1.0"}})'
 
@@ -54,7 +57,7 @@ describe('askee agent', () => {
     ['SIGTERM', 'npx', 'npx', ['askee']],
     ['SIGKILL', 'a Node that is too old', process.execPath, ['--import', OLD_NODE, BIN]],
   ] as const)(
-    'STO-2 stops cleanly when the signal %s ends its parent process, %s',
+    'STO-2 stops cleanly when %s ends its parent process, which is %s',
     async (signal, which, command, start) => {
       const data = join(folder, `by ${which}`)
       const more = ['--network', 'local', '--no-mdns', '--log-level', 'silent', '--json']

@@ -72,7 +72,7 @@ describe('the output of askee audit verify', () => {
     expect(text).not.toContain('NOT')
   })
 
-  it('AUD-1 suggests writing down the audit key as evidence for a log without witnesses', () => {
+  it('AUD-1 suggests writing down the audit key, so that a log without witnesses can be verified later', () => {
     expect(verified({})).toContain(`askee audit verify --key ${KEY}`)
     const early = verified({ sealed: { size: 0, at: null, next: KEY } })
     expect(early).toContain('has sealed nothing yet')
@@ -93,7 +93,7 @@ describe('the output of askee audit verify', () => {
   })
 })
 
-it('AUD-1 is an error if --key is given and the agent (version 0.1.0) ignores that option', async () => {
+it('AUD-1 askee audit verify fails if an agent of version 0.1.0 ignores the --key option', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'askee-audit-verify-'))
   const socket = join(directory, 'control.sock')
   const former = { ...ALONE, verdict: 'whole', seals: undefined, sealed: undefined, key: undefined }

@@ -77,7 +77,7 @@ describe('the prebuilt JavaScript bundle', () => {
   })
 
   it.skipIf(process.platform === 'win32')(
-    'CLI-1 neither the bundle nor the compile cache is used if another user could have written it',
+    'CLI-1 is ignored, as is the compile cache, if another user could have written to it',
     () => {
       const cache = join(checkout, 'node_modules/.cache/askee')
       const places = ['.', 'bundle.json', 'bundle-1', 'bundle-1/program.mjs']

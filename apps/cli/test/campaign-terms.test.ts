@@ -12,7 +12,7 @@ const one = invitation('aa11', ['data-processing'])
 const two = invitation('bb22', ['ml-training', 'scientific-compute'])
 
 describe('resolveCampaignTerms', () => {
-  it('CLI-1 uses the invitation that the option names, or the only one that exists', async () => {
+  it('CLI-1 uses the invitation that --invitation names, or else the only existing invitation', async () => {
     const first = { purpose: 'purpose aa11', kind: 'data-processing' }
     expect(await resolveCampaignTerms(client(one), {})).toEqual(first)
     expect(await resolveCampaignTerms(client(one, two), { invitation: 'aa' })).toEqual(first)
@@ -40,7 +40,7 @@ describe('resolveCampaignTerms', () => {
     })
   })
 
-  it('CLI-1 asks for an option when several different invitations match', async () => {
+  it('CLI-1 says which option or command to use if it cannot determine the invitation or the kind of work', async () => {
     const asked: [Promise<unknown>, RegExp][] = [
       [resolveCampaignTerms(client(), {}), /askee invite create/],
       [resolveCampaignTerms(client(one, two), {}), /--invitation.*aa11 .*bb22/],

@@ -32,12 +32,12 @@ describe('the command line of askee cc', () => {
     expect(parse('-msse4.1 -msse2').compilerFlags).toContain('-D__SSE4_1__')
   })
 
-  it('WSM-6 is a usage error if it asks for a shared library or omits an option’s value', () => {
+  it('WSM-6 is refused if it asks for a shared library or omits an option’s value', () => {
     expect(() => parse('-shared a.o')).toThrow('--disable-shared')
     expect(() => parse('a.c -o')).toThrow('-o needs a value')
   })
 
-  it('WSM-6 compiles a .c file as C++ only for askee c++', () => {
+  it('WSM-6 treats a .c file as C, whereas askee c++ treats it as C++', () => {
     const source = (path: string) => ({ path, language: undefined })
     expect([isCxxSource(source('a.c'), false), isCxxSource(source('a.c'), true)]).toEqual([false, true])
     expect(isCxxSource(source('a.cc'), false)).toBe(true)

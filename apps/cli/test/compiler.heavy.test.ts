@@ -73,7 +73,7 @@ describe('askee cc and askee c++', () => {
     expect(askee('run', 'implicit.wasm', '--local').stdout).toBe('-4')
   })
 
-  it('WSM-6 with -fcommon, the linker prefers the definition of a variable that has an initializer', () => {
+  it('WSM-6 with -fcommon, if two files define a variable, the linker keeps the definition that has an initializer', () => {
     writeFileSync(join(folder, 'a.c'), 'int n, zero; int get(void) { return n + zero; }')
     writeFileSync(
       join(folder, 'b.c'),
@@ -95,7 +95,7 @@ describe('askee cc and askee c++', () => {
     ])
   })
 
-  it('WSM-6 a program linked from an archive that the system’s ar created runs and receives its environment', () => {
+  it('WSM-6 a program that links an archive made by the system’s ar can run and read its environment', () => {
     writeFileSync(join(folder, 'show.c'), '#include <stdio.h>\nvoid show(char *text) { puts(text); }')
     askee('cc', '-c', 'show.c')
     run('ar', 'rcs', 'libshow.a', 'show.o')
@@ -143,7 +143,7 @@ describe('link-time optimization in askee cc', () => {
     ['a parameter', 'char up(char c) { return c - 32; }', 'int up(int);'],
     ['a result', 'short up(int c) { return c - 32; }', ''],
   ])(
-    'WSM-6 keeps a call working that declares int for %s of a narrower type',
+    'WSM-6 does not break a call when the caller assumes int but the function has %s of a narrower type',
     ([, definition, declaration]) => {
       writeFileSync(join(folder, 'up.c'), `${definition}`)
       writeFileSync(

@@ -12,7 +12,7 @@ import { createProgram } from '../src/program.ts'
 
 const MAIN = fileURLToPath(new URL('../bin/askee.js', import.meta.url))
 
-/** Returns the completions for the last word of a line, or the fallback if there are none. */
+/** Returns the completions for the last word of a line. If there are none, returns what the shell should complete instead. */
 function complete(line: string): string | string[] {
   const words = line.split(' ')
   const { fallback, candidates } = suggestCompletions(createProgram(), words.slice(0, -1), words.at(-1) ?? '')

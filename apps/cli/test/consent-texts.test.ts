@@ -18,14 +18,14 @@ const LIMITS = {
 }
 
 describe('the consent and campaign commands', () => {
-  it('CON-3 warn about exactly the chosen limits that exceed the manifest’s', () => {
+  it('CON-3 warn about a limit only if the volunteer chose a higher value than the manifest asks for', () => {
     expect(excessLimitWarnings({ ramMbMax: 4096, cpuPercentMax: 25 }, LIMITS)).toEqual([
       '--ram-mb 4096 is more than the manifest asks for; it stays at 256 MiB',
     ])
     expect(excessLimitWarnings({ storageGbMax: 0.5 }, LIMITS)).toEqual([])
   })
 
-  it('CON-3 treat the hash of an earlier version’s consent text as agreement to that earlier text only', async () => {
+  it('CON-3 accept the hash of the consent text that an earlier version showed, but record agreement to that older text only', async () => {
     const about = 'The requester may tell others how reliably this computer works.'
     const question = { text: `A\nB\n${about}\n\nC`, differences: null, notes: [], declined: '' }
     const [now, before, details] = [question.text, 'A\nB\n\nC', 'C'].map(textDigest)

@@ -15,7 +15,7 @@ describe('the advice of askee doctor', () => {
     },
   )
 
-  it('SBX-3 advises installing Rust only where the warden is missing', () => {
+  it('SBX-3 suggests installing Rust only if the warden is missing', () => {
     const remedy = (warden: string | null) => missingLayerRemedy('kernel isolation', { warden, missing: [] })
     expect(remedy(null)).toContain('Rust')
     expect(remedy('/opt/warden')).not.toContain('Rust')

@@ -25,7 +25,7 @@ describe('the output of askee discover and askee announce', () => {
     expect([strings.join(''), strings.map((text) => text.length)]).toEqual([value, [255, 255, 90]])
   })
 
-  it('DIS-2 shows which nodes are confirmed, and the command to join', () => {
+  it('DIS-2 shows whether the domain’s website confirms each node, and the command to join it', () => {
     expect(found(participant)).toMatch(
       /Confirmed: the website.*\n.*"Reef Atlas" and asks.*count corals\n.*askee join uni\.example$/,
     )

@@ -14,7 +14,7 @@ function file(name: string, content: string | Uint8Array): string {
 }
 
 describe('a module that the command line names', () => {
-  it('CLI-1 is refused with a hint to use wat2wasm if its name or content shows the WebAssembly text format', async () => {
+  it('CLI-1 is refused with a hint to use wat2wasm if it is in the WebAssembly text format', async () => {
     const text = '(module (func))'
     for (const path of [
       file('task.wat', text),
@@ -29,14 +29,14 @@ describe('a module that the command line names', () => {
   })
 
   it.each(['a$&b', 'my task.wasm'])(
-    'CLI-1 the compile command suggested for a C file quotes the name %s correctly',
+    'CLI-1 is refused if it is a C file, with a compile command that quotes the name %s correctly',
     async (name) => {
       const path = file(`${name}.c`, 'int main() {}')
       await expect(readModule(path)).rejects.toThrow(`-o '${name}.wasm' '${path}'`)
     },
   )
 
-  it('CLI-1 is refused with its file name unless it is binary WebAssembly', async () => {
+  it('CLI-1 is refused, in an error that names the file, if it is not binary WebAssembly', async () => {
     const binary = Uint8Array.of(0, 0x61, 0x73, 0x6d, 1, 0, 0, 0)
     expect(await readModule(file('task.wasm', binary))).toEqual(binary)
     // The content decides, not the extension.
@@ -59,7 +59,7 @@ describe('a module that the command line names', () => {
     ['query.py', 'print(1)', /a script.*interpreter/],
     ['empty.wasm', '', /it is empty/],
   ])(
-    'CLI-1 the error for %s explains what the file is and how to get a module from it',
+    'CLI-1 is refused if it is a file like %s, with an error that says what the file is and what to do',
     async (name, content, message) => {
       await expect(readModule(file(name, content))).rejects.toMatchObject({
         code: 'wasm/malformed',

@@ -4,7 +4,7 @@ import { formatMachines, formatPolicy } from '../src/commands/fleet/operator.ts'
 const report = { host: 'lab-1', version: '0.1.0', problems: [], policy: 3 }
 
 describe('the output of askee fleet', () => {
-  it('OPS-1 CLI-1 shows why a machine is not working, unless it was removed', () => {
+  it('OPS-1 CLI-1 shows why a machine is not working, except for a machine that was removed from the fleet', () => {
     const machine = { node: '12D3KooWabcdefgh', joined: 0, seen: 0 }
     const waiting = { ...report, state: 'waiting', reason: 'rules/hours' }
     const rows = formatMachines([

@@ -3,7 +3,10 @@ import { expect, it } from 'vitest'
 import { createProgram } from '../src/program.ts'
 import { withInheritedOptions } from '../src/terminal/hints.ts'
 
-/** Suggested commands that inherit no options: they are for another machine or directory, or appear only in prose. */
+/**
+ * Commands that inherit no options when a message suggests them. They are meant for another machine or directory, or messages
+ * only mention them by name.
+ */
 const INHERIT_NOTHING = ['run', 'fleet join', 'recovery keep-for', 'recovery restore', 'trust verify']
 
 function leaves(command: Command, path: string[] = []): [string, Command][] {
@@ -34,7 +37,7 @@ it('CLI-1 a suggested command inherits the last --data value, even if it contain
   expect(withInheritedOptions('askee why', ['--data', '/a', '--data=/$&b'])).toBe("askee why --data '/$&b'")
 })
 
-it('CLI-1 a suggested command that opens keys inherits the options that unlock them', () => {
+it('CLI-1 a suggested command that needs encrypted keys inherits the options that unlock those keys', () => {
   const argv = ['--device-key', 'passphrase', '--device-passphrase-file', 'p']
   expect(withInheritedOptions('askee authority lists ca', argv)).toBe(
     `askee authority lists ${argv.join(' ')} ca`,

@@ -56,13 +56,13 @@ it.each([
 it.each([
   ['may/*.{txt,tsv}', /no file matches \S*may\/\*\.tsv$/],
   ['may/{01..03}.txt', /no file matches \S*03\.txt$/],
-])('CMP-9 warns about a brace alternative in %s that matches no file', async (pattern, warning) => {
+])('CMP-9 warns if one alternative in the braces of %s matches no file', async (pattern, warning) => {
   expect(await expand(pattern)).toEqual(['may/01.txt', 'may/02.txt'])
   expect(printNote).toHaveBeenLastCalledWith(expect.stringMatching(warning))
 })
 
 it.runIf(process.platform === 'linux').each(['x/*/z.txt', 'x/**/z.txt'])(
-  'CMP-9 warns of a folder in %s whose name is not UTF-8',
+  'CMP-9 warns if the pattern %s reaches a folder whose name is not valid UTF-8',
   async (pattern) => {
     mkdirSync(Buffer.concat([Buffer.from(join(directory, 'x/caf')), Buffer.of(0xe9)]), { recursive: true })
     vi.mocked(printNote).mockClear()

@@ -46,7 +46,7 @@ describe('input files', () => {
     expect(output.trim()).toBe('256')
   })
 
-  it('CLI-1 are checked for their size before any of them is read', async () => {
+  it('CLI-1 are all checked against the size limit before any of them is read', async () => {
     const small = file('small', 'x')
     const large = file('large one', '')
     truncateSync(large, MAX_INPUT_BYTES + 1)
@@ -58,7 +58,7 @@ describe('input files', () => {
     await expect(readInputs([join(directory, 'none')])).rejects.toThrow(/none: there is no such file/)
   })
 
-  it('CLI-1 are sent inline if small, and uploaded only once if large and identical', async () => {
+  it('CLI-1 are sent inline if small, while identical large files share one upload', async () => {
     const content = new Uint8Array(3_000_000).fill(5)
     const paths = [file('s', 'small'), file('a', content), file('b', content), file('e', '')]
     const { client, blocks } = agent()
@@ -73,7 +73,7 @@ describe('input files', () => {
     expect([...blocks.keys()]).toEqual([digest])
   })
 
-  it('CLI-1 cause an upload error if one has changed or the agent has too little storage', async () => {
+  it('CLI-1 fail to upload if a file shrinks in the meantime or the agent has too little storage', async () => {
     const path = file('changing', new Uint8Array(50_000))
     const inputs = await readInputs([path])
     appendFileSync(path, utf8('more'))

@@ -75,7 +75,7 @@ describe('interference statistics', () => {
     { delay: 2, verdict: 'pass' },
     { delay: 6, verdict: 'fail' },
   ] as const)(
-    'GOV-6 a delay of $delay ms in the first sample after the user returns gives $verdict',
+    'GOV-6 the verdict is $verdict if the first sample after the user returns to the machine is $delay ms late',
     ({ delay, verdict }) => {
       const rounds = roundsOf(CONTROLS, { drift: 0.02 })
       const late = rounds.map(({ returning, ...others }) => {
@@ -135,7 +135,7 @@ describe('interference statistics', () => {
     },
   )
 
-  it('GOV-6 with sched_autogroup off, the measurement is valid even if a control load at low priority (nice) causes no slowdown', () => {
+  it('GOV-6 with sched_autogroup off, a low-priority control load need not cause a slowdown for the measurement to pass', () => {
     const rounds = roundsOf({ 'control-normal': 1.9 })
     expect(judgeInterference(rounds, false, random).verdict).toBe('pass')
   })

@@ -18,7 +18,7 @@ const mayBeNobody =
 
 describe('a command that hits an I/O error', () => {
   it.skipIf(process.platform !== 'linux' || process.geteuid?.() !== 0)(
-    'CLI-1 reports the data directory when its disk is full (needs root on Linux to make one)',
+    'CLI-1 names the data directory when its disk is full (needs root on Linux to mount a small disk)',
     async () => {
       const disk = join(folder, 'small')
       mkdirSync(disk)

@@ -65,7 +65,7 @@ describe('a command that hits an I/O error', () => {
     expect(stderr).toContain(`another program uses port ${port}`)
   }, 240_000)
 
-  it('CLI-1 an agent warns about a listen address that this machine does not have, even with logging off', async () => {
+  it('CLI-1 warns, even with logging off, if the agent is told to listen on an address that this machine does not have', async () => {
     const args = ['agent', '--data', join(folder, 'foreign'), '--listen', '/ip4/192.0.2.77/tcp/0', ...AGENT]
     const agent = spawn(process.execPath, [ASKEE_BIN_PATH, ...args])
     const ending = waitForCommandExit(agent)
@@ -79,7 +79,7 @@ describe('a command that hits an I/O error', () => {
   })
 
   it.skipIf(process.platform !== 'linux' || process.geteuid?.() !== 0)(
-    'KEY-1 leaves no part of a backup on a full disk (needs root on Linux to make one)',
+    'KEY-1 leaves no partial backup on a full disk (needs root on Linux to mount a small disk)',
     async () => {
       const disk = join(folder, 'disk')
       mkdirSync(disk)

@@ -2,7 +2,7 @@ import { isPrivateHost } from '@askee/agent'
 import { expect, it } from 'vitest'
 import { mostReachableAddress } from '../src/commands/recovery/targets.ts'
 
-it('REC-1 recovery keep-for suggests the most widely reachable address', () => {
+it('REC-1 askee recovery keep-for suggests the most widely reachable of this node’s addresses', () => {
   const addresses = [
     '/ip4/127.0.0.1/tcp/4001/p2p/A',
     '/ip4/192.168.1.5/tcp/4001/p2p/A',

@@ -21,7 +21,7 @@ const NO_VOLUNTEERS = { ready: 0, engines: {}, gone: 0, accused: 0, ending: 0, d
 export class MockAgent {
   readonly requests: SubmitRequest[] = []
   invited: Partial<Limits> | null = {}
-  /** Whether the mock refuses newer request fields, as the first releases do. */
+  /** Whether the mock refuses request fields that were added later, as an agent of Askee's first release does. */
   isOlder = false
   /** While set, new campaigns stay running, and reading their results fails as if the command were interrupted. */
   isStalled = false

@@ -4,7 +4,7 @@ import { formatOutputCell } from '../src/terminal/output-cell.ts'
 const cell = (text: string): string => formatOutputCell(new TextEncoder().encode(text))
 
 describe('an output in a cell of a table', () => {
-  it('CLI-1 shows text on one line and binary data in hexadecimal, both truncated', () => {
+  it('CLI-1 is shown on one line if it is text and in hexadecimal if it is binary, and is truncated if long', () => {
     expect(cell('42\n')).toBe('42')
     expect(cell('a 23\nb 2\r\n')).toBe('a 23⏎b 2')
     expect(cell('x'.repeat(41))).toBe(`${'x'.repeat(40)}…`)

@@ -71,7 +71,7 @@ describe('OutputFolder', () => {
     expect(readdirSync(path).sort()).toEqual(['.0.out.b.part', '.askee-campaign'])
   })
 
-  it('CLI-1 writes every result while another command rewrites the file that names the folder’s campaign', async () => {
+  it('CLI-1 writes every result even while another command rewrites the folder’s .askee-campaign file', async () => {
     const folder = await OutputFolder.open(join(directory, 'named'), ONE)
     const naming = (async () => {
       for (let i = 0; i < 300; i++) await folder.belongTo(ONE)

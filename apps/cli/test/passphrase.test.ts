@@ -36,7 +36,7 @@ const change = (
 ) => changeKeyPassphrase({ passphraseFile, newPassphraseFile, data: folder, ...target })
 
 describe('askee keys passphrase', () => {
-  it('KEY-2 replaces a wrongly decoded passphrase without changing the device key', async () => {
+  it('KEY-2 replaces a passphrase that an earlier version misread from a Latin-1 file, and keeps the device key', async () => {
     const data = join(folder, 'data')
     const path = join(data, 'keys', 'device.passphrase')
     const open = (text: string) =>
@@ -49,7 +49,7 @@ describe('askee keys passphrase', () => {
     expect(readdirSync(join(data, 'keys'))).toEqual(['device.passphrase'])
   })
 
-  it('KEY-2 changes the passphrase of the target file when a backup is a symbolic link', async () => {
+  it('KEY-2 changes the passphrase of the real backup file when given a symbolic link to it', async () => {
     const context = 'askee/key-backup/1'
     const backup = fileOf('backup', await lockWithPassphrase(Uint8Array.of(2), LOSSY, context, systemRandom))
     symlinkSync(backup, join(folder, 'link'))
@@ -59,7 +59,7 @@ describe('askee keys passphrase', () => {
   })
 
   it.runIf(process.geteuid?.() === 0)(
-    'KEY-2 keeps the owner of the file under sudo (needs root)',
+    'KEY-2 does not change a backup file’s owner when run with sudo (needs root)',
     async () => {
       const locked = await lockWithPassphrase(Uint8Array.of(2), LOSSY, 'askee/key-backup/1', systemRandom)
       const backup = fileOf('owned', locked)
@@ -73,7 +73,7 @@ describe('askee keys passphrase', () => {
     await expect(change(decomposed, latin1, { backup: latin1 })).rejects.toThrow('new file in UTF-8')
   })
 
-  it('KEY-2 reports a directory that has no passphrase', async () => {
+  it('KEY-2 fails if the data directory is not protected by a passphrase', async () => {
     await expect(change(latin1, decomposed, { data: folder })).rejects.toThrow('has no passphrase')
   })
 })

@@ -57,7 +57,7 @@ test.each([
   expect(normalizePath(typed, 'directory')).toBe(expected)
 })
 
-test('CLI-1 a folder named ~ that an earlier version created is still used', () => {
+test('CLI-1 a path that starts with ~ still refers to a folder literally named ~ if an earlier version created one', () => {
   expect(normalizePath('~/old', 'directory')).toBe('./~/old')
 })
 

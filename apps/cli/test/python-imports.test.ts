@@ -22,7 +22,7 @@ write({
 const programOf = (script: string) =>
   findProgram(join(directory, script), { runtime: join(directory, 'runtime') })
 
-it('WSM-8 sends a script together with its local imports and the runtime’s library', async () => {
+it('WSM-8 a Python script is sent together with the local modules that it imports and the standard library', async () => {
   write({
     'a.py':
       '"""\nimport unused\n"""\nimport os, numpy.linalg as la, helper  # import unused\nimport math; from tools.x import y',
@@ -38,7 +38,7 @@ it('WSM-8 sends a script together with its local imports and the runtime’s lib
   expect(library.map(({ path }) => path)).toContain('/usr/local/lib/python3.12/os.py')
 })
 
-it('WSM-8 reports an import that the runtime lacks, with the importing file', async () => {
+it('WSM-8 the error for an import that the Python runtime lacks names the importing file', async () => {
   write({ 'b.py': 'import model', 'model.py': 'from torch import nn' })
   await expect(programOf('b.py')).rejects.toThrow(/model\.py imports torch.*Nothing was sent/)
 })

@@ -27,7 +27,7 @@ describe.skipIf(!hasPython || process.platform === 'win32')('askee.map', () => {
   it.each([
     ['', []],
     ['time="1h30m", memory_mb=512, fuel=1e13', ['--time', '90m', '--memory-mb', '512', '--fuel', '1e13']],
-  ])('CMP-1 sends the limits and inputs that askee run sends (%s)', async (options, words) => {
+  ])('CMP-1 sends the same limits and inputs as askee run (%s)', async (options, words) => {
     const { at, write, run, agent } = await createResearcherFixture({ a: '1' })
     write('p.wasm', programWithoutMemoryMaximum())
     await run(['a'], ...words)
@@ -46,7 +46,7 @@ describe.skipIf(!hasPython || process.platform === 'win32')('askee.map', () => {
     expect(stderr).toMatch(/Ran [1-9]\d* tests.*OK/s)
   })
 
-  it('CMP-9 replaces a result that it already returned when the campaign corrects it', async () => {
+  it('CMP-9 updates a result that it has already returned if the campaign later corrects that result', async () => {
     const { at, agent } = await createResearcherFixture()
     const output = Buffer.from(programOutput('right')).toString('base64')
     agent.later = [

@@ -4,7 +4,7 @@ import { loadModule, WORKLOADS, type Workload } from '@askee/workloads'
 import { expect, it } from 'vitest'
 import { ReferenceRunner } from '../src/simulate/reference.ts'
 
-it("SIM-1 the local run that computes a task’s expected result is not ended by the task's time limit on a busy machine", async () => {
+it('SIM-1 computing an expected result locally ignores the task’s time limit, which a busy machine may exceed', async () => {
   const executor = chooseExecutor(
     { clock: systemClock, timers: systemTimers, logger: silentLogger },
     { policy: 'portable' },

@@ -8,7 +8,7 @@ import { replaceFolder } from '../src/update/replace-folder.ts'
 const folder = mkdtempSync(join(tmpdir(), 'askee-restart-'))
 afterAll(() => rmSync(folder, { recursive: true }))
 
-it('UPD-1 emulates execve with a single supervisor process, which returns the last exit code', () => {
+it('UPD-1 repeated restarts without execve share one supervisor process, which exits with the last child’s code', () => {
   const script = join(folder, 'restarts.mjs')
   const log = JSON.stringify(join(folder, 'parents'))
   writeFileSync(

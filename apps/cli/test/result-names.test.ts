@@ -17,7 +17,7 @@ it.each([
   [['A.txt', 'a.txt'], { ignoresCase: true }],
   [['\u00e9', 'e\u0301'], { normalizesUnicode: true }],
 ])(
-  'CMP-9 renames one of the results %j only if the file system treats their names as equal',
+  'CMP-9 changes one of the result names %j only if the file system treats the two as equal',
   (names, rules) => {
     expect(namesOf(names)).toEqual(names)
     expect(namesOf(names, rules)).toEqual([names[0], `in/${names[1]}`])
@@ -53,7 +53,7 @@ it.runIf(process.platform === 'linux')(
   },
 )
 
-it('CMP-9 gives an input a new result name if another input has since taken its old name in different letter case', () => {
+it('CMP-9 renames an input’s result if another input now has a result name that differs only in letter case', () => {
   const directory = mkdtempSync(join(tmpdir(), 'askee-names-'))
   const record = new RunRecord(directory)
   const entry = (source: string) => ({ source, key: 'k', campaign: 'c', index: 0, failure: null })

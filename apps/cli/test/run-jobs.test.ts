@@ -58,7 +58,7 @@ describe('the commands of askee run', () => {
     ['{}', "--in=Main$$1$&$'.txt\0@@\0{x}\0"],
     ['@@', "--in={}\0Main$$1$&$'.txt\0{x}\0"],
   ])(
-    'CMP-9 replace only %s with the input’s name when --placeholder selects it',
+    'CMP-9 have the input’s name in place of %s, and of nothing else, if --placeholder selects that text',
     async (placeholder, args) => {
       const { run, inputs } = await inFolder({ "in/Main$$1$&$'.txt": '' })
       await run(`--input-dir in --placeholder ${placeholder} -- --in={} @@ {x}`)
@@ -82,7 +82,7 @@ describe('the commands of askee run', () => {
 })
 
 describe('the files of a task', () => {
-  it('CMP-9 include the files named in the task’s table row, even by paths relative to the table’s folder', async () => {
+  it('CMP-9 include the files that the task’s table row names, even if a path is relative to the table’s folder', async () => {
     const table = 'r1,r2,unused\nr/1.fq,2.fq,secret.txt\n'
     const { run, inputs } = await inFolder({
       's/t.csv': table,
@@ -131,7 +131,7 @@ describe('the files of a task', () => {
     expect(agent.requests).toHaveLength(2)
   })
 
-  it('CMP-11 a result that an earlier version computed with --files is reused', async () => {
+  it('CMP-11 do not prevent reusing a result from an earlier version, which sent --files under their base names', async () => {
     const { run, write, agent } = await inFolder({ a: '1', 'scripts/q.py': 'Q', 'out/a.out': 'old' })
     const seed = createHash('sha256').update('1').digest()
     const files = [{ path: 'q.py', bytes: utf8('Q') }]

@@ -47,7 +47,7 @@ describe('result names of askee run', () => {
     expect(results()).toEqual({ 'a.out': '2' })
   })
 
-  it('CMP-9 a new input reuses the result name of a removed input with the same file name', async () => {
+  it('CMP-9 pass from a removed input to a new input with the same file name', async () => {
     const { run, at, write, results } = await createResearcherFixture({ 'x/a': '1', 'x/b': '2' })
     await run(['x/a', 'x/b'])
     renameSync(at('x'), at('moved'))
@@ -66,7 +66,7 @@ describe('result names of askee run', () => {
     expect(results()).toMatchObject({ 'a.files/f': '1', 'y/a.files/f': '2' })
   })
 
-  it('CMP-9 an input whose name merely looks like a result file is not skipped', async () => {
+  it('CMP-9 do not cause an input to be skipped merely because it is named like a result file', async () => {
     const inputs = ['out/j/job', 'out/j/job.out', 'out/j/job.err']
     const { run, agent } = await createResearcherFixture(
       Object.fromEntries(inputs.map((name) => [name, name])),
@@ -112,7 +112,7 @@ describe('askee run with an existing output folder', () => {
     expect(agent.requests).toHaveLength(2)
   })
 
-  it('CMP-9 updates a result’s modification time only if its input was touched', async () => {
+  it('CMP-9 updates the modification time of a result only if the input file is newer than the result', async () => {
     const { run, at, agent } = await createResearcherFixture({ a: '1', b: '2' })
     await run(['a', 'b'])
     for (const [name, time] of Object.entries({ 'p.wasm': 1, b: 1, 'out/a.out': 2, 'out/b.out': 2, a: 3 }))
@@ -122,7 +122,7 @@ describe('askee run with an existing output folder', () => {
     expect([statSync(at('out/b.out')).mtimeMs, agent.requests.length]).toEqual([2000, 1])
   })
 
-  it('CMP-9 resumes a run of Askee’s first release, retrying only the tasks that exceeded that release’s lower limits', async () => {
+  it('CMP-9 resumes a run that Askee’s first release started, and retries only the tasks that hit the old, lower limits', async () => {
     const texts = { 'x/a': '1', 'y/a': '2', 'y/b': '3', 'y/c': '4' }
     const { run, write, results, agent } = await createResearcherFixture(texts)
     const failures = [null, null, 'out-of-fuel', 'exit code 2']
@@ -149,7 +149,7 @@ describe('askee run with an existing output folder', () => {
     expect(results()).toEqual({ 'x/a.out': 'old', 'y/a.out': 'old', 'y/b.out': '3', 'y/c.out': '4' })
   })
 
-  it('CMP-9 never deletes the user’s files, or a result that Askee’s first release wrote for a different input', async () => {
+  it('CMP-9 deletes neither the user’s files nor another input’s result that Askee’s first release wrote', async () => {
     const { run, at, results } = await createResearcherFixture({
       'y/a': '2',
       'out/a.out': 'of x/a',
@@ -177,7 +177,7 @@ describe('askee run with an existing output folder', () => {
     )
   })
 
-  it('CMP-9 reads a run record that another command wrote, even with a truncated line', async () => {
+  it('CMP-9 reads the entries that another command added to the run record, skipping a truncated line', async () => {
     const { at } = await createResearcherFixture()
     const [first, second] = [new RunRecord(at('out')), new RunRecord(at('out'))]
     const entry = { key: 'k', campaign: 'c', index: 0 }
@@ -238,7 +238,7 @@ describe('failed tasks of askee run', () => {
     expect(results()).toEqual({ 'a.out': '1', 'b.out': '2' })
   })
 
-  it('CMP-9 a task with malformed output or unwritable files fails without affecting other results', async () => {
+  it('CMP-9 do not affect other results if their output is malformed or their files cannot be written', async () => {
     const outputs = [
       Uint8Array.of(9, 0, 0, 0, 0),
       concat(fileRecord('a', 'A'), fileRecord('a/b', 'B'), programOutput('')),

@@ -33,7 +33,7 @@ describe('the table of --params', () => {
     expect([cellsOf(content), cellsOf(content, ['site'])]).toEqual([expected, expected])
   })
 
-  it('CMP-9 the header is told apart from a title row by the column names that the command uses', () => {
+  it('CMP-9 may start with a title row, because the header is recognized by the column names that the command uses', () => {
     expect(cellsOf('Samples\nid\n1\n', ['ID'])).toEqual([['id'], ['1']])
   })
 
@@ -49,7 +49,7 @@ describe('the table of --params', () => {
     expect(() => cellsOf(content)).toThrow(message)
   })
 
-  it('CMP-9 any text is either parsed into rows of equal width or refused with a usage error', () => {
+  it('CMP-9 is either parsed into rows of equal width or refused with a usage error, whatever text it contains', () => {
     const text = fc.string({ unit: fc.constantFrom(...'ab1,;\t"\r\n ') })
     const property = fc.property(text, (content) => {
       let widths: number[]

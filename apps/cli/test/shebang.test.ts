@@ -46,7 +46,7 @@ describe.skipIf(process.platform === 'win32')('the shebang line of askee.js', ()
     expect(output(interpreter, ...words, link, ...ARGS)).toEqual([String(process.pid), script, ...ARGS])
   })
 
-  it('CLI-1 makes npm’s shim for Git Bash invoke plain node', () => {
+  it('CLI-1 resolves to the command node in the wrapper script that npm generates for Git Bash', () => {
     const [, assignment, program] = /^#!\/usr\/bin\/env -S ([^ =]+=[^ =]+ )(\S+)$/.exec(firstLine) ?? []
     expect(output('bash', '--posix', '-c', `printf '%s\\n' ${assignment}${program}`)).toEqual(['node'])
   })

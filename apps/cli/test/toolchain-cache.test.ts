@@ -44,7 +44,7 @@ describe('the cache of tools', () => {
     expect(readdirSync(cache)).toEqual(['tool'])
   })
 
-  it('WSM-6 says how to get pip if a download needs it', async () => {
+  it('WSM-6 explains how to install pip if a download needs pip and it is missing', async () => {
     vi.stubEnv('PATH', cache)
     await expect(
       fetchWheel({ name: 'tool', version: '1', sha256: [], description: 'the tool' }),

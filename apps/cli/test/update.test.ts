@@ -25,7 +25,7 @@ const update = (...args: string[]) => {
 }
 
 describe('askee update', () => {
-  it('UPD-1 reports the newest version and its notes on the command line and to the dashboard', async () => {
+  it('UPD-1 reports the newest version and its release notes, both on the command line and to the dashboard', async () => {
     const folder = join(home, 'repository')
     const keys = generateRoleKeys()
     const workshop = { folder, keys, now: systemClock.now() }

@@ -38,7 +38,7 @@ describe('an invalid command line', () => {
     expect([status, stderr]).toEqual([2, expect.stringContaining('If you mean the file, write ./-a b.csv')])
   })
 
-  it('CLI-1 --json counts as an option only before the -- separator', () => {
+  it('CLI-1 is not reported as JSON if --json comes after the -- separator', () => {
     expect(wantsJson(['node', 'askee', 'status', '--json'])).toBe(true)
     expect(wantsJson(['node', 'askee', 'status', '--', '--json'])).toBe(false)
   })

@@ -18,7 +18,7 @@ const any = { f: 1, engines: 'any', assurance: 'strict', purpose: 'folding' } as
 const diverse = { ...any, engines: 'diverse' } as const
 
 describe('messages while waiting for a campaign', () => {
-  it('CLI-1 mention no missing volunteers once there are enough to decide a task', () => {
+  it('CLI-1 stop asking for more volunteers once there are enough to decide a task', () => {
     expect(describeMissingVolunteers(any, { ...NOBODY, ready: 3, engines: { v8: 3 } })).toBeNull()
     expect(
       describeMissingVolunteers({ ...any, f: 0 }, { ...NOBODY, ready: 1, engines: { v8: 1 } }),

@@ -21,7 +21,7 @@ describe('askee why and askee pause', () => {
     )
   })
 
-  it('GOV-4 askee why prints a remedy after a reason’s measured values', () => {
+  it('GOV-4 askee why prints a reason, then its measured values, then a remedy', () => {
     const until = new Date(2026, 0, 5, 22).getTime()
     const reason = {
       code: 'rules/user-active',

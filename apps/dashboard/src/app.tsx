@@ -135,7 +135,10 @@ function Side({ route, shape }: { route: Route; shape: IconName }): JSX.Element 
   )
 }
 
-/** Whether to show the researcher's menu entries. The default is yes once the user has an invitation or a campaign. */
+/**
+ * Whether to show the menu entries for researchers. Unless the user has set a preference, they are shown once this node has
+ * created an invitation or a campaign.
+ */
 function useResearcherMenu(screen: string): boolean {
   const [chosen, setChosen] = useState(getPreference('asking'))
   const { value } = usePolledQuery(
@@ -151,7 +154,7 @@ function useResearcherMenu(screen: string): boolean {
   return chosen === null ? value === true : chosen === 'always'
 }
 
-/** Returns the logo variant for this computer's current state, as the tray icon shows it. */
+/** Returns the variant of the logo that shows this computer's current state. The tray icon uses the same variants. */
 function useShape(): IconName {
   const connection = useConnection()
   const { value } = useAgentQuery((agent) => agent.state())

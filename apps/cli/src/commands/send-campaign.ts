@@ -18,9 +18,9 @@ export const MAX_CAMPAIGN_TASKS = 100_000
 const SMALL_MODULE_BYTES = 16 * MIB
 const PAGE_BYTES = 65_536
 const HOUR_MS = 3_600_000
-/** Without a deadline option, a campaign ends after this long without progress. */
+/** If the user sets no deadline, a campaign ends once it has made no progress for this long. */
 const STALL_MS = 7 * 24 * HOUR_MS
-/** The memory and time that a consent of an earlier version allows by default. */
+/** The memory and time limits that volunteers with an earlier version of Askee allow by default. */
 const BASELINE: MemoryAndTimeLimits = { memoryBytes: DEFAULT_MEMORY_AND_TIME.memoryBytes, timeMs: HOUR_MS }
 
 /** A campaign without its inputs. */
@@ -43,7 +43,7 @@ export async function readChecker({ check, memoryMb }: CampaignOptions): Promise
   return (await readAndPrepareModule(check, { memoryBytes, stack: 'usual' })).module
 }
 
-/** Lowers the memory limit to the module's declared maximum, since a higher one would needlessly exclude volunteers. */
+/** Lowers the memory limit to the maximum that the module declares. A higher limit would needlessly exclude volunteers. */
 export function capAtDeclaredMemory(
   { memory }: Pick<PreparedTask['admission'], 'memory'>,
   limits: ExecutionLimits,
@@ -86,7 +86,7 @@ export async function sendCampaign(
   }
 }
 
-/** Stores a module in the agent, and returns its digest. A large module is sent only if the agent lacks it. */
+/** Stores a module in the agent, and returns the module's digest. A large module is uploaded only if the agent lacks it. */
 export async function sendModule(client: ControlClient, module: Uint8Array): Promise<string> {
   if (module.byteLength <= SMALL_MODULE_BYTES) return client.putBlock(module)
   const input = inputFromBytes(module)
@@ -107,7 +107,10 @@ export function uploadSharedImage(
   )
 }
 
-/** The request for a campaign. Optional fields are sent only when they are needed, because older agents refuse them. */
+/**
+ * Builds the request that submits a campaign. Optional fields are included only when needed, because agents of earlier
+ * versions refuse them.
+ */
 export function buildSubmitRequest(
   module: string,
   inputs: SubmitRequest['inputs'],
@@ -152,8 +155,9 @@ export function toAwaitedCampaigns(
 }
 
 /**
- * Warns about running campaigns other than those in `own`, because forgotten campaigns still use the volunteers' time.
- * @param replaced campaigns with tasks that this command has sent again
+ * Warns about running campaigns that the user may have forgotten, because they still use the volunteers' time.
+ * @param own the campaigns that this command waits for
+ * @param replaced earlier campaigns with tasks that this command has resubmitted
  */
 export async function warnAboutOtherCampaigns(
   client: ControlClient,

@@ -19,7 +19,7 @@ import {
   type RefereeOptions,
 } from './options.ts'
 
-/** Default time limit of a task with `--faulty`, because some faulty nodes hold a task until the limit. */
+/** Default time limit of a task with `--faulty`. It is short, because some faulty nodes never answer a task that they accept. */
 const FAULTY_WALL_SECONDS = 60
 const DEFAULT_AGENTS = 7
 /** The maximum number of nodes with `--virtual`. */

@@ -64,7 +64,10 @@ export function verifyProofCommand(): Command {
     })
 }
 
-/** Verifies a zero-knowledge proof, but not which node made it: only the requester has that node's signature. */
+/**
+ * Verifies a zero-knowledge proof. It cannot verify which node made the proof, because only the requester has the node's
+ * signature.
+ */
 async function verifyAnswer(answer: Uint8Array, { data, json }: VerifyOptions): Promise<void> {
   const { readProofClaim: claimOf, createProver } = await import('@askee/proofs')
   const claim = claimOf(answer)

@@ -96,7 +96,7 @@ const ZONE_EFFECTS: Readonly<Record<ZoneView, string>> = {
   isolated: 'gets no new work',
 }
 
-/** Formats a node's trust zone, the reason for it, and its record. */
+/** Formats a node's trust zone, the reason for that zone, and the counts of the node's results and tasks. */
 export function formatTrustHistory(known: TrustHistoryView): string[] {
   const { node, zone, since, until, seen, reputation, changes, heard, proven } = known
   const last = changes.at(-1)
@@ -126,7 +126,7 @@ const REASONS: Readonly<Record<string, string>> = {
   slow: 'it is slow',
 }
 
-/** Explains the node's rank in the order in which volunteers are offered work. */
+/** Explains how many other volunteers this node ranks above when work is assigned, and why. */
 function rankText({ before, others, reasons, failures }: NonNullable<TrustHistoryView['asked']>): string {
   const rank =
     others === 0 ? 'no other node volunteered' : `before ${before} of ${formatCount(others, 'other')}`

@@ -108,7 +108,8 @@ function newVersion({
 }
 
 /**
- * Reads the TUF root to trust: the file given with `--root`, or else the one bundled with this installation.
+ * Reads the root metadata of The Update Framework (TUF), against which releases are verified. It comes from the file given
+ * with `--root`, or else from this installation.
  * @param command the folder of `apps/cli`
  */
 async function trustedRoot(command: string, named: string | undefined): Promise<string> {

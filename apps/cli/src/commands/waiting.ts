@@ -11,7 +11,8 @@ import { formatTimeLeft } from '../terminal/time-left.ts'
 import { type FailureContext, formatTaskFailure } from '../terminal/traps.ts'
 
 /**
- * After each of these waiting times, the user is told which volunteers are still needed, unless the message would be the same.
+ * The times, counted from the start of waiting, at which the user is told which volunteers are still needed. An unchanged
+ * message is not repeated.
  */
 const REPORT_AFTER_MS = [3_000, 10_000, 25_000, 60_000, 300_000]
 const POLL_MS = 1_000
@@ -174,7 +175,7 @@ const UNAVAILABLE_REASONS = [
   ['accused', 'proven wrong'],
 ] as const
 
-/** Counts a campaign's available and unavailable volunteers: `1 volunteer so far (v8 1), 2 gone`. */
+/** Formats how many volunteers are available, by engine, and how many are not: `1 volunteer so far (v8 1), 2 gone`. */
 export function formatVolunteerCounts({ ready, engines, paused = 0, ...rest }: VolunteerCountsView): string {
   const others = { ...rest, paused, gone: rest.gone - paused }
   const names = Object.entries(engines).map(([engine, n]) => `${engine} ${n}`)

@@ -82,7 +82,7 @@ const REMEDIES: Readonly<Record<string, string>> = {
   'work/uncovered': 'To allow more, open the invitation again: askee join LINK',
 }
 
-/** Formats the work state as sentences, with its start and end, its reasons and the running tasks. */
+/** Explains in sentences whether this machine is working, since and until when, why, and which tasks are running. */
 export function formatWorkState({ state, since, until, next, running, reasons }: StateView): string[] {
   return [
     `${STATES[state]} Since ${formatLocalTime(since)}${until === null ? '' : `, until ${formatLocalTime(until)}`}.`,
@@ -100,7 +100,7 @@ export function formatWorkState({ state, since, until, next, running, reasons }:
   ]
 }
 
-/** The unit of the measured value and threshold for each reason code. */
+/** For each reason code, the unit in which the reason's measured value and threshold are printed. */
 const UNITS: Readonly<Record<string, string>> = {
   'safety/hot': ' °C',
   'safety/felt-late': ' ms',

@@ -63,7 +63,10 @@ export function findScriptAndImports(script: string, available: ReadonlySet<stri
   return [...files.keys()]
 }
 
-/** Returns the files of a module in `folder`. A subfolder without `__init__.py` counts only if no other module has its name. */
+/**
+ * Returns the source files of the Python module `name` in `folder`. A subfolder without `__init__.py` counts as that module
+ * only if there is no `name.py` and the runtime has no module of that name.
+ */
 function localModule(folder: string, name: string, isAvailable: boolean): string[] {
   const path = join(folder, name)
   const isPackage = tryStat(join(path, '__init__.py')) !== undefined

@@ -10,9 +10,12 @@ import { sendCampaign } from '../commands/send-campaign.ts'
 import type { ReferenceRuns } from './reference.ts'
 import type { EndedTask, TaskWithExpectedResult } from './verdict.ts'
 
-/** A round's deadline, as a multiple of the task time limit. It is generous because replicas queue on a busy machine. */
+/** A campaign's deadline, as a multiple of one task's time limit. It is generous because replicas queue on a busy machine. */
 const DEADLINE_FACTOR = 20
-/** The shorter deadline factor for more than f faulty nodes without a referee, where some tasks are never decided. */
+/**
+ * Replaces `DEADLINE_FACTOR` if more than f nodes are faulty and the referee is off. Some tasks are then never decided, so a
+ * long deadline would only waste time.
+ */
 const DEADLINE_FACTOR_BEYOND_BOUND = 4
 const MAX_DEADLINE_MINUTES = 48 * 60
 /** The default of `--provisional`. */
@@ -24,7 +27,7 @@ export const SIMULATION_PURPOSE = 'local simulation of Askee'
 export interface RoundPlan extends RefereeOptions {
   readonly kind: TaskKind
   readonly module: Uint8Array
-  /** A checker module that replaces voting. It is not used with adaptive assurance, or if engines must differ. */
+  /** A checker module that replaces voting. It is not used with adaptive assurance, or if two different engines must agree. */
   readonly checker: Uint8Array | null
   readonly limits: ExecutionLimits
   readonly f: number
@@ -39,7 +42,7 @@ export interface RoundPlan extends RefereeOptions {
 export interface Round {
   readonly campaign: CampaignView
   readonly tasks: readonly EndedTask[]
-  /** The expected result of each input, from local runs that may finish after the campaign. */
+  /** The expected result of each input, computed locally. The promise may resolve after the campaign has ended. */
   readonly references: Promise<readonly TaskResult[]>
 }
 

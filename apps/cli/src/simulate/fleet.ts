@@ -15,7 +15,7 @@ const START_TIMEOUT_MS = 240_000
 /** Time for an agent to stop gracefully before it is killed. */
 const STOP_TIMEOUT_MS = 3_000
 
-/** Number of agents that start concurrently. More would only delay all of them. */
+/** Maximum number of agents that start at the same time. Starting more at once would only slow down each start. */
 const CONCURRENT_STARTS = 2 * availableParallelism()
 
 /** Initial and maximum delay before a crashed agent restarts. The delay doubles with each crash. */
@@ -56,7 +56,10 @@ export interface AgentPlan {
   readonly onRenamed?: (agent: FleetAgent) => Promise<void>
 }
 
-/** Real agents in child processes that share a temporary folder. They end when the fleet stops or this process dies. */
+/**
+ * A set of real agents that run in child processes and share a temporary folder. The agents exit when the fleet is stopped or
+ * this process dies.
+ */
 export class Fleet {
   readonly #directory: string
   readonly #children = new Map<string, ChildProcess>()
@@ -169,7 +172,7 @@ export class Fleet {
   }
 }
 
-/** Records the identity of a restarted agent if it is new. Does nothing if the agent exits before it is ready. */
+/** Records the node ID of a restarted agent if the ID has changed. Does nothing if the agent exits before it is ready. */
 async function recordIdentity(
   child: ChildProcess,
   { name, onRenamed }: AgentPlan,

@@ -40,7 +40,10 @@ export interface SimulationOptions extends RefereeOptions {
   readonly workloads: readonly string[]
   readonly modules?: UserSuppliedModules
   readonly seed: number
-  /** The executor that computes the expected results. The agents use it too, unless their engines must differ. */
+  /**
+   * The executor that computes the expected results. The agents use the same executor, unless two different engines must
+   * agree.
+   */
   readonly executor: ExecutorPolicy
   readonly engines: EnginePolicy
   readonly assurance: Assurance
@@ -139,7 +142,7 @@ export function honestNodeShortageWarning({
   )
 }
 
-/** The executor of a node. If engines must differ, nodes alternate between wasmtime and V8. */
+/** Returns the executor that a node uses. If two different engines must agree, nodes alternate between wasmtime and V8. */
 export function executorOfNode(
   { engines, executor }: Pick<SimulationOptions, 'engines' | 'executor'>,
   node: number,
@@ -149,8 +152,8 @@ export function executorOfNode(
 }
 
 /**
- * Assigns fault kinds to the faulty nodes. With at least as many nodes as kinds, each node has one. With fewer, a node
- * has several and picks one per task, so that every requested kind occurs.
+ * Assigns fault kinds to the faulty nodes, so that every requested kind occurs. If there are at least as many nodes as kinds,
+ * each node gets one kind. Otherwise a node may get several kinds, and picks one of them for each task.
  */
 export function faultsByNode(
   options: Pick<SimulationOptions, 'faulty' | 'faults'>,

@@ -40,7 +40,7 @@ export class Progress {
     if (!this.#fancy) process.stderr.write(`${text}\n`)
   }
 
-  /** Registers a submitted campaign, and counts the events that arrived before this call. */
+  /** Registers a submitted campaign, and processes those of its events that arrived before it was registered. */
   campaign(id: string, workload: string, tasks: number): void {
     this.#workloadOf.set(id, workload)
     const row = this.#rows.get(workload)

@@ -6,12 +6,12 @@ import { instrument } from '@askee/wasm'
 /** The series name of all local runs that compute expected results. Sharing one series lets them reuse a runner process. */
 const SERIES = 'references'
 /**
- * Effectively no time limit. The fuel limit ends every run, and elapsed time is unreliable while a simulation loads the
- * machine.
+ * A time limit so long that it never applies. The fuel limit already ends every run, and elapsed time is unreliable while a
+ * simulation loads the machine.
  */
 const WALL_MS = 24 * 3_600_000
 
-/** Runs tasks locally through the same executor, to get the expected results. */
+/** Computes the expected results of a list of inputs by running the tasks locally. */
 export interface ReferenceRuns {
   run(inputs: readonly Uint8Array[]): Promise<readonly TaskResult[]>
 }

@@ -21,10 +21,13 @@ const NODE_COLUMNS: readonly Column[] = [
   { title: 'verdict', align: 'left' },
 ]
 
-/** Longer answers and names are truncated so that the table fits 100 columns. `--json` has the full text. */
+/** Maximum widths of an answer and a name in the table, so that it fits 100 columns. `--json` prints the full text. */
 const MAX_ANSWER = 26
 const MAX_NAME = 18
-/** Width of the output column for a user-supplied module when no task trapped, so that the trap column is omitted. */
+/**
+ * Width of the output column for a user-supplied module if no task trapped. The trap column is then omitted, which leaves more
+ * room.
+ */
 const WIDE_OUTPUT = 70
 
 /** A description of each executor. */
@@ -110,7 +113,7 @@ function isRight({ wrongAccepted, actual, expected, undecided }: Workload): bool
   return wrongAccepted === 0 && actual === expected && undecided === 0
 }
 
-/** A workload's problems, on separate lines because they are rare and too long for the table. */
+/** Formats a workload's problems as lines below the table, because they are rare and too long for a cell. */
 function faultLines(
   { name, wrongAccepted, actual, expected, undecided, singleEngine }: Workload,
   engines: SimulationReport['engines'],

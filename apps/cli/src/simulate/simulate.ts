@@ -29,7 +29,7 @@ interface Job {
   readonly name: string
   readonly expected: string | null
   readonly reference: ReferenceRuns
-  /** Submits all rounds and returns the workload's answer, or null for a user's module. */
+  /** Calls `round` for each batch of inputs, and returns the workload's final answer. Returns null for a user-supplied module. */
   run(round: (inputs: readonly Uint8Array[]) => Promise<readonly Uint8Array[]>): Promise<string | null>
   readonly module: Uint8Array
   readonly checker: Uint8Array | null
@@ -238,8 +238,8 @@ export async function commonExecutorName(workers: readonly FleetAgent[]): Promis
 }
 
 /**
- * Grants a worker's consent to the requester, as `askee consent grant` would.
- * @param needed the limits of one task, if they may exceed those of the built-in workloads
+ * Makes a worker consent to work for the requester, as `askee consent grant` would.
+ * @param needed the limits that one task needs. Pass them if they may exceed the limits of the built-in workloads
  */
 export async function grantSimulationConsent(
   worker: FleetAgent,

@@ -49,10 +49,10 @@ export interface WorkloadVerdict {
   readonly results?: readonly ({ output: string; trap: string | null; fuel: string } | null)[]
 }
 
-/** A worker in the report. One that changed its identity appears once per identity. */
+/** A worker in the report. A worker that changed its identity is listed once for each identity. */
 interface SimulatedWorker {
   readonly node: string
-  /** Its injected faults; empty for an honest node. */
+  /** The faults injected into this worker; empty if it is honest. */
   readonly faults: readonly FaultKind[]
 }
 

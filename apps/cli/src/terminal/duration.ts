@@ -12,7 +12,7 @@ const DURATION = new RegExp(
   'i',
 )
 
-/** Reads `45s`, `90m`, `1.5h` or `1h30m`. Anything else, a number without a unit included, gives 0. */
+/** Parses `45s`, `90m`, `1.5h` or `1h30m`. Returns 0 for any other text, including a number without a unit. */
 export function parseDuration(text: string): Milliseconds {
   const amounts = DURATION.exec(text.trim())?.slice(1) ?? []
   return Math.round(UNITS.reduce((sum, [, length], i) => sum + Number(amounts[i] ?? 0) * length, 0))
@@ -29,7 +29,7 @@ export function formatDuration(duration: Milliseconds): string {
   return parts.join('') || '0s'
 }
 
-/** Like {@link formatDuration}, with two decimals below ten seconds. */
+/** Like {@link formatDuration}, but durations below ten seconds have two decimals. */
 export function formatCpuTime(duration: Milliseconds): string {
   return duration < 10_000 ? `${(duration / 1000).toFixed(2)}s` : formatDuration(duration)
 }

@@ -5,8 +5,9 @@ const TOKEN_OPTIONS = ['--device-key', '--pkcs11-module', '--pkcs11-token', '--p
 const AUTHORITY_OPTIONS = [...TOKEN_OPTIONS, '--device-passphrase-file']
 
 /**
- * The commands that messages suggest, each with the options that are copied into it from the current command line. Commands
- * for another machine (`fleet join`, `recovery keep-for`, `status --id`) or for a new directory get no options.
+ * Messages may suggest another `askee` command. This table says which options each suggested command inherits from the current
+ * command line. A command inherits none if it is meant for a new directory or for another machine (`fleet join`, `recovery
+ * keep-for`, `status --id`).
  */
 const INHERITED_OPTIONS: readonly (readonly [commands: string, options: readonly string[]])[] = [
   [
@@ -44,13 +45,16 @@ const ANY_COMMAND = new RegExp(
   'g',
 )
 
-/** Prefixes the commands in `text` with `npx` if this process was started that way. */
+/** Prefixes the `askee` commands in `text` with `npx` if this process was started through npx. */
 export function withNpxPrefix(text: string, script = process.env.npm_lifecycle_script): string {
   // Newer versions of npm quote the script.
   return /^(['"]?)askee\1$/.test(script ?? '') ? text.replaceAll(ANY_COMMAND, 'npx askee ') : text
 }
 
-/** Extracts `options` (default: `--data` and `--control`) and their values from `argv` as a shell-quoted suffix. */
+/**
+ * Returns the given options of `argv` with their shell-quoted values, ready to be appended to a suggested command. By default
+ * the options are `--data` and `--control`.
+ */
 export function extractAgentOptions(
   argv: readonly string[],
   options: readonly string[] = AGENT_OPTIONS,

@@ -42,8 +42,8 @@ export function handleStreamErrors(): void {
 }
 
 /**
- * Keeps a failed write to standard output from changing the exit code. For long-running services, whose output is not
- * essential.
+ * Keeps a failed write to standard output from changing the exit code. Long-running services call this, because their output
+ * is not essential.
  */
 export function ignoreStdoutFailures(): void {
   isStdoutOptional = true

@@ -13,7 +13,7 @@ export class ProgressLine {
   #due = this.#started + (this.#isRedrawn ? REDRAW_MS : MIN_INTERVAL_MS)
   #shown = ''
 
-  /** Shows `text()` if an update is due. It is cheap enough to call for every item. */
+  /** Shows `text()` if enough time has passed since the last update. This method is cheap enough to call for every item. */
   update(text: () => string): void {
     const now = performance.now()
     if (now < this.#due) return

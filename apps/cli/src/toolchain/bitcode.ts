@@ -1,7 +1,7 @@
 /**
- * Link-time optimization. A call costs more in a task than in native code, because it is metered, so inlining across
- * files pays off. Object files are ordinary WebAssembly with their LLVM bitcode in a custom section: build tools can
- * inspect them, and a program can always be linked without the bitcode.
+ * Supports link-time optimization. Calls are metered, so they cost more in a task than in native code, and inlining across
+ * files pays off. Each object file is ordinary WebAssembly that carries its LLVM bitcode in a custom section. Build tools can
+ * therefore inspect object files, and a program can always be linked without the bitcode.
  */
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -9,22 +9,25 @@ import { extractCustomRecords, withCustomRecord } from '@askee/wasm'
 
 const SECTION_NAME = 'askee.bitcode'
 
-/** The LLVM code generation options that `setjmp` needs. The linker gets them for link-time optimization. */
+/**
+ * The LLVM code generation options that `setjmp` needs. With link-time optimization the linker generates the code, so it needs
+ * these options too.
+ */
 const CODE_GENERATOR_FLAGS = ['-wasm-enable-sjlj', '-exception-model=wasm', '-mattr=+exception-handling']
 
-/** Adds the bitcode from which an object file was generated to that file. */
+/** Embeds an object file's LLVM bitcode in that file, as a custom section. */
 export async function embedBitcode(objectPath: string, bitcode: Uint8Array): Promise<void> {
   await writeFile(objectPath, withCustomRecord(await readFile(objectPath), SECTION_NAME, bitcode))
 }
 
-/** Separates a linked program from the LLVM bitcode that was embedded in its object files, including those from archives. */
+/** Splits a linked program into the WebAssembly module and the embedded LLVM bitcode of each object file or archive member. */
 export function extractBitcode(program: Uint8Array): { records: Uint8Array[]; module: Uint8Array } {
   return extractCustomRecords(program, SECTION_NAME)
 }
 
 /**
- * Writes `bitcode` to the folder `scratch`, and returns linker arguments that name it instead of the object files it came
- * from. Archives remain in the arguments; the linker skips those of their members that the bitcode replaces.
+ * Writes each element of `bitcode` to a file in the folder `scratch`. Returns linker arguments in which these files replace
+ * the original object files. Archives remain in the arguments; the linker skips any archive member that the bitcode replaces.
  */
 export async function replaceObjectsWithBitcode(
   args: readonly string[],

@@ -16,8 +16,9 @@ export function cacheFolder(env: NodeJS.ProcessEnv = process.env): string {
 }
 
 /**
- * Returns the cache's subfolder `name`. If it is missing, `fill` creates its content in a scratch folder that is then
- * renamed, so an interrupted attempt never looks complete. Concurrent callers, as under `make -j`, wait for the first.
+ * Returns the cache's subfolder `name`. If it is missing, `fill` creates its content in a scratch folder that is then renamed,
+ * so an interrupted attempt never looks complete. Concurrent callers, as under `make -j`, wait until the first caller has
+ * filled the folder.
  */
 export async function ensureCachedFolder(
   name: string,
@@ -48,7 +49,10 @@ export async function ensureCachedFolder(
   return folder
 }
 
-/** Tries to create the folder's lock file. If the process that holds the lock has exited, removes its lock and partial output. */
+/**
+ * Tries to create the folder's lock file. If a process that has exited left the lock behind, removes that lock and the
+ * process's partial output.
+ */
 async function tryLock(folder: string): Promise<boolean> {
   const path = `${folder}.lock`
   try {

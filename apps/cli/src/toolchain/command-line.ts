@@ -21,7 +21,10 @@ const TAKES_VALUE =
   /^-(?:[DUIoxLluz]|M[FTQ]|include|imacros|isystem|iquote|idirafter|isysroot|arch|mllvm|X(?:linker|clang|preprocessor)|-param)$/
 const SOURCE = /\.(?:c|i|cc|cp|cpp|cxx|c\+\+|C|CPP|ii|s|S|h|hh|hpp)$|^-$/
 
-/** Flags for a particular CPU, for hardening, for dynamic linking or for parallel execution. They do not change results. */
+/**
+ * Matches the flags to drop because they do not affect results: those for a particular CPU, hardening, dynamic linking or
+ * parallel execution.
+ */
 const IGNORED_FLAGS = new RegExp(
   `^-(?:${[
     'm(?:arch|tune|cpu|fpmath|fpu|float-abi|cmodel|branch-protection|macosx-version-min)=.*',
@@ -73,7 +76,10 @@ export function parseCommandLine(args: readonly string[]): CompilerCommandLine {
   return { links, compilerFlags: [...sseMacros(args), ...compilerFlags], inputs, output }
 }
 
-/** Drops the flags that only a linker for Linux or macOS knows. A flag and its value may be passed in separate `filter` calls. */
+/**
+ * Drops the flags that only a Linux or macOS linker understands. It keeps state, because a flag and its value may arrive in
+ * separate calls of `filter`.
+ */
 class LinkerFlags {
   #pending: string | undefined
 

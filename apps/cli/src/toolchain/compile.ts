@@ -9,7 +9,7 @@ import { isCxxSource, parseCommandLine, type SourceFile } from './command-line.t
 import { buildZlib, compilerFlags } from './libraries.ts'
 import { findZig, type ZigInstallation } from './zig.ts'
 
-/** Compiler flags that precede the user's flags, which can therefore override them. */
+/** Default compiler flags. They are placed before the user's flags, so that the user can override them. */
 const DEFAULT_FLAGS = [
   // A makefile without -O would otherwise waste volunteers' time.
   '-O2',

@@ -9,7 +9,10 @@ import { digestOf, systemClock } from '@askee/core'
 import { printNote } from '../terminal/output.ts'
 import { cacheFolder, ensureCachedFolder } from './cache.ts'
 
-/** For a module of at least this size, the result of converting it to a task is cached. Smaller modules take a second or two. */
+/**
+ * If a module has at least this size, its conversion to a task is cached. Converting a smaller module takes only a second or
+ * two.
+ */
 export const LARGE_MODULE_BYTES = 16 * 2 ** 20
 const PREFIX = 'converted-'
 /** Maximum number of converted modules in the cache. Each takes about as much disk space as the original module. */
@@ -17,8 +20,8 @@ const MAX_ENTRIES = 4
 
 /**
  * Runs `convert` on a module. For a large module, such as an interpreter, the result is cached on disk.
- * @param options everything else that the result depends on
- * @param purpose completes "Preparing the program …"
+ * @param options everything besides the module that the result depends on
+ * @param purpose the end of the progress message "Preparing the program …", such as "as a task"
  */
 export async function convertWithCache<T>(
   module: Uint8Array,
@@ -47,8 +50,9 @@ export async function convertWithCache<T>(
 }
 
 /**
- * Returns a value that changes whenever Askee's own code does, so that an update invalidates the cache. It is taken
- * from the sources of a checkout, or from the bundles of an installed package, where `import.meta.url` names no file.
+ * Returns a value that changes whenever Askee's own code does, so that an update invalidates the cache. In a checkout the
+ * value is derived from the source files. In an installed package it is derived from the bundles, because `import.meta.url`
+ * names no file there.
  */
 function codeStamp(): unknown {
   const here = fileURLToPath(import.meta.url)

@@ -13,7 +13,8 @@ import { downloadZlib } from './zlib.ts'
 /** The sources of the functions that wasi-libc lacks. */
 const RUNTIME = fileURLToPath(new URL('../../runtime/', import.meta.url))
 /**
- * Version in the names of cached libraries. Increase it after changing a flag here, headers.ts, or a header of libc++.
+ * The version that is part of each cached library's name. Increase it after changing a compiler flag in this file, the code in
+ * headers.ts, or a header of libc++.
  */
 const REVISION = `${ZIG_WHEEL.version}-1`
 

@@ -1,4 +1,7 @@
-/** Links a program with the task libraries, repairs calls whose signature differs from the callee's, and adds thread support. */
+/**
+ * Links a program with Askee's libraries. Also repairs calls that do not match the callee's signature, and adds thread
+ * support.
+ */
 import { spawnSync } from 'node:child_process'
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -49,7 +52,9 @@ const LINK_HINTS: readonly (readonly [RegExp, string])[] = [
 
 const MISMATCH_WARNING = /^wasm-ld: warning: function signature mismatch: (.*)\n(?:>>> .*\n)*\n?/gm
 
-/** Parts of the names that LLVM and its linker give to the trapping functions that replace mismatched calls. */
+/**
+ * LLVM and its linker replace a call that has the wrong signature with a stub that traps. A stub's name contains one of these.
+ */
 const MISMATCH_STUBS = ['_bitcast_invalid', 'signature_mismatch:']
 
 interface LinkOptions {

@@ -6,8 +6,8 @@ import { AskeeError } from '@askee/core'
 import { runSetupCommand } from './zig.ts'
 
 /**
- * The npm package from which zlib's sources are taken, since zlib's authors publish to no registry. Only its folder
- * `deps/zlib` is unpacked, which is identical to zlib 1.3.1.
+ * The npm package from which zlib's sources are taken, since zlib's authors publish to no registry. Only the package's folder
+ * `deps/zlib` is unpacked; that folder is identical to zlib 1.3.1.
  */
 const CARRIER = {
   name: 'zlib-sync',

@@ -16,7 +16,10 @@ const POLL_INTERVAL_MS = 500
 /** How long to wait for the agent to restart. This includes the new version's trial run of up to five minutes. */
 const RESTART_TIMEOUT_MS = 600_000
 
-/** Whether root is running this command for an agent that belongs to another user, who cannot replace the installed program. */
+/**
+ * Whether this command runs as root while the agent's data belongs to another user. That user's agent has no permission to
+ * replace the installed program.
+ */
 export function isRootForOtherUser(data: string): boolean {
   return process.geteuid?.() === 0 && existsSync(data) && statSync(data).uid !== 0
 }
@@ -72,7 +75,7 @@ export async function install(
  * Restarts an agent that is still running an older version than the installed one. This happens after an update through npm,
  * or after another agent installed the update.
  * @returns whether an agent was restarted
- * @throws AskeeError `update/older-agent` if it would restart in the same version or not at all
+ * @throws AskeeError `update/older-agent` if the agent cannot restart itself, or would not restart in `version`
  */
 export async function restartOutdatedAgent(
   { command }: Installation,

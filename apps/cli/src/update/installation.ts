@@ -15,7 +15,10 @@ export interface Installation {
   readonly command: string
 }
 
-/** @param program the file that Node runs, `apps/cli/bin/askee.js` */
+/**
+ * Determines from the program's location how Askee was installed.
+ * @param program the file that Node runs, `apps/cli/bin/askee.js`
+ */
 export function detectInstallation(program: string): Installation {
   const command = join(realpathSync(program), '../..')
   const path = command.split(sep).join('/')

@@ -20,7 +20,7 @@ import { replaceFolder } from './replace-folder.ts'
 
 const run = promisify(execFile)
 
-/** How long a new version may take to print its version or to open the data, which may migrate large databases. */
+/** How long a new version may take to print its version number or to open the data. Opening may migrate large databases. */
 const TRIAL_MS = 300_000
 /**
  * Matches the data directory entries that are not copied for the trial run. In `blocks` and `results` only the `key-check`
@@ -31,9 +31,9 @@ const NOT_COPIED =
 
 /** The folders of an update. They are siblings, so that switching versions is a rename. */
 export interface VersionFolders {
-  /** The package as npm installed it. */
+  /** The folder of the currently installed package. */
   readonly installed: string
-  /** The verified new version, until it is activated. */
+  /** The folder that holds the verified new version until that version is activated. */
   readonly next: string
   readonly before: string
 }
@@ -46,8 +46,9 @@ export function resolveVersionFolders(command: string): VersionFolders {
 }
 
 /**
- * Unpacks a verified package beside the installed one, which stays as it is.
- * @throws AskeeError `update/does-not-run` when the new one does not start on this machine, `update/not-fetched`
+ * Unpacks a verified package into the folder `next`. The installed package is not changed.
+ * @throws AskeeError `update/does-not-run` if the new version does not start on this machine, `update/not-fetched` if npm
+ * cannot download its dependencies
  */
 export async function stageNextVersion(
   { installed, next }: VersionFolders,

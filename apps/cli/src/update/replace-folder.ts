@@ -2,9 +2,9 @@ import { lstatSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync } fr
 import { basename, dirname, join } from 'node:path'
 
 /**
- * Replaces the folder `installed` with `next`, and rolls back on failure. It works while programs run from the folder.
- * @param before the path prefix to which the old version is moved. Windows cannot delete it while it runs, so a later
- * update does
+ * Replaces the folder `installed` with `next`, and rolls back on failure. This works even while programs run from the folder.
+ * @param before the start of the path to which the old version is moved. Windows cannot delete the old version while it is
+ * running, so a later update deletes it
  */
 export function replaceFolder(installed: string, next: string, before: string): void {
   const old = join(mkdtempSync(`${before}-`), 'askee')

@@ -34,7 +34,9 @@ export function execAskeeCommand(args: readonly string[]): never {
   return process.execve(program, [program, ...args], process.env)
 }
 
-/** Records a failed update. If that cannot be written, the error is only printed, so that the agent still restarts. */
+/**
+ * Writes an update's error to the failure file. If writing fails, the error is only printed, so that the agent still restarts.
+ */
 function recordFailure(data: string, error: unknown): void {
   try {
     updateFailureFile.write(data, error)

@@ -6,9 +6,9 @@ const SUPERVISOR = 'ASKEE_SUPERVISOR'
 const RESTART_EXIT_CODE = 75
 
 /**
- * Emulates `execve`, which Windows lacks: runs the command as a child and exits with the child's code, so that a terminal or
- * service manager sees one continuous program. A child restarts by exiting with a special code, so processes do not
- * accumulate.
+ * Emulates `execve`, which Windows lacks. This process becomes a supervisor: it runs the command as a child and exits with the
+ * child's code. A terminal or service manager thus sees one continuous program. If the child calls this function too, it exits
+ * with a special code and the supervisor restarts it, so processes do not accumulate.
  */
 export function runUnderSupervisor(args: readonly string[]): never {
   if (process.env[SUPERVISOR] === String(process.ppid)) process.exit(RESTART_EXIT_CODE)

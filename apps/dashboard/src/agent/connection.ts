@@ -21,7 +21,7 @@ export type ConnectionState =
   | { readonly kind: 'logged-out' }
 
 const RETRY_MS = 3000
-/** Events arrive in bursts, so rendering is batched over this time. */
+/** How long rendering waits to collect further events, because events arrive in bursts. */
 const BATCH_MS = 200
 
 let connection: ConnectionState = { kind: 'connecting' }
@@ -172,7 +172,7 @@ export interface AgentQuery<T> {
   reload(): void
 }
 
-/** Fetches data from the agent, and again after each agent event or change of `key`. */
+/** Fetches data from the agent, and fetches it again after each agent event and whenever `key` changes. */
 export function useAgentQuery<T>(load: (agent: ControlClient) => Promise<T>, key = ''): AgentQuery<T> {
   useAgentEvents()
   const [loaded, setLoaded] = useState<{ key: string; value?: T; error?: unknown }>({ key })

@@ -3,12 +3,13 @@ import { useEffect, useState } from 'preact/hooks'
 import { type AgentQuery, getControlClient, useConnection } from './connection.ts'
 
 const MIN_PAUSE_MS = 1000
-/**
- * The delay between polls, as a multiple of the last response time, to limit the load on the agent.
- */
+/** The delay between polls, as a multiple of the time that the last request took. This limits the load on the agent. */
 const PAUSE_FACTOR = 4
 
-/** Polls the agent while the window is visible, one request at a time. Use it for data that events do not cover. */
+/**
+ * Polls the agent while the window is visible, one request at a time. Use this hook for data that changes without an agent
+ * event.
+ */
 export function usePolledQuery<T>(
   load: (agent: ControlClient) => Promise<T>,
   key = '',

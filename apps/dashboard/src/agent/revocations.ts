@@ -2,7 +2,7 @@ import type { RevocationResultView } from '@askee/client'
 import { getControlClient } from './connection.ts'
 
 const REASON = 'ended in the window'
-/** The results of the revocations made in this window, cached because the agent returns each only once. */
+/** The result of each revocation made in this window, by consent ID. The agent returns a result only once, so it is kept here. */
 const results = new Map<string, RevocationResultView>()
 
 /** Revokes a consent, which kills its tasks and deletes its data. */

@@ -1,8 +1,8 @@
 import { AskeeError, toHex, utf8 } from '@askee/core'
 
 /**
- * Storage key of this tab's session token, which survives reloads and is valid until the agent exits. A program that later
- * takes over the agent's port could read the browser's storage, so no longer-lived credential is kept there.
+ * The key under which the browser stores this tab's session token. The token survives reloads and is valid until the agent
+ * exits. No longer-lived credential is stored, because a program that later takes over the agent's port could read it.
  */
 const KEY = 'askee.session'
 const UNAUTHORIZED = 401
@@ -46,8 +46,8 @@ export async function fetchResumeSecret(token: string): Promise<ResumeSecret | n
 }
 
 /**
- * Reconnects to this page's agent by challenge and response, so that another program on the port learns no secret and cannot pose as
- * the agent.
+ * Logs in to this page's agent again, using challenge and response. If another program has taken over the port, that program
+ * learns no secret and cannot pose as the agent.
  * @returns a login URL; null if the agent no longer knows this page
  * @throws AskeeError `client/unreachable`, or `client/other` if another program answers
  */

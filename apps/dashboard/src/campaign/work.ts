@@ -39,12 +39,13 @@ const TRAP_CAUSES: Readonly<Record<string, TaskFailure['cause']>> = {
   'out-of-fuel': 'time',
   'output-too-large': 'output',
 }
-/** The number of recent time intervals whose result counts are used to estimate the remaining time. */
+/** The remaining time is estimated from the results in this many of the most recent time intervals. */
 const PACE_BUCKETS = 12
 
 /**
  * Fetches the given campaigns and merges their tasks.
- * @param names a job's result names, by campaign and task index. Tasks without a name were resubmitted and are left out
+ * @param names a job's result names, by campaign and task index. A task without a name is left out, because it was resubmitted
+ * in a later campaign
  */
 export async function loadCampaignGroup(
   agent: Pick<ControlClient, 'overview' | 'campaignProgress'>,
@@ -98,7 +99,10 @@ export function volunteersNeeded({ f, assurance }: Pick<CampaignOverviewView, 'f
   return { strict: 2 * f + 1, audited: f + 1, adaptive: f + 1, checked: 1 }[assurance]
 }
 
-/** Counts the results in each time interval, from submission until now, or until the last result if all have ended. */
+/**
+ * Counts the results in each time interval since the first submission. The intervals reach until now, or until the last result
+ * if all campaigns have ended.
+ */
 export function resultsOverTime(
   { campaigns }: CampaignGroup,
   now: number,

@@ -13,11 +13,14 @@ import { createInputReader } from './inputs.ts'
 import { duplicateTaskPathError, type MountedFile, toTaskPath, walkFiles } from './task-paths.ts'
 
 /**
- * If the common files total at most this size, they are embedded in each task's input, which volunteers of every version
- * accept.
+ * Common files (those that every task sees) are embedded in each task's input if they total at most this size. Volunteers of
+ * every version accept embedded files.
  */
 export const MAX_INLINE_FILE_BYTES = 64 * 1024
-/** Maximum number of files that a task also sees under their base name. The limit keeps the task's folder and the image small. */
+/**
+ * If `--files` names more files than this, tasks do not also see them under their base names. The limit keeps the task's
+ * folder and the image small.
+ */
 const MAX_BASE_NAMES = 10_000
 /** Version control folders, which are never sent to volunteers. */
 const PRIVATE_FOLDERS = ['.git', '.hg', '.svn']
@@ -29,7 +32,7 @@ export interface CommonFilesInit {
   readonly code?: readonly MountedFile[]
   /** The interpreter's standard library. It is always sent in the campaign's image, never inline. */
   readonly library?: readonly MountedFile[] | undefined
-  /** The output folder, which is excluded from the folders that are sent, because each run changes it. */
+  /** The output folder. It is left out when a parent folder is sent to volunteers, because each run changes its content. */
   readonly outputDir?: string | undefined
   readonly inlineBytes?: number
 }
@@ -48,7 +51,7 @@ export class CommonFiles {
   readonly #paths = new Map<string, string>()
   /** Maps each path in a task to its absolute local path. */
   readonly #sources = new Map<string, string>()
-  /** The absolute and `..` paths that the user typed, each with the path that replaces it in a task. */
+  /** Each absolute path or `../` path that the user typed, paired with the path at which a task sees the same file or folder. */
   readonly #moved: (readonly [typed: string, path: string])[] = []
   readonly #hasFolders: boolean
 
@@ -97,8 +100,8 @@ export class CommonFiles {
   }
 
   /**
-   * Makes each file named in `--files` also visible under its base name, as in earlier versions, unless that name is
-   * ambiguous.
+   * Makes each file named in `--files` also visible under its base name, which is where earlier versions of Askee put it.
+   * Skips a file whose base name is not unique.
    */
   #baseNames(named: ReadonlySet<string>): MountedFile[] {
     if (named.size > MAX_BASE_NAMES) return []
@@ -151,8 +154,8 @@ export class CommonFiles {
   }
 
   /**
-   * Returns the files in the form in which earlier versions of Askee embedded them in each input, so that results computed by
-   * those versions can be reused. Returns undefined if those versions could not have sent these files.
+   * Returns the files as earlier versions of Askee embedded them in each task's input: under their base names. This lets a run
+   * recognize and reuse the results of those versions. Returns undefined if those versions could not have sent the files.
    */
   legacyInline(): ProgramFile[] | undefined {
     if (this.#hasFolders || this.files.length === 0 || this.bytes > MAX_INPUT_BYTES) return undefined

@@ -5,9 +5,9 @@ import { join } from 'node:path'
 /** How a file system compares and restricts file names. */
 export interface FileNameRules {
   readonly ignoresCase: boolean
-  /** Whether composed and decomposed spellings of a letter such as é name the same file. */
+  /** Whether the file system treats the composed and decomposed Unicode forms of a letter such as é as the same name. */
   readonly normalizesUnicode: boolean
-  /** Whether it has the reserved characters and names of Windows, as FAT, exFAT, NTFS and SMB shares do. */
+  /** Whether the file system refuses the characters and names that Windows reserves, as FAT, exFAT, NTFS and SMB shares do. */
   readonly hasReservedNames: boolean
 }
 

@@ -196,13 +196,13 @@ async function defaultLimits({ invited, kind }: CampaignTerms): Promise<MemoryAn
 interface Source {
   readonly path: string
   readonly module: Uint8Array
-  /** Whether the tasks receive only standard input, without arguments or files. */
+  /** Whether the tasks receive only standard input, and no arguments or files. */
   readonly isPlain: boolean
   readonly isShared: boolean
   readonly isInterpreter: boolean
 }
 
-/** Instruments the program as a task, and determines its final limits. */
+/** Converts the program into an instrumented task module, and determines the limits with which its tasks run. */
 async function prepare(
   { path: program, module, isPlain, isShared, isInterpreter }: Source,
   options: RunOptions,

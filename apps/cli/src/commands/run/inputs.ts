@@ -73,8 +73,8 @@ function folderInputs(folders: readonly string[]): InputFile[] {
 }
 
 /**
- * Returns a predicate that tells whether a file is a result that an earlier run wrote for one of the `named` inputs. It keeps
- * a repeated command from treating its own results as new inputs.
+ * Returns a predicate that tells whether a file is a result that an earlier run wrote for one of the `named` inputs. Without
+ * this filter, repeating a command could turn its own results into new inputs.
  * @param output the real path of the output folder
  */
 function createResultFilter(

@@ -85,7 +85,11 @@ export class TaskCommandBuilder {
     )
   }
 
-  /** @throws AskeeError `cli/usage` if the arguments do not fit the job's input */
+  /**
+   * Fills in the placeholders for one task.
+   * @throws AskeeError `cli/usage` if the arguments refer to an input but there is none, or if the input is a folder and no
+   * argument refers to it
+   */
   commandOf({ input, cells, number }: Job): TaskCommand {
     const { placeholder } = this.#init
     const isNamed = this.#inputFields.some(({ modifier }) => modifier === '')
@@ -122,8 +126,8 @@ export class TaskCommandBuilder {
   }
 
   /**
-   * Adds the file that a parameter value names to the task, unless all tasks have that file already. Returns the value as the
-   * program sees it.
+   * If a parameter value names a local file, adds that file to `attached`, unless every task already has the file. Returns the
+   * text to pass to the program in place of the value.
    */
   #attach(
     { text, file }: ParameterValue,

@@ -34,9 +34,9 @@ export interface ParameterValue {
 /** One row of the table, one value of a sweep, or a combination of them. */
 interface Combination {
   readonly cells: readonly ParameterValue[]
-  /** A unique label that is used in the result's name. It is empty if the run has no parameters. */
+  /** Text that identifies this combination in the result's name. It is empty if the run has no parameters. */
   readonly label: string
-  /** The number of earlier combinations with the same parameter values, so that each duplicate gets a different random seed. */
+  /** How many earlier combinations have the same parameter values. This count gives each duplicate a different random seed. */
   readonly repeat: number
 }
 
@@ -144,8 +144,8 @@ function choicesOf(table: Table, options: JobOptions, used: ReadonlySet<unknown>
 }
 
 /**
- * Returns the cells of a table column that the command uses, with the files they name. Throws for a number whose comma could
- * be either a decimal or a thousands separator.
+ * Returns the values of a table column that the command uses, each with the local file that it names, if any. Throws if a
+ * number's comma could be either a decimal or a thousands separator, except in a comma-separated table, where it warns.
  */
 function usedColumn(
   { columns, rows, delimiter }: Table,
@@ -201,9 +201,9 @@ function checkHeader(params: string, columns: readonly string[]): void {
 }
 
 /**
- * Returns the local file or folder that each value of a parameter names, and tells the user, because volunteers can read these
- * files. A plain word such as `test` counts as a path only if every value of the parameter names an existing path. A folder is
- * sent only if it is inside one of `folders`.
+ * Returns the local file or folder that each value of a parameter names. Prints a note about these files, because volunteers
+ * will be able to read them. A plain word such as `test` counts as a path only if every value of the parameter names an
+ * existing path. A folder counts only if it is inside one of `folders`.
  */
 function findReferencedFiles(
   parameter: string,

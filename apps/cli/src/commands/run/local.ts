@@ -109,7 +109,7 @@ async function instrumented({ task, limits }: LocalPlan): Promise<Uint8Array> {
 
 /**
  * Runs one task as a volunteer would: with the same module, limits and sandbox, and so with the same result.
- * @throws AskeeError `run/local` if it exceeded its time, or this machine could not run it
+ * @throws AskeeError `run/local` if the task exceeded its time limit, or this machine could not run it
  */
 async function execute(
   executor: Executor,

@@ -81,14 +81,17 @@ class MeshRun {
   readonly #record: RunRecord
   readonly #tasks: readonly RunTask[]
   readonly #collector: ResultCollector
-  /** For each running campaign, the names of the awaited results by task index. */
+  /** For each running campaign, maps the index of each awaited task to the name of its result. */
   readonly #awaited = new Map<string, Map<number, string>>()
   /** The earlier campaigns that contain tasks which this run resubmits. */
   readonly #replaced = new Set<string>()
   #unsent: RunTask[] = []
   /** A sentence that summarizes how thoroughly the results were verified. */
   #confidence: string | undefined
-  /** How each modified result file differs, by result name. These files are not overwritten, as the user may have edited them. */
+  /**
+   * Maps the name of each result whose files changed on disk to a description of the change. These files are not overwritten,
+   * as the user may have edited them.
+   */
   readonly changed = new Map<string, string>()
 
   constructor(client: ControlClient, plan: RunPlan, record: RunRecord, tasks: readonly RunTask[]) {
@@ -99,7 +102,7 @@ class MeshRun {
     this.#collector = new ResultCollector(plan.task.kind, plan.options, record)
   }
 
-  /** Collects the results that finished since an earlier run, and determines which tasks must be submitted. */
+  /** Collects the results of tasks that have finished since the previous run, and determines which tasks must be submitted. */
   async resume(): Promise<void> {
     const { outputDir, okExit } = this.#plan.options
     if (outputDir !== undefined) {
@@ -234,7 +237,7 @@ class MeshRun {
     }
   }
 
-  /** Prints the failures, a summary and, without an output folder, the outputs. It also sets the exit code. */
+  /** Prints the failures and a summary, and sets the exit code. If there is no output folder, also prints the tasks' outputs. */
   conclude(): void {
     const { limits, work, options } = this.#plan
     const { endings, outOfFuelAfter, lackedMemory } = this.#collector
@@ -281,7 +284,7 @@ class MeshRun {
     if (failed.length + undecided + changed > 0) process.exitCode = EXIT_CODES.failure
   }
 
-  /** Returns the task's record entry, or undefined if there is none for the same program, arguments and input. */
+  /** Returns the task's entry in the run record. Returns undefined unless the entry has the same program, arguments and input. */
   entryOf(task: RunTask): RunRecordEntry | undefined {
     const entry = this.#record.entries.get(task.name)
     return entry !== undefined && task.isTaskOf(entry) ? entry : undefined

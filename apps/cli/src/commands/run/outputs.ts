@@ -39,7 +39,7 @@ export function applyOkExitCodes<T extends string | null | undefined>(
   return okExit.some((code) => failure === `exit code ${code}`) ? null : failure
 }
 
-/** Suggests an `--ok-exit` option for the exit codes among the failures. Returns nothing if there are none. */
+/** Returns a hint to accept the failed tasks' exit codes with `--ok-exit`. The list is empty if no failure is an exit code. */
 export function suggestOkExitOption(
   failures: readonly (string | null | undefined)[],
   okExit: readonly number[] = [],
@@ -52,7 +52,7 @@ export function suggestOkExitOption(
   return [`If such an exit code is an answer and not an error, accept it with --ok-exit ${all.join(',')}`]
 }
 
-/** The error codes caused by an invalid name of a task's output file. Such an error fails only that task, not the run. */
+/** The file system error codes that mean that a task gave an output file an invalid name. Such an error fails only that task. */
 const NAME_ERRORS = ['EEXIST', 'EISDIR', 'ENAMETOOLONG', 'ENOTDIR', 'EINVAL', 'EILSEQ', 'ENOENT']
 
 /**
@@ -150,7 +150,7 @@ export function hasOutput(directory: string, name: string): boolean {
   return existsSync(join(directory, `${name}.out`)) || existsSync(join(directory, `${name}.failed`, 'stdout'))
 }
 
-/** Describes how a result on disk has changed since it was written. Returns undefined if it is unchanged. */
+/** Describes how a result's files differ from what `askee run` wrote. Returns undefined if they are unchanged. */
 export function detectResultChange(
   directory: string,
   name: string,

@@ -11,20 +11,21 @@ import { tryStat } from '../input-files.ts'
  * append to the file at once.
  */
 const LOG = '.askee-run.jsonl'
-/** The record file of earlier versions, a single JSON object. It is read before the current file, and never changed. */
+/** The file in which earlier versions kept the run record, as one JSON object. It is read before `LOG`, and is never changed. */
 const LEGACY_FILE = '.askee-run.json'
 
 const entrySchema = z.object({
   /** The input's path, relative to the output folder. Earlier versions did not record it. */
   source: z.string().optional(),
-  /** The digest of the input's content, which identifies the input after it was moved. */
+  /** The digest of the input's content. It lets a later run recognize the input file even if the file has been moved. */
   sourceDigest: z.string().optional(),
   /** The name that the result would have had by default. Set only if that name could not be used. */
   insteadOf: z.string().optional(),
   /** The digest of everything that determines the result: the program, its input and the verification options. */
   key: z.string(),
   /**
-   * Whether the task saw the files of `--files` at their relative paths. Earlier versions used base names and omit this field.
+   * Whether the task saw the files of `--files` at their relative paths. The field is absent in entries of earlier versions,
+   * which put those files under their base names.
    */
   keepsPaths: z.boolean().optional(),
   /** The ID of the task's campaign; empty until the task is submitted. */
@@ -37,9 +38,9 @@ const entrySchema = z.object({
     .optional(),
   /** Why the program failed, regardless of `--ok-exit`. Null if it succeeded; undefined until the result is written. */
   failure: z.string().nullable().optional(),
-  /** The CPU time of the result, as a volunteer reported it. */
+  /** The CPU time that the task took, as reported by a volunteer. */
   cpuTimeMs: z.number().optional(),
-  /** The digest of the corrected output, if this result replaced a wrong one. */
+  /** The digest of the new output, if the campaign found the first result wrong and replaced it. */
   corrected: z.string().optional(),
   /** What was written: the digest of the standard output, and whether the program created files. */
   written: z.object({ stdout: z.string(), hasFiles: z.boolean() }).optional(),
@@ -50,8 +51,8 @@ const lineSchema = z.tuple([z.string(), entrySchema])
 export type RunRecordEntry = z.output<typeof entrySchema>
 
 /**
- * Records a run's tasks by result name, so that repeating the command resumes the run. Saved only if there is an output
- * folder.
+ * Records a run's tasks by result name, so that repeating the command resumes the run. Without an output folder, the record is
+ * kept only in memory.
  */
 export class RunRecord {
   readonly #log: string | undefined
@@ -59,7 +60,7 @@ export class RunRecord {
   #bytesRead = 0
 
   /**
-   * Creates the folder, and reads what earlier runs recorded. Damaged entries are left out.
+   * Creates the output folder, and reads the entries of earlier runs. Damaged entries are skipped.
    * @throws AskeeError `cli/usage` if the folder cannot be written
    */
   constructor(directory: string | undefined) {
@@ -100,7 +101,7 @@ export class RunRecord {
     this.refresh()
   }
 
-  /** Reads what was appended since the last call, by this command or another one. */
+  /** Reads the entries that this command or another one has appended to the record file since it was last read. */
   refresh(): void {
     if (this.#log === undefined) return
     const added = (tryStat(this.#log)?.size ?? 0) - this.#bytesRead

@@ -19,16 +19,18 @@ export interface ResultNamingInput {
 
 export interface ResultName {
   readonly name: string
-  /** The default name, if it could not be used because another input has it or the file system refuses it. */
+  /**
+   * The name that the result would have had by default. Set only if another input has that name or the file system refuses it.
+   */
   readonly insteadOf?: string | undefined
-  /** The path of the other input that has the default name, if known. */
+  /** The path of the other input whose result has the name `insteadOf`, if known. */
   readonly owner?: string | undefined
 }
 
 /**
- * Assigns a result name to each input, in the order of `inputs`. An input that already has a name in the output folder
- * keeps it. A new input is named in the same way as earlier inputs from its folder, or else by its path relative to the
- * common folder of all inputs. No two names collide on this file system.
+ * Assigns a result name to each input, in the order of `inputs`. An input keeps the name that an earlier run gave its result.
+ * The name of a new input is its path relative to a base folder. The base is the one that earlier runs used for the input's
+ * folder, or else the common parent of all inputs. No two names collide on this file system.
  * @param directory the real path of the output folder
  */
 export function assignResultNames(
@@ -70,7 +72,7 @@ export function commonParentFolder(paths: readonly string[]): string {
 /** The names that are in use in an output folder. */
 class NameTable {
   readonly #rules: FileNameRules
-  /** The record entries that no input of this run has claimed yet, by normalized name. */
+  /** The entries of earlier runs that have not yet been matched to an input of this run, by normalized result name. */
   readonly #unclaimed = new Map<string, { name: string; entry: RunRecordEntry; source: string | undefined }>()
   readonly #bySource = new Map<string, ResultName>()
   /** The input path of each result, by normalized name. */
@@ -78,7 +80,7 @@ class NameTable {
   /** The normalized paths that results occupy in the output folder. `#folders` has their parent folders. */
   readonly #results = new Set<string>()
   readonly #folders = new Set<string>()
-  /** For each folder that contains inputs, the folder from which the inputs' result names are computed as relative paths. */
+  /** Maps each input folder to its base folder. A result's name is the input's path relative to that base folder. */
   readonly #bases = new Map<string, string>()
   /** The input folders whose subfolder structure is mirrored in the output folder. */
   readonly #trees = new Set<string>()

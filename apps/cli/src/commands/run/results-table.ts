@@ -7,7 +7,10 @@ import type { RunRecordEntry } from './record.ts'
 import { toTaskPath } from './task-paths.ts'
 
 const TABLE = /^results(?:-\d+)?\.csv$/
-/** The file that lists the digests of generated `results.csv` tables, so that a user's file is never overwritten. */
+/**
+ * The file that lists the digest of each `results.csv` that a run wrote. It tells those tables from one that the user wrote,
+ * which is never overwritten.
+ */
 const WRITTEN = '.askee-tables'
 /** Matches cells that a spreadsheet would evaluate as a formula. Numbers and a lone sign do not match. */
 const FORMULA = /^(?![-+](?:[\d.,]*\d(?:e[-+]?\d+)?)?$)[-+=@\t\r]/i

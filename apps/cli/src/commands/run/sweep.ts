@@ -21,7 +21,7 @@ export function parseSweep(text: string, earlier: readonly Sweep[] = []): Sweep[
   return [...earlier, { name, values: list.split(',').flatMap((item) => valuesOf(item.trim())) }]
 }
 
-/** Expands a range with decimal arithmetic, so that `0..1..0.1` gives exactly 0.3 and 1.0. Leading zeros stay. */
+/** Expands a range with decimal arithmetic, so that `0..1..0.1` includes exactly 0.3 and 1.0. Leading zeros are kept. */
 function valuesOf(item: string): string[] {
   if (item === '') throw new InvalidArgumentError('One of the values is empty.')
   const [, first, last, by] = RANGE.exec(item) ?? []

@@ -126,7 +126,10 @@ function parseRecords(text: string, delimiter: string, limit?: number): Row[] {
   return rows
 }
 
-/** Detects the delimiter: the one that yields the most expected column names, or else the most rows of equal width. */
+/**
+ * Detects the delimiter. It picks the candidate that yields the most names from `wanted`, and then the one that yields the
+ * most rows of equal width.
+ */
 function detectDelimiter(text: string, wanted: ReadonlySet<string>): string {
   const scored = DELIMITERS.map((delimiter) => {
     const records = parseRecords(text, delimiter, SAMPLE_RECORDS)
@@ -141,8 +144,8 @@ function detectDelimiter(text: string, wanted: ReadonlySet<string>): string {
 }
 
 /**
- * Finds the header row. Among the rows that contain the most expected column names, it is the first that has more than half as
- * many filled cells as the fullest of these rows.
+ * Finds the header row. The candidates are the rows that contain the most names from `wanted`. The header is the first
+ * candidate with more than half as many filled cells as the fullest candidate; this skips title rows.
  */
 function headerIndex(records: readonly Row[], wanted: ReadonlySet<string>): number {
   const filled = ({ cells }: Row): number => cells.filter((cell) => cell !== '').length

@@ -14,8 +14,8 @@ export interface MountedFile {
 }
 
 /**
- * Returns the path at which a task sees a local file or folder: its path relative to the current folder, or its base
- * name if it is outside. Volunteers thus never learn the names of parent folders.
+ * Returns the path at which a task sees a local file or folder. Inside the current folder, this is the relative path; outside,
+ * it is the base name. Volunteers thus never learn the names of parent folders.
  */
 export function toTaskPath(source: string): string {
   const path = relative('.', source)

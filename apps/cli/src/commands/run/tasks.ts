@@ -120,8 +120,8 @@ function namingPathOf({ input, label }: Job, directory: string): string {
 
 /**
  * Returns a function that computes a task's key, the digest that tells whether an existing result can be reused. Limits are
- * not part of the key, so that raising a limit for failed tasks does not recompute the others. Keys of earlier versions, which
- * included the limits, still match.
+ * not part of the key, so raising a limit to retry failed tasks does not recompute the successful ones. `isTaskOf` also
+ * accepts the keys of earlier versions, which included the limits.
  */
 function keyMaker({
   task,
@@ -177,8 +177,8 @@ export function haveLimitsChanged(
 }
 
 /**
- * Reserves the tasks' result names, and removes stale results.
- * @throws AskeeError `cli/usage`, before changing anything, if that would remove a file that no run has written
+ * Enters the tasks' result names in the run record, and removes the outdated result files that have these names.
+ * @throws AskeeError `cli/usage`, before changing anything, if a file with such a name was not written by `askee run`
  */
 export function reserveResultNames(
   tasks: readonly RunTask[],
@@ -226,7 +226,8 @@ function foreignError(path: string): Error {
 }
 
 /**
- * Moves result files to a backup folder instead of deleting them, because they may belong to another input with the same name.
+ * Moves result files to a backup folder. They are not deleted, because they may be the results of a different input that had
+ * the same file name.
  */
 function setAside(paths: readonly string[], outputDir: string): void {
   const [first] = paths
@@ -244,7 +245,8 @@ function setAside(paths: readonly string[], outputDir: string): void {
 }
 
 /**
- * Updates the modification time of each result that is older than its sources, so that `make` sees it as up to date.
+ * Updates the modification time of each result that is older than its input or a shared file, so that `make` considers the
+ * result up to date.
  * @param shared the files on which every result depends
  */
 export function updateResultTimestamps(

@@ -13,14 +13,14 @@ export class CoalitionAssignments {
     this.#replicas = replicas
   }
 
-  /** Records that a member has the task with this input, or no longer has it. */
+  /** Records whether the conspiring node `member` currently holds the task with this input. */
   async record(input: Digest, member: NodeId, isHeld: boolean): Promise<void> {
     await mkdir(join(this.#directory, input), { recursive: true })
     const file = join(this.#directory, input, member)
     await (isHeld ? writeFile(file, '') : rm(file, { force: true }))
   }
 
-  /** Whether members hold every replica of the task with this input. */
+  /** Whether every replica of the task with this input was assigned to a conspiring node. */
   async holdsAll(input: Digest): Promise<boolean> {
     return (await readdir(join(this.#directory, input))).length >= this.#replicas
   }

@@ -8,8 +8,8 @@ export interface FaultConfig {
 }
 
 /**
- * The fault to inject into the task with this input. It is deterministic, so that the node's executor and mesh pick the same
- * one.
+ * Picks the fault to inject into the task with this input. The choice is deterministic, so that the node's faulty executor and
+ * its faulty mesh pick the same fault.
  */
 export function faultForInput(config: FaultConfig, input: Digest): FaultKind {
   const draw = Number.parseInt(

@@ -7,7 +7,7 @@ import type { ResultStealer } from './mesh.ts'
 
 /** How long after a task starts a node with the fault `crasher` kills itself. */
 const CRASH_AFTER_MS = 40
-/** Delay between a `returner` node's first wrong result and its change of identity. */
+/** How long after its first wrong result a node with the fault `returner` takes a new identity. */
 const IDENTITY_LIFETIME_MS = 2000
 /** How long a node with the fault `coalition` waits to learn which of its conspirators were assigned the same task. */
 const CONFER_MS = 200
@@ -38,7 +38,7 @@ export function faultyExecutor(
   assignments?: CoalitionAssignments,
 ): Executor {
   let answers = 0
-  /** Computes honestly, and falsifies the output once the node has started lying. */
+  /** Computes the correct result, but falsifies its output once the node has switched from being honest to lying. */
   const honestUntilTrusted = async (
     kind: FaultKind,
     request: ExecutionRequest,

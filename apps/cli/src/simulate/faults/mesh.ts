@@ -26,9 +26,11 @@ interface Seen {
 }
 
 /**
- * Wraps the mesh of a faulty worker to inject two faults. `silent` omits a task's lease from heartbeats. `copier` poses as the
- * requester and asks other workers to reveal their results. Lease IDs are random, so the copier can only ask with its own IDs;
- * packages/compute/test/protocol-handlers.test.ts shows that a worker also refuses a peer that knows the right ID.
+ * Wraps the mesh of a faulty worker to inject two faults. With `silent`, the worker omits a task's lease from its heartbeats.
+ * With `copier`, the worker poses as the requester and asks other workers to reveal their results.
+ *
+ * Lease IDs are random, so the copier can only ask with the IDs of its own leases. A worker also refuses a peer that knows the
+ * right ID; packages/compute/test/protocol-handlers.test.ts tests that.
  */
 export function faultyMesh(mesh: Mesh, config: FaultConfig): { mesh: Mesh; stolen: ResultStealer } {
   const seen = new Map<LeaseId, Seen>()

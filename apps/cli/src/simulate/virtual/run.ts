@@ -13,7 +13,10 @@ export interface VirtualReport extends MeshReport, Omit<MeshInit, 'span'> {
   readonly memoryMb: number
 }
 
-/** Runs a virtual mesh, with progress on standard error. @throws AskeeError `simulate/violated` */
+/**
+ * Simulates a mesh in virtual time, and prints progress on standard error.
+ * @throws AskeeError `simulate/violated` if the simulation breaks an invariant
+ */
 export function simulateVirtually(init: MeshInit): VirtualReport {
   const begun = performance.now()
   const usage = process.cpuUsage()
