@@ -63,9 +63,10 @@ export interface Agent {
 }
 
 /**
- * Creates all features, starts them in order, and returns an agent that stops them in reverse.
+ * Creates all features, starts them in order, and returns an agent that stops them in reverse order.
  * @param environment the clock, timers, randomness and network
- * @param signal aborts the start, which closes everything, unlocks the directory and throws the abort reason
+ * @param signal cancels the start. This function then closes what it opened, unlocks the data directory and throws the abort
+ * reason
  * @throws AskeeError `store/in-use`, `agent/already-running`, `agent/socket-path`, `agent/socket-taken`,
  * `agent/foreign-directory`, `agent/superseded`, `agent/waits`, `store/*`, `keys/*`
  */
@@ -123,9 +124,9 @@ export async function startAgent(
 }
 
 /**
- * Checks that this version can open and migrate an agent's data. Nothing is started or sent.
- * @param copy a copy of the agent's data directory. It is migrated, so older versions cannot open it afterwards
- * @throws AskeeError as `startAgent`
+ * Checks that this version of Askee can open and migrate an agent's data, without starting the agent or sending anything.
+ * @param copy the path of a copy of the data directory. The check migrates the copy, so older versions can no longer open it
+ * @throws AskeeError with the same codes as `startAgent`
  */
 export async function checkDataCompatibility(init: AgentInit, copy: string): Promise<void> {
   // The keychain entry is named after the original directory. No socket is opened, so its path must not hit the length limit.

@@ -23,7 +23,7 @@ describe('an agent that cannot start', () => {
     lockDirectory(dataDirectory)()
   })
 
-  it('STO-2 an aborted start is cleaned up, so that the next start succeeds', async () => {
+  it('STO-2 cleans up after an aborted start, so that the next start succeeds', async () => {
     const own = mkdtempSync(join(tmpdir(), 'askee-start-told-'))
     const init = {
       ...DEFAULT_AGENT_INIT,
@@ -49,7 +49,7 @@ describe('an agent that cannot start', () => {
     rmSync(own, { recursive: true })
   })
 
-  it('STO-1 refuses a consents database that was replaced with an unencrypted one, whichever other files are deleted', async () => {
+  it('STO-1 refuses an unencrypted replacement of its consents database, even if other files were deleted to hide the swap', async () => {
     const started = () =>
       startAgent({ ...DEFAULT_AGENT_INIT, dataDirectory, logLevel: 'silent' }).catch((error) =>
         errorCode(error),

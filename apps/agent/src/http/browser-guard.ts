@@ -42,8 +42,8 @@ export function createRefusal(status: HttpRefusal['status'], code: string, detai
 }
 
 /**
- * Headers of every response. They allow only the page's own scripts and styles, and no inline code, framing or other
- * origin.
+ * The security headers of every response. They let the page load only its own scripts and styles. They forbid inline code,
+ * framing, and content from other origins.
  */
 export const SECURITY_HEADERS = {
   'content-security-policy': [

@@ -28,17 +28,18 @@ export interface BrowserServerInit {
 
 export interface BrowserServer extends Startable {
   /**
-   * Returns a URL that logs a browser in. It is valid once, for one minute.
-   * @param isExposed whether other users may see the URL, as in the process list. Only the agent's user can then use
-   * it.
+   * Returns a URL that logs a browser in. The URL works once, within one minute.
+   * @param isExposed whether other local users may see the URL, for example in the process list. If true, the URL works only
+   * for the user who runs the agent
    */
   invite(isExposed?: boolean): Promise<string>
 }
 
 /**
- * Serves the dashboard and the control API on a loopback port, which opens when the first window is requested. Each run
- * of the agent uses a new port, because another program could have used the old one in between and left a malicious
- * service worker there. The old port only redirects open windows to the new one.
+ * Serves the dashboard and the control API on a loopback port. The port is opened when the first window is requested.
+ *
+ * Each run of the agent uses a new port: while the agent was stopped, another program could have used the old port to install a
+ * malicious service worker in the browser. The old port only redirects open windows to the new port.
  */
 export function createBrowserServer(
   components: BrowserServerComponents,

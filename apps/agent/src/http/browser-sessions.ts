@@ -20,14 +20,16 @@ type Runtime = z.output<typeof runtimeSchema>
 /**
  * The login sessions of browsers. Each session has two secrets:
  *
- * - The token authorizes API requests until this process ends. The browser stores it, so a program that takes over the
- *   port after the agent has stopped can read it, but by then it is invalid.
- * - The resume secret logs an open page in again after a restart. The page holds it only in memory and sends only
- *   proofs of it. The agent stores it in `runtime.json` with mode 0600, like the control socket, which grants the same
- *   access.
+ * - The token authorizes API requests until this process ends. The browser stores the token, so a program that takes over
+ *   the port after the agent has stopped can read the token. By then the token is invalid.
+ * - The resume secret logs an open page in again after a restart. The page keeps this secret only in memory and sends only
+ *   HMACs made with it. The agent stores the secret in `runtime.json` with mode 0600. That adds no risk, because whoever
+ *   can read the file can also use the control socket.
  */
 export interface BrowserSessions {
-  /** The port that windows opened before the agent's restart still connect to, or 0 if there are no such windows. */
+  /**
+   * The port on which the agent listened before its restart, and which open browser windows still use. 0 if no session is left.
+   */
   readonly port: number
   /** Records the port that windows use from now on. */
   listenAt(port: number): void
@@ -36,18 +38,22 @@ export interface BrowserSessions {
    * @param isExposed whether other local users may see the code; only the agent's user can then redeem it
    */
   invite(isExposed: boolean): string
-  /** Exchanges a code for a token. Returns undefined if the code is unknown, used, expired or another user's. */
+  /**
+   * Exchanges a login code for a token. Returns undefined if the code is unknown, used or expired, or if another local user
+   * presents a code that was marked as exposed.
+   */
   logIn(code: string, isOfAnotherUser: boolean): string | undefined
   isLoggedIn(token: string): boolean
   /** Returns `<id>.<resume secret>` for a valid token. */
   resumeSecretFor(token: string): string | undefined
   /**
-   * Logs in a page that was open before this process started. A program that relays the exchange gains nothing: the
-   * login code is HMAC(resume secret, `login <nonce>`), which both sides compute and this exchange never transmits.
+   * Lets a page that was open before the agent's restart log in again. The page and the agent prove to each other that they
+   * know the resume secret. Each then computes the login code as HMAC(resume secret, `login <nonce>`). This exchange does not
+   * transmit the code, so a program that relays the messages gains nothing.
    * @param proof HMAC(resume secret, `page <nonce>`)
    * @param port the agent's current port
-   * @returns HMAC(resume secret, `agent <nonce> <port>`), or undefined if the session is unknown or expired, or the
-   * proof is wrong
+   * @returns HMAC(resume secret, `agent <nonce> <port>`), or undefined if the session is unknown or expired, or the proof is
+   * wrong
    */
   resume(
     request: { readonly id: string; readonly nonce: string; readonly proof: string },

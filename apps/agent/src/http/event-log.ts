@@ -8,7 +8,7 @@ export interface LoggedEvent {
 
 /** A buffer of recent events with IDs, so that an interrupted stream can resume. */
 export class EventLog {
-  /** The prefix of all IDs, which distinguishes them from those of earlier runs of the agent. */
+  /** The prefix of all event IDs. It differs for each run of the agent, so that IDs from an earlier run are recognized. */
   readonly #run: string
   readonly #listeners = new Set<(logged: LoggedEvent) => void>()
   #events: LoggedEvent[] = []

@@ -17,12 +17,16 @@ export interface EventRouteComponents {
 }
 
 /**
- * Streams campaign events, work state changes and audit alerts as server-sent events. The stream resumes after the
- * event that `Last-Event-ID` or `after` names, or starts with a `gap` event if too many were missed.
+ * Streams campaign events, work state changes and audit alerts as server-sent events. A client that reconnects names its last
+ * event in `Last-Event-ID` or `after`, and receives the events that it missed. If some of those are no longer buffered, the
+ * stream starts with a `gap` event instead.
  */
 export function eventsHandler(components: EventRouteComponents): Handlers<typeof nodeRoutes>['events'] {
   let eventLog: EventLog | undefined
-  /** Creates the event log when the first client subscribes. No client can have missed an earlier event. */
+  /**
+   * Creates the event log when the first client subscribes. Earlier events need no buffer, because no client can resume from
+   * them.
+   */
   const startLog = (): EventLog => {
     const log = new EventLog(toHex(components.random.bytes(4)))
     // `agreed` is skipped because it would report each correct result a second time.

@@ -65,7 +65,7 @@ function content(format: z.ZodType | keyof typeof TYPES, io: 'input' | 'output')
 
 export type JsonSchema = z.core.JSONSchema.JSONSchema
 
-/** Converts a schema to JSON Schema, for what it accepts (`input`) or for what it produces (`output`). */
+/** Converts a Zod schema to JSON Schema. `io` selects whether the result describes the values before or after parsing. */
 export function toJsonSchema(schema: z.ZodType, io: 'input' | 'output'): JsonSchema {
   const { $schema: _, ...plain } = z.toJSONSchema(schema, { io, unrepresentable: 'any' })
   return plain

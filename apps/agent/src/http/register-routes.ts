@@ -13,7 +13,7 @@ export type Handlers<Table extends Record<keyof Table, Route>> = {
   readonly [Name in keyof Table]: Handler<Table[Name]>
 }
 
-/** Returns the route's response, or the reply if it streams the response itself. */
+/** A route's handler. It returns the response body, or the Fastify reply if the handler streams the response itself. */
 type Handler<R extends Route> = (
   request: HandlerRequest<R>,
   reply: FastifyReply,

@@ -20,7 +20,10 @@ export async function prepareDataDirectory(path: string): Promise<void> {
   if (uid === process.geteuid?.() && (mode & 0o077) !== 0) await chmod(path, 0o700)
 }
 
-/** @throws AskeeError `agent/foreign-directory` unless the current user is `uid` or root */
+/**
+ * Checks that `uid`, the owner of `path`, is the current user. The check always passes for root.
+ * @throws AskeeError `agent/foreign-directory`
+ */
 export function assertOwnedByUser(path: string, uid: number): void {
   const user = process.geteuid?.() ?? 0
   if (uid === user || user === 0) return
@@ -34,7 +37,8 @@ export function assertOwnedByUser(path: string, uid: number): void {
 /**
  * Locks a data directory against other agents.
  * @returns a function that releases the lock
- * @throws AskeeError `store/in-use`, or `agent/waits` if the agent that holds the lock is waiting for the leader lease
+ * @throws AskeeError `store/in-use` if another agent holds the lock, or `agent/waits` if that agent is still waiting to become
+ * the primary
  */
 export function lockDataDirectory(path: string): () => void {
   try {

@@ -40,11 +40,11 @@ export interface AgentInit {
   readonly executor: ExecutorPolicy
   /** The provider of the device key, which wraps all other keys. */
   readonly deviceKey: DeviceKeyChoice
-  /** A file with a join code. The agent joins that fleet automatically unless it belongs to one. */
+  /** A file with a fleet's join code. The agent joins that fleet automatically, unless the agent is already in a fleet. */
   readonly fleetCodeFile?: string
   /** The command line that starts a local simulation. Without it, the dashboard cannot start simulations. */
   readonly simulator?: readonly string[]
-  /** The command line of `askee run`. Without it the window cannot start jobs. */
+  /** The command line of `askee run`. Without it, the dashboard cannot start jobs. */
   readonly runner?: readonly string[]
   /** The command line of `askee update`. Without it the agent does not check for updates. */
   readonly updater?: readonly string[]

@@ -15,7 +15,8 @@ export interface PreflightProblem {
 
 /**
  * Checks whether an agent could start and work in a data directory, without changing the directory.
- * @param agent whether a running agent responds for this directory. If none does, a hung one may still hold the lock
+ * @param agent `answers` if an agent responds on the directory's control socket. With `none`, a hung agent may still hold the
+ * directory's lock
  */
 export function runPreflightChecks(
   init: { readonly dataDirectory: string; readonly controlSocket?: string },

@@ -61,7 +61,7 @@ describe('the data directory and control socket', () => {
     }
   })
 
-  it('STO-2 are created without changing the umask, which would affect concurrently created folders', async () => {
+  it('STO-2 are created without changing the process-wide umask', async () => {
     const umask = vi.spyOn(process, 'umask')
     const agent = await startAgent(init('meanwhile'))
     expect(umask.mock.calls).toEqual([])

@@ -25,7 +25,7 @@ const software = { provider: 'software' } as const
 const PARTIALS = ['device.key.0123456789abcdef.partial', 'device.passphrase.0123456789abcdef.partial']
 
 describe('the device key of an agent', () => {
-  it('KEY-2 temporary key files left by kill -9 are deleted, and no other files', async () => {
+  it('KEY-2 the cleanup after a kill -9 deletes only temporary key files', async () => {
     const paths = agentPaths(join(folder, 'partials'))
     const key = await openDeviceKey(software, paths, systemRandom)
     const wrapped = await key.wrap(Uint8Array.of(1), 'a')

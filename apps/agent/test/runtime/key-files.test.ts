@@ -26,7 +26,7 @@ async function open(paths: AgentPaths, random: Random = systemRandom) {
 const refused = (paths: AgentPaths) => open(paths).then(() => 'opened', errorCode)
 const fileOf = (paths: AgentPaths, name: string) => join(paths.secrets, `${name}.secret`)
 
-/** Creates a data directory and copies its key store, then changes, deletes and adds one secret each in the original. */
+/** Creates a data directory and copies its key store. Then, in the original, changes one secret, deletes one and adds one. */
 async function setUpChangedKeys() {
   const paths = home()
   const { keyStore } = await open(paths)
@@ -44,7 +44,7 @@ async function setUpChangedKeys() {
 }
 
 describe('the key store of a data directory', () => {
-  it('STO-1 is refused if a secret file was rolled back, removed or restored after its deletion', async () => {
+  it('STO-1 is refused if a secret’s file is outdated or missing, or if a deleted one has been put back', async () => {
     const { paths, oldFile } = await setUpChangedKeys()
     const mode = fileOf(paths, 'mode')
     const newest = readFileSync(mode)
@@ -82,7 +82,7 @@ describe('the key store of a data directory', () => {
     expect(await refused(paths)).toMatch(/^keys\//)
   })
 
-  it('STO-2 opens after a crash before or after a secret is written', async () => {
+  it('STO-2 still opens if a crash interrupted the writing of a secret', async () => {
     const { paths } = await setUpChangedKeys()
     let recorded: Buffer | undefined
     const watched = (then: () => void): Random => ({
@@ -133,7 +133,7 @@ describe('the key store of a data directory', () => {
     expect(await refused(paths)).toBe('store/rolled-back')
   })
 
-  it('STO-1 opens after a restore from a key backup, although the databases remember a different state of the key store', async () => {
+  it('STO-1 is not mistaken for a rollback after it is restored from a key backup', async () => {
     const { paths } = await setUpChangedKeys()
     const { keyStore, sealing, node } = await open(paths)
     const backup = await backUpSecrets(keyStore, sealing.key, 'correct horse battery staple')
@@ -144,7 +144,7 @@ describe('the key store of a data directory', () => {
     expect(readdirSync(paths.secrets).length).toBeGreaterThan(5)
   })
 
-  it('STO-1 is refused if it was replaced with a copy made before the last restore from a key backup, even with the matching device key', async () => {
+  it('STO-1 is refused if it was rolled back to a copy that predates the last restore from a key backup', async () => {
     const { paths, copy } = await setUpChangedKeys()
     const { keyStore, sealing } = await open(paths)
     await keyStore.replace(`sealing.${'0'.repeat(32)}`, bytes(1))

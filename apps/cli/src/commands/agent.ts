@@ -123,9 +123,11 @@ export function isUnattended(
 }
 
 /**
- * Tunes V8 for large inputs and results, which are buffers outside the heap. A 1 MiB young generation makes the cheap
- * minor GC run often enough to free them, which halves the CPU time of a 1 MiB result and reduces memory use. A larger
- * heap growth factor avoids a full GC after every 7 MiB transferred.
+ * Tunes V8's garbage collector for large inputs and results, which are buffers outside the heap.
+ *
+ * The young generation is kept at 1 MiB, so that the cheap minor GC runs often and frees those buffers early. This halves the
+ * CPU time spent on a 1 MiB result and reduces memory use. The heap growth factor is raised, because a full GC would otherwise
+ * run after every 7 MiB transferred.
  */
 function tuneGarbageCollection(): void {
   setFlagsFromString('--semi-space-growth-factor=1')
@@ -213,8 +215,8 @@ async function runAgent(options: AgentCommandOptions): Promise<void> {
 }
 
 /**
- * Rethrows `error` for reporting, then exits. Handles that a failed start or stop left open would keep the process alive
- * and block the next agent.
+ * Rethrows `error` so that it is reported, then forces the process to exit. A failed start or stop can leave handles open,
+ * which would keep the process alive and block the next agent.
  */
 function rethrowAndExit(error: unknown): never {
   setImmediate(() => process.exit())

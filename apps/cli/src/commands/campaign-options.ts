@@ -96,7 +96,10 @@ export function selectAssurance({
   return check === undefined && prove === undefined ? assurance : 'checked'
 }
 
-/** Builds the verification fields of a submit request. Defaults are omitted, because older agents refuse them. */
+/**
+ * Builds the fields of a submit request that say how results are verified. A field that has its default value is omitted,
+ * because older agents reject fields that they do not know.
+ */
 export function toVerificationFields(
   options: Pick<CampaignOptions, 'check' | 'prove' | 'assurance' | 'provisional' | keyof RefereeOptions>,
 ): Pick<SubmitRequest, 'assurance' | 'provisional' | 'referee' | 'refereeBudget'> {

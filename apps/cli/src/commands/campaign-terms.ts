@@ -11,7 +11,8 @@ export interface CampaignTerms {
   readonly purpose: string
   readonly kind: TaskKind
   /**
-   * The highest limits among the valid invitations for this purpose and kind. Absent if there is none, or with an older agent.
+   * The highest limits that any valid invitation for this purpose and kind asks for. Absent if there is no such invitation, or
+   * if the agent is too old to report the limits.
    */
   readonly invited?: MemoryAndTimeLimits
 }
@@ -83,7 +84,10 @@ function onlyWork(
   return { purpose: first.purpose, kind: kind ?? (kinds[0] as TaskKind) }
 }
 
-/** @throws AskeeError `cli/usage` if the limits exceed those of every invitation for this work */
+/**
+ * Checks that a task needs no more memory or time than the requester's invitations ask volunteers for.
+ * @throws AskeeError `cli/usage`
+ */
 export function assertWithinInvitationLimits(
   { invited }: CampaignTerms,
   { memoryBytes, wallTime }: ExecutionLimits,

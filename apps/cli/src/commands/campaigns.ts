@@ -51,7 +51,7 @@ function cancelCommand(): Command {
     })
 }
 
-/** Formats a note for each running campaign that has no available volunteer, or whose tasks failed at volunteers. */
+/** Formats a note for each running campaign that has no available volunteer, or whose tasks volunteers failed to run. */
 export function formatWaitingCampaigns(campaigns: readonly CampaignSummaryView[]): string[] {
   return campaigns
     .filter(({ state }) => state === 'running')

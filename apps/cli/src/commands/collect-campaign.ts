@@ -1,6 +1,6 @@
 import type { ControlClient, ResultView } from '@askee/client'
 
-/** How many results are handled concurrently, since each may wait for the agent or the disk. */
+/** How many results are handled concurrently. Handling one result often waits for the agent or the disk. */
 const PARALLEL_RESULTS = 8
 
 export type AcceptedResult = ResultView & { type: 'accepted' }

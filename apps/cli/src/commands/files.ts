@@ -18,7 +18,7 @@ export async function readFileArgument(path: string): Promise<Uint8Array> {
 
 /**
  * Writes a file that the command line names.
- * @throws AskeeError `file/*` with the path, which Node's own error for a full disk lacks
+ * @throws AskeeError `file/*`. The message includes the path, because Node's own error for a full disk does not
  */
 export async function writeFileArgument(path: string, content: string | Uint8Array): Promise<void> {
   await writeFile(path, content).catch((error: unknown) => {

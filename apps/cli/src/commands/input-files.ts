@@ -44,7 +44,10 @@ function refuseFolder(path: string): never {
   throw unreadableFileError(path, { code: 'EISDIR' })
 }
 
-/** Expands one glob pattern. A brace alternative without matches gives a warning; no match at all gives an error. */
+/**
+ * Expands one glob pattern. Warns if one alternative in braces, such as `b` in `{a,b}`, matches no file. Throws if the whole
+ * pattern matches no file.
+ */
 function expandPattern(pattern: string): string[] {
   if (!WILDCARD.test(pattern) && !BRACES.test(pattern)) {
     try {

@@ -26,7 +26,7 @@ const PARALLEL_UPLOADS = 16
 export interface TaskInput {
   readonly digest: string
   readonly length: number
-  /** The bytes if they are in memory, else a function that reads them again. */
+  /** The input's bytes or, if they are not kept in memory, a function that reads them from the file again. */
   readonly content: Uint8Array | (() => AsyncIterable<Uint8Array>)
 }
 
@@ -119,9 +119,9 @@ export function fileChangedError(path: string): AskeeError {
 }
 
 /**
- * Uploads the inputs that are not sent inline. Identical inputs are uploaded once.
- * @returns the inputs as the request lists them, in order
- * @throws AskeeError `cli/usage` before anything is sent, if the agent cannot store them all
+ * Uploads the inputs that are not sent inline in the submit request. Identical inputs are uploaded once.
+ * @returns one entry for each input, in order, ready for the submit request
+ * @throws AskeeError `cli/usage` before anything is sent, if the agent cannot store all inputs
  */
 export async function sendInputs(
   client: ControlClient,

@@ -18,12 +18,15 @@ interface LeaveOptions {
   json?: boolean
 }
 
-/** How long to wait for requesters to confirm the revocations. Any other requester learns of them from the mesh. */
+/** How long to wait for requesters to confirm the revocations. A requester that misses this learns of them from the mesh. */
 const CONFIRMATION_TIMEOUT_MS = 10_000
 /** How long an agent on a busy machine may need to release its directory after it closes its socket. */
 const SHUTDOWN_TIMEOUT_MS = 120_000
 const POLL_INTERVAL_MS = 200
-/** How long to wait for the agent to become primary: twice what it needs with default settings and reachable backup targets. */
+/**
+ * How long to wait for the agent to become the primary. This is twice the time that an agent needs with default settings and
+ * reachable backup targets.
+ */
 const STANDBY_MINUTES = 10
 
 /** `askee leave`: ends all consents, stops the agent and optionally erases its data, typically before uninstalling. */
@@ -218,7 +221,7 @@ async function isReachable(client: ControlClient): Promise<boolean> {
   }
 }
 
-/** Waits until all requesters have confirmed the end of their consents, or until the timeout. Returns how many have. */
+/** Waits until every requester has confirmed the revocation, or until the timeout. Returns the number of confirmations. */
 async function countConfirmations(client: ControlClient, tokens: readonly string[]): Promise<number> {
   const deadline = systemClock.monotonic() + CONFIRMATION_TIMEOUT_MS
   for (;;) {

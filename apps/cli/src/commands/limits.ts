@@ -7,12 +7,12 @@ import { integerParser } from './options.ts'
 export const MIB = 1_048_576
 export const MAX_MEMORY_MB = 4096
 export const MAX_OUTPUT_KB = 1_048_576
-/** The default output limit, which is the most that volunteers of earlier versions accept. */
+/** The default limit on a task's output. Volunteers that run earlier versions of Askee accept no higher limit. */
 const DEFAULT_OUTPUT_KB = 16_384
 export const MAX_TASK_TIME: Milliseconds = 172_800_000
 /**
- * Default fuel per millisecond of the time limit: twenty times what a fast machine consumes, so the time limit is reached
- * first.
+ * The default fuel limit for each millisecond of a task's time limit. It is twenty times what a fast machine consumes, so a
+ * task runs out of time before it runs out of fuel.
  */
 const FUEL_PER_MS = 1_000_000_000n
 
@@ -42,8 +42,8 @@ export interface MemoryAndTimeLimits {
 
 /**
  * Creates the command-line options for a task's limits.
- * @param defaults `fixed` sets default values; with `invitation`, omitted options stay undefined for the command to
- * fill in
+ * @param defaults with `fixed`, the options have built-in default values. With `invitation`, omitted options stay undefined, so
+ * that the command can take their values from the invitation
  */
 export function createLimitOptions(defaults: 'fixed' | 'invitation' = 'fixed'): Option[] {
   const limit = (option: Option, chosen: string): Option => {

@@ -22,8 +22,8 @@ export const TEMPLATE_BUILD_COMMANDS = {
 type Language = keyof typeof TEMPLATE_BUILD_COMMANDS
 
 /**
- * Instructions for installing each language's compiler. C, C++ and AssemblyScript need none: theirs are downloaded on first
- * use.
+ * Instructions for installing each language's compiler. C, C++ and AssemblyScript are not listed, because their compilers are
+ * downloaded on first use.
  */
 const COMPILERS: Readonly<Partial<Record<Language, string>>> = {
   rust: 'rustup target add wasm32-wasip1, with Rust from https://rustup.rs',

@@ -47,9 +47,9 @@ export class OutputFolder {
   }
 
   /**
-   * Creates the folder, or lists the results in it.
+   * Opens an output folder. Creates the folder if it is missing, and otherwise notes which results it already holds.
    * @param campaign the campaign whose results may already be there; empty for a new campaign
-   * @throws AskeeError `cli/usage` when it holds other results, or cannot be written
+   * @throws AskeeError `cli/usage` if the folder holds another campaign's results or is not writable
    */
   static async open(path: string, campaign = ''): Promise<OutputFolder> {
     const names = await mkdir(path, { recursive: true })
@@ -152,8 +152,8 @@ export class OutputFolder {
   }
 
   /**
-   * Removes temporary files that are abandoned or no longer needed. Other ones are kept, as another command may be writing
-   * them.
+   * Removes the temporary files that are abandoned or no longer needed. The rest are kept, because another command may still be
+   * writing them.
    */
   async #removeParts(isOver: (index: number) => boolean): Promise<void> {
     for (const name of this.#parts) {

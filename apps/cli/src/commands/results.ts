@@ -128,7 +128,10 @@ function firstOf(
   return names.join(', ') + (tasks.length > 8 ? ' …' : '')
 }
 
-/** Writes each result to the folder as it is accepted, until the campaign ends. @returns the table's output cells */
+/**
+ * Writes each result to the folder as soon as the result is accepted, until the campaign ends.
+ * @returns a preview of each task's output for the results table, by task index
+ */
 async function takeResults(
   client: ControlClient,
   id: string,

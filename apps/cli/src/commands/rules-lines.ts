@@ -24,7 +24,7 @@ const CONTRADICTIONS: Readonly<Record<string, string>> = {
   'unmatched/unsupported': 'This agent cannot see which programs run, so "not beside" has no effect.',
 }
 
-/** Returns warnings about contradictory rules without asking an agent, as needed for a fleet policy. */
+/** Returns warnings about rules that contradict each other. It needs no running agent, so it can check a fleet policy's rules. */
 export function rulesWarnings(rules: Rules): string[] {
   return findContradictions(rules).map((code) => `CAREFUL: ${CONTRADICTIONS[code] ?? code}`)
 }

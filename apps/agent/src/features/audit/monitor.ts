@@ -59,8 +59,8 @@ export interface AuditMonitor {
   /** The monitor's services. Start them after the mesh, and stop them before the mesh and the databases. */
   readonly parts: readonly Startable[]
   /**
-   * Wraps the consent gate. Work is suspended while an alarm is open, and until a peer has been asked whether this node's state
-   * was rolled back.
+   * Wraps the consent gate so that it also suspends work in two cases: while an audit alarm is open, and until this node has
+   * asked a peer whether this node's data was rolled back.
    */
   gate(consents: ConsentGate): ConsentGate
   /** Subscribes to alerts, and returns a function that unsubscribes. */

@@ -104,8 +104,8 @@ function entryView({ index, entry, event }: ShownEntry): AuditEntryView {
 }
 
 /**
- * Verifies the log's integrity, and compares the log with its own checkpoints, the checkpoints that connected witnesses store,
- * and an earlier audit public key that the owner wrote down.
+ * Verifies the audit log's integrity. Also checks the log against this node's own checkpoints, against the checkpoints stored
+ * by connected witnesses, and against an earlier audit public key if the owner supplies one.
  */
 async function verifyAuditLog(
   { audit, identity, nodeKeys }: AuditRouteComponents,

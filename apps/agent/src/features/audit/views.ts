@@ -2,12 +2,14 @@ import { type AuditLog, evidenceDigest } from '@askee/audit'
 import type { AuditHealthView, AuditVerificationView } from '@askee/client'
 import type { AuditMonitor } from './monitor.ts'
 
-/** Maximum number of pieces of fork evidence against other nodes that are shown, newest first. */
+/** How many proofs that another node forked its audit log are shown at most. The newest are shown first. */
 const MAX_PROOFS_SHOWN = 20
 
 type WitnessView = Pick<AuditHealthView, 'cosigned' | 'alarms' | 'contradicted'>
 
-/** The cosignatures and alarms of this node's log, and the evidence against other nodes' logs. */
+/**
+ * Builds the API view of the witnesses' cosignatures on this node's log, its alarms, and the fork evidence against other nodes.
+ */
 export function witnessView({ standing, checkpointing, evidence }: AuditMonitor): WitnessView {
   const seen = checkpointing.cosigned()
   const by = seen?.cosignatures.map(({ witness }) => witness) ?? []
@@ -36,9 +38,11 @@ export function auditHealthView(log: AuditLog, watch: AuditMonitor): AuditHealth
 }
 
 /**
- * Decides the verdict of a log verification. A log without findings is `whole` only if something outside it confirms it: a
- * witness, or an earlier audit key that the owner wrote down. If the chain of seals from that earlier key does not reach the
- * current key, witnesses do not count, because an attacker who controls the machine can recruit new witnesses.
+ * Decides the verdict of an audit log verification. A log without findings or alarms is `whole` only if outside evidence
+ * confirms the log: a witness's cosignature, or an earlier audit key that the owner wrote down.
+ *
+ * If the owner supplies such a key, the chain of seals must lead from that key to the current key. Otherwise the verdict is
+ * `unwitnessed` even with witnesses, because an attacker who controls the machine can recruit new witnesses.
  * @param sealed the part of the log that the written-down key has sealed
  * @param key the current audit key
  */

@@ -6,7 +6,7 @@ import type { AgentContext } from '../../runtime/context.ts'
 export interface Executors {
   /** Runs the tasks of other requesters. */
   readonly executor: Executor
-  /** Runs the local checks of this node's own campaigns. These checks are not frozen when the user uses the machine. */
+  /** Runs the checks that this node makes of its own campaigns' results. Unlike `executor`, it is not frozen on user input. */
   readonly checkExecutor: Executor
   /** Freezes tasks on user input. Null on an unattended machine. */
   readonly freezer: Freezer | null

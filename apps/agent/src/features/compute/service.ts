@@ -40,7 +40,7 @@ export interface AgentDecorators {
 export interface ComputeService {
   readonly requester: Requester
   readonly worker: Worker
-  /** The requester's reputation on this node, which must reach a consent's minimum reputation. */
+  /** The reputation that this node gives a requester. A consent allows work only if this value reaches the consent's minimum. */
   requesterReputation(requester: NodeId): number
   readonly revocationExchange: RevocationExchange
   readonly lookup: RevocationLookup

@@ -34,7 +34,10 @@ export class ConsentDataEraser {
     this.#components = components
   }
 
-  /** @throws the first error of a failed erasure, which the next call retries */
+  /**
+   * Erases the data that was stored under these consent tokens.
+   * @throws the first error that occurred. The next call retries the failed erasure
+   */
   async erase(tokens: readonly string[]): Promise<ErasedBlockCounts> {
     const { consents } = this.#components
     const byConsent = Map.groupBy(
@@ -56,7 +59,10 @@ export class ConsentDataEraser {
     return sum
   }
 
-  /** Erases the remaining blocks of ended consents, for example after a crash, and writes pending records. */
+  /**
+   * Erases the blocks that ended consents left behind, for example after a crash. Also records any erasure that is missing from
+   * the consent history.
+   */
   async resume(): Promise<void> {
     const { consents, holdings } = this.#components
     const ended = holdings.tokens().filter((token) => consents.hasEnded(token))
@@ -66,8 +72,8 @@ export class ConsentDataEraser {
   }
 
   /**
-   * Erases the blocks that belong to no known consent, which can exist after the consents were restored from an older copy.
-   * Blocks of this node's own campaigns are kept.
+   * Erases the blocks that belong to no known consent. Such blocks can exist after the consents database was restored from an
+   * older copy. Blocks of this node's own campaigns are kept.
    */
   async #eraseOrphans(): Promise<void> {
     const { holdings, blocks, consents } = this.#components
@@ -97,7 +103,10 @@ export class ConsentDataEraser {
     }
   }
 
-  /** Records an erasure, but only after the revocation is on disk, so that no live consent appears as erased. */
+  /**
+   * Records an erasure in the consent history. The revocation is written to disk first, so that the history never shows an
+   * erasure for a consent that is still live.
+   */
   #write(id: string, tokens: readonly string[], count: ErasedBlockCounts): ErasedBlockCounts {
     const { consents } = this.#components
     const all = maxCounts(count, this.#unwritten.get(id) ?? NOTHING)
@@ -131,7 +140,10 @@ export class ConsentDataEraser {
   }
 }
 
-/** The counts of an erasure that succeeded but could not be recorded. Undefined for any other error. */
+/**
+ * Returns the block counts from an error which says that an erasure succeeded but was not recorded. Returns undefined for any
+ * other error.
+ */
 function unrecordedCounts(error: unknown): ErasedBlockCounts | undefined {
   if (!(error instanceof AskeeError) || error.code !== 'consent/not-written') return undefined
   const { erased, shared } = error.details as ErasureResult

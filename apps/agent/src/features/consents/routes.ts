@@ -42,13 +42,16 @@ export interface ConsentRouteComponents {
   readonly random: Random
   /** Revokes one consent or all, and resolves when their tasks are stopped and their data is erased. */
   readonly revoke: (which: string | 'all', reason: string) => Promise<RevocationResultView>
-  /** @throws AskeeError `audit/*`, `store/*` while the stored state is known to have been rolled back */
+  /**
+   * Checks that this node may grant consents now.
+   * @throws AskeeError `audit/*`, `store/*` while this node's data is known to have been rolled back
+   */
   readonly assertMayGrant: () => void
   /** The path of `runtime.json` in the data directory. */
   readonly runtime: string
 }
 
-/** Handlers of the consent routes. A consent is signed only for a text that this agent generated for review. */
+/** Handlers of the consent routes. They sign a consent only if the user accepted a consent text that this agent generated. */
 export function consentHandlers(components: ConsentRouteComponents): Handlers<typeof consentRoutes> {
   const { consents, executor, invitations, domains } = components
   const checkedChoices = (id: string, body: Choices): ConsentChoices => {

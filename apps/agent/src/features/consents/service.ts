@@ -17,14 +17,17 @@ const SWEEP_PERIOD_MS = 1000
 /** Revokes consents, stops their tasks and erases their data. */
 export interface ConsentService extends Startable {
   /**
-   * Revokes one consent or all. Resolves when their tasks are stopped and their data is erased (CON-5).
-   * @throws AskeeError `consent/not-written` if the revocation could not be stored. It takes effect anyway and is stored as
-   * soon as possible. Also the registry's errors
+   * Revokes one consent or all consents. Resolves when their tasks are stopped and their data is erased (CON-5).
+   * @throws AskeeError `consent/not-written` if the revocation could not be stored. The revocation takes effect anyway and is
+   * stored as soon as possible. Errors of the consent registry are passed on
    */
   revoke(which: string | 'all', reason: string): Promise<RevocationResultView>
 }
 
-/** Creates the service. Once started it also expires consents, records their use and erases data left by a crash. */
+/**
+ * Creates the service that revokes consents. Once started, the service also ends expired consents, records the use of consents,
+ * and erases data that a crash left behind.
+ */
 export function createConsentService(components: ConsentServiceComponents): ConsentService {
   const { consents, holdings, worker, clock, timers, logger } = components
   const erasure = new ConsentDataEraser(components)
@@ -108,7 +111,10 @@ function roundToTenth(ms: number): number {
   return Math.round(ms * 10) / 10
 }
 
-/** Revokes in the registry. A write error is returned instead of thrown, so that tasks are still stopped and data is erased. */
+/**
+ * Marks consents as revoked in the registry. A write error is returned instead of thrown, so that the caller still stops the
+ * tasks and erases the data.
+ */
 function revokeNow(
   consents: ConsentRegistry,
   which: string | 'all',

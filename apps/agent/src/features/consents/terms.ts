@@ -26,7 +26,10 @@ export function toConsentChoices({ lifetimeMs, ...choices }: Choices): ConsentCh
   return Object.fromEntries(Object.entries(all).filter(([, value]) => value !== undefined))
 }
 
-/** @throws AskeeError `consent/limits` when the minimum is above the requester's reputation, so that no work could run */
+/**
+ * Rejects a consent's minimum reputation if the requester's reputation is below it, because no work could ever start.
+ * @throws AskeeError `consent/limits`
+ */
 export function assertMinimumReputationMet(minimum: number | undefined, reputation: number): void {
   if (minimum === undefined || minimum <= Math.max(0, reputation)) return
   throw new AskeeError(

@@ -19,7 +19,7 @@ import type { Handlers } from '../../http/register-routes.ts'
 import { toInvitationError } from '../invitations/routes.ts'
 
 export interface DomainRouteComponents {
-  /** This node's identity, which signs its announcements. */
+  /** This node's identity, which signs the participation line that `askee announce` prints. */
   readonly identity: Identity
   readonly domains: DomainDiscovery
   readonly domainWatch: DomainWatch

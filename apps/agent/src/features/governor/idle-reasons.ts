@@ -7,7 +7,7 @@ export function createIdleReason(code: string): Report {
   return { code, until: null, measured: null, threshold: null, action: 'wait' }
 }
 
-/** Reports why there is no live consent. Returns nothing if there is one. */
+/** Explains why this node has no live consent. Returns an empty list if a consent is live. */
 export function explainMissingConsent(entries: readonly ConsentEntry[], now: number): readonly Report[] {
   if (entries.some(({ live }) => live)) return []
   if (entries.some(({ phase }) => phase === 'suspended')) return [createIdleReason('consent/suspended')]

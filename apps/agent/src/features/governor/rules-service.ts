@@ -149,7 +149,10 @@ export function createRulesService(
   }
 }
 
-/** A provisional evaluation that blocks new tasks until the signals are first read. It expires, in case reading them hangs. */
+/**
+ * A placeholder for the rules' evaluation, which blocks new tasks until the signals have been read for the first time. The
+ * placeholder expires, so that a hanging read does not block work forever.
+ */
 function pendingEvaluation(now: Timestamp): RuleEvaluation {
   const none = { measured: null, threshold: null } as const
   const report = {

@@ -14,7 +14,7 @@ import type { Signals } from '@askee/profile'
 const HOUR: Milliseconds = 3_600_000
 const DAY = 24 * HOUR
 const WEEK = 7 * DAY
-/** The warning that the rules would have allowed no work is given only if signals were recorded for at least this long. */
+/** How much signal history is needed before the user is warned that the rules would have allowed no work. */
 const MIN_HISTORY = DAY
 
 /**
@@ -50,8 +50,8 @@ export function rulesView(
 }
 
 /**
- * Forecasts when this machine will work in the next 24 hours, from the signals of a week ago, or else from the rules'
- * schedule.
+ * Forecasts when this machine will work in the next 24 hours, by applying the rules to the signals of the same day last week.
+ * If that day was not recorded, the forecast uses only the rules' schedule.
  */
 export function forecastWork(rules: Rules, past: readonly Signals[], now: Timestamp): ForecastView {
   const same = past.filter(({ at }) => at > now - WEEK && at <= now - WEEK + DAY + HISTORY_INTERVAL_MS)

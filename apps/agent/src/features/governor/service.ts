@@ -29,15 +29,20 @@ import {
 } from './idle-reasons.ts'
 import { createRulesService, type RulesService } from './rules-service.ts'
 
-/** The interval for checking whether a pause has ended and, while there are listeners, whether the state has changed. */
+/** How often the service checks whether a pause has ended. It checks for state changes as often, if anyone has subscribed. */
 const POLL_INTERVAL_MS = 1000
 const DRAIN_POLL_MS = 250
 const MIB = 1_048_576
-/** How long a restart waits for running tasks. Longer ones resume from their checkpoints. */
+/** How long a restart waits for running tasks to finish. Unfinished tasks later resume from their checkpoints. */
 const DRAIN_TIMEOUT_MS = 600_000
-/** How long a restart waits for committed results to be revealed, because they are lost when the process exits. */
+/**
+ * How long a restart waits for the worker to reveal its committed results. Unrevealed results are lost when the process exits.
+ */
 const REVEAL_TIMEOUT_MS = 30_000
-/** How long system overload is shown as a reason for slowing down: slightly longer than the interval between measurements. */
+/**
+ * How long a measured system overload is shown as the reason for slowing down. The time is slightly longer than the interval
+ * between measurements.
+ */
 const PRESSURE_REPORT_MS = 15_000
 
 const overrideSchema = z.union([

@@ -60,7 +60,7 @@ function invitationView({ manifest, until, ...invitation }: OwnInvitation): OwnI
   return { id, link, code, reach, created, expires: until, ...asked, name, domain }
 }
 
-/** Errors of a manifest, reworded for a user who opened an invitation. */
+/** Maps the error code of an invalid consent manifest to the code and message shown to a user who opens the invitation. */
 const USER_MESSAGES: Readonly<Record<string, readonly [InvitationErrorCode, string]>> = {
   'consent/signature': [
     'invitation/forged',

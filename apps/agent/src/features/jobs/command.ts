@@ -40,7 +40,8 @@ export interface AskeeRunOutcome {
 }
 
 /**
- * Runs `askee run` on a job's files. It starts in the folder of the shared files, so that tasks find them at their own paths.
+ * Runs `askee run` on a job's files. The working directory is the folder of the job's shared files, so that tasks see each
+ * shared file at the relative path under which it was uploaded.
  * @throws AskeeError `job/no-program`
  */
 export async function spawnAskeeRun(request: AskeeRunRequest): Promise<AskeeRunOutcome> {

@@ -15,7 +15,10 @@ const RUN_STATE = '.askee-'
 
 type Subfolder = JobFileRole | 'results' | 'trial'
 
-/** The files of one job: a subfolder for each role, and the output folders of `askee run`. */
+/**
+ * The folder of one job. It has a subfolder each for the program, the inputs and the shared files, and holds the output folders
+ * of `askee run`.
+ */
 export class JobFolder {
   readonly path: string
   #uploads = 0

@@ -59,7 +59,7 @@ export class Job {
     return new Job(components, path, { created, state: 'draft', program: null, settings: null, log: '' })
   }
 
-  /** Opens a started job, and resumes it if it was running. Throws if its file is damaged. */
+  /** Loads a job that was started earlier, and resumes the job if it was still running. Throws if its state file is damaged. */
   static load(components: JobComponents, path: string): Job {
     const stored = storedSchema.parse(JSON.parse(readFileSync(join(path, JOB_STATE_FILE), 'utf8')))
     const job = new Job(components, path, stored)

@@ -9,7 +9,7 @@ const lineSchema = z.tuple([
   z.object({ campaign: z.string(), index: z.number().int(), failure: z.string().nullable().optional() }),
 ])
 
-/** Follows which tasks `askee run` has sent and collected. Each line is read once. */
+/** Reads a growing run record to learn which tasks `askee run` has sent and collected. Only new lines are read each time. */
 export class RunRecordReader {
   readonly #path: string
   readonly #entries = new Map<string, z.output<typeof lineSchema>[1]>()

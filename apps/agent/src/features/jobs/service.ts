@@ -6,10 +6,13 @@ import { AskeeError, errorText, type Startable, toHex } from '@askee/core'
 import type { AgentContext } from '../../runtime/context.ts'
 import { JOB_STATE_FILE, Job, type JobComponents } from './job.ts'
 
-/** A job that was never started is deleted after this long, when the next job is created. A restart deletes all such jobs. */
+/**
+ * The age at which a draft (a job that was never started) expires. Expired drafts are deleted when the next job is created.
+ * Restarting the agent deletes all drafts.
+ */
 const DRAFT_LIFETIME_MS = 24 * 3_600_000
 
-/** The jobs in the data directory. A client names a job only by an ID that this service issued. */
+/** Manages the jobs in the data directory. Clients refer to a job only by an ID that this service issued. */
 export class JobService implements Startable {
   readonly #context: AgentContext
   readonly #components: JobComponents

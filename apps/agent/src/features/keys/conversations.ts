@@ -28,14 +28,14 @@ import {
 
 /** The encrypted channel between requesters and workers. Its replay window is large, because requests may arrive out of order. */
 const COMPUTE = { conv: 'compute', window: 1024 }
-/** The encrypted channel for consent revocations and status lists, which are also published by gossip and in signed records. */
+/** The encrypted channel for consent revocations and status lists. Both also travel by gossip and in signed records. */
 const CONSENT = { conv: 'consent/exchange', window: 64 }
 /** Name prefixes of the conversations that continue in paranoid mode. */
 const CRITICAL = ['consent/']
 
 export interface NodeConversationsComponents {
   readonly identity: Identity
-  /** The owner's key. It may put this node into paranoid mode, and no other key may end that mode. */
+  /** The ID of the owner's key. The owner may put this node into paranoid mode, and only the owner may end that mode. */
   readonly owner: NodeId
   readonly store: KeyStore
   readonly mesh: Mesh
@@ -47,7 +47,7 @@ export interface NodeConversationsComponents {
   readonly timers: Timers
   readonly random: Random
   readonly logger: Logger
-  /** Whether this is a known peer (see the glossary). Known peers have priority when capacity is short. */
+  /** Whether the peer holds a live consent of this node or was assigned a task by it. Such peers have priority under load. */
   readonly isKnown: (peer: NodeId) => boolean
   /** Chooses the message encoding of each session. Default: plain. */
   readonly formOf?: EncodingSelector | undefined
@@ -60,8 +60,8 @@ export interface NodeConversations extends Startable {
   mode(): ReturnType<SecureMessaging['mode']>
   nextAlert(): ReturnType<SecureMessaging['nextAlert']>
   /**
-   * Applies a signed alert that enters or leaves paranoid mode. Only the owner's key may sign an alert to leave it.
-   * @throws AskeeError as `Conversations.alert`
+   * Applies a signed alert that turns paranoid mode on or off. An alert that turns the mode off must be signed by the owner.
+   * @throws AskeeError with the same codes as `Conversations.alert`
    */
   alert(bytes: Uint8Array): Promise<void>
 }

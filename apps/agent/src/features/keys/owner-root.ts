@@ -36,7 +36,10 @@ export interface OwnerRootBinding {
 export interface OwnerRoot {
   /** The current binding, or null if there is none. */
   tie(): OwnerRootBinding | null
-  /** Signs a permanent statement that the root may revoke this node's identity. It is recorded in the audit log first. */
+  /**
+   * Signs this node's adoption of an owner root: a permanent statement that the root may revoke this node's identity. The
+   * adoption is recorded in the audit log first.
+   */
   adopt(root: NodeId): Promise<Uint8Array>
   /**
    * Verifies and stores two documents: the owner root's certificate for this node, and this node's adoption of that root.

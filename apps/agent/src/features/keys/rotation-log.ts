@@ -15,8 +15,8 @@ export interface RotationLog {
 }
 
 /**
- * Records each key rotation once in the audit log, with the previous key and the cause. The key ring itself only records that
- * a key was published, which happens again after each start.
+ * Records each key rotation once in the audit log, with the previous key and the cause. The key ring's own audit events do not
+ * suffice: they only say that a key was published, and the ring publishes its keys again after each start.
  */
 export function createRotationLog(audit: AuditSink): RotationLog {
   /** Why each new key was created, for the keys whose rotation is not logged yet. */

@@ -13,7 +13,7 @@ import type { OwnerRoot } from './owner-root.ts'
 import type { NodeKeys } from './service.ts'
 
 export interface KeyRouteComponents {
-  /** The user's key. Only it can end paranoid mode. */
+  /** The owner's identity. Only its signature can end paranoid mode. */
   readonly volunteer: Identity
   readonly identity: Identity
   readonly nodeKeys: NodeKeys

@@ -44,7 +44,10 @@ export interface NodeKeysComponents {
   readonly timers: Timers
   readonly random: Random
   readonly logger: Logger
-  /** Whether this node has a relationship with the peer, which gives its sessions priority. Called only after start. */
+  /**
+   * Whether the peer holds a live consent of this node or was assigned a task by it. Sessions with such peers have priority.
+   * Not called before the service has started.
+   */
   readonly isKnown: (peer: NodeId) => boolean
   /**
    * Whether the ID belongs to a peer with a live consent, or to the user's owner root. Stored identity revocations of such IDs
@@ -60,14 +63,14 @@ export interface NodeKeys extends Startable {
   /** The encrypted sessions that use these keys. */
   readonly conversations: NodeConversations
   keys(): ReturnType<KeyRing['keys']>
-  /** Rotates the keys now and records it in the audit log. The old ones still decrypt during their grace period. */
+  /** Rotates the keys now and logs the rotation in the audit log. The old keys still decrypt during their grace period. */
   rotate(uses?: readonly RotatingKeyUse[]): Promise<void>
   /**
    * Revokes and replaces all keys for the given uses (default: all uses), and announces this to peers.
    * @param reason recorded only in the audit log; peers see `compromised`
    */
   emergency(reason: string, uses?: readonly RotatingKeyUse[]): Promise<void>
-  /** Publishes identity revocations that an owner root signed. The caller starts and stops it separately. */
+  /** Publishes identity revocations that an owner root signed. The caller must start and stop this publisher itself. */
   readonly voids: RevocationPublisher
   /**
    * The active signing key for the given purpose.
@@ -82,13 +85,16 @@ export interface NodeKeys extends Startable {
    */
   known(node: NodeId, use: RotatingKeyUse): KeyBundle
   /**
-   * Fetches a peer's keys.
-   * @throws AskeeError with a MeshErrorCode if it is unreachable
+   * Fetches a peer's public keys.
+   * @throws AskeeError with a MeshErrorCode if the peer is unreachable
    */
   ask(node: NodeId, signal?: AbortSignal): Promise<void>
 }
 
-/** Connects this node's key ring to the service that exchanges public keys with peers, which starts first and stops last. */
+/**
+ * Connects this node's key ring to the service that exchanges public keys with peers. That service is started before the key
+ * ring and stopped after it.
+ */
 export function createNodeKeys(components: NodeKeysComponents): NodeKeys {
   const { mesh, clock, logger, audit } = components
   const peerKeys = createPeerKeys(clock, undefined, components.isAdmitted)

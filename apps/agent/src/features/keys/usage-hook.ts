@@ -14,7 +14,7 @@ const KEY_USING_ROUTES: Readonly<Record<string, string>> = {
   [ROUTES.joinFleet.path]: 'this computer joined a fleet',
 }
 
-/** Reports each successful use of the user's keys to the monitor. */
+/** Installs a server hook that tells the key usage monitor about each successful request that used the user's keys. */
 export function reportKeyUsage(
   server: FastifyInstance,
   { keyUsage }: { readonly keyUsage: KeyUsageMonitor },

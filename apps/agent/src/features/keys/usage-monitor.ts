@@ -12,13 +12,16 @@ const AWAY: Milliseconds = DEFAULT_RULES.awayAfter * 60_000
 /** How long an alarm is shown. */
 const ALARM_RETENTION: Milliseconds = 7 * 24 * HOUR
 const MAX_ALARMS = 20
-/** The statistics start with this many assumed key uses while the user was present, so that the first real use can be judged. */
+/**
+ * The number of imaginary key uses with the user present that the statistics start with. Without them, the first real use could
+ * not be judged as usual or unusual.
+ */
 const PRIOR = 9
 /** A key use while the user is away raises an alarm only if such uses make up at most this fraction of all key uses. */
 const MAX_UNUSUAL_SHARE = 0.1
 /**
- * An alarm is raised if the key uses in one hour exceed both `BURST` and `BURST_FACTOR` times the highest earlier hourly
- * count.
+ * An alarm is raised if the number of key uses in one hour exceeds two thresholds: `BURST`, and the highest count of any
+ * earlier hour multiplied by `BURST_FACTOR`.
  */
 const BURST = 20
 const BURST_FACTOR = 3
@@ -38,7 +41,7 @@ export type KeyUsage = z.output<typeof stateSchema>
 export const EMPTY_KEY_USAGE: KeyUsage = { there: 0, away: 0, hour: 0, count: 0, most: 0, alarms: [] }
 
 /**
- * Adds one use of the user's keys to the statistics, and adds an alarm if it is unusual.
+ * Returns the statistics with one more use of the user's keys, and with a new alarm if that use is unusual.
  * @param use a description such as "a consent was given"
  * @param input the time of the last user input
  */

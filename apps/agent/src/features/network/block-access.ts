@@ -4,8 +4,8 @@ import type { Libp2pMeshInit } from '@askee/network'
 /** Decides which peers may fetch a block from this node, and how fast. Until `delegateTo` is called, it refuses all peers. */
 export interface BlockServingPolicy extends Required<Pick<Libp2pMeshInit, 'mayFetch' | 'paceServing'>> {
   /**
-   * Lets the requester and the worker decide from now on. They depend on the mesh, so they do not exist when the mesh is
-   * created.
+   * Hands the decisions about serving blocks to the requester and the worker. This is a separate step because both need the
+   * mesh, and so are created after the mesh and its policy.
    */
   delegateTo(owners: BlockOwners): void
 }

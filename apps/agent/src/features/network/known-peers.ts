@@ -2,12 +2,12 @@ import type { Requester } from '@askee/compute'
 import type { ConsentRegistry } from '@askee/consent'
 import { BoundedMap, type NodeId } from '@askee/core'
 
-/** The maximum number of remembered workers. The one that was assigned a task least recently is evicted. */
+/** How many workers are remembered as known peers. Beyond that, the worker whose last task is the oldest is forgotten. */
 const MAX_WORKERS = 4096
 
 /**
- * The peers with which this node has a relationship. When capacity is short they have priority over unknown peers, whose IDs
- * cost nothing to create.
+ * Tracks the peers that hold a live consent of this node or were assigned a task by it. When capacity is short, these peers
+ * have priority, because an attacker can create any number of unknown peer IDs at no cost.
  */
 export interface KnownPeers {
   /** Whether the peer holds a live consent of this node's user. */

@@ -30,7 +30,10 @@ export interface NodeRouteComponents {
   readonly backups: BackupService
   readonly keyUsage: KeyUsageMonitor
   readonly governorService: GovernorService
-  /** @throws AskeeError if the agent could not start again after a restart */
+  /**
+   * Checks, before a restart, that the agent will be able to start again.
+   * @throws AskeeError if the next start would fail
+   */
   readonly assertStartsAgain: () => Promise<void>
 }
 

@@ -3,14 +3,17 @@ import type { Requester } from '@askee/compute'
 import { BoundedMap, type CampaignId, type Digest, errorCode } from '@askee/core'
 import { readOutput } from '@askee/wasi'
 
-/** Maximum bytes of task output that one search for failed programs reads. Each output counts as at least `MIN_OUTPUT_BYTES`. */
+/** How many bytes of task output one search for failed programs may read. A small output is counted as `MIN_OUTPUT_BYTES`. */
 const BUDGET_BYTES = 64 * 1024 * 1024
 const MIN_OUTPUT_BYTES = 32 * 1024
 const MAX_STDERR_BYTES = 2000
-/** For each failure cause, the number of tasks whose standard error is returned. */
+/** How many samples of standard error are returned for each exit code or trap. */
 const SAMPLES = 5
 
-/** Finds the accepted results whose program failed. Only a WASI program's output has an exit code and error output. */
+/**
+ * Finds a campaign's accepted results in which the program trapped or exited with an error. Exit codes and standard error are
+ * available only for WASI programs.
+ */
 export class ProgramErrorFinder {
   readonly #requester: Pick<Requester, 'overview' | 'output'>
   readonly #exitCodes = new BoundedMap<Digest, number | null>(250_000)

@@ -14,7 +14,7 @@ export interface ThroughputLog extends Startable {
   of(campaign: string): ThroughputView
 }
 
-/** Records when the results of the newest campaigns were accepted. */
+/** Opens the log that counts each campaign's accepted results over time. Only the newest campaigns are kept. */
 export function openThroughputLog(
   context: AgentContext,
   requester: Pick<Requester, 'onEvent'>,

@@ -4,7 +4,7 @@ import type { SimulationRequest, simulationRoutes } from '@askee/client'
 import { AskeeError } from '@askee/core'
 import type { Handlers } from '../../http/register-routes.ts'
 
-/** Maximum number of trailing characters that are retained of a simulation's standard error. */
+/** How many characters are kept from the end of a simulation's standard error. */
 const MAX_STDERR_LENGTH = 2000
 
 /**

@@ -2,8 +2,9 @@ import type { NodeId } from '@askee/core'
 import { type TrustStore, zeroIfNewcomerReputation } from '@askee/trust'
 
 /**
- * Returns a requester's reputation on this node, which a consent's minimum reputation is compared with. Reputation is earned
- * only by computing for others, so it is usually 0. A requester in the zone `isolated` gets -1, which is below every minimum.
+ * Returns the reputation that this node gives a requester, for comparison with a consent's minimum reputation. A node earns
+ * reputation only by computing for others, so a requester usually has 0. A requester in the zone `isolated` gets -1, which is
+ * below every minimum.
  */
 export function requesterReputation(trust: TrustStore, requester: NodeId): number {
   return trust.standing(requester).zone === 'isolated'

@@ -4,7 +4,10 @@ import { VERSION } from '../../version.ts'
 
 const manifestSchema = z.object({ version: z.string().max(64) })
 
-/** The version on disk if Askee was upgraded while this process was running. Undefined if it is the same or unreadable. */
+/**
+ * Returns the version of Askee on disk if it differs from the running version, as it does after an upgrade. Returns undefined
+ * if the versions are equal or the version on disk cannot be read.
+ */
 export function detectPendingUpgrade(
   manifest: URL = new URL('../../../package.json', import.meta.url),
 ): string | undefined {

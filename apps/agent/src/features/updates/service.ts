@@ -32,7 +32,7 @@ export interface UpdateService extends Startable {
   install(): void
 }
 
-/** Opens the update service, which runs the command in `init.updater`. Without that command it never checks. */
+/** Opens the update service, which runs the command in `init.updater`. If that command is unset, no update checks are made. */
 export function openUpdateService(base: AgentContext): UpdateService {
   const { init, paths, timers, clock, logger } = base
   const file = openStateFile(base, 'updates', updateCheckSchema)

@@ -58,7 +58,7 @@ async function serveRoutes(folder: string) {
   return { identity, log, watch, post, close }
 }
 
-it('AUD-2 AUD-1 refuses to remove audit content until the owner accepts an open alarm', async () => {
+it('AUD-2 AUD-1 refuses to erase or purge audit content while an audit alarm is open', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'askee-compliance-'))
   const { identity, log, watch, post, close } = await serveRoutes(folder)
   try {

@@ -12,7 +12,10 @@ import { type Agent, DEFAULT_AGENT_INIT, startAgent } from '../../../src/index.t
 
 /** Enough entries that reading them all takes several hundred event loop turns. */
 const ENTRIES = 1_000
-/** How often the test tries to get a response during the long operation, which occasionally finishes first. */
+/**
+ * How many times the test tries to get a response while the long operation runs. One try can fail by chance, when the operation
+ * finishes before the response arrives.
+ */
 const ATTEMPTS = 5
 
 const dataDirectory = mkdtempSync(join(tmpdir(), 'askee-long-log-'))

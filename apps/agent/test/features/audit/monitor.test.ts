@@ -62,7 +62,7 @@ async function until(condition: () => boolean): Promise<void> {
 }
 
 describe('the consent gate of a node with a witnessed log', () => {
-  it('STO-1 CON-1 blocks work until a rollback check has passed, and again when a peer proves a fork', async () => {
+  it('STO-1 CON-1 blocks work before the start-up check for a rollback has passed, and after a peer proves that the log was forked', async () => {
     const network = createMemoryMeshNetwork()
     const [node, peer] = [await nodeOn(network), await nodeOn(network)]
     const { id } = grantForTest(node.consents, requester.id)
@@ -106,7 +106,7 @@ describe('the consent gate of a node with a witnessed log', () => {
     expect(isOpen()).toBe(true)
   })
 
-  it('AUD-1 CON-1 blocks work after a crash between storing a fork proof and raising its alarm', async () => {
+  it('AUD-1 CON-1 still blocks work if the node crashed after it stored fork evidence but before it raised the alarm', async () => {
     const node = await nodeOn(createMemoryMeshNetwork())
     const { log } = node.watch.beginnings.current()
     const noteOf = (fill: number): string =>

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { verificationVerdict } from '../../../src/features/audit/views.ts'
 
-it('AUD-1 an earlier audit key that the owner wrote down confirms the log only if the chain of seals from it reaches the current key', () => {
+it('AUD-1 verifying the log against an earlier audit key succeeds only if a chain of seals links that key to the current key', () => {
   const alone = { alarms: [], cosigned: null }
   const seen = { alarms: [], cosigned: { size: 9, at: 0, by: ['peer'] } }
   const reaching = { size: 7, at: 0, next: 'today' }

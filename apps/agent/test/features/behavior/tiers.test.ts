@@ -65,7 +65,7 @@ it('MON-3 gives each task with a high memory limit its own process', async () =>
   expect([await mayFollow(), await mayFollow(2048 * MIB), await mayFollow()]).toEqual([true, false, true])
 })
 
-it('MON-3 isolates the tasks of a suspected impostor, and refuses them without containment', async () => {
+it('MON-3 runs each task of a suspected impostor in its own process, and only if the OS provides containment', async () => {
   const { time, thief, machine, mayFollow } = await setUp()
   for (let i = 0; i < 6; i++) thief.ask()
   expect(await mayFollow()).toBe(false)

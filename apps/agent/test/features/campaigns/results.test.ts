@@ -7,7 +7,7 @@ import { registerRoutes } from '../../../src/http/register-routes.ts'
 const cluster = new Cluster()
 afterAll(() => cluster.stop())
 
-it('CMP-9 streams a result only once if it is accepted while the stream starts', async () => {
+it('CMP-9 does not duplicate a result that is accepted while the stream of results is starting', async () => {
   const requester = await cluster.requester()
   const id = await requester.submit(createCampaignSpec(4))
   // The overview is requested before the first result and returned after the last.

@@ -14,7 +14,7 @@ const folder = mkdtempSync(join(tmpdir(), 'askee-history-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
 
 describe('the history of consents', () => {
-  it('CON-7 proves that each grant, renewal, refusal, use and revocation is in the audit log unchanged', async () => {
+  it('CON-7 proves for each grant, renewal, refusal, use and revocation that its audit log entry is unchanged', async () => {
     const paths = agentPaths(join(folder, 'data'))
     const shared = { clock: systemClock, random: systemRandom, timers: systemTimers }
     const { sealing, vaultKey, subjectKey, node, owner } = await openSecrets(

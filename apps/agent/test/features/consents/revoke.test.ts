@@ -108,7 +108,7 @@ describe('revoking a consent', () => {
     },
   )
 
-  it('CON-5 STO-1 erases, after consents are restored from a copy, only the blocks that belong to none of them', async () => {
+  it('CON-5 STO-1 restoring an older copy of the consents erases the blocks that belong to no restored consent', async () => {
     const { time, registry, holdings, blocks, consent, upkeep } = await setUp()
     const put = (fill: number) => blocks.put(new Uint8Array(100).fill(fill))
     const own = await put(10)
@@ -133,7 +133,7 @@ describe('revoking a consent', () => {
     await upkeep.stop()
   })
 
-  it('CON-5 the data of a consent that expires is erased too, even on a full disk', async () => {
+  it('CON-5 expiry erases a consent’s data just as revocation does, even on a full disk', async () => {
     const { time, database, registry, blocks, upkeep, consent } = await setUp()
     const empty = simulateFullDisk(database)
     await time.advance(3_600_000 + 2 * SECOND)
@@ -146,7 +146,7 @@ describe('revoking a consent', () => {
     await upkeep.stop()
   })
 
-  it('CON-5 retries a failed erasure, even if it failed while another erasure was running', async () => {
+  it('CON-5 retries an erasure that failed while another erasure was running', async () => {
     const { time, registry, holdings, blocks, upkeep, consent } = await setUp()
     const other = grantForTest(registry, createIdentity(systemRandom).id)
     holdings.note(other.id, await blocks.put(new Uint8Array(100).fill(4)))

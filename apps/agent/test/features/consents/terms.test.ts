@@ -85,7 +85,7 @@ describe('the terms of consents and invitations', () => {
     expect(consent).toMatchObject({ kinds: ['ml-training'], data: ['task'] })
   })
 
-  it('CON-2 a volunteer can agree with the digest of the consent text as an earlier version worded it', async () => {
+  it('CON-2 a volunteer can accept an invitation with the hash of an earlier Askee version’s wording of the consent text', async () => {
     const id = await open()
     const { text, textDigest: current } = await volunteer.review(id, {})
     const previous = text
@@ -101,7 +101,7 @@ describe('the terms of consents and invitations', () => {
     expect(verifyConsentManifest(await requester.signManifest(offer)).manifest.domain).toBe('lab.example.org')
   })
 
-  it('CON-3 a minimum reputation that the requester does not reach is refused before anything is signed', async () => {
+  it('CON-3 no consent is signed if its minimum reputation is above the requester’s reputation', async () => {
     const minimum = { minReputation: 0.5 }
     const [offered, { id: granted }] = [await open(), await grant()]
     for (const request of [
@@ -122,7 +122,7 @@ describe('the reported reason for being idle', () => {
     [[0.8, 0], 0, { code: 'work/none' }],
     [[0], -1, { code: 'work/requester-isolated' }],
   ])(
-    'GOV-4 is correct for consents with the minimum reputations %j and a requester with reputation %d',
+    'GOV-4 is correct when the consents require the reputations %j and the requester has reputation %d',
     (minimums, reputation, reason) => {
       const entries = minimums.map((minReputation) => ({
         live: true,

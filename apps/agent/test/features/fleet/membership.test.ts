@@ -84,7 +84,7 @@ describe('a machine of a fleet', () => {
     rmSync(folder, { recursive: true })
   })
 
-  it('OPS-1 grants a consent again when its invitation is put back into the policy, unless the user refused it', async () => {
+  it('OPS-1 consents again to an invitation that returns to the fleet policy, unless the user had revoked the consent', async () => {
     const link = invitationLink()
     expect(await liveUnder(link)).toBe(1)
     expect(await liveUnder()).toBe(0)
@@ -98,7 +98,7 @@ describe('a machine of a fleet', () => {
     expect((await client().fleet()).fleet?.problems).toEqual([expect.stringContaining('it is revoked')])
   })
 
-  it('OPS-1 does not revoke a consent that the user granted before the policy named its invitation', async () => {
+  it('OPS-1 does not revoke a consent that the user had granted before the fleet policy listed the same invitation', async () => {
     const link = invitationLink()
     const { id } = await client().invite(link.slice('askee://join/1/'.length))
     await client().agree(id, (await client().review(id, {})).textDigest)
@@ -138,7 +138,7 @@ describe('a machine of a fleet', () => {
     expect((await client().syncFleet()).fleet).toMatchObject({ name: 'University' })
   })
 
-  it('OPS-1 CLI-1 fleet sync exits with code 1 when the service does not answer', async () => {
+  it('OPS-1 CLI-1 gets exit code 1 from `askee fleet sync` when the fleet server does not respond', async () => {
     await client().joinFleet(newCode())
     const sync = ['fleet', 'sync', '--control', agent.socket]
     expect(await runAskeeInReusedProcess(sync)).toMatchObject({ code: 0 })

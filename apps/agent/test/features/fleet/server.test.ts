@@ -87,14 +87,14 @@ describe('the fleet server', () => {
     await expect(one.certificate()).rejects.toMatchObject({ code: 'fleet/removed' })
   })
 
-  it('KEY-3 is authenticated by its pinned key, so an impostor receives nothing', async () => {
+  it('KEY-3 must prove that it has the expected server key before a machine sends it the join secret', async () => {
     const { secret } = parseJoinCode(createJoinCode(directory, 1, 24))
     const other = createIdentity(systemRandom).id
     await expect(machine().certificate(secret, other)).rejects.toMatchObject({ code: 'fleet/impostor' })
     await expect(machine().certificate(secret)).resolves.toContain('BEGIN CERTIFICATE')
   })
 
-  it('OPS-1 does not readmit a removed machine whose report races with the removal', async () => {
+  it('OPS-1 does not readmit a removed machine when a late status report from that machine is stored', async () => {
     const one = machine()
     const shown = await one.certificate(parseJoinCode(createJoinCode(directory, 1, 24)).secret)
     removeMachine(directory, one.identity.id)
@@ -104,7 +104,7 @@ describe('the fleet server', () => {
     await expect(one.checkIn(shown)).resolves.toBeDefined()
   })
 
-  it('OPS-1 keeps a machine’s membership if a power failure truncates its status report', async () => {
+  it('OPS-1 keeps a machine in the fleet if a power failure empties the machine’s status report file', async () => {
     const one = machine()
     const shown = await one.certificate(parseJoinCode(createJoinCode(directory, 1, 24)).secret)
     await one.checkIn(shown)
@@ -118,7 +118,7 @@ describe('the fleet server', () => {
   })
 
   it.runIf(process.geteuid?.() === 0)(
-    'OPS-1 root cannot create a join code in a fleet folder that another user owns',
+    'OPS-1 refuses to let root create a join code in a fleet folder that another user owns',
     () => {
       chownSync(directory, 1000, 1000)
       expect(() => createJoinCode(directory, 1, 24)).toThrow(/sudo -u '#1000'/)
@@ -126,7 +126,7 @@ describe('the fleet server', () => {
     },
   )
 
-  it('OPS-1 an agent stops promptly even if the server does not respond', async ({ onTestFinished }) => {
+  it('OPS-1 does not delay an agent’s shutdown by failing to respond', async ({ onTestFinished }) => {
     // Without its timeout, only the stop can end the request.
     const timeout = vi.spyOn(AbortSignal, 'timeout').mockReturnValue(new AbortController().signal)
     onTestFinished(() => timeout.mockRestore())
@@ -162,7 +162,7 @@ describe('the fleet server', () => {
     await expect(publishPolicy(init, { ...content, peers: [] })).resolves.toBeDefined()
   })
 
-  it('OPS-1 a policy signed by another key and a truncated join code are both rejected', () => {
+  it('OPS-1 cannot be impersonated with a forged policy or joined with a truncated join code', () => {
     const policy = { number: 9, at: 0, rules: null, invitations: [], peers: [] }
     const forged = signPolicy(createIdentity(systemRandom), policy)
     expect(() => verifyFleetPolicy(forged, openFleet(directory).service)).toThrow(/expected a document of/)

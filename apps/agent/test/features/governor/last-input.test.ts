@@ -12,7 +12,7 @@ it.each([
   ['the system does not know', at - 5, null, null],
   ['the clock was two hours fast when it was detected', at + 7_200_000, at - 900_000, at - 900_000],
 ] as const)(
-  'GOV-2 combines the freezer’s and the system’s time of the last user input when %s',
+  'GOV-2 derives the time of the last user input from the freezer and the operating system (%s)',
   (_, detected, input, last) => {
     expect(lastUserInputTime(detected, { at, input })).toBe(last)
   },

@@ -77,7 +77,7 @@ describe("the user's rules", () => {
     expect(await client.rules()).toMatchObject({ origin: 'person', rules: { here: 0, away: 50 } })
   })
 
-  it('GOV-3 determine the number of concurrent tasks unless it is configured', async () => {
+  it('GOV-3 determine the number of concurrent tasks unless a fixed number is configured', async () => {
     const client = await start('none', 'by-rules')
     const slots = async (text: string) => {
       await client.setRules({ text })

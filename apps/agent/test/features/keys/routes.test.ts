@@ -6,7 +6,7 @@ import { expect, it } from 'vitest'
 import { type KeyRouteComponents, keyHandlers } from '../../../src/features/keys/routes.ts'
 import { registerRoutes } from '../../../src/http/register-routes.ts'
 
-it('MSG-2 gives paranoid-mode alerts increasing sequence numbers after the clock is set back', async () => {
+it('MSG-2 numbers the alerts that switch paranoid mode in increasing order, even after the clock is set back', async () => {
   const taken: ParanoidAlert[] = []
   const conversations = {
     mode: () => 'normal' as const,

@@ -71,7 +71,7 @@ function active(keys: NodeKeys, use: RotatingKeyUse): string | undefined {
 }
 
 describe('the key service', () => {
-  it('KEY-1 logs each rotation once with its previous key and cause, across a restart', async () => {
+  it('KEY-1 logs each rotation with the previous key and the cause, and does not log it again after a restart', async () => {
     const { time, parts, rotations } = await setting()
     const keys = createNodeKeys(parts)
     await keys.start()

@@ -16,7 +16,7 @@ const withClient = (agent: Agent): Started =>
 const holdersOf = async ({ client }: Started) => (await client.personality()).fragments.own[0]?.holders ?? []
 
 describe('the personality of an agent', () => {
-  it('PER-2 CON-1 is stored in fragments only by nodes that granted a consent', async () => {
+  it('PER-2 CON-1 has its fragments stored only on nodes that granted the agent a consent', async () => {
     const researcher = withClient(await started('researcher', [], PARTS))
     const start = async (name: string) => withClient(await volunteer(name, researcher, PARTS))
     const [anna, bert, carl] = await Promise.all([start('anna'), start('bert'), start('carl')])

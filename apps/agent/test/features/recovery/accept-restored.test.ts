@@ -93,7 +93,9 @@ const codeOf = (work: Promise<unknown>): Promise<unknown> =>
     (error) => errorCode(error) ?? error,
   )
 
-/** The phases of the consents that an agent would start with, or the error that stops it. */
+/**
+ * Returns the phase (such as `granted`) of each consent that a starting agent would load, or the error that prevents the start.
+ */
 async function consentPhases(paths: AgentPaths): Promise<string | readonly string[]> {
   try {
     return await withConsents(paths, (registry) => registry.list().map(({ phase }) => phase))
@@ -115,7 +117,7 @@ async function setUpRollback() {
 }
 
 describe('a data directory with a restored copy', () => {
-  it('CON-5 CON-2 issues new consents that a peer accepts, even if the peer saw all consents revoked after the copy was made', async () => {
+  it('CON-5 CON-2 grants new consents that stay valid at a peer that remembers a “revoke all” newer than the copy', async () => {
     const paths = home()
     const peer = createRevocationStore({
       database: openDatabase(':memory:', CONSENT_MIGRATIONS),
@@ -144,7 +146,7 @@ describe('a data directory with a restored copy', () => {
   })
 
   it.each(['older', 'plain', 'unknown'])(
-    'STO-1 CON-5 keeps a revoked consent from becoming live if a crash interrupts accepting the restored database (%s)',
+    'STO-1 CON-5 does not revive a revoked consent if the process crashes while the copy is being accepted (%s)',
     async (finding) => {
       const { paths } = await setUpRollback()
       if (finding === 'unknown') rmSync(paths.generations)
@@ -177,7 +179,7 @@ describe('a data directory with a restored copy', () => {
     },
   )
 
-  it('STO-1 CON-5 suspends possibly revoked consents when the user accepts the copy', async () => {
+  it('STO-1 CON-5 suspends its consents when the user accepts the copy, because they may have been revoked since', async () => {
     const { paths, ids } = await setUpRollback()
     expect(await codeOf(withConsents(paths, () => 0))).toBe('store/rolled-back')
     expect(await accept(paths, false)).toBeNull()
@@ -201,7 +203,7 @@ describe('a data directory with a restored copy', () => {
     expect(await codeOf(withConsents(paths, () => 0))).toBe('store/rolled-back')
   })
 
-  it('STO-1 does not open without the user’s acceptance if its generations file or databases are missing', async () => {
+  it('STO-1 refuses to open with a missing generations file or missing databases until the user accepts that state', async () => {
     const paths = home()
     await withConsents(paths, (registry) => grantForTest(registry, requester.id))
     rmSync(paths.generations)
@@ -224,7 +226,7 @@ describe('a data directory with a restored copy', () => {
     expect(await withConsents(paths, (registry) => registry.list())).toEqual([])
   })
 
-  it('STO-1 encrypts a plaintext database of an earlier version only after the user accepts it', async () => {
+  it('STO-1 encrypts an unencrypted database from an earlier Askee version only after the user accepts that database', async () => {
     const paths = home()
     await openSecrets(software, paths, systemRandom)
     openDatabase(paths.consents, CONSENT_MIGRATIONS).close()

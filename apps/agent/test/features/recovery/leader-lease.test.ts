@@ -43,7 +43,7 @@ const WITHOUT_WAITING = AbortSignal.abort()
 const [place, second] = [join(folder, 'place'), join(folder, 'second')]
 const appointment = { id: 'first', at: 1, lease: LEASE, places: [place] }
 
-/** Opens the leader lease of a data directory as a starting agent does. */
+/** Opens a data directory's failover lease, as a starting agent does. */
 async function openLease(name: string) {
   const dataDirectory = join(folder, name)
   const init = { ...DEFAULT_AGENT_INIT, dataDirectory, logLevel: 'silent' as const }
@@ -104,7 +104,7 @@ it('REC-1 the primary stops signing while it cannot renew its lease at the backu
   expect(second.sign).toThrow('another machine may be this node now')
 })
 
-it('REC-1 the primary keeps signing without backup targets once its standby is dismissed', async () => {
+it('REC-1 once its standby is dismissed, the primary keeps signing even if the backup targets are unreachable', async () => {
   const { leaderLease, found, sign } = await openLease('other')
   await leaderLease.appoint({ ...appointment, places: [second] })
   await expect.poll(() => found(second)).toBeDefined()
@@ -115,7 +115,7 @@ it('REC-1 the primary keeps signing without backup targets once its standby is d
   expect(sign()).toBe(64)
 })
 
-it('REC-1 a starting primary ignores the user’s confirmation that no standby is running if it was given before the primary asked', async () => {
+it('REC-1 a starting primary ignores a leftover confirmation that no standby is running, and waits for a new one', async () => {
   const first = await openLease('alone')
   await first.leaderLease.appoint(appointment)
   await expect.poll(() => first.found()).toEqual(appointment)
@@ -159,7 +159,7 @@ it('REC-1 a delayed dismissal of a standby does not overwrite a newer dismissal'
 })
 
 it.each(['backups-standby', 'backups', 'standby'])(
-  'REC-1 a primary with damaged files and no reachable backup target waits for the user to confirm that no standby is running (%s)',
+  'REC-1 a primary that can read neither its failover files nor a backup target asks the user whether a standby is running (%s)',
   async (name) => {
     const first = await openLease(name)
     await first.leaderLease.appoint(appointment)

@@ -69,7 +69,7 @@ describe('a simulation started from the dashboard', () => {
     expect(events.at(-1)).toEqual({ type: 'failed', text: 'no room' })
   })
 
-  it('SIM-1 blocks a second simulation until its client disconnects', async () => {
+  it('SIM-1 blocks a second simulation until the client that started the first one disconnects', async () => {
     const gone = new AbortController()
     const first = await simulate({ nodes: 3, faulty: 0 }, gone.signal)
     await first.body?.getReader().read()

@@ -3,7 +3,7 @@ import type { NodeId } from '@askee/core'
 import { expect, it } from 'vitest'
 import { publishTrustReports } from '../../../src/features/trust/service.ts'
 
-it('CON-1 TRU-2 publishes proof that a volunteer’s result contradicts its commitment only if the volunteer agreed to reporting', () => {
+it('CON-1 TRU-2 publishes proof of a volunteer’s broken commitment only if the volunteer agreed to being reported on', () => {
   const published: (readonly Uint8Array[])[] = []
   const agreed = new Set(['anna' as NodeId])
   let happen: (event: CampaignEvent) => void = () => {}

@@ -21,7 +21,7 @@ const { folder, agents, started, volunteer } = createVolunteerFixture()
 const secretsOf = (name: string) =>
   openSecrets(DEFAULT_AGENT_INIT.deviceKey, agentPaths(join(folder, name)), systemRandom)
 
-/** Reveals a result that differs from its commitment, and signs both. */
+/** Makes a worker cheat: the worker signs a commitment to one result, then signs and reveals a different result. */
 function perjury(name: string): AgentDecorators {
   return {
     executor: createNullExecutor,
@@ -72,7 +72,7 @@ function submit({ requester }: Agent, tasks: number): Promise<CampaignId> {
 }
 
 describe("a requester's trust in its volunteers", () => {
-  it('TRU-2 a volunteer that returned a wrong result is excluded from all campaigns, even after a restart', async () => {
+  it('TRU-2 is withdrawn for all campaigns after a volunteer returns a wrong result, and a restart does not restore it', async () => {
     const first = await started('requester')
     const liar = await volunteer('liar', first, { executor: lyingExecutor })
     for (const name of ['anna', 'bert']) await volunteer(name, first, { executor: createNullExecutor })
@@ -101,7 +101,7 @@ describe("a requester's trust in its volunteers", () => {
     expect(asked.has(liar.node)).toBe(false)
   })
 
-  it('TRU-2 TRU-3 reports on volunteers and proofs that a volunteer contradicted itself reach other nodes', async () => {
+  it('TRU-2 TRU-3 is shared with other nodes through trust reports and proofs of misbehavior', async () => {
     const requester = await started('betrayed')
     const other = await started('other', requester.mesh.addresses())
     // Reports are published hourly to the peers connected by then, whereas a campaign is announced until a peer responds.

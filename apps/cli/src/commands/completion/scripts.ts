@@ -1,7 +1,7 @@
 /**
  * The completion script for each shell. The scripts get their candidates from `askee completion`, so they stay valid after an
- * update. That command first prints what to complete if there are no candidates (files, directories or nothing), then one line
- * for each candidate with its description after a tab.
+ * update. The first line of that command's output names the fallback for when there are no candidates: files, directories or
+ * nothing. Each further line holds a candidate, a tab and a description.
  */
 export const COMPLETION_SCRIPTS = {
   bash: `# Completion for askee. In ~/.bashrc: eval "$(askee completion bash)"

@@ -14,7 +14,7 @@ export interface ConsentPrompt extends Pick<ReviewView, 'text' | 'differences'> 
   readonly declined: string
 }
 
-/** Builds the prompt for a stored invitation, with the lower limits that the user chose. */
+/** Builds the consent text and notes to show for a stored invitation, applying any lower limits that the user chose. */
 export async function buildConsentPrompt(
   client: ControlClient,
   id: string,
@@ -41,8 +41,9 @@ export async function buildConsentPrompt(
 
 /**
  * Prints the consent text and asks the user to agree, by typing yes or by passing the text's hash in `--accept-terms`.
- * @returns the hash of the accepted text, computed locally from what was printed. If the user passed the hash of the text as
- *   an earlier version of Askee worded it, the agreement covers only what that earlier text said
+ * `--accept-terms` may also hold the hash of an earlier Askee version's wording of the text. The user then agrees only to what
+ * that earlier wording said.
+ * @returns the hash of the accepted text, computed locally from what was printed
  * @throws AskeeError `cli/consent-required`
  */
 export async function askForAgreement(

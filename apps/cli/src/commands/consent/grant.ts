@@ -103,7 +103,7 @@ interface Review extends ConsentPrompt {
 const ONE_PURPOSE =
   'Your purposes were joined into one, which work must name exactly. To allow each by itself, grant one consent for each.'
 
-/** Prepares the review of terms that the volunteer gave as command-line options. */
+/** Fetches the consent text for terms that the volunteer gave as command-line options, with a function that grants them. */
 async function ownReview(client: ControlClient, options: GrantOptions): Promise<Review> {
   const { requester, purpose, kinds } = options
   if (requester === undefined || purpose === undefined || kinds === undefined) {
@@ -124,7 +124,10 @@ async function ownReview(client: ControlClient, options: GrantOptions): Promise<
   }
 }
 
-/** Prepares the review of a requester's signed manifest, with any lower limits from the command line. */
+/**
+ * Fetches the consent text for a requester's signed manifest, with a function that grants the consent. Lower limits from the
+ * command line replace the manifest's limits.
+ */
 async function manifestReview(client: ControlClient, file: string, options: GrantOptions): Promise<Review> {
   const manifest = fromUtf8(await readFileArgument(file)).trim()
   const { id } = await client.invite(manifest).catch((error: unknown) => {

@@ -52,7 +52,10 @@ export function formatConsentTable(
   )
 }
 
-/** Formats the "until" column: when the consent expires or, marked "(the offer)", when an unanswered invitation expires. */
+/**
+ * Formats a consent's expiry time for the "until" column. For an unanswered invitation, the cell shows when the invitation
+ * expires, followed by "(the offer)".
+ */
 function untilCell({ phase, expires }: Pick<ConsentView, 'phase' | 'expires'>): string {
   const date = new Date(expires).toISOString()
   if (phase === 'refused') return '—'

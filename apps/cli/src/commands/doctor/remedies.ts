@@ -10,7 +10,7 @@ const PORTABLE_LIMITS_REMEDY =
 const V8_REMEDY =
   'not possible with V8; wasmtime has this layer: npm run build:native in the checkout builds it'
 
-/** Remedies for missing containment layers, by prefix of the layer's name. The terms are those of docs/security/containment.md. */
+/** Remedies for missing containment layers, by prefix of the layer's name. docs/security/containment.md explains the layers. */
 const REMEDIES: readonly (readonly [string, string])[] = [
   [
     'kernel isolation',

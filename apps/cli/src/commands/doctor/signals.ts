@@ -11,7 +11,8 @@ export interface SignalSupport {
 
 /**
  * Checks which signals are available on this machine.
- * @param agent the running agent's signals, if any. They are preferred, because the agent may run in another login session
+ * @param agent the signals that the running agent reads, or null. They take precedence over this process's own readings,
+ * because the agent may run in another login session
  */
 export async function checkSignalSupport(agent: SignalsView | null): Promise<SignalSupport> {
   const { input, battery, temperature, metered, memory } = agent?.sources.length ? agent : await readSignals()

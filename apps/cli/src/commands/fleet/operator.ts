@@ -135,7 +135,10 @@ export function policyCommand(): Command {
     )
 }
 
-/** Prints the current policy as command-line options, because a new policy must repeat the settings that it does not change. */
+/**
+ * Prints the current policy as command-line options that the operator can copy. A new policy replaces the whole old one, so the
+ * operator must repeat every unchanged setting.
+ */
 async function showPolicy(directory: string, { json }: AuthorityOptions): Promise<void> {
   const { openFleet } = await import('@askee/agent/fleet')
   const policy = openFleet(directory).policy()?.policy ?? null

@@ -65,9 +65,11 @@ export async function preparePage({ page, url, installer = [] }: PageOptions): P
 }
 
 /**
- * Writes the invitation page, its poster and its QR code. The QR code holds the page's URL with the short link as its
- * fragment, which browsers do not send to the server. Askee can thus open the invitation without the page, and the page
- * can check that its invitation matches the QR code.
+ * Writes the invitation page, its poster and its QR code.
+ *
+ * The QR code holds the page's URL, followed by `#` and the invitation's short link. Browsers do not send the part after `#` to
+ * the server. With the short link, Askee can open the invitation without loading the page, and the page can check that it shows
+ * the same invitation as the QR code.
  */
 export async function writePage(
   invitation: OwnInvitationView,

@@ -4,7 +4,7 @@ import { basename, join, resolve } from 'node:path'
 import { VERSION } from '@askee/agent/version'
 import { usageError } from '../../exit.ts'
 
-/** An installer that the invitation page offers. The system `node` stands for the npm package, which runs everywhere. */
+/** An installer that the invitation page offers. If `system` is `node`, it is the npm package, which runs on every OS. */
 export interface Installer {
   readonly system: 'windows' | 'mac' | 'linux' | 'node'
   readonly name: string

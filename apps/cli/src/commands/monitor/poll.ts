@@ -20,7 +20,7 @@ export interface WatchOptions {
 
 /** The result of reading the folder once. */
 interface Poll {
-  /** The number of new telemetry events. It includes the events counted in `tooLate`, whose time period was already evaluated. */
+  /** The number of new telemetry events, including the `tooLate` ones, which arrived after their time period was evaluated. */
   readonly events: number
   readonly tooLate: number
   readonly sources: readonly SourceReport[]

@@ -31,7 +31,10 @@ export function createSourceReport(profile: AgentBehavioralProfile, now: Timesta
   return { source: agent, state, tier, events, last, odd: episodes }
 }
 
-/** Formats a source's current state, the reasons for it, and its earlier episodes. */
+/**
+ * Formats a telemetry source's current state, the reasons for that state, and the source's earlier periods of anomalous
+ * behavior.
+ */
 export function formatSourceReport({ source, state, last, odd }: SourceReport): string[] {
   const name = escapeText(source)
   const open = odd.at(-1)

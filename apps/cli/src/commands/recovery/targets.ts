@@ -10,8 +10,8 @@ const NEEDS_KEY =
   'Only your recovery key opens them. Put it on paper, away from this machine: askee recovery key'
 
 /**
- * Resolves the argument that names the backup target to restore from. For a folder, returns the subfolder with `key`'s
- * backups.
+ * Resolves the command-line argument that names the backup target to restore from. If the target is a folder, returns the
+ * subfolder that holds the backups made with the recovery key `key`.
  */
 export async function resolveRestoreTarget(name: string, key: { readonly id: string }): Promise<string> {
   const { locateBackupFolder, nodeOfPlace } = await import('@askee/recovery')
@@ -19,8 +19,8 @@ export async function resolveRestoreTarget(name: string, key: { readonly id: str
 }
 
 /**
- * Resolves an argument that names a backup target for a running agent. For an `askee-…` subfolder of a target, returns the
- * target.
+ * Converts a command-line argument to the name under which the running agent knows a backup target. If the user named the
+ * `askee-…` subfolder inside a target, returns the parent folder.
  */
 async function resolveAgentTarget(name: string, client: ControlClient): Promise<string> {
   const { nodeOfPlace } = await import('@askee/recovery')

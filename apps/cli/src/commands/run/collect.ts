@@ -47,7 +47,10 @@ export class ResultCollector {
    * @param names the names of the results to collect, by task index
    */
   async follow(client: ControlClient, campaign: string, names: ReadonlyMap<number, string>): Promise<void> {
-    /** Returns a task's result name and record entry, or undefined if its result is not needed or already written. */
+    /**
+     * Returns a task's result name and its entry in the run record, or undefined if the result is not needed or already
+     * written.
+     */
     const entryFor = (index: number, correction?: string): readonly [string, RunRecordEntry] | undefined => {
       const name = names.get(index) ?? ''
       const entry = this.#record.entries.get(name)

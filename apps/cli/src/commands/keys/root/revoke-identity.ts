@@ -46,7 +46,10 @@ export function revokeIdentityCommand(): Command {
     })
 }
 
-/** Selects the named node's signed adoption of the owner root. If no node is named, there must be exactly one adoption. */
+/**
+ * Selects the statement by which the given node adopted the owner root. If no node is given, there must be exactly one such
+ * statement.
+ */
 async function choose(
   root: NodeId,
   adoptions: readonly Uint8Array[],

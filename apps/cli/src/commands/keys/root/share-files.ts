@@ -70,7 +70,7 @@ export function formatAdoptionLine(adoption: Uint8Array): string {
   return `adoption ${Buffer.from(adoption).toString('base64')}`
 }
 
-/** Reads a file from `writeShareFiles`, or one that contains only a share. */
+/** Reads a share file. Accepts both the format that `writeShareFiles` writes and a file that contains nothing but the share. */
 export async function readShareFile(path: string): Promise<ShareFile> {
   const bytes = await readFileArgument(path)
   if (bytes.byteLength > MAX_BYTES)

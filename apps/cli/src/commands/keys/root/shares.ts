@@ -18,7 +18,8 @@ export function addShareOption(command: Command): Command {
 }
 
 /**
- * Reconstructs the owner root from share files. Also returns the nodes' adoptions of the root that the files contain.
+ * Reconstructs the owner root from share files. The files also hold the signed statements by which nodes adopted the root, and
+ * these statements are returned too.
  * @throws AskeeError with a ShareErrorCode
  */
 export async function recoverRootFromShares(
