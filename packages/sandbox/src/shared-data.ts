@@ -2,7 +2,7 @@ import { open } from 'node:fs/promises'
 import { AskeeError, errorText } from '@askee/core'
 import type { SharedData } from './executor.ts'
 
-/** Limits on the shared data of one campaign. */
+/** Limits on the total size and on the number of files of one campaign's shared data. */
 export const MAX_SHARED_BYTES = 16 * 1024 ** 3
 export const MAX_SHARED_FILES = 250_000
 
@@ -16,7 +16,7 @@ export type SharedPart = { readonly offset: number } & (
 const CONCURRENT_FILES = 16
 
 /**
- * Combines non-overlapping parts into one range of `size` bytes, with zeros in the gaps. Files are read on demand; a read rejects
+ * Combines non-overlapping parts into one range of `size` bytes, with zeros in the gaps. Files are read on demand. A read rejects
  * with `sandbox/shared-file` if a file is unreadable or has changed.
  */
 export function assembleSharedData(size: number, parts: readonly SharedPart[]): SharedData {
@@ -56,7 +56,10 @@ function firstEndingAfter(sorted: readonly SharedPart[], offset: number): number
   return low
 }
 
-/** @param modified the modification time of each file at its first read */
+/**
+ * Fills `target` with the bytes of `part` from `position` on.
+ * @param modified the modification time of each file at its first read, which is used to detect later changes
+ */
 async function copyPart(
   part: SharedPart,
   position: number,

@@ -10,24 +10,27 @@ export interface SpareProcess {
 /** A process that is starting up. */
 export interface StartingProcess<P> {
   readonly process: P
-  /** Rejects with an AskeeError if start-up fails, in which case the process has exited. */
+  /**
+   * Resolves when the process is ready for a task. If start-up fails, it rejects with an AskeeError after the process has exited.
+   */
   readonly ready: Promise<void>
 }
 
 export interface SparePoolInit<P> {
-  /** Starts a process. `kind` is a key for the limits that it starts with. */
+  /** Starts a process. `kind` identifies the resource limits that the process starts with. */
   launch(kind: string): StartingProcess<P>
   /** Number of processes to start in advance after the first task. */
   readonly spares: number
-  /** Number of spares to which the pool may grow while tasks finish faster than a process starts. Default: `spares`. */
+  /** The maximum number of spares. The pool grows by one whenever a task finds no spare ready. Default: `spares`. */
   readonly mostSpares?: number
   readonly spareIdle: Milliseconds
 }
 
 /**
- * Starts processes and keeps a few unused ones ready. An acquired process is never returned to the pool. A process's kind is the
- * set of limits that it starts with. All spares are of one kind, because consecutive tasks usually belong to one campaign. After
- * a change of kind, no spare is started until two consecutive tasks have the same kind.
+ * Starts processes and keeps a few unused ones (spares) ready. An acquired process is never returned to the pool.
+ *
+ * A process's kind is the set of limits that it starts with. All spares are of one kind, because consecutive tasks usually belong
+ * to one campaign. After a change of kind, no spare is started until two consecutive tasks need the same kind.
  */
 export class SparePool<P extends SpareProcess> {
   readonly #timers: Timers

@@ -24,12 +24,15 @@ import { TimeLimit } from './time-limit.ts'
 
 /** Minimum interval between `onProgress` calls, in milliseconds. */
 const PROGRESS_PERIOD = 100
-/** How many frames a runner may send at once before it is rate-limited: all its log lines plus some progress reports. */
+/**
+ * The number of frames that a runner may send in a burst before it is rate-limited. This is enough for the maximum number of log
+ * lines and for some progress reports.
+ */
 const FRAMES_AT_ONCE = MAX_LOG_BYTES / MIN_BYTES_CHARGED_PER_LOG_LINE + 100
 const FRAMES_PER_SECOND = 20
 /**
- * Estimated CPU time, in milliseconds, that the agent spends on one read of shared data. It is charged to the task, which could
- * otherwise exceed its CPU limit by making the agent read for it.
+ * Estimated CPU time, in milliseconds, that the agent spends on one read of shared data. This time is charged to the task.
+ * Otherwise a task could exceed its CPU limit by making the agent do the reading.
  */
 const READ_COST = 0.1
 const READ_COST_PER_BYTE = 1 / (1024 * 1024)
@@ -47,11 +50,11 @@ export interface TaskExecutionInit extends PreparedTask {
   readonly request: ExecutionRequest
 }
 
-/** Runs one task in one process. The first result, fault or kill sets the outcome, and the process is then killed. */
+/** Runs one task in one process. The first result, fault or kill request decides the outcome, and the process is then killed. */
 export class TaskExecution implements Execution {
   readonly outcome: Promise<ExecutionOutcome>
   readonly #components: TaskExecutionComponents
-  /** The constructor's options without the checkpoint state, which can take gigabytes and is needed only once. */
+  /** The constructor's options. The checkpoint state is left out, because it can take gigabytes and is needed only once. */
   readonly #init: Omit<TaskExecutionInit, 'state'>
   #state: Uint8Array | null
   readonly #process: TaskProcess

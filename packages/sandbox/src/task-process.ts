@@ -7,7 +7,7 @@ import type { Frame, FrameName, FrameSizeLimits } from './frames.ts'
 export interface RunnerListener {
   /** May throw AskeeError `sandbox/frame`, which is treated as a protocol violation. */
   onFrame(frame: Frame): void
-  /** The runner violated the protocol, exceeded a limit or exited. The caller must kill it. */
+  /** Called when the runner has violated the protocol, exceeded a limit or exited. The listener must then kill the runner. */
   onFault(code: FaultCode, message: string): void
 }
 
@@ -19,7 +19,7 @@ export interface ProcessUsage {
   readonly peakMemoryBytes: number
 }
 
-/** A process that runs one task over the protocol in FRAMES.md. The size of each frame is checked before it is read. */
+/** A process that runs one task and speaks the protocol of FRAMES.md. A frame's size is checked before its payload is read. */
 export interface TaskProcess {
   /** The process id, for logging. Undefined if the process could not be started. */
   readonly pid: number | undefined
@@ -41,7 +41,9 @@ export interface TaskProcess {
    * Kills the process, even if it is frozen. Resolves when the task is gone; its warden may exit later (see `exited`).
    */
   kill(): Promise<void>
-  /** Called before `kill` if the task stopped at a checkpoint, so that the process can be kept to resume from it. */
+  /**
+   * Called before `kill` if the task stopped at a checkpoint. The process may then be kept, so that the task can resume in it.
+   */
   stoppedAt?(checkpoint: Checkpoint): void
   /** Resolves to null if the system does not report usage. */
   usage(): Promise<ProcessUsage | null>

@@ -7,11 +7,11 @@ import type { ProcessUsage, ReusableProcess, RunnerListener, TaskProcess } from 
 
 /** How long a runner waits for another task. Tasks of a campaign follow each other within some milliseconds. */
 const IDLE: Milliseconds = 1000
-/** How long a runner that stopped at a checkpoint waits to continue. Its caller stores the checkpoint meanwhile. */
+/** How long a runner that stopped at a checkpoint is kept for its task to resume. The agent stores the checkpoint meanwhile. */
 const PAUSED_IDLE: Milliseconds = 30_000
 /** An idle runner is kept longer if its module is at least this large, because recompiling the module takes seconds. */
 const LARGE_MODULE_BYTES = 64 * 1024 * 1024
-/** Maximum number of idle runners that are kept when a task needs a new runner. A V8 runner uses about 50 MB. */
+/** When a new runner must be started, at most this many idle runners are kept. A V8 runner uses about 50 MB. */
 const MAX_IDLE_WHILE_STARTING = 2
 
 /** Identifies the tasks that can share a runner, one after another. */
@@ -29,14 +29,16 @@ interface Waiting {
   readonly cancelEnd: () => void
   /** Id of the checkpoint at which the runner's task is paused. Undefined if the task has ended. */
   readonly pausedAt: string | undefined
-  /** Whether the runner can take another task. The previous task's resource usage must have been read first. */
+  /** Whether the runner can take another task. This becomes true once the previous task's resource usage has been read. */
   isReady: boolean
 }
 
 /**
- * Keeps finished runners for the next task with the same series, module and limits, because starting a runner takes
- * longer than a small task. Each task gets a fresh instance and memory. A runner that stopped at `stopAt` is kept too:
- * resuming in it preserves the compiled code, which takes seconds to rebuild for a large program.
+ * Keeps finished runners for the next task with the same series, module and limits, because starting a runner takes longer than
+ * running a small task. Each task gets a fresh instance and memory.
+ *
+ * A runner whose task stopped at the fuel count `stopAt` is kept too. Resuming the task in that runner reuses the compiled code,
+ * which would take seconds to rebuild for a large program.
  */
 export class WarmRunners {
   readonly #timers: Timers
@@ -197,7 +199,7 @@ class ProcessLease implements TaskProcess {
     this.#pausedAt = checkpointId(checkpoint)
   }
 
-  /** Kills the process, unless the task ended with a result or checkpoint, in which case it is kept for reuse. */
+  /** Kills the process. If the task ended with a result or a checkpoint, the process is kept for reuse instead. */
   kill(): Promise<void> {
     this.#end ??=
       (this.#hasResult || this.#pausedAt !== undefined) && this.#isClean ? this.#free() : this.#process.kill()

@@ -10,7 +10,7 @@ import { locateWardenForV8 } from './support/locate-v8.ts'
 
 const AGENT = fileURLToPath(new URL('agent-death.ts', import.meta.url))
 
-/** Starts an agent with two endless tasks, one of them frozen, and a spare. Returns it with its descendants' pids. */
+/** Starts an agent with a running task, a frozen task and a spare runner. Returns the agent and the pids of its descendants. */
 async function startAgent(kind: string) {
   const agent = spawn(process.execPath, [AGENT, kind], { stdio: ['ignore', 'pipe', 'inherit'] })
   const [line] = await once(agent.stdout, 'data')
@@ -53,7 +53,7 @@ describe.runIf(process.platform === 'linux')('when the agent is killed', () => {
   )
 
   it.skipIf('missing' in locateWardenForV8())(
-    'SBX-5 running and frozen tasks in sandboxed V8 end',
+    'SBX-5 its running and frozen runners in sandboxed V8 all exit',
     async () => {
       const { agent, children } = await startAgent('v8')
       expect(children.length).toBeGreaterThanOrEqual(6)
@@ -62,7 +62,7 @@ describe.runIf(process.platform === 'linux')('when the agent is killed', () => {
     },
   )
 
-  it('SBX-5 without a parent death signal, runners exit when their stdin closes', async () => {
+  it('SBX-5 runners that get no parent-death signal still exit, because their stdin closes', async () => {
     const { agent, children } = await startAgent('none')
     expect(children).toHaveLength(3)
     agent.kill('SIGKILL')

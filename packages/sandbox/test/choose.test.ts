@@ -71,7 +71,7 @@ describe('executor selection', () => {
   )
 
   it.skipIf('missing' in locateNative())(
-    'GOV-7 uses the cgroup from ASKEE_CGROUP, and reports why if it cannot',
+    'GOV-7 reports why the cgroup named in ASKEE_CGROUP cannot be used',
     async () => {
       vi.stubEnv('ASKEE_CGROUP', '/nowhere/askee')
       executor = chooseExecutor(testComponents, { policy: 'native' })

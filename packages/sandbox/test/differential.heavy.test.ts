@@ -22,13 +22,15 @@ const FIRST = Number(process.env.ASKEE_DIFFERENTIAL_SEED ?? 100_000)
 const COUNT = Number(process.env.ASKEE_DIFFERENTIAL_COUNT ?? 10_000)
 /** Number of seeds per V8 process. */
 const BATCH = 500
-/** Number of wasmtime tasks run at once. It is high because each has the lowest priority and gets little CPU time. */
+/**
+ * Number of wasmtime tasks that run at once. The number is high because each task gets little CPU time at the lowest priority.
+ */
 const WIDTH = 12
 /** One module in this many is disassembled for the statistics. */
 const SAMPLED = 9
 /**
- * One module in this many is also checkpointed and resumed on the other engine. Doing all would be slow: each takes seven
- * processes.
+ * One module in this many is also checkpointed and resumed on the other engine. Doing that for every module would be slow,
+ * because each module then needs seven processes.
  */
 const INTERRUPTED = 50
 /** Runner start timeout in milliseconds. It is long so that a slow start is not mistaken for an engine difference. */

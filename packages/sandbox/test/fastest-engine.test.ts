@@ -61,14 +61,14 @@ describe.skipIf('missing' in binaries)('the executor that picks the faster engin
     expect(await isOnV8(await buildTaskFromInstructions(WRITE))).toBe(false)
   })
 
-  it('SBX-3 runs tasks with a long time limit on V8, until a task of that module has finished quickly', async () => {
+  it('SBX-3 uses V8 for tasks with a long time limit, until their module has proved to finish quickly', async () => {
     const module = await buildTaskFromInstructions(WRITE)
     const changes = { limits: { wallTime: 8 * 3_600_000 } }
     expect(await isOnV8(module, changes)).toBe(true)
     await expect.poll(() => isOnV8(module, changes)).toBe(false)
   })
 
-  it('SBX-3 uses wasmtime if the request asks for the engine that describe() reports', async () => {
+  it('SBX-3 uses wasmtime even for a large module if the request sets engine to "described"', async () => {
     expect(await isOnV8(await buildTaskFromInstructions(WRITE, LARGE), { engine: 'described' })).toBe(false)
   })
 

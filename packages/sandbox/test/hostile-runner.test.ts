@@ -87,7 +87,7 @@ describe('a runner that violates the protocol', () => {
     expect(outcomes).toEqual(scripts.map(() => 'fault/engine'))
   })
 
-  it('SBX-4 fails its own task, not the agent, if there is no memory for its output', async () => {
+  it('SBX-4 causes a fault, not a crash, if the agent cannot allocate memory for its output', async () => {
     const warden = await fakeWarden(`say('${hexFrame('report', '{"tier":"process","layers":[]}')}');
       say('${hexFrame('runner', encodeFrame('hello', Buffer.from('\u0001\u0000evil')))}')`)
     const command = { file: process.execPath, args: hostile(''), niceness: 0 }

@@ -50,7 +50,7 @@ describe('the portable executor', () => {
     expect([...seen]).toEqual([expect.stringMatching(/^[0-9a-f]{16} stack-overflow \d+$/)])
   })
 
-  it('WSM-2 refuses imports, start sections and memories that instrumentation never produces', async () => {
+  it('WSM-2 refuses a module whose imports, exports or start section show that it is not instrumented', async () => {
     const own = await started({ spares: 0 })
     const counters = `
       (global (export "askee_fuel") (mut i64) (i64.const 0)) (global (export "askee_stack") (mut i32) (i32.const 0))`
@@ -91,7 +91,7 @@ describe('the portable executor', () => {
     }
   })
 
-  it('SBX-3 reports fewer containment layers without the Linux tools that restrict a runner', async () => {
+  it('SBX-3 reports fewer containment layers if it runs without the Linux tools that restrict runners', async () => {
     const full = (await started({})).describe().layers
     await executor?.stop()
     const bare = (await started({ wrapper: 'none' })).describe().layers

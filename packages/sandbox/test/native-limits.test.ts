@@ -81,7 +81,7 @@ describe.skipIf('missing' in binaries)('the native executor with a real warden',
       expect(enforced).toEqual(expect.arrayContaining(['seccomp', 'network-namespace']))
   })
 
-  it('SBX-5 delivers an input larger than the flow-control window, even across a freeze', async () => {
+  it('SBX-5 delivers an input larger than the send window, even if the task is frozen meanwhile', async () => {
     const own = await started()
     const input = new Uint8Array(5 * 1024 * 1024).map((_, index) => index * 31)
     const module = await buildTaskFromInstructions(`
@@ -174,7 +174,7 @@ describe.skipIf('missing' in binaries)('the native executor with a real warden',
     expect(await readdir(directory)).toEqual([strange])
   })
 
-  it('CON-2 caches a module only if the request allows it, in no more disk space than it reports', async () => {
+  it('CON-2 caches compiled code only if the request allows it, and reports the disk space used', async () => {
     const directory = join(folder, 'counted')
     const own = await started({ cache: { directory, key: KEY } })
     const module = await buildTaskFromInstructions('(call $output_write (i32.const 0) (i32.const 5))')
@@ -223,7 +223,7 @@ describe('the compiled-module cache', () => {
     expect((await readdir(directory)).sort()).toEqual(['b.compiled', 'c.compiled'])
   })
 
-  it('STO-1 deletes unencrypted files from an earlier version', async () => {
+  it('STO-1 deletes the unencrypted cache files that an earlier version of Askee wrote', async () => {
     const directory = join(folder, 'clear')
     await mkdir(directory)
     for (const [name, start] of [

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { describe, expect, it, vi } from 'vitest'
 
 describe.runIf(process.platform === 'linux')('a program started by the helper process', () => {
-  it('SBX-5 exits if the process that asked for it is killed, even during the handover of its pipes', async () => {
+  it('SBX-5 exits if the process that requested it is killed, even while the program is starting', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'askee-starter-'))
     const program = join(folder, 'cat')
     copyFileSync('/bin/cat', program)

@@ -43,7 +43,7 @@ describe('the pool of spare processes', () => {
     expect(started).toHaveLength(5)
   })
 
-  it('CMP-4 keeps only one spare as long as that is ready before the next task arrives', async () => {
+  it('CMP-4 does not grow if each task finds a spare that is ready', async () => {
     const { started, spares } = pool(3)
     for (let task = 0; task < 5; task++) {
       spares.refill('a')

@@ -120,7 +120,7 @@ describe.skipIf('missing' in found)('a hostile script in the V8 sandbox', () => 
     expect(await inside(`${SEAL}; say(${open})`)).toBe('ENOENT')
   })
 
-  it('SBX-1 is killed by the final seccomp filter when it starts a thread or seals itself again', async () => {
+  it('SBX-1 is killed by the final seccomp filter when it starts a thread or installs a filter', async () => {
     const worker = `const { Worker } = require('node:worker_threads')
       ${SEAL}
       new Worker('0', { eval: true }).on('online', () => say('did it'))`
@@ -132,7 +132,7 @@ describe.skipIf('missing' in found)('a hostile script in the V8 sandbox', () => 
     expect(await inside(`${SEAL}; ${SEAL}; say('did it')`)).toBe(BY_FILTER)
   })
 
-  it('SBX-1 is killed if it falsely claims to be sealed', async () => {
+  it('SBX-1 is killed if it falsely claims to have installed the final seccomp filter', async () => {
     const output = await inside(`send(33, Buffer.alloc(0)); setTimeout(() => say('did it'), 1000)`)
     expect(output).toBe(UNSEALED)
   })

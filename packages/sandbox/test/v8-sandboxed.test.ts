@@ -61,7 +61,7 @@ describe.skipIf('missing' in found)('V8 under a warden', () => {
     stopRaising()
   })
 
-  it('SBX-3 reaches the same tier as wasmtime and reports the architecture layers that it lacks', () => {
+  it('SBX-3 reaches the containment tier of wasmtime, and reports the layers that only wasmtime has', () => {
     const { name, engine, tier, report, engineVersion } = v8.describe()
     expect({ name, engine, tier }).toEqual({ name: 'v8', engine: 'v8', tier: native.describe().tier })
     expect(engineVersion).toBe(process.versions.v8)
@@ -101,7 +101,7 @@ describe.skipIf('missing' in found)('V8 under a warden', () => {
     await execution.kill('test over')
   })
 
-  it('WSM-1 runs a task with large memory, input and output, which makes the threads of V8 wait for locks', async () => {
+  it('WSM-1 completes a task with so much memory, input and output that V8 threads contend for locks', async () => {
     const module = await buildInstrumentedTask({
       pages: [1, 1024],
       body: `(func (export "run") (local i32)

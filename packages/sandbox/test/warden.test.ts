@@ -13,8 +13,8 @@ const hello = (text: string) => hexFrame('runner', encodeFrame('hello', Buffer.f
 const GOOD = `${report('contained')}${hello('wasmtime 1.2.3')}`
 
 /**
- * An executor with a fake warden that behaves correctly during the executor's start-up check, and runs `script` on every later
- * start.
+ * Starts an executor with a fake warden. The warden behaves correctly when the executor first checks it, and runs `script` on
+ * every later start.
  */
 async function executorOn(script: string): Promise<Executor> {
   const warden = await fakeWarden(`if (count === 0) say('${GOOD}'); else { ${script} }`)
@@ -67,7 +67,7 @@ describe.skipIf(process.platform === 'win32')('the native executor', () => {
     expect(await outcomeOn(script, limits)).toContain('policy: as expected')
   })
 
-  it('SBX-3 fails to start if the required tier, or any containment, is unavailable', async () => {
+  it('SBX-3 fails to start if the warden is missing, silent or unable to reach the required tier', async () => {
     const start = (warden: string, startTimeout = 60_000) =>
       createNativeExecutor(testComponents, {
         binaries: { warden, runner: '/nowhere' },
@@ -140,7 +140,7 @@ describe.skipIf(process.platform === 'win32')('the native executor', () => {
     expect(decodeExit(Buffer.from([0, 7, 0, 0, 0, 0])).message).toContain('exit code 7')
   })
 
-  it('SBX-5 sends no more task data than the warden has granted credit for', () => {
+  it('SBX-5 sends the warden no more task data than its flow-control window allows', () => {
     const chunks: number[] = []
     const window = new SendWindow((chunk) => chunks.push(chunk.byteLength))
     const sum = () => chunks.reduce((total, bytes) => total + bytes, 0)

@@ -163,7 +163,7 @@ describe.runIf(process.platform === 'linux').each(here)(
       [2048, 5],
       [400, 15],
     ])(
-      'GOV-7 a process reused for tasks of %d memory pages stays within the limit of one task for %d runs',
+      'GOV-7 can each fill %d memory pages, %d times in one process, without exceeding its limit',
       async (pages, rounds) => {
         const module = await buildInstrumentedTask({
           pages: [1, pages],

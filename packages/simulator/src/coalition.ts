@@ -3,7 +3,9 @@ import type { CampaignId, Milliseconds, NodeId } from '@askee/core'
 /** Time from the exposure of a coalition member until it returns with a new identity. */
 export const NEW_IDENTITY_DELAY: Milliseconds = 60_000
 
-/** What the coalition knows about its requester's state. It is exact, unlike what real attackers know. */
+/**
+ * What the coalition knows about its requester's state. The coalition has exact knowledge, which real attackers would not have.
+ */
 export interface CoalitionView {
   /** Returns the nodes that hold a replica of the task, or whose finished replica still counts. */
   holdersOf(campaign: CampaignId, task: number): readonly NodeId[]
@@ -15,12 +17,13 @@ export class Coalition {
   /** All node ids that members have ever used. */
   readonly members = new Set<NodeId>()
   #campaign: CampaignId | undefined
-  /** Whether the first member to answer each task of the current campaign lied. */
+  /** For each task of the current campaign, whether the first member that answered it lied. */
   readonly #lied = new Map<number, boolean>()
 
   /**
-   * Whether a member lies about this task. Members lie only while they hold all of the task's replicas, and only if the
-   * requester trusted all those holders when the first one answered.
+   * Whether a member lies about this task. It lies only if both conditions hold:
+   * - members hold all replicas of the task;
+   * - when the first member answered, the requester trusted every node that held a replica.
    */
   lies(view: CoalitionView, campaign: CampaignId, task: number): boolean {
     if (campaign !== this.#campaign) this.#lied.clear()

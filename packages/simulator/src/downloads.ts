@@ -13,7 +13,10 @@ export class CheckpointDownloads {
   readonly #votes = new CheckpointVotes()
   readonly #running = new Map<LeaseId, { readonly lease: LeaseRecord; readonly agreed: ReportedCheckpoint }>()
 
-  /** Records a reported checkpoint, and returns whether a download from this lease starts. */
+  /**
+   * Records a checkpoint that the worker of `lease` reported. Returns whether the requester now starts to download that
+   * checkpoint from the worker. A download starts only once enough replicas agree on the checkpoint.
+   */
   report(
     state: CoordinatorState,
     lease: LeaseRecord,
@@ -26,8 +29,8 @@ export class CheckpointDownloads {
   }
 
   /**
-   * Ends a download, and returns the event that tells the coordinator of the stored checkpoint; undefined if none was
-   * running.
+   * Finishes the download from the worker of this lease. Returns the event that tells the coordinator that the checkpoint is
+   * stored, or undefined if no download was running.
    */
   end(
     id: LeaseId,

@@ -4,12 +4,12 @@ export const FAULT_KINDS = [
   ...(['turncoat', 'sneak', 'oscillator', 'conspirator', 'returner', 'coalition'] as const),
 ] as const
 export type FaultKind = (typeof FAULT_KINDS)[number]
-/** The default fault kinds: those that appear from the first task on and need no new identity. */
+/** The default fault kinds. Nodes with these faults misbehave from their first task on, and never change their identity. */
 export const DEFAULT_FAULTS = FAULT_KINDS.slice(0, 6)
 
 /**
- * How many correct results a node returns before it starts lying: three times as many as earn trust, since not all are
- * checked.
+ * How many correct results a node returns before it starts lying. This is three times the number needed to earn trust, because
+ * the requester does not check every result.
  */
 const HONEST_RESULTS = 30
 /** A `sneak` lies once in this many results. An `oscillator` returns this many wrong results, then this many correct ones. */

@@ -17,7 +17,7 @@ export interface RunCounters {
   undecided: number
   /** Number of replicas started. */
   replicas: number
-  /** Replicas that produced no result, because their machines left or were in use or unreachable for too long. */
+  /** Number of replicas that produced no result, because their machines were off, in use or unreachable for too long. */
   lost: number
   /** Tasks and replicas of the campaigns that ended in the last quarter of the run. */
   late: { tasks: number; replicas: number }
@@ -54,7 +54,7 @@ export class InvariantChecker {
   readonly #f: number
   readonly #assurance: Assurance
   readonly #lastQuarter: Milliseconds
-  /** The nodes that returned each wrong result, per running campaign. */
+  /** For each running campaign and each wrong result, the nodes that returned that result. */
   readonly #lies = new Map<CampaignId, Map<Digest, Set<NodeId>>>()
   /** The accepted results of each running campaign. */
   readonly #results = new Map<CampaignId, Map<number, Digest>>()
@@ -86,7 +86,7 @@ export class InvariantChecker {
     getOr(lies, answer, () => new Set<NodeId>()).add(node)
   }
 
-  /** Checks an accepted result: it must not change, and f or fewer liars must not make it wrong (CMP-3). */
+  /** Checks two invariants of an accepted result: it never changes, and it is wrong only if more than f nodes lied (CMP-3). */
   accepted(campaign: CampaignId, task: number, output: Digest): void {
     const results = getOr(this.#results, campaign, () => new Map<number, Digest>())
     const before = results.get(task)

@@ -56,8 +56,8 @@ export class LongTaskRunner {
   }
 
   /**
-   * Starts a task from the local or the offered checkpoint, whichever is later. Returns the time to the next
-   * checkpoint.
+   * Starts a task from this machine's own checkpoint or from the one that the requester offers, whichever is further along.
+   * Returns the time until the next checkpoint.
    */
   begin(lease: WorkerLease, offered: ReportedCheckpoint | undefined): Milliseconds {
     const local = this.#saved.get(keyOf(lease)) ?? { fuel: 0, cpuTime: 0 }
@@ -94,7 +94,7 @@ export class LongTaskRunner {
     if (how === 'saved' && reached > fuel) this.#save(lease, reached, cpuTime)
   }
 
-  /** Ends a lease. Its checkpoint is kept for a new lease, unless the task was cancelled. */
+  /** Ends a lease. The task's checkpoint is kept so that a later lease can resume from it, unless the task was cancelled. */
   release(id: WorkerLease['id'], reason: string): void {
     for (const [key, saved] of this.#saved) {
       if (saved.lease.id !== id) continue

@@ -19,7 +19,7 @@ export const CHECKPOINT_CPU_TIME: Milliseconds = 1000
 /** Time to transfer a checkpoint at a default invitation's 10 Mbit/s. */
 export const CHECKPOINT_TRANSFER_TIME: Milliseconds = CHECKPOINT_BYTES / 1250
 
-/** A fuel range of a task that one machine computed. */
+/** The part of a task, between two fuel counts, that one machine computed. */
 interface Stretch {
   readonly from: number
   readonly to: number
@@ -44,7 +44,8 @@ export class DonatedTime {
   }
 
   /**
-   * Returns the donated CPU time, and the part that was lost to checkpointing or to work beyond the requested replicas.
+   * Returns the donated CPU time and how much of it was lost. Time is lost by writing checkpoints, and by computing a part of a
+   * task more often than the campaign asked for.
    * @param replicas how many replicas the campaign requests for each task
    */
   totals(replicas: number): { readonly donated: Milliseconds; readonly lost: Milliseconds } {

@@ -35,8 +35,8 @@ const GROUP_SIZE = 20
 const KILLED_ONE_IN = 8
 const SEEDS = 2 ** 32
 /**
- * A campaign gets one task per volunteer for each such period in the simulated time, so that several campaigns finish in a
- * run. `MAX_TASKS_EACH` caps the number, which keeps a campaign within an hour or two.
+ * Determines the size of a campaign: the simulated time divided by this period gives the number of tasks per volunteer. Several
+ * campaigns then finish in each run. `MAX_TASKS_EACH` caps that number, so that a campaign lasts at most an hour or two.
  */
 const PERIOD_PER_TASK: Milliseconds = 1_200_000
 const MAX_TASKS_EACH = 10
@@ -76,7 +76,7 @@ export class VirtualMesh {
     })
   }
 
-  /** How long a revocation gossiped now takes to reach all online nodes. */
+  /** Returns how long gossip would take to bring a revocation to all online nodes if it were published at `now`. */
   spread(now: Milliseconds): Milliseconds {
     const present = this.groups.flatMap(({ volunteers }) => volunteers.filter(({ isOn }) => isOn))
     const regions = Uint8Array.from(present, ({ region }) => region)

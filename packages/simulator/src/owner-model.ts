@@ -8,7 +8,7 @@ const MINUTE: Milliseconds = 60_000
 const HOUR: Milliseconds = 60 * MINUTE
 const DAY: Milliseconds = 24 * HOUR
 
-/** One in this many machines is switched on and off at any hour. The others follow a daily cycle. */
+/** One in this many machines is switched on and off regardless of the time of day. The others follow a daily cycle. */
 const RESTLESS_ONE_IN = 5
 const SESSION: Milliseconds = 2 * HOUR
 const SPREAD = 1

@@ -11,7 +11,7 @@ export class EventQueue {
   #at = new Float64Array(FIRST_CAPACITY)
   #order = new Float64Array(FIRST_CAPACITY)
   #slot = new Int32Array(FIRST_CAPACITY)
-  /** The kind of each event, indexed by a storage slot that, unlike its heap position, is fixed while the event is queued. */
+  /** The kind of each event, indexed by the event's storage slot. An event keeps its slot while it moves within the heap. */
   #kind = new Uint8Array(FIRST_CAPACITY)
   #subject = new Int32Array(FIRST_CAPACITY)
   readonly #detail: unknown[] = []

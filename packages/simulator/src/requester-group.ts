@@ -34,7 +34,7 @@ const REVOKE_EVERY: Milliseconds = 144_000_000
 /** The fraction of volunteers that revoke their consent in the mass revocation, and the period in which they do so. */
 const MASS_REVOCATION_SHARE = 0.05
 const MASS_REVOCATION_PERIOD: Milliseconds = 10_000
-/** Message types whose loss is not reported to the sender, because the next message of the type supersedes them. */
+/** The sender is not told when a message of these types is lost, because the next message of the same type replaces it. */
 const UNANSWERED: ReadonlySet<Message['type']> = new Set([
   'campaign',
   'closed',
@@ -129,7 +129,8 @@ export class RequesterGroup implements NodeEnvironment {
   }
 
   /**
-   * Returns for how long the requester has failed to decide any task while f+1 honest volunteers were ready.
+   * Returns the time since the requester last decided a task. Only time in which at least f+1 honest volunteers were ready
+   * counts.
    * @param elapsed time since the previous call
    */
   stalledFor(elapsed: Milliseconds): Milliseconds {
@@ -197,7 +198,7 @@ export class RequesterGroup implements NodeEnvironment {
     }
   }
 
-  /** Schedules the failure of a request at its sender. */
+  /** Tells the sender of a request, after the delay `after`, that the request failed. */
   #fail(envelope: Envelope, after: Milliseconds): void {
     const asked = envelope.request ?? envelope
     if (!UNANSWERED.has(asked.message.type)) this.schedule(after, EVENT_KINDS.returned, asked.from, asked)

@@ -53,7 +53,7 @@ const BATCH_WINDOW: Milliseconds = 250
 const SILENCE_TIMEOUT: Milliseconds = 5 * HEARTBEAT_INTERVAL
 /** Interval between checks for timeouts. */
 const SWEEP_INTERVAL: Milliseconds = 10_000
-/** The campaign is announced again after this many checks for timeouts. */
+/** The requester checks for timeouts periodically. After this many checks it announces the campaign again. */
 const ANNOUNCE_EVERY = 30
 /** Mean duration of a group commit. */
 const COMMIT_DURATION: Milliseconds = 8

@@ -5,11 +5,12 @@ import { type MeshInit, VirtualMesh } from './mesh.ts'
 import { averageTraffic, type NodeTraffic } from './node-traffic.ts'
 
 /**
- * After fault injection stops, a campaign may go this long without deciding a task while f+1 honest volunteers are ready. A
- * campaign's total duration has no limit, because it can take many hours when few volunteers are online.
+ * Once fault injection has stopped, a campaign must decide some task within this time. Only time in which at least f+1 honest
+ * volunteers are ready counts. A campaign's total duration has no limit, because it can take many hours when few volunteers are
+ * online.
  */
 const MAX_STALL: Milliseconds = 3_600_000
-/** Without a partition, a revocation must reach every node within this time. */
+/** A revocation must reach every online node within this time, unless the network is partitioned. */
 const KNOWN_WITHIN: Milliseconds = 30_000
 /** Virtual time that each group advances before the next group runs. */
 const SLICE: Milliseconds = 60_000
@@ -23,8 +24,8 @@ export interface MeshReport {
   /** Results that were still wrong when their campaign ended. */
   readonly wrongAccepted: number
   /**
-   * The campaigns' confidence counters, summed; all 0 without a referee. `corrected` counts results changed after
-   * delivery.
+   * The verification statistics, summed over all campaigns. All are 0 without a referee. `corrected` counts the results that were
+   * changed after they had been delivered.
    */
   readonly confidence: Readonly<RunCounters['confidence']>
   readonly undecided: number
@@ -32,7 +33,7 @@ export interface MeshReport {
   readonly replicasPerTask: number
   /** Started replicas per task, in campaigns that ended in the last quarter of the run. */
   readonly replicasAtEnd: number
-  /** Replicas per task that gave no result, because their machines were unavailable for too long. */
+  /** The average number of replicas per task that gave no result because their machines were unavailable for too long. */
   readonly lostPerTask: number
   /** Number of nodes that returned a wrong result, and how many of them were caught. */
   readonly liars: number

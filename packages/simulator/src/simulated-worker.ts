@@ -44,8 +44,8 @@ export function taskTimeLimit({ longTasks }: NodeEnvironment): Milliseconds {
   return longTasks === undefined ? 600_000 : 3 * longTasks.cpuTime
 }
 /**
- * The heartbeat interval. It is five times the real one, to simulate fewer events; it matters only when a machine goes
- * silent.
+ * The heartbeat interval. It is five times the real interval, so that fewer events need to be simulated. The difference matters
+ * only when a machine goes silent.
  */
 export const HEARTBEAT_INTERVAL: Milliseconds = 5000
 /** How long after the start of a task a node with the fault `crasher` goes down. */
@@ -170,7 +170,9 @@ export class SimulatedWorker {
     if (run !== null) this.#owner.longRunner?.interrupt(run.left || run.ends - this.#world.now, how)
   }
 
-  /** Whether the task is complete. A long task that only reached a checkpoint reports it and continues. */
+  /**
+   * Whether the task is complete. If a long task has only reached a checkpoint, reports the checkpoint and continues the task.
+   */
   #isComplete(run: RunningTask, campaign: CampaignId): boolean {
     const { longRunner, fault } = this.#owner
     if (longRunner === null || !faultKindComputesTasks(fault)) return true
@@ -207,7 +209,7 @@ export class SimulatedWorker {
     if (leases.length > 0) this.#endConsent(leases, WORKER_PAUSED_CODE)
   }
 
-  /** Ends all leases under these consent tokens, including finished ones. */
+  /** Ends all leases that were accepted under these consent tokens, including leases whose task has finished. */
   kill(tokens: readonly string[], code: string): void {
     const ended = [...this.#state.leases.values()].filter(({ consent }) => tokens.includes(consent))
     if (ended.length > 0)

@@ -46,10 +46,13 @@ const USED = {
 /** How long a task may outlast the expiry of its consent: one clock tick. */
 const CLOCK_TICK: Milliseconds = 1
 const DAY: Milliseconds = 86_400_000
-/** As in `packages/network`, connections are pinged at this interval and closed after the timeout. */
+/** Connections are pinged at this interval, and closed if no answer arrives within `PING_TIMEOUT`, as in `packages/network`. */
 const PING_EVERY: Milliseconds = 20_000
 const PING_TIMEOUT: Milliseconds = 10_000
-/** The log-normal spread of the machines' speeds. It matters only for long tasks, as does `CRASHES` below. */
+/**
+ * Both constants matter only for long tasks. `SPEED_SPREAD` is the log-normal spread of the machines' speeds. `CRASHES` is the
+ * fraction of shutdowns that kill the running task before it is saved.
+ */
 const SPEED_SPREAD = 0.3
 const CRASHES = 0.25
 const IDLE = initialGovernor(null, START_TIME)

@@ -6,7 +6,7 @@ import type { SeededRandom } from './random.ts'
 /** The index of a node. A requester's index follows those of its volunteers. */
 export type NodeIndex = number
 
-/** Extracts a volunteer's index from its id, which is `n`, the index, and a suffix after a change of identity. */
+/** Extracts a volunteer's index from its id. An id is the letter `n` and the index, plus a suffix if the identity has changed. */
 export function parseNodeIndex(node: NodeId): NodeIndex {
   return Number.parseInt(node.slice(1), 10)
 }
@@ -91,7 +91,7 @@ export interface Envelope {
   readonly message: Message
   /** When the message was first sent. */
   readonly since: Milliseconds
-  /** The request that this message responds to. Its sender is notified if the response is lost. */
+  /** The request that this message responds to. If this response is lost, the sender of the request is notified. */
   readonly request?: Envelope
 }
 

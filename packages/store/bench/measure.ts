@@ -1,8 +1,8 @@
 import { type DatabaseRates, measureDatabases } from './databases.ts'
 
 /**
- * STO-1: the CPU time of an encrypted database divided by that of a plaintext one, as the geometric mean of inserts
- * and uncached reads.
+ * Measures the cost of encryption (STO-1). `ratio` is the CPU time of an encrypted database divided by that of a plaintext
+ * database. It is the geometric mean of the ratios for inserts and for uncached reads.
  */
 export function measureEncryption(rounds = 5): {
   readonly ratio: number

@@ -14,9 +14,9 @@ export interface PurgeRecord {
 }
 
 /**
- * Returns migration SQL that makes an existing table append-only: `UPDATE`, `DELETE` and `REPLACE` fail, except
- * through `purge`. This prevents mistakes, not an attacker who can drop triggers.
- * @param table lowercase letters, digits and underscores
+ * Returns migration SQL that makes an existing table append-only: `UPDATE`, `DELETE` and `REPLACE` fail, except through `purge`.
+ * This guards against mistakes. It does not stop an attacker, who could drop the triggers.
+ * @param table the table's name, of lowercase letters, digits and underscores
  */
 export function appendOnlyTriggersSql(table: string): string {
   checkName(table)

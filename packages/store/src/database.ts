@@ -19,13 +19,15 @@ export interface Migration {
 }
 
 /**
- * Opens or creates a database and migrates it in one transaction, so the previous version of Askee can still open it if the
- * migration fails. Commits survive kill -9 and power loss (write-ahead log with full sync).
- * With `sealing` the file is encrypted and authenticated, and an existing plaintext database is rejected. All pages
- * are verified before this returns: against the file's digest from its last close, or page by page after a crash.
+ * Opens or creates a database and migrates its schema. All migrations run in one transaction, so if one fails, the previous
+ * version of Askee can still open the database. Commits survive kill -9 and power loss (write-ahead log with full sync).
+ *
+ * With `sealing` the file is encrypted and authenticated, and an existing plaintext database is rejected. The whole file is
+ * verified before this function returns. Normally it is compared with the digest saved when it was last closed. After a crash,
+ * each page is authenticated instead.
  * @param path a file, or `:memory:`, which is never encrypted
- * @throws AskeeError `store/newer-schema` when the file was written by a later version, `store/damaged`; with
- * `sealing` also `store/wrong-key`, `store/swapped`, `store/rolled-back`, `store/not-encrypted`
+ * @throws AskeeError `store/newer-schema` when the file was written by a later version, `store/damaged`; with `sealing` also
+ * `store/wrong-key`, `store/swapped`, `store/rolled-back`, `store/not-encrypted`
  */
 export function openDatabase(
   path: string,
@@ -75,8 +77,8 @@ export function advanceGeneration(database: Database): Fingerprint {
 
 /**
  * Checks an encrypted database against a fingerprint that was stored elsewhere.
- * @throws AskeeError `store/rolled-back` if it is older, recreated or forked; `store/swapped` if it is another
- * database; `store/not-sealed`
+ * @throws AskeeError `store/rolled-back` if the database is older than the fingerprint, was recreated or has a different history;
+ * `store/swapped` if the fingerprint belongs to another database; `store/not-sealed`
  */
 export function assertNotRolledBack(database: Database, expected: Fingerprint): void {
   sealed(database).checkNotOlder(expected)

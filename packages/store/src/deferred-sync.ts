@@ -17,7 +17,7 @@ export interface DeferredSync {
 
 /**
  * Adds deferred syncing to a database.
- * @param database from `openDatabase`, with the `late` option if it is encrypted
+ * @param database a database from `openDatabase`. If it is encrypted, it must have been opened with the option `late`
  */
 export function createDeferredSync(database: Database): DeferredSync {
   if (database.memory) return { late: (run) => run(), synced: async () => {}, close: async () => {} }

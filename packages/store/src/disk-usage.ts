@@ -13,8 +13,8 @@ export function fileDiskBytes(length: number, allocationUnit = DEFAULT_ALLOCATIO
 }
 
 /**
- * The space that the file system of `directory` allocates for a one-byte file, or 4 KiB if that is more. It is measured because
- * `statfs` reports the transfer size on NFS and the largest record size on ZFS. A full or read-only disk gives 4 KiB.
+ * Measures the disk space that a one-byte file takes in `directory`. The result is at least 4 KiB, and exactly 4 KiB if the disk
+ * is full or read-only. `statfs` cannot be used, because it reports the transfer size on NFS and the largest record size on ZFS.
  */
 export async function measureAllocationUnit(directory: string): Promise<number> {
   const probe = join(directory, 'allocation-probe.tmp')

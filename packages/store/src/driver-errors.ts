@@ -3,8 +3,8 @@ import { dirname } from 'node:path'
 import { type AskeeError, fileError } from '@askee/core'
 
 /**
- * With less free space than this, the disk counts as full. SQLite allocates 32 KiB at once for its WAL index and
- * reports that failure as an I/O error.
+ * With less free space than this, the disk counts as full. SQLite allocates 32 KiB at once for its WAL index. If that space is
+ * missing, SQLite reports an I/O error instead of a full disk.
  */
 const MIN_FREE_BYTES = 128 * 1024
 

@@ -9,7 +9,7 @@ export type MakeExecutor = () => Executor
 const FOREVER = '(loop $again (br $again))'
 const sleep = (span: number) => new Promise((resolve) => setTimeout(resolve, span))
 
-/** Waits until the task has used this much more CPU time, which can take long at the lowest priority. */
+/** Waits until the task has used another `span` milliseconds of CPU time. That can take long, because tasks have low priority. */
 async function untilBusyFor(execution: Execution, span: number): Promise<void> {
   const { cpuTime } = await execution.usage()
   while ((await execution.usage()).cpuTime < cpuTime + span) await sleep(20)
@@ -118,7 +118,7 @@ export function registerTaskControlTests(executor: Executor, makeExecutor: MakeE
     })
   })
 
-  it('SBX-3 describes its containment layers', () => {
+  it('SBX-3 the executor describes its containment layers, tier and engine version', () => {
     const description = executor.describe()
     expect(description.layers.length).toBeGreaterThan(0)
     expect(['contained', 'process']).toContain(description.tier)

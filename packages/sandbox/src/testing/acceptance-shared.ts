@@ -23,8 +23,8 @@ function patterned(size: number, salt = 0): SharedData & { reads: number } {
 }
 
 /**
- * Builds a task whose input lists ranges of shared data (u64 offset, u32 length). Each step outputs one range, then runs the
- * instructions `wait`.
+ * Builds a task that outputs ranges of shared data, one range in each step. Its input lists the ranges (u64 offset, u32 length).
+ * @param wait the instructions that a step runs once all ranges have been read; their value is the step's return value
  */
 async function reader(wait = '(i32.const 0)'): Promise<Uint8Array> {
   const plain = await compileWatText(`(module

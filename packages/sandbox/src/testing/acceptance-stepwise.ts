@@ -8,9 +8,10 @@ import { buildExecutionRequest, DEFAULT_TEST_LIMITS, executeToOutcome, formatOut
 import { buildInstrumentedTask, buildTaskFromInstructions } from './wat.ts'
 
 /**
- * A stepwise task that counts down from its first input byte. Each step mixes the counter into memory and private globals of
- * every type (one holds a NaN with a payload) and writes output; the first step also grows the memory. The start function counts
- * its calls. Each step loops `pause` times, so that a checkpoint request has time to arrive.
+ * Builds a stepwise task that counts down from its first input byte, and has every kind of state that a checkpoint must save.
+ * Each step writes output and mixes the counter into the memory and into unexported globals of every type. One global holds a NaN
+ * with a payload. The first step also grows the memory, and the start function counts how often it is called.
+ * @param pause how many times each step loops, so that a checkpoint request has time to arrive
  */
 export function buildCountdownTask(pause: number): Promise<Uint8Array> {
   return buildInstrumentedTask({
@@ -87,7 +88,7 @@ export function registerStepwiseTaskTests(executor: Executor): void {
     expect(outcome.kind === 'completed' && outcome.result.output.byteLength).toBe(3 * 12)
   })
 
-  it('WSM-7 checkpoints a new or resumed task after the step in which its fuel used reaches stopAt', async () => {
+  it('WSM-7 checkpoints a task at the end of the step that reaches the fuel count stopAt', async () => {
     const module = await buildCountdownTask(10)
     const stopAt = async (fuel: bigint, resumeFrom?: Checkpoint) => {
       const changes = { input: INPUT, stopAt: fuel as Fuel, ...(resumeFrom && { resumeFrom }) }
@@ -157,7 +158,7 @@ export function registerStepwiseTaskTests(executor: Executor): void {
   )
 
   it(
-    'WSM-5 CMP-8 pausing at a given fuel gives the same state, wherever the task was resumed from',
+    'WSM-5 CMP-8 a task has the same state at a given fuel count, whether or not it was resumed earlier',
     async () => {
       const module = await buildCountdownTask(1)
       const input = Uint8Array.of(12)

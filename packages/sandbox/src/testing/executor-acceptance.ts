@@ -9,10 +9,10 @@ import { TRAP_CASES } from './trap-cases.ts'
 import { buildManuallyMeteredTask } from './wat.ts'
 
 /**
- * Registers the acceptance suite that every Executor must pass. `makeExecutor` returns an unstarted executor, which the
- * suite starts and stops.
+ * Registers the acceptance suite that every Executor must pass. `makeExecutor` returns an unstarted executor, which the suite
+ * starts and stops.
  *
- * @param scope with `process`, only limits and termination are tested, for an engine that is fully tested elsewhere
+ * @param scope `process` skips the tests of results and of stepwise tasks. Use it if other tests already cover the engine
  */
 export function executorAcceptance(
   name: string,
@@ -55,7 +55,7 @@ function describeResults(executor: Executor): void {
     expect(formatOutcome(outcome)).toBe('080700 null 0')
   })
 
-  it('WSM-1 input_read returns the number of bytes copied, even past the end of the input', async () => {
+  it('WSM-1 input_read returns how many bytes it copied, even if asked for more than the input has', async () => {
     const read = (at: number, from: number, length: number) =>
       `(i32.store8 (i32.const ${at}) (call $input_read (i32.const 100) (i32.const ${from}) (i32.const ${length})))`
     const module = await buildManuallyMeteredTask(`

@@ -28,7 +28,7 @@ const atStart = (name: string, trap: TrapCode, text: string, rest: string): Trap
   module: () => buildManuallyMeteredTask(text, rest),
 })
 
-/** Every trap that a module that passes admission can cause, with the code that all engines must report. */
+/** One test case for each trap that an admitted module can cause, with the trap code that all engines must report. */
 export const TRAP_CASES: readonly TrapCase[] = [
   instructions('unreachable', 'unreachable', 'unreachable'),
   instructions('a load past the memory', 'memory-out-of-bounds', '(drop (i32.load (i32.const 65533)))'),

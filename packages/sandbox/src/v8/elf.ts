@@ -7,7 +7,7 @@ export interface ElfDependencies {
   readonly interpreter: string | null
   /** Names of libraries (DT_NEEDED), in order. */
   readonly libraries: readonly string[]
-  /** Directories to search first (DT_RPATH, DT_RUNPATH), unexpanded. */
+  /** Directories to search for libraries first (DT_RPATH, DT_RUNPATH). Variables such as `$ORIGIN` are not expanded. */
   readonly folders: readonly string[]
 }
 

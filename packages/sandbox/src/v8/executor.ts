@@ -18,8 +18,8 @@ export interface SandboxedV8ExecutorInit extends WardenExecutorInit {
 const SEAL = 'libaskee_seal.so'
 
 /**
- * Runs each task in V8, in a Node process under its own warden. `describe().report` marks the layers that wasmtime has
- * and Node lacks. Linux only.
+ * Creates an executor that runs each task in V8, in a Node process under its own warden. Linux only. Some containment layers work
+ * for wasmtime but not for Node; `describe().report` lists them as missing.
  */
 export function createSandboxedV8Executor(
   components: TaskExecutionComponents,

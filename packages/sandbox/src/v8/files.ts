@@ -47,7 +47,10 @@ export async function listV8Files(init: V8FilesInit): Promise<V8Files> {
   return { interpreter: interpreter === null ? null : { inside: interpreter, outside: interpreter }, files }
 }
 
-/** Lists a program's transitive libraries, each with a sandbox path in the one directory that the loader searches. */
+/**
+ * Lists the libraries that a program needs, directly or indirectly. Inside the sandbox they are all placed in one directory,
+ * which the dynamic loader searches.
+ */
 async function librariesOf(program: string, interpreter: string | null): Promise<SandboxFileMapping[]> {
   const mapped = await mappedLibraries()
   const found = new Map<string, string>()

@@ -13,7 +13,7 @@ const COMPILER_FLAGS = [
   '--wasm-inlining-budget=20000',
 ]
 
-/** Node flags for a runner whose script is in `folder`. The runner echoes them in HELLO. */
+/** Returns the Node flags for a runner whose script is in `folder`. The runner reports its flags in its HELLO frame. */
 export function runnerFlags(folder: string, more: readonly string[]): string[] {
   return [
     '--no-warnings',

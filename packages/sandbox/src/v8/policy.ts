@@ -5,7 +5,7 @@ export interface V8PolicyInit extends V8FilesInit {
   readonly flags: readonly string[]
 }
 
-/** Thread limit: V8's worker and delayed-task threads, the event loop, and some headroom. */
+/** The runner's thread limit. It allows for V8's background threads and the event loop, with some headroom. */
 const MAX_THREADS = 8
 
 /**

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Execution } from '../../src/index.ts'
 
-/** CPU time per sample, in milliseconds. It spans several of the run-and-pause cycles that enforce a CPU limit. */
+/** CPU time per sample, in milliseconds. A CPU limit pauses the task periodically, and a sample spans several such periods. */
 const SAMPLE = 150
 
 /** Returns the share of a core that a busy task uses. It is the median of three samples, because a stall distorts one. */

@@ -4,7 +4,7 @@ const FEATURES = { bulk_memory: true, simd: true, mutable_globals: true, multi_v
 /** Matches the instruction at the start of a line of WebAssembly text. Declarations start with a parenthesis instead. */
 const INSTRUCTION = /^\s+([a-z][a-z0-9_]*(?:\.[a-z0-9_]+)*)/gm
 
-/** Instruction statistics of modules, from an independent disassembler. */
+/** Statistics on the instructions that modules use. They come from a disassembler that is independent of Askee's code. */
 export class InstructionStats {
   readonly #modules: { bytes: number; instructions: number }[] = []
   /** Number of modules that contain each instruction. */

@@ -18,8 +18,10 @@ function summary(outcome: ExecutionOutcome): string {
 }
 
 /**
- * Runs a task that exports `run` once without interruption. Then runs it as a resumable task on both engines, stopping at random
- * amounts of fuel and resuming each engine from the other's checkpoint. All checkpoints and results must be equal.
+ * Checks that checkpoints do not change the result of a task that exports `run`. The task first runs without interruption. It
+ * then runs as a resumable task on both engines and stops at random fuel counts. After each stop, each engine resumes from the
+ * other engine's checkpoint. The engines' checkpoints must be equal, and so must all results.
+ *
  * @param source the module before instrumentation
  * @returns how often the task was resumed
  */

@@ -18,7 +18,7 @@ const HOPS = 4
 /** Maximum delay in milliseconds before an interruption. */
 const LATEST = 25
 
-/** Starts V8 and wasmtime executors for the enclosing suite. Without the native binaries both are V8. */
+/** Starts a V8 and a wasmtime executor for the enclosing suite. If the native binaries are missing, both executors use V8. */
 export function useBothEngines(): { readonly portable: Executor; readonly native: Executor } {
   const binaries = locateNative()
   const portable = createPortableExecutor(testComponents, { niceness: 0 })

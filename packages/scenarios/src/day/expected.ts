@@ -2,12 +2,13 @@ import type { Milliseconds, Timestamp } from '@askee/core'
 import type { Rules } from '@askee/governor/rules'
 import { DAY, type DayScript, HOUR, MINUTE, type Span } from './script.ts'
 
-/** How long a condition that blocked work must be over before work resumes. */
+/** The delay before work resumes after a blocking condition has ended. */
 const CLEAR: Milliseconds = MINUTE
 
 /**
- * Computes how long the rules allow work on this day, independently of the governor's code. It assumes that the rules
- * allow all hours and forbid work while the owner is active, and that only the game exceeds their CPU threshold.
+ * Computes for how long the rules allow work on this day, without using the governor's code. It assumes that:
+ * - the rules allow work at all hours, but not while the owner is active;
+ * - only the game exceeds the CPU threshold of the rules.
  */
 export function allowedWorkTime(day: DayScript, rules: Rules): Milliseconds {
   const { works, plays, game, hot } = day

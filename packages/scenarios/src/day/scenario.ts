@@ -19,7 +19,7 @@ export interface DayInterval {
   readonly from: Timestamp
   readonly to: Timestamp
   readonly state: Verdict['state']
-  /** Reason codes. The first one determines the state. */
+  /** The codes of the governor's reasons for this state, with the deciding reason first. */
   readonly reasons: readonly string[]
 }
 

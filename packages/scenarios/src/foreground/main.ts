@@ -1,7 +1,7 @@
 /**
  * Simulates the user's programs for `askee interference measure`: runs interactive workloads and reports the time of each
- * iteration. It is started through `bin/foreground.js` and controlled over IPC. When its parent exits, it resumes the
- * stopped agents and exits too.
+ * iteration. This process is started through `bin/foreground.js` and controlled over IPC. When its parent exits, this process
+ * resumes any agents that the parent had suspended, and then exits too.
  */
 import { SIMULATED_INPUT_SIGNAL } from '@askee/freezer'
 import { type ForegroundWorkload, openForegroundWorkloads } from './workloads.ts'
@@ -13,7 +13,7 @@ export interface MeasureRequest {
   readonly foregrounds: readonly ForegroundWorkload[]
   /** How long to run each workload, in milliseconds. */
   readonly span: number
-  /** The pid of an input watcher to signal when timing starts, to simulate a returning user. */
+  /** The pid of the agent's input watcher. If set, the watcher gets a signal when timing starts, which simulates user input. */
   readonly watcherPid?: number
 }
 

@@ -21,7 +21,7 @@ export type ForegroundWorkload = (typeof FOREGROUND_WORKLOADS)[number]
 const FRAME_MS = 16
 /** Enough rounds of `spin` to take about half the duration of an animation frame. */
 const FRAME_ROUNDS = 1_500_000
-/** Rounds of `spin` for about ten milliseconds of work. Delays much shorter than an animation frame are not noticeable. */
+/** Rounds of `spin` that take about ten milliseconds. Shorter work is not timed, because a user would not notice its delays. */
 const WORK_ROUNDS = 5_000_000
 /** Number of slots in the memory workload's table, which must be larger than an L2 cache. */
 const WALK_SLOTS = 1 << 20

@@ -10,7 +10,7 @@ const MAX_MESSAGES = 5_000
 const OBSERVED = 1_000
 /** Placeholder traits for impostors. Their values do not matter, because no partner checks them. */
 const TRAITS = { paranoia: 0, patience: 0, formality: 0 }
-/** Hours of normal work that form the baseline before the workload changes. */
+/** How many hours of normal traffic the partner observes before the impostor changes the workload. */
 const HOURS_OF_WORK = 3
 
 /** Two nodes that have known each other for longer than a day. */
@@ -25,7 +25,7 @@ interface Pair {
 type Attacker = (pair: Pair) => Promise<number | null>
 
 export const ATTACKERS = {
-  /** This attacker has the session keys, and writes the sections in their default order. */
+  /** This attacker has the session keys, and writes the sections of each message in the default order, without markers. */
   async naive(pair) {
     const [channel] = openSession(pair)
     const order = Array.from({ length: SECTION_COUNT }, (_, section) => section)
@@ -60,7 +60,7 @@ export const ATTACKERS = {
     const [channel] = openSession({ ...pair, victim: thief })
     return messagesUntilDetected(pair, () => channel.send(randomMessage(NORMAL_TRAFFIC, pair.random).content))
   },
-  /** This attacker has a copy of all the victim's files. It and the victim take turns, each time in a new session. */
+  /** This attacker has a copy of all the victim's files. The attacker and the victim take turns, each turn in a new session. */
   async clone(pair) {
     const copy = await createMarkerNode(
       pair.victim.id,

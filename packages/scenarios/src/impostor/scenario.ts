@@ -20,7 +20,7 @@ export interface ImpostorReport {
   readonly scenario: 'impostor'
   readonly seed: number
   readonly attackers: readonly AttackerReport[]
-  /** Number of messages from genuine partners, and how many false alarms they raised. */
+  /** The number of messages that genuine partners sent. `falseAlarms` counts the alarms that these messages raised. */
   readonly messages: number
   readonly falseAlarms: number
   readonly passed: boolean
@@ -34,10 +34,10 @@ export interface ImpostorInit {
   readonly messages: number
 }
 
-/** Attacks that need hours of preparation run only this fraction of the trials. */
+/** The fraction of the requested trials that is run for attacks that need hours of simulated preparation. */
 const TRIAL_FRACTION: Partial<Record<AttackerKind, number>> = { 'changed-workload': 0.1 }
 const MIN_DETECTION_RATE = 0.95
-/** For these attacks, the scenario fails if the median number of messages until detection is higher. */
+/** For each listed attack, the limit on the median number of messages until detection. Above it, the scenario fails. */
 const MAX_MEDIAN_MESSAGES: Partial<Record<AttackerKind, number>> = { replay: 1, 'stolen-key': 8 }
 const MAX_FALSE_ALARM_RATE = 1e-6
 

@@ -1,7 +1,7 @@
 import type { Random } from '@askee/core'
 import { FRAME_KINDS, type FrameContent, type FrameKind } from '@askee/keys'
 
-/** A traffic profile: the percentage of each message type, and of refusals. */
+/** A node's typical traffic: its message rate, the percentage of each message type, and the percentage of refusals. */
 export interface TrafficProfile {
   /** Messages per minute. */
   readonly perMinute: number

@@ -1,9 +1,11 @@
 /**
  * The background loads under which the foreground workloads are timed, in report order.
- * - `frozen`: the user is active, under the default rules.
+ * - `alone`, `alone-again`: no agent runs. The first is the baseline, and the second shows the measurement noise.
+ * - `idle`: an agent runs, but has no tasks.
+ * - `frozen`: the user is active, so the default rules keep the tasks frozen.
  * - `returning`: the user returns while tasks use all CPUs.
  * - `computing…`: the rules allow work while the user is active; plain `computing` uses the profile `full`.
- * - `control-…`: a busy loop that must cause a slowdown, or the run is inconclusive.
+ * - `control-…`: busy loops use all CPUs. If they cause no slowdown, the run is inconclusive.
  */
 export const CONDITIONS = [
   'alone',

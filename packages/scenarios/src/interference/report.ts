@@ -15,9 +15,9 @@ import type { ConditionSample } from './testbed.ts'
 /** The maximum allowed slowdown of a foreground workload (requirement M-7). */
 const LIMIT = 0.05
 /**
- * The 99th percentile of the iteration time may always grow by this much, because an animation frame with this delay is
- * still on time. In a short run, that percentile is the first iteration after the user returns, which requirement M-6
- * limits.
+ * An increase of the 99th percentile of the iteration time by up to this much always passes, because an animation frame with this
+ * delay is still on time. In a short run, the 99th percentile is simply the first iteration after the user returns, and M-6 sets
+ * a separate limit for that.
  */
 const P99_ALLOWANCE: Milliseconds = 4
 /** Tasks must use at least this percentage of all CPUs, or the measurement is inconclusive. */
@@ -47,7 +47,10 @@ export interface ConditionReport {
 }
 
 export interface InterferenceReport {
-  /** The verdict for the default rules. It is never `pass` if a control's busy loop caused no slowdown, or tasks hardly ran. */
+  /**
+   * The verdict for the default rules. It is `inconclusive` if the busy loops of a control condition caused no slowdown, or if
+   * the tasks got hardly any CPU time.
+   */
   readonly verdict: Verdict
   /** Why the verdict is `inconclusive`; otherwise null. */
   readonly reason: string | null

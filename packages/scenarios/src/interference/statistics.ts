@@ -5,7 +5,7 @@ export interface Slowdown {
   readonly middle: number
   readonly low: number
   readonly high: number
-  /** The lower bound after Bonferroni correction for the number of comparisons in a run. */
+  /** Like `low`, but with a Bonferroni correction for the number of comparisons in a run. */
   readonly least: number
 }
 
@@ -90,9 +90,9 @@ function weightedP99(rounds: readonly (readonly number[])[]): (weights: readonly
 }
 
 /**
- * Judges a slowdown against a limit.
- * @param noise the measurement noise: the apparent slowdown between two runs without load. Nothing passes if its confidence
- *   interval is wider than half the limit
+ * Decides whether a slowdown is within `limit`.
+ * @param noise the apparent slowdown between two runs without load. If the confidence interval of this noise is wider than half
+ * the limit, the verdict is never `pass`
  */
 export function judgeSlowdown({ least, high }: Slowdown, noise: Slowdown, limit: number): Verdict {
   if (least > Math.max(limit, noise.high)) return 'fail'

@@ -20,14 +20,14 @@ const RESUME_TIMEOUT: Milliseconds = 2000
 const POLL: Milliseconds = 50
 /** The interval between simulated inputs of an active user. */
 const INPUT_INTERVAL: Milliseconds = 1000
-/** How long after a `returning` measurement the user counts as away again. */
+/** In the `returning` condition, the rules count the user as away again this long after the end of each measurement. */
 const AWAY_MARGIN: Milliseconds = 200
 const NICEST = 19
 /** Source of the busy loop that the control conditions run. It ends by itself in case it is never killed. */
 const BUSY_LOOP = 'for (const end = Date.now() + 30_000; Date.now() < end; );'
 /**
- * Rules with the network, CPU, battery and temperature limits off. `FREEZE_RULES` adds a memory limit that is always
- * exceeded.
+ * Rules that disable the network, CPU, battery and temperature limits. `FREEZE_RULES` adds a memory limit that is always
+ * exceeded, so that the tasks are frozen.
  */
 const UNLIMITED_RULES = 'metered: work\nprocessor: off\nnetwork: off\nbattery: off\ntemperature: off\n'
 const FREEZE_RULES = `${UNLIMITED_RULES}memory: 0 %`
@@ -63,7 +63,10 @@ export interface ConditionSample {
   readonly others: number | null
 }
 
-/** The processes of the benchmark: three real agents, one of them with a task for each CPU, and a simulated user. */
+/**
+ * The processes of the benchmark: a simulated user and three real agents. The agents are a requester, an idle agent and a
+ * volunteer that runs one task on each CPU.
+ */
 export class Testbed {
   readonly #fleet: Fleet
   readonly #user: SimulatedUser
@@ -192,7 +195,9 @@ export class Testbed {
     }
   }
 
-  /** Times each workload from a simulated input that arrives while all tasks are running. */
+  /**
+   * Times each workload right after the user returns, that is, after simulated input that arrives while all tasks are running.
+   */
   async #measureReturn(span: Milliseconds, signal: AbortSignal): Promise<Partial<WorkloadTimings>> {
     const away = Math.ceil(span + AWAY_MARGIN)
     const times: Partial<WorkloadTimings>[] = []
@@ -267,8 +272,8 @@ async function submitPrimes({ client }: FleetAgent, slots: number, purpose: stri
 }
 
 /**
- * Computes the CPU percentages of the agent and of unrelated processes between two readings. Each reading has the ticks
- * of the volunteer and of the foreground process, or is empty if the system does not report them.
+ * Computes the CPU percentages of the agent and of unrelated processes between two readings. A reading holds the CPU ticks of the
+ * volunteer's agent and of the foreground process. It is empty if the system does not report ticks.
  */
 function cpuPercentages(
   before: readonly CpuTicks[],

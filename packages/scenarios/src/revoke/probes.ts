@@ -46,8 +46,8 @@ export async function busyProcesses(root: number): Promise<number[] | null> {
 }
 
 /**
- * Counts the processes that keep using CPU time. It samples for up to a few seconds, to distinguish an endless task,
- * which never idles, from a newly started runner, which soon does.
+ * Counts the processes that keep using CPU time. An endless task never becomes idle, whereas a newly started runner soon does. To
+ * tell them apart, this function samples for up to a few seconds.
  */
 export async function countBusyProcesses(pids: readonly number[]): Promise<number> {
   const deadline = performance.now() + TIMEOUT_MS

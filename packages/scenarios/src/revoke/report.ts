@@ -5,7 +5,7 @@ export interface RevocationRound {
   readonly worker: string
   /** Time from the revoke command until the last process ended, as the agent measured it. */
   readonly killMs: number
-  /** Time from the revoke command until every node refuses the token, measured externally. */
+  /** Time from the revoke command until every node refuses the consent token, as the scenario measured it by polling. */
   readonly meshMs: number
   /** Time from the revoke command until the last block was erased. */
   readonly eraseMs: number
@@ -39,17 +39,17 @@ export interface RevocationReport {
   readonly killMs: Quantiles
   readonly meshMs: Quantiles
   readonly eraseMs: Quantiles
-  /** The highest numbers of files, input traces and processes that any revocation left behind. */
+  /** The most that any revocation left behind: data files, files that contain part of the input, and busy processes. */
   readonly leftFiles: number
   readonly leftTraces: number
   readonly leftProcesses: number | null
   readonly recorded: number
-  /** Reassigned leases, counted by the reason that the requester saw. */
+  /** The number of leases that the requester gave up and reassigned, for each reason. */
   readonly lostLeases: Readonly<Record<string, number>>
   readonly accused: number
   /**
-   * The lowest counts measured just before a revocation. They show that the probes can find files, processes and accepting
-   * nodes.
+   * The lowest counts measured just before a revocation. Counts above zero show that the checks can detect files, processes and
+   * nodes that accept the token.
    */
   readonly control: {
     readonly files: number
@@ -64,7 +64,7 @@ export interface RevocationReport {
 /** The time limits that requirement CON-5 sets for killing a task and for informing all nodes. */
 const LIMITS = { killMs: 100, meshMs: 30_000 }
 
-/** Evaluates all rounds. To pass, each probe must also have found something before the revocation, which shows that it works. */
+/** Evaluates all rounds. The run passes only if each check found something before the revocation, which shows that it works. */
 export function judgeRevocations(
   setting: { nodes: number; executor: string; load: number; wallSeconds: number },
   rounds: readonly RevocationRound[],

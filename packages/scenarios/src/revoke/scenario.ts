@@ -29,7 +29,7 @@ const ENDLESS = Uint8Array.from([
 const INPUT_BYTES = 64 * 1024
 /** A plaintext prefix of every input, which the probes search for on disk. */
 const MARK = randomBytes(24)
-/** Tasks per node. This is more than a worker accepts at once, so that tasks are left for a worker that consents again. */
+/** Tasks per node. This is more than a worker accepts at once, so that tasks remain when a worker grants a new consent. */
 const TASKS_PER_NODE = 24
 /** The scenario tolerates this many rounds in which the task ends before its consent can be revoked. */
 const MAX_IDLE = 6
@@ -126,8 +126,8 @@ async function submitEndless(requester: FleetAgent, nodes: number, purpose: stri
 }
 
 /**
- * Revokes one consent during a task and measures the effects. Returns null if the task ended first, which happens when
- * a busy machine loses leases.
+ * Revokes one consent during a task and measures the effects. Returns null if the task ended before the revocation, which can
+ * happen on a busy machine because leases time out.
  */
 async function revokeOnce(
   worker: FleetAgent,

@@ -13,9 +13,9 @@ const writevAsync = promisify(writev)
 const SYNCHRONOUS_WRITE_BYTES = 64 * 1024
 
 /**
- * Manages a block store's files and counts their disk usage. Files are spread over subdirectories by the first two
- * characters of their names. Only syncs and large writes use the thread pool, whose overhead would dominate for small
- * blocks.
+ * Manages a block store's files and counts their disk usage. Files are spread over subdirectories by the first two characters of
+ * their names. Only syncs and large writes use the thread pool. Other operations are synchronous, because for small blocks the
+ * pool's overhead would exceed the work.
  */
 export class BlockFiles {
   readonly #directory: string
@@ -47,7 +47,7 @@ export class BlockFiles {
     return this.diskBytes(length) + (this.#counts.has(this.#folder(name)) ? 0 : this.#allocationUnit)
   }
 
-  /** The disk space of the subdirectories themselves. Directory entries are counted with each file. */
+  /** The disk space of the subdirectories themselves, without their entries, which count as part of each file's space. */
   get subdirectoryBytes(): number {
     return this.#counts.size * this.#allocationUnit
   }

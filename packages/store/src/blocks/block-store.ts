@@ -64,8 +64,8 @@ class FileBlockStore implements BlockStore {
   readonly #files: BlockFiles
   readonly #index = new BlockIndex((length) => this.diskBytes(length))
   /**
-   * The last write in each of 16 queues, keyed by a file name's first character. Different queues sync to disk in parallel, while
-   * writes of the same block stay in order.
+   * Writes wait in 16 queues, chosen by the first character of the file name. This map holds the last write of each queue.
+   * Different queues sync to disk in parallel, while writes of the same block stay in order.
    */
   readonly #lastPuts = new Map<string, Promise<unknown>>()
   #lastRemoval: Promise<unknown> = Promise.resolve()
@@ -198,7 +198,8 @@ class FileBlockStore implements BlockStore {
   }
 
   /**
-   * Runs a removal after all earlier `put` calls, so that none of them brings the block back, and before all later `put` calls.
+   * Runs a removal after all earlier `put` calls and before all later ones. Otherwise an earlier `put` could bring the removed
+   * block back.
    */
   #afterPuts<T>(removal: () => Promise<T>): Promise<T> {
     const earlier = Promise.all([this.#lastRemoval, ...this.#lastPuts.values()])
@@ -279,7 +280,7 @@ class FileBlockStore implements BlockStore {
     }
   }
 
-  /** Whether the block is stored and undamaged. A file from an earlier run is verified on first use. */
+  /** Whether the block is stored and undamaged. A file written before the store was opened is verified on first use. */
   async #isIntact(name: string, digest: Digest): Promise<boolean> {
     const entry = this.#index.get(name)
     if (entry === undefined) return false

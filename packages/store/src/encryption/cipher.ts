@@ -16,7 +16,7 @@ export interface DatabaseKey {
   readonly check: Uint8Array
 }
 
-/** Derives a database's key from its name, so that swapped files do not open. */
+/** Derives a database's key from the store key and the database's name, so that one database's file cannot pass for another's. */
 export function deriveDatabaseKey(storeKey: Uint8Array, name: string): DatabaseKey {
   return {
     key: deriveKey(storeKey, `database/${name}`),
@@ -41,7 +41,10 @@ function configure(database: SQLite): void {
   database.pragma(`algorithm = '${ALGORITHM}'`)
 }
 
-/** Calls `use` with the key and salt in the driver's raw format, which skips key stretching, then zeroes the buffer. */
+/**
+ * Calls `use` with a buffer that holds the key and salt, and then zeroes the buffer. The buffer has the SQLite driver's raw key
+ * format, for which the driver skips key stretching.
+ */
 function withMaterial(key: DatabaseKey, use: (material: Buffer) => void): void {
   const material = Buffer.concat([Buffer.from('raw:'), key.key, key.check])
   use(material)

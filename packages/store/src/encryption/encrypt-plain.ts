@@ -20,9 +20,9 @@ import { checkIntegrity } from './integrity.ts'
 const ZEROS = new Uint8Array(1024 * 1024)
 
 /**
- * Encrypts a plaintext database: a copy is encrypted, compared row by row with the original, synced and renamed over
- * it. A crash leaves one of the two intact, and the next open resumes. The plaintext is then overwritten, but the
- * file system or drive may retain copies.
+ * Encrypts a plaintext database. It encrypts a copy, compares the copy row by row with the original, syncs it and renames it over
+ * the original. After a crash, either the original or the copy is intact, and the next open finishes the work. Finally the
+ * plaintext is overwritten, although the file system or the drive may retain copies of it.
  * @throws AskeeError `store/damaged`
  */
 export function encryptPlaintextDatabase(path: string, key: DatabaseKey): void {

@@ -7,16 +7,16 @@ export const PAGE_BYTES = 4096
 const HEADER_BYTES = 24
 const PLAIN = Buffer.from('SQLite format 3\0')
 /**
- * Header bytes 16 to 23, which SQLite needs in plaintext: page size 4096, write and read format, 64 reserved bytes
- * per page for nonce and tag, and payload fractions. The cipher does not authenticate them, so they are compared
- * with these constants.
+ * The expected header bytes 16 to 23, which SQLite needs in plaintext. The cipher does not authenticate these bytes, so they are
+ * compared with this constant. They hold the page size (4096), the write and read format, the bytes reserved in each page for
+ * nonce and tag (64), and the payload fractions.
  */
 const SETTINGS = Buffer.from('1000ffff40402020', 'hex')
 /** Valid values of SQLite's file format bytes: 1 (rollback journal, only during creation) and 2 (write-ahead log). */
 const FORMATS = [1, 2]
 /**
- * If at least this many of the 16 bytes that identify the key are correct, the header counts as damaged rather than written with
- * another key. A wrong key matches that many with a probability of about 10^-13.
+ * Distinguishes a damaged header from a wrong key. The first 16 bytes of the file identify the key. If at least this many of them
+ * match, the header counts as damaged. A wrong key matches that many with a probability of about 10^-13.
  */
 const MIN_MATCHING_BYTES = 8
 
