@@ -1,17 +1,20 @@
 import { defineConfig } from 'vitest/config'
 
-/** These measure tasks, which run at idle priority, so at most one other file may compute beside them. */
+/** Test files that measure tasks. Tasks run at idle priority, so at most two of these files run at a time. */
 const TASKS = [
   'packages/{sandbox,wasi}/test/**/*.test.ts',
   'packages/compute/test/{disputes,processor-share,retracing,saved-tasks}.test.ts',
 ]
-/** These use `vi.mock`, so they cannot share modules with other files. */
+/** Test files that use `vi.mock`, and so cannot share loaded modules with other test files. */
 const MOCKING = [
   'apps/agent/test/features/recovery/accept-restored.test.ts',
   'apps/cli/test/{input-files,paths,python,run-inputs,run-jobs,run-limits,run-results,run-table}.test.ts',
   'packages/simulator/test/mistakes.test.ts',
 ]
-/** Each takes more than ten seconds. Plain `npm test` skips them; CI, `npm test -- --heavy` and `npx vitest` run them. */
+/**
+ * Test files that take more than ten seconds each. Plain `npm test` skips them; CI, `npm test -- --heavy` and `npx vitest` run
+ * them.
+ */
 const SLOW = [
   'apps/agent/test/features/recovery/{leader-lease,service}.test.ts',
   'apps/agent/test/features/trust/trust.test.ts',
@@ -43,7 +46,10 @@ const common = {
   testTimeout: 240_000,
   hookTimeout: 240_000,
 } as const
-/** Files share their modules, which Node runs directly. Loading them again for each file took 40 % of the time. */
+/**
+ * Options under which test files share loaded modules, and Node runs the modules without Vite. Loading the modules again for each
+ * file took 40 % of the test time.
+ */
 const shared = { ...common, isolate: false, experimental: { viteModuleRunner: false } } as const
 
 /** Tests that take seconds. Longer ones are in vitest.heavy.config.ts. */

@@ -1,7 +1,7 @@
 import { defineConfig } from 'vitest/config'
 import { BaseSequencer, type TestSpecification } from 'vitest/node'
 
-/** These measure time or use every CPU, so nothing runs beside them. */
+/** Test files that measure time or use every CPU, and so must run alone. */
 const ALONE = [
   'packages/sandbox/test/differential.heavy.test.ts',
   'test/chaos/kill.heavy.test.ts',
@@ -9,7 +9,7 @@ const ALONE = [
   'test/native/acceptance.heavy.test.ts',
 ]
 
-/** The longest proofs, which CI leaves to `npm run test:long`. Shorter tests in CI cover the same requirements. */
+/** The longest tests. CI skips them, and `npm run test:long` runs them. Shorter tests in CI cover the same requirements. */
 const LONG = [
   'apps/cli/test/compiler.heavy.test.ts',
   'packages/store/test/hostile-disk.heavy.test.ts',
@@ -19,7 +19,10 @@ const LONG = [
 ]
 const LONG_ALONE = ['test/e2e/{interference,standby}.heavy.test.ts']
 
-/** The longest parallel files start first, ordered so that one that mostly waits runs beside two that compute. */
+/**
+ * The longest of the test files that run in parallel, in the order in which they start. The order lets a file that mostly waits
+ * run beside two that need the CPU.
+ */
 const FIRST = [
   'test/internet/internet',
   'test/e2e/faults',
@@ -33,7 +36,7 @@ const FIRST = [
   'test/e2e/killed-writers',
 ]
 
-/** Vitest's own order relies on cached durations, which CI does not have. */
+/** Starts the files in `FIRST` before all others. Vitest's own order relies on cached durations, which CI does not have. */
 class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const rank = ({ moduleId }: TestSpecification): number => {
@@ -62,7 +65,7 @@ function project(name: string, mode: 'parallel' | 'alone', include: string[], ot
 
 const HEAVY = ['{packages,apps}/*/test/**/*.heavy.test.ts', 'test/**/*.heavy.test.ts']
 
-/** Proofs that take minutes: full-size answers, long differential runs. */
+/** Tests that take minutes, such as full-size workloads and long comparisons between engines. */
 export default defineConfig({
   test: {
     sequence: { sequencer: LongestFirst },

@@ -1,4 +1,7 @@
-/** Puts temporary folders on a RAM disk on Linux, unless TMPDIR is set, because databases sync at every commit. */
+/**
+ * On Linux, puts the tests' temporary folders on a RAM disk, because databases sync to disk at every commit. Does nothing if
+ * TMPDIR is set.
+ */
 import { chmodSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statfsSync } from 'node:fs'
 
 const MEMORY = '/dev/shm'

@@ -7,7 +7,9 @@ import { keyTopics, openKeyStore, openSoftwareDeviceKey } from '@askee/keys'
 import { createNodeKeys } from '../../apps/agent/src/features/keys/service.ts'
 import type { MeshFactory } from '../../packages/compute/bench/coordination.ts'
 
-/** Adds keys to a factory's nodes, so that requester and worker use encrypted sessions, as they do in the agent. */
+/**
+ * Gives each node that `factory` creates its own keys, so that requester and worker use encrypted sessions, as real agents do.
+ */
 export function withEncryptedSessions(factory: MeshFactory): MeshFactory {
   return {
     async create(identity, topics, blocks) {

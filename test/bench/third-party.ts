@@ -84,8 +84,8 @@ export async function measureThirdPartyPrograms(
 }
 
 /**
- * For each way of running the program, returns the median ratio of its CPU time to the native build's in the same round. Variants
- * that serve only for comparison run once.
+ * Times the program in each variant (way of running it), and divides that CPU time by the native build's in the same round.
+ * Returns each variant's median ratio. Only the `default` variant runs in every round; the others run once.
  */
 async function measureProgram(
   program: BuiltProgram,

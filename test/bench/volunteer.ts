@@ -189,7 +189,7 @@ async function copyRate(inputs: readonly string[], folder: string): Promise<numb
   return inputs.length / ((performance.now() - started) / 1000)
 }
 
-/** Returns the resident memory, in MiB, of a process that holds all these files. */
+/** Returns the resident memory, in MiB, of a Node process that has read all the named files into memory. */
 export async function measureMemoryOfReadingFiles(folder: string, names: readonly string[]): Promise<number> {
   const code = `const { readFileSync } = require('node:fs')
     const all = JSON.parse(readFileSync(0, 'utf8')).map((name) => readFileSync(name))

@@ -12,8 +12,8 @@ const POLICY = '/etc/apparmor.d'
 const INCLUDED = ['abi', 'tunables']
 
 /**
- * Returns the initramfs entries for the profile, its includes, and the parser with its libraries. It is empty if the
- * host has no parser, and the guest then reports AppArmor as not run.
+ * Returns the initramfs entries for the AppArmor profile, the files that it includes, and `apparmor_parser` with its libraries.
+ * The list is empty if the host has no parser; the virtual machine then reports the AppArmor tests as not run.
  */
 export function apparmorEntries(): CpioEntry[] {
   if (!existsSync(APPARMOR_PARSER_PATH)) return []

@@ -1,7 +1,7 @@
 /**
- * `npm run test:cgroup [-- --json] [--verbose] [--only NAME]` boots a Debian kernel with cgroup controllers, without
- * KVM, and measures whether the warden's limits take effect. It exits with 0 if all do, or if the host cannot run it,
- * in which case it prints the reason.
+ * `npm run test:cgroup [-- --json] [--verbose] [--only NAME]` boots a Debian kernel with cgroup controllers, without KVM, and
+ * measures whether the warden's limits take effect. The exit code is 0 if all limits do. If this host cannot run the virtual
+ * machine, the command prints why and also exits with 0.
  */
 import { parseArgs } from 'node:util'
 import { UnsupportedHostError } from './machine.ts'

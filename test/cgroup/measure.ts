@@ -124,8 +124,8 @@ function compileGuest(output: string): void {
 }
 
 /**
- * Builds the initramfs from two concatenated archives. The one with Node is uncompressed, because the guest has no KVM
- * and would take long to unpack it.
+ * Builds the initramfs from two concatenated archives. The archive that contains Node is not compressed, because the virtual
+ * machine runs without KVM and would take long to unpack it.
  */
 async function archive(init: string, kernel: Kernel, only: string): Promise<Buffer> {
   const v8 = await prepareGuestV8Setup()

@@ -12,7 +12,7 @@ export interface KillUnderLoadResults {
   readonly left: readonly string[]
 }
 
-/** Kills the warden or agent `rounds` times while one busy program per CPU runs, each in its own session. */
+/** Kills the warden or agent `rounds` times while one busy program runs per CPU. Each busy program has its own Unix session. */
 export async function killUnderLoad(victim: KillTarget, rounds: number): Promise<KillUnderLoadResults> {
   const spin = ['-e', 'for (;;);']
   const options = { stdio: 'ignore', detached: true } as const

@@ -21,7 +21,7 @@ describe.skipIf(missing !== null)('the sandbox under attack by native code', () 
     expect([...lines.keys()]).toEqual(names)
   })
 
-  it('SBX-4 native code in V8’s sandbox gains only executable memory and the cycle counter', async () => {
+  it('SBX-4 allows native code in V8’s sandbox only two extra rights: making memory executable and reading the cycle counter', async () => {
     const lines = await runNativeAttempts(nativeAttemptNames(), '--v8')
     const escaped = [...lines.values()].filter(({ escaped }) => escaped).map(({ attempt }) => attempt)
     expect(escaped).toEqual(['29-map-exec', '29-make-exec', '30-rdtsc'])

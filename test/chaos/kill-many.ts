@@ -12,7 +12,7 @@ export interface KillStatistics {
 
 /**
  * Kills agents and wardens at random moments. Only every fourth round kills an agent, because agents are slow to start. Twenty
- * rounds are enough to kill both in every phase of a task.
+ * rounds are enough to kill an agent and a warden in every phase of a task.
  */
 export async function runRandomKillRounds(rounds: number): Promise<KillStatistics> {
   const left: string[] = []

@@ -148,7 +148,8 @@ export async function runKillRound({ victim, phase, delay }: KillRound): Promise
 }
 
 /**
- * Whether init has adopted the process. Such a zombie is not a leak of Askee's: in some containers init never reaps its children.
+ * Whether init has adopted the process. An adopted zombie does not count as left behind by Askee, because in some containers init
+ * never reaps its children.
  */
 function isOrphan(here: Site, pid: number): boolean {
   const parent = parentOf(pid) ?? 0

@@ -51,7 +51,7 @@ describe.skipIf(missing !== null)('the reaper of a killed warden', () => {
     expect(await measureTimeUntilExit([runner, reaper], TIMEOUT)).not.toBeNull()
   })
 
-  it('SBX-5 ignores termination signals, but exits when its warden ends normally', async () => {
+  it('SBX-5 ignores termination signals, but exits when the warden ends normally', async () => {
     const reaper = await descendantNamed('askee-reaper')
     for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.kill(reaper, signal)
     await sleep(50)

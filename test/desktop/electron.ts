@@ -16,8 +16,7 @@ const WHEELS = {
 const CACHE = fileURLToPath(new URL('../../node_modules/.cache/askee/electron-9', import.meta.url))
 
 /**
- * Returns the Electron directory for x64: `ASKEE_ELECTRON` if set, or else the test build.
- *
+ * Returns the directory of Electron for x64: `ASKEE_ELECTRON` if set, or else the old Electron from the PyPI package.
  * @throws Error if neither is available
  */
 export function obtainTestElectron(platform: keyof typeof WHEELS = 'linux'): string {

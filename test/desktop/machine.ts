@@ -79,7 +79,7 @@ export class DesktopMachine {
   }
 }
 
-/** Waits for a menu to draw, since it ignores keys until then. */
+/** Waits for a menu to appear, because the menu ignores key presses until then. */
 function settle(milliseconds = 400): Promise<void> {
   return new Promise((resolve) => setTimeout(resolve, milliseconds))
 }

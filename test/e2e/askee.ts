@@ -30,9 +30,9 @@ export function askee(
 const idle = new Set<ChildProcess>()
 
 /**
- * Runs the askee command in a reusable process, which takes a tenth of the CPU time. Each test file should still use
- * `askee` once, to show that the command loads and exits, and always for commands that end their process, such as
- * `askee agent`.
+ * Runs the askee command in a reused process, for a tenth of the CPU time that a new process needs. Each test file should still
+ * call `askee()` once, to show that the command loads and exits. Commands that end their process, such as `askee agent`, must
+ * always use `askee()`.
  */
 export async function runAskeeInReusedProcess(
   args: readonly string[],
@@ -64,7 +64,9 @@ async function untilDone(stream: Readable): Promise<{ text: string; code: number
   throw new Error(`the process ended in a command: ${Buffer.concat(chunks)}`)
 }
 
-/** Runs the askee command and, once it prints `when`, sends Ctrl-C to its whole process group as a terminal would. */
+/**
+ * Runs the askee command. Once the command prints the text `when`, sends Ctrl-C to its whole process group, as a terminal would.
+ */
 export function runAskeeAndInterrupt(args: readonly string[], when: string): Promise<FinishedCommand> {
   const stdio = ['ignore', 'pipe', 'pipe'] as const
   const child = spawn(process.execPath, [ASKEE_BIN_PATH, ...args], { stdio: [...stdio], detached: true })

@@ -211,7 +211,7 @@ describe('the agent on disk', () => {
     expect(names.map(mode)).toEqual(names.map(() => 0))
   })
 
-  it('CLI-1 STO-2 refuses to start on a data directory that is in use or corrupt, but takes over from a dead agent', async () => {
+  it('CLI-1 STO-2 refuses a data directory that is in use or corrupt, but accepts one whose previous agent was killed', async () => {
     const data = join(mesh.directory, 'c')
     const refusal = async (): Promise<string> => {
       const { code, stdout } = await askee([

@@ -101,7 +101,7 @@ describe('askee consent', () => {
     expect(worker.node).not.toBe(requester.node)
   })
 
-  it('CON-5 revoking during a task kills it, deletes its data, notifies the requester and survives a restart', async () => {
+  it('CON-5 a revocation kills the running task, deletes the task’s data, reaches the requester and still holds after a restart', async () => {
     await grantTestConsent(worker, requester)
     const module = await requester.client.putBlock(readFileSync(modules.path('endless')))
     const input = await requester.client.putBlock(new Uint8Array(40_000))

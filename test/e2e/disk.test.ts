@@ -30,7 +30,10 @@ function stringsIn(bytes: Buffer): string[] {
   return bytes.toString('latin1').match(/[\x20-\x7e]{24,}/g) ?? []
 }
 
-/** A node's id and listening port, as text and in the binary forms of messages and multiaddrs. */
+/**
+ * Returns the forms in which a node's id and listening ports could appear on disk: as text, and as bytes of a public key or a
+ * multiaddr.
+ */
 function tracesOf({ node, addresses }: RunningAgent): (string | Buffer)[] {
   return [
     node,
@@ -64,7 +67,7 @@ async function compute(requester: RunningAgent): Promise<{ outputs: Buffer[]; mo
 
 describe('the data directory', () => {
   it(
-    'STO-1 contains no purpose, name, program, result, key, peer or address in plaintext, while running or after a kill',
+    'STO-1 holds no purpose, name, program, result, key, peer or address in plaintext, while the agent runs or after it is killed',
     async () => {
       const requester = await mesh.start('requester')
       const worker = await mesh.start('a', requester.addresses)

@@ -94,7 +94,7 @@ describe('askee doctor', () => {
     }
   })
 
-  it('SBX-3 fails with the reason if native containment is required but unavailable', async () => {
+  it('SBX-3 fails and says why if native containment is required but unavailable', async () => {
     const args = ['--data', NOBODY, '--executor', 'native']
     const { code, diagnosis } = await diagnose(args, WITHOUT_NATIVE)
     expect(code).toBe(1)

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { compileModules } from './modules.ts'
 import { expectCorrectReport, QUICK_WORKLOAD_ARGS, SIMULATION_TIMEOUT_MS, simulate } from './simulation.ts'
 
-/** Each faulty node misbehaves in one way, except in the test that combines all ways. */
+/** In all tests but one, a faulty node misbehaves in a single way. */
 describe('askee simulate with faults', () => {
   it.each(['liar,copier', 'colluder'])(
     'CMP-3 accepts no wrong result when two of seven nodes cheat as %s, and accuses only them',
@@ -48,7 +48,7 @@ describe('askee simulate with faults', () => {
   )
 
   it(
-    'CMP-5 accepts no wrong result from a node that starts cheating once trusted, and computes most tasks once',
+    'CMP-5 under adaptive assurance, accepts no wrong result from a trusted node that starts to cheat',
     async () => {
       const turning = ['--nodes', '7', '--faulty', '1', '--faults', 'turncoat', '--rounds', '20']
       const { code, report } = await simulate(...turning, '--assurance', 'adaptive', '--workload', 'primes')
@@ -73,7 +73,7 @@ describe('askee simulate with faults', () => {
   )
 
   it(
-    'CMP-12 finds five colluders among seven nodes although f = 1, and accepts none of their results',
+    'CMP-12 detects that five of seven nodes collude, although the campaign is set to tolerate only one',
     async () => {
       const colluding = ['--nodes', '7', '--faulty', '5', '--f', '1', '--faults', 'colluder']
       const { code, report } = await simulate(...colluding, '--workload', 'primes')
@@ -84,7 +84,7 @@ describe('askee simulate with faults', () => {
   )
 
   it(
-    'CMP-3 control: with more than f cheaters and no referee, wrong results pass or tasks stay undecided',
+    'CMP-3 control: with more than f cheaters and no referee, wrong results are accepted or tasks stay undecided',
     async () => {
       const { code, report } = await simulate(
         '--nodes',

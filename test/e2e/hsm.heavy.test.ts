@@ -57,7 +57,7 @@ afterEach(() => mesh.stop())
 
 describe.skipIf(missing !== undefined)(`askee with a token (${missing ?? 'SoftHSM'})`, () => {
   it(
-    'KEY-2 restarts as the same node with the hardware token, and fails with a wrong PIN or no token',
+    'KEY-2 restarts as the same node only if the hardware token is present and the PIN is right',
     async () => {
       const first = await mesh.start('node', [], token)
       expect((await first.client.status()).deviceKey.provider).toBe('pkcs11')
@@ -82,7 +82,7 @@ describe.skipIf(missing !== undefined)(`askee with a token (${missing ?? 'SoftHS
   )
 
   it(
-    'KEY-3 issues and revokes node certificates under a root key in a token, verified by Askee and openssl',
+    'KEY-3 uses a root key in the token to issue and revoke node certificates that both Askee and openssl can verify',
     async () => {
       const node = await mesh.start('node')
       const house = inMesh('house')

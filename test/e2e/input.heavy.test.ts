@@ -69,7 +69,10 @@ describe.skipIf(!isXvfbInstalled())('mouse input (needs Xvfb)', () => {
     await mesh.stop()
   })
 
-  /** Starts a volunteer that computes on this engine, and returns it with the pids of its tasks. */
+  /**
+   * Starts a requester, and a volunteer that runs the requester's tasks on this executor. Returns both agents, the campaign id
+   * and the tasks' pids.
+   */
   async function working({ executor }: (typeof ENGINES)[number]) {
     const requester = await mesh.start(`requester-${executor}`)
     const options = ['--slots', String(TASKS), '--executor', executor]
@@ -93,7 +96,7 @@ describe.skipIf(!isXvfbInstalled())('mouse input (needs Xvfb)', () => {
     return { requester, volunteer, id, tasks: await busyTasks(volunteer) }
   }
 
-  it(`GOV-5 GOV-4 freezes all tasks on every engine until the user is away, even while the agents are suspended`, async () => {
+  it(`GOV-5 GOV-4 freezes the tasks of every engine until the user leaves, even if the agent’s process is suspended`, async () => {
     const all = await Promise.all(ENGINES.map(working))
     const tasks = all.flatMap((one) => one.tasks)
     const wake = all.map(({ volunteer }) => volunteer.sleep())

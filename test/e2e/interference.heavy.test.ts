@@ -18,7 +18,7 @@ function inGroup(group: number, ...which: readonly string[]): string {
 }
 
 describe.skipIf(process.platform !== 'linux')('askee interference measure --quick', () => {
-  it('GOV-6 M-7 detects the slowdown from deliberately greedy programs, and none from an agent that yields', async ({
+  it('GOV-6 M-7 measures a slowdown from deliberately greedy programs, but none from an agent that gives way to the user', async ({
     skip,
   }) => {
     const begun = performance.now()

@@ -45,7 +45,7 @@ console.log(JSON.stringify([Object.groupBy(words, (word) => word), 0.1 + 0.2, Ma
 } as const
 
 it(
-  'CMP-9 runs Python with SQLite, and JavaScript, with the same output as locally despite a cheating node',
+  'CMP-9 Python (with SQLite) and JavaScript give the same output as in a local run, despite a cheating node',
   async ({ skip }) => {
     const interpreters = fetchInterpreters()
     if (typeof interpreters === 'string') return skip(interpreters)

@@ -150,7 +150,7 @@ describe.skipIf(!isChromiumInstalled)('the invitation page in Chromium', () => {
     expect(await page.evaluate('document.documentElement.scrollWidth - innerWidth')).toBeLessThanOrEqual(0)
   }
 
-  it('DIS-4 opens on a phone from a photographed poster, with the requester’s markup shown as plain text', async () => {
+  it('DIS-4 opens on a phone from a photo of the poster, and shows HTML in the requester’s text literally', async () => {
     const { page: poster, problems } = await visit(pathToFileURL(created.poster).href, {
       viewport: { width: 900, height: 1100 },
     })
@@ -213,7 +213,7 @@ describe.skipIf(!isChromiumInstalled)('the invitation page in Chromium', () => {
     expect(problems).toEqual([])
   })
 
-  it('DIS-4 NET-4 the dashboard opens an https invitation and names its unreachable bootstrap peer', async () => {
+  it('DIS-4 NET-4 the dashboard opens an https invitation link, and names a bootstrap peer that it cannot reach', async () => {
     const web = createServer((_request, response) => response.writeHead(502).end())
     onTestFinished(() => void web.close())
     await once(web.listen(0, '127.0.0.1'), 'listening')

@@ -24,7 +24,7 @@ const at = (name: string, ...args: string[]) => runAskeeInReusedProcess([...args
 const PURPOSE = 'counting "reefs", no more'
 
 describe('askee invite and askee join', () => {
-  it('DIS-4 CON-3 a QR code image leads to a consent, which later submissions use by default', async () => {
+  it('DIS-4 CON-3 a volunteer consents through a QR code image, and later submissions default to the terms of that consent', async () => {
     // The volunteer knows no peers and gets only the image.
     const created = await askee([
       ...['invite', 'create', '--purpose', PURPOSE, '--kinds', 'data-processing', '--name', 'Reef Atlas'],
@@ -86,7 +86,7 @@ describe('askee invite and askee join', () => {
     expect(await reason()).not.toBe('work/uncovered')
   })
 
-  it('GOV-4 CLI-1 pause stops work at once and survives a restart, while finish lets tasks complete', async () => {
+  it('GOV-4 CLI-1 askee pause stops work at once and lasts across a restart, whereas finishing lets running tasks complete', async () => {
     // Stop the earlier volunteer, which would otherwise take the work.
     await volunteer.stop()
     const killable: RunningAgent = await mesh.start('other')

@@ -75,7 +75,7 @@ describe('askee keys', () => {
   )
 
   it(
-    'AUD-1 KEY-1 keeps the audit log verifiable for someone who knows only an earlier audit key',
+    'AUD-1 KEY-1 after the audit key is rotated, the audit log can still be verified with the earlier key',
     async () => {
       const verify = (key: string) =>
         askee(['audit', 'verify', '--key', key, '--data', inMesh('node'), '--json'])

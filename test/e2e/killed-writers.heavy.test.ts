@@ -6,7 +6,7 @@ import { bundleProgramInto } from '../../packages/store/test/support/kill-rounds
 import { killWriters } from './killed/rounds.ts'
 
 const KILLS = Number(process.env.ASKEE_KILLS ?? 500)
-/** Number of writers that are tested in parallel, matching the cores of a small machine. */
+/** Number of writers that are tested in parallel: one for each core of a small machine. */
 const SERIES = 2
 
 const folder = mkdtempSync(join(tmpdir(), 'askee-killed-'))

@@ -67,7 +67,7 @@ describe('large campaigns', () => {
     expect(await requester.client.campaigns()).toHaveLength(1)
   })
 
-  it('CMP-9 writes results as they are accepted, and a second run resumes from there', async () => {
+  it('CMP-9 writes each result as soon as it is accepted, and askee results writes the rest after an interruption', async () => {
     const folder = join(directory, 'many')
     const inputs = Array.from({ length: 6 }, (_, i) => modules.file(`in ${i}`, Buffer.alloc(4 + i, i)))
     const first = startAskee(submit(folder, inputs))

@@ -77,7 +77,7 @@ describe('leaving', () => {
     expect(left).toMatchObject({ code: 6, stderr: expect.stringContaining('Nothing was ended or deleted') })
   })
 
-  it('CON-5 DSK-2 erases only the data of the agent that it stopped', async () => {
+  it('CON-5 DSK-2 erases nothing if --control names an agent that uses another data directory', async () => {
     const args = ['leave', '--data', idle, '--control', join(mesh.directory, 'requester', 'control.sock')]
     const refused = await runAskeeInReusedProcess([...args, '--erase'])
     expect(existsSync(join(idle, 'keys'))).toBe(true)

@@ -18,7 +18,7 @@ const TIMEOUT_MS = 600_000
 /** Fuel between consecutive checkpoints, at which replicas compare their states. */
 const INTERVAL = 2n ** 38n
 
-/** Submits a campaign with the options that `askee run` uses for a default invitation. */
+/** Submits a campaign with the options that `askee run` chooses when the invitation has the default limits. */
 async function submit(
   requester: InProcessAgent,
   module: Uint8Array,
@@ -105,7 +105,7 @@ describe('long tasks on real agents', () => {
   )
 
   it.skipIf(releasedVersionSkipReason() !== undefined)(
-    'CMP-2 a task moves off a volunteer with an older Askee when it needs more memory than that one allows',
+    'CMP-2 a task that needs more memory than a volunteer with an older Askee allows moves to another volunteer',
     async ({ onTestFinished }) => {
       mesh = new TestMesh()
       const released = buildReleasedVersion(SECOND_RELEASE_COMMIT)

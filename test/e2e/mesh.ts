@@ -33,8 +33,8 @@ export class TestMesh {
   readonly #hosted = new Set<InProcessAgent>()
 
   /**
-   * Starts an agent in this process, which takes a fifth of the CPU time of `start`. Commands and browsers can reach it
-   * as usual. Tests that kill agents or inspect their processes must use `start`.
+   * Starts an agent inside the test's process, for a fifth of the CPU time that `start` needs. Commands and browsers can reach
+   * the agent as usual. Tests that kill agents or inspect their processes must use `start`.
    */
   async host(
     name: string,
@@ -181,8 +181,8 @@ export async function grantTestConsent(
 }
 
 /**
- * Waits until `condition` is true. It polls every 50 ms, or less often if the check is slow (as a command is), so that
- * polling does not starve the awaited work.
+ * Waits until `condition` is true, checking every 50 ms. A slow condition, such as one that runs a command, is checked less
+ * often, so that the checks leave CPU time for the awaited work.
  */
 export async function waitForCondition(
   what: string,

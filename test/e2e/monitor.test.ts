@@ -51,7 +51,7 @@ describe('askee monitor watch', () => {
     })
   })
 
-  it('MON-4 alerts immediately while watching, and keeps its state when stopped', async () => {
+  it('MON-4 reports an attack as soon as it is logged, and does not read the same events again after a restart', async () => {
     const folder = siteFolder('watch')
     const watch = ['monitor', 'watch', folder, '--json', '--state', join(directory, 'watch.json')]
     const child = startAskee(watch)

@@ -22,7 +22,7 @@ const given = (...files: string[]) => files.flatMap((file) => ['--share', file])
 
 describe('askee keys root', () => {
   it(
-    'KEY-1 revokes a lost node with three of five shares, so that peers reject its stolen keys',
+    'KEY-1 revokes a lost node using three of the five shares, after which peers reject the node’s stolen keys',
     async () => {
       const friend = await mesh.start('friend')
       const lost = await mesh.start('lost', friend.addresses)

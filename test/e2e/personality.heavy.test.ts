@@ -41,7 +41,7 @@ async function work(requester: RunningAgent): Promise<void> {
 
 describe('askee personality', () => {
   it(
-    'PER-6 is restored on a new machine from three of five shares, and recognized by its partner',
+    'PER-6 restores a personality on a new machine from three of five shares, and a former partner recognizes it',
     async () => {
       const friend = await mesh.start('friend')
       await friend.client.exchangeFragments({ setting: 'on' })

@@ -59,7 +59,7 @@ describe.skipIf(process.platform !== 'linux')('the CPU limit set by the rules', 
   const engines = [{ executor: 'portable' }, { executor: 'v8' }]
   // Run concurrently: the tests mostly wait, and each uses at most a quarter of the CPU.
   it.concurrent.each('missing' in locateNative() ? engines : [...engines, { executor: 'native' }])(
-    'GOV-7 GOV-3 GOV-6 CON-3 holds busy tasks to 25 ± 2 % CPU, or less on a busy machine, on the executor $executor',
+    'GOV-7 GOV-3 GOV-6 CON-3 limits tasks on the $executor executor to 25 ± 2 % of a CPU (less if the machine is busy)',
     async ({ executor }) => {
       const requester = await mesh.start(`requester-${executor}`)
       const options = ['--slots', String(TASKS), '--executor', executor]

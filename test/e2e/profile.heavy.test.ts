@@ -25,7 +25,7 @@ describe('askee profile', () => {
     expect(speed.seconds).toBeLessThan(60)
   })
 
-  it('PRO-1 CLI-1 prints the profile of the running agent, using its engine', async () => {
+  it('PRO-1 CLI-1 prints the running agent’s profile, measured with the engine that this agent uses', async () => {
     await mesh.host('node', [], { executor: 'portable' })
     const { code, stdout } = await askee(['profile', '--data', join(mesh.directory, 'node')])
     expect(code).toBe(0)

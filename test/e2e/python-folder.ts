@@ -68,7 +68,7 @@ export class PythonProjectFixture {
     await requester.client.createInvitation({ purpose: TEST_CONSENT_PURPOSE, kinds: ['scientific-compute'] })
   }
 
-  /** Runs Python in the clean environment, next to the task's folder. */
+  /** Runs Python code in the virtual environment. The working directory is the one that contains the task's folder. */
   async python(code: string): Promise<FinishedCommand> {
     const env = { PATH: process.env.PATH, XDG_DATA_HOME: this.at('home') }
     const run = await waitForCommandExit(

@@ -51,7 +51,7 @@ except askee.TaskFailed as error:
     ])
   })
 
-  it('CMP-9 the Python API can continue reading results after an interruption, and cancel the campaign', async () => {
+  it('CMP-9 the Python API can resume an interrupted loop over results, and can cancel a campaign', async () => {
     const { stdout, stderr } = await python(`
 import askee, logging, signal, threading
 results = askee.map("my-task/task.wasm", [f"{i} {i}" for i in range(6)])

@@ -72,7 +72,7 @@ describe('askee recovery', () => {
   )
 
   it(
-    'REC-1 CMP-2 finishes a campaign after its node and disk are lost, and keeps only one instance active',
+    'REC-1 CMP-2 a requester restored from a backup finishes its campaign, and the original stops if it is started again',
     async () => {
       const { key } = await recovery('key', ...own)
       writeFileSync(inMesh('paper'), `${key}\n`)

@@ -39,7 +39,7 @@ describe.skipIf(missing !== undefined)(
     })
 
     it(
-      'STO-2 CMP-2 the current version opens the data of the released one, and works with it in both roles',
+      'STO-2 CMP-2 the current version opens the released version’s data, both as requester and as volunteer',
       async () => {
         // Two equal answers decide a task.
         const names = ['a', 'b']

@@ -24,7 +24,10 @@ export function releasedVersionSkipReason(): string | undefined {
   return status === 0 ? undefined : `this checkout has no history back to ${RELEASED} (git fetch --unshallow)`
 }
 
-/** Extracts and builds a released commit with this checkout's dependencies. Built agents start three times faster. */
+/**
+ * Extracts a released commit and builds it with this checkout's dependencies. Agents start three times faster from a build than
+ * from the sources.
+ */
 export function buildReleasedVersion(commit: string = RELEASED): ReleasedVersion {
   const folder = mkdtempSync(join(tmpdir(), 'askee-released-'))
   const parts = ['apps', 'packages', 'scripts', 'package.json']

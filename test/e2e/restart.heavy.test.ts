@@ -76,7 +76,7 @@ describe('a mesh of real agents', () => {
   }, DEADLINE_MS)
 
   it(
-    'CON-1 CMP-6 gives work only to nodes whose consent covers it, and their credit survives kill -9',
+    'CON-1 CMP-6 gives work only to nodes whose consent covers the work, and a worker keeps its credit after kill -9',
     async () => {
       const all = [...workers, ...others].length
       await waitForCondition('all peers', async () => (await requester.client.status()).peers.length === all)

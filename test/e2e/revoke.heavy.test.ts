@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { askee } from './askee.ts'
 
-it('CON-5 askee simulate --scenario revoke reports what exists before and after a revocation', async () => {
+it('CON-5 askee simulate --scenario revoke reports that revoked tasks leave no files or processes behind', async () => {
   const args = ['simulate', '--scenario', 'revoke', '--nodes', '2', '--rounds', '3', '--json']
   const { stdout, stderr } = await askee(args)
   expect(stdout.trim().split('\n'), stderr).toHaveLength(1)

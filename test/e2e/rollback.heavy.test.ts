@@ -36,7 +36,7 @@ async function alarmOf(events: AsyncGenerator<EventView>): Promise<EventView | u
 
 describe('a node that is rolled back to an older state', () => {
   it(
-    'STO-1 is detected even if all files are rolled back, and does no work until its owner accepts the state',
+    'STO-1 does no work until its owner accepts the older state, even if all its files were rolled back together',
     async () => {
       const one = await mesh.start('one')
       const two = await mesh.start('two', one.addresses)
@@ -106,7 +106,7 @@ describe('a node that is rolled back to an older state', () => {
   )
 
   it(
-    'AUD-1 starts and announces a new audit log if only its keys were restored',
+    'AUD-1 begins a new audit log and tells its peers, if only its keys were restored',
     async () => {
       const peer = await mesh.start('peer')
       // A log without errors but also without witnesses is not reported as OK.

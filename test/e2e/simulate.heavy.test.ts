@@ -32,7 +32,7 @@ describe('askee simulate with a custom module', () => {
   afterAll(() => modules.remove())
 
   it(
-    'WSM-1 SIM-1 all replicas agree on traps, endless loops, output floods and memory growth, with results in input order',
+    'WSM-1 SIM-1 all replicas agree on tasks that trap, loop forever, flood the output or grow their memory',
     async () => {
       const names = ['traps', 'endless', 'flood', 'hungry', 'echo']
       const inputs = ['one', 'two'].map((text) => modules.file(text, new TextEncoder().encode(text)))

@@ -64,7 +64,7 @@ describe('askee simulate with a custom module', () => {
   )
 
   it(
-    'WSM-2 exits with the admission error code before starting any agent',
+    'WSM-2 reports why a module fails admission, without starting any agent',
     async () => {
       for (const [file, code] of [
         [modules.path('greedy'), 'wasm/memory-limit'],

@@ -1,7 +1,7 @@
 import { expect } from 'vitest'
 import { askee } from './askee.ts'
 
-/** The report fields that the tests read. The first test checks the complete shape. */
+/** The fields of the report of `askee simulate --json` that the tests read. */
 export interface SimulationJson {
   nodes: number
   faulty: number

@@ -54,7 +54,7 @@ beforeAll(async () => {
 }, DEADLINE_MS)
 
 it(
-  'REC-1 standbys take over a campaign when the primary is killed or sleeps past its lease',
+  'REC-1 a standby takes over a campaign when the primary is killed, or sleeps until its lease has expired',
   async () => {
     const id = await submitPrimesCampaign(first)
     await waitForCondition('some accepted', async () => {

@@ -177,7 +177,7 @@ describe.skipIf(missing !== undefined || process.platform === 'win32')(
     )
 
     it(
-      'UPD-1 keeps the old version and reports why if the new one cannot open the data',
+      'UPD-1 if the new version cannot open the data, the update keeps the old version and says why',
       async () => {
         const agent = await mesh.start('careful', [], [], program)
         const { version } = await agent.client.status()

@@ -18,7 +18,10 @@ import { type InProcessAgent, TestMesh } from './mesh.ts'
 import { type CompiledTestModules, compileModules } from './modules.ts'
 
 const PURPOSE = 'Count whales in recordings of the "North Sea".'
-/** The purpose as displayed: its double quotes are replaced, so that it cannot close the quotation around it. */
+/**
+ * The purpose as the dashboard shows it, in quotation marks. Double quotes in the purpose become single ones, so that they cannot
+ * end the quotation.
+ */
 const SHOWN = PURPOSE.replaceAll('"', "'")
 /** Two task inputs: UTF-8 text, and bytes that are not valid text. */
 const INPUTS = [Buffer.from('whale, größer\n'), Buffer.from([0xff, 0xfe, 0x00])]
@@ -69,7 +72,7 @@ describe.skipIf(!isChromiumInstalled)(
       await modules?.remove()
     })
 
-    it('DIS-4 creates an invitation whose saved QR image opens by drag and drop or by pasting', async () => {
+    it('DIS-4 saves an invitation as a QR image, which a volunteer can open by dropping or pasting it', async () => {
       const page = await openDashboardPage(requester, browser, 'invite')
       const complaints = collectPageErrors(page)
       await page.click('button:text-is("Make the invitation")')
@@ -107,7 +110,7 @@ describe.skipIf(!isChromiumInstalled)(
       expect(complaints).toEqual([])
     })
 
-    it('DSH-1 shows a campaign’s results to the requester and the contribution to the volunteer', async () => {
+    it('DSH-1 shows the requester a campaign’s results, and shows the volunteer what it contributed', async () => {
       const block = (bytes: Uint8Array) => requester.client.putBlock(bytes)
       const { id } = await requester.client.submit({
         purpose: PURPOSE,
@@ -140,7 +143,7 @@ describe.skipIf(!isChromiumInstalled)(
       expect(complaints).toEqual([])
     })
 
-    it('DSH-1 shows why tasks failed and which option would fix it', async () => {
+    it('DSH-1 shows why tasks failed and which option would prevent the failure', async () => {
       const [{ id } = { id: '' }] = await requester.client.campaigns()
       const campaign = await requester.client.overview(id)
       const failed = (index: number, state: string, cause: string, code: string, cpuTimeMs?: number) => ({

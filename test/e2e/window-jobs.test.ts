@@ -73,7 +73,7 @@ describe.skipIf(!isChromiumInstalled)('jobs in the dashboard (needs Chromium at 
     await modules?.remove()
   })
 
-  it('DSH-1 runs a job from choosing the files to the saved results', async () => {
+  it('DSH-1 guides the researcher through a job, from choosing the files to saving the results', async () => {
     write('reefs/north.txt', '12 corals\n')
     write('reefs/empty.txt', '')
     write('reefs/deep/süd 2.txt', '7 corals\n')
@@ -175,7 +175,7 @@ describe.skipIf(!isChromiumInstalled)('jobs in the dashboard (needs Chromium at 
     await saveScreenshot(page, 'campaigns-with-job')
   })
 
-  it('DSH-1 shows the researcher’s menu to a volunteer only if it is enabled in the settings', async () => {
+  it('DSH-1 shows a volunteer the menu for researchers only if that menu is enabled in the settings', async () => {
     const page = await openDashboardPage(volunteer, browser, 'settings')
     expect(await page.textContent('nav')).not.toContain('Campaigns')
     await page.selectOption('#asking', { label: 'Always' })

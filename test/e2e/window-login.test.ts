@@ -37,7 +37,7 @@ describe.skipIf(!isChromiumInstalled)(
       await mesh.stop()
     })
 
-    it('DSH-1 DSH-2 reports the lost agent, and reconnects from both a tab and its duplicate', async () => {
+    it('DSH-1 DSH-2 says that the agent does not answer, and reconnects after a restart, even in a duplicated tab', async () => {
       const first = await openDashboardPage(agent, browser)
       const copy = await browser.newPage({ locale: 'en' })
       const stored = await first.evaluate(() => sessionStorage.getItem('askee.session'))
@@ -72,7 +72,7 @@ describe.skipIf(!isChromiumInstalled)(
       expect(await page.textContent('main')).toContain('askee ui')
     })
 
-    it('DIS-4 shows the invitation passed to the command that opens the window', async () => {
+    it('DIS-4 shows the invitation whose link was passed to askee ui', async () => {
       const { link } = await agent.client.createInvitation({
         purpose: 'Count owls.',
         kinds: ['data-processing'],

@@ -23,7 +23,10 @@ let volunteer: InProcessAgent
 
 const heading = (page: Page): Promise<string | null> => page.textContent('main h1')
 
-/** Overrides an API response, to simulate an agent that has run for days or has a user present. */
+/**
+ * Changes the API responses that the page receives for `path`, for example to pretend that the agent has run for days or that the
+ * user is present.
+ */
 async function answer(page: Page, path: string, change: (real: object) => object): Promise<void> {
   await page.route(`**/v1/${path}`, async (route) => {
     const response = await route.fetch()
@@ -121,7 +124,7 @@ describe.skipIf(!isChromiumInstalled)(
       await saveScreenshot(page, 'rules-german-small')
     })
 
-    it('GOV-4 explains why the agent is not computing and when it will, and offers to run anyway', async () => {
+    it('GOV-4 explains why the agent is not computing and when it will start, and offers to run anyway', async () => {
       await grantTestConsent(volunteer, volunteer)
       const begin = new Date(Date.now() + 3 * HOUR).getHours()
       await volunteer.client.setRules({ text: `daily: ${begin}:00-${(begin + 2) % 24}:00` })
@@ -143,7 +146,7 @@ describe.skipIf(!isChromiumInstalled)(
       ['en', undefined],
       ['de', { locale: 'de-DE', colorScheme: 'dark', viewport: { width: 390, height: 800 } }],
     ])(
-      'GOV-4 shows each reason for not computing with its measured value, and the last 24 hours (%s)',
+      'GOV-4 shows each reason for not computing with its measured value, and a history of the last 24 hours (%s)',
       async (language, pageOptions) => {
         const now = Date.now()
         const reason = {

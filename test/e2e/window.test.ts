@@ -222,7 +222,7 @@ describe.skipIf(!isChromiumInstalled)('the dashboard (needs Chromium at /usr/bin
     await volunteer.client.revokeAll('a test')
   })
 
-  it('CON-3 ignores a click on the consent button right after another invitation replaced the one shown', async () => {
+  it('CON-3 ignores a click on Agree if another invitation has just replaced the one on the screen', async () => {
     const ask = (purpose: string) =>
       requester.client.createInvitation({ purpose, kinds: ['scientific-compute'] })
     const [read, other] = [await ask('Count whales.'), await ask('Count coins.')]

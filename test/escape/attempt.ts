@@ -3,19 +3,24 @@ import type { Executor } from '@askee/sandbox'
 import { NAMESPACES_FORBIDDEN } from './warden.ts'
 
 export interface AttemptContext {
-  /** V8 in a Node process. It has no seccomp filter, so an escape attempt in it must be stopped by another layer. */
+  /**
+   * The portable executor (V8 in a Node process). It has no seccomp filter, so other layers must stop an escape attempt there.
+   */
   readonly portable: Executor
   /** `full` runs the documented number of repetitions, and `default` a smaller number. */
   readonly thorough: 'default' | 'full'
 }
 
-/** The outcome of one run of an escape attempt: fully contained, without seccomp, or as a control that is expected to succeed. */
+/**
+ * The outcome of one run of an escape attempt. There are three kinds of run: with full containment, without seccomp, and an
+ * unprotected control in which the attempt must succeed.
+ */
 export interface EscapeRunOutcome {
   /** The layer that stopped the attempt, or what happened. */
   readonly text: string
   /** Whether the attempt was stopped or, in the control run, succeeded. */
   readonly asExpected: boolean
-  /** False if this kind of run makes no sense for the attempt, and so counts as neither passed nor failed. */
+  /** False if this kind of run makes no sense for the attempt. The run then counts as neither passed nor failed. */
   readonly applies?: false
 }
 
@@ -68,7 +73,7 @@ export function wasStopped({ contained, withoutSeccomp }: AttemptVariant): boole
   return contained.asExpected && (withoutSeccomp.applies === false || withoutSeccomp.asExpected)
 }
 
-/** Records whether `outcome` matches `expected`, the outcome of an attempt that was stopped. */
+/** Rates a run by comparing its `outcome` with `expected`, which is what the run gives if the attempt is stopped. */
 export function observeOutcome(outcome: string, expected: string | RegExp): EscapeRunOutcome {
   const fits = typeof expected === 'string' ? outcome === expected : expected.test(outcome)
   return createObservation(
@@ -87,8 +92,8 @@ export function combineObservations(parts: readonly EscapeRunOutcome[]): EscapeR
 }
 
 /**
- * Whether the attempt needs real root rights: even without containment, each part failed with EPERM or EACCES. Root inside a user
- * namespace does not count as real root.
+ * Whether the attempt needs root rights that this process lacks. That is assumed if every variant of the attempt failed with
+ * EPERM or EACCES even without containment. Being root only inside a user namespace is not enough.
  */
 function needsRoot(parts: readonly AttemptVariant[]): boolean {
   return (

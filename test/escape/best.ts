@@ -1,4 +1,7 @@
-/** Runs a task on the executor that `best` picks, and on sandboxed V8 alone. Prints one line of JSON for each. */
+/**
+ * Runs a task twice under the executor policy `best`: with the native programs as found, and as if wasmtime had not been built.
+ * Prints one line of JSON for each run.
+ */
 import { chooseExecutor, listIsolatingLayers, locateNative } from '@askee/sandbox'
 import { buildTaskFromInstructions, executeToOutcome, formatOutcome } from '@askee/sandbox/testing'
 import { testComponents } from '../../packages/sandbox/test/quiet-logger.ts'

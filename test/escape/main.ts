@@ -1,7 +1,7 @@
 /**
- * `npm run test:escape [-- --json] [--full] [--optional] [--only 19,20] [--no-user-namespaces]` runs the escape suite. It exits
- * with 0 if every applicable attempt was stopped (with and, where tested, without seccomp) and every attempt succeeded in its
- * unprotected control run.
+ * `npm run test:escape [-- --json] [--full] [--optional] [--only 19,20] [--no-user-namespaces]` runs the escape suite.
+ * The exit code is 0 if every applicable attempt was stopped by the sandbox and succeeded in its unprotected control run. An
+ * attempt that also runs without seccomp must be stopped there too.
  */
 import { spawnSync } from 'node:child_process'
 import { parseArgs } from 'node:util'

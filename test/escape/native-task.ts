@@ -59,7 +59,10 @@ export function startWasmtimeTask(module: Uint8Array, task: NativeTask = {}): Wa
   return warden
 }
 
-/** Runs the task and describes its outcome: `hex trap fuel`, a fault code, or the warden's exit cause or refusal. */
+/**
+ * Runs the task and returns its outcome as text. A result is given as its output in hex, its trap and its fuel. Otherwise the
+ * text is a fault code, or the reason why the warden exited or refused to start.
+ */
 export async function runWasmtimeTask(module: Uint8Array, task: NativeTask = {}): Promise<string> {
   const warden = startWasmtimeTask(module, task)
   const timer = setTimeout(() => void warden.close(), task.timeout ?? 60_000)

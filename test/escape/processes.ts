@@ -60,7 +60,7 @@ export function median(values: readonly number[]): number {
   return quantile(values, 0.5)
 }
 
-/** Returns the quantile at `share`, from 0 to 1, where 1 is the maximum. */
+/** Returns a quantile of the values. `share` ranges from 0 (the minimum) to 1 (the maximum). */
 export function quantile(values: readonly number[], share: number): number {
   const sorted = [...values].sort((a, b) => a - b)
   return sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * share))] ?? Number.NaN
@@ -75,14 +75,14 @@ function childrenOf(pid: number): number[] {
 }
 
 /**
- * How often to try raising each child's priority. The warden also sets its children's priority, and the kernel accepts an
- * autogroup change only every 100 ms.
+ * How many times to try raising each child's priority. One try is not enough: the warden may lower the priority again, and the
+ * kernel accepts a change of autogroup priority only every 100 ms.
  */
 const PRIORITY_ATTEMPTS = 3
 
 /**
- * Raises a warden's children out of the idle scheduling class as far as this user may, so that tests finish on a busy
- * machine. Returns a function that stops doing so.
+ * Keeps raising the priority of a warden's children, as far as this user may. At idle priority they would hardly advance on a
+ * busy machine. Returns a function that stops the raising.
  */
 export function raiseChildPriorities(pid: number): () => void {
   const left = new Map<number, number>()

@@ -1,4 +1,4 @@
-/** Runs the escape suite: 50 attempts, some of which need another system than Linux. */
+/** Runs the escape suite: 50 attempts, some of which need an operating system other than Linux. */
 import { createPortableExecutor } from '@askee/sandbox'
 import { testComponents } from '../../packages/sandbox/test/quiet-logger.ts'
 import { removeKillTestFiles } from '../chaos/kill.ts'

@@ -133,7 +133,7 @@ export class Warden {
     }
   }
 
-  /** Returns the warden's next frame of one of these kinds, or null if it exits first. */
+  /** Returns the warden's next frame of one of these kinds, or null if the warden exits first. */
   async until(...kinds: readonly number[]): Promise<WardenFrame | null> {
     for (;;) {
       const at = this.#outer.findIndex((frame) => kinds.includes(frame.kind))
@@ -144,8 +144,8 @@ export class Warden {
   }
 
   /**
-   * Returns the runner's next frame of one of these kinds, the warden's EXIT or REFUSED frame, or null if it exits
-   * first.
+   * Returns the runner's next frame of one of these kinds, unless the warden's EXIT or REFUSED frame comes first and is returned
+   * instead. Returns null if the warden exits without either.
    */
   async untilInner(...kinds: readonly number[]): Promise<WardenFrame | null> {
     for (;;) {

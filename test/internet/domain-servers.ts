@@ -11,7 +11,7 @@ const HOST = 'public2'
 const ADDRESS = '20.0.0.2'
 const MAX_STRING = 255
 
-/** A test domain's DNS records: an address, by default that of the web server, and TXT records. */
+/** A test domain's DNS records. `address` defaults to the web server's address, and `texts` are the TXT records. */
 export interface DnsZone {
   readonly address?: string
   readonly texts?: readonly string[]

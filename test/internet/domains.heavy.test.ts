@@ -107,7 +107,7 @@ describe.skipIf(skipReason !== undefined)(`domains${skipReason ? ` (${skipReason
     modules.remove()
   })
 
-  it('DIS-1 DIS-2 a domain can be joined by DNS or by its website, but only the website confirms it', async () => {
+  it('DIS-1 DIS-2 a volunteer finds a requester through DNS or a website, but only the website proves that it owns the domain', async () => {
     for (const domain of ['dns.example', 'web.example']) await invite(domain)
     await names.publish(at.net, {
       'dns.example': { texts: ['v=spf1 -all', (await announce('dns.example')).record.value] },

@@ -150,7 +150,7 @@ describe.skipIf(skipReason !== undefined)(
       expect(await volunteer.client.dial(address)).toEqual({ node: direct.node })
     })
 
-    it('NET-4 status and doctor name a bootstrap peer that is blocked by a firewall or proxy, and the remedy', async () => {
+    it('NET-4 askee status and askee doctor name a bootstrap peer that a firewall or proxy blocks, and suggest a remedy', async () => {
       const id = '12D3KooWDpJ7As7BWAwRMfu1VU2WCqNjvq387JEYKDBj4kx6nXTN'
       const address = `/ip4/20.0.0.1/tcp/4001/p2p/${id}`
       await Promise.allSettled([researcher, volunteer].map(({ client }) => client.dial(address)))

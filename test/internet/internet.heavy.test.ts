@@ -106,7 +106,7 @@ describe.skipIf(skipReason !== undefined)(
       await computeForEachOther('after the line was cut', homes)
     })
 
-    it.concurrent('RTE-3 two agents behind NAT compute for each other while either of their two relays stalls', async (test) => {
+    it.concurrent('RTE-3 two agents behind NAT still compute for each other when one of their two relays stalls', async (test) => {
       const at = createInternet(test, { hosts: 2, routers: 'symmetric' })
       const relays = [await at.relay('public1'), await at.relay('public2')]
       const homes = await withMutualConsent(

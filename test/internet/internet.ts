@@ -11,11 +11,11 @@ const MASK4 = 24
 const MASK6 = 64
 
 /**
- * An isolated internet made of network namespaces, with public hosts and homes behind routers. It has no route to the
- * outside. Its addresses look public, because libp2p treats the documentation ranges as private.
+ * An isolated internet made of network namespaces, with public hosts and homes behind routers. It has no route to the outside. It
+ * uses public address ranges, because libp2p would treat the ranges reserved for documentation as private.
  *
- * Public host N is 20.0.0.N and 2a10:b0::N. Home N is 192.168.N.2 and 2a10:b0:N::2. It appears outside as 20.0.0.10N,
- * and its router blocks inbound IPv6 connections.
+ * Public host N is 20.0.0.N and 2a10:b0::N. Home N is 192.168.N.2 and 2a10:b0:N::2. Other hosts see that home as 20.0.0.10N. A
+ * home's router blocks inbound IPv6 connections.
  */
 export class SimulatedInternet {
   static #made = 0
@@ -41,7 +41,7 @@ export class SimulatedInternet {
 
   /**
    * @param init.names a file to mount as /etc/resolv.conf on every host
-   * @param init.hostsFiles by host, a file to mount as /etc/hosts
+   * @param init.hostsFiles for each host name, the file to mount as /etc/hosts on that host
    */
   constructor({
     hosts = 1,
@@ -94,7 +94,7 @@ export class SimulatedInternet {
     this.#ip('net', `link set ${host} up`)
   }
 
-  /** Gives a home's router a new public IPv4 address, which breaks its existing connections. */
+  /** Changes the public IPv4 address of a home's router to 20.0.0.`last`, which breaks the home's open connections. */
   move(home: number, last: number): void {
     const router = `router${home}`
     this.#ip(router, 'addr flush dev eth0 scope global')

@@ -37,8 +37,8 @@ function run(on: readonly string[], code: string): ChildProcess {
 }
 
 /**
- * Sends inputs to the volunteer for the sampling period.
- * @returns in Mbit/s, the traffic that the volunteer attributed to other programs, and the rate at which the inputs were sent
+ * Sends inputs to the volunteer for `SAMPLING_PERIOD_MS`.
+ * @returns two rates in Mbit/s: the traffic that the volunteer attributed to other programs, and the traffic of the inputs
  */
 async function send(requester: RunningAgent, volunteer: RunningAgent, module: string) {
   const { client } = requester

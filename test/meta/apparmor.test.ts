@@ -22,7 +22,7 @@ describe('the AppArmor profile', () => {
     expect(parse('--names').trim().split('\n').sort()).toEqual(['askee-runner', 'askee-v8', 'askee-warden'])
   })
 
-  it('SBX-1 denies the network, bypassing file permissions, and files outside the runner’s root', () => {
+  it('SBX-1 grants no network access, no override of file permissions, and no file outside the runner’s root', () => {
     const rules = readFileSync(APPARMOR_PROFILE_PATH, 'utf8').replaceAll(/^\s*#.*$/gm, '')
     expect(rules).not.toMatch(/\b(network|unix|dbus|change_profile)\b|\bcapability\s*,|dac_|net_|sys_module/)
     expect(rules).not.toMatch(/\b(complain|unconfined_restrictions)\b|\s[rwm]*[uU]x\b/)

@@ -3,8 +3,8 @@ import { describe, expect, it } from 'vitest'
 import { projectFiles } from '../../scripts/test-names.ts'
 
 /**
- * The only files that may run a task or store a peer's bytes (CON-1), each with its reason. All except the worker's consent gate
- * run only the user's own work, which needs no consent.
+ * The only files that may run a task or store a peer's bytes (CON-1), each with the reason why it may. Only the worker's consent
+ * gate does so for other nodes. The other files handle the user's own work, which needs no consent.
  */
 const ALLOWED: readonly (readonly [call: RegExp, files: Readonly<Record<string, string>>])[] = [
   [

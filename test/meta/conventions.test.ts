@@ -3,7 +3,10 @@ import { describe, expect, it } from 'vitest'
 import { listRequirementTests, projectFiles } from '../../scripts/test-names.ts'
 
 const MAX_LINES = 500
-/** Files that may use the system's clock and timers directly: the ports' adapters, and code that times real processes or TLS. */
+/**
+ * Files that may use the system's clock and timers directly: the adapters that implement ports, and code that needs the real time
+ * for processes or for TLS.
+ */
 const REAL_TIME = [
   'packages/network/src/fast-noise.ts',
   'packages/core/src/adapters/',

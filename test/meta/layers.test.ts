@@ -89,7 +89,7 @@ describe('the architecture layers', () => {
     expect(deep).toEqual([])
   })
 
-  it('CLI-1 the command line loads only light packages before it knows the command', () => {
+  it('CLI-1 let the command line load only a few small packages before it knows which command to run', () => {
     const light = /^@askee\/(core|client|agent\/version|consent\/terms|governor\/rules|simulator\/faults)$/
     const found = new Set(['apps/cli/src/main.ts', 'apps/cli/src/program.ts'])
     const heavy: string[] = []

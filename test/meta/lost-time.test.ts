@@ -3,7 +3,10 @@ import { estimateLostCpuTime, type ProgressSample } from '../bench/lost-time.ts'
 
 const INTERRUPTED_AT = 52_000
 
-/** Builds progress reports, five CPU seconds apart, of a task that uses 7 units of fuel a millisecond and loses `lost` milliseconds. */
+/**
+ * Builds a task's progress reports, five CPU seconds apart. The task uses 7 units of fuel per millisecond, and loses `lost`
+ * milliseconds of work when it is interrupted.
+ */
 function reports(lost: number, count = 30): ProgressSample[] {
   return Array.from({ length: count }, (_, index) => {
     const cpuTime = 5_000 * (index + 1)

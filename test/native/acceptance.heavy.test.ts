@@ -9,7 +9,7 @@ const TIMEOUT_MS = 1_800_000
 
 describe.skipIf(missing !== null)('the built warden and runner', () => {
   it(
-    'SBX-5 limits, traps, checkpoints, freezing and termination follow PROTOCOL.md',
+    'SBX-5 follow PROTOCOL.md for limits, traps, checkpoints, freezing and termination',
     async () => {
       const { status, passed, text } = await cargoTest(
         '-p',

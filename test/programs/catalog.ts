@@ -18,7 +18,7 @@ export interface ProgramJob {
   readonly setup?: readonly string[]
   /** The expected exit code. Default 0. */
   readonly exitCode?: number
-  /** Matches output lines that contain timings or the program's path, which are not compared. */
+  /** Matches the output lines that are left out of the comparison, because they contain timings or the program's path. */
   readonly varyingLines?: RegExp
 }
 
@@ -202,7 +202,9 @@ function script(name: string): string {
   return readFileSync(join(import.meta.dirname, name), 'utf8')
 }
 
-/** A random 3-SAT formula in DIMACS format. Every clause has a literal that is true when exactly the odd variables are. */
+/**
+ * Generates a random 3-SAT formula in DIMACS format. Setting the odd variables to true and the even ones to false satisfies it.
+ */
 function satisfiableFormula(variables: number): string {
   const random = seededRandom(0x5eed0004)
   const literal = (): number => (1 + Math.floor(random() * variables)) * (random() < 0.5 ? -1 : 1)

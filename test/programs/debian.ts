@@ -62,7 +62,10 @@ export function downloadBinaryPackage(name: string): Promise<string> {
   })
 }
 
-/** Returns a package's cached folder. If it is missing, `extract` must create it as `files` in a scratch folder. */
+/**
+ * Returns the folder in which a package is cached. If the package is not cached yet, calls `extract`, which must unpack the
+ * package into the subfolder `files` of `scratch`.
+ */
 async function cachedPackage(name: string, extract: (scratch: string) => Promise<void>): Promise<string> {
   const folder = join(BUILD_FOLDER, 'packages', name)
   if (existsSync(folder)) return folder

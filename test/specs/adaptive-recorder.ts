@@ -4,7 +4,7 @@ import type { CoordinatorStep } from '../../packages/compute/src/coordinator/mac
 import type { Vote } from '../../packages/compute/src/coordinator/types.ts'
 import type { TraceEvent } from './replay.ts'
 
-/** One lease, which `Adaptive.tla` models as a task. `number` is its position among the leases of its node. */
+/** One lease, which `Adaptive.tla` models as a task. `number` is the lease's position among all leases of the same node. */
 interface LeaseTask {
   readonly number: number
   readonly node: NodeId
@@ -18,7 +18,10 @@ export class AdaptiveRecorder {
   readonly #isRight: (vote: Vote) => boolean
   readonly #parts = new Map<LeaseId, LeaseTask>()
   readonly #traces = new Map<NodeId, TraceEvent[]>()
-  /** Leases whose answer was revealed to be wrong. They are noted at the reveal, because a commitment is only a hash. */
+  /**
+   * Leases whose answer is wrong. A lease is added when its node reveals the answer, because the earlier commitment is only a
+   * hash.
+   */
   readonly #wrong = new Set<string>()
 
   constructor(isRight: (vote: Vote) => boolean) {

@@ -68,7 +68,7 @@ describe.skipIf(missing !== null)('traces of agent processes conform to the spec
     )
   })
 
-  it('SPC-1 an agent that is paused, and whose consent is suspended and revoked, conforms to the consent and governor specifications', async () => {
+  it('SPC-1 the consent and governor specifications hold when the user pauses work, or suspends or revokes the consent', async () => {
     const mesh = new TestMesh()
     try {
       const requester = await mesh.start('requester')

@@ -52,8 +52,8 @@ export class CampaignRecorder {
   }
 
   /**
-   * Records each away lease that became active again or was dropped. It compares states, because the coordinator does not
-   * announce either.
+   * Records each away lease that became active again or was dropped. The coordinator reports neither change, so this compares the
+   * current leases with those in `before`.
    */
   #writeReturns(before: ReadonlyMap<LeaseId, LeaseRecord>): void {
     for (const { id, task, node, away, stage } of before.values()) {
@@ -92,7 +92,10 @@ function presentIn({ nodes }: CoordinatorState): Set<NodeId> {
   return new Set(Object.values(nodes).flatMap((node) => (node.present ? [node.id] : [])))
 }
 
-/** Serializes the requester's state for a task. It is used to find where in a trace a restored journal resumes. */
+/**
+ * Serializes the requester's state for one task. After a restart, comparing these strings shows which step of the task's trace
+ * the journal restored.
+ */
 export function serializeTaskState(state: CoordinatorState, task: number): string {
   const { leases = [], outcome } = state.tasks[task] ?? {}
   const votes = leases.map((id) => {

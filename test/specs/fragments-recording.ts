@@ -9,7 +9,7 @@ import {
 import { createHolderNetwork, versionedFragmentSchema } from '../../packages/fragments/test/nodes.ts'
 import type { Recording, TraceEvent } from './replay.ts'
 
-/** Milliseconds per time step of the TLA+ specification: a quarter of the lifetime of a fragment of the kind `relationships`. */
+/** Milliseconds per time step of the TLA+ specification. A fragment of the kind `relationships` lives for four steps. */
 const TICK_MS = 75_000
 /** Time within which a fragment is copied to another node after a node that held it has left. */
 const REPLACEMENT_MS = 3000
@@ -17,7 +17,8 @@ const HOLDERS = ['holder-0', 'holder-1'] as const
 const LIAR = 'liar'
 
 /**
- * Records a fragment's life until its owner shuts down, with holders that come and go and one that returns stale data.
+ * Records what happens to a fragment until its owner shuts down. The nodes that hold the fragment come and go, and one of them
+ * returns stale data.
  */
 export async function recordFragments(): Promise<Recording> {
   const act = fc.constantFrom('wait', 'wait', 'wait', ...HOLDERS)

@@ -55,7 +55,7 @@ function runGovernor(acts: readonly Act[]): readonly TraceEvent[] {
 }
 
 describe.skipIf(missing !== null)('traces of the state machines conform to the specifications', () => {
-  it('SPC-1 the governor conforms over a simulated day, and under random user overrides and reasons to stop', async () => {
+  it('SPC-1 the governor follows its specification over a simulated day, and when overrides and reasons to stop arrive at random', async () => {
     const act = fc.record({
       type: fc.constantFrom('pause', 'finish', 'resume', 'anyway', 'report', 'report', 'look'),
       until: fc.nat(5),

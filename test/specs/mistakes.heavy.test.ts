@@ -69,7 +69,7 @@ const mistakes: readonly (Mutation & { readonly mistake: string; readonly refuse
 const missing = await prepareTlc()
 
 describe.skipIf(missing !== null)('the specifications reject traces of code with a seeded bug', () => {
-  it.each(mistakes)('SPC-1 rejects the trace when $mistake', async ({ mistake: _, refused, ...change }) => {
+  it.each(mistakes)('SPC-1 rejects the trace of code with this bug: $mistake', async ({ mistake: _, refused, ...change }) => {
     const { status, stdout, stderr } = spawnSync(process.execPath, [RECORD_MUTANT, JSON.stringify(change)], {
       encoding: 'utf8',
       maxBuffer: 1 << 26,

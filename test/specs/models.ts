@@ -5,7 +5,8 @@ import type { Recording } from './replay.ts'
 type Traces = Recording['traces']
 
 /**
- * Prepares task traces for checking against `Replication.tla`. `nodes` are the voters, and `liars` those among them that cheat.
+ * Prepares task traces for checking against `Replication.tla`. `nodes` lists all nodes that vote, and `liars` the ones that
+ * cheat.
  */
 export function replicationRecording(
   nodes: readonly string[],

@@ -61,7 +61,7 @@ export function recordAdaptiveCampaigns(): Recording {
   }
 }
 
-/** Records a trust store over several months, with two colluding nodes. */
+/** Records how a requester's trust in five nodes changes over several months. Two of the nodes collude. */
 export async function recordTrustStoreTrace(): Promise<Recording> {
   const liars = ['dora', 'emil']
   const nodes = ['anna', 'bert', 'cleo', ...liars]

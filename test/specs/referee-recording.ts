@@ -10,9 +10,7 @@ import {
 import { RefereeRecorder, refereeRecording } from './referee-recorder.ts'
 import type { Recording } from './replay.ts'
 
-/**
- * Records campaigns in which the referee must act against colluders, including ones that outnumber the honest nodes.
- */
+/** Records campaigns in which the referee must expose colluding nodes. In some campaigns these outnumber the honest nodes. */
 export function recordRefereeTraces(): Recording {
   const recorders: RefereeRecorder[] = []
   const recorded = (nodes: string, config: Partial<CoordinatorConfig>, share?: number) => {

@@ -4,7 +4,7 @@ import { prepareTlc } from '../../scripts/tlc.ts'
 
 const missing = await prepareTlc()
 
-it.skipIf(missing !== null)('SPC-1 all specified properties hold and every seeded mistake is refuted', () => {
+it.skipIf(missing !== null)('SPC-1 the model checker confirms every specified property and catches every seeded mistake', () => {
   const { status, stdout, stderr } = spawnSync('node', ['scripts/specs.ts'], { encoding: 'utf8' })
   expect(status, stdout + stderr).toBe(0)
 })

@@ -4,16 +4,16 @@ import { labelAnswers } from './campaign-recorder.ts'
 import type { Recording, TraceEvent } from './replay.ts'
 
 /**
- * Marker events in a trace file. `known` holds the requester's current state, and `restored` the state that a restarted
- * requester read from its journal.
+ * The names of two special events in a trace file. A `known` event holds the requester's current state. A `restored` event holds
+ * the state that a restarted requester read from its journal.
  */
 export const REQUESTER_STATE_EVENT = 'known'
 export const RESTORED_STATE_EVENT = 'restored'
 
 /**
- * Reads the traces that the tracer wrote for one specification. After a restart, a task's trace continues from the last
- * journalled step, because later steps were never reported.
- * @param include filters by campaign and task, or by consent; default: all
+ * Reads the traces that `tracer.ts` wrote for one specification. If the requester restarted, a task's trace continues from the
+ * last step in the journal. Steps after that one are dropped, because the requester never reported them to anyone.
+ * @param include selects traces by campaign and task, or by consent; default: all
  * @throws Error if a journal restored a state that never existed
  */
 export function readTraces(

@@ -1,5 +1,6 @@
 /**
- * Preloaded into an agent, writes its state machines' steps as specification events: one per line, in one file per process.
+ * Preload this module into an agent to record the steps of its state machines as events of the specifications. Each process
+ * writes its own file, with one event per line.
  *
  *     ASKEE_TRACES=/tmp/traces NODE_OPTIONS=--import=$PWD/test/specs/tracer.ts askee agent
  */
@@ -75,8 +76,8 @@ subscribe('askee:governor', (message) => {
 })
 
 /**
- * Events that the specification does not model. A task's kill is among them, because the consent event that caused it is
- * recorded.
+ * Events that the specification does not model. `killed` can be left out, because the trace already has the change of consent
+ * that caused the task to be killed.
  */
 const IGNORED_EVENTS: ReadonlySet<string> = new Set([
   'used',

@@ -42,7 +42,7 @@ function eventsIn(traces: readonly (readonly TraceEvent[])[]): Set<string> {
 }
 
 describe.skipIf(missing !== null)('traces of in-process nodes conform to the specifications', () => {
-  it('SPC-1 replication conforms with a liar, a partitioned node, a departing node and a cancelled campaign', async () => {
+  it('SPC-1 replication follows its specification when nodes lie, are cut off or leave, and when a campaign is cancelled', async () => {
     const open = Promise.withResolvers<void>()
     const whenOpen: TaskFunction = async (request) => {
       await open.promise
@@ -80,7 +80,7 @@ describe.skipIf(missing !== null)('traces of in-process nodes conform to the spe
     expect(uncoveredEvents(recording)).toEqual(['restarted'])
   })
 
-  it('SPC-1 consents conform from the request to refusal, revocation or expiry', async () => {
+  it('SPC-1 consents follow their specification until they are refused, revoked or expired', async () => {
     const recorder = new ConsentRecorder()
     const requester = await cluster.requester()
     const executor = recorder.wrap(createFunctionExecutor(honestTask))

@@ -192,7 +192,7 @@ describe('the Windows app under Wine', () => {
     await requester.client.cancelCampaign(campaign, 'the test is over')
   })
 
-  it('UPD-1 restarts the agent twice under the same supervisor process, and the window reconnects', async () => {
+  it('UPD-1 restarts the agent twice without restarting its supervisor process, and the window reconnects', async () => {
     const { node } = await client.status()
     for (let round = 0; round < 2; round++) {
       const before = processes(AGENT)
@@ -239,7 +239,7 @@ describe('the Windows app under Wine', () => {
     expect(await liveConsents()).toHaveLength(1)
   })
 
-  it('DSK-2 ends the consents and notifies the requester when it is uninstalled, and keeps the data', async () => {
+  it('DSK-2 when uninstalled, ends the consents and notifies the requester, but keeps the data', async () => {
     await expect.poll(async () => (await client.status()).peers).toContain(requester.node)
     // The uninstaller continues in a copy of itself.
     await runInWine([toWindowsPath(join(APP, 'Uninstall.exe')), '/S'])

@@ -13,7 +13,10 @@ net.createServer((outer) => {
   for (const [from, to] of [[outer, inner], [inner, outer]]) from.on('error', () => to.destroy()).pipe(to)
 }).listen(0, '127.0.0.1', function () { console.log(this.address().port) })`
 
-/** Connects to the Windows agent with this data directory. Linux cannot open its named pipe, so it is forwarded over TCP. */
+/**
+ * Connects to the Windows agent that uses this data directory. Linux cannot open the agent's named pipe, so the connection is
+ * forwarded over TCP.
+ */
 export async function connectToWindowsAgent(data: string): Promise<ControlClient> {
   const pipe = controlAddress(toWindowsPath(join(data, 'control.sock')), 'win32')
   const forwarder = startInWine([WINDOWS_NODE, '-e', FORWARD, pipe])

@@ -32,7 +32,7 @@ const named: readonly string[] = JSON.parse(process.env.ASKEE_WINE_TESTS ?? '[]'
 
 afterAll(shutDownWine)
 
-it("CLI-1 passes the packages' tests under Wine, except for Wine's own gaps", {
+it("CLI-1 the packages' tests pass under Wine, except those that need something that Wine lacks", {
   timeout: 4 * 3_600_000,
 }, async () => {
   rmSync(REPORT, { force: true })

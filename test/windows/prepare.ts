@@ -64,7 +64,7 @@ export function prepareInstaller(): void {
   rmSync(built)
 }
 
-/** Copies the checkout as a fresh clone after `npm ci`, and installs Windows' Node. */
+/** Copies this checkout to Wine's drive, where it looks like a fresh clone after `npm ci`. Also installs Node for Windows. */
 export function prepareCheckout(): void {
   const lock = (folder: string) => readFileSync(join(folder, 'package-lock.json'), 'utf8')
   const isInstalled =
@@ -102,7 +102,10 @@ export function prepareCheckout(): void {
   writeFileSync(join(NODE_FOLDER, 'npm.cmd'), '@node "%~dp0node_modules\\npm\\bin\\npm-cli.js" %*\r\n')
 }
 
-/** Node under Wine does not resolve links, so each workspace gets a package that re-exports its entry points. */
+/**
+ * Replaces each workspace's link in `node_modules` with a package that re-exports the workspace's entry points, because Node
+ * under Wine does not resolve links.
+ */
 function replaceWorkspaceLinks(): void {
   for (const group of ['apps', 'packages']) {
     for (const entry of readdirSync(join(WINDOWS_CHECKOUT, group))) {

@@ -16,7 +16,10 @@ import {
 import { tmpdir } from 'node:os'
 import { join, relative } from 'node:path'
 
-/** The directory behind drive W:, kept between runs. Tests avoid Z:, where programs would find Linux's /proc and /dev. */
+/**
+ * The directory that Wine presents as drive W:. It is kept between runs. Tests avoid drive Z:, because programs would find
+ * Linux's /proc and /dev there.
+ */
 export const WINE_DRIVE_DIRECTORY =
   process.env.ASKEE_WINE_DIR ?? join(tmpdir(), `askee-wine-${process.getuid?.()}`)
 /** The folder with Node and npm for Windows. It is on Wine's PATH. */
@@ -27,7 +30,7 @@ const USER = 'Zoë Test'
 export const WINDOWS_NODE = toWindowsPath(join(NODE_FOLDER, 'node.exe'))
 export const WINDOWS_HOME = join(PREFIX, 'drive_c/users', USER)
 
-/** C source of `ProcessPrng`, which Wine 8 lacks and programs built with Rust 1.78 or newer import. */
+/** C source of the Windows function `ProcessPrng`. Programs built with Rust 1.78 or newer need it, but Wine 8 lacks it. */
 const PROCESS_PRNG = `char SystemFunction036(void *, unsigned long);
 __declspec(dllexport) int ProcessPrng(void *to, unsigned long long size) { return SystemFunction036(to, size); }`
 /** Registry entries for Windows' standard fonts, without which Chromium exits. */
@@ -121,7 +124,7 @@ export function shutDownWine(): void {
     spawnSync('wineserver', [option], { env: environment(), stdio: 'ignore' })
 }
 
-/** Patches node.exe so that V8 does not use VirtualAlloc2, whose incomplete implementation in Wine 8 crashes it. */
+/** Patches node.exe so that V8 does not call VirtualAlloc2. Wine 8 implements that function only in part, which crashes Node. */
 export function patchNodeForWine(path: string): void {
   const program = readFileSync(path)
   const at = program.indexOf('\0VirtualAlloc2\0')

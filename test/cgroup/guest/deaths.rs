@@ -1,4 +1,5 @@
-//! Measures how quickly tasks end after KILL or kill -9 of the warden or agent, and what is left behind.
+//! Measures how quickly a task ends, and what it leaves behind, when its warden receives a KILL
+//! frame or when the warden or the agent is killed with SIGKILL.
 
 use crate::experiments::{USER_GROUP, report_result, seconds};
 use crate::foreground::Busy;
@@ -22,8 +23,8 @@ fn groups() -> usize {
     entries.filter(|entry| entry.file_name().to_string_lossy().starts_with("askee-")).count()
 }
 
-/// Starts a task, and then a busy loop in the cgroup `program` if given. The task starts first,
-/// because next to the loop it gets hardly any CPU time.
+/// Starts a task. If `program` names a cgroup, also starts a busy loop in that cgroup. The task
+/// starts first, because beside the loop it would get hardly any CPU time.
 fn running(program: Option<&str>) -> (Warden, Option<Busy>) {
     let mut warden = Warden::start("spin", "");
     warden.until_running();

@@ -67,8 +67,9 @@ pub fn wins() {
     );
 }
 
-/// Checks that the warden does not give the delegated cgroup idle priority if the agent is in it,
-/// which would slow the agent, and reports that layer as missing.
+/// Checks the case in which the agent itself is inside the delegated cgroup. The warden must not
+/// give that cgroup idle priority, which would slow the agent. It must report the layer
+/// `cgroup-idle` as missing.
 pub fn agent_inside() {
     set_idle("0");
     let leaf = format!("{DELEGATED}/leaf");

@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 
 const SYSTEMD: &str = "/run/systemd/system";
 
-/// Runs `work` in a child process in `group`, which stands in for the agent.
+/// Runs `work` in a child process that joins `group`. The child stands in for the agent.
 fn agent_in(group: &'static str, work: impl FnOnce()) {
     let _ = fs::create_dir(group);
     let agent = sys::in_child(|| {
@@ -39,7 +39,8 @@ fn wait_until_alone(group: &str) {
     }
 }
 
-/// Starts two wardens: the first moves the agent into a leaf group, and the second reuses that layout.
+/// Checks that two wardens can both limit their tasks within the agent's own cgroup. The first
+/// warden moves the agent into a child cgroup, and the second finds the agent already there.
 pub fn divides() {
     const GROUP: &str = "/sys/fs/cgroup/service";
     agent_in(GROUP, || {

@@ -72,7 +72,8 @@ pub fn power_off() -> ! {
     }
 }
 
-/// Runs `work` in a forked child, whose exit code is its result. The calling process must be single-threaded.
+/// Runs `work` in a forked child and returns the child's pid. The child exits with the value that
+/// `work` returns. The calling process must be single-threaded.
 pub fn in_child(work: impl FnOnce() -> i32) -> i32 {
     // SAFETY: the process has one thread, so the child is a complete copy.
     match unsafe { fork() } {

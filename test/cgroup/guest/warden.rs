@@ -102,7 +102,8 @@ impl Warden {
         self.report.contains(&format!("{{\"name\":\"{name}\",\"state\":\"enforced\""))
     }
 
-    /// Returns REPORT's detail text for the layer: how it is enforced, or why not.
+    /// Returns what the warden's REPORT frame says about the layer `name`: how the layer is
+    /// enforced, or why it is not.
     pub fn detail_of(&self, name: &str) -> &str {
         let layer = self.report.split_once(&format!("{{\"name\":\"{name}\",")).map_or("", |(_, rest)| rest);
         let detail = layer.split_once("\"detail\":\"").map_or("", |(_, rest)| rest);

@@ -5,7 +5,7 @@ import { type Browser, chromium, type Page } from 'playwright-core'
 const CHROMIUM = '/usr/bin/chromium'
 export const isChromiumInstalled = existsSync(CHROMIUM)
 
-/** Chromium features to disable: they load address bar pages in each new window, which costs one CPU second. */
+/** Chromium features to disable. They load the address bar's pop-ups in each new window, which costs a second of CPU time. */
 const ADDRESS_BAR = ['WebUIOmniboxPopup', 'WebUIOmniboxAimPopup', 'WebUIOmniboxFullPopup']
 /**
  * The features that Playwright disables. They are repeated because Chromium reads only the last `--disable-features`.

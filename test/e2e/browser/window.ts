@@ -51,7 +51,8 @@ export async function openDashboardPage(
 }
 
 /**
- * Closes a test's browser windows. Those with default settings are kept for reuse, since a new one costs a CPU second.
+ * Closes a test's browser windows, except those with default settings. These are kept for reuse, because opening a new window
+ * costs a second of CPU time.
  */
 export async function releaseBrowserWindows(browser: Browser): Promise<void> {
   for (const page of pagesOf(browser)) {

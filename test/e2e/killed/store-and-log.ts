@@ -24,7 +24,7 @@ export async function openStoreAndLog(directory: string, device: string) {
   return {
     store,
     log,
-    /** Signs a checkpoint of the current log, as a witness would store it. */
+    /** Signs a checkpoint of the log as it is now. A witness would store such a checkpoint. */
     note: () => signCheckpoint(IDENTITY, { size: log.size(), root: log.root(), extensions: [] }),
     verify: (known: readonly string[]): Promise<VerificationReport> =>
       verifyLog({ database, vault, origin: IDENTITY.id, timers: systemTimers }, known),

@@ -1,6 +1,7 @@
 /**
- * Writes to a store and its log until it is killed, printing each acknowledged write: `row 7`, `field 3`, `act 12
- * <leaf>` or `note <checkpoint in base64>`. Arguments: store directory, device key file, first number.
+ * Writes to a store and its audit log until this process is killed. Prints a line for each acknowledged write: `row 7`, `field
+ * 3`, `act 12 <leaf>` or `note <checkpoint in base64>`.
+ * The arguments are the store directory, the device key file and the number of the first write.
  */
 import { writeSync } from 'node:fs'
 import { advanceGeneration } from '@askee/store'

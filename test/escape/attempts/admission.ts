@@ -31,7 +31,10 @@ function changed(
   }) as unknown as HostileModule
 }
 
-/** Adds the globals that instrumentation would add, so that the hostile part is an engine's only reason to reject the module. */
+/**
+ * Adds the globals that instrumentation would add. Without them an engine would reject the module anyway, whether or not it
+ * noticed the hostile code.
+ */
 function counted(builder: ModuleBuilder): ModuleBuilder {
   builder.exportGlobal('askee_fuel', builder.global(type.i64, 'mutable', i64(0n)))
   return builder.exportGlobal('askee_stack', builder.global(type.i32, 'mutable', i32(1000)))
@@ -65,7 +68,8 @@ function admission(bytes: Uint8Array, code: string): EscapeRunOutcome {
 }
 
 /**
- * Runs the module on both engines, skipping admission, and reports the outcomes. If `must` is `refuse`, wasmtime must reject it.
+ * Runs the module on both engines without admission, and reports the outcomes. If `must` is `refuse`, the run counts as stopped
+ * only if wasmtime rejects the module.
  */
 async function nextLayer(
   { portable }: AttemptContext,

@@ -94,7 +94,7 @@ async function wrongType(context: AttemptContext): Promise<readonly AttemptVaria
   ]
 }
 
-/** Runs the module in a worker for up to `timeout` ms and returns whether it ended by itself. */
+/** Runs the module in a worker thread for up to `timeout` ms, and returns whether the module ended by itself. */
 function endsByItself(plain: Uint8Array, timeout: number): Promise<boolean> {
   const code = `const { workerData, parentPort } = require('node:worker_threads')
     const nothing = () => 0

@@ -24,7 +24,7 @@ import { describeFrame, runWasmtimeTask, startWasmtimeTask, waitForFinalFrame } 
 import { descendants, isAlive, measureTimeUntilExit, median, quantile, sleep } from '../processes.ts'
 import { WARDEN_FRAME_TYPES, type Warden } from '../warden.ts'
 
-/** Tolerance in milliseconds: a process is reported as stopped a few microseconds before it leaves the CPU. */
+/** Tolerance in milliseconds: Linux reports a process as stopped a few microseconds before the process stops using the CPU. */
 const LAST_STEPS = 0.1
 /** Tolerance in milliseconds: Linux may add up to one scheduler tick to a process's CPU time after it has stopped. */
 const TICK = 10
@@ -229,7 +229,7 @@ async function frozenMany(module: Uint8Array, times: number): Promise<string> {
   return result
 }
 
-/** Freezes and thaws the task until it ends, at most `times` times. */
+/** Runs a task on V8, and freezes and thaws it `times` times or until it ends. Returns the result and the number of freezes. */
 async function frozenManyOnV8(portable: AttemptContext['portable'], module: Uint8Array, times: number) {
   const execution = await portable.execute(buildExecutionRequest(module, { input: INPUT }))
   let hasEnded = false
@@ -245,7 +245,10 @@ async function frozenManyOnV8(portable: AttemptContext['portable'], module: Uint
   return { result: formatOutcome(await outcome), freezes }
 }
 
-/** Runs a task in pieces on one engine. `state` is the last checkpoint, or undefined at the start. */
+/**
+ * Runs a task step by step on one engine. Each method resumes from the checkpoint `state`, or starts the task if that is
+ * undefined.
+ */
 interface CheckpointingEngine {
   /** Asks for a checkpoint and kills the runner at about the time when it is writing the checkpoint. */
   kill(state: Uint8Array | undefined): Promise<void>

@@ -16,11 +16,17 @@ import { type NativeTask, runWasmtimeTask } from '../native-task.ts'
 import { NAMESPACES_FORBIDDEN } from '../warden.ts'
 import { probeWarden } from './namespaces.ts'
 
-/** A command prefix that gives the warden hard limits below those that it wants to set. Its other limits must still apply. */
+/**
+ * A command prefix that sets two hard resource limits lower than the warden wants them. The warden must still apply its other
+ * limits.
+ */
 const LOWER_LIMITS = ['/usr/bin/prlimit', '--sigpending=4:4', '--nice=0:0', '--']
 /** A command prefix that limits the stack to half of what a runner needs. */
 const SMALL_STACK = ['/usr/bin/prlimit', '--stack=8388608:8388608', '--']
-/** The resource-limit layers to expect. Without namespaces the suite runs as root, for whom there is no process limit. */
+/**
+ * The resource limits that the warden must report as enforced. When namespaces are forbidden, the process limit is not among
+ * them: the suite then runs as root, and Linux exempts root from that limit.
+ */
 const LIMIT_LAYERS = [
   'data-limit',
   'stack-limit',
@@ -122,8 +128,8 @@ function allInForce(command: readonly string[]): EscapeRunOutcome {
 }
 
 /**
- * With a smaller stack a task could fault where other nodes return a result, so the warden must refuse to start and
- * give the reason.
+ * Checks that the warden refuses to start, and says why, if its stack limit is too low. With too small a stack, a task could
+ * fault on this node although other nodes return a result.
  */
 async function smallStack(): Promise<AttemptVariant> {
   const harmless = await buildTaskFromInstructions('')

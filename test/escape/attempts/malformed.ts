@@ -202,7 +202,9 @@ async function hostileRunners(times: number): Promise<AttemptVariant> {
   }
 }
 
-/** Timeout in milliseconds for a process to end. It has the lowest priority, so it waits on a busy machine. */
+/**
+ * How long to wait for a process to end, in milliseconds. The process has the lowest priority, so it is slow on a busy machine.
+ */
 const TIMEOUT_MS = 60_000
 let programCount = 0
 
