@@ -17,8 +17,8 @@ function monotonic(): number {
 setInterval(monotonic, 10).unref()
 
 /**
- * Real time that stands still while this process stalls, so that a busy machine triggers no timeouts. It is for tests
- * that wait for real I/O and therefore cannot use `VirtualTime`.
+ * Creates a clock and timers that follow real time but pause while this process stalls, so that a busy machine triggers no
+ * timeouts. Use them in tests that wait for real I/O and therefore cannot use `VirtualTime`.
  */
 export function createStallFreeTime(): Clock & Timers {
   const origin = Date.now() - monotonic()

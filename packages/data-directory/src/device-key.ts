@@ -24,7 +24,10 @@ export type DeviceKeyChoice =
   | {
       readonly provider: 'passphrase'
       readonly passphraseFile: string
-      /** Receives a warning if the passphrase works only with the text decoding that an earlier version of Askee used. */
+      /**
+       * Called with a warning if the passphrase file unlocks the key only when it is decoded the way earlier versions of Askee
+       * did.
+       */
       readonly onWarning?: (warning: string) => void
     }
   | {
@@ -38,13 +41,15 @@ export type DeviceKeyChoice =
 
 export type DeviceKeyPaths = Pick<AgentPaths, 'directory' | 'deviceKey' | 'passphraseKey' | 'secrets'>
 
-/** Matches temporary device key files that a crash left behind. One may be a hard link to the real key file. */
+/**
+ * Matches the names of temporary device key files that a crash left behind. Such a file may be a hard link to the real key
+ * file.
+ */
 const PARTIAL = /^device\.(?:key|passphrase)\.[0-9a-f]+\.partial$/
 
 /**
  * Opens or creates the device key. The caller must hold the directory lock (`lockDirectory`).
- * @throws AskeeError `keys/*`, `agent/secret-file`, `agent/keys-missing` if the key's file is gone but secrets that it wrapped
- *   exist
+ * @throws AskeeError `keys/*` or `agent/secret-file`; `agent/keys-missing` if encrypted secrets exist but the key file is gone
  */
 export async function openDeviceKey(
   choice: DeviceKeyChoice,
@@ -89,9 +94,8 @@ async function openWithPassphrase(
 }
 
 /**
- * Replaces the passphrase of a directory's device key. After a crash exactly one of the two passphrases opens it.
- * @throws AskeeError `store/in-use` while an agent runs, `keys/wrong-passphrase`, `keys/device-key-file`,
- *   `agent/secret-file`
+ * Replaces the passphrase of a directory's device key. After a crash, either the old or the new passphrase works, never both.
+ * @throws AskeeError `store/in-use` while an agent runs, `keys/wrong-passphrase`, `keys/device-key-file`, `agent/secret-file`
  */
 export async function changeDevicePassphrase(init: {
   readonly directory: string
@@ -134,8 +138,9 @@ export async function assertSecretFileReadable(choice: DeviceKeyChoice): Promise
 }
 
 /**
- * Returns the keychain account name of a data directory, which is its real path. Earlier versions used the path as
- * typed, so the other spellings of the path are returned as `formerAccounts` if the directory already has secrets.
+ * Returns the account name under which the keychain stores a data directory's device key. The name is the directory's real
+ * path. Earlier versions used the path as the user typed it, so `formerAccounts` lists such spellings for a directory that
+ * already has secrets.
  */
 export async function keychainAccounts(
   paths: Pick<DeviceKeyPaths, 'directory' | 'secrets'>,
@@ -157,7 +162,10 @@ async function holdsSecrets({ secrets }: Pick<DeviceKeyPaths, 'secrets'>): Promi
   return existsSync(secrets) && (await readdir(secrets)).some((name) => name.endsWith('.secret'))
 }
 
-/** Throws if the device key's file is missing but wrapped secrets exist, which a new key could not decrypt. */
+/**
+ * Throws if the device key's file is missing although encrypted secrets exist. A new device key could not decrypt those
+ * secrets.
+ */
 async function assertNotLost(path: string, paths: DeviceKeyPaths): Promise<void> {
   if (existsSync(path) || !(await holdsSecrets(paths))) return
   if (existsSync(paths.passphraseKey)) {

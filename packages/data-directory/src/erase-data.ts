@@ -5,9 +5,9 @@ import { lockDirectory } from '@askee/store'
 import { agentPaths } from './paths.ts'
 
 const LOCK = 'lock'
-/** The agent's file paths, relative to its data directory so that they do not depend on how that directory's path is written. */
+/** The paths of the agent's files, relative to the data directory. */
 const RELATIVE = agentPaths('.', 'control.sock')
-/** The file and folder names that an agent creates in its data directory. The desktop app adds `agent.log`. */
+/** The names of the files and folders that Askee creates in a data directory. `agent.log` is written by the desktop app. */
 const OWN_NAMES = new Set([
   ...Object.values(RELATIVE).filter((path) => dirname(path) === '.'),
   'control.sock',
@@ -43,11 +43,11 @@ export function isInUse(directory: string): boolean {
 }
 
 /**
- * Deletes everything that an agent created in its data directory, including its keys, and then the directory if it is
+ * Deletes everything that an agent created in its data directory, including its keys. Then removes the directory if it is
  * empty.
- * @returns the names of the entries that were left because no agent created them
- * @throws AskeeError `store/in-use` while an agent runs there; `agent/not-erased` if an entry is a symbolic link. The user must
- *   delete its target, which may hold unrelated files
+ * @returns the names of the entries that were kept because no agent created them
+ * @throws AskeeError `store/in-use` while an agent runs there; `agent/not-erased` if an entry is a symbolic link. The link's
+ *   target may hold unrelated files, so the user must delete the target by hand
  */
 export function eraseData(directory: string): string[] {
   const links: string[] = []

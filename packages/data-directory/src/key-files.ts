@@ -11,7 +11,10 @@ const SUFFIX = '.secret'
 /** The name of the secret that holds the secrets folder's random ID. Restoring a key backup creates a new ID. */
 const EPOCH = 'epoch'
 const EPOCH_BYTES = 16
-/** Matches the secret names of rotating keys, which end in a key ID. A newly created secrets folder has no such secrets. */
+/**
+ * Matches the names under which rotating keys are stored. These names end in a key ID. A new secrets folder has no rotating
+ * keys.
+ */
 const ROTATING = /\.[0-9a-f]{32}$/
 
 export interface KeyRollbackGuardComponents {
@@ -25,17 +28,15 @@ export interface KeyRollbackGuard {
   /** Lists the key files that were rolled back, are missing, or reappeared after their deletion. */
   older(): Promise<readonly string[]>
   /**
-   * Opens the key store, which from then on records every change for rollback detection.
-   * @throws AskeeError `store/rolled-back` for a file that is not current, or the decryption error if it is damaged
+   * Opens the key store. Every later change to the store is recorded for rollback detection.
+   * @throws AskeeError `store/rolled-back` if a key file is outdated, or a decryption error if a key file is damaged
    */
   open(): Promise<KeyStore>
   /** Makes the next `open` accept the key files as they are. Call it only on the user's explicit command. */
   forget(): void
 }
 
-/**
- * Gives a new secrets folder its random ID, so that rollback detection does not mistake it for an old copy of a previous folder.
- */
+/** Gives a new secrets folder a random ID, by which rollback detection tells the new folder from an old copy. */
 export async function initSecretsFolderId(store: KeyStore): Promise<void> {
   await store.secret(EPOCH, EPOCH_BYTES)
 }

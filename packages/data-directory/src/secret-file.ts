@@ -4,15 +4,18 @@ import { AskeeError, errorCode, fileErrorReason, shellQuote } from '@askee/core'
 import { decodeFirstLine } from '@askee/keys'
 
 const MAX_SECRET_FILE_BYTES = 2048
-/** Matches control characters other than tab, which indicate UTF-32, or UTF-16 without a byte order mark. */
+/**
+ * Matches control characters other than tab. Such characters suggest that a file is UTF-32, or UTF-16 without a byte order
+ * mark.
+ */
 const CONTROL_CHARACTER = /[^\P{Cc}\t]/u
 /** Error text that tells the user to keep the original passphrase file, because existing keys may need its exact bytes. */
 const KEEP_FILE_ADVICE =
   'Keep it unchanged, because keys that were locked with it open only with it, and write a new file in UTF-8. To switch such keys to the new file: askee keys passphrase --passphrase-file OLD --new-passphrase-file NEW'
 
 /**
- * Reads a passphrase or PIN: the first line of a UTF-8 or UTF-16 file that only its owner can read.
- * @throws AskeeError `agent/secret-file`, also for any other encoding, and for control characters
+ * Reads a passphrase or PIN from the first line of a file. The file must be UTF-8 or UTF-16, and readable only by its owner.
+ * @throws AskeeError `agent/secret-file` if the file is not such a file, or if the line contains control characters
  */
 export async function readSecretFile(path: string): Promise<string> {
   const line = decodeFirstLine(await readPrivateFile(path))
@@ -30,10 +33,11 @@ export async function readSecretFile(path: string): Promise<string> {
 }
 
 /**
- * Calls `unlock` with the passphrase in a file. If that fails, it tries again with the decoding of earlier versions, which kept
- * the byte order mark and replaced all bytes that are not valid UTF-8.
+ * Reads a passphrase from a file and calls `unlock` with it. If the passphrase is wrong, decodes the file the way earlier
+ * versions of Askee did and tries again. Those versions kept the byte order mark and replaced all bytes that are not valid
+ * UTF-8.
  * @param unlock must throw `keys/wrong-passphrase`, and change nothing, if the passphrase is wrong
- * @param onLegacy receives a warning if only the earlier decoding works
+ * @param onLegacy receives a warning if only the old way of decoding gives the right passphrase
  * @throws AskeeError `agent/secret-file`, and whatever `unlock` throws
  */
 export async function unlockWithPassphraseFile<T>(

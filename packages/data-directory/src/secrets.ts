@@ -24,7 +24,10 @@ export interface Secrets {
   readonly subjectKey: Uint8Array
   /** Wraps the keys of the audit log's vault. */
   readonly vaultKey: VaultKey
-  /** The store key and rollback record for all databases and the block store. */
+  /**
+   * The store key and the generations file, with which all databases and the block store are encrypted and checked for
+   * rollbacks.
+   */
   readonly sealing: DatabaseEncryptionOptions & { readonly generations: GenerationsFile }
   /**
    * The key files that were rolled back. Empty unless the `olderKeys` option is `report`. While this list is not empty, changes
@@ -37,8 +40,8 @@ export interface Secrets {
 
 const KEY_BYTES = 32
 /**
- * The secrets that are created before any database. A missing one is not recreated, because that would change the node's
- * identity.
+ * The secrets that are created before any database. If one of them goes missing later, it is not recreated, because a new
+ * secret would change the node's identity.
  */
 const REQUIRED_SECRETS = ['node', 'owner', 'audit-subjects'] as const
 
@@ -56,12 +59,16 @@ export interface SecretsInit {
 }
 
 /**
- * Unlocks the secrets of a data directory, or creates them if it is new. Unencrypted identity seeds left by an earlier version
- * are imported, but only if the directory has never had a database. The generations file records each database and secret before
- * it is created, so a partly wiped directory is not mistaken for a new one.
- * @throws AskeeError `keys/*`, `store/wrong-key`, `store/damaged`, `agent/secret-file`, `agent/keys-missing` if data
- *   exists without its keys, `agent/generations-missing` if keys exist without the generations file,
- *   `store/rolled-back` if a secret is outdated, missing or reappeared
+ * Unlocks the secrets of a data directory, or creates them if the directory is new.
+ *
+ * Unencrypted identity seeds from an earlier version of Askee are imported only if the directory has never had a database.
+ *
+ * Each database and secret is listed in the generations file before it is created, so a partly wiped directory is not mistaken
+ * for a new one.
+ * @throws AskeeError `keys/*`, `store/wrong-key`, `store/damaged` or `agent/secret-file`
+ * @throws AskeeError `agent/keys-missing` if data exists without its keys
+ * @throws AskeeError `agent/generations-missing` if keys exist without the generations file
+ * @throws AskeeError `store/rolled-back` if a secret is outdated or missing, or has reappeared after its deletion
  */
 export async function openSecrets(
   choice: DeviceKeyChoice,
@@ -72,7 +79,10 @@ export async function openSecrets(
   return openSecretsWithDeviceKey(await openDeviceKey(choice, paths, random), paths, random, init)
 }
 
-/** Like `openSecrets`, but with an open device key. On failure it closes that key; on success the caller must close it later. */
+/**
+ * Like `openSecrets`, but takes a device key that is already open. If this function fails, it closes the device key. Otherwise
+ * the caller must close the key later.
+ */
 export async function openSecretsWithDeviceKey(
   deviceKey: DeviceKey,
   paths: AgentPaths,

@@ -18,7 +18,7 @@ export interface StateFile<T> {
   write(value: T): void
 }
 
-/** Opens the state file called `name`. The name is authenticated, so files cannot be swapped. */
+/** Opens the state file called `name`. The encryption authenticates the name, so one state file cannot be swapped for another. */
 export function openStateFile<S extends z.ZodType>(
   { paths, secrets, random, logger }: Pick<NodeContext, 'paths' | 'secrets' | 'random' | 'logger'>,
   name: string,

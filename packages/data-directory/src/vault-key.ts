@@ -5,15 +5,15 @@ import type { KeyWrapping } from '@askee/store'
 export interface VaultKey {
   readonly wrapping: KeyWrapping
   /**
-   * Whether a vault key is still wrapped by the device key. If so, the vault cannot be restored on another machine until it is
-   * rotated.
+   * Whether one of the audit vault's keys was found to be still wrapped by the device key. If so, the vault cannot be restored
+   * on another machine until its keys are rotated.
    */
   isOutdated(): boolean
 }
 
 /**
- * Creates the key that wraps the audit vault's keys, from a secret that backups include. Unwrapping falls back to the
- * device key, which older vaults used.
+ * Creates the key that wraps the audit vault's keys. The key comes from `secret`, which is included in backups. Older vaults
+ * wrapped their keys with the device key, so unwrapping falls back to `deviceKey`.
  * @param secret 32 bytes, which this call zeroes
  */
 export function openVaultKey(deviceKey: DeviceKey, secret: Uint8Array, random: Random): VaultKey {

@@ -87,7 +87,7 @@ it.each([
   [['keys/store.key', 'generations'], true],
   [['keys/store.key', 'keys/device.passphrase'], true],
   [['keys/node.key', 'consents.db', 'audit.db'], true],
-])('DSK-2 a folder with the files %j counts as a data directory: %s', (files, expected) => {
+])('DSK-2 given a folder with the files %j, isDataDirectory returns %s', (files, expected) => {
   for (const file of files) {
     mkdirSync(dirname(join(root, file)), { recursive: true })
     writeFileSync(join(root, file), '')

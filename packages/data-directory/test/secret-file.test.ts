@@ -51,7 +51,7 @@ describe('unlockWithPassphraseFile', () => {
     return warnings
   }
 
-  it('KEY-2 unlocks without a warning when the passphrase is correct as decoded', async () => {
+  it('KEY-2 gives no warning when the passphrase in the file unlocks the keys at the first try', async () => {
     expect(await warningsOf(TEXT, `\ufeff${TEXT}\r\n`)).toEqual([])
   })
 
@@ -62,13 +62,13 @@ describe('unlockWithPassphraseFile', () => {
     ['UTF-16 that it read as UTF-8', '<\x04>\x04O\x04', utf16('мояЊфраза'), 'encoding'],
     ['UTF-16', '\ufffd\ufffda\0\r\0', utf16('\ufeffa\r\n'), 'other passphrases'],
   ])(
-    'KEY-2 warns but unlocks keys that an earlier version locked with %s',
+    'KEY-2 unlocks keys with a warning if an earlier version locked them using a passphrase file with %s',
     async (_name, locked, contents, text) => {
       expect(await warningsOf(locked, contents)).toEqual([expect.stringContaining(text)])
     },
   )
 
-  it('KEY-2 mentions the encoding in the error when a passphrase file that is not Unicode fails to unlock the keys', async () => {
+  it('KEY-2 suggests a UTF-8 copy of the passphrase file when a file in another encoding fails to unlock the keys', async () => {
     await expect(warningsOf('моя фраза', WINDOWS_1251)).rejects.toThrow('try a copy in UTF-8')
   })
 

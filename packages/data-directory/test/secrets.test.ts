@@ -102,7 +102,7 @@ describe('openSecrets', () => {
     }
   })
 
-  it('STO-1 ignores a plaintext identity seed that was planted in place of a stored one', async () => {
+  it('STO-1 does not import an unencrypted identity seed that was planted to replace the encrypted one', async () => {
     const { paths } = await used()
     for (const [name, raw] of [
       ['node', paths.rawNodeKey],

@@ -13,8 +13,8 @@ export function getAddressScope(address: string): AddressScope {
 }
 
 /**
- * Sorts addresses: secure WebSockets first, as they pass firewalls, then the others from most to least widely reachable.
- * Among equals, the shorter address comes first.
+ * Sorts addresses from most to least widely reachable. Public secure WebSocket addresses come first, because they pass
+ * firewalls. Of two equally reachable addresses, the shorter one comes first.
  */
 export function sortByAddressScope(addresses: readonly string[]): string[] {
   const rank = (address: string): number =>

@@ -13,9 +13,10 @@ const PEER = new RegExp(`^peer=.{0,512}?${PEER_ID}(?:/p2p-circuit.{0,64}?${PEER_
 const MAX_CANDIDATES = 16
 
 /**
- * Extracts an invitation link from text that a user pasted or saved. The link may be folded, quoted in a reply, and surrounded
- * by brackets or prose: its own syntax shows where it ends.
- * @returns the first complete link; otherwise the first incomplete one, for `readLink` to explain; otherwise undefined
+ * Extracts an invitation link from text that a user pasted or saved. The link may be wrapped across lines, quoted in a reply,
+ * or surrounded by brackets or prose. The link's syntax shows where it ends.
+ * @returns the first complete link, or else the first incomplete one, so that `readLink` can report what is wrong with it;
+ *   undefined if the text has no link
  */
 export function findLink(pasted: string): string | undefined {
   const text = undoTransportEncoding(pasted)
@@ -48,7 +49,10 @@ function wholeBody(text: string): string | undefined {
   return peers.length === 0 ? manifest : `${manifest}?${peers.join('&')}`
 }
 
-/** Joins the pieces of a wrapped short link. Words after the link also look like base32, so the longest valid join wins. */
+/**
+ * Rejoins a short link that was wrapped across lines. Words after the link also look like base32, so this returns the longest
+ * run of pieces that forms a valid link.
+ */
 function shortBody(fragments: readonly string[]): string | undefined {
   for (let count = Math.min(fragments.length, MAX_SHORT_LINK_LENGTH); count > 0; count--) {
     const body = /^1\/[a-z2-7]+/i.exec(fragments.slice(0, count).join(''))?.[0]

@@ -1,7 +1,7 @@
 /**
- * How volunteers and requesters find each other: by an invitation, which is a link or QR code with a signed manifest
- * and bootstrap peers, or by a domain that lists its nodes in DNS and on its website. `@askee/discovery/pictures`
- * draws and reads QR codes.
+ * Lets volunteers and requesters find each other in two ways. An invitation is a link or QR code that leads to a signed
+ * manifest and bootstrap peers. A domain lists its nodes in DNS and on its website. `@askee/discovery/pictures` draws and reads
+ * QR codes.
  */
 export type { AddressScope } from './addresses.ts'
 export * from './deprecated.ts'

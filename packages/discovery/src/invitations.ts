@@ -74,9 +74,11 @@ export interface InvitationsComponents {
   readonly timers: Timers
   readonly logger: Logger
   readonly memory: { read(): InvitationsState | undefined; write(all: InvitationsState): void }
-  /** Returns the user's decision on an invitation. Its bootstrap peers are dialed only while the decision is `yes`. */
+  /**
+   * Returns the user's decision on an invitation. The invitation's bootstrap peers are dialed only while the decision is `yes`.
+   */
   readonly answerTo: (invitation: string) => 'none' | 'yes' | 'no'
-  /** Downloads an invitation page. Tests replace it. */
+  /** Downloads an invitation page. Tests pass a fake here. */
   readonly download?: typeof downloadPage
 }
 
@@ -112,7 +114,8 @@ export interface Invitations extends Startable {
   /** This node's unexpired invitations, newest first. */
   own(): readonly OwnInvitation[]
   /**
-   * Resolves a pasted or scanned link, or the address of a page that ends in `#askee`, to its manifest. The caller must verify the manifest's signature and author.
+   * Returns the manifest of an invitation. `link` is an invitation link, or a web address that ends in `#askee`. The caller
+   * must verify the manifest's signature and author.
    * @throws AskeeError with an InvitationErrorCode
    */
   open(link: string, signal?: AbortSignal): Promise<Opened>
@@ -243,7 +246,10 @@ class NodeInvitations implements Invitations {
     }
   }
 
-  /** Dials the bootstrap peers that were not reached yet. Once one is reached, the mesh's peer store remembers it instead. */
+  /**
+   * Dials the bootstrap peers that have not been reached yet. A peer that answers is removed from this list, because the mesh's
+   * peer store remembers it from then on.
+   */
   async meet(): Promise<void> {
     const { mesh, clock, logger, answerTo } = this.#components
     const { signal } = this.#abort

@@ -5,13 +5,14 @@ import { base32upper } from 'multiformats/bases/base32'
 import { invitationError } from './errors.ts'
 
 /**
- * Format version of invitation links, which have two forms:
- * - full: `askee://join/1/MANIFEST?peer=ADDRESS&peer=…`, with the signed manifest (a compact JWS) and bootstrap
- * peers;
- * - short, for a QR code: `ASKEE://JOIN/1/CODE`, the base32 of the first 16 bytes of the manifest's SHA-256 and one
- * address to fetch it from. QR's alphanumeric mode makes the code a quarter smaller, so it scans from farther away.
+ * Invitation links have two forms:
+ * - The full link, `askee://join/1/MANIFEST?peer=ADDRESS&peer=…`, contains the signed manifest (a compact JWS) and bootstrap
+ *   peers.
+ * - The short link, `ASKEE://JOIN/1/CODE`, is for QR codes. CODE is the base32 encoding of the first 16 bytes of the manifest's
+ *   SHA-256, followed by the address of a node that serves the manifest. Capital letters allow QR's alphanumeric mode, which
+ *   makes the QR code a quarter smaller, so that it scans from farther away.
  *
- * The code of an invitation page is the page's https address with the short link as its fragment.
+ * The QR code of an invitation page holds the page's https address, with the short link as the URL fragment.
  */
 
 const VERSION = '1'
@@ -19,7 +20,10 @@ const LINK = /^askee:\/\/join\/([^/?#]*)\/?([^?#]*)(?:\?(.*))?$/i
 export const SHORT_LINK_DIGEST_BYTES = 16
 /** Maximum length of a short link. A larger QR code is hard to scan from a photograph. */
 const USUAL_CODE_LENGTH = 200
-/** Maximum length of a short link to a secure WebSocket address. Its DNS name needs more room, but it passes firewalls. */
+/**
+ * Maximum length of a short link that contains a secure WebSocket address. Such an address is longer because of its DNS name,
+ * but is worth the space because it passes firewalls.
+ */
 export const MAX_SHORT_LINK_LENGTH = 320
 /** Maximum length of the text that `readLink` parses. */
 export const MAX_LINK_LENGTH = 16_384
@@ -99,7 +103,10 @@ function readShort(body: string): InvitationLink {
   throw damaged()
 }
 
-/** Returns the valid bootstrap peers in a link's query. The manifest is usable without the invalid ones. */
+/**
+ * Returns the bootstrap peers in a link's query string. Invalid addresses are skipped, because the manifest is usable without
+ * them.
+ */
 function peersOf(query: string): string[] {
   return new URLSearchParams(query).getAll('peer').filter(isPeerAddress).slice(0, MAX_LINK_BOOTSTRAP_PEERS)
 }

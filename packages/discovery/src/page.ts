@@ -3,7 +3,7 @@ import { type IncomingMessage, request } from 'node:http'
 import { connectTls, explainDialFailure, proxyFromEnvironment } from '@askee/network'
 import { invitationError } from './errors.ts'
 
-/** Maximum size of an invitation page. The page itself has a few kilobytes, but may be embedded in a larger one. */
+/** Maximum size of an invitation page. The generated page has only a few kilobytes, but may be embedded in a larger web page. */
 const MAX_PAGE_BYTES = 1024 * 1024
 const MAX_REDIRECTS = 3
 /** Matches an https address with the fragment `#askee`. A QR code with any other web address must never cause a request. */

@@ -68,7 +68,7 @@ function setUp() {
 }
 
 describe('domain watch', () => {
-  it('DIS-3 polls a domain for confirmed invitations once a day, even across a restart', async () => {
+  it('DIS-3 keeps polling a domain for invitations once a day after a restart', async () => {
     const here = setUp()
     const first = await here.open()
     await first.watch('uni.example')
@@ -97,7 +97,7 @@ describe('domain watch', () => {
     expect(times.slice(1).every((at, i) => at - (times[i] ?? 0) >= 60_000)).toBe(true)
   })
 
-  it('DIS-3 drops a domain that publishes nothing after eight polls with increasing delays', async () => {
+  it('DIS-3 stops watching a domain after eight increasingly delayed polls that find nothing', async () => {
     const here = setUp()
     const watch = await here.open()
     await watch.watch('uni.example')

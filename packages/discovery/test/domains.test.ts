@@ -119,7 +119,7 @@ describe('merging DNS and website results', () => {
     expect(found([mine], [mine])).toEqual([[['lab', true, 'dns', 'wellknown']], []])
   })
 
-  it('DIS-2 when DNS and the website both list nodes, confirms only the nodes that both list', () => {
+  it('DIS-2 confirms only the nodes on both lists when DNS and the website list different nodes', () => {
     expect(found([mine], [theirs])).toEqual([
       [
         ['lab', false, 'dns'],

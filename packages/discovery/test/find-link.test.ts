@@ -51,7 +51,7 @@ const mails = fc
   })
 
 describe('findLink', () => {
-  it('DIS-4 recovers a link that was folded, quoted, bracketed or surrounded by prose', () => {
+  it('DIS-4 recovers a link that was wrapped across lines, quoted, bracketed or surrounded by prose', () => {
     fc.assert(
       fc.property(mails, ({ link, text }) => void expect(findLink(text)).toBe(link)),
       { seed: 26, numRuns: 500 },

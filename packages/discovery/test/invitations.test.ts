@@ -72,7 +72,7 @@ const codeOf = (promise: Promise<unknown>): Promise<string | undefined> =>
   )
 
 describe('invitations', () => {
-  it('DIS-4 resolves a short link to its manifest until it expires, even across a restart', async () => {
+  it('DIS-4 resolves a short link to its manifest until the invitation expires, even after the requester restarts', async () => {
     const { time, requester, volunteer } = await setUp()
     const first = await requester.open()
     const { code, link } = first.add({ id: 'a', manifest: MANIFEST, until: time.now() + DAY })

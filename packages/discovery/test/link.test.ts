@@ -22,7 +22,7 @@ describe('invitation links', () => {
     expect(readLink(`${link}&peer=nonsense&peer=/ip4/9.9.9.9/tcp/1`)).toEqual(opened)
   })
 
-  it('DIS-4 round-trips a short link of under 200 bytes, even with a relay address or in lowercase', () => {
+  it('DIS-4 round-trips a direct or relay address through a short link of at most 200 characters', () => {
     for (const peer of [PEER, `/ip4/9.9.9.9/tcp/4001/p2p/${RELAY}/p2p-circuit/p2p/${ID}`]) {
       const code = buildShortLink(DIGEST, peer) as string
       expect(code).toMatch(/^[A-Z0-9:/]{100,200}$/)

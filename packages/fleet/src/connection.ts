@@ -79,8 +79,8 @@ async function exchange(
 }
 
 /**
- * Connects over TLS. Before sending anything, it checks the server's key against the expected node ID, instead of checking a host
- * name or a certificate authority.
+ * Connects to the fleet's server over TLS. Before anything is sent, the server's key is checked against the expected node ID.
+ * No host name or certificate authority is checked.
  */
 async function open(
   { at, service, identity, certificate }: FleetServerConnection,

@@ -44,7 +44,7 @@ export function encodeJoinCode(code: JoinCode): string {
 }
 
 /**
- * Parses a join code, which may be folded, quoted in a reply or enclosed in brackets.
+ * Parses a join code, which may be wrapped across lines, quoted in a reply or enclosed in brackets.
  * @throws AskeeError `fleet/code`
  */
 export function parseJoinCode(text: string): JoinCode {
@@ -69,7 +69,7 @@ const policySchema = z.strictObject({
   at: z.number().int(),
   /** The text of a rules file. Null leaves each machine's rules unchanged. */
   rules: z.string().max(65_536).nullable(),
-  /** The invitation links that every machine of the fleet accepts, consenting to the terms in each invitation. */
+  /** Invitation links. Every machine of the fleet automatically grants the consent that each of these invitations asks for. */
   invitations: z.array(z.string().max(16_384)).max(MAX_INVITATIONS),
   /** Addresses of nodes that every machine stays connected with. */
   peers: z.array(z.string().max(512)).max(MAX_PEERS),

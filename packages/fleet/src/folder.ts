@@ -58,8 +58,8 @@ const lastReport = {
   report: machineReportSchema.nullable(),
 }
 /**
- * A machine's registration file. The fields of its last status report are accepted only because earlier versions stored them
- * here.
+ * The schema of a machine's registration file. Earlier versions also stored the machine's last status report in this file, so
+ * the report's fields are still accepted.
  */
 const machineSchema = z.strictObject({ node: z.string(), joined: z.number(), ...lastReport })
 const lastReportSchema = z.strictObject(lastReport)
@@ -81,9 +81,12 @@ export interface FleetFolder {
   machine(node: string): FleetMachine | undefined
   /** The address to which machines should switch, or undefined if the server has not moved. */
   movedTo(): string | undefined
-  /** Stores a machine's status report. A removed machine stays removed, because removal is recorded in another file. */
+  /**
+   * Stores a machine's status report. This cannot undo the removal of a machine, because removals are recorded in a separate
+   * file.
+   */
   keepReport(node: string, report: MachineReport): void
-  /** Registers a machine that joined with a code, even if it was removed before. */
+  /** Registers a machine that joined with a join code, even if that machine was removed from the fleet earlier. */
   letIn(node: NodeId): void
   /**
    * Validates a join code.
@@ -94,8 +97,8 @@ export interface FleetFolder {
 }
 
 /**
- * Creates a certificate authority, and a fleet in its folder.
- * @param init.at host and port at which machines reach the service
+ * Creates a certificate authority and a fleet, both in the same folder.
+ * @param init.at host and port at which machines reach the fleet's server
  */
 export async function initFleet(
   init: AuthorityInit & { readonly name: string; readonly at: string },
@@ -137,7 +140,10 @@ export async function retryWhileLocked<T>(work: () => Promise<T>): Promise<T> {
   }
 }
 
-/** Refuses to run as root on another user's folder, because that user's server could not read files written by root. */
+/**
+ * Throws if this process runs as root and the folder belongs to another user. The fleet's server runs as that user and could
+ * not read files that root writes.
+ */
 function assertNotRootForOtherUser(directory: string): void {
   const { uid } = statSync(directory)
   if (uid === 0 || process.geteuid?.() !== 0) return
@@ -286,7 +292,10 @@ function policyPath(directory: string): string {
   return join(directory, 'fleet', 'policy.signed')
 }
 
-/** The path of a join code's file. It is named by the secret's hash, so that a directory listing reveals no code. */
+/**
+ * The path of a join code's file. The file is named after the hash of the code's secret, so a directory listing reveals no
+ * code.
+ */
 function codePath(directory: string, secret: Uint8Array): string {
   return join(
     directory,
@@ -317,8 +326,8 @@ function readJson<S extends z.ZodType>(path: string, schema: S): z.output<S> | u
 }
 
 /**
- * Writes a machine's report without fsync, because thousands of machines report every minute. A report that a power
- * failure loses or truncates is soon replaced.
+ * Writes a machine's report without fsync, because thousands of machines report every minute. If a power failure loses or
+ * truncates a report, the machine's next report soon replaces it.
  */
 function writeReport(path: string, report: z.output<typeof lastReportSchema>): void {
   mkdirSync(dirname(path), { recursive: true, mode: 0o700 })

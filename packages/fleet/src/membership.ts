@@ -34,7 +34,10 @@ import {
 const HOUR = 3_600_000
 const CHECK_IN_INTERVAL: Milliseconds = 60_000
 const CERTIFICATE_HOURS = 72
-/** A consent that the fleet's policy granted is renewed this long before it expires, if the consent's terms allow renewal. */
+/**
+ * How long before its expiry a consent is renewed. This applies to consents that the fleet's policy granted and that allow
+ * renewal.
+ */
 const RENEW_BEFORE: Milliseconds = 24 * HOUR
 
 const stateSchema = z.strictObject({
@@ -62,12 +65,16 @@ type MembershipState = z.output<typeof stateSchema>
 /** The state that this machine keeps after it leaves a fleet. */
 const historySchema = z.strictObject({
   /**
-   * The join code that was in the code file when this machine left its fleet. The machine will not rejoin automatically with it.
+   * The join code that was in `codeFile` when this machine left its fleet. The machine does not automatically rejoin with this
+   * code.
    */
   left: z.string().nullable(),
   /** The IDs of consents that a fleet, not the user, revoked. A later policy may grant them again. */
   ended: z.array(z.string()),
-  /** The IDs of consents that a fleet, not the user, granted. A policy revokes only these. Absent in older files. */
+  /**
+   * The IDs of consents that were granted by a fleet's policy rather than by the user. A policy can revoke only these consents.
+   * Files of earlier versions lack this field.
+   */
   given: z.array(z.string()).optional(),
 })
 const MAX_HISTORY = 1000
@@ -103,7 +110,10 @@ export interface FleetMembershipComponents {
     state(): Pick<StateView, 'state' | 'reasons'>
   }
   readonly revoke: (consent: string, reason: string) => Promise<unknown>
-  /** @throws AskeeError while this node's state is known to be rolled back */
+  /**
+   * Called before a consent is granted.
+   * @throws AskeeError if this node's data is known to have been rolled back
+   */
   readonly assertMayGrant: () => void
 }
 
@@ -246,7 +256,10 @@ export function createFleetMembership(base: NodeContext, parts: FleetMembershipC
     }
   }
 
-  /** Applies the rules of a new policy, once. The user may then change the rules, until the next policy replaces them. */
+  /**
+   * Applies a policy's rules once, when the policy is new. The user may then change the rules until the next policy replaces
+   * them.
+   */
   const applyPolicy = async (
     fleet: MembershipState,
     { rules, ...policy }: FleetPolicy,

@@ -145,8 +145,8 @@ async function issueServerCertificate(init: AuthorityInit, identity: Identity): 
 }
 
 /**
- * Returns a function that unlocks the certificate authority and runs a callback with it. Concurrent calls share one unlock,
- * because unlocking may take a second and all machines request certificates at once after a power failure.
+ * Returns a function that unlocks the certificate authority and passes it to a callback. Concurrent calls share one unlocked
+ * authority, because unlocking may take a second and, after a power failure, all machines request certificates at once.
  */
 function sharedAuthority(
   init: AuthorityInit,

@@ -10,7 +10,7 @@ interface Kind {
 /** The lifetime and replication factor of each kind of fragment. */
 export const FRAGMENT_KINDS = {
   /**
-   * The fragment that describes who its owner is. It stays readable when three of the five nodes that hold it are offline or
+   * The fragment that describes its owner's identity. Five nodes hold it, so it stays readable if three are offline or
    * dishonest.
    */
   core: { lifetime: 3_600_000, copies: 5 },

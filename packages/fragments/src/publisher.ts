@@ -31,7 +31,10 @@ import { searchForFragment } from './search.ts'
 
 export interface FragmentPublisherComponents {
   readonly mesh: Pick<Mesh, 'self' | 'request' | 'closestPeers' | 'closestKnown' | 'onPeer'>
-  /** The identity that signs the fragments. Its ID determines where they are stored, so it can find them from any node. */
+  /**
+   * The identity that signs the fragments. Their DHT keys derive from this identity's ID, so the owner can find them from any
+   * node.
+   */
   readonly owner: Identity
   /** A 32-byte secret from which each field's encryption key is derived. */
   readonly secret: Uint8Array
@@ -60,7 +63,8 @@ export interface FragmentPlacement {
 /** Keeps this node's fragments replicated on other nodes, and retrieves them. */
 export interface FragmentPublisher extends Startable {
   /**
-   * Tells the publisher that a fragment has new content. It is published at the next refresh, or soon if no refresh is scheduled.
+   * Tells the publisher that a fragment has new content. The content is published at the fragment's next refresh, or soon if no
+   * refresh is scheduled.
    */
   changed(kind: FragmentKind): void
   placements(): readonly FragmentPlacement[]
@@ -73,7 +77,7 @@ export interface FragmentPublisher extends Startable {
 
 /** Maximum number of nodes to try when storing or searching for a fragment. It equals the size of a Kademlia bucket. */
 const CANDIDATES = 20
-/** How often to look up the nodes closest to a fragment's DHT key again, because nodes join and leave. */
+/** How often to repeat the lookup of the nodes closest to a fragment's DHT key. The result changes as nodes join and leave. */
 const LOOKUP_PERIOD: Milliseconds = 1_500_000
 /** Initial retry delay for a fragment with too few holders. It doubles on each retry. */
 const FIRST_RETRY: Milliseconds = 30_000

@@ -9,8 +9,8 @@ export interface FragmentSearchOptions {
   readonly candidates: readonly NodeId[]
   readonly width: number
   /**
-   * `first` returns the first valid response, for fragments that never change. `newest` returns the newest of a batch of
-   * responses.
+   * Which valid response the search returns: the `first` to arrive, which suits fragments that never change, or the `newest`
+   * among the nodes that were queried together.
    */
   readonly wanted: 'first' | 'newest'
   /** Queries one node. Returns undefined unless it responds with a valid fragment. */

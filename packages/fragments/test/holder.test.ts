@@ -52,7 +52,7 @@ describe('the fragment holder', () => {
     await time.advance(1)
   })
 
-  it('PER-2 expires a fragment after its lifetime, which a replay cannot extend', () => {
+  it('PER-2 drops a fragment at the end of its lifetime, even if the fragment was sent again', () => {
     const store = new FragmentStore()
     const first = fragment(5)
     store.keep(first, 0)
@@ -62,7 +62,7 @@ describe('the fragment holder', () => {
     expect([store.count, store.bytes]).toEqual([0, 0])
   })
 
-  it('PER-2 stays within its per-node and total limits, and evicts large fragments to make room for small ones', () => {
+  it('PER-2 enforces its per-node and total storage limits, evicting large fragments in favor of small ones', () => {
     const store = new FragmentStore()
     for (let i = 0; i < 6; i += 1) store.keep(fragment(i), 0)
     expect(refusal(() => store.keep(fragment(9), 0))).toBe('fragments/too-many')

@@ -24,7 +24,7 @@ async function respondWith(one: TestHolder, bytes: () => Uint8Array): Promise<vo
 }
 
 describe('the fragment publisher', () => {
-  it('PER-2 keeps a fragment of the kind `core` stored on the five closest nodes until it is stopped', async () => {
+  it('PER-2 keeps a `core` fragment stored on the five closest nodes for as long as the publisher runs', async () => {
     const { time, own, holding, all } = await createHolderNetwork(12)
     const fragments = await own('owner', { core: () => ({ traits }) })
     await fragments.start()

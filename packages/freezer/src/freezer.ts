@@ -12,7 +12,7 @@ import type { InputSourceStatus, TaskHandle, TaskProcess, WatcherCommand, Watche
 
 interface RegisteredTask {
   readonly process: TaskProcess
-  /** Whether the agent has frozen this task by itself, regardless of the freeze of all tasks. */
+  /** Whether this task was frozen individually, through its `TaskHandle`. This is independent of whether all tasks are frozen. */
   isFrozen: boolean
 }
 
@@ -34,11 +34,14 @@ export interface Freezer extends Startable {
   heed(input: boolean): void
   /** Freezes all tasks, including those registered later. */
   freeze(): void
-  /** Thaws all tasks. It has no effect if there was new user input that the `onInput` listeners have not yet been told of. */
+  /** Thaws all tasks, unless there is new user input that has not yet been reported to the `onInput` listeners. */
   thaw(): void
   /** Subscribes to user input. The listener is called at most once per second, after tasks have been frozen. */
   onInput(listener: (at: Timestamp) => void): () => void
-  /** Subscribes to reports of how late the system wakes a sleeping process. One comes every five seconds while tasks run. */
+  /**
+   * Subscribes to reports of wake-up latency, which is how late the system wakes a sleeping process. A report arrives every
+   * five seconds while tasks run.
+   */
   onLate(listener: (late: Milliseconds) => void): () => void
   /** Returns the status of each input source, or null while the watcher process is not running. */
   sights(): readonly InputSourceStatus[] | null

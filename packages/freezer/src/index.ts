@@ -1,6 +1,6 @@
 /**
- * Freezes all tasks as soon as the user uses the machine. A small separate process watches for input and signals the
- * tasks itself, so that a busy agent cannot delay it. That process runs only while there are tasks.
+ * Freezes all tasks as soon as the user uses the machine. A small separate process watches for input and sends the signals to
+ * the tasks, so that a busy agent cannot delay the freeze. That process runs only while there are tasks.
  */
 
 export { openProcess, processCapabilities } from './control/open-process.ts'

@@ -1,12 +1,12 @@
 import type { Milliseconds, Timestamp } from '@askee/core'
 
-/** The process of a task. A `warden` is signaled to freeze its children; a `runner` is stopped directly. */
+/** The process of a task. A `warden` receives a signal and then freezes its children. A `runner` is suspended directly. */
 export interface TaskProcess {
   readonly pid: number
   readonly kind: 'warden' | 'runner'
 }
 
-/** Freezes or thaws one runner process, independently of other tasks. Wardens are controlled through their pipe. */
+/** Freezes or thaws one runner process, independently of other tasks. A single warden is instead frozen through its own pipe. */
 export interface TaskHandle {
   freeze(): void
   thaw(): void
@@ -29,7 +29,10 @@ export type WatcherCommand =
   | { readonly type: 'heed'; readonly input: boolean }
   /** Freezes all tasks. */
   | { readonly type: 'stand' }
-  /** Thaws all tasks, unless there was input after `seen`, the last input that the agent received. */
+  /**
+   * Thaws all tasks, unless there was user input after `seen`. `seen` is the time of the last input that the agent was told
+   * about.
+   */
   | { readonly type: 'go-on'; readonly seen: Timestamp }
 
 /** A message from the watcher process to the agent. */

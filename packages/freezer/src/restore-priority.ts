@@ -2,8 +2,8 @@ import { writeFileSync } from 'node:fs'
 import { setPriority } from 'node:os'
 
 /**
- * Restores normal priority to a process that is being killed. It needs CPU time to exit, and would otherwise wait
- * behind all other processes.
+ * Restores normal priority to a process that is being killed. The process needs CPU time to exit, and at low priority it would
+ * wait behind all other processes.
  */
 export function restorePriority(pid: number): void {
   for (const attempt of [() => writeFileSync(`/proc/${pid}/autogroup`, '0'), () => setPriority(pid, 0)]) {

@@ -59,7 +59,7 @@ for (const compositor of [SWAY, GNOME]) {
 }
 
 it.skipIf(!['Xvfb', 'dbus-daemon'].every(isInstalled))(
-  'GOV-2 GOV-5 detects input on an X display that is exported to systemd after the agent started',
+  'GOV-2 GOV-5 detects input on an X display that systemd learns of only after the agent has started',
   async () => {
     await startUserManager()
     const { exported } = await startFakeSystemd()

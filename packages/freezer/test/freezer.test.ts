@@ -85,7 +85,7 @@ describe.skipIf(!isXvfbInstalled())('the watcher process (needs Xvfb)', () => {
     await expect.poll(() => tasks.every(isStopped)).toBe(true)
   })
 
-  it('GOV-5 with freezing on input disabled, leaves tasks running except one that was frozen explicitly', async () => {
+  it('GOV-5 freezes tasks only on request while freezing on user input is turned off', async () => {
     const [first] = tasks
     const hold = freezer.hold({ pid: first!.pid!, kind: 'runner' })
     hold.freeze()

@@ -2,7 +2,7 @@ import { VirtualTime } from '@askee/core/testing'
 import { expect, it } from 'vitest'
 import { pollIdleTime } from '../src/input/idle-time.ts'
 
-it('GOV-5 polling the idle time reports each user input once within 50 ms, even with a coarse clock', async () => {
+it('GOV-5 pollIdleTime reports each user input exactly once and within 50 ms, even if the idle time is coarse', async () => {
   const time = new VirtualTime()
   let last: number | null = time.now() - 10
   const events: (number | 'lost')[] = []

@@ -23,7 +23,7 @@ describe('wake-up latency', () => {
     expect(reports, 'while all tasks are frozen').toHaveLength(2)
   })
 
-  it('GOV-6 excludes the normal delay of the coarse timers of Windows', async () => {
+  it('GOV-6 excludes the delay that is normal for the coarse timers on Windows', async () => {
     const time = new VirtualTime()
     const timers = {
       every: time.every.bind(time),

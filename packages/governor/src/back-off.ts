@@ -1,4 +1,4 @@
-/** How much other programs are being slowed down. Null means unknown. */
+/** How much other programs are being slowed down. A field is null if its value is unknown. */
 export interface Pressure {
   /** Scheduling latency in milliseconds. */
   readonly late: number | null
@@ -8,7 +8,7 @@ export interface Pressure {
 
 /** Pressure at or above these values is noticeable. */
 export const PRESSURE_THRESHOLDS = { late: 5, memory: 10 } as const satisfies Record<keyof Pressure, number>
-/** Lower bound of the percentage of the allowed CPU share that tasks keep under pressure. */
+/** However high the pressure is, tasks keep at least this percentage of their allowed CPU share. */
 const MIN_PERCENT = 5
 const STEP_PERCENT = 5
 

@@ -7,7 +7,10 @@ import type { Report } from './state.ts'
 const MINUTE: Milliseconds = 60_000
 /** How long tasks stay frozen before they are stopped, which frees their memory. */
 const MAX_FREEZE_MS = 10 * MINUTE
-/** After a signal has crossed its threshold, work resumes once it has been `HYSTERESIS_MARGIN` on the safe side for this long. */
+/**
+ * How long a signal that crossed its threshold must be back in the allowed range, by at least `HYSTERESIS_MARGIN`, before work
+ * resumes.
+ */
 const HYSTERESIS_MS = MINUTE
 const HYSTERESIS_MARGIN = 5
 /** How long tasks stay frozen after each keyboard or mouse input, if the rules allow work while the user is present. */
@@ -20,8 +23,8 @@ interface Condition {
   readonly code: string
   readonly source: 'safety' | 'rules'
   /**
-   * Returns the measured value if it violates the threshold, `fine` if not, or null if it is unknown.
-   * @param isActive whether the condition is already active, in which case the hysteresis margin applies
+   * Returns the measured value if it violates the threshold, `fine` if it does not, or null if the value is unknown.
+   * @param isActive whether this condition already blocks work, in which case the hysteresis margin applies
    */
   violation(signals: Signals, rules: Rules, isActive: boolean): Measure | 'fine' | null
   limit(rules: Rules): Measure | null
@@ -101,7 +104,10 @@ const CONDITIONS: readonly Condition[] = [
 /** The latest signals, and the history needed to evaluate the rules. */
 export interface ObservedSignals {
   readonly signals: Signals
-  /** Active conditions by reason code, each with the times of its first and last violation and its last value. */
+  /**
+   * The conditions that currently block work, by reason code. Each has the times of its first and latest violation, and the
+   * value that was measured at the latest one.
+   */
   readonly held: Readonly<Record<string, { since: Timestamp; last: Timestamp; measured: Measure }>>
   /** When the user's current period of activity began; null while the user is away. */
   readonly here: Timestamp | null

@@ -5,7 +5,7 @@ import type { Rules } from './rules/rules.ts'
 
 /** The interval that one record of the signal history covers. A record holds the worst values of its interval. */
 export const HISTORY_INTERVAL_MS: Milliseconds = 5 * 60_000
-/** How long the signal history is kept: a week, plus the day on which the forecast is based. */
+/** How long the signal history is kept: one week, plus one more day for the forecast of when the machine will work. */
 export const HISTORY_RETENTION_MS: Milliseconds = 8 * 24 * 3_600_000
 
 /** Merges two readings, keeping the value of each signal that is least favorable to work. */

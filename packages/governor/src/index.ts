@@ -1,6 +1,6 @@
 /**
- * Decides whether this machine works now. A state machine combines the user's override with reports about consents, safety
- * and rules, and returns what may run, the state, and the reasons.
+ * Decides whether this machine works now. A state machine combines the user's override with reports about consents, safety and
+ * rules. It returns which tasks may run, the machine's overall state, and the reasons for that state.
  */
 export { exceededPressures, nextBackoffPercent, PRESSURE_THRESHOLDS, type Pressure } from './back-off.ts'
 export { evaluateRules, type ObservedSignals, observeSignals, type RuleEvaluation } from './conditions.ts'

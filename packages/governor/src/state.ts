@@ -15,8 +15,8 @@ export interface Reason {
   readonly measured: number | string | null
   readonly threshold: number | string | null
   /**
-   * `stop` ends running tasks, `freeze` suspends them, and `finish` lets them complete. `wait` only explains why there is no work, and
-   * `work` explains why the machine works.
+   * What the reason does to tasks: `stop` ends running tasks, `freeze` suspends them, and `finish` lets them complete. The
+   * other two values change nothing: `wait` explains why there is no work, and `work` explains why the machine works.
    */
   readonly action: 'stop' | 'freeze' | 'finish' | 'wait' | 'work'
 }
@@ -24,14 +24,17 @@ export interface Reason {
 /** The user's latest pause, finish or run-anyway command. It persists across restarts. */
 export type UserOverride =
   | { readonly type: 'pause'; readonly since: Timestamp; readonly until: Timestamp | null }
-  /** Let running tasks finish. If this replaced a run-anyway override, they still ignore the rules until the time `anyway`. */
+  /**
+   * Lets running tasks finish. If this override replaced a run-anyway override, `anyway` is the time until which those tasks
+   * still ignore the rules.
+   */
   | { readonly type: 'finish'; readonly since: Timestamp; readonly anyway?: Timestamp | undefined }
   /** Ignore the rules until the given time. */
   | { readonly type: 'run'; readonly since: Timestamp; readonly until: Timestamp }
 
 /**
- * Which tasks may run: `all`; only those that have `begun`; none, but they stay in memory (`frozen`); or none at all
- * (`nothing`).
+ * Which tasks may run. `all`: every task. `begun`: only tasks that have already started. `frozen`: no task, but started tasks
+ * stay in memory. `nothing`: no task, and started tasks are stopped.
  */
 export type WorkPermissionLevel = 'all' | 'begun' | 'frozen' | 'nothing'
 

@@ -9,7 +9,7 @@ import {
   type WorkPermissionLevel,
 } from './state.ts'
 
-/** The machine's state for each source of reasons, used when that source has the highest-ranking reason. */
+/** Maps the source of the highest-ranking reason that blocks work to the machine's overall state. */
 const STATE_BY_SOURCE: Readonly<Record<Source, Verdict['state']>> = {
   consent: 'unused',
   stop: 'paused',

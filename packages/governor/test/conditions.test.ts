@@ -61,7 +61,7 @@ describe('rule evaluation', () => {
     expect(objections({ ...DEFAULT_RULES, ...rules }, signals)).toEqual(codes)
   })
 
-  it('GOV-1 lets an unattended server work at once, however busy it is', () => {
+  it('GOV-1 lets a machine with the unattended rules work at once, even under heavy load', () => {
     const busy = { ...unattendedSignals(NOON), processor: 100, network: 900, memory: 95, metered: true }
     expect(objections(UNATTENDED_RULES, busy)).toEqual([])
   })

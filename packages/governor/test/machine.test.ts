@@ -81,7 +81,7 @@ describe('the governor state machine', () => {
     })
   })
 
-  it('GOV-4 lets tasks that started under run-anyway complete after a finish command', () => {
+  it('GOV-4 keeps ignoring the rules for running tasks when a finish command follows a run-anyway command', () => {
     const finishing = after(
       { type: 'Run', now: 1, running: 1 },
       { type: 'Report', now: 2, source: 'rules', reasons: [BUSY] },

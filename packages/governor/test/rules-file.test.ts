@@ -28,7 +28,7 @@ function refusal(text: string): string {
 }
 
 describe('the rules file', () => {
-  it.each([' ', ';', ' ;', '\t'])('GOV-3 is parsed quickly even if a long line repeats %j', (filling) => {
+  it.each([' ', ';', ' ;', '\t'])('GOV-3 is parsed quickly even if a line contains thousands of repetitions of %j', (filling) => {
     const text = `battery${filling.repeat(90_000 / filling.length)}x`
     const begun = process.threadCpuUsage().user
     expect(refusal(text)).toMatch(/^line 1: /)
@@ -58,20 +58,20 @@ describe('the rules file', () => {
     for (const file of files) expect(readRules(file), file).toEqual(meant)
   })
 
-  it('GOV-3 strips the quotes around a program name', () => {
+  it('GOV-3 may put quotes around a program name', () => {
     expect(readRules('not beside: steam, "Final Cut Pro"').programs).toEqual(['steam', 'Final Cut Pro'])
     expect(readRules("not beside: 'mygame', ‘obs’, Baldur's").programs).toEqual(['mygame', 'obs', "Baldur's"])
   })
 
   it.each(['09:00-05:00', '12:30pm-12:15pm', '11am-10am'])(
-    'GOV-3 round-trips the working hours %s',
+    'GOV-3 keeps the working hours %s when it is written and read back',
     (times) => {
       const rules = readRules(`Sun: ${times}`)
       expect(readRules(writeRules(rules))).toEqual(rules)
     },
   )
 
-  it('GOV-3 decodes UTF-8, UTF-16 and Windows-1252', () => {
+  it('GOV-3 may be encoded in UTF-8, UTF-16 or Windows-1252', () => {
     const text = 'täglich: 22:00-6:00'
     const utf16 = Buffer.from(`\uFEFF${text}`, 'utf16le')
     const files = [
@@ -113,7 +113,7 @@ describe('the rules file', () => {
     ['away after: soon', 'line 1: "soon" cannot be understood. Write a time such as 10 min.'],
     ['colour: green', 'line 1: "colour" is neither a day nor a rule'],
     ['temperature: 20 °C', 'line 1: "20 °C" cannot be understood. Write a number from 30 to 110 °C'],
-  ])('GOV-3 refuses %j with the line number and the cause', (file, reason) => {
+  ])('GOV-3 is rejected, with the line number and the cause, if it contains %j', (file, reason) => {
     expect(refusal(file)).toContain(reason)
   })
 
@@ -128,31 +128,31 @@ describe('the rules file', () => {
     ['not beside: steam*', ['unmatched/wildcard']],
     ['not beside: /usr/bin/node', ['fights/own-programs']],
     ['Mon: 22-6\nTue: 9-17\nWed: 1-5, 9-12\nThu: 9-0\nSat: 13-5\nnetwork: 0.5', []],
-  ])('GOV-3 accepts %j with the warnings %j', (file, warnings) => {
+  ])('GOV-3 with the text %j is accepted with the warnings %j', (file, warnings) => {
     expect(findContradictions(readRules(file))).toEqual(warnings)
   })
 
-  it('GOV-3 warns about a program rule if the agent cannot list running programs', () => {
+  it('GOV-3 causes a warning if it names a program but the agent cannot list running programs', () => {
     const past = { temperature: null, worked: null, seesPrograms: false }
     expect(findContradictions(readRules('not beside: steam'), past)).toEqual(['unmatched/unsupported'])
     expect(findContradictions(DEFAULT_RULES, past)).toEqual([])
   })
 
-  it('GOV-3 accepts ambiguous lines with the `read-literally` option', () => {
+  it('GOV-3 may contain ambiguous lines if it is read with the `read-literally` option', () => {
     expect(readRules('Mon: 9-5\nbattery: 0.5', 'read-literally')).toMatchObject({
       hours: [{ from: 9 * 60, to: MINUTES_PER_DAY + 5 * 60 }],
       battery: 0.5,
     })
   })
 
-  it('GOV-3 lists every invalid line', () => {
+  it('GOV-3 is rejected with a list of all its invalid lines', () => {
     expect(refusal('a: 1\nbattery: 20 %\nb: 2').split('\n')).toEqual([
       expect.stringContaining('line 1'),
       expect.stringContaining('line 3'),
     ])
   })
 
-  it('GOV-3 round-trips arbitrary rules through the file format', () => {
+  it('GOV-3 preserves arbitrary rules when it is written and read back', () => {
     const minute = fc.integer({ min: 0, max: MINUTES_PER_WEEK })
     const span = fc
       .tuple(minute, minute)

@@ -1,6 +1,6 @@
 /**
- * Measures the memory of an idle session, and of one whose peer forces it to buffer as much as the limits allow. Run
- * `node --expose-gc packages/keys/bench/session-memory.ts`.
+ * Measures how much memory an idle session uses, and how much a session uses when its peer makes it buffer as much as the
+ * limits allow. Run `node --expose-gc packages/keys/bench/session-memory.ts`.
  */
 import { systemClock, systemRandom } from '@askee/core'
 import { hashMessageDigests, signCheckpoint } from '../src/sessions/checkpoint.ts'
@@ -12,7 +12,7 @@ import { createSessionPair, type SessionPair } from '../test/support/session-pai
 
 const SESSIONS = 200
 const WINDOW = 1024
-/** The maximum number of messages that a session checkpoint may cover although the receiver has not received them yet. */
+/** The maximum number of messages that a session checkpoint may cover before those messages have arrived. */
 const COVERED_IN_ADVANCE = 256
 /** The maximum number of messages per direction that no session checkpoint covers yet. */
 const UNCOVERED = 511

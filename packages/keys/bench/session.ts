@@ -7,7 +7,7 @@ import { createSessionPair } from '../test/support/session-pair.ts'
 export interface SessionBenchmarkResult {
   /** Messages per CPU second, as the median of interleaved rounds. */
   readonly opened: number
-  /** 99th percentile of the time from received bytes to body, in milliseconds. */
+  /** 99th percentile of the time from receiving a message's bytes to having its decrypted body, in milliseconds. */
   readonly p99: number
   /** Bare Ed25519 verifications of the same bytes per CPU second, as a baseline. */
   readonly rawVerified: number
@@ -24,7 +24,7 @@ const EXPECTED_RESPONSE = { typ: TYPE, kinds: [FRAME_KINDS.answer] }
 
 /**
  * Measures how fast session messages are verified and decrypted.
- * @param forms the encodings of both sides; default: plain
+ * @param forms the message encoding that each of the two peers uses; by default both use the plain encoding
  * @param messages the number of messages per round
  */
 export function measureSessions(

@@ -55,7 +55,7 @@ async function writeTemporary(path: string, bytes: Uint8Array, random: Random): 
   return temporary
 }
 
-/** Replaces a file atomically and durably, with mode 0600 and the same owner. */
+/** Replaces a file atomically and durably. The new file has mode 0600 and keeps the owner of the old file. */
 export async function replaceFile(path: string, bytes: Uint8Array, random: Random): Promise<void> {
   const temporary = await writeTemporary(path, bytes, random)
   try {

@@ -3,7 +3,10 @@ import { type AskeeError, errorCode } from '../errors.ts'
 import type { NodeId } from '../ids.ts'
 import type { Mesh, TopicName, TopicRules } from '../ports/mesh.ts'
 
-/** vitest's functions, injected so that programs can import the fakes without vitest. */
+/**
+ * The vitest functions that the acceptance suite uses. The caller passes them in, so that code outside tests can import this
+ * package's fakes without loading vitest.
+ */
 export type TestFunctions = Pick<
   typeof import('vitest'),
   'describe' | 'it' | 'expect' | 'beforeAll' | 'afterAll'

@@ -50,7 +50,7 @@ function recordTests(test: TestFunctions, makeNetwork: () => MeshTestNetwork): v
     expect((await read(b, a, 'version'))?.value).toEqual(utf8('six'))
   })
 
-  it('NET-2 fails a put that misses its quorum, with the number of acknowledgements', async () => {
+  it('NET-2 fails to store a record if too few nodes acknowledge it, and reports how many did', async () => {
     const [a] = nodes as [Mesh]
     expect(await captureRejection(a.putRecord(draft('quorum', 1), { quorum: 50 }))).toEqual({
       code: 'mesh/no-quorum',
@@ -104,7 +104,7 @@ function blockTests(test: TestFunctions, makeNetwork: () => MeshTestNetwork): vo
   const block = (size: number, fill: number): Uint8Array =>
     Uint8Array.from({ length: size }, (_, i) => i * fill)
 
-  it('NET-2 fetches a block from a named provider, whatever its size', async () => {
+  it('NET-2 fetches a block of any size from a named provider', async () => {
     const [a, b] = nodes as [Mesh, Mesh]
     for (const size of [0, 1, 1024 * 1024, 1024 * 1024 + 1, 3_000_000]) {
       const bytes = block(size, 3)
@@ -143,7 +143,7 @@ function blockTests(test: TestFunctions, makeNetwork: () => MeshTestNetwork): vo
     expect(asked).toEqual([bytes.byteLength, bytes.byteLength, bytes.byteLength])
   })
 
-  it('CON-2 throttles a downloaded block with `pace`, but not a local one', async () => {
+  it('CON-2 uses the `pace` callback to throttle the download of a block, but not a local read', async () => {
     const [a, b] = nodes as [Mesh, Mesh]
     const bytes = block(1_500_000, 11)
     const digest = await a.putBlock(bytes)
@@ -191,7 +191,7 @@ function blockTests(test: TestFunctions, makeNetwork: () => MeshTestNetwork): vo
     }
   })
 
-  it('NET-2 fails to fetch a block that no provider has or that exceeds `maxBytes`', async () => {
+  it('NET-2 fails to fetch a block if no provider has it or if it exceeds `maxBytes`', async () => {
     const [a, b] = nodes as [Mesh, Mesh]
     expect(
       (await captureRejection(b.getBlock('ab'.repeat(32) as Digest, { providers: [a.self] }))).code,

@@ -13,7 +13,7 @@ import { fetchWellKnownFile } from './website.ts'
 
 /** Total timeout for the DNS and website lookups. */
 const DEADLINE_MS = 10_000
-/** How long a domain's confirmation of a node is cached. The domain may change its list of nodes at any time. */
+/** How long to remember that a domain's website lists a node. The domain may change its list of nodes at any time. */
 const CONFIRMED_FOR_MS = 86_400_000
 const MAX_CONFIRMED = 1024
 
@@ -86,7 +86,10 @@ export function createDomainDiscovery({ clock, timers }: DomainDiscoveryComponen
   }
 }
 
-/** Returns a domain's only invitation, preferring confirmed participants. Throws if there is none or more than one. */
+/**
+ * Returns the one invitation that a domain publishes. An invitation of a node marked `confirmed` takes precedence over those of
+ * other nodes. Throws if there is no invitation, or if several rank equally.
+ */
 function oneInvitation({ domain, participants, problems }: DomainFindings): {
   link: string
   peers: readonly string[]

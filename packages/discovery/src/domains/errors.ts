@@ -1,6 +1,6 @@
 import { AskeeError } from '@askee/core'
 
-/** Stable error codes for a domain, or for a participation line that it publishes. */
+/** Stable codes for errors in looking up a domain or in verifying its participation lines. */
 export type DomainErrorCode =
   /** Not a valid internet domain name. */
   | 'domain/name'

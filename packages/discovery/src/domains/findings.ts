@@ -24,7 +24,10 @@ export interface DomainProblem {
 
 export interface DomainFindings {
   readonly domain: string
-  /** The listed nodes: confirmed ones first, then the most recently signed. */
+  /**
+   * The nodes that the domain lists. Those marked `confirmed` come first, and within each group the most recently signed come
+   * first.
+   */
   readonly participants: readonly Participant[]
   /** Rejected lines, failed lookups and mismatches between the sources. */
   readonly problems: readonly DomainProblem[]
@@ -33,7 +36,10 @@ export interface DomainFindings {
 /** Matches the line by which a domain opts out of lookups. */
 const OPTED_OUT = /^v=\d+;consent=none(;|$)/
 
-/** Verifies the participation lines from DNS and the website, and merges them into participants and problems. */
+/**
+ * Verifies the participation lines from DNS and from the website. Returns the nodes that they list and the problems that were
+ * found.
+ */
 export function mergeDnsAndWebsite(
   domain: string,
   answers: Readonly<Record<DomainSource, DomainSourceLookupResult>>,

@@ -1,7 +1,10 @@
 import { domainToASCII, domainToUnicode } from 'node:url'
 import { domainError } from './errors.ts'
 
-/** Matches a domain name of two or more labels whose last label has a letter. This excludes IP addresses and local names. */
+/**
+ * Matches a domain name that has at least two labels and a letter in its last label. This excludes IP addresses and local
+ * names.
+ */
 const NAME = /^(?=.{4,253}$)(?:[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?\.)+(?=[^.]*[a-z])[a-z0-9-]{2,63}$/
 
 /** Alphabets whose letters can be confused with each other. CJK is omitted, because CJK names often include Latin letters. */

@@ -5,10 +5,9 @@ import { isPeerAddress, MAX_LINK_BOOTSTRAP_PEERS, readLink } from '../link.ts'
 import { domainError } from './errors.ts'
 
 /**
- * Domain separator for the signature of a participation line, by which a node declares that it belongs to a domain.
- * The line is published in a TXT record at `_askee.<domain>` and at
- * `https://<domain>/.well-known/askee-participation`. Fields are `name=value`, separated by semicolons; the last
- * one, `sig`, signs the text before it:
+ * A node declares that it belongs to a domain by signing a participation line. The domain publishes the line in a TXT record at
+ * `_askee.<domain>` and at `https://<domain>/.well-known/askee-participation`. The fields have the form `name=value` and are
+ * separated by semicolons. The last field, `sig`, is the signature of the text before it:
  * v=1;consent=ready;domain=example.edu;pubkey=12D3KooW…;can=requester;time=1798056000;peer=/ip4/…;join=ASKEE://JOIN/1/…;sig=…
  */
 
@@ -20,14 +19,14 @@ const MAX_AGE_MS = 366 * 86_400_000
 /** Tolerated clock skew for timestamps in the future. */
 const MAX_AHEAD_MS = 3_600_000
 
-/** A node's roles for its domain: a `volunteer` offers computing, a `requester` asks for it. */
+/** The roles that a node can declare in its participation line: a `volunteer` offers computing, and a `requester` asks for it. */
 export const PARTICIPANT_CAPABILITIES = ['volunteer', 'requester'] as const
 export type Capability = (typeof PARTICIPANT_CAPABILITIES)[number]
 
 /** A verified participation line. */
 export interface Participation {
   readonly domain: string
-  /** The node that signed the line. Its ID contains the public key. */
+  /** The node that signed the line. A node ID contains the node's public key. */
   readonly node: NodeId
   /** The node's roles. Those unknown to this version are ignored. */
   readonly capabilities: readonly Capability[]

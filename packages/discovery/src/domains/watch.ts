@@ -18,7 +18,8 @@ const DAY_MS = 24 * HOUR_MS
 /** At most one domain is queried per interval, however many are due. */
 const POLL_INTERVAL_MS = 60_000
 /**
- * A domain is no longer watched after this many consecutive polls that found no node. The last two are almost three days apart.
+ * A domain is no longer watched after this many consecutive polls that found no node. Because the delay between polls doubles,
+ * the last delay is almost three days.
  */
 const MAX_MISSES = 8
 const MAX_WATCHED = 256
@@ -34,9 +35,10 @@ export type WatchedDomain = z.output<typeof watchedSchema>
 export const watchedDomainsSchema = z.array(watchedSchema).max(MAX_WATCHED)
 
 /**
- * Schedules a domain's next poll: after a day, or with exponential backoff from one hour if it listed no node.
- * @param jitter 0 to 1, so that agents do not all poll at once
- * @returns null to stop watching, because the domain opted out or stayed empty too long
+ * Schedules a domain's next poll. If the domain listed a node, the delay is one day. Otherwise the delay starts at one hour and
+ * doubles with each empty poll.
+ * @param jitter a random number from 0 to 1 that lengthens the delay, so that agents do not all poll at once
+ * @returns null to stop watching, because the domain opted out or listed no node for too long
  */
 export function scheduleNextPoll(
   { domain, misses }: WatchedDomain,
@@ -57,14 +59,17 @@ export interface DomainWatchComponents {
   readonly random: Random
   readonly logger: Logger
   readonly memory: { read(): WatchedDomain[] | undefined; write(all: WatchedDomain[]): void }
-  /** Receives each invitation of a confirmed node, with its bootstrap peers. Returns whether it is new. It grants no consent. */
+  /**
+   * Called with an invitation's manifest and bootstrap peers if the domain's website vouches for the inviting node (see
+   * `Participant.confirmed`). Returns whether the invitation is new. The call grants no consent.
+   */
   readonly offer: (manifest: string, peers: readonly string[]) => boolean
 }
 
 /** Polls the domains that the user chose for new invitations. */
 export interface DomainWatch extends Startable {
   /**
-   * Queries a domain now, and keeps polling it only if it lists a node.
+   * Queries a domain now. If the domain lists a node, it is polled regularly from then on.
    * @throws AskeeError `domain/name`, `domain/look-alike`, `domain/too-many`
    */
   watch(name: string, signal?: AbortSignal): Promise<DomainFindings>

@@ -57,8 +57,8 @@ async function get(domain: string, signal: AbortSignal): Promise<IncomingMessage
 }
 
 /**
- * A DNS lookup that returns only public addresses. It runs inside the connection, so DNS rebinding cannot bypass the
- * check.
+ * A DNS lookup that returns only public addresses. The connection uses this lookup's result directly, so DNS rebinding cannot
+ * bypass the check.
  */
 const publicAddresses: LookupFunction = (host, options, done) => {
   const all: LookupAllOptions = { ...options, all: true }

@@ -7,7 +7,7 @@ const BORDER = 4
 const SCALE = 12
 
 /**
- * Renders a QR code for a terminal with half-block characters, two rows per line.
+ * Renders a QR code as text for a terminal. Half-block characters fit two rows of the code into each line.
  * @param style `colours` forces black on white, whatever the terminal's theme
  */
 export function renderQrText(link: string, style: 'colours' | 'plain'): string {

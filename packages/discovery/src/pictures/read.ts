@@ -10,7 +10,10 @@ import { findLink } from '../find-link.ts'
 export const MAX_PICTURE_BYTES = 32 * 1024 * 1024
 /** Maximum image size, as a defense against decompression bombs. */
 const MAX_MEGAPIXELS = 64
-/** Maximum number of JPEG scans. Real photographs have about ten, and each costs a pass over the whole image. */
+/**
+ * Maximum number of scans (passes over the whole image) in a JPEG file. Real photographs have about ten, and each is costly to
+ * decode.
+ */
 const MAX_SCANS = 100
 const PNG_SIGNATURE = '\u0089PNG\r\n\u001a\n'
 

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import type { ProcessTable } from './posix.ts'
 
-/** USER_HZ, which Linux fixes at 100 for every architecture Node runs on. */
+/** The length of a clock tick in /proc. Linux fixes USER_HZ at 100 ticks per second on every architecture that Node runs on. */
 const MILLISECONDS_PER_TICK = 10
 /** Matches the states in /proc of a thread that cannot run: stopped, traced, zombie and dead. */
 const NOT_RUNNING = /^[TtZX]$/

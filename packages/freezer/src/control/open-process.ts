@@ -8,13 +8,16 @@ import { createWindowsProcessOpener } from './windows.ts'
 const windows = bindOnce(() => createWindowsProcessOpener(loadLibrary))
 const macos = bindOnce(() => createMacosProcessTable(loadLibrary))
 
-/** Opens a process of this user for control. Returns null on Windows if the Win32 API cannot be loaded. */
+/**
+ * Returns an object that controls and measures one of this user's processes. Returns null on Windows if the Win32 API cannot be
+ * loaded.
+ */
 export function openProcess(pid: number): ProcessControl | null {
   if (process.platform === 'win32') return windows()?.(pid) ?? null
   return openPosixProcess(pid, (process.platform === 'darwin' ? macos() : null) ?? linuxProcessTable)
 }
 
-/** Reports whether processes can be suspended and measured on this machine, by opening the current process. */
+/** Reports whether processes can be suspended and measured on this machine. The current process serves as the probe. */
 export function processCapabilities(): { readonly suspends: boolean; readonly measures: boolean } {
   const own = openProcess(process.pid)
   const sample = own?.sample()

@@ -9,12 +9,15 @@ export interface ProcessSample {
 
 /** Controls and measures another process. All methods do nothing once that process has exited. */
 export interface ProcessControl {
-  /** Stops all threads. Calls do not nest: one `resume`, from any process, undoes them all. */
+  /** Stops all threads of the process. A single `resume`, from any process, undoes any number of `suspend` calls. */
   suspend(): void
   resume(): void
   /** Ends the process, even if it is suspended. */
   kill(): void
-  /** Whether any thread is still running, to confirm a `suspend`. False if the system does not report thread states. */
+  /**
+   * Whether any thread is still running. Use it to confirm that `suspend` took effect. False if the system does not report
+   * thread states.
+   */
   isRunning(): boolean
   /** Null if the system does not report usage, or the process is gone. */
   sample(): ProcessSample | null

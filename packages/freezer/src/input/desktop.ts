@@ -11,11 +11,11 @@ import { pollIdleTime } from './idle-time.ts'
 import type { InputSourceOpener } from './source.ts'
 import { openX11Input } from './x11.ts'
 
-/** Idle timeout requested from Wayland. Wayland reports input only if the user was idle for at least this long before it. */
+/** The idle timeout that is requested from Wayland. Wayland reports only input that follows at least this much idle time. */
 const WAYLAND_THRESHOLD: Milliseconds = 100
 const components = { clock: systemClock, timers: systemTimers }
 
-/** Watches the current Linux desktop: through the X server, the compositor's idle protocol or GNOME's idle monitor. */
+/** Watches for user input on the current Linux desktop, through the X server, Wayland's idle protocol or GNOME's idle monitor. */
 export const openDesktopInput: InputSourceOpener = async (onInput, onLost) => {
   const bus = new DBusConnection('session', systemTimers)
   const desktop = await findDesktop(bus)

@@ -13,7 +13,10 @@ export interface IdleTimeComponents {
   readonly idleTime: () => Promise<Milliseconds | null>
 }
 
-/** Detects user input by polling the system's idle time. Each call of `listen` starts polling, and the next input stops it. */
+/**
+ * Detects user input by polling the system's idle time. Polling starts when `listen` is called and stops at the next user
+ * input.
+ */
 export function pollIdleTime(
   { clock, timers, idleTime }: IdleTimeComponents,
   onInput: (at: Timestamp) => void,

@@ -13,8 +13,9 @@ export interface OpenInputResult {
 }
 
 /**
- * Opens an input source, which reports nothing until `listen`. If it is unavailable, the returned status says why.
- * @param onInput called with the time of the input, once per `listen`
+ * Opens an input source. The source reports nothing until its `listen` is called. If the source is unavailable, the returned
+ * status says why.
+ * @param onInput called with the time of the input, at most once for each call of `listen`
  * @param onLost called when the source ends, such as on logout or when a device is unplugged
  */
 export type InputSourceOpener = (

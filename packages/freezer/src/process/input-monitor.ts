@@ -8,7 +8,10 @@ import type { TaskProcesses } from './tasks.ts'
  * them all would slow the user down.
  */
 const REARM_DELAY_MS: Milliseconds = 1000
-/** If an event's timestamp is this far before the previous event's, the clock was set back, so the event still counts as new. */
+/**
+ * An event whose timestamp is more than this much earlier than the previous event's shows that the clock was set back. Such an
+ * event counts as new input.
+ */
 const CLOCK_JUMP_MS: Milliseconds = 60_000
 
 export interface InputMonitorComponents {

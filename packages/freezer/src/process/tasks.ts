@@ -83,8 +83,8 @@ export class TaskProcesses {
 }
 
 /**
- * Whether the warden has a freeze signal pending. A thaw signal sent now could be handled before it, which would leave the task
- * frozen forever.
+ * Whether the warden has not yet handled a freeze signal. A thaw signal that is sent now could overtake the freeze signal,
+ * which would leave the task frozen forever.
  */
 function hasPendingFreeze(warden: number): boolean {
   try {
@@ -96,8 +96,8 @@ function hasPendingFreeze(warden: number): boolean {
 }
 
 /**
- * Stops a warden's children directly, without waiting for the warden to be scheduled. The warden was signaled too, and
- * resumes them on thaw.
+ * Suspends a warden's children directly, without waiting for the warden to be scheduled. The warden has also received the
+ * freeze signal, so it resumes its children when it is thawed.
  */
 function stopChildren(warden: number): void {
   try {

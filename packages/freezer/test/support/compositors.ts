@@ -14,7 +14,7 @@ export interface Compositor {
   /** Name of the input adapter that supports this compositor. */
   readonly adapter: string
   readonly args: readonly string[]
-  /** Resolves to a function that simulates input. Rejects until the compositor is ready. */
+  /** Resolves to a function that simulates input. Rejects if the compositor is not ready yet. */
   input(runtime: string): Promise<() => Promise<unknown>>
 }
 
@@ -53,8 +53,8 @@ export const GNOME: Compositor = {
 export const isInstalled = (program: string): boolean => spawnSync('which', [program]).status === 0
 
 /**
- * Gives this process the environment of a systemd unit before login: a runtime directory with a session bus, and no
- * display. Returns that directory.
+ * Gives this process the environment that a systemd user unit has before login: a runtime directory and a session bus, but no
+ * display. Returns the runtime directory.
  */
 export async function startUserManager(): Promise<string> {
   const runtime = mkdtempSync(join(tmpdir(), 'askee-session-'))

@@ -2,7 +2,10 @@ import { spansByStartDay } from './file.ts'
 import { looksLikeTwelveHourClock, totalMinutes } from './hours.ts'
 import type { Rules } from './rules.ts'
 
-/** Warning codes for rules that conflict, allow no work, slow the user down, or look like a mistake. Clients supply the texts. */
+/**
+ * Codes of warnings about rules that conflict, allow no work, slow the user down, or look like a mistake. The text for each
+ * code comes from the user interface that shows it.
+ */
 export const CONTRADICTIONS = [
   'never/hours',
   'never/processor',
@@ -30,7 +33,7 @@ const MIN_MEMORY_PERCENT = 10
 export interface MachineHistory {
   /** Median CPU temperature in degrees Celsius. */
   readonly temperature: number | null
-  /** Minutes of work that these rules would have allowed in the recorded history; null if it is too short. */
+  /** Minutes of work that the rules would have allowed during the recorded signal history. Null if that history is too short. */
   readonly worked: number | null
   /** Whether the agent can list running programs. Default: true. */
   readonly seesPrograms?: boolean

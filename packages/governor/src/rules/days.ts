@@ -51,8 +51,9 @@ const RANGE = /\s*[-–—]\s*|\s+(?:to|through|thru|bis)\s+/
 const LIST = /\s*[,;&+/]\s*|\s+(?:and|und)\s+/
 
 /**
- * Parses a list of days into numbers, with Monday as 0.
- * @returns the days; undefined if the text names no day; or, if one item of the list is invalid, that item
+ * Parses a list of weekdays into numbers, with Monday as 0.
+ * @returns the numbers of the days. If an item of the list is invalid, returns that item as a string. If the text names no day
+ *   at all, returns undefined
  */
 export function parseDays(text: string): readonly number[] | string | undefined {
   const parts = text

@@ -91,7 +91,7 @@ function stripLine(raw: string): string {
 }
 
 interface ParsedLine {
-  /** The days or the setting that the line sets, used to detect duplicates. */
+  /** The names of the days, or of the setting, that the line defines. They are used to detect duplicate lines. */
   readonly names: readonly string[]
   readonly rules?: Partial<Rules>
   readonly hours?: readonly Span[]

@@ -8,8 +8,8 @@ const minutes = z
   .max(24 * 60)
 
 /**
- * The rules for when and how hard this machine may work. The rules file, the control API and the dashboard all derive
- * from this schema. A null threshold is disabled.
+ * The rules for when and how hard this machine may work. The rules file, the control API and the dashboard all derive from this
+ * schema. Setting a threshold to null turns that rule off.
  */
 export const rulesSchema = z.strictObject({
   hours: hoursSchema,
@@ -19,8 +19,8 @@ export const rulesSchema = z.strictObject({
   /** Minutes without input after which the user counts as away. */
   awayAfter: minutes,
   /**
-   * Work waits if other programs used at least this percentage of all CPUs within the last `processorFor` minutes. `network`
-   * and `networkFor` do the same for their traffic, in Mbit/s.
+   * Work waits if other programs used at least this percentage of all CPUs within the last `processorFor` minutes. Likewise,
+   * `network` and `networkFor` make work wait for the network traffic of other programs, in Mbit/s.
    */
   processor: percent.nullable(),
   processorFor: minutes,

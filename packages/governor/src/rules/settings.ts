@@ -98,7 +98,7 @@ function limit(
   }
 }
 
-/** Defines a threshold setting with the quiet time that must follow a violation, as in `20 % for 5 min`. */
+/** Defines a setting such as `20 % for 5 min`: a threshold, and how long usage must stay below it before work resumes. */
 function activity(field: 'processor' | 'network', unit: RegExp, sign: string, max: number): Setting {
   const time = field === 'processor' ? 'processorFor' : 'networkFor'
   return {

@@ -38,7 +38,7 @@ export interface AuthorityState {
 }
 
 export interface AuthorityComponents extends IssueComponents {
-  /** The intermediate's key, or the root's key for the root's own revocation list. */
+  /** The key that signs: the intermediate certificate's key, or the root key when the root's own revocation list is signed. */
   readonly signer: CertificateSigner
   readonly certificate: Certificate
   /** Decides which of the requested capabilities a node receives. It throws to reject the request. */
@@ -49,8 +49,9 @@ export interface AuthorityComponents extends IssueComponents {
    */
   readonly keep: (state: AuthorityState, list: Uint8Array) => Promise<void>
   /**
-   * When the revocation list is full, a certificate that was revoked at least this long ago may be dropped from it. This must
-   * exceed the certificate's lifetime: use `NODE_REVOCATION_RETENTION` for nodes. By default nothing is dropped.
+   * When the revocation list is full, a certificate that was revoked at least this long ago may be dropped from the list. The
+   * value must exceed the lifetime of the certificates: use `NODE_REVOCATION_RETENTION` for nodes. By default nothing is
+   * dropped.
    */
   readonly keepRevokedFor?: Milliseconds
 }

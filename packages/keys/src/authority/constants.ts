@@ -2,7 +2,7 @@
 export const CAPABILITIES = ['request', 'compute', 'relay', 'witness', 'standby', 'operate'] as const
 export type Capability = (typeof CAPABILITIES)[number]
 
-/** Prefix of the URI in the subject alternative names that holds the node ID, where standard tools display it. */
+/** Prefix of the URI that holds a certificate's node ID. The URI is a subject alternative name, so standard tools display it. */
 export const NODE_URI_PREFIX = 'askee:node:'
 export const CAPABILITY_URI_PREFIX = 'askee:capability:'
 

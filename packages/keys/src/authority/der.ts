@@ -1,6 +1,6 @@
 /**
- * The DER (X.690) tags that revocation lists use. The lists are encoded here because the X.509 library cannot read more
- * than a few thousand entries, and takes minutes to write them.
+ * The DER (X.690) tags that revocation lists use. Askee encodes these lists itself, because the X.509 library cannot read a
+ * list with more than a few thousand entries and takes minutes to write one.
  */
 export const DER_TAGS = {
   boolean: 0x01,

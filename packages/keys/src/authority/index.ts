@@ -1,6 +1,7 @@
 /**
- * A certificate authority for organizations: a root, optionally in a token, an intermediate, and node certificates
- * with capabilities that last 24 to 72 hours. It is a separate entry point because most nodes never load it.
+ * A certificate authority for organizations. The root key, which may be kept in a PKCS#11 token, signs an intermediate
+ * certificate. The intermediate signs node certificates, which list a node's capabilities and last 24 to 72 hours. This is a
+ * separate entry point because most nodes never load it.
  */
 export {
   type Authority,

@@ -51,8 +51,8 @@ interface CertificateTemplate {
 }
 
 /**
- * Issues a self-signed root certificate, which signs only intermediates and their revocation list.
- * @param name the organization, at most 40 characters
+ * Issues a self-signed root certificate. The root signs only intermediate certificates and the list that revokes them.
+ * @param name the organization's name, at most 40 characters
  */
 export function issueRoot(
   components: IssueComponents,
@@ -72,10 +72,10 @@ export function issueRoot(
 }
 
 /**
- * Issues an intermediate certificate, which signs node certificates, so that the root key can stay locked away.
- * @param init.name the organization; default: that of the root
- * @param init.ordinal unique per root, from 1 (the default). It gives each intermediate and its lists a distinct
- * name
+ * Issues an intermediate certificate. The intermediate signs node certificates, so that the root key can stay locked away.
+ * @param init.name the organization's name; by default the name in the root certificate
+ * @param init.ordinal the intermediate's number under this root; default: 1. It must be unique, because it gives each
+ *   intermediate and its revocation lists a distinct name
  */
 export function issueIntermediate(
   components: IssueComponents,

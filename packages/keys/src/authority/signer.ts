@@ -21,7 +21,7 @@ const ID_BYTES = 16
 
 /**
  * Opens a signer whose key is in the key store.
- * @param wanted by default the key is created if it is missing
+ * @param wanted whether the key must exist already or must be new; by default the key is created if it is missing
  * @throws AskeeError `keys/no-key`, `keys/key-held`
  */
 export async function openSoftwareSigner(
@@ -43,7 +43,7 @@ export async function openSoftwareSigner(
 
 /**
  * Opens a signer whose key never leaves a PKCS#11 token.
- * @param init.wanted by default the key is created if it is missing
+ * @param init.wanted whether the key must exist already or must be new; by default the key is created if it is missing
  * @throws AskeeError `keys/no-key`, `keys/key-held`, and the errors of `openPkcs11DeviceKey`
  */
 export async function openPkcs11Signer(

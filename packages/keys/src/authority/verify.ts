@@ -36,7 +36,9 @@ export type CertificateErrorCode =
 export interface TrustAnchors {
   /** The root certificate, obtained independently of the chain. */
   readonly root: Certificate
-  /** The newest revocation lists: the root's for intermediates, and the intermediate's for nodes. */
+  /**
+   * The newest revocation lists. The root's list revokes intermediate certificates, and the intermediate's list revokes nodes.
+   */
   readonly lists: { readonly root: Uint8Array; readonly intermediate: Uint8Array }
   /** The highest CRL numbers seen so far. Revocation lists with lower numbers are rejected. */
   readonly seen?: { readonly root: number; readonly intermediate: number }
@@ -48,7 +50,10 @@ export interface VerifiedCertificate {
   readonly capabilities: readonly Capability[]
   readonly serial: string
   readonly notAfter: Timestamp
-  /** The CRL numbers of the revocation lists that were used. Store the highest for `TrustAnchors.seen`. */
+  /**
+   * The CRL numbers of the revocation lists that were used. Remember the highest numbers and pass them as `TrustAnchors.seen`
+   * next time.
+   */
   readonly lists: { readonly root: number; readonly intermediate: number }
 }
 

@@ -9,15 +9,13 @@ import { deviceKeyFromCipher, WRAPPING_OVERHEAD } from './wrapping.ts'
 const derive = promisify(argon2)
 
 /**
- * Argon2id memory cost. Together with `PASSES` it is over twice OWASP's minimum, so each passphrase guess takes about 0.2 s of
- * CPU.
+ * The Argon2id memory cost. With `PASSES` passes, the total cost is over twice OWASP's minimum, and each guess at a passphrase
+ * takes about 0.2 s of CPU time.
  */
 const MEMORY_KIB = 64 * 1024
 const PASSES = 3
 const LANES = 1
-/**
- * The highest Argon2id memory cost that is accepted from an encrypted file's parameters. More would stall startup for minutes.
- */
+/** The highest Argon2id memory cost that an encrypted file may specify. A higher cost would stall startup for minutes. */
 const MAX_MEMORY_KIB = 1024 * 1024
 const MAX_PASSES = 16
 const SALT_BYTES = 16
@@ -39,7 +37,7 @@ const fileSchema = z.strictObject({ body: z.instanceof(Uint8Array), checksum: z.
 
 type Cost = Pick<z.output<typeof bodySchema>, 'memoryKib' | 'passes' | 'lanes'>
 
-/** The passphrase as UTF-8 in form NFKC, so that all keyboards give the same bytes. */
+/** Normalizes the passphrase to NFKC and encodes it as UTF-8, so that it gives the same bytes on every keyboard. */
 function normalized(passphrase: string): Buffer {
   const bytes = Buffer.from(passphrase.normalize('NFKC'), 'utf8')
   if (bytes.byteLength >= 1 && bytes.byteLength <= MAX_PASSPHRASE_BYTES) return bytes

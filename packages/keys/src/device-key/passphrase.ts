@@ -11,7 +11,7 @@ const CONTEXT = 'askee/passphrase-device-key/1'
 export interface PassphraseInit {
   /** The file with the salt, parameters and wrapped key. It is created with mode 0600 if missing. */
   readonly path: string
-  /** Supplies the passphrase, and is called once. It is normalized to NFKC and may have at most 1 KiB in UTF-8. */
+  /** Supplies the passphrase, and is called once. The passphrase is normalized to NFKC and may have at most 1 KiB in UTF-8. */
   readonly passphrase: () => Promise<string>
   readonly random: Random
 }

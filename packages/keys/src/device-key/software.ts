@@ -6,8 +6,9 @@ import { createInMemoryCipher, DEVICE_KEY_BYTES } from './memory-cipher.ts'
 import { deviceKeyFromCipher } from './wrapping.ts'
 
 /**
- * Opens or creates a device key of 32 random bytes in a file of mode 0600. Such a key protects the agent's other files if they
- * are copied without it, but not if the whole disk is read. Keep it out of backups.
+ * Opens or creates a device key of 32 random bytes in a file of mode 0600. The key protects the agent's other files against
+ * someone who copies them without the key file, but not against someone who reads the whole disk. Keep the key file out of
+ * backups.
  * @throws AskeeError `keys/device-key-file` if the file is not such a key
  */
 export async function openSoftwareDeviceKey(init: {

@@ -29,8 +29,9 @@ function contextId(context: string): Uint8Array {
 }
 
 /**
- * Builds a device key from a cipher. Format: version (1), key ID (8), context ID (8), nonce (12), ciphertext, tag
- * (16). The tag covers the header and the context. The two IDs exist only for precise error messages.
+ * Builds a device key from a cipher. A wrapped secret has these parts, with sizes in bytes: version (1), key ID (8), context ID
+ * (8), nonce (12), ciphertext, tag (16). The tag authenticates the header and the context too. The two IDs only make error
+ * messages more precise.
  */
 export function deviceKeyFromCipher(
   provider: DeviceKey['provider'],

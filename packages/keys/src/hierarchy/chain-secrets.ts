@@ -20,9 +20,9 @@ export async function publicKeyFromSeed(use: RotatingKeyUse, seed: Uint8Array): 
 }
 
 /**
- * At startup, destroys stored secrets that belong to no key of the chain, which a crash or rollback can leave behind. Secrets of
- * retired keys are kept for now, because a retired audit key may still have to sign its successor's ID.
- * @returns `lost` if the secret of a key that peers may use is missing
+ * Destroys stored secrets that belong to no key of the chain. It runs at startup, because a crash or rollback can leave such
+ * secrets behind. Secrets of retired keys are kept, because a retired audit key may still have to sign its successor's ID.
+ * @returns `lost` if a key that peers may still use has no stored secret, otherwise `whole`
  */
 export async function destroyOrphanedSecrets(store: KeyStore, chain: ChainState): Promise<'whole' | 'lost'> {
   const openable = new Set(

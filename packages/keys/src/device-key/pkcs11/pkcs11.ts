@@ -14,8 +14,8 @@ export interface Pkcs11DeviceKeyInit extends TokenInit {
 }
 
 /**
- * Opens a non-extractable AES-256 device key in a PKCS#11 token (HSM or smart card), which does all wrapping. An
- * extractable key with that label is rejected.
+ * Opens a non-extractable AES-256 device key in a PKCS#11 token (HSM or smart card). The token itself does all wrapping. If the
+ * key labeled `keyLabel` can be extracted from the token, the key is rejected.
  * @throws AskeeError `keys/no-pkcs11`, `keys/no-token`, `keys/wrong-pin`, `keys/pin-locked`, `keys/pkcs11`
  */
 export async function openPkcs11DeviceKey(init: Pkcs11DeviceKeyInit): Promise<DeviceKey> {

@@ -4,7 +4,7 @@ export type KeyOpenMode = 'held' | 'new' | 'either'
 /** A request to the worker thread that drives a PKCS#11 token. Byte arrays in it are copied between the threads, never shared. */
 export type TokenCall =
   | { readonly op: 'open'; readonly module: string; readonly tokenLabel: string; readonly pin: string }
-  /** Returns the ID of a non-extractable AES-256 key, creating it with `newId` if missing. */
+  /** Returns the ID of a non-extractable AES-256 key. If the key is missing, it is created with the ID `newId`. */
   | { readonly op: 'aes-key'; readonly label: string; readonly newId: Uint8Array }
   | {
       readonly op: 'encrypt' | 'decrypt'
@@ -13,7 +13,10 @@ export type TokenCall =
       readonly associated: Uint8Array
       readonly data: Uint8Array
     }
-  /** Returns the 65-byte public point of a non-extractable P-256 key, creating it with `newId` if missing. */
+  /**
+   * Returns the 65-byte public point of a non-extractable P-256 key. If the key is missing and `wanted` allows it, the key is
+   * created with the ID `newId`.
+   */
   | {
       readonly op: 'ec-key'
       readonly label: string

@@ -25,7 +25,7 @@ export class TokenError extends Error {
   }
 }
 
-/** A PKCS#11 session. Every call blocks, so it runs on a worker thread. */
+/** A PKCS#11 session. Every call blocks, so this class is used only on a worker thread. */
 export class TokenSession {
   readonly #lib: PKCS11
   readonly #session: Handle
