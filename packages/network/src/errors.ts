@@ -21,7 +21,10 @@ export function toDialError(to: string, error: unknown): AskeeError {
 
 const MESH_REFUSALS = ['mesh/unsupported-protocol', 'mesh/too-large', 'mesh/rate-limited']
 
-/** Converts a refusal frame into an error. Mesh codes pass through; a handler's code is wrapped in `mesh/refused`. */
+/**
+ * Converts a refusal frame into an error. If the peer's mesh refused the request, the error keeps the frame's code. If the peer's
+ * protocol handler refused it, the code is wrapped in `mesh/refused`.
+ */
 export function refusalToError(
   to: string,
   protocol: string,

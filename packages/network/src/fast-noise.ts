@@ -15,7 +15,10 @@ type Cipher = (
   target?: Uint8Array,
 ) => unknown
 
-/** Noise encryption with cached key objects and batched socket writes. It is wire-compatible and uses much less CPU. */
+/**
+ * Noise encryption with cached key objects and batched socket writes. It is wire-compatible with libp2p's `noise` and uses much
+ * less CPU.
+ */
 export const fastNoise: ReturnType<typeof noise> = (components) => {
   const encrypter = noise()(components)
   const { crypto } = encrypter as unknown as { crypto: { encrypt: Cipher; decrypt: Cipher } }
@@ -44,8 +47,8 @@ function withKeyObjects(cipher: Cipher): Cipher {
 }
 
 /**
- * Batches a socket's writes of one event loop tick into one system call. Unbatched, a message takes four writes in
- * libp2p and two more for yamux's acknowledgement.
+ * Combines all writes to a socket within one event loop tick into one system call. Without batching, each message takes four
+ * writes in libp2p and two more for yamux's acknowledgement.
  */
 function batchWrites(socket: Socket): void {
   const write = socket.write.bind(socket)

@@ -5,7 +5,7 @@ import type { PeerPenalties } from './peer-penalties.ts'
 import { getTargetPeerId } from './reach/addresses.ts'
 import { mayBePrivate } from './special-addresses.ts'
 
-/** Maximum trusted addresses and peers. A hostile host on the local network could announce any number. */
+/** Maximum number of trusted addresses, and of trusted peers. A hostile host on the local network could announce any number. */
 const MAX_TRUSTED = 1024
 
 /** Allow list of private addresses and DNS names that a node on the public network may dial. */
@@ -34,9 +34,11 @@ export class TrustedAddresses {
 }
 
 /**
- * Creates the connection gater, which denies blocked peers. On the public network it also denies private addresses and DNS
- * names, so that a remote peer cannot make this node probe the home network. js-libp2p's default gater allows everything. A
- * user-supplied `/dnsaddr` must resolve to IP addresses, not to further names.
+ * Creates the connection gater, which denies blocked peers. (js-libp2p's default gater allows everything.)
+ *
+ * On the public network the gater also denies private addresses and DNS names that are not in `trusted`. Otherwise a remote peer
+ * could make this node probe the home network. A user-supplied `/dnsaddr` must therefore resolve to IP addresses, not to further
+ * names.
  */
 export function connectionGater(
   network: 'local' | 'public',

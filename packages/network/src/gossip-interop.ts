@@ -25,8 +25,8 @@ interface GossipSubInternals {
 }
 
 /**
- * Marks each received message as seen under libp2p's default message id (author and sequence number) as well as under Askee's
- * id. Other implementations advertise messages by the default id. Without this, gossipsub would request such a message
+ * Marks each received message as seen under two ids: Askee's id, and libp2p's default id (author and sequence number). Other
+ * implementations advertise messages by the default id. If gossipsub did not know that id, it would request the message
  * repeatedly, and lower an honest peer's score for not delivering it.
  */
 export class DefaultMessageIdTracker {
@@ -52,7 +52,10 @@ export class DefaultMessageIdTracker {
   }
 }
 
-/** Length of the prefix that a peer id adds to its public key. Message ids include it in go-libp2p, but not in js-libp2p. */
+/**
+ * Length of the prefix that precedes the public key in a peer id. go-libp2p includes this prefix in its default message ids;
+ * js-libp2p does not.
+ */
 const PEER_ID_PREFIX_BYTES = 2
 
 /** Returns the message's default ids in gossipsub's string form: base64 without padding. */
@@ -63,8 +66,9 @@ function defaultIds(from: Uint8Array, seqno: Uint8Array): string[] {
 }
 
 /**
- * Patches gossipsub to interoperate with other implementations and older versions. It splits large RPCs, because go-libp2p
- * ignores a peer that sends over 1 MiB in one RPC, and older Askee nodes one that sends more than the largest message.
+ * Patches gossipsub to interoperate with other implementations and with older Askee versions. The patch splits large RPCs,
+ * because go-libp2p ignores a peer that sends over 1 MiB in one RPC. Older Askee nodes ignore a peer whose RPC exceeds the
+ * maximum message size.
  * @throws AskeeError `mesh/internal` if gossipsub's internals have changed
  */
 export function patchGossipForInterop<T extends GossipSub>(

@@ -6,7 +6,10 @@ import { DefaultMessageIdTracker, patchGossipForInterop } from './gossip-interop
 import { peerScoreOptions } from './scoring.ts'
 
 const MESSAGE_ID_BYTES = 20
-/** How long a peer may take to deliver a message that it advertised before its score drops. It allows for delays on this node. */
+/**
+ * Time that a peer has to deliver a message that it advertised. After that, the peer's score drops. The time is generous, because
+ * this node itself may cause the delay.
+ */
 const IWANT_TIMEOUT_MS = 30_000
 
 /** Creates the gossipsub service, overriding its unsafe defaults. */

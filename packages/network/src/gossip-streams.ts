@@ -10,8 +10,8 @@ interface GossipSubInternals {
 }
 
 /**
- * Returns a function, to be called periodically, that reopens lost gossip streams. After an address change, two peers
- * have two connections, but gossipsub uses only the older one and considers the peer gone when it closes.
+ * Returns a function that reopens lost gossip streams. Call that function periodically. After an address change, two peers have
+ * two connections. gossipsub uses only the older connection, and considers the peer gone when that connection closes.
  * @throws AskeeError `mesh/internal` if gossipsub's internals have changed
  */
 export function createGossipStreamRepair(libp2p: Libp2p, pubsub: GossipSub): () => void {

@@ -34,7 +34,7 @@ export interface RelayCandidate {
   readonly node: NodeId
   /** Round-trip time to the relay, or null if it has not been measured. */
   readonly latency: Milliseconds | null
-  /** The relay's address prefix. Relays with the same prefix share a provider and often an owner. */
+  /** The prefix of the relay's IP address. Relays with the same prefix share an internet provider and often an owner. */
   readonly network: string
   readonly isUsed: boolean
 }
@@ -47,8 +47,9 @@ export interface TlsCertificate {
 
 export interface Libp2pMeshInit {
   /**
-   * The kind of network. `local`: trusted hosts; private addresses are used and announced. `public`: private addresses
-   * are neither dialled nor stored, unless found by mDNS, named in `bootstrap` or dialled explicitly.
+   * The kind of network:
+   * - `local`: all hosts are trusted. Private addresses are used and announced.
+   * - `public`: a private address is dialled and stored only if mDNS found it, `bootstrap` lists it or it is passed to `dial`.
    */
   readonly network: 'local' | 'public'
   /** The gossip topics and their rules. The node relays no other topic. */
@@ -70,7 +71,9 @@ export interface Libp2pMeshInit {
   readonly proxy?: ProxySettings | undefined
   /** Multiaddrs of the bootstrap peers, each ending in `/p2p/<id>`. */
   readonly bootstrap?: readonly string[]
-  /** Persistent storage for peers, own records and listen ports. Without it nothing survives a restart. */
+  /**
+   * Persistent storage for the peer store, this node's DHT records and its listen ports. Without it nothing survives a restart.
+   */
   readonly memory?: MeshStorage
   /** Peer discovery by mDNS. Default: on. */
   readonly mdns?: OnOff
@@ -82,7 +85,7 @@ export interface Libp2pMeshInit {
   readonly relayServer?: OnOff
   /**
    * Selects at most `count` relays. The default prefers relays already in use, then takes the others in order.
-   * @param taken relays that were already selected; new ones should be in other IP networks than these
+   * @param taken relays that were already selected. Further relays should be in different IP networks from these
    */
   readonly chooseRelays?: (
     known: readonly RelayCandidate[],
@@ -102,7 +105,7 @@ export interface Libp2pMeshInit {
   readonly allowInbound?: readonly string[]
   /** Maximum number of connections. Default: 80. */
   readonly maxConnections?: number
-  /** The node dials more peers while it has fewer than this. Default: 8. */
+  /** The node dials more peers while it is connected to fewer than this many. Default: 8. */
   readonly minimumPeers?: number
   /** Interval at which lost peers are redialled. Default: 5 s. */
   readonly keepingPeriod?: Milliseconds

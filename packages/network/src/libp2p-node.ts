@@ -260,7 +260,7 @@ function multicast(found: (peer: PeerInfo) => void, port: number | undefined): D
   }
 }
 
-/** Returns a libp2p private key that delegates to `identity`, so that its restrictions on what may be signed still apply. */
+/** Returns a libp2p private key that signs through `identity`, so that the identity's limits on what it signs still apply. */
 function signingAs(identity: Identity): PrivateKey {
   // Passing the public key avoids deriving it in JavaScript, which takes a tenth of the agent's start-up time.
   const key = privateKeyFromRaw(concat(identity.exportSeed(), identity.publicKey))

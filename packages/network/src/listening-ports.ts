@@ -26,7 +26,10 @@ export class ListeningPorts {
     this.#logger = logger
   }
 
-  /** Replaces port 0 with the saved port, if it is still free. Only the first such address per IP family changes. */
+  /**
+   * Replaces port 0 in the listen addresses with the port of the previous run, if that port is still free. For each IP family,
+   * only the first address with port 0 changes.
+   */
   async restore(listen: readonly string[]): Promise<string[]> {
     const saved = await this.#read()
     // Ports that this node's other addresses are about to bind only appear to be free.

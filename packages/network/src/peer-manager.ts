@@ -56,10 +56,11 @@ interface Backoff {
 }
 
 /**
- * Maintains connections, since libp2p 3 has no auto-dialer. Pinned peers (bootstrap or explicitly dialled) are
- * redialled until they respond. Other known peers are dialled while there are fewer than `minimumPeers`. If too few are
- * known, connected peers are asked for more, because a single peer may not forward all gossip. After sleep or an
- * address change, dead connections are detected by ping and all backoffs are reset.
+ * Keeps this node connected to peers, since libp2p 3 has no auto-dialer.
+ * - Pinned peers (bootstrap or explicitly dialled) are redialled until they respond.
+ * - Other peers in the peer store are dialled while fewer than `minimumPeers` are connected.
+ * - If the peer store has too few peers, connected peers are asked for more, because a single peer may not forward all gossip.
+ * - After sleep or an address change, dead connections are detected by ping and all backoffs are reset.
  */
 export class PeerManager {
   readonly #init: PeerManagerInit

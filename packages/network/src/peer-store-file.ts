@@ -55,8 +55,8 @@ export class PeerStoreFile {
   }
 
   /**
-   * Writes own records first, then peers by priority, most recently dialled first. Whatever exceeds the size limit is
-   * omitted, so that the file can always be read back.
+   * Writes this node's own records first. Peers follow by priority, and within one priority the most recently dialled come first.
+   * Whatever exceeds the size limit is omitted, so that the file can always be read back.
    */
   async save(datastore: Datastore, records: OwnRecords): Promise<void> {
     const own = new ByteBudget(MAX_OWN_RECORDS_BYTES)

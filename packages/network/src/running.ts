@@ -87,7 +87,7 @@ export interface RunningMesh {
   stop(): Promise<void>
 }
 
-/** Builds and starts the parts in order; on failure those already started are stopped. */
+/** Builds and starts the parts of the mesh in order. If one part fails to start, the parts already started are stopped. */
 export async function startMesh(context: MeshContext, signal?: AbortSignal): Promise<RunningMesh> {
   const { components, init, dispatcher, offences, gossip } = context
   const { identity, blocks: blockStore, clock, timers, random, logger } = components
@@ -323,7 +323,7 @@ interface Saver {
   end(): Promise<void>
 }
 
-/** Debounces writes: a short delay for the first, a longer one afterwards, and a final write at the end. */
+/** Debounces writes. The first write has a short delay and later writes have a longer one. `end` writes immediately. */
 function saver(
   write: () => Promise<void>,
   timers: Libp2pMeshComponents['timers'],

@@ -5,13 +5,13 @@ import type { GossipsubOpts } from '@libp2p/gossipsub'
  * Peer scoring parameters (gossipsub 1.1 specification, "Peer Scoring"), derived from each topic's declared rate. All
  * topics have equal weight.
  *
- * - **Invalid messages (P4).** The penalty is weight × count². Five within a few minutes graylist even a peer with the
- * maximum positive score: 4 × 5² = 100 > 80 + 10.
- * - **First deliveries (P2).** Up to half of the positive score. It is capped at twice a mesh peer's share (D = 6) of
- * the expected rate over ten minutes, so a flood of valid messages earns no more.
+ * - **Invalid messages (P4).** The penalty is weight × count². Five invalid messages within a few minutes put a peer on the
+ * graylist, even if it had the maximum positive score: 4 × 5² = 100 > 80 + 10.
+ * - **First deliveries (P2).** They earn up to half of the maximum score. Each of the D = 6 gossip mesh peers is expected to
+ * deliver a sixth of the messages of ten minutes. The count is capped at twice that, so a flood of valid messages earns no more.
  * - **Time in the mesh (P1).** One hour earns the other half.
  * - **Missing deliveries (P3).** Weight 0. Declared rates are peak rates, so this penalty would prune honest peers on
- * every quiet night. IHAVE gossip counters withheld messages.
+ * every quiet night. If a peer withholds a message, other peers still advertise the message by IHAVE gossip.
  * - **IP colocation (P6).** Up to 50 peers may share an address, as in a school or a laboratory.
  */
 export const GRAYLIST_SCORE = -80

@@ -10,7 +10,7 @@ export interface MeshStorageCipher {
   open(name: string, sealed: Uint8Array): Uint8Array
 }
 
-/** Location and encryption of the mesh's persistent state: peers, own records and listen ports. */
+/** Location and encryption of the mesh's persistent state: the peer store, this node's DHT records and its listen ports. */
 export interface MeshStorage {
   /** A directory used only by the mesh. It is created with mode 0700. */
   readonly directory: string

@@ -96,7 +96,7 @@ describe('serving blocks', () => {
     expect(await chunks(other, 5)).toBe(5)
   })
 
-  it('CON-2 refuses a throttled chunk if the request is aborted or access is revoked during the wait', async () => {
+  it('CON-2 does not send a chunk if the request is aborted or access is revoked while the bandwidth limit delays it', async () => {
     const { store, offences, time } = serving()
     const paced: [NodeId, number][] = []
     let mayFetch = true

@@ -86,7 +86,7 @@ describe('fetching blocks', () => {
     expect([sent, received].map((bytes) => Math.round(bytes / BLOCK_CHUNK_BYTES))).toEqual([1, 1])
   })
 
-  it('NET-5 refuses a compressed chunk that is invalid or expands too far', async () => {
+  it('NET-5 refuses a compressed chunk that is invalid or decompresses to more than the chunk size', async () => {
     expect(await decompressChunk(await compressChunk(new Uint8Array(BLOCK_CHUNK_BYTES + 1)))).toBeUndefined()
     expect(await decompressChunk(block.subarray(0, 100))).toBeUndefined()
   })

@@ -13,7 +13,10 @@ afterEach(async () => {
   for (const stop of stops.splice(0).reverse()) await stop()
 })
 
-/** Creates a fake connection whose muxer ping or new stream behaves like `ping`. */
+/**
+ * Creates a fake connection that calls `ping` when it is probed. `over` selects whether the probe is a ping of the stream
+ * multiplexer or a new stream.
+ */
 function connection(ping: (options: { signal: AbortSignal }) => Promise<number>, over: 'muxer' | 'stream') {
   const aborted: Error[] = []
   return {

@@ -41,7 +41,7 @@ async function ask(dials: readonly (Error | Partial<Connection>)[]): Promise<[st
   return [await answer.then(String, ({ message }) => message), count]
 }
 
-it('NET-5 a request dials its peer a second time only if the first connection closed while it was being opened', async () => {
+it('NET-5 a request redials its peer only if the first connection closed before the request stream was open', async () => {
   const refused = new Error('refused')
   const closing = {
     status: 'closing',

@@ -145,7 +145,7 @@ describe('WebSockets', () => {
     expect(await eight(() => '192.0.2.99')).toContain(false)
   })
 
-  it('NET-5 treats an address with a DNS name as public only if it is a secure WebSocket at a public name', () => {
+  it('NET-5 treats a DNS address as possibly private unless it is a secure WebSocket with a public domain name', () => {
     const isPublic = (address: string): boolean => !mayBePrivate(multiaddr(address))
     expect(['/dns4/relay.example/tcp/443/tls/ws', '/dns/relay.example/tcp/443/wss'].every(isPublic)).toBe(
       true,
@@ -173,7 +173,7 @@ describe('an HTTP proxy', () => {
     },
   )
 
-  it('NET-1 does not mistake credentials with unescaped URL delimiters for the proxy’s host', async () => {
+  it('NET-1 is reached even if the credentials in its URL contain unescaped characters such as # or @', async () => {
     const proxy = await startProxy(407)
     for (const login of ['ada:1234#secret', 'ada:80/se?c@ret', String.raw`CAMPUS\ada:secret`]) {
       const settings = { url: `http://${login}@${proxy.at}/`, noProxy: '' }
@@ -249,7 +249,7 @@ describe('an HTTP proxy', () => {
     expect(proxy.requests).toMatchObject([{ target }])
   })
 
-  it('NET-1 is read from upper-case or lower-case environment variables', () => {
+  it('NET-1 is configured by upper-case or lower-case environment variables', () => {
     expect(proxyFromEnvironment({ HTTPS_PROXY: 'a:1', no_proxy: 'b' })).toEqual({ url: 'a:1', noProxy: 'b' })
     expect(proxyFromEnvironment({ https_proxy: 'b:1', HTTPS_PROXY: 'a:1' })?.url).toBe('b:1')
     expect(proxyFromEnvironment({ HTTPS_PROXY: '' })).toBeUndefined()
@@ -275,7 +275,7 @@ describe('the connection state of explicitly dialled peers', () => {
     expect(await failureOf(address)).toMatchObject({ cause: 'wrong-peer' })
   })
 
-  it('NET-4 reports a web server, another protocol or an unusable address as the cause of a failure', async () => {
+  it('NET-4 reports whether a dial failed because it reached a web server, reached another service or had an unsupported address', async () => {
     const web = await listening(createServer((_request, response) => response.writeHead(502).end()))
     const other = await listening(
       createTcpServer((socket) => socket.on('error', () => {}).end('SSH-2.0\r\n')),

@@ -47,7 +47,7 @@ const frames = fc.array(
 )
 
 describe('request stream frames', () => {
-  it('NET-5 reassembles frames however the stream is chunked', () => {
+  it('NET-5 reassembles frames regardless of how the stream is split into chunks', () => {
     fc.assert(
       fc.property(frames, fc.array(fc.nat(), { maxLength: 30 }), (list, cuts) => {
         const { seen, reader } = collector()

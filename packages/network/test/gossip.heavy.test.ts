@@ -12,7 +12,7 @@ afterEach(async () => {
 })
 
 describe('gossip with other libp2p implementations', () => {
-  it('NET-3 accepts a burst from a peer with default message ids without lowering its score', async () => {
+  it('NET-3 does not lower the score of a peer that advertises a burst of messages by libp2p’s default message ids', async () => {
     const node = loopbackNode({ topics: new Map([[TOPIC, RULES]]), minimumPeers: 0 })
     await node.start()
     stops.push(() => node.stop())

@@ -93,7 +93,7 @@ describe('gossip against hostile peers', () => {
     expect(node.scoreOf(loud.peerId.toString() as NodeId)).toBeGreaterThanOrEqual(0)
   })
 
-  it('NET-3 RTE-3 a message that one node ignores is not forwarded by it, but still arrives through another peer', async () => {
+  it('NET-3 RTE-3 delivers a message through another peer when an intermediate node ignores the message', async () => {
     const middleRules = rules({ validate: async ({ body }) => (body[0] === 0x3f ? 'ignore' : 'accept') })
     const [a, middle, c] = [rules(), middleRules, rules()].map((own) =>
       loopbackNode({ topics: new Map([[TOPIC, own]]), minimumPeers: 0 }),

@@ -89,7 +89,7 @@ describe('requests against hostile peers', () => {
     expect(await friend.request(victim.self, ECHO, utf8('fine'))).toEqual(utf8('fine'))
   })
 
-  it('NET-5 blocks a peer that floods requests, having answered no more than the rate limit allows', async () => {
+  it('NET-5 answers a flood of requests only up to the rate limit, then blocks the sender', async () => {
     const { victim, attacker, id } = await victimAndAttacker()
     let answered = 0
     victim.handle(ECHO, LIMITS, async ({ body }) => {

@@ -123,7 +123,7 @@ export async function waitForDelivery(hostile: HostileNode, to: NodeId): Promise
   await (await openRawRequestStream(hostile, to)).close()
 }
 
-/** Makes the node respond to every PUT_VALUE without echoing the record. */
+/** Makes the node omit the record from its PUT_VALUE responses, so that the sender does not count the put as confirmed. */
 export function disablePutConfirmations(hostile: HostileNode): void {
   const internals = hostile.services.dht as unknown as { rpc: { handlers: Record<string, object> } }
   internals.rpc.handlers[MessageType.PUT_VALUE.toString()] = {

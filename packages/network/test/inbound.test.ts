@@ -206,7 +206,7 @@ describe('resource exhaustion by requests', () => {
     expect(refused(e)).toBe(false)
   })
 
-  it('NET-5 guarantees each peer a minimum of request bytes when the quota for all peers is exhausted', () => {
+  it('NET-5 still accepts a guaranteed number of request bytes from each peer when the shared quota is exhausted', () => {
     const quota = new InboundQuota()
     for (let i = 0; i < MAX_INBOUND_BYTES / MAX_PEER_INBOUND_BYTES; i++) {
       expect(quota.take(`p${i}` as NodeId, MAX_PEER_INBOUND_BYTES)).toBeDefined()

@@ -71,7 +71,7 @@ describe('the per-peer semaphore', () => {
     }
   })
 
-  it('NET-5 runs one request at a time after a request asks for exclusivity, until the queue is empty', async () => {
+  it('NET-5 lowers the concurrency to one from a call of runExclusively until the queue is empty', async () => {
     const semaphore = new PeerSemaphore(3)
     const log: string[] = []
     const ends = new Map<string, () => void>()

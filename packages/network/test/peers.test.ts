@@ -102,7 +102,7 @@ describe('reconnecting to peers', () => {
     expect(third.addresses()).not.toEqual([address])
   })
 
-  it('NET-4 restarts when it listens on both a fixed port and an automatic one', async () => {
+  it('NET-4 can restart a node that listens on both a fixed port and an automatically chosen port', async () => {
     const directory = await folder()
     const placeholder = await started()
     const port = (placeholder.addresses()[0] as string).split('/')[4]

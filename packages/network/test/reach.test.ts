@@ -164,7 +164,7 @@ describe('relays', () => {
     expect(found).toEqual(['8.8', '8.8', '8.9', '2a10.b0', '2a10.b0', 'relay.example'])
   })
 
-  it('RTE-1 RTE-3 a node moves its reservations as soon as other relays are selected', async () => {
+  it('RTE-1 RTE-3 a node moves its relay reservations as soon as the selection of relays changes', async () => {
     // Each relay is in its own /16.
     const relays = [0, 1, 2].map((i) =>
       loopbackNode({ relayServer: 'on', listen: [`/ip4/127.${i}.0.1/tcp/0`] }),

@@ -146,7 +146,7 @@ describe('the connection gater', () => {
   const address = (text: string) => multiaddr(text)
   const peer = peerIdFromString(randomNodeId())
 
-  it('NET-5 denies private addresses on the public network unless configured or found by mDNS', () => {
+  it('NET-5 on the public network, denies private addresses that were neither configured nor found by mDNS', () => {
     const trusted = new TrustedAddresses()
     const gater = connectionGater('public', new PeerPenalties(systemClock, silentLogger), trusted)
     const denied = (text: string) => gater.denyDialMultiaddr?.(address(text))
@@ -166,7 +166,7 @@ describe('the connection gater', () => {
     expect(gater.filterMultiaddrForPeer?.(peer, address('/ip4/10.0.0.1/tcp/80'))).toBe(true)
   })
 
-  it('NET-5 denies unconfigured DNS names and IPv4-embedding IPv6 addresses on the public network', () => {
+  it('NET-5 on the public network, denies DNS names that were not configured and IPv6 addresses that embed an IPv4 address', () => {
     const trusted = new TrustedAddresses()
     const gater = connectionGater('public', new PeerPenalties(systemClock, silentLogger), trusted)
     const denied = (text: string) => gater.denyDialMultiaddr?.(address(text))

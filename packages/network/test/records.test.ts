@@ -77,7 +77,7 @@ describe('records against hostile peers', () => {
     expect(await sendRawPutValue(hostile, holder.self, testRecordKey(owner.self), next)).toBe(true)
   })
 
-  it('NET-2 CON-5 replaces a future-dated record even if only some nodes store it', async () => {
+  it('NET-2 CON-5 lets an owner replace its record whose sequence number is a future time, even if only some nodes store that record', async () => {
     const identity = createIdentity(systemRandom)
     const [first, again] = [loopbackNode({}, { identity }), loopbackNode({}, { identity })]
     const [old, late] = [loopbackNode(), loopbackNode()]

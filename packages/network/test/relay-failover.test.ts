@@ -21,7 +21,7 @@ const TOPICS = new Map<TopicName, TopicRules>([
   [NEWS, { maxBytes: 9, expectedRatePerSecond: 1, answered: true, validate: () => 'accept' }],
 ])
 
-/** Real timers, except that timeouts as long as the dial timeout or longer never fire, so that a busy machine fails no test. */
+/** Real timers, except that delays of `DIAL_TIMEOUT_MS` or more never fire. Otherwise a busy machine could fail a test. */
 const timersWithoutDeadlines: Timers = {
   ...systemTimers,
   after: (delay, callback) => (delay >= DIAL_TIMEOUT_MS ? () => {} : systemTimers.after(delay, callback)),
@@ -89,7 +89,7 @@ describe('a node behind two relays, one of which stalls', () => {
     init: Partial<Libp2pMeshInit> = {},
     components: Partial<Libp2pMeshComponents> = {},
   ): Promise<Libp2pMesh> => started({ relayClient: 'on', listen: [], chooseRelays, ...init }, components)
-  /** Dials the node behind NAT over the stalling relay, and waits until its address on the other relay is known. */
+  /** Dials the node behind NAT over the stalling relay. Then waits until `node` also knows the route over the other relay. */
   const dialOver = async (node: Libp2pMesh): Promise<void> => {
     // Retry, because a stall on a busy machine can exceed the dial timeout.
     await eventually(() => node.dial(`${proxy.address}/p2p-circuit/p2p/${hidden.self}`))
@@ -117,7 +117,7 @@ describe('a node behind two relays, one of which stalls', () => {
     for (const stop of stops.reverse()) await stop()
   })
 
-  it('RTE-3 resends only idempotent requests over the other relay when no response arrives', async () => {
+  it('RTE-3 resends an unanswered request over the other relay only if the request is idempotent', async () => {
     const node = await client()
     await dialOver(node)
     expect(await node.request(hidden.self, ECHO, utf8('x'))).toEqual(utf8('x'))
@@ -136,7 +136,7 @@ describe('a node behind two relays, one of which stalls', () => {
     expect(await node.request(hidden.self, ECHO, utf8('x'))).toEqual(utf8('x'))
   })
 
-  it('RTE-3 reaches a publisher over its other relay, using the addresses that it announced', async () => {
+  it('RTE-3 is reached over the other relay through the addresses that it announced by gossip', async () => {
     const node = await client()
     await node.dial(good.addresses()[0] as string)
     await node.dial(proxy.address)

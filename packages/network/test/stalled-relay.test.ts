@@ -65,7 +65,7 @@ describe('a stalled relay', () => {
     expect(best()).toBe(first)
   })
 
-  it('RTE-3 is detected while a stream is opening, and that stream is closed if it opens late', async () => {
+  it('RTE-3 is abandoned for the other relay while a stream is still opening, without leaking that stream', async () => {
     const { time, paths, connect, silent, other, best } = peerOfTwoRelays()
     const opening = Promise.withResolvers<Stream>()
     const stream = paths.unlessReplaced(connect(silent), opening.promise)

@@ -22,7 +22,7 @@ export interface RelationshipStoreFigures {
 }
 
 const INTERACTIONS = 50_000
-/** One in this many interactions is with a random partner instead of an active one. */
+/** On average, one interaction in this many is with a randomly chosen partner instead of an active partner. */
 const RANDOM_PARTNER_ONE_IN = 20
 
 /**

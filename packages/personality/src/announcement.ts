@@ -23,7 +23,10 @@ export interface Announcement {
   /** The node that the personality runs on. If announcements conflict, the one with the latest `since` wins. */
   readonly node: NodeId
   readonly since: Timestamp
-  /** The recipient, or null if the announcement is public. The recipient can show it later to prove that the two have met. */
+  /**
+   * The recipient, or null if the announcement is public. The recipient can later show the announcement to prove that it has met
+   * this personality.
+   */
   readonly to: NodeId | null
   readonly birth: Timestamp | null
   /** The personality's `genesisHash`. */

@@ -19,7 +19,9 @@ export interface AnnouncerComponents {
 
 /** Publishes and looks up DHT records that map nodes to personalities. */
 export interface Announcer {
-  /** Publishes this node's DHT record if less than half of its lifetime is left. Never throws; call it periodically. */
+  /**
+   * Publishes this node's DHT record, unless the last one has over half its lifetime left. Never throws; call it periodically.
+   */
   announce(genesis: Genesis): Promise<void>
   /**
    * Looks up a node's announcement.
@@ -30,7 +32,7 @@ export interface Announcer {
 
 const NAMESPACE = 'personality'
 const NAME = 'genesis'
-/** Record lifetime, after which no trace remains of an agent that is gone or has opted out. */
+/** Lifetime of the DHT record. Once the record expires, the DHT holds no trace of an agent that is gone or has opted out. */
 const LIFETIME: Milliseconds = 48 * 3_600_000
 /** Minimum delay between attempts to publish the record. */
 const RETRY_DELAY: Milliseconds = 60_000

@@ -52,7 +52,7 @@ const genesisSchema = z.strictObject({
   place: z.enum(CONTINENTS).nullable(),
 })
 
-/** Creates a personality from entropy alone, so that nothing public about a node reveals it. */
+/** Creates a personality from a random seed. The personality therefore cannot be derived from anything public about the node. */
 export function createGenesis(random: Random, now: Timestamp): Genesis {
   return { seed: random.bytes(SEED_BYTES), birth: now, since: now, place: null }
 }
@@ -90,7 +90,10 @@ export function deriveQuirks(seed: Uint8Array): Quirks {
   return Object.fromEntries(chosen) as Quirks
 }
 
-/** Returns a hash of the personality's traits that can be published. The traits have 160 bits of entropy, so it hides them. */
+/**
+ * Returns a hash of the personality's traits and habits. The hash is safe to publish: the traits have 160 bits of entropy, so
+ * they cannot be guessed from it.
+ */
 export function genesisHash(seed: Uint8Array): string {
   const content = encode({ v: 1, traits: deriveTraits(seed), quirks: deriveQuirks(seed) })
   return createHash('sha256').update(content).digest('hex')

@@ -27,9 +27,12 @@ const LIMITS: ProtocolLimits = {
   burst: 5,
   concurrency: 1,
 }
-/** A partner is told what this agent remembers of it only if this agent's trust in it (0 to 1) is above this value. */
+/** This agent shares its record of a partner with that partner only if the trust in the partner (0 to 1) exceeds this value. */
 const MIN_TRUST = 0.5
-/** A refusal is logged at most once per partner in this period, and for at most `MAX_REFUSALS` partners. */
+/**
+ * When this agent withholds its record of a partner, it writes the refusal to the audit log. Within this period it does so at
+ * most once per partner, and for at most `MAX_REFUSALS` partners.
+ */
 const REFUSAL_PERIOD: Milliseconds = 3_600_000
 const MAX_REFUSALS = 100
 
@@ -80,7 +83,10 @@ export interface GreeterComponents {
 /** What a partner remembers of this agent's personality. */
 export interface PartnerReportedRelationship extends PartnerInteractionReport {
   readonly since: Timestamp
-  /** This personality's creation time, from an earlier announcement that the partner kept. Null if it has no valid one. */
+  /**
+   * This personality's creation time, from an earlier announcement that the partner kept. Null if the partner showed no valid
+   * announcement.
+   */
   readonly birth: Timestamp | null
 }
 
@@ -172,7 +178,7 @@ export function createGreeter(components: GreeterComponents): Greeter {
   }
 }
 
-/** Whether `shown` is an announcement that this personality made to the same partner before moving to this node. */
+/** Whether this personality signed `shown` before it moved to this node, and addressed it to the same partner as `own`. */
 function isEarlierAnnouncement(shown: Announcement, own: Announcement): boolean {
   return shown.personality === own.personality && shown.to === own.to && shown.since < own.since
 }

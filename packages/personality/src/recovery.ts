@@ -9,10 +9,11 @@ export interface PartnerInteractionReport {
 }
 
 /**
- * The outcome of a personality's recovery, by the past interactions that partners report:
- * - `new`: too few are reported to confirm the personality
- * - `restored`: nearly all are proven by an announcement that the personality once signed
- * - `hybrid`: too few are proven for `restored`, and the unproven ones are ignored
+ * The outcome of a personality's recovery. It depends on the past interactions that partners report. An interaction counts as
+ * proven if the partner shows an announcement that the personality once signed.
+ * - `new`: too few interactions are reported to confirm the personality
+ * - `restored`: nearly all reported interactions are proven
+ * - `hybrid`: too many interactions are unproven for `restored`; the unproven ones are ignored
  */
 export type RecoveryOutcome = 'new' | 'restored' | 'hybrid'
 

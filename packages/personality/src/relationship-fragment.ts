@@ -13,7 +13,7 @@ const time = z.number().int().min(0)
 const evidence = z.number().min(0)
 const interaction = z.enum(Object.keys(INTERACTIONS) as [Interaction, ...Interaction[]])
 
-/** The content of the `relationships` fragment. Partners and trust are separately encrypted fields. */
+/** The content of the `relationships` fragment. The list of partners and the trust in them are encrypted separately. */
 export const relationshipFragmentSchema = z.strictObject({
   partners: z
     .array(
@@ -46,7 +46,7 @@ export function encodeRelationshipFragment(
   }
 }
 
-/** Decodes a fragment's relationships. They have no announcements: partners resend those at the next greeting. */
+/** Decodes the relationships in a fragment. A fragment holds no announcements; partners resend theirs at the next greeting. */
 export function decodeRelationshipFragment({
   partners,
   trust,

@@ -34,7 +34,7 @@ interface Row extends Omit<Relationship, 'counts' | 'weight' | 'announcement'> {
   readonly weight: string
 }
 
-/** Maximum history rows per partner. Beyond it, the older half is purged. */
+/** Maximum history rows per partner. When a partner has more, the older half of its rows is deleted. */
 const MAX_HISTORY = 1000
 const COLUMNS = 'partner, personality, announcement, since, seen, counts, weight'
 

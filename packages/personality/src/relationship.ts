@@ -38,7 +38,10 @@ export interface Relationship {
   readonly since: Timestamp
   readonly seen: Timestamp
   readonly counts: InteractionCounts
-  /** Weighted counts of contacts with the partner and of good and bad outcomes, at time `seen`. They halve every thirty days. */
+  /**
+   * Weighted counts of contacts with the partner and of good and bad outcomes, as they were at the time `seen`. The counts halve
+   * every thirty days.
+   */
   readonly weight: Weight
 }
 
@@ -73,8 +76,8 @@ export function applyInteraction(
 }
 
 /**
- * Returns the factor by which this agent's traits scale a penalty. For a wrong result it rises from 1 to 2 with paranoia. For a
- * late task it falls from 2 to 0 with patience.
+ * Returns the factor by which this agent's traits scale a penalty. For a wrong result, the factor rises from 1 to 2 as paranoia
+ * grows. For a late task, the factor falls from 2 to 0 as patience grows.
  */
 function penaltyFactor(interaction: Interaction, { paranoia, patience }: PenaltyTraits): number {
   if (interaction === 'wrong') return 1 + paranoia
@@ -99,8 +102,8 @@ export function mergeRelationships(older: Relationship, newer: Relationship, now
 }
 
 /**
- * Rebuilds a lost relationship from a partner's report. It restores the age and a familiarity of at most 0.5, but no
- * trust, because the partner could lie.
+ * Rebuilds a lost relationship from a partner's report. The relationship regains its start time and a familiarity of at most 0.5.
+ * Trust is not restored, because the partner could lie.
  */
 export function restoredRelationship(
   partner: NodeId,
@@ -118,7 +121,10 @@ export function familiarityOf(relationship: Relationship, now: Timestamp): numbe
   return met / (met + HALF_FAMILIARITY)
 }
 
-/** Trust from 0 to 1: the mean of a Beta distribution. It starts at 0.5 and decays back to it. */
+/**
+ * Returns the trust in a partner, from 0 to 1: the mean of a Beta distribution over good and bad outcomes. Trust starts at 0.5,
+ * and returns to 0.5 as the outcomes age.
+ */
 export function trustOf(relationship: Relationship, now: Timestamp): number {
   const decay = decayFactor(relationship, now)
   const { good, bad } = relationship.weight

@@ -42,7 +42,7 @@ describe('genesis', () => {
     expect(drawn).toEqual(new Set(QUIRKS.rhythm))
   })
 
-  it('PER-1 yields a signed announcement that fails verification if it is modified', () => {
+  it('PER-1 signs an announcement that verifies only while it is unmodified', () => {
     const genesis = createGenesis(systemRandom, NOW)
     const bytes = signAnnouncement(genesis, 'here' as NodeId, null)
     expect(verifyAnnouncement(bytes)).toMatchObject({

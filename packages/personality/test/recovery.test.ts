@@ -33,7 +33,7 @@ describe('recovery from a loss', () => {
     ).toBe('restored')
   })
 
-  it('PER-6 CON-8 only partners that trust a restored personality tell it what they remember of it', async () => {
+  it('PER-6 CON-8 a partner shares its record of a restored personality only if the partner trusts that personality', async () => {
     const time = new VirtualTime(1_790_000_000_000)
     const network = createMemoryMeshNetwork({ clock: time, timers: time })
     const events: AuditEvent[] = []

@@ -35,7 +35,7 @@ export function unknownSignals(at: Timestamp): Signals {
   }
 }
 
-/** A reading for a machine without a user or monitoring, as in tests and simulations. */
+/** Returns a reading that says that no user is logged in and leaves all other signals unknown, for tests and simulations. */
 export function unattendedSignals(at: Timestamp): Signals {
   return { ...unknownSignals(at), input: 'nobody' }
 }

@@ -1,7 +1,10 @@
 import koffi from 'koffi'
 import type { LoadLibrary } from '../src/system/library.ts'
 
-/** Creates fake system libraries. koffi parses each prototype, and each call must match its number of parameters. */
+/**
+ * Creates fake system libraries. koffi still parses each C prototype, and a call must pass as many arguments as the prototype
+ * declares.
+ */
 export function fakeLibrary(functions: Readonly<Record<string, (...args: never[]) => unknown>>): LoadLibrary {
   return () => ({
     func(prototype) {

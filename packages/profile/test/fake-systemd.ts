@@ -1,7 +1,10 @@
 import { Message, sessionBus, Variant } from '@jellybrick/dbus-next'
 import { onTestFinished } from 'vitest'
 
-/** Starts a fake systemd user manager on the session bus. It reports the returned list as its environment. */
+/**
+ * Starts a fake systemd user manager on the session bus. Returns the list of environment variables that the manager reports, so
+ * that a test can change the list.
+ */
 export async function startFakeSystemd(): Promise<{ exported: string[] }> {
   const bus = sessionBus()
   onTestFinished(() => bus.disconnect())

@@ -60,7 +60,7 @@ describe.skipIf(process.platform !== 'linux')('the Wayland adapter', () => {
     await expect.poll(read).toBe(time.now() - THRESHOLD)
   })
 
-  it('GOV-2 treats a late first idle event as a sign that the user was active until then', async () => {
+  it('GOV-2 counts the user as active when the compositor’s first idle event is overdue', async () => {
     const { time, read, send } = await compositor(listing('ext_idle_notifier_v1', 1))
     await read()
     await time.advance(60_000)

@@ -1,6 +1,6 @@
 /**
- * Proves and verifies knowledge of two integers greater than 1 with a given product. Runs in its own process,
- * which loads o1js and no other Askee code.
+ * Creates and verifies proofs that the prover knows two factors, both greater than 1, of a given number. This file runs in its
+ * own process, which loads o1js and no other Askee code.
  */
 import { createRequire } from 'node:module'
 

@@ -31,8 +31,8 @@ export function encodeProof({ campaign, task, input, node, deadline }: Claim, pr
 type Document = z.output<typeof documentSchema>
 
 /**
- * Reads from a proof document which task and node the proof is for. Meant for a verifier that has only the document.
- * @throws AskeeError `proofs/refused` if it is not a proof document
+ * Returns the claim in a proof document, which names the task and the node. Meant for a verifier that has only the document.
+ * @throws AskeeError `proofs/refused` if `answer` is not a proof document
  */
 export function readProofClaim(answer: Uint8Array): Claim {
   const { number, campaign, task, node, deadline } = documentOf(answer)

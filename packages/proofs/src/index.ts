@@ -1,7 +1,7 @@
 /**
- * Zero-knowledge proofs that a node knows a task's answer. The only statement is knowledge of two factors of
- * a number. `statement.ts` and `document.ts` define what is proven; `circuit.ts` proves and verifies it with
- * o1js in a separate process.
+ * Zero-knowledge proofs that a node knows a task's answer. Only one statement can be proven: that the node knows two factors of a
+ * number. `statement.ts` and `document.ts` define that statement. `circuit.ts` creates and verifies the proofs with o1js, in a
+ * separate process.
  */
 
 export * from './deprecated.ts'

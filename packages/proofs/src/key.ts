@@ -5,7 +5,7 @@ export const VERIFICATION_KEY = {
 } as const
 
 /**
- * The feature name for proofs of factors. It includes a prefix of the verification key's hash, so that prover and
- * verifier use the same circuit.
+ * The name of the protocol feature for proofs of factors. The name includes a prefix of the verification key's hash, so that
+ * prover and verifier use the same circuit.
  */
 export const FACTORS_PROOF_FEATURE = 'factors-proof-3ba592dd1d3302be'

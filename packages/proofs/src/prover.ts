@@ -34,7 +34,7 @@ export interface Prover {
    * Proves knowledge of the factors of the claim's number. Returns an empty output if `factor` is not a
    * factor.
    * @param factor the task's result, in decimal digits
-   * @param follow supervises the process until it ends, and returns its output
+   * @param follow supervises the proving process until that process ends, and returns the process's output
    * @throws AskeeError `proofs/unavailable`, `proofs/number`, `sandbox/start`, or the error of `follow`
    */
   generateZKProof(
@@ -53,7 +53,7 @@ export interface Prover {
 
 export type ProvingLimits = Omit<BuiltinProgramLimits, 'outputBytes'>
 
-/** Creates a prover. `folder` is where o1js was installed with `npm install --prefix`, and also holds its key cache. */
+/** Creates a prover. `folder` is where o1js was installed with `npm install --prefix`. o1js also caches its keys there. */
 export function createProver(components: PortableExecutorComponents, folder: string): Prover {
   const o1jsFolder = join(folder, 'node_modules/o1js')
   const cache = join(folder, 'keys')

@@ -40,7 +40,10 @@ export function parseCompositeNumber(input: Uint8Array): bigint {
   return number
 }
 
-/** Returns both factors, the smaller first, if `answer` is a nontrivial factor of `number` in decimal; else null. */
+/**
+ * Parses `answer` as a decimal factor of `number`, and returns that factor and its cofactor, the smaller first. Returns null if
+ * `answer` is not a factor, or is 1 or `number` itself.
+ */
 export function parseFactors(number: bigint, answer: Uint8Array): readonly [bigint, bigint] | null {
   const factor = BigInt(digitsOf(answer) ?? 0)
   if (factor <= 1n || factor >= number || number % factor !== 0n) return null
@@ -54,7 +57,10 @@ export function hashClaimWithoutInput({ campaign, task, node, deadline }: Omit<C
   return BigInt(`0x${digest.slice(0, 62)}`)
 }
 
-/** Returns the decimal digits in `bytes`, or null unless they are a canonical number with an optional line ending. */
+/**
+ * Returns the decimal digits in `bytes`. Returns null unless `bytes` is a number without leading zeros, optionally followed by a
+ * line ending.
+ */
 function digitsOf(bytes: Uint8Array): string | null {
   if (bytes.byteLength > MAX_INPUT_BYTES) return null
   return /^(0|[1-9]\d*)\r?\n?$/.exec(Buffer.from(bytes).toString('latin1'))?.[1] ?? null

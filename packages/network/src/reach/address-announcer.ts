@@ -11,7 +11,7 @@ import {
   MAX_ANNOUNCED_ADDRESSES,
 } from './addresses-topic.ts'
 
-/** Unchanged addresses are announced again after this time, for nodes that joined since. */
+/** Unchanged addresses are announced again after this time, for nodes that joined after the last announcement. */
 const REPEAT_MS = 10_000
 
 export interface AddressAnnouncerComponents {
@@ -23,8 +23,8 @@ export interface AddressAnnouncerComponents {
 }
 
 /**
- * Announces this node's addresses by gossip and stores those of other publishers, so that replying to a message needs
- * no DHT lookup.
+ * Announces this node's addresses by gossip, and stores the addresses that other nodes announce. A node can then reply to the
+ * author of a gossip message without a DHT lookup.
  */
 export class AddressAnnouncer {
   readonly #components: AddressAnnouncerComponents

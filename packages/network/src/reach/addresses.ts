@@ -34,7 +34,10 @@ export function isDirect({ remoteAddr }: Pick<Connection, 'remoteAddr'>): boolea
   return !CIRCUIT_SUFFIX_PATTERN.test(remoteAddr.toString())
 }
 
-/** Whether a relayed address lacks the relay's host. libp2p produces these when the relay is connected by WebRTC. */
+/**
+ * Whether a relayed address lacks the relay's host. libp2p produces such an address when this node is connected to the relay by
+ * WebRTC.
+ */
 export function lacksRelayHost(address: Multiaddr): boolean {
   return address.toString().startsWith('/webrtc/')
 }
@@ -44,13 +47,16 @@ export function getRelayPeerId(address: Multiaddr): string | undefined {
   return RELAY.exec(address.toString())?.[1]
 }
 
-/** Returns the address prefix at the size typically allocated to a provider: /16 for IPv4, /32 for IPv6. */
+/**
+ * Returns the network prefix of an IP address, at the length that an internet provider typically owns: /16 for IPv4, /32 for
+ * IPv6. For a DNS address, returns the name.
+ */
 export function getNetworkPrefix(address: Multiaddr): string {
   const [, kind = '', host = ''] = address.toString().split('/')
   return kind.startsWith('ip') ? host.split(/[.:]/, 2).join('.') : host
 }
 
-/** Returns the IPv4 `host:port` of each relay in these addresses, as relays also serve STUN there. IPv6 needs no STUN. */
+/** Returns the IPv4 `host:port` of each relay in these addresses. A relay serves STUN on the same port. IPv6 needs no STUN. */
 export function getStunServers(addresses: readonly Multiaddr[]): string[] {
   const servers = addresses.map((address) =>
     /^\/ip4\/([^/]+)\/tcp\/(\d+)\/p2p\/[^/]+\/p2p-circuit/.exec(`${address}`),
@@ -66,9 +72,8 @@ export function toRelayCandidate(address: Multiaddr, isUsed: boolean): RelayCand
 }
 
 /**
- * Returns a comparator for the order in which a peer's addresses are dialled. Relayed addresses come before WebRTC,
- * because a relay is usable immediately and carries the first requests during the upgrade. Relays that `choose`
- * excludes come last.
+ * Returns a comparator that sorts a peer's addresses in dialling order. Relayed addresses come before WebRTC addresses, because a
+ * relay is usable immediately and carries the first requests while WebRTC connects. Relays that `choose` excludes come last.
  */
 export function createDialComparator(
   choose: ChooseRelays = preferRelaysInUse,

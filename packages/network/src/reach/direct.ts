@@ -8,7 +8,7 @@ import { CIRCUIT_SUFFIX_PATTERN, isDirect } from './addresses.ts'
 /** The protocol over which two peers negotiate a WebRTC connection. */
 const SIGNALING_PROTOCOL = '/webrtc-signaling/0.0.1'
 
-/** This long after a direct connection opens, both peers are assumed to have moved their requests to it. */
+/** Time after which both peers are assumed to have moved their requests to a newly opened direct connection. */
 const SETTLED_MS = 10_000
 
 /** Initial delay before retrying a direct connection. It doubles on each retry. */
@@ -32,7 +32,7 @@ export interface DirectConnectionUpgraderComponents {
 export class DirectConnectionUpgrader {
   readonly #components: DirectConnectionUpgraderComponents
 
-  /** For each outbound relayed connection: the monotonic time to next try a direct one, and the current backoff. */
+  /** For each outbound relayed connection: when to try a direct connection next (monotonic time), and the current backoff. */
   readonly #tries = new WeakMap<Connection, { after: number; wait: number }>()
 
   constructor(components: DirectConnectionUpgraderComponents) {
@@ -54,8 +54,8 @@ export class DirectConnectionUpgrader {
   }
 
   /**
-   * Retries failed upgrades, which may be due to load or packet loss, and closes redundant relayed connections. Call it
-   * periodically.
+   * Retries failed upgrades, because load or packet loss may have caused the failure. Also closes the relayed connections that a
+   * direct connection has replaced. Call it periodically.
    */
   refresh(): void {
     for (const connection of this.#components.libp2p.getConnections()) void this.#try(connection)

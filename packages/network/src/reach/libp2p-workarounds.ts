@@ -82,7 +82,10 @@ interface ConnectedComponents {
   readonly connectionManager: { getConnections(peer?: PeerId): Connection[] }
 }
 
-/** Wraps the relay service so that it sees a peer's direct connections first. It can fail if it picks a relayed connection. */
+/**
+ * Wraps the relay service so that it sees a peer's direct connections before the relayed ones. Forwarding can fail if the service
+ * picks a relayed connection.
+ */
 export function withDirectConnectionsFirst<T extends ConnectedComponents, S>(
   service: (components: T) => S,
 ): (components: T) => S {

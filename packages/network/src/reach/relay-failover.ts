@@ -25,10 +25,10 @@ interface Relay {
   readonly addresses: Multiaddr[]
 }
 
-/** Switches a peer to another relay when the current one stalls its traffic or is no longer selected. */
+/** Moves the traffic with a peer to another relay when the current relay stalls or is no longer selected. */
 export class RelayFailover {
   readonly #components: RelayFailoverComponents
-  /** How often each connection has delivered data. Data shows that a slow link is alive even while a ping is still queued. */
+  /** How many times each connection has delivered data. New data shows that a slow link is alive while a ping is still queued. */
   readonly #activity = new WeakMap<Connection, number>()
   /** Connections that stalled and have not answered a ping since. */
   readonly #stalled = new WeakSet<Connection>()
@@ -87,7 +87,7 @@ export class RelayFailover {
     return undefined
   }
 
-  /** Moves peers off relays that are no longer selected, if they have another relay. */
+  /** Reconnects over another relay to each peer whose current relay is no longer selected, if the peer has another relay. */
   async reroute(): Promise<void> {
     const { libp2p, choose } = this.#components
     for (const connection of libp2p.getConnections()) {
@@ -115,7 +115,8 @@ export class RelayFailover {
   }
 
   /**
-   * Marks each connection to the peer over this relay as stalled until it answers a ping. There are two if both sides dialled.
+   * Marks every connection to the same peer over the same relay as stalled, until that connection answers a ping. There are two
+   * such connections if both sides dialled.
    */
   #suspect(connection: Connection): void {
     const { libp2p, ping } = this.#components

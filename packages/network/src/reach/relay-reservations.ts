@@ -18,8 +18,8 @@ export interface RelayReservationsComponents {
 }
 
 /**
- * Maintains reservations on the best connected relays, so that peers can reach this node. libp2p renews a reservation
- * only while the connection lasts (js-libp2p#3601), so this reserves again after a relay or network outage.
+ * Keeps reservations on the best of the relays that this node is connected to, so that peers can reach this node. libp2p renews a
+ * reservation only while the connection lasts (js-libp2p#3601), so this class reserves again after a relay or network outage.
  */
 export class RelayReservations {
   readonly #components: RelayReservationsComponents

@@ -98,8 +98,8 @@ function verified(bytes: Uint8Array): { signer: NodeId; value: z.output<typeof b
 }
 
 /**
- * Whether `a` replaces `b`. The higher sequence number wins. If a faulty owner reused one, the greater encoding wins,
- * so that all nodes converge.
+ * Whether `a` replaces `b`. The higher sequence number wins. If a faulty owner used a sequence number twice, the record whose
+ * encoded bytes sort last wins, so that all nodes keep the same record.
  */
 export function supersedesRecord(a: StoredRecord, b: StoredRecord): boolean {
   const difference = a.record.sequence - b.record.sequence

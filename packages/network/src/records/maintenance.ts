@@ -26,7 +26,7 @@ export interface RecordMaintenanceComponents {
   readonly put: (key: Uint8Array, bytes: Uint8Array) => Promise<unknown>
 }
 
-/** Removes expired and abandoned records, and republishes this node's own records. */
+/** Removes records that have expired or that their owners no longer republish. Also republishes this node's own records. */
 export class RecordMaintenance {
   readonly #components: RecordMaintenanceComponents
   readonly #own = new Map<string, Own>()

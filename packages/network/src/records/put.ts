@@ -2,7 +2,8 @@ import { bytesEqual } from '@askee/core'
 import type { KadDHT } from '@libp2p/kad-dht'
 
 /**
- * Stores a record at the closest nodes and returns how many other nodes confirmed it, which kad-dht does not report.
+ * Stores a record at the nodes closest to its key. Returns how many other nodes confirmed storing it, a count that kad-dht does
+ * not report.
  * @throws AskeeError `mesh/stale-record` if this node stores a newer version
  */
 export async function storeRecord(

@@ -16,9 +16,9 @@ interface Handler {
 }
 
 /**
- * Rate-limits DHT messages per sender, with a lower limit for puts, which cost a signature check. kad-dht has no such
- * limit. This patches its internal handlers, and start-up fails rather than running unprotected.
- * @throws AskeeError `mesh/internal` if kad-dht's internals have changed
+ * Rate-limits DHT messages per sender. Puts have a lower limit, because each costs a signature check. kad-dht has no rate limit,
+ * so this function patches kad-dht's internal handlers.
+ * @throws AskeeError `mesh/internal` if kad-dht's internals have changed, so that the node never runs without the limit
  */
 export function rateLimitDhtMessages(dht: KadDHT, offences: PeerPenalties, clock: Clock): void {
   const internals = dht as unknown as { rpc?: { handlers?: Record<string, Handler> } }

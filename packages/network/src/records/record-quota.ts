@@ -55,8 +55,8 @@ export class RecordQuota {
   }
 
   /**
-   * Returns the entry whose key is farthest from this node, if it is beyond `distance`. `owner` limits it to that owner's
-   * entries.
+   * Returns the entry whose key is farthest from this node, if that key is farther away than `distance`. If `owner` is given,
+   * only that owner's entries are considered.
    */
   #farther(distance: Uint8Array, owner: NodeId | undefined): string | undefined {
     let farthest: string | undefined

@@ -23,7 +23,7 @@ export class FrameWriter {
   #pump: Promise<void> | undefined
   #capacity: PromiseWithResolvers<void> | undefined
 
-  /** @param stalled called if the peer reads nothing for longer than the slowest supported link needs */
+  /** @param stalled called if the peer reads nothing for longer than one write would take on the slowest supported link */
   constructor(stream: Stream, timers: Timers, stalled: (what: string) => void) {
     this.#stream = stream
     this.#timers = timers

@@ -134,7 +134,7 @@ export class FrameReader {
     this.#sink = sink
   }
 
-  /** The partially received frame, if any: its index in the stream and its size as far as known. */
+  /** The partially received frame, if any: its index in the stream, and its size (an estimate until its header is parsed). */
   get unfinished(): { frame: number; bytes: number } | undefined {
     if (this.#open !== undefined || this.#skip > 0) return { frame: this.#ended, bytes: this.#size }
     return this.#peeked > 0 ? { frame: this.#ended, bytes: PEEK_BYTES } : undefined

@@ -1,7 +1,10 @@
 import type { NodeId } from '@askee/core'
 import { GUARANTEED_PEER_INBOUND_BYTES, MAX_INBOUND_BYTES, MAX_PEER_INBOUND_BYTES } from '../defaults.ts'
 
-/** Limits the bytes of requests being received or handled, per peer across its streams and in total. */
+/**
+ * Limits the bytes of the requests that are being received or handled. One limit applies to each peer, across all of that peer's
+ * streams. Another applies to all peers together.
+ */
 export class InboundQuota {
   readonly #reserved = new Map<NodeId, number>()
   #total = 0

@@ -40,7 +40,7 @@ export class RequestService {
   readonly #relayed = new WeakMap<RequestChannel, Connection>()
   readonly #inbound = new Set<InboundRequestStream>()
   readonly #quota = new InboundQuota()
-  /** Totals of this node's requests and their responses since it started. */
+  /** Number and total size of the requests that this node has sent, and of their responses, since the node started. */
   readonly exchanged = { messages: 0, bytes: 0 }
 
   constructor(
@@ -268,7 +268,10 @@ export class RequestService {
     }
   }
 
-  /** Waits for a request stream to open until the request's deadline. The dial is not cancelled: other requests may share it. */
+  /**
+   * Waits until a request stream is open or the request times out. A timeout does not cancel the dial, because other requests may
+   * be waiting for the same stream.
+   */
   #within(opening: Promise<RequestChannel>, to: NodeId, options: RequestOptions): Promise<RequestChannel> {
     const timeout = options.timeout ?? REQUEST_TIMEOUT_MS
     const late = Promise.withResolvers<never>()

@@ -42,7 +42,7 @@ export async function connectTcp(options: ConnectOptions): Promise<Socket> {
   return opened(socket, 'connect', signal)
 }
 
-/** Like `connectTcp`, with TLS. The certificate must be valid for `servername`, or else for the host. */
+/** Like `connectTcp`, with TLS. The server's certificate must be valid for `servername`, which defaults to the host. */
 export async function connectTls(options: ConnectOptions, servername = options.host): Promise<Socket> {
   const socket = tls.connect({
     socket: await connectTcp(options),
@@ -55,7 +55,10 @@ export async function connectTls(options: ConnectOptions, servername = options.h
 
 let secureContext: tls.SecureContext | undefined
 
-/** Returns a TLS context that trusts Node's CAs and the system's, which may include that of a TLS-inspecting proxy. */
+/**
+ * Returns a TLS context that trusts both Node's and the operating system's certificate authorities. The latter may include the
+ * authority of a TLS-inspecting proxy.
+ */
 function trustedAuthorities(): tls.SecureContext {
   secureContext ??= tls.createSecureContext({
     ca: [...new Set([...tls.getCACertificates('default'), ...tls.getCACertificates('system')])],

@@ -41,7 +41,10 @@ export function usesProxy({ noProxy }: ProxySettings, host: string, port: number
   return !isLocalHost(name) && !entries.some((entry) => matches(entry, name, port))
 }
 
-/** Whether a `NO_PROXY` entry matches: `*`, a domain or its subdomain, an IP (each with optional port) or a CIDR. */
+/**
+ * Whether a `NO_PROXY` entry matches the host and port. An entry is `*`, a domain, an IP address or a CIDR range. A domain also
+ * matches its subdomains. A domain or IP address may be followed by a port.
+ */
 function matches(entry: string, host: string, port: number): boolean {
   if (entry === '*') return true
   const [, bracketed, plain, onlyPort] = /^(?:\[(.+)\]|([^:]+))(?::(\d+))?$/.exec(entry) ?? []

@@ -7,7 +7,7 @@ import { connectTcp } from './connect.ts'
 import { type DialPolicy, toConnectOptions } from './dial-options.ts'
 import { usesProxy } from './proxy-settings.ts'
 
-/** Head start of the proxy before a direct connection is also tried. It must be well below the dial timeout. */
+/** How long a connection through the proxy is tried before a direct one is tried too. Must be well below the dial timeout. */
 const PROXY_HEAD_START_MS = 1000
 
 type Connect = (signal: AbortSignal) => Promise<Socket>

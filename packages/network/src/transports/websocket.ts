@@ -75,8 +75,9 @@ async function dial(address: Multiaddr, policy: DialPolicy, signal: AbortSignal)
 }
 
 /**
- * Works around two bugs in @libp2p/websockets: a malformed frame crashes the process for lack of an error listener, and
- * aborting uses a reserved close code, which throws and leaves the socket open.
+ * Works around two bugs in @libp2p/websockets:
+ * - A malformed frame crashes the process, because the socket has no error listener.
+ * - Aborting a connection uses a reserved close code, so `close` throws and the socket stays open.
  */
 function prepare(websocket: WebSocket): void {
   websocket.on('error', () => websocket.terminate())
@@ -127,8 +128,8 @@ function closeWhenIdle(socket: Socket): void {
 }
 
 /**
- * Returns the client's IP address, from X-Forwarded-For if a local reverse proxy connected. Otherwise all clients of
- * that proxy would share one connection rate limit.
+ * Returns the client's IP address. If the connection comes from a reverse proxy on this machine, the address is taken from
+ * X-Forwarded-For, so that the proxy's clients do not all share one connection rate limit.
  */
 function clientAddress({ socket, headers }: IncomingMessage): string | undefined {
   const forwarded = String(headers['x-forwarded-for']).split(',').at(-1)?.trim() ?? ''

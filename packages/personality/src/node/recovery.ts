@@ -26,7 +26,10 @@ export interface PersonalityRecovery extends Startable {
   view(): PersonalityView['recovery']
 }
 
-/** How long partners are contacted after a restore. Partners not reached by then learn of it at their next interaction. */
+/**
+ * How long this node keeps contacting partners after a restore. A partner that is not reached in this time learns of the restore
+ * at its next interaction with this node.
+ */
 const RECOVERY_DURATION: Milliseconds = 24 * 3_600_000
 const RETRY_INTERVAL: Milliseconds = 60_000
 const MAX_OBSERVATIONS = 1000

@@ -41,7 +41,7 @@ export interface PersonalityService extends Startable {
    * @throws AskeeError `personality/unknown`, `mesh/*`
    */
   of(node: NodeId): Promise<AnnouncedPersonalityView>
-  /** Sets whether fragments are exchanged with other nodes, and records it in the audit log. */
+  /** Sets whether fragments are exchanged with other nodes, and records the change in the audit log. */
   exchange(setting: FragmentExchangeRequest['setting']): Promise<void>
   /** Sets the personality's continent. Null removes it. */
   settle(place: Continent | null): Promise<void>
@@ -58,12 +58,13 @@ export interface PersonalityService extends Startable {
    */
   partner(id: string): PartnerHistoryView
   /**
-   * Splits the seed into secret shares, and records it in the audit log.
+   * Splits the personality's seed into secret shares, and records the split in the audit log.
    * @throws AskeeError `keys/share-count`
    */
   split(count: ShareCount): Promise<readonly string[]>
   /**
-   * Replaces this node's personality with the one in the shares, and asks its former partners for their records of it.
+   * Replaces this node's personality with the one that the shares restore. Then asks the restored personality's former partners
+   * what they remember of it.
    * @throws AskeeError `keys/share*`, `personality/in-use`, `personality/alive`
    */
   restore(shares: readonly string[]): Promise<void>
@@ -81,7 +82,7 @@ export interface PersonalityMetrics {
 
 /** The interval for checking for new consents and settled work. */
 const POLL_INTERVAL: Milliseconds = 10_000
-/** How long after a task starts this node keeps checking whether the requester has credited the task. */
+/** How long this node keeps checking whether the requester has credited a task, counted from the task's start. */
 const SETTLEMENT_TIMEOUT: Milliseconds = 3_600_000
 /** The initial delay before retrying a failed greeting. It doubles on each retry. */
 const GREETING_RETRY_DELAY: Milliseconds = 60_000
@@ -147,7 +148,7 @@ export async function openPersonality(
       if (own.genesis.birth === null) await updateGenesis({ birth })
     },
   })
-  /** The retry schedule for partners whose personality may still be unknown. */
+  /** When to greet each partner again whose personality may still be unknown, and the current retry delay. */
   const greeted = new Map<NodeId, { readonly at: Milliseconds; readonly pause: Milliseconds }>()
   const greet = (partner: NodeId): void => {
     const now = clock.monotonic()

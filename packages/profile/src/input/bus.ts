@@ -20,7 +20,7 @@ export class DBusConnection {
   readonly #kind: 'system' | 'session'
   readonly #timers: Timers
   #bus: MessageBus | null = null
-  /** Abort callbacks of pending calls, which would never be answered after a disconnect. */
+  /** A callback for each pending call that aborts the call. After a disconnect, these calls would otherwise never be answered. */
   readonly #waiting = new Set<() => void>()
 
   constructor(kind: 'system' | 'session', timers: Timers) {

@@ -16,8 +16,8 @@ const LOCAL_DISPLAY = /^(?:unix)?:(\d+)/
 const X_SOCKETS = '/tmp/.X11-unix'
 
 /**
- * Finds the user's current graphical session, and sets `XAUTHORITY` if its X display needs that. The agent's own
- * environment is not enough: a systemd unit starts before the desktop and outlives it.
+ * Finds the user's current graphical session. Sets `XAUTHORITY` if the session's X display needs that variable. The agent's own
+ * environment variables are not enough, because a systemd unit starts before the desktop and outlives it.
  * @param bus the session bus
  */
 export async function findDesktop(bus: DBusConnection): Promise<DesktopSession | null> {
@@ -49,7 +49,7 @@ function desktopIn({ WAYLAND_DISPLAY, DISPLAY = '', XAUTHORITY }: Environment): 
   return isRunning && (!XAUTHORITY || existsSync(XAUTHORITY)) ? { kind: 'x11', address: DISPLAY } : null
 }
 
-/** Finds a Wayland socket without systemd. It takes the newest, because crashed compositors leave theirs behind. */
+/** Finds a Wayland socket without systemd. It takes the newest socket, because crashed compositors leave old sockets behind. */
 function newestWayland(): DesktopSession | null {
   const folder = process.env.XDG_RUNTIME_DIR
   if (!folder) return null

@@ -1,4 +1,4 @@
-/** Input on Linux desktops. This entry point is small, because the freezer's watcher process loads it. */
+/** Detects user input on Linux desktops. This entry point is kept small, because the freezer's watcher process loads it. */
 export type { InputAdapter } from './adapter.ts'
 export { DBusConnection } from './bus.ts'
 export { findDesktop } from './desktop.ts'

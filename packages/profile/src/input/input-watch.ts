@@ -24,7 +24,7 @@ export interface InputMonitor {
   close(): void
 }
 
-/** Idle time after which the Wayland compositor notifies us. Less would wake the agent at every pause in typing. */
+/** Idle time after which the Wayland compositor notifies the agent. A shorter time would wake the agent at every typing pause. */
 const WAYLAND_THRESHOLD: Milliseconds = 5000
 
 /** Watches the time of the last user input across all adapters. */

@@ -28,10 +28,10 @@ interface WaylandComponents {
 }
 
 /**
- * Reads the last input time through the idle protocol of KDE, sway and other compositors. Earlier input cannot be
- * queried, so the time of connecting counts as an input.
+ * Reads the last input time through the Wayland idle protocol of KDE, sway and other compositors. The protocol cannot report
+ * input from before the adapter connected, so the time of connecting counts as an input.
  * @param path the compositor's socket
- * @param threshold how long without input until the compositor reports idleness. Until then, the user counts as active
+ * @param threshold time without input after which the compositor reports idleness. Until then, the user counts as active
  */
 export function createWaylandInputAdapter(
   components: WaylandComponents,

@@ -64,7 +64,10 @@ export function createX11InputAdapter(display: string, timers: Timers): InputAda
   }
 }
 
-/** Connects to an X server. Returns `absent` if there is none or it is XWayland, and null if it has no idle timer. */
+/**
+ * Connects to an X server. Returns `absent` if there is no server or the server is XWayland. Returns null if the server has no
+ * idle timer.
+ */
 async function connect(
   display: string,
   onMade: (client: XClient) => void,

@@ -4,7 +4,7 @@ import { readKernelFile } from './files.ts'
 
 /** Header bytes per packet: Ethernet 14, IPv6 40, TCP with timestamps 32. */
 const HEADER_BYTES = 86
-/** Fraction added to our own traffic for uncounted bytes: retransmissions, and WebRTC headers (about 6 %). */
+/** Fraction added to our own traffic to cover bytes that no counter sees: retransmissions, and WebRTC headers (about 6 %). */
 const OWN_OVERHEAD = 0.1
 
 export interface TrafficComponents {

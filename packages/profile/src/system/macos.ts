@@ -45,7 +45,7 @@ function bindCoreFoundation(load: LoadLibrary): CoreFoundation {
   }
 }
 
-/** Binds the reader of HIDIdleTime, which needs neither a permission nor a connection to the window server. */
+/** Returns a function that reads HIDIdleTime. Reading it needs neither a permission nor a connection to the window server. */
 function bindIdleTime(load: LoadLibrary): SystemSensors['idleTime'] {
   const { string, number, release } = bindCoreFoundation(load)
   const ioKit = load(IO_KIT)

@@ -10,7 +10,7 @@ const UNKNOWN = 255
 const IS_METERED = [null, false, true, true]
 const THERMAL_ZONES = '\\Thermal Zone Information(*)\\Temperature'
 const PDH_FMT_LONG = 0x100
-/** Size of PDH_FMT_COUNTERVALUE_ITEM_W: the name, the status at offset 8 and the value at offset 16. */
+/** Size of the structure PDH_FMT_COUNTERVALUE_ITEM_W, which has the name at offset 0, the status at 8 and the value at 16. */
 const COUNTER_ITEM_BYTES = 24
 const ZERO_CELSIUS = 273
 
@@ -56,7 +56,7 @@ function bindBattery(load: LoadLibrary): SystemSensors['battery'] {
   }
 }
 
-/** Binds the reader of the hottest ACPI thermal zone. The CPU's own sensor would need a driver. */
+/** Returns a function that reads the temperature of the hottest ACPI thermal zone. The CPU's own sensor would need a driver. */
 function bindTemperature(load: LoadLibrary): SystemSensors['temperature'] {
   const pdh = load('pdh.dll')
   const open = pdh.func('int __stdcall PdhOpenQueryW(str16, uintptr_t, _Out_ void **)')
