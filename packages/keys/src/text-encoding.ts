@@ -14,8 +14,8 @@ function encodingOf(bytes: Uint8Array): Encoding {
 }
 
 /**
- * Decodes a text file whose payload is ASCII, such as a key share or a link. Characters of a legacy code page around
- * the payload become U+FFFD, so never use this for a passphrase.
+ * Decodes a text file that holds ASCII data, such as a key share or a link. Non-ASCII characters in a legacy code page become
+ * U+FFFD, so never use this function to read a passphrase.
  */
 export function decodeTextFile(bytes: Uint8Array): string {
   return new TextDecoder(encodingOf(bytes)).decode(bytes)

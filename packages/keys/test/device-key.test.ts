@@ -82,7 +82,7 @@ describe('device key behind a passphrase', () => {
     }
   })
 
-  it('KEY-2 keeps the device key when the passphrase is changed, in any Unicode normal form', async () => {
+  it('KEY-2 keeps the device key across a passphrase change, and accepts the old passphrase in another Unicode normal form', async () => {
     const next = async (): Promise<string> => 'a newer passphrase'
     expect(await codeOf(changePassphrase({ path, passphrase: next, next: phrase, random }))).toBe(
       'keys/wrong-passphrase',

@@ -149,7 +149,7 @@ describe('key chain state machine', () => {
     expect(chain.state.revocations).toEqual([])
   })
 
-  it('KEY-1 keeps only a limited number of revocations, because each one includes the earlier ones', () => {
+  it('KEY-1 keeps only the newest revocations, because a newer revocation also covers all earlier keys', () => {
     const chain = begun()
     for (let i = 0; i < 50; i++) chain.send({ type: 'compromised', now: ++chain.now, reason: 'paranoid' })
     expect(chain.state.revocations).toHaveLength(16)

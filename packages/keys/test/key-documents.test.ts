@@ -152,7 +152,7 @@ describe('peer keys', () => {
     )
   })
 
-  it('KEY-1 accepts an older key that arrives after its successor, if the successor is not yet valid', () => {
+  it('KEY-1 accepts and uses an older key that arrives after a newer key that is not valid yet', () => {
     const clock = time()
     const keys = createPeerKeys(clock)
     keys.acceptBundle(signKeyBundle(identity, bundleAt(6, clock.now() + HOUR)))
@@ -234,7 +234,7 @@ describe('peer keys', () => {
     expect(known).toEqual(['keys/no-peer-key', 'keys/no-peer-key', 'keys/no-peer-key', 'taken', 'taken'])
   })
 
-  it('KEY-1 never returns a revoked, expired or superseded key, in any order of arrival', () => {
+  it('KEY-1 never returns a revoked, expired or superseded key, whatever the order in which keys and revocations arrive', () => {
     const act = fc.oneof(
       fc.record({ do: fc.constant('bundle' as const), sequence: fc.integer({ min: 1, max: 6 }) }),
       fc.record({ do: fc.constant('revoke' as const), sequence: fc.integer({ min: 1, max: 5 }) }),

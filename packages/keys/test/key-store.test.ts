@@ -162,7 +162,7 @@ describe('the key store', () => {
     )
   })
 
-  it('STO-1 rejects a name with path traversal and a stored secret of unexpected length', async () => {
+  it('STO-1 rejects a secret name that contains path traversal, and rejects a stored secret of unexpected length', async () => {
     const store = await (await home()).open()
     for (const name of ['', '..', '../x', 'a/b', 'A', 'a\0', 'a'.repeat(81), '.a']) {
       expect(await codeOf(store.replace(name, utf8('x'))), name).toBe('keys/secret-name')
@@ -276,7 +276,7 @@ describe('key backups', () => {
     expect(await restoreKeys(other, backup, PHRASE, random), 'a second time changes nothing').toEqual([])
   })
 
-  it('STO-1 restore nothing for a wrong passphrase, a damaged file or a conflicting identity', async () => {
+  it('STO-1 are not restored if the passphrase is wrong, the file is damaged or a different identity is already stored', async () => {
     const [at, other] = [await (await home()).open(), await (await home()).open()]
     await at.identity('node')
     await at.identity('owner')

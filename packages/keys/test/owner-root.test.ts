@@ -150,7 +150,7 @@ describe('owner root shares', () => {
     }
   })
 
-  it('KEY-1 do not yield the seed if fewer than the threshold are combined', async () => {
+  it('KEY-1 do not reveal the seed if fewer shares than the threshold are combined', async () => {
     await fc.assert(
       fc.asyncProperty(fc.integer({ min: 2, max: 8 }), fc.nat(6), async (threshold, more) => {
         const { root, shares } = await createOwnerRoot({ total: threshold + more, threshold }, random)
@@ -190,7 +190,7 @@ describe('owner root documents', () => {
   const adoption = signAdoption(node, root.id, NOW)
   const lost = { at: NOW, reason: 'lost' } as const
 
-  it('KEY-1 let an owner root certify and revoke a node that has adopted that root', () => {
+  it('KEY-1 let an owner root certify and revoke a node that has agreed to be revocable by that root', () => {
     expect(verifyAdoption(adoption)).toEqual({ node: node.id, root: root.id })
     const certificate = certifyNode(root, node.id, NOW)
     expect(verifyNodeOwnership(certificate)).toEqual({ node: node.id, root: root.id, at: NOW })
@@ -261,7 +261,7 @@ describe('a revoked identity', () => {
     return { identity, mesh, start }
   }
 
-  it('KEY-1 is rejected by all nodes, even those that join after the revoking node has restarted', async () => {
+  it('KEY-1 is rejected even by a peer that comes online after the node that announced the revocation has restarted', async () => {
     const time = new VirtualTime(NOW)
     const network = createMemoryMeshNetwork({ clock: time, timers: time })
     const [friend, peer, thief] = [

@@ -141,7 +141,7 @@ const activeKid = ({ ring }: Node): string | undefined =>
   ring.keys().find(({ use, state }) => use === 'sealing' && state === 'active')?.kid
 
 describe('paranoid mode', () => {
-  it('MSG-2 is entered by a signed alert, which replaces all keys and restricts messaging', async () => {
+  it('MSG-2 starts on a signed alert, replaces all rotating keys and restricts messaging', async () => {
     const time = new VirtualTime()
     const [alice, bob] = await nodes(time)
     const talk = { to: bob.identity.id, conv: 'talk', typ: 'text/1', body: utf8('hello') }

@@ -64,7 +64,7 @@ describe('certificate revocation lists', () => {
     expect(await code(behind)).toBe('certificate/revoked')
   })
 
-  it('KEY-3 do not accept a serial number that the authority did not issue', async () => {
+  it('KEY-3 reject the revocation of a serial number that the authority did not issue', async () => {
     const [at, other] = [await createTestAuthority(), await createTestAuthority()]
     const serialOf = (certificate: Certificate): string =>
       new x509.X509Certificate(Uint8Array.from(certificate)).serialNumber
@@ -145,7 +145,7 @@ describe('certificate revocation lists', () => {
     )
   })
 
-  it('KEY-3 stay valid at their maximum size, at which further revocations are refused', async () => {
+  it('KEY-3 stay valid when full, and refuse further revocations', async () => {
     const at = await createTestAuthority()
     const good = await at.issue(createIdentity(random))
     const bad = await at.issue(createIdentity(random))

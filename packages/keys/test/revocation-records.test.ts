@@ -163,7 +163,7 @@ describe('key revocations that a peer missed', () => {
     for (const { ring } of [away, holder]) await ring.stop()
   })
 
-  it("KEY-1 are looked up hourly in a node's DHT record, and accepted only if that node signed them", async () => {
+  it("KEY-1 are ignored if they appear in a node's DHT record without that node's signature", async () => {
     const { time, all } = await three()
     const [liar, reader, victim] = all
     const nodes = [liar.identity.id, victim.identity.id]
@@ -197,7 +197,7 @@ describe('key revocations that a peer missed', () => {
     for (const { ring } of [reader, victim]) await ring.stop()
   })
 
-  it('KEY-1 are found even if an earlier DHT record was written while the clock was ahead', async () => {
+  it("KEY-1 are found even if the revoking node's clock was ahead when it wrote its previous DHT record", async () => {
     const clock = new SetClock(1_790_000_000_000)
     const network = createMemoryMeshNetwork({ clock, timers: clock })
     const identity = createIdentity(random)
@@ -229,7 +229,7 @@ describe('key revocations that a peer missed', () => {
     }
   })
 
-  it('KEY-1 stay available in a size-limited DHT record that keeps the newest revocation for each key purpose', async () => {
+  it('KEY-1 are kept in a size-limited DHT record that holds the newest revocation for each key purpose', async () => {
     const { time, all } = await three()
     const [own, other] = all
     const records = createRevocationRecords({

@@ -23,7 +23,7 @@ afterAll(() => rmSync(folder, { recursive: true }))
 
 const HOUR = 3_600_000
 const NOW = 1_790_000_000_000
-/** A wait in milliseconds, longer than the minimum interval between disk writes of revoked identities. */
+/** A delay in milliseconds that exceeds the minimum interval between two writes of the revoked identities to disk. */
 const PAUSE = 11_000
 const root = createIdentity(random)
 
@@ -75,7 +75,7 @@ describe('revoked identities', () => {
     }
   }
 
-  it('KEY-1 survive a flood of revocations by unknown peers if the user knows the revoked node or its owner root', async () => {
+  it('KEY-1 are not evicted by a flood from unknown peers if the user knows the revoked node or its owner root', async () => {
     const time = new VirtualTime(NOW)
     const store = await newStore()
     const [requester, ownRoot] = [createIdentity(random), createIdentity(random)]
@@ -106,7 +106,7 @@ describe('revoked identities', () => {
     await again.memory.stop()
   })
 
-  it('KEY-1 survive a flood of revocations by known peers if the local user issued their revocation', async () => {
+  it('KEY-1 are not evicted by a flood of revocations from known peers if the local user revoked them', async () => {
     const { peerKeys } = await open(await newStore(), new VirtualTime(NOW), () => true)
     const [strange, announced] = [newRevocation(), newRevocation()]
     const flood = (name: string): void =>
@@ -126,7 +126,7 @@ describe('revoked identities', () => {
     expect(peerKeys.voids.list('known')).toHaveLength(1000)
   })
 
-  it('STO-2 are stored at once, except that a flood causes only one write every ten seconds', async () => {
+  it('STO-2 are written to disk at once, but only every ten seconds during a flood of revocations', async () => {
     const time = new VirtualTime(NOW)
     const store = await newStore()
     const writes: string[] = []
@@ -172,7 +172,7 @@ describe('revoked identities', () => {
     await memory.stop()
   })
 
-  it('STO-2 are never lost while they move from the file of unknown peers to the file of known nodes', async () => {
+  it('STO-2 stay stored when a revoked node that was unknown becomes a known node', async () => {
     const time = new VirtualTime(NOW)
     const store = await newStore()
     const before = await open(store, time)
@@ -369,7 +369,7 @@ describe('identity revocation publisher', () => {
     await revocationPublisher.stop()
   })
 
-  it('KEY-1 keeps rebroadcasting revocations after the clock is set back, until peers accept them', async () => {
+  it('KEY-1 still applies and rebroadcasts stored revocations after the clock is set back', async () => {
     const store = await newStore()
     const first = await open(store, new VirtualTime(NOW))
     const { node, document } = newRevocation()

@@ -144,7 +144,7 @@ describe('a sealed mesh', () => {
   it.each([
     [-6, 'envelope/stale'],
     [6, 'envelope/future'],
-  ])('MSG-1 refuses a session with a peer whose clock is %i minutes off: %s', async (minutes, code) => {
+  ])('MSG-1 refuses a peer whose clock is %i minutes off, with the error %s', async (minutes, code) => {
     const { node, time } = createSessionTestNetwork()
     const [alice, bob] = [await node({ clockOff: minutes * MINUTE }), await node()]
     const received = registerEchoHandler(bob)

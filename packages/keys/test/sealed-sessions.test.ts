@@ -17,7 +17,7 @@ import { waitForKeyRotations } from './support/settled.ts'
 useTemporaryKeyFolder()
 
 describe('sessions and key changes', () => {
-  it('KEY-1 a key revocation by either peer replaces their sessions and drops the messages in flight', async () => {
+  it('KEY-1 when either peer revokes its key, the session ends and the next request opens a new one', async () => {
     const { node, network } = createSessionTestNetwork()
     const [alice, bob] = [await node(), await node()]
     const received = registerEchoHandler(bob)
@@ -62,7 +62,7 @@ describe('sessions and key changes', () => {
     expect(opened.size).toBeGreaterThanOrEqual(3)
   })
 
-  it('KEY-1 a session ends when the key used in its handshake is destroyed after its grace period', async () => {
+  it('KEY-1 a session ends when the key that its handshake used is destroyed at the end of the grace period', async () => {
     const { node, time } = createSessionTestNetwork()
     const kept = { sessions: { limits: { idleAfter: 1e12, lifetime: 1e12 } } }
     const [alice, bob] = [await node(kept), await node(kept)]
@@ -83,7 +83,7 @@ describe('sessions and key changes', () => {
 })
 
 describe('sessions', () => {
-  it('MSG-1 end when idle, once a checkpoint covers their last message', async () => {
+  it('MSG-1 exchange a final checkpoint and then end when they are idle', async () => {
     const { node, time } = createSessionTestNetwork()
     const [alice, bob] = [await node(), await node()]
     registerEchoHandler(bob)
@@ -96,7 +96,7 @@ describe('sessions', () => {
     expect([alice.sessions.size, bob.sessions.size]).toEqual([0, 0])
   })
 
-  it('MSG-1 are renewed hourly, and stay in use while renewal fails', async () => {
+  it('MSG-1 are renewed hourly, and stay in use as long as the renewal keeps failing', async () => {
     const { node, time } = createSessionTestNetwork()
     let attempts = 0
     let isBlocked = false

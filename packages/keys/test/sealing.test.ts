@@ -127,7 +127,7 @@ describe('envelopes', () => {
     )
   })
 
-  it('MSG-2 hide the message type and need both keys to open if they have two encryption layers', async () => {
+  it('MSG-2 with two encryption layers hide the message type and open only with both keys', async () => {
     const { alice, bob } = await pair()
     const sealed = await alice.sealer.seal(message(bob), 'double')
     expect(parseEnvelope(sealed).header.typ).toBe('double/1')
@@ -290,7 +290,7 @@ describe('envelopes', () => {
     ],
   ]
   for (const [what, code, attack] of table) {
-    it(`MSG-1 are rejected if invalid (${what}), with ${code}`, async () => {
+    it(`MSG-1 are rejected with ${code} if they are invalid: ${what}`, async () => {
       const { clock, alice, bob } = await pair()
       const mallory = await party(clock)
       const bytes = await attack(alice, bob, mallory, clock)

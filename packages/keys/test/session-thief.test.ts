@@ -36,7 +36,7 @@ describe('an attacker with the session keys but not the identity key', () => {
   })
 
   it.each([40, 2 ** 40])(
-    'MSG-1 is detected within three minutes even when skipping to sequence number %i',
+    'MSG-1 is detected within three minutes even if the forged message skips ahead to sequence number %i',
     async (ahead) => {
       const time = new VirtualTime(TEST_START_TIME)
       const pair = createSessionPair(time, { window: 64 })

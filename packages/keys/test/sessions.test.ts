@@ -228,7 +228,7 @@ describe('a session', () => {
       },
     ],
   ]
-  it.each(hostile)('MSG-1 refuses %s: %s', (_, code, attack) => {
+  it.each(hostile)('MSG-1 refuses %s with the error %s', (_, code, attack) => {
     const pair = createSessionPair(new VirtualTime(TEST_START_TIME))
     expect(thrownErrorCode(() => receiveFrame(pair.b, attack(pair)))).toBe(code)
     const isFatal = code.startsWith('session/checkpoint-')
@@ -361,7 +361,7 @@ describe('session checkpoints', () => {
     expect(b.isUnsigned).toBe(true)
   })
 
-  it('MSG-1 must arrive before too many unsigned messages accumulate', () => {
+  it('MSG-1 must arrive before too many unsigned messages accumulate, or the session ends', () => {
     const pair = createSessionPair(new VirtualTime(TEST_START_TIME))
     let seq = 0
     const next = (): string => thrownErrorCode(() => receiveFrame(pair.b, forgeFrame(pair, { seq: ++seq })))
@@ -394,7 +394,7 @@ describe('session checkpoints', () => {
     expect(thrownErrorCode(() => encryptTestRequest(a))).toBe('session/ended')
   })
 
-  it('MSG-1 cause a late message to be rejected if it does not match the digest that they signed', () => {
+  it('MSG-1 expose a forged message that arrives after the checkpoint that covers its sequence number', () => {
     const pair = createSessionPair(new VirtualTime(TEST_START_TIME), { window: 1024 })
     const { a, b } = pair
     const late = encryptTestRequest(a, 'late')

@@ -1,6 +1,7 @@
 /**
  * Prints the rate, in MB/s, of one libp2p stream (TCP, Noise, yamux) between two processes on loopback.
- * Usage: `bare-stream.ts BYTES`. It starts itself as the sender with the receiver's address as a second argument.
+ * Usage: `bare-stream.ts BYTES`. The script acts as the receiver. It starts a second copy of itself as the sender, and passes the
+ * receiver's address as a second argument.
  */
 import { spawn } from 'node:child_process'
 import { noise } from '@chainsafe/libp2p-noise'

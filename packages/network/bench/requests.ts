@@ -23,7 +23,7 @@ export interface RequestBenchmarkResult {
   readonly perSecond: readonly {
     readonly concurrency: number
     readonly requestsPerSecond: number
-    /** Client CPU time per request, in ms. Unlike the rate, it is stable on a busy machine. */
+    /** Client CPU time per request, in ms. Unlike requests per second, this figure is stable on a busy machine. */
     readonly askerCpuMs: number
   }[]
   /** Median duration of a dial, including its handshake, in ms. */

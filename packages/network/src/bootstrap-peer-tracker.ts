@@ -12,7 +12,7 @@ const EXPIRY_MS = 2 * MAX_REDIAL_BACKOFF_MS
 
 interface Attempt {
   readonly address: Multiaddr
-  /** The peer id in the address, or that of the peer that answered there. */
+  /** The peer id that the address contains, or the id of the peer that answered at that address. */
   readonly peer: string | undefined
   readonly failure?: DialFailure
   readonly at: number

@@ -25,8 +25,8 @@ export function closestInRoutingTable(
 }
 
 /**
- * Returns the responsive nodes closest to `key`, nearest first, by Kademlia's distance between sha256(peer id) and sha256(key).
- * It ends once the nearest `count` candidates have responded, whereas kad-dht's own lookup always waits for twenty nodes.
+ * Looks up the responsive nodes closest to `key`, nearest first. Distance is Kademlia's XOR of sha256(peer id) and sha256(key).
+ * The lookup ends once the nearest `count` candidates have responded, whereas kad-dht's own lookup waits for twenty nodes.
  */
 export async function findClosestPeers(
   { dht, timers, self }: LookupComponents,

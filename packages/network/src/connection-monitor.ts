@@ -11,7 +11,7 @@ export interface ConnectionMonitorComponents {
   readonly logger: Logger
 }
 
-/** yamux's single-frame ping, which is not part of libp2p's muxer interface. */
+/** A stream multiplexer that may offer yamux's cheap `ping` method, which libp2p's own interface does not declare. */
 interface Muxer {
   ping?(options: AbortOptions): Promise<number>
 }

@@ -62,14 +62,14 @@ export const SLEEP_DETECTION_THRESHOLD_MS = 20 * SECOND_MS
 export const WAKE_PING_TIMEOUT_MS = 5 * SECOND_MS
 /** Ping interval per connection, short enough to detect a dead connection and reconnect within a minute. */
 export const CONNECTION_PING_INTERVAL_MS = 20 * SECOND_MS
-/** Interval of yamux's own keep-alive pings. It is long enough to disable them in practice, except for the first ping. */
+/** Interval of yamux's own keep-alive pings. It is so long that in practice yamux sends only its first ping. */
 export const MUXER_PING_INTERVAL_MS = DAY_MS
 /** Timeout of a connection's ping, long enough to tolerate a stall on a busy machine. */
 export const CONNECTION_PING_TIMEOUT_MS = 10 * SECOND_MS
 
 /**
- * Interval at which kad-dht looks up this node's own id, long enough to all but disable that. Each such lookup opens many
- * connections: at kad-dht's default (1 s, then 5 min), 294 requested connections grew into 2,014.
+ * Interval at which kad-dht looks up this node's own id. The interval is long because each such lookup opens many connections.
+ * With kad-dht's default (after 1 s, then every 5 min), the 294 connections that nodes had asked for grew to 2,014.
  */
 export const DHT_SELF_QUERY_INTERVAL_MS = HOUR_MS
 /** Number of replicas of a record, and the bucket size (Kademlia's k). */
@@ -109,19 +109,25 @@ export const MAX_REQUEST_TIMEOUT_MS = 10 * MINUTE_MS
 export const DEFAULT_MAX_RESPONSE_BYTES = MIB
 /** Maximum frame size: the largest body plus its header. */
 export const MAX_FRAME_BYTES = 64 * MIB + KIB
-/** Larger bodies use the bulk stream. At 100 Mbit/s, a body of 64 KiB delays other requests by 5 ms. */
+/** Bodies above this size use the bulk stream. At 100 Mbit/s, a body of 64 KiB delays other requests by 5 ms. */
 export const BULK_THRESHOLD_BYTES = 64 * KIB
 /** A stream stops reading requests while more than this many response bytes are unsent. */
 export const MAX_WRITE_BACKLOG_BYTES = 2 * MIB
 /** Maximum concurrent requests handled per stream, across all protocols. */
 export const MAX_CONCURRENT_REQUESTS = 1024
-/** Maximum bytes of one peer's requests being received or handled. A larger request is accepted if it is the only one. */
+/**
+ * Maximum total size of one peer's requests that are being received or handled. A single request may exceed the limit if the peer
+ * has no other request in progress.
+ */
 export const MAX_PEER_INBOUND_BYTES = 16 * MIB
-/** Maximum bytes of all peers' requests being received or handled, sized for a laptop. */
+/** Maximum total size of all peers' requests that are being received or handled. The value suits a laptop's memory. */
 export const MAX_INBOUND_BYTES = 256 * MIB
 /** Request bytes that each peer may use even when `MAX_INBOUND_BYTES` is reached, so that a few peers cannot starve the rest. */
 export const GUARANTEED_PEER_INBOUND_BYTES = 2 * MIB
-/** A partly received frame of a request stream must arrive within this time plus its transfer time on the slowest link. */
+/**
+ * Base time limit for receiving the rest of a frame on a request stream. The frame's transfer time at `MIN_LINK_BYTES_PER_SECOND`
+ * is added to the limit.
+ */
 export const FRAME_TIMEOUT_MS = 20 * SECOND_MS
 /** Bandwidth of the slowest supported link: 128 kbit/s. */
 export const MIN_LINK_BYTES_PER_SECOND = 16 * KIB
@@ -136,7 +142,10 @@ export const PENALTY_DECAY_PER_SECOND = 5
 export const PENALTY_MALFORMED_FRAME = 30
 /** Penalty for an oversized response, or for a block that does not match its digest. */
 export const PENALTY_BAD_RESPONSE = 30
-/** Penalty for a request over the rate limit. A burst of about 400, or a sustained 100 per second, blocks the peer. */
+/**
+ * Penalty for each request over the rate limit. A peer is blocked after about 400 such requests at once, or if it keeps sending
+ * 100 per second.
+ */
 export const PENALTY_OVER_RATE_LIMIT = 0.25
 /** Penalty for a chunk request over the byte limit. A peer that retries every 200 ms, as Askee does, is never blocked. */
 export const PENALTY_OVER_BYTE_LIMIT = 0.05
@@ -151,8 +160,8 @@ export const MAX_BLOCKED_PEERS = 4096
 /** Largest gossip message; larger bodies travel as blocks. */
 export const MAX_GOSSIP_BYTES = 64 * KIB
 /**
- * Maximum size of one gossipsub RPC: enough for 500 of the largest campaign announcements, because a peer sends all missed
- * messages in one RPC. gossipsub ignores a peer that exceeds this size for the rest of the connection.
+ * Maximum size of one gossipsub RPC. A peer sends all messages that this node missed in one RPC, so the limit fits 500 of the
+ * largest campaign announcements. If a peer exceeds the limit, gossipsub ignores that peer for the rest of the connection.
  */
 export const MAX_GOSSIP_RPC_BYTES = 4 * MIB
 
@@ -166,18 +175,22 @@ export const HARD_MAX_BLOCK_BYTES = 1024 * MIB
 export const CONCURRENT_CHUNKS_PER_BLOCK = 4
 /** Concurrent chunk requests per peer, across all blocks. */
 export const MAX_CONCURRENT_CHUNKS = 8
-/** Timeout of one chunk request. It covers 1 MiB at 300 kbit/s, or the provider's throttling delay. */
+/** Timeout of one chunk request. It is long enough to transfer 1 MiB at 300 kbit/s, or to wait while the provider throttles. */
 export const BLOCK_CHUNK_TIMEOUT_MS = 30 * SECOND_MS
 /** How long one chunk is retried while the provider keeps rate-limiting it. */
 export const BLOCK_RETRY_PERIOD_MS = 5 * MINUTE_MS
 /** Initial backoff after a rate-limited chunk request. It doubles on each retry. */
 export const INITIAL_BLOCK_BACKOFF_MS = 200
 export const MAX_BLOCK_BACKOFF_MS = 4 * SECOND_MS
-/** Maximum average rate of block data served to one peer. It only stops floods; consents limit the bandwidth. */
+/**
+ * Maximum average rate of block data served to one peer. This limit only stops floods; consents set the real bandwidth limits.
+ */
 export const BLOCK_BYTES_PER_SECOND = 256 * MIB
 /** Burst size for block data served to one peer. */
 export const BLOCK_BURST_BYTES = 256 * MIB
-/** Bytes added to each chunk request when it is counted against the rate limit, for the cost of opening a file and replying. */
+/**
+ * Extra bytes that each chunk request counts against the byte rate limit. They stand for the cost of opening a file and replying.
+ */
 export const BLOCK_REQUEST_COST_BYTES = 4 * KIB
 
 /** Number of relays on which a node behind NAT holds a reservation, so that it stays reachable while one restarts. */
@@ -195,7 +208,7 @@ export const RELAY_DURATION_LIMIT_MS = 12 * HOUR_MS
 /** Rate limit for STUN responses, across all clients. A connection attempt needs a few. */
 export const STUN_RATE_LIMIT = { perSecond: 200, burst: 1000 }
 /**
- * Timeout of a direct connection attempt, including its wait in the dial queue. The handshake gets a third of
- * `DIAL_TIMEOUT_MS`.
+ * Timeout of an attempt to connect directly to a peer that is reached through a relay. It includes the wait in the dial queue.
+ * The handshake itself is limited to a third of `DIAL_TIMEOUT_MS`.
  */
 export const DIRECT_DIAL_TIMEOUT_MS = 20 * SECOND_MS

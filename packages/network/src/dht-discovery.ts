@@ -5,7 +5,7 @@ import { withDeadline } from './deadline.ts'
 import { DHT_MESSAGE_TIMEOUT_MS, DHT_REPLICATION_FACTOR } from './defaults.ts'
 
 const KEY_BYTES = 32
-/** Maximum addresses accepted per advertised peer. An honest node has a few, for two IP versions and some networks. */
+/** Maximum addresses accepted for each peer in a DHT response. An honest node has only a few: IPv4 and IPv6 for each network. */
 const MAX_ADDRESSES_PER_PEER = 8
 /** The `path` argument that kad-dht requires, filled in for a lookup that sends a single message. */
 const SINGLE_PATH = { index: 0, queued: 0, running: 1, total: 1 }
@@ -27,9 +27,9 @@ interface DhtNetwork {
 }
 
 /**
- * Caps a DHT response at one bucket of peers, with a few addresses each. kad-dht would query and store every peer in a
- * response, even megabytes of fake ones. This patches kad-dht's internals, and start-up fails rather than running
- * unprotected.
+ * Truncates each DHT response to one Kademlia bucket of peers, with a few addresses each. Otherwise kad-dht would query and store
+ * every peer in a response, even megabytes of fake ones. The function patches kad-dht's internals. If the patch no longer fits,
+ * start-up fails, so that the node never runs unprotected.
  * @throws AskeeError `mesh/internal` if kad-dht's internals have changed
  */
 export function limitAdvertisedPeers(dht: KadDHT): void {

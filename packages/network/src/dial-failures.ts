@@ -84,7 +84,7 @@ function failure(cause: DialFailureCause, error: string): DialFailure {
   return { cause, error, remedy: REMEDIES[cause] }
 }
 
-/** The connection state of a bootstrap peer, or of a peer that the user dialled, such as through an invitation. */
+/** The connection state of a bootstrap peer, or of a peer that the user dialled, for example by opening an invitation. */
 export type BootstrapPeerStatus = { readonly address: string } & (
   | { readonly state: 'connected' | 'connecting' }
   | ({ readonly state: 'failed' } & DialFailure)

@@ -10,16 +10,18 @@ export interface KeyRecord {
   readonly kid: string
   readonly publicKey: Uint8Array
   readonly state: KeyState
-  /** When peers may start to use the key. They may use it until just before `expires`. */
+  /** The start of the period in which peers may use the key. The period ends just before `expires`. */
   readonly notBefore: Timestamp
   readonly expires: Timestamp
   /** The ID of the previous key in the chain. */
   readonly previous: string | null
-  /** The key's position in its chain. It always increases, and is at least the creation time in Unix milliseconds. */
+  /**
+   * The key's position in its chain. Each new key gets a higher number, which is at least its creation time in Unix milliseconds.
+   */
   readonly sequence: number
 }
 
-/** An emergency revocation of all keys of a chain whose sequence number is at most `sequence`. */
+/** The record of an emergency revocation. It revokes every key of the chain whose sequence number is at most `sequence`. */
 export interface RevocationRecord {
   readonly sequence: number
   readonly kids: readonly string[]
@@ -40,7 +42,7 @@ export interface PendingKey {
 export interface ChainState {
   readonly use: RotatingKeyUse
   readonly policy: RotationPolicy
-  /** The keys in order of sequence number, including the last few destroyed ones as history. */
+  /** The chain's keys, ordered by sequence number. The last few destroyed keys stay in the list as history. */
   readonly keys: readonly KeyRecord[]
   readonly revocations: readonly RevocationRecord[]
   readonly nextSequence: number

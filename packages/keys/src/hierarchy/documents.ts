@@ -45,8 +45,8 @@ const revocationSchema = z.strictObject({
 /** A public key with its validity period, signed by the node's identity. */
 export type KeyBundle = z.output<typeof bundleSchema>
 /**
- * A signed revocation of a node's keys for one `use`, up to the sequence number `sequence`. If `use` is `signing`, it
- * revokes the node's identity and with it all the node's keys.
+ * A signed revocation of a node's keys for one purpose (`use`), up to the sequence number `sequence`. If `use` is `signing`, the
+ * revocation applies to the node's identity and so to all of the node's keys.
  */
 export type KeyRevocation = z.output<typeof revocationSchema>
 

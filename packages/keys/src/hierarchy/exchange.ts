@@ -44,7 +44,8 @@ export interface KeyExchangeComponents {
   /** Returns this node's own signed public keys and revocations, which are served to peers. */
   readonly documents: KeyRing['documents']
   /**
-   * Access to key revocations in the DHT. Without it, a node that missed a gossiped revocation must ask the node that issued it.
+   * Reads and writes key revocations in the DHT. If omitted, this node can learn of a revocation that it missed in gossip only by
+   * asking the node that issued the revocation.
    */
   readonly records?: RevocationRecords
   readonly logger: Logger
@@ -62,8 +63,8 @@ export interface KeyExchange extends Startable, KeyAnnouncer {
 }
 
 /**
- * Creates the part of `KeyExchange` that gossips keys. It is separate because the key ring needs it, and the rest needs the key
- * ring.
+ * Creates the `KeyAnnouncer`, which gossips this node's keys. It is separate from `KeyExchange` to avoid a circular dependency:
+ * the key ring needs the announcer, and `KeyExchange` needs the key ring.
  */
 export function createKeyAnnouncer({
   mesh,
@@ -96,8 +97,8 @@ export function createKeyExchange(components: KeyExchangeComponents): KeyExchang
   const checks = new Map<NodeId, Promise<void>>()
 
   /**
-   * If a check is due, looks for key revocations by `node` that were missed: it asks `node` if connected, else the DHT. Never
-   * throws.
+   * Looks for key revocations of `node` that this node missed, if such a check is due. Asks `node` directly if it is connected,
+   * and otherwise the DHT. Never throws.
    */
   const checkIfDue = (node: NodeId): Promise<void> => {
     const { records } = components

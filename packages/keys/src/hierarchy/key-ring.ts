@@ -61,7 +61,10 @@ export interface KeyRingComponents {
   readonly announcer: KeyAnnouncer
   /** Receives an event for every key that is published, revoked or destroyed. */
   readonly audit?: AuditSink
-  /** Called just before the old audit key `key` is destroyed, so that it can sign the audit log and the next key's ID, `next`. */
+  /**
+   * Called with the old audit key, `key`, just before that key is destroyed. The callback uses the key to sign the audit log and
+   * `next`, the ID of the following key.
+   */
   readonly sealLog?: (key: Identity, next: string) => void
 }
 
@@ -75,8 +78,8 @@ export interface KeyRing extends Startable {
   /** The signed revocations and signed public keys (bundles) that peers currently need. */
   documents(): { readonly revocations: Uint8Array[]; readonly bundles: Uint8Array[] }
   /**
-   * The key pair that decrypts messages that were encrypted for the key with the ID `kid`.
-   * @throws AskeeError `keys/unknown-key`, `keys/key-expired` after its grace period, `keys/key-revoked`
+   * Returns the key pair with the ID `kid`, for decrypting messages.
+   * @throws AskeeError `keys/unknown-key`, `keys/key-expired` after the key's grace period, `keys/key-revoked`
    */
   keyPair(use: EncryptionKeyUse, kid: string): Promise<SealingKeyPair>
   /** The active signing key for the given purpose. */
@@ -86,8 +89,8 @@ export interface KeyRing extends Startable {
   /** Activates a new key now. The old one still decrypts messages in transit during its grace period. */
   rotate(use: RotatingKeyUse): Promise<void>
   /**
-   * Revokes and replaces all keys for the given purposes (default: all), and announces that. It resolves once the old
-   * secrets are destroyed. If a step fails, it still runs the others, then rejects with the first error.
+   * Revokes and replaces all keys for the given purposes (default: all), and announces the changes to peers. Resolves once the
+   * old secrets are destroyed. If a step fails, the other steps still run, and the promise then rejects with the first error.
    */
   emergency(reason: RevocationReason, uses?: readonly RotatingKeyUse[]): Promise<void>
   /** Revokes the node's identity permanently. The caller must create a new identity. */
@@ -119,7 +122,7 @@ class StoredKeyRing implements KeyRing {
   readonly #signers = new Map<string, Identity>()
   readonly #cancels: (() => void)[] = []
   readonly #queue = new SerialQueue()
-  /** The key chains whose last update partly failed, and which are retried at the next periodic check. */
+  /** The key chains whose last update partly failed. The next periodic check retries their updates. */
   readonly #needsRetry = new Set<RotatingKeyUse>()
   readonly #listeners = new Set<(use: KeyUse, kid: string) => void>()
   readonly #createdListeners = new Set<(use: RotatingKeyUse, kid: string) => void>()

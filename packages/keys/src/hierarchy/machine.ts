@@ -13,8 +13,8 @@ interface Step {
 }
 
 /**
- * The pure state machine that rotates the keys of one chain, following `KEY_TRANSITIONS`. Unless it is revoked, a
- * published key can decrypt until `expires + grace`, because senders may use it until `expires`.
+ * The pure state machine that rotates the keys of one chain, following `KEY_TRANSITIONS`. Senders may use a published key until
+ * `expires`. The key therefore keeps decrypting until `expires + grace`, unless it is revoked.
  */
 export function stepKeyChain(state: ChainState, event: ChainEvent): Step {
   switch (event.type) {
@@ -64,7 +64,10 @@ function settle(state: ChainState, now: Timestamp): Step {
   return { state: next, effects: [...makeEffects(next), ...effects] }
 }
 
-/** Expires a key that was created while the clock was ahead, because peers would reject that key and it would block rotation. */
+/**
+ * Expires a key that is dated in the future because the local clock was ahead when the key was created. Peers would reject such a
+ * key, and it would block rotation.
+ */
 function expireIfFutureDated(key: KeyRecord, { policy }: ChainState, now: Timestamp): KeyRecord {
   const lead = key.state === 'pre-active' ? policy.lead : 0
   return key.notBefore > now + lead + CLOCK_SKEW ? { ...key, notBefore: now, expires: now } : key
@@ -90,8 +93,8 @@ function needsSuccessor(state: ChainState, now: Timestamp): boolean {
 }
 
 /**
- * Starts generating a new key. Its sequence number is at least the current time, so that a node that lost its stored
- * chain still continues above the numbers that peers know.
+ * Starts generating a new key. The key's sequence number is at least the current time in milliseconds. So even a node that lost
+ * its stored chain picks a higher number than any that its peers have seen.
  */
 function makeAt(state: ChainState, notBefore: Timestamp, now: Timestamp): ChainState {
   const previous = state.keys.at(-1)?.kid ?? null

@@ -40,15 +40,16 @@ export interface PeerKeys {
    */
   acceptRevocation(bytes: Uint8Array, from?: NodeId): boolean
   /**
-   * Applies the revocation of a node's identity by its owner root. Any peer may deliver it.
-   * @param source `person` if the local user issued it, in which case it is never evicted to make room for revocations from peers
-   * @returns whether it was new
+   * Verifies and applies an identity revocation that the revoked node's owner root signed. Any peer may deliver the revocation.
+   * @param source `person` if the local user issued the revocation; revocations from peers then cannot evict it
+   * @returns whether the revocation was new
    * @throws AskeeError `keys/not-adopted`, `keys/revocation-forged`, `codec/*`, `signature/*`
    */
   acceptVoid(bytes: Uint8Array, source?: 'mesh' | 'person'): boolean
   /**
-   * Restores revoked identities that this node verified before a restart.
-   * @param as the list that they were stored in, or `told` if the local user revoked them. By default the list is chosen anew
+   * Marks identities as revoked again after a restart. This node verified their revocations before the restart.
+   * @param as the list (`known` or `strangers`) in which the identities were stored, or `told` if the local user revoked them. If
+   *   omitted, the list depends on whether each node is known now
    */
   recallVoid(nodes: Iterable<NodeId>, as?: RevokedIdentityCategory | 'told'): void
   readonly voids: RevokedIdentities
@@ -63,8 +64,8 @@ export interface PeerKeys {
    */
   assertIdentity(node: NodeId): void
   /**
-   * Registers a listener for revocations of a node's keys up to `sequence`, or of its identity if `use` is `signing`.
-   * Returns a function that unsubscribes.
+   * Registers a listener that is called when another node's keys are revoked up to the sequence number `sequence`. If `use` is
+   * `signing`, that node's identity was revoked. Returns a function that unsubscribes.
    */
   onVoid(listener: (node: NodeId, use: KeyUse, sequence: number) => void): () => void
 }
@@ -89,8 +90,8 @@ type Peer = Map<RotatingKeyUse, Chain>
 /**
  * Creates the cache of peers' public keys.
  * @param maxNodes the limit on cached nodes, and also on revoked identities of unknown peers
- * @param isKnown whether the user has a relationship with a node or owner root, in which case its revocations are never evicted
- *   to make room for those of unknown peers
+ * @param isKnown whether the user has a relationship with a node or owner root. Revocations that concern unknown peers never
+ *   evict those that concern a known node or root
  */
 export function createPeerKeys(
   clock: Clock,
@@ -221,7 +222,7 @@ function addBundle(chain: Chain, bundle: KeyBundle, node: NodeId, now: number): 
   return true
 }
 
-/** Picks the least recently updated node for eviction, sparing those with an unexpired revocation if possible. */
+/** Picks the least recently updated node for eviction. If possible, it skips nodes that have an unexpired revocation. */
 function oldest(peers: Map<NodeId, Peer>, now: number): NodeId {
   for (const [node, peer] of peers) {
     if ([...peer.values()].every((chain) => chain.revokedUntil <= now)) return node

@@ -5,9 +5,9 @@ import { saveChain } from './chain-file.ts'
 import { ROTATING_KEY_USES, ROTATION_POLICIES } from './uses.ts'
 
 /**
- * Revokes all rotating keys created before `now`, for an identity that was restored from a backup without those keys. It needs no
- * list of the keys, because their sequence numbers are timestamps. Call it before starting the key ring, because it overwrites
- * the stored chains.
+ * Revokes all rotating keys created before `now`. Use it when a node's identity was restored from a backup that lacks those keys.
+ * No list of the keys is needed, because their sequence numbers are timestamps. Call this function before starting the key ring,
+ * because the function overwrites the stored key chains.
  */
 export async function revokeKeysAfterRestore(store: KeyStore, now: Timestamp): Promise<void> {
   for (const use of ROTATING_KEY_USES) {

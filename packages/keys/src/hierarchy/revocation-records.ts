@@ -28,7 +28,10 @@ export interface RevocationRecordsComponents {
 export interface RevocationRecords {
   /** Adds one of this node's key revocations to its DHT record, which is republished until it expires. Never throws. */
   put(document: Uint8Array): Promise<void>
-  /** Whether a node's revocations should be checked: an hour after the last check, or a minute after a failed one. */
+  /**
+   * Whether to check for a node's key revocations now. A check is due an hour after a successful one, or a minute after a
+   * failure.
+   */
   isDue(node: NodeId): boolean
   /** Schedules the next check of a node's revocations, according to the outcome of this one. */
   looked(node: NodeId, outcome: 'done' | 'failed'): void
@@ -44,9 +47,9 @@ const NAME = 'all'
 const QUORUM = 1
 /** Maximum size of the DHT record's value, which keeps the whole signed record below 8 KiB. */
 const MAX_VALUE_BYTES = 7000
-/** Maximum lifetime of the DHT record. A permanent identity revocation is therefore republished at each start. */
+/** Maximum lifetime of the DHT record. An identity revocation must last longer, so the node republishes it at every start. */
 const MAX_LIFETIME = 400 * 86_400_000
-/** Timeout in milliseconds of a DHT lookup. A lookup visits about a dozen nodes, and delays the message that is being sent. */
+/** Timeout in milliseconds of a DHT lookup. A lookup visits about a dozen nodes, and an outgoing message waits until it ends. */
 const FIND_TIMEOUT = 5000
 /** How often a node's revocations are checked. It equals the interval at which nodes rebroadcast them. */
 const CHECK_INTERVAL = 3_600_000

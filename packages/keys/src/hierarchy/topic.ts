@@ -9,7 +9,8 @@ export const KEYS_TOPIC: TopicName = '/askee/topic/keys/1'
 const ENVELOPE = 512
 export const MAX_ANNOUNCEMENT_BYTES = Math.max(MAX_BUNDLE_BYTES, MAX_REVOCATION_BYTES) + ENVELOPE
 /**
- * Allowed gossip messages per second per node. `AUTHOR_BURST` allows two emergency revocations of all keys (eight messages each).
+ * How many gossip messages per second one node may publish on the keys topic. The burst limit, `AUTHOR_BURST`, leaves room for
+ * two emergency revocations of all keys, which take eight messages each.
  */
 const AUTHOR_RATE = 0.05
 const AUTHOR_BURST = 20
@@ -36,9 +37,9 @@ export function decodeAnnouncement(bytes: Uint8Array): KeyAnnouncement {
 }
 
 /**
- * The keys topic with its validation rules, to be declared when the mesh is created. Only a node may announce its
- * own keys, but anyone may relay a revocation by an owner root. The sender is penalized for an invalid signature; expired and
- * future-dated documents are merely ignored.
+ * Returns the gossip topic for keys and its validation rules, to be declared when the mesh is created. A node may announce only
+ * its own keys, but anyone may relay a revocation that an owner root signed. The sender is penalized for an invalid signature.
+ * Expired and future-dated documents are merely ignored.
  */
 export function keyTopics(clock: Clock): ReadonlyMap<TopicName, TopicRules> {
   return new Map([

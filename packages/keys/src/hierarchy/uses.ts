@@ -1,13 +1,18 @@
 import type { Milliseconds } from '@askee/core'
 
 /**
- * The purposes of keys; each key has exactly one. `signing` is the node's identity. `sealing` decrypts envelopes, and
- * `sealing-inner` their second layer in paranoid mode. `audit` signs the audit log's seals. `status` signs the list of
- * valid consents.
+ * The purposes of keys. Each key has exactly one.
+ * - `signing`: the node's identity key.
+ * - `sealing`: decrypts envelopes.
+ * - `sealing-inner`: decrypts the second layer that envelopes have in paranoid mode.
+ * - `audit`: signs the seals of the audit log.
+ * - `status`: signs the status list of consent tokens.
  */
 export const KEY_USES = ['signing', 'sealing', 'sealing-inner', 'audit', 'status'] as const
 export type KeyUse = (typeof KEY_USES)[number]
-/** The purposes whose keys rotate: all but the identity key, which is the node's ID and can only be revoked. */
+/**
+ * The key purposes whose keys rotate: all except `signing`. The signing key is the node's identity, so it can only be revoked.
+ */
 export type RotatingKeyUse = Exclude<KeyUse, 'signing'>
 export const ROTATING_KEY_USES = [
   'sealing',

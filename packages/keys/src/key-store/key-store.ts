@@ -33,10 +33,10 @@ export interface KeyStore {
   /** Returns the named Ed25519 identity, creating it if missing. */
   identity(name: string): Promise<Identity>
   /**
-   * Migrates a plaintext 32-byte seed that an earlier version left at `rawSeedPath`: stores the seed encrypted, verifies the copy
-   * and erases the file. It does nothing if the file is missing, and is safe to repeat after a crash.
-   * @throws AskeeError `keys/identity-file` if the file is not a seed, `keys/migration-conflict` if a different one
-   * is stored
+   * Migrates a plaintext 32-byte seed that an earlier Askee version left at `rawSeedPath`. Stores the seed encrypted under
+   * `name`, verifies the stored copy and erases the plaintext file. Does nothing if the file is missing, and is safe to repeat
+   * after a crash.
+   * @throws AskeeError `keys/identity-file` if the file is not a seed, `keys/migration-conflict` if a different seed is stored
    */
   adopt(name: string, rawSeedPath: string): Promise<void>
 }
@@ -161,9 +161,9 @@ async function namesIn(directory: string): Promise<string[]> {
 }
 
 /**
- * Rewraps every secret with another device key, to change providers or after a suspected leak. It can be resumed,
- * because secrets already wrapped by `to` are skipped.
- * @returns the number of rewrapped secrets
+ * Re-encrypts every secret with another device key, to change the device key's provider or after a suspected leak. An interrupted
+ * call can be repeated, because secrets that are already encrypted with the new key, `to`, are skipped.
+ * @returns the number of re-encrypted secrets
  */
 export async function rewrapKeyStore(
   init: Omit<KeyStoreInit, 'deviceKey'> & { readonly from: DeviceKey; readonly to: DeviceKey },

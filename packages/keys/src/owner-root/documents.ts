@@ -21,7 +21,7 @@ const identityRevocationSchema = z.strictObject({
   v: z.literal(1),
   node: nodeId,
   /**
-   * The node's signed statement that this owner root may revoke the node. It is embedded so that a verifier needs no other data.
+   * The node's signed statement that this owner root may revoke the node. Embedding it lets a verifier work without other data.
    */
   adoption: z.instanceof(Uint8Array).refine((bytes) => bytes.byteLength <= MAX_ADOPTION_BYTES),
   at: timestamp,
@@ -39,8 +39,8 @@ export interface IdentityRevocation {
 }
 
 /**
- * Signs an adoption: a node's statement that an owner root may revoke it. It cannot be withdrawn, because otherwise a thief of
- * the node's key could withdraw it to escape revocation.
+ * Signs an adoption: a node's statement that an owner root may revoke the node. An adoption is permanent, because otherwise a
+ * thief of the node's key could withdraw the adoption to escape revocation.
  */
 export function signAdoption(node: Identity, root: NodeId, at: Timestamp): Uint8Array {
   return signDocument(node, ADOPTION_DOMAIN, { v: 1, root, at })
@@ -76,9 +76,9 @@ export function verifyNodeOwnership(bytes: Uint8Array): {
 }
 
 /**
- * Signs the revocation of a node that adopted this owner root, for example after its machine was lost.
- * @param adoption the node's signed adoption
- * @throws AskeeError `keys/not-adopted` if it adopted another root
+ * Signs the identity revocation of a node that adopted this owner root, for example after the node's machine was lost.
+ * @param adoption the node's signed statement that the root may revoke the node
+ * @throws AskeeError `keys/not-adopted` if the node adopted another root
  */
 export function signIdentityRevocation(
   root: Identity,

@@ -22,8 +22,8 @@ export function encodePaperKey(key: Identity): string {
 }
 
 /**
- * Decodes a key from paper, in either case and with or without hyphens.
- * @throws AskeeError `keys/paper-key` if it is mistyped or not a key
+ * Decodes a private key that was copied from paper, in upper or lower case and with or without hyphens.
+ * @throws AskeeError `keys/paper-key` if the text is mistyped or is not a key
  */
 export function decodePaperKey(text: string): Identity {
   const bytes = text.length <= 4 * SEED_BYTES ? fromBase32(text) : undefined

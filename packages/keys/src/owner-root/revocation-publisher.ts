@@ -36,9 +36,9 @@ export interface RevocationPublisherComponents {
 /** Stores and rebroadcasts the identity revocations that the local user signed with an owner root after losing a machine. */
 export interface RevocationPublisher extends Startable {
   /**
-   * Applies, announces and stores a revocation. It resolves when the revocation and its audit event are on disk.
-   * @throws AskeeError `keys/not-written` if it took effect but could not be stored, which is retried;
-   * `keys/not-adopted`, `keys/revocation-forged`, `codec/*`, `signature/*`
+   * Applies, announces and stores an identity revocation. Resolves when the revocation and its audit event are on disk.
+   * @throws AskeeError `keys/not-written` if the revocation took effect but could not be stored (the write is retried later),
+   *   `keys/not-adopted`, `keys/revocation-forged`, `codec/*`, `signature/*`
    */
   publish(document: Uint8Array): Promise<IdentityRevocation>
 }
@@ -48,8 +48,8 @@ export const PUBLISHED_REVOCATIONS_SECRET = 'identity-voids'
 /** How often each identity revocation is rebroadcast. */
 const REBROADCAST_INTERVAL = 3_600_000
 /**
- * How many revocations are announced at startup. The gossip rate limit allows 20 messages at once; the node's own keys need
- * eight.
+ * How many stored identity revocations are announced at startup. Gossip allows a burst of 20 messages, and announcing the node's
+ * own keys takes eight of them.
  */
 const INITIAL_ANNOUNCEMENTS = 8
 const SIGNATURE_BYTES = 256

@@ -2,13 +2,13 @@ import { BoundedMap, type NodeId } from '@askee/core'
 
 /**
  * Which of two size-limited lists holds a revoked identity. `known` is for nodes that the user has a relationship with or has
- * revoked. `strangers` is for all others, because anyone can create and revoke identities in bulk.
+ * revoked. `strangers` is for all others. The lists are separate because anyone can create and revoke identities in bulk.
  */
 export type RevokedIdentityCategory = 'known' | 'strangers'
 
 /** Maximum number of revoked identities of known nodes, in memory and on disk. That many fit in a key backup. */
 export const MAX_REVOKED_KNOWN_NODES = 1000
-/** Number of locally issued revocations that are protected from eviction. A user has only a few machines. */
+/** How many of the local user's latest identity revocations are protected from eviction. A user has only a few machines. */
 export const MAX_LOCAL_REVOCATIONS = 32
 
 export interface RevokedIdentities {
@@ -21,9 +21,9 @@ export interface RevokedIdentities {
 export interface RevokedIdentitySet extends RevokedIdentities {
   /**
    * Adds a revoked identity.
-   * @param as the list to add it to, or `told` if the local user revoked it, in which case only that user's later revocations can
-   *   evict it
-   * @returns whether it was new
+   * @param as the list to add the identity to, or `told` if the local user revoked it. A `told` identity is protected from
+   *   eviction until the user has revoked `MAX_LOCAL_REVOCATIONS` others
+   * @returns whether the identity was new
    */
   add(node: NodeId, as: RevokedIdentityCategory | 'told'): boolean
 }

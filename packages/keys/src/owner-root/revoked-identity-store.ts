@@ -12,7 +12,7 @@ export interface RevokedIdentityStoreComponents {
   readonly logger: Logger
 }
 
-/** The key store names under which the revoked identities of known nodes and of unknown peers are stored. */
+/** The names of the two key store entries that list revoked identities: one for known nodes and one for unknown peers. */
 export const REVOKED_IDENTITY_SECRETS = { known: 'void-known', strangers: 'void-nodes' } as const
 /** How many revoked identities of unknown peers are stored. At 60 bytes each they fit in one key store entry of 64 KiB. */
 const MAX_STRANGERS = 1000
@@ -30,8 +30,8 @@ const knownSchema = z.strictObject({
 })
 
 /**
- * Persists revoked identities, so that a stolen identity is not trusted again after a restart. Revocations of known
- * nodes are written at once, and others within ten seconds. Start it before anything that receives key documents.
+ * Persists revoked identities, so that a stolen identity is not trusted again after a restart. Revocations of known nodes are
+ * written at once, and others within ten seconds. Start this service before any that receives keys or revocations from peers.
  */
 export function createRevokedIdentityStore({
   store,

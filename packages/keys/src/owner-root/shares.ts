@@ -15,7 +15,9 @@ export type ShareErrorCode =
 
 const VERSION = 1
 const SEED_BYTES = 32
-/** Length of the checksum inside the split secret. Without it, combining wrong shares would silently yield garbage. */
+/**
+ * Length of the checksum that is appended to a secret before splitting. Without it, wrong shares would silently yield garbage.
+ */
 const SECRET_CHECK_BYTES = 8
 const SET_BYTES = 4
 const TAG_BYTES = 8
@@ -39,7 +41,7 @@ interface Share {
   readonly data: Uint8Array
 }
 
-/** The kinds of secret that can be split into shares, each with its name in error messages. */
+/** The kinds of secret that can be split into shares, mapped to the words that error messages use for them. */
 const KINDS = { 'owner-root': 'root', personality: 'personality', recovery: 'recovery key' } as const
 export type ShareKind = keyof typeof KINDS
 
@@ -60,8 +62,8 @@ function tagOf(kind: ShareKind, root: NodeId): Uint8Array {
 }
 
 /**
- * Generates an owner root and splits its seed with Shamir's secret sharing over GF(256). Any `threshold` shares
- * recover it, and fewer reveal nothing. The root is not stored: use it and discard it.
+ * Generates an owner root and splits its seed with Shamir's secret sharing over GF(256). Any `threshold` shares recover the seed,
+ * and fewer shares reveal nothing. The root is not stored: the caller uses it and then discards it.
  * @param init.total 2 to 16
  * @param init.threshold 2 to `total`
  * @throws AskeeError `keys/share-count`
@@ -151,11 +153,11 @@ export interface RecoveredRoot {
 }
 
 /**
- * Recovers an identity from its Shamir shares, ignoring duplicates. Given more shares than the threshold, it also finds
- * forged ones by trying every subset of threshold size (10 for 3 of 5, at most 12,870).
- * @param texts the shares, in either case and with or without hyphens
- * @throws AskeeError `keys/share-damaged` or `keys/share-kind` with the position, `keys/shares-mixed` for different
- *   roots or splits, `keys/shares-too-few`, `keys/shares-wrong` if no subset works
+ * Recovers an identity from its Shamir shares, ignoring duplicates. Given more shares than the threshold, this function also
+ * finds forged shares. It tries every subset of `threshold` shares: 10 subsets for 3 of 5 shares, and at most 12,870.
+ * @param texts the shares, in upper or lower case and with or without hyphens
+ * @throws AskeeError `keys/share-damaged` or `keys/share-kind` with the share's position, `keys/shares-mixed` for shares of
+ *   different roots or splits, `keys/shares-too-few`, `keys/shares-wrong` if no subset recovers the identity
  */
 export async function recoverKeyFromShares(
   texts: readonly string[],
@@ -201,7 +203,10 @@ function* choices(shares: readonly Share[], size: number): Generator<readonly Sh
   }
 }
 
-/** Finds forged shares by swapping each share into `right`, a set that is known to recover the key. */
+/**
+ * Returns the 1-based positions of the forged shares. `right` is a set of shares that is known to recover the key. Any other
+ * share is forged if recovery fails when that share replaces one share of `right`.
+ */
 async function wrongOf(shares: readonly Share[], right: readonly Share[]): Promise<number[]> {
   const wrong: number[] = []
   for (const [i, share] of shares.entries()) {

@@ -1,7 +1,7 @@
 import type { NodeId, Timestamp } from '@askee/core'
 import type { ParanoidAlert } from './alert.ts'
 
-/** Who may switch paranoid mode on (`enterBy`) and off (`leaveBy`), and what stays allowed in it. */
+/** Who may switch paranoid mode on (`enterBy`) and off (`leaveBy`), and which conversations continue while the mode is on. */
 export interface ParanoidRules {
   readonly self: NodeId
   readonly enterBy: readonly NodeId[]
@@ -19,7 +19,9 @@ export interface ParanoidState {
   readonly since: Timestamp
   /** The sequence number of the last accepted alert. */
   readonly sequence: number
-  /** Whether the emergency key rotation has completed. A rotation that is still `due` after a crash is repeated. */
+  /**
+   * Whether the emergency key rotation that paranoid mode requires has completed. After a crash, a `due` rotation is repeated.
+   */
   readonly rotation: 'due' | 'done'
 }
 
@@ -62,7 +64,7 @@ interface Step {
   readonly effects: readonly ParanoidEffect[]
 }
 
-/** The pure state machine of paranoid mode. It accepts each signed alert once and in order. */
+/** The pure state machine of paranoid mode. It accepts each alert (a signed order to switch the mode) only once and in order. */
 export function stepParanoidMode(state: ParanoidState, event: ParanoidEvent, rules: ParanoidRules): Step {
   switch (event.type) {
     case 'loaded':

@@ -43,11 +43,12 @@ export interface SecureMessagingComponents {
  */
 export interface SecureMessaging {
   readonly mode: () => ParanoidState['mode']
-  /** The sequence number for a new alert: the current time, or the last number plus one if the clock was set back. */
+  /** Returns the sequence number for a new alert: the current time, or the last alert's number plus one if that is higher. */
   readonly nextAlert: () => number
   /**
    * Signs and encrypts a message.
-   * @param atLeast the number of encryption layers that the recipient requires, whatever the local mode
+   * @param atLeast the minimum number of encryption layers. Pass `double` if the recipient requires two although this node is not
+   *   in paranoid mode
    * @throws AskeeError `paranoid/frozen`, and what `Sealer.seal` throws
    */
   seal(message: Message, atLeast?: EncryptionLayers): Promise<Uint8Array>
@@ -63,7 +64,7 @@ export interface SecureMessaging {
   alert(bytes: Uint8Array): Promise<void>
 }
 
-/** Restores the stored mode and completes a switch that a crash interrupted. */
+/** Opens `SecureMessaging` in the stored mode, normal or paranoid, and completes a mode switch that a crash interrupted. */
 export async function openSecureMessaging(
   components: SecureMessagingComponents,
   rules: ParanoidRules,

@@ -11,8 +11,8 @@ export const MAX_ENVELOPE_BYTES = MAX_BODY_BYTES + OVERHEAD_BYTES
 /** Maximum difference between an envelope's timestamp and the local clock. */
 export const MAX_CLOCK_SKEW = 5 * 60_000
 /**
- * Maximum time from an envelope's creation to its expiry. A longer lifetime is useless, because the timestamp check rejects old
- * envelopes.
+ * Maximum time from an envelope's creation to its expiry. A longer lifetime would have no effect, because the recipient also
+ * rejects envelopes whose timestamp is older than `MAX_CLOCK_SKEW`.
  */
 export const MAX_ENVELOPE_LIFETIME = 10 * 60_000
 

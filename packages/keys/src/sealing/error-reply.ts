@@ -14,9 +14,9 @@ const errorSchema = z.strictObject({
 export type ErrorReply = z.output<typeof errorSchema>
 
 /**
- * Builds an encrypted reply with the error code of a rejected message. Returns undefined if the sender is not
- * authenticated or the message was itself an error reply. The reply has one encryption layer, because the second layer may have
- * caused the error.
+ * Builds an encrypted reply that tells a sender the error code of its rejected message. Returns undefined if the sender is not
+ * authenticated or the message was itself an error reply. The reply has only one encryption layer, because a problem with the
+ * second layer may have caused the error.
  */
 export async function encryptErrorReply(sealer: Sealer, error: unknown): Promise<Uint8Array | undefined> {
   const sender =

@@ -55,9 +55,10 @@ export interface EnvelopeOpenerComponents {
 }
 
 /**
- * How an envelope is protected against replay. `by-clock` checks its timestamp and the replay cache. `by-exchange` is for
- * messages that a challenge already protects, such as those of a session handshake. It skips the cache, which an attacker could
- * fill.
+ * How an envelope is protected against replay.
+ * - `by-clock` checks the envelope's timestamp and the replay cache.
+ * - `by-exchange` skips the replay cache, which an attacker could fill. Use it for messages that a challenge already protects,
+ *   such as those of a session handshake.
  */
 export type ReplayProtectionMode = 'by-clock' | 'by-exchange'
 

@@ -36,9 +36,10 @@ interface Sender {
 }
 
 /**
- * A bounded replay cache that also enforces message order in each conversation. Messages stay cached until they expire,
- * and setting the clock back does not make them acceptable again. A full cache rejects new messages. Eight senders are enough to
- * fill it, so traffic that must survive a flood uses encrypted sessions, which need no cache.
+ * A bounded cache of received envelopes that rejects replays and enforces message order in each conversation. Messages stay
+ * cached until they expire. Setting the clock back does not make an expired message acceptable again.
+ * A full cache rejects new messages, and eight senders are enough to fill it. Traffic that must survive a flood therefore uses
+ * encrypted sessions, which need no cache.
  */
 export class ReplayGuard {
   readonly #limits: ReplayGuardLimits
@@ -50,7 +51,7 @@ export class ReplayGuard {
 
   /**
    * Creates an empty cache.
-   * @param startedAt older messages are rejected, because the previous process may have accepted them
+   * @param startedAt when this process started. Older messages are rejected, because the previous process may have accepted them
    */
   constructor(startedAt: Timestamp, limits: Partial<ReplayGuardLimits> = {}) {
     this.#startedAt = startedAt

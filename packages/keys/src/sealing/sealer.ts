@@ -44,7 +44,10 @@ export interface Sealer {
   seal(message: Message, layers?: EncryptionLayers): Promise<Uint8Array>
 }
 
-/** Maximum number of conversations whose last sequence number is cached. An evicted one continues from the current time. */
+/**
+ * Maximum number of conversations whose last sequence number is cached. If a conversation was evicted, its next sequence number
+ * is derived from the current time.
+ */
 const MAX_CONVERSATIONS = 4096
 /** Size of the cache of parsed public keys. */
 const MAX_KEYS = 256

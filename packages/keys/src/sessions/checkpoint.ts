@@ -33,7 +33,7 @@ const schema = z.strictObject({
 })
 export type SessionCheckpoint = z.output<typeof schema>
 
-/** A signed session checkpoint with the digests (leaves) of the messages that it covers. */
+/** A signed session checkpoint, together with the digests of the messages that the checkpoint covers. */
 export interface CheckpointWithDigests {
   readonly document: Uint8Array
   /** Concatenated message digests of 32 bytes each. */

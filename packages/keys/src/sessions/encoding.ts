@@ -31,11 +31,13 @@ export interface EncodingContext {
   readonly layers: EncryptionLayers
   /** A secret derived from the session keys, known only to the two sides and used only to choose the encoding. */
   readonly secret: Uint8Array
-  /** Whether the peer supports negotiated message encodings. Older agents do not. */
+  /** Whether the peer also supports negotiated message encodings. Older Askee versions do not. */
   readonly isMutual: boolean
 }
 
-/** Chooses how a session's messages are encoded. If both peers use such a function, both must choose the same encoding. */
+/**
+ * Chooses how a session's messages are encoded. If both peers have a selector, the two selectors must choose the same encoding.
+ */
 export type EncodingSelector = (session: EncodingContext) => MessageEncoding
 
 /** The default encoding, which every agent supports. */

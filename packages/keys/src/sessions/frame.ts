@@ -33,7 +33,7 @@ export interface FrameHeader {
   readonly ts: number
   /** How many milliseconds after its timestamp `ts` the message expires. */
   readonly life: number
-  /** Acknowledges the peer's session checkpoints: the highest sequence number that a verified checkpoint has covered. */
+  /** The sequence number of the peer's last message that a verified checkpoint covers. It acknowledges the peer's checkpoints. */
   readonly acked: number
 }
 

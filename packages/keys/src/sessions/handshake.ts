@@ -11,8 +11,8 @@ export const ACCEPT_MESSAGE_TYPE = 'session-accept/1'
 
 const SECRET_BYTES = 32
 /**
- * Length of the marker at the end of a handshake secret that signals support for negotiated encodings. An older agent's random
- * secret ends with the marker by chance with probability 2^-64.
+ * Length of the marker that ends a handshake secret when the sender supports negotiated message encodings. Older Askee versions
+ * send a fully random secret, which matches the marker with probability 2^-64.
  */
 const MARKER_BYTES = 8
 const MARKER_DOMAIN = 'askee/session-forms/1\0'
@@ -29,7 +29,7 @@ const offer = {
 }
 const helloSchema = z.strictObject({
   ...offer,
-  /** `ask` tells the responder that its cached copy of the initiator's public keys is outdated and must be fetched again. */
+  /** `ask` means that the responder must fetch the initiator's public keys again, because the responder's copy is outdated. */
   keys: z.enum(['known', 'ask']),
 })
 const acceptSchema = z.strictObject({ ...offer, hello: bytes(32) })
@@ -48,8 +48,9 @@ export function createHandshakeSecrets(layers: EncryptionLayers, random: Random)
 }
 
 /**
- * Replaces the end of a handshake secret with a marker that signals support for negotiated message encodings. 192 random bits
- * remain. Older peers see only random bytes, as with the downgrade marker of TLS 1.3 (RFC 8446, 4.1.3).
+ * Replaces the end of a handshake secret with a marker that signals support for negotiated message encodings. The secret keeps
+ * 192 random bits. To older Askee versions the marker looks random. TLS 1.3 hides its downgrade marker in a similar way (RFC
+ * 8446, 4.1.3).
  */
 export function withEncodingMarker(secrets: HandshakeSecrets, sid: string): HandshakeSecrets {
   const secret = Uint8Array.from(secrets.secret)

@@ -11,14 +11,14 @@ import {
 export const CHECKPOINT_INTERVAL_MESSAGES = 128
 /** A session checkpoint is due once a sent message has gone this long without being covered by one. */
 export const CHECKPOINT_PERIOD: Milliseconds = 60_000
-/** Maximum number of messages that are accepted before a session checkpoint covers them. */
+/** Maximum number of received messages that may be waiting for a session checkpoint to cover them. */
 const MAX_UNCOVERED = 4 * CHECKPOINT_INTERVAL_MESSAGES
-/** Maximum number of messages that a session checkpoint may cover although they have not arrived yet. */
+/** A session checkpoint may cover messages that have not arrived yet. This is the maximum number of such messages. */
 const MAX_COVERED_IN_ADVANCE = MAX_MESSAGES_PER_CHECKPOINT
 /** The session ends if a received message is not covered by a checkpoint within this time. */
 const MAX_WAIT: Milliseconds = 3 * CHECKPOINT_PERIOD
 
-/** Messages that start to wait for a checkpoint within this interval share one timestamp, which saves memory. */
+/** To save memory, messages that are recorded within this interval share one timestamp in a `WaitTracker`. */
 const MARK_PERIOD: Milliseconds = 1000
 
 /**
@@ -27,7 +27,7 @@ const MARK_PERIOD: Milliseconds = 1000
  */
 export type MessageCheckpointRole = 'waits' | 'carries'
 
-/** Tracks how long messages have waited for a checkpoint or acknowledgment, with one timestamp per second. */
+/** Tracks how long messages have waited for a checkpoint or an acknowledgment. It stores at most one timestamp per second. */
 class WaitTracker {
   #marks: { to: number; readonly at: Milliseconds }[] = []
 
@@ -81,7 +81,7 @@ export class SentMessageDigests {
     return (this.#unsigned.since(at) ?? 0) >= CHECKPOINT_PERIOD
   }
 
-  /** Whether a message has gone unacknowledged for longer than the checkpoint interval. */
+  /** Whether a sent message has waited at least `CHECKPOINT_PERIOD` for the peer's acknowledgment. */
   isUnacknowledged(at: Milliseconds): boolean {
     return (this.#unacknowledged.since(at) ?? 0) >= CHECKPOINT_PERIOD
   }

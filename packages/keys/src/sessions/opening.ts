@@ -41,7 +41,10 @@ import { Session, type SessionInit } from './session.ts'
 export const SESSION_OPEN_PROTOCOL: ProtocolName = '/askee/session/open/1'
 export const MAX_HANDSHAKE_BYTES = 4096
 
-/** Maximum handshake attempts: the first, plus one retry each for a changed local key, a changed peer key, and paranoid mode. */
+/**
+ * Maximum number of handshake attempts. After the first attempt there is one retry for each of three causes: this node's key
+ * changed, the peer's key changed, or the peer is in paranoid mode.
+ */
 const MAX_ATTEMPTS = 4
 
 export interface HandshakeComponents {
@@ -57,7 +60,9 @@ export interface HandshakeComponents {
   readonly peerKeys: Pick<PeerKeys, 'current'>
   readonly exchange: Pick<KeyExchange, 'fetch'>
   readonly ages: SessionAgeLimits
-  /** How many messages may arrive out of order in a conversation, or undefined if this node does not support it. */
+  /**
+   * Returns how many messages of a conversation may arrive out of order, or undefined for a conversation unknown to this node.
+   */
   readonly windowOf: (conv: string) => number | undefined
   /** Chooses the message encoding of each session. Default: the plain encoding. */
   readonly formOf?: EncodingSelector | undefined
@@ -72,8 +77,8 @@ export interface SessionAgeLimits {
 }
 
 /**
- * The suffix of the conversation name in a handshake's first message. The response uses a different suffix, because message order
- * is enforced per conversation and both nodes may open sessions at once.
+ * The suffix that a handshake's first message adds to the conversation name. The response uses the suffix `ACCEPT` instead. The
+ * two must differ, because message order is enforced per conversation and both nodes may open a session at the same time.
  */
 const OPEN = '/open'
 const ACCEPT = '/accept'
@@ -194,9 +199,9 @@ async function tryOpening(
 }
 
 /**
- * Responds to a peer's handshake message with an acceptance or, if the peer is authenticated, an encrypted rejection.
- * @param store stores the session; it may throw
- * @throws AskeeError if the peer is not authenticated, in which case it receives only the error code
+ * Responds to a peer's handshake message. The response is an acceptance or an encrypted rejection.
+ * @param store called to store the new session; it may throw to reject the session
+ * @throws AskeeError if the handshake message cannot be authenticated. The peer then receives only the error code
  */
 export async function acceptSession(
   components: HandshakeComponents,
@@ -315,7 +320,7 @@ function assertFrom({ from, conv }: OpenedMessage, peer: NodeId, expected: strin
   throw new AskeeError('session/accept', `expected an answer of ${peer} in ${expected}`)
 }
 
-/** Adds the sender to an error, so that an encrypted reply can be sent. */
+/** Adds the sender of a rejected message to the error's details, so that an encrypted error reply can be sent to that sender. */
 function withSender(error: AskeeError, { from, mid, conv, typ }: OpenedMessage): AskeeError {
   return new AskeeError(
     error.code,

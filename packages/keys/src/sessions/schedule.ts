@@ -30,7 +30,7 @@ export interface SessionContext {
   readonly layers: EncryptionLayers
   readonly initiator: NodeId
   readonly responder: NodeId
-  /** The ID of the initiator's public key, with which the responder encrypted its handshake message. */
+  /** The ID of the initiator's public encryption key. The responder used that key to encrypt its handshake message. */
   readonly initiatorKid: string
   readonly responderKid: string
   /** SHA-256 over the digests of both handshake envelopes. */
@@ -85,11 +85,11 @@ export function sha256Digest(bytes: Uint8Array): Uint8Array {
 }
 
 /**
- * Derives the keys of both directions with HKDF-SHA-256 from the ephemeral Diffie-Hellman secret and both handshake
- * secrets. The handshake digest is the salt and the context is the info. The second layer uses another curve and
- * cipher.
- * @param secrets the initiator's, then the responder's
- * @throws AskeeError `session/share` if a share is not a point on its curve
+ * Derives the session keys for both directions with HKDF-SHA-256. The input is the ephemeral Diffie-Hellman secret and both
+ * handshake secrets. HKDF's `salt` is the handshake digest, and its `info` is the session context. The second encryption layer
+ * uses a different curve and cipher than the first.
+ * @param secrets the initiator's handshake secret, then the responder's
+ * @throws AskeeError `session/share` if one of the peer's public keys is not a point on its curve
  */
 export function deriveKeys(
   context: SessionContext,

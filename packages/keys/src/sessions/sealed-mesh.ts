@@ -21,10 +21,11 @@ import { FRAME_OVERHEAD_BYTES, type Sessions } from './sessions.ts'
 const DEFAULT_TIMEOUT = 10_000
 const DEFAULT_RESPONSE_BYTES = 1024 * 1024
 const MAX_REFUSAL_BYTES = 256
-/** The error code for a request that was handled but whose session ended before the response could be encrypted. */
+/** The error code for a lost response: the request was handled, but the session ended before the response was encrypted. */
 const RESPONSE_LOST = 'session/answer-lost'
 /**
- * Matches the error codes that mean that the peer no longer has the session. Any other code means that only one message failed.
+ * Matches the error codes by which a peer reports that it no longer has the session. Any other code means that only one message
+ * failed.
  */
 const SESSION_GONE =
   /^session\/(?:unknown|wrong-peer|ended|unreadable|unsigned|unusual|checkpoint-[a-z]+|answer-lost)$/
@@ -52,9 +53,9 @@ export interface SealedMeshInit {
 }
 
 /**
- * Wraps a mesh so that requests, responses and errors of the given protocols are end-to-end encrypted in sessions.
- * It never falls back to plaintext: without a session a request fails as `mesh/unreachable`, with the reason in
- * `details.code`. All other calls pass through.
+ * Wraps a mesh so that requests, responses and errors of the given protocols are end-to-end encrypted in sessions. The wrapper
+ * never falls back to plaintext. If no session can be opened, a request fails with `mesh/unreachable`, and `details.code` gives
+ * the reason. All other calls go to the wrapped mesh unchanged.
  */
 export function createSealedMesh(
   components: SealedMeshComponents,
@@ -211,7 +212,9 @@ async function requestInSession(
   return answer.body
 }
 
-/** Decrypts the response to request `seq`. If that fails, it is unknown whether the request was processed. */
+/**
+ * Decrypts the response to the request numbered `seq`. If decryption fails, the peer may or may not have processed the request.
+ */
 function decryptResponse(
   session: Session,
   received: Uint8Array,

@@ -91,9 +91,9 @@ export interface ExpectedMessage {
 }
 
 /**
- * One side of an encrypted session. The session keys authenticate each message immediately. Within a minute the
- * sender also signs its messages with its identity key, which exposes a thief of the session keys and ends the
- * session.
+ * One side of an encrypted session. The session keys authenticate each message immediately. Within a minute, the sender also
+ * signs a checkpoint over its messages with its identity key. A thief of the session keys cannot sign checkpoints, so the forgery
+ * is detected and the session ends.
  */
 export class Session {
   readonly context: SessionContext
@@ -153,7 +153,9 @@ export class Session {
     return this.#age >= renewAfter || this.#seq >= MAX_MESSAGES / 2
   }
 
-  /** Whether a session checkpoint is due in either direction and must be exchanged in a message of its own. */
+  /**
+   * Whether a session checkpoint is due in either direction, so that the peers must exchange an extra message just to carry it.
+   */
   get wantsFlush(): boolean {
     const at = this.#clock.monotonic()
     return this.#sent.isUnacknowledged(at) || this.#received.isDue(at)
@@ -227,7 +229,7 @@ export class Session {
   }
 
   /**
-   * Validates a decrypted message and rejects replays. Its errors may be sent to the peer.
+   * Validates a decrypted message and rejects replays. The errors that this method throws are safe to send to the peer.
    * @throws AskeeError with a SessionErrorCode. An invalid checkpoint also ends the session
    */
   accept(frame: Frame, content: Uint8Array, { typ, kinds }: ExpectedMessage): OpenedFrame {

@@ -70,8 +70,8 @@ export interface SessionsComponents
   readonly timers: Timers
   readonly logger: Logger
   /**
-   * Whether this node has a relationship with the peer, whose sessions then take priority. It must be cheap.
-   * Default: no peer is known.
+   * Whether this node has a relationship with the peer. Sessions of such peers take priority over those of unknown peers. The
+   * function must be fast. By default no peer is known.
    */
   readonly isKnown?: (peer: NodeId) => boolean
 }
@@ -84,7 +84,8 @@ export interface SessionsInit {
 /** Opens, accepts, renews and ends a node's sessions. */
 export interface Sessions extends Startable {
   /**
-   * Returns the session for sending to a peer, opening one if needed. During a renewal it returns the old one.
+   * Returns the session for sending to a peer, and opens one if needed. While a session is being renewed, the old one is
+   * returned.
    * @throws AskeeError `session/refused`, and errors of the envelope layer and the mesh
    */
   to(peer: NodeId, conv: string, signal?: AbortSignal): Promise<Session>

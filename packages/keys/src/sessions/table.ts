@@ -23,8 +23,8 @@ export const SESSION_LIMITS: SessionLimits = {
 }
 
 /**
- * The priority of a session, by who opened it: an unknown peer (evicted first), a known peer or this node. Each priority has its
- * own quota, because an attacker can create any number of identities.
+ * The priority of a session depends on who opened it. From lowest to highest: an unknown peer, a known peer, this node. Each
+ * priority has its own quota, because an attacker can create any number of identities.
  */
 const RANKS = { stranger: 0, known: 1, own: 2 } as const
 type Rank = (typeof RANKS)[keyof typeof RANKS]
@@ -117,16 +117,16 @@ export class SessionTable {
     })
   }
 
-  /** Evicts sessions until every quota that counts the new session has a free slot. */
+  /** Makes room for a new session in the quota of its own priority and in the quotas of all higher priorities. */
   #ensureCapacity(newcomer: Session): void {
     const rank = this.#rankOf(newcomer)
     for (const shared of ALL_RANKS) if (shared >= rank) this.#evictWithin(shared, rank)
   }
 
   /**
-   * Makes room for a new session of priority `rank` if the quota for priorities up to `shared` is full. It evicts an idle session
-   * of at most that priority or, if `rank` is higher than that of unknown peers, any session of an unknown peer. An active
-   * session is never evicted for one of equal priority, because an attacker with many identities could then end all sessions.
+   * Evicts one session to make room for a new session of priority `rank`, if the quota for priorities up to `shared` is full. An
+   * idle session may be evicted if its priority is at most `rank`. An active session may be evicted only if an unknown peer
+   * opened it and `rank` is higher. Otherwise an attacker with many identities could end all sessions.
    */
   #evictWithin(shared: Rank, rank: Rank): void {
     const slots = Math.max(1, Math.floor(this.#limits.sessions * SHARES[shared]))

@@ -19,7 +19,10 @@ export const MINUTE = 60_000
 export const TEST_START_TIME = 1_700_000_000_000
 export const TEST_MESSAGE_TYPE = 'text/1'
 
-/** Decrypts and validates a session message. The responder's side expects a request, and the initiator's side a response. */
+/**
+ * Decrypts and validates a session message. The message must be a request if `session` is the responder, and otherwise a
+ * response.
+ */
 export function receiveFrame(session: Session, bytes: Uint8Array): OpenedFrame {
   const kinds = session.role === 'responder' ? [FRAME_KINDS.request] : [FRAME_KINDS.answer]
   return receiveExpectedMessage(session, bytes, kinds)

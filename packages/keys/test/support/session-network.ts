@@ -91,7 +91,10 @@ export function recordTraffic(seen: string[]): (mesh: Mesh) => Mesh {
     })
 }
 
-/** Lets a test answer a node's next request itself, so that the request does not reach the peer. */
+/**
+ * Creates a mesh wrapper that can intercept one request. If a test sets `next`, that function answers the next request of the
+ * test protocol, and the peer never receives the request.
+ */
 export function createRequestInterceptor(): { wrap: (mesh: Mesh) => Mesh; next?: Mesh['request'] } {
   const one: { wrap: (mesh: Mesh) => Mesh; next?: Mesh['request'] } = {
     wrap: (mesh) =>

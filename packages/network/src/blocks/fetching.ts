@@ -183,9 +183,9 @@ export class BlockFetcher {
   }
 
   /**
-   * Requests a chunk, retrying with exponential backoff while the provider rate-limits this node. After the first refusal,
-   * chunks are requested one at a time, because concurrent requests would all time out on a slow link. Retries end after
-   * `BLOCK_RETRY_PERIOD_MS` for each chunk, or as soon as a request times out.
+   * Requests a chunk of a block, retrying with exponential backoff while the provider rate-limits this node. After the first
+   * refusal, chunks are requested one at a time, because concurrent requests would all time out on a slow link. Gives up when the
+   * chunk has been retried for `BLOCK_RETRY_PERIOD_MS`, or as soon as a request times out.
    */
   async #requestChunk(
     from: NodeId,

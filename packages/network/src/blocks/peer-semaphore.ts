@@ -7,9 +7,10 @@ interface Queue {
 }
 
 /**
- * From now until no request to the peer is waiting, allows only one at a time. Resolves when only the caller's is running.
+ * Lowers the peer's limit to one request at a time, until all running and queued requests to that peer have finished. Resolves
+ * when the caller's request is the only one running.
  * @returns whether the caller had to wait for other requests
- * @throws the signal's reason
+ * @throws the abort reason, if the signal aborts during the wait
  */
 export type RunExclusively = () => Promise<boolean>
 

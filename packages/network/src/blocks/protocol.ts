@@ -16,7 +16,7 @@ import { BLOCK_CHUNK_BYTES, MAX_CONCURRENT_CHUNKS } from '../defaults.ts'
  * `mesh/not-found`, so the requester cannot distinguish them. A requester over its byte limit gets `mesh/rate-limited`.
  */
 export const BLOCK_PROTOCOL: ProtocolName = '/askee/block/1'
-/** Limits of the block protocol. The request rate only stops floods; serving.ts limits the bytes sent. */
+/** Limits of the block protocol. The limit on requests per second only stops floods; serving.ts limits the bytes sent. */
 export const BLOCK_LIMITS: ProtocolLimits = {
   maxRequestBytes: 36,
   maxResponseBytes: BLOCK_CHUNK_BYTES + 4,
@@ -39,7 +39,7 @@ export function compressChunk(chunk: Uint8Array): Promise<Uint8Array> {
   return promisify(zstdCompress)(chunk, ZSTD_OPTIONS)
 }
 
-/** Returns undefined if the frame is invalid, or expands to more than a chunk. */
+/** Decompresses a Zstandard frame. Returns undefined if the frame is invalid or its content exceeds the chunk size. */
 export function decompressChunk(frame: Uint8Array): Promise<Uint8Array | undefined> {
   const params = { [constants.ZSTD_d_windowLogMax]: 23 }
   return promisify(zstdDecompress)(frame, {
