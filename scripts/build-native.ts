@@ -19,7 +19,10 @@ const flags = new Set(process.argv.slice(2))
 const SUFFIX = process.platform === 'win32' ? '.exe' : ''
 const isFirstBuild = !existsSync(join(WORKSPACE, `target/release/askee-runner${SUFFIX}`))
 const withRunner = !flags.has('--warden') || !isFirstBuild
-/** Flags for static linking: on Linux the runner starts in an empty root, and Windows lacks vcruntime140.dll. */
+/**
+ * Flags for static linking. On Linux the runner starts in an empty root file system without shared libraries, and Windows may
+ * lack vcruntime140.dll.
+ */
 const STATIC = process.platform === 'darwin' ? [] : ['--', '-C', 'target-feature=+crt-static']
 
 /** Cargo's environment. A warden-only build skips optimization to finish sooner; the warden mostly makes system calls anyway. */

@@ -1,6 +1,6 @@
 /**
- * Builds all generated files: the workloads' modules, the program bundles (which only speed up start-up) and, if Rust
- * is installed, the warden. It runs before every command that needs them and skips what has not changed.
+ * Builds all generated files: the workloads' modules, the program bundles and, if Rust is installed, the warden. The bundles
+ * only speed up start-up. Every command that needs these files runs this script first; unchanged parts are skipped.
  * - `--all`: also builds wasmtime's runner, which takes minutes. Once built, the runner is kept up to date.
  * - `--quiet`: prints only slow steps, skipped parts and failures.
  * - `--no-window`: skips the dashboard and the desktop app.

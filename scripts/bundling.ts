@@ -14,8 +14,8 @@ export const UNBUNDLED_PACKAGES: readonly string[] = [
 ]
 
 /**
- * Bundles programs with their imports, for this machine only: modules still find their assets in the checkout.
- * @param programs the entry file for each bundle name, which gets the suffix `.mjs`
+ * Bundles programs with their imports. The bundles work only on this machine, because they load their assets from the checkout.
+ * @param programs maps each bundle's name (without `.mjs`) to its entry file
  * @param onSource called with the repository-relative path of each source file before it is read
  */
 export function bundlePrograms(
@@ -38,7 +38,7 @@ export function programPaths(): string[] {
 
 /**
  * Bundles programs with the given rolldown plugins.
- * @param programs the entry file for each bundle name, which gets the suffix `.mjs`
+ * @param programs maps each bundle's name (without `.mjs`) to its entry file
  */
 export async function bundleWithPlugins(
   programs: Readonly<Record<string, string>>,

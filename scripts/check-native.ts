@@ -1,8 +1,10 @@
 /**
- * Type-checks the warden and the runner for macOS and links them for Windows, on any host. Nothing is executed.
+ * Type-checks the warden and the runner for macOS, and compiles and links them for Windows. It works on any host, and does not
+ * run the resulting programs.
  *
- * It uses rustup's targets if they are installed. Otherwise it builds the standard library from source, with Debian's
- * rustc-web and rust-web-src, and links with gcc-mingw-w64-x86-64. As root on Debian it installs these packages.
+ * The script uses rustup's targets if they are installed. Otherwise it builds the standard library from source with the Debian
+ * packages rustc-web and rust-web-src, and links with gcc-mingw-w64-x86-64. When run as root on Debian, the script installs
+ * these packages itself.
  * - `--optional`: a missing tool is only a warning. A compile error always fails.
  */
 import { spawnSync } from 'node:child_process'
@@ -24,7 +26,7 @@ interface Target {
   readonly command: 'check' | 'build'
 }
 
-/** A compiler for a target, and the path of the standard library's source if that must be built. */
+/** A Rust compiler for one target. `library` is the path of the standard library's source, or null if the library is prebuilt. */
 interface Compiler {
   readonly rustc: string
   readonly library: string | null

@@ -24,7 +24,10 @@ const CHECKS: readonly Step[] = [
   ['requirements page', 'node', 'scripts/requirements.ts'],
 ]
 const TESTS: Step = ['tests', ...vitest()]
-/** The step that builds the programs that simulate a compromised runner. If they cannot be built, their tests are skipped. */
+/**
+ * The step that builds the test programs that act as a compromised runner. If the build fails, the tests that need these
+ * programs are skipped.
+ */
 const TEST_PROGRAMS: Step = [
   'test programs',
   'node',

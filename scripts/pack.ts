@@ -1,7 +1,9 @@
 /**
- * Builds the `askee` package as a tarball for `npm install -g`, and prints its path: the first argument, or a file in
- * dist. `ASKEE_RELEASE_ROOT` names the root of trust for updates (docs/operators/updates.md). Without it, `askee update` asks
- * for one.
+ * Builds the `askee` package as a tarball for `npm install -g`, and prints the tarball's path. The first argument sets that
+ * path; the default is a file in `dist`.
+ *
+ * `ASKEE_RELEASE_ROOT` names the root of trust for updates (docs/operators/updates.md). If the variable is not set, `askee
+ * update` asks the user for a root of trust.
  */
 import { cpSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

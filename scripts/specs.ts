@@ -1,6 +1,7 @@
 /**
- * Checks the specifications in `specs/tla` (`npm run specs`). Under both checkers, every model must satisfy its
- * properties and have the expected number of states. Every seeded mistake must violate the property that forbids it.
+ * Checks the specifications in `specs/tla` (`npm run specs`) with two model checkers, TLC and tla-checker. Every model must
+ * satisfy its properties and have the expected number of states. Every seeded mistake must violate the property that is meant
+ * to catch it.
  */
 import { copyFileSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

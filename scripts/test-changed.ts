@@ -1,6 +1,6 @@
 /**
- * Tests each package whose sources or dependencies have changed since its tests last passed, as recorded by turbo
- * (`turbo.json`). turbo is downloaded on first use, because it is 29 MB and only contributors need it.
+ * Tests each package whose sources or dependencies have changed since its tests last passed. The build tool turbo tracks these
+ * changes (`turbo.json`). It is downloaded on first use, because it takes 29 MB and only contributors need it.
  */
 import { spawnSync } from 'node:child_process'
 

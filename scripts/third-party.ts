@@ -40,8 +40,8 @@ export function findOwningPackages(files: readonly string[]): string[] {
 }
 
 /**
- * Returns the directories of the named packages and their transitive dependencies. Missing ones are optional and
- * skipped.
+ * Returns the directories of the named packages and their transitive dependencies. A package that is not installed is assumed
+ * to be optional and is skipped.
  */
 export function withDependencies(names: readonly string[]): string[] {
   const folders = new Set<string>()

@@ -11,8 +11,8 @@ const DEPENDENCIES = join(ROOT, 'node_modules/.package-lock.json')
 /**
  * Calls `make` unless `folder` is up to date.
  * @param folder a package's `build/` directory
- * @param make fills it, and returns every file that it read and every directory in which a new file should trigger a
- * rebuild
+ * @param make builds the contents of `folder`. It returns the paths to check for changes: every file that it read, and every
+ * directory in which a new file should trigger a rebuild.
  */
 export async function buildIfChanged(folder: string, make: () => Promise<readonly string[]>): Promise<void> {
   const record = join(cache, `${basename(dirname(folder))}.json`)

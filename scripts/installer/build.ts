@@ -36,8 +36,8 @@ export interface InstallerBuilder {
 }
 
 /**
- * The installer's path without its extension. An installer without Electron gets another name, so it is not released by
- * mistake.
+ * Returns the installer's path without its extension. An installer that was built without Electron gets a different name, so
+ * that nobody releases it by mistake.
  */
 export function installerOutputPath({ target, electron }: InstallerBuild): string {
   const name = join(DIST_DIRECTORY, `Askee-${VERSION}-${target.arch}`)

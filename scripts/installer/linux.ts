@@ -71,7 +71,10 @@ async function packDesktop(build: InstallerBuild, electron: ElectronBuild): Prom
   })
 }
 
-/** Adds an AppArmor profile and its maintainer scripts. The code that loads it replaces `#APPARMOR#` in `postinst`. */
+/**
+ * Adds an AppArmor profile to a Debian package, with the maintainer scripts that manage the profile.
+ * @param postinst the post-install script; its `#APPARMOR#` line is replaced by the code that loads the profile
+ */
 function addProfile(root: string, name: string, postinst: string): void {
   const fragment = (file: string): string =>
     readFileSync(join(DEB, file), 'utf8').replaceAll('#PROFILE#', name)

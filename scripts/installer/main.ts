@@ -1,7 +1,8 @@
 /**
  * `npm run installer -- windows|macos|linux`: builds that system's installer in `dist` and prints its path.
- * - `--arch x64|arm64`: the target CPU. Default: this machine's for its own system, else arm64 for macOS and x64 for Windows.
- * - `--uncompressed`: faster, for tests.
+ * - `--arch x64|arm64`: the target CPU. When building for this machine's operating system, the default is this machine's CPU.
+ *   Otherwise it is arm64 for macOS and x64 for Windows.
+ * - `--uncompressed`: skips compression to build faster, for tests.
  *
  * installers/README.md lists the tools that each system needs.
  */

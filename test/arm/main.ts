@@ -1,6 +1,7 @@
 /**
- * `npm run test:arm`: an ARM64 volunteer under qemu computes floating-point workloads together with one x64 volunteer
- * for each engine. A result needs two equal votes, so a campaign completes only if the two agree on every byte and on the fuel.
+ * `npm run test:arm`: checks that ARM64 and x64 compute identical floating-point results. An ARM64 volunteer under qemu is
+ * paired with an x64 volunteer, once for each engine. Each result needs two equal votes, so a campaign completes only if both
+ * volunteers agree on every output byte and on the fuel.
  */
 import assert from 'node:assert/strict'
 import { locateNative } from '@askee/sandbox'

@@ -7,7 +7,7 @@ import type { BenchmarkResult, ProgressLogger } from './measure.ts'
 const FAULTS = ['colluder', 'coalition'] as const
 const SHARES = [10, 30, 50]
 const HOUR = 3_600_000
-/** Percentages of wrong results when 30 % of volunteers collude, as `[worst acceptable, target]`. */
+/** Limits on the percentage of wrong results when 30 % of the volunteers collude, as `[worst acceptable, target]`. */
 const LIMITS: Readonly<Record<Assurance, readonly [number, number]>> = {
   strict: [0.2, 0.02],
   audited: [0.2, 0.02],
@@ -15,8 +15,8 @@ const LIMITS: Readonly<Record<Assurance, readonly [number, number]>> = {
 }
 
 /**
- * M-22: wrong results and accused honest nodes when volunteers collude, in the virtual mesh. Each run draws a fresh
- * seed.
+ * M-22: measures how many wrong results are accepted, and how many honest nodes are accused, when volunteers collude. It runs
+ * in the virtual simulator, with a new random seed for each run.
  * @param nodes number of nodes in the run with 30 % colluders; runs with other percentages have a third as many
  */
 export function measureCollusion(log: ProgressLogger, nodes: number): BenchmarkResult[] {

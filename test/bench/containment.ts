@@ -1,4 +1,4 @@
-/** M-5 and M-6: how fast a sandboxed task starts, freezes on user input, and ends when its agent is killed. */
+/** M-5 and M-6: how long a sandboxed task takes to start, to freeze after user input, and to end after its agent is killed. */
 import { isXvfbInstalled } from '@askee/freezer/testing'
 import { type ExitDelays, measureExitDelays } from '../../packages/sandbox/bench/death.ts'
 import { measureFreezeTimes, type Quantiles } from '../../packages/sandbox/bench/freeze.ts'

@@ -37,7 +37,8 @@ export function formatCpuTimePerTask(before: CpuTime, after: CpuTime, tasks: num
 }
 
 /**
- * Reads `/proc/PID/stat`, whose CPU time of descendants covers only reaped children. Null if the process has exited.
+ * Reads `/proc/PID/stat`, or returns null if the process has exited. In that file, the CPU time of descendants includes only
+ * children that have been reaped.
  */
 function readStat(pid: number): ProcessStat | null {
   try {

@@ -11,9 +11,11 @@ import type { BenchmarkResult, ProgressLogger } from './measure.ts'
 import { median } from './statistics.ts'
 
 const PROCESSES = 4
-/** One trial is run for every this many nodes, because a node stores only a few fragments for any one peer. */
+/** Number of nodes per trial. More trials need more nodes, because each node stores only a few fragments for any one peer. */
 const NODES_PER_TRIAL = 5
-/** One failure trial is run for every this many nodes, because each such trial kills three nodes. */
+/**
+ * Number of nodes per trial with node failures. It is higher than `NODES_PER_TRIAL`, because each such trial kills three nodes.
+ */
 const NODES_PER_FAILURE_TRIAL = 20
 const CONTENT = { traits: { precision: 0.5, paranoia: 0.5, patience: 0.5, formality: 0.5, creativity: 0.5 } }
 const BASE = { clock: systemClock, timers: systemTimers, random: systemRandom, logger: silentLogger }
@@ -43,7 +45,8 @@ async function startNode(peers: readonly string[]): Promise<Mesh> {
 }
 
 /**
- * M-11: time to store a fragment on five nodes and to fetch it from another node, compared with a record in the same DHT.
+ * M-11: measures the time to store a fragment on five nodes and to fetch it from another node. Both times are compared with
+ * those for an ordinary record in the same DHT.
  * @param count the number of nodes, which run in four processes
  */
 export async function measureFragmentStorage(log: ProgressLogger, count: number): Promise<BenchmarkResult[]> {

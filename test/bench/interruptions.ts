@@ -13,7 +13,10 @@ import type { BenchmarkResult, ProgressLogger } from './measure.ts'
 /** The input size factor at which native FastTree takes one minute of CPU time on the reference machine. */
 const SCALE_PER_MINUTE = 16
 const PAUSE_MS = 10_000
-/** CPU time before the first interruption. It is long enough that a restart from zero would fail the benchmark. */
+/**
+ * CPU time that the task may use before it is first interrupted. Losing this much time by restarting the task would fail the
+ * benchmark.
+ */
 const FIRST_INTERRUPTION_MS = 15_000
 /** The volunteer is killed once the task has run for this fraction of the native CPU time. */
 const KILL_SHARE = 0.7
@@ -28,13 +31,14 @@ const WITHOUT_FMA = 'GLIBC_TUNABLES=glibc.cpu.hwcaps=-FMA,-FMA4'
 interface Losses {
   readonly stop: number
   readonly kill: number
-  /** The CPU time that the task had used when it was killed, all of which it would have lost without checkpoints. */
+  /** The CPU time that the task had used when it was killed. Without checkpoints, all of this time would have been lost. */
   readonly atRisk: number
 }
 
 /**
- * @param minutes the approximate native CPU time of the input
- * @throws Error if the task's output differs from the native one
+ * M-20: interrupts a long task in several ways, and measures the CPU time that each interruption wastes.
+ * @param minutes roughly how much CPU time the native program should need for the generated input
+ * @throws Error if the task's output differs from the native program's
  */
 export async function measureInterruptions(log: ProgressLogger, minutes: number): Promise<BenchmarkResult[]> {
   const missing = missingTools()
@@ -99,7 +103,10 @@ async function runInterrupted(
   return { stop, kill, atRisk }
 }
 
-/** The deliberately bad run: revokes consent so that the task restarts from zero, and returns the lost CPU time. */
+/**
+ * The benchmark's deliberately bad run. Revokes consent and grants it again, so that the task starts over. Returns the lost CPU
+ * time.
+ */
 async function runRevoked(log: ProgressLogger, task: LongTask): Promise<number> {
   await warmUp(task)
   return interrupt(log, task, 'the revocation', async () => {
@@ -113,7 +120,7 @@ function warmUp(task: LongTask): Promise<void> {
   return task.runUntil('the first progress reports', isWarm)
 }
 
-/** Interrupts the task, waits until it has caught up, and returns the lost CPU time. */
+/** Interrupts the task with `action`, waits until the task is past its earlier progress, and returns the lost CPU time. */
 async function interrupt(
   log: ProgressLogger,
   task: LongTask,

@@ -11,10 +11,10 @@ export interface ProgressSample {
 }
 
 /**
- * Estimates the CPU time that an interruption wasted: the time between the progress reports around it, minus the time
- * that the fuel used between them should have taken.
+ * Estimates the CPU time that an interruption wasted. It takes the CPU time between the progress reports before and after the
+ * interruption, and subtracts the time that this much progress (measured in fuel) normally needs.
  * @param interruptedAt the CPU time spent when the interruption began
- * @returns milliseconds, or undefined without two reports on each side
+ * @returns milliseconds, or undefined unless there are two reports before and two after the interruption
  */
 export function estimateLostCpuTime(
   samples: readonly ProgressSample[],

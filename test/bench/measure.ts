@@ -3,7 +3,7 @@ import { formatTable } from '../../apps/cli/src/terminal/table.ts'
 /** Prints a line of progress. */
 export type ProgressLogger = (text: string) => void
 
-/** A value to compare with, measured in the same run or taken from the literature. Null if it could not be measured. */
+/** A value to compare a result with, measured in the same run or taken from the literature. `value` is null if it is unknown. */
 export interface ReferenceValue {
   readonly what: string
   readonly value: number | null
@@ -37,7 +37,10 @@ const VERDICTS = {
 
 const COLUMNS = ['measure', 'figure', 'minimum', 'target', 'reference', 'ratio', 'control', 'verdict']
 
-/** Rates a result against its worst acceptable value and its target. It also fails if the deliberately bad run is acceptable. */
+/**
+ * Rates a result against its worst acceptable value and its target. If the deliberately bad run has an acceptable value too,
+ * the verdict is a failure.
+ */
 export function benchmarkVerdict(measure: BenchmarkResult): keyof typeof VERDICTS {
   if (reaches(measure, measure.control.value, measure.least)) return 'CONTROL NOT FLAGGED'
   if (reaches(measure, measure.value, measure.aim)) return 'aim reached'

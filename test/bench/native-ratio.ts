@@ -1,6 +1,8 @@
 /**
- * M-3: CPU time of an instrumented task in the sandbox ÷ that of the same algorithm in C at -O2. Both count user and system
- * time, less the time for an empty job (process start and compilation). `node test/bench/native-ratio.ts [NAME [ROUNDS]]` runs it alone.
+ * M-3: the CPU time of an instrumented task in the sandbox, divided by the CPU time of the same algorithm in C at -O2. Both
+ * times are user plus system time. The time of a run that does no work (process start and compilation) is subtracted from each.
+ *
+ * `node test/bench/native-ratio.ts [NAME [ROUNDS]]` runs only this benchmark.
  */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { loadavg, tmpdir } from 'node:os'
@@ -29,7 +31,10 @@ interface Row {
   readonly c: number
   /** For each engine, the task's CPU time divided by the C program's in each round. */
   readonly ratios: ReadonlyMap<EngineName, readonly number[]>
-  /** Fastest run of the sandbox ÷ fastest run of C: on a busy machine, noise only ever slows a run down. */
+  /**
+   * For each engine, the time of its fastest run divided by the time of the C program's fastest run. The fastest runs are the
+   * most reliable, because other load on the machine can only slow a run down.
+   */
   readonly fastest: ReadonlyMap<EngineName, number>
 }
 
@@ -112,7 +117,9 @@ function executors(log: ProgressLogger): Engines {
   return engines
 }
 
-/** Times one workload on each engine and as a C program, in alternation. The deliberately slow variant runs only once. */
+/**
+ * Times one workload as a C program and on each engine, in alternation. The deliberately slow engine `baseline` runs only once.
+ */
 async function measureCase(
   workload: BenchmarkCase,
   program: string,

@@ -18,13 +18,16 @@ export interface PassOptions {
    */
   readonly maxMemoryBytes?: number
   /**
-   * Converts a task with `run` into one with `step`, which an executor can stop and resume. Output, trap and fuel stay the same.
-   * A module that cannot be converted keeps `run`.
+   * Whether to convert a task that exports `run` into one that exports `step`, which an executor can stop and resume. The
+   * conversion does not change the output, trap or fuel use. A module that cannot be converted keeps `run`.
    */
   readonly checkpoints?: boolean
   /** Fuel of one step of a converted task. Default {@link FUEL_PER_STEP}; tests use less, to suspend more often. */
   readonly sliceFuel?: number
-  /** Bytes of code after which functions are converted to their compact form. Default {@link COMPACT_CODE_THRESHOLD_BYTES}; tests use 0. */
+  /**
+   * Functions that start at or after this byte offset in the instrumented code are converted to a smaller but slower form.
+   * Default {@link COMPACT_CODE_THRESHOLD_BYTES}; tests use 0.
+   */
   readonly compactFrom?: number
 }
 

@@ -25,14 +25,14 @@ function ran(loop: Code): { fuel: bigint; count: number; isExchanged: boolean } 
 describe('instrumenting an `if`', () => {
   const goesBack = ran([[0x03, 0x40], IS_LEFT, [0x04, 0x40], NEXT, [0x0c, 1], 0x0b, 0x0b])
 
-  it('WSM-3 moves a body that branches back to a loop into the else arm, at the same fuel cost', () => {
+  it('WSM-3 swaps the arms, at no extra fuel cost, if the then arm branches back to a loop', () => {
     expect(goesBack).toMatchObject({ count: TURNS, isExchanged: true })
     // Swapped manually, it costs one more instruction each time the condition is evaluated.
     const byHand = ran([[0x03, 0x40], IS_LEFT, 0x45, [0x04, 0x40], 0x05, NEXT, [0x0c, 1], 0x0b, 0x0b])
     expect(byHand.fuel).toBe(goesBack.fuel + BigInt(TURNS + 1))
   })
 
-  it('WSM-3 leaves a body in place if it does not branch back to a loop', () => {
+  it('WSM-3 keeps the order of the arms if the then arm does not branch back to a loop', () => {
     // Leaves the loop; falls through; is not in a loop.
     const leaves: Code = [[0x02, 0x40], [0x03, 0x40], IS_LEFT, 0x45, [0x04, 0x40], [0x0c, 2], 0x0b]
     for (const loop of [

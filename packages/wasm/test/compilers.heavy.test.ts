@@ -46,7 +46,7 @@ describe("V8's baseline and optimizing compilers", () => {
     expect(V8_STACK_KB * 1024).toBeGreaterThan(1.5 * DEEP_STACK_BUDGET)
   })
 
-  it('WSM-3 a module that requests a deep stack gets eight times the default budget without overflowing V8', async () => {
+  it('WSM-3 a module with a deep stack recurses about eight times as deep without overflowing the native stack', async () => {
     const given = `--stack-size=${V8_STACK_KB}`
     const [first, second, plain] = await Promise.all([
       lines([given, ...BASELINE], 'frames.ts', '--deep'),
@@ -61,7 +61,7 @@ describe("V8's baseline and optimizing compilers", () => {
     })
   })
 
-  it('WSM-3 control: without instrumentation the compilers differ and the native stack overflows', async () => {
+  it('WSM-3 without instrumentation, infinite recursion overflows the native stack at a different depth on each compiler', async () => {
     const [first, second] = await Promise.all([
       lines(BASELINE, 'frames.ts', '--raw'),
       lines(OPTIMIZING, 'frames.ts', '--raw'),

@@ -20,7 +20,7 @@ function stepwise(code: Code, prepare: (builder: ModuleBuilder) => void = () => 
   return builder.exportFunction('step', builder.func([], [type.i32], [], code)).bytes()
 }
 
-/** Counts the steps that a never-finishing task takes, up to 20,000. */
+/** Calls `step` until the task runs out of fuel, at most 20,000 times, and returns the number of completed steps. */
 function stepsTaken(bytes: Uint8Array, fuel: bigint): number {
   const { exports } = new ENGINE.Instance(new ENGINE.Module(bytes), { askee: { input_size: () => 1 } })
   const left = exports.askee_fuel as EngineGlobal

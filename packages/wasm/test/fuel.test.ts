@@ -52,7 +52,7 @@ describe('fuel metering', () => {
     )
   })
 
-  it('WSM-4 counts exactly in nested loops, with and without calls', () => {
+  it('WSM-4 charges the exact fuel for nested loops, with and without calls', () => {
     const builder = new ModuleBuilder().memory(1, 2).exportMemory()
     const nothing = builder.func([], [], [], [])
     const inner = (turns: number, body: Code): Code => [

@@ -4,7 +4,7 @@ import { check, instrumentInThread, LIMITS } from '../src/index.ts'
 
 const ROOTS_BYTES = 2 * 380_000
 
-/** Builds a module with this many valid functions, each of which grows to about 6 MiB when instrumented. */
+/** Builds a valid module with `bodies` functions. Instrumentation grows each function to about 6 MiB. */
 function growing(bodies: number): Uint8Array {
   const code = new Uint8Array(ROOTS_BYTES).fill(0x91)
   for (let at = 1; at < code.length; at += 2) code[at] = 0x8c

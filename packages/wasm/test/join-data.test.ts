@@ -3,7 +3,7 @@ import { check, LIMITS, withMergedDataSegments } from '../src/index.ts'
 import { ENGINE, type EngineMemory, ModuleBuilder } from '../src/testing/index.ts'
 
 const EXCESS = 10
-/** The gap in bytes between each of the first data segments and the next. Later segments are further apart. */
+/** Size in bytes of the gaps between the first `EXCESS + 1` data segments. The gaps between later segments are wider. */
 const NARROW = 8
 
 /** Builds a task with more data segments than admission allows. The callback `more` can add to the module. */
@@ -37,7 +37,7 @@ describe('merging the many data segments that Go emits', () => {
     expect(withMergedDataSegments(joined)).toBe(joined)
   })
 
-  it('WSM-2 changes nothing if the segments overlap, are too many for any engine, or may be referenced by code', () => {
+  it('WSM-2 leaves the module unchanged if its segments overlap, exceed the engine limit, or may be referenced by code', () => {
     const overlapping = scattered((builder) => builder.data(17, [7]))
     const named = scattered((builder) => builder.passiveData([1]))
     const far = scattered((builder, next) => {

@@ -27,7 +27,7 @@ function task(declarations: string, body: string): Uint8Array {
 
 describe('rewriting unsupported features', () => {
   it.each(['legacy', 'exnref'] as const)(
-    'WSM-8 preserves the behavior that %s exceptions have on V8, even in an interrupted task',
+    'WSM-8 makes %s exceptions behave as they do natively on V8, even when the task is suspended and resumed',
     (encoding) => {
       const traps = new Set<string | null>()
       for (let seed = 0; seed < quickOrThorough(40, 200); seed++) {
@@ -59,7 +59,7 @@ describe('rewriting unsupported features', () => {
     expect([...runInV8(instrument(lowerModule(module)).bytes).output]).toEqual([21, 1, 5, 120])
   })
 
-  it('WSM-8 fails on an exception reference that is null or would hold more than 32 bits', () => {
+  it('WSM-8 traps on a null exception reference, and rejects a reference to an exception with over 32 bits of values', () => {
     const body = '(local exnref) (throw_ref (local.get 0))'
     expect(runInV8(instrument(lowerModule(task('(tag)', body))).bytes).trap).toBe('unreachable')
     expect(() => lowerModule(task('(tag (param i64))', body))).toThrow('more than 32 bits')

@@ -15,8 +15,8 @@ function outcome(bytes: Uint8Array, abi: Abi): string | null {
 }
 
 /**
- * Asserts that V8 accepts the module if admission does, and that admission never calls it malformed or invalid if V8 accepts
- * it.
+ * Asserts that admission and V8 agree about a module. V8 must accept every admitted module, and admission must not call a
+ * module malformed or invalid if V8 accepts it.
  */
 function compare(bytes: Uint8Array): 'admitted' | 'refused' {
   const code = outcome(bytes, 'none')

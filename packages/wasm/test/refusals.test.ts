@@ -126,7 +126,10 @@ function nested(depth: number): Code {
   return [...new Array(depth).fill([0x02, 0x40]), ...new Array(depth).fill(0x0b)]
 }
 
-/** Alternating square roots and negations. Instrumentation adds about 20 bytes to each root, to canonicalize NaNs. */
+/**
+ * Generates `count` square roots, each followed by a negation. Instrumentation adds about 20 bytes to each square root, to
+ * canonicalize NaNs.
+ */
 function roots(count: number): Code {
   return [0x43, 0, 0, 0, 0, new Array<Code>(count).fill([0x91, 0x8c]), 0x1a]
 }

@@ -31,7 +31,8 @@ function task(locals: number[], body: Code): Uint8Array {
 }
 
 /**
- * Runs a task and returns its result and final memory. With `sliceFuel`, it is suspended and resumed at that interval.
+ * Runs a task and returns its result and final memory. If `sliceFuel` is given, the task is suspended and resumed each time it
+ * has used that much fuel.
  */
 function ending(module: Uint8Array, fuel: bigint, sliceFuel?: number, compactFrom = Infinity) {
   const converted =
@@ -79,7 +80,7 @@ describe('a task that is made resumable', () => {
     expect(ending(module, 10_000_000n, 1000)).toEqual(expected)
   })
 
-  it('WSM-7 resumes at the entry of a long function that neither loops nor calls', () => {
+  it('WSM-7 gives the same result when suspended in a long function that has no loops or calls', () => {
     const module = task([], [i32(0), i32(0), repeat(500, [i32(3), ADD]), 0x36, 2, 0])
     expect(ending(module, 10_000n, 100)).toEqual(ending(module, 10_000n))
   })

@@ -72,7 +72,7 @@ function withStart(): Uint8Array {
   return builder.start(start).exportFunction('run', run).exportGlobal('seen', seen).bytes()
 }
 
-/** NaN of either sign, with and without payload, quiet and signalling. */
+/** Bit patterns of f32 NaNs: positive and negative, with and without a payload, quiet and signalling. */
 const F32_NANS = [0x7fc00000, 0xffc00000, 0x7fa00001, 0xff912345, 0x7fffffff]
 const F64_NANS = [0x7ff8000000000000n, 0xfff8000000000000n, 0x7ff0000000000001n, 0xfff123456789abcdn]
 const CANONICAL_32 = '0000c07f'
@@ -130,7 +130,7 @@ describe('a NaN in an instrumented module', () => {
     expect(operations).toBe(2 * 11 + 2 + 2 * 11 + 2)
   })
 
-  it('WSM-3 keeps its bits where an instruction only moves it', () => {
+  it('WSM-3 keeps its payload bits when it is only stored, negated or selected', () => {
     const odd = 0xffa12345
     const kept = '4523a1ff'
     expect(stored(type.f32, f32Bits(odd)).slice(0, 8)).toBe(kept)
@@ -161,7 +161,7 @@ describe('a NaN in an instrumented module', () => {
     expect(stored(type.v128, sum)).toBe('0000c07f0000803f'.repeat(2))
   })
 
-  it('WSM-3 is the only float that is rewritten: an ordinary one in a local keeps its bits', () => {
+  it('WSM-3 is the only value that is canonicalized: any other float keeps its bits', () => {
     const module = buildTaskWithBody(
       [f64Bits(0x4009_21fb_5444_2d18n), set(0), i32(0), get(0), 0x39, 0, 0],
       [type.f64],

@@ -4,7 +4,7 @@ import { ENGINE, type EngineMemory, i32, ModuleBuilder, type } from '../src/test
 
 const PAGE = 65_536
 
-/** Builds a module like a linker's: a stack pointer at `top`, one data byte, and a function with a 16-byte frame. */
+/** Builds a module as a linker would, with a stack pointer at `top`, one data byte, and a function with a 16-byte stack frame. */
 function linked(top: number, dataAt: number, subtract = 0x6b): Uint8Array {
   const builder = new ModuleBuilder().memory(9, null).exportMemory().data(dataAt, [7])
   builder.exportGlobal('stack', builder.global(type.i32, 'mutable', i32(top)))
@@ -22,7 +22,7 @@ it('WSM-6 WSM-2 a stack that could overwrite data is moved above the initial mem
   expect(exports.stack).toMatchObject({ value: 19 * PAGE })
 })
 
-it('WSM-6 WSM-2 a stack is not moved if it is below the data, large enough or not recognized', () => {
+it('WSM-6 WSM-2 a stack is not moved if it lies below the data, is already large enough, or cannot be located', () => {
   const others = [linked(PAGE, PAGE), linked(8 * PAGE, 1024), linked(PAGE + 2048, 1024, 0x6a)]
   expect(others.map((program) => withRelocatedStack(program, 7))).toEqual([undefined, undefined, undefined])
 })

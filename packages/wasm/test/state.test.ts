@@ -60,7 +60,7 @@ function finish(exports: EngineExports): State {
 }
 
 describe('the saved state of a task', () => {
-  it('WSM-5 lets another instance continue after the first step with the same result', () => {
+  it('WSM-5 gives the same final result when it is restored in another instance after the first step', () => {
     let resumed = 0
     for (let seed = 0; seed < 60; seed++) {
       const { bytes } = instrument(generateModule(seed, { entry: 'step' }))

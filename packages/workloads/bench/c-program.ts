@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
 const FOLDER = fileURLToPath(new URL('./c/', import.meta.url))
-/** Output buffer limit of 64 MiB, which exceeds every benchmark's output. */
+/** Maximum output that is read from a C program: 64 MiB, more than any benchmark writes. */
 const MAX_OUTPUT = 1 << 26
 
 export interface ProgramRun {

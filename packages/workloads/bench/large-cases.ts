@@ -77,7 +77,10 @@ function proteins(pairs: number, length: number): Uint8Array {
   return input.finish()
 }
 
-/** Returns a softmax regression input of `count` samples. Its 31 features and 8 classes give the maximum number of weights. */
+/**
+ * Returns a softmax regression input of `count` samples. It has 31 features and 8 classes, which gives the largest number of
+ * weights that the task supports.
+ */
 function samples(count: number): Uint8Array {
   const next = fractions(13)
   const input = new InputWriter().u32(31).u32(8).u32(count)

@@ -11,8 +11,8 @@ const PAGES = 1024
 export const HISTOGRAM_MEMORY_BYTES = PAGES * 65_536
 
 /**
- * Compiles the word histogram with its limits raised to texts of 32 MiB. The workload's normal maximum of 128 KiB is counted
- * in under a millisecond, which is too short to measure beside process start-up.
+ * Compiles the word histogram task with its input limit raised to 32 MiB. At the normal limit of 128 KiB, the task takes under
+ * a millisecond, which is too short to measure against the process start-up time.
  * @throws Error if the limit's declaration is not found in the source, or the source does not compile
  */
 export async function largeHistogramModule(): Promise<Uint8Array> {

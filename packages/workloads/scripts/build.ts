@@ -1,8 +1,10 @@
 /**
- * Builds `build/<name>.wasm` for every task in `assembly/`. A module is copied from `compiled/` if its sources are
- * unchanged, and compiled otherwise. With `--keep`, all are compiled and the bundled modules replace those in
- * `compiled/`. Compiler errors in a user's task go to `build/failed.txt`, which `npm run build` prints, and do not
- * affect other tasks. An error in a bundled module fails the build.
+ * Builds `build/<name>.wasm` for every task in `assembly/`. A module is copied from `compiled/` if its sources are unchanged,
+ * and compiled otherwise.
+ * - `--keep`: compiles every task, and updates the committed copies of the bundled modules in `compiled/`.
+ *
+ * A compiler error in a bundled module fails the build. Compiler errors in a task that a user added do not affect other tasks:
+ * they are written to `build/failed.txt`, which `npm run build` prints.
  */
 import { copyFile, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'

@@ -13,7 +13,7 @@ export type WorkloadSize = 'small' | 'default' | 'full'
 
 /** Per-task resource limits for a campaign, sufficient at every workload size. */
 export interface WorkloadResourceLimits {
-  /** The fuel limit: more than twice what any of its tasks uses under version 1 of the instrumentation pass. */
+  /** The fuel limit per task. It is over twice the fuel that any task of the workload uses with version 1 of the cost table. */
   readonly fuel: Fuel
   /** The maximum memory that the module declares. */
   readonly memoryBytes: number

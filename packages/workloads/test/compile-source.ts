@@ -4,7 +4,10 @@ import { fileURLToPath } from 'node:url'
 import { compileTask } from '../scripts/compile.ts'
 
 const ASSEMBLY = fileURLToPath(new URL('../assembly', import.meta.url))
-/** A scratch folder inside the package: imports must be relative, and Windows' temp may be on another drive. */
+/**
+ * A scratch folder inside the package. The system's temporary folder will not do: a task's imports must be relative paths, and
+ * on Windows that folder may be on another drive.
+ */
 const SCRATCH = fileURLToPath(new URL('../dist', import.meta.url))
 /** Matches a task's relative imports of the kit and libraries. */
 const IMPORT = /'\.\/(kit|lib\/\w+)'/g

@@ -12,7 +12,7 @@ import { loadModule, MODULES } from '../src/index.ts'
 
 const RENEW = 'changed sources: run npm run compile -w @askee/workloads'
 
-it('SIM-1 the committed modules match their source digests and the modules that are loaded', async () => {
+it('SIM-1 the committed modules are up to date with their sources and identical to the built modules', async () => {
   const digests: Record<string, string> = JSON.parse(await readFile(DIGESTS_FILE, 'utf8'))
   const shared = await serializeSharedBuildInputs()
   for (const [moduleName, memoryBytes] of MODULES) {

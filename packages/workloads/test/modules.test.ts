@@ -39,7 +39,7 @@ describe.each([...WORKLOADS.values()])('$name', ({ moduleName, resources, plan }
   })
 })
 
-it('CMP-9 tells the user how to build a missing module', async () => {
+it('CMP-9 loadModule tells the user how to build a missing module', async () => {
   await expect(loadModule('no-such-task')).rejects.toMatchObject({
     code: 'workloads/not-built',
     message: expect.stringContaining('npm run build'),

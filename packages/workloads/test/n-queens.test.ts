@@ -23,7 +23,7 @@ function completions(n: number, board: readonly number[]): number {
   return sum
 }
 
-it('SIM-1 n-queens counts the solutions for any prefixes, including invalid ones', async () => {
+it('SIM-1 n-queens counts the solutions that extend any partly filled boards, even boards with conflicting queens', async () => {
   const cases = fc.integer({ min: 2, max: 7 }).chain((n) =>
     fc.integer({ min: 0, max: n - 1 }).chain((rows) =>
       fc.record({
@@ -42,7 +42,7 @@ it('SIM-1 n-queens counts the solutions for any prefixes, including invalid ones
   )
 })
 
-it('SIM-1 n-queens counts all solutions from an empty prefix', async () => {
+it('SIM-1 n-queens counts all solutions when it starts from an empty board', async () => {
   const known = [1, 0, 0, 2, 10, 4, 40, 92, 352, 724]
   for (const [i, answer] of known.entries()) expect(await solutions(i + 1, 0, [[]])).toBe(answer)
 })

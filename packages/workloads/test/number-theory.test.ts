@@ -56,7 +56,7 @@ describe('the prime sieve', () => {
     }
   })
 
-  it('SIM-1 supports ranges only up to 10^12', async () => {
+  it('SIM-1 traps on a range that ends above 10^12', async () => {
     const from = 1e12 - 100
     expect(await runRange('primes', from, 1e12)).toBe(String(count(from, 1e12, isPrime)))
     await expect(runRange('primes', from, 1e12 + 1)).rejects.toThrow('unreachable')

@@ -40,7 +40,7 @@ describe('word-histogram', () => {
     )
   })
 
-  it('SIM-1 accepts a text of distinct words up to exactly the maximum size', async () => {
+  it('SIM-1 accepts a text of the maximum size that consists of distinct words, but not one byte more', async () => {
     const text = Array.from({ length: 40_000 }, (_, i) => shortWord(i))
       .join(' ')
       .slice(0, 1 << 17)

@@ -4,19 +4,28 @@ import { emitTrapIf, OP } from '../instrument/sequences.ts'
 import { emitValueToWord, emitWordToValue } from '../instrument/words.ts'
 import { F32, I32, V128 } from '../opcodes/types.ts'
 
-/** Value of the exception flag after the program has exited. 0 means no exception, and tags start at 2. */
+/**
+ * The i32 global that holds the pending exception's tag has this value after the program has exited. It is 0 while no exception
+ * is pending, and tags are numbered from `FIRST_TAG`.
+ */
 const EXITED = 1
 const FIRST_TAG = 2
-/** Maximum number of values in an exception, to bound the code of throws and handlers. Compilers throw one pointer. */
+/**
+ * Maximum number of values in one exception. The limit bounds the size of the code for throws and handlers. In practice,
+ * compilers throw a single pointer.
+ */
 const MAX_WORDS = 16
 
-/** Writes the code that accesses the pending exception: an i32 global with its tag, followed by i64 globals with its values. */
+/**
+ * Writes the code that accesses the pending exception, which has been thrown but not yet caught. The exception is stored in
+ * globals: the i32 global `flag` holds its tag, and the following i64 globals hold its values.
+ */
 export class PendingException {
   readonly flag: number
   /** Number of i64 globals that hold the exception's values. */
   readonly words: number
   readonly #tags: readonly Uint8Array[]
-  /** Whether every exception fits in an `exnref`, which is lowered to an i64: a 32-bit tag and one 32-bit value. */
+  /** Whether each of the module's exceptions fits in the i64 that replaces an `exnref`: 32 bits of tag and one 32-bit value. */
   readonly #fitsReference: boolean
 
   constructor(flag: number, tags: readonly Uint8Array[]) {
@@ -75,7 +84,10 @@ export class PendingException {
     emitTrapIf(out.u8(OP.globalGet).u32(this.flag).u8(OP.i32Eqz))
   }
 
-  /** Copies the exception to `words + 1` consecutive i64 locals, from which a legacy handler can rethrow it. */
+  /**
+   * Writes code that copies the pending exception to `words + 1` consecutive i64 locals, starting at `local`. A legacy `catch`
+   * handler can rethrow the exception from there.
+   */
   save(out: ByteWriter, local: number): void {
     for (let index = 0; index <= this.words; index++) {
       out.u8(OP.globalGet).u32(this.flag + index)

@@ -22,14 +22,14 @@ export interface LoweringContext {
   readonly module: Module
   readonly pending: PendingException
   readonly throwing: ThrowingCalls
-  /** Returns the block type with these parameters and results, as a signed number. */
+  /** Returns the encoding, a signed number, of the block type that has these parameters and results. */
   blockType(params: Uint8Array, results: Uint8Array): number
 }
 
 /** An open block of the original code. `label` and `handler` are nesting depths in the rewritten code. */
 interface Scope {
   readonly label: number
-  /** Depth of the block to branch out of when an exception is thrown in this scope. */
+  /** Depth of the block that the rewritten code leaves when an exception is thrown in this scope. */
   handler: number
   /** `try` is the body of a `try` or `try_table`; `catch` is a handler of a legacy `try`. */
   kind: 'plain' | 'try' | 'catch'
@@ -41,9 +41,11 @@ interface Scope {
 const NONE = new Uint8Array(0)
 
 /**
- * Rewrites function bodies without exceptions and references. A throw sets the pending exception and branches to the end of the
- * innermost `try` body, where the handlers are tested, or returns. Each call that may throw is followed by the same branch, taken
- * when the flag is set.
+ * Rewrites function bodies so that they use no exception or reference instructions.
+ *
+ * A throw sets the pending exception and then branches to the end of the innermost `try` body, where the handlers are tested.
+ * Outside any `try`, the function returns instead. After each call that may throw, the code takes the same branch if an
+ * exception is pending.
  */
 export class FunctionLowering {
   readonly #context: LoweringContext
@@ -227,7 +229,7 @@ export class FunctionLowering {
     this.#openHandler(tag, false)
   }
 
-  /** Ends the innermost block. If it is a `try`, exceptions that it does not handle go to the block `outer` levels further out. */
+  /** Ends the innermost block. If that block is a `try`, its unhandled exceptions go to the block `outer` levels further out. */
   #end(outer: number): void {
     const scope = this.#scope(0)
     this.#scopes.pop()

@@ -33,7 +33,7 @@ export function readLocalGroups(reader: ByteReader): { count: number; type: numb
   return Array.from({ length }, () => ({ count: reader.u32(), type: readLoweredType(reader) }))
 }
 
-/** Returns a block type as the signed number that encodes it: a type index, or a type byte minus 128. */
+/** Reads a block type and returns its encoding as a signed number: either a type index, or a value type's byte minus 128. */
 export function readBlockType(reader: ByteReader): number {
   const byte = reader.bytes[reader.pos] as number
   if (byte < 0x40 || byte >= 0x80) return reader.blockTypeIndex()

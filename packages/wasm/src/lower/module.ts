@@ -9,10 +9,11 @@ import { lowerSections, type PartlyLoweredModule } from './sections.ts'
 import { findThrowingCalls } from './throwing.ts'
 
 /**
- * Rewrites a module without exceptions (legacy and `exnref`), exception references, typed `select` and extended constants.
- * The result uses only features that admission allows, so fuel and checkpoints need nothing special, and every engine and
- * older node can run it. An uncaught exception traps with `unreachable`. The code is not validated: admission does that
- * afterwards.
+ * Rewrites a module so that it no longer uses exceptions (legacy and `exnref`), exception references, typed `select` or
+ * extended constants. The result uses only features that admission allows. Fuel metering and checkpoints therefore need no
+ * special cases, and every engine and older node can run the result.
+ *
+ * An uncaught exception traps with `unreachable`. This function does not validate the code; admission does that afterwards.
  *
  * @throws AskeeError `wasm/*`
  */
@@ -21,8 +22,10 @@ export function lowerModule(bytes: Uint8Array): Uint8Array {
 }
 
 /**
- * Rewrites the function bodies without exceptions. The first appended global is the flag of {@link PendingException}.
- * @param exits imported functions that set the flag to 1, after which every function on the stack returns
+ * Rewrites the function bodies so that they no longer use exceptions. Appends the globals of {@link PendingException}, its
+ * `flag` first.
+ * @param exits indices of imported functions that end the program by setting `flag` to 1; every function on the stack then
+ * returns
  */
 export function lowerCode({ module, tags }: PartlyLoweredModule, exits: readonly number[]): Uint8Array {
   const pending = new PendingException(module.globals.length, tags)

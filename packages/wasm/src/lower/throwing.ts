@@ -11,8 +11,8 @@ export interface ThrowingCalls {
 }
 
 /**
- * Finds the functions that may throw or call one of the imports `exits`, directly or transitively. An indirect call is
- * assumed to reach every function in the table that has a matching signature.
+ * Finds the functions that may throw or may call an imported function listed in `exits`, either themselves or through their
+ * callees. An indirect call is assumed to reach every function in the table that has a matching signature.
  * @throws AskeeError `wasm/*`
  */
 export function findThrowingCalls(module: Module, exits: readonly number[]): ThrowingCalls {

@@ -135,7 +135,7 @@ function admitSegments(module: Module): void {
   }
 }
 
-/** Checks that a checkpoint can save all state between two steps, by rejecting mutable vector globals. */
+/** Rejects a module that has a mutable vector global, because a checkpoint must be able to save all state between two steps. */
 function admitCheckpoint(module: Module): void {
   const vector = module.globals.findIndex(({ mutable, type }) => mutable && type === V128)
   if (vector >= 0) {

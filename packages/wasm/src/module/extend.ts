@@ -14,7 +14,7 @@ export interface ModuleExtension {
   readonly exports: readonly Omit<ModuleExport, 'offset'>[]
   /** Replaces the start function. */
   readonly start?: number
-  /** Replaces the module's own bodies, each with its length. */
+  /** Function bodies that replace the module's existing ones. Each body is prefixed with its length. */
   readonly code?: Uint8Array
 }
 

@@ -17,9 +17,11 @@ interface Segment {
 }
 
 /**
- * Merges data segments until their number is within the admission limit, smallest gaps first. Go omits runs of zeros
- * and so emits up to 100,000 segments. The module is returned unchanged if it is within the limit, if its segments
- * overlap, or if code may refer to them.
+ * Merges neighboring data segments, closest first, until their number is within the admission limit. Go programs need this: the
+ * Go linker leaves out runs of zeros, which splits the data into up to 100,000 segments.
+ *
+ * The module is returned unchanged if it is already within the limit, if its segments overlap, or if its code may refer to
+ * segments by index.
  *
  * @throws AskeeError `wasm/malformed`
  */

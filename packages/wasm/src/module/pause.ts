@@ -8,13 +8,13 @@ import { SECTION_ID } from './model.ts'
 const EMPTY = 0x40
 
 /**
- * Rewrites an instrumented task to pause at the first step boundary with at most `left` fuel remaining. `step` runs up
- * to that point in one call, and afterwards does nothing but report that work remains. A checkpoint therefore captures
- * exactly that state, however late it is requested. Fuel and state are unchanged.
+ * Rewrites an instrumented task so that it pauses at the first step boundary at which at most `left` fuel remains. The first
+ * call of `step` runs up to that boundary. Later calls only report that work remains, so a checkpoint captures exactly the
+ * state at that boundary, however late it is requested. The rewrite changes neither the task's fuel use nor its state.
  *
- * @param task output of `instrument` that exports `step`
+ * @param task a module from `instrument` that exports `step`
  *
- * @param left if negative, the task never pauses, because it runs out of fuel first
+ * @param left the remaining fuel at which to pause; with a negative value, the task runs out of fuel instead of pausing
  *
  * @throws AskeeError `wasm/*`
  */

@@ -21,8 +21,8 @@ interface ExposedStack {
   /** Byte offset in the module of the global that follows the stack pointer. */
   readonly otherGlobals: number
   /**
-   * Bytes between the data segments and the top of the stack. Zero-initialized variables lie there too, so the stack may be
-   * smaller.
+   * Number of bytes between the end of the data segments and the top of the stack. This is an upper bound on the stack's size,
+   * because zero-initialized variables lie in the same range.
    */
   readonly gap: number
 }
@@ -36,8 +36,9 @@ export function canStackOverwriteData(program: Uint8Array): boolean {
 }
 
 /**
- * Moves the program's stack to `pages` new pages above its initial memory. The program must not use them for anything else.
- * @returns undefined if the stack cannot overwrite data, may already have that size, or cannot be located
+ * Adds `pages` pages to the program's initial memory and moves its stack there. The program must not use these pages for
+ * anything else.
+ * @returns undefined if the stack needs no move (it cannot overwrite data, or may already be that large) or cannot be located
  *
  * @throws AskeeError `wasm/malformed`
  */

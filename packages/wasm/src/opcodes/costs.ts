@@ -10,9 +10,15 @@ export const COSTS_V1 = {
   functionEntry: 2,
   /** Zeroing locals at function entry costs one unit per 2^localBytesShift bytes. */
   localBytesShift: 5,
-  /** A function without calls has no fuel check at its entry if it costs at most this much, counting each loop body once. */
+  /**
+   * A function that makes no calls and costs at most this much fuel gets no fuel check at its entry. For this cost, each loop
+   * body is counted once.
+   */
   unchecked: 128,
-  /** Maximum fuel that is charged in advance for short pieces of later code, which then need no charge of their own. */
+  /**
+   * Maximum fuel that one charge may include in advance for short pieces of later code. Those pieces need no charge of their
+   * own.
+   */
   inAdvance: 16,
   /** nop, block, else and end, which produce no machine code. */
   structure: 0,

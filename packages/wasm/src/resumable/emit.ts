@@ -24,10 +24,10 @@ import { MAX_FRAME_WORDS, type ResumeRuntimeIndices } from './runtime.ts'
 
 /**
  * The variants in which a resumable function is written:
- * - `normal` replaces the function. After each call it tests the unwinding flag; if set, it saves its frame and
- * returns.
+ * - `normal` replaces the original function. After each call it checks whether the stack is unwinding, and if so saves its
+ *   frame and returns.
  * - `resume` restores a saved frame and continues. It has no parameters, and returns its results in globals.
- * - `compact` does both jobs with less code, and runs slower. Its calls share one frame layout.
+ * - `compact` does the work of both `normal` and `resume` with less code, and runs slower. Its calls share one frame layout.
  */
 export type FunctionVariant = 'normal' | 'resume' | 'compact'
 
@@ -36,7 +36,8 @@ export interface EmitContext {
   /** Index of the function among the resumable ones. Saved frames identify their function by it. */
   readonly ordinal: number
   /**
-   * The local that caches the fuel counter, or −1. It is not saved, because a resumed loop gets the new step's fuel.
+   * Index of the local that caches the fuel counter, or −1 if there is none. Saved frames omit this local, because a resumed
+   * loop gets the new step's fuel.
    */
   readonly fuelLocal: number
 }
@@ -246,7 +247,7 @@ class Emitter {
     this.#close()
   }
 
-  /** Writes a `br_table` on the id of the point being resumed. Ids missing from `entries` were handled earlier. */
+  /** Writes a `br_table` that jumps to the suspension point being resumed. Earlier code handles the points not in `entries`. */
   #branchBySite(entries: LoopOrFunctionBody['entries']): void {
     const out = this.#out
     let id = entries[0]!.lastSite
@@ -280,7 +281,7 @@ class Emitter {
   }
 
   /**
-   * Writes code that copies the locals to globals. It makes no call, so the engine need not spill the locals.
+   * Writes code that copies the locals to globals. That code contains no call, so the engine need not spill the locals.
    * @returns the frame's header, without the suspension point's id
    */
   #saveFrame(locals: readonly number[]): number {

@@ -19,22 +19,31 @@ import { DISPATCHER_INDEX_BITS, encodeDispatcher, type ResumeRuntimeIndices } fr
 
 /** Names of the exported functions that implement fibers (cooperative threads). {@link withFibers} removes these exports. */
 export interface FiberPlan {
-  /** A stub `() -> ()` whose body is generated: it saves its callers' stack frames, up to a function listed in `boundaries`. */
+  /** Name of a stub `() -> ()`. Its generated body saves the stack frames of its callers, up to a function in `boundaries`. */
   readonly suspend: string
-  /** A stub `() -> i32` whose body is generated: it returns whether a fiber has suspended since the last call. */
+  /** Name of a stub `() -> i32`. Its generated body returns whether a fiber has suspended since the stub was last called. */
   readonly hasSuspended: string
-  /** A stub `() -> ()` whose body is generated: it resumes one saved stack frame, until that returns or suspends. */
+  /**
+   * Name of a stub `() -> ()`. Its generated body resumes one saved stack frame, and runs until that frame returns or suspends.
+   */
   readonly resumeFrame: string
-  /** The program's function that stores one i64 word of a saved stack frame. `loadWord` returns the words in the same order. */
+  /**
+   * Name of the program's function that stores one i64 word of a saved stack frame. The function named by `loadWord` must
+   * return the words in the order in which they were stored.
+   */
   readonly saveWord: string
   readonly loadWord: string
-  /** Functions at which unwinding stops: the scheduler, and functions that never suspend. Missing ones are ignored. */
+  /**
+   * Names of the functions at which unwinding stops: the scheduler, and functions that never suspend. Names that the module
+   * does not export are ignored.
+   */
   readonly boundaries: readonly string[]
 }
 
 /**
- * Lets a program switch between call stacks, for cooperative threads. Frames are saved and resumed as for checkpoints,
- * but by the program itself, so the result is a plain module. Exceptions are lowered first.
+ * Lets a program switch between call stacks, for cooperative threads. Stack frames are saved and resumed in the same way as for
+ * checkpoints. The program does this itself, so the result is a plain module that needs no help from the executor. Exceptions
+ * are lowered first.
  *
  * @throws AskeeError `wasm/*`
  */
@@ -228,7 +237,10 @@ function resumeFrameBody(
   return out.u8(OP.localGet).u8(1).u8(OP.call).u32(dispatch).u8(OP.end).view()
 }
 
-/** Repeats `copy` for each word of the frame whose header is in local 0. Its upper 16 bits count the words. */
+/**
+ * Writes code that runs `copy`'s instructions once for each word of a saved stack frame. Local 0 must hold the frame's header,
+ * whose upper 16 bits are the number of words.
+ */
 function eachWord(out: ByteWriter, slots: number, copy: (slot: number) => void): void {
   out.u8(OP.block).u8(EMPTY_BLOCK_TYPE)
   for (let slot = 0; slot < slots; slot++) {

@@ -21,9 +21,12 @@ export function localsToSave({ state, results }: SuspensionPoint, fuelLocal: num
 }
 
 /**
- * Chooses one saved stack frame layout for as many of a function's calls as possible. Fuel checks do not use it, so that
- * loops keep no unused values alive. Nor do calls with a float operand on the stack: the local that holds it could contain a
- * non-canonical NaN at other calls, and checkpoints would then differ between engines.
+ * Chooses one layout of the saved stack frame that as many of a function's calls as possible can share.
+ *
+ * Two kinds of suspension point keep a layout of their own:
+ * - Fuel checks, so that loops keep no unused values alive.
+ * - Calls with a float operand on the stack. At the other calls, the local for that operand could hold a non-canonical NaN,
+ *   which would make checkpoints differ between engines.
  */
 export function planSharedFrame(lowered: LoweredFunction, fuelLocal: number): SharedStackFrameLayout {
   const { controls, locals, declaredLocals } = lowered

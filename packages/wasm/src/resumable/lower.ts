@@ -54,7 +54,7 @@ interface Scope {
 
 /**
  * Rewrites a metered function body so that the operand stack is empty at every block boundary and after every call that may
- * unwind. The whole state of a frame is then in its locals, and execution can enter at any of these points.
+ * unwind. At these points the locals hold the function's whole state, so execution can resume at any of them.
  * @throws AskeeError `wasm/*` when the body exceeds a limit
  */
 export function lowerFunction(
@@ -333,7 +333,8 @@ class Lowering {
   }
 
   /**
-   * Returns the locals that pass values to a branch target or from a call. All labels share these short-lived locals.
+   * Returns the temporary locals that carry values to a branch target, or that receive the results of a call. All labels reuse
+   * the same locals.
    */
   #transfers(types: ArrayLike<number>, from = 0): number[] {
     const locals: number[] = []
@@ -342,7 +343,7 @@ class Lowering {
     return locals
   }
 
-  /** Returns the locals that hold the first `count` operands, the lowest of which is at stack height `height`. */
+  /** Returns the locals into which the first `count` operands are moved. `height` is the stack height of the first operand. */
   #spillSlots(types: readonly number[], count: number, height: number): number[] {
     const locals: number[] = []
     for (let index = 0; index < count; index++)

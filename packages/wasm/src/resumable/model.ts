@@ -19,7 +19,7 @@ export interface Label {
 export interface SuspensionPoint {
   /** Sequence number within the function, starting at 1. */
   readonly id: number
-  /** The locals that are live at this label make up the saved frame. */
+  /** The label whose live locals are saved in the stack frame when the function suspends here. */
   readonly state: Label
   /** Locals that receive the results of the interrupted call. */
   readonly results: readonly number[]

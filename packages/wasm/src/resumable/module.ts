@@ -30,7 +30,7 @@ const HELPER = { pushFrame: 0, popFrame: 1, dispatch: 2, step: 3, count: 4 } as 
 export interface ResumableOptions {
   /** Fuel of one step. */
   readonly sliceFuel: number
-  /** Functions beyond this many bytes of instrumented code are written in the smaller, slower `compact` variant. */
+  /** Functions that start at or after this byte offset in the instrumented code get the smaller but slower `compact` variant. */
   readonly compactFrom: number
 }
 

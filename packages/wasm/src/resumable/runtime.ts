@@ -5,17 +5,20 @@ import { I32, I64 } from '../opcodes/types.ts'
 /**
  * Indices of the globals and functions that unwind and resume a task.
  *
- * Saved frames lie in a second memory, which the task's own code cannot address. The stack grows upwards from 0, outermost frame
- * first. Unwinding meets frames in the opposite order, so it writes them downwards from the end, and `step` then moves them onto the
- * stack. A frame is its words followed by a header: u16 site, u16 number of words, u32 ordinal of the function.
+ * Saved frames lie in a second memory, which the task's own code cannot address. They form a stack that grows upwards from
+ * address 0, outermost frame first. Unwinding visits the innermost frame first, so it writes the frames downwards from the end
+ * of that memory. Afterwards `step` moves those frames onto the stack.
+ *
+ * A saved frame consists of its 64-bit words and then a header: the suspension point's id (u16), the number of words (u16) and
+ * the function's ordinal (u32).
  */
 export interface ResumeRuntimeIndices {
   /** The i64 global with the current step's remaining fuel. `reserve` holds the rest of the task's fuel. */
   readonly fuel: number
   readonly reserve: number
   /**
-   * The i64 global with fuel to refund when the task resumes. `loopCredit` is the refund for a loop that counts fuel in a
-   * local.
+   * The i64 global with the fuel to refund to the global fuel counter when the task resumes. `loopCredit` holds the
+   * corresponding refund for a loop that counts its fuel in a local.
    */
   readonly globalCredit: number
   readonly loopCredit: number
@@ -25,10 +28,16 @@ export interface ResumeRuntimeIndices {
   readonly unwinding: number
   /** The i32 global with the id of the suspension point that is being resumed, or 0. */
   readonly site: number
-  /** The i32 global with the size of the saved stack. `unwoundBytes` counts what the current unwinding has saved. */
+  /**
+   * The i32 global with the size of the saved stack. `unwoundBytes` holds the size of the frames that are not on that stack
+   * yet.
+   */
   readonly stackBytes: number
   readonly unwoundBytes: number
-  /** The first i64 global for a resumed function's results. `firstSlot` is the first for a frame's locals. */
+  /**
+   * Index of the first i64 global that holds a resumed function's results. The globals from `firstSlot` on hold a frame's
+   * locals.
+   */
   readonly firstResult: number
   readonly firstSlot: number
   /** The function that pushes a frame onto the saved stack. It takes the frame's header and function number. */
@@ -136,7 +145,10 @@ export interface StepPlan {
   readonly run: number
   readonly popFrame: number
   readonly dispatch: number
-  /** Index of the exported global that counts a checkpoint's words. `globalWords` of them hold globals, not frames. */
+  /**
+   * Index of the exported global that holds the number of words in a checkpoint. The first `globalWords` of these words hold
+   * the task's globals, and the rest hold its saved stack frames.
+   */
   readonly stateWords: number
   readonly globalWords: number
 }

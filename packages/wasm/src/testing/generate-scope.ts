@@ -77,7 +77,7 @@ export class FunctionScope {
     }
   }
 
-  /** Wraps `code` that produces a float so that a NaN becomes 0, if the module must not observe the bits of NaNs. */
+  /** If the module must not observe the bits of NaNs, extends `code` so that a NaN result is replaced by 0. */
   observable(type: number, code: Code): Code {
     if (this.module.nan === 'seen' || (type !== t.f32 && type !== t.f64)) return code
     const local = this.#scratch(type)

@@ -101,7 +101,9 @@ function zeroOf(type: number): number[] {
   return [0xfd, 12, ...new Array<number>(16).fill(0)]
 }
 
-/** Adds the entry point, which calls every function and stores the results. A task then outputs part of its memory. */
+/**
+ * Adds the entry point, which calls every function and stores the results. In a task, it also outputs the first KiB of memory.
+ */
 function defineEntry(builder: ModuleBuilder, scope: ModuleScope, entry: 'run' | 'step' | 'main'): void {
   const results = entry === 'step' ? [t.i32] : []
   const inner = new FunctionScope(scope, [], results)

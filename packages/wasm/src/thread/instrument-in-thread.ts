@@ -25,14 +25,14 @@ export interface ThreadOptions extends PassOptions {
 }
 
 /**
- * Like {@link instrument}, without blocking the event loop: modules above 256 KiB are instrumented in a worker thread
- * with memory and time limits. `bytes` is copied, not transferred. Each call starts one thread, so the caller must
- * limit concurrency.
+ * Like {@link instrument}, without blocking the event loop: modules above 256 KiB are instrumented in a worker thread with
+ * memory and time limits. `bytes` is copied, not transferred. Each call starts one thread, so the caller must limit
+ * concurrency.
  *
- * @param signal terminates the thread and rejects the promise with its reason
+ * @param signal aborting it terminates the thread and rejects the promise with the abort reason
  *
- * @throws AskeeError `wasm/*` as {@link instrument} does; `fault/pass-time` and `fault/pass-thread` for failures of
- * this machine, which do not mean that the module is invalid
+ * @throws AskeeError `wasm/*` as {@link instrument} does. `fault/pass-time` and `fault/pass-thread` mean that this machine
+ * failed, not that the module is invalid.
  */
 export async function instrumentInThread(
   bytes: Uint8Array,

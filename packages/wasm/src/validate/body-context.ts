@@ -11,11 +11,17 @@ export interface BodyContext {
   readonly elementSegments: number
   /** Number of data segments, or null if the module has no data count section. */
   readonly dataSegments: number | null
-  /** Maps an imported function's index to that of its wrapper. Empty if nothing is wrapped. */
+  /**
+   * Maps an imported function's index to the index of the wrapper that is called in its place. Empty if no import has a
+   * wrapper.
+   */
   readonly wrappers: ReadonlyMap<number, number>
   /** Index of the wrapper for memory.grow, or null. */
   readonly growWrapper: number | null
-  /** Whether code may modify the table and drop segments. A task with checkpoints needs `constant`, since they save neither. */
+  /**
+   * Whether code may modify the table and drop segments. A task with checkpoints needs `constant`, because checkpoints do not
+   * save such changes.
+   */
   readonly tables: 'constant' | 'mutable'
   /**
    * Whether a checkpoint may save operands at calls and loops. NaNs must then be canonical at those points, so that engines

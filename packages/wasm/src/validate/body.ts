@@ -13,11 +13,14 @@ import { NO_CANONICALIZATION_EDIT, OperandStack } from './operands.ts'
 const SINGLE = new Map([0x7f, 0x7e, 0x7d, 0x7c, 0x7b].map((type) => [type, new Uint8Array([type])]))
 
 /**
- * State of one function body under validation: operand stack, control frames, and the edits of the pass.
+ * State of one function body under validation: its operand stack, its control frames, and the edits that will instrument it.
  *
- * A fuel region is code that always runs together, and so gets one fuel charge. A region begins at the function's entry, in
- * a loop's header, in each arm of an `if`, after a conditional branch, and after a block from which a branch may leave to an
- * outer target. After any other block, the region from before the block continues.
+ * A fuel region is a stretch of code that always runs as a whole, so one fuel charge covers it. A new region begins:
+ * - at the function's entry, at the start of a loop, and in each arm of an `if`
+ * - after a conditional branch
+ * - after a block that contains a branch to an outer block
+ *
+ * After any other block, the region from before the block continues.
  */
 export class BodyValidator {
   readonly context: BodyContext
@@ -115,7 +118,10 @@ export class BodyValidator {
     if (index < top.lowestTarget) top.lowestTarget = index
   }
 
-  /** Records a branch from inside a loop to `label`, so that fuel cached in a local can be written back if it leaves the loop. */
+  /**
+   * Records a branch to `label` that occurs inside a loop. If the branch leaves the loop, the fuel that the loop caches in a
+   * local must first be written back to the global counter.
+   */
   noteLeave(offset: number, edit: number, label: number): void {
     const { loop } = this.frame
     if (this.region < 0 || loop < 0) return
@@ -133,8 +139,8 @@ export class BodyValidator {
   }
 
   /**
-   * Starts a fuel region (code with one fuel charge) at offset `at`. `before` is a region of the same loop that always runs
-   * earlier.
+   * Starts a fuel region (code with one fuel charge) at byte offset `at`.
+   * @param before a region in the same loop that always runs before the new region
    */
   beginRegion(at: number, before: number): void {
     this.region = this.tape.add(at, EDIT_KIND.charge, 0, this.frame.loop, before)

@@ -13,9 +13,9 @@ export interface ControlFrame {
   targeted: boolean
   /** Index of the outermost control frame that reachable code in this block branches to. */
   lowestTarget: number
-  /** The index of the fuel charge that covers the block's beginning; −1 if the block is unreachable. */
+  /** Index of the edit that charges fuel for the block's first instructions; −1 if the block is unreachable. */
   entryRegion: number
-  /** The innermost loop that contains the block's instructions, or −1. */
+  /** Index of the innermost loop that contains the block's instructions, or −1 outside any loop. */
   loop: number
   /** For an `if` in a loop, the edit that swaps its arms; otherwise −1. */
   exchange: number

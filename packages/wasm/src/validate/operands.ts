@@ -14,7 +14,10 @@ export class OperandStack {
   height = 0
   /** Height below which the current block may not pop. */
   floor = 0
-  /** Whether the stack is polymorphic (any type can be popped below the floor), as in unreachable code. */
+  /**
+   * Whether the stack is polymorphic, as in unreachable code: once the current block's operands are used up, any type can be
+   * popped.
+   */
   polymorphic = false
   /** Index of the edit that canonicalizes the operand popped last, or `NO_CANONICALIZATION_EDIT`. */
   producer = NO_CANONICALIZATION_EDIT

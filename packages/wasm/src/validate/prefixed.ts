@@ -58,7 +58,7 @@ export function validatePrefixedInstruction(body: BodyValidator, offset: number)
   }
 }
 
-/** Pops the three i32 operands of a bulk operation, and charges fuel for the last one, its length. */
+/** Pops the three i32 operands of a bulk operation, and charges fuel according to the last operand, which is the length. */
 function bulk(body: BodyValidator, length: number, offset: number): void {
   const { operands } = body
   for (let index = 0; index < 3; index++) operands.pop(I32, offset)

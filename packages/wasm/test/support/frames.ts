@@ -56,7 +56,10 @@ const repeat = (count: number, make: (index: number) => Code): Code =>
   Array.from({ length: count }, (_, i) => make(i))
 const same = (count: number, valueType: number): number[] => new Array<number>(count).fill(valueType)
 
-/** Builds a recursion that needs `count` values before and after each call, so an optimizer keeps them on the stack. */
+/**
+ * Builds a recursive function that uses the same `count` values before and after its call, so an optimizing compiler keeps
+ * those values on the native stack.
+ */
 function keptAlive(count: number): Uint8Array {
   const sum: Code = repeat(count, (i) => [
     get(0),

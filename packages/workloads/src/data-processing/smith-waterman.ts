@@ -6,7 +6,9 @@ import { MODULE_MEMORY_BYTES, type Plan, type Workload, type WorkloadSize } from
 type ProteinName = keyof typeof PROTEINS
 export type ProteinPair = readonly [ProteinName, ProteinName]
 
-/** The defaults of EMBOSS `water`, in halves of a score unit: 10 to open a gap, 0.5 to extend it. */
+/**
+ * The default gap penalties of the EMBOSS program `water` (10 to open a gap, 0.5 to extend it), doubled to make them integers.
+ */
 const GAP_OPEN = 20
 const GAP_EXTEND = 1
 

@@ -3,7 +3,10 @@ import { splitRange } from '../ranges.ts'
 import { InputWriter, matchTextOutputs } from '../wire.ts'
 import { MODULE_MEMORY_BYTES, type Plan, type Workload, type WorkloadSize } from '../workload.ts'
 
-/** Campaign sizes. Each answer is the start value below `bound` with the longest sequence (OEIS A006877, A006878). */
+/**
+ * Parameters for each workload size. Each answer names the start value below `bound` that has the longest Collatz sequence
+ * (OEIS A006877, A006878).
+ */
 const SIZES: Readonly<Record<WorkloadSize, { bound: number; tasks: number; answer: string }>> = {
   small: { bound: 1e5, tasks: 4, answer: '77031 with 350 steps' },
   default: { bound: 1e6, tasks: 6, answer: '837799 with 524 steps' },

@@ -2,7 +2,7 @@ import type { Fuel } from '@askee/core'
 import { InputWriter, matchTextOutputs } from '../wire.ts'
 import { MODULE_MEMORY_BYTES, type Plan, type Workload, type WorkloadSize } from '../workload.ts'
 
-/** The numbers to factor. Number i is the product of the primes `larger` and `smaller.above + smaller.by[i]`. */
+/** The numbers to factor. Each is the product of two primes: `larger`, and `smaller.above` plus one offset from `smaller.by`. */
 interface Products {
   readonly smaller: { readonly above: number; readonly by: readonly number[] }
   readonly larger: number

@@ -7,7 +7,10 @@ import { MODULE_MEMORY_BYTES, type Plan, type Workload, type WorkloadSize } from
 const TASKS: Readonly<Record<WorkloadSize, number>> = { small: 3, default: 6, full: 30 }
 const CUTOFF = 3
 
-/** The expected energy, exact to the last bit, because rows are summed in a fixed order however they were split. */
+/**
+ * The expected energy. It is exact to the last bit, because the partial sums are added in a fixed order regardless of how the
+ * work was split into tasks.
+ */
 const ENERGY = '-16.790321304625852'
 
 export const lennardJones: Workload = {

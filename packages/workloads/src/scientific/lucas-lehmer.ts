@@ -3,8 +3,9 @@ import { InputWriter, matchTextOutputs } from '../wire.ts'
 import { MODULE_MEMORY_BYTES, type Plan, type Workload, type WorkloadSize } from '../workload.ts'
 
 /**
- * Expected Lucas–Lehmer results by exponent p. The primes are from OEIS A000043. The residue of M9697 is the published
- * one; the others were computed by an independent arbitrary-precision implementation (see the tests).
+ * The expected Lucas–Lehmer result for 2^p − 1, by exponent p. The exponents that give primes are from OEIS A000043. The
+ * residue for p = 9697 is a published value. The other residues were computed with an independent BigInt implementation (see
+ * the tests).
  */
 const SIZES: Readonly<Record<WorkloadSize, Readonly<Record<number, string>>>> = {
   small: { 521: 'prime', 523: '42154e4ab2f76faf', 607: 'prime' },

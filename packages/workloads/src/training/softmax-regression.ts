@@ -52,7 +52,10 @@ export const softmaxRegression: Workload = {
   expected: (size) => TRAINING_BY_SIZE[size].answer,
 }
 
-/** Trains by Newton's method. In each round, one task per shard sums the gradient and the Hessian of its samples. */
+/**
+ * Trains the model by Newton's method. Each round has one task per shard, which sums the gradient and the Hessian over the
+ * shard's samples.
+ */
 export function* train(
   samples: readonly Sample[],
   { shards, ridge, gradientNorm }: TrainingParameters,
@@ -112,7 +115,7 @@ function norm(vector: Float64Array): number {
   return Math.sqrt(sum)
 }
 
-/** Creates the error for a training that diverged, which on this data means that an accepted output was wrong. */
+/** Creates the error for training that did not converge. With the iris data, that happens only if a task's output was wrong. */
 function diverged(rounds: number): AskeeError<'workloads/bad-output'> {
   return new AskeeError('workloads/bad-output', `training did not converge within ${rounds} rounds`, {
     rounds,
