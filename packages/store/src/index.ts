@@ -1,7 +1,9 @@
 /**
- * Encrypted storage on disk, with all keys derived from one store key: `openDatabase` (SQLite with migrations and
- * rollback detection), `createBlockStore` (content-addressed files within a limit), `createVault` (fields that are
- * erased by destroying their key) and `appendOnlyTriggersSql` tables.
+ * Encrypted storage on disk. All keys are derived from one store key.
+ * - `openDatabase`: SQLite with migrations and rollback detection
+ * - `createBlockStore`: content-addressed files within a size limit
+ * - `createVault`: encrypted fields that are erased by destroying their key
+ * - `appendOnlyTriggersSql`: SQL triggers that make a table append-only
  */
 export { appendOnlyTriggersSql, listPurges, type PurgeRecord, purge } from './append-only.ts'
 export { type BlockStoreInit, createBlockStore } from './blocks/block-store.ts'

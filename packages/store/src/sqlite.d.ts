@@ -1,6 +1,6 @@
 /**
- * The part of the driver that is used here. The package ships typings that its own `exports` hide from
- * the compiler's node resolution.
+ * Types for the part of the SQLite driver that this package uses. The driver ships its own types, but TypeScript cannot find
+ * them, because the `exports` in the driver's package.json omit them.
  */
 declare module 'better-sqlite3-multiple-ciphers' {
   export interface RunResult {

@@ -152,7 +152,7 @@ describe('an encrypted database', () => {
     }
   })
 
-  it('STO-2 stays usable after an older version of Askee has refused to open its newer schema', () => {
+  it('STO-2 stays usable after an older version of Askee has rejected its schema as too new', () => {
     const path = join(newFolder(), 'a.db')
     const newer = [...SCHEMA, { version: 2, sql: 'CREATE TABLE more (x INTEGER) STRICT' }]
     openDatabase(path, newer, { key: KEY }).close()

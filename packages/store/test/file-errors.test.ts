@@ -54,7 +54,7 @@ describe.skipIf(process.platform !== 'linux' || !isRoot)('a full disk (needs roo
 })
 
 describe('file errors', () => {
-  it('STO-2 report a directory that is found where a file should be', () => {
+  it('STO-2 say that a path is a folder when a file was expected', () => {
     mkdirSync(join(folder, 'taken', 'lock'), { recursive: true })
     expect(refusalOf(() => lockDirectory(join(folder, 'taken')))).toMatch(/^file\/is-a-folder .*lock: /)
   })

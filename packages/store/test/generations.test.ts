@@ -82,7 +82,7 @@ describe('database rollback detection', () => {
     open().close()
   })
 
-  it('STO-1 detects a copy that was taken earlier while the database was still open', () => {
+  it('STO-1 detects a rollback to a copy that was made while the database was open', () => {
     const { path, open } = newStore()
     const database = open()
     database.pragma('wal_checkpoint(TRUNCATE)')
@@ -234,14 +234,14 @@ describe('database rollback detection', () => {
     expect(generations().get('a.db')).toEqual(known)
   })
 
-  it('STO-1 persists the generations file before any database exists', () => {
+  it('STO-1 can write the generations file before any database exists', () => {
     const { seen, generations } = newStore()
     generations().persist()
     expect(existsSync(seen)).toBe(true)
     expect(generations().names()).toEqual([])
   })
 
-  it('STO-1 checks a database without migrating its schema', () => {
+  it('STO-1 also works through `checkDatabase`, which runs no migrations', () => {
     const { path, generations, open } = newStore()
     open().close()
     copyFileSync(path, `${path}.old`)
@@ -270,7 +270,7 @@ describe('database rollback detection', () => {
     plain.close()
   })
 
-  it('STO-2 raises no false alarm after closing with two connections or with an open transaction', () => {
+  it('STO-2 reports no rollback after a database was closed while a second connection or a transaction was open', () => {
     const { open } = newStore()
     const first = open()
     const second = open()
@@ -376,7 +376,7 @@ describe('folder rollback detection', () => {
     ).toEqual([])
   })
 
-  it('STO-1 detects a rollback of the generations file itself, also after migrating it from version 1', () => {
+  it('STO-1 detects a rollback of the generations file itself, in both the old and the current file format', () => {
     const { seen, generations, open } = newStore()
     open().close()
     const entry = generations().get('a.db')

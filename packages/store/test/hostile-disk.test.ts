@@ -27,7 +27,10 @@ beforeAll(async () => {
   standings = await makeSnapshots(folder, 40)
 })
 
-/** Asserts that the store reported a corruption with the file's name, unless corrupting that file can be harmless. */
+/**
+ * Asserts that the store reported the corruption with the file's name. If corrupting this file can be harmless, the store may
+ * instead have returned all of its data intact.
+ */
 function expectNamed(
   state: 'closed' | 'crashed',
   file: string,

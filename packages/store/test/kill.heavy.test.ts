@@ -6,7 +6,7 @@ const folder = temporaryFolder()
 
 // test/e2e/killed-writers.heavy.test.ts kills writers 500 times, together with the audit log.
 describe('kill -9', { timeout: 3_600_000 }, () => {
-  it('STO-2 leaves the database intact each of 50 times that it interrupts encryption', async () => {
+  it('STO-2 loses no rows when a process is killed 50 times while it encrypts a plaintext database', async () => {
     const { lost, interrupted } = await runEncryptionKillRounds(
       folder,
       await bundleProgramInto(folder, KILL_CHILD_PATH),

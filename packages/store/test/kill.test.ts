@@ -21,7 +21,7 @@ describe('kill -9', { timeout: 600_000 }, () => {
     expect(acknowledged).toBeGreaterThan(10)
   })
 
-  it('STO-2 leaves an intact plaintext or encrypted database if it interrupts encryption', async () => {
+  it('STO-2 loses no rows when a process is killed while it encrypts a plaintext database', async () => {
     const { lost } = await runEncryptionKillRounds(folder, program, 2, Math.random)
     expect(lost).toEqual([])
   })

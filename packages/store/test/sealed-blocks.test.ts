@@ -123,7 +123,7 @@ describe('encrypted blocks', () => {
     expect([await store.has(digestOf(block(1, 600))), store.size()]).toEqual([true, SMALL_BLOCK])
   })
 
-  it('CON-5 are all removed by `removeAllBut` unless pinned or listed, including those found at startup', async () => {
+  it('CON-5 are removed by `removeAllBut` after a restart, unless they are pinned or on the list to keep', async () => {
     const directory = newFolder()
     const before = await open(directory)
     const [named, pinned, rest] = await Promise.all([1, 2, 3].map((fill) => before.put(block(fill))))
@@ -228,7 +228,7 @@ describe('encrypted blocks', () => {
     expect([await swapped.get(digest), await swapped.readRange(other, 0, 9)]).toEqual([undefined, undefined])
   })
 
-  it('STO-1 cannot be read in a byte range that was modified on disk after the block was verified', async () => {
+  it('STO-1 return no data for a byte range that was modified on disk after the block was stored', async () => {
     const directory = newFolder()
     const store = await open(directory)
     const digest = await store.put(block(1, 2 * CHUNK))
@@ -265,7 +265,7 @@ describe('encrypted blocks', () => {
     }
   })
 
-  it('STO-1 replace the undamaged plaintext blocks at startup', async () => {
+  it('STO-1 are created from the intact blocks of a plaintext store when that store is first opened with a key', async () => {
     const directory = newFolder()
     const plain = await open(directory, 2 ** 30, PLAIN)
     const text = utf8('in clear until now')

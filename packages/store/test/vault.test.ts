@@ -55,7 +55,7 @@ describe('vault fields', () => {
     }
   })
 
-  it('STO-1 do not decrypt at another location whose record name and path concatenate to the same text', async () => {
+  it('STO-1 decrypt only with the same record, path and version, for randomly generated locations', async () => {
     const vault = await create(inMemory())
     const text = fc.string({ maxLength: 8 })
     const anywhere = fc.record({ record: text, path: text, version: fc.nat(3) })
@@ -123,7 +123,7 @@ describe('vault fields', () => {
     expect(thrownErrorCode(() => again.seal('mallory', LOCATION, utf8('x')))).toBe('store/vault-damaged')
   })
 
-  it("STO-1 are encrypted with a new key after their subject's damaged key is set aside", async () => {
+  it("STO-1 are encrypted with a new key after `setAside` has removed their subject's damaged key", async () => {
     const database = inMemory()
     const vault = await create(database)
     const sealed = vault.seal('anna', LOCATION, utf8('Anna'))
@@ -162,7 +162,7 @@ describe('vault fields', () => {
       "PRAGMA foreign_keys = OFF; UPDATE vault_keys SET epoch = 'x' WHERE subject = 'anna'",
     ],
     ['a row with a changed key ID', "UPDATE vault_keys SET kid = x'00' WHERE subject = 'anna'"],
-  ])('STO-1 of other subjects survive a key rotation that finds %s in the key table', async (_, sql) => {
+  ])('STO-1 with intact keys stay readable after a key rotation that finds %s in the key table', async (_, sql) => {
     const database = inMemory()
     const vault = await create(database)
     const sealed = vault.seal('anna', LOCATION, utf8('Anna'))
@@ -230,7 +230,7 @@ describe('erasing a subject', () => {
     },
   )
 
-  it('AUD-2 fails inside a transaction, or while a reader still sees the page with the key', async () => {
+  it('AUD-2 fails inside a transaction, or while another connection is reading the key table', async () => {
     const path = join(newFolder(), 'vault.db')
     const database = openDatabase(path, VAULT_MIGRATIONS)
     database.pragma('busy_timeout = 20')

@@ -1,6 +1,6 @@
 /**
- * Models a requester's volunteers, some of which cheat. It combines a simplified vote of @askee/compute with
- * the real trust rules, and counts the wrong results that are accepted and the harm to honest nodes.
+ * Simulates a requester's volunteers, some of which cheat. The simulation uses the real trust rules and a simplified form of the
+ * voting in @askee/compute. It measures how many wrong results are accepted, and how long honest nodes are excluded from work.
  */
 import type { NodeId, Random, Timestamp } from '@askee/core'
 import {
@@ -19,14 +19,14 @@ import {
 /**
  * Attacks on results:
  * - `collusion`: all attackers always give the same wrong answer
- * - `on-off`: the same, but only while the attacker is trusted
+ * - `on-off`: like `collusion`, but an attacker cheats only while it is trusted
  * - `whitewashing`: a detected attacker returns at once with a new identity
- * - `ambush`: attackers cheat only on tasks that more than f of them share
- * - `sybils`: all attackers join at once, halfway through
+ * - `ambush`: attackers cheat on a task only if they hold more than f of its replicas
+ * - `sybils`: all attackers join at once, halfway through the run
  *
  * Attacks on reports, by trusted observers:
  * - `slander`: attackers compute correctly and give honest nodes the worst rating
- * - `praise`: `on-off`, and attackers give each other the best rating
+ * - `praise`: like `on-off`, and attackers also give each other the best rating
  * - `praised-names`: `praise` combined with `whitewashing`
  */
 export const ATTACKS = [
@@ -79,7 +79,10 @@ interface Vote {
 const DAY = 24 * 3_600_000
 const REPORT_ATTACKS: readonly Attack[] = ['slander', 'praise', 'praised-names']
 const WHITEWASHING_ATTACKS: readonly Attack[] = ['whitewashing', 'praised-names']
-/** Number of correct results that each honest observer has already seen from every initial volunteer, attackers included. */
+/**
+ * How many correct results each honest author of reports has seen from each volunteer before the simulation starts. Attackers get
+ * the same number.
+ */
 const SEEN_ELSEWHERE = 20
 
 export function simulateAttackedCampaign(model: CampaignModel, random: Random): CampaignOutcome {

@@ -11,7 +11,7 @@ const SEEN = 10
 const FAULTY = 100
 
 /**
- * Creates an in-memory trust store and records the results of this many nodes in it.
+ * Creates an in-memory trust store and records results for `nodes` different nodes.
  * @param after called after each observation
  */
 function observe(
@@ -35,7 +35,7 @@ function observe(
   return { store, database }
 }
 
-/** Returns the CPU milliseconds that it takes to record the results of this many nodes. */
+/** Returns the CPU milliseconds that it takes to record results for `nodes` different nodes. */
 function timeOf(nodes: number, after?: (store: TrustStore) => void): number {
   const before = process.cpuUsage()
   observe(nodes, after).database.close()
@@ -44,11 +44,11 @@ function timeOf(nodes: number, after?: (store: TrustStore) => void): number {
 }
 
 export interface DetectionFigures {
-  /** CPU milliseconds per observation among 500 nodes, including the zone decision and the write. */
+  /** CPU milliseconds to record one observation in a store of 500 nodes, including the zone decision and the database write. */
   readonly observation: number
-  /** Log-log slope of time between 1,000 and 100,000 nodes: 1 is linear, 2 is quadratic. */
+  /** How CPU time grows from 1,000 to 100,000 nodes, as the slope on a log-log plot: 1 is linear, 2 is quadratic. */
   readonly slope: number
-  /** Baseline that re-evaluates all nodes at every observation: CPU milliseconds per observation among 100 nodes. */
+  /** For comparison: CPU milliseconds per observation in a store of 100 nodes, if every observation re-evaluates all nodes. */
   readonly anew: number
   readonly anewSlope: number
 }
@@ -67,7 +67,7 @@ export function measureDetection(): DetectionFigures {
   }
 }
 
-/** Measures the heap and database size, in megabytes, of a trust store with this many nodes loaded (M-10). */
+/** Measures the heap and database size, in megabytes, of a trust store that has loaded `nodes` nodes (M-10). */
 export function measureMemory(nodes: number): number {
   setFlagsFromString('--expose-gc')
   const collect: () => void = runInNewContext('gc')

@@ -1,12 +1,12 @@
 /**
  * Measures how well the anomaly score finds known fraudsters on Bitcoin OTC, compared with EigenTrust. Run
  * `node packages/trust/bench/ratings.ts soc-sign-bitcoinotc.csv`. The file is published by SNAP at Stanford
- * (https://snap.stanford.edu/data/soc-sign-bitcoin-otc.html), and cited as S. Kumar, F. Spezzano, V. S.
- * Subrahmanian and C. Faloutsos, "Edge Weight Prediction in Weighted Signed Networks", ICDM 2016.
+ * (https://snap.stanford.edu/data/soc-sign-bitcoin-otc.html), and cited as S. Kumar, F. Spezzano, V. S. Subrahmanian and C.
+ * Faloutsos, "Edge Weight Prediction in Weighted Signed Networks", ICDM 2016.
  *
- * Ground truth follows S. Kumar et al., "REV2: Fraudulent User Prediction in Rating Platforms", WSDM 2018.
- * The founder and the members he rated 5 or higher are trusted. Members whom they rated only −5 or lower are
- * bad. Ratings by trusted members are excluded from the test.
+ * Ground truth follows S. Kumar et al., "REV2: Fraudulent User Prediction in Rating Platforms", WSDM 2018. The site's founder and
+ * the members he rated 5 or higher are trusted. A member counts as a fraudster if trusted members rated them, and always with −5
+ * or lower. Ratings by trusted members are excluded from the test.
  */
 import { readFileSync } from 'node:fs'
 import { anomalyScore, type Tally } from '@askee/trust'
@@ -50,7 +50,10 @@ function anomalies(ratings: readonly Rating[]): Map<string, number> {
   return new Map([...tallies].map(([member, tally]) => [member, anomalyScore(tally)]))
 }
 
-/** Negated EigenTrust scores. A member without positive ratings of others spreads its trust evenly. */
+/**
+ * Computes each member's EigenTrust score, negated so that a higher score is more suspicious. A member who rated nobody
+ * positively is treated as trusting all members equally.
+ */
 function eigenTrust(ratings: readonly Rating[]): Map<string, number> {
   const members = [...new Set(ratings.flatMap(({ from, to }) => [from, to]))]
   const good = ratings.filter(({ value }) => value > 0)

@@ -1,7 +1,10 @@
 import { medianOf, robustMedian } from './committees.ts'
 import { anomalyScore, TOLERATED_ERROR_RATE } from './zones.ts'
 
-/** Reports in compressed sparse row form. Those about node i are at indexes `from[i]` to `from[i + 1]`. */
+/**
+ * The good and bad counts that observers reported, in compressed sparse row form. The counts about node i start at index
+ * `from[i]` and end before `from[i + 1]`.
+ */
 export interface ReportMatrix {
   readonly from: Uint32Array
   readonly good: Float64Array
@@ -9,8 +12,9 @@ export interface ReportMatrix {
 }
 
 /**
- * How many observers report on each node in a mesh of n nodes: about 3·log₂ n. That makes a lying majority rare, at a total
- * cost of O(n log n). The count is even, so that liars need more than half of the observers.
+ * How many observers report on each node in a mesh of n nodes: about 3·log₂ n. With that many, liars are rarely the majority of a
+ * node's observers, and the total cost is O(n log n). The count is rounded up to an even number, so that liars need more than
+ * half of the observers to decide the median.
  */
 export function observerCount(nodes: number): number {
   return Math.min(nodes - 1, 2 * Math.ceil(1.5 * Math.log2(nodes)))
@@ -20,7 +24,7 @@ export function observerCount(nodes: number): number {
 const OUTLIER_THRESHOLD = 4.6
 
 /**
- * Computes each node's anomaly score, from 0 to 1. It uses medians, so a minority of falsely bad or good reports has no effect.
+ * Computes each node's anomaly score, from 0 to 1. The score is based on medians, so a minority of false reports has no effect.
  * An error rate that is typical of the whole mesh is not anomalous. Takes O(n log n) with `observerCount` observers per node.
  */
 export function detectAnomalies({ from, good, bad }: ReportMatrix): Float64Array {

@@ -2,9 +2,9 @@
 export const COMMITTEE_SIZE = 64
 
 /**
- * A median of medians that tolerates a minority of arbitrary values. Each group of `COMMITTEE_SIZE` values is replaced
- * by its median, repeatedly, until one value is left. O(n).
- * @param values overwritten; their order must not be under an attacker's control, so that liars do not share a group
+ * A median of medians that tolerates a minority of arbitrary values. Each group of `COMMITTEE_SIZE` values is replaced by its
+ * median, repeatedly, until one value is left. O(n).
+ * @param values is overwritten. An attacker must not control the order, or the attacker could put all false values in one group.
  */
 export function robustMedian(values: Float64Array): number {
   let left = values

@@ -4,14 +4,17 @@ import { applyObservation, applyProof, mayWork, resetAccuracy } from './trust-st
 
 /** A node's misbehavior on one task. */
 export interface Fault {
-  /** `wrong-result`: outvoted or disproved. `broken-commitment`: the node signed contradictory documents. */
+  /**
+   * `wrong-result`: the node's result was outvoted or disproved.
+   * `broken-commitment`: the node signed contradictory documents.
+   */
   readonly offence: 'wrong-result' | 'broken-commitment'
   readonly task: TaskId
   /** The nodes that agreed on another result. Empty if no vote was needed. */
   readonly judges: readonly NodeId[]
   /** Whether a publicly verifiable proof shows that the result is wrong. */
   readonly isProven?: boolean
-  /** Whether this node computed the task itself and got another result. */
+  /** Whether the requester, as referee, computed the task itself and got a different result. */
   readonly isRefereed?: boolean
 }
 
@@ -21,9 +24,9 @@ export function isProvenFault({ offence, isProven = false }: Fault): boolean {
 }
 
 /**
- * Returns a node's trust state and accuser after the node misbehaved. Each accuser can quarantine only one node at a time, so a
- * group of colluders cannot exclude more honest nodes than it has members.
- * @param hasQuarantined whether a node's vote currently holds another node in quarantine
+ * Returns a node's trust state and accuser after the node misbehaved. Each accuser can quarantine only one node at a time, so
+ * colluding nodes cannot quarantine more honest nodes than their own number.
+ * @param hasQuarantined whether the given node is already the accuser of a quarantined node
  */
 export function applyFault(
   { standing, word: earlier }: Pick<KnownNode, 'standing' | 'word'>,

@@ -30,7 +30,7 @@ export interface ZoneChange {
   readonly cause: ZoneChangeCause
   /** The task on which a fault was found. */
   readonly task: TaskId | null
-  /** For a wrong result, how many nodes outvoted it: 0 if the referee disproved it, and null if there is a proof. */
+  /** How many nodes outvoted the wrong result. 0 if the referee disproved the result, and null if a proof convicted the node. */
   readonly against: number | null
 }
 
@@ -47,7 +47,7 @@ export interface NodeTable {
     changes: readonly (ZoneChange & { readonly node: NodeId })[],
     now: Timestamp,
   ): void
-  /** Deletes nodes not seen since `before`, and nodes known only from a proof that has expired at `now`. */
+  /** Deletes nodes that were not seen since `before`. Also deletes nodes known only from a proof, once that proof has expired. */
   prune(before: Timestamp, now: Timestamp): void
 }
 

@@ -30,8 +30,8 @@ export function reputationOf(evidence: Evidence): number {
 const INITIAL_REPUTATION = reputationOf(noEvidence(0))
 
 /**
- * Returns the reputation to compare with a campaign's minimum: 0 unless the node scores above a newcomer, so that any
- * positive minimum excludes newcomers.
+ * Returns `reputation`, or 0 if it is no higher than the reputation of a node without any results. The result is compared with a
+ * campaign's minimum reputation, so that any positive minimum excludes new nodes.
  */
 export function zeroIfNewcomerReputation(reputation: number): number {
   return reputation > INITIAL_REPUTATION ? reputation : 0

@@ -50,8 +50,9 @@ function fadedAt({ evidence, zone }: TrustState, now: Timestamp): Timestamp {
 }
 
 /**
- * Returns the state after an observation.
- * @param reported the node's accuracy as other observers report it; it can only make the node trusted sooner
+ * Returns a node's trust state after an observation.
+ * @param reported the node's right and wrong results according to other observers. These counts can make the node trusted sooner,
+ *   but never count against the node.
  */
 export function applyObservation(
   before: TrustState,
@@ -75,7 +76,7 @@ export function applyObservation(
 
 /**
  * Isolates a node after a publicly verifiable proof, such as two contradictory signed documents.
- * @param at when the documents were signed, so that all nodes end the isolation at the same time
+ * @param at when the documents were signed. The isolation is counted from this time, so it ends on all nodes at once.
  */
 export function applyProof(before: TrustState, now: Timestamp, at = now): TrustState {
   const { evidence, zone, since, until } = applyObservation(before, 'wrong', now)
@@ -91,7 +92,10 @@ export function applyProof(before: TrustState, now: Timestamp, at = now): TrustS
 /** How long a suspected impostor stays quarantined after the last alarm. */
 const SUSPICION_PERIOD: Milliseconds = 3_600_000
 
-/** Quarantines a node whose keys an impostor seems to use. Its evidence is kept, so its trust returns afterwards. */
+/**
+ * Quarantines a node whose keys an impostor seems to use. The node's evidence is kept, so a trusted node is trusted again after
+ * the quarantine.
+ */
 export function quarantineSuspectedImpostor(before: TrustState, now: Timestamp): TrustState {
   const state = trustStateAt(before, now)
   const until = Math.max(state.until ?? 0, now + SUSPICION_PERIOD)
@@ -107,8 +111,8 @@ export function liftImpostorQuarantine({ evidence }: TrustState, now: Timestamp)
 }
 
 /**
- * Discards a node's record of right and wrong results and makes it `monitored`. Used when neither it nor its accuser is
- * credible.
+ * Discards a node's counts of right and wrong results, and moves the node to the `monitored` zone. This is used when a node was
+ * outvoted, but the nodes that outvoted it cannot be believed either.
  */
 export function resetAccuracy({ evidence }: TrustState, now: Timestamp): TrustState {
   return {

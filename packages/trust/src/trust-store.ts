@@ -58,8 +58,8 @@ export interface TrustStore extends Startable {
   /** Reports from other nodes, and which nodes this one may report on. */
   readonly reports: ReportStore
   /**
-   * Reputation from 0 to 1, from own observations and others' reports.
-   * @param reported reported evidence; defaults to the current reports
+   * A node's reputation from 0 to 1, based on this node's observations and on the reports of other nodes.
+   * @param reported what other nodes reported about `node`; by default taken from the stored reports
    */
   reputation(node: NodeId, reported?: Evidence): number
   mayWork(node: NodeId): boolean
@@ -69,7 +69,7 @@ export interface TrustStore extends Startable {
   onStopped(listener: (node: NodeId) => void): void
   /** The node's current trust state. An unknown node has the initial state. */
   standing(node: NodeId): TrustState
-  /** Nodes in the `trusted` zone. Nodes whose evidence has decayed too far are removed once a day. */
+  /** Nodes in the `trusted` zone. Once a day, nodes whose good results have become too old are removed from the set. */
   readonly trusted: ReadonlySet<NodeId>
   /** Nodes with at least `NEWCOMER_RESULT_THRESHOLD` judged results. An attacker cannot create such nodes without doing real work. */
   readonly familiar: ReadonlySet<NodeId>
@@ -104,7 +104,10 @@ export const NEWCOMER_RESULT_THRESHOLD = 11
 const WRITE_PERIOD: Milliseconds = 1000
 const MINUTE: Milliseconds = 60_000
 const DAY: Milliseconds = 24 * 3_600_000
-/** How far in the future a proof's timestamp may lie: the longest campaign without a manifest extension, plus clock skew. */
+/**
+ * How far in the future a proof's timestamp may lie. This is the maximum duration of a campaign that has no manifest extension,
+ * plus an allowance for clock skew.
+ */
 const MAX_CAMPAIGN_DURATION: Milliseconds = 2 * DAY + 300_000
 /** How long the record of a node that is no longer seen is kept. By then its evidence has decayed to less than a millionth. */
 const RETENTION: Milliseconds = 90 * DAY
@@ -255,7 +258,7 @@ class TableTrustStore<Reports extends ReportSource> implements Omit<TrustStore, 
     return known !== undefined && Object.keys(known.counts).length > 0
   }
 
-  /** Releases the nodes that were quarantined by the vote of a node now found faulty. */
+  /** Releases the nodes that `node` put in quarantine with its vote. Called when `node` is itself found faulty. */
   #pardonQuarantinedBy(node: NodeId): void {
     for (const stopped of this.#quarantinedBy(node)) this.#pardon(stopped)
     this.#flush()

@@ -6,8 +6,8 @@ import { HALF_LIFE, type Tally } from './evidence.ts'
  * The trust zones that a node can be in.
  * - `trusted`: has a long record of right results
  * - `monitored`: gets work; newcomers start here
- * - `quarantined`: gets no new work until its fault has decayed
- * - `isolated`: gets no new work because of a publicly verifiable proof
+ * - `quarantined`: gets no new work for a while, usually because of a wrong result
+ * - `isolated`: gets no new work because a publicly verifiable proof shows that it misbehaved
  */
 export const ZONES = ['trusted', 'monitored', 'quarantined', 'isolated'] as const
 export type Zone = (typeof ZONES)[number]
@@ -19,16 +19,16 @@ const MONITOR_THRESHOLD = 0.8
 const TRUST_THRESHOLD = 0.3
 
 /**
- * Probability that a node's rate of wrong results exceeds the tolerated one. It is 0.9 without evidence,
- * below 0.3 after eleven right results, and 0.99 after a wrong one.
+ * Probability that a node's true rate of wrong results exceeds the rate `tolerated`. The probability is 0.9 for a node without
+ * results, below 0.3 after eleven right results, and 0.99 after one wrong result.
  */
 export function anomalyScore({ good, bad }: Tally, tolerated = TOLERATED_ERROR_RATE): number {
   return 1 - betaCdf(tolerated, 1 + bad, 1 + good)
 }
 
 /**
- * Returns a node's next zone for its anomaly score. Between two thresholds the zone stays as it is. An isolated node stays
- * isolated.
+ * Returns a node's next zone for its anomaly score. A score between `TRUST_THRESHOLD` and `MONITOR_THRESHOLD` leaves the zone
+ * unchanged. An isolated node stays isolated.
  */
 export function nextZone(zone: Zone, anomaly: number): Zone {
   if (zone === 'isolated') return zone
@@ -39,8 +39,8 @@ export function nextZone(zone: Zone, anomaly: number): Zone {
 }
 
 /**
- * A quarantine ends when the time-decayed count of wrong results falls to this value, where the anomaly score meets its
- * threshold.
+ * A quarantine ends when the node's count of wrong results has decayed to this value. At this count, the anomaly score equals
+ * `QUARANTINE_THRESHOLD`.
  */
 const RELEASE_WEIGHT = Math.log(1 - QUARANTINE_THRESHOLD) / Math.log(TOLERATED_ERROR_RATE) - 1
 

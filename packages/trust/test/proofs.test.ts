@@ -57,7 +57,7 @@ describe('the proof exchange', () => {
     return { book: store, mesh, exchange, timers }
   }
 
-  it('TRU-2 TRU-3 makes all nodes, including late joiners, isolate a convicted node until the same time', async () => {
+  it('TRU-2 TRU-3 isolates a convicted node on every peer, with the same end time even on peers that join later', async () => {
     const [anna, bert] = [await join('anna'), await join('bert')]
     bert.book.observe(LIAR, 'right')
     await anna.exchange.tell('confession', confession(LIAR))
@@ -104,7 +104,7 @@ describe('the proof exchange', () => {
 })
 
 describe('a peer that returns a new proof for every request', () => {
-  it('TRU-5 receives a bounded number of requests', async () => {
+  it('TRU-5 is asked for proofs only a limited number of times', async () => {
     const network = createMemoryMeshNetwork()
     const store = createStore()
     const topics = proofTopics({ book: store, kinds: KINDS })
@@ -151,7 +151,7 @@ describe('proofs in the trust store', () => {
     expect([store.mayWork(LIAR), store.wants(proof), store.convicted()]).toEqual([true, false, []])
   })
 
-  it('TRU-5 a proof about an unknown node never evicts one about a node that worked for this requester', () => {
+  it('TRU-5 are accepted into a full table only if the convicted node has worked for this requester', () => {
     const store = createStore()
     store.observe(LIAR, 'finished')
     for (let i = 0; i < MAX_PROOFS; i++) expect(store.isolate(proofOf(`made up ${i}`))).toBe(true)
@@ -160,7 +160,7 @@ describe('proofs in the trust store', () => {
     expect(store.convicted()).toHaveLength(MAX_PROOFS)
   })
 
-  it('TRU-5 a proof about an unknown node is refused shortly before it expires, and deleted afterwards', async () => {
+  it('TRU-5 are refused if they convict an unknown node and expire within a day', async () => {
     const store = createStore()
     await store.start()
     stops.push(() => store.stop())

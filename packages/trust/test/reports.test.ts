@@ -73,7 +73,7 @@ describe('reported evidence', () => {
     )
   })
 
-  it('TRU-3 makes a node trusted after six correct results instead of eleven, unless the node has returned a wrong result', () => {
+  it('TRU-3 lets a node without wrong results become trusted after six correct results instead of eleven', () => {
     const [alone, withReports, wronged] = [createStore(), createStore(), createStore()]
     addReports(withReports, observers, 20)
     addReports(wronged, observers, 20)
@@ -135,7 +135,7 @@ describe('the report exchange', () => {
     return { identity, book: store, mesh, exchange }
   }
 
-  it('CON-1 TRU-3 reports hourly, and only on nodes that currently consent to it', async () => {
+  it('CON-1 TRU-3 publishes hourly reports that cover only nodes that currently consent to being reported on', async () => {
     const [publisher, listener] = [await join(), await join()]
     const [agreed, silent] = [createIdentity(random).id, createIdentity(random).id]
     const published: NodeId[][] = []

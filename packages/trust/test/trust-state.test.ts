@@ -125,7 +125,7 @@ describe('trust zones', () => {
     expect(trustStateAt(state, 28 * DAY).zone).toBe('monitored')
   })
 
-  it('TRU-2 date a loss of trust to when the evidence decayed, not to when the state is queried', () => {
+  it("TRU-2 record when a node's trust actually expired, not when the expiry was noticed", () => {
     const trusted = after(initialTrustState(0), 'right', 20, 0)
     const [early, late] = [20, 40].map((days) => trustStateAt(trusted, days * DAY))
     expect(early?.zone).toBe('monitored')

@@ -71,7 +71,7 @@ describe('the trust store', () => {
     expect(store.history(ANNA).at(-1)).toMatchObject({ cause: 'pardoned', zone: 'monitored' })
   })
 
-  it('CMP-5 removes trust from an outvoted node even if it is not quarantined', async () => {
+  it('CMP-5 stops trusting an outvoted node even if that node is not quarantined', async () => {
     const store = await open()
     for (let i = 0; i < 11; i++) store.observe(ANNA, 'right')
     store.accuse(BERT, { ...WRONG, judges: ['C' as NodeId] })
@@ -129,7 +129,7 @@ describe('the trust store', () => {
     ])
   })
 
-  it('TRU-2 MON-3 ignores an impostor alarm about a node that is unknown or already quarantined for longer', async () => {
+  it('TRU-2 MON-3 ignores an impostor alarm about an unknown node or about a node in a longer quarantine', async () => {
     const store = await open()
     store.accuse(ANNA, WRONG)
     const { until } = store.find('Anna').standing
@@ -152,7 +152,7 @@ describe('the trust store', () => {
     expect(store.history(ANNA).at(-1)).toMatchObject({ cause: 'accepted', zone: 'trusted' })
   })
 
-  it('TRU-2 tolerates observations after it is stopped and its database is closed', async () => {
+  it('TRU-2 does not throw when it is given an observation during shutdown', async () => {
     const store = await open()
     await store.stop()
     store.observe(ANNA, 'right')

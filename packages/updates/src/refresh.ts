@@ -24,7 +24,9 @@ export interface TrustedMetadata {
 }
 
 /**
- * Returns the stored metadata `known` if it descends from `root`, which ships with this release. Otherwise starts from `root`.
+ * Returns the metadata from which an update check starts. That is the stored metadata `known` if its root is `root` or a
+ * successor of `root`. Otherwise the check starts from `root`.
+ * @param root the root metadata that ships with the installed release
  */
 export function initialTrustedMetadata(root: string, known: TrustedMetadata | undefined): TrustedMetadata {
   const digest = createHash('sha256').update(root).digest('hex')
@@ -129,8 +131,8 @@ export async function refreshMetadata(
 }
 
 /**
- * Whether the timestamp or snapshot keys were rotated. If so, the stored timestamp and snapshot must be discarded: a
- * thief of the old keys may have raised their versions to block all honest updates (a fast-forward attack).
+ * Whether the timestamp or snapshot keys were rotated. If so, the stored timestamp and snapshot must be discarded. Someone who
+ * stole the old keys may have signed very high version numbers, which would block all honest updates (a fast-forward attack).
  */
 function hasOtherOnlineKeys(before: Root, after: Root): boolean {
   const keysOf = (root: Root, role: RoleName) => root.roles[role]?.keyIDs.toSorted().join()
@@ -159,8 +161,8 @@ function assertNotOlder(role: RoleName, version: number, least = 0): void {
 }
 
 /**
- * Checks a file against the hash and version that its parent metadata lists.
- * @param version the version in the file, once it is parsed
+ * Checks a metadata file against `meta`, the hash and version that the timestamp or snapshot metadata lists for that file.
+ * @param version the version that the file states; omit it to check a file before parsing
  */
 function assertPublishedTogether(
   role: RoleName,

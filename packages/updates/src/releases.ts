@@ -9,7 +9,7 @@ import { parseMetadata } from './metadata.ts'
 import { initialTrustedMetadata, refreshMetadata, type TrustedMetadata } from './refresh.ts'
 import { openRepository } from './repository.ts'
 
-/** Maximum size of a release file, four times that of the desktop package. */
+/** Maximum size of a release file: about four times the size of the desktop package. */
 const MAX_FILE_BYTES = 1024 ** 3
 
 /** The custom field in the root metadata that holds the repository's location. */

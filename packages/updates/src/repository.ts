@@ -3,7 +3,10 @@ import { join } from 'node:path'
 import { AskeeError, fileError, type Timers } from '@askee/core'
 import { updateError } from './errors.ts'
 
-/** A download that receives fewer bytes than this in `PROGRESS_INTERVAL_MS` is aborted, because it would take over a day. */
+/**
+ * A download is aborted if it receives fewer bytes than this in `PROGRESS_INTERVAL_MS`. At that speed, downloading a release
+ * would take over a day.
+ */
 const MIN_PROGRESS_BYTES = 10_000
 const PROGRESS_INTERVAL_MS = 10_000
 

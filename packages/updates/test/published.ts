@@ -76,8 +76,8 @@ export class TestRepository {
 }
 
 /**
- * Publishes newer targets metadata signed by `signers`, whatever their roles, with a matching snapshot and
- * timestamp.
+ * Publishes newer targets metadata, with a matching snapshot and timestamp. The targets metadata is signed by `signers`, even if
+ * those keys belong to other roles.
  */
 export function publishForgedTargets(published: TestRepository, signers: readonly RoleKey[]): void {
   const [newest = ''] = readdirSync(join(published.folder, 'metadata'))

@@ -1,6 +1,6 @@
 /**
- * Builds the adapters in `build/`, by copying them from `compiled/` if the sources are unchanged, or else by compiling.
- * `--keep` always compiles and updates `compiled/`.
+ * Writes the WASI adapters to `build/`. They are copied from `compiled/` if the sources are unchanged, and compiled otherwise.
+ * With `--keep`, the script always compiles them and also updates `compiled/`.
  */
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

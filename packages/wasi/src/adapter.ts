@@ -12,12 +12,14 @@ export const WASI_MODULE = 'wasi_snapshot_preview1'
 const PAGE_BYTES = 65_536
 /** 8 MiB, the default stack size on Linux. Must match assembly/memory.ts. */
 const STACK_PAGES = 128
-/** The enlarged stack may take at most the task's memory divided by this. */
+/** A program's stack is enlarged to `STACK_PAGES` only if the task's memory is at least this many times as large. */
 const STACK_DIVISOR = 4
 
 /**
- * `plain`: the task's input and output are the program's stdin and stdout. `described`: they use the formats of
- * `encodeProgramInput` and `readOutput`.
+ * How a WASI program exchanges data with its task.
+ * - `plain`: the task's input is the program's stdin, and the task's output is the program's stdout
+ * - `described`: the input also carries arguments, environment and files, and the output also carries files and the exit code
+ *   (see `encodeProgramInput` and `readOutput`)
  */
 export type InputFormat = 'plain' | 'described'
 

@@ -4,8 +4,8 @@ import { isContainedPath } from './input.ts'
 /** One of a campaign's shared files. */
 export interface ImageFile {
   /**
-   * Path with `/` separators. A relative path starts at the program's working directory. An absolute path, such as
-   * `/usr/local/lib/x.zip`, does not appear when the program lists that directory.
+   * Path with `/` separators. A relative path starts at the program's working directory. A file with an absolute path, such as
+   * `/usr/local/lib/x.zip`, can be opened but does not appear when the program lists its working directory.
    */
   readonly path: string
   /** Size in bytes. */
@@ -24,7 +24,7 @@ export interface ImageLayout {
   readonly size: number
 }
 
-/** Files of at least this size are aligned to 1 MiB, so the padding adds at most a quarter to their size. */
+/** Files of at least this size start at a multiple of 1 MiB. The padding then adds at most a quarter to a file's size. */
 const LARGE_FILE_BYTES = 4 * 2 ** 20
 const ALIGNMENT = 2 ** 20
 

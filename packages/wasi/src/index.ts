@@ -1,7 +1,7 @@
 /**
- * Turns the output of ordinary compilers into tasks. `prepareTask` produces the module that is signed and sent. A WASI
- * preview 1 program is linked with an adapter (`assembly/`) that implements WASI on the four task host functions. Nodes
- * see a plain task, so every engine gives the same result and fuel.
+ * Turns the output of ordinary compilers into tasks. `prepareTask` produces the module that is signed and sent. A WASI preview 1
+ * program is linked with an adapter (`assembly/`), which implements WASI with the four host functions that tasks may import.
+ * Nodes then run the program like any other task, so every engine gives the same result and uses the same fuel.
  */
 
 export * from './deprecated.ts'

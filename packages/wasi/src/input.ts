@@ -30,12 +30,12 @@ interface Entry {
 }
 
 /**
- * Encodes the input for a module that was prepared with `input: 'described'`. The layout is: header, file and directory
- * entries, strings, contents. The header holds its own length including all names, the 8-byte seed, and the fields for
- * arguments, environment and stdin that assembly/adapter.ts reads. Numbers are little-endian u32, and offsets count
+ * Encodes the input for a module that was prepared with `input: 'described'`. The layout is: header, file and directory entries,
+ * strings, contents. The header holds the input's length up to the end of the strings, the 8-byte seed, and fields that locate
+ * the arguments, environment and stdin. assembly/adapter.ts reads this format. Numbers are little-endian u32, and offsets count
  * from the start of the input.
  *
- * @throws AskeeError `wasi/input` for strings that contain NUL and for paths that escape the directory
+ * @throws AskeeError `wasi/input` for strings that contain NUL and for paths that lead outside the program's working directory
  */
 export function encodeProgramInput({ args, env = {}, stdin, files = [], seed }: ProgramInput): Uint8Array {
   const entries = entriesOf(files)
@@ -80,7 +80,7 @@ export function isContainedPath(path: string): boolean {
   return path.split('/').every((part) => !['', '.', '..'].includes(part) && !/[\0\\]/.test(part))
 }
 
-/** Lists the files, each after its parent directories. Directories are referenced by their 1-based index. */
+/** Lists the files and their directories, each after its parent directory. An entry names its parent by a 1-based index. */
 function entriesOf(files: readonly ProgramFile[]): Entry[] {
   const entries: Entry[] = []
   const folders = new Map<string, number>([['', 0]])

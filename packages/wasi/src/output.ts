@@ -6,7 +6,7 @@ import { isContainedPath, type ProgramFile } from './input.ts'
 export interface ProgramOutput {
   readonly stdout: Uint8Array
   readonly stderr: Uint8Array
-  /** Files that the program created and did not delete, outside /tmp. No path escapes the directory. */
+  /** Files that the program created outside /tmp and did not delete. No path leads outside the program's working directory. */
   readonly files: readonly ProgramFile[]
   /** Null if the program did not finish; the task's trap gives the reason. */
   readonly exitCode: number | null
@@ -19,8 +19,8 @@ const FILE = 3
 const HEAD_BYTES = 5
 
 /**
- * Decodes the output of a module that was prepared with `input: 'described'`. It is a sequence of records: kind (u8),
- * length (little-endian u32) and payload. A trap may have truncated the last one.
+ * Decodes the output of a module that was prepared with `input: 'described'`. The output is a sequence of records, each with a
+ * kind (u8), a length (little-endian u32) and a payload. A trap may have truncated the last record.
  *
  * @throws AskeeError `wasi/output` if the output is malformed
  */
@@ -67,7 +67,7 @@ function fileOf(record: Uint8Array): ProgramFile {
   return { path, bytes: record.subarray(4 + length) }
 }
 
-/** Decodes a raw file name. Invalid UTF-8 and foreign path separators are percent-encoded (`%5C`). */
+/** Decodes a raw file name. Backslashes, NUL and the non-ASCII bytes of invalid UTF-8 are percent-encoded, as in `%5C`. */
 function pathOf(name: Buffer): string {
   const [encoding, strange] = isUtf8(name)
     ? (['utf8', /[\0\\]/g] as const)

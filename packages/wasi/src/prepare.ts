@@ -12,15 +12,15 @@ import { type InputFormat, linkAdapter, WASI_MODULE } from './adapter.ts'
 import { reasonsToRefuse } from './reasons.ts'
 
 export interface PrepareOptions {
-  /** The task's memory limit. It becomes the maximum of a module that declares none. */
+  /** The task's memory limit. If the module declares no maximum for its memory, this limit becomes the maximum. */
   readonly memoryBytes: number
   /** Input and output format of a WASI program. Default `plain`. */
   readonly input?: InputFormat
   /** Whether a WASI program mounts the campaign's shared files (`layoutImage`). Older nodes reject such tasks. */
   readonly shared?: boolean
   /**
-   * `deep` gives eight times the default stack budget, as WASI programs always get. Older nodes reject tasks with a deep
-   * stack.
+   * `deep` gives the task eight times the default stack budget. WASI programs always get a deep stack. Older nodes reject tasks
+   * with a deep stack.
    */
   readonly stack?: 'usual' | 'deep'
 }
@@ -28,7 +28,10 @@ export interface PrepareOptions {
 export interface PreparedTask {
   /** The module to sign and send. */
   readonly module: Uint8Array
-  /** Digest of the compiler's output. Another version of Askee may turn the same output into a different module. */
+  /**
+   * Digest of the compiler's output before `prepareTask` converted it. Unlike the converted module, that output does not depend
+   * on the version of Askee.
+   */
   readonly source: Digest
   readonly admission: Admission
   /** `program` for a WASI preview 1 program, `task` for a module that uses the task interface directly. */
@@ -77,7 +80,10 @@ export async function prepareTask(
 
 const LOWERABLE: readonly string[] = ['wasm/exceptions', 'wasm/reference-types', 'wasm/extended-const']
 
-/** Rewrites unsupported features only if admission would reject the task, so that other tasks keep their digest and fuel use. */
+/**
+ * Rewrites WebAssembly features that admission would reject into simpler ones. A task that uses no such feature is returned
+ * unchanged, so that its digest and fuel use stay the same.
+ */
 function lowerIfNeeded(task: Uint8Array): Uint8Array {
   try {
     check(task, { abi: 'none' })

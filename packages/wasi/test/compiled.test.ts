@@ -4,7 +4,7 @@ import { expect, it } from 'vitest'
 import { ADAPTER_FILES, COMPILED_FOLDER, DIGEST_FILE, sourceDigest } from '../scripts/compile.ts'
 
 it.each(ADAPTER_FILES)(
-  'WSM-2 the checked-in %s matches the source digest and is the one in use',
+  'WSM-2 the checked-in %s was compiled from the current sources and equals the copy in build/',
   async (name) => {
     const kept = await readFile(join(COMPILED_FOLDER, name))
     const renew = 'changed sources: run npm run compile -w @askee/wasi'

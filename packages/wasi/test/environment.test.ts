@@ -61,7 +61,7 @@ describe.skipIf(program === undefined)('the environment of a program', () => {
     expect((await run('mkdir tmp put tmp/a')).paths).toEqual(['tmp/a'])
   })
 
-  it('WSM-6 reports and enforces the rights of descriptors', async () => {
+  it('WSM-6 reports and enforces the access rights of file descriptors', async () => {
     expect((await run('rights')).paths).toEqual(['file'])
   })
 
@@ -114,7 +114,7 @@ describe.skipIf(program === undefined)('the WASI adapter with shared files', () 
     expect((await run('size huge', {}, index)).lines).toEqual(['5000000000'])
   })
 
-  it('CMP-11 scales to 100,000 files, with almost constant fuel for opening and linear fuel for listing', async () => {
+  it('CMP-11 handles 100,000 files: opening one costs almost constant fuel, and listing them costs linear fuel', async () => {
     const costs = async (count: number) => {
       const many = imageOf(Array.from({ length: count }, (_, index) => [`many/${index}`, `${index}`]))
       const [opened, listed] = [await run('cat many/777', {}, many), await run('count many', {}, many)]

@@ -55,7 +55,7 @@ describe('prepareTask', () => {
     expect((await prepareTask(module, { ...MEMORY, stack: 'deep' })).module).toEqual(module)
   })
 
-  it('WSM-2 makes memory growth trap only if a node denies memory within the declared maximum', async () => {
+  it("WSM-2 makes memory.grow trap only if the node refuses memory that the module's declared maximum allows", async () => {
     const growing = (pages: number) =>
       program((builder) => {
         builder.importFunction(WASI, 'sched_yield', [], [type.i32])
@@ -88,7 +88,7 @@ describe('prepareTask', () => {
     expect((await refusal(wide)).message).toContain('--memory-mb')
   })
 
-  it('WSM-2 warns only about a stack that can overwrite data and could not be moved', async () => {
+  it('WSM-2 warns that a stack overflow could overwrite data only if the stack cannot be moved to a safe place', async () => {
     const MIB = 1_048_576
     const warningsOf = async (top: number, dataAt: number, memoryBytes: number) => {
       const bytes = program((builder) => {
@@ -141,7 +141,7 @@ describe('the adapter', () => {
     expect(await run(exiting(0))).toMatchObject({ trap: null, output: new Uint8Array(2) })
   })
 
-  it('WSM-6 turns a nonzero exit code into a trap in plain mode', async () => {
+  it('WSM-6 turns a nonzero exit code into a trap when the input format is `plain`', async () => {
     expect(await run(exiting(3))).toMatchObject({ trap: 'unreachable', output: new Uint8Array(2) })
     const input = encodeProgramInput({ args: ['x'], seed: new Uint8Array(8) })
     const silent = program((builder) => {
@@ -207,7 +207,7 @@ describe('input and output of programs', () => {
   const fileNamed = (name: Uint8Array): Uint8Array =>
     Uint8Array.of(3, 4 + name.length, 0, 0, 0, name.length, 0, 0, 0, ...name)
 
-  it('WSM-6 rejects input and output paths that escape the directory', () => {
+  it('WSM-6 rejects input and output paths that lead outside the working directory', () => {
     const seed = new Uint8Array(8)
     for (const path of ['../a', 'a/../b', '/a', 'a//b', '.', '']) {
       const files = [{ path, bytes: new Uint8Array() }]
@@ -226,7 +226,7 @@ describe('input and output of programs', () => {
     expect(paths).toEqual(['..%5Cgröße', 'gr%F6%DFe%5C'])
   })
 
-  it('WSM-6 distinguishes output that a trap truncated from malformed output', () => {
+  it('WSM-6 distinguishes malformed output from output that was cut short by a trap', () => {
     const cut = Uint8Array.of(1, 2, 0, 0, 0, 65, 66, 2, 9, 0, 0, 0, 67)
     const { stdout, stderr, exitCode } = readOutput(cut)
     expect([Buffer.from(stdout).toString(), Buffer.from(stderr).toString(), exitCode]).toEqual([

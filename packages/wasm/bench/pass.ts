@@ -1,6 +1,6 @@
 /**
- * Measures the overhead of instrumentation (M-4). `node packages/wasm/bench/pass.ts` uses built-in modules; the
- * workspace benchmark passes the real workloads to `measurePassOverhead`.
+ * Measures the overhead of instrumentation (M-4). Run as `node packages/wasm/bench/pass.ts`, it measures a few built-in modules.
+ * The benchmark of the whole repository calls `measurePassOverhead` with the real workloads instead.
  */
 import { check, instrument } from '../src/index.ts'
 import {
@@ -17,7 +17,7 @@ export interface PassOverheadRow {
   /** Median CPU time without instrumentation, in milliseconds. */
   readonly original: number
   readonly instrumented: number
-  /** Instrumented CPU time divided by the original's: the median over pairs of consecutive runs. */
+  /** CPU time of the instrumented module divided by that of the original module. This is the median of several pairs of runs. */
   readonly ratio: number
 }
 
@@ -28,8 +28,8 @@ export interface PassOverheadReport {
 }
 
 /**
- * Measures the CPU time of every module with and without instrumentation, alternately, once V8 has optimized both versions.
- * Short runs are repeated, so that each sample takes several milliseconds.
+ * Measures the CPU time of every module with and without instrumentation. The two versions run in turns, after V8 has optimized
+ * both. Short runs are repeated, so that each sample takes several milliseconds.
  */
 export function measurePassOverhead(cases: readonly PassBenchmarkCase[], rounds = 15): PassOverheadReport {
   const rows = cases.map((one) => measureCase(one, rounds))

@@ -7,15 +7,15 @@ export const CONVERSION_VERSION = 1
 /** Exported i64 global with the remaining fuel. If it is negative when execution ends, the trap is `out-of-fuel`. */
 export const FUEL_GLOBAL = 'askee_fuel'
 /**
- * Exported i64 global of a resumable task. During a step, the remaining fuel is `askee_fuel` plus this; between steps it is
- * 0.
+ * Name of an i64 global that a resumable task exports. The global holds the fuel that is kept back for later steps: during a
+ * step, the task's remaining fuel is `askee_fuel` plus this global. Between steps the global is 0.
  */
 export const FUEL_RESERVE_GLOBAL = 'askee_fuel_reserve'
 /** Fuel of one step of a resumable task, about 0.1 s of work. It affects where checkpoints fall, not the result. */
 export const FUEL_PER_STEP = 2 ** 30
 /**
- * Functions after the first this many bytes of code are made resumable in a smaller, slower form. They are mostly library
- * code, which linkers put last.
+ * Once this many bytes of a module's code have been made resumable, the remaining functions are converted to a smaller but slower
+ * form. Those functions are mostly library code, which linkers put last.
  */
 export const COMPACT_CODE_THRESHOLD_BYTES = 8 * 1024 * 1024
 /**
@@ -23,17 +23,20 @@ export const COMPACT_CODE_THRESHOLD_BYTES = 8 * 1024 * 1024
  * `stack-overflow`.
  */
 export const STACK_GLOBAL = 'askee_stack'
-/** Value of `askee_stack` after the host had no memory for a memory.grow. That is a node fault, not a task result. */
+/**
+ * The value to which the global `askee_stack` is set when memory.grow fails because the host is out of memory. The executor
+ * reports this as a fault of the node, not as a result of the task.
+ */
 export const HOST_OUT_OF_MEMORY = -2_147_483_648
 
 /**
- * Exported i32 global of a task with `step`: the number of 64-bit words in a checkpoint, besides memory and fuel. In a
- * resumable task it includes the saved stack frames.
+ * Name of an i32 global that a stepwise task exports. The global holds the number of 64-bit words that a checkpoint must save in
+ * addition to memory and fuel. For a resumable task, the number includes the saved stack frames.
  */
 export const STATE_WORDS_GLOBAL = 'askee_state_words'
-/** Exported function `(index i32) -> i64` that reads one state word. */
+/** Name of the exported function `(index i32) -> i64` that reads one 64-bit word of a task's state for a checkpoint. */
 export const STATE_GETTER_EXPORT = 'askee_state_get'
-/** Exported function `(index i32, word i64)` that writes one state word. */
+/** Name of the exported function `(index i32, word i64)` that restores one 64-bit word of a task's state from a checkpoint. */
 export const STATE_SETTER_EXPORT = 'askee_state_set'
 
 /**

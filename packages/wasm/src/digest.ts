@@ -13,7 +13,10 @@ export interface ResultParts {
   readonly fuel: Fuel
 }
 
-/** The digest that is voted on: equal if and only if module, pass, input, output, trap and fuel are equal. */
+/**
+ * The digest that replicas vote on. Two results have the same digest if and only if their module, `PASS_VERSION`, input, output,
+ * trap and fuel are all equal.
+ */
 export function resultDigest({ module, input, output, trap, fuel }: ResultParts): Digest {
   const version = new Uint8Array(4)
   new DataView(version.buffer).setUint32(0, PASS_VERSION)

@@ -1,13 +1,13 @@
 /**
- * Admission limits of version 1. They are low enough that V8 and wasmtime accept every admitted module after
- * instrumentation, and they keep admission linear in the size of the module.
+ * The limits that a module must meet to pass admission, in version 1. They are low enough that V8 and wasmtime accept every
+ * admitted module after instrumentation. They also keep the time for admission linear in the size of the module.
  */
 export const LIMITS = {
   /** Maximum module size. Nodes of earlier releases accept only 16 MiB. */
   moduleBytes: 128 * 1024 * 1024,
   /**
-   * Maximum size after instrumentation, or `growth` times the original size if that is more. Making a task resumable may add
-   * this many bytes again.
+   * Maximum module size after instrumentation. If `growth` times the original size is larger, that is the maximum instead. A
+   * resumable task may exceed the maximum by another `instrumentedBytes`.
    */
   instrumentedBytes: 48 * 1024 * 1024,
   growth: 3,

@@ -29,11 +29,11 @@ export interface DatabaseEncryptionOptions {
   /** The file that records each database's newest generation. Without it, a rollback to an older copy goes undetected. */
   readonly generations?: GenerationsFile
   /**
-   * What to do on finding a plaintext database instead of an encrypted one. Anyone could have written it, so choose `encrypt`
-   * only if the user confirms that it is theirs. Default: `refuse`.
+   * What to do if the file is a plaintext database instead of an encrypted one. Default: `refuse`. Anyone could have written a
+   * plaintext file, so choose `encrypt` only if the user confirms that the data is theirs.
    */
   readonly plain?: 'refuse' | 'encrypt'
-  /** Set this if the database is used with `createDeferredSync`, whose last commits may be lost in a power failure. */
+  /** Set this if the database is used with `createDeferredSync`. A power failure may then lose the most recent commits. */
   readonly late?: boolean
 }
 
@@ -101,14 +101,17 @@ export class SealedDatabase extends SQLite {
   }
 
   /**
-   * Checks the database against an earlier fingerprint.
+   * Checks that this database has not been rolled back or replaced since the fingerprint `expected` was taken.
    * @throws AskeeError `store/rolled-back`, `store/swapped`
    */
   checkNotOlder(expected: Fingerprint): void {
     assertDescendsFromFingerprint(this, this.#path, expected)
   }
 
-  /** Closes the database and records its digest. During a transaction it records none, so the next open assumes a crash. */
+  /**
+   * Closes the database and records the file's digest. If a transaction is still open, no digest is recorded, and the next open
+   * treats the database as crashed.
+   */
   override close(): this {
     const last = this.open && !this.inTransaction ? this.#checkpointForClose() : undefined
     super.close()
@@ -191,9 +194,9 @@ export class SealedDatabase extends SQLite {
 
 interface FileInspection {
   readonly kind: 'new' | 'plain' | 'sealed'
-  /** The number of committed frames in the write-ahead log, all of which must be readable. */
+  /** The number of committed frames in the write-ahead log. If SQLite can read fewer frames, the log is damaged. */
   readonly frames: number
-  /** How the file's digest compares with the one recorded at close. */
+  /** Whether the file still has the digest that was recorded when the database was last closed. */
   readonly digest: 'same' | 'differs' | 'unknown'
 }
 

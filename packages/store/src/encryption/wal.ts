@@ -11,8 +11,8 @@ const BIG_ENDIAN_MAGIC = 0x377f0683
 
 /**
  * The number of committed frames in SQLite's write-ahead log (WAL), according to the WAL index. SQLite silently treats a damaged
- * frame as the end of the log; comparing with this count reveals the loss.
- * @param late whether commits skip fsync, in which case an index from before the last reboot is not trusted
+ * frame as the end of the log. The caller detects that loss by comparing this count with the frames that SQLite read.
+ * @param late whether commits skip fsync. If so, an index from before the last reboot is ignored.
  * @returns 0 if the index is missing, torn or belongs to an older log
  */
 export function countCommittedWalFrames(path: string, late: boolean): number {

@@ -12,7 +12,10 @@ export interface Fingerprint {
   readonly epoch: string
   /** A counter that every open, close and `advanceGeneration` increments. */
   readonly generation: number
-  /** SHA-256 of the previous generation's digest and fresh random bytes, so that diverged copies differ. */
+  /**
+   * SHA-256 over the previous generation's digest and new random bytes. The random bytes give two copies of a database different
+   * digests once they are used separately.
+   */
   readonly digest: string
 }
 
@@ -47,8 +50,8 @@ export function readFingerprint(database: SQLite): Fingerprint {
 }
 
 /**
- * The value of the generations file's write counter that this database last stored, or 0. A lower counter in the file shows a
- * rollback.
+ * Returns this database's copy of the counter of writes to the generations file, or 0 if there is no copy. If the counter in the
+ * generations file is lower than this copy, the generations file was rolled back.
  */
 export function recordedWriteCount(database: SQLite): number {
   const isThere = database.prepare("SELECT 1 FROM sqlite_master WHERE name = 'store_seen'").get()
@@ -57,8 +60,8 @@ export function recordedWriteCount(database: SQLite): number {
 }
 
 /**
- * Increments the database's generation in its own transaction, and returns the new fingerprint.
- * @param count the generations file's current write counter, which is stored in the database
+ * Increments the database's generation in a separate transaction, and returns the new fingerprint.
+ * @param count how many times the generations file has been written; the database stores a copy of this number
  */
 export function appendGeneration(database: SQLite, count: number | undefined): Fingerprint {
   return database.transaction(() => {
@@ -79,9 +82,8 @@ export function appendGeneration(database: SQLite, count: number | undefined): F
 }
 
 /**
- * Checks that the database is at `expected` or descends from it.
- * @throws AskeeError `store/swapped` if it is another database, `store/rolled-back` if it is older, recreated or
- * forked
+ * Checks that the database is in the state `expected`, or in a later state of the same history.
+ * @throws AskeeError `store/swapped` if it is another database, `store/rolled-back` if it is older, recreated or forked
  */
 export function assertDescendsFromFingerprint(database: SQLite, path: string, expected: Fingerprint): void {
   const found = readFingerprint(database)

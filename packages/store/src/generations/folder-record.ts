@@ -4,8 +4,8 @@ import { z } from 'zod'
 import { ACCEPT_RESTORED_COMMAND } from './accept.ts'
 
 /**
- * Maximum number of digests that count as current for one file. Each consecutive failed write adds one, since its outcome is
- * unknown.
+ * Maximum number of digests that are accepted for one file at the same time. Each failed write in a row adds a digest, because
+ * the file may hold either the old or the new contents afterwards.
  */
 const MAX_STATES = 64
 const STATE = z
@@ -21,18 +21,21 @@ type FileStates = z.output<typeof FILES>
 export type FolderFileDigests = z.output<typeof folderStatesSchema>
 
 /**
- * Rollback detection for a folder. It records each file's digest and detects files that were rolled back, removed, or
- * put back after their deletion. The caller announces every change before making it.
+ * Rollback detection for a folder. The record holds each file's digest, and so reveals files that were rolled back, removed, or
+ * put back after their deletion. The caller must call `changing` before each change to a file.
  */
 export interface FolderRollbackRecord {
   /**
-   * Returns `this` if the record is for this folder, `none` if there is no record, and `another` if it is for an earlier folder
-   * at the same path. For `another` the caller must verify that the folder was really recreated.
+   * Tells which folder the stored record describes:
+   * - `this`: the current folder
+   * - `none`: no record is stored
+   * - `another`: an earlier folder at the same path. The caller must verify that the folder was really recreated.
    */
   known(): 'this' | 'none' | 'another'
   /**
-   * Durably records that a file is about to be written, or removed if `next` is null, so that both its old and its new state are
-   * accepted after a crash. Call `check` first. If `changing` throws, the caller may still remove the file and call it again.
+   * Durably records that a file is about to be written, or removed if `next` is null. After a crash, both the old and the new
+   * state of the file are then accepted. Call `check` first. If `changing` throws, the caller may still remove the file and then
+   * call `changing` again.
    * @returns a function to call after the change, with the file's actual contents
    */
   changing(file: string, next: Uint8Array | null): (now: Uint8Array | null) => void

@@ -6,7 +6,7 @@ import { writeDurably } from '../durable-file.ts'
 import { createFileCipher, type FileCipher } from '../file-sealing.ts'
 import { createFolderRollbackRecord, type FolderRollbackRecord, folderStatesSchema } from './folder-record.ts'
 
-/** The `kind` argument of `createFileCipher` with which the generations file is encrypted. */
+/** The file kind that is passed to `createFileCipher` to encrypt the generations file. */
 const KIND = 'generations'
 const NAME = ''
 const MAX_BYTES = 1024 * 1024
@@ -17,15 +17,15 @@ const ENTRY = z.strictObject({
   /** The database's random ID. Empty while the database is being created, in which case any state is accepted. */
   epoch: z.union([hex(16), z.literal('')]),
   generation: z.int().min(0),
-  /** The file's digest after a clean close; null while it is open or after a crash. */
+  /** The size and digest of the database file after a clean close. Null while the database is open, and after a crash. */
   file: z.strictObject({ bytes: z.int().min(0), sha256: hex(32) }).nullable(),
 })
 const DATABASES = z.record(z.string().max(255), ENTRY)
 const CONTENT = z.strictObject({
   v: z.literal(2),
   /**
-   * How often the generations file has been written. Each database stores a copy, so that a rollback of the generations file is
-   * detected.
+   * How many times the generations file has been written. Each database stores a copy of this number, which reveals a rollback of
+   * the generations file.
    */
   count: z.int().min(0),
   databases: DATABASES,
@@ -41,15 +41,16 @@ const SCHEMA = z.union([
 export type RecordedGeneration = z.output<typeof ENTRY>
 
 /**
- * The minimum generation of each database in a store, for rollback detection. Only one process may write it
- * (`lockDirectory`).
+ * The file that records the newest generation of each database in a store. A database with a lower generation was rolled back.
+ * Only one process may write this file (see `lockDirectory`).
  */
 export interface GenerationsFile {
   get(name: string): RecordedGeneration | undefined
   /** Durably records the state of a database. */
   record(name: string, seen: RecordedGeneration): void
   /**
-   * Lets the next open accept any state of a database, as after a restore. Call it only on the user's command.
+   * Turns off rollback detection for the next open of a database, as is needed after a restore. Call it only on the user's
+   * command.
    * @returns a function that undoes this, in case the database turns out not to belong to this store
    */
   accept(name: string): () => void
@@ -63,7 +64,7 @@ export interface GenerationsFile {
   folder(name: string, epoch: string): FolderRollbackRecord
   /** The names of all recorded databases, sorted. */
   names(): readonly string[]
-  /** Durably writes the generations file even if empty, so that a missing file later shows that the store was wiped. */
+  /** Durably writes the generations file, even if it has no entries. If the file is missing later, the store was wiped. */
   persist(): void
 }
 

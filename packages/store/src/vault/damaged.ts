@@ -14,7 +14,7 @@ const TABLE = `
   CREATE INDEX IF NOT EXISTS vault_damaged_untold ON vault_damaged (at, kid) WHERE told = 0;
 `
 
-/** A vault data key that can no longer be unwrapped, so that the fields that it encrypted are unreadable. */
+/** A data key of the vault that can no longer be decrypted. All fields that were encrypted with this key are unreadable. */
 export interface DamagedKey {
   readonly kid: Uint8Array
   readonly subject: string

@@ -51,7 +51,10 @@ export async function createEpochKey(
   return { id, sequence, key }
 }
 
-/** Wraps a data key as nonce ‖ ciphertext, bound to its subject, key ID and epoch. */
+/**
+ * Encrypts a data key with the vault's master (epoch) key, and returns nonce ‖ ciphertext. The subject, key ID and epoch are
+ * authenticated too.
+ */
 export function wrapDataKey(
   epoch: EpochKey,
   row: { subject: string; kid: Uint8Array },

@@ -22,8 +22,8 @@ const FORMAT = 1
 const HEADER_BYTES = 1 + DATA_KEY_ID_BYTES + NONCE_BYTES
 
 /**
- * Encrypts a field as format(1) ‖ kid(16) ‖ nonce(12) ‖ AES-256-GCM ciphertext. The key is derived from the field's
- * path; record, path, key ID and version are associated data.
+ * Encrypts a field. The result is: format (1 byte), data key ID (16), nonce (12), AES-256-GCM ciphertext. The encryption key is
+ * derived from the data key and the field's path. The field's location and the key ID are authenticated.
  * @throws AskeeError `store/field-size`, `store/field-place`
  */
 export function encryptField(

@@ -38,9 +38,11 @@ export interface VaultComponents {
 }
 
 /**
- * Field encryption with erasure by key destruction (crypto-shredding). Each subject has a data key, wrapped by the
- * epoch key, which the device key wraps. Each field's key is derived from the data key and the field's path. The
- * caller stores the encrypted fields; without the data key, every copy of them is unreadable.
+ * Encrypts fields so that they can be erased by destroying a key (crypto-shredding). The caller stores the encrypted fields. Once
+ * a subject's data key is destroyed, every copy of that subject's fields is unreadable.
+ *
+ * The device key wraps the vault's master (epoch) key. The master key wraps one data key per subject. Each field's key is derived
+ * from the data key and the field's path.
  */
 export interface Vault {
   /** Encrypts a field, creating the subject's data key if needed. */
@@ -52,10 +54,10 @@ export interface Vault {
    */
   open(subject: string, location: FieldLocation, sealed: Uint8Array): Uint8Array
   /**
-   * Destroys a subject's data key, including old pages in the database files. Must not be called in a transaction.
+   * Destroys a subject's data key, including its copies in old pages of the database files. Must not be called in a transaction.
    * @returns false if there was no key
-   * @throws AskeeError `store/in-transaction`; `store/not-settled` if another connection still reads the old page,
-   * in which case the key's row is deleted, but its bytes stay in the file until the next `erase` or close
+   * @throws AskeeError `store/in-transaction`; `store/not-settled` if another connection still reads an old page. The key's row
+   *   is then deleted, but the key's bytes stay in the file until the next `erase` or until the database is closed.
    */
   erase(subject: string): boolean
   /**
@@ -84,7 +86,7 @@ export interface Vault {
   close(): void
 }
 
-/** Opens a vault and completes any interrupted key rotation. It throws whatever the device key throws. */
+/** Opens a vault and completes any interrupted key rotation. Errors from the device key are passed on to the caller. */
 export async function createVault(components: VaultComponents): Promise<Vault> {
   const { database, deviceKey } = components
   database.pragma('secure_delete = ON')

@@ -17,7 +17,10 @@ export interface StoreSnapshot {
   readonly contents: unknown
 }
 
-/** Takes three snapshots of one store: cleanly closed, crashed with rows only in the write-ahead log, and outdated. */
+/**
+ * Takes three snapshots of one store: `closed` after a clean close, `crashed` with some rows only in the write-ahead log, and
+ * `older` from before those rows were added.
+ */
 export async function makeSnapshots(
   folder: string,
   rows: number,
@@ -140,8 +143,8 @@ export function samplePositions(size: number, count: number, seed: number): numb
 }
 
 /**
- * Whether corrupting this file may be harmless. SQLite rebuilds a WAL index, and after a crash the write-ahead log may overwrite
- * the corrupted database page.
+ * Whether corrupting this file may be harmless. SQLite rebuilds a damaged WAL index. After a crash, SQLite may also replace a
+ * damaged database page with the page's copy in the write-ahead log.
  */
 export function isCorruptionPossiblyHarmless(state: 'closed' | 'crashed', file: string): boolean {
   return /-shm$/.test(file) || (state === 'crashed' && file.endsWith('.db'))

@@ -29,7 +29,10 @@ export const PROOFS_PROTOCOL: ProtocolName = '/askee/trust/proofs/1'
 const MAX_PROOFS_PER_RESPONSE = 16
 /** Number of responses needed to transfer a full proof table. */
 const MAX_RESPONSES = Math.ceil(MAX_PROOFS / MAX_PROOFS_PER_RESPONSE)
-/** Length of the hashed node ids in a request. They are short so that one request can list all known proofs. */
+/**
+ * Length of the hashed node ids by which a request lists the proofs that its sender already has. The hashes are short so that the
+ * whole list fits into one request.
+ */
 const SHORT_ID_BYTES = 8
 const LIMITS: ProtocolLimits = {
   maxRequestBytes: 64 + MAX_PROOFS * (SHORT_ID_BYTES + 1),
@@ -41,7 +44,7 @@ const LIMITS: ProtocolLimits = {
 /** Initial delay before retrying a peer that may still be starting. The delay doubles, and retries end after about a minute. */
 const INITIAL_RETRY_DELAY: Milliseconds = 1000
 const MAX_RETRY_DELAY: Milliseconds = 32_000
-/** Average proofs per second that one node may publish. A separate burst allowance lets it publish several in a row. */
+/** How many proofs per second one node may publish on average. Short bursts above this rate are allowed. */
 const AUTHOR_RATE = 0.05
 const AUTHOR_BURST = 20
 
@@ -61,8 +64,8 @@ export interface ProofTopicComponents {
 }
 
 /**
- * The proof topic and its validation rules, to declare when the mesh is created. An invalid proof is rejected
- * and penalized. A known or expired proof, or one of an unknown kind, is dropped without penalty.
+ * Returns the gossip topic for proofs with its validation rules, to pass to the mesh when the mesh is created. The sender of an
+ * invalid proof is penalized. A proof that is already known, expired or of an unknown kind is dropped without penalty.
  */
 export function proofTopics({
   book: store,
@@ -94,7 +97,7 @@ export interface ProofExchangeComponents extends ProofTopicComponents {
 
 /** Spreads proofs: new ones by gossip, older ones on request when peers connect. */
 export interface ProofExchange extends Startable {
-  /** Publishes the documents if they form a valid proof. Never rejects. */
+  /** Publishes the documents if they form a valid proof. The returned promise never rejects. */
   tell(kind: string, documents: readonly Uint8Array[]): Promise<void>
 }
 

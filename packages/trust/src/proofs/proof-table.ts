@@ -12,8 +12,8 @@ export interface ProofTable {
   /** The encoded proofs against these nodes. */
   read(nodes: readonly NodeId[]): readonly Uint8Array[]
   /**
-   * Whether the table has space left. If it has none, proofs about nodes that never worked for this node must be dropped: an
-   * attacker could otherwise evict real proofs by creating and convicting any number of identities.
+   * Whether the table has space left. When the table is full, the caller must drop proofs about nodes that never worked for this
+   * node. Otherwise an attacker could evict real proofs by creating many identities and publishing a proof against each.
    */
   hasCapacity(now: Timestamp): boolean
   /** Stores a proof. If the table is full, evicts the proof that expires first. */

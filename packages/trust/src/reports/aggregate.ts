@@ -3,7 +3,7 @@ import { medianOf } from '../committees.ts'
 import { CRITERIA, decayEvidence, type Evidence, noEvidence, type Tally } from '../evidence.ts'
 import type { Report } from './report.ts'
 
-/** Reports count only if at least this many observers made one. With two, a single liar would be half of the observers. */
+/** Reports are ignored unless at least this many observers have published one. Among two observers, one liar would be half. */
 const MIN_OBSERVERS = 3
 /** Reported evidence counts as at most this many direct observations. */
 export const MAX_REPORTED_WEIGHT = 5

@@ -24,8 +24,8 @@ const REPORT_INTERVAL: Milliseconds = 3_600_000
 const MAX_CLOCK_SKEW: Milliseconds = 300_000
 
 /**
- * The report topic and its validation rules, to declare when the mesh is created. A node may publish only its
- * own reports. Stale and future-dated reports are dropped.
+ * Returns the gossip topic for reports with its validation rules, to pass to the mesh when the mesh is created. A node may
+ * publish only its own reports. Stale and future-dated reports are dropped.
  */
 export function reportTopics(clock: Clock): ReadonlyMap<TopicName, TopicRules> {
   const rules: TopicRules = {
@@ -59,7 +59,10 @@ export interface ReportExchangeComponents {
 
 /** Publishes this node's observations of consenting volunteers, and stores the reports of others. */
 export interface ReportExchange extends Startable {
-  /** Signals new observations. They are published at once, unless the last report is less than an hour old. */
+  /**
+   * Tells the exchange that this node has new observations. The exchange publishes a report at once, unless its last report is
+   * less than an hour old.
+   */
   news(): void
 }
 

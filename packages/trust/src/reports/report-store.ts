@@ -31,7 +31,7 @@ export interface ReportStore {
   heard(): ReportSnapshot
   /** Records a node's consent to being reported on, or removes it if null. */
   agree(node: NodeId, agreement: ReportingConsent | null): void
-  /** Withdraws a node's permission to be reported on, if that permission came from the given consent. */
+  /** Stops allowing reports about a node, if `consent` is the consent that allowed them. */
   withdraw(node: NodeId, consent: string): void
   /** The nodes that this node may report on. */
   agreed(): ReadonlySet<NodeId>
@@ -40,7 +40,8 @@ export interface ReportStore {
 /**
  * Opens the report store.
  * @param database opened with `TRUST_MIGRATIONS`
- * @param trusted the nodes whose reports count. Trust takes correct results to earn, so fake reporters are costly.
+ * @param trusted the nodes whose reports count. A node becomes trusted only by computing correct results, so an attacker cannot
+ *   add reporters cheaply.
  */
 export function openReportStore(database: Database, clock: Clock, trusted: ReadonlySet<NodeId>): ReportStore {
   const selectAll = database.prepare('SELECT bytes FROM reports').pluck()

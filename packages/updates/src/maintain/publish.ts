@@ -9,7 +9,10 @@ import { isFileName, REPOSITORY_LOCATION_FIELD, releaseSchema } from '../release
 import { type RoleKey, signMetadata, toTufKey } from './role-key.ts'
 
 const DAY_MS = 86_400_000
-/** Validity of each role's metadata in days. The shortest period bounds how long a freeze attack goes undetected. */
+/**
+ * How many days each role's metadata stays valid. A mirror that withholds new releases (TUF's freeze attack) is detected when the
+ * shortest of these periods ends.
+ */
 const DAYS: Readonly<Record<RoleName, number>> = { root: 365, targets: 365, snapshot: 30, timestamp: 30 }
 /** Signature thresholds. The root and targets keys are held by several people. */
 const THRESHOLDS: Readonly<Record<RoleName, number>> = { root: 2, targets: 2, snapshot: 1, timestamp: 1 }
@@ -23,9 +26,9 @@ export interface PublishContext {
 }
 
 /**
- * Proposes the first or next root metadata: the authorized keys and the repository's location.
- * @param publicKeys the keys of all roles, including those of absent maintainers
- * @param place the new location; by default that of the previous root
+ * Proposes the first or next root metadata, which lists the authorized keys and the repository's location.
+ * @param publicKeys the keys of all roles, including the keys of maintainers who are not signing now
+ * @param place the repository's new location; by default the location in the previous root metadata
  */
 export function proposeRoot(
   { folder, now }: PublishContext,
@@ -52,7 +55,7 @@ export function proposeRoot(
 }
 
 /**
- * Proposes a release that replaces the previous one. Without files, it renews the current release for another year.
+ * Proposes a release that replaces the previous one. If `files` is empty, proposes to renew the current release for another year.
  * @param files paths of packages, with the version in their names
  * @param notes release notes in plain text
  */

@@ -45,7 +45,7 @@ function rust(): Compiler {
   return { native: [rustc, ...options], wasi: [rustc, '--target', target, ...options] }
 }
 
-/** Finds the first rustc on the PATH that has the WASI target, which one from rustup may lack. */
+/** Finds the first rustc on the PATH that can compile for WASI. A rustc that rustup installed may lack that target. */
 export function findWasiRustc(): { readonly rustc: string; readonly target: string } | undefined {
   for (const rustc of ['rustc', '/usr/bin/rustc']) {
     // Older versions call the target wasm32-wasi.

@@ -87,7 +87,9 @@ export class ByteReader {
     this.pos += length
   }
 
-  /** Reads a vector length. Each item takes at least one byte, so it cannot exceed the remaining bytes. */
+  /**
+   * Reads a vector's length. Rejects a length above `limit` or above the remaining bytes, since each item takes at least a byte.
+   */
   count(limit: number, what: string): number {
     const start = this.pos
     const count = this.u32()

@@ -3,7 +3,7 @@ import { ByteWriter } from './writer.ts'
 
 export interface SectionRange {
   readonly id: number
-  /** Offset of the section's id. `start` and `end` delimit its content. */
+  /** Offset of the section's id byte. The section's content lies between `start` and `end`. */
   readonly offset: number
   readonly start: number
   readonly end: number
@@ -26,7 +26,10 @@ export function* iterateSections(bytes: Uint8Array): Generator<SectionRange> {
   }
 }
 
-/** Section ids in the order that a module must have. Tags (13) and the data count (12) were added to the format later. */
+/**
+ * Section ids in the order in which sections must appear. The ids of the tag (13) and data count (12) sections are out of
+ * sequence, because those sections were added to the format later.
+ */
 const ORDER = [1, 2, 3, 4, 5, 13, 6, 7, 8, 9, 12, 10, 11]
 
 /**

@@ -43,8 +43,8 @@ export function encodeAddedFunction(
 }
 
 /**
- * Wraps the exported `run` or `step`: it charges and checks fuel before the call, and checks it again afterwards. A
- * step without calls or loops has no check of its own, and a task can request any number of steps.
+ * Writes a wrapper for the exported `run` or `step`. The wrapper charges and checks fuel before the call, and checks fuel again
+ * afterwards. Without the wrapper, a task whose `step` has no calls or loops would never be checked and could run forever.
  */
 function entryWrapper(
   out: ByteWriter,
@@ -85,7 +85,10 @@ function importWrapper(
   out.u8(OP.call).u32(added.target)
 }
 
-/** Wraps memory.grow so that a task never sees the host run out of memory: it traps and flags a node fault instead. */
+/**
+ * Writes a wrapper for memory.grow, so that a task never sees the host run out of memory. In that case the wrapper sets the stack
+ * global to `HOST_OUT_OF_MEMORY` and traps.
+ */
 function growWrapper(out: ByteWriter, plan: InstrumentationPlan, maximum: number): void {
   const globals = plan.counters
   const [delta, before, fuel] = [0, 1, 2]

@@ -7,13 +7,16 @@ export const EDIT_KIND = {
   /** Before loop `b`, copies the fuel counter into a local, provided that the loop makes no calls. */
   beforeLoop: 2,
   /**
-   * Canonicalizes a NaN of the float type `a` (a `NAN_*` constant). Skipped if `b` is 1, meaning that its bits are never
-   * observed.
+   * Canonicalizes a NaN of the float type `a` (a `NAN_*` constant). The edit is skipped if `b` is 1, which means that the program
+   * never observes the NaN's bits.
    */
   canonical: 3,
   /** Replaces the next `a` bytes with a call of function `b`. */
   call: 4,
-  /** Charges fuel in proportion to a length operand, whose `LENGTH_UNIT` is `a`. `b` is the innermost enclosing loop, or −1. */
+  /**
+   * Charges fuel in proportion to an instruction's length operand. `a` is the operand's `LENGTH_UNIT`. `b` is the innermost
+   * enclosing loop, or −1.
+   */
   length: 5,
   /** Replaces a `return` with a branch of depth `a` to the function's end, where its stack frame is released. */
   return: 6,
@@ -27,20 +30,20 @@ export const EDIT_KIND = {
   /** Like `leave`, for a `br_if` to label `a`: fuel is written back only if the branch is taken. */
   leaveIf: 9,
   /**
-   * Negates an `if` of `a` bytes and makes its body the `else` arm. Applied only if `b` is 1: the body branches back to a
-   * loop.
+   * Negates the condition of an `if` and turns its body into the `else` arm. `a` is the length of the `if` instruction in bytes.
+   * The edit is applied only if `b` is 1, which means that the body branches back to the start of a loop.
    */
   exchangeArms: 10,
   /** Replaces the next `a` bytes with opcode `b` (memory.size or memory.grow) and a one-byte memory index. */
   memoryIndex: 11,
 } as const
 
-/** The units of a length operand. Each has its own fuel cost. */
+/** What the length operand of an instruction counts: bytes of memory, table elements or pages. Each has its own fuel cost. */
 export const LENGTH_UNIT = { memoryBytes: 0, elements: 1, pages: 2 } as const
 
 /**
- * The edits of one function body in offset order, stored in parallel arrays because a module can have millions. Costs
- * and NaN edits are updated later, once the following code is known.
+ * The edits of one function body, in the order of their offsets. They are stored in parallel arrays, because a module can have
+ * millions of edits. Fuel charges and NaN edits are added first and adjusted once the instructions after them have been read.
  */
 export class EditList {
   #at = new Int32Array(1024)
@@ -96,19 +99,21 @@ export class EditList {
     this.#a[index] = (this.#a[index] as number) + cost
   }
 
-  /** Enables the `exchangeArms` edit at `index`, because its `if` has no `else` and branches back to a loop. */
+  /**
+   * Enables the `exchangeArms` edit at `index`. Call it for an `if` that has no `else` and whose body branches back to a loop.
+   */
   exchangeArms(index: number): void {
     this.#b[index] = 1
   }
 
-  /** Drops a NaN canonicalization whose result bits are never observed. */
+  /** Disables the NaN canonicalization at `index`. Call it if the program never observes the bits of that value. */
   dismissCanonical(index: number): void {
     this.#b[index] = 1
   }
 
   /**
-   * Moves small fuel charges into an earlier charge of the same loop that always runs before them, up to `most` units in
-   * total. A short loop is then charged once per iteration instead of at every `if`.
+   * Merges small fuel charges into an earlier charge in the same loop, if that earlier charge always runs first. At most `most`
+   * units are moved into any one charge. A short loop is then charged once per iteration instead of at every `if`.
    */
   chargeInAdvance(most: number): void {
     const taken = new Map<number, number>()

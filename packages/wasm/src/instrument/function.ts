@@ -86,9 +86,9 @@ function emitLocals(out: ByteWriter, body: BodyValidator, scratch: ScratchLocals
 }
 
 /**
- * Writes a function's prologue, which charges fuel for its first instructions and stack budget for its stack frame. One
- * branch checks both counters, through the sign of their bitwise OR. Small functions that make no calls get no check: their
- * callers' checks suffice.
+ * Writes a function's prologue. The prologue charges fuel for the first instructions, and subtracts the function's frame size
+ * from the stack budget. A single branch checks both counters by testing the sign of their bitwise OR. Small functions that make
+ * no calls get no check, because the checks in their callers suffice.
  */
 function emitEntry(
   out: ByteWriter,

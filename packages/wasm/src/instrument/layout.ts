@@ -17,7 +17,7 @@ export interface ResumableFuelGlobals {
   readonly reserve: number
   readonly globalCredit: number
   readonly loopCredit: number
-  /** Index of a placeholder function. The conversion replaces each call of it with code that suspends the task. */
+  /** Index of a placeholder function. When the task is made resumable, code that suspends the task replaces each call to it. */
   readonly yieldMarker: number
 }
 

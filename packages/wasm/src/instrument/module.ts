@@ -17,7 +17,7 @@ import { OP } from './sequences.ts'
 
 const HEADER = [0x00, 0x61, 0x73, 0x6d, 0x01, 0x00, 0x00, 0x00]
 
-/** The functions and globals that making a task resumable appends, after those of the instrumentation plan. */
+/** The functions and globals that are added to make a task resumable. They follow those that `InstrumentationPlan` adds. */
 export interface ResumableAdditions {
   readonly functionTypes: readonly number[]
   readonly globals: readonly AddedGlobal[]

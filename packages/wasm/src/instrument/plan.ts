@@ -41,7 +41,10 @@ export interface InstrumentationPlan {
   readonly counters: InstrumentationGlobals
   /** Initial stack budget in bytes. */
   readonly stackBudget: number
-  /** Global that records whether the start function has run. Null if there is no deferred start function. */
+  /**
+   * Index of the global that records whether the module's start function has run. Null unless the wrapper of `run` or `step`
+   * calls the start function.
+   */
   readonly startedGlobal: number | null
   readonly stateWordsGlobal: number | null
   /** The mutable globals that a checkpoint saves, one entry for each 64-bit word. */
@@ -155,7 +158,10 @@ function internResultTypes(module: Module, types: FunctionType[]): void {
   }
 }
 
-/** Returns a function that encodes a function type's results as a block type: a type index or a negative type byte. */
+/**
+ * Returns a lookup from a function type to the block type with the same results. A block type is a type index for several
+ * results, and otherwise a negative number that encodes the single result type or the empty type.
+ */
 export function createBlockTypeLookup(plan: InstrumentationPlan): (type: FunctionType) => number {
   const byResults = new Map<string, number>()
   plan.types.forEach((type, index) => {

@@ -110,8 +110,9 @@ export function emitCanonicalNaNBranch(out: ByteWriter, shape: number, scratch: 
 }
 
 /**
- * Where the generated code keeps the fuel counter. `global`: in the global, with a copy in `local` after each charge unless
- * `local` is −1. `local`: only in that local, as inside a loop without calls.
+ * Where the generated code keeps the fuel counter. If `kept` is `global`, the counter is in the fuel global, and each charge also
+ * copies it to the local variable with index `local` (−1 for no copy). If `kept` is `local`, the counter is only in that local
+ * variable, as inside a loop without calls.
  */
 export interface FuelLocation {
   readonly local: number
@@ -159,9 +160,9 @@ export function emitFuelCheck(out: ByteWriter, globals: InstrumentationGlobals, 
 }
 
 /**
- * Writes code that suspends the task when the step's fuel is used up. Resuming repeats the last fuel charge, so `cost` is
- * refunded. In a loop that counts fuel in a local, the fuel global's outdated value is saved too, because a trap reports
- * that value.
+ * Writes code that suspends the task when the step's fuel is used up. The last fuel charge runs again when the task resumes, so
+ * the code refunds that charge, `cost`. Inside a loop that counts fuel in a local, the code also saves the outdated value of the
+ * fuel global, because a later trap in the loop reports that value.
  */
 export function emitYieldPoint(
   out: ByteWriter,

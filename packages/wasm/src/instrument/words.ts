@@ -19,7 +19,7 @@ export function emitValueToWord(out: ByteWriter, type: number, lane: number): vo
   if (type === F32 || type === I32) out.u8(OP.i64ExtendU)
 }
 
-/** The inverse of {@link emitValueToWord}. For lane 1, the vector built from lane 0 must be next on the stack. */
+/** The inverse of {@link emitValueToWord}. For lane 1, the vector built from lane 0 must lie below the word on the stack. */
 export function emitWordToValue(out: ByteWriter, type: number, lane: number): void {
   if (type === V128 && lane === 0) out.bytes(I64X2_SPLAT)
   if (type === V128 && lane === 1) out.bytes(I64X2_REPLACE_LANE).u8(1)

@@ -36,9 +36,9 @@ export interface LinkPlan {
   /** Pages of 64 KiB that program and library may have together. */
   readonly maxPages: number
   /**
-   * The name of the library's exported i32 global that is initialized to `maxPages`. If given, the module exports the memory
-   * guard `memory_guard_<maxPages>`, which declares that it traps if it is denied memory below that size
-   * (docs/reference/protocol.md, "Long campaigns").
+   * The name of the library's exported i32 global that is initialized to `maxPages`. If this name is given, the linked module
+   * exports the memory guard `memory_guard_<maxPages>`. That export declares that the module traps when it is refused memory
+   * below `maxPages` (docs/reference/protocol.md, "Long campaigns").
    */
   readonly guard?: string
 }
@@ -112,7 +112,10 @@ function lowerProgram(program: Uint8Array, plan: LinkPlan): { own: Module; flag:
   return { own: decodeModule(lowerCode({ module: command, tags }, exits)), flag: module.globals.length }
 }
 
-/** Adds a function that returns −1 to the library for each import in `stubs`. Each import must return one i32. */
+/**
+ * Returns the library with one extra function for each import in `stubs`. Each extra function returns −1, so each of these
+ * imports must have a single i32 result.
+ */
 function withStubs(library: Module, own: Module, stubs: readonly ModuleImport[]): Module {
   if (stubs.length === 0) return library
   const body = new ByteWriter(8).u8(0).u8(0x41).s32(-1).u8(0x0b).view()
@@ -185,7 +188,7 @@ function exported(module: Module, name: string, kind: number): number {
   )
 }
 
-/** Writes the linked task's exports: `run`, the memory, and the export that requests a large stack, which programs expect. */
+/** Writes the linked task's exports: `run`, the memory, and `DEEP_STACK_EXPORT`, because ordinary programs need a deep stack. */
 function writeExports(out: ByteWriter, own: Module, run: number, plan: LinkPlan): void {
   const memory = own.exports.some(({ name }) => name === 'memory')
   const names = [

@@ -13,8 +13,9 @@ const FUNCTION_NAMES = 1
 const MAX_NAME_BYTES = 1 << 20
 
 /**
- * Repairs calls of C functions that were declared with another signature than they have, as far as such calls work on x86:
- * extra arguments and results are dropped, missing ones are zero, and integers are converted. The functions must be exported.
+ * Repairs calls to C functions whose declaration does not match their definition, in the cases where such calls work on x86.
+ * Extra arguments and results are dropped, missing ones become zero, and integers are converted. Only calls to exported functions
+ * can be repaired.
  *
  * @returns the module, and the names of the functions whose calls still trap
  * @throws AskeeError `wasm/*`
@@ -44,10 +45,13 @@ export function repairSignatures(bytes: Uint8Array): { module: Uint8Array; unrep
   }
 }
 
-/** Encodes a function of type `declared` that calls `target`. Undefined if it would need a float conversion. */
+/** Encodes a function of type `declared` that calls `target`. Returns undefined if a float would have to be converted. */
 function forward(declared: FunctionType, real: FunctionType, target: number): Uint8Array | undefined {
   const out = new ByteWriter().u8(0)
-  /** Writes code that converts the value on the stack from type `from` to type `to`. Undefined means no value. */
+  /**
+   * Writes code that converts the value on the stack from type `from` to type `to`. An undefined type stands for a missing value.
+   * Returns false if the conversion is not supported.
+   */
   const convert = (from: number | undefined, to: number | undefined): boolean => {
     if (from === to) return true
     if (to === undefined) out.u8(OP.drop)

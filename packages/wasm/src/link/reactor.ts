@@ -6,9 +6,9 @@ import { EXTERNAL_FUNCTION, type Module } from '../module/model.ts'
 import { I32 } from '../opcodes/types.ts'
 
 /**
- * Converts a WASI reactor that exports `run() -> i32`, as some language runtimes do, into a WASI command. The new
- * export `start` calls `_initialize` if present, then `run`, and passes the result to the import `exit`. Other modules
- * are returned unchanged.
+ * Converts a WASI reactor (a module without `_start`) into a WASI command, if the reactor exports `run() -> i32`. Some language
+ * runtimes are built that way. The added export `start` calls `_initialize` if present, then calls `run`, and passes the result
+ * to the import `exit`. Other modules are returned unchanged.
  */
 export function reactorToCommand(module: Module, start: string, exit: number | undefined): Module {
   const find = (name: string): number | undefined =>

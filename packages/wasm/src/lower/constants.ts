@@ -5,7 +5,7 @@ import { OP } from '../instrument/sequences.ts'
 import { skipImmediates } from '../link/instructions.ts'
 import { readLoweredType } from './types.ts'
 
-/** An evaluated constant expression: a single instruction, and its value if it is an integer. */
+/** The result of evaluating a constant expression: one equivalent instruction, and the value if that is an integer. */
 export interface FoldedConstant {
   readonly code: Uint8Array
   readonly value?: bigint
