@@ -11,7 +11,7 @@ const CLAIM: Claim = {
   node: '12D3KooWGMiFJwgJdaHaq4vWTZfjeLDQJJxA7swNd4hAc4tkHRoz',
   deadline: 1_800_000_000_000,
 }
-/** Claims that differ in one field each, with the expected error. */
+/** Changes to one field of `CLAIM`, each with the error that is expected when a proof is read for the changed claim. */
 const OTHERS: readonly (readonly [Partial<Claim>, string])[] = [
   [{ campaign: 'cd'.repeat(32) }, 'another task'],
   [{ task: 4 }, 'another task'],
@@ -39,7 +39,7 @@ describe('the factoring statement', () => {
     }
   })
 
-  it('CMP-7 is bound to campaign, task, input, worker and deadline', () => {
+  it('CMP-7 has public inputs that change with the campaign, the task, the input, the worker and the deadline', () => {
     const claims = [CLAIM, ...OTHERS.map(([other]) => ({ ...CLAIM, ...other }))]
     const publicInputs = claims.map((claim) =>
       [parseCompositeNumber(claim.input), hashClaimWithoutInput(claim)].join(),

@@ -1,4 +1,8 @@
-"""Each case runs a researcher's script. A second, isolated Python process computes its tasks in place of the sandbox."""
+"""
+Each test runs a researcher's script.
+
+The script's tasks run in a second, isolated Python process, which stands in for the sandbox.
+"""
 
 import os
 import pathlib

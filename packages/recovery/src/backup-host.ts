@@ -31,9 +31,9 @@ export interface BackupHostComponents {
 }
 
 /**
- * Hosts encrypted backups for the nodes that the user allowed, each within its quota. Any peer with a node's
- * recovery key may list and read that node's backups, which is how a restore works. Only the node itself may write backups; its
- * standby may write only failover records.
+ * Hosts encrypted backups for the nodes that the user allowed, with a quota for each node.
+ * Any peer that has a node's recovery key may list and read that node's backups in order to restore them. Only the node itself
+ * may write backups. The node's standby may write only failover records.
  */
 export interface BackupHost {
   /**
@@ -63,7 +63,7 @@ export function createBackupHost({ mesh, folder }: BackupHostComponents): Backup
   const quotas = new Map<NodeId, Quota>()
   let end = (): void => {}
   const folderOf = (node: NodeId): string => join(folder, node)
-  /** Deletes a node's backups. It retries, because a write may be in progress. */
+  /** Deletes a node's backups. The deletion is retried, because a write may be in progress. */
   const erase = (node: NodeId): Promise<void> =>
     rm(folderOf(node), { recursive: true, force: true, maxRetries: 10 })
 

@@ -6,7 +6,7 @@ import { type BackupTarget, FAILOVER_RECORD_NAMES } from './target.ts'
 const MAX_LEASE: Milliseconds = 3_600_000
 const machine = z.strictObject({ id: z.string().max(64), since: z.number().min(0) })
 
-/** The failover settings shared by the primary and its standbys, which do not change until the user dismisses the standby. */
+/** The failover settings that the primary and its standbys share. They stay fixed until the user dismisses the standby. */
 export const appointmentSchema = z.strictObject({
   id: z.string().max(64),
   /** Time of the appointment, by the primary's clock. */
@@ -19,7 +19,10 @@ export type Appointment = z.output<typeof appointmentSchema>
 
 const leaseRecordSchema = z.strictObject({
   appointment: appointmentSchema,
-  /** The index of the backup target that stores this record, so that a target reached under two names is counted only once. */
+  /**
+   * The index in `appointment.places` of the backup target that stores this record. The index keeps a target that is reachable
+   * under two names from being counted twice.
+   */
   at: z.int().min(0),
   machine,
   /** True if the primary wrote this record, false if a machine that is trying to become the primary wrote it. */
@@ -74,7 +77,7 @@ export async function readLeaseRecord(
   return { word, mark: fingerprintOf(object), dismissed: dismissal?.appointment }
 }
 
-/** Records on a backup target that the user has ended an appointment, so that its standbys no longer take over. */
+/** Records on a backup target that the user has ended the appointment `id`, so that no standby takes over under it. */
 export async function writeDismissal(target: BackupTarget, sealing: BackupCipher, id: string): Promise<void> {
   await write(target, sealing, FAILOVER_RECORD_NAMES.dismissal, { appointment: id })
 }
@@ -132,7 +135,7 @@ async function open<S extends z.ZodType>(
   }
 }
 
-/** Returns the end of the ciphertext, which includes the authentication tag and so differs for every write. */
+/** Returns a fingerprint that differs for every write: the end of the ciphertext, which holds the authentication tag. */
 function fingerprintOf(object: Uint8Array): string {
   return toHex(object.subarray(-32))
 }

@@ -29,9 +29,10 @@ export interface ElectionInit {
 }
 
 /**
- * Reads the current standby appointment from the backup targets. In the result, each of `targets` has the name that this machine
- * uses for it; all other targets keep the names that the primary gave them.
- * @returns undefined if no standby was appointed, or it was dismissed
+ * Reads the current standby appointment from the backup targets.
+ * Two machines may know one target under different names. The returned `places` use this machine's names for the given `targets`,
+ * and the primary's names for all other targets.
+ * @returns undefined if no standby was appointed, or if the standby was dismissed
  * @throws AskeeError `recovery/place` if no target is reachable
  */
 export async function findAppointment(
@@ -63,8 +64,8 @@ export async function findAppointment(
 }
 
 /**
- * Resolves when the primary's lease has expired: on a majority of the backup targets, its record went unrenewed for a lease
- * period.
+ * Resolves when the primary's lease has expired. That is the case once the lease record has stayed unchanged for a whole lease
+ * period on a majority of the backup targets.
  */
 export async function awaitLeaseExpiry(init: ElectionInit): Promise<void> {
   await contend(init, undefined)
@@ -72,9 +73,9 @@ export async function awaitLeaseExpiry(init: ElectionInit): Promise<void> {
 
 /**
  * Resolves when this machine has become the primary.
- * @returns the time at which its lease expires unless it is renewed
- * @throws AskeeError `recovery/elsewhere` with `since` if another machine is primary, `recovery/dismissed` if the
- * appointment was ended, `recovery/replaced` if there is a newer one
+ * @returns the time at which this machine's lease expires unless it is renewed
+ * @throws AskeeError `recovery/elsewhere` if another machine is the primary, `recovery/dismissed` if the appointment was ended,
+ * `recovery/replaced` if there is a newer appointment. The first of these has `since` in its details.
  */
 export async function acquireLease(
   init: ElectionInit,
@@ -152,7 +153,10 @@ function isFromOtherAppointment(
   return word !== undefined && word.appointment.id !== id && word.machine.id !== machine?.id
 }
 
-/** Throws if the lease record names another primary that was restored after this machine or that is still renewing the record. */
+/**
+ * Throws if the lease record shows that another machine is the primary. The other machine counts as the primary if it was
+ * restored later than this machine, or if it is still renewing the record.
+ */
 function assertNoOtherPrimary(
   { word, mark }: StoredLeaseRecord,
   machine: DataDirectoryIdentity,

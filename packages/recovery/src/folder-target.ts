@@ -28,9 +28,9 @@ export interface FolderTarget extends BackupTarget {
 }
 
 /**
- * Opens a backup target in a local folder. If the folder is missing, listing fails and the folder is not created: its disk may be
- * unmounted, and backups would then fill the very disk that they should protect.
- * @param owner the recovery key ID; several owners can share a folder
+ * Opens a backup target in a local folder. A missing folder is not created, and listing it fails. The reason is that the folder's
+ * disk may be unmounted, so that backups would fill the very disk that they should protect.
+ * @param owner the ID of the recovery key. Backups of several keys can share a folder.
  */
 export function folderTarget(folder: string, owner: string): FolderTarget {
   const own = join(folder, backupFolderName(owner))

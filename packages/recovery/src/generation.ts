@@ -5,17 +5,14 @@ import { type BackupTarget, generationName, generationTime } from './target.ts'
 
 const NAME_BYTES = 32
 /**
- * Size limit of a backup's table of contents. At 32 bytes per piece, it can list the databases and the results of 100,000
- * campaigns.
+ * Size limit of a backup's table of contents, which takes 32 bytes per piece. The limit is enough for the databases and the
+ * results of 100,000 campaigns.
  */
 const MAX_CONTENTS_BYTES = 64 * 1024 * 1024
 const MAX_ENTRIES = 1_000_000
 
 const names = z.instanceof(Uint8Array).refine((bytes) => bytes.byteLength % NAME_BYTES === 0)
-/**
- * The header of a backup. It is always small enough for one stored object, because the table of contents is stored as separate
- * pieces.
- */
+/** The header of a backup. The header always fits in one stored object, because the table of contents is stored separately. */
 const HEAD = z.strictObject({
   v: z.literal(1),
   node: z.string().max(128),
@@ -30,7 +27,7 @@ const ENTRY = z.strictObject({
 })
 const CONTENTS = z.array(ENTRY).max(MAX_ENTRIES)
 
-/** Identifies one data directory of a node. Each restore creates a new directory, and only the newest may run. */
+/** Identifies one data directory of a node. Each restore creates a new directory, and an agent may run only on the newest. */
 export interface DataDirectoryIdentity {
   readonly id: string
   readonly since: Timestamp
@@ -78,7 +75,7 @@ export function encodeGenerationHeader(
   throw new AskeeError('recovery/too-large', 'there is more to back up than one backup can hold')
 }
 
-/** The creation times of the generations among `names`, newest first. */
+/** Picks the generations out of a list of object names, and returns their creation times, newest first. */
 export function generationTimes(names: Iterable<string>): Timestamp[] {
   return [...names].flatMap((name) => generationTime(name) ?? []).sort((a, b) => b - a)
 }

@@ -2,10 +2,12 @@ import type { Milliseconds } from '@askee/core'
 
 /**
  * Parameters of the lease that decides which of several machines is the primary.
- * Machines write lease records to the backup targets, which are trusted only to return the latest record. The primary
- * must step down unless it renews its record within `lease`, counted from the start of its previous write. Another machine takes
- * over by writing a record of its own, which must stay unchanged on a majority of the targets for longer than `lease`. A write by
- * any other machine restarts that wait, so delayed messages are harmless. All times are local, so clocks need not agree.
+ *
+ * Machines write lease records to the backup targets. A target is trusted only to return the latest record.
+ * The primary must renew its record within `lease` of the start of its previous write, or else step down.
+ * Another machine takes over by writing its own record. That record must then stay unchanged on a majority of the targets for
+ * longer than `lease`. A write by any other machine restarts this wait, so delayed messages are harmless.
+ * Each machine measures times on its own clock, so clocks need not agree.
  */
 export interface LeaseTerms {
   readonly places: number
@@ -13,7 +15,7 @@ export interface LeaseTerms {
 }
 
 /**
- * The fingerprint of a target's lease record, and when it was first observed. Every write has a different
+ * The fingerprint of a target's lease record, and when this machine first saw that fingerprint. Every write changes the
  * fingerprint.
  */
 export interface LeaseObservation {
@@ -36,7 +38,7 @@ export function isMajority(count: number, { places }: LeaseTerms): boolean {
 export interface LeasePoll {
   /** The time before the first target was queried. */
   readonly began: Milliseconds
-  /** The responses, each with its arrival time. */
+  /** The lease record that each responding target returned, with the time at which the response arrived. */
   readonly found: LeaseObservations
 }
 
@@ -50,14 +52,14 @@ export interface LeasePoll {
 export type ElectionStep = 'wait' | 'silent' | 'ask' | 'live'
 
 /**
- * How many lease periods a machine waits before it tries to become the primary. The wait lets a machine that tried earlier finish
- * taking over; otherwise the two would block each other for ever.
+ * For how many lease periods the lease records must stay unchanged before a machine claims the lease. The delay lets a machine
+ * that claimed earlier finish taking over. Without the delay, the two machines would block each other for ever.
  */
 const CLAIM_DELAY_LEASES = 1.4
 
 /**
- * Decides the next step after a poll.
- * @param own the fingerprints of the last record that this machine wrote
+ * Decides what a machine that is not the primary does after polling the backup targets.
+ * @param own the fingerprint of the last record that this machine wrote to each target
  * @returns the step and the updated observations
  */
 export function nextElectionStep(
@@ -84,7 +86,10 @@ export function nextElectionStep(
   }
 }
 
-/** Returns the lease's expiry after a renewal. It is extended only if a majority accepted the renewal in time. */
+/**
+ * Returns the lease's expiry time after an attempt to renew it. The lease is extended only if a majority of the targets accepted
+ * the renewal before the old expiry time, `until`.
+ */
 export function renewedLeaseExpiry(
   terms: LeaseTerms,
   until: Milliseconds,

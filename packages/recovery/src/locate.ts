@@ -5,12 +5,12 @@ import { backupFolderName } from './folder-target.ts'
 import { generationTime, targetError } from './target.ts'
 
 /**
- * Finds the backup target for a folder that the user named. Backups are stored in `TARGET/askee-KEY`; the user may name
- * the target, its parent, that inner folder, or something inside it.
+ * Finds the backup target for a folder that the user named. Backups are stored in `TARGET/askee-KEY`. The user may name `TARGET`,
+ * the parent of `TARGET`, `askee-KEY`, or anything inside `askee-KEY`.
  * @param folder an absolute path
  * @param owner the ID of the recovery key
- * @returns `folder` itself if none of these places holds backups of this key
- * @throws AskeeError `recovery/place` if the inner folder was renamed or belongs to another key
+ * @returns the path of `TARGET`, or `folder` itself if no backups of this key are found
+ * @throws AskeeError `recovery/place` if the folder `askee-KEY` was renamed or belongs to another key
  */
 export async function locateBackupFolder(folder: string, owner: string): Promise<string> {
   const own = backupFolderName(owner)

@@ -31,7 +31,7 @@ export interface PeerTargetComponents {
   readonly timers: Timers
 }
 
-/** Maximum number of objects in a listing, which is about 250 GB of pieces. */
+/** Maximum number of objects in a listing. That many pieces hold about 250 GB. */
 const MAX_OBJECTS = 2_000_000
 
 /** Extracts the node ID from a target's name, which is an ID or a multiaddr. Returns undefined for a folder. */

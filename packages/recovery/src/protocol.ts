@@ -7,13 +7,13 @@ import { FAILOVER_RECORD_NAMES, generationTime, PIECE_NAME_PATTERN } from './tar
 /** The protocol for storing backups on a peer. */
 export const HOSTING_PROTOCOL: ProtocolName = '/askee/recovery/objects/1'
 
-/** A listing that starts after this name returns only generations, because all piece names sort before it. */
+/** Piece names sort before this string and generation names after it, so a listing that starts here has only generations. */
 export const GENERATION_LISTING_START = 'g'
-/** Maximum number of names in one message, about 128 KiB. */
+/** Maximum number of object names in one message. That many names take about 128 KiB. */
 export const MAX_NAMES_PER_MESSAGE = 1900
 const MAX_TICKET_BYTES = 512
 
-/** Limits of the hosting protocol. The rate is generous, because writes are sequential and restores should be fast. */
+/** Limits of the backup hosting protocol. The rate limit is high, because writes are sequential and restores should be fast. */
 export const HOSTING_LIMITS: ProtocolLimits = {
   maxRequestBytes: MAX_OBJECT_BYTES + 2 * MAX_TICKET_BYTES,
   maxResponseBytes: MAX_OBJECT_BYTES,
@@ -36,7 +36,7 @@ export const requestSchema = z.strictObject({
   /** Proves that the sender has the recovery key. */
   ticket: bytes,
   act: z.discriminatedUnion('do', [
-    /** Lists the names that sort after this one. */
+    /** Asks for the object names that sort after `after`. */
     z.strictObject({ do: z.literal('list'), after: z.string().max(64) }),
     z.strictObject({ do: z.literal('get'), name: objectName }),
     z.strictObject({
@@ -56,13 +56,13 @@ export const namesSchema = z.array(name).max(MAX_NAMES_PER_MESSAGE)
 const TICKET = 'askee/backup-access/1'
 const ticketSchema = z.strictObject({ from: z.string().max(64), to: z.string().max(64) })
 
-/** Signs an access ticket with the recovery key. It is valid only for the sender `from` at the host `to`. */
+/** Creates a ticket, signed with the recovery key, that lets the peer `from` access the key's backups on the host `to`. */
 export function signTicket(key: Identity, from: NodeId, to: NodeId): Uint8Array {
   return signDocument(key, TICKET, { from, to })
 }
 
 /**
- * Whether an access ticket was issued for the sender `from` at the host `to`.
+ * Whether a ticket lets the peer `from` access backups on the host `to`.
  * @throws AskeeError if the ticket is malformed or its signature is invalid
  */
 export function isValidTicket(ticket: Uint8Array, from: NodeId, to: NodeId): boolean {

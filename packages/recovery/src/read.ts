@@ -12,7 +12,7 @@ import {
 import type { BackupCipher } from './sealing.ts'
 import type { BackupTarget } from './target.ts'
 
-/** The newest backup among several targets, with the problems found on the way. */
+/** The newest backup among several targets, with the problems that the search ran into. */
 export interface FoundBackup {
   readonly generation: Generation
   /** The reachable targets, starting with the one that has the newest backup. The others can supply missing or damaged pieces. */

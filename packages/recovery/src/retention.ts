@@ -5,8 +5,8 @@ const DAY: Milliseconds = 86_400_000
 export const RETAINED_DAYS = 7
 
 /**
- * Selects the backups to retain: one per UTC day (the newest), for the last seven days on which a backup was made. A machine that
- * was off for a month therefore keeps its backups.
+ * Selects the backups to retain: the newest backup of each of the last seven UTC days that have a backup. Days without a backup
+ * do not count, so a machine that was off for a month keeps its backups.
  */
 export function retainedGenerations(times: readonly Timestamp[]): Set<Timestamp> {
   const newest = new Map<number, Timestamp>()

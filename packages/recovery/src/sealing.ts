@@ -20,12 +20,15 @@ const COMPRESSED = Uint8Array.of(1)
 
 /** Compresses, encrypts and names backup objects, with keys derived from the recovery key. */
 export interface BackupCipher {
-  /** A keyed hash of the piece. Equal pieces are stored once, and the name reveals nothing without the key. */
+  /**
+   * Returns the piece's name, a keyed hash of its content. Equal pieces get the same name and so are stored only once. The name
+   * reveals nothing without the key.
+   */
   nameOf(piece: Uint8Array): string
   seal(name: string, piece: Uint8Array): Promise<Uint8Array>
   /**
-   * Decrypts an object.
-   * @throws AskeeError `store/damaged` or `store/wrong-key` if it is not what was encrypted under that name
+   * Decrypts a stored object.
+   * @throws AskeeError `store/damaged` or `store/wrong-key` if the object is damaged, or was encrypted under another name or key
    */
   open(name: string, object: Uint8Array): Promise<Uint8Array>
 }

@@ -16,7 +16,7 @@ export interface BackupTarget {
   /** Stores an object durably, replacing any of the same name. */
   put(name: string, bytes: Uint8Array): Promise<void>
   remove(names: readonly string[]): Promise<void>
-  /** Whether the node that owns the backups is connected to this target from another machine. */
+  /** Whether the node that owns the backups is currently connected to the peer that hosts them. Always false for a folder. */
   seesOwner(): Promise<boolean>
 }
 
@@ -24,7 +24,7 @@ export interface BackupTarget {
 export const PIECE_NAME_PATTERN = /^[0-9a-f]{64}$/
 const GENERATION_NAME = /^generation-(\d{15})$/
 
-/** Names of the control records for failover (`control-records.ts`). They belong to no backup and are never listed. */
+/** Object names of the failover records (`control-records.ts`). These records are part of no backup, and listings omit them. */
 export const FAILOVER_RECORD_NAMES = { word: 'word', dismissal: 'dismissal', presence: 'presence' } as const
 
 export function isFailoverRecordName(name: string): boolean {

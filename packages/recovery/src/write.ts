@@ -25,7 +25,7 @@ export interface BackupSource {
 export interface WriteInit {
   readonly place: BackupTarget
   readonly sealing: BackupCipher
-  /** The time of the snapshot. One backup has the same time on all targets, so that a restore can combine their copies. */
+  /** The time of the snapshot. A backup has the same time on all targets, so that a restore can combine pieces from several. */
   readonly at: Timestamp
   readonly node: NodeId
   /** The data directory that is being backed up. */
@@ -46,8 +46,8 @@ export interface BackupStats {
 }
 
 /**
- * Writes a generation, then prunes expired generations and unreferenced pieces. A crash leaves at most unreferenced
- * pieces, which the next run reuses or removes. If a host's quota is used up, it prunes first and retries once.
+ * Writes a generation, then prunes expired generations and unreferenced pieces. A crash leaves at most unreferenced pieces, which
+ * the next backup reuses or removes. If the quota on a hosting peer is used up, this function prunes first and retries once.
  * @throws AskeeError `recovery/place`, `recovery/elsewhere`
  */
 export async function writeGeneration(init: WriteInit): Promise<BackupStats> {
@@ -144,8 +144,9 @@ export async function assertNotSuperseded({
 }
 
 /**
- * Deletes every object except the `retained` generations, their pieces and the names in `used`, and updates `existing`.
- * @returns the error of a retained generation that is unreadable, in which case nothing is deleted
+ * Deletes all objects from the target except the `retained` generations, their pieces and the objects named in `used`. Removes
+ * the deleted names from `existing`.
+ * @returns the read error if a retained generation is unreadable. Nothing is deleted in that case.
  */
 async function prune(
   { place, sealing }: Pick<WriteInit, 'place' | 'sealing'>,

@@ -126,7 +126,7 @@ it('REC-1 keeps the disk usage correct when uploads race with a quota change or 
   await host.start(new Map())
   await host.allow(owner.self, 1e9)
   const target = peerTarget({ mesh: owner, clock, timers: systemTimers }, holder.self, key)
-  /** Starts as many concurrent uploads as allowed, and resolves when the first has finished, while the others are in progress. */
+  /** Starts as many concurrent uploads as the host allows. Resolves after the first upload, while the others are in progress. */
   const putMany = async (): Promise<{ readonly all: Promise<unknown> }> => {
     const begun = Promise.withResolvers<void>()
     const putTen = async (): Promise<void> => {
@@ -156,7 +156,7 @@ it('REC-1 keeps the disk usage correct when uploads race with a quota change or 
 })
 
 it.each([0, 1])(
-  'REC-1 charges hosted objects of %i bytes to the quota by the disk space that they really use',
+  'REC-1 counts the real disk space of a hosted object of %i bytes against the quota',
   async (length) => {
     const [holder, owner] = [await newNode(), await newNode()]
     const host = createBackupHost({ mesh: holder, folder })

@@ -140,7 +140,7 @@ describe('backups', () => {
     const otherPeer = createBackupCipher(createIdentity(systemRandom), systemRandom)
     await expect(findNewestBackup([one], otherPeer)).rejects.toMatchObject({ code: 'recovery/nothing' })
   })
-  it("REC-1 can be written only by the most recently restored machine, even if another machine's clock is ahead", async () => {
+  it("REC-1 are accepted only from the most recently restored machine, whatever the machines' clocks say", async () => {
     const place = folderTarget(folder, key.id)
     const existing: DataDirectoryIdentity = { id: 'there', since: 2 * DAY }
     await write(place, 9 * DAY)

@@ -37,7 +37,7 @@ const resumeFormerPrimary = () =>
     lost,
   )
 
-it('REC-1 a former primary cannot resume after the new primary has dismissed its standby or appointed another', async () => {
+it('REC-1 a former primary cannot regain the lease once its standby appointment was dismissed or replaced', async () => {
   await writeLeaseRecord(target, sealing, { appointment, at: 0, machine: lost, isNode: true })
   await writeDismissal(target, sealing, 'first')
   await expect(resumeFormerPrimary()).rejects.toMatchObject({ code: 'recovery/dismissed' })

@@ -239,7 +239,7 @@ it('REC-1 never has two primaries at once, despite lost messages, delays and sus
 })
 
 const CALM = { lost: 0, late: 0, suspensions: 0, disconnections: 0, earlyClaims: 0 }
-it('REC-1 gives a machine enough time to become the primary before another machine tries to', () => {
+it('REC-1 lets a machine finish taking over as primary before a second machine claims the lease', () => {
   const terms = { places: 1, lease: LEASE }
   const word = (since: number) => new Map([[0, { mark: 'last', since }]])
   const own = new Map([[0, 'last']])
@@ -251,7 +251,7 @@ it('REC-1 gives a machine enough time to become the primary before another machi
   expect(nextElectionStep(terms, word(0), { began: 1.5 * LEASE, found: word(0) }, new Map()).step).toBe('ask')
 })
 
-it('REC-1 fails over soon after the primary is gone, and not before', () => {
+it('REC-1 fails over only when the primary is gone, and then within three lease periods', () => {
   for (const places of [1, 3]) {
     const mess = new Simulation({ seed: places, places, machines: 2, ...CALM })
     mess.runUntil(8 * LEASE, () => {})

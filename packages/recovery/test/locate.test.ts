@@ -24,6 +24,6 @@ it('REC-1 rejects a backup folder whose name does not match the recovery key', a
   )
 })
 
-it('REC-1 uses the folder that the user named as the backup target if it holds no backups for the recovery key', async () => {
+it('REC-1 returns the given folder unchanged if it holds no backups of the recovery key', async () => {
   expect(await locateBackupFolder(target, 'OTHER')).toBe(target)
 })

@@ -1,4 +1,4 @@
-/** Ranks nodes for assignments and relays. Whether a node is eligible at all is decided elsewhere. */
+/** Ranks nodes as candidates for running tasks and for relaying traffic. Other packages decide which nodes are eligible. */
 
 export * from './deprecated.ts'
 export { disjointPaths, type Path } from './paths.ts'

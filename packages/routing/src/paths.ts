@@ -10,8 +10,8 @@ export interface Path {
 }
 
 /**
- * The `redundant` strategy: repeatedly picks the path that shares the fewest risks with those already chosen,
- * breaking ties by score.
+ * Implements the `redundant` strategy. It repeatedly picks the path that shares the fewest risks with the paths already chosen,
+ * and breaks ties by score.
  * @param taken paths in use, which count as already chosen
  */
 export function disjointPaths<P extends Path>(

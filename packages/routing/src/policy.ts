@@ -9,7 +9,7 @@ interface Trials {
 /** The trial count and mean reward of each routing strategy, for one kind of task. */
 export type StrategyStats = Readonly<Partial<Record<Strategy, Trials>>>
 
-/** Each new trial multiplies the weight of older ones by this factor, so that about the last thousand trials decide. */
+/** Each new trial multiplies the weight of older trials by this factor, so only about the last thousand trials matter. */
 const DISCOUNT = 0.999
 /** Weight of the exploration term in the UCB1 bound. It is about as large as the variation in one strategy's rewards. */
 const EXPLORATION = 0.2

@@ -1,10 +1,10 @@
 import type { Candidate } from './score.ts'
 
 /**
- * The factors that stand out in a node's score.
- * - `reliable`, `unreliable`: nearly always returns a result, or often does not
- * - `reputable`, `unproven`: has many right results, or few judged ones
- * - `quick`, `slow`: compared with other nodes on the same kind of task
+ * A reason for a node's high or low rank.
+ * - `reliable`: the node nearly always returns a result. `unreliable`: it often does not.
+ * - `reputable`: the node has returned many right results. `unproven`: few of its results have been judged.
+ * - `quick`, `slow`: the node's speed compared with other nodes on the same kind of task.
  */
 export type RankReason = 'reliable' | 'unreliable' | 'reputable' | 'unproven' | 'quick' | 'slow'
 

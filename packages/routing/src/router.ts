@@ -19,14 +19,14 @@ export interface Router {
   /**
    * Records a node's offer to work.
    * @param operator the node's owner, if known
-   * @returns its failures since its last result, if any
+   * @returns the node's failures since it last returned a result, or undefined if it had none
    */
   met(node: NodeId, operator?: NodeId): FailureStreak | undefined
   /** Creates the router for one campaign. `content` is the campaign's task kind. */
   open(content: string): CampaignRouter
   /**
-   * Chooses low-latency relays with different operators and networks. Nodes excluded from work are chosen only as a last
-   * resort.
+   * Chooses low-latency relays whose operators and networks differ from each other. A node that is not eligible for work is
+   * chosen only as a last resort.
    */
   relays(known: readonly Relay[], count: number, taken?: readonly Relay[]): readonly NodeId[]
   /** Returns the node's rank among all nodes that offered to work, or undefined if it made no offer. */
@@ -42,7 +42,7 @@ export interface Relay {
   readonly isUsed: boolean
 }
 
-/** A node's rank by its score over all task kinds. `others` counts the other nodes, and `before` those with a lower score. */
+/** A node's rank by its score over all task kinds. The node scores higher than `before` of the `others` other nodes. */
 export interface Rank {
   readonly before: number
   readonly others: number
@@ -53,7 +53,9 @@ export interface Rank {
 
 /** Ranks nodes for one campaign, whose tasks take roughly equal time. */
 export interface CampaignRouter {
-  /** Chooses a strategy. Leases assigned until the next call are attributed to it. */
+  /**
+   * Chooses a strategy and returns its ranking. Leases that are assigned before the next call count as trials of that strategy.
+   */
   next(): Ranking
   /** Records the round-trip time of a request to the node. */
   reached(node: NodeId, latency: Milliseconds): void
@@ -75,8 +77,8 @@ export interface FailureStreak {
 export type TrustScores = Pick<Candidate, 'trust' | 'anomaly'>
 
 /**
- * The strategies used to assign tasks. `redundant` is not needed, because a task's replicas always go to different operators if
- * possible.
+ * The strategies used to assign tasks. `redundant` is left out, because the replicas of a task already go to different operators
+ * where possible.
  */
 const WORK_STRATEGIES = [
   'semantic',
@@ -89,7 +91,7 @@ const WORK_STRATEGIES = [
 const MAX_NODES = 20_000
 /** Leases that a node loses within this window count as one failure. */
 const FAILURE_WINDOW: Milliseconds = 1000
-/** A relay is replaced only by one that scores this many times higher, because a change forces peers to reconnect. */
+/** A relay in use is replaced only by a relay that scores this many times higher, because a change makes peers reconnect. */
 const RELAY_SWITCH_FACTOR = 4
 /** Weight of the newest sample in the exponential moving averages. */
 const SMOOTHING = 0.125
@@ -108,8 +110,8 @@ interface NodeStats {
 
 /**
  * Creates a router.
- * @param judge returns a node's trust scores when it offers to work; by default all nodes are unknown
- * @param mayWork whether a node is eligible for work; by default all are
+ * @param judge returns a node's trust scores, and is called when the node offers to work. By default all nodes count as unknown.
+ * @param mayWork returns whether a node is eligible for work. By default all nodes are.
  */
 export function createRouter(
   judge: (node: NodeId) => TrustScores = () => ({ trust: 0, anomaly: 1 }),

@@ -18,9 +18,9 @@ export interface Candidate {
 
 /**
  * Strategies for ranking nodes.
- * - `semantic`: the combined score
- * - `trust-first`, `least-loaded`, `lowest-latency`, `capability-match`: one factor alone
- * - `redundant`: the combined score, for several nodes that share few risks (`disjointPaths`)
+ * - `semantic`: ranks by `combinedScore`
+ * - `trust-first`, `least-loaded`, `lowest-latency`, `capability-match`: each ranks by a single factor
+ * - `redundant`: ranks by `combinedScore`, but picks several nodes that are unlikely to fail together (`disjointPaths`)
  */
 export const STRATEGIES = [
   'semantic',
@@ -32,9 +32,12 @@ export const STRATEGIES = [
 ] as const
 export type Strategy = (typeof STRATEGIES)[number]
 
-/** Fraction of its score that a node loses at an anomaly score of 1. Newcomers have a high anomaly score, yet keep over half. */
+/**
+ * The fraction of its score that a node loses if its anomaly score is 1. A newcomer has a high anomaly score, but still keeps
+ * over half of its routing score.
+ */
 export const ANOMALY_PENALTY = 0.5
-/** The latency that scores 0.5, also assumed when none was measured. */
+/** The latency that scores 0.5. A node whose latency has not been measured is assumed to have this latency. */
 const REFERENCE_LATENCY: Milliseconds = 100
 
 /** The combined score, from 0 to 1. Higher scores get work first. */

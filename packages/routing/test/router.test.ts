@@ -5,7 +5,7 @@ import { createRouter, nextStrategy, recordReward, type Strategy, type StrategyS
 
 const ARMS = ['semantic', 'trust-first', 'least-loaded'] as const
 
-/** Counts how often each strategy is chosen, given its mean reward. */
+/** Simulates `rounds` choices of a strategy, and counts how often each is chosen. `score` gives each strategy's mean reward. */
 function play(
   score: Readonly<Partial<Record<Strategy, number>>>,
   rounds: number,
@@ -61,7 +61,7 @@ describe('the router', () => {
     expect(new Set(score['data-processing']).size).toBe(1)
   })
 
-  it('CMP-4 counts consecutive failures, treating leases lost together as one', () => {
+  it("CMP-4 counts a node's consecutive failures, where leases lost within a second are one failure", () => {
     const router = createRouter()
     const campaign = router.open('ml-training')
     const fail = (lease: string, at: number): void => {

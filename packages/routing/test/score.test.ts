@@ -51,7 +51,7 @@ describe("a node's routing score", () => {
     )
   })
 
-  it('RTE-2 depends on the strategy: each single-factor strategy prefers the node that is best at its factor', () => {
+  it('RTE-2 is highest, under a single-factor strategy, for the node that is best at that factor', () => {
     const plain = { ...PERFECT, affinity: 0.5, trust: 0.5, load: 0.5, capability: 0.5, latency: 100 }
     const nodes: Record<string, Candidate> = {
       trusted: { ...plain, trust: 0.9 },

@@ -27,7 +27,10 @@ export interface ExitDelayResults {
   readonly warden: ExitDelays | null
   /** Baseline: how long a busy `bwrap --die-with-parent` process outlives its killed parent. Null without bubblewrap. */
   readonly bubblewrap: ExitDelays | null
-  /** Baseline: how long a busy Node child that watches its stdin outlives its killed parent; the timeout if it never exits. */
+  /**
+   * Baseline: how long a busy Node child process outlives its killed parent, if the child relies on noticing that stdin has
+   * closed. A child that never exits counts with the timeout.
+   */
   readonly bareNode: ExitDelays
 }
 
@@ -38,7 +41,7 @@ const GIVE_UP = 2000
 const SPIN = 'process.stdin.on("end", () => process.exit()).resume(); setTimeout(() => { for (;;); }, 50)'
 const CONFINED = ['--unshare-all', '--die-with-parent', '--ro-bind', '/', '/', '--proc', '/proc']
 
-/** Measures how long child processes outlive a killed agent, warden or baseline parent, `deaths` times each. */
+/** Measures how long child processes keep running after their parent is killed. Each kind of parent is killed `deaths` times. */
 export async function measureExitDelays(deaths = 20): Promise<ExitDelayResults> {
   const hasNative = !('missing' in locateNative())
   return {

@@ -22,9 +22,9 @@ export interface FreezeTimes {
   readonly portable: Quantiles
   /** Freeze time with the native executor. Null if that executor is not built. */
   readonly native: Quantiles | null
-  /** Baseline: time from SIGSTOP until the same number of busy Node children are stopped. */
+  /** Baseline: time from sending SIGSTOP until `TASKS` busy Node child processes have stopped. */
   readonly bareNode: Quantiles
-  /** Time from requesting a checkpoint until the task stops, with steps of about 100 ms. */
+  /** Time from requesting a checkpoint until the task stops, for a task whose steps take about 100 ms. */
   readonly cooperative: Quantiles
 }
 

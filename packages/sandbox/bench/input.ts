@@ -24,7 +24,7 @@ export interface InputFreezeLatency {
 export interface InputFreezeResults {
   /** Results by executor name; null for an executor that is not built. */
   readonly executors: Readonly<Record<string, InputFreezeLatency | null>>
-  /** Baseline: the latency if the agent's event loop did the freezing and was blocked for a second. */
+  /** Baseline: the latency if the agent itself freezes the tasks, and its event loop is blocked for a second. */
   readonly byAgent: number
 }
 
@@ -43,7 +43,7 @@ const BUSY = 300_000_000n
 const PAUSE = 50
 /** Interval in milliseconds between checks of whether the tasks have stopped. */
 const POLL_INTERVAL = 0.1
-/** Before a sample, other programs must use less than `share` of the CPU for `span` milliseconds. */
+/** A sample waits until other programs have used less than `share` of the CPU for `span` ms, but at most `timeout` ms. */
 const QUIET = { share: 0.1, span: 100, timeout: 300 }
 const sleep = (span: number) => new Promise((resolve) => setTimeout(resolve, span))
 const nap = new Int32Array(new SharedArrayBuffer(4))
@@ -129,7 +129,10 @@ async function untilQuiet(): Promise<boolean> {
   return false
 }
 
-/** Milliseconds since boot, summed over all cores: `others` spent on programs of normal priority, and `all` in total. */
+/**
+ * Returns CPU times since boot in milliseconds, summed over all cores. `others` is the time used by programs of normal priority,
+ * and `all` is the total.
+ */
 function processorTimes(): { readonly others: number; readonly all: number } {
   const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0)
   return {

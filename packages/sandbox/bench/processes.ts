@@ -22,8 +22,8 @@ export function isStopped(pid: number): boolean {
 }
 
 /**
- * Whether the process can execute no further instruction: either one thread has stopped, which stops the others, or a SIGSTOP is
- * pending, which takes effect before the process runs again.
+ * Whether the process is stopped, or will stop before it executes another instruction. That is so if one of its threads has
+ * stopped, or if a SIGSTOP is pending.
  */
 export function isStoppedOrStopping(pid: number): boolean {
   const status = read(`/proc/${pid}/status`)
@@ -56,7 +56,7 @@ export function listDescendants(parent: number, children = childrenByParent()): 
   return (children.get(parent) ?? []).flatMap((pid) => [pid, ...listDescendants(pid, children)])
 }
 
-/** Returns the descendants without children, such as a warden's runner. The freezer's watcher process is excluded. */
+/** Returns those descendants of `parent` that have no children, such as runners. Omits the freezer's watcher process. */
 export function listLeafDescendants(parent: number): number[] {
   const children = childrenByParent()
   return listDescendants(parent, children).filter(
@@ -73,7 +73,7 @@ export function readMainThreadCpuTime(pid: number): bigint | null {
   }
 }
 
-/** Returns the milliseconds from `start` until none of the processes is running, at most `giveUp`. */
+/** Waits until all of the processes have exited, and returns the milliseconds since `start`. Returns at most `giveUp`. */
 export async function measureTimeUntilAllExit(
   pids: readonly number[],
   start: number,

@@ -12,7 +12,7 @@ const BLOCKS_PER_PAGE = PAGE_BYTES / BLOCK_BYTES
 const WORD_BYTES = 8
 const SEALING_STEP = 8 * 1024 * 1024
 
-/** Checkpoints created by this process. Their hash is not checked again on resume, which long tasks do every minute. */
+/** Checkpoints that this process created. Resuming from one skips the hash check, because long tasks resume every minute. */
 const sealedHere = new WeakMap<Checkpoint, { readonly module: Uint8Array; readonly input: Uint8Array }>()
 
 /** Cache of module digests, so that a large module is not hashed again for every checkpoint. */
@@ -21,7 +21,7 @@ const moduleDigests = new WeakMap<Uint8Array, Uint8Array>()
 /** Limits that a saved state must satisfy to be resumed. */
 export interface SavedStateLimits {
   /**
-   * Number of 64-bit words that every saved state has for the task's globals. Its call stack can add at most `frameWords` more.
+   * Number of 64-bit words that hold the task's globals in every saved state. A saved call stack adds at most `frameWords` words.
    */
   readonly stateWords: number
   readonly frameWords: number
@@ -102,7 +102,7 @@ function checkEnvelope(checkpoint: Checkpoint, module: Uint8Array, input: Uint8A
   if (!same(content.subarray(42, 74), sha256(input))) throw bad('it belongs to another input')
 }
 
-/** Returns the state of a checkpoint that this machine created, without validating it. */
+/** Returns the task state inside a checkpoint. Nothing is validated, so use it only for checkpoints made on this machine. */
 export function extractCheckpointState(checkpoint: Checkpoint): Uint8Array {
   return checkpoint.slice(HEADER_BYTES, checkpoint.byteLength - DIGEST_BYTES)
 }

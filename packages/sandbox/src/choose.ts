@@ -150,7 +150,8 @@ class ChosenExecutor implements Executor {
   }
 
   /**
-   * Starts sandboxed V8. Returns null if it is less isolated than wasmtime, because the volunteer agreed to wasmtime's isolation.
+   * Starts sandboxed V8. Returns null if V8 would be less isolated than wasmtime, because the volunteer consented to the level of
+   * isolation that wasmtime has.
    */
   async #startV8(warden: string, wasmtime: EngineDescription): Promise<Executor | null> {
     const v8 = this.#createV8(warden)

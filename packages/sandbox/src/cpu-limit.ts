@@ -1,6 +1,9 @@
 import type { EngineDescription } from './executor.ts'
 
-/** The layers that enforce `cpuPercent`: on Linux with a delegated cgroup, on Linux without one, and on Windows. */
+/**
+ * The layers that enforce `cpuPercent`. Linux uses `cgroup-cpu` if it has a delegated cgroup, and `duty-cycle` otherwise. Windows
+ * uses `cpu-rate`.
+ */
 const CPU_LIMIT_LAYERS: ReadonlySet<string> = new Set(['cgroup-cpu', 'duty-cycle', 'cpu-rate'])
 
 /** Whether the executor enforces `cpuPercent`, according to its start-up report. */

@@ -29,7 +29,7 @@ export interface EngineDescription {
   readonly layers: readonly string[]
   /** All layers that this executor knows, including the missing ones. */
   readonly report?: readonly LayerReport[]
-  /** Why this executor is used instead of one with stronger containment. Absent if this is the strongest. */
+  /** Why this executor is used instead of one with stronger containment. Absent if no executor is stronger. */
   readonly reason?: string
 }
 
@@ -49,8 +49,8 @@ export interface ExecutionLimits {
    */
   readonly cpuPercent?: number
   /**
-   * Limit on the bytes of memory that the task actually uses, including input and output. It is at least 64 MiB and may be below
-   * `memoryBytes`. Exceeding it is a fault of this node. The engine's own memory is not counted (memory-limit.ts).
+   * Limit on the bytes of memory that the task actually uses, including its input and output but not the engine's own memory
+   * (memory-limit.ts). The limit is at least 64 MiB, and may be lower than `memoryBytes`. Exceeding it is a fault of this node.
    */
   readonly processBytes?: number
 }
@@ -61,7 +61,7 @@ export const MIN_PROCESS_BYTES = 64 * 1024 * 1024
 /** A task's state between two steps. It is opaque outside executors, and identical on every engine. */
 export type Checkpoint = Uint8Array
 
-/** A campaign's shared files as one read-only range of bytes, the image. */
+/** The image: a campaign's shared files as one read-only range of bytes. */
 export interface SharedData {
   readonly size: number
   /** Resolves to `length` bytes, or to fewer at the end of the image. */
@@ -82,13 +82,13 @@ export interface ExecutionRequest {
    * a series the process is not reused.
    */
   readonly series?: string
-  /** Set it to run the task on the engine named by `Executor.describe()`. By default the fastest engine for the task is used. */
+  /** If set, the task runs on the engine that `Executor.describe()` names. By default the fastest engine for the task is used. */
   readonly engine?: 'described'
   /** Checkpoint to resume from. */
   readonly resumeFrom?: Checkpoint
   /**
-   * Fuel threshold: the task stops with a checkpoint after the first step that reaches it. At least one step runs. Ignored unless
-   * the task is stepwise.
+   * The task stops with a checkpoint after the step in which its total fuel reaches this amount. At least one step runs. Ignored
+   * unless the task is stepwise.
    */
   readonly stopAt?: Fuel
   /** Called with the fuel used so far, at most ten times a second. */
@@ -136,7 +136,7 @@ export interface Execution {
   /** Suspends the task. Resolves once it has stopped executing. Idempotent. */
   freeze(): Promise<void>
   thaw(): Promise<void>
-  /** Ends the task; resolves when its process is gone. The outcome is `killed` unless it had already ended. */
+  /** Kills the task, and resolves when its process is gone. The outcome is `killed`, unless the task had already ended. */
   kill(reason: string): Promise<void>
   /**
    * Asks a stepwise task to stop after its current step; the outcome becomes `checkpointed` (or `completed`).

@@ -2,13 +2,13 @@ import type { Digest, Milliseconds } from '@askee/core'
 import type { EngineDescription, Execution, ExecutionRequest, Executor } from './executor.ts'
 
 /**
- * Size in bytes from which an instrumented module counts as large. wasmtime needs over a second of CPU time per MiB to
- * compile it before the first task, and does not cache code above 8 MiB, while V8 compiles lazily.
+ * An instrumented module of this many bytes or more counts as large, and runs on V8, which compiles lazily. wasmtime compiles the
+ * whole module before the first task, at over a second of CPU time per MiB, and does not cache code above 8 MiB.
  * `test/bench/program-engines.ts` measures this.
  */
 const LARGE_MODULE = 512 * 1024
 
-/** Tasks that use at least this much CPU time run on V8, whose faster code then outweighs its slower start. */
+/** Tasks that use at least this much CPU time run on V8, because V8's faster code then makes up for its slower start. */
 const LONG_TASK: Milliseconds = 2000
 /** Until a module's CPU time has been measured, its tasks count as long if their time limit exceeds this value. */
 const SHORT_TIME_LIMIT: Milliseconds = 600_000
@@ -23,7 +23,7 @@ const ON_V8 =
 export class FastestEngineExecutor implements Executor {
   readonly #wasmtime: Executor
   readonly #startV8: () => Promise<Executor | null>
-  /** CPU time of the last task of each module. The key works because callers pass the same array for all of a module's tasks. */
+  /** CPU time of each module's last task. The key is the module's byte array, which callers reuse for all of its tasks. */
   readonly #lastCpuTime = new WeakMap<Uint8Array, Milliseconds>()
   /** The V8 executor, started on first use. Resolves to null if V8 cannot be sandboxed. */
   #v8: Promise<Executor | null> | undefined

@@ -87,7 +87,8 @@ export class FrameReader<Name extends string = FrameName> {
   }
 
   /**
-   * Yields the frames that `chunk` completes, lazily, so that the consumer can call `allow` between them.
+   * Adds `chunk` to the stream and yields each frame that is now complete. Frames are parsed one at a time, so the consumer can
+   * call `allow` between them.
    *
    * @throws AskeeError `sandbox/frame` on any violation of FRAMES.md; the reader is unusable afterwards
    */

@@ -20,7 +20,7 @@ const MAX_DATA_BYTES = 1024 * 1024
 const RESULT_HEADER_BYTES = 25
 const FAULT_BYTES = 1024
 
-/** Faults a runner may report about itself; the index is the wire code. */
+/** The faults that a runner may report about itself. On the wire, a fault is encoded as its index in this list. */
 const RUNNER_FAULTS = ['fault/engine', 'fault/host-memory', 'fault/module', 'fault/bad-checkpoint'] as const
 
 export const HELLO_FRAME_LIMITS: FrameSizeLimits = { hello: HELLO_BYTES }
@@ -37,7 +37,7 @@ export function frameLimitsWhileRunning(outputBytes: number): FrameSizeLimits {
   }
 }
 
-/** Resource usage reported by the runner. It is used only if the operating system provides none. */
+/** Resource usage as the runner reports it. These figures are used only if the operating system provides no measurements. */
 export interface SelfReportedUsage {
   readonly cpuMilliseconds: number
   readonly peakMemoryBytes: number

@@ -223,8 +223,8 @@ class Reader {
   }
 
   /**
-   * Skips a constant expression and its `end`. @returns the value of its first `i32.const` (infinity if negative), or null if it
-   * has none
+   * Skips a constant expression and its `end` opcode.
+   * @returns the value of the expression's first `i32.const`, or null if there is none. A negative value is returned as infinity.
    */
   constantExpression(): number | null {
     let constant: number | null = null

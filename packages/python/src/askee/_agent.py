@@ -1,4 +1,8 @@
-"""The agent's control API: HTTP over a unix socket that only its user can open, or over a named pipe on Windows."""
+"""
+A client for the agent's control API.
+
+It speaks HTTP over a unix socket that only the agent's user can open, or over a named pipe on Windows.
+"""
 
 from __future__ import annotations
 
@@ -26,7 +30,7 @@ class Agent:
         self.control = control
 
     def ask(self, method: str, path: str, body: Any = None) -> Any:
-        """Sends JSON, or bytes as they are, and returns the JSON response."""
+        """Sends a request and returns its parsed JSON response. A body that is not bytes is sent as JSON."""
         answer = self.read(method, path, body)
         return json.loads(answer) if answer else None
 
@@ -35,7 +39,7 @@ class Agent:
             return response.read()
 
     def lines(self, path: str) -> Iterator[Any]:
-        """Each line of JSON as it arrives."""
+        """Sends a GET request, and yields each line of the response, parsed as JSON, as it arrives."""
         with self._exchange("GET", path, None) as response:
             for line in response:
                 yield json.loads(line)
@@ -92,7 +96,7 @@ class _Pipe:
             rest = rest[self._file.write(rest) :]
 
     def makefile(self, mode: str) -> io.BufferedReader[Any]:
-        """The response may outlive the connection, so it has a descriptor of its own."""
+        """Returns a reader with its own file descriptor, because the response may outlive the connection."""
         return io.BufferedReader(io.FileIO(os.dup(self._file.fileno()), "r"))
 
     def close(self) -> None:
@@ -100,14 +104,20 @@ class _Pipe:
 
 
 def pipe_name(path: str) -> str:
-    """The pipe that stands for a control socket on Windows, as in packages/client/src/control-address.ts."""
+    """
+    Returns the name of the Windows pipe that replaces the control socket at `path`.
+
+    This mirrors packages/client/src/control-address.ts.
+    """
     if re.match(r"[\\/]{2}[.?][\\/]pipe[\\/]", path, re.IGNORECASE):
         return path
     return rf"\\.\pipe\askee-{hashlib.sha256(ntpath.abspath(path).lower().encode()).hexdigest()[:32]}"
 
 
 def control_socket(data: os.PathLike[str] | str | None, control: os.PathLike[str] | str | None) -> Path:
-    """The agent's socket, found as `askee` does with --data and --control."""
+    """
+    Returns the path of the agent's socket. The arguments mean the same as `askee`'s --data and --control.
+    """
     if control is not None:
         return local_path(control)
     return (local_path(data) if data is not None else _default_data()) / "control.sock"

@@ -1,4 +1,4 @@
-"""Decodes the answers that `_guest` wrote. They come from untrusted volunteers."""
+"""Decodes the answers that `_guest` wrote. The answers come from untrusted volunteers."""
 
 from __future__ import annotations
 

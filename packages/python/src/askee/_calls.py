@@ -36,7 +36,7 @@ _PARTS, _MAX_SPLITS = 8, 2
 
 @dataclass(frozen=True)
 class Options(CampaignOptions):
-    """The options of `askee.map` and `Executor`, which `askee.map` documents."""
+    """The options that `askee.map` and `Executor` share. See `askee.map` for their meaning."""
 
     files: Sequence[str | os.PathLike[str]] = ()
     modules: Sequence[Any] = ()
@@ -69,7 +69,7 @@ class _Batch:
 
 @dataclass
 class _Round:
-    """The batches of one campaign."""
+    """Batches of calls that are submitted together, as one campaign or for a local run."""
 
     batches: list[_Batch]
     splits: int
@@ -80,9 +80,9 @@ class _Round:
 
 class Calls:
     """
-    Function calls in progress. The constructor submits them.
+    A set of function calls in progress. The constructor submits the calls.
 
-    :raises AskeeError: before anything is sent, if the problem can be detected by then
+    :raises AskeeError: if a problem is found before any call is sent
     """
 
     def __init__(self, items: Sequence[Item], options: Options, progress: Progress | None = None) -> None:
@@ -106,9 +106,10 @@ class Calls:
 
     def next_results(self) -> list[Result] | None:
         """
-        Waits for the results of the next batch, or returns None after the last. It may be called again after an
-        interruption.
-        If an earlier result turns out to be wrong, its correction is returned too.
+        Waits for the next batch to finish and returns its results. Returns None after the last batch.
+
+        A batch is returned again if its earlier results turn out to be wrong and are corrected. This method
+        may be called again after an interruption such as Ctrl-C.
         """
         if not self._rounds:
             return None
@@ -231,7 +232,11 @@ def _failures(batch: _Batch, error: str) -> list[Result]:
 
 
 def _user_files(paths: Sequence[str | os.PathLike[str]]) -> dict[str, Path]:
-    """Maps the user's files to their names in a task: the path relative to the current folder, or else the base name."""
+    """
+    Returns the user's files by the names that a task sees.
+
+    A file inside the current folder keeps its relative path. Any other file gets its base name.
+    """
     files: dict[str, Path] = {}
     for given in paths:
         path = Path(os.path.abspath(local_path(given)))
@@ -246,8 +251,10 @@ def _user_files(paths: Sequence[str | os.PathLike[str]]) -> dict[str, Path]:
 
 class Results(Iterator[Result]):
     """
-    Yields the results in input order, each as soon as it and all earlier ones are accepted.
-    Iteration can be resumed after an interruption. The volunteers keep working meanwhile; `cancel` stops them.
+    Yields the results in input order. A result is yielded once it and all earlier results are accepted.
+
+    After an interruption such as Ctrl-C, the volunteers keep working and iteration can be resumed. Call
+    `cancel` to stop the work.
     """
 
     def __init__(self, items: Sequence[Item], options: Options) -> None:

@@ -24,7 +24,7 @@ _MAX_REPORT_SECONDS = 600.0
 
 @dataclass(frozen=True)
 class Result:
-    """The result for one input that enough volunteers agreed on."""
+    """The outcome for one input: the output that enough volunteers agreed on, or an error."""
 
     #: The position of the input, from 0.
     index: int
@@ -53,12 +53,12 @@ class Result:
         """
         The function's return value, or a program's `output`.
 
-        :raises TaskFailed: when it failed
+        :raises TaskFailed: if the function or the program failed
         """
         return self._value[0] if self._value else self.output
 
     def _correct(self, right: Result) -> None:
-        """Overwrites this result with its correction, in place, because the caller already holds it."""
+        """Copies the corrected result `right` into this object, which the user's code already holds."""
         _LOG.warning("corrected result %d: the earlier one came from volunteers that were caught lying", self.index)
         vars(self).update(vars(right))
 
@@ -67,7 +67,7 @@ class Result:
         """
         What the program wrote to standard output.
 
-        :raises TaskFailed: when it failed
+        :raises TaskFailed: if the program failed
         """
         if self.error is not None:
             raise self._exception or TaskFailed("task/failed", f"input {self.index}: {self.error}")
@@ -85,8 +85,10 @@ class Result:
 
 class Campaign(Iterator[Result]):
     """
-    Yields each result as it is accepted. After an interruption, iterating again yields the remaining results.
-    The volunteers keep working meanwhile; `cancel` stops them.
+    Yields each result as it is accepted.
+
+    After an interruption such as Ctrl-C, the volunteers keep working, and iterating again yields the
+    remaining results. Call `cancel` to stop the work.
     """
 
     def __init__(
@@ -137,7 +139,9 @@ class Campaign(Iterator[Result]):
                 self.progress.clear()
 
     def next_update(self) -> Result | None:
-        """Waits for the next result, which may correct an earlier one; None once the campaign has ended."""
+        """
+        Waits for the next result, which may correct an earlier one. Returns None once the campaign has ended.
+        """
         if self._results is None:
             self._results = self._follow()
         try:
@@ -198,7 +202,7 @@ class Campaign(Iterator[Result]):
         return Result(index, given, ending.stdout, ending.stderr, ending.files, error)
 
     def _report(self, done: threading.Event) -> None:
-        """Logs progress, failures and missing volunteers until `done` is set."""
+        """Until `done` is set, logs the campaign's progress, its failures and any shortage of volunteers."""
         started = time.monotonic()
         logged: set[str] = set()
         due = started + _MIN_REPORT_SECONDS

@@ -1,8 +1,11 @@
 """
 Serializes values without pickle, so that decoding cannot run code. Volunteers run this file too.
-A message is the length of a JSON text, that text, and the buffers that it refers to, in order. Every JSON array holds a
-type tag and that type's fields. Decoding looks the tag up in a fixed table. It never imports, calls or instantiates
-anything that the message names, and no buffer can be used twice.
+
+A message has three parts: the length of a JSON text, the JSON text, and the binary buffers that the text
+refers to. Every JSON array holds a type tag, followed by the fields of that type.
+
+The decoder looks each tag up in a fixed table. It never imports, calls or instantiates anything that the
+message names. It rejects a message that uses a buffer twice.
 """
 
 from __future__ import annotations
@@ -171,7 +174,11 @@ def _is_a(value: Any, module: str, name: str) -> bool:
 
 
 def expect(value: Any, *kinds: type) -> Any:
-    """Returns a decoded value if it has exactly one of these types, so that a constructor cannot misinterpret it."""
+    """
+    Returns a decoded value, or raises TypeError unless its exact type is one of `kinds`.
+
+    This keeps a value of an unexpected type from reaching a constructor that might misinterpret it.
+    """
     if type(value) not in kinds:
         raise TypeError(f"expected {kinds[0].__name__}, received {type(value).__name__}")
     return value

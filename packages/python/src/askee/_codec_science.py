@@ -1,4 +1,4 @@
-"""Extends `_codec` to NumPy, pandas and SciPy values, in a format that is independent of their versions."""
+"""Extends `_codec` to NumPy, pandas and SciPy values. The format does not depend on library versions."""
 
 from __future__ import annotations
 
@@ -160,7 +160,12 @@ def _column(values: Any) -> Any:
 
 
 def _labels(index: Any, length: int | None = None) -> Any:
-    """Validates a decoded index. A RangeIndex must match the data's length, or a tiny message could exhaust memory."""
+    """
+    Validates a decoded pandas index against the `length` of the data, if that is known.
+
+    Without a `length`, a non-empty RangeIndex is rejected, because a tiny message could describe a range that
+    exhausts memory.
+    """
     pd = _pandas()
     if not isinstance(index, pd.Index) or (length is not None and len(index) != length):
         raise TypeError("expected an index that fits the data")

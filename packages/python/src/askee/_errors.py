@@ -4,14 +4,16 @@ from typing import Any
 
 
 class AskeeError(Exception):
-    """An error with a code and a message. Switch on `code`, never on the text."""
+    """An error with a code and a message. Tell errors apart by `code`, never by the message."""
 
     def __init__(self, code: str, message: str) -> None:
         super().__init__(message)
         self.code = code
 
     def __reduce__(self) -> Any:
-        """Supports pickling. A remote exception's class cannot be imported, so it is pickled as a plain `RemoteError`."""
+        """
+        Supports pickling. Subclasses of `RemoteError` cannot be imported, so they become a `RemoteError`.
+        """
         kind = RemoteError if isinstance(self, RemoteError) else type(self)
         return kind, (self.code, str(self)), vars(self)
 
@@ -21,7 +23,11 @@ class TaskFailed(AskeeError):
 
 
 class RemoteError(TaskFailed):
-    """A function raised an exception on a volunteer. This error also inherits its built-in class, such as `ValueError`."""
+    """
+    A function raised an exception on a volunteer's computer.
+
+    This error is also an instance of that exception's built-in class, such as `ValueError`.
+    """
 
     #: The traceback text from the volunteer.
     traceback = ""

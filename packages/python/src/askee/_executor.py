@@ -27,10 +27,11 @@ _Pending = list[tuple[Item, "Future[Any]"]]
 
 class Executor(concurrent.futures.Executor):
     """
-    Runs calls on the computers of volunteers. It takes the options of `askee.map`, such as `data=`, `f=` and `local=`.
+    Runs function calls on volunteers' computers.
 
-    Calls that are submitted together are batched into one campaign. Arguments are read when they are sent, so do not change
-    them after `submit`.
+    It takes the options of `askee.map`, such as `data=`, `f=` and `local=`. Calls that are submitted together
+    are batched into one campaign. A call's arguments are serialized only when its batch is sent, so do not
+    change the arguments after `submit`.
     """
 
     #: How many calls Dask submits at once.
@@ -147,7 +148,7 @@ class Executor(concurrent.futures.Executor):
 
 
 def _next_results_with_retry(calls: Calls) -> list[Result] | None:
-    """Waits for the next results, and retries while the agent restarts, because its campaigns survive a restart."""
+    """Waits for the next results. Retries while the agent restarts, because campaigns survive a restart."""
     end = None
     while True:
         try:

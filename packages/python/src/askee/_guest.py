@@ -1,4 +1,8 @@
-"""Runs in the volunteer's sandbox: rebuilds what `_shipping` pickled, makes the calls and writes their answers."""
+"""
+Runs in the volunteer's sandbox.
+
+It unpickles the function calls that `_shipping` pickled, runs them, and writes their answers.
+"""
 
 from __future__ import annotations
 
@@ -33,7 +37,11 @@ def main() -> None:
 
 
 def _answer(function: Any, args: Any, kwargs: Any) -> tuple[Any, str, str]:
-    """Makes one call. Returns its encoded result or a description of its exception, then its stdout and stderr."""
+    """
+    Calls the function and returns (outcome, stdout, stderr).
+
+    The outcome is the encoded return value, or a description of the exception that the function raised.
+    """
     streams = [io.TextIOWrapper(io.BytesIO(), "utf-8", "backslashreplace", write_through=True) for _ in range(2)]
     with contextlib.redirect_stdout(streams[0]), contextlib.redirect_stderr(streams[1]):
         try:
@@ -84,11 +92,13 @@ def _parse(text: str, filename: str, line: int, span: tuple[int, int] | None = N
 
 def make_function(location: tuple[Any, ...], owner: str | None, free: list[str], scope: dict[str, Any]) -> Any:
     """
-    Compiles a `def` or a lambda without evaluating its decorators and defaults. `fill_function` completes it.
+    Compiles a `def` or a lambda without evaluating its decorators and default arguments.
+
+    `fill_function` later sets the function's globals, closure and attributes.
 
     :param location: the source text and its location, as the arguments of `_parse`
     :param owner: the name of the enclosing class, for mangling private names
-    :param free: the names of the variables that it takes from enclosing functions
+    :param free: the names of the variables that the function takes from enclosing functions
     """
     statement = _parse(*location)
     name = getattr(statement, "name", "<lambda>")
@@ -119,7 +129,8 @@ def make_class(text: str, filename: str, line: int, scope: dict[str, Any], used:
     """
     Creates a class by running its `class` statement.
 
-    :param used: the globals that the statement itself reads; `fill_class` adds those that its methods read
+    :param used: the globals that the `class` statement reads. `fill_class` later adds the globals that the
+        methods read
     """
     scope.update(used)
     statement = _parse(text, filename, line)

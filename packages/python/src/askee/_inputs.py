@@ -44,7 +44,11 @@ class Invocation:
 
 
 def listed(name: str, values: Iterable[Any]) -> list[Any]:
-    """Converts an option to a list. Rejects a single string or path, which Python would split into characters."""
+    """
+    Converts an option's value to a list.
+
+    Rejects a single string or path, because `list` would split a string into characters.
+    """
     if isinstance(values, (str, bytes, os.PathLike)):
         raise AskeeError("askee/not-a-list", f"{name}: expected a list, received a single value. Write {name}=[...]")
     return list(values)
@@ -80,7 +84,11 @@ def read_common(paths: Iterable[str | os.PathLike[str]]) -> dict[str, bytes]:
 
 
 def send_inputs(agent: Agent, contents: Iterable[bytes], inline_bytes: int) -> list[Any]:
-    """Returns the inputs for a campaign request: small ones inline, and the others as digests of uploaded blocks."""
+    """
+    Returns the inputs for a campaign request.
+
+    Small inputs are included inline. The others are uploaded as blocks and listed by digest.
+    """
     sent: list[Any] = []
     uploaded: set[str] = set()
     for content in contents:

@@ -16,7 +16,11 @@ class InvitedWork:
 
 
 def invited_work(agent: Agent, invitation: str | None, purpose: str | None, kind: str | None) -> InvitedWork:
-    """Determines a campaign's purpose and kind from the arguments, or else from the valid invitations if they all agree."""
+    """
+    Determines a campaign's purpose and kind of work.
+
+    Where `purpose` or `kind` is None, it is taken from the agent's valid invitations, which must agree on it.
+    """
     valid = [one for one in agent.ask("GET", "/v1/invitations") if one["id"].startswith(invitation or "")]
     found = [one for one in valid if purpose in (None, one["purpose"])]
     found = [one for one in found if kind in one["kinds"]] or found

@@ -28,7 +28,7 @@ _DURATION = re.compile(rf"(?:{_AMOUNT}d\s*)?(?:{_AMOUNT}h\s*)?(?:{_AMOUNT}m(?:in
 
 @dataclass(frozen=True)
 class Allowance:
-    """Memory and CPU time of one task."""
+    """The limits on the memory and the CPU time of one task."""
 
     memory_mb: int
     seconds: float

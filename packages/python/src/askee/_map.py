@@ -55,37 +55,48 @@ def map(  # type: ignore[misc]
     control: str | os.PathLike[str] | None = None,
 ) -> Campaign | Results:
     """
-    Runs a function or a program on volunteers' computers once for each input, and returns an iterator of the results.
+    Runs a function or a program on volunteers' computers, once for each input.
 
-    A function's results come in the order of the inputs, each with its `value`. A program's come as they are accepted.
-    On volunteers, NumPy's default integer has 32 bits and overflows silently: write `dtype=np.int64` for large counts and sums.
+    Returns an iterator of the results. A function's results come in the order of the inputs, each with its
+    `value`. A program's results come in the order in which they are accepted.
 
-    :param program: a function of one argument, or the path or bytes of a program that was compiled for WASI preview 1
-    :param inputs: for a function, any values. For a program, text and bytes as they are, and files as `pathlib.Path`;
-        each is the standard input of one run
-    :param args: a program's arguments. If they contain the placeholder, the input is a file, and its name replaces it
-    :param files: what every run can read. A function finds files and folders at their relative paths; a program finds small
-        files by their base names
-    :param modules: installed pure-Python packages to send with a function. Your own modules are sent without being named
+    On volunteers' computers, NumPy's default integer has 32 bits and overflows silently. Write
+    `dtype=np.int64` for large counts and sums.
+
+    :param program: a function of one argument, or the path or bytes of a program that was compiled for WASI
+        preview 1
+    :param inputs: for a function, any values. For a program, the standard input of each run: text, bytes, or
+        the `pathlib.Path` of a file
+    :param args: a program's arguments. If they contain `placeholder`, each input is passed as a file, and the
+        file's name replaces the placeholder
+    :param files: files that every run can read. A function finds files and folders at their relative paths. A
+        program finds small files by their base names
+    :param modules: installed pure-Python packages to send with a function. Your own modules are sent
+        automatically
     :param runtime: the .wasm file or the folder of a Python for WASI, to use instead of the default
-    :param local: runs the function on this machine, in the same sandbox, without an agent
-    :param batch_size: the number of calls in one task. Default: about four tasks for each volunteer
+    :param local: runs the function on this machine, in the sandbox that volunteers use, without an agent
+    :param batch_size: the number of calls in one task. By default each volunteer gets about four tasks
     :param progress: whether to show a progress bar in a terminal or a notebook
-    :param invitation: id of the invitation to take purpose, kind and limits from; not needed if there is only one
-    :param purpose: the purpose, exactly as in the volunteers' consents; needed only without an invitation
-    :param f: wrong answers tolerated for each input; f+1 equal answers decide
-    :param assurance: `audited`: f+1 volunteers compute each task, with random audits. `strict`: 2f+1 do. `adaptive`: f+1, or one
-        that has proved right so far
+    :param invitation: the id of the invitation that supplies the purpose, the kind and the limits. Not needed
+        if there is only one invitation
+    :param purpose: the purpose, exactly as in the volunteers' consents. Needed only without an invitation
+    :param f: how many wrong answers are tolerated for each input. A result needs f+1 equal answers
+    :param assurance: how many volunteers compute each task. `audited`: f+1, with random audits. `strict`:
+        2f+1. `adaptive`: f+1, or a single volunteer whose results have been right so far
     :param referee: whether this machine settles disputes and audits results by computing tasks itself
     :param referee_budget: the percentage of the work that this machine may compute as referee. Default: 3
-    :param time: CPU time limit of one run: "2h", "1h30m", seconds or a timedelta. Default: what the invitation asks for
+    :param time: CPU time limit of one run: "2h", "1h30m", seconds or a timedelta. Default: what the
+        invitation asks for
     :param memory_mb: memory limit of one run. Default: what the invitation asks for
-    :param output_kb: output limit of one run. Default: 16384 for a program, 1 GiB for a function, 1024 with `adaptive`
-    :param fuel: instruction limit of one run, such as 1e13. Default: more than the time allows
+    :param output_kb: output limit of one run, in KiB. Default: 16 MiB for a program and 1 GiB for a function,
+        or 1 MiB if `assurance` is `adaptive`
+    :param fuel: instruction limit of one run, such as 1e13. Default: so high that the time limit is reached
+        first
     :param wall_seconds: the same as `time`, in seconds
-    :param deadline_minutes: the deadline for all runs together. Default: the campaign ends after 7 days without progress
+    :param deadline_minutes: the deadline for all runs together. Default: the campaign ends after 7 days
+        without progress
     :param data: the agent's data directory, if it is not the default one
-    :raises AskeeError: before anything is sent, if the problem can be detected by then
+    :raises AskeeError: if a problem is found before any work is sent
     """
     options = Options(
         invitation=invitation,

@@ -1,4 +1,4 @@
-"""Decides for each imported module whether the runtime provides it, it must be sent to volunteers, or it is missing."""
+"""Sorts imported modules into three groups: provided by the runtime, sent to volunteers, or missing."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ _AUTOMATIC = ("dask",)
 
 
 class Modules:
-    """The modules that the calls of one campaign need."""
+    """The Python modules that one campaign's function calls need."""
 
     def __init__(self, runtime: Runtime, provided: list[str]) -> None:
         """:param provided: modules that are already among the tasks' files"""
@@ -37,9 +37,9 @@ class Modules:
 
     def require(self, name: str, user: str, is_optional: bool = False) -> None:
         """
-        Makes a module available to tasks, by sending it if the runtime lacks it.
+        Makes a module available to tasks. The module is sent to volunteers if the runtime lacks it.
 
-        :param user: the name of the code that imports it, for the error message
+        :param user: the name of the code that imports the module, for the error message
         :raises AskeeError: `askee/missing-module`
         """
         top = name.partition(".")[0]
@@ -76,7 +76,11 @@ class Modules:
             self._add_distribution(distribution)
 
     def _add_distribution(self, distribution: importlib.metadata.Distribution) -> None:
-        """Adds a distribution's pure-Python requirements, and its metadata, from which packages read their own version."""
+        """
+        Adds a distribution's pure-Python dependencies and its METADATA file to the files to send.
+
+        The METADATA file is needed because packages read their own version from it.
+        """
         for file in distribution.files or ():
             if file.name == "METADATA" and len(file.parts) == 2:
                 self.files[file.as_posix()] = Path(file.locate())
@@ -109,7 +113,7 @@ class Modules:
                 self.require(name, path, is_optional)
 
     def _check_version(self, top: str) -> None:
-        """Warns if the local scikit-learn differs from the runtime's, because its objects change between releases."""
+        """Warns if the local scikit-learn version is not the runtime's: pickled objects may then not work."""
         here, there = getattr(sys.modules.get(top), "__version__", None), self._runtime.packages.get("scikit_learn")
         if top == "sklearn" and here and there and here.split(".")[:2] != there.split(".")[:2]:
             advice = f"If its objects fail there: pip install scikit-learn=={there}"
@@ -164,7 +168,7 @@ def _is_compiled(roots: list[Path], needs_all: bool = False) -> bool:
     """
     Whether a package contains compiled extension modules.
 
-    :param needs_all: whether to ignore extensions that have Python source beside them, since they are only speedups
+    :param needs_all: if true, an extension is ignored if a `.py` file of the same name can replace it
     """
     compiled = [file for file in _files(roots).values() if file.suffix in _COMPILED and "__mypyc" not in file.name]
     return any(not needs_all or not file.with_name(f"{file.name.partition('.')[0]}.py").exists() for file in compiled)

@@ -61,7 +61,11 @@ def _raw(text: str) -> bytes:
 
 
 def read_output(output: bytes) -> ProgramOutput:
-    """Decodes a program's output: records of a kind, a length and a payload. A trap may have truncated the last one."""
+    """
+    Decodes a program's output, which is a sequence of (kind, length, payload) records.
+
+    A trap may have truncated the last record.
+    """
     ending = ProgramOutput()
     stdout, stderr = [], []
     at = 0

@@ -1,4 +1,4 @@
-"""A progress bar for terminals and notebooks. Elsewhere the `askee` logger reports progress."""
+"""A progress bar for terminals and notebooks. Without either, the `askee` logger reports progress."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ class Progress:
         self.is_shown = is_wanted and (is_terminal or self._display is not None)
 
     def update(self, done: int = 0, added: int = 0) -> None:
-        """Adds finished and new items to the counts, and redraws the bar at a limited rate."""
+        """Adds `done` to the finished items and `added` to the total. Redraws the bar at a limited rate."""
         with self._lock:
             self.done += done
             self.total += added

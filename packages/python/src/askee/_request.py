@@ -92,7 +92,11 @@ class CampaignOptions:
 
 
 def default_allowance(work: InvitedWork) -> Allowance:
-    """Returns a task's default memory and CPU time: those of the invitation, capped at the maximum for this kind of work."""
+    """
+    Returns a task's default limits on memory and CPU time.
+
+    They are the invitation's limits, capped at the maximum that this kind of work may use.
+    """
     if work.invited is None:
         return _DEFAULT_ALLOWANCE
     seconds = min(work.invited.seconds, _KIND_HOURS[work.kind] * 3600)

@@ -130,7 +130,8 @@ def _askee(words: Sequence[str], folder: Path | None, relays: bool = False) -> s
     """
     Runs the `askee` command.
 
-    :param relays: whether to show all its messages as they arrive, rather than only those about long preparations
+    :param relays: if true, all of the command's messages are shown as they arrive. Otherwise only messages
+        about slow preparation steps are shown
     """
     # The pip of this environment downloads the runtime, with its settings.
     env = {**os.environ, "NO_COLOR": "1", "PATH": os.pathsep.join((os.path.dirname(sys.executable), os.environ.get("PATH", "")))}

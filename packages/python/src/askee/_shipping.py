@@ -1,6 +1,8 @@
 """
-Pickles calls for volunteers. Code that they cannot import is sent as source text, with the values that it uses.
-Pickles are never received: `_codec` decodes the answers.
+Pickles function calls to send to volunteers.
+
+Code that volunteers cannot import is sent as source text, together with the values that the code uses.
+Answers from volunteers are never unpickled: `_codec` decodes them.
 """
 
 from __future__ import annotations
@@ -75,7 +77,8 @@ class Shipment:
 
     def encode(self, value: Any) -> bytes | str:
         """
-        Encodes a value and returns its bytes. A large value is stored as a file instead, whose name is returned.
+        Encodes a value and returns the bytes. A large value is stored as a file, and the file name is
+        returned.
 
         :raises NotData: if the value cannot be encoded
         """
@@ -90,8 +93,9 @@ class Shipment:
 
     def allow(self, kind: type) -> str | None:
         """
-        Allows results to contain instances of a dataclass, named tuple or enum, and returns its key; None for other
-        classes.
+        Allows results to contain instances of `kind`, and returns the key that identifies `kind` in answers.
+
+        Returns None, and allows nothing, unless `kind` is a dataclass, a named tuple or an enum.
         """
         if not (_codec.field_names(kind) or issubclass(kind, enum.Enum)):
             return None
@@ -213,7 +217,7 @@ class _Pickler(pickle.Pickler):
 
 @dataclass
 class _Import:
-    """A module, with the submodules that a function reaches through it, as after `import xml.dom`."""
+    """An imported module and the submodules that a function uses as its attributes, such as `xml.dom`."""
 
     name: str
     submodules: list[str]
@@ -223,7 +227,11 @@ _global_names = functools.lru_cache(maxsize=1024)(global_names)
 
 
 def _class_state(kind: type) -> tuple[dict[str, Any], dict[str, Any]]:
-    """Returns a class's current attributes and method defaults, which running its `class` statement again may not reproduce."""
+    """
+    Returns a class's current attributes and the default arguments of its methods.
+
+    They are sent because running the `class` statement on a volunteer's computer may give other values.
+    """
     if issubclass(kind, (enum.Enum, tuple)):
         return {}, {}
     members = vars(kind).items()
@@ -281,7 +289,7 @@ def _is_importable(value: Any) -> bool:
 
 
 def _is_table(value: Any) -> bool:
-    """Whether the value is a large plain array or a pandas object, which is sent through `_codec`."""
+    """Whether the value is sent through `_codec`: a large NumPy array of plain values, or a pandas object."""
     package, name = type(value).__module__.partition(".")[0], type(value).__name__
     if package == "numpy":
         return name == "ndarray" and value.dtype.kind in "biufcSUMm" and value.nbytes >= _LARGE_BYTES

@@ -28,7 +28,9 @@ class Source:
 
     @property
     def span(self) -> tuple[int, int] | None:
-        """For a lambda, the byte offsets of its start in its first line and of its end in its last line; otherwise None."""
+        """
+        The byte offsets at which a lambda starts in its first line and ends in its last. None for other code.
+        """
         return (self.node.col_offset, self.node.end_col_offset or 0) if isinstance(self.node, ast.Lambda) else None
 
 
@@ -49,7 +51,11 @@ def function_source(code: CodeType, scope: dict[str, Any]) -> Source:
 
 
 def class_source(kind: type, scope: dict[str, Any]) -> Source | None:
-    """Finds the newest `class` statement with this name, in the files of its methods, its module or the notebook's cells."""
+    """
+    Finds the source of the `class` statement that defined `kind`, preferring the newest definition.
+
+    It searches the files of the class's methods, then the class's module, then the notebook's cells.
+    """
     methods = [one.__code__ for one in vars(kind).values() if hasattr(one, "__code__")]
     cells = [name for name in reversed(list(linecache.cache)) if "ipykernel" in name or name.startswith("<")]
     for filename in (*(code.co_filename for code in methods), scope.get("__file__", "<string>"), *cells):
@@ -87,7 +93,11 @@ def _text_of(filename: str, scope: dict[str, Any]) -> str:
 
 
 def _timed_text(code: CodeType) -> str:
-    """Finds the source of code under `%time` or `%%time` in IPython's history: the newest entry that compiles to this code."""
+    """
+    Finds the source of code that IPython ran under `%time` or `%%time`.
+
+    Returns the newest text in IPython's history that compiles to `code`.
+    """
     for cell in reversed(sys.modules["IPython"].get_ipython().history_manager.input_hist_raw):
         for text in re.findall(r"\A\s*%%time.*\n+((?s:.*))", cell) + re.findall(r"%time +(.*)", cell):
             with contextlib.suppress(SyntaxError):
@@ -99,7 +109,10 @@ def _timed_text(code: CodeType) -> str:
 @functools.lru_cache(maxsize=32)
 def _definitions(text: str) -> dict[tuple[str, int | None], list[Any]]:
     """
-    Indexes the definitions in a source text: functions by (name, first line), outermost first, and classes by (name, None).
+    Indexes the functions and classes that a source text defines.
+
+    A function's key is (name, first line), and a class's key is (name, None). Where several functions share a
+    key, the outermost comes first.
     """
     found: dict[tuple[str, int | None], list[Any]] = {}
     with contextlib.suppress(SyntaxError):
@@ -116,7 +129,7 @@ def _first_line(node: Any) -> int:
 
 
 def _is_source_of(node: Any, code: CodeType) -> bool:
-    """Whether a lambda's syntax node is the source of this code. It distinguishes several lambdas on one line."""
+    """Whether the lambda `node` is the source of `code`. This tells apart several lambdas on one line."""
     if hasattr(code, "co_positions"):
         body = node.body
         spans = [(one[0], one[2], one[1], one[3]) for one in code.co_positions() if one[3]]

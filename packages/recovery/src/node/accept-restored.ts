@@ -21,8 +21,10 @@ import { checkDatabase, createVault, lockDirectory, openDatabase } from '@askee/
 export interface DatabaseFinding {
   readonly name: string
   /**
-   * How the database or folder differs from its recorded state. `plain`: it is not encrypted. `unknown`: no generation is
-   * recorded for it. `changed`: its generation is current, but it was modified after it was closed.
+   * How the database or folder differs from its recorded state.
+   * - `plain`: the database is not encrypted
+   * - `unknown`: no generation is recorded for the database
+   * - `changed`: the generation is current, but the file was modified after the database was closed
    */
   readonly finding: 'older' | 'unknown' | 'missing' | 'plain' | 'changed'
 }
@@ -30,7 +32,7 @@ export interface DatabaseFinding {
 export interface AcceptRestoredInit {
   readonly dataDirectory: string
   readonly deviceKey: DeviceKeyChoice
-  /** The user's reason, which is recorded only in this machine's audit log. */
+  /** The user's reason for accepting the data. The reason is recorded only in this machine's audit log. */
   readonly reason: string
   /** Called with the findings before anything is accepted. Returning false leaves everything unchanged. */
   readonly confirm: (found: readonly DatabaseFinding[]) => Promise<boolean>
@@ -39,7 +41,9 @@ export interface AcceptRestoredInit {
 export interface AcceptedState {
   readonly node: NodeId
   readonly databases: readonly DatabaseFinding[]
-  /** The consents that were live in the restored data. They are suspended, because they may have been revoked since. */
+  /**
+   * The consents that were live in the restored data. They are suspended, because they may have been revoked after the backup.
+   */
   readonly suspended: readonly string[]
 }
 
@@ -47,14 +51,16 @@ export interface AcceptedState {
 const PUBLIC_REASON = 'its owner restored older databases'
 
 /**
- * Accepts a data directory's databases as they are, after a restore, an upgrade from a version without encryption, or
- * the loss of the generations file. No agent may run meanwhile.
- * The acceptance is logged first. Restored consents are suspended before their database is accepted, so no crash can
- * leave them live. Later grants get a higher epoch than any published one. The next start erases blocks that no consent
- * covers.
- * @returns null when `confirm` declined
- * @throws AskeeError `store/in-use`, `agent/no-keys`, `keys/*`, `store/wrong-key` or `store/swapped` for files of
- * another store, `store/damaged` for an unreadable database, which is then not accepted
+ * Marks a data directory's databases as valid in their current state, so that an agent opens them again. This is needed after a
+ * restore, an upgrade from a version without encryption, or the loss of the generations file. No agent may run meanwhile.
+ *
+ * The acceptance is first written to the audit log. Restored consents are suspended before the consent database is accepted, so a
+ * crash cannot leave them live. Consents that are granted later get a higher epoch than any published before. At its next start,
+ * the agent erases the blocks that no consent covers.
+ * @returns null if `confirm` returned false
+ * @throws AskeeError `store/in-use`, `agent/no-keys` or `keys/*`
+ * @throws AskeeError `store/wrong-key` or `store/swapped` if a file belongs to another store
+ * @throws AskeeError `store/damaged` if a database is unreadable. That database is not accepted.
  */
 export async function acceptRestoredData(init: AcceptRestoredInit): Promise<AcceptedState | null> {
   const paths = agentPaths(init.dataDirectory, 'control.sock')
@@ -174,7 +180,8 @@ function acceptDatabase(
 }
 
 /**
- * Accepts restored keys. The copy may hold keys that were destroyed later, so all rotating keys are revoked as lost and replaced.
+ * Accepts a restored keys folder. The folder may hold keys that were destroyed after the backup, so all rotating keys are revoked
+ * as lost and are replaced.
  */
 async function acceptKeys({ keyStore, takeOlderKeys }: Secrets): Promise<void> {
   await revokeKeysAfterRestore(keyStore, systemClock.now())
@@ -205,8 +212,8 @@ async function openAudit(
 }
 
 /**
- * Suspends the restored consents, because any of them may have been revoked after the copy was made, and peers may know a later
- * consent epoch. The database is not accepted yet, so it is opened without the rollback check.
+ * Suspends the restored consents. Any of them may have been revoked after the backup, and peers may know a later consent epoch.
+ * The consent database is not accepted yet, so it is opened without the rollback check.
  */
 async function suspendAfterRestore(
   { sealing, owner, node }: Secrets,

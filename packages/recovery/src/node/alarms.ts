@@ -3,10 +3,10 @@ import { type Milliseconds, shellQuote, type Timestamp } from '@askee/core'
 import type { BackupState } from './backup-state.ts'
 
 const DAY: Milliseconds = 86_400_000
-/** Time without a backup after which a target raises an alarm. It allows for a disk that is unplugged for a weekend. */
+/** How long a target may go without a backup before an alarm is raised. A disk may stay unplugged for a weekend. */
 const MAX_BACKUP_AGE: Milliseconds = 3 * DAY
 
-/** Alarms for backup targets that failed a restore drill or have no recent backup. */
+/** Returns warning messages for the backup targets that failed a restore drill or have no recent backup. */
 export function backupAlarms({ places }: Pick<BackupState, 'places'>, now: Timestamp): string[] {
   return places.flatMap(({ place, since, last, problem, drill }) => {
     if (drill !== null && drill.problem !== null) {
@@ -18,10 +18,10 @@ export function backupAlarms({ places }: Pick<BackupState, 'places'>, now: Times
   })
 }
 
-/** How long a standby may be silent before an alarm. It sends a heartbeat every five minutes. */
+/** How long a standby may be silent before an alarm is raised. A standby sends a heartbeat every five minutes. */
 const MAX_STANDBY_SILENCE: Milliseconds = 3_600_000
 
-/** Alarms for an appointed standby that has not been seen recently. */
+/** Returns a warning message if the appointed standby has not been seen recently, or else an empty list. */
 export function standbyAlarms(standby: RecoveryView['standby'], now: Timestamp): string[] {
   if (standby === null) return []
   const { seen } = standby

@@ -11,7 +11,7 @@ import { createBackupHost } from '../index.ts'
 export interface BackupHosting extends Startable {
   list(): RecoveryView['keeps']
   /**
-   * Sets a node's quota and records it in the audit log. A quota of 0 erases that node's backups.
+   * Sets a node's quota, and records the change in the audit log. A quota of 0 erases that node's backups.
    * @throws AskeeError `keys/node-id`, `recovery/unknown-node`
    */
   allow(node: string, maxBytes: number): Promise<void>

@@ -18,9 +18,9 @@ const targetStateSchema = z.strictObject({
   drill: z.strictObject({ at: time, problem: z.string().nullable() }).nullable(),
 })
 const backupStateSchema = z.strictObject({
-  /** Identifies this data directory, to tell it apart from others that a restore of the same node creates. */
+  /** Identifies this data directory. Each restore of the node creates a directory with another `id`. */
   machine: z.strictObject({ id: z.string().max(64), since: time }),
-  /** When another machine restored this node and took over running it, or null if none has. */
+  /** The time at which this node was restored on another machine, or null if that has not happened. */
   superseded: time.nullable(),
   places: z.array(targetStateSchema).max(MAX_TARGETS),
 })

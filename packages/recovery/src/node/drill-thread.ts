@@ -45,8 +45,8 @@ const report = async (): Promise<DrillReport> => {
 }
 
 /**
- * Lists the damaged pieces on a backup target. Empty if the table of contents is unreadable, since the next backup replaces that
- * table.
+ * Lists the damaged pieces on a backup target. Returns an empty list if the table of contents is unreadable. The next backup
+ * writes a new table in that case.
  */
 const damageOf = (from: BackupTarget): Promise<readonly string[]> =>
   findDamagedPieces(from, sealing).catch(() => [])

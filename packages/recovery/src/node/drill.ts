@@ -21,8 +21,8 @@ export interface DrillReport {
 }
 
 /**
- * Tests a backup target by restoring the node into a temporary folder, which is then deleted. It runs in a worker
- * thread, because it verifies whole databases.
+ * Tests a backup target by restoring the node into a temporary folder, which is then deleted. The restore runs in a worker
+ * thread, because verifying whole databases would block the event loop.
  * @param signal aborts the drill
  */
 export async function runRestoreDrill(

@@ -30,8 +30,8 @@ import { lockDirectory, openGenerations, openStoreKey, saveStoreKey } from '@ask
  */
 const REQUIRED_SECRETS = ['node', 'owner', 'store', 'vault', 'audit-subjects', 'compiled'] as const
 /**
- * Secrets that are backed up if they exist. Identity revocations of unknown peers are excluded: they would exceed the
- * size limit, and peers rebroadcast them within an hour.
+ * Secrets that are backed up if they exist. The revoked identities of unknown peers are left out, because they would exceed the
+ * backup's size limit. Peers broadcast those revocations again within an hour.
  */
 const OPTIONAL_SECRETS = [
   OWNER_ROOT_SECRET,
@@ -40,7 +40,7 @@ const OPTIONAL_SECRETS = [
   PUBLISHED_REVOCATIONS_SECRET,
   REVOKED_IDENTITY_SECRETS.known,
 ] as const
-/** The name of the store key in a backup. On disk it has its own file. */
+/** The name of the store key in a backup. In a data directory, the store key has a file of its own. */
 const STORE = 'store'
 
 /**
@@ -70,11 +70,11 @@ export interface RestoreInit {
 }
 
 /**
- * Restores the keys of a data directory from a key backup, completely or not at all. They decrypt the databases of the lost
- * directory. Rotating keys are created anew, and the lost ones are revoked at the first start.
- * @throws AskeeError `agent/restore-occupied` when keys are there, `store/in-use` when an agent runs on it,
- * `keys/wrong-passphrase`, `keys/locked-file` when the backup was changed or damaged, `agent/backup-incomplete`, and what
- * opening the device key throws
+ * Restores the keys of a data directory from a key backup, completely or not at all. The restored keys can decrypt the databases
+ * of the lost directory. New rotating keys are created, and the lost rotating keys are revoked when the agent first starts.
+ * @throws AskeeError `agent/restore-occupied` if the directory already has keys, `store/in-use` if an agent is using the
+ * directory, `keys/locked-file` if the backup was changed or damaged, `keys/wrong-passphrase`, `agent/backup-incomplete`, or any
+ * error from opening the device key
  */
 export async function restoreKeyBackup(init: RestoreInit): Promise<NodeId> {
   await mkdir(init.dataDirectory, { recursive: true, mode: 0o700 })

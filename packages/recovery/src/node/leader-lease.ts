@@ -26,8 +26,8 @@ import { bootId, type LeaseState, leaseFile, timeSinceBoot } from './lease-file.
 import { openTarget, openTargets, type TargetConnections } from './targets.ts'
 
 /**
- * Decides whether this machine is the primary. Without a standby it always is. With a standby, it must keep renewing
- * its lease on a majority of the backup targets, or the standby takes over.
+ * Decides whether this machine is the primary. If no standby is appointed, this machine always is the primary. Otherwise this
+ * machine must keep renewing its lease on a majority of the backup targets, or the standby takes over.
  */
 export interface LeaderLease {
   /** The node's identity, wrapped so that it refuses to sign while this machine does not hold the lease. */
@@ -42,14 +42,14 @@ export interface LeaderLease {
    * @throws AskeeError `recovery/place` if no majority of the targets is reachable
    */
   appoint(appointment: Appointment): Promise<void>
-  /** Lets the lease use the agent's mesh as a second way to reach backup targets that are peers. */
+  /** Adds the agent's mesh as a second way to reach the peers that serve as backup targets. */
   reachBy(mesh: Mesh): void
   /**
    * Ends the standby appointment, so that no standby takes over.
    * @throws AskeeError `recovery/no-standby`, `recovery/place`
    */
   dismiss(): Promise<void>
-  /** Ends any old standby appointment that is still recorded on a backup target, so that no standby takes over because of it. */
+  /** Dismisses any old standby appointment that `target` still records, so that no standby takes over under that appointment. */
   clear(target: BackupTarget): Promise<void>
   view(): RecoveryView['standby']
   close(): Promise<void>
@@ -71,8 +71,8 @@ const NONE: LeaseState = { appointment: null, renewed: null, isOver: false }
 const termsOf = ({ lease, places }: Appointment): LeaseTerms => ({ lease, places: places.length })
 
 /**
- * Opens this node's leader lease.
- * @param end stops the agent; called when the lease has expired, so that another machine may be the primary
+ * Opens the lease that makes this machine the primary.
+ * @param end stops the agent. It is called when the lease has expired, because another machine may then be the primary.
  */
 export function openLeaderLease(base: NodeContext, end: () => void): LeaderLease {
   const { paths, secrets, clock, timers, random, logger } = base
@@ -172,7 +172,7 @@ export function openLeaderLease(base: NodeContext, end: () => void): LeaderLease
     active = null
   }
   /**
-   * Writes a dismissal to the targets, and returns how many of them succeeded.
+   * Writes a dismissal to the targets, and returns the number of targets on which that succeeded.
    * @param ended the appointment to dismiss. Default: the one that each target records, if any
    */
   const dismissAt = async (targets: readonly BackupTarget[], ended?: Appointment): Promise<number> => {
@@ -192,7 +192,8 @@ export function openLeaderLease(base: NodeContext, end: () => void): LeaderLease
     return outcome.filter(({ status }) => status === 'fulfilled').length
   }
   /**
-   * Retries until a majority of the targets records that the appointment has ended, so that no standby replaces a live primary.
+   * Writes the dismissal again and again until a majority of the targets has stored it. Otherwise a standby could take over while
+   * this machine is still running.
    */
   const publishDismissal = async (appointment: Appointment, targets: TargetConnections): Promise<void> => {
     try {
@@ -212,8 +213,8 @@ export function openLeaderLease(base: NodeContext, end: () => void): LeaderLease
     new AskeeError('recovery/place', 'most of the places with backups cannot be reached: see the agent log')
 
   /**
-   * The current appointment, read from the targets if the lease file is damaged.
-   * @throws AskeeError if it cannot be determined
+   * Returns the current appointment. If the local lease file is damaged, the appointment is read from the backup targets.
+   * @throws AskeeError if the appointment cannot be determined
    */
   const readAppointment = async (): Promise<Appointment | null> => {
     const stored = file.read()
@@ -279,7 +280,7 @@ export function openLeaderLease(base: NodeContext, end: () => void): LeaderLease
     rmSync(paths.alone, { force: true })
     return readAppointment()
   }
-  /** Competes for the lease until this machine has it, and returns its expiry time. */
+  /** Competes for the lease until this machine holds it. Returns the time at which the lease expires. */
   const reacquire = async (
     appointment: Appointment,
     { places }: TargetConnections,

@@ -25,7 +25,7 @@ export function leaseFile(
   return openStateFile(base, 'standby', leaseStateSchema)
 }
 
-/** Time since boot, which includes suspend and ignores changes of the clock. */
+/** Returns the time since boot, including time spent suspended. Changes of the system clock do not affect it. */
 export function timeSinceBoot(): Milliseconds {
   return uptime() * 1000
 }

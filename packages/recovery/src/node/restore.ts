@@ -33,8 +33,8 @@ import { databasePaths, KEYS_ENTRY_NAME, type SnapshotSection } from './snapshot
 import { openTargets } from './targets.ts'
 
 /**
- * The state file with the quotas for hosting other nodes' backups. It is not restored, because the user may have withdrawn a
- * quota.
+ * The backup entry that holds the quotas for hosting other nodes' backups. This entry is not restored, because the user may have
+ * withdrawn a quota after the backup.
  */
 const HOSTING_STATE_ENTRY = `remembered/${BACKUP_HOSTING_FILE}.sealed`
 
@@ -63,8 +63,8 @@ export interface RestoredNode {
 
 /**
  * Recreates a lost data directory from the newest backup, completely or not at all.
- * @throws AskeeError `agent/restore-occupied`, `recovery/alive`, `recovery/nothing`, `recovery/damaged`,
- * `store/in-use`, and what opening the device key throws
+ * @throws AskeeError `agent/restore-occupied`, `recovery/alive`, `recovery/nothing`, `recovery/damaged`, `store/in-use`, or any
+ * error from opening the device key
  */
 export async function restoreNode(init: RestoreNodeInit): Promise<RestoredNode> {
   await assertEmptyFolder(init.dataDirectory)
@@ -92,7 +92,8 @@ export async function restoreNode(init: RestoreNodeInit): Promise<RestoredNode> 
 
 /**
  * Restores a given backup, without checking whether the node runs elsewhere.
- * @param blocks `read` verifies inputs and results without storing them, because a drill's copy may not fit on the disk
+ * @param blocks with the value `read`, inputs and results are verified but not stored. Restore drills use this, because a second
+ * copy may not fit on the disk.
  */
 export async function restoreFromBackup(
   found: FoundBackup,
@@ -148,7 +149,7 @@ export async function assertEmptyFolder(folder: string): Promise<void> {
   )
 }
 
-/** Throws unless the disk has free space of twice the databases' size, so that a restore drill cannot fill the agent's disk. */
+/** Throws unless the free disk space is at least twice the databases' size. A restore drill must not fill the agent's disk. */
 function assertDiskSpace(folder: string, found: FoundBackup): void {
   const needed = 2 * partsOf(found, 'database').reduce((sum, [, { bytes }]) => sum + bytes, 0)
   const { bavail, bsize } = statfsSync(folder)

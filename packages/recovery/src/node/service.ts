@@ -40,8 +40,8 @@ export interface BackupService extends Startable {
   /** Returns the recovery key in its paper form, and records that in the audit log. */
   paperKey(): Promise<string>
   /**
-   * Adds a backup target and makes the first backup. @throws AskeeError `recovery/place` if the target is unusable, or if the
-   * first backup fails, which is then retried
+   * Adds a backup target and makes the first backup to it.
+   * @throws AskeeError `recovery/place` if the target is unusable or the first backup fails. A failed backup is retried later.
    */
   use(target: string): Promise<void>
   /**
@@ -52,8 +52,8 @@ export interface BackupService extends Startable {
   /** Backs up to every target. `view` reports the results. */
   backUp(): Promise<void>
   /**
-   * Allows a standby to take over automatically when this machine has been unable to reach a majority of the backup targets for
-   * `leaseMs`.
+   * Appoints a standby. The standby takes over automatically once this machine has been cut off from a majority of the backup
+   * targets for `leaseMs`.
    * @throws AskeeError `recovery/place`
    */
   appointStandby(leaseMs: Milliseconds): Promise<void>
@@ -72,9 +72,9 @@ const HOUR: Milliseconds = 3_600_000
 const DAY: Milliseconds = 24 * HOUR
 
 /**
- * Opens the service. Nothing is backed up before it is started.
- * @param end stops the agent; called when the node was restored on another machine
- * @throws AskeeError `agent/superseded` if that happened earlier
+ * Opens the backup service, which backs up nothing until it is started.
+ * @param end stops the agent. It is called when the service learns that the node was restored on another machine.
+ * @throws AskeeError `agent/superseded` if the node is already known to have been restored on another machine
  */
 export function openBackupService(
   base: NodeContext,
@@ -145,7 +145,7 @@ export function openBackupService(
     machine: state.machine,
   })
 
-  /** Probes the targets, and returns each with its current problem. */
+  /** Probes the targets, and returns their states with `problem` set to the error found, or to null. */
   const checkTargets = async (targets: readonly TargetState[]): Promise<TargetState[]> => {
     const checked: TargetState[] = []
     for (const one of targets) {
@@ -343,7 +343,10 @@ export function openBackupService(
   }
 }
 
-/** If a folder is already a backup target under another path, returns that path, so that the folder does not count twice. */
+/**
+ * Returns the path under which the folder `target` is already a backup target, or else `target` itself. This keeps a folder with
+ * two paths from counting twice.
+ */
 async function knownSpelling(target: string, known: readonly TargetState[]): Promise<string> {
   const names = known.map((one) => one.place)
   if (names.includes(target) || nodeOfTarget(target) !== undefined) return target

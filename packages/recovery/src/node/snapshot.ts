@@ -42,8 +42,8 @@ export function databasePaths(paths: AgentPaths): string[] {
 }
 
 /**
- * Takes a snapshot of this node's own data. Blocks of other requesters are excluded, because this node may not copy
- * them.
+ * Takes a snapshot of this node's own data. Blocks that belong to other requesters are left out, because this node is not allowed
+ * to copy their data.
  * @throws AskeeError `store/busy`
  */
 export async function takeSnapshot(components: SnapshotComponents): Promise<Snapshot> {

@@ -36,9 +36,10 @@ const PRESENCE_PERIOD: Milliseconds = 300_000
 const RETRY_AFTER: Milliseconds = 10_000
 
 /**
- * Waits until the primary is gone, then restores the node on this machine. When the promise resolves, this machine
- * holds the lease, so the agent must start at once.
- * @throws AskeeError `agent/restore-occupied`, `recovery/place` for an invalid target, and the reason of `signal`
+ * Waits until the primary is gone, then restores the node on this machine. When the promise resolves, this machine holds the
+ * lease, so the agent must start at once.
+ * @throws AskeeError `agent/restore-occupied`, or `recovery/place` for an invalid target
+ * @throws the abort reason if `signal` is aborted
  */
 export async function runAsStandby(init: StandByInit): Promise<RestoredNode> {
   await assertEmptyFolder(init.dataDirectory)

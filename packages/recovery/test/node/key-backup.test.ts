@@ -61,7 +61,7 @@ describe('a key backup', () => {
     expect(after.vaultKey.isOutdated()).toBe(false)
   })
 
-  it('KEY-2 restores the maximum number of identity revocations of known nodes', async () => {
+  it('KEY-2 restores the revoked identities of known nodes, even when their list is full', async () => {
     const before = await secretsOf(home())
     const parts = { timers: systemTimers, random: systemRandom, logger: silentLogger }
     const openVoids = async (store: typeof before.keyStore) => {
@@ -149,7 +149,7 @@ describe('a key backup', () => {
 })
 
 describe('the vault key', () => {
-  it('KEY-2 replaces the device key as the wrapping key of an old vault at the next rotation', async () => {
+  it('KEY-2 takes over from the device key when a vault that the device key encrypted is rotated', async () => {
     const directory = home()
     const secrets = await secretsOf(directory)
     const key = secrets.sealing.key

@@ -16,7 +16,7 @@ const key = createIdentity(systemRandom)
 const sealing = createBackupCipher(key, systemRandom)
 const deviceKey = { provider: 'memory', key: systemRandom.bytes(32) } as const
 
-it("REC-1 a restore leaves out the quotas for hosting others' backups, and never deletes files that it did not create", async () => {
+it('REC-1 a restore skips the backup hosting quotas and leaves existing files untouched', async () => {
   const disk = join(folder, 'disk')
   mkdirSync(disk)
   const place = folderTarget(disk, key.id)

@@ -16,16 +16,16 @@ const PAGE_BYTES = 4096
 /** Maximum size of a cache file: the warden's limit of 8 MiB of code, plus one page for the header. */
 export const MAX_CACHE_FILE_BYTES = 8 * 1024 * 1024 + PAGE_BYTES
 const DEFAULT_MAX_BYTES = 512 * 1024 * 1024
-/** Number of tasks between size checks. Files are at most 8 MiB, so the cache can overshoot by 16 × 8 MiB. */
+/** Number of tasks between checks of the cache's size. In between, the cache can exceed its limit by 16 files of 8 MiB. */
 const PRUNE_EVERY = 16
-/** `HEX.PID.draft` is a temporary file that the warden with that pid is writing. */
+/** Matches the temporary file `HEX.PID.draft`, and captures the pid of the warden that writes the file. */
 const DRAFT = /\.(\d+)\.draft$/
 /** Magic bytes of the current cache format. The previous format was not encrypted. */
 const MAGIC = utf8('ASKEECM2')
-/** Age in milliseconds at which a temporary file counts as abandoned, even if a process with its writer's pid exists. */
+/** Age in milliseconds at which a temporary file counts as abandoned, even if the pid in its name is still in use. */
 const DRAFT_AGE = 3_600_000
 
-/** Bounds the directory of compiled modules by evicting the least recently used. */
+/** Limits the size of the directory of compiled modules by evicting the least recently used modules. */
 export class CompiledCache {
   readonly #clock: Clock
   readonly #init: CompiledCacheInit

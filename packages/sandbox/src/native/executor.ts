@@ -15,7 +15,7 @@ export interface NativeExecutorInit extends WardenExecutorInit {
   readonly cache?: CompiledCacheInit
 }
 
-/** Enough spare runners to keep up with short tasks, given that starting one takes about 20 ms (7 ms of CPU time). */
+/** Maximum number of spare runners. This many keep up with short tasks, as a runner starts in about 20 ms (7 ms of CPU time). */
 const MAX_SPARES = 4
 
 /** Runs tasks in wasmtime, each under a warden of its own. */

@@ -22,14 +22,14 @@ export interface NativeMissing {
 export interface NativeSearchPaths {
   /** Directory of locally built binaries. */
   readonly built: string
-  /** File from which the optional platform package is resolved, as by `require`. */
+  /** The file from which the optional package `@askee/native-<platform>-<arch>` is resolved, by the rules of `require`. */
   readonly shippedBeside: string | URL
 }
 
 /** Environment variable for the directory of the two binaries. If it is set, no other location is searched. */
 export const NATIVE_DIRECTORY_VARIABLE = 'ASKEE_NATIVE_DIR'
 const ROOT = fileURLToPath(new URL('../../../../', import.meta.url))
-/** Directory in which the `askee` package bundles the binaries of the platform on which it was packed. */
+/** Directory of the binaries that are bundled in the `askee` package. It exists only for the platform that made the package. */
 const PACKED = join(ROOT, 'native', `${process.platform}-${process.arch}`)
 /** Instructions for building the binaries, shown when they are missing. */
 const BUILD = existsSync(PACKED)
@@ -41,9 +41,9 @@ const HERE: NativeSearchPaths = {
 }
 
 /**
- * Finds the warden and runner binaries. It uses `ASKEE_NATIVE_DIR` if set, then the output of `node
- * scripts/build-native.ts`, then the optional package `@askee/native-<platform>-<arch>` if that is intact and has the
- * same version.
+ * Finds the warden and runner binaries. If `ASKEE_NATIVE_DIR` is set, only that directory is searched. Otherwise the binaries
+ * that `node scripts/build-native.ts` built are preferred. The fallback is the optional package
+ * `@askee/native-<platform>-<arch>`, which must be intact and have the same version as Askee.
  */
 export function locateNative(
   environment: Readonly<Record<string, string | undefined>> = process.env,

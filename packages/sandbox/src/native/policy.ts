@@ -20,7 +20,8 @@ export interface PolicyInit {
 }
 
 /**
- * Returns the POLICY lines common to all tasks of this executor. A warden that gets no task needs no other lines.
+ * Returns the lines of the warden's policy that all tasks of this executor share. These lines alone are a complete policy for a
+ * warden that runs no task.
  *
  * @throws AskeeError `sandbox/policy` if a path or name contains a line break
  */

@@ -28,9 +28,10 @@ type HelperMessage =
   | { readonly id: number; readonly how: string }
 
 /**
- * Starts programs from a small helper process. Forking the agent, with its hundreds of megabytes, would block it for
- * longer than some tasks take. The pipes are passed back, so the agent talks to the program directly. The helper lives
- * as long as one of its programs does.
+ * Starts programs from a small helper process. The agent does not start them itself, because forking a process of hundreds of
+ * megabytes would block the agent for longer than some tasks take.
+ * The helper passes each program's pipes to the agent, which then talks to the program directly. The helper stays alive while any
+ * of its programs is running.
  */
 export class ProgramStarter {
   readonly #programs = new Map<number, Started>()
@@ -105,8 +106,8 @@ export const startProgramWithoutHelper: StartProgram = (program, { onStart, onEx
 }
 
 /**
- * Main function of the helper process. Its source text is executed there, so it must not refer to anything outside
- * itself.
+ * Main function of the helper process. The helper gets only this function's source text, so the function must not refer to
+ * anything outside itself.
  */
 function serve(): void {
   const { spawn } = process.getBuiltinModule('node:child_process')

@@ -6,7 +6,7 @@ import { errorText } from '@askee/core'
 
 /** The version that a native platform package must have. A test checks that it matches the root package.json. */
 export const NATIVE_VERSION = '0.1.0'
-/** Name of the manifest that lists the binaries in a package from installers/npm. */
+/** Name of the file that lists the binaries of a native platform package. installers/npm builds those packages. */
 export const PLATFORM_PACKAGE_MANIFEST = 'askee-native.json'
 const SHA256 = /^[0-9a-f]{64}$/
 
@@ -19,13 +19,14 @@ export function platformPackageName(
 }
 
 /**
- * Returns the `bin` directory of the optional platform package. Its version and file digests are checked, so that a
- * partial, mixed or corrupt installation is not run. This does not detect tampering, because an attacker could also
- * rewrite the digests; that is the package manager's job.
+ * Returns the `bin` directory of the optional package with this platform's native binaries. The package's version and file
+ * digests are checked, so that a partial, mixed or corrupt installation is not run.
+ * The check does not detect tampering, because an attacker could also rewrite the digests. Detecting tampering is the package
+ * manager's job.
  *
  * @param from a file or URL from which the package is resolved, as by `require`
  *
- * @returns the directory, null if the package is not installed, or the reason why it is unusable
+ * @returns the directory, null if the package is not installed, or the reason why the package is unusable
  */
 export function platformPackageFolder(from: string | URL): string | { readonly missing: string } | null {
   const name = platformPackageName()

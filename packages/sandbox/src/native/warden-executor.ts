@@ -24,7 +24,7 @@ export interface WardenExecutorInit {
   readonly tier?: ContainmentTier
   /** Parent cgroup (v2) for tasks. Default: the cgroup of this process. */
   readonly cgroup?: string
-  /** Number of wardens with runners to start in advance after the first task. Default 1. */
+  /** Number of spare runners, each with its warden, that are kept ready once the first task has run. Default 1. */
   readonly spares?: number
   /** Number of spares to which the pool may grow while tasks are short. Default: `spares`. */
   readonly mostSpares?: number
@@ -41,7 +41,9 @@ export interface SandboxedEngine {
   /** Name of the executor. */
   readonly name: string
   readonly engine: EngineDescription['engine']
-  /** The engine's own containment layers, named as in docs/security/containment.md. The warden's layers follow them. */
+  /**
+   * The engine's own containment layers, named as in docs/security/containment.md. They are listed before the warden's layers.
+   */
   readonly layers: readonly string[]
   readonly overheadBytes: number
   /** Returns the engine's POLICY lines. Called once at start-up. */

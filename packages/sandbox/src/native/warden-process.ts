@@ -34,12 +34,12 @@ import {
 
 /** Grace period after KILL before the warden itself is killed. The kernel then kills the task too. */
 const KILL_GRACE = 2000
-/** Frames below this size are concatenated, so that they take one write instead of two. */
+/** A frame's header and payload are joined into one write if the payload has at most this many bytes. */
 const SMALL_BYTES = 16 * 1024
 
 type Answer = 'frozen' | 'thawed' | 'used'
 
-/** A warden process and its runner. The runner's frames (FRAMES.md) are tunneled in the warden's (PROTOCOL.md). */
+/** A warden process and its runner. Runner frames (FRAMES.md) travel inside warden frames (PROTOCOL.md). */
 export class WardenProcess implements ReusableProcess {
   readonly exited: Promise<void>
   /** The warden's containment report. Rejects with `sandbox/policy`, `sandbox/tier` or `sandbox/start`. */

@@ -18,7 +18,10 @@ export interface WardenStartInit {
   acceptHello(configuration: string): void
 }
 
-/** Starts a warden and its runner. They are ready once REPORT meets the required tier and HELLO has arrived. */
+/**
+ * Starts a warden and its runner. Both are ready once the warden has reported at least the required tier and the runner has sent
+ * HELLO.
+ */
 export function startWarden(timers: Timers, init: WardenStartInit): StartingProcess<WardenProcess> {
   const process = new WardenProcess(timers, init.start, init.warden, init.policy)
   const hello = awaitHello(timers, process, init.startTimeout, init.acceptHello)

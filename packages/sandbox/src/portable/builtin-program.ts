@@ -24,8 +24,9 @@ export type BuiltinProgramLimits = Required<
 >
 
 /**
- * Runs one of Askee's own JavaScript functions as the portable executor runs a task: in its own low-priority process, with limits
- * enforced, and frozen and killed along with other tasks. Its return value becomes the output, and an exception becomes a fault.
+ * Runs one of Askee's own JavaScript functions in a separate low-priority process. The function is treated like a task of the
+ * portable executor: its limits are enforced, and it is frozen and killed along with other tasks. The function's return value
+ * becomes the output, and an exception becomes a fault.
  *
  * @throws AskeeError `sandbox/start`
  */

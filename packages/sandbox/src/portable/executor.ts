@@ -17,7 +17,7 @@ import { type CommandWrapper, findWorkingCommandWrapper } from './wrapper.ts'
 export type PortableExecutorComponents = TaskExecutionComponents
 
 export interface PortableExecutorInit {
-  /** Number of runners to start in advance after the first task. Each uses about 45 MB. Default 1. */
+  /** Number of spare runners that are kept ready once the first task has run. Each uses about 45 MB. Default 1. */
   readonly spares?: number
   /** How long a spare waits for a task. Default 30 s. */
   readonly spareIdle?: Milliseconds
@@ -40,14 +40,17 @@ export interface PortableExecutorInit {
 const STACK_MARGIN_KIB = 1024
 const DEFAULT_THREAD_STACK_KIB = 8192
 const NO_WRAPPER: CommandWrapper = { command: [], layers: [], diesWithParent: false }
-/** The report entry that says that the kernel does not isolate tasks here, because that needs a warden. */
+/** Reports kernel isolation as missing. This executor has no warden, so the kernel never isolates its tasks. */
 const ISOLATION: LayerReport = {
   name: 'kernel isolation',
   state: 'missing',
   detail: 'no namespaces, empty root, Landlock or system call filter: the engine is the only barrier',
 }
 
-/** Reports whether the CPU limit, the memory limit and freezing work here. They need suspending or measuring a process. */
+/**
+ * Reports whether the CPU limit, the memory limit and freezing work on this system. That depends on whether the agent can suspend
+ * a process and measure its resource use.
+ */
 function supervision(): LayerReport[] {
   const { suspends, measures } = processCapabilities()
   const layer = (name: string, isEnforced: boolean, how: string, why: string): LayerReport =>

@@ -7,8 +7,9 @@ const RETRY_DELAY: Milliseconds = 110
 const ATTEMPTS = 50
 
 /**
- * Lowers the priority of a process. With sched_autogroup, Linux divides CPU time between sessions first and niceness
- * applies only within a session. The process must therefore have its own session, which is niced too.
+ * Lowers the priority of a process and of its session. The process must have a session of its own.
+ * The session matters because Linux with sched_autogroup first divides CPU time between sessions, and applies a process's
+ * niceness only within its session.
  *
  * @param niceness 1 to 19
  */

@@ -2,7 +2,8 @@ import { spawn } from 'node:child_process'
 import { existsSync } from 'node:fs'
 
 /**
- * A command prefix that applies Linux restrictions to the runner, with the layers (docs/security/containment.md) that it adds.
+ * A command prefix, such as `prlimit`, that restricts a runner on Linux. `layers` names the containment layers that the prefix
+ * adds (docs/security/containment.md).
  */
 export interface CommandWrapper {
   readonly command: readonly string[]
@@ -18,7 +19,8 @@ const PRLIMIT = ['/usr/bin/prlimit', '/bin/prlimit']
 const MAX_OPEN_FILES = 64
 
 /**
- * Finds by trial the most restrictive command prefix for runners that works here. `stackKiB` is the stack size that they need.
+ * Tries command prefixes for runners, and returns the most restrictive one that works on this system.
+ * @param stackKiB the stack size that runners need
  */
 export async function findWorkingCommandWrapper(stackKiB: number): Promise<CommandWrapper> {
   if (process.platform === 'win32') {
