@@ -10,18 +10,18 @@ export { runPreflightChecks as findHindrances } from './runtime/preflight.ts'
 /** @deprecated Use {@link DEFAULT_AGENT_INIT}. */
 export { DEFAULT_AGENT_INIT as DEFAULT_INIT } from './runtime/init.ts'
 /** @deprecated Use {@link DatabaseFinding}. */
-export type { DatabaseFinding as FoundDatabase } from '../../../packages/recovery/src/node/accept-restored.ts'
+export type { DatabaseFinding as FoundDatabase } from '@askee/recovery/node'
 /** @deprecated Use {@link AcceptRestoredInit}. */
-export type { AcceptRestoredInit as RestoredInit } from '../../../packages/recovery/src/node/accept-restored.ts'
+export type { AcceptRestoredInit as RestoredInit } from '@askee/recovery/node'
 /** @deprecated Use {@link RestoredNode}. */
-export type { RestoredNode as RestoredAll } from '../../../packages/recovery/src/node/restore.ts'
+export type { RestoredNode as RestoredAll } from '@askee/recovery/node'
 /** @deprecated Use {@link restoreNode}. */
-export { restoreNode as restoreAll } from '../../../packages/recovery/src/node/restore.ts'
+export { restoreNode as restoreAll } from '@askee/recovery/node'
 /** @deprecated Use {@link RestoreNodeInit}. */
-export type { RestoreNodeInit as RestoreAllInit } from '../../../packages/recovery/src/node/restore.ts'
+export type { RestoreNodeInit as RestoreAllInit } from '@askee/recovery/node'
 /** @deprecated Use {@link acceptRestoredData}. */
-export { acceptRestoredData as acceptRestored } from '../../../packages/recovery/src/node/accept-restored.ts'
+export { acceptRestoredData as acceptRestored } from '@askee/recovery/node'
 /** @deprecated Use {@link restoreKeyBackup}. */
-export { restoreKeyBackup as restoreBackup } from '../../../packages/recovery/src/node/key-backup.ts'
+export { restoreKeyBackup as restoreBackup } from '@askee/recovery/node'
 /** @deprecated Use {@link runAsStandby}. */
-export { runAsStandby as standBy } from '../../../packages/recovery/src/node/standby.ts'
+export { runAsStandby as standBy } from '@askee/recovery/node'

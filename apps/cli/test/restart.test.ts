@@ -14,10 +14,10 @@ it('UPD-1 repeated restarts without execve share one supervisor process, which e
   writeFileSync(
     script,
     `import { appendFileSync, readFileSync } from 'node:fs'
-    import { supervise } from ${JSON.stringify(new URL('../src/update/supervise.ts', import.meta.url))}
+    import { runUnderSupervisor } from ${JSON.stringify(new URL('../src/update/supervise.ts', import.meta.url))}
     appendFileSync(${log}, process.ppid + ' ')
     const parents = readFileSync(${log}, 'utf8').trim().split(' ')
-    if (parents.length < 4) supervise([process.argv[1]])
+    if (parents.length < 4) runUnderSupervisor([process.argv[1]])
     console.log(parents.join(' '))
     process.exit(7)`,
   )

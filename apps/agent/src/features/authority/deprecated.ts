@@ -2,4 +2,4 @@
 /** @deprecated Use {@link verifyIssuedCertificate}. */
 export { verifyIssuedCertificate as verifyIssued } from '@askee/authority'
 /** @deprecated Use {@link UnlockedAuthority}. */
-export type { UnlockedAuthority as OpenAuthority } from '../../../../../packages/authority/src/issuer.ts'
+export type { UnlockedAuthority as OpenAuthority } from '@askee/authority'
