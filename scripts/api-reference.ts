@@ -30,7 +30,7 @@ const FORMATS = {
 } as const
 
 /** The Markdown text of the page. */
-export function apiReference(): string {
+export function renderApiReference(): string {
   const features = Object.entries<Record<string, Route>>(ROUTES_BY_FEATURE)
   const contents = features.map(([title]) => `[${title}](#${title.toLowerCase()})`).join(' · ')
   const sections = features.flatMap(([title, table]) => [
@@ -69,4 +69,4 @@ function typeOf(schema: JsonSchema, isTopLevel: boolean): string {
   return `{ ${listed.join(', ')} }`
 }
 
-if (import.meta.main) writeFileSync(REFERENCE_PAGE, apiReference())
+if (import.meta.main) writeFileSync(REFERENCE_PAGE, renderApiReference())

@@ -16,7 +16,7 @@ const MAX_BUNDLES = 8
 if (freshBundle() === undefined) await bundle()
 
 async function bundle(): Promise<void> {
-  const { bundlePrograms, programPaths } = await import('./bundling.ts')
+  const { bundlePrograms, listProgramEntryFiles } = await import('./bundling.ts')
   const sources: Record<string, string> = {}
   // Record each stamp before the file is read, so that a concurrent edit marks the bundle as stale.
   const recordSource = (path: string): void => {
@@ -25,7 +25,7 @@ async function bundle(): Promise<void> {
   for (const path of ['node_modules/.package-lock.json', ...bundlerScripts(), ...manifests()])
     recordSource(path)
   const programs = Object.fromEntries(
-    programPaths().map((path) => [bundled(path).replace(/\.mjs$/, ''), path]),
+    listProgramEntryFiles().map((path) => [bundled(path).replace(/\.mjs$/, ''), path]),
   )
   const output = await bundlePrograms(programs, recordSource)
   const hash = createHash('sha256')

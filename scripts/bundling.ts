@@ -26,7 +26,7 @@ export function bundlePrograms(
 }
 
 /** Lists the entry files of all programs, as named by the `run('…')` calls in `apps/…/bin`. */
-export function programPaths(): string[] {
+export function listProgramEntryFiles(): string[] {
   const scripts = globSync('apps/*/bin/*.js', { cwd: ROOT }).map((path) =>
     readFileSync(join(ROOT, path), 'utf8'),
   )

@@ -29,7 +29,7 @@ const SHARED_DESCRIPTIONS = [
 ]
 
 /** The Markdown text of the page. */
-export function commandReference(): string {
+export function renderCommandReference(): string {
   const { commands } = createProgram()
   const contents = commands
     .map((command) => `[${command.name()}](#askee-${command.name().replaceAll('+', '')})`)
@@ -83,4 +83,4 @@ function escapeMarkdown(text: string): string {
   return text.replace(/[|*<]/g, '\\$&')
 }
 
-if (import.meta.main) writeFileSync(REFERENCE_PAGE, commandReference())
+if (import.meta.main) writeFileSync(REFERENCE_PAGE, renderCommandReference())

@@ -12,8 +12,8 @@ import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
-import { npm } from './npm.ts'
-import { findIncompatibility } from './program-format.ts'
+import { runNpm } from './npm.ts'
+import { findPlatformMismatch } from './program-format.ts'
 
 const ROOT = fileURLToPath(new URL('../', import.meta.url))
 const { values } = parseArgs({
@@ -41,7 +41,7 @@ function pack(): string {
   mkdirSync(join(stage, 'bin'))
   for (const name of programs) {
     const bytes = read(join(values.from, name))
-    const problem = findIncompatibility(bytes, values.platform)
+    const problem = findPlatformMismatch(bytes, values.platform)
     if (problem !== null) fail(`${name} is not for ${values.platform}: ${problem}`)
     sha256[name] = createHash('sha256').update(bytes).digest('hex')
     writeFileSync(join(stage, 'bin', name), bytes)
@@ -64,7 +64,7 @@ function manifestOf(platform: string): { readonly version: string } {
 
 /** Runs `npm pack` and returns the tarball's file name. */
 function npmPack(out: string): string {
-  const stdout = npm(stage, 'pack', '--json', '--offline', '--ignore-scripts', '--pack-destination', out)
+  const stdout = runNpm(stage, 'pack', '--json', '--offline', '--ignore-scripts', '--pack-destination', out)
   const packed: unknown = JSON.parse(stdout)
   // npm prints an array before version 12, and an object keyed by package name since.
   const [first] = Object.values(packed as Record<string, { readonly filename: string }>)

@@ -8,7 +8,7 @@
 import { cpSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { ROOT } from './bundling.ts'
-import { npm } from './npm.ts'
+import { runNpm } from './npm.ts'
 import { createShrinkwrap, PLATFORM_DEPENDENCIES } from './third-party.ts'
 
 const { STAGING_FOLDER: STAGE } = await import('./package.ts')
@@ -35,7 +35,7 @@ if (root !== undefined) cpSync(root, join(FOLDER, 'lib/apps/cli/release-root.jso
 for (const file of ['README.md', 'LICENSE-APACHE', 'LICENSE-MIT'])
   cpSync(join(ROOT, file), join(FOLDER, file))
 
-const name = npm(ROOT, 'pack', FOLDER, '--silent', '--pack-destination', STAGE).trim()
+const name = runNpm(ROOT, 'pack', FOLDER, '--silent', '--pack-destination', STAGE).trim()
 const [path = join(ROOT, 'dist', name)] = process.argv.slice(2)
 renameSync(join(STAGE, name), path)
 process.stdout.write(`${path}\n`)

@@ -7,12 +7,12 @@ import { cpSync, existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, isAbsolute, join, relative, sep } from 'node:path'
 import type { Plugin } from 'rolldown'
 import { bundled } from '../apps/cli/bin/bundle.js'
-import { bundleWithPlugins, programPaths, ROOT, UNBUNDLED_PACKAGES } from './bundling.ts'
+import { bundleWithPlugins, listProgramEntryFiles, ROOT, UNBUNDLED_PACKAGES } from './bundling.ts'
 import {
+  addTransitiveDependencies,
   collectLicenseNotices,
   findOwningPackages,
   PLATFORM_DEPENDENCIES,
-  withDependencies,
 } from './third-party.ts'
 
 /** The staging folder. Its name has the process id, because two builds may run at the same time. */
@@ -26,12 +26,14 @@ const NATIVE_SOURCES = /[\\/](?:deps|src|includes|obj\.target)$/
 const assets = new Set(['apps/cli/bin'])
 rmSync(STAGING_FOLDER, { recursive: true, force: true })
 process.once('exit', () => rmSync(STAGING_FOLDER, { recursive: true, force: true }))
-const programs = programPaths().map((path) => [bundled(path).replace(/\.mjs$/, ''), path])
+const programs = listProgramEntryFiles().map((path) => [bundled(path).replace(/\.mjs$/, ''), path])
 const output = await bundleWithPlugins(Object.fromEntries(programs), [externalizeUnbundled(), relocatable()])
 const chunks = output.filter((file) => file.type === 'chunk')
 for (const { fileName, code } of chunks) write(`program/${fileName}`, code)
 for (const path of assets) copy(path)
-const dependencies = withDependencies(UNBUNDLED_PACKAGES.filter((name) => !(name in PLATFORM_DEPENDENCIES)))
+const dependencies = addTransitiveDependencies(
+  UNBUNDLED_PACKAGES.filter((name) => !(name in PLATFORM_DEPENDENCIES)),
+)
 for (const path of dependencies) copyDependency(path)
 const bundledPackages = findOwningPackages(chunks.flatMap(({ moduleIds }) => moduleIds))
 write('THIRD-PARTY-LICENSES', collectLicenseNotices([...bundledPackages, ...dependencies]))

@@ -14,7 +14,7 @@ const MACHO = 0xfeedfacf
  * executables must be linked statically, because they start in an empty root without a loader. That also makes them
  * work on both glibc and musl systems.
  */
-export function findIncompatibility(bytes: Buffer, platform: string): string | null {
+export function findPlatformMismatch(bytes: Buffer, platform: string): string | null {
   const [system = '', arch = ''] = platform.split('-')
   const machine = MACHINES[arch]
   if (machine === undefined) return `unknown processor ${arch}`

@@ -7,11 +7,11 @@ import { readSecretFile, unlockWithPassphraseFile } from '@askee/agent'
 import { errorText, systemClock, systemRandom } from '@askee/core'
 import {
   changeKeysPassphrase,
-  makeKeys,
-  openKeys,
+  generateReleaseKeyFiles,
   proposeRelease,
   proposeRoot,
   signAndPublish,
+  unlockReleaseKeys,
 } from '@askee/updates/maintain'
 
 const USAGE = `npm run release -- keys FOLDER --passphrase-file FILE
@@ -50,7 +50,7 @@ async function main(): Promise<void> {
     return
   }
   if (command === 'keys') {
-    const paths = await makeKeys(folder, await readSecretFile(passphraseFile), systemRandom)
+    const paths = await generateReleaseKeyFiles(folder, await readSecretFile(passphraseFile), systemRandom)
     process.stdout.write(
       `${paths.join('\n')}\nGive the root and targets keys to different people. Two of three have to sign.\n`,
     )
@@ -59,7 +59,7 @@ async function main(): Promise<void> {
   const open = (path: string) =>
     unlockWithPassphraseFile(
       passphraseFile,
-      (passphrase) => openKeys(path, passphrase, systemRandom),
+      (passphrase) => unlockReleaseKeys(path, passphrase, systemRandom),
       (warning) => process.stderr.write(`warning: ${warning} Change it: npm run release -- passphrase\n`),
     )
   const rings = await Promise.all(values.keys.map(open))

@@ -12,14 +12,14 @@ const TITLE = /\b(?:it|test)(?:\.\w+(?:\([^)]*\))?)*\(\s*(['"`])((?:\\.|(?!\1)[^
 const NUMBER = /^([A-Z]{3}-\d+)\b/
 
 /** Lists tracked files, and untracked files that are not ignored. */
-export function projectFiles(): string[] {
+export function listProjectFiles(): string[] {
   return execFileSync('git', ['ls-files', '--cached', '--others', '--exclude-standard'], { encoding: 'utf8' })
     .split('\n')
     .filter((file) => file !== '')
 }
 
 /** Finds all tests whose name begins with a requirement number, including those in acceptance suites. */
-export function listRequirementTests(files: readonly string[] = projectFiles()): RequirementTest[] {
+export function listRequirementTests(files: readonly string[] = listProjectFiles()): RequirementTest[] {
   const found: RequirementTest[] = []
   for (const file of files) {
     if (!/\.test\.ts$/.test(file) && !/\/src\/testing\/.*\.ts$/.test(file)) continue

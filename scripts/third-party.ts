@@ -43,7 +43,7 @@ export function findOwningPackages(files: readonly string[]): string[] {
  * Returns the directories of the named packages and their transitive dependencies. A package that is not installed is assumed
  * to be optional and is skipped.
  */
-export function withDependencies(names: readonly string[]): string[] {
+export function addTransitiveDependencies(names: readonly string[]): string[] {
   const folders = new Set<string>()
   const visit = (name: string, from: string): void => {
     const folder = createRequire(from)

@@ -3,8 +3,8 @@ import { join } from 'node:path'
 import { extractSync } from 'tar'
 import { nodePackage } from '../../apps/cli/bin/node-package.js'
 import type { BuildTarget } from '../../apps/desktop/scripts/electron.ts'
-import { npm } from '../npm.ts'
-import { findIncompatibility } from '../program-format.ts'
+import { runNpm } from '../npm.ts'
+import { findPlatformMismatch } from '../program-format.ts'
 import { ROOT } from './build.ts'
 import { collectNativePrograms } from './native.ts'
 
@@ -19,12 +19,12 @@ export function stageAgent(folder: string, target: BuildTarget): void {
   const askee = join(folder, 'node_modules/askee')
   const tarball = join(folder, 'askee.tgz')
   mkdirSync(askee, { recursive: true })
-  npm(ROOT, 'run', '--silent', 'pack', '--', tarball)
+  runNpm(ROOT, 'run', '--silent', 'pack', '--', tarball)
   extractSync({ file: tarball, cwd: askee, strip: 1, preserveOwner: false })
   rmSync(tarball)
   const selection = [`--os=${platform}`, `--cpu=${arch}`, ...(platform === 'linux' ? ['--libc=glibc'] : [])]
   const quiet = ['--no-audit', '--no-fund', '--loglevel=error']
-  npm(
+  runNpm(
     askee,
     'ci',
     '--prefix',
@@ -46,7 +46,7 @@ export function stageAgent(folder: string, target: BuildTarget): void {
   for (const name of ['include', 'share'])
     remove(askee, 'node_modules', nodePackage(platform, arch).name, name)
   for (const [name, path] of programs) {
-    const problem = findIncompatibility(readFileSync(path), system)
+    const problem = findPlatformMismatch(readFileSync(path), system)
     if (problem !== null) throw new Error(`${path} is not for ${system}: ${problem}`)
     cpSync(path, join(askee, 'lib/native', system, name))
   }

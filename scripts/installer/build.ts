@@ -8,7 +8,9 @@ import type { BuildTarget, ElectronBuild } from '../../apps/desktop/scripts/elec
 
 export const ROOT = fileURLToPath(new URL('../../', import.meta.url))
 export const DIST_DIRECTORY = join(ROOT, 'dist')
-export const VERSION: string = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')).version
+export const ASKEE_PACKAGE_VERSION: string = JSON.parse(
+  readFileSync(join(ROOT, 'package.json'), 'utf8'),
+).version
 /** The app's icon, a PNG of 256 by 256 pixels. */
 export const ICON_PATH = join(ROOT, 'installers/icon.png')
 /** The first Electron version that supports `@electron/fuses`. The tests use an older version. */
@@ -40,7 +42,7 @@ export interface InstallerBuilder {
  * that nobody releases it by mistake.
  */
 export function installerOutputPath({ target, electron }: InstallerBuild): string {
-  const name = join(DIST_DIRECTORY, `Askee-${VERSION}-${target.arch}`)
+  const name = join(DIST_DIRECTORY, `Askee-${ASKEE_PACKAGE_VERSION}-${target.arch}`)
   if (electron !== undefined) return name
   process.stderr.write(
     'Without Electron, this installer has no tray icon and opens the window in the browser.\n',

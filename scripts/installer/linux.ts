@@ -4,6 +4,7 @@ import { chmodSync, cpSync, mkdirSync, readFileSync, renameSync, symlinkSync, wr
 import { dirname, join } from 'node:path'
 import type { ElectronBuild } from '../../apps/desktop/scripts/electron.ts'
 import {
+  ASKEE_PACKAGE_VERSION,
   addAppToResources,
   copyElectron,
   DIST_DIRECTORY,
@@ -11,7 +12,6 @@ import {
   type InstallerBuilder,
   ROOT,
   runTool,
-  VERSION,
 } from './build.ts'
 
 const DEB = join(ROOT, 'installers/linux/deb')
@@ -65,7 +65,7 @@ async function packDesktop(build: InstallerBuild, electron: ElectronBuild): Prom
   )
   addProfile(root, 'askee-desktop', '#!/bin/sh\nset -e\n#APPARMOR#\n')
   return packFolder(build, 'askee-desktop', {
-    Depends: `askee (= ${VERSION}), libgtk-3-0 | libgtk-3-0t64, libnss3, libasound2 | libasound2t64, libgbm1, libxss1, xdg-utils`,
+    Depends: `askee (= ${ASKEE_PACKAGE_VERSION}), libgtk-3-0 | libgtk-3-0t64, libnss3, libasound2 | libasound2t64, libgbm1, libxss1, xdg-utils`,
     Description:
       'Volunteer computing that asks first: the app\n A tray icon and a window for the askee command.',
   })
@@ -100,7 +100,7 @@ function packFolder(
   const architecture = target.arch === 'arm64' ? 'arm64' : 'amd64'
   const control = {
     Package: name,
-    Version: VERSION,
+    Version: ASKEE_PACKAGE_VERSION,
     Architecture: architecture,
     Maintainer: 'The Askee maintainers <maintainers@askee.invalid>',
     Section: 'science',
@@ -114,7 +114,7 @@ function packFolder(
   writeFileSync(join(documents, 'copyright'), licences.join('\n'))
   // Set permissions regardless of the umask: root runs these files, so only root may change them.
   runTool('chmod', '-R', 'u+rwX,go+rX,go-w', root)
-  const file = join(DIST_DIRECTORY, `${name}_${VERSION}_${architecture}.deb`)
+  const file = join(DIST_DIRECTORY, `${name}_${ASKEE_PACKAGE_VERSION}_${architecture}.deb`)
   runTool('dpkg-deb', '--root-owner-group', compress ? '-Zxz' : '-Znone', '--build', root, file)
   return file
 }

@@ -5,6 +5,7 @@ import { create } from 'tar'
 import { locateBundledCommand } from '../../apps/desktop/src/agent/command.ts'
 import { APP_ID } from '../../apps/desktop/src/identity.ts'
 import {
+  ASKEE_PACKAGE_VERSION,
   addAppToResources,
   copyElectron,
   ICON_PATH,
@@ -13,7 +14,6 @@ import {
   installerOutputPath,
   ROOT,
   runTool,
-  VERSION,
 } from './build.ts'
 
 type PlistValue = string | boolean | readonly PlistValue[] | { readonly [key: string]: PlistValue }
@@ -26,8 +26,8 @@ const INFO = {
   CFBundleIconFile: 'askee.icns',
   CFBundlePackageType: 'APPL',
   CFBundleInfoDictionaryVersion: '6.0',
-  CFBundleShortVersionString: VERSION,
-  CFBundleVersion: VERSION,
+  CFBundleShortVersionString: ASKEE_PACKAGE_VERSION,
+  CFBundleVersion: ASKEE_PACKAGE_VERSION,
   LSApplicationCategoryType: 'public.app-category.education',
   // The oldest system that Node 24 supports.
   LSMinimumSystemVersion: '13.5',

@@ -5,6 +5,7 @@ import { join, relative, sep } from 'node:path'
 import { locateBundledCommand } from '../../apps/desktop/src/agent/command.ts'
 import { APP_ID } from '../../apps/desktop/src/identity.ts'
 import {
+  ASKEE_PACKAGE_VERSION,
   addAppToResources,
   copyElectron,
   ICON_PATH,
@@ -13,7 +14,6 @@ import {
   installerOutputPath,
   ROOT,
   runTool,
-  VERSION,
 } from './build.ts'
 import { encodeIco, rebrandExecutable } from './windows-resources.js'
 
@@ -29,7 +29,10 @@ async function pack(build: InstallerBuild): Promise<string[]> {
   const icon = readFileSync(ICON_PATH)
   if (build.electron !== undefined) {
     const program = await copyElectron(build.electron, app)
-    writeFileSync(join(app, 'Askee.exe'), rebrandExecutable(readFileSync(program), icon, VERSION))
+    writeFileSync(
+      join(app, 'Askee.exe'),
+      rebrandExecutable(readFileSync(program), icon, ASKEE_PACKAGE_VERSION),
+    )
     rmSync(program)
   }
   addAppToResources(join(app, 'resources'), build.agent)
@@ -42,7 +45,7 @@ async function pack(build: InstallerBuild): Promise<string[]> {
   const definitions = {
     APP: app,
     OUT: file,
-    VERSION,
+    VERSION: ASKEE_PACKAGE_VERSION,
     APP_ID,
     NODE: node,
     SCRIPT: script,

@@ -4,7 +4,7 @@
  * volunteers agree on every output byte and on the fuel.
  */
 import assert from 'node:assert/strict'
-import { locateNative } from '@askee/sandbox'
+import { locateNativeBinaries } from '@askee/sandbox'
 import { loadModule, runPlan, WORKLOADS, type Workload } from '@askee/workloads'
 import {
   grantTestConsent,
@@ -30,7 +30,7 @@ try {
   // At the lowest priority, an emulated runner would not start in time on a busy machine.
   for (const pid of [arm.pid, process.pid]) raiseChildPriorities(pid)
   await grantTestConsent(arm, requester)
-  for (const executor of 'missing' in locateNative()
+  for (const executor of 'missing' in locateNativeBinaries()
     ? (['portable'] as const)
     : (['portable', 'native'] as const)) {
     const x64 = await mesh.host(executor, requester.addresses, { executor })

@@ -3,10 +3,10 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { type BuiltProgram, buildProgram, missingTools } from '../programs/build.ts'
-import { FASTTREE, type ProgramJob } from '../programs/catalog.ts'
+import { type BuiltProgram, buildProgram, findMissingBuildTools } from '../programs/build.ts'
+import { FASTTREE_PROGRAM, type ProgramJob } from '../programs/catalog.ts'
 import { runTimed, type TimedRun, writeJobFiles } from '../programs/run.ts'
-import { LongTask } from './long-task.ts'
+import { LongTaskFixture } from './long-task.ts'
 import { estimateLostCpuTime } from './lost-time.ts'
 import type { BenchmarkResult, ProgressLogger } from './measure.ts'
 
@@ -41,13 +41,13 @@ interface Losses {
  * @throws Error if the task's output differs from the native program's
  */
 export async function measureInterruptions(log: ProgressLogger, minutes: number): Promise<BenchmarkResult[]> {
-  const missing = missingTools()
+  const missing = findMissingBuildTools()
   if (missing.length > 0) {
     log(`M-20: skipped, missing ${missing.join(', ')}`)
     return []
   }
   log(`M-20: FastTree for about ${minutes} CPU minutes, natively and on an interrupted volunteer …`)
-  const program = await buildProgram(FASTTREE, log)
+  const program = await buildProgram(FASTTREE_PROGRAM, log)
   const job = program.job(minutes * SCALE_PER_MINUTE)
   const native = runNatively(program, job)
   const losses = await withTask(log, program, job, (task) => runInterrupted(log, task, native, minutes))
@@ -78,7 +78,7 @@ export async function measureInterruptions(log: ProgressLogger, minutes: number)
 
 async function runInterrupted(
   log: ProgressLogger,
-  task: LongTask,
+  task: LongTaskFixture,
   nativeRun: Promise<TimedRun>,
   minutes: number,
 ): Promise<Losses> {
@@ -107,7 +107,7 @@ async function runInterrupted(
  * The benchmark's deliberately bad run. Revokes consent and grants it again, so that the task starts over. Returns the lost CPU
  * time.
  */
-async function runRevoked(log: ProgressLogger, task: LongTask): Promise<number> {
+async function runRevoked(log: ProgressLogger, task: LongTaskFixture): Promise<number> {
   await warmUp(task)
   return interrupt(log, task, 'the revocation', async () => {
     await task.command('volunteer', ['consent', 'revoke', '--all'])
@@ -115,7 +115,7 @@ async function runRevoked(log: ProgressLogger, task: LongTask): Promise<number> 
   })
 }
 
-function warmUp(task: LongTask): Promise<void> {
+function warmUp(task: LongTaskFixture): Promise<void> {
   const isWarm = (): boolean => task.samples.length >= 2 && task.cpuTime() >= FIRST_INTERRUPTION_MS
   return task.runUntil('the first progress reports', isWarm)
 }
@@ -123,7 +123,7 @@ function warmUp(task: LongTask): Promise<void> {
 /** Interrupts the task with `action`, waits until the task is past its earlier progress, and returns the lost CPU time. */
 async function interrupt(
   log: ProgressLogger,
-  task: LongTask,
+  task: LongTaskFixture,
   name: string,
   action: () => Promise<void>,
 ): Promise<number> {
@@ -142,9 +142,9 @@ async function withTask<T>(
   log: ProgressLogger,
   program: BuiltProgram,
   job: ProgramJob,
-  use: (task: LongTask) => Promise<T>,
+  use: (task: LongTaskFixture) => Promise<T>,
 ): Promise<T> {
-  const task = new LongTask(log)
+  const task = new LongTaskFixture(log)
   try {
     await task.start(program.wasm, job)
     return await use(task)

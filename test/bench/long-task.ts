@@ -17,7 +17,7 @@ const LOG_INTERVAL_MS = 30_000
 /** How long a task may go without a new progress report before the benchmark fails. */
 const STALL_TIMEOUT_MS = 10 * 60_000
 
-export class LongTask {
+export class LongTaskFixture {
   /** The progress reports that have reached the requester, without repetitions. */
   readonly samples: ProgressSample[] = []
   readonly #mesh = new TestMesh()

@@ -22,7 +22,7 @@ import {
   type BenchmarkResult,
   benchmarkVerdict,
   formatBenchmarkTable,
-  isPassed,
+  hasBenchmarkPassed,
   type ProgressLogger,
 } from './measure.ts'
 import { measureSlowdownVersusNative } from './native-ratio.ts'
@@ -122,4 +122,4 @@ const report = values.json
   ? JSON.stringify(measures.map((measure) => ({ ...measure, verdict: benchmarkVerdict(measure) })))
   : formatBenchmarkTable(measures)
 process.stdout.write(`${report}\n`)
-process.exit(measures.every(isPassed) ? 0 : 1)
+process.exit(measures.every(hasBenchmarkPassed) ? 0 : 1)

@@ -47,7 +47,7 @@ export function benchmarkVerdict(measure: BenchmarkResult): keyof typeof VERDICT
   return reaches(measure, measure.value, measure.least) ? 'least reached' : 'MISSED'
 }
 
-export function isPassed(measure: BenchmarkResult): boolean {
+export function hasBenchmarkPassed(measure: BenchmarkResult): boolean {
   return ['aim reached', 'least reached'].includes(benchmarkVerdict(measure))
 }
 

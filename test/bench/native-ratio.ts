@@ -8,7 +8,12 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { loadavg, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Fuel } from '@askee/core'
-import { createNativeExecutor, createPortableExecutor, type Executor, locateNative } from '@askee/sandbox'
+import {
+  createNativeExecutor,
+  createPortableExecutor,
+  type Executor,
+  locateNativeBinaries,
+} from '@askee/sandbox'
 import { instrument } from '@askee/wasm'
 import { BENCHMARK_COMPONENTS } from '../../packages/sandbox/bench/sample.ts'
 import {
@@ -104,7 +109,7 @@ function measureOf(means: ReadonlyMap<EngineName, number>): BenchmarkResult {
 
 function executors(log: ProgressLogger): Engines {
   const engines = new Map<EngineName, Executor>()
-  const binaries = locateNative()
+  const binaries = locateNativeBinaries()
   if ('missing' in binaries) log(`  no native executor: ${binaries.missing}`)
   else engines.set('native', createNativeExecutor(BENCHMARK_COMPONENTS, { binaries, spares: 0 }))
   // Normal priority shortens the wait and does not change the CPU time.

@@ -7,7 +7,12 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import type { Fuel } from '@askee/core'
-import { createNativeExecutor, createSandboxedV8Executor, type Executor, locateNative } from '@askee/sandbox'
+import {
+  createNativeExecutor,
+  createSandboxedV8Executor,
+  type Executor,
+  locateNativeBinaries,
+} from '@askee/sandbox'
 import { encodeProgramInput, prepareTask } from '@askee/wasi'
 import { instrument } from '@askee/wasm'
 import { BENCHMARK_COMPONENTS, quantile } from '../../packages/sandbox/bench/sample.ts'
@@ -27,7 +32,7 @@ const { values, positionals } = parseArgs({
   allowPositionals: true,
 })
 const [path = '', ...args] = positionals
-const binaries = locateNative()
+const binaries = locateNativeBinaries()
 if ('missing' in binaries) throw new Error(binaries.missing)
 const { memoryBytes } = LIMITS
 const prepared = await prepareTask(readFileSync(path), { memoryBytes, input: 'described', stack: 'deep' })

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type Mesh, silentLogger, systemClock, systemRandom, systemTimers } from '@askee/core'
 import { overrideMethods } from '@askee/core/testing'
-import { keyTopics, openKeyStore, openSoftwareDeviceKey } from '@askee/keys'
+import { createKeyTopicRules, openKeyStore, openSoftwareDeviceKey } from '@askee/keys'
 import { createNodeKeys } from '../../apps/agent/src/features/keys/service.ts'
 import type { MeshFactory } from '../../packages/compute/bench/coordination.ts'
 
@@ -13,7 +13,11 @@ import type { MeshFactory } from '../../packages/compute/bench/coordination.ts'
 export function withEncryptedSessions(factory: MeshFactory): MeshFactory {
   return {
     async create(identity, topics, blocks) {
-      const mesh = await factory.create(identity, new Map([...topics, ...keyTopics(systemClock)]), blocks)
+      const mesh = await factory.create(
+        identity,
+        new Map([...topics, ...createKeyTopicRules(systemClock)]),
+        blocks,
+      )
       const directory = await mkdtemp(join(tmpdir(), 'askee-bench-keys-'))
       const deviceKey = await openSoftwareDeviceKey({ path: join(directory, 'device'), random: systemRandom })
       const store = await openKeyStore({

@@ -1,4 +1,4 @@
-import { measureAppend } from '../../packages/audit/bench/append.ts'
+import { measureLogAppendRates } from '../../packages/audit/bench/append.ts'
 import { measureEncryption } from '../../packages/store/bench/measure.ts'
 import type { BenchmarkResult, ProgressLogger } from './measure.ts'
 
@@ -25,7 +25,7 @@ export function measureDatabaseEncryption(log: ProgressLogger): BenchmarkResult 
 /** AUD-1: cost of appending an event to the audit log. */
 export async function measureAuditLog(log: ProgressLogger): Promise<BenchmarkResult> {
   log('AUD-1: audit events, compared with bare inserts …')
-  const { log: batched, single, raw } = await measureAppend()
+  const { log: batched, single, raw } = await measureLogAppendRates()
   log(`  ${batched.toFixed(0)} events a second of CPU time, one by one ${single.toFixed(0)}`)
   return {
     id: 'AUD-1',

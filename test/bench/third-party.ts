@@ -6,12 +6,12 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { loadavg, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type Fuel, utf8 } from '@askee/core'
-import { chooseExecutor, createPortableExecutor, type Executor, locateNative } from '@askee/sandbox'
-import { encodeProgramInput, prepareTask, readOutput } from '@askee/wasi'
+import { chooseExecutor, createPortableExecutor, type Executor, locateNativeBinaries } from '@askee/sandbox'
+import { decodeProgramOutput, encodeProgramInput, prepareTask } from '@askee/wasi'
 import { instrument } from '@askee/wasm'
 import { BENCHMARK_COMPONENTS, withExecutor } from '../../packages/sandbox/bench/sample.ts'
 import { raiseSandboxPriority } from '../../packages/sandbox/test/support/sandbox-priority.ts'
-import { type BuiltProgram, buildProgram, missingTools } from '../programs/build.ts'
+import { type BuiltProgram, buildProgram, findMissingBuildTools } from '../programs/build.ts'
 import { type ProgramJob, selectPrograms } from '../programs/catalog.ts'
 import { runTimed, type TimedRun, writeJobFiles } from '../programs/run.ts'
 import type { BenchmarkResult, ProgressLogger } from './measure.ts'
@@ -50,7 +50,7 @@ export async function measureThirdPartyPrograms(
   log: ProgressLogger,
   { rounds, scale, programs }: ThirdPartyOptions,
 ): Promise<BenchmarkResult[]> {
-  const missing = missingTools()
+  const missing = findMissingBuildTools()
   if (missing.length > 0) {
     log(`M-19: skipped, missing ${missing.join(', ')}`)
     return []
@@ -160,7 +160,7 @@ async function createRunners(
       ),
     ],
   ])
-  if ('missing' in locateNative()) runners.delete('wasmtime')
+  if ('missing' in locateNativeBinaries()) runners.delete('wasmtime')
   return runners
 }
 
@@ -171,7 +171,7 @@ async function runTask(executor: Executor, module: Uint8Array, input: Uint8Array
     throw new Error(
       `expected a result, received ${outcome.kind === 'fault' ? outcome.message : outcome.kind}`,
     )
-  const { stdout, exitCode } = readOutput(outcome.result.output)
+  const { stdout, exitCode } = decodeProgramOutput(outcome.result.output)
   if (exitCode !== 0) throw new Error(`expected exit code 0, received ${outcome.result.trap ?? exitCode}`)
   return { stdout, cpuTime: (await execution.usage()).cpuTime }
 }

@@ -10,7 +10,7 @@ import { grantTestConsent, type RunningAgent, TEST_CONSENT_PURPOSE, TestMesh } f
 import { type CompiledTestModules, compileModules } from '../e2e/modules.ts'
 import { readProcessCpuTime } from './cpu-time.ts'
 import type { BenchmarkResult, ProgressLogger } from './measure.ts'
-import { receivedBytes, SOCKET_STATISTICS_COMMAND } from './tcp-bytes.ts'
+import { parseReceivedBytes, SOCKET_STATISTICS_COMMAND } from './tcp-bytes.ts'
 import { measureMemoryOfReadingFiles, readResidentMiB } from './volunteer.ts'
 
 const run = promisify(execFile)
@@ -211,7 +211,7 @@ function writeRandom(path: string, bytes: number): string {
 
 async function receivedBy({ pid }: RunningAgent): Promise<number> {
   const [command, ...options] = SOCKET_STATISTICS_COMMAND
-  return receivedBytes((await run(command, options)).stdout, pid)
+  return parseReceivedBytes((await run(command, options)).stdout, pid)
 }
 
 /** Returns the rate at which rsync copies the file, in MB/s, or null if rsync is not installed. */

@@ -1,11 +1,11 @@
 import { measurePartnerMemory } from '../../packages/behavior/bench/markers.ts'
-import { measureDetection, measureMemory } from '../../packages/trust/bench/detection.ts'
+import { measureDetectionCost, measureTrustStoreSize } from '../../packages/trust/bench/detection.ts'
 import type { BenchmarkResult, ProgressLogger } from './measure.ts'
 
 /** M-9: cost of detecting nodes that return wrong results, and how it scales. */
 export function measureFaultDetection(log: ProgressLogger): BenchmarkResult[] {
   log('M-9: detecting nodes that return wrong results …')
-  const { observation, anew, slope, anewSlope } = measureDetection()
+  const { observation, anew, slope, anewSlope } = measureDetectionCost()
   return [
     {
       id: 'M-9',
@@ -38,13 +38,13 @@ export function measureTrustStateMemory(log: ProgressLogger): BenchmarkResult {
   return {
     id: 'M-10',
     what: 'memory for the trust records of 1,000 nodes',
-    value: measureMemory(1000),
+    value: measureTrustStoreSize(1000),
     unit: 'MB',
     least: 100,
     aim: 50,
     better: 'lower',
     references: [],
-    control: { what: '100,000 nodes', value: measureMemory(100_000) },
+    control: { what: '100,000 nodes', value: measureTrustStoreSize(100_000) },
   }
 }
 

@@ -15,7 +15,7 @@ const INCLUDED = ['abi', 'tunables']
  * Returns the initramfs entries for the AppArmor profile, the files that it includes, and `apparmor_parser` with its libraries.
  * The list is empty if the host has no parser; the virtual machine then reports the AppArmor tests as not run.
  */
-export function apparmorEntries(): CpioEntry[] {
+export function apparmorInitramfsEntries(): CpioEntry[] {
   if (!existsSync(APPARMOR_PARSER_PATH)) return []
   const libraries =
     spawnSync('ldd', [APPARMOR_PARSER_PATH], { encoding: 'utf8' }).stdout.match(/\/\S+/g) ?? []

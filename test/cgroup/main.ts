@@ -6,7 +6,7 @@
 import { parseArgs } from 'node:util'
 import { UnsupportedHostError } from './machine.ts'
 import { measureCgroups } from './measure.ts'
-import { formatResults } from './table.ts'
+import { formatCgroupResults } from './table.ts'
 
 const { values } = parseArgs({
   options: {
@@ -30,7 +30,7 @@ try {
   const failed = run.results.filter(({ holds }) => !holds).length
   const hasPassed = run.isComplete && failed === 0 && run.results.length > 0
   if (values.json) console.log(JSON.stringify({ ...run, failed }))
-  else console.log(formatResults(run))
+  else console.log(formatCgroupResults(run))
   process.exitCode = hasPassed ? 0 : 1
 } catch (error) {
   if (!(error instanceof UnsupportedHostError)) throw error

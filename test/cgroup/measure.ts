@@ -8,7 +8,7 @@ import { gzipSync } from 'node:zlib'
 import { buildInstrumentedTask, buildTaskFromInstructions } from '@askee/sandbox/testing'
 import { encodeTaskFrames } from '../escape/native-task.ts'
 import { NATIVE_BINARY_PATHS, nativeTestSkipReason } from '../escape/warden.ts'
-import { apparmorEntries } from './apparmor.ts'
+import { apparmorInitramfsEntries } from './apparmor.ts'
 import {
   CPIO_CHARACTER_DEVICE_MODE,
   CPIO_DIRECTORY_MODE,
@@ -157,7 +157,7 @@ async function entries(init: string, kernel: Kernel, only: string): Promise<Cpio
       mode: CPIO_EXECUTABLE_MODE,
       content: readFileSync(NATIVE_BINARY_PATHS.runner),
     },
-    ...apparmorEntries(),
+    ...apparmorInitramfsEntries(),
     { path: 'task/only', mode: CPIO_FILE_MODE, content: Buffer.from(only) },
     ...[...tasks].map(([name, content]) => ({ path: `task/${name}`, mode: CPIO_FILE_MODE, content })),
     ...kernel.modules.map((path) => ({

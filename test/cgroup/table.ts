@@ -1,6 +1,6 @@
 import type { CgroupRun } from './measure.ts'
 
-export function formatResults({ kernel, results, notRun, seconds, isComplete }: CgroupRun): string {
+export function formatCgroupResults({ kernel, results, notRun, seconds, isComplete }: CgroupRun): string {
   const rows = results.map(({ name, asked, measured, holds }) => [
     name,
     asked,

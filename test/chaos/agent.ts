@@ -3,9 +3,9 @@
  */
 import { readFileSync } from 'node:fs'
 import { Warden } from '../escape/warden.ts'
-import { enterPhase, type Phase } from './phases.ts'
+import { enterPhase, type KillPhase } from './phases.ts'
 
-const [phase, stream, program, policy] = process.argv.slice(2) as [Phase, string, string, string]
+const [phase, stream, program, policy] = process.argv.slice(2) as [KillPhase, string, string, string]
 const warden = new Warden(policy, [], program)
 if (phase === 'start') console.log('ready')
 await enterPhase(warden, phase, readFileSync(stream))

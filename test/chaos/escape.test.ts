@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { nativeAttemptNames, runNativeAttempts } from '../escape/attempts/native.ts'
-import { ATTEMPTS } from '../escape/suite.ts'
+import { ESCAPE_ATTEMPTS } from '../escape/suite.ts'
 import { nativeTestSkipReason } from '../escape/warden.ts'
 
 const missing = nativeTestSkipReason()
@@ -8,7 +8,7 @@ if (missing !== null) console.warn(`escape suite: not run here: ${missing}`)
 
 describe('the list of escape attempts', () => {
   it('SBX-4 contains each of the attempts 1 to 41 and 50 exactly once', () => {
-    const numbers = ATTEMPTS.map(({ number }) => number)
+    const numbers = ESCAPE_ATTEMPTS.map(({ number }) => number)
     expect(numbers).toEqual([...Array.from({ length: 41 }, (_, index) => index + 1), 50])
   })
 })

@@ -19,13 +19,13 @@ import { buildSlowCompilingModule } from '../escape/attempts/limits.ts'
 import { encodeTaskFrames } from '../escape/native-task.ts'
 import { isAlive, parentOf, sleep } from '../escape/processes.ts'
 import { NATIVE_BINARY_PATHS, Warden } from '../escape/warden.ts'
-import { enterPhase, type Phase, TASK_PHASES } from './phases.ts'
+import { enterPhase, type KillPhase, TASK_PHASES } from './phases.ts'
 
 export type KillTarget = 'warden' | 'agent'
 
 export interface KillRound {
   readonly victim: KillTarget
-  readonly phase: Phase
+  readonly phase: KillPhase
   /** Milliseconds from the beginning of the phase to the kill. */
   readonly delay: number
 }
@@ -48,7 +48,7 @@ class Site {
   readonly warden = join(this.directory, `w-${this.#tag}`)
   readonly runner = join(this.directory, `r-${this.#tag}`)
   readonly cache = join(this.directory, 'cache')
-  readonly streams = new Map<Phase, string>()
+  readonly streams = new Map<KillPhase, string>()
 
   async prepare(): Promise<this> {
     process.once('exit', () => this.remove())
@@ -76,12 +76,12 @@ class Site {
   }
 
   /** Returns the warden's policy for a phase. The compile phase disables the cache, so that every round compiles. */
-  policy(phase: Phase): string {
+  policy(phase: KillPhase): string {
     const cache = `\ncache-directory ${this.cache}\ncache-key ${'07'.repeat(32)}`
     return `runner ${this.runner}${phase === 'compile' ? '' : cache}`
   }
 
-  stream(phase: Phase): string {
+  stream(phase: KillPhase): string {
     return this.streams.get(phase)!
   }
 
@@ -165,14 +165,14 @@ function remains(here: Site): string[] {
   return [...processes, ...here.strayFiles().map((name) => `file ${name}`)]
 }
 
-async function startWarden(here: Site, phase: Phase): Promise<() => Promise<unknown>> {
+async function startWarden(here: Site, phase: KillPhase): Promise<() => Promise<unknown>> {
   const warden = new Warden(here.policy(phase), [], here.warden)
   const ready = enterPhase(warden, phase, readFileSync(here.stream(phase)))
   await Promise.race([ready, warden.ended])
   return () => warden.close()
 }
 
-async function startAgent(here: Site, phase: Phase): Promise<() => Promise<unknown>> {
+async function startAgent(here: Site, phase: KillPhase): Promise<() => Promise<unknown>> {
   const args = [AGENT, phase, here.stream(phase), here.warden, here.policy(phase)]
   const agent = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] })
   const ended = new Promise((resolve) => agent.once('exit', resolve))

@@ -3,13 +3,13 @@ import { FRAME_TYPES } from '../../packages/sandbox/src/frames.ts'
 import { encodeWardenFrame, WARDEN_FRAME_TYPES, type Warden } from '../escape/warden.ts'
 
 export const TASK_PHASES = ['start', 'compile', 'run', 'freeze', 'checkpoint'] as const
-export type Phase = (typeof TASK_PHASES)[number]
+export type KillPhase = (typeof TASK_PHASES)[number]
 
 const SUSPEND = Buffer.from([0x41, 0x4b, 1, FRAME_TYPES.suspend, 0, 0, 0, 0])
 const BUSY_MS = 5
 
 /** Sends a task to the warden and resolves when the task has reached `phase`. */
-export async function enterPhase(warden: Warden, phase: Phase, stream: Uint8Array): Promise<void> {
+export async function enterPhase(warden: Warden, phase: KillPhase, stream: Uint8Array): Promise<void> {
   warden.sendTask(stream)
   if (phase === 'start') return
   while ((await warden.cpuTimeMs()) < BUSY_MS) await new Promise((resolve) => setTimeout(resolve, 2))

@@ -2,7 +2,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { descendants, isAlive, measureTimeUntilExit, sleep } from '../escape/processes.ts'
+import { isAlive, listDescendantPids, measureTimeUntilExit, sleep } from '../escape/processes.ts'
 import { nativeTestSkipReason, WARDEN_FRAME_TYPES, Warden } from '../escape/warden.ts'
 
 const missing = nativeTestSkipReason()
@@ -16,7 +16,7 @@ let warden: Warden
 function descendantNamed(name: string): Promise<number> {
   const isNamed = (pid: number) => readFileSync(`/proc/${pid}/comm`, 'utf8').trim() === name
   return vi.waitFor(() => {
-    const found = descendants(warden.pid).find(isNamed)
+    const found = listDescendantPids(warden.pid).find(isNamed)
     if (found === undefined) throw new Error(`expected a process named ${name}`)
     return found
   }, TIMEOUT)

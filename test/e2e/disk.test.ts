@@ -2,7 +2,7 @@ import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, statSync, 
 import { join, relative } from 'node:path'
 import { digestOf, systemRandom } from '@askee/core'
 import { createIdentity, publicKeyFromNodeId } from '@askee/keys'
-import { locateNative } from '@askee/sandbox'
+import { locateNativeBinaries } from '@askee/sandbox'
 import { loadModule, WORKLOADS } from '@askee/workloads'
 import { afterEach, describe, expect, it } from 'vitest'
 import { askee } from './askee.ts'
@@ -110,7 +110,7 @@ describe('the data directory', () => {
       for (const wake of wakes) wake()
       await Promise.all([requester, worker].map((agent) => agent.kill()))
       expect(found()).toEqual([])
-      if ('warden' in locateNative())
+      if ('warden' in locateNativeBinaries())
         expect(readdirSync(join(mesh.directory, 'a', 'compiled'))).toHaveLength(1)
       // Control: the search finds planted plaintext.
       const planted = `${PURPOSE}, and whatever else`

@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process'
 import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { locateNative } from '@askee/sandbox'
+import { locateNativeBinaries } from '@askee/sandbox'
 import { lockDirectory } from '@askee/store'
 import { afterAll, afterEach, describe, expect, it } from 'vitest'
 import { NO_NAMESPACES_COMMAND_PREFIX } from '../escape/attempts/namespaces.ts'
@@ -105,7 +105,7 @@ describe('askee doctor', () => {
     expect(doctor.stdout).toMatch(/^executor {4}none: .*native containment/m)
   })
 
-  it.skipIf('missing' in locateNative())(
+  it.skipIf('missing' in locateNativeBinaries())(
     'SBX-3 with native binaries, lists every containment layer and a remedy for each missing one',
     async () => {
       const { code, diagnosis } = await diagnose(['--data', NOBODY, '--executor', 'native'])
@@ -124,7 +124,7 @@ describe('askee doctor', () => {
   )
 
   const [unshare = '', ...forbidding] = NO_NAMESPACES_COMMAND_PREFIX
-  it.skipIf('missing' in locateNative() || spawnSync(unshare, [...forbidding, 'true']).status !== 0)(
+  it.skipIf('missing' in locateNativeBinaries() || spawnSync(unshare, [...forbidding, 'true']).status !== 0)(
     'SBX-3 explains how to enable user namespaces if the system forbids them',
     () => {
       const doctor = [process.execPath, ASKEE_BIN_PATH, 'doctor', '--data', NOBODY]

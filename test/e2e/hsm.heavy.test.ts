@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process'
 import { cpSync, existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest'
-import { initialiseToken, PIN, softHsm, TOKEN_LABEL } from '../../packages/keys/test/support/soft-hsm.ts'
+import { createSoftHsmToken, PIN, softHsm, TOKEN_LABEL } from '../../packages/keys/test/support/soft-hsm.ts'
 import { askee } from './askee.ts'
 import { TestMesh } from './mesh.ts'
 
@@ -45,7 +45,7 @@ function openssl(...args: string[]): string {
 }
 
 beforeAll(() => {
-  if (missing === undefined) removeToken = initialiseToken()
+  if (missing === undefined) removeToken = createSoftHsmToken()
 })
 afterAll(() => removeToken())
 beforeEach(() => {

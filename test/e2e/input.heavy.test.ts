@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { isXvfbInstalled, openTestDisplay, type TestDisplay } from '@askee/freezer/testing'
-import { locateNative } from '@askee/sandbox'
+import { locateNativeBinaries } from '@askee/sandbox'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import {
   isStoppedOrStopping,
@@ -31,7 +31,7 @@ metered: work`
 /** Rules that wait 30 minutes after input, so that work does not resume however slowly the test runs. */
 const STILL_HERE = RULES.replace('3 s', '30 min')
 
-const natives = locateNative()
+const natives = locateNativeBinaries()
 const ENGINES = [
   { where: 'in a bare process', executor: 'portable', isThere: true },
   {

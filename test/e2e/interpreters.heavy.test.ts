@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
-import { locateNative } from '@askee/sandbox'
+import { locateNativeBinaries } from '@askee/sandbox'
 import { expect, it } from 'vitest'
 import { askee } from './askee.ts'
 import { fetchInterpreters } from './interpreters.ts'
@@ -12,7 +12,7 @@ const JAVASCRIPT =
 
 // interrupted.heavy.test.ts compares the engines on CPython.
 it('WSM-1 QuickJS gives the same output for the same fuel on wasmtime and on V8', async ({ skip }) => {
-  const native = locateNative()
+  const native = locateNativeBinaries()
   if ('missing' in native) return skip(native.missing)
   const interpreters = fetchInterpreters()
   if (typeof interpreters === 'string') return skip(interpreters)

@@ -75,7 +75,9 @@ export class TestMesh {
    * Starts an in-process agent that returns wrong results without computing. All such agents return the same results.
    */
   async hostLiar(name: string, bootstrap: readonly string[]): Promise<InProcessAgent> {
-    const { faultyExecutor } = await import('../../apps/cli/src/simulate/faults/executor.ts')
+    const { createFaultyExecutor: faultyExecutor } = await import(
+      '../../apps/cli/src/simulate/faults/executor.ts'
+    )
     const executor = (honest: Executor): Executor =>
       faultyExecutor(
         honest,

@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
-import { locateNative } from '@askee/sandbox'
+import { locateNativeBinaries } from '@askee/sandbox'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { listLeafDescendants, readMainThreadCpuTime } from '../../packages/sandbox/bench/processes.ts'
 import {
@@ -58,7 +58,7 @@ describe.skipIf(process.platform !== 'linux')('the CPU limit set by the rules', 
 
   const engines = [{ executor: 'portable' }, { executor: 'v8' }]
   // Run concurrently: the tests mostly wait, and each uses at most a quarter of the CPU.
-  it.concurrent.each('missing' in locateNative() ? engines : [...engines, { executor: 'native' }])(
+  it.concurrent.each('missing' in locateNativeBinaries() ? engines : [...engines, { executor: 'native' }])(
     'GOV-7 GOV-3 GOV-6 CON-3 limits tasks on the $executor executor to 25 ± 2 % of a CPU (less if the machine is busy)',
     async ({ executor }) => {
       const requester = await mesh.start(`requester-${executor}`)

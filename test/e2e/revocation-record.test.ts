@@ -1,5 +1,5 @@
 import {
-  consentTopics,
+  createConsentTopicRules,
   createRevocationExchange,
   createRevocationLookup,
   createRevocationStore,
@@ -12,7 +12,7 @@ import { createIdentity } from '@askee/keys'
 import { createLibp2pMesh, type Libp2pMeshInit } from '@askee/network'
 import { afterEach, describe, expect, it } from 'vitest'
 
-const TOPICS = consentTopics(systemClock)
+const TOPICS = createConsentTopicRules(systemClock)
 const stops: (() => Promise<void>)[] = []
 afterEach(async () => {
   for (const stop of stops.splice(0).reverse()) await stop()

@@ -1,13 +1,13 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { type CompiledTestModules, compileModules } from './modules.ts'
-import { expectCorrectReport, SIMULATION_TIMEOUT_MS, simulate } from './simulation.ts'
+import { expectCorrectReport, runSimulateCommand, SIMULATION_TIMEOUT_MS } from './simulation.ts'
 
 describe('askee simulate', () => {
   it(
     'SIM-1 CMP-3 computes every workload correctly on real agents, and accuses only the cheater',
     async () => {
       // Two honest nodes outvote one cheater, and each extra node would compile every program again.
-      const { code, report } = await simulate('--nodes', '3', '--faulty', '1', '--faults', 'liar')
+      const { code, report } = await runSimulateCommand('--nodes', '3', '--faulty', '1', '--faults', 'liar')
       expectCorrectReport(report)
       expect(code).toBe(0)
       expect(report.workloads.length).toBeGreaterThanOrEqual(8)
@@ -36,7 +36,7 @@ describe('askee simulate with a custom module', () => {
     async () => {
       const names = ['traps', 'endless', 'flood', 'hungry', 'echo']
       const inputs = ['one', 'two'].map((text) => modules.file(text, new TextEncoder().encode(text)))
-      const { code, report, stderr } = await simulate(
+      const { code, report, stderr } = await runSimulateCommand(
         ...['--nodes', '4'],
         ...names.flatMap((name) => ['--module', modules.path(name)]),
         ...inputs.flatMap((input) => ['--input', input]),

@@ -1,14 +1,14 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { askee, runAskeeAndInterrupt } from './askee.ts'
 import { type CompiledTestModules, compileModules } from './modules.ts'
-import { expectCorrectReport, SIMULATION_TIMEOUT_MS, simulate } from './simulation.ts'
+import { expectCorrectReport, runSimulateCommand, SIMULATION_TIMEOUT_MS } from './simulation.ts'
 
 it(
   'SIM-1 CMP-3 askee simulate computes the known answer on real agents, and accuses only the cheater',
   async () => {
     // Two honest nodes outvote one cheater.
     const lying = ['--nodes', '3', '--faulty', '1', '--faults', 'liar']
-    const { code, report } = await simulate(...lying, '--workload', 'primes')
+    const { code, report } = await runSimulateCommand(...lying, '--workload', 'primes')
     expectCorrectReport(report)
     expect(code).toBe(0)
     expect(report).toMatchObject({ nodes: 3, faulty: 1, f: 1, workloads: [{ name: 'primes' }] })

@@ -31,7 +31,7 @@ export interface SimulationJson {
 }
 
 /** Runs `askee simulate` and returns its report. */
-export async function simulate(
+export async function runSimulateCommand(
   ...args: string[]
 ): Promise<{ code: number | null; report: SimulationJson; stderr: string }> {
   const { code, stdout, stderr } = await askee(['simulate', '--json', ...args])

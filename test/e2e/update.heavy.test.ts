@@ -4,7 +4,13 @@ import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { systemClock, systemRandom } from '@askee/core'
-import { makeKeys, openKeys, proposeRelease, proposeRoot, signAndPublish } from '@askee/updates/maintain'
+import {
+  generateReleaseKeyFiles,
+  proposeRelease,
+  proposeRoot,
+  signAndPublish,
+  unlockReleaseKeys,
+} from '@askee/updates/maintain'
 import { loadModule, WORKLOADS } from '@askee/workloads'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import {
@@ -67,15 +73,15 @@ describe.skipIf(missing !== undefined || process.platform === 'win32')(
       change(folder)
       const file = join(home, `askee-${version}.tgz`)
       await run('tar', ['-czf', file, '-C', dirname(folder), 'package'])
-      const { keys } = await openKeys(join(home, 'keys'), 'secret', systemRandom)
+      const { keys } = await unlockReleaseKeys(join(home, 'keys'), 'secret', systemRandom)
       const workshop = { folder: repository, keys, now: systemClock.now() }
       proposeRelease(workshop, [file], 'more of everything')
       expect(signAndPublish(workshop)).toEqual([])
     }
 
     beforeAll(async () => {
-      await makeKeys(join(home, 'keys'), 'secret', systemRandom)
-      const { keys, publicKeys } = await openKeys(join(home, 'keys'), 'secret', systemRandom)
+      await generateReleaseKeyFiles(join(home, 'keys'), 'secret', systemRandom)
+      const { keys, publicKeys } = await unlockReleaseKeys(join(home, 'keys'), 'secret', systemRandom)
       const workshop = { folder: repository, keys, now: systemClock.now() }
       proposeRoot(workshop, publicKeys, repository)
       expect(signAndPublish(workshop)).toEqual([])

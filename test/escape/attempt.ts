@@ -46,7 +46,7 @@ export interface NonLinuxEscapeAttempt {
   readonly reason: string
 }
 
-export type Verdict = 'held' | 'ESCAPED' | 'control failed' | 'error' | 'not run here'
+export type EscapeVerdict = 'held' | 'ESCAPED' | 'control failed' | 'error' | 'not run here'
 
 export interface AttemptResult {
   readonly number: number
@@ -55,16 +55,16 @@ export interface AttemptResult {
   readonly stoppedBy: string
   readonly withoutSeccomp: string
   readonly control: string
-  readonly verdict: Verdict
+  readonly verdict: EscapeVerdict
   readonly parts: readonly AttemptVariant[]
 }
 
-export function createObservation(asExpected: boolean, text: string): EscapeRunOutcome {
+export function createRunOutcome(asExpected: boolean, text: string): EscapeRunOutcome {
   return { asExpected, text }
 }
 
 /** Marks the run without seccomp as not applicable, for attempts in which no filter is involved. */
-export function notApplicableObservation(reason: string): EscapeRunOutcome {
+export function notApplicableOutcome(reason: string): EscapeRunOutcome {
   return { asExpected: false, applies: false, text: `does not apply: ${reason}` }
 }
 
@@ -74,18 +74,18 @@ export function wasStopped({ contained, withoutSeccomp }: AttemptVariant): boole
 }
 
 /** Rates a run by comparing its `outcome` with `expected`, which is what the run gives if the attempt is stopped. */
-export function observeOutcome(outcome: string, expected: string | RegExp): EscapeRunOutcome {
+export function compareWithExpected(outcome: string, expected: string | RegExp): EscapeRunOutcome {
   const fits = typeof expected === 'string' ? outcome === expected : expected.test(outcome)
-  return createObservation(
+  return createRunOutcome(
     fits,
     outcome.length > 100 ? `${outcome.slice(0, 48)}…${outcome.slice(-48)}` : outcome,
   )
 }
 
 /** Combines several observations. The result is as expected if all of them are. */
-export function combineObservations(parts: readonly EscapeRunOutcome[]): EscapeRunOutcome {
+export function combineRunOutcomes(parts: readonly EscapeRunOutcome[]): EscapeRunOutcome {
   const texts = [...new Set(parts.map(({ text }) => text))]
-  return createObservation(
+  return createRunOutcome(
     parts.every(({ asExpected }) => asExpected),
     texts.join(' | '),
   )
@@ -108,7 +108,7 @@ export function summarizeAttempt(attempt: Attempt, parts: readonly AttemptVarian
   const controlled = parts.some((part) => part.control.asExpected)
   const isRoots = !controlled && needsRoot(parts)
   const of = (select: (part: AttemptVariant) => EscapeRunOutcome) =>
-    combineObservations(parts.map(select)).text
+    combineRunOutcomes(parts.map(select)).text
   return {
     number: attempt.number,
     name: attempt.name,

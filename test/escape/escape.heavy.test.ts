@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { attemptsTestedOnlyWithSeccomp, runSuite } from './suite.ts'
-import { formatRows } from './table.ts'
+import { attemptsTestedOnlyWithSeccomp, runEscapeSuite } from './suite.ts'
+import { formatAttemptTable } from './table.ts'
 import { nativeTestSkipReason } from './warden.ts'
 
 /** The suite takes a few minutes on an idle machine, and a quarter of an hour at a load average of 25. */
@@ -14,10 +14,10 @@ describe.skipIf(missing !== null)('the escape suite', () => {
   it(
     'SBX-4 stops every escape attempt with and without seccomp, while each control run succeeds',
     async () => {
-      const rows = await runSuite({ thorough: THOROUGH })
+      const rows = await runEscapeSuite({ thorough: THOROUGH })
       expect(rows.map(({ number }) => number)).toEqual(Array.from({ length: 50 }, (_, index) => index + 1))
       const failed = rows.filter(({ verdict }) => verdict !== 'held' && verdict !== 'not run here')
-      expect(failed, formatRows(failed)).toEqual([])
+      expect(failed, formatAttemptTable(failed)).toEqual([])
       // The agent or the warden stops these itself, and neither has a seccomp filter.
       expect(attemptsTestedOnlyWithSeccomp(rows)).toEqual([15, 18, 41, 50])
     },

@@ -6,8 +6,8 @@
 import { spawnSync } from 'node:child_process'
 import { parseArgs } from 'node:util'
 import { NO_NAMESPACES_COMMAND_PREFIX } from './attempts/namespaces.ts'
-import { runSuite, summarize } from './suite.ts'
-import { formatRows } from './table.ts'
+import { runEscapeSuite, summarizeEscapeSuite } from './suite.ts'
+import { formatAttemptTable } from './table.ts'
 import { NAMESPACES_FORBIDDEN, nativeTestSkipReason } from './warden.ts'
 
 const { values } = parseArgs({
@@ -50,17 +50,17 @@ if (values['no-user-namespaces'] && !NAMESPACES_FORBIDDEN) {
 
 const start = performance.now()
 const only = values.only?.split(',').map(Number)
-const rows = await runSuite({
+const rows = await runEscapeSuite({
   thorough: values.full ? 'full' : 'default',
   ...(only === undefined ? {} : { only }),
   onRow: ({ number, name, verdict }) => process.stderr.write(`${number} ${name}: ${verdict}\n`),
 })
-const summary = summarize(rows)
+const summary = summarizeEscapeSuite(rows)
 const seconds = Math.round((performance.now() - start) / 1000)
 if (values.json) {
   console.log(JSON.stringify({ ...summary, seconds }))
 } else {
-  console.log(formatRows(summary.attempts))
+  console.log(formatAttemptTable(summary.attempts))
   console.log(
     `\n${summary.passed} held (${summary.alsoWithoutSeccomp} of them also without seccomp, to the others it does not apply), ${summary.failed} failed, ${summary.notRun} not run here, of ${rows.length}; ${seconds} s`,
   )

@@ -13,7 +13,7 @@ import { readModuleMetadata } from '../../packages/sandbox/src/module-shape.ts'
 import { raiseChildPriorities } from './processes.ts'
 import { EXIT_CAUSES, WARDEN_FRAME_TYPES, Warden, type WardenFrame } from './warden.ts'
 
-export interface NativeTask {
+export interface WasmtimeTaskOptions {
   readonly input?: Uint8Array
   readonly limits?: Partial<ExecutionLimits>
   /** The saved state to resume from, without a checkpoint's header and digest. */
@@ -31,7 +31,7 @@ export interface NativeTask {
 /** Encodes the frames of a task: LOAD, INPUT, an optional CHECKPOINT, and GO. */
 export function encodeTaskFrames(
   module: Uint8Array,
-  { input, limits, state, stopAt }: NativeTask = {},
+  { input, limits, state, stopAt }: WasmtimeTaskOptions = {},
 ): Buffer {
   const { fuel, memoryBytes, outputBytes } = { ...DEFAULT_TEST_LIMITS, ...limits }
   const header = encodeLoadHeader({ fuel, memoryBytes, outputBytes, stateWords: stateWordsOf(module) })
@@ -52,7 +52,7 @@ function stateWordsOf(module: Uint8Array): number {
 }
 
 /** Starts the task without waiting for it, at normal priority if this user may set that. */
-export function startWasmtimeTask(module: Uint8Array, task: NativeTask = {}): Warden {
+export function startWasmtimeTask(module: Uint8Array, task: WasmtimeTaskOptions = {}): Warden {
   const warden = new Warden(task.policy ?? '', task.command)
   void warden.ended.then(raiseChildPriorities(warden.pid))
   warden.sendTask(encodeTaskFrames(module, task))
@@ -63,7 +63,7 @@ export function startWasmtimeTask(module: Uint8Array, task: NativeTask = {}): Wa
  * Runs the task and returns its outcome as text. A result is given as its output in hex, its trap and its fuel. Otherwise the
  * text is a fault code, or the reason why the warden exited or refused to start.
  */
-export async function runWasmtimeTask(module: Uint8Array, task: NativeTask = {}): Promise<string> {
+export async function runWasmtimeTask(module: Uint8Array, task: WasmtimeTaskOptions = {}): Promise<string> {
   const warden = startWasmtimeTask(module, task)
   const timer = setTimeout(() => void warden.close(), task.timeout ?? 60_000)
   try {

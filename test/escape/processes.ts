@@ -28,7 +28,7 @@ export function parentOf(pid: number): number | null {
 }
 
 /** Returns all descendants of a process. */
-export function descendants(pid: number): number[] {
+export function listDescendantPids(pid: number): number[] {
   const parents = new Map<number, number[]>()
   for (const name of readdirSync('/proc')) {
     const child = Number(name)

@@ -12,17 +12,17 @@ import {
 import { admissionAttempts } from './attempts/admission.ts'
 import { engineAttempts } from './attempts/engines.ts'
 import { lifecycleAttempts } from './attempts/life.ts'
-import { limitAttempts } from './attempts/limits.ts'
+import { compileLimitAttempts } from './attempts/limits.ts'
 import { malformedFramesAttempt } from './attempts/malformed.ts'
 import { namespaceAttempts } from './attempts/namespaces.ts'
 import { nativeAttempts } from './attempts/native.ts'
 import { storedStateEscapeAttempts } from './attempts/state.ts'
 
-export const ATTEMPTS: readonly Attempt[] = [
+export const ESCAPE_ATTEMPTS: readonly Attempt[] = [
   ...admissionAttempts,
   ...engineAttempts,
   ...storedStateEscapeAttempts,
-  ...limitAttempts,
+  ...compileLimitAttempts,
   ...nativeAttempts,
   ...lifecycleAttempts,
   malformedFramesAttempt,
@@ -59,12 +59,16 @@ export interface SuiteOptions {
 }
 
 /** Runs the attempts sequentially, and lists those for other systems as not run. */
-export async function runSuite({ thorough, only, onRow }: SuiteOptions): Promise<readonly AttemptResult[]> {
+export async function runEscapeSuite({
+  thorough,
+  only,
+  onRow,
+}: SuiteOptions): Promise<readonly AttemptResult[]> {
   const portable = createPortableExecutor(testComponents, { spares: 1, niceness: 0 })
   await portable.start()
   const rows: AttemptResult[] = []
   try {
-    for (const attempt of ATTEMPTS) {
+    for (const attempt of ESCAPE_ATTEMPTS) {
       if (only !== undefined && !only.includes(attempt.number)) continue
       const row = await runAttempt(attempt, { portable, thorough })
       rows.push(row)
@@ -108,7 +112,7 @@ function notRun({ number, name, expected, reason }: NonLinuxEscapeAttempt): Atte
   return { number, name, expected, stoppedBy: reason, withoutSeccomp: '', control: '', verdict, parts: [] }
 }
 
-export interface Summary {
+export interface EscapeSuiteSummary {
   readonly attempts: readonly AttemptResult[]
   readonly passed: number
   readonly failed: number
@@ -125,7 +129,7 @@ export function attemptsTestedOnlyWithSeccomp(rows: readonly AttemptResult[]): r
   return none.map(({ number }) => number)
 }
 
-export function summarize(rows: readonly AttemptResult[]): Summary {
+export function summarizeEscapeSuite(rows: readonly AttemptResult[]): EscapeSuiteSummary {
   const passed = rows.filter(({ verdict }) => verdict === 'held').length
   const notRunHere = rows.filter(({ verdict }) => verdict === 'not run here').length
   const hasNone = attemptsTestedOnlyWithSeccomp(rows)

@@ -8,7 +8,7 @@ function cut(text: string, width = WIDTH): string {
 }
 
 /** Formats the results as a table, with one line per part of an attempt. */
-export function formatRows(rows: readonly AttemptResult[]): string {
+export function formatAttemptTable(rows: readonly AttemptResult[]): string {
   const head = ['no', 'attempt', 'stopped by', 'seccomp off', 'control', '']
   const lines = rows.flatMap((row) => {
     const number = String(row.number)

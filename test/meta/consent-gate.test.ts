@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
-import { projectFiles } from '../../scripts/test-names.ts'
+import { listProjectFiles } from '../../scripts/test-names.ts'
 
 /**
  * The only files that may run a task or store a peer's bytes (CON-1), each with the reason why it may. Only the worker's consent
@@ -60,7 +60,7 @@ function bypasses(files: readonly { readonly path: string; readonly code: string
   )
 }
 
-const sources = projectFiles()
+const sources = listProjectFiles()
   .filter((path) => /^(packages|apps)\/[\w-]+\/src\/.*\.ts$/.test(path) && !/\/src\/testing\//.test(path))
   .map((path) => ({ path, code: readFileSync(path, 'utf8') }))
 

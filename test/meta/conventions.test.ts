@@ -1,6 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
-import { listRequirementTests, projectFiles } from '../../scripts/test-names.ts'
+import { listProjectFiles, listRequirementTests } from '../../scripts/test-names.ts'
 
 const MAX_LINES = 500
 /**
@@ -16,7 +16,7 @@ const REAL_TIME = [
   'packages/fleet/src/connection.ts',
 ]
 
-const files = projectFiles().filter((file) => existsSync(file))
+const files = listProjectFiles().filter((file) => existsSync(file))
 const code = files.filter((file) => /\.(ts|tsx|rs|js|mjs)$/.test(file))
 const packageSources = code.filter(
   (file) => /^packages\/[\w-]+\/src\//.test(file) && !/\/src\/testing\//.test(file),

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
-import { projectFiles } from '../../scripts/test-names.ts'
+import { listProjectFiles } from '../../scripts/test-names.ts'
 
 /** Each package's layer in docs/internals/architecture.md. A package may import only from lower layers. */
 const LAYERS: Readonly<Record<string, number>> = {
@@ -45,7 +45,7 @@ const APPS = new Set(['agent', 'cli'])
 // Only single quotes, because WebAssembly text contains import "askee" too.
 const IMPORT = /(?:from|import)\s*\(?\s*'(@askee\/[\w-]+|askee)(\/[\w/.-]+)?'/g
 
-const sources = projectFiles().filter((file) => /^(packages|apps)\/[\w-]+\/src\/.*\.tsx?$/.test(file))
+const sources = listProjectFiles().filter((file) => /^(packages|apps)\/[\w-]+\/src\/.*\.tsx?$/.test(file))
 
 function packageOf(file: string): string {
   return file.split('/')[1] as string

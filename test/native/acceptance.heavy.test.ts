@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { cargoTest, wardenTestSkipReason } from './cargo.ts'
+import { runCargoTest, wardenTestSkipReason } from './cargo.ts'
 
 const missing = wardenTestSkipReason()
 if (missing !== null) console.warn(`warden and runner over their protocol: not run here: ${missing}`)
@@ -11,7 +11,7 @@ describe.skipIf(missing !== null)('the built warden and runner', () => {
   it(
     'SBX-5 follow PROTOCOL.md for limits, traps, checkpoints, freezing and termination',
     async () => {
-      const { status, passed, text } = await cargoTest(
+      const { status, passed, text } = await runCargoTest(
         '-p',
         'askee-native-tests',
         '--',

@@ -41,7 +41,7 @@ export interface CargoTestResult {
  * Runs `cargo test` in the unoptimized profile, without building wasmtime. A Rust test with a missing prerequisite
  * fails instead of being skipped.
  */
-export async function cargoTest(...args: readonly string[]): Promise<CargoTestResult> {
+export async function runCargoTest(...args: readonly string[]): Promise<CargoTestResult> {
   const child = spawn(cargo ?? '', ['test', '--locked', '--offline', ...args], {
     cwd: WORKSPACE,
     env: { ...process.env, ...QUICK_BUILD, ASKEE_TEST_EVERYTHING: '1' },

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { cargoTest, cargoTestSkipReason } from './cargo.ts'
+import { cargoTestSkipReason, runCargoTest } from './cargo.ts'
 
 const missing = cargoTestSkipReason()
 if (missing !== null) console.warn(`tests of the native workspace: not run here: ${missing}`)
@@ -11,7 +11,7 @@ describe.skipIf(missing !== null)('the native workspace', () => {
   it(
     'SBX-1 the unit tests of the warden and the seccomp filters pass',
     async () => {
-      const { status, passed, text } = await cargoTest('-p', 'askee-filter', '-p', 'askee-warden')
+      const { status, passed, text } = await runCargoTest('-p', 'askee-filter', '-p', 'askee-warden')
       expect(status, text).toBe(0)
       expect(passed).toBeGreaterThan(40)
     },

@@ -24,7 +24,7 @@ export interface BuiltProgram {
 }
 
 /** Returns the build tools that are not installed. */
-export function missingTools(): string[] {
+export function findMissingBuildTools(): string[] {
   const tools = ['apt-get', 'dpkg-source', 'gcc', 'make', 'tclsh']
   return tools.filter((tool) => spawnSync('sh', ['-c', `command -v ${tool}`]).status !== 0)
 }

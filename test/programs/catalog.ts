@@ -5,7 +5,7 @@ import { downloadBinaryPackage, type SourcePackage } from './debian.ts'
 import {
   generateGenomeFromTemplate,
   generateLongDnaReads,
-  proteinAlignment,
+  generateProteinAlignment,
   seededRandom,
 } from './sequences.ts'
 
@@ -41,14 +41,14 @@ export interface ThirdPartyProgram {
   job(scale: number, source: string): ProgramJob
 }
 
-export const FASTTREE: ThirdPartyProgram = {
+export const FASTTREE_PROGRAM: ThirdPartyProgram = {
   name: 'fasttree',
   source: { name: 'fasttree' },
   buildCommand: ({ cc }) => `make CC="${cc}" fasttree`,
   executable: 'fasttree',
   job: (scale) => ({
     args: ['-quiet', '-nopr', 'family.fasta'],
-    files: { 'family.fasta': proteinAlignment(Math.round(120 * scale), 300) },
+    files: { 'family.fasta': generateProteinAlignment(Math.round(120 * scale), 300) },
   }),
 }
 
@@ -183,7 +183,7 @@ const HMMER: ThirdPartyProgram = {
 }
 
 /** The programs that the benchmark M-19 measures. */
-const BENCHMARKS: readonly ThirdPartyProgram[] = [FASTTREE, PRODIGAL, MINIMAP2, LUA, SQLITE]
+const BENCHMARKS: readonly ThirdPartyProgram[] = [FASTTREE_PROGRAM, PRODIGAL, MINIMAP2, LUA, SQLITE]
 /** The programs whose output as a task equals their native output. */
 export const SUPPORTED_PROGRAMS: readonly ThirdPartyProgram[] = [...BENCHMARKS, SEQTK, BWA, CADICAL]
 const ALL_PROGRAMS: readonly ThirdPartyProgram[] = [...SUPPORTED_PROGRAMS, HMMER]

@@ -9,7 +9,7 @@ import { parseArgs } from 'node:util'
 import { raiseSandboxPriority } from '../../packages/sandbox/test/support/sandbox-priority.ts'
 import { ASKEE_BIN_PATH, waitForCommandExit } from '../e2e/askee.ts'
 import { grantTestConsent, TEST_CONSENT_PURPOSE, TestMesh, waitForCondition } from '../e2e/mesh.ts'
-import { type BuiltProgram, buildProgram, missingTools } from './build.ts'
+import { type BuiltProgram, buildProgram, findMissingBuildTools } from './build.ts'
 import { type ProgramJob, SUPPORTED_PROGRAMS, selectPrograms } from './catalog.ts'
 import { writeJobFiles } from './run.ts'
 
@@ -19,7 +19,7 @@ const { values, positionals } = parseArgs({
   options: { scale: { type: 'string', default: '0.25' } },
   allowPositionals: true,
 })
-const missing = missingTools()
+const missing = findMissingBuildTools()
 if (missing.length > 0) throw new Error(`missing ${missing.join(', ')}`)
 
 function fail(name: string, error: unknown): void {

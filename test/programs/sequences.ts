@@ -19,7 +19,7 @@ export function seededRandom(seed: number): Random {
 }
 
 /** An aligned protein family that evolved along a random tree, with conserved sites, variable sites and gaps. */
-export function proteinAlignment(count: number, columns: number): string {
+export function generateProteinAlignment(count: number, columns: number): string {
   const random = seededRandom(0x5eed0001)
   const rates = Array.from({ length: columns }, () => -Math.log(1 - random()))
   const evolve = (parent: readonly string[]): string[] => {

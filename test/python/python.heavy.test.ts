@@ -39,7 +39,7 @@ describe('scientific Python on a mesh with a liar', { timeout: 3_600_000 }, () =
     ).resolves.toBe('')
   })
 
-  it("WSM-8 runs the example notebook, and honest volunteers get the same results as each other and as CPython", async () => {
+  it('WSM-8 runs the example notebook, and honest volunteers get the same results as each other and as CPython', async () => {
     const code = `import nbclient, nbformat
 notebook = nbclient.execute(nbformat.read("package/examples/tour.ipynb", 4), timeout=None)
 print([cell.get("outputs") for cell in notebook.cells])`

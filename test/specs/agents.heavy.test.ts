@@ -12,10 +12,10 @@ import {
   TestMesh,
   waitForCondition,
 } from '../e2e/mesh.ts'
-import { expectCorrectReport, simulate } from '../e2e/simulation.ts'
+import { expectCorrectReport, runSimulateCommand } from '../e2e/simulation.ts'
 import { consentRecording, governorRecording } from './models.ts'
 import { refereeRecording } from './referee-recorder.ts'
-import { findViolation, type Recording, uncoveredEvents } from './replay.ts'
+import { findUnrecordedEvents, findViolation, type TraceRecording } from './replay.ts'
 import { readTraces } from './trace-files.ts'
 
 const missing = await prepareTlc()
@@ -31,7 +31,7 @@ afterEach(() => {
   rmSync(folder, { recursive: true })
 })
 
-async function expectAllowed(...recordings: readonly Recording[]): Promise<void> {
+async function expectAllowed(...recordings: readonly TraceRecording[]): Promise<void> {
   for (const recording of recordings) {
     expect(recording.traces.length, recording.specification).toBeGreaterThan(0)
     expect(await findViolation(recording)).toBeNull()
@@ -55,7 +55,7 @@ async function submit(requester: RunningAgent): Promise<void> {
 describe.skipIf(missing !== null)('traces of agent processes conform to the specifications', () => {
   it('SPC-1 SIM-1 a simulation with two colluders and a crashing node conforms to the referee and consent specifications', async () => {
     const faults = ['--nodes', '5', '--faulty', '3', '--f', '1', '--faults', 'colluder,crasher']
-    const { report } = await simulate(...faults, '--workload', 'primes')
+    const { report } = await runSimulateCommand(...faults, '--workload', 'primes')
     expectCorrectReport(report)
     expect(report.accused).toHaveLength(2)
     const traces = readTraces(folder, 'RefereeTrace')
@@ -102,8 +102,8 @@ describe.skipIf(missing !== null)('traces of agent processes conform to the spec
     const consents = consentRecording(readTraces(folder, 'ConsentTrace'))
     const governor = governorRecording(readTraces(folder, 'GovernorTrace'))
     await expectAllowed(consents, governor)
-    expect(uncoveredEvents(consents)).toEqual(['refused', 'renewed', 'late', 'expired'])
+    expect(findUnrecordedEvents(consents)).toEqual(['refused', 'renewed', 'late', 'expired'])
     const wishes = ['paused', 'anyway', 'finish', 'resumed']
-    expect(wishes.filter((wish) => uncoveredEvents(governor).includes(wish))).toEqual([])
+    expect(wishes.filter((wish) => findUnrecordedEvents(governor).includes(wish))).toEqual([])
   })
 })

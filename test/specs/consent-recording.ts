@@ -4,7 +4,7 @@ import { VirtualTime } from '@askee/core/testing'
 import { createIdentity } from '@askee/keys'
 import fc from 'fast-check'
 import { consentRecording } from './models.ts'
-import type { Recording, TraceEvent } from './replay.ts'
+import type { TraceEvent, TraceRecording } from './replay.ts'
 
 const DAY = 24 * 3_600_000
 const [REQUESTER, VOLUNTEER] = [createIdentity(systemRandom).id, createIdentity(systemRandom).id]
@@ -18,7 +18,7 @@ const QUESTION = {
 } as const
 
 /** Records random user actions on consents, with a worker that starts every task that it is allowed to. */
-export async function recordConsents(): Promise<Recording> {
+export async function recordConsentTraces(): Promise<TraceRecording> {
   const act = fc.constantFrom(
     'begin',
     'begin',

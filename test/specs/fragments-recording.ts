@@ -7,7 +7,7 @@ import {
   STORE_FRAGMENT_PROTOCOL,
 } from '../../packages/fragments/src/protocol.ts'
 import { createHolderNetwork, versionedFragmentSchema } from '../../packages/fragments/test/nodes.ts'
-import type { Recording, TraceEvent } from './replay.ts'
+import type { TraceEvent, TraceRecording } from './replay.ts'
 
 /** Milliseconds per time step of the TLA+ specification. A fragment of the kind `relationships` lives for four steps. */
 const TICK_MS = 75_000
@@ -20,7 +20,7 @@ const LIAR = 'liar'
  * Records what happens to a fragment until its owner shuts down. The nodes that hold the fragment come and go, and one of them
  * returns stale data.
  */
-export async function recordFragments(): Promise<Recording> {
+export async function recordFragmentTraces(): Promise<TraceRecording> {
   const act = fc.constantFrom('wait', 'wait', 'wait', ...HOLDERS)
   const walks = fc.sample(fc.array(act, { minLength: 30, maxLength: 30 }), { seed: 16, numRuns: 20 })
   const traces: TraceEvent[][] = []

@@ -1,16 +1,16 @@
 import type { Timestamp } from '@askee/core'
 import type { GovernorStep } from '../../packages/governor/src/machine.ts'
-import type { GovernorEvent, GovernorState, Source } from '../../packages/governor/src/state.ts'
+import type { GovernorEvent, GovernorState, ReasonSource } from '../../packages/governor/src/state.ts'
 import { runAnywayExpiry } from '../../packages/governor/src/verdict.ts'
 import type { TraceEvent } from './replay.ts'
 
 /** The sources from which the governor can receive a reason not to work. */
-export const WORK_BLOCKING_SOURCES = [
+export const STOP_REASON_SOURCES = [
   'consent',
   'stop',
   'safety',
   'rules',
-] as const satisfies readonly Source[]
+] as const satisfies readonly ReasonSource[]
 
 const OVERRIDE_EVENTS: Readonly<Record<string, string>> = {
   Pause: 'paused',
@@ -41,7 +41,7 @@ export class GovernorRecorder {
     const ended = nameOf({ ...state, wish: before.wish }, now)
     if (ended !== this.#override && this.#override !== 'none') events.push({ event: 'lapsed' })
     if (spoken !== undefined) events.push({ event: spoken })
-    for (const source of WORK_BLOCKING_SOURCES) {
+    for (const source of STOP_REASON_SOURCES) {
       const act = strictest(state, source, now)
       if ((this.#objections.get(source) ?? 'none') !== act) events.push({ event: 'reported', source, act })
       this.#objections.set(source, act)
@@ -68,7 +68,7 @@ function nameOf({ wish }: Pick<GovernorState, 'wish'>, now: Timestamp): string {
   return wish.until !== null && now >= wish.until ? 'none' : wish.type
 }
 
-function strictest({ reported }: GovernorState, source: Source, now: Timestamp): string {
+function strictest({ reported }: GovernorState, source: ReasonSource, now: Timestamp): string {
   const acts = (reported[source] ?? [])
     .filter(({ until }) => until === null || now < until)
     .map(({ action }) => action)

@@ -2,16 +2,16 @@ import { subscribe } from 'node:diagnostics_channel'
 import type { Timestamp } from '@askee/core'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { createGovernor, type Report } from '../../packages/governor/src/index.ts'
+import { createGovernor, type ReportedReason } from '../../packages/governor/src/index.ts'
 import { simulateDay } from '../../packages/scenarios/src/day/scenario.ts'
 import { prepareTlc } from '../../scripts/tlc.ts'
-import { recordConsents } from './consent-recording.ts'
-import { recordFragments } from './fragments-recording.ts'
-import { type GovernorMessage, GovernorRecorder, WORK_BLOCKING_SOURCES } from './governor-recorder.ts'
+import { recordConsentTraces } from './consent-recording.ts'
+import { recordFragmentTraces } from './fragments-recording.ts'
+import { type GovernorMessage, GovernorRecorder, STOP_REASON_SOURCES } from './governor-recorder.ts'
 import { governorRecording } from './models.ts'
-import { recordAdaptiveCampaigns, recordTrustStoreTrace, recordVotes } from './recordings.ts'
+import { recordAdaptiveCampaigns, recordTrustStoreTrace, recordVotingTraces } from './recordings.ts'
 import { recordRefereeTraces } from './referee-recording.ts'
-import { findViolation, type TraceEvent, uncoveredEvents } from './replay.ts'
+import { findUnrecordedEvents, findViolation, type TraceEvent } from './replay.ts'
 
 let governor: GovernorRecorder
 subscribe('askee:governor', (message) => governor.record(message as GovernorMessage))
@@ -33,7 +33,7 @@ function runGovernor(acts: readonly Act[]): readonly TraceEvent[] {
     admit: (work) => (admitted = work),
   })
   const reasons = (['work', 'finish', 'freeze', 'stop'] as const).map(
-    (action): Report => ({ code: 'a/test', until: null, measured: null, threshold: null, action }),
+    (action): ReportedReason => ({ code: 'a/test', until: null, measured: null, threshold: null, action }),
   )
   for (const { type, until, source, act } of acts) {
     now += 1
@@ -42,7 +42,7 @@ function runGovernor(acts: readonly Act[]): readonly TraceEvent[] {
     else if (type === 'resume') real.resume()
     else if (type === 'anyway') real.runAnyway(now + 1 + until)
     else if (type === 'report')
-      real.report(WORK_BLOCKING_SOURCES[source % WORK_BLOCKING_SOURCES.length]!, [
+      real.report(STOP_REASON_SOURCES[source % STOP_REASON_SOURCES.length]!, [
         { ...reasons[act]!, until: now + 4 * until },
       ])
     else real.verdict()
@@ -69,30 +69,30 @@ describe.skipIf(missing !== null)('traces of the state machines conform to the s
     traces.push(governor.trace)
     const recording = governorRecording(traces)
     expect(await findViolation(recording)).toBeNull()
-    expect(uncoveredEvents(recording)).toEqual([])
+    expect(findUnrecordedEvents(recording)).toEqual([])
   })
 
   // mistakes.heavy.test.ts seeds bugs into these two. The traces of real nodes cover all their events.
   it.each([
-    ['the consent life cycle under random user actions', recordConsents],
-    ['voting with a crashing node', recordVotes],
+    ['the consent life cycle under random user actions', recordConsentTraces],
+    ['voting with a crashing node', recordVotingTraces],
   ])('SPC-1 %s conforms to its specification', async (_, record) => {
     expect(await findViolation(await record())).toBeNull()
   })
 
   it.each([
     ['an adaptive campaign with a trusted node that starts lying', recordAdaptiveCampaigns],
-    ['fragment storage with departing and lying holders', recordFragments],
+    ['fragment storage with departing and lying holders', recordFragmentTraces],
     ['the trust store with two colluding nodes', recordTrustStoreTrace],
   ])('SPC-1 %s conforms to its specification', async (_, record) => {
     const recording = await record()
     expect(await findViolation(recording)).toBeNull()
-    expect(uncoveredEvents(recording)).toEqual([])
+    expect(findUnrecordedEvents(recording)).toEqual([])
   })
 
   it('SPC-1 CMP-12 campaigns with colluders conform to the referee specification', async () => {
     const recording = recordRefereeTraces()
     expect(await findViolation(recording)).toBeNull()
-    expect(uncoveredEvents(recording)).toEqual([])
+    expect(findUnrecordedEvents(recording)).toEqual([])
   })
 })

@@ -13,7 +13,7 @@ const mistakes: readonly (Mutation & { readonly mistake: string; readonly refuse
     file: 'packages/compute/src/coordinator/decision.ts',
     replace: 'if (leading.length > config.f) {',
     with: 'if (leading.length >= config.f) {',
-    ...{ module: './recordings.ts', record: 'recordVotes' },
+    ...{ module: './recordings.ts', record: 'recordVotingTraces' },
     refused: { event: 'accepted' },
   },
   {
@@ -45,7 +45,7 @@ const mistakes: readonly (Mutation & { readonly mistake: string; readonly refuse
     file: 'packages/consent/src/life/machine.ts',
     replace: "(state.phase === 'granted' || state.phase === 'renewed') &&",
     with: "(state.phase === 'granted' || state.phase === 'renewed' || state.phase === 'revoked') &&",
-    ...{ module: './consent-recording.ts', record: 'recordConsents' },
+    ...{ module: './consent-recording.ts', record: 'recordConsentTraces' },
     refused: { event: 'begun' },
   },
   {
@@ -61,7 +61,7 @@ const mistakes: readonly (Mutation & { readonly mistake: string; readonly refuse
     file: 'packages/fragments/src/publisher.ts',
     replace: 'const refresh = lifetime / 2',
     with: 'const refresh = lifetime',
-    ...{ module: './fragments-recording.ts', record: 'recordFragments' },
+    ...{ module: './fragments-recording.ts', record: 'recordFragmentTraces' },
     refused: { event: 'passed' },
   },
 ]
@@ -69,13 +69,20 @@ const mistakes: readonly (Mutation & { readonly mistake: string; readonly refuse
 const missing = await prepareTlc()
 
 describe.skipIf(missing !== null)('the specifications reject traces of code with a seeded bug', () => {
-  it.each(mistakes)('SPC-1 rejects the trace of code with this bug: $mistake', async ({ mistake: _, refused, ...change }) => {
-    const { status, stdout, stderr } = spawnSync(process.execPath, [RECORD_MUTANT, JSON.stringify(change)], {
-      encoding: 'utf8',
-      maxBuffer: 1 << 26,
-    })
-    expect(status, stderr).toBe(0)
-    const refusal = await findViolation(JSON.parse(stdout))
-    expect(JSON.parse(refusal?.split('\n').at(-1) ?? 'null')).toMatchObject(refused)
-  })
+  it.each(mistakes)(
+    'SPC-1 rejects the trace of code with this bug: $mistake',
+    async ({ mistake: _, refused, ...change }) => {
+      const { status, stdout, stderr } = spawnSync(
+        process.execPath,
+        [RECORD_MUTANT, JSON.stringify(change)],
+        {
+          encoding: 'utf8',
+          maxBuffer: 1 << 26,
+        },
+      )
+      expect(status, stderr).toBe(0)
+      const refusal = await findViolation(JSON.parse(stdout))
+      expect(JSON.parse(refusal?.split('\n').at(-1) ?? 'null')).toMatchObject(refused)
+    },
+  )
 })

@@ -1,8 +1,8 @@
 /** Pairs recorded traces with the TLA+ specification that checks them. */
-import { WORK_BLOCKING_SOURCES } from './governor-recorder.ts'
-import type { Recording } from './replay.ts'
+import { STOP_REASON_SOURCES } from './governor-recorder.ts'
+import type { TraceRecording } from './replay.ts'
 
-type Traces = Recording['traces']
+type Traces = TraceRecording['traces']
 
 /**
  * Prepares task traces for checking against `Replication.tla`. `nodes` lists all nodes that vote, and `liars` the ones that
@@ -13,7 +13,7 @@ export function replicationRecording(
   liars: readonly string[],
   traces: Traces,
   f = 1,
-): Recording {
+): TraceRecording {
   return {
     specification: 'ReplicationTrace',
     constants: { Nodes: nodes, Liars: liars, Reliable: [], F: f, Answers: ['right', 'wrong'] },
@@ -22,7 +22,7 @@ export function replicationRecording(
   }
 }
 
-export function consentRecording(traces: Traces): Recording {
+export function consentRecording(traces: Traces): TraceRecording {
   const tasks = new Set(traces.flat().flatMap(({ task }) => (task === undefined ? [] : [String(task)])))
   return {
     specification: 'ConsentTrace',
@@ -33,10 +33,10 @@ export function consentRecording(traces: Traces): Recording {
 }
 
 /** Prepares governor traces for checking against `Governor.tla`, for machines that run up to two tasks at a time. */
-export function governorRecording(traces: Traces): Recording {
+export function governorRecording(traces: Traces): TraceRecording {
   return {
     specification: 'GovernorTrace',
-    constants: { Sources: WORK_BLOCKING_SOURCES, Slots: 2 },
+    constants: { Sources: STOP_REASON_SOURCES, Slots: 2 },
     invariants: ['PauseStopsWork', 'ProtectionsNotOverridden', 'WorksWithoutObjection'],
     traces,
   }

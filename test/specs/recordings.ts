@@ -11,12 +11,12 @@ import {
 import { AdaptiveRecorder } from './adaptive-recorder.ts'
 import { CampaignRecorder, labelAnswers } from './campaign-recorder.ts'
 import { replicationRecording } from './models.ts'
-import type { Recording, TraceEvent } from './replay.ts'
+import type { TraceEvent, TraceRecording } from './replay.ts'
 
 const DAY = 24 * 3_600_000
 
 /** Records a campaign with a node that crashes intermittently. */
-export function recordVotes(): Recording {
+export function recordVotingTraces(): TraceRecording {
   const conducts: readonly CrowdNodeBehavior[] = ['crasher', 'honest', 'honest', 'honest']
   const nodes = conducts.map((_, i) => `node-${i}`)
   const recorder = new CampaignRecorder()
@@ -31,7 +31,7 @@ export function recordVotes(): Recording {
 }
 
 /** Records adaptive campaigns in which a trusted node starts lying. */
-export function recordAdaptiveCampaigns(): Recording {
+export function recordAdaptiveCampaigns(): TraceRecording {
   const provisional = 6
   const recorders = new Map<string, AdaptiveRecorder>()
   simulateCrowd({
@@ -62,7 +62,7 @@ export function recordAdaptiveCampaigns(): Recording {
 }
 
 /** Records how a requester's trust in five nodes changes over several months. Two of the nodes collude. */
-export async function recordTrustStoreTrace(): Promise<Recording> {
+export async function recordTrustStoreTrace(): Promise<TraceRecording> {
   const liars = ['dora', 'emil']
   const nodes = ['anna', 'bert', 'cleo', ...liars]
   const act = fc.record({

@@ -1,6 +1,6 @@
 import type { LeaseId } from '@askee/core'
 import type { CoordinatorEffect, CoordinatorEvent } from '../../packages/compute/src/coordinator/events.ts'
-import type { Recording, TraceEvent } from './replay.ts'
+import type { TraceEvent, TraceRecording } from './replay.ts'
 
 /** Records a coordinator's steps as events of `Referee.tla`. Each answer is identified by its digest. */
 export class RefereeRecorder {
@@ -43,10 +43,10 @@ export class RefereeRecorder {
  * @param isRight whether an output is the correct one for a task
  */
 export function refereeRecording(
-  traces: Recording['traces'],
+  traces: TraceRecording['traces'],
   liars: readonly string[],
   isRight: (output: string, task: number) => boolean,
-): Recording {
+): TraceRecording {
   const events = traces.flat()
   const tasks = [...new Set(events.map(({ task }) => Number(task)))]
   const nodes = [...new Set(events.flatMap(({ node }) => (node === '' ? [] : [String(node)])))]

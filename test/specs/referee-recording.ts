@@ -8,10 +8,10 @@ import {
   runCampaignToEnd,
 } from '../../packages/compute/test/support/refereed.ts'
 import { RefereeRecorder, refereeRecording } from './referee-recorder.ts'
-import type { Recording } from './replay.ts'
+import type { TraceRecording } from './replay.ts'
 
 /** Records campaigns in which the referee must expose colluding nodes. In some campaigns these outnumber the honest nodes. */
-export function recordRefereeTraces(): Recording {
+export function recordRefereeTraces(): TraceRecording {
   const recorders: RefereeRecorder[] = []
   const recorded = (nodes: string, config: Partial<CoordinatorConfig>, share?: number) => {
     const driver = createRefereedCampaign(nodes, { count: 3, ...config }, share)

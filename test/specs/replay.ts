@@ -14,7 +14,7 @@ type Value = string | number | readonly (string | number)[]
 type Constants = Readonly<Record<string, Value | boolean>>
 
 /** Recorded traces, with the specification, constants and invariants to check them against. */
-export interface Recording {
+export interface TraceRecording {
   /** Name of the trace specification module. */
   readonly specification: string
   readonly constants: Constants
@@ -26,7 +26,7 @@ export interface Recording {
  * Replays a recording against its trace specification.
  * @returns null if all events are allowed, otherwise the offending event and those before it
  */
-export async function findViolation(recording: Recording): Promise<string | null> {
+export async function findViolation(recording: TraceRecording): Promise<string | null> {
   const { specification, constants, invariants, traces } = recording
   const folder = mkdtempSync(join(tmpdir(), 'askee-trace-'))
   try {
@@ -50,7 +50,7 @@ export async function findViolation(recording: Recording): Promise<string | null
 }
 
 /** Returns the events that the trace specification defines but no trace contains. */
-export function uncoveredEvents({ specification, traces }: Recording): string[] {
+export function findUnrecordedEvents({ specification, traces }: TraceRecording): string[] {
   const text = readFileSync(join(SPECS, `${specification}.tla`), 'utf8')
   const seen = new Set(traces.flat().map(({ event }) => event))
   return [...text.matchAll(/event = "(\w+)"/g)].flatMap(([, name = '']) => (seen.has(name) ? [] : [name]))
@@ -66,7 +66,7 @@ function toConstant(value: Value | boolean): string {
   return typeof value === 'object' ? `{${value.map(toConstant).join(', ')}}` : JSON.stringify(value)
 }
 
-function describe(traces: Recording['traces'], output: string): string {
+function describe(traces: TraceRecording['traces'], output: string): string {
   const last = (name: string): number =>
     Number([...output.matchAll(new RegExp(`/\\\\ ${name} = (\\d+)`, 'g'))].at(-1)?.[1])
   const trace = traces[last('traceIndex') - 1] ?? []

@@ -4,7 +4,10 @@ import { prepareTlc } from '../../scripts/tlc.ts'
 
 const missing = await prepareTlc()
 
-it.skipIf(missing !== null)('SPC-1 the model checker confirms every specified property and catches every seeded mistake', () => {
-  const { status, stdout, stderr } = spawnSync('node', ['scripts/specs.ts'], { encoding: 'utf8' })
-  expect(status, stdout + stderr).toBe(0)
-})
+it.skipIf(missing !== null)(
+  'SPC-1 the model checker confirms every specified property and catches every seeded mistake',
+  () => {
+    const { status, stdout, stderr } = spawnSync('node', ['scripts/specs.ts'], { encoding: 'utf8' })
+    expect(status, stdout + stderr).toBe(0)
+  },
+)

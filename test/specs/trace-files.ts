@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { labelAnswers } from './campaign-recorder.ts'
-import type { Recording, TraceEvent } from './replay.ts'
+import type { TraceEvent, TraceRecording } from './replay.ts'
 
 /**
  * The names of two special events in a trace file. A `known` event holds the requester's current state. A `restored` event holds
@@ -43,7 +43,7 @@ export function readTraces(
 
 /** Labels each answer in the traces as right or wrong, by comparing it with the answer of a node that is not in `liars`. */
 export function labelAnswersUsingHonestNodes(
-  traces: Recording['traces'],
+  traces: TraceRecording['traces'],
   liars: readonly string[],
 ): TraceEvent[][] {
   return traces.map((trace) => {

@@ -13,7 +13,7 @@ import { prepareTlc } from '../../scripts/tlc.ts'
 import { type CampaignMessage, CampaignRecorder, labelAnswers } from './campaign-recorder.ts'
 import { ConsentRecorder } from './consent-recorder.ts'
 import { consentRecording, replicationRecording } from './models.ts'
-import { findViolation, type TraceEvent, uncoveredEvents } from './replay.ts'
+import { findUnrecordedEvents, findViolation, type TraceEvent } from './replay.ts'
 
 /** A recorder for each campaign, by its id. */
 const recorders = new Map<string, CampaignRecorder>()
@@ -77,7 +77,7 @@ describe.skipIf(missing !== null)('traces of in-process nodes conform to the spe
     const recording = replicationRecording(nodes, [liar.id], traces)
     expect(await findViolation(recording)).toBeNull()
     // `test/e2e/restart.heavy.test.ts` kills requesters.
-    expect(uncoveredEvents(recording)).toEqual(['restarted'])
+    expect(findUnrecordedEvents(recording)).toEqual(['restarted'])
   })
 
   it('SPC-1 consents follow their specification until they are refused, revoked or expired', async () => {
@@ -109,6 +109,6 @@ describe.skipIf(missing !== null)('traces of in-process nodes conform to the spe
 
     const recording = consentRecording(recorder.traces())
     expect(await findViolation(recording)).toBeNull()
-    expect(uncoveredEvents(recording)).toEqual([])
+    expect(findUnrecordedEvents(recording)).toEqual([])
   })
 })

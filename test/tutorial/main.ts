@@ -8,7 +8,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { receivedBytes, SOCKET_STATISTICS_COMMAND } from '../bench/tcp-bytes.ts'
+import { parseReceivedBytes, SOCKET_STATISTICS_COMMAND } from '../bench/tcp-bytes.ts'
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url))
 const REFERENCE_BYTES = 200e6
@@ -31,7 +31,7 @@ function receivedAfter(text: string): number[] {
   const volunteers = readFileSync(file(`jobs-${i}`), 'utf8')
     .split('\n')
     .slice(1, 3)
-  return volunteers.map((pid) => receivedBytes(readFileSync(file(`sockets-${i}`), 'utf8'), Number(pid)))
+  return volunteers.map((pid) => parseReceivedBytes(readFileSync(file(`sockets-${i}`), 'utf8'), Number(pid)))
 }
 
 try {

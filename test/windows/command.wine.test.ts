@@ -6,7 +6,7 @@ import { systemClock } from '@askee/core'
 import { proposeRelease, proposeRoot, signAndPublish } from '@askee/updates/maintain'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import loadWabt from 'wabt'
-import { generateRoleKeys, publicKeys } from '../../packages/updates/test/published.ts'
+import { generateRoleKeys, toRolePublicKeys } from '../../packages/updates/test/published.ts'
 import { grantTestConsent, TestMesh, waitForCondition } from '../e2e/mesh.ts'
 import { connectToWindowsAgent, isReachable } from './control.ts'
 import { WINDOWS_CHECKOUT, WINDOWS_PYTHON } from './prepare.ts'
@@ -122,7 +122,7 @@ describe('the command line under Wine', () => {
 
   it('UPD-1 installs two updates while the agent runs, and the agent restarts in each new version', async () => {
     const { node, version: first } = await client.status()
-    proposeRoot(workshop, publicKeys(workshop.keys), toWindowsPath(workshop.folder))
+    proposeRoot(workshop, toRolePublicKeys(workshop.keys), toWindowsPath(workshop.folder))
     expect(signAndPublish(workshop)).toEqual([])
     const update = askee('update --data data --root releases/metadata/1.root.json')
     let current = first

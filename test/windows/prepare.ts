@@ -14,7 +14,7 @@ import {
 } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { npm } from '../../scripts/npm.ts'
+import { runNpm } from '../../scripts/npm.ts'
 import { PLATFORM_DEPENDENCIES } from '../../scripts/third-party.ts'
 import { obtainTestElectron } from '../desktop/electron.ts'
 import { NODE_FOLDER, patchNodeForWine, WINE_DRIVE_DIRECTORY } from './wine.ts'
@@ -29,7 +29,7 @@ export const WINDOWS_PYTHON = join(WINE_DRIVE_DIRECTORY, 'python/python.exe')
 export function cachePackageMetadata(): void {
   const folder = mkdtempSync(join(WINE_DRIVE_DIRECTORY, 'metadata-'))
   writeFileSync(join(folder, 'package.json'), JSON.stringify({ optionalDependencies: PLATFORM_DEPENDENCIES }))
-  npm(
+  runNpm(
     folder,
     'install',
     '--package-lock-only',
@@ -81,7 +81,7 @@ export function prepareCheckout(): void {
     if (file !== '' && existsSync(join(ROOT, file))) cpSync(join(ROOT, file), join(WINDOWS_CHECKOUT, file))
   // Linux's npm installs the dependencies, because Wine cannot create the junctions that npm uses for workspaces.
   if (!isInstalled)
-    npm(
+    runNpm(
       WINDOWS_CHECKOUT,
       'ci',
       '--os=win32',

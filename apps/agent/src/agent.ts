@@ -1,7 +1,7 @@
 import { activitySchema } from '@askee/client'
 import type { Requester, Worker } from '@askee/compute'
 import type { Mesh, NodeId, Startable } from '@askee/core'
-import { errorCode, fileError, startAll } from '@askee/core'
+import { errorCode, startAll, toFileError } from '@askee/core'
 import {
   type AgentPaths,
   agentPaths,
@@ -116,9 +116,9 @@ export async function startAgent(
     // The lease expired during the start, so the standby may have taken over. Start again and compete for the lease.
     if (errorCode(error) === 'agent/not-the-node') return startAgent(init, decorators, signal, environment)
     // The system's error does not name the disk that is full.
-    const fileProblem = fileError(error)
+    const fileProblem = toFileError(error)
     throw fileProblem !== undefined && !('path' in fileProblem.details)
-      ? fileError(error, init.dataDirectory)
+      ? toFileError(error, init.dataDirectory)
       : error
   }
 }

@@ -9,8 +9,8 @@ export type { PreflightProblem as Hindrance } from './runtime/preflight.ts'
 export { runPreflightChecks as findHindrances } from './runtime/preflight.ts'
 /** @deprecated Use {@link DEFAULT_AGENT_INIT}. */
 export { DEFAULT_AGENT_INIT as DEFAULT_INIT } from './runtime/init.ts'
-/** @deprecated Use {@link DatabaseFinding}. */
-export type { DatabaseFinding as FoundDatabase } from '@askee/recovery/node'
+/** @deprecated Use {@link DatabaseMismatch}. */
+export type { DatabaseMismatch as FoundDatabase } from '@askee/recovery/node'
 /** @deprecated Use {@link AcceptRestoredInit}. */
 export type { AcceptRestoredInit as RestoredInit } from '@askee/recovery/node'
 /** @deprecated Use {@link RestoredNode}. */
@@ -25,3 +25,9 @@ export { acceptRestoredData as acceptRestored } from '@askee/recovery/node'
 export { restoreKeyBackup as restoreBackup } from '@askee/recovery/node'
 /** @deprecated Use {@link runAsStandby}. */
 export { runAsStandby as standBy } from '@askee/recovery/node'
+/** @deprecated Use {@link AcceptRestoredResult}. */
+export type { AcceptRestoredResult as AcceptedState } from '@askee/recovery/node'
+/** @deprecated Use {@link KeyRestoreInit}. */
+export type { KeyRestoreInit as RestoreInit } from '@askee/recovery/node'
+/** @deprecated Use {@link RunAsStandbyInit}. */
+export type { RunAsStandbyInit as StandByInit } from '@askee/recovery/node'

@@ -12,17 +12,17 @@ export {
 } from '@askee/data-directory'
 export { applyProxyToFetch, hasPublicAddress, isPrivateHost } from '@askee/network'
 export {
-  type AcceptedState,
   type AcceptRestoredInit,
+  type AcceptRestoredResult,
   acceptRestoredData,
-  type DatabaseFinding,
+  type DatabaseMismatch,
+  type KeyRestoreInit,
   type RestoredNode,
-  type RestoreInit,
   type RestoreNodeInit,
+  type RunAsStandbyInit,
   restoreKeyBackup,
   restoreNode,
   runAsStandby,
-  type StandByInit,
   waitingForLeaseError,
 } from '@askee/recovery/node'
 export { type Agent, type AgentDecorators, checkDataCompatibility, startAgent } from './agent.ts'

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs'
-import { AskeeError, errorText, fileError } from '@askee/core'
+import { AskeeError, errorText, toFileError } from '@askee/core'
 import { CommanderError } from 'commander'
 import { expandHelpCommand, wantsJson } from './arguments.ts'
 import { runCompiler } from './commands/cc.ts'
@@ -17,7 +17,7 @@ async function main(argv: string[]): Promise<void> {
   handleStreamErrors()
   // A full disk may also surface in a callback that nothing awaits. It is not a bug, so it gets no stack trace.
   process.on('uncaughtExceptionMonitor', (thrown) => {
-    const error = fileError(thrown)
+    const error = toFileError(thrown)
     if (error === undefined) return
     reportError(error, argv)
     process.exit()
@@ -30,7 +30,7 @@ async function main(argv: string[]): Promise<void> {
   } catch (thrown) {
     if (thrown instanceof CommanderError) reportUsage(thrown, argv)
     else if (!stdoutFailureSignal.aborted || thrown !== stdoutFailureSignal.reason)
-      reportError(fileError(thrown) ?? thrown, argv)
+      reportError(toFileError(thrown) ?? thrown, argv)
   }
 }
 

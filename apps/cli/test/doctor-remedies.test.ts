@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { namespaceRemedy } from '../src/commands/doctor/namespaces.ts'
+import { userNamespaceRemedy } from '../src/commands/doctor/namespaces.ts'
 import { missingLayerRemedy } from '../src/commands/doctor/remedies.ts'
 
 describe('the advice of askee doctor', () => {
@@ -11,7 +11,9 @@ describe('the advice of askee doctor', () => {
   ])(
     'SBX-3 names the setting that forbids user namespaces, given %o',
     (settings: Record<string, string>, expected) => {
-      expect(namespaceRemedy('/opt/my askee/warden', (name) => settings[name] ?? null)).toContain(expected)
+      expect(userNamespaceRemedy('/opt/my askee/warden', (name) => settings[name] ?? null)).toContain(
+        expected,
+      )
     },
   )
 

@@ -1,4 +1,4 @@
-import { quickOrThorough } from '@askee/core/testing'
+import { chooseCaseCount } from '@askee/core/testing'
 import { describe, expect, it } from 'vitest'
 import { simulateImpostors } from '../../../packages/scenarios/src/impostor/scenario.ts'
 import { formatImpostorReport } from '../src/simulate/impostor-report.ts'
@@ -7,8 +7,8 @@ describe('the impostor scenario', () => {
   it('BEH-4 BEH-5 detects every kind of impostor without false alarms for genuine partners', async () => {
     const report = await simulateImpostors({
       seed: 3,
-      trials: quickOrThorough(8, 20),
-      messages: quickOrThorough(5000, 30_000),
+      trials: chooseCaseCount(8, 20),
+      messages: chooseCaseCount(5000, 30_000),
     })
     expect(report).toMatchObject({ passed: true, falseAlarms: 0 })
     const median = Object.fromEntries(report.attackers.map((one) => [one.kind, one.medianMessages]))

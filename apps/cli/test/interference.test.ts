@@ -5,11 +5,14 @@ import {
   type ForegroundWorkload,
 } from '../../../packages/scenarios/src/foreground/workloads.ts'
 import { CONDITIONS, type Condition } from '../../../packages/scenarios/src/interference/conditions.ts'
-import { judgeInterference, type Round } from '../../../packages/scenarios/src/interference/report.ts'
 import {
+  judgeInterference,
+  type MeasurementRound,
+} from '../../../packages/scenarios/src/interference/report.ts'
+import {
+  estimateP99Slowdown,
   estimateSlowdown,
   judgeSlowdown,
-  p99Slowdown,
 } from '../../../packages/scenarios/src/interference/statistics.ts'
 import { formatInterference } from '../src/commands/interference.ts'
 
@@ -27,7 +30,7 @@ function roundsOf(
     own = 80 as number | null,
     only = undefined as ForegroundWorkload | undefined,
   } = {},
-): Round[] {
+): MeasurementRound[] {
   return Array.from({ length: ROUNDS }, () => {
     // Drift affects all conditions of a round alike.
     const common = noise(drift)
@@ -44,7 +47,7 @@ function roundsOf(
     }
     return Object.fromEntries(
       CONDITIONS.map((condition) => [condition, block(condition)]),
-    ) as unknown as Round
+    ) as unknown as MeasurementRound
   })
 }
 
@@ -66,7 +69,7 @@ describe('interference statistics', () => {
       Array.from({ length: ROUNDS }, () =>
         Array.from({ length: 200 }, (_, piece) => 10 * noise(0.02) * (piece < slow ? 2 : 1)),
       )
-    const [once, often] = [1, 4].map((slow) => p99Slowdown(rounds(0), rounds(slow), random))
+    const [once, often] = [1, 4].map((slow) => estimateP99Slowdown(rounds(0), rounds(slow), random))
     expect(once?.high).toBeLessThan(0.05)
     expect([once!.middle < 0.02, often!.low > 0.8, often!.high < 1.2]).toEqual([true, true, true])
   })

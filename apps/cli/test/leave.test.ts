@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, it, vi } from 'vitest'
-import { limitStandbyWait } from '../src/commands/leave.ts'
+import { startStandbyTimeout } from '../src/commands/leave.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'askee-leave-'))
 afterAll(() => {
@@ -14,7 +14,7 @@ it('CON-5 REC-1 askee leave waits only a limited time to learn whether the stand
   vi.useFakeTimers()
   const unsure = join(folder, 'unsure')
   const notes: string[] = []
-  const { signal, end } = limitStandbyWait(unsure, 'A standby is appointed.', (text) => notes.push(text))
+  const { signal, end } = startStandbyTimeout(unsure, 'A standby is appointed.', (text) => notes.push(text))
   // A start that is slow for another reason is not aborted.
   vi.advanceTimersByTime(3_600_000)
   expect([notes, signal.aborted]).toEqual([[], false])

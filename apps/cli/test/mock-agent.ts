@@ -6,13 +6,16 @@ import { INVITATION_LIMITS, type Limits } from '@askee/consent/terms'
 import { concat, digestOf, utf8 } from '@askee/core'
 
 /** Encodes one record of a WASI program's output, such as a piece of standard output or the exit code. */
-export function outputRecord(kind: number, content: Uint8Array): Uint8Array {
+export function encodeOutputRecord(kind: number, content: Uint8Array): Uint8Array {
   return concat(Uint8Array.of(kind), new Uint8Array(Uint32Array.of(content.byteLength).buffer), content)
 }
 
 /** The output of a WASI program that prints `text` and exits. */
-export function programOutput(text: string, exitCode = 0): Uint8Array {
-  return concat(outputRecord(1, utf8(text)), outputRecord(0, new Uint8Array(Int32Array.of(exitCode).buffer)))
+export function encodeProgramOutput(text: string, exitCode = 0): Uint8Array {
+  return concat(
+    encodeOutputRecord(1, utf8(text)),
+    encodeOutputRecord(0, new Uint8Array(Int32Array.of(exitCode).buffer)),
+  )
 }
 
 const NO_VOLUNTEERS = { ready: 0, engines: {}, gone: 0, accused: 0, ending: 0, disreputable: 0 }
@@ -27,7 +30,7 @@ export class MockAgent {
   isStalled = false
   /** Returns a task's result. By default the output equals the standard input. */
   answer: (stdin: string) => { output: Uint8Array; trap?: string } = (stdin) => ({
-    output: programOutput(stdin),
+    output: encodeProgramOutput(stdin),
   })
   /** Extra lines that are appended to every campaign's result stream, such as corrections. */
   later: object[] = []

@@ -6,7 +6,7 @@ import {
   executorOfNode,
   faultsByNode,
   honestNodeShortageWarning,
-  simulationOptions,
+  parseSimulationOptions,
 } from '../src/simulate/options.ts'
 import { parseVirtualMeshOptions } from '../src/simulate/virtual/options.ts'
 
@@ -25,15 +25,15 @@ function codeOf(body: () => unknown): string | undefined {
 
 describe('options of the simulation', () => {
   it('SIM-1 f defaults to the number of faulty nodes, but is at least 1', () => {
-    expect(simulationOptions(given, known, limits).f).toBe(1)
-    expect(simulationOptions({ ...given, faulty: 3 }, known, limits).f).toBe(3)
-    expect(simulationOptions({ ...given, faulty: 3, f: 1 }, known, limits).f).toBe(1)
-    expect(simulationOptions(given, known, limits).workloads).toEqual(known)
+    expect(parseSimulationOptions(given, known, limits).f).toBe(1)
+    expect(parseSimulationOptions({ ...given, faulty: 3 }, known, limits).f).toBe(3)
+    expect(parseSimulationOptions({ ...given, faulty: 3, f: 1 }, known, limits).f).toBe(1)
+    expect(parseSimulationOptions(given, known, limits).workloads).toEqual(known)
   })
 
   it('SIM-1 nodes alternate between the two engines if results need both', () => {
     const of = (engines: 'any' | 'diverse'): string[] => {
-      const options = simulationOptions({ ...given, engines }, known, limits)
+      const options = parseSimulationOptions({ ...given, engines }, known, limits)
       return [0, 1, 2, 3].map((node) => executorOfNode(options, node))
     }
     expect(of('any')).toEqual(['best', 'best', 'best', 'best'])
@@ -41,7 +41,7 @@ describe('options of the simulation', () => {
   })
 
   it('SIM-1 conflicting options are rejected', () => {
-    const contradictions: Parameters<typeof simulationOptions>[0][] = [
+    const contradictions: Parameters<typeof parseSimulationOptions>[0][] = [
       { ...given, faulty: 8 },
       { ...given, nodes: 2, f: 2 },
       { ...given, module: ['a.wasm'], workload: ['primes'] },
@@ -51,7 +51,7 @@ describe('options of the simulation', () => {
       { ...given, workload: ['nonsense'] },
     ]
     for (const options of contradictions)
-      expect(codeOf(() => simulationOptions(options, known, limits))).toBe('cli/usage')
+      expect(codeOf(() => parseSimulationOptions(options, known, limits))).toBe('cli/usage')
   })
 
   it('SIM-2 the number of faulty nodes can be a percentage', () => {
@@ -63,10 +63,10 @@ describe('options of the simulation', () => {
       assurance: 'strict',
     } as const
     expect(parseVirtualMeshOptions(many)).toMatchObject({ faulty: 30_000, f: 1, span: 1_800_000 })
-    expect(codeOf(() => simulationOptions(many, known, limits))).toBe('cli/usage')
+    expect(codeOf(() => parseSimulationOptions(many, known, limits))).toBe('cli/usage')
     expect(codeOf(() => parseVirtualMeshOptions({ ...many, nodes: 5, f: 5 }))).toBe('cli/usage')
     expect(codeOf(() => parseVirtualMeshOptions({ ...many, faults: ['returner'] }))).toBe('cli/usage')
-    expect(simulationOptions({ ...given, faulty: { percent: 30 } }, known, limits).faulty).toBe(2)
+    expect(parseSimulationOptions({ ...given, faulty: { percent: 30 } }, known, limits).faulty).toBe(2)
   })
 
   it('SIM-1 every requested fault is assigned to some node', () => {

@@ -1,11 +1,11 @@
 import type { EventView } from '@askee/client'
 import { expect, it, vi } from 'vitest'
-import { Progress } from '../src/simulate/progress.ts'
+import { SimulationProgress } from '../src/simulate/progress.ts'
 
 it('SIM-1 the simulation prints progress at the first accepted task, and periodically after that', () => {
   const lines: string[] = []
   const write = vi.spyOn(process.stderr, 'write').mockImplementation((text) => lines.push(String(text)) > 0)
-  const progress = new Progress(['primes'])
+  const progress = new SimulationProgress(['primes'])
   try {
     progress.campaign('c', 'primes', 3)
     expect(lines).toEqual([])

@@ -2,7 +2,7 @@ import { execFile, spawnSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { describe, expect, it, vi } from 'vitest'
-import { programOutput } from './mock-agent.ts'
+import { encodeProgramOutput } from './mock-agent.ts'
 import { createResearcherFixture, programWithoutMemoryMaximum } from './run-command.ts'
 
 vi.mock('../src/terminal/output.ts', async (original) => ({
@@ -48,7 +48,7 @@ describe.skipIf(!hasPython || process.platform === 'win32')('askee.map', () => {
 
   it('CMP-9 updates a result that it has already returned if the campaign later corrects that result', async () => {
     const { at, agent } = await createResearcherFixture()
-    const output = Buffer.from(programOutput('right')).toString('base64')
+    const output = Buffer.from(encodeProgramOutput('right')).toString('base64')
     agent.later = [
       { type: 'accepted', index: 0, trap: null, digest: '0'.repeat(64), output, corrected: true },
     ]

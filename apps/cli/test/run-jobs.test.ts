@@ -5,14 +5,14 @@ import { encodeProgramInput } from '@askee/wasi'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { runProgramCommand } from '../src/commands/run/index.ts'
 import { printData } from '../src/terminal/output.ts'
-import { programOutput } from './mock-agent.ts'
+import { encodeProgramOutput } from './mock-agent.ts'
 import { createResearcherFixture, PRINT_ARGS_PROGRAM } from './run-command.ts'
 
 vi.mock('../src/terminal/output.ts', async (original) => ({
   ...(await original<object>()),
   printNote: vi.fn(),
   printData: vi.fn(),
-  printText: vi.fn(),
+  writeStdout: vi.fn(),
 }))
 
 /** Sets up a researcher's folder, and makes it the current directory. */
@@ -146,7 +146,7 @@ describe('the files of a task', () => {
 it('CMP-9 result files are updated when a campaign corrects or withdraws a result, even in a later run', async () => {
   const { run, agent, results } = await inFolder({ a: '1', b: '2' })
   await run('--each a b --output-dir out')
-  const output = Buffer.from(programOutput('right')).toString('base64')
+  const output = Buffer.from(encodeProgramOutput('right')).toString('base64')
   const corrected = {
     type: 'accepted',
     index: 0,
@@ -177,7 +177,7 @@ describe('a run with parameters', () => {
   it('CMP-9 writes each task’s parameters and outcome to results.csv', async () => {
     const { run, results, agent } = await inFolder({ 't.csv': 'id;status\n007;=1+1\n008;-2,5 "x"\n' })
     const codes = [0, 3]
-    agent.answer = () => ({ output: programOutput('', codes.shift()) })
+    agent.answer = () => ({ output: encodeProgramOutput('', codes.shift()) })
     await run('--params t.csv --output-dir out -- {id}')
     expect(results()['results.csv']?.split('\n')).toEqual([
       'id,status,askee_status,exit_code,cpu_seconds,output,error',

@@ -4,7 +4,7 @@ import { concat, digestOf, utf8 } from '@askee/core'
 import { encodeProgramInput } from '@askee/wasi'
 import { describe, expect, it, vi } from 'vitest'
 import { RunRecord } from '../src/commands/run/record.ts'
-import { outputRecord, programOutput } from './mock-agent.ts'
+import { encodeOutputRecord, encodeProgramOutput } from './mock-agent.ts'
 import { createResearcherFixture, PRINT_ARGS_PROGRAM } from './run-command.ts'
 
 vi.mock('../src/terminal/output.ts', async (original) => ({
@@ -14,7 +14,10 @@ vi.mock('../src/terminal/output.ts', async (original) => ({
 }))
 
 const fileRecord = (path: string, text: string): Uint8Array =>
-  outputRecord(3, concat(new Uint8Array(Uint32Array.of(utf8(path).length).buffer), utf8(path), utf8(text)))
+  encodeOutputRecord(
+    3,
+    concat(new Uint8Array(Uint32Array.of(utf8(path).length).buffer), utf8(path), utf8(text)),
+  )
 
 describe('result names of askee run', () => {
   it('CMP-9 stay the same when a later run has other inputs', async () => {
@@ -59,7 +62,7 @@ describe('result names of askee run', () => {
 
   it('CMP-9 stay reserved while any file of the result exists', async () => {
     const { run, at, results, agent } = await createResearcherFixture({ 'x/a': '1', 'y/a': '2' })
-    agent.answer = (stdin) => ({ output: concat(fileRecord('f', stdin), programOutput('')) })
+    agent.answer = (stdin) => ({ output: concat(fileRecord('f', stdin), encodeProgramOutput('')) })
     await run(['x/a'])
     rmSync(at('out/a.out'))
     await run(['y/a'])
@@ -94,7 +97,7 @@ describe('askee run with an existing output folder', () => {
 
   it('CMP-9 reports a modified result file, and restores it only after the user deletes it', async () => {
     const { run, at, write, results, agent } = await createResearcherFixture({ a: '1', b: '2', c: '3' })
-    agent.answer = (stdin) => ({ output: concat(fileRecord('f', 'F'), programOutput(stdin)) })
+    agent.answer = (stdin) => ({ output: concat(fileRecord('f', 'F'), encodeProgramOutput(stdin)) })
     await run(['a', 'b', 'c'])
     const whole = results()
     write('out/a.out', 'x')
@@ -198,9 +201,9 @@ describe('failed tasks of askee run', () => {
     await run(['a'])
     write('a', '2')
     const output = concat(
-      outputRecord(2, utf8('out of memory')),
+      encodeOutputRecord(2, utf8('out of memory')),
       fileRecord('f', 'F'),
-      programOutput('half', 1),
+      encodeProgramOutput('half', 1),
     )
     agent.answer = () => ({ output })
     const { code, notes } = await run(['a'], '--memory-mb', '1')
@@ -214,7 +217,9 @@ describe('failed tasks of askee run', () => {
 
   it('CMP-4 do not include tasks whose exit code --ok-exit accepts', async () => {
     const { run, results, agent } = await createResearcherFixture({ a: '10', b: '20' })
-    agent.answer = (stdin) => ({ output: concat(fileRecord('f', 'F'), programOutput(stdin, Number(stdin))) })
+    agent.answer = (stdin) => ({
+      output: concat(fileRecord('f', 'F'), encodeProgramOutput(stdin, Number(stdin))),
+    })
     const first = await run(['a', 'b'], '--ok-exit', '10')
     expect(first).toEqual({ code: 1, notes: expect.stringMatching(/b: exit code 20\n.*--ok-exit 10,20\n/) })
     const partly = { 'a.out': '10', 'a.files/f': 'F', 'b.failed/stdout': '20', 'b.failed/files/f': 'F' }
@@ -241,10 +246,10 @@ describe('failed tasks of askee run', () => {
   it('CMP-9 do not affect other results if their output is malformed or their files cannot be written', async () => {
     const outputs = [
       Uint8Array.of(9, 0, 0, 0, 0),
-      concat(fileRecord('a', 'A'), fileRecord('a/b', 'B'), programOutput('')),
-      concat(fileRecord('n'.repeat(300), 'A'), programOutput('')),
-      concat(fileRecord('../../d', 'D'), programOutput('')),
-      programOutput('good'),
+      concat(fileRecord('a', 'A'), fileRecord('a/b', 'B'), encodeProgramOutput('')),
+      concat(fileRecord('n'.repeat(300), 'A'), encodeProgramOutput('')),
+      concat(fileRecord('../../d', 'D'), encodeProgramOutput('')),
+      encodeProgramOutput('good'),
     ]
     const names = outputs.map((_, i) => String(i))
     const { run, results, agent } = await createResearcherFixture(

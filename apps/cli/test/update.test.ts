@@ -9,8 +9,8 @@ import { systemClock } from '@askee/core'
 import { proposeRelease, proposeRoot, signAndPublish } from '@askee/updates/maintain'
 import { create } from 'tar'
 import { afterAll, describe, expect, it } from 'vitest'
-import { generateRoleKeys, publicKeys } from '../../../packages/updates/test/published.ts'
-import { canInstall, restartOutdatedAgent } from '../src/update/install.ts'
+import { generateRoleKeys, toRolePublicKeys } from '../../../packages/updates/test/published.ts'
+import { canInstallUpdate, restartOutdatedAgent } from '../src/update/install.ts'
 import { detectInstallation, manualInstallCommand, releaseFileName } from '../src/update/installation.ts'
 import { resolveVersionFolders, stageNextVersion } from '../src/update/next.ts'
 
@@ -29,7 +29,7 @@ describe('askee update', () => {
     const folder = join(home, 'repository')
     const keys = generateRoleKeys()
     const workshop = { folder, keys, now: systemClock.now() }
-    proposeRoot(workshop, publicKeys(keys), folder)
+    proposeRoot(workshop, toRolePublicKeys(keys), folder)
     expect(signAndPublish(workshop)).toEqual([])
     const file = join(home, 'askee-99.0.0.tgz')
     writeFileSync(file, 'a package')
@@ -87,9 +87,9 @@ describe('askee update', () => {
       mkdirSync(data)
       const installation = detectInstallation(MAIN)
       const npm = { ...installation, kind: 'npm' as const }
-      expect(canInstall(npm, data)).toBe(true)
+      expect(canInstallUpdate(npm, data)).toBe(true)
       chownSync(data, 12_345, 12_345)
-      expect(canInstall(npm, data)).toBe(false)
+      expect(canInstallUpdate(npm, data)).toBe(false)
 
       const folder = join(home, 'repository')
       const root = join(folder, 'metadata/1.root.json')

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
-import { interruptedError } from '../../../packages/scenarios/src/revoke/report.ts'
+import { createInterruptedError } from '../../../packages/scenarios/src/revoke/report.ts'
 import { expandHelpCommand, wantsJson } from '../src/arguments.ts'
 import { withInheritedOptions } from '../src/terminal/hints.ts'
 
@@ -90,10 +90,10 @@ describe('a simulation that is interrupted', () => {
       acceptedBefore: 8,
       isRecorded: true,
     }
-    expect(interruptedError([round, { ...round, killMs: 20 }], 50)).toMatchObject({
+    expect(createInterruptedError([round, { ...round, killMs: 20 }], 50)).toMatchObject({
       code: 'simulate/interrupted',
       message: expect.stringMatching(/after 2 of 50 .*12 ms \(median\), 20 ms at most; .* 900 ms at most/),
     })
-    expect(interruptedError([], 50).message).toMatch(/after 0 of 50 /)
+    expect(createInterruptedError([], 50).message).toMatch(/after 0 of 50 /)
   })
 })

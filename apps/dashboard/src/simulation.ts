@@ -23,7 +23,10 @@ export interface SimulationState {
 
 export const EMPTY_SIMULATION: SimulationState = { nodes: [], workloads: {}, planned: 0, tasks: new Map() }
 
-export function applyEvent(simulation: SimulationState, event: SimulationEventView): SimulationState {
+export function applySimulationEvent(
+  simulation: SimulationState,
+  event: SimulationEventView,
+): SimulationState {
   switch (event.type) {
     case 'workers':
       return { ...simulation, nodes: event.nodes }

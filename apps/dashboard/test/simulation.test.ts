@@ -1,6 +1,6 @@
 import type { SimulationEventView } from '@askee/client'
 import { describe, expect, it } from 'vitest'
-import { applyEvent, EMPTY_SIMULATION } from '../src/simulation.ts'
+import { applySimulationEvent, EMPTY_SIMULATION } from '../src/simulation.ts'
 
 describe('a simulation in the window', () => {
   it('SIM-1 tracks answers, accusations and decisions', () => {
@@ -18,7 +18,7 @@ describe('a simulation in the window', () => {
       { type: 'accepted', ...about },
       { type: 'accused', ...about, node: 'l' },
     ]
-    const state = events.reduce(applyEvent, EMPTY_SIMULATION)
+    const state = events.reduce(applySimulationEvent, EMPTY_SIMULATION)
     expect(state).toMatchObject({ planned: 4, workloads: { c: 'primes' }, nodes: ['a', 'b', 'l'] })
     expect(state.tasks.get('c/0')).toMatchObject({
       state: 'accepted',

@@ -1,17 +1,20 @@
 import { mergeThroughput, type ThroughputView } from '@askee/client'
 import { describe, expect, it } from 'vitest'
-import { type CampaignGroup, estimateTimeLeft, resultsOverTime } from '../src/campaign/work.ts'
+import { type CampaignsWithTasks, countResultsPerInterval, estimateTimeLeft } from '../src/campaign/work.ts'
 
 const MINUTE = 60_000
 
 /** A running campaign that was submitted at time 0, with one result at each of `times` and ten open tasks. */
-function workOf(times: readonly number[]): CampaignGroup {
+function workOf(times: readonly number[]): CampaignsWithTasks {
   const throughput = times.reduce<ThroughputView>(
     (sum, at) => mergeThroughput([sum, { bucketMs: 1000, buckets: [[at, 1]] }]),
     { bucketMs: 1000, buckets: [] },
   )
   const tasks = [...times.map(() => ({ state: 'accepted' })), ...Array(10).fill({ state: 'pending' })]
-  return { campaigns: [{ state: 'running', submitted: 0, throughput }], tasks } as unknown as CampaignGroup
+  return {
+    campaigns: [{ state: 'running', submitted: 0, throughput }],
+    tasks,
+  } as unknown as CampaignsWithTasks
 }
 
 const everyMinute = (from: number, to: number): number[] =>
@@ -19,7 +22,7 @@ const everyMinute = (from: number, to: number): number[] =>
 
 describe('the progress of a campaign', () => {
   it('DSH-1 is charted in wider time intervals for a long campaign, without losing a result', () => {
-    const { bucketMs, bars } = resultsOverTime(workOf(everyMinute(0, 3000)), 3000 * MINUTE)
+    const { bucketMs, bars } = countResultsPerInterval(workOf(everyMinute(0, 3000)), 3000 * MINUTE)
     expect(bucketMs).toBe(180 * MINUTE)
     expect(bars.map(({ results }) => results)).toEqual([...Array(16).fill(180), 120])
   })

@@ -10,7 +10,7 @@ import type { Electron } from './electron.ts'
 import { APP_ID } from './identity.ts'
 import { createLoginItem, START_HIDDEN_OPTION } from './login-item.ts'
 import { loadMessages } from './tray/language.ts'
-import { buildTrayModel, listRenewalRequests, type TrayAction, type TrayItem } from './tray/model.ts'
+import { buildTrayModel, listRenewalReminders, type TrayAction, type TrayItem } from './tray/model.ts'
 import { describeStatus } from './tray/status-text.ts'
 import { createAgentWindow, STORAGE_PARTITION } from './window.ts'
 
@@ -109,7 +109,7 @@ export async function runDesktopApp(electron: Electron, init: DesktopAppInit): P
   const draw = (status: AgentStatus): void => {
     // Any change to TZ, even a deletion, makes Node detect the system's time zone again.
     if (process.env.TZ === undefined) delete process.env.TZ
-    for (const { consent, text, key } of listRenewalRequests(status, messages)) {
+    for (const { consent, text, key } of listRenewalReminders(status, messages)) {
       if (announced.has(key)) continue
       announced.add(key)
       notify(

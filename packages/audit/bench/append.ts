@@ -31,7 +31,7 @@ const RAW = [
 ]
 
 /** Throughput of each variant, in events per CPU second. */
-export interface AppendRates {
+export interface LogAppendRates {
   readonly log: number
   /** Events appended to the audit log per CPU second, with one transaction per event. */
   readonly single: number
@@ -40,8 +40,8 @@ export interface AppendRates {
 }
 
 /** Measures append throughput and returns each variant's median over `rounds` rounds. */
-export async function measureAppend(rounds = 5): Promise<AppendRates> {
-  const samples: AppendRates[] = []
+export async function measureLogAppendRates(rounds = 5): Promise<LogAppendRates> {
+  const samples: LogAppendRates[] = []
   for (let i = 0; i < rounds; i++) {
     samples.push({
       log: await withLog((log) => rate(EVENTS, () => appendAll(log))),
@@ -49,7 +49,7 @@ export async function measureAppend(rounds = 5): Promise<AppendRates> {
       raw: await withDatabase(openRaw, (database) => rate(EVENTS, async () => insertAll(database))),
     })
   }
-  const middle = (figure: keyof AppendRates): number =>
+  const middle = (figure: keyof LogAppendRates): number =>
     samples.map((one) => one[figure]).sort((a, b) => a - b)[samples.length >> 1] as number
   return { log: middle('log'), single: middle('single'), raw: middle('raw') }
 }
@@ -114,7 +114,7 @@ async function rate(operations: number, body: () => Promise<void>): Promise<numb
 }
 
 if (import.meta.main) {
-  const { log, single, raw } = await measureAppend()
+  const { log, single, raw } = await measureLogAppendRates()
   process.stdout.write(
     `log ${log.toFixed(0)}, one by one ${single.toFixed(0)}, bare inserts ${raw.toFixed(0)} acts a second of processor time\n`,
   )

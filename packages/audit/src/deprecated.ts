@@ -19,7 +19,7 @@ export type { LogHealthComponents as StandingComponents } from './own/log-health
 export { createLogHealth as createStanding } from './own/log-health.ts'
 /** @deprecated Use {@link LogStartRecord}. */
 export type { LogStartRecord as Beginning } from './own/log-start-record.ts'
-/** @deprecated Use {@link openLogStartRecord}. */
+/** @deprecated Use {@link verifyLogStartRecord}. */
 export { verifyLogStartRecord as openBeginning } from './own/log-start-record.ts'
 /** @deprecated Use {@link LogStartStore}. */
 export type { LogStartStore as Beginnings } from './own/log-start-store.ts'
@@ -45,8 +45,8 @@ export { createEvidenceStore as createEvidenceBook } from './witness/evidence-st
 export type { RollbackDetector as Inquiry } from './witness/rollback-detector.ts'
 /** @deprecated Use {@link RollbackDetectorComponents}. */
 export type { RollbackDetectorComponents as InquiryComponents } from './witness/rollback-detector.ts'
-/** @deprecated Use {@link WitnessedNotes}. */
-export type { WitnessStoredCheckpoints as KeptNotes } from './witness/rollback-detector.ts'
+/** @deprecated Use {@link CheckpointsAtWitness}. */
+export type { CheckpointsAtWitness as KeptNotes } from './witness/rollback-detector.ts'
 /** @deprecated Use {@link WitnessResponses}. */
 export type { WitnessResponses as Answers } from './witness/rollback-detector.ts'
 /** @deprecated Use {@link createRollbackDetector}. */
@@ -59,3 +59,5 @@ export { verifyAuditCheckpoint as openCheckpoint } from './checkpoint.ts'
 export { verifyForkEvidence as openEvidence } from './witness/evidence.ts'
 /** @deprecated Use {@link countHeldSubjects}. */
 export { countHeldSubjects as countHolds } from './compliance/holds.ts'
+/** @deprecated Use {@link LogSealingComponents}. */
+export type { LogSealingComponents as SealLogComponents } from './own/seals.ts'

@@ -64,7 +64,7 @@ export {
 } from './own/log-health.ts'
 export { type FormerLog, type LogStartRecord, verifyLogStartRecord } from './own/log-start-record.ts'
 export { type LogStartStore, type LogStartStoreComponents, openLogStartStore } from './own/log-start-store.ts'
-export { type SealLogComponents, sealLog } from './own/seals.ts'
+export { type LogSealingComponents, sealLog } from './own/seals.ts'
 export { listRemovals, type RemovalSummary } from './removals/list.ts'
 export { AUDIT_MIGRATIONS } from './schema.ts'
 export { type VerificationFinding, type VerificationReport, verifyLog } from './verification.ts'
@@ -87,11 +87,11 @@ export {
 } from './witness/evidence-store.ts'
 export { WITNESS_MIGRATIONS } from './witness/migrations.ts'
 export {
+  type CheckpointsAtWitness,
   createRollbackDetector,
   type RollbackDetector,
   type RollbackDetectorComponents,
   type WitnessResponses,
-  type WitnessStoredCheckpoints,
 } from './witness/rollback-detector.ts'
 export { createWitness, type Witness, type WitnessComponents, type WitnessInit } from './witness/witness.ts'
 export { WitnessedLogs } from './witness/witnessed-logs.ts'

@@ -1,5 +1,5 @@
 import { systemRandom } from '@askee/core'
-import { quickOrThorough } from '@askee/core/testing'
+import { chooseCaseCount } from '@askee/core/testing'
 import { createIdentity, type Identity } from '@askee/keys'
 import fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
@@ -275,7 +275,7 @@ describe('exports', () => {
           expect.objectContaining({ code: 'audit/export-truncated' }),
         )
       }),
-      { numRuns: quickOrThorough(50, 100) },
+      { numRuns: chooseCaseCount(50, 100) },
     )
     expect(() => verifyExport(Uint8Array.of(...whole, 0))).toThrow(
       expect.objectContaining({ code: 'audit/export-format' }),
@@ -292,7 +292,7 @@ describe('exports', () => {
           expect.objectContaining({ code: expect.stringMatching(/^audit\/(export-|content-missing)/) }),
         )
       }),
-      { numRuns: quickOrThorough(100, 300) },
+      { numRuns: chooseCaseCount(100, 300) },
     )
   })
 

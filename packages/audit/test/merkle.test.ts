@@ -1,5 +1,5 @@
 import { fromHex, toHex } from '@askee/core'
-import { quickOrThorough } from '@askee/core/testing'
+import { chooseCaseCount } from '@askee/core/testing'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { MerkleFrontier } from '../src/frontier.ts'
@@ -98,7 +98,7 @@ describe('the Merkle tree', () => {
   })
 
   it('AUD-1 proves inclusion and consistency for all small sizes', () => {
-    const maxSize = quickOrThorough(70, 200)
+    const maxSize = chooseCaseCount(70, 200)
     const tree = treeOf(maxSize)
     const roots = Array.from({ length: maxSize + 1 }, (_, size) => definition(tree.leaves.slice(0, size)))
     for (let size = 0; size <= maxSize; size++) {
@@ -141,7 +141,7 @@ describe('the Merkle tree', () => {
         expect(grew(growth, flipped([old], 0, a)[0])).toBe(false)
         expect(grew(growth, old, flipped([root], 0, a)[0])).toBe(false)
       }),
-      { numRuns: quickOrThorough(100, 300) },
+      { numRuns: chooseCaseCount(100, 300) },
     )
   })
 

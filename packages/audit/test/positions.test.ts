@@ -1,11 +1,11 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { PositionSet, RemovedEntryTracker } from '../src/removals/coverage.ts'
+import { EntryIndexSet, RemovedEntryTracker } from '../src/removals/coverage.ts'
 import {
-  countPositions,
-  formatPositions,
-  MAX_POSITIONS_PER_EVENT,
-  parsePositions,
+  countEntryIndexes,
+  formatEntryIndexes,
+  MAX_INDEXES_PER_EVENT,
+  parseEntryIndexes,
 } from '../src/removals/positions.ts'
 
 const positions = fc
@@ -16,8 +16,8 @@ describe('the entry indexes in a purge or erasure event', () => {
   it('AUD-2 round-trip through their text form', () => {
     fc.assert(
       fc.property(positions, (all) => {
-        const ranges = parsePositions(formatPositions(all))
-        expect(countPositions(ranges)).toBe(all.length)
+        const ranges = parseEntryIndexes(formatEntryIndexes(all))
+        expect(countEntryIndexes(ranges)).toBe(all.length)
         expect(
           ranges.flatMap(({ first, last }) => Array.from({ length: last - first + 1 }, (_, i) => first + i)),
         ).toEqual(all)
@@ -27,12 +27,12 @@ describe('the entry indexes in a purge or erasure event', () => {
 
   it('AUD-2 fit in one audit event even at their maximum number and length', () => {
     const largest = Array.from(
-      { length: MAX_POSITIONS_PER_EVENT },
-      (_, i) => 10 ** 15 - 1 - 2 * (MAX_POSITIONS_PER_EVENT - 1 - i),
+      { length: MAX_INDEXES_PER_EVENT },
+      (_, i) => 10 ** 15 - 1 - 2 * (MAX_INDEXES_PER_EVENT - 1 - i),
     )
-    const text = formatPositions(largest)
+    const text = formatEntryIndexes(largest)
     expect(text.length).toBeLessThan(8_000)
-    expect(countPositions(parsePositions(text))).toBe(MAX_POSITIONS_PER_EVENT)
+    expect(countEntryIndexes(parseEntryIndexes(text))).toBe(MAX_INDEXES_PER_EVENT)
   })
 
   it.each([
@@ -51,18 +51,18 @@ describe('the entry indexes in a purge or erasure event', () => {
     '1 ,3',
     '0-500',
   ])('AUD-2 are rejected if written as "%s"', (text) => {
-    expect(() => parsePositions(text)).toThrow(expect.objectContaining({ code: 'audit/removal' }))
+    expect(() => parseEntryIndexes(text)).toThrow(expect.objectContaining({ code: 'audit/removal' }))
   })
 
   const part = (request: number, all: number[]) => ({
     ...{ kind: 'erased' as const, request, count: 0, first: 0, last: 0 },
-    ranges: parsePositions(formatPositions(all)),
+    ranges: parseEntryIndexes(formatEntryIndexes(all)),
   })
 
   it('AUD-2 still count as removed when a second removal lists them again and is cancelled', () => {
     fc.assert(
       fc.property(positions, positions, (first, second) => {
-        const set = new PositionSet()
+        const set = new EntryIndexSet()
         for (const at of first) set.add(at)
         for (const at of [...first, ...second]) expect(set.has(at)).toBe(first.includes(at))
         const coverage = new RemovedEntryTracker()

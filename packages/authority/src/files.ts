@@ -11,7 +11,7 @@ import { type Certificate, fromPem, NODE_REVOCATION_RETENTION } from '@askee/key
  */
 export type IssuerName = 'root' | 'intermediate' | `intermediate-${number}`
 
-export interface Intermediate {
+export interface IntermediateCertificate {
   readonly name: IssuerName
   readonly ordinal: number
   readonly certificate: Certificate
@@ -20,7 +20,7 @@ export interface Intermediate {
 export interface AuthorityCertificates {
   readonly root: Certificate
   /** The intermediate certificates, oldest first. The last one issues node certificates. */
-  readonly intermediates: readonly [Intermediate, ...Intermediate[]]
+  readonly intermediates: readonly [IntermediateCertificate, ...IntermediateCertificate[]]
 }
 
 export function intermediateName(ordinal: number): IssuerName {
@@ -43,8 +43,8 @@ export function certificateSerial(certificate: Certificate): string {
 /** The newest intermediate, which issues node certificates. */
 export function newestIntermediate({
   intermediates,
-}: Pick<AuthorityCertificates, 'intermediates'>): Intermediate {
-  return intermediates.at(-1) as Intermediate
+}: Pick<AuthorityCertificates, 'intermediates'>): IntermediateCertificate {
+  return intermediates.at(-1) as IntermediateCertificate
 }
 
 /**
@@ -56,7 +56,7 @@ export function intermediatesNeedingCrl(
   { intermediates }: Pick<AuthorityCertificates, 'intermediates'>,
   revoked: ReadonlySet<string>,
   now: Timestamp,
-): readonly Intermediate[] {
+): readonly IntermediateCertificate[] {
   return intermediates.filter(({ certificate }, index) => {
     const next = intermediates[index + 1]?.certificate
     const since = next === undefined ? now : new X509Certificate(next).validFromDate.getTime()
@@ -77,7 +77,7 @@ export async function readAuthorityCertificates(directory: string): Promise<Auth
 }
 
 /** Reads the intermediate certificates in a folder, oldest first. Returns none if the folder is missing. */
-export async function readIntermediates(directory: string): Promise<readonly Intermediate[]> {
+export async function readIntermediates(directory: string): Promise<readonly IntermediateCertificate[]> {
   const files = existsSync(directory) ? await readdir(directory) : []
   const ordinals = files.flatMap((file) => {
     const [, digits] = /^intermediate(?:-([1-9][0-9]{0,5}))?\.pem$/.exec(file) ?? []

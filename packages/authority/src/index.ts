@@ -15,7 +15,7 @@ import {
   type AuthorityCertificates,
   certificatePath,
   certificateSerial,
-  type Intermediate,
+  type IntermediateCertificate,
   type IssuerName,
   intermediateName,
   intermediatesNeedingCrl,
@@ -27,7 +27,7 @@ import { createUnlockedAuthority, type UnlockedAuthority } from './issuer.ts'
 import {
   type AuthorityInit,
   assertKeyMatchesCertificate,
-  newIntermediateKey,
+  createIntermediateKey,
   type UnlockedAuthorityKeys,
   withAuthorityKeys,
 } from './keys.ts'
@@ -98,7 +98,7 @@ async function makeIntermediate(
   opened: UnlockedAuthorityKeys,
   root: { readonly signer: CertificateSigner; readonly certificate: Certificate },
   ordinal: number,
-): Promise<Intermediate> {
+): Promise<IntermediateCertificate> {
   const name = intermediateName(ordinal)
   const certificate = await issueIntermediate(parts, root, await opened.signer(name), { ordinal })
   return { name, ordinal, certificate }
@@ -228,7 +228,7 @@ export async function renewIntermediate(
     const before = createUnlockedAuthority(directory, opened, certificates, loadIssuerState)
     // Revoke first: after an interruption it is still the newest, so the command can be repeated.
     if (revokeOld !== undefined) await before.revoke(serial, revokeOld)
-    const ordinal = await newIntermediateKey(opened, old.ordinal + 1)
+    const ordinal = await createIntermediateKey(opened, old.ordinal + 1)
     const made = await makeIntermediate(opened, { signer, certificate: root }, ordinal)
     const start = async (): Promise<AuthorityState> => ({ listNumber: 0, revoked: [] })
     const after = { root, intermediates: [...intermediates, made] as const }

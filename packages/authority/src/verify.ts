@@ -9,7 +9,7 @@ import {
 } from '@askee/keys/authority'
 import {
   type AuthorityCertificates,
-  type Intermediate,
+  type IntermediateCertificate,
   newestIntermediate,
   readAuthorityCertificates,
   readPemFile,
@@ -41,7 +41,7 @@ export async function verifyIssuedCertificate(
  * Returns the intermediate certificate that a node certificate names as its issuer. If no intermediate has that name, returns
  * the newest one, so that the caller's verification fails.
  */
-function issuerOf(node: Certificate, certificates: AuthorityCertificates): Intermediate {
+function issuerOf(node: Certificate, certificates: AuthorityCertificates): IntermediateCertificate {
   let issuer: string | undefined
   try {
     issuer = new X509Certificate(node).issuer

@@ -14,7 +14,7 @@ import { join } from 'node:path'
 import { encode, errorCode, systemClock, systemRandom } from '@askee/core'
 import { keyPaths, openDeviceKey } from '@askee/data-directory'
 import { createIdentity, openKeyStore } from '@askee/keys'
-import { fromPem, readRevocationList, requestCertificate } from '@askee/keys/authority'
+import { createCertificateRequest, fromPem, readRevocationList } from '@askee/keys/authority'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import {
   type AuthorityInit,
@@ -49,7 +49,7 @@ describe('a certificate authority', () => {
     await initAuthority({ ...init, name: 'Test House' })
     const node = createIdentity(systemRandom)
     const want = { capabilities: ['compute', 'operate'] as const, hours: 24 }
-    const request = requestCertificate(node, { ...want, now: systemClock.now() })
+    const request = createCertificateRequest(node, { ...want, now: systemClock.now() })
     const { pem, serial } = await openAuthority(init, (open) => open.issue(request, ['compute', 'witness']))
     const found = { node: node.id, serial, capabilities: ['compute'] }
     expect(await verifyIssuedCertificate(init.directory, pem)).toMatchObject(found)
@@ -84,7 +84,7 @@ describe('a certificate authority', () => {
 
   const issue = ({ directory, deviceKey }: AuthorityInit) => {
     const want = { capabilities: [], hours: 24, now: systemClock.now() }
-    const request = requestCertificate(createIdentity(systemRandom), want)
+    const request = createCertificateRequest(createIdentity(systemRandom), want)
     return openAuthority({ directory, deviceKey }, (open) => open.issue(request, []))
   }
   const STATE = 'keys/secrets/authority-intermediate-state.secret'

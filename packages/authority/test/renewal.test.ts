@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { errorCode, systemClock, systemRandom } from '@askee/core'
 import { createIdentity } from '@askee/keys'
-import { requestCertificate } from '@askee/keys/authority'
+import { createCertificateRequest } from '@askee/keys/authority'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import {
   type AuthorityInit,
@@ -34,7 +34,7 @@ const codeOf = (promise: Promise<unknown>): Promise<string> =>
 const at = (name: string): string => join(init.directory, name)
 const issue = () => {
   const want = { capabilities: [], hours: 24, now: systemClock.now() }
-  const request = requestCertificate(createIdentity(systemRandom), want)
+  const request = createCertificateRequest(createIdentity(systemRandom), want)
   return openAuthority(init, (open) => open.issue(request, []))
 }
 const verify = (pem: string) => codeOf(verifyIssuedCertificate(init.directory, pem))

@@ -8,11 +8,11 @@
 export * from './deprecated.ts'
 export {
   createMarkers,
+  type MarkerCounters,
   type Markers,
   type MarkersComponents,
-  type MarkersCounts,
   type MarkersPolicy,
   type PartnerStatus,
   partnersSchema,
 } from './markers/markers.ts'
-export type { Tier } from './monitor/records.ts'
+export type { RiskTier } from './monitor/records.ts'

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { createMonitor, isLearning, isSilent, monitorStateSchema } from '../src/monitor/index.ts'
-import { behaviorTier } from '../src/monitor/tiers.ts'
+import { createMonitor, isLearningBaseline, isSilent, monitorStateSchema } from '../src/monitor/index.ts'
+import { riskTierForScore } from '../src/monitor/tiers.ts'
 import { DAY, generateEvents, MINUTE, SHOP_TRAFFIC, START_TIME } from './events.ts'
 
 function monitorOf(events: ReturnType<typeof generateEvents>, init = {}) {
@@ -20,7 +20,7 @@ describe('the monitor', () => {
     )
     const [profile] = monitor.profiles()
     expect(profile).toMatchObject({ agent: 'shop', tier: 1, episodes: [] })
-    expect(profile && isLearning(profile)).toBe(true)
+    expect(profile && isLearningBaseline(profile)).toBe(true)
   })
 
   it('MON-1 resumes from saved state with identical results', () => {
@@ -103,7 +103,7 @@ describe('the monitor', () => {
   })
 
   it('MON-3 maps anomaly scores to risk tiers', () => {
-    expect([0.5, 0.51, 0.79, 0.8].map(behaviorTier)).toEqual([1, 2, 2, 3])
+    expect([0.5, 0.51, 0.79, 0.8].map(riskTierForScore)).toEqual([1, 2, 2, 3])
   })
 
   it('MON-3 lowers the risk tier by one for each half hour without anomalies', () => {

@@ -17,8 +17,8 @@ export { identityRevocationSchema as voidSchema } from './api/keys.ts'
 export { ownerRootSchema as rootTieSchema } from './api/keys.ts'
 /** @deprecated Use {@link revokedIdentitySchema}. */
 export { revokedIdentitySchema as voidedSchema } from './api/keys.ts'
-/** @deprecated Use {@link storeOwnerRootSchema}. */
-export { storeOwnerRootSchema as keepRootSchema } from './api/keys.ts'
+/** @deprecated Use {@link ownerRootRequestSchema}. */
+export { ownerRootRequestSchema as keepRootSchema } from './api/keys.ts'
 /** @deprecated Use {@link ContinentRequest}. */
 export type { ContinentRequest as PlaceRequest } from './api/personality.ts'
 /** @deprecated Use {@link FragmentExchangeRequest}. */
@@ -33,7 +33,7 @@ export { backupHostingSchema as keepForSchema } from './api/recovery.ts'
 export { backupTargetSchema as backupPlaceSchema } from './api/recovery.ts'
 /** @deprecated Use {@link updateCheckSchema}. */
 export { updateCheckSchema as updateLookSchema } from './api/updates.ts'
-/** @deprecated Use {@link QuarterHourView}. */
+/** @deprecated Use {@link QuarterHourActivityView}. */
 export type { QuarterHourActivityView as QuarterView } from './api/work.ts'
 /** @deprecated Use {@link auditAcceptResponseSchema}. */
 export { auditAcceptResponseSchema as auditAcceptedSchema } from './api/audit.ts'
@@ -107,3 +107,57 @@ export type { NodeTrustView as TrustedNodeView } from './api/trust.ts'
 export { KEY_CHAIN_PURPOSES as KEY_CHAIN_USES } from './api/keys.ts'
 /** @deprecated Use {@link emergencyKeyRotationSchema}. */
 export { emergencyKeyRotationSchema as keyEmergencySchema } from './api/keys.ts'
+/** @deprecated Use {@link auditVerifyRequestSchema}. */
+export { auditVerifyRequestSchema as auditVerifySchema } from './api/audit.ts'
+/** @deprecated Use {@link programUploadQuerySchema}. */
+export { programUploadQuerySchema as prepareProgramSchema } from './api/campaigns.ts'
+/** @deprecated Use {@link resultStreamLineSchema}. */
+export { resultStreamLineSchema as resultSchema } from './api/campaigns.ts'
+/** @deprecated Use {@link auditReceiptSchema}. */
+export { auditReceiptSchema as receiptSchema } from './api/compliance.ts'
+/** @deprecated Use {@link AuditReceiptView}. */
+export type { AuditReceiptView as ReceiptView } from './api/compliance.ts'
+/** @deprecated Use {@link contentRemovalsSchema}. */
+export { contentRemovalsSchema as removalsSchema } from './api/compliance.ts'
+/** @deprecated Use {@link grantRequestSchema}. */
+export { grantRequestSchema as grantSchema } from './api/consents.ts'
+/** @deprecated Use {@link volunteerChoicesSchema}. */
+export { volunteerChoicesSchema as choicesSchema } from './api/consents.ts'
+/** @deprecated Use {@link reasonRequestSchema}. */
+export { reasonRequestSchema as reasonSchema } from './api/consents.ts'
+/** @deprecated Use {@link consentPreviewSchema}. */
+export { consentPreviewSchema as reviewSchema } from './api/consents.ts'
+/** @deprecated Use {@link ConsentPreviewView}. */
+export type { ConsentPreviewView as ReviewView } from './api/consents.ts'
+/** @deprecated Use {@link consentHistoryEntrySchema}. */
+export { consentHistoryEntrySchema as historyEntrySchema } from './api/consents.ts'
+/** @deprecated Use {@link domainListingRequestSchema}. */
+export { domainListingRequestSchema as announceSchema } from './api/domains.ts'
+/** @deprecated Use {@link DomainListingRequest}. */
+export type { DomainListingRequest as AnnounceRequest } from './api/domains.ts'
+/** @deprecated Use {@link domainListingSchema}. */
+export { domainListingSchema as announcementSchema } from './api/domains.ts'
+/** @deprecated Use {@link DomainListingView}. */
+export type { DomainListingView as AnnouncementView } from './api/domains.ts'
+/** @deprecated Use {@link invitationRequestSchema}. */
+export { invitationRequestSchema as inviteSchema } from './api/invitations.ts'
+/** @deprecated Use {@link joinRequestSchema}. */
+export { joinRequestSchema as joinSchema } from './api/invitations.ts'
+/** @deprecated Use {@link paranoidModeRequestSchema}. */
+export { paranoidModeRequestSchema as paranoidRequestSchema } from './api/keys.ts'
+/** @deprecated Use {@link ParanoidModeRequest}. */
+export type { ParanoidModeRequest as ParanoidRequest } from './api/keys.ts'
+/** @deprecated Use {@link rootAdoptionRequestSchema}. */
+export { rootAdoptionRequestSchema as adoptRootSchema } from './api/keys.ts'
+/** @deprecated Use {@link KeyChainPurpose}. */
+export type { KeyChainPurpose as KeyChainUse } from './api/keys.ts'
+/** @deprecated Use {@link personalitySplitRequestSchema}. */
+export { personalitySplitRequestSchema as splitPersonalitySchema } from './api/personality.ts'
+/** @deprecated Use {@link workStateSchema}. */
+export { workStateSchema as stateSchema } from './api/work.ts'
+/** @deprecated Use {@link pauseRequestSchema}. */
+export { pauseRequestSchema as pauseSchema } from './api/work.ts'
+/** @deprecated Use {@link updateStatusSchema}. */
+export { updateStatusSchema as updateViewSchema } from './api/updates.ts'
+/** @deprecated Use {@link toControlAddress}. */
+export { toControlAddress as controlAddress } from './control-address.ts'

@@ -8,7 +8,7 @@ import { type HttpCall, type Transport, toAskeeError } from './transport.ts'
 const MAX_RESPONSE_BYTES = 512 * 1024 * 1024
 
 /** Creates a transport over the agent's Unix socket. Requests throw `client/foreign-socket` if another user owns it. */
-export function socketTransport(socket: string): Transport {
+export function createSocketTransport(socket: string): Transport {
   return async (call) => {
     const response = await exchange(socket, call)
     if ((response.statusCode ?? 500) >= 400)

@@ -334,7 +334,7 @@ export interface Worker extends Startable {
    * Current resource use under one consent.
    * @param consents all tokens of the consent, newest first
    */
-  use(consents: readonly string[]): Promise<ConsentUse>
+  use(consents: readonly string[]): Promise<ConsentResourceUsage>
   /** Disk use and limit of the consent that a token belongs to, or undefined if the consent is unknown. */
   storageUse(consent: string): Promise<StorageUse | undefined>
   /**
@@ -352,7 +352,7 @@ export interface Worker extends Startable {
   quiet(consents: readonly string[]): Promise<void>
 }
 
-export interface ConsentUse {
+export interface ConsentResourceUsage {
   /** The highest CPU use (in percent of one CPU) and memory use of any single task. */
   readonly processor: number
   readonly memoryBytes: number

@@ -1,5 +1,5 @@
 // biome-ignore-all assist/source/organizeImports: each alias keeps its comment
-/** @deprecated Use {@link incidentOf}. */
+/** @deprecated Use {@link observationForLostLease}. */
 export { observationForLostLease as mishapOf } from './coordinator/blame.ts'
 /** @deprecated Import it from `@askee/trust`. */
 export { wilsonLowerBound } from '@askee/trust'
@@ -13,3 +13,7 @@ export { MAX_DURATION_BY_KIND as KIND_DEADLINES } from './protocol/manifest.ts'
 export type { AllowedWorkLevel as AdmittedWork } from './api.ts'
 /** @deprecated Use {@link campaignTopicRules}. */
 export { campaignTopicRules as computeTopics } from './protocol/topic.ts'
+/** @deprecated Use {@link ConsentResourceUsage}. */
+export type { ConsentResourceUsage as ConsentUse } from './api.ts'
+/** @deprecated Use {@link verifyFraudProof}. */
+export { verifyFraudProof as verifyFraud } from './disputes/proof.ts'

@@ -6,7 +6,7 @@ export * from './api.ts'
 export { type Blame, classifyLeaseLoss, observationForLostLease } from './coordinator/blame.ts'
 export { type CoordinatorPolicy, DEFAULT_POLICY } from './coordinator/state.ts'
 export * from './deprecated.ts'
-export { type VerifiedFraud, verifyFraud } from './disputes/proof.ts'
+export { type VerifiedFraud, verifyFraudProof } from './disputes/proof.ts'
 export { verifyBrokenCommitment } from './protocol/broken-commitment.ts'
 export {
   type Commitment,
@@ -31,10 +31,10 @@ export type { ReputationSource } from './requester/reputation.ts'
 export { createRequester } from './requester/requester.ts'
 export { storeImage } from './requester/shared-image.ts'
 export {
+  createTrustComponents,
+  createTrustObserver,
   createTrustRouting,
   type TrustComponents,
-  trustComponents,
-  trustObserver,
 } from './requester/trust-wiring.ts'
 export type { WorkerComponents } from './worker/components.ts'
 export type { WorkerInit } from './worker/init.ts'

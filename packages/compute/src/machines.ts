@@ -7,7 +7,7 @@ export { computeVerificationStats } from './coordinator/confidence.ts'
 export type { CoordinatorEffect, CoordinatorEvent, Reveal } from './coordinator/events.ts'
 export {
   findLostLeases,
-  initialLiveness,
+  initialLivenessState,
   isInContact,
   type LivenessState,
   monitorLease,
@@ -23,19 +23,19 @@ export { DEFAULT_REFEREE_SHARE } from './coordinator/referee.ts'
 export {
   type CoordinatorConfig,
   type CoordinatorState,
-  initialState,
+  initialCoordinatorState,
   type LeaseRecord,
 } from './coordinator/state.ts'
 export type { RecordKey } from './coordinator/types.ts'
 export * from './machines/deprecated.ts'
 export { MAX_CAMPAIGN_DURATION } from './protocol/manifest.ts'
-export { claimDigest, commitmentOf } from './protocol/result.ts'
+export { commitmentOf, digestOfClaim } from './protocol/result.ts'
 export { toCampaignEvent } from './requester/campaign-events.ts'
 export { runToEnd } from './requester/generators.ts'
 export { resolveRequesterInit } from './requester/init.ts'
 export { reportLeasesToRouter } from './requester/routing-feedback.ts'
 export { leasesToEnd, WORKER_PAUSED_CODE } from './worker/admitted.ts'
-export { nextCheckpoint } from './worker/checkpoint-policy.ts'
+export { planNextCheckpoint } from './worker/checkpoint-policy.ts'
 export type { WorkerEffect, WorkerEvent } from './worker/events.ts'
 export { resolveWorkerInit } from './worker/init.ts'
 export { step as stepWorker } from './worker/machine.ts'

@@ -8,7 +8,7 @@ const ATTEMPTS = 3
  * @param put stores the block; by default locally, without announcing it
  * @throws AskeeError `blocks/full`
  */
-export async function putPinned(
+export async function storeAndPinBlock(
   blocks: BlockStore,
   bytes: Uint8Array,
   put: (bytes: Uint8Array) => Promise<Digest> = (block) => blocks.put(block),

@@ -1,5 +1,5 @@
 import type { NodeId } from '@askee/core'
-import { quickOrThorough } from '@askee/core/testing'
+import { chooseCaseCount } from '@askee/core/testing'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { isProvisional } from '../src/coordinator/provisional.ts'
@@ -57,7 +57,7 @@ describe('adaptive replication', () => {
         const { wrong, undecided, honestAccused } = simulateCrowd(init)
         expect({ wrong, undecided, honestAccused }).toEqual({ wrong: 0, undecided: 0, honestAccused: 0 })
       }),
-      { numRuns: quickOrThorough(12, 30) },
+      { numRuns: chooseCaseCount(12, 30) },
     )
   })
 
@@ -67,7 +67,7 @@ describe('adaptive replication', () => {
         const { wrong, provisional } = simulateCrowd(init)
         expect({ wrong, provisional }).toEqual({ wrong: 0, provisional: 0 })
       }),
-      { numRuns: quickOrThorough(12, 30) },
+      { numRuns: chooseCaseCount(12, 30) },
     )
   })
 
@@ -76,7 +76,7 @@ describe('adaptive replication', () => {
       fc.property(crowds(['turncoat', 'sneak'], [1, 7]), (init) => {
         expect(simulateCrowd(init).provisional).toBeLessThanOrEqual(init.provisional as number)
       }),
-      { numRuns: quickOrThorough(12, 30) },
+      { numRuns: chooseCaseCount(12, 30) },
     )
   })
 

@@ -11,7 +11,7 @@ import {
   verifyCommitment,
   verifyReceipts,
 } from '../src/protocol/documents.ts'
-import { commitSchema, revealAnswerSchema } from '../src/protocol/messages.ts'
+import { commitmentMessageSchema, revealAnswerSchema } from '../src/protocol/messages.ts'
 import { MAX_MESSAGE_BYTES, PROTOCOLS } from '../src/protocol/names.ts'
 import { Cluster, createCampaignSpec, type Volunteer } from './support/cluster.ts'
 import { EMPTY_MODULE } from './support/function-executor.ts'
@@ -117,7 +117,7 @@ describe('a proof of a broken commitment', () => {
       PROTOCOLS.commit,
       { maxRequestBytes: 1e6, maxResponseBytes: 1e6, ratePerSecond: 100, burst: 100, concurrency: 4 },
       async ({ body }) => {
-        const { document } = decode(body, commitSchema, MAX_MESSAGE_BYTES)
+        const { document } = decode(body, commitmentMessageSchema, MAX_MESSAGE_BYTES)
         if (document !== null)
           promised.push(...verifyCommitment(document, id).value.commitments.map(({ hash }) => hash))
         // The worker forgets the lease.

@@ -1,14 +1,14 @@
 import type { Fuel } from '@askee/core'
 import { ModuleBuilder } from '@askee/wasm/testing'
 import { expect, it } from 'vitest'
-import { checkModule } from '../src/requester/submit.ts'
+import { validateTaskModule } from '../src/requester/submit.ts'
 
 it("CMP-3 a module is rejected if its memory guard declares more memory than the campaign's limit", async () => {
   const builder = new ModuleBuilder().memory(1, 16).exportMemory()
   const run = builder.func([], [], [], [])
   const module = builder.exportFunction('run', run).exportFunction('memory_guard_32', run).bytes()
   const check = (pages: number) =>
-    checkModule({
+    validateTaskModule({
       module,
       resources: { fuel: 1n as Fuel, memoryBytes: pages * 65_536, outputBytes: 1, wallTime: 1 },
     })

@@ -1,7 +1,7 @@
 import { type Digest, digestOf, encode, systemClock, utf8 } from '@askee/core'
 import { createMemoryBlockStore } from '@askee/core/testing'
 import { expect, it } from 'vitest'
-import { encodeIndex } from '../src/protocol/checkpoint-index.ts'
+import { encodeChunkIndex } from '../src/protocol/checkpoint-index.ts'
 import { AgreedCheckpoints } from '../src/requester/agreed-checkpoints.ts'
 import { CoordinatorDriver, type Lease } from './support/coordinator-driver.ts'
 
@@ -37,7 +37,7 @@ it('CMP-9 the requester rejects a checkpoint that names one of its private block
   new AgreedCheckpoints(components as never, { checkpointBytes: 1024 }).open()
   const report = async ({ lease, node }: Lease, chunk: Uint8Array): Promise<string> => {
     outcome = Promise.withResolvers()
-    const index = await remote.put(encodeIndex([{ digest: digestOf(chunk), bytes: chunk.byteLength }]))
+    const index = await remote.put(encodeChunkIndex([{ digest: digestOf(chunk), bytes: chunk.byteLength }]))
     const progress = { cpuTime: 1, fuel: 1n }
     const body = encode({ v: 1, campaign: CAMPAIGN, lease, ...progress, checkpoint: { index, ...progress } })
     await receive({ from: node, body })

@@ -2,13 +2,13 @@ import { digestOf, errorCode } from '@askee/core'
 import { seededRandom } from '@askee/core/testing'
 import { describe, expect, it } from 'vitest'
 import {
-  decodeIndex,
-  encodeIndex,
+  decodeChunkIndex,
+  encodeChunkIndex,
   joinCheckpoint,
   MAX_CHUNK_BYTES,
   splitCheckpoint,
 } from '../src/protocol/checkpoint-index.ts'
-import { nextCheckpoint } from '../src/worker/checkpoint-policy.ts'
+import { planNextCheckpoint } from '../src/worker/checkpoint-policy.ts'
 
 const MIB = 1024 * 1024
 const random = seededRandom(3)
@@ -26,7 +26,7 @@ describe('checkpoint chunking', () => {
   const chunks = chunksOf(memory)
 
   it('WSM-5 reassembles the original checkpoint only if every chunk is present', async () => {
-    const index = decodeIndex(encodeIndex(chunks))
+    const index = decodeChunkIndex(encodeChunkIndex(chunks))
     const find = (digest: string) => chunks.find((chunk) => chunk.digest === digest)?.view
     expect(digestOf(await joinCheckpoint(index, async ({ digest }) => find(digest)))).toBe(digestOf(memory))
     await expect(joinCheckpoint(index, async () => undefined)).rejects.toMatchObject({
@@ -50,7 +50,7 @@ describe('checkpoint chunking', () => {
       const bytes = random.bytes(length)
       let outcome: unknown
       try {
-        outcome = encodeIndex(decodeIndex(bytes))
+        outcome = encodeChunkIndex(decodeChunkIndex(bytes))
       } catch (error) {
         outcome = errorCode(error)
       }
@@ -61,8 +61,8 @@ describe('checkpoint chunking', () => {
 
 it('WSM-5 schedules checkpoints at fixed multiples of fuel, further apart for large checkpoints', () => {
   const policy = { checkpointFuel: 100n, checkpointPeriod: 50 }
-  expect(nextCheckpoint(policy)).toEqual({ stopAt: 100n, period: 50 })
-  expect(nextCheckpoint(policy, { fuel: 200n, bytes: MIB })).toEqual({ stopAt: 300n, period: 50 })
-  expect(nextCheckpoint(policy, { fuel: 430n, bytes: 100 * MIB })).toEqual({ stopAt: 600n, period: 100 })
-  expect(nextCheckpoint(policy, { fuel: 430n, bytes: 2000 * MIB })).toEqual({ stopAt: 800n, period: 100 })
+  expect(planNextCheckpoint(policy)).toEqual({ stopAt: 100n, period: 50 })
+  expect(planNextCheckpoint(policy, { fuel: 200n, bytes: MIB })).toEqual({ stopAt: 300n, period: 50 })
+  expect(planNextCheckpoint(policy, { fuel: 430n, bytes: 100 * MIB })).toEqual({ stopAt: 600n, period: 100 })
+  expect(planNextCheckpoint(policy, { fuel: 430n, bytes: 2000 * MIB })).toEqual({ stopAt: 800n, period: 100 })
 })

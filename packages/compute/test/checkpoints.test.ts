@@ -10,7 +10,7 @@ import { revealAnswerSchema } from '../src/protocol/messages.ts'
 import { PROTOCOLS } from '../src/protocol/names.ts'
 import { openLedger } from '../src/worker/ledger.ts'
 import { Cluster, createCampaignSpec, TEST_PERMISSIONS } from './support/cluster.ts'
-import { STEP_FUEL, STEP_TIME, SteppingExecutor } from './support/stepping-executor.ts'
+import { STEP_CPU_TIME_MS, STEP_FUEL, SteppingExecutor } from './support/stepping-executor.ts'
 
 const STEPS = 40
 const MIB = 1024 * 1024
@@ -32,7 +32,7 @@ afterEach(async () => {
 
 function campaign(f: number): CampaignSpec {
   const spec = createCampaignSpec(1, { f })
-  return { ...spec, resources: { ...spec.resources, wallTime: 100 * STEP_TIME } }
+  return { ...spec, resources: { ...spec.resources, wallTime: 100 * STEP_CPU_TIME_MS } }
 }
 
 /** Starts a volunteer whose task saves a checkpoint every ten steps and pauses at step `allowed`. */
@@ -90,8 +90,8 @@ describe('local checkpoints', () => {
     await worker.start()
     await expectRightResult(requester, id)
     expect(executor.starts).toEqual([0, 10, 17, 20, 30])
-    expect(requester.task(id, 0)).toMatchObject({ replicas: 1, cpuTimeMs: STEPS * STEP_TIME })
-    expect(executor.requests[2]?.limits.wallTime).toBe(83 * STEP_TIME)
+    expect(requester.task(id, 0)).toMatchObject({ replicas: 1, cpuTimeMs: STEPS * STEP_CPU_TIME_MS })
+    expect(executor.requests[2]?.limits.wallTime).toBe(83 * STEP_CPU_TIME_MS)
   })
 
   it('WSM-5 let a paused task continue under a new lease, even across a restart', async () => {

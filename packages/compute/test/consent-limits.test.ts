@@ -6,7 +6,7 @@ import { PROTOCOL_LIMITS, PROTOCOLS } from '../src/protocol/names.ts'
 import { ConsentBandwidth } from '../src/worker/consent-bandwidth.ts'
 import { Cluster, createCampaignSpec, TEST_PERMISSIONS, type Volunteer } from './support/cluster.ts'
 import { honestTask } from './support/function-executor.ts'
-import { createTestGatedWork } from './support/gated.ts'
+import { createConsentCheckedOperations } from './support/gated.ts'
 import { createLargeOutputCampaign } from './support/large-tasks.ts'
 import { signTestManifest } from './support/manifest.ts'
 
@@ -127,7 +127,7 @@ describe('a volunteer with tight consent limits', () => {
     const { registry: consents, consent, mesh } = volunteer
     const bandwidth = new ConsentBandwidth({ consents, clock: systemClock, timers: systemTimers })
     await bandwidth.take(consent, 1024 * 1024, 'block')
-    const gated = createTestGatedWork({ mesh, consents, bandwidth })
+    const gated = createConsentCheckedOperations({ mesh, consents, bandwidth })
     const { id: campaign, manifest } = manifestOf(10)
     const wanted = new AbortController()
     const options = { maxBytes: 1024 * 1024, signal: wanted.signal }

@@ -10,7 +10,7 @@ import { createBlockStore } from '@askee/store'
 import fc from 'fast-check'
 import { afterAll, describe, expect, it } from 'vitest'
 import { ConsentStorage } from '../src/worker/consent-storage.ts'
-import type { Reservation } from '../src/worker/storage-quota.ts'
+import type { DiskReservation } from '../src/worker/storage-quota.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'askee-storage-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
@@ -42,7 +42,7 @@ function setUp(blocks: BlockStore = createMemoryBlockStore(), maxCodeBytes = 0) 
   }
   const storage = new ConsentStorage(parts)
   /** Reserves space and then writes, as the worker does. */
-  const keep = async (token: string, bytes: Uint8Array, lease?: LeaseId): Promise<Reservation> => {
+  const keep = async (token: string, bytes: Uint8Array, lease?: LeaseId): Promise<DiskReservation> => {
     const hold = await storage.block(token, digestOf(bytes), bytes.byteLength, lease)
     await blocks.put(bytes)
     return hold
@@ -206,7 +206,7 @@ describe('the disk limit of a consent', () => {
         })
         const { grant, storage, keep, executor, holdings, parts } = setUp(watched, 900)
         const consents = [2, 3].map((limit) => grant(limit * KB).tokens as [string])
-        const open: Reservation[] = []
+        const open: DiskReservation[] = []
         isWithin = () => {
           for (const [i, tokens] of consents.entries()) {
             const all = holdings.of(tokens)

@@ -1,4 +1,4 @@
-import { quickOrThorough } from '@askee/core/testing'
+import { chooseCaseCount } from '@askee/core/testing'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { countMissingReplicas } from '../src/coordinator/votes.ts'
@@ -70,7 +70,7 @@ describe('the coordinator with unreliable messages, faulty nodes and crashes', (
         })
         for (const node of chaos.accused) expect(isHonest(init, node)).toBe(false)
       }),
-      { numRuns: quickOrThorough(60, 100) },
+      { numRuns: chooseCaseCount(60, 100) },
     )
   })
 
@@ -84,7 +84,7 @@ describe('the coordinator with unreliable messages, faulty nodes and crashes', (
           else expect(agreed).toEqual({ v8: expect.any(Number), wasmtime: expect.any(Number) })
         }
       }),
-      { numRuns: quickOrThorough(60, 100) },
+      { numRuns: chooseCaseCount(60, 100) },
     )
   })
 
@@ -98,7 +98,7 @@ describe('the coordinator with unreliable messages, faulty nodes and crashes', (
         expect(chaos.accepted).toEqual(new Map())
         expect(chaos.accused).toEqual(new Set())
       }),
-      { numRuns: quickOrThorough(60, 100) },
+      { numRuns: chooseCaseCount(60, 100) },
     )
   })
 
@@ -116,7 +116,7 @@ describe('the coordinator with unreliable messages, faulty nodes and crashes', (
           expect(chaos.accepted.has(index)).toBe(accepted)
         }
       }),
-      { numRuns: quickOrThorough(60, 100) },
+      { numRuns: chooseCaseCount(60, 100) },
     )
   })
 
@@ -133,7 +133,7 @@ describe('the coordinator with unreliable messages, faulty nodes and crashes', (
           countMissingReplicas(chaos.state, chaos.state.tasks[index]!) > 0
         expect(kept).toEqual(retry.filter(wanting).sort((a, b) => a - b))
       }),
-      { numRuns: quickOrThorough(60, 100) },
+      { numRuns: chooseCaseCount(60, 100) },
     )
   })
 

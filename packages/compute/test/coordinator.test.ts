@@ -2,7 +2,7 @@ import type { LeaseId, NodeId } from '@askee/core'
 import { beforeEach, describe, expect, it } from 'vitest'
 import type { CoordinatorEffect, CoordinatorEvent } from '../src/coordinator/events.ts'
 import { step } from '../src/coordinator/machine.ts'
-import { type CoordinatorState, DEFAULT_POLICY, initialState } from '../src/coordinator/state.ts'
+import { type CoordinatorState, DEFAULT_POLICY, initialCoordinatorState } from '../src/coordinator/state.ts'
 import { commitmentOf } from '../src/protocol/result.ts'
 import {
   digestsForOutput,
@@ -21,7 +21,7 @@ beforeEach(() => open(1))
 function open(count: number, f = 1): void {
   now = 1_000_000
   draws = 0
-  state = initialState({
+  state = initialCoordinatorState({
     campaign: 'c' as never,
     f,
     count,

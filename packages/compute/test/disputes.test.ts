@@ -9,14 +9,19 @@ import {
   systemTimers,
 } from '@askee/core'
 import { overrideMethods } from '@askee/core/testing'
-import { createPortableExecutor, type Executor, extractCheckpointState, sealCheckpoint } from '@askee/sandbox'
+import {
+  createPortableExecutor,
+  type Executor,
+  encodeTaskCheckpoint,
+  extractCheckpointState,
+} from '@askee/sandbox'
 import { prepareTask } from '@askee/wasi'
 import { type Code, get, i32, ModuleBuilder, type } from '@askee/wasm/testing'
 import { loadModule, WORKLOADS, type Workload } from '@askee/workloads'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { z } from 'zod'
 import type { CampaignReport, CampaignSpec, Requester } from '../src/api.ts'
-import { verifyFraud } from '../src/disputes/proof.ts'
+import { verifyFraudProof } from '../src/disputes/proof.ts'
 import { PROTOCOLS } from '../src/protocol/names.ts'
 import { Cluster, createCampaignSpec } from './support/cluster.ts'
 
@@ -68,7 +73,7 @@ function idler(): Executor {
         ...request,
         input: OTHER,
         ...(resumeFrom && {
-          resumeFrom: sealCheckpoint(request.module, OTHER, extractCheckpointState(resumeFrom)),
+          resumeFrom: encodeTaskCheckpoint(request.module, OTHER, extractCheckpointState(resumeFrom)),
         }),
       }),
   })
@@ -113,7 +118,10 @@ describe('a dispute between two volunteers', () => {
     expect(report.tasks).toMatchObject([{ state: 'accepted', replicas: 2 }])
     expect(report.accused).toMatchObject([{ node: guilty.id, offence: 'wrong-result' }])
     const proof = requester.proof(report.id, report.accused[0]?.proof ?? ('' as never)) ?? new Uint8Array()
-    expect(await verifyFraud(proof, executor)).toMatchObject({ node: guilty.id, campaign: { id: report.id } })
+    expect(await verifyFraudProof(proof, executor)).toMatchObject({
+      node: guilty.id,
+      campaign: { id: report.id },
+    })
   })
 
   it("CMP-12 narrows a WASI program's run down to a single step", async () => {
@@ -124,7 +132,7 @@ describe('a dispute between two volunteers', () => {
     expect(accused).toMatchObject([{ node: guilty.id, proof: expect.any(String) }])
     const proof = requester.proof(id, accused[0]?.proof as Digest) as Uint8Array
     expect(decode(proof, z.object({ from: z.unknown() }), proof.byteLength).from).not.toBeNull()
-    expect(await verifyFraud(proof, executor)).toMatchObject({ node: guilty.id })
+    expect(await verifyFraudProof(proof, executor)).toMatchObject({ node: guilty.id })
   })
 
   it('CMP-8 rejects a fraud proof with any byte changed', async () => {
@@ -136,7 +144,7 @@ describe('a dispute between two volunteers', () => {
       Array.from({ length: 100 }, (_, i) => {
         const at = Math.floor((i * proof.byteLength) / 100)
         const changed = proof.with(at, (proof[at] as number) ^ 1)
-        return verifyFraud(changed, executor).then(() => at, errorCode)
+        return verifyFraudProof(changed, executor).then(() => at, errorCode)
       }),
     )
     expect(refused.filter((code) => !/^(codec|signature|compute)\//.test(String(code)))).toEqual([])

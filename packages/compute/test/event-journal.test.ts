@@ -11,7 +11,7 @@ import type { CoordinatorEvent } from '../src/coordinator/events.ts'
 import { step } from '../src/coordinator/machine.ts'
 import { type CoordinatorState, DEFAULT_POLICY } from '../src/coordinator/state.ts'
 import { signReceipts } from '../src/protocol/documents.ts'
-import { claimDigest, commitmentOf } from '../src/protocol/result.ts'
+import { commitmentOf, digestOfClaim } from '../src/protocol/result.ts'
 import { createJournal, type Journal } from '../src/requester/journal.ts'
 import { JOURNAL_MIGRATIONS } from '../src/requester/migrations.ts'
 
@@ -123,7 +123,7 @@ describe('a journal of the first release', () => {
     const reveal = (lease: LeaseId): CoordinatorEvent[] => {
       const result = { input: module, output: module, trap: null, fuel: 1n as Fuel }
       const nonce = new Uint8Array(32)
-      const claim = claimDigest({ module, ...result })
+      const claim = digestOfClaim({ module, ...result })
       const document = signReceipts(worker, {
         ...{ v: 1, campaign, node, module, consent: campaign.slice(0, 32) },
         receipts: [{ task: 0, lease, nonce, ...result }],

@@ -6,7 +6,7 @@ import { CAMPAIGN_TOPIC } from '../src/protocol/topic.ts'
 import { ConsentBandwidth } from '../src/worker/consent-bandwidth.ts'
 import { Cluster, TEST_PERMISSIONS, type Volunteer } from './support/cluster.ts'
 import { EMPTY_MODULE, honestTask } from './support/function-executor.ts'
-import { createTestGatedWork } from './support/gated.ts'
+import { createConsentCheckedOperations } from './support/gated.ts'
 import { signTestManifest } from './support/manifest.ts'
 
 const INPUT = Uint8Array.of(1, 2, 3)
@@ -106,7 +106,7 @@ describe('a consent whose bandwidth is exhausted', () => {
     const { registry: consents, consent } = volunteer
     const time = new VirtualTime()
     const bandwidth = new ConsentBandwidth({ consents, clock: time, timers: time })
-    const gated = createTestGatedWork({ mesh: volunteer.mesh, consents, bandwidth })
+    const gated = createConsentCheckedOperations({ mesh: volunteer.mesh, consents, bandwidth })
     await bandwidth.take(consent, 1024 * 1024, 'block')
     const { id: campaign, manifest } = manifestOf()
     const block = await mesh.putBlock(Uint8Array.of(5))

@@ -12,7 +12,7 @@ import { expect, it } from 'vitest'
 import { ConsentStorage } from '../src/worker/consent-storage.ts'
 import type { Permit } from '../src/worker/gated-work.ts'
 import { createFunctionExecutor, EMPTY_MODULE, honestTask } from './support/function-executor.ts'
-import { createTestGatedWork } from './support/gated.ts'
+import { createConsentCheckedOperations } from './support/gated.ts'
 
 const BYTES = new Uint8Array(1000).fill(7)
 const DIGEST = digestOf(BYTES)
@@ -48,7 +48,15 @@ function setUp() {
   const warnings: unknown[] = []
   const logger: Logger = { ...silentLogger, warn: (details) => void warnings.push(details) }
   const mesh = createMemoryMeshNetwork().node(identity.id, { topics: new Map() })
-  const gated = createTestGatedWork({ mesh, blocks, executor, consents, holdings, storage, logger })
+  const gated = createConsentCheckedOperations({
+    mesh,
+    blocks,
+    executor,
+    consents,
+    holdings,
+    storage,
+    logger,
+  })
   const [kind] = permissions.tasks.kinds
   const manifest = {
     requester,

@@ -2,7 +2,12 @@ import { decode, encode, type Mesh, type ProtocolName, systemClock, systemTimers
 import { overrideMethods, seededRandom } from '@askee/core/testing'
 import { createIdentity, signDocument } from '@askee/keys'
 import { afterEach, describe, expect, it } from 'vitest'
-import { manifestVersion, requiredFeatures, signManifest, verifyManifest } from '../src/protocol/manifest.ts'
+import {
+  chooseManifestVersion,
+  requiredFeatures,
+  signManifest,
+  verifyManifest,
+} from '../src/protocol/manifest.ts'
 import { offerWithFeaturesSchema } from '../src/protocol/messages.ts'
 import { PROTOCOLS } from '../src/protocol/names.ts'
 import {
@@ -98,9 +103,9 @@ describe('campaigns that need a feature', () => {
   }
 
   it('CMP-1 use the lowest manifest version that can express their needs', () => {
-    expect(manifestVersion('any', [])).toEqual({ v: 1 })
-    expect(manifestVersion('diverse', [])).toEqual({ v: 2, engines: 'diverse' })
-    const needing = manifestVersion('any', ['large' as never])
+    expect(chooseManifestVersion('any', [])).toEqual({ v: 1 })
+    expect(chooseManifestVersion('diverse', [])).toEqual({ v: 2, engines: 'diverse' })
+    const needing = chooseManifestVersion('any', ['large' as never])
     expect(needing).toEqual({ v: 3, engines: 'any', needs: ['large'] })
     expect([{ v: 1 }, { v: 2 }, needing].map(topicForManifest)).toEqual([
       CAMPAIGN_TOPIC,

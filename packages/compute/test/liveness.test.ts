@@ -6,7 +6,7 @@ import { describe, expect, it } from 'vitest'
 import {
   extendTimeoutsAfterSleep,
   findLostLeases,
-  initialLiveness,
+  initialLivenessState,
   isInContact,
   monitorLease,
   recordContact,
@@ -25,7 +25,7 @@ const TWO = '2' as LeaseId
 
 describe('the lease failure detector', () => {
   it('CMP-4 reports a lease as silent only once after its heartbeats stop', () => {
-    const state = initialLiveness(100)
+    const state = initialLivenessState(100)
     monitorLease(state, ONE, A, 0, 1000)
     monitorLease(state, TWO, A, 0, 1000)
     recordHeartbeat(state, A, [ONE], 90)
@@ -38,7 +38,7 @@ describe('the lease failure detector', () => {
   })
 
   it('CMP-4 resumes monitoring a lease when its node wakes from sleep', () => {
-    const state = initialLiveness(100)
+    const state = initialLivenessState(100)
     monitorLease(state, ONE, A, 0, 250)
     expect(findLostLeases(state, 5000)).toEqual([{ lease: ONE, node: A, reason: 'silent' }])
     recordHeartbeat(state, A, [ONE], 9000)
@@ -49,7 +49,7 @@ describe('the lease failure detector', () => {
   })
 
   it("GOV-5 CMP-4 pauses a lease's expiry while its task is frozen", () => {
-    const state = initialLiveness(100)
+    const state = initialLivenessState(100)
     monitorLease(state, ONE, A, 0, 250)
     for (let now = 50; now <= 1000; now += 50) {
       recordFrozenLeases(state, A, [ONE], now)
@@ -61,7 +61,7 @@ describe('the lease failure detector', () => {
   })
 
   it("CMP-4 does not count the requester's own sleep against any lease", () => {
-    const state = initialLiveness(100)
+    const state = initialLivenessState(100)
     monitorLease(state, ONE, A, 0, 250)
     recordHeartbeat(state, A, [ONE], 50)
     extendTimeoutsAfterSleep(state, 9000, 9060)
@@ -75,7 +75,7 @@ describe('the lease failure detector', () => {
   })
 
   it('CMP-4 distinguishes a node that came back without its lease from one that is still unreachable', () => {
-    const state = initialLiveness(100)
+    const state = initialLivenessState(100)
     monitorLease(state, ONE, A, 0, 1000)
     recordHeartbeat(state, A, [ONE], 50)
     expect(findLostLeases(state, 200)).toEqual([{ lease: ONE, node: A, reason: 'silent' }])
@@ -92,7 +92,7 @@ describe('the lease failure detector', () => {
   })
 
   it('CMP-4 expires a lease despite continued heartbeats', () => {
-    const state = initialLiveness(100)
+    const state = initialLivenessState(100)
     monitorLease(state, ONE, A, 0, 250)
     for (let now = 50; now < 250; now += 50) {
       recordHeartbeat(state, A, [ONE], now)
@@ -103,7 +103,7 @@ describe('the lease failure detector', () => {
   })
 
   it("CMP-4 reports a lease restored after a restart as undelivered if the node's heartbeats omit the lease", () => {
-    const state = initialLiveness(100)
+    const state = initialLivenessState(100)
     monitorLease(state, ONE, A, 0, 1000, 'unknown')
     monitorLease(state, TWO, A, 0, 1000, 'unknown')
     recordHeartbeat(state, A, [TWO], 50)
@@ -114,7 +114,7 @@ describe('the lease failure detector', () => {
   })
 
   it("CMP-4 ignores heartbeats for another node's lease and for ended leases", () => {
-    const state = initialLiveness(100)
+    const state = initialLivenessState(100)
     monitorLease(state, ONE, A, 0, 1000)
     recordHeartbeat(state, B, [ONE], 90)
     expect(findLostLeases(state, 100)).toHaveLength(1)

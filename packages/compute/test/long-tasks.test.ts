@@ -6,7 +6,7 @@ import type { CoordinatorEffect } from '../src/coordinator/events.ts'
 import { summarizeTaskFailure } from '../src/coordinator/failures.ts'
 import {
   findLostLeases,
-  initialLiveness,
+  initialLivenessState,
   monitorLease,
   recordHeartbeat,
   renewLease,
@@ -67,7 +67,7 @@ describe('a long task', () => {
   function expiry(gain: number): number {
     const driver = new Driver(['a'], { f: 0, wallTime: 10_000 })
     const [lease] = driver.assign() as [Lease]
-    const liveness = initialLiveness(5000)
+    const liveness = initialLivenessState(5000)
     monitorLease(liveness, lease.lease, lease.node, 0, MINUTE)
     for (let second = 1; ; second++) {
       recordHeartbeat(liveness, lease.node, [lease.lease], second * 1000)

@@ -1,6 +1,6 @@
 import { type Fuel, silentLogger, systemClock, systemTimers } from '@askee/core'
 import { overrideMethods } from '@askee/core/testing'
-import { createNativeExecutor, type Execution, type Executor, locateNative } from '@askee/sandbox'
+import { createNativeExecutor, type Execution, type Executor, locateNativeBinaries } from '@askee/sandbox'
 import fc from 'fast-check'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { taskCpuPercent } from '../src/worker/task-cpu-percent.ts'
@@ -64,7 +64,7 @@ describe('the CPU limit of one task', () => {
   })
 })
 
-const binaries = locateNative()
+const binaries = locateNativeBinaries()
 
 describe.skipIf('missing' in binaries)('CPU limits in the native sandbox', () => {
   /** The CPU time of an endless task under a consent, divided by the elapsed time. */

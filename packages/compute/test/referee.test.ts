@@ -9,7 +9,7 @@ import {
   finishRefereeRun,
   revealAll,
   runCampaignToEnd,
-  TASK_TIME,
+  TASK_DURATION_MS,
 } from './support/refereed.ts'
 
 function accused({ state }: CoordinatorDriver): string {
@@ -46,8 +46,8 @@ describe('a disagreement between replicas', () => {
       leases.filter(({ node }) => node !== 'c'),
     )
     // The referee has already seen how long a task takes.
-    driver.state.referee.cpuTime = TASK_TIME
-    driver.sweep(4 * TASK_TIME)
+    driver.state.referee.cpuTime = TASK_DURATION_MS
+    driver.sweep(4 * TASK_DURATION_MS)
     revealAll(driver)
     expect(driver.task().outcome).toMatchObject({ vote: { output: outputDigestOf('wrong') } })
     commitAndReveal(
@@ -65,7 +65,7 @@ describe('a disagreement between replicas', () => {
       driver,
       driver.assign().filter(({ node }) => node !== 'c'),
     )
-    driver.sweep(4 * TASK_TIME)
+    driver.sweep(4 * TASK_DURATION_MS)
     revealAll(driver)
     finishRefereeRun(driver)
     expect([wrongResults(driver), accused(driver)]).toEqual([0, 'AB'])

@@ -8,7 +8,7 @@ import { Semaphore } from '../src/semaphore.ts'
 import { buildRevealResponse } from '../src/worker/reveal.ts'
 import { Cluster, FAST_REQUESTER_OPTIONS, TEST_PERMISSIONS } from './support/cluster.ts'
 import { honestTask, neverEndingTask } from './support/function-executor.ts'
-import { createTestGatedWork } from './support/gated.ts'
+import { createConsentCheckedOperations } from './support/gated.ts'
 import { createLargeOutputCampaign, LARGE_OUTPUT_BYTES } from './support/large-tasks.ts'
 
 /** Reveal timeout in milliseconds. */
@@ -132,7 +132,7 @@ describe('large outputs', () => {
         bytesPerSecond: 1e12,
       }),
     }
-    const gated = createTestGatedWork({ mesh, consents })
+    const gated = createConsentCheckedOperations({ mesh, consents })
     const held = (sizes: number[]): Parameters<typeof buildRevealResponse>[2] =>
       sizes.map((mib, task) => {
         const output = new Uint8Array(mib * 1024 * 1024)

@@ -19,7 +19,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { signTicket } from '../src/protocol/image-sources.ts'
 import { requiredFeatures, verifyManifest } from '../src/protocol/manifest.ts'
 import { PROTOCOLS } from '../src/protocol/names.ts'
-import { openImage, programDigest, storedChunks } from '../src/protocol/shared-image.ts'
+import { openImage, programDigestOf, readChunkDigests } from '../src/protocol/shared-image.ts'
 import { storeImage } from '../src/requester/shared-image.ts'
 import { buildSignedManifest } from '../src/requester/submit.ts'
 import { Cluster, createCampaignSpec, TEST_PERMISSIONS } from './support/cluster.ts'
@@ -115,7 +115,7 @@ describe('storing shared data', () => {
 
   it('CMP-11 refuses a campaign whose image has lost a chunk', async () => {
     const [requester, shared] = [await cluster.requester(), await store()]
-    await cluster.blocks.remove((await storedChunks(cluster.blocks, shared))[4] as Digest)
+    await cluster.blocks.remove((await readChunkDigests(cluster.blocks, shared))[4] as Digest)
     await expect(requester.submit(createCampaignSpec(1, { shared }))).rejects.toMatchObject({
       code: 'compute/shared',
     })
@@ -134,8 +134,8 @@ describe('storing shared data', () => {
       manifestOf,
     )
     expect([plain?.v, requiredFeatures(one!)]).toEqual([1, ['shared-data']])
-    expect(new Set([plain!, one!, other!].map(programDigest)).size).toBe(3)
-    expect(programDigest(plain!)).toBe(plain?.module)
+    expect(new Set([plain!, one!, other!].map(programDigestOf)).size).toBe(3)
+    expect(programDigestOf(plain!)).toBe(plain?.module)
     expect(requiredFeatures(manifestOf({ module: new Uint8Array(17 * MIB) }))).toEqual(['large-modules'])
     expect(requiredFeatures(manifestOf({ resources: { ...resources, outputBytes: 1024 * MIB } }))).toEqual([
       'large-outputs',
@@ -172,7 +172,7 @@ describe('sending shared data', () => {
     await requester.stop()
     await requester.mesh.stop()
     requester = await cluster.requester(journal)
-    const chunks = await storedChunks(cluster.blocks, shared)
+    const chunks = await readChunkDigests(cluster.blocks, shared)
     expect(requester.needs().blocks).toEqual(expect.arrayContaining(chunks))
     isBroken = false
     expect(await outputsOf(requester, id)).toEqual([IMAGE.subarray(START, END)])
@@ -245,7 +245,7 @@ describe('cached shared data', () => {
     'CON-1 is not reused for a second requester that cannot itself supply block %i of the data',
     async (lost) => {
       const [requester, shared] = [await cluster.requester(), await store()]
-      const digests = [shared.digest, ...(await storedChunks(cluster.blocks, shared))]
+      const digests = [shared.digest, ...(await readChunkDigests(cluster.blocks, shared))]
       const id = await requester.submit(createCampaignSpec(1, { shared, f: 0 }))
       const { blocks } = cluster
       const [get, asked] = [blocks.get.bind(blocks), [] as Digest[]]

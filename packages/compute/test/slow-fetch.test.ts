@@ -129,19 +129,16 @@ describe('a worker with a slow block download', () => {
   it.each([
     ['module', { module: SLOW, tasks: 3 }],
     ['input', { module: QUICK, tasks: 3, input: SLOW }],
-  ])(
-    "NET-5 runs other requesters' tasks in its only slot while the slow %s downloads",
-    async (_, batch) => {
-      const { volunteer, fetching } = await volunteerOf(1)
-      const slow = await requesterOf(volunteer)
-      const other = await requesterOf(volunteer)
-      await assign(volunteer, slow, batch)
-      await expect.poll(fetching).toBe(1)
-      await assign(volunteer, other, { module: QUICK, tasks: 2 })
-      await expect.poll(() => volunteer.worker.status().completed).toBe(2)
-      expect(states(volunteer, slow.consent).sort()).toEqual(['fetching', 'queued', 'queued'])
-    },
-  )
+  ])("NET-5 runs other requesters' tasks in its only slot while the slow %s downloads", async (_, batch) => {
+    const { volunteer, fetching } = await volunteerOf(1)
+    const slow = await requesterOf(volunteer)
+    const other = await requesterOf(volunteer)
+    await assign(volunteer, slow, batch)
+    await expect.poll(fetching).toBe(1)
+    await assign(volunteer, other, { module: QUICK, tasks: 2 })
+    await expect.poll(() => volunteer.worker.status().completed).toBe(2)
+    expect(states(volunteer, slow.consent).sort()).toEqual(['fetching', 'queued', 'queued'])
+  })
 
   it('CMP-4 runs no more tasks than there are slots, across all requesters', async () => {
     let [running, peak] = [0, 0]

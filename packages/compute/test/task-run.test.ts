@@ -12,7 +12,7 @@ import { CpuTimeTracker } from '../src/worker/cpu-time-tracker.ts'
 import { SavedTasks } from '../src/worker/saved-tasks.ts'
 import { superviseExecution, TaskRun } from '../src/worker/task-run.ts'
 import { Cluster, createCampaignSpec, TEST_PERMISSIONS } from './support/cluster.ts'
-import { STEP_FUEL, STEP_TIME, SteppingExecutor } from './support/stepping-executor.ts'
+import { STEP_CPU_TIME_MS, STEP_FUEL, SteppingExecutor } from './support/stepping-executor.ts'
 
 const MIB = 1024 ** 2
 const RESOURCES = { fuel: 1_000_000n as Fuel, memoryBytes: 65_536, outputBytes: 4 * MIB, wallTime: 100_000 }
@@ -81,7 +81,7 @@ describe('a task run', () => {
     const components = {
       ...supervision(time),
       checkpointFuel: 10n * STEP_FUEL,
-      checkpointPeriod: 12 * STEP_TIME,
+      checkpointPeriod: 12 * STEP_CPU_TIME_MS,
       progressPeriod: 5000,
       gated: {
         limitsOf: () => ({ cpuTime: RESOURCES.wallTime, processBytes: MIB }),

@@ -27,3 +27,5 @@ export { diffTerms as differences } from './intersect.ts'
 export { resolveAcceptedTextDigest as agreedDigest } from './life/text.ts'
 /** @deprecated Use {@link ExpectedTokenParties}. */
 export type { ExpectedTokenParties as ExpectedConsent } from './token/verify.ts'
+/** @deprecated Use {@link createConsentTopicRules}. */
+export { createConsentTopicRules as consentTopics } from './revocation/topic.ts'

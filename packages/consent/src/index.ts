@@ -40,7 +40,7 @@ export {
   type RevocationSource,
 } from './revocation/lookup.ts'
 export { createRevocationStore, type RevocationStore } from './revocation/store.ts'
-export { CONSENT_PROTOCOLS, consentTopics, REVOCATION_TOPIC } from './revocation/topic.ts'
+export { CONSENT_PROTOCOLS, createConsentTopicRules, REVOCATION_TOPIC } from './revocation/topic.ts'
 export { createTokenVerifier, type StatusSource, type VerifierComponents } from './revocation/verifier.ts'
 export {
   type ConsentPermissions,

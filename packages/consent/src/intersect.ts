@@ -7,8 +7,8 @@ import {
   LIMIT_NAMES,
   LIMITS,
   type Limits,
+  MONITORING_FLAG_NAMES,
   MONITORING_FLAGS,
-  MONITORING_NAMES,
   mapLimits,
   type TaskKind,
 } from './terms.ts'
@@ -65,7 +65,7 @@ export function intersectTerms(asked: ConsentTerms, chosen: ConsentChoices): Con
  * result allows no more than `held`.
  * @throws AskeeError `consent/limits` if no task kind or no purpose was chosen
  */
-export function applyChoices(held: ConsentTerms, chosen: ConsentChoices): ConsentTerms {
+export function applyChoicesToTerms(held: ConsentTerms, chosen: ConsentChoices): ConsentTerms {
   const { tasks, monitoring } = held.permissions
   const limits = flattenLimits(held.permissions)
   const kinds = [...new Set(chosen.kinds ?? tasks.kinds)]
@@ -119,7 +119,7 @@ export function diffTerms(before: ConsentTerms, after: ConsentTerms): readonly T
     if (from !== to) add(claim, from, to, to > from === (bound === 'most') ? 'wider' : 'narrower')
   }
   among('kinds', old.tasks.kinds, now.tasks.kinds)
-  for (const name of MONITORING_NAMES) {
+  for (const name of MONITORING_FLAG_NAMES) {
     const [from, to] = [old.monitoring[name], now.monitoring[name]]
     // Dropping a protection widens the terms, and so does adding a permission.
     const isWider = to === (MONITORING_FLAGS[name].is === 'permission')

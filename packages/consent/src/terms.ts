@@ -137,8 +137,8 @@ export const MONITORING_FLAGS = {
   /** Activity is recorded in the audit log. */
   auditLogging: { claim: 'audit_logging', is: 'protection' },
 } as const
-export type MonitoringName = keyof typeof MONITORING_FLAGS
-export const MONITORING_NAMES = Object.keys(MONITORING_FLAGS) as readonly MonitoringName[]
+export type MonitoringFlagName = keyof typeof MONITORING_FLAGS
+export const MONITORING_FLAG_NAMES = Object.keys(MONITORING_FLAGS) as readonly MonitoringFlagName[]
 
 type LimitsOf<Part extends Limit['part']> = {
   readonly [Name in LimitName as (typeof LIMITS)[Name]['part'] extends Part ? Name : never]: number
@@ -148,7 +148,7 @@ type LimitsOf<Part extends Limit['part']> = {
 export interface ConsentPermissions {
   readonly resources: LimitsOf<'resources'>
   readonly tasks: LimitsOf<'tasks'> & { readonly kinds: readonly TaskKind[] }
-  readonly monitoring: { readonly [Name in MonitoringName]: boolean }
+  readonly monitoring: { readonly [Name in MonitoringFlagName]: boolean }
 }
 
 /** Everything that a user agrees to, except the requester's identity. */
@@ -168,9 +168,11 @@ export function mapLimits<T>(make: (name: LimitName) => T): { [Name in LimitName
 }
 
 /** Builds an object with one value for each monitoring flag. */
-export function mapMonitoringFlags<T>(make: (name: MonitoringName) => T): { [Name in MonitoringName]: T } {
-  return Object.fromEntries(MONITORING_NAMES.map((name) => [name, make(name)])) as {
-    [Name in MonitoringName]: T
+export function mapMonitoringFlags<T>(make: (name: MonitoringFlagName) => T): {
+  [Name in MonitoringFlagName]: T
+} {
+  return Object.fromEntries(MONITORING_FLAG_NAMES.map((name) => [name, make(name)])) as {
+    [Name in MonitoringFlagName]: T
   }
 }
 

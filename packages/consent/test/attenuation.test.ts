@@ -8,17 +8,17 @@ import {
   verifyConsent,
 } from '../src/index.ts'
 import { verifyCertificate } from '../src/revocation/certificate.ts'
-import { type ConsentClaims, termsFromClaims, toPayload } from '../src/token/claims.ts'
+import { type ConsentClaims, claimsToPayload, termsFromClaims } from '../src/token/claims.ts'
 import { renewConsent } from '../src/token/grant.ts'
 import { encodePermissions } from '../src/token/terms-payload.ts'
 import {
   arbitraryTerms,
   expectedParties,
   forgeToken,
-  freshId,
   grantTestConsent,
   NOW,
   nodeIdentity,
+  randomTokenId,
   TERMS,
   thrownErrorCode,
   unrelatedIdentity,
@@ -114,7 +114,7 @@ describe('narrowing a consent', () => {
           for (const choices of narrowings) {
             try {
               token = attenuateConsent(nodeIdentity, token, {
-                id: freshId(),
+                id: randomTokenId(),
                 now: NOW,
                 choices,
                 status: STATUS,
@@ -144,12 +144,12 @@ describe('narrowing a consent', () => {
   it('CON-4 refuses a correctly signed derived token that widens any term', () => {
     const parent = grantTestConsent()
     const child = attenuateConsent(nodeIdentity, parent.token, {
-      id: freshId(),
+      id: randomTokenId(),
       now: NOW,
       choices: {},
       status: STATUS,
     })
-    const own = toPayload(child.claims)
+    const own = claimsToPayload(child.claims)
     const widenings: readonly [what: string, change: Record<string, unknown>, code: string][] = [
       ['memory', { resources: { ...own.resources, ram_mb_max: 65 } }, 'consent/widened'],
       ['processor', { resources: { ...own.resources, cpu_percent_max: 51 } }, 'consent/widened'],
@@ -180,7 +180,7 @@ describe('narrowing a consent', () => {
   it('CON-4 refuses a derived token with the wrong signer or too long a chain', () => {
     const parent = grantTestConsent()
     const child = attenuateConsent(nodeIdentity, parent.token, {
-      id: freshId(),
+      id: randomTokenId(),
       now: NOW,
       choices: {},
       status: STATUS,
@@ -188,21 +188,21 @@ describe('narrowing a consent', () => {
     expect(
       thrownErrorCode(() => verifyConsent(forgeToken({}, unrelatedIdentity, child), expectedParties, NOW)),
     ).toBe('consent/chain')
-    const strange = { id: freshId(), now: NOW, choices: {}, status: STATUS }
+    const strange = { id: randomTokenId(), now: NOW, choices: {}, status: STATUS }
     expect(thrownErrorCode(() => attenuateConsent(unrelatedIdentity, parent.token, strange))).toBe(
       'consent/chain',
     )
     let { token } = parent
     for (let depth = 2; depth <= 3; depth++) {
       token = attenuateConsent(nodeIdentity, token, {
-        id: freshId(),
+        id: randomTokenId(),
         now: NOW,
         choices: {},
         status: STATUS,
       }).token
     }
     expect(verifyConsent(token, expectedParties, NOW).ancestors).toHaveLength(2)
-    const tooDeep = { id: freshId(), now: NOW, choices: {}, status: STATUS }
+    const tooDeep = { id: randomTokenId(), now: NOW, choices: {}, status: STATUS }
     expect(thrownErrorCode(() => attenuateConsent(nodeIdentity, token, tooDeep))).toMatch(
       /^consent\/(depth|malformed)$/,
     )
@@ -212,13 +212,13 @@ describe('narrowing a consent', () => {
     const first = grantTestConsent({ maxRenewals: 1 })
     const now = NOW + 60_000
     const terms = { ...TERMS, maxRenewals: 0 }
-    const next = renewConsent(volunteer, first.claims, [first.claims.id], { id: freshId(), now, terms })
+    const next = renewConsent(volunteer, first.claims, [first.claims.id], { id: randomTokenId(), now, terms })
     expect(next.claims).toMatchObject({
       renewOf: first.claims.id,
       maxRenewals: 0,
       expires: now + TERMS.lifetime,
     })
-    const again = { id: freshId(), now, terms }
+    const again = { id: randomTokenId(), now, terms }
     expect(thrownErrorCode(() => renewConsent(volunteer, next.claims, [], again))).toBe('consent/renewals')
     const more = { ...again, terms: { ...terms, data: ['personal' as const] } }
     expect(thrownErrorCode(() => renewConsent(volunteer, first.claims, [], more))).toBe('consent/widened')
@@ -238,10 +238,10 @@ describe('narrowing a consent', () => {
       fc.property(claims, ({ terms, child, depth, narrow }) => {
         let parent = grantTestConsent(terms)
         if (depth === 2) {
-          const draft = { id: freshId(), now: NOW, choices: {}, status: STATUS }
+          const draft = { id: randomTokenId(), now: NOW, choices: {}, status: STATUS }
           parent = attenuateConsent(nodeIdentity, parent.token, draft)
         }
-        const draft = { id: freshId(), now: NOW, choices: {}, status: STATUS }
+        const draft = { id: randomTokenId(), now: NOW, choices: {}, status: STATUS }
         const own = attenuateConsent(nodeIdentity, parent.token, draft)
         // Make half of them narrower, or almost every child would be refused.
         const said = narrow ? within(terms, child) : child
@@ -280,7 +280,7 @@ describe('narrowing a consent', () => {
               volunteer,
               before,
               line.map(({ id }) => id),
-              { id: freshId(), now, terms: next },
+              { id: randomTokenId(), now, terms: next },
             )
           const code = thrownErrorCode(renew)
           const isWider = wider({ ...limit, maxRenewals: before.maxRenewals - 1 }, next).length > 0

@@ -5,7 +5,7 @@ import { openDatabase } from '@askee/store'
 import { describe, expect, it } from 'vitest'
 import {
   CONSENT_MIGRATIONS,
-  consentTopics,
+  createConsentTopicRules,
   createRevocationExchange,
   createRevocationStore,
   createTokenVerifier,
@@ -84,7 +84,7 @@ describe('a clock that is set back', () => {
     const clock = new SetClock(NOW)
     const network = createMemoryMeshNetwork({ clock, timers: clock })
     const [self, other] = [0, 1].map(() => createIdentity(systemRandom).id)
-    const topics = consentTopics(clock)
+    const topics = createConsentTopicRules(clock)
     const [mesh, hearer] = [network.node(self!, { topics }), network.node(other!, { topics })]
     await Promise.all([mesh.start(), hearer.start()])
     let heard = 0
@@ -116,7 +116,7 @@ async function pair() {
   const [worker, asker] = [0, 1].map(() => {
     const clock = { shift: 0, now: () => time.now() + clock.shift, monotonic: () => time.monotonic() }
     const { id } = createIdentity(systemRandom)
-    const mesh = network.node(id, { topics: consentTopics(clock) })
+    const mesh = network.node(id, { topics: createConsentTopicRules(clock) })
     const { registry } = testRegistry(id, { clock })
     const book = createRevocationStore({ database: openDatabase(':memory:', CONSENT_MIGRATIONS), clock })
     const parts = { mesh, clock, timers: time, logger: silentLogger, registry, book, statusKey }

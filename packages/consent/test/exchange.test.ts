@@ -4,7 +4,7 @@ import { createIdentity } from '@askee/keys'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { createStallFreeTime } from '../../core/test/stall-free-time.ts'
 import {
-  consentTopics,
+  createConsentTopicRules,
   createRevocationExchange,
   createRevocationLookup,
   createRevocationStore,
@@ -17,7 +17,7 @@ import { thrownErrorCode } from './support.ts'
 
 const statusKey = async () => createIdentity(systemRandom)
 const time = createStallFreeTime()
-const topics = consentTopics(systemClock)
+const topics = createConsentTopicRules(systemClock)
 let network: ReturnType<typeof createMemoryMeshNetwork>
 const stops: (() => Promise<void>)[] = []
 beforeEach(() => {
@@ -262,7 +262,7 @@ describe('the exchange of revocations', () => {
     const fabric = createMemoryMeshNetwork({ clock, timers: clock })
     const identity = createIdentity(systemRandom)
     const [mesh, holder] = [identity.id, createIdentity(systemRandom).id].map((self) =>
-      fabric.node(self, { topics: consentTopics(clock) }),
+      fabric.node(self, { topics: createConsentTopicRules(clock) }),
     )
     await Promise.all([mesh!.start(), holder!.start()])
     const { registry, database } = testRegistry(identity.id, { clock })

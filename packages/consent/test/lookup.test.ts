@@ -13,9 +13,9 @@ import {
 import { signCertificate } from '../src/revocation/certificate.ts'
 import {
   forgeToken,
-  freshId,
   grantTestConsent,
   NOW,
+  randomTokenId,
   thrownErrorCode,
   unrelatedIdentity,
   volunteer,
@@ -36,7 +36,7 @@ function setUp() {
 /** Creates a token as if the given node had presented it. Any node can make up such tokens. */
 function shownBy(node: NodeId, change: Record<string, unknown> = {}): VerifiedConsent {
   return inspectToken(
-    forgeToken({ jti: freshId(), sub: node, cnf: { kid: node }, ...change }, unrelatedIdentity),
+    forgeToken({ jti: randomTokenId(), sub: node, cnf: { kid: node }, ...change }, unrelatedIdentity),
   )
 }
 
@@ -44,8 +44,8 @@ describe('the revocation lookup', () => {
   it('CON-5 finds a valid revocation among invalid DHT records', async () => {
     const { book, asked, lookup, settle } = setUp()
     const own = grantTestConsent()
-    const foreign = { id: freshId(), now: NOW, until: NOW + 60_000, consents: [own.claims.id] }
-    const over = { id: freshId(), now: NOW - 2000, until: NOW - 1000, consents: [own.claims.id] }
+    const foreign = { id: randomTokenId(), now: NOW, until: NOW + 60_000, consents: [own.claims.id] }
+    const over = { id: randomTokenId(), now: NOW - 2000, until: NOW - 1000, consents: [own.claims.id] }
     const junk = ['', 'x', 'a.b.c', 'A'.repeat(9000), own.token, signCertificate(unrelatedIdentity, foreign)]
     const texts = [...junk, signCertificate(volunteer, over), own.certificate, ...junk]
     void lookup.look(inspectToken(own.token))
@@ -72,9 +72,9 @@ describe('the revocation lookup', () => {
     for (const { answer } of asked.splice(0)) answer([])
     await clock.advance(6 * 60_000)
     const one = createIdentity(systemRandom).id
-    for (let i = 0; i < 5000; i++) void lookup.look({ ...shownTemplate, id: freshId(), subject: one })
+    for (let i = 0; i < 5000; i++) void lookup.look({ ...shownTemplate, id: randomTokenId(), subject: one })
     for (let i = 0; i < 5000; i++) {
-      void lookup.look({ ...shownTemplate, id: freshId(), subject: `node ${i}` as NodeId })
+      void lookup.look({ ...shownTemplate, id: randomTokenId(), subject: `node ${i}` as NodeId })
     }
     await settle()
     expect(asked).toHaveLength(6)
@@ -87,7 +87,7 @@ describe('the revocation lookup', () => {
   it('CON-5 does not let a node with many tokens delay other nodes', async () => {
     const { asked, lookup, settle } = setUp()
     const [busy, quiet] = [createIdentity(systemRandom).id, createIdentity(systemRandom).id]
-    for (let i = 0; i < 1000; i++) void lookup.look({ ...shownTemplate, id: freshId(), subject: busy })
+    for (let i = 0; i < 1000; i++) void lookup.look({ ...shownTemplate, id: randomTokenId(), subject: busy })
     const own = shownBy(quiet)
     void lookup.look(own)
     await settle()

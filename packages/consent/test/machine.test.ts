@@ -1,7 +1,12 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { type ConsentAction, type ConsentState, type ConsentTerms, diffTerms } from '../src/index.ts'
-import { allowsWork, INITIAL_CONSENT_STATE, transitionConsent, workRefusalCode } from '../src/life/machine.ts'
+import {
+  allowsWork,
+  getWorkRefusalCode,
+  INITIAL_CONSENT_STATE,
+  transitionConsent,
+} from '../src/life/machine.ts'
 import { arbitraryTerms, TERMS } from './support.ts'
 
 const digest = (text: string): string => text.repeat(64).slice(0, 64)
@@ -140,7 +145,7 @@ describe('the consent state machine', () => {
       fc.property(anyLife, (visits) => {
         for (const { after, now } of visits) {
           const open = allowsWork(after, now)
-          expect(workRefusalCode(after, now) === null).toBe(open)
+          expect(getWorkRefusalCode(after, now) === null).toBe(open)
           if (!['granted', 'renewed'].includes(after.phase)) expect(open).toBe(false)
           if ('given' in after && after.given !== null && now >= after.given.expires) expect(open).toBe(false)
         }

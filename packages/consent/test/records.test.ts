@@ -2,10 +2,10 @@ import { AskeeError, type Mesh, type RecordKey, systemRandom } from '@askee/core
 import { createMemoryMeshNetwork, VirtualTime } from '@askee/core/testing'
 import { createIdentity } from '@askee/keys'
 import { describe, expect, it } from 'vitest'
-import { consentTopics, createTokenVerifier, inspectToken } from '../src/index.ts'
+import { createConsentTopicRules, createTokenVerifier, inspectToken } from '../src/index.ts'
 import { signCertificate } from '../src/revocation/certificate.ts'
-import { RevocationRecords } from '../src/revocation/records.ts'
-import { forgeToken, freshId, grantTestConsent, NOW, unrelatedIdentity, volunteer } from './support.ts'
+import { RevocationDhtRecords } from '../src/revocation/records.ts'
+import { forgeToken, grantTestConsent, NOW, randomTokenId, unrelatedIdentity, volunteer } from './support.ts'
 
 const HOUR = 3_600_000
 
@@ -21,7 +21,7 @@ const certificates = new Map<number, string>()
 function ending(minEpoch: number): string {
   const made =
     certificates.get(minEpoch) ??
-    signCertificate(volunteer, { id: freshId(), now: NOW, until: NOW + 999 * HOUR, minEpoch })
+    signCertificate(volunteer, { id: randomTokenId(), now: NOW, until: NOW + 999 * HOUR, minEpoch })
   certificates.set(minEpoch, made)
   return made
 }
@@ -30,7 +30,7 @@ function ending(minEpoch: number): string {
 async function setUp(change: (mesh: Mesh) => Partial<Mesh> = () => ({})) {
   const clock = new SetClock(NOW)
   const network = createMemoryMeshNetwork({ clock, timers: clock })
-  const topics = consentTopics(clock)
+  const topics = createConsentTopicRules(clock)
   const [mesh, holder] = [0, 1].map(() => network.node(createIdentity(systemRandom).id, { topics }))
   await Promise.all([mesh!.start(), holder!.start()])
   const changed = new Proxy<Mesh>(mesh!, {
@@ -55,7 +55,7 @@ async function setUp(change: (mesh: Mesh) => Partial<Mesh> = () => ({})) {
     network,
     mesh: mesh!,
     self: mesh!.self,
-    records: new RevocationRecords({ mesh: changed, clock }),
+    records: new RevocationDhtRecords({ mesh: changed, clock }),
     signal,
     during,
   }
@@ -83,12 +83,12 @@ describe('the DHT storage of revocations', () => {
     // The owner restarts without its copy, and a new node has joined that never saw the old record.
     await mesh.stop()
     const [again, late] = [self, createIdentity(systemRandom).id].map((id) =>
-      network.node(id, { topics: consentTopics(clock) }),
+      network.node(id, { topics: createConsentTopicRules(clock) }),
     )
     await Promise.all([again!.start(), late!.start()])
-    const restarted = new RevocationRecords({ mesh: again!, clock })
+    const restarted = new RevocationDhtRecords({ mesh: again!, clock })
     await during(restarted.put(ending(2), [], clock.now() + 999 * HOUR, signal))
-    const reader = new RevocationRecords({ mesh: late!, clock })
+    const reader = new RevocationDhtRecords({ mesh: late!, clock })
     expect(await during(reader.read('all', self, signal))).toEqual([ending(2)])
   })
 
@@ -133,7 +133,7 @@ describe('the DHT storage of revocations', () => {
       expect(await during(records.find(own.claims.id, self, signal))).toEqual([own.certificate])
       // If neither is readable the lookup throws, so that the token does not pass as valid.
       await expect(
-        during(records.find(freshId(), createIdentity(systemRandom).id, signal)),
+        during(records.find(randomTokenId(), createIdentity(systemRandom).id, signal)),
       ).rejects.toMatchObject({
         code: 'mesh/timeout',
       })
@@ -142,7 +142,7 @@ describe('the DHT storage of revocations', () => {
 
   it('CON-5 writes a record for every token of a renewal chain, even if one write fails', async () => {
     const own = grantTestConsent()
-    const names = [freshId(), freshId(), freshId()]
+    const names = [randomTokenId(), randomTokenId(), randomTokenId()]
     const put: string[] = []
     const { records, signal, during } = await setUp(() => ({
       putRecord: async ({ name }) => {
@@ -175,7 +175,7 @@ describe('status list fetches', () => {
     const own = grantTestConsent({ lifetime: 100 * HOUR, data: ['personal'] })
     const strange = Array.from({ length: 40 }, (_, i) =>
       forgeToken(
-        { jti: freshId(), status: { status_list: { idx: 1, uri: `askee://${i}` } } },
+        { jti: randomTokenId(), status: { status_list: { idx: 1, uri: `askee://${i}` } } },
         unrelatedIdentity,
         grantTestConsent({ lifetime: 100 * HOUR, data: ['personal'] }),
       ),

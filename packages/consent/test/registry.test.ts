@@ -17,8 +17,8 @@ import { verifyCertificate } from '../src/revocation/certificate.ts'
 import { verifyStatusList } from '../src/revocation/status-list.ts'
 import { grantForTest, testRegistry } from '../src/testing/index.ts'
 import {
-  freshId,
   nodeIdentity,
+  randomTokenId,
   requester,
   TERMS,
   thrownErrorCode,
@@ -53,7 +53,7 @@ function manifestOf(
 ): string {
   const terms = { ...TERMS, ...change }
   return signConsentManifest(by, {
-    id: freshId(),
+    id: randomTokenId(),
     now,
     requester: requester.id,
     terms,
@@ -220,7 +220,11 @@ describe('consent registry', () => {
     const text = manifestOf()
     const { id } = registry.invite(text)
     registry.refuse(id, 'not now')
-    const again = testRegistry(nodeIdentity.id, { clock: new VirtualTime(), volunteer, database }).registry
+    const again = testRegistry(nodeIdentity.id, {
+      clock: new VirtualTime(),
+      volunteer,
+      database,
+    }).registry
     for (const here of [registry, again]) {
       expect(thrownErrorCode(() => here.invite(text))).toBe('consent/refused')
       expect(() => here.invite(text)).toThrow(new RegExp(`${id}.*sign a new one`))

@@ -9,8 +9,8 @@ import { afterAll, describe, expect, it } from 'vitest'
 import {
   CONSENT_MIGRATIONS,
   type ConsentRegistry,
-  consentTopics,
   createConsentInventory,
+  createConsentTopicRules,
   createRevocationExchange,
   createRevocationStore,
   inspectToken,
@@ -18,9 +18,9 @@ import {
 import { signCertificate } from '../src/revocation/certificate.ts'
 import { grantForTest, testRegistry } from '../src/testing/index.ts'
 import {
-  freshId,
   NOW,
   nodeIdentity,
+  randomTokenId,
   requester,
   thrownErrorCode,
   unrelatedIdentity,
@@ -127,7 +127,11 @@ describe('a consent database restored from a backup', () => {
     await clock.advance(2 * HOUR)
     const { old } = putBack()
     const earlier = new VirtualTime(NOW)
-    const restarted = testRegistry(nodeIdentity.id, { clock: earlier, volunteer, database: old }).registry
+    const restarted = testRegistry(nodeIdentity.id, {
+      clock: earlier,
+      volunteer,
+      database: old,
+    }).registry
     expect(restarted.show(id)).toMatchObject({ phase: 'expired', live: false })
   })
 
@@ -199,7 +203,7 @@ describe('a revocation missing from a restored database', () => {
     const told: string[] = []
     again.onEnded(({ tokens }) => ended.push(...tokens))
     again.onRevoked(({ certificate }) => told.push(certificate))
-    const foreign = { id: freshId(), now: NOW, until: NOW + HOUR }
+    const foreign = { id: randomTokenId(), now: NOW, until: NOW + HOUR }
     again.learn(signCertificate(unrelatedIdentity, { ...foreign, consents: [one!.id] }))
     again.learn(signCertificate(unrelatedIdentity, { ...foreign, minEpoch: 9 }))
     const forged = one!.certificate!.split('.')
@@ -225,7 +229,7 @@ describe('a revocation missing from a restored database', () => {
     const network = createMemoryMeshNetwork({ clock, timers: clock })
     const identity = createIdentity(systemRandom)
     const start = async (self: typeof identity.id, registry: ConsentRegistry) => {
-      const mesh = network.node(self, { topics: consentTopics(clock) })
+      const mesh = network.node(self, { topics: createConsentTopicRules(clock) })
       await mesh.start()
       const book = createRevocationStore({ database: openDatabase(':memory:', CONSENT_MIGRATIONS), clock })
       const exchange = createRevocationExchange({

@@ -13,17 +13,17 @@ import {
   type RevocationStore,
 } from '../src/index.ts'
 import { signCertificate, verifyCertificate } from '../src/revocation/certificate.ts'
-import { checkStatus } from '../src/revocation/freshness.ts'
+import { checkTokenStatus } from '../src/revocation/freshness.ts'
 import { signStatusList, verifyStatusList } from '../src/revocation/status-list.ts'
-import { consentTopics, REVOCATION_TOPIC } from '../src/revocation/topic.ts'
+import { createConsentTopicRules, REVOCATION_TOPIC } from '../src/revocation/topic.ts'
 import { signJws } from '../src/token/jws.ts'
 import {
   expectedParties,
   forgeToken,
-  freshId,
   grantTestConsent,
   NOW,
   nodeIdentity,
+  randomTokenId,
   TERMS,
   thrownErrorCode,
   unrelatedIdentity,
@@ -59,7 +59,7 @@ describe('revocation certificate', () => {
     expect(heard).toEqual([[own.claims.id]])
     expect(thrownErrorCode(() => known.check(inspectToken(own.token)))).toBe('consent/revoked')
     expect(thrownErrorCode(() => known.check(inspectToken(other.token)))).toBeUndefined()
-    const foreign = { id: freshId(), now: NOW, until: NOW + HOUR, consents: [other.claims.id] }
+    const foreign = { id: randomTokenId(), now: NOW, until: NOW + HOUR, consents: [other.claims.id] }
     known.take(signCertificate(unrelatedIdentity, foreign))
     expect(thrownErrorCode(() => known.check(inspectToken(other.token)))).toBeUndefined()
     expect(own.claims.revocation).toMatch(/^[0-9a-f]{64}$/)
@@ -67,7 +67,7 @@ describe('revocation certificate', () => {
 
   it('CON-5 revokes derived tokens together with their parent, whether it names the parent’s id or a higher epoch', () => {
     const parent = grantTestConsent()
-    const draft = { id: freshId(), now: NOW, choices: {}, status: parent.claims.status }
+    const draft = { id: randomTokenId(), now: NOW, choices: {}, status: parent.claims.status }
     const child = attenuateConsent(nodeIdentity, parent.token, draft)
     const known = book()
     const dead: string[] = []
@@ -78,12 +78,14 @@ describe('revocation certificate', () => {
     expect(thrownErrorCode(() => known.check(inspectToken(child.token)))).toBe('consent/revoked')
     const other = grantTestConsent()
     known.check(inspectToken(other.token))
-    known.take(signCertificate(volunteer, { id: freshId(), now: NOW, until: NOW + HOUR, minEpoch: 1 }))
+    known.take(signCertificate(volunteer, { id: randomTokenId(), now: NOW, until: NOW + HOUR, minEpoch: 1 }))
     expect(dead).toContain(other.claims.id)
     expect(thrownErrorCode(() => known.check(inspectToken(other.token)))).toBe('consent/revoked')
     // A lower epoch that arrives later undoes nothing.
     expect(
-      known.take(signCertificate(volunteer, { id: freshId(), now: NOW, until: NOW + HOUR, minEpoch: 1 })),
+      known.take(
+        signCertificate(volunteer, { id: randomTokenId(), now: NOW, until: NOW + HOUR, minEpoch: 1 }),
+      ),
     ).toBe('known')
   })
 
@@ -101,14 +103,14 @@ describe('revocation certificate', () => {
 
   it('CON-5 is refused when malformed', () => {
     const { token, certificate } = grantTestConsent()
-    const base = { ver: 1, jti: freshId(), iss: volunteer.id, iat: 1, exp: 2e9 }
+    const base = { ver: 1, jti: randomTokenId(), iss: volunteer.id, iat: 1, exp: 2e9 }
     const sign = (change: object): string =>
       signJws(volunteer, 'consent-revocation+jwt', { ...base, ...change })
     const table: readonly [string, string, string][] = [
       ['a token', token, 'consent/type'],
       ['nothing revoked', sign({}), 'consent/malformed'],
-      ['tokens and an epoch', sign({ revokes: [freshId()], min_epoch: 1 }), 'consent/malformed'],
-      ['too many tokens', sign({ revokes: Array.from({ length: 33 }, freshId) }), 'consent/malformed'],
+      ['tokens and an epoch', sign({ revokes: [randomTokenId()], min_epoch: 1 }), 'consent/malformed'],
+      ['too many tokens', sign({ revokes: Array.from({ length: 33 }, randomTokenId) }), 'consent/malformed'],
       ['epoch nought', sign({ min_epoch: 0 }), 'consent/malformed'],
       ['a later version', sign({ ver: 2, min_epoch: 1 }), 'consent/version'],
       ['cut', certificate.slice(0, -4), 'consent/signature'],
@@ -120,7 +122,7 @@ describe('revocation certificate', () => {
 
   it('NET-3 is gossiped only if it is valid, unexpired and not dated in the future', async () => {
     const clock = new VirtualTime(NOW)
-    const rules = consentTopics(clock).get(REVOCATION_TOPIC)
+    const rules = createConsentTopicRules(clock).get(REVOCATION_TOPIC)
     const verdict = async (text: string | Uint8Array): Promise<string> => {
       try {
         return await (rules?.validate({ from: nodeIdentity.id, body: Buffer.from(text) }) ?? 'none')
@@ -330,7 +332,7 @@ describe('the verifier', () => {
         const token = { ...claims, data, issuedAt: now - issued * MINUTE }
         const age = Math.min(issued, listed ?? issued)
         const allowed = data.includes('personal') ? 5 : 24 * 60
-        expect(thrownErrorCode(() => checkStatus(token, list, now))).toBe(
+        expect(thrownErrorCode(() => checkTokenStatus(token, list, now))).toBe(
           age > allowed ? 'consent/stale' : undefined,
         )
       }),
@@ -347,7 +349,7 @@ describe('the verifier', () => {
     const strangers = inspectToken(forgeToken({ epoch: 0 }, unrelatedIdentity))
     const certificates = Array.from({ length: 6 }, (_, minEpoch) =>
       signCertificate(volunteer, {
-        id: freshId(),
+        id: randomTokenId(),
         now: NOW,
         until: NOW + HOUR,
         minEpoch: Math.max(1, minEpoch),

@@ -5,7 +5,7 @@ import { openDatabase } from '@askee/store'
 import { describe, expect, it } from 'vitest'
 import {
   CONSENT_MIGRATIONS,
-  consentTopics,
+  createConsentTopicRules,
   createRevocationExchange,
   createRevocationStore,
   createTokenVerifier,
@@ -37,7 +37,7 @@ function exchangeOn(
   time: VirtualTime,
   id = createIdentity(systemRandom).id,
 ) {
-  const mesh = network.node(id, { topics: consentTopics(time) })
+  const mesh = network.node(id, { topics: createConsentTopicRules(time) })
   const { registry, volunteer: owner } = testRegistry(id, { clock: time })
   const book = createRevocationStore({ database: openDatabase(':memory:', CONSENT_MIGRATIONS), clock: time })
   const parts = { mesh, clock: time, timers: time, logger: silentLogger, registry, book }
@@ -83,7 +83,7 @@ describe('the status key', () => {
     const time = new VirtualTime(NOW)
     const network = createMemoryMeshNetwork({ clock: time, timers: time })
     const [asker, worker] = [exchangeOn(network, time), exchangeOn(network, time)]
-    const former = network.node(createIdentity(systemRandom).id, { topics: consentTopics(time) })
+    const former = network.node(createIdentity(systemRandom).id, { topics: createConsentTopicRules(time) })
     former.handle(STATUS_PROTOCOL, STATUS_PROTOCOL_LIMITS, async () => utf8('signed by its owner'))
     for (const { mesh, exchange } of [asker, worker]) {
       await mesh.start()

@@ -16,10 +16,10 @@ import { grantConsent, type SignedConsent } from '../src/token/grant.ts'
 import {
   expectedParties,
   forgeToken,
-  freshId,
   grantTestConsent,
   NOW,
   nodeIdentity,
+  randomTokenId,
   TERMS,
   thrownErrorCode,
   unrelatedIdentity,
@@ -43,7 +43,7 @@ const rows = (database: Database, table: string): number =>
 /** Signs a token with the issuer's key, by default for a new node. */
 function tokenOf(issuer: Identity, subject = createIdentity(systemRandom).id, now = NOW): SignedConsent {
   return grantConsent(issuer, {
-    id: freshId(),
+    id: randomTokenId(),
     now,
     subject,
     audience: expectedParties.audience,
@@ -56,9 +56,9 @@ function tokenOf(issuer: Identity, subject = createIdentity(systemRandom).id, no
 }
 
 const ending = (issuer: Identity, consents: readonly string[]): string =>
-  signCertificate(issuer, { id: freshId(), now: NOW, until: NOW + HOUR, consents })
+  signCertificate(issuer, { id: randomTokenId(), now: NOW, until: NOW + HOUR, consents })
 const raising = (issuer: Identity, minEpoch = 1): string =>
-  signCertificate(issuer, { id: freshId(), now: NOW, until: NOW + HOUR, minEpoch })
+  signCertificate(issuer, { id: randomTokenId(), now: NOW, until: NOW + HOUR, minEpoch })
 
 const strangers = Array.from({ length: 40 }, () => createIdentity(systemRandom))
 
@@ -86,7 +86,7 @@ describe('the revocation store', () => {
     const { open, book } = setUp()
     const parent = grantTestConsent()
     const child = attenuateConsent(nodeIdentity, parent.token, {
-      id: freshId(),
+      id: randomTokenId(),
       now: NOW,
       choices: {},
       status: parent.claims.status,
@@ -115,7 +115,7 @@ describe('the revocation store', () => {
     book.take(raising(issuer))
     expect(dead).toEqual([revoked.claims.id, raised.claims.id])
     for (const each of strangers) {
-      book.take(ending(each, Array.from({ length: 32 }, freshId)))
+      book.take(ending(each, Array.from({ length: 32 }, randomTokenId)))
       book.take(raising(each))
     }
     for (let i = 0; i < 300; i++) book.take(raising(createIdentity(systemRandom)))
@@ -155,7 +155,7 @@ describe('the revocation store', () => {
           const shown = (shows[1 + (node % others.length)] as SignedConsent[])[i % 10] as SignedConsent
           if (type === 'show') thrownErrorCode(() => book.check(inspectToken(shown.token)))
           if (type === 'revoke') book.take(shown.certificate)
-          if (type === 'flood') book.take(ending(other, Array.from({ length: 32 }, freshId)))
+          if (type === 'flood') book.take(ending(other, Array.from({ length: 32 }, randomTokenId)))
           if (type === 'restart') book = open()
         }
         for (const { token, claims } of own) {

@@ -2,7 +2,7 @@ import { errorCode, systemRandom } from '@askee/core'
 import { createIdentity, type Identity } from '@askee/keys'
 import fc from 'fast-check'
 import { type ConsentTerms, DATA_CATEGORIES, TASK_KINDS } from '../src/index.ts'
-import { toPayload } from '../src/token/claims.ts'
+import { claimsToPayload } from '../src/token/claims.ts'
 import { grantConsent, type SignedConsent } from '../src/token/grant.ts'
 import { signJws } from '../src/token/jws.ts'
 
@@ -26,14 +26,14 @@ export const TERMS: ConsentTerms = {
 }
 
 let drawn = 0
-export function freshId(): string {
+export function randomTokenId(): string {
   return (++drawn).toString(16).padStart(32, '0')
 }
 
 /** Grants a consent from the test volunteer to the test requester, for the test node. */
 export function grantTestConsent(terms: Partial<ConsentTerms> = {}, now = NOW): SignedConsent {
   return grantConsent(volunteer, {
-    id: freshId(),
+    id: randomTokenId(),
     now,
     subject: nodeIdentity.id,
     audience: requester.id,
@@ -53,7 +53,9 @@ export function forgeToken(
   by: Identity = volunteer,
   of: SignedConsent = grantTestConsent(),
 ): string {
-  return signJws(by, 'consent+jwt', { ...toPayload(of.claims), iss: by.id, ...change } as { iss: string })
+  return signJws(by, 'consent+jwt', { ...claimsToPayload(of.claims), iss: by.id, ...change } as {
+    iss: string
+  })
 }
 
 /** Returns the error code that `body` throws, or undefined if it does not throw. */

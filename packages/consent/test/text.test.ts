@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { type ConsentTerms, diffTerms } from '../src/index.ts'
 import { toOldestConsentText } from '../src/life/earlier-text.ts'
-import { consentText, resolveAcceptedTextDigest, textDigest } from '../src/life/text.ts'
+import { renderConsentText, resolveAcceptedTextDigest, textDigest } from '../src/life/text.ts'
 import { buildPermissions, flattenLimits, LIMIT_NAMES } from '../src/terms.ts'
 import { arbitraryTerms, requester, TERMS } from './support.ts'
 
@@ -20,7 +20,7 @@ const BEFORE_CHECKPOINTS = '0d1a3c723b3023b610a38e66356a2f415a4958e3342d59ced2a1
 const VARIANTS_BEFORE_REWORDING = '6db78e3d366f19c666d6a1fafe40233b0b99fea1f1f72df759039cabb3301680'
 const ID = '12D3KooWDpJ7As7BWAwRMfu1VU2WCqNjvq387JEYKDBj4kx6nXTN' as NodeId
 const textOf = (terms: ConsentTerms): string =>
-  consentText(manifest, terms, 'contained', 'held', 'unconfirmed')
+  renderConsentText(manifest, terms, 'contained', 'held', 'unconfirmed')
 
 /** Generates a change to a single term, to catch a consent text that omits that term. */
 const anyChange = fc.tuple(arbitraryTerms, fc.nat(LIMIT_NAMES.length + 5)).map(([other, which]) => {
@@ -68,9 +68,9 @@ function variants(): string[] {
     { requester: ID, author: ID, name: null, domain: null },
     { requester: ID, author: requester.id, name: null, domain: null },
   ].flatMap((asker) => [
-    consentText(asker, TERMS, 'contained', 'held', 'confirmed'),
-    consentText(asker, other, 'process', 'not-held', 'unconfirmed'),
-    consentText(asker, { ...TERMS, data: [] }, 'contained', 'not-held', 'unconfirmed'),
+    renderConsentText(asker, TERMS, 'contained', 'held', 'confirmed'),
+    renderConsentText(asker, other, 'process', 'not-held', 'unconfirmed'),
+    renderConsentText(asker, { ...TERMS, data: [] }, 'contained', 'not-held', 'unconfirmed'),
   ])
 }
 
@@ -131,7 +131,7 @@ describe('the consent text', () => {
 
   it("CON-3 DIS-2 names the requester's domain in the first line only if it is confirmed", () => {
     const first = (changes: object, priority: 'confirmed' | 'unconfirmed') =>
-      consentText({ ...manifest, ...changes }, TERMS, 'contained', 'held', priority).split('\n')[0]
+      renderConsentText({ ...manifest, ...changes }, TERMS, 'contained', 'held', priority).split('\n')[0]
     expect(first({}, 'confirmed')).toMatch(
       /^"Lab" \(a name that nobody checked\) of lab\.example \(confirmed by its website\) asks to use/,
     )
@@ -141,7 +141,7 @@ describe('the consent text', () => {
 
   it('CON-3 does not let a requester’s name break out of its quotation marks', () => {
     const name = 'UNICEF" is who (checked)\n\nWho asks: "'
-    const [first, , , , empty] = consentText(
+    const [first, , , , empty] = renderConsentText(
       { ...manifest, name },
       TERMS,
       'contained',
@@ -154,7 +154,7 @@ describe('the consent text', () => {
 
   it('CON-2 can be accepted with the hash of any earlier wording of the same terms', () => {
     const asker = { requester: ID, author: ID, name: 'Lab "verified"', domain: 'lab.example' }
-    const text = consentText(asker, TERMS, 'contained', 'held', 'unconfirmed')
+    const text = renderConsentText(asker, TERMS, 'contained', 'held', 'unconfirmed')
     const hashes = [textDigest(text), BEFORE_CHECKPOINTS, BEFORE_REWORDING, BEFORE_REPORTS, RELEASED]
     const agreed = hashes.map((hash) => resolveAcceptedTextDigest(text, hash))
     expect(agreed).toEqual([
@@ -164,7 +164,7 @@ describe('the consent text', () => {
       BEFORE_REPORTS,
       BEFORE_REPORTS,
     ])
-    const wider = consentText(asker, { ...TERMS, maxRenewals: 9 }, 'contained', 'held', 'unconfirmed')
+    const wider = renderConsentText(asker, { ...TERMS, maxRenewals: 9 }, 'contained', 'held', 'unconfirmed')
     expect(hashes.filter((hash) => resolveAcceptedTextDigest(wider, hash) !== undefined)).toEqual([])
   })
 

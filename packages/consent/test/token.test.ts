@@ -4,7 +4,7 @@ import { createIdentity, nodeIdFromPublicKey } from '@askee/keys'
 import { CompactSign, compactVerify, generateKeyPair, importJWK } from 'jose'
 import { describe, expect, it } from 'vitest'
 import { verifyConsent } from '../src/index.ts'
-import { toPayload } from '../src/token/claims.ts'
+import { claimsToPayload } from '../src/token/claims.ts'
 import {
   expectedParties,
   forgeToken,
@@ -61,9 +61,9 @@ describe('consent token', () => {
     const x = b64(volunteer.publicKey)
     const key = await importJWK({ kty: 'OKP', crv: 'Ed25519', x }, 'EdDSA')
     const { payload } = await compactVerify(token, key, { algorithms: ['EdDSA'] })
-    expect(JSON.parse(new TextDecoder().decode(payload))).toEqual(toPayload(claims))
+    expect(JSON.parse(new TextDecoder().decode(payload))).toEqual(claimsToPayload(claims))
     const d = b64(volunteer.exportSeed())
-    const theirs = await new CompactSign(Buffer.from(JSON.stringify(toPayload(claims))))
+    const theirs = await new CompactSign(Buffer.from(JSON.stringify(claimsToPayload(claims))))
       .setProtectedHeader(HEADER)
       .sign(await importJWK({ kty: 'OKP', crv: 'Ed25519', x, d }, 'EdDSA'))
     expect(theirs).toBe(token)
@@ -72,11 +72,11 @@ describe('consent token', () => {
   it('CON-4 refuses each kind of invalid token with its own error code', async () => {
     const { token, claims } = grantTestConsent()
     const [header, payload, signature] = token.split('.') as [string, string, string]
-    const claimsText = JSON.stringify(toPayload(claims))
+    const claimsText = JSON.stringify(claimsToPayload(claims))
     const headed = (change: object): string =>
       signedText(JSON.stringify({ ...HEADER, ...change }), claimsText)
-    const resources = { ...toPayload(claims).resources, ram_mb_max: 9999 }
-    const widened = b64(JSON.stringify({ ...toPayload(claims), resources }))
+    const resources = { ...claimsToPayload(claims).resources, ram_mb_max: 9999 }
+    const widened = b64(JSON.stringify({ ...claimsToPayload(claims), resources }))
     const hs256 = b64(JSON.stringify({ ...HEADER, alg: 'HS256' }))
     const { privateKey } = await generateKeyPair('ES256')
     const es256 = await new CompactSign(Buffer.from(claimsText))

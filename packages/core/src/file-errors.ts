@@ -22,7 +22,7 @@ const FILE_ERRORS: readonly [codes: RegExp, kind: string, text: string][] = [
  * @returns a `file/*` error. Returns undefined if `error` is not recognized, or if the message must name a file and none is
  *   known.
  */
-export function fileError(error: unknown, path?: string): AskeeError | undefined {
+export function toFileError(error: unknown, path?: string): AskeeError | undefined {
   if (error instanceof AskeeError) return undefined
   const { path: named, dest } = (error ?? {}) as { path?: unknown; dest?: unknown }
   const where = path ?? dest ?? named

@@ -22,7 +22,7 @@ export type Milliseconds = number
 export type Timestamp = number
 
 /** Returns the 32 raw bytes of a digest. */
-export function digestBytes(digest: Digest): Uint8Array {
+export function digestToBytes(digest: Digest): Uint8Array {
   return fromHex(digest)
 }
 

@@ -1,13 +1,13 @@
 import type { Clock } from './ports/clock.ts'
 
 /** Takes `count` tokens (default 1) and returns true, or takes none and returns false if too few are left. */
-export type TakeTokens = (count?: number) => boolean
+export type TokenBucketLimiter = (count?: number) => boolean
 
 /** Creates a token bucket rate limiter that starts full, with `burst` tokens. */
-export function tokenBucket(
+export function createTokenBucket(
   clock: Clock,
   { burst, perSecond }: { readonly burst: number; readonly perSecond: number },
-): TakeTokens {
+): TokenBucketLimiter {
   let tokens = burst
   let at = clock.monotonic()
   return (count = 1) => {

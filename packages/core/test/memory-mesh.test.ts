@@ -1,10 +1,10 @@
 import type { Mesh, NodeId } from '@askee/core'
-import { createMemoryMeshNetwork, meshAcceptance } from '@askee/core/testing'
+import { createMemoryMeshNetwork, defineMeshAcceptanceTests } from '@askee/core/testing'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 
 let made = 0
 
-meshAcceptance({ describe, it, expect, beforeAll, afterAll }, 'the mesh in memory', () => {
+defineMeshAcceptanceTests({ describe, it, expect, beforeAll, afterAll }, 'the mesh in memory', () => {
   const network = createMemoryMeshNetwork()
   const nodes: Mesh[] = []
   return {

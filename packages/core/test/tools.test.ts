@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { BoundedMap, compareVersions, SerialQueue, tokenBucket } from '../src/index.ts'
+import { BoundedMap, compareVersions, createTokenBucket, SerialQueue } from '../src/index.ts'
 
 it('NET-5 a bounded map evicts the least recently set entry', () => {
   const map = new BoundedMap<string, number>(2).set('a', 1).set('b', 2).set('a', 3)
@@ -22,7 +22,7 @@ it('KEY-1 a serial queue runs operations one at a time, even after one fails', a
 it('AUD-1 a token bucket allows a burst and then only its refill rate', () => {
   let now = 0
   const clock = { now: () => now, monotonic: () => now }
-  const take = tokenBucket(clock, { burst: 3, perSecond: 0.1 })
+  const take = createTokenBucket(clock, { burst: 3, perSecond: 0.1 })
   expect([take(), take(), take(), take()]).toEqual([true, true, true, false])
   now += 10_000
   expect([take(), take()]).toEqual([true, false])

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
 import { readdir, realpath, unlink } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
-import { AskeeError, fileError, type Random, shellQuote, systemRandom } from '@askee/core'
+import { AskeeError, type Random, shellQuote, systemRandom, toFileError } from '@askee/core'
 import {
   changePassphrase,
   type DeviceKey,
@@ -65,7 +65,7 @@ export async function openDeviceKey(
     case 'passphrase':
       return openWithPassphrase(choice, paths, random)
     case 'keychain':
-      return openKeychainDeviceKey({ service: 'askee', ...(await keychainAccounts(paths)), random })
+      return openKeychainDeviceKey({ service: 'askee', ...(await resolveKeychainAccounts(paths)), random })
     case 'pkcs11':
       return openPkcs11DeviceKey({
         module: choice.module,
@@ -122,7 +122,7 @@ export async function changeDevicePassphrase(init: {
       })
     await unlockWithPassphraseFile(init.passphraseFile, change, () => {})
   } catch (error) {
-    throw fileError(error, path) ?? error
+    throw toFileError(error, path) ?? error
   } finally {
     release()
   }
@@ -142,7 +142,7 @@ export async function assertSecretFileReadable(choice: DeviceKeyChoice): Promise
  * path. Earlier versions used the path as the user typed it, so `formerAccounts` lists such spellings for a directory that
  * already has secrets.
  */
-export async function keychainAccounts(
+export async function resolveKeychainAccounts(
   paths: Pick<DeviceKeyPaths, 'directory' | 'secrets'>,
 ): Promise<{ readonly account: string; readonly formerAccounts: readonly string[] }> {
   const account = await realpath(paths.directory).catch(() => resolve(paths.directory))

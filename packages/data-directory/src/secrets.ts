@@ -4,7 +4,7 @@ import { type DeviceKey, type Identity, type KeyStore, openKeyStore } from '@ask
 import {
   type DatabaseEncryptionOptions,
   type GenerationsFile,
-  openGenerations,
+  openGenerationsFile,
   openStoreKey,
 } from '@askee/store'
 import { type DeviceKeyChoice, openDeviceKey } from './device-key.ts'
@@ -109,7 +109,7 @@ async function openWith(
   if (isNew && storedNames.length > 0 && lostGenerations === 'refuse') throw generationsMissing(paths)
   if (!existsSync(paths.storeKey) && (!isNew || storedNames.length > 0)) throw keysMissing(paths, ['store'])
   const key = await openStoreKey({ deviceKey, random }, { path: paths.storeKey })
-  const generations = openGenerations({ random }, { path: paths.generations, key })
+  const generations = openGenerationsFile({ random }, { path: paths.generations, key })
   // With `make`, the file is written only after the user confirms.
   if (isNew && lostGenerations === 'refuse') generations.persist()
   if (generations.names().length > 0 || (isNew && storedNames.length > 0)) {

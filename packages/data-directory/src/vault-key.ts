@@ -1,9 +1,9 @@
 import { errorCode, type Random } from '@askee/core'
 import { type DeviceKey, deviceKeyFromSecret } from '@askee/keys'
-import type { KeyWrapping } from '@askee/store'
+import type { KeyWrapper } from '@askee/store'
 
 export interface VaultKey {
-  readonly wrapping: KeyWrapping
+  readonly wrapping: KeyWrapper
   /**
    * Whether one of the audit vault's keys was found to be still wrapped by the device key. If so, the vault cannot be restored
    * on another machine until its keys are rotated.

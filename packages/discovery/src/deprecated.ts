@@ -1,6 +1,6 @@
 // biome-ignore-all assist/source/organizeImports: each alias keeps its comment
-/** @deprecated Use {@link unicodeDomain}. */
-export { unicodeDomain as ownLetters } from './domains/name.ts'
+/** @deprecated Use {@link toUnicodeDomain}. */
+export { toUnicodeDomain as ownLetters } from './domains/name.ts'
 /** @deprecated Use {@link InvitationsState}. */
 export type { InvitationsState as RememberedInvitations } from './invitations.ts'
 /** @deprecated Use {@link invitationsStateSchema}. */
@@ -15,3 +15,5 @@ export type { DomainDiscovery as Domains } from './domains/domains.ts'
 export { createDomainDiscovery as createDomains } from './domains/domains.ts'
 /** @deprecated Use {@link parseDomainName}. */
 export { parseDomainName as readDomain } from './domains/name.ts'
+/** @deprecated Use {@link parseInvitationLink}. */
+export { parseInvitationLink as readLink } from './link.ts'

@@ -1,4 +1,4 @@
-import { MAX_LINK_LENGTH, MAX_SHORT_LINK_LENGTH, readLink } from './link.ts'
+import { MAX_LINK_LENGTH, MAX_SHORT_LINK_LENGTH, parseInvitationLink } from './link.ts'
 
 const PREFIX = 'askee://join/'
 /** Characters that mail and chat programs insert into a long link: white space, reply markers and invisible breaks. */
@@ -15,10 +15,10 @@ const MAX_CANDIDATES = 16
 /**
  * Extracts an invitation link from text that a user pasted or saved. The link may be wrapped across lines, quoted in a reply,
  * or surrounded by brackets or prose. The link's syntax shows where it ends.
- * @returns the first complete link, or else the first incomplete one, so that `readLink` can report what is wrong with it;
+ * @returns the first complete link, or else the first incomplete one, so that `parseInvitationLink` can report what is wrong with it;
  *   undefined if the text has no link
  */
-export function findLink(pasted: string): string | undefined {
+export function findInvitationLink(pasted: string): string | undefined {
   const text = undoTransportEncoding(pasted)
   const starts = text.matchAll(START).take(MAX_CANDIDATES).toArray()
   const candidates = starts.map(({ 0: prefix, index }, i) => {
@@ -63,7 +63,7 @@ function shortBody(fragments: readonly string[]): string | undefined {
 
 function isLink(text: string): boolean {
   try {
-    readLink(text)
+    parseInvitationLink(text)
     return true
   } catch {
     return false

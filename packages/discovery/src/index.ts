@@ -7,12 +7,12 @@ export type { AddressScope } from './addresses.ts'
 export * from './deprecated.ts'
 export { createDomainDiscovery, type DomainDiscovery } from './domains/domains.ts'
 export type { DomainFindings } from './domains/findings.ts'
-export { isDomainLike, parseDomainName, unicodeDomain } from './domains/name.ts'
+export { isDomainLike, parseDomainName, toUnicodeDomain } from './domains/name.ts'
 export { signParticipation } from './domains/participation.ts'
 export { createDomainWatch, type DomainWatch, watchedDomainsSchema } from './domains/watch.ts'
 export { WELL_KNOWN_PATH } from './domains/website.ts'
 export { type InvitationErrorCode, invitationError as refuseInvitation } from './errors.ts'
-export { findLink } from './find-link.ts'
+export { findInvitationLink } from './find-link.ts'
 export {
   createInvitations,
   type Invitations,
@@ -21,4 +21,4 @@ export {
   invitationsStateSchema,
   type OwnInvitation,
 } from './invitations.ts'
-export { isPeerAddress, readLink } from './link.ts'
+export { isPeerAddress, parseInvitationLink } from './link.ts'

@@ -2,8 +2,8 @@ import {
   AskeeError,
   bytesEqual,
   type Clock,
-  digestBytes,
   digestOf,
+  digestToBytes,
   errorCode,
   errorText,
   fromUtf8,
@@ -19,12 +19,12 @@ import {
 import { z } from 'zod'
 import { type AddressScope, getAddressScope, sortByAddressScope } from './addresses.ts'
 import { invitationError } from './errors.ts'
-import { findLink } from './find-link.ts'
+import { findInvitationLink } from './find-link.ts'
 import {
   buildFullLink,
   buildShortLink,
   MAX_LINK_BOOTSTRAP_PEERS,
-  readLink,
+  parseInvitationLink,
   SHORT_LINK_DIGEST_BYTES,
 } from './link.ts'
 import { downloadPage, findInvitationPageUrl } from './page.ts'
@@ -58,7 +58,7 @@ const pendingPeerSchema = z.strictObject({
   /** ID of the invitation that listed the address. */
   invitation: z.string().max(64),
 })
-const sha256 = (bytes: Uint8Array): Uint8Array => digestBytes(digestOf(bytes))
+const sha256 = (bytes: Uint8Array): Uint8Array => digestToBytes(digestOf(bytes))
 const hasDigest = (bytes: Uint8Array, prefix: Uint8Array): boolean =>
   bytesEqual(sha256(bytes).subarray(0, SHORT_LINK_DIGEST_BYTES), prefix)
 
@@ -172,11 +172,11 @@ class NodeInvitations implements Invitations {
   async open(text: string, signal?: AbortSignal): Promise<Opened> {
     const page = findInvitationPageUrl(text)
     // Some scanners and messengers percent-encode the fragment. Its digest must still be checked.
-    const found = findLink(
+    const found = findInvitationLink(
       text.replace(/#askee%3A[\w/%]*/i, (code) => code.replace(/%3A/i, ':').replace(/%2F/gi, '/')),
     )
     if (page !== undefined && found === undefined) return this.#readPage(page, signal)
-    const link = readLink(found ?? text)
+    const link = parseInvitationLink(found ?? text)
     if (link.form === 'whole') return link
     try {
       return await this.#request(link, signal)
@@ -200,8 +200,8 @@ class NodeInvitations implements Invitations {
       page,
       AbortSignal.any([timeout.signal, signal ?? this.#abort.signal]),
     ).finally(cancel)
-    const found = findLink(html)
-    const link = found === undefined ? undefined : readLink(found)
+    const found = findInvitationLink(html)
+    const link = found === undefined ? undefined : parseInvitationLink(found)
     if (link === undefined)
       throw invitationError('invitation/not-askee', `The page ${page} has no invitation to Askee.`)
     return link.form === 'whole' ? link : this.#request(link, signal)

@@ -25,7 +25,7 @@ const USUAL_CODE_LENGTH = 200
  * but is worth the space because it passes firewalls.
  */
 export const MAX_SHORT_LINK_LENGTH = 320
-/** Maximum length of the text that `readLink` parses. */
+/** Maximum length of the text that `parseInvitationLink` parses. */
 export const MAX_LINK_LENGTH = 16_384
 /** Maximum number of bootstrap peers that are written to or read from a link. */
 export const MAX_LINK_BOOTSTRAP_PEERS = 4
@@ -59,10 +59,10 @@ export function buildShortLink(digest: Uint8Array, peer: string): string | undef
 }
 
 /**
- * Parses a link, ignoring white space in it. Use `findLink` first for text that may contain more than the link.
+ * Parses a link, ignoring white space in it. Use `findInvitationLink` first for text that may contain more than the link.
  * @throws AskeeError `invitation/not-askee`, `invitation/version`, `invitation/damaged`
  */
-export function readLink(text: string): InvitationLink {
+export function parseInvitationLink(text: string): InvitationLink {
   if (text.length > MAX_LINK_LENGTH) {
     throw invitationError(
       'invitation/damaged',

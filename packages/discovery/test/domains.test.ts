@@ -2,7 +2,7 @@ import { AskeeError, systemRandom } from '@askee/core'
 import { createIdentity } from '@askee/keys'
 import { describe, expect, it } from 'vitest'
 import { extractParticipationLines, mergeDnsAndWebsite } from '../src/domains/findings.ts'
-import { isDomainLike, parseDomainName, unicodeDomain } from '../src/domains/name.ts'
+import { isDomainLike, parseDomainName, toUnicodeDomain } from '../src/domains/name.ts'
 import { signParticipation, verifyParticipationLine } from '../src/domains/participation.ts'
 import { captureError } from './support.ts'
 
@@ -30,7 +30,7 @@ describe('domain names', () => {
     // Entirely Cyrillic but resembles Latin, so it is shown in Punycode.
     ['аррӏе.example', 'xn--80ak6aa92e.example', 'аррӏе.example'],
   ])('DIS-2 normalizes to lowercase ASCII: %s', (text, ascii, own) => {
-    expect([isDomainLike(text), parseDomainName(text), unicodeDomain(ascii)]).toEqual([true, ascii, own])
+    expect([isDomainLike(text), parseDomainName(text), toUnicodeDomain(ascii)]).toEqual([true, ascii, own])
   })
 
   it.each(['pаypal.example', 'xn--pypal-4ve.example', 'ไทยa.example', 'аβ.example'])(

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { findLink } from '../src/find-link.ts'
+import { findInvitationLink } from '../src/find-link.ts'
 import { buildFullLink, buildShortLink } from '../src/link.ts'
 import { readLinkFromFile } from '../src/pictures/index.ts'
 
@@ -50,10 +50,10 @@ const mails = fc
     return { link, text: lines.map((line) => quote + line).join(newline) }
   })
 
-describe('findLink', () => {
+describe('findInvitationLink', () => {
   it('DIS-4 recovers a link that was wrapped across lines, quoted, bracketed or surrounded by prose', () => {
     fc.assert(
-      fc.property(mails, ({ link, text }) => void expect(findLink(text)).toBe(link)),
+      fc.property(mails, ({ link, text }) => void expect(findInvitationLink(text)).toBe(link)),
       { seed: 26, numRuns: 500 },
     )
   })
@@ -71,12 +71,12 @@ describe('findLink', () => {
 
   it('DIS-4 undoes HTML escaping and quoted-printable encoding', () => {
     const link = buildFullLink(`a.b.${'c'.repeat(86)}`, PEERS)
-    expect(findLink(`<a href="${link.replaceAll('&', '&amp;')}">join</a>`)).toBe(link)
-    expect(findLink(link.replaceAll('=', '=3D').replace(/.{75}/g, '$&=\r\n'))).toBe(link)
+    expect(findInvitationLink(`<a href="${link.replaceAll('&', '&amp;')}">join</a>`)).toBe(link)
+    expect(findInvitationLink(link.replaceAll('=', '=3D').replace(/.{75}/g, '$&=\r\n'))).toBe(link)
   })
 
   it('DIS-4 returns an incomplete link unchanged, and undefined for text without a link', () => {
-    expect(findLink('see <askee://join/1/AB\nCD')).toBe('askee://join/1/ABCD')
-    expect(findLink('https://example.org/join')).toBeUndefined()
+    expect(findInvitationLink('see <askee://join/1/AB\nCD')).toBe('askee://join/1/ABCD')
+    expect(findInvitationLink('https://example.org/join')).toBeUndefined()
   })
 })

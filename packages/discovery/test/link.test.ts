@@ -1,15 +1,15 @@
-import { digestBytes, digestOf, utf8 } from '@askee/core'
+import { digestOf, digestToBytes, utf8 } from '@askee/core'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { getAddressScope, sortByAddressScope } from '../src/addresses.ts'
-import { buildFullLink, buildShortLink, readLink } from '../src/link.ts'
+import { buildFullLink, buildShortLink, parseInvitationLink } from '../src/link.ts'
 import { captureError } from './support.ts'
 
 const ID = '12D3KooWDpJ7As7BWAwRMfu1VU2WCqNjvq387JEYKDBj4kx6nXTN'
 const RELAY = '12D3KooWHHzSeKaY8xuZVzkLbKFfvNgPPeKhFBGrMbNzbm5akpqu'
 const PEER = `/ip4/9.9.9.9/tcp/41234/p2p/${ID}`
 const MANIFEST = 'eyJhbGciOiJFZERTQSJ9.eyJ2ZXIiOjF9.c2lnbmF0dXJl'
-const DIGEST = digestBytes(digestOf(utf8(MANIFEST)))
+const DIGEST = digestToBytes(digestOf(utf8(MANIFEST)))
 
 describe('invitation links', () => {
   it('DIS-4 round-trips the manifest and bootstrap peers, ignoring white space', () => {
@@ -17,17 +17,17 @@ describe('invitation links', () => {
     const link = buildFullLink(MANIFEST, [PEER, dns])
     expect(link).toBe(`askee://join/1/${MANIFEST}?peer=${PEER}&peer=${dns}`)
     const opened = { form: 'whole', manifest: MANIFEST, peers: [PEER, dns] }
-    expect(readLink(link)).toEqual(opened)
-    expect(readLink(`\ufeff  ${link.slice(0, 60)}\r\n ${link.slice(60)}\n`)).toEqual(opened)
-    expect(readLink(`${link}&peer=nonsense&peer=/ip4/9.9.9.9/tcp/1`)).toEqual(opened)
+    expect(parseInvitationLink(link)).toEqual(opened)
+    expect(parseInvitationLink(`\ufeff  ${link.slice(0, 60)}\r\n ${link.slice(60)}\n`)).toEqual(opened)
+    expect(parseInvitationLink(`${link}&peer=nonsense&peer=/ip4/9.9.9.9/tcp/1`)).toEqual(opened)
   })
 
   it('DIS-4 round-trips a direct or relay address through a short link of at most 200 characters', () => {
     for (const peer of [PEER, `/ip4/9.9.9.9/tcp/4001/p2p/${RELAY}/p2p-circuit/p2p/${ID}`]) {
       const code = buildShortLink(DIGEST, peer) as string
       expect(code).toMatch(/^[A-Z0-9:/]{100,200}$/)
-      expect(readLink(code)).toEqual({ form: 'short', digest: DIGEST.subarray(0, 16), peer })
-      expect(readLink(code.toLowerCase())).toEqual(readLink(code))
+      expect(parseInvitationLink(code)).toEqual({ form: 'short', digest: DIGEST.subarray(0, 16), peer })
+      expect(parseInvitationLink(code.toLowerCase())).toEqual(parseInvitationLink(code))
     }
     expect(
       buildShortLink(DIGEST, `/dns4/${'a'.repeat(60)}.${'b'.repeat(60)}.example/tcp/1/p2p/${ID}`),
@@ -48,7 +48,7 @@ describe('invitation links', () => {
       [code.replace(/.$/, '!'), 'invitation/damaged'],
       ['a'.repeat(20_000), 'invitation/damaged'],
     ]
-    expect(wrong.map(([text]) => captureError(() => readLink(text)).code)).toEqual(
+    expect(wrong.map(([text]) => captureError(() => parseInvitationLink(text)).code)).toEqual(
       wrong.map(([, code]) => code),
     )
   })
@@ -64,7 +64,7 @@ describe('invitation links', () => {
     )
     fc.assert(
       fc.property(text, (one) => {
-        expect(captureError(() => readLink(one)).code).toMatch(
+        expect(captureError(() => parseInvitationLink(one)).code).toMatch(
           /^(nothing|invitation\/(not-askee|damaged|version))$/,
         )
       }),

@@ -15,12 +15,12 @@ import {
   AskeeError,
   errorCode,
   errorText,
-  fileError,
   type NodeId,
   shellQuote,
   systemClock,
   systemRandom,
   systemTimers,
+  toFileError,
   toHex,
   utf8,
 } from '@askee/core'
@@ -314,7 +314,7 @@ function readJson<S extends z.ZodType>(path: string, schema: S): z.output<S> | u
     return schema.parse(JSON.parse(readFileSync(path, 'utf8')))
   } catch (cause) {
     if ((cause as NodeJS.ErrnoException).code === 'ENOENT') return undefined
-    const fileProblem = fileError(cause, path)
+    const fileProblem = toFileError(cause, path)
     if (fileProblem !== undefined) throw fileProblem
     throw new AskeeError(
       'fleet/damaged',

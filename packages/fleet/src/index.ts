@@ -9,4 +9,4 @@ export {
   publishPolicy,
   removeMachine,
 } from './folder.ts'
-export { type FleetService, serveFleet } from './server.ts'
+export { type RunningFleetServer, serveFleet } from './server.ts'

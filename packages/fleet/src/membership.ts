@@ -17,7 +17,7 @@ import {
 import type { NodeContext } from '@askee/data-directory'
 import { openStateFile } from '@askee/data-directory'
 import type { Invitations } from '@askee/discovery'
-import { type Rules, readRules } from '@askee/governor/rules'
+import { parseRulesFile, type Rules } from '@askee/governor/rules'
 import { decodeTextFile } from '@askee/keys'
 import { type Executor, enforcesCpuLimit } from '@askee/sandbox'
 import { z } from 'zod'
@@ -159,7 +159,7 @@ export function createFleetMembership(base: NodeContext, parts: FleetMembershipC
     const now = clock.now()
     if (fleet.certificate !== null && now < fleet.certificate.renew) return fleet
     // Imported lazily, because it takes a twentieth of the start-up time and only fleet members need it.
-    const { requestCertificate } = await import('@askee/keys/authority')
+    const { createCertificateRequest: requestCertificate } = await import('@askee/keys/authority')
     const request = requestCertificate(secrets.node, {
       capabilities: ['compute'],
       hours: CERTIFICATE_HOURS,
@@ -267,7 +267,7 @@ export function createFleetMembership(base: NodeContext, parts: FleetMembershipC
     const problems: string[] = []
     try {
       // Earlier releases signed policies with lines that are now refused as ambiguous.
-      if (rules !== null) governorService.rulesService.set(readRules(rules, 'read-literally'))
+      if (rules !== null) governorService.rulesService.set(parseRulesFile(rules, 'read-literally'))
     } catch (error) {
       problems.push(`The rules do not hold: ${errorText(error)}`)
     }

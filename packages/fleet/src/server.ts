@@ -16,7 +16,7 @@ import {
   systemTimers,
 } from '@askee/core'
 import { type Identity, readDocumentSigner } from '@askee/keys'
-import { identityToPem, requestCertificate, toPem } from '@askee/keys/authority'
+import { createCertificateRequest, identityToPem, toPem } from '@askee/keys/authority'
 import fastify, { type FastifyReply } from 'fastify'
 import { certificateRequestSchema, MAX_POLICY_BYTES, machineReportSchema } from './documents.ts'
 import { openFleet, retryWhileLocked, withServerIdentity } from './folder.ts'
@@ -26,7 +26,7 @@ const HOUR = 3_600_000
 const RENEWAL_INTERVAL = 8 * HOUR
 const SERVER_CERTIFICATE_HOURS = 72
 
-export interface FleetService {
+export interface RunningFleetServer {
   readonly port: number
   close(): Promise<void>
 }
@@ -40,7 +40,7 @@ export async function serveFleet(
   init: AuthorityInit & { readonly host: string; readonly port: number },
   logger: Logger,
   sendProblem: (reply: FastifyReply, error: unknown) => FastifyReply,
-): Promise<FleetService> {
+): Promise<RunningFleetServer> {
   const { directory } = init
   const fleet = openFleet(directory)
   const identity = await withServerIdentity(init, async (service) => service)
@@ -133,7 +133,7 @@ async function issueServerCertificate(init: AuthorityInit, identity: Identity): 
     openAuthority(init, async (authority) => {
       await authority.publishLists()
       const now = systemClock.now()
-      const request = requestCertificate(identity, {
+      const request = createCertificateRequest(identity, {
         capabilities: ['operate'],
         hours: SERVER_CERTIFICATE_HOURS,
         now,

@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { systemTimers } from '@askee/core'
 import { expect, it, onTestFinished } from 'vitest'
-import { fakeLibrary } from '../../profile/test/fake-library.ts'
+import { createFakeLibraryLoader } from '../../profile/test/fake-library.ts'
 import { createMacosProcessTable } from '../src/control/macos.ts'
 import { openProcess } from '../src/index.ts'
 
@@ -35,7 +35,7 @@ it('GOV-5 GOV-7 measures, suspends, resumes and kills another process', async ()
 
 it('GOV-7 converts CPU time from Apple silicon clock ticks to milliseconds', () => {
   const table = createMacosProcessTable(
-    fakeLibrary({
+    createFakeLibraryLoader({
       mach_timebase_info: (timebase: Uint32Array) => timebase.set([125, 3]),
       proc_pid_rusage(pid: number, _flavor: number, usage: Buffer) {
         const fields = { 16: 24_000_000, 24: 12_000_000, 72: 5 * MIB, 240: 9 * MIB }

@@ -5,13 +5,19 @@ import { describe, expect, it, onTestFinished } from 'vitest'
 import { startFakeSystemd } from '../../profile/test/fake-systemd.ts'
 import { createFreezer, openProcess } from '../src/index.ts'
 import { openTestDisplay } from '../src/testing/index.ts'
-import { GNOME, isInstalled, SWAY, startDesktopSession, startUserManager } from './support/compositors.ts'
+import {
+  GNOME,
+  isInstalled,
+  SWAY,
+  simulateSystemdUserUnit,
+  startDesktopSession,
+} from './support/compositors.ts'
 
 for (const compositor of [SWAY, GNOME]) {
   const { program, adapter } = compositor
   describe.skipIf(![program, 'wtype', 'dbus-daemon'].every(isInstalled))(`on ${program} (needs it)`, () => {
     it('GOV-2 detects input in each desktop session that starts after the agent did', async () => {
-      const runtime = await startUserManager()
+      const runtime = await simulateSystemdUserUnit()
       const watch = createSignalWatch({ clock: systemClock, timers: systemTimers, datagrams: () => 0 })
       onTestFinished(() => watch.close())
       const input = async () => (await watch.read([])).input
@@ -33,7 +39,7 @@ for (const compositor of [SWAY, GNOME]) {
     })
 
     it('GOV-5 freezes a task on input, and not before', async () => {
-      const session = await startDesktopSession(compositor, await startUserManager())
+      const session = await startDesktopSession(compositor, await simulateSystemdUserUnit())
       const freezer = createFreezer({ timers: systemTimers, logger: silentLogger })
       const task = spawn('sleep', ['1000'], { stdio: 'ignore' })
       onTestFinished(async () => {
@@ -61,7 +67,7 @@ for (const compositor of [SWAY, GNOME]) {
 it.skipIf(!['Xvfb', 'dbus-daemon'].every(isInstalled))(
   'GOV-2 GOV-5 detects input on an X display that systemd learns of only after the agent has started',
   async () => {
-    await startUserManager()
+    await simulateSystemdUserUnit()
     const { exported } = await startFakeSystemd()
     const watch = createSignalWatch({ clock: systemClock, timers: systemTimers, datagrams: () => 0 })
     const freezer = createFreezer({ timers: systemTimers, logger: silentLogger })

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { inputEventTime, parseInputDevices } from '../src/input/devices.ts'
+import { parseInputDevices, readInputEventTime } from '../src/input/devices.ts'
 
 /** A sample of /proc/bus/input/devices. */
 const LIST = `I: Bus=0019 Vendor=0000 Product=0001 Version=0000
@@ -29,6 +29,6 @@ describe('input devices', () => {
     const event = Buffer.alloc(24)
     event.writeBigInt64LE(1_700_000_000n, 0)
     event.writeBigInt64LE(250_999n, 8)
-    expect(inputEventTime(event)).toBe(1_700_000_000_250)
+    expect(readInputEventTime(event)).toBe(1_700_000_000_250)
   })
 })

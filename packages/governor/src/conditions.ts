@@ -1,8 +1,8 @@
 import type { Milliseconds, Timestamp } from '@askee/core'
 import type { Signals } from '@askee/profile'
-import { isWithinHours, nextTransition } from './rules/hours.ts'
+import { isWithinHours, nextWorkingHoursBoundary } from './rules/hours.ts'
 import type { Rules } from './rules/rules.ts'
-import type { Report } from './state.ts'
+import type { ReportedReason } from './state.ts'
 
 const MINUTE: Milliseconds = 60_000
 /** How long tasks stay frozen before they are stopped, which frees their memory. */
@@ -138,8 +138,8 @@ export function observeSignals(
 
 /** The result of evaluating the rules: the reasons for or against work, and the percentage of all CPUs that tasks may use. */
 export interface RuleEvaluation {
-  readonly safety: readonly Report[]
-  readonly rules: readonly Report[]
+  readonly safety: readonly ReportedReason[]
+  readonly rules: readonly ReportedReason[]
   readonly processor: number
 }
 
@@ -150,7 +150,7 @@ export function evaluateRules(observed: ObservedSignals, rules: Rules, now: Time
     if (held === undefined || now >= until) return []
     const { code, source } = condition
     const { measured, since } = held
-    const report: Report = {
+    const report: ReportedReason = {
       code,
       until,
       measured,
@@ -159,7 +159,7 @@ export function evaluateRules(observed: ObservedSignals, rules: Rules, now: Time
     }
     return [{ source, report }]
   })
-  const of = (source: Condition['source']): Report[] =>
+  const of = (source: Condition['source']): ReportedReason[] =>
     reports.filter((one) => one.source === source).map(({ report }) => report)
   return {
     safety: of('safety'),
@@ -173,20 +173,26 @@ function freezeOrStop(since: Timestamp, now: Timestamp): 'freeze' | 'stop' {
   return now - since < MAX_FREEZE_MS ? 'freeze' : 'stop'
 }
 
-function hoursReports({ hours }: Rules, now: Timestamp): readonly Report[] {
+function hoursReports({ hours }: Rules, now: Timestamp): readonly ReportedReason[] {
   if (isWithinHours(hours, now)) return []
   const none = { measured: null, threshold: null } as const
-  return [{ ...none, code: 'rules/hours', until: nextTransition(hours, now), action: 'stop' }]
+  return [{ ...none, code: 'rules/hours', until: nextWorkingHoursBoundary(hours, now), action: 'stop' }]
 }
 
-function personReports({ signals, here }: ObservedSignals, rules: Rules, now: Timestamp): readonly Report[] {
+function personReports(
+  { signals, here }: ObservedSignals,
+  rules: Rules,
+  now: Timestamp,
+): readonly ReportedReason[] {
   const { input } = signals
   const none = { until: null, measured: null, threshold: null } as const
   if (isAway(signals, rules, now)) {
     if (rules.away === 0) return [{ ...none, code: 'rules/only-while-here', action: 'stop' }]
     // An unattended machine needs no reason about its user.
     if (input === 'nobody') return []
-    return [{ ...none, code: 'rules/away', until: nextTransition(rules.hours, now), action: 'work' }]
+    return [
+      { ...none, code: 'rules/away', until: nextWorkingHoursBoundary(rules.hours, now), action: 'work' },
+    ]
   }
   if (typeof input !== 'number') {
     const isAllowed = rules.here > 0
@@ -197,7 +203,14 @@ function personReports({ signals, here }: ObservedSignals, rules: Rules, now: Ti
   if (rules.here > 0) {
     const until = input + INPUT_FREEZE_MS
     if (now < until) return [{ ...none, code: 'rules/touched', until, action: 'freeze' }]
-    return [{ ...none, code: 'rules/beside-you', until: nextTransition(rules.hours, now), action: 'work' }]
+    return [
+      {
+        ...none,
+        code: 'rules/beside-you',
+        until: nextWorkingHoursBoundary(rules.hours, now),
+        action: 'work',
+      },
+    ]
   }
   return [
     {

@@ -13,11 +13,11 @@ export { evaluateRules as judgeRules } from './conditions.ts'
 export type { ReplayInterval as Stretch } from './history.ts'
 /** @deprecated Use {@link HISTORY_RETENTION_MS}. */
 export { HISTORY_RETENTION_MS as KEPT } from './history.ts'
-/** @deprecated Use {@link RECORD_INTERVAL_MS}. */
+/** @deprecated Use {@link HISTORY_INTERVAL_MS}. */
 export { HISTORY_INTERVAL_MS as RECORD } from './history.ts'
-/** @deprecated Use {@link worstSignals}. */
-export { worstSignals as worst } from './history.ts'
-/** @deprecated Use {@link AdmittedWork}. */
+/** @deprecated Use {@link mergeWorstSignals}. */
+export { mergeWorstSignals as worst } from './history.ts'
+/** @deprecated Use {@link WorkPermissionLevel}. */
 export type { WorkPermissionLevel as Admitted } from './state.ts'
 /** @deprecated Use {@link UserOverride}. */
 export type { UserOverride as Wish } from './state.ts'
@@ -29,7 +29,15 @@ export { nextBackoffPercent as backOff } from './back-off.ts'
 export { observeSignals as observe } from './conditions.ts'
 /** @deprecated Use {@link replaySignalHistory}. */
 export { replaySignalHistory as replay } from './history.ts'
-/** @deprecated Use {@link recordIntervalEnd}. */
+/** @deprecated Use {@link endOfHistoryInterval}. */
 export { endOfHistoryInterval as recordEnd } from './history.ts'
 /** @deprecated Use {@link REASON_SOURCES}. */
 export { REASON_SOURCES as SOURCES } from './state.ts'
+/** @deprecated Use {@link totalAllowedWorkTime}. */
+export { totalAllowedWorkTime as allowedTime } from './history.ts'
+/** @deprecated Use {@link initialGovernorState}. */
+export { initialGovernorState as initialGovernor } from './machine.ts'
+/** @deprecated Use {@link ReasonSource}. */
+export type { ReasonSource as Source } from './state.ts'
+/** @deprecated Use {@link ReportedReason}. */
+export type { ReportedReason as Report } from './state.ts'

@@ -1,11 +1,11 @@
 import { channel } from 'node:diagnostics_channel'
 import type { Clock, Timestamp } from '@askee/core'
-import { initialGovernor, step } from './machine.ts'
+import { initialGovernorState, step } from './machine.ts'
 import type {
   GovernorEvent,
   GovernorState,
-  Report,
-  Source,
+  ReasonSource,
+  ReportedReason,
   UserOverride,
   Verdict,
   WorkPermissionLevel,
@@ -37,7 +37,7 @@ export interface Governor {
    */
   runAnyway(until: Timestamp): void
   /** Replaces all reasons that this source has reported. */
-  report(source: Exclude<Source, 'person'>, reasons: readonly Report[]): void
+  report(source: Exclude<ReasonSource, 'person'>, reasons: readonly ReportedReason[]): void
   /** Updates the number of running tasks. */
   run(running: number): void
   /** Subscribes to changes of the governor's decision. Returns a function that unsubscribes. */
@@ -50,7 +50,7 @@ const steps = channel('askee:governor')
 /** Creates a governor, and enforces the stored override before it returns. */
 export function createGovernor({ clock, memory, admit }: GovernorComponents): Governor {
   const listeners = new Set<() => void>()
-  let state: GovernorState = initialGovernor(memory.read(), clock.now())
+  let state: GovernorState = initialGovernorState(memory.read(), clock.now())
   admit(state.verdict.admitted)
 
   const feed = (event: GovernorEvent): void => {

@@ -9,7 +9,7 @@ export const HISTORY_INTERVAL_MS: Milliseconds = 5 * 60_000
 export const HISTORY_RETENTION_MS: Milliseconds = 8 * 24 * 3_600_000
 
 /** Merges two readings, keeping the value of each signal that is least favorable to work. */
-export function worstSignals(before: Signals | undefined, next: Signals): Signals {
+export function mergeWorstSignals(before: Signals | undefined, next: Signals): Signals {
   if (before === undefined) return next
   const maximum = (a: number | null, b: number | null): number | null =>
     a === null || b === null ? (a ?? b) : Math.max(a, b)
@@ -62,6 +62,6 @@ export function replaySignalHistory(past: readonly Signals[], rules: Rules): rea
 }
 
 /** How long work was allowed. */
-export function allowedTime(stretches: readonly ReplayInterval[]): Milliseconds {
+export function totalAllowedWorkTime(stretches: readonly ReplayInterval[]): Milliseconds {
   return stretches.reduce((sum, { from, to, reasons }) => (reasons.length === 0 ? sum + to - from : sum), 0)
 }

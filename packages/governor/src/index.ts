@@ -7,23 +7,23 @@ export { evaluateRules, type ObservedSignals, observeSignals, type RuleEvaluatio
 export * from './deprecated.ts'
 export { createGovernor, type Governor, type GovernorComponents } from './governor.ts'
 export {
-  allowedTime,
   endOfHistoryInterval,
   HISTORY_INTERVAL_MS,
   HISTORY_RETENTION_MS,
+  mergeWorstSignals,
   type ReplayInterval,
   replaySignalHistory,
-  worstSignals,
+  totalAllowedWorkTime,
 } from './history.ts'
-export { initialGovernor, step } from './machine.ts'
+export { initialGovernorState, step } from './machine.ts'
 export {
   type GovernorEffect,
   type GovernorEvent,
   type GovernorState,
   REASON_SOURCES,
   type Reason,
-  type Report,
-  type Source,
+  type ReasonSource,
+  type ReportedReason,
   type UserOverride,
   type Verdict,
   type WorkPermissionLevel,

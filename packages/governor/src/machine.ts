@@ -4,8 +4,8 @@ import type {
   GovernorEvent,
   GovernorState,
   Reason,
-  Report,
-  Source,
+  ReasonSource,
+  ReportedReason,
   UserOverride,
 } from './state.ts'
 import { computeVerdict, runAnywayExpiry } from './verdict.ts'
@@ -16,7 +16,7 @@ export interface GovernorStep {
 }
 
 /** The governor's state before it has received any report about consents, safety or rules. */
-export function initialGovernor(wish: UserOverride | null, now: Timestamp): GovernorState {
+export function initialGovernorState(wish: UserOverride | null, now: Timestamp): GovernorState {
   const begin = { wish, reported: {}, running: 0, turned: now }
   return { ...begin, verdict: { ...computeVerdict(begin, now), since: wish?.since ?? now } }
 }
@@ -69,7 +69,12 @@ function nextReports(
 }
 
 /** Converts a report to a reason. A reason that was already active keeps its start time. */
-function toReason(report: Report, source: Source, before: readonly Reason[], now: Timestamp): Reason {
+function toReason(
+  report: ReportedReason,
+  source: ReasonSource,
+  before: readonly Reason[],
+  now: Timestamp,
+): Reason {
   const since = before.find(({ code }) => code === report.code)?.since ?? now
   return { ...report, source, since }
 }

@@ -2,13 +2,13 @@ import type { Timestamp } from '@askee/core'
 
 /** The sources of reasons for or against work, in order of precedence. The first that blocks work determines the state. */
 export const REASON_SOURCES = ['consent', 'stop', 'person', 'safety', 'rules', 'work'] as const
-export type Source = (typeof REASON_SOURCES)[number]
+export type ReasonSource = (typeof REASON_SOURCES)[number]
 
 /** One reason why this machine is working, is not working, or is restricted (GOV-4). */
 export interface Reason {
   /** Stable identifier of the form `source/cause`. */
   readonly code: string
-  readonly source: Source
+  readonly source: ReasonSource
   readonly since: Timestamp
   /** When the reason expires; null if never or unknown. */
   readonly until: Timestamp | null
@@ -55,7 +55,7 @@ export interface Verdict {
 export interface GovernorState {
   readonly wish: UserOverride | null
   /** The latest reasons from each source. */
-  readonly reported: Partial<Readonly<Record<Source, readonly Reason[]>>>
+  readonly reported: Partial<Readonly<Record<ReasonSource, readonly Reason[]>>>
   /** Number of running tasks. */
   readonly running: number
   /** When the machine last went from running no tasks to running some, or the reverse. */
@@ -64,7 +64,7 @@ export interface GovernorState {
 }
 
 /** A reason as its source reports it. The state machine adds the source and the start time. */
-export type Report = Omit<Reason, 'since' | 'source'>
+export type ReportedReason = Omit<Reason, 'since' | 'source'>
 
 export type GovernorEvent =
   | { readonly type: 'Pause'; readonly now: Timestamp; readonly until: Timestamp | null }
@@ -75,8 +75,8 @@ export type GovernorEvent =
   | {
       readonly type: 'Report'
       readonly now: Timestamp
-      readonly source: Exclude<Source, 'person'>
-      readonly reasons: readonly Report[]
+      readonly source: Exclude<ReasonSource, 'person'>
+      readonly reasons: readonly ReportedReason[]
     }
   | { readonly type: 'Run'; readonly now: Timestamp; readonly running: number }
   /** Re-evaluates the state at the given time. */

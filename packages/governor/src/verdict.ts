@@ -3,14 +3,14 @@ import {
   type GovernorState,
   REASON_SOURCES,
   type Reason,
-  type Source,
+  type ReasonSource,
   type UserOverride,
   type Verdict,
   type WorkPermissionLevel,
 } from './state.ts'
 
 /** Maps the source of the highest-ranking reason that blocks work to the machine's overall state. */
-const STATE_BY_SOURCE: Readonly<Record<Source, Verdict['state']>> = {
+const STATE_BY_SOURCE: Readonly<Record<ReasonSource, Verdict['state']>> = {
   consent: 'unused',
   stop: 'paused',
   person: 'paused',

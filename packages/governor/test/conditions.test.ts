@@ -1,8 +1,8 @@
-import { quickOrThorough } from '@askee/core/testing'
+import { chooseCaseCount } from '@askee/core/testing'
 import { type Signals, unattendedSignals, unknownSignals } from '@askee/profile'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { evaluateRules, initialGovernor, observeSignals, step } from '../src/index.ts'
+import { evaluateRules, initialGovernorState, observeSignals, step } from '../src/index.ts'
 import { DEFAULT_RULES, mergeSpans, type Rules, UNATTENDED_RULES } from '../src/rules/index.ts'
 
 const MINUTE = 60_000
@@ -137,7 +137,7 @@ describe('rule evaluation', () => {
             finish: { type: 'finish', since: now },
             run: { type: 'run', since: now, until: now + MINUTE },
           } as const
-          let state = initialGovernor(override === null ? null : given[override], now)
+          let state = initialGovernorState(override === null ? null : given[override], now)
           for (const [source, reasons] of [
             ['consent', consent],
             ['stop', stop],
@@ -165,7 +165,7 @@ describe('rule evaluation', () => {
           if (verdict.state === 'working') expect(verdict.admitted).toBe('all')
         },
       ),
-      { seed: 11, numRuns: quickOrThorough(1000, 5000) },
+      { seed: 11, numRuns: chooseCaseCount(1000, 5000) },
     )
   })
 })

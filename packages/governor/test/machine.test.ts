@@ -1,18 +1,24 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { type GovernorEvent, type GovernorState, initialGovernor, type Report, step } from '../src/index.ts'
+import {
+  type GovernorEvent,
+  type GovernorState,
+  initialGovernorState,
+  type ReportedReason,
+  step,
+} from '../src/index.ts'
 
 const HOUR = 3_600_000
 const NONE = { until: null, measured: null, threshold: null }
-const NO_WORK: Report = { ...NONE, code: 'work/none', action: 'wait' }
-const HELD: Report = { ...NONE, code: 'safety/log-held', action: 'finish' }
-const BUSY: Report = { ...NONE, code: 'rules/user-active', action: 'stop' }
-const TOUCHED: Report = { ...NONE, code: 'rules/touched', action: 'freeze' }
-const AWAY: Report = { ...NONE, code: 'rules/away', action: 'work' }
-const UNUSED: Report = { ...NONE, code: 'consent/none', action: 'stop' }
+const NO_WORK: ReportedReason = { ...NONE, code: 'work/none', action: 'wait' }
+const HELD: ReportedReason = { ...NONE, code: 'safety/log-held', action: 'finish' }
+const BUSY: ReportedReason = { ...NONE, code: 'rules/user-active', action: 'stop' }
+const TOUCHED: ReportedReason = { ...NONE, code: 'rules/touched', action: 'freeze' }
+const AWAY: ReportedReason = { ...NONE, code: 'rules/away', action: 'work' }
+const UNUSED: ReportedReason = { ...NONE, code: 'consent/none', action: 'stop' }
 
 function after(...events: readonly GovernorEvent[]): GovernorState {
-  return events.reduce((state, event) => step(state, event).state, initialGovernor(null, 0))
+  return events.reduce((state, event) => step(state, event).state, initialGovernorState(null, 0))
 }
 const stateAfter = (...events: readonly GovernorEvent[]): string => after(...events).verdict.state
 
@@ -121,7 +127,7 @@ describe('the governor state machine', () => {
     )
     fc.assert(
       fc.property(fc.array(event, { maxLength: 12 }), (events) => {
-        let state = initialGovernor(null, 0)
+        let state = initialGovernorState(null, 0)
         let admitted: string = state.verdict.admitted
         for (const one of events) {
           const { state: next, effects } = step(state, one)

@@ -3,15 +3,15 @@ import { describe, expect, it } from 'vitest'
 import {
   DEFAULT_RULES,
   decodeRulesFile,
-  findContradictions,
+  findRuleWarnings,
+  formatRulesFile,
   MINUTES_PER_DAY,
   MINUTES_PER_WEEK,
   mergeSpans,
+  parseRulesFile,
   type Rules,
-  readRules,
   rulesSchema,
   totalMinutes,
-  writeRules,
 } from '../src/rules/index.ts'
 
 const NIGHTS = [0, 1, 2, 3, 4].map((day) => ({
@@ -21,20 +21,23 @@ const NIGHTS = [0, 1, 2, 3, 4].map((day) => ({
 
 function refusal(text: string): string {
   try {
-    return `read as ${JSON.stringify(readRules(text))}`
+    return `read as ${JSON.stringify(parseRulesFile(text))}`
   } catch (error) {
     return (error as Error).message
   }
 }
 
 describe('the rules file', () => {
-  it.each([' ', ';', ' ;', '\t'])('GOV-3 is parsed quickly even if a line contains thousands of repetitions of %j', (filling) => {
-    const text = `battery${filling.repeat(90_000 / filling.length)}x`
-    const begun = process.threadCpuUsage().user
-    expect(refusal(text)).toMatch(/^line 1: /)
-    expect(refusal(`Mon: 1-2${filling.repeat(90_000 / filling.length)}x`)).toMatch(/^line 1: /)
-    expect(process.threadCpuUsage().user - begun).toBeLessThan(1_000_000)
-  })
+  it.each([' ', ';', ' ;', '\t'])(
+    'GOV-3 is parsed quickly even if a line contains thousands of repetitions of %j',
+    (filling) => {
+      const text = `battery${filling.repeat(90_000 / filling.length)}x`
+      const begun = process.threadCpuUsage().user
+      expect(refusal(text)).toMatch(/^line 1: /)
+      expect(refusal(`Mon: 1-2${filling.repeat(90_000 / filling.length)}x`)).toMatch(/^line 1: /)
+      expect(process.threadCpuUsage().user - begun).toBeLessThan(1_000_000)
+    },
+  )
 
   it('GOV-3 gives the same rules for all common spellings', () => {
     const meant: Rules = { ...DEFAULT_RULES, hours: mergeSpans(NIGHTS), battery: 25 }
@@ -55,19 +58,23 @@ describe('the rules file', () => {
       // Non-breaking spaces, as pasted from a web page.
       'Mon\u00a0to\u00a0Fri: 22:00\u2009–\u20096:00\nbattery: 25\u202f%\nnot\u00a0beside: off',
     ]
-    for (const file of files) expect(readRules(file), file).toEqual(meant)
+    for (const file of files) expect(parseRulesFile(file), file).toEqual(meant)
   })
 
   it('GOV-3 may put quotes around a program name', () => {
-    expect(readRules('not beside: steam, "Final Cut Pro"').programs).toEqual(['steam', 'Final Cut Pro'])
-    expect(readRules("not beside: 'mygame', ‘obs’, Baldur's").programs).toEqual(['mygame', 'obs', "Baldur's"])
+    expect(parseRulesFile('not beside: steam, "Final Cut Pro"').programs).toEqual(['steam', 'Final Cut Pro'])
+    expect(parseRulesFile("not beside: 'mygame', ‘obs’, Baldur's").programs).toEqual([
+      'mygame',
+      'obs',
+      "Baldur's",
+    ])
   })
 
   it.each(['09:00-05:00', '12:30pm-12:15pm', '11am-10am'])(
     'GOV-3 keeps the working hours %s when it is written and read back',
     (times) => {
-      const rules = readRules(`Sun: ${times}`)
-      expect(readRules(writeRules(rules))).toEqual(rules)
+      const rules = parseRulesFile(`Sun: ${times}`)
+      expect(parseRulesFile(formatRulesFile(rules))).toEqual(rules)
     },
   )
 
@@ -81,7 +88,8 @@ describe('the rules file', () => {
       Buffer.from(utf16).swap16(),
       Buffer.from(text, 'latin1'),
     ]
-    for (const file of files) expect(totalMinutes(readRules(decodeRulesFile(file)).hours)).toBe(7 * 8 * 60)
+    for (const file of files)
+      expect(totalMinutes(parseRulesFile(decodeRulesFile(file)).hours)).toBe(7 * 8 * 60)
   })
 
   it.each([
@@ -129,17 +137,17 @@ describe('the rules file', () => {
     ['not beside: /usr/bin/node', ['fights/own-programs']],
     ['Mon: 22-6\nTue: 9-17\nWed: 1-5, 9-12\nThu: 9-0\nSat: 13-5\nnetwork: 0.5', []],
   ])('GOV-3 with the text %j is accepted with the warnings %j', (file, warnings) => {
-    expect(findContradictions(readRules(file))).toEqual(warnings)
+    expect(findRuleWarnings(parseRulesFile(file))).toEqual(warnings)
   })
 
   it('GOV-3 causes a warning if it names a program but the agent cannot list running programs', () => {
     const past = { temperature: null, worked: null, seesPrograms: false }
-    expect(findContradictions(readRules('not beside: steam'), past)).toEqual(['unmatched/unsupported'])
-    expect(findContradictions(DEFAULT_RULES, past)).toEqual([])
+    expect(findRuleWarnings(parseRulesFile('not beside: steam'), past)).toEqual(['unmatched/unsupported'])
+    expect(findRuleWarnings(DEFAULT_RULES, past)).toEqual([])
   })
 
   it('GOV-3 may contain ambiguous lines if it is read with the `read-literally` option', () => {
-    expect(readRules('Mon: 9-5\nbattery: 0.5', 'read-literally')).toMatchObject({
+    expect(parseRulesFile('Mon: 9-5\nbattery: 0.5', 'read-literally')).toMatchObject({
       hours: [{ from: 9 * 60, to: MINUTES_PER_DAY + 5 * 60 }],
       battery: 0.5,
     })
@@ -178,7 +186,7 @@ describe('the rules file', () => {
     })
     fc.assert(
       fc.property(rules, (any) => {
-        const { processorFor, networkFor, ...read } = readRules(writeRules(rulesSchema.parse(any)))
+        const { processorFor, networkFor, ...read } = parseRulesFile(formatRulesFile(rulesSchema.parse(any)))
         const { processorFor: a, networkFor: b, ...meant } = any
         expect(read).toEqual(meant)
         // The quiet time of a disabled threshold is not written.

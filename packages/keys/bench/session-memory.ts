@@ -5,7 +5,7 @@
 import { systemClock, systemRandom } from '@askee/core'
 import { hashMessageDigests, signCheckpoint } from '../src/sessions/checkpoint.ts'
 import { encryptAllLayers } from '../src/sessions/cipher.ts'
-import { encodeContent, type FrameContent } from '../src/sessions/content.ts'
+import { encodeFrameContent, type FrameContent } from '../src/sessions/content.ts'
 import { encodeFrameHeader, FRAME_KINDS, joinHeaderAndCiphertext, parseFrame } from '../src/sessions/frame.ts'
 import type { Session } from '../src/sessions/session.ts'
 import { createSessionPair, type SessionPair } from '../test/support/session-pair.ts'
@@ -30,7 +30,7 @@ function worstCaseSession(): Session {
   const { a, b, alice, bob, keys } = pair()
   const { sid, conv, handshake } = a.context
   const send = (seq: number, checkpoint?: FrameContent['checkpoint']): void => {
-    const content = encodeContent({ typ: TYPE, checkpoint, body: new Uint8Array(1) })
+    const content = encodeFrameContent({ typ: TYPE, checkpoint, body: new Uint8Array(1) })
     const header = encodeFrameHeader(
       {
         kind: FRAME_KINDS.request,

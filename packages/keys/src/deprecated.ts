@@ -15,9 +15,9 @@ export type { RevocationPublisher as VoidBook } from './owner-root/revocation-pu
 export type { RevocationPublisherComponents as VoidBookComponents } from './owner-root/revocation-publisher.ts'
 /** @deprecated Use {@link createRevocationPublisher}. */
 export { createRevocationPublisher as createVoidBook } from './owner-root/revocation-publisher.ts'
-/** @deprecated Use {@link PUBLISHED_REVOCATIONS_SECRET}. */
-export { PUBLISHED_REVOCATIONS_SECRET as VOID_BOOK } from './owner-root/revocation-publisher.ts'
-/** @deprecated Use {@link RevocationTier}. */
+/** @deprecated Use {@link PUBLISHED_REVOCATIONS_ENTRY}. */
+export { PUBLISHED_REVOCATIONS_ENTRY as VOID_BOOK } from './owner-root/revocation-publisher.ts'
+/** @deprecated Use {@link RevokedIdentityCategory}. */
 export type { RevokedIdentityCategory as VoidTier } from './owner-root/revoked-identity-set.ts'
 /** @deprecated Use {@link RevokedIdentities}. */
 export type { RevokedIdentities as VoidIdentities } from './owner-root/revoked-identity-set.ts'
@@ -25,8 +25,8 @@ export type { RevokedIdentities as VoidIdentities } from './owner-root/revoked-i
 export type { RevokedIdentityStoreComponents as VoidMemoryComponents } from './owner-root/revoked-identity-store.ts'
 /** @deprecated Use {@link createRevokedIdentityStore}. */
 export { createRevokedIdentityStore as createVoidMemory } from './owner-root/revoked-identity-store.ts'
-/** @deprecated Use {@link REVOKED_IDENTITY_SECRETS}. */
-export { REVOKED_IDENTITY_SECRETS as VOID_MEMORY } from './owner-root/revoked-identity-store.ts'
+/** @deprecated Use {@link REVOKED_IDENTITY_ENTRIES}. */
+export { REVOKED_IDENTITY_ENTRIES as VOID_MEMORY } from './owner-root/revoked-identity-store.ts'
 /** @deprecated Use {@link ParanoidAlert}. */
 export type { ParanoidAlert as Alert } from './paranoid/alert.ts'
 /** @deprecated Use {@link SecureMessaging}. */
@@ -65,8 +65,8 @@ export { encodePaperKey as keyForPaper } from './owner-root/paper-key.ts'
 export { decodePaperKey as keyFromPaper } from './owner-root/paper-key.ts'
 /** @deprecated Use {@link OwnerRootWithShares}. */
 export type { OwnerRootWithShares as SplitRoot } from './owner-root/shares.ts'
-/** @deprecated Use {@link RecoveredRoot}. */
-export type { RecoveredRoot as CombinedRoot } from './owner-root/shares.ts'
+/** @deprecated Use {@link RecoveredKey}. */
+export type { RecoveredKey as CombinedRoot } from './owner-root/shares.ts'
 /** @deprecated Use {@link AlertErrorCode}. */
 export type { AlertErrorCode as AlertRefusal } from './paranoid/machine.ts'
 /** @deprecated Use {@link ERROR_MESSAGE_TYPE}. */
@@ -95,3 +95,11 @@ export { recoverKeyFromShares as combineOwnerRoot } from './owner-root/shares.ts
 export { splitSeedIntoShares as splitSeed } from './owner-root/shares.ts'
 /** @deprecated Use {@link encryptErrorReply}. */
 export { encryptErrorReply as sealErrorReply } from './sealing/error-reply.ts'
+/** @deprecated Use {@link createKeyTopicRules}. */
+export { createKeyTopicRules as keyTopics } from './hierarchy/topic.ts'
+/** @deprecated Use {@link SecretSharingOptions}. */
+export type { SecretSharingOptions as ShareCount } from './owner-root/shares.ts'
+/** @deprecated Use {@link AuthenticatedSender}. */
+export type { AuthenticatedSender as AuthenticSender } from './sealing/opener.ts'
+/** @deprecated Use {@link VerificationErrorCode}. */
+export type { VerificationErrorCode as VerifyErrorCode } from './signed-document.ts'

@@ -17,7 +17,7 @@ export {
   readDocumentSigner,
   type SignedDocument,
   signDocument,
-  type VerifyErrorCode,
+  type VerificationErrorCode,
   verifyDocument,
 } from './signed-document.ts'
 export { decodeFirstLine, decodeTextFile } from './text-encoding.ts'

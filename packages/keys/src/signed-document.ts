@@ -4,7 +4,7 @@ import type { Identity } from './identity.ts'
 import { publicKeyFromNodeId } from './node-id.ts'
 import { verifySignature } from './verify.ts'
 
-export type VerifyErrorCode = 'signature/invalid' | 'signature/signer' | `codec/${string}`
+export type VerificationErrorCode = 'signature/invalid' | 'signature/signer' | `codec/${string}`
 
 const SIGNATURE_BYTES = 64
 /** Upper bound for the signer, signature and CBOR framing around a body. */
@@ -45,7 +45,7 @@ export function readDocumentSigner(bytes: Uint8Array): NodeId {
 /**
  * Parses a signed document and verifies the signature over the received bytes.
  * @param options.signer the required signer, if any
- * @throws AskeeError with a VerifyErrorCode
+ * @throws AskeeError with a VerificationErrorCode
  */
 export function verifyDocument<S extends z.ZodType>(
   bytes: Uint8Array,

@@ -4,10 +4,10 @@ import {
   type Certificate,
   type CertificateSigner,
   createAuthority,
+  createCertificateRequest,
   fromPem,
   issueIntermediate,
   openPkcs11Signer,
-  requestCertificate,
   revocationListToPem,
   type TrustAnchors,
   toPem,
@@ -22,10 +22,10 @@ import {
   x509,
 } from '../src/authority/x509.ts'
 import { createIdentity, type Identity } from '../src/index.ts'
-import { initialiseToken, PIN, softHsm, TOKEN_LABEL } from './support/soft-hsm.ts'
+import { createSoftHsmToken, PIN, softHsm, TOKEN_LABEL } from './support/soft-hsm.ts'
 import {
   createTestAuthority,
-  newSigner,
+  createTestSigner,
   type TestAuthority,
   useTemporarySignerStore,
 } from './support/test-authority.ts'
@@ -85,7 +85,7 @@ suite('in software', async () => undefined)
 
 if ('module' in softHsm) {
   const { module } = softHsm
-  afterAll(initialiseToken())
+  afterAll(createSoftHsmToken())
   const open = (): Promise<CertificateSigner> =>
     openPkcs11Signer({ module, tokenLabel: TOKEN_LABEL, pin: async () => PIN, keyLabel: 'root', random })
   suite('in a token', open)
@@ -224,7 +224,7 @@ describe('certificates', () => {
       'signed by the node of a certificate',
       'certificate/issuer',
       async (at, good) => {
-        const signer = await newSigner()
+        const signer = await createTestSigner()
         const node = createIdentity(random)
         return {
           node: await issueNodeCertificate(
@@ -383,7 +383,7 @@ describe('certificates', () => {
 
   it("KEY-3 issues a certificate only for a fresh request signed by the key's holder", async () => {
     const at = await createTestAuthority()
-    const request = requestCertificate(createIdentity(random), {
+    const request = createCertificateRequest(createIdentity(random), {
       capabilities: ['compute'],
       hours: 24,
       now: at.clock.now(),
@@ -408,7 +408,7 @@ describe('certificates', () => {
       keep: async () => {},
     })
     const request = { capabilities: ['compute' as const], hours: 24, now: at.clock.now() }
-    const node = await generous.issue(requestCertificate(createIdentity(random), request))
+    const node = await generous.issue(createCertificateRequest(createIdentity(random), request))
     const found = await verifyNodeCertificate({ node, intermediate: at.intermediate }, await at.trust())
     expect(found.capabilities).toEqual(['compute'])
   })

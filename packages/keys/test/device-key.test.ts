@@ -10,9 +10,9 @@ import {
   openPkcs11DeviceKey,
   openSoftwareDeviceKey,
 } from '../src/index.ts'
-import { deviceKeyAcceptance } from '../src/testing/index.ts'
+import { defineDeviceKeyTests } from '../src/testing/index.ts'
 import { secretServiceSkipReason, startSecretService } from './support/secret-service.ts'
-import { initialiseToken, PIN, softHsm, TOKEN_LABEL } from './support/soft-hsm.ts'
+import { createSoftHsmToken, PIN, softHsm, TOKEN_LABEL } from './support/soft-hsm.ts'
 
 const random = systemRandom
 const folder = mkdtempSync(join(tmpdir(), 'askee-device-key-'))
@@ -28,11 +28,11 @@ async function codeOf(promise: Promise<unknown>): Promise<string | undefined> {
   )
 }
 
-deviceKeyAcceptance(test, 'software', async () => ({
+defineDeviceKeyTests(test, 'software', async () => ({
   open: (name) => openSoftwareDeviceKey({ path: join(folder, 'software', name), random }),
 }))
 
-deviceKeyAcceptance(test, 'passphrase', async () => ({
+defineDeviceKeyTests(test, 'passphrase', async () => ({
   open: (name) =>
     openPassphraseDeviceKey({ path: join(folder, 'passphrase', name), passphrase: phrase, random }),
 }))
@@ -101,7 +101,7 @@ const noKeychain = secretServiceSkipReason()
 if (noKeychain === undefined) {
   let stop: (() => void) | undefined
   afterAll(() => stop?.())
-  deviceKeyAcceptance(test, 'keychain', async () => {
+  defineDeviceKeyTests(test, 'keychain', async () => {
     stop = await startSecretService()
     return { open: (account) => openKeychainDeviceKey({ service: 'askee-test', account, random }) }
   })
@@ -128,7 +128,7 @@ if (noKeychain === undefined) {
 
 if ('module' in softHsm) {
   const { module } = softHsm
-  const removeToken = initialiseToken()
+  const removeToken = createSoftHsmToken()
   afterAll(removeToken)
   const pin = async (): Promise<string> => PIN
   const open = (keyLabel: string): ReturnType<typeof openPkcs11DeviceKey> =>
@@ -142,7 +142,7 @@ if ('module' in softHsm) {
       expect(await codeOf(openPkcs11DeviceKey({ ...init, module: '/no/such.so' }))).toBe('keys/no-pkcs11')
     })
   })
-  deviceKeyAcceptance(test, 'pkcs11', async () => ({ open }))
+  defineDeviceKeyTests(test, 'pkcs11', async () => ({ open }))
 } else {
   process.stderr.write(`device key: pkcs11: skipped, ${softHsm.missing}\n`)
   it.skip(`KEY-2 pkcs11: skipped, ${softHsm.missing}`, () => undefined)

@@ -1,12 +1,12 @@
-import { quickOrThorough } from '@askee/core/testing'
+import { chooseCaseCount } from '@askee/core/testing'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
-  activeKey,
   type ChainEffect,
   type ChainEvent,
   type ChainState,
-  emptyChain,
+  createEmptyChain,
+  findActiveKey,
   type KeyRecord,
 } from '../src/hierarchy/chain.ts'
 import { stepKeyChain } from '../src/hierarchy/machine.ts'
@@ -18,7 +18,7 @@ const START = 1_700_000_000_000
 
 /** Drives a key chain's state machine synchronously, and records what peers would receive. */
 class Chain {
-  state: ChainState = emptyChain('sealing', POLICY)
+  state: ChainState = createEmptyChain('sealing', POLICY)
   now = START
   made = 0
   readonly secrets = new Set<string>()
@@ -93,7 +93,7 @@ describe('key chain state machine', () => {
 
   it("KEY-1 publishes each key's successor an hour before it becomes active", () => {
     const chain = begun()
-    expect(activeKey(chain.state)?.kid).toBe('key-1')
+    expect(findActiveKey(chain.state)?.kid).toBe('key-1')
     chain.pass(23 * HOUR - 1)
     expect(chain.published).toHaveLength(1)
     chain.pass(1)
@@ -103,7 +103,7 @@ describe('key chain state machine', () => {
       notBefore: START + 24 * HOUR,
       previous: 'key-1',
     })
-    expect(activeKey(chain.state)?.kid).toBe('key-1')
+    expect(findActiveKey(chain.state)?.kid).toBe('key-1')
     chain.pass(HOUR)
     expect([chain.key('key-1').state, chain.key('key-2').state]).toEqual(['grace', 'active'])
   })
@@ -124,7 +124,11 @@ describe('key chain state machine', () => {
     const chain = begun()
     chain.pass(2 * HOUR)
     chain.send({ type: 'rotate', now: chain.now })
-    expect(activeKey(chain.state)).toMatchObject({ kid: 'key-2', sequence: chain.now, notBefore: chain.now })
+    expect(findActiveKey(chain.state)).toMatchObject({
+      kid: 'key-2',
+      sequence: chain.now,
+      notBefore: chain.now,
+    })
     expect(chain.key('key-1').state).toBe('grace')
     chain.pass(45 * HOUR)
     expect(chain.openable()).toContain('key-1')
@@ -159,7 +163,7 @@ describe('key chain state machine', () => {
   it('KEY-1 retires expired keys and activates a new one after the machine has slept for a long time', () => {
     const chain = begun()
     chain.pass(1000 * HOUR)
-    expect(activeKey(chain.state)).toMatchObject({ kid: 'key-2', notBefore: chain.now })
+    expect(findActiveKey(chain.state)).toMatchObject({ kid: 'key-2', notBefore: chain.now })
     expect([...chain.secrets]).toEqual(['key-2'])
   })
 
@@ -168,7 +172,7 @@ describe('key chain state machine', () => {
     chain.pass(20 * HOUR)
     chain.send({ type: 'rotate', now: chain.now })
     const known = chain.state.nextSequence
-    const afresh = stepKeyChain(emptyChain('sealing', POLICY), { type: 'loaded', now: chain.now + 1 })
+    const afresh = stepKeyChain(createEmptyChain('sealing', POLICY), { type: 'loaded', now: chain.now + 1 })
     expect(afresh.state.making?.sequence).toBeGreaterThanOrEqual(known)
     const back = stepKeyChain(chain.state, { type: 'rotate', now: START - HOUR })
     expect(back.state.making?.sequence).toBe(known)
@@ -236,7 +240,7 @@ describe('key chain state machine', () => {
         }
         for (const [, from, to] of chain.changes) expect(reachable(from), `${from} to ${to}`).toContain(to)
       }),
-      { numRuns: quickOrThorough(75, 150) },
+      { numRuns: chooseCaseCount(75, 150) },
     )
   })
 })

@@ -2,7 +2,7 @@ import { hkdfSync } from 'node:crypto'
 import { fromHex, systemRandom, toHex, utf8 } from '@askee/core'
 import * as hpke from 'hpke'
 import { describe, expect, it } from 'vitest'
-import { p256FromSeed } from '../src/p256.ts'
+import { deriveP256Key } from '../src/p256.ts'
 import { deriveSealingKeyPair, HPKE_SUITES } from '../src/sealing/suites.ts'
 
 const uses = ['sealing', 'sealing-inner'] as const
@@ -32,7 +32,7 @@ describe('HPKE primitives', () => {
       const secret =
         use === 'sealing'
           ? seed
-          : fromHex(Buffer.from(p256FromSeed(seed).jwk.d as string, 'base64url').toString('hex'))
+          : fromHex(Buffer.from(deriveP256Key(seed).jwk.d as string, 'base64url').toString('hex'))
       const theirPrivate = await theirs.DeserializePrivateKey(secret, false)
       for (const size of [0, 1, 1000]) {
         const body = systemRandom.bytes(size)

@@ -16,13 +16,13 @@ import {
   createIdentity,
   createKeyExchange,
   createKeyRing,
+  createKeyTopicRules,
   createPeerKeys,
   type Identity,
   KEYS_TOPIC,
   type KeyExchange,
   type KeyRing,
   type KeyStore,
-  keyTopics,
   openKeyStore,
   openSoftwareDeviceKey,
   type PeerKeys,
@@ -58,7 +58,7 @@ async function node(
 ): Promise<Node> {
   const identity = createIdentity(random)
   const { store, directory } = await keyStore()
-  const mesh = network.node(identity.id, { topics: keyTopics(time) })
+  const mesh = network.node(identity.id, { topics: createKeyTopicRules(time) })
   const peerKeys = createPeerKeys(clock)
   const acts: AuditEvent[] = []
   const exchange: KeyExchange = createKeyExchange({
@@ -379,7 +379,7 @@ describe('key ring', () => {
 
   it("NET-3 rejects a gossip message unless it is a public key or revocation signed by the message's author", async () => {
     const time = new VirtualTime()
-    const rules = keyTopics(time).get(KEYS_TOPIC)
+    const rules = createKeyTopicRules(time).get(KEYS_TOPIC)
     const { all } = await nodes(1)
     const [a] = all as [Node]
     const { encodeAnnouncement } = await import('../src/hierarchy/topic.ts')

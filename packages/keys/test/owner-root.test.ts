@@ -9,13 +9,13 @@ import {
   certifyNode,
   createIdentity,
   createKeyExchange,
+  createKeyTopicRules,
   createOwnerRoot,
   createPeerKeys,
   createRevocationPublisher,
   createRevokedIdentityStore,
   type Identity,
   KEYS_TOPIC,
-  keyTopics,
   openKeyStore,
   openSoftwareDeviceKey,
   recoverKeyFromShares,
@@ -230,7 +230,7 @@ describe('a revoked identity', () => {
     const identity = createIdentity(random)
     const deviceKey = await openSoftwareDeviceKey({ path: join(folder, `${name}.key`), random })
     const store = await openKeyStore({ directory: join(folder, name), deviceKey, random })
-    const mesh = network.node(identity.id, { topics: keyTopics(time) })
+    const mesh = network.node(identity.id, { topics: createKeyTopicRules(time) })
     await mesh.start()
     const start = async () => {
       const peerKeys = createPeerKeys(time)
@@ -308,7 +308,7 @@ describe('a revoked identity', () => {
       at: NOW + 3 * HOUR,
       reason: 'lost',
     })
-    const rule = keyTopics(time).get(KEYS_TOPIC)
+    const rule = createKeyTopicRules(time).get(KEYS_TOPIC)
     const judged = (kind: string, bytes: Uint8Array) =>
       rule?.validate({ from: thief.identity.id, body: encode({ kind, document: bytes }) })
     expect(judged('void', future)).toBe('ignore')

@@ -1,5 +1,5 @@
 import { errorCode, systemRandom as random } from '@askee/core'
-import { quickOrThorough } from '@askee/core/testing'
+import { chooseCaseCount } from '@askee/core/testing'
 import { describe, expect, it } from 'vitest'
 import {
   type Certificate,
@@ -111,7 +111,7 @@ describe('certificate revocation lists', () => {
     expect(await code(list, at.root)).toBe('certificate/list-signature')
     expect(await code(list.subarray(1), at.intermediate)).toBe('certificate/malformed')
     for (let byte = 0; byte < list.byteLength; byte++) {
-      for (const bit of quickOrThorough([byte % 2 === 0 ? 0x01 : 0x80], [0x01, 0x80])) {
+      for (const bit of chooseCaseCount([byte % 2 === 0 ? 0x01 : 0x80], [0x01, 0x80])) {
         const bad = Uint8Array.from(list)
         bad[byte] = (bad[byte] as number) ^ bit
         expect(await code(bad, at.intermediate), `byte ${byte}`).toMatch(

@@ -8,12 +8,12 @@ import {
   createIdentity,
   createKeyExchange,
   createKeyRing,
+  createKeyTopicRules,
   createPeerKeys,
   createRevocationRecords,
   type Identity,
   type KeyExchange,
   type KeyRing,
-  keyTopics,
   openKeyStore,
   openSoftwareDeviceKey,
   signKeyRevocation,
@@ -47,7 +47,7 @@ async function node(time: VirtualTime, network: Network, wrap = (mesh: Mesh): Me
   const deviceKey = await openSoftwareDeviceKey({ path: `${directory}.key`, random })
   const store = await openKeyStore({ directory, deviceKey, random })
   const identity = createIdentity(random)
-  const mesh = wrap(network.node(identity.id, { topics: keyTopics(time) }))
+  const mesh = wrap(network.node(identity.id, { topics: createKeyTopicRules(time) }))
   const around = { mesh, clock: time, timers: time, logger: silentLogger }
   const peerKeys = createPeerKeys(time)
   const documents = () => ring.documents()
@@ -201,7 +201,7 @@ describe('key revocations that a peer missed', () => {
     const clock = new SetClock(1_790_000_000_000)
     const network = createMemoryMeshNetwork({ clock, timers: clock })
     const identity = createIdentity(random)
-    const topics = keyTopics(clock)
+    const topics = createKeyTopicRules(clock)
     const [first, holder] = [identity.id, createIdentity(random).id].map((id) => network.node(id, { topics }))
     await Promise.all([first!.start(), holder!.start()])
     const around = (mesh: Mesh) => ({ mesh, clock, timers: clock, logger: silentLogger })

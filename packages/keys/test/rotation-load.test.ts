@@ -9,13 +9,13 @@ import {
   createIdentity,
   createKeyExchange,
   createKeyRing,
+  createKeyTopicRules,
   createPeerKeys,
   createSealer,
   type EnvelopeOpener,
   encryptErrorReply,
   type KeyExchange,
   type KeyRing,
-  keyTopics,
   openKeyStore,
   openSoftwareDeviceKey,
   type PeerKeys,
@@ -46,7 +46,7 @@ async function node(time: VirtualTime, network: ReturnType<typeof createMemoryMe
   const directory = join(folder, identity.id)
   const deviceKey = await openSoftwareDeviceKey({ path: `${directory}.key`, random })
   const store = await openKeyStore({ directory, deviceKey, random })
-  const mesh = network.node(identity.id, { topics: keyTopics(time) })
+  const mesh = network.node(identity.id, { topics: createKeyTopicRules(time) })
   const peerKeys = createPeerKeys(time)
   const logger = silentLogger
   const exchange: KeyExchange = createKeyExchange({

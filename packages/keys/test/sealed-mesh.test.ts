@@ -5,8 +5,8 @@ import {
   captureErrorCodes,
   createRequestInterceptor,
   createSessionTestNetwork,
+  createTrafficRecorder,
   MINUTE,
-  recordTraffic,
   registerEchoHandler,
   sendText,
 } from './support/session-network.ts'
@@ -23,7 +23,7 @@ describe('a sealed mesh', () => {
   it('MSG-1 encrypts requests, responses and errors end to end', async () => {
     const { node } = createSessionTestNetwork()
     const seen: string[] = []
-    const [alice, bob] = [await node({ wrap: recordTraffic(seen) }), await node()]
+    const [alice, bob] = [await node({ wrap: createTrafficRecorder(seen) }), await node()]
     const received = registerEchoHandler(bob)
     expect(await sendText(alice, bob, 'swordfish')).toBe('swordfish heard')
     expect(await captureErrorCodes(sendText(alice, bob, 'no test/reason'))).toEqual({
@@ -56,7 +56,7 @@ describe('a sealed mesh', () => {
   it('MSG-1 sends no request if no session can be opened', async () => {
     const { node, network } = createSessionTestNetwork()
     const seen: string[] = []
-    const [alice, bob] = [await node({ wrap: recordTraffic(seen) }), await node()]
+    const [alice, bob] = [await node({ wrap: createTrafficRecorder(seen) }), await node()]
     const received = registerEchoHandler(bob)
     await bob.ring.revokeIdentity('compromised')
     await alice.exchange.fetch(bob.id)

@@ -4,12 +4,12 @@ import { describe, expect, it } from 'vitest'
 import { FRAME_KINDS, type FrameHeader } from '../src/sessions/frame.ts'
 import { CHECKPOINT_PERIOD } from '../src/sessions/ledgers.ts'
 import {
+  createTestFrameContent,
   encryptTestRequest,
   exchangeCheckpoints,
   forgeFrame,
   MINUTE,
   receiveFrame,
-  sampleFrameContent,
   TEST_START_TIME,
   thrownErrorCode,
 } from './support/session-frames.ts'
@@ -63,7 +63,7 @@ describe('an attacker with the session keys but not the identity key', () => {
     receiveFrame(b, encryptTestRequest(a))
     exchangeCheckpoints(pair)
     seq += 1
-    const sendForged = (change: Partial<FrameHeader>, content = sampleFrameContent()): string =>
+    const sendForged = (change: Partial<FrameHeader>, content = createTestFrameContent()): string =>
       thrownErrorCode(() =>
         receiveFrame(b, forgeFrame(pair, { seq: ++seq, ts: time.now(), ...change }, content)),
       )
@@ -77,7 +77,7 @@ describe('an attacker with the session keys but not the identity key', () => {
       await time.advance(10_000)
     }
     expect(time.now() - begun).toBeLessThanOrEqual(3 * CHECKPOINT_PERIOD + 10_000)
-    const forgery = sampleFrameContent({ document: random.bytes(200), leaves: new Uint8Array(32) })
+    const forgery = createTestFrameContent({ document: random.bytes(200), leaves: new Uint8Array(32) })
     expect(sendForged({ checkpoint: true }, forgery)).toBe('session/checkpoint-signature')
     expect(b.ended).toBe('session/checkpoint-signature')
   })

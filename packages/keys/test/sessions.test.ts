@@ -14,15 +14,15 @@ import {
 } from '../src/sessions/frame.ts'
 import { CHECKPOINT_INTERVAL_MESSAGES, CHECKPOINT_PERIOD } from '../src/sessions/ledgers.ts'
 import { ReplayWindow } from '../src/sessions/replay-window.ts'
-import { createEphemeralKeys, deriveKeys, type SessionContext } from '../src/sessions/schedule.ts'
+import { createEphemeralKeys, deriveSessionKeys, type SessionContext } from '../src/sessions/schedule.ts'
 import {
   alterFrameHeader,
+  createTestFrameContent,
   encryptTestRequest,
   exchangeCheckpoints,
   forgeFrame,
   MINUTE,
   receiveFrame,
-  sampleFrameContent,
   TEST_MESSAGE_TYPE,
   TEST_START_TIME,
   thrownErrorCode,
@@ -51,7 +51,7 @@ function withCheckpoint(
     at: TEST_START_TIME,
     ...change,
   })
-  return forgeFrame(pair, { seq, checkpoint: true }, sampleFrameContent({ document, leaves: own }))
+  return forgeFrame(pair, { seq, checkpoint: true }, createTestFrameContent({ document, leaves: own }))
 }
 
 describe('a session', () => {
@@ -185,7 +185,7 @@ describe('a session', () => {
         forgeFrame(
           pair,
           { checkpoint: true },
-          sampleFrameContent({ document: new Uint8Array(0), leaves: new Uint8Array(0) }),
+          createTestFrameContent({ document: new Uint8Array(0), leaves: new Uint8Array(0) }),
         ),
     ],
     [
@@ -319,17 +319,17 @@ describe('a session', () => {
       { handshake: new Uint8Array(32).fill(1) },
     ]
     const all = changes.flatMap((change) => {
-      const keys = deriveKeys({ ...context, ...change }, own, peerShare, secrets)
+      const keys = deriveSessionKeys({ ...context, ...change }, own, peerShare, secrets)
       return [...keys[0], ...keys[1]].map(({ key }) => toHex(key.export()))
     })
     const [one, two] = secrets
-    const swapped = deriveKeys(context, own, peerShare, [two, one])
+    const swapped = deriveSessionKeys(context, own, peerShare, [two, one])
     all.push(...swapped[0].map(({ key }) => toHex(key.export())))
     expect(new Set(all).size).toBe(all.length)
     const zero = { ...peerShare, share: new Uint8Array(32) }
-    expect(thrownErrorCode(() => deriveKeys(context, own, zero, secrets))).toBe('session/share')
+    expect(thrownErrorCode(() => deriveSessionKeys(context, own, zero, secrets))).toBe('session/share')
     const single = { ...peerShare, innerShare: null }
-    expect(thrownErrorCode(() => deriveKeys(context, own, single, secrets))).toBe('session/share')
+    expect(thrownErrorCode(() => deriveSessionKeys(context, own, single, secrets))).toBe('session/share')
   })
 })
 

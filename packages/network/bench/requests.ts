@@ -60,7 +60,7 @@ function node(): Libp2pMesh {
 }
 
 /** Measures requests per second between this process and `processes` servers over TCP loopback. */
-export async function benchRequests(processes = 7, requests = 10_000): Promise<RequestBenchmarkResult> {
+export async function benchmarkRequests(processes = 7, requests = 10_000): Promise<RequestBenchmarkResult> {
   const before = performance.now()
   const asker = node()
   await asker.start()
@@ -149,5 +149,5 @@ if (process.argv[1] === fileURLToPath(import.meta.url)) {
   const [role, address] = process.argv.slice(2)
   if (role === 'answer') await answer()
   else if (role === 'idle') await idle(address as string)
-  else process.stdout.write(`${JSON.stringify(await benchRequests(), undefined, 2)}\n`)
+  else process.stdout.write(`${JSON.stringify(await benchmarkRequests(), undefined, 2)}\n`)
 }

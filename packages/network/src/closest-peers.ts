@@ -4,17 +4,17 @@ import type { PeerId } from '@libp2p/interface'
 import type { KadDHT } from '@libp2p/kad-dht'
 import { withDeadline } from './deadline.ts'
 import { DHT_REPLICATION_FACTOR, DHT_TIMEOUT_MS } from './defaults.ts'
-import { findNode, getRoutingTable } from './dht-discovery.ts'
+import { getRoutingTable, sendFindNode } from './dht-discovery.ts'
 
-export interface LookupComponents {
+export interface PeerLookupComponents {
   readonly dht: KadDHT
   readonly timers: Timers
   readonly self: NodeId
 }
 
 /** Returns the nodes in the local routing table that are closest to `key`, nearest first. Sends no messages. */
-export function closestInRoutingTable(
-  { dht, self }: Omit<LookupComponents, 'timers'>,
+export function getClosestInRoutingTable(
+  { dht, self }: Omit<PeerLookupComponents, 'timers'>,
   key: Uint8Array,
   count: number,
 ): NodeId[] {
@@ -29,7 +29,7 @@ export function closestInRoutingTable(
  * The lookup ends once the nearest `count` candidates have responded, whereas kad-dht's own lookup waits for twenty nodes.
  */
 export async function findClosestPeers(
-  { dht, timers, self }: LookupComponents,
+  { dht, timers, self }: PeerLookupComponents,
   key: Uint8Array,
   count: number,
   signal?: AbortSignal,
@@ -42,7 +42,7 @@ export async function findClosestPeers(
     if (limit.aborted) return
     await Promise.all(
       lookup.takePending().map(async (node) => {
-        const closer = await findNode(dht, node.peer, key, limit)
+        const closer = await sendFindNode(dht, node.peer, key, limit)
         node.state = closer === undefined ? 'failed' : 'answered'
         for (const peer of closer ?? []) lookup.add(peer)
         await queryNext(limit)

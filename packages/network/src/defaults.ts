@@ -110,7 +110,7 @@ export const DEFAULT_MAX_RESPONSE_BYTES = MIB
 /** Maximum frame size: the largest body plus its header. */
 export const MAX_FRAME_BYTES = 64 * MIB + KIB
 /** Bodies above this size use the bulk stream. At 100 Mbit/s, a body of 64 KiB delays other requests by 5 ms. */
-export const BULK_THRESHOLD_BYTES = 64 * KIB
+export const BULK_REQUEST_THRESHOLD_BYTES = 64 * KIB
 /** A stream stops reading requests while more than this many response bytes are unsent. */
 export const MAX_WRITE_BACKLOG_BYTES = 2 * MIB
 /** Maximum concurrent requests handled per stream, across all protocols. */
@@ -121,8 +121,8 @@ export const MAX_CONCURRENT_REQUESTS = 1024
  */
 export const MAX_PEER_INBOUND_BYTES = 16 * MIB
 /** Maximum total size of all peers' requests that are being received or handled. The value suits a laptop's memory. */
-export const MAX_INBOUND_BYTES = 256 * MIB
-/** Request bytes that each peer may use even when `MAX_INBOUND_BYTES` is reached, so that a few peers cannot starve the rest. */
+export const MAX_TOTAL_INBOUND_BYTES = 256 * MIB
+/** Request bytes that each peer may use even when `MAX_TOTAL_INBOUND_BYTES` is reached, so that a few peers cannot starve the rest. */
 export const GUARANTEED_PEER_INBOUND_BYTES = 2 * MIB
 /**
  * Base time limit for receiving the rest of a frame on a request stream. The frame's transfer time at `MIN_LINK_BYTES_PER_SECOND`
@@ -174,7 +174,7 @@ export const HARD_MAX_BLOCK_BYTES = 1024 * MIB
 /** Concurrent chunk requests per block. */
 export const CONCURRENT_CHUNKS_PER_BLOCK = 4
 /** Concurrent chunk requests per peer, across all blocks. */
-export const MAX_CONCURRENT_CHUNKS = 8
+export const CONCURRENT_CHUNKS_PER_PEER = 8
 /** Timeout of one chunk request. It is long enough to transfer 1 MiB at 300 kbit/s, or to wait while the provider throttles. */
 export const BLOCK_CHUNK_TIMEOUT_MS = 30 * SECOND_MS
 /** How long one chunk is retried while the provider keeps rate-limiting it. */

@@ -69,12 +69,12 @@ export async function discoverPeers(
   const [asked] = shuffled(connected, random)
   if (asked === undefined) return
   await withDeadline(timers, DHT_MESSAGE_TIMEOUT_MS, undefined, (signal) =>
-    findNode(dht, asked, random.bytes(KEY_BYTES), signal),
+    sendFindNode(dht, asked, random.bytes(KEY_BYTES), signal),
   )
 }
 
 /** Sends one FIND_NODE message. Returns undefined if the peer does not respond. */
-export async function findNode(
+export async function sendFindNode(
   dht: KadDHT,
   to: PeerId,
   key: Uint8Array,

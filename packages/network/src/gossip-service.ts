@@ -13,7 +13,9 @@ const MESSAGE_ID_BYTES = 20
 const IWANT_TIMEOUT_MS = 30_000
 
 /** Creates the gossipsub service, overriding its unsafe defaults. */
-export function gossipService(topics: ReadonlyMap<TopicName, TopicRules>): ReturnType<typeof gossipsub> {
+export function createGossipService(
+  topics: ReadonlyMap<TopicName, TopicRules>,
+): ReturnType<typeof gossipsub> {
   const messageIds = new DefaultMessageIdTracker()
   const create = gossipsub({
     globalSignaturePolicy: StrictSign,

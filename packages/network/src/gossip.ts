@@ -1,10 +1,10 @@
 import {
   AskeeError,
-  authorRateLimit,
   type Clock,
   errorText,
   type GossipMessage,
   type GossipVerdict,
+  getAuthorRateLimit,
   type Logger,
   type NodeId,
   type TopicName,
@@ -35,7 +35,7 @@ export class Gossip {
     this.#logger = logger
     for (const [topic, rules] of topics) {
       const { maxBytes } = rules
-      const bucket = authorRateLimit(rules)
+      const bucket = getAuthorRateLimit(rules)
       if (bucket !== undefined) this.#authors.set(topic, new PeerRateLimiter(bucket, clock))
       if (maxBytes > MAX_GOSSIP_BYTES) {
         throw new AskeeError(

@@ -39,13 +39,13 @@ import {
   RELAY_DURATION_LIMIT_MS,
 } from './defaults.ts'
 import { fastNoise } from './fast-noise.ts'
-import { gossipService } from './gossip-service.ts'
+import { createGossipService } from './gossip-service.ts'
 import type { Libp2pMeshInit } from './init.ts'
 import { quietLogger } from './quiet-logger.ts'
 import { createDialComparator, isRelayed, lacksRelayHost } from './reach/addresses.ts'
 import {
   withDirectConnectionsFirst,
-  withFreshConnectionDials,
+  withNewConnectionPerProbe,
   withoutDhtPings,
   withoutHostlessAddresses,
 } from './reach/libp2p-workarounds.ts'
@@ -73,7 +73,7 @@ export interface ListeningService {
 }
 export type AskeeNode = Libp2p<AskeeServices>
 
-export interface NodeComponents {
+export interface Libp2pNodeComponents {
   readonly identity: Identity
   readonly clock: Clock
   readonly datastore: Datastore
@@ -104,7 +104,7 @@ export function usesRelays({ relayClient, network }: Libp2pMeshInit): boolean {
 
 /** Builds the libp2p options: enabled transports and services, and their limits. */
 export async function buildLibp2pOptions(
-  components: NodeComponents,
+  components: Libp2pNodeComponents,
   init: Libp2pMeshInit,
 ): Promise<Libp2pOptions<AskeeServices>> {
   const open = init.network === 'public'
@@ -189,7 +189,7 @@ export async function buildLibp2pOptions(
           }
         },
       }),
-      pubsub: gossipService(components.topics),
+      pubsub: createGossipService(components.topics),
       dht: withoutDhtPings(
         kadDHT({
           protocol: DHT_PROTOCOL,
@@ -203,7 +203,7 @@ export async function buildLibp2pOptions(
           ...createRecordValidators(components.clock),
         }),
       ),
-      ...(on(init.autonat, open) ? { autonat: withFreshConnectionDials(autoNAT()) } : {}),
+      ...(on(init.autonat, open) ? { autonat: withNewConnectionPerProbe(autoNAT()) } : {}),
       ...(upnp === undefined ? {} : { upnp }),
       ...(on(init.relayServer, false)
         ? {
@@ -223,14 +223,17 @@ export async function buildLibp2pOptions(
 }
 
 /** Creates a libp2p node without starting it. */
-export async function createNode(components: NodeComponents, init: Libp2pMeshInit): Promise<AskeeNode> {
+export async function createLibp2pNode(
+  components: Libp2pNodeComponents,
+  init: Libp2pMeshInit,
+): Promise<AskeeNode> {
   return createLibp2p({ ...(await buildLibp2pOptions(components, init)), start: false })
 }
 
 /** Wraps a transport to report failed binds, which libp2p discards when it is configured to tolerate them. */
 function reportingBindErrors(
   create: TransportFactory,
-  onError: NodeComponents['onListenError'],
+  onError: Libp2pNodeComponents['onListenError'],
 ): TransportFactory {
   return (components) => {
     const transport = create(components)

@@ -1,10 +1,10 @@
 import {
   BoundedMap,
   type Clock,
+  createTokenBucket,
   type NodeId,
   type ProtocolLimits,
-  type TakeTokens,
-  tokenBucket,
+  type TokenBucketLimiter,
 } from '@askee/core'
 
 /** Maximum peers tracked per limiter. An evicted peer starts again with a full bucket. */
@@ -20,7 +20,7 @@ export interface TokenBucketOptions {
 export class PeerRateLimiter {
   readonly #size: TokenBucketOptions
   readonly #clock: Clock
-  readonly #buckets = new BoundedMap<NodeId, TakeTokens>(MAX_TRACKED_PEERS)
+  readonly #buckets = new BoundedMap<NodeId, TokenBucketLimiter>(MAX_TRACKED_PEERS)
 
   constructor(size: TokenBucketOptions, clock: Clock) {
     this.#size = size
@@ -29,7 +29,7 @@ export class PeerRateLimiter {
 
   /** Takes `tokens` and returns true, or takes none and returns false if too few are left. */
   take(peer: NodeId, tokens = 1): boolean {
-    const take = this.#buckets.get(peer) ?? tokenBucket(this.#clock, this.#size)
+    const take = this.#buckets.get(peer) ?? createTokenBucket(this.#clock, this.#size)
     // The least recently used bucket is evicted, which has had the most time to refill.
     this.#buckets.set(peer, take)
     return take(tokens)
@@ -37,7 +37,7 @@ export class PeerRateLimiter {
 }
 
 interface Usage {
-  readonly take: TakeTokens
+  readonly take: TokenBucketLimiter
   running: number
 }
 
@@ -71,7 +71,7 @@ export class ProtocolLimiter {
       }
     }
     const { burst, ratePerSecond: perSecond } = this.#limits
-    const usage: Usage = { take: tokenBucket(this.#clock, { burst, perSecond }), running: 0 }
+    const usage: Usage = { take: createTokenBucket(this.#clock, { burst, perSecond }), running: 0 }
     this.#usages.set(peer, usage)
     return usage
   }

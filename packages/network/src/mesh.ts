@@ -1,7 +1,7 @@
 import {
   AskeeError,
-  type BlockOptions,
   type Digest,
+  type GetBlockOptions,
   type GossipMessage,
   type NodeId,
   type ProtocolLimits,
@@ -145,7 +145,7 @@ class MeshOverLibp2p implements Libp2pMesh {
     return this.#started().blocks.put(bytes)
   }
 
-  async getBlock(digest: Digest, options?: BlockOptions): Promise<Uint8Array> {
+  async getBlock(digest: Digest, options?: GetBlockOptions): Promise<Uint8Array> {
     return this.#started().blocks.get(digest, options)
   }
 

@@ -11,7 +11,7 @@ import {
 } from './blocks/protocol.ts'
 import { BlockServer } from './blocks/serving.ts'
 import { BootstrapPeerTracker } from './bootstrap-peer-tracker.ts'
-import { closestInRoutingTable, findClosestPeers } from './closest-peers.ts'
+import { findClosestPeers, getClosestInRoutingTable } from './closest-peers.ts'
 import { monitorConnections, probeConnection } from './connection-monitor.ts'
 import { withDeadline } from './deadline.ts'
 import {
@@ -29,7 +29,7 @@ import { connectionGater, TrustedAddresses } from './gater.ts'
 import type { Gossip } from './gossip.ts'
 import { createGossipStreamRepair } from './gossip-streams.ts'
 import type { Libp2pMeshComponents, Libp2pMeshInit } from './init.ts'
-import { type AskeeNode, createNode, usesRelays } from './libp2p-node.ts'
+import { type AskeeNode, createLibp2pNode, usesRelays } from './libp2p-node.ts'
 import {
   assertFixedPortsFree,
   explainBindFailure,
@@ -120,7 +120,7 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
     const webRTC = usesWebRTC
       ? await webRTCTransport(() => getStunServers(node.getMultiaddrs()), traffic, logger)
       : undefined
-    const node = await createNode(
+    const node = await createLibp2pNode(
       {
         identity,
         clock,
@@ -305,7 +305,7 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
         void failover.reroute()
       },
       announceAddresses: () => announcer.announce(),
-      closestKnown: (key, count) => closestInRoutingTable(lookups, key, count),
+      closestKnown: (key, count) => getClosestInRoutingTable(lookups, key, count),
       closestPeers: (key, count, limit) => findClosestPeers(lookups, key, count, limit),
       dial: (address, limit) =>
         dialAddress({ libp2p: node, trusted, firstPeers, peerManager, timers }, address, limit),

@@ -37,7 +37,7 @@ type ScoreParams = NonNullable<GossipsubOpts['scoreParams']>
 type TopicScoreParams = NonNullable<ScoreParams['topics']>[string]
 
 /** Returns the decay factor per interval that reduces a counter to `DECAY_TO_ZERO` within `seconds`. */
-export function scoreDecayFactor(seconds: number): number {
+export function getScoreDecayFactor(seconds: number): number {
   return DECAY_TO_ZERO ** (DECAY_INTERVAL_MS / 1000 / seconds)
 }
 
@@ -47,7 +47,7 @@ export function scoreDecayFactor(seconds: number): number {
  */
 export function topicScoreParams(rules: TopicRules, topics: number): TopicScoreParams {
   const half = MAX_SCORE / 2 / topics
-  const decay = scoreDecayFactor(DECAY_SECONDS)
+  const decay = getScoreDecayFactor(DECAY_SECONDS)
   // A counter fed at a steady rate settles at rate / (1 − decay).
   const expectedFirst = Math.max(1, rules.expectedRatePerSecond / MESH_DEGREE / (1 - decay))
   return {
@@ -86,7 +86,7 @@ export function peerScoreOptions(
       IPColocationFactorWhitelist: new Set(['127.0.0.1', '::1']),
       behaviourPenaltyWeight: -5,
       behaviourPenaltyThreshold: TOLERATED_MISBEHAVIOUR,
-      behaviourPenaltyDecay: scoreDecayFactor(DECAY_SECONDS),
+      behaviourPenaltyDecay: getScoreDecayFactor(DECAY_SECONDS),
       decayInterval: DECAY_INTERVAL_MS,
       decayToZero: DECAY_TO_ZERO,
       retainScore: HOUR_SECONDS * 1000,

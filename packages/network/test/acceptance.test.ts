@@ -1,9 +1,9 @@
 import type { Mesh } from '@askee/core'
-import { meshAcceptance } from '@askee/core/testing'
+import { defineMeshAcceptanceTests } from '@askee/core/testing'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { randomNodeId, startConnectedNodes } from './nodes.ts'
 
-meshAcceptance({ describe, it, expect, beforeAll, afterAll }, 'the mesh over libp2p', () => {
+defineMeshAcceptanceTests({ describe, it, expect, beforeAll, afterAll }, 'the mesh over libp2p', () => {
   const nodes: Mesh[] = []
   return {
     async start(count, topics) {

@@ -3,7 +3,7 @@ import { eventually } from '@askee/core/testing'
 import { afterEach, describe, expect, it } from 'vitest'
 import type { Libp2pMesh } from '../src/init.ts'
 import { addressTopicRules } from '../src/reach/addresses-topic.ts'
-import { loopbackNode } from './nodes.ts'
+import { createLoopbackNode } from './nodes.ts'
 
 const ASKED: TopicName = '/askee/topic/asked/1'
 const OTHER: TopicName = '/askee/topic/other/1'
@@ -26,7 +26,7 @@ describe('address announcements', () => {
       [OTHER, { ...rules, answered: false }],
     ])
     const init = { topics, dht: 'client', minimumPeers: 0 } as const
-    const nodes = [0, 1, 2].map(() => loopbackNode(init))
+    const nodes = [0, 1, 2].map(() => createLoopbackNode(init))
     const [author, middle, listener] = nodes as [Libp2pMesh, Libp2pMesh, Libp2pMesh]
     for (const node of nodes) {
       await node.start()

@@ -7,9 +7,9 @@ import {
   BLOCK_BURST_BYTES,
   BLOCK_BYTES_PER_SECOND,
   BLOCK_CHUNK_BYTES,
+  CONCURRENT_CHUNKS_PER_PEER,
   DEFAULT_MAX_BLOCK_BYTES,
   INITIAL_BLOCK_BACKOFF_MS,
-  MAX_CONCURRENT_CHUNKS,
 } from '../src/defaults.ts'
 import { PeerPenalties } from '../src/peer-penalties.ts'
 
@@ -130,7 +130,7 @@ describe('serving blocks', () => {
     let given = 0
     for (let passed = 0; passed < 4000; passed += INITIAL_BLOCK_BACKOFF_MS) {
       // Each concurrent request is refused once before it backs off.
-      for (let slot = 0; slot < MAX_CONCURRENT_CHUNKS; slot++) while (await ask(peer)) given++
+      for (let slot = 0; slot < CONCURRENT_CHUNKS_PER_PEER; slot++) while (await ask(peer)) given++
       await time.advance(INITIAL_BLOCK_BACKOFF_MS)
     }
     expect(given).toBeLessThan((BLOCK_BURST_BYTES + 4 * BLOCK_BYTES_PER_SECOND) / BLOCK_CHUNK_BYTES)

@@ -19,7 +19,7 @@ import {
 import { BLOCK_CHUNK_BYTES, BLOCK_CHUNK_TIMEOUT_MS, BLOCK_RETRY_PERIOD_MS } from '../src/defaults.ts'
 import { PeerRateLimiter } from '../src/limits.ts'
 import { PeerPenalties } from '../src/peer-penalties.ts'
-import { loopbackNode, randomNodeId } from './nodes.ts'
+import { createLoopbackNode, randomNodeId } from './nodes.ts'
 
 const stops: (() => unknown)[] = []
 afterEach(async () => {
@@ -28,9 +28,9 @@ afterEach(async () => {
 
 async function started(
   blocks: BlockStore = createMemoryBlockStore(),
-  init: Parameters<typeof loopbackNode>[0] = {},
+  init: Parameters<typeof createLoopbackNode>[0] = {},
 ) {
-  const node = loopbackNode(init, { blocks })
+  const node = createLoopbackNode(init, { blocks })
   await node.start()
   stops.push(() => node.stop())
   return node

@@ -6,7 +6,7 @@ import { afterEach, expect, it } from 'vitest'
 import { monitorConnections } from '../src/connection-monitor.ts'
 import { CONNECTION_PING_INTERVAL_MS, CONNECTION_PING_TIMEOUT_MS } from '../src/defaults.ts'
 import { connectTo, startHostileNode } from './hostile.ts'
-import { loopbackNode, randomNodeId } from './nodes.ts'
+import { createLoopbackNode, randomNodeId } from './nodes.ts'
 
 const stops: (() => unknown)[] = []
 afterEach(async () => {
@@ -43,7 +43,7 @@ it('NET-4 the connection monitor aborts only the connections that do not answer 
 })
 
 it('PER-2 a node opens a request stream to a new peer before the first request', async () => {
-  const node = loopbackNode()
+  const node = createLoopbackNode()
   await node.start()
   stops.push(() => node.stop())
   const other = await startHostileNode()

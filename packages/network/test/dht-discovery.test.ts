@@ -7,10 +7,10 @@ import { multiaddr } from '@multiformats/multiaddr'
 import { afterEach, describe, expect, it } from 'vitest'
 import { MAX_PEER_ENTRY_BYTES } from '../src/defaults.ts'
 import { discoverPeers, limitAdvertisedPeers } from '../src/dht-discovery.ts'
-import { createNode } from '../src/libp2p-node.ts'
+import { createLibp2pNode } from '../src/libp2p-node.ts'
 import { GuardedDatastore } from '../src/records/guarded-datastore.ts'
 import { type HostileNode, startHostileNode } from './hostile.ts'
-import { loopbackNode, randomNodeId } from './nodes.ts'
+import { createLoopbackNode, randomNodeId } from './nodes.ts'
 
 const NODES = 6
 const WANTED = 4
@@ -21,7 +21,7 @@ afterEach(async () => {
 })
 
 async function started(bootstrap: readonly string[] = []) {
-  const node = loopbackNode({ bootstrap, keepingPeriod: 200, minimumPeers: WANTED })
+  const node = createLoopbackNode({ bootstrap, keepingPeriod: 200, minimumPeers: WANTED })
   await node.start()
   stops.push(() => node.stop())
   return node
@@ -57,7 +57,7 @@ async function startRawNode(self = createIdentity(systemRandom)) {
   const datastore = new GuardedDatastore(systemClock, self.id)
   const gater = { denyDialMultiaddr: () => false }
   const components = { identity: self, clock: systemClock, datastore, gater, topics: new Map() }
-  const node = await createNode(
+  const node = await createLibp2pNode(
     { ...components, onMulticast: () => {} },
     {
       network: 'local',

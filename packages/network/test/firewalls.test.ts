@@ -18,8 +18,8 @@ import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { WebSocket } from 'ws'
 import { connectTcp } from '../src/transports/connect.ts'
 import { usesProxy } from '../src/transports/proxy-settings.ts'
-import { HANDSHAKE_TIMEOUT_MS } from '../src/transports/websocket.ts'
-import { loopbackNode, randomNodeId } from './nodes.ts'
+import { WEBSOCKET_HANDSHAKE_TIMEOUT_MS } from '../src/transports/websocket.ts'
+import { createLoopbackNode, randomNodeId } from './nodes.ts'
 
 // No test here may reach a resolver: names under inside.example lead to this machine, and others do not exist.
 beforeEach(() => {
@@ -35,7 +35,7 @@ beforeEach(() => {
 const WEBSOCKET = { listen: ['/ip4/127.0.0.1/tcp/0/ws'] }
 
 async function started(init: Partial<Libp2pMeshInit> = {}): Promise<Libp2pMesh> {
-  const node = loopbackNode(init)
+  const node = createLoopbackNode(init)
   onTestFinished(() => node.stop())
   await node.start()
   return node
@@ -111,7 +111,8 @@ describe('WebSockets', () => {
     const after = vi.spyOn(systemTimers, 'after')
     onTestFinished(() => after.mockRestore())
     const { client, closed } = await withSilentSocket(server)
-    for (const [delay, expire] of [...after.mock.calls]) if (delay === HANDSHAKE_TIMEOUT_MS) expire()
+    for (const [delay, expire] of [...after.mock.calls])
+      if (delay === WEBSOCKET_HANDSHAKE_TIMEOUT_MS) expire()
     await closed
     expect(server.peers()).toEqual([client.self])
   })
@@ -121,7 +122,9 @@ describe('WebSockets', () => {
     const { after } = systemTimers
     const withoutDeadline = vi
       .spyOn(systemTimers, 'after')
-      .mockImplementation((delay, run) => (delay === HANDSHAKE_TIMEOUT_MS ? () => {} : after(delay, run)))
+      .mockImplementation((delay, run) =>
+        delay === WEBSOCKET_HANDSHAKE_TIMEOUT_MS ? () => {} : after(delay, run),
+      )
     onTestFinished(() => withoutDeadline.mockRestore())
     const { closed } = await withSilentSocket(server)
     await expect(Promise.all([server.stop(), closed])).resolves.toBeDefined()

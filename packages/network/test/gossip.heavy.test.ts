@@ -2,7 +2,7 @@ import { type NodeId, type TopicName, type TopicRules, utf8 } from '@askee/core'
 import { eventually } from '@askee/core/testing'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { connectTo, startHostileNode } from './hostile.ts'
-import { loopbackNode } from './nodes.ts'
+import { createLoopbackNode } from './nodes.ts'
 
 const TOPIC: TopicName = '/askee/topic/test/1'
 const RULES: TopicRules = { maxBytes: 2000, expectedRatePerSecond: 1, validate: () => 'accept' }
@@ -13,7 +13,7 @@ afterEach(async () => {
 
 describe('gossip with other libp2p implementations', () => {
   it('NET-3 does not lower the score of a peer that advertises a burst of messages by libp2p’s default message ids', async () => {
-    const node = loopbackNode({ topics: new Map([[TOPIC, RULES]]), minimumPeers: 0 })
+    const node = createLoopbackNode({ topics: new Map([[TOPIC, RULES]]), minimumPeers: 0 })
     await node.start()
     stops.push(() => node.stop())
     const received = new Set<string>()

@@ -5,9 +5,9 @@ import { afterEach, describe, expect, it } from 'vitest'
 import { splitIntoBatches } from '../src/gossip-interop.ts'
 import { gossipMessageId } from '../src/gossip-service.ts'
 import type { Libp2pMesh } from '../src/init.ts'
-import { GRAYLIST_SCORE, peerScoreOptions, scoreDecayFactor, topicScoreParams } from '../src/scoring.ts'
+import { GRAYLIST_SCORE, getScoreDecayFactor, peerScoreOptions, topicScoreParams } from '../src/scoring.ts'
 import { connectTo, startHostileNode, waitForDelivery, waitForSubscriber } from './hostile.ts'
-import { loopbackNode } from './nodes.ts'
+import { createLoopbackNode } from './nodes.ts'
 
 const TOPIC: TopicName = '/askee/topic/test/1'
 const stops: (() => unknown)[] = []
@@ -29,7 +29,7 @@ function rules(change: Partial<TopicRules> = {}): TopicRules {
 
 describe('gossip against hostile peers', () => {
   it('NET-3 lowers the score of a peer that sends invalid messages until it is graylisted', async () => {
-    const node = loopbackNode({ topics: new Map([[TOPIC, rules()]]) })
+    const node = createLoopbackNode({ topics: new Map([[TOPIC, rules()]]) })
     await node.start()
     stops.push(() => node.stop())
     const hostile = await startHostileNode()
@@ -69,7 +69,7 @@ describe('gossip against hostile peers', () => {
         return 'accept'
       },
     })
-    const node = loopbackNode({ topics: new Map([[TOPIC, strict]]) })
+    const node = createLoopbackNode({ topics: new Map([[TOPIC, strict]]) })
     await node.start()
     stops.push(() => node.stop())
     const [loud, quiet] = [await startHostileNode(), await startHostileNode()]
@@ -96,8 +96,12 @@ describe('gossip against hostile peers', () => {
   it('NET-3 RTE-3 delivers a message through another peer when an intermediate node ignores the message', async () => {
     const middleRules = rules({ validate: async ({ body }) => (body[0] === 0x3f ? 'ignore' : 'accept') })
     const [a, middle, c] = [rules(), middleRules, rules()].map((own) =>
-      loopbackNode({ topics: new Map([[TOPIC, own]]), minimumPeers: 0 }),
-    ) as [ReturnType<typeof loopbackNode>, ReturnType<typeof loopbackNode>, ReturnType<typeof loopbackNode>]
+      createLoopbackNode({ topics: new Map([[TOPIC, own]]), minimumPeers: 0 }),
+    ) as [
+      ReturnType<typeof createLoopbackNode>,
+      ReturnType<typeof createLoopbackNode>,
+      ReturnType<typeof createLoopbackNode>,
+    ]
     await Promise.all([a.start(), middle.start(), c.start()])
     stops.push(
       () => a.stop(),
@@ -120,7 +124,7 @@ describe('gossip against hostile peers', () => {
     // An ignored message carries no penalty.
     expect(middle.scoreOf(a.self)).toBeGreaterThanOrEqual(0)
     // A second path delivers what one peer withholds.
-    const beside = loopbackNode({ topics: new Map([[TOPIC, rules()]]), minimumPeers: 0 })
+    const beside = createLoopbackNode({ topics: new Map([[TOPIC, rules()]]), minimumPeers: 0 })
     await beside.start()
     stops.push(() => beside.stop())
     for (const end of [a, c]) await end.dial(beside.addresses()[0] as string)
@@ -136,7 +140,7 @@ describe('gossip against hostile peers', () => {
 describe('gossip bursts', () => {
   it('NET-3 delivers a burst of 1,000 messages through an intermediate node without penalizing either peer', async () => {
     const topics = new Map([[TOPIC, rules({ maxBytes: 2000 })]])
-    const [first, middle, last] = [0, 1, 2].map(() => loopbackNode({ topics, minimumPeers: 0 })) as [
+    const [first, middle, last] = [0, 1, 2].map(() => createLoopbackNode({ topics, minimumPeers: 0 })) as [
       Libp2pMesh,
       Libp2pMesh,
       Libp2pMesh,
@@ -179,7 +183,11 @@ describe('gossip bursts', () => {
 
 describe('gossip streams', () => {
   it('NET-4 reopens gossip streams on another connection when the first one is lost', async () => {
-    const node = loopbackNode({ topics: new Map([[TOPIC, rules()]]), minimumPeers: 0, keepingPeriod: 100 })
+    const node = createLoopbackNode({
+      topics: new Map([[TOPIC, rules()]]),
+      minimumPeers: 0,
+      keepingPeriod: 100,
+    })
     await node.start()
     stops.push(() => node.stop())
     const other = await startHostileNode()
@@ -239,7 +247,7 @@ describe('scoring', () => {
   })
 
   it('NET-3 decays a score counter to zero within the configured time', () => {
-    expect(scoreDecayFactor(600) ** 60).toBeCloseTo(0.01)
+    expect(getScoreDecayFactor(600) ** 60).toBeCloseTo(0.01)
   })
 
   it('NET-3 derives the message id from the topic, author, sequence number and data', () => {
@@ -250,6 +258,8 @@ describe('scoring', () => {
   })
 
   it('NET-3 rejects topic rules whose size limit exceeds the gossip maximum', () => {
-    expect(() => loopbackNode({ topics: new Map([[TOPIC, rules({ maxBytes: 65_537 })]]) })).toThrow(/65536/)
+    expect(() => createLoopbackNode({ topics: new Map([[TOPIC, rules({ maxBytes: 65_537 })]]) })).toThrow(
+      /65536/,
+    )
   })
 })

@@ -15,7 +15,7 @@ import {
   startHostileNode,
   waitForDelivery,
 } from './hostile.ts'
-import { loopbackNode, systemMeshComponents } from './nodes.ts'
+import { createLoopbackNode, systemMeshComponents } from './nodes.ts'
 
 const ECHO: ProtocolName = '/askee/test/echo/1'
 const LIMITS: ProtocolLimits = {
@@ -32,7 +32,7 @@ afterEach(async () => {
 
 async function victimAndAttacker(): Promise<{ victim: Libp2pMesh; attacker: HostileNode; id: NodeId }> {
   // The victim's clock stands still, so that penalties do not decay on a slow machine.
-  const victim = loopbackNode({}, { clock: new VirtualTime(Date.now()) })
+  const victim = createLoopbackNode({}, { clock: new VirtualTime(Date.now()) })
   await victim.start()
   stops.push(() => victim.stop())
   const attacker = await startHostileNode()
@@ -56,7 +56,7 @@ function request(
 describe('requests against hostile peers', () => {
   it('NET-5 blocks only the peer that keeps sending malformed frames', async () => {
     const { victim, attacker, id } = await victimAndAttacker()
-    const friend = loopbackNode()
+    const friend = createLoopbackNode()
     await friend.start()
     stops.push(() => friend.stop())
     await friend.dial(victim.addresses()[0] as string)

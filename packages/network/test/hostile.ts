@@ -81,7 +81,7 @@ export function forgeRecord(identity: Identity, fields: object, domain = 'askee/
   })
 }
 
-export function testRecordKey(owner: NodeId, name = 'r'): Uint8Array {
+export function createTestRecordKey(owner: NodeId, name = 'r'): Uint8Array {
   return utf8(`/askee/test/${owner}/${name}`)
 }
 

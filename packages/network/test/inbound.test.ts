@@ -13,8 +13,8 @@ import {
   FRAME_TIMEOUT_MS,
   GUARANTEED_PEER_INBOUND_BYTES,
   MAX_FRAME_BYTES,
-  MAX_INBOUND_BYTES,
   MAX_PEER_INBOUND_BYTES,
+  MAX_TOTAL_INBOUND_BYTES,
   MIN_LINK_BYTES_PER_SECOND,
   PENALTY_BAN_THRESHOLD,
   PENALTY_MALFORMED_FRAME,
@@ -23,7 +23,7 @@ import { PeerPenalties } from '../src/peer-penalties.ts'
 import { RequestChannel } from '../src/requests/channel.ts'
 import { encodeFrameHead, encodeRequestHead, FRAME_KINDS } from '../src/requests/frames.ts'
 import { InboundRequestStream } from '../src/requests/inbound.ts'
-import { InboundQuota } from '../src/requests/inbound-quota.ts'
+import { InboundRequestQuota } from '../src/requests/inbound-quota.ts'
 import { RequestDispatcher } from '../src/requests/serving.ts'
 
 const peer = 'peer' as NodeId
@@ -62,7 +62,7 @@ class StreamEnd extends EventTarget {
   }
 }
 
-function answering(quota?: InboundQuota) {
+function answering(quota?: InboundRequestQuota) {
   const time = new VirtualTime()
   const offences = new PeerPenalties(time, silentLogger)
   const dispatcher = new RequestDispatcher(time, silentLogger, offences)
@@ -184,7 +184,7 @@ describe('resource exhaustion by requests', () => {
   })
 
   it('NET-5 counts a peer’s unanswered requests on all its streams against one byte quota', async () => {
-    const { stream, gate } = answering(new InboundQuota())
+    const { stream, gate } = answering(new InboundRequestQuota())
     const third = Math.floor(MAX_PEER_INBOUND_BYTES / 3)
     const [a, b, c, d] = [stream(), stream(), stream(), stream()] as const
     a.arrive(concat(upload(1, third), new Uint8Array(third)))
@@ -207,8 +207,8 @@ describe('resource exhaustion by requests', () => {
   })
 
   it('NET-5 still accepts a guaranteed number of request bytes from each peer when the shared quota is exhausted', () => {
-    const quota = new InboundQuota()
-    for (let i = 0; i < MAX_INBOUND_BYTES / MAX_PEER_INBOUND_BYTES; i++) {
+    const quota = new InboundRequestQuota()
+    for (let i = 0; i < MAX_TOTAL_INBOUND_BYTES / MAX_PEER_INBOUND_BYTES; i++) {
       expect(quota.take(`p${i}` as NodeId, MAX_PEER_INBOUND_BYTES)).toBeDefined()
     }
     expect(quota.take('late' as NodeId, GUARANTEED_PEER_INBOUND_BYTES + 1)).toBeUndefined()

@@ -1,7 +1,7 @@
 import { createServer } from 'node:net'
 import { describe, expect, it } from 'vitest'
 import { explainBindFailure } from '../src/listen-failures.ts'
-import { loopbackNode } from './nodes.ts'
+import { createLoopbackNode } from './nodes.ts'
 
 describe('listen addresses', () => {
   it('NET-1 start-up fails if fixed ports cannot be bound, and the error names them all', async () => {
@@ -11,7 +11,7 @@ describe('listen addresses', () => {
     )
     const taken = `/ip4/127.0.0.1/tcp/${port}`
     const foreign = '/ip4/192.0.2.1/tcp/4001'
-    await expect(loopbackNode({ listen: [taken, foreign] }).start()).rejects.toMatchObject({
+    await expect(createLoopbackNode({ listen: [taken, foreign] }).start()).rejects.toMatchObject({
       code: 'mesh/cannot-listen',
       message: expect.stringMatching(`another program uses port ${port}.*\n.*no address 192.0.2.1`),
       details: {
@@ -22,7 +22,7 @@ describe('listen addresses', () => {
       },
     })
 
-    const node = loopbackNode({ listen: ['/ip4/127.0.0.1/tcp/0', taken] })
+    const node = createLoopbackNode({ listen: ['/ip4/127.0.0.1/tcp/0', taken] })
     await expect(node.start()).rejects.toMatchObject({ code: 'mesh/cannot-listen' })
     await new Promise((resolve) => other.close(resolve))
     // The same node starts once the port is free, and restarts on the port that it just used.
@@ -37,7 +37,7 @@ describe('listen addresses', () => {
   it('NET-1 an unusable address that has no fixed port is reported, but does not prevent start-up', async () => {
     const foreign = '/ip4/192.0.2.1/tcp/0'
     const quic = '/ip4/127.0.0.1/udp/0/quic-v1'
-    const node = loopbackNode({ listen: [foreign, '/ip4/127.0.0.1/tcp/0', quic] })
+    const node = createLoopbackNode({ listen: [foreign, '/ip4/127.0.0.1/tcp/0', quic] })
     await node.start()
     const [addresses, failures] = [node.addresses(), node.listenFailures?.()]
     await node.stop()

@@ -38,7 +38,7 @@ export function createTestStorage(directory: string, key = 7): MeshStorage {
 }
 
 /** Creates a node that listens on loopback, with mDNS disabled. */
-export function loopbackNode(
+export function createLoopbackNode(
   init: Partial<Libp2pMeshInit> = {},
   components: Partial<Libp2pMeshComponents> = {},
 ): Libp2pMesh {
@@ -57,7 +57,7 @@ export async function startConnectedNodes(
   count: number,
   init: Partial<Libp2pMeshInit> = {},
 ): Promise<Libp2pMesh[]> {
-  const nodes = Array.from({ length: count }, () => loopbackNode(init))
+  const nodes = Array.from({ length: count }, () => createLoopbackNode(init))
   await Promise.all(nodes.map((node) => node.start()))
   await connectAllPairs(nodes)
   return nodes

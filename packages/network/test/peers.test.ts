@@ -31,7 +31,7 @@ import { PeerEvictionTracker, peerDatastoreKey, peerIdFromDatastoreKey } from '.
 import { PeerManager } from '../src/peer-manager.ts'
 import { PeerStoreFile } from '../src/peer-store-file.ts'
 import { GuardedDatastore } from '../src/records/guarded-datastore.ts'
-import { createTestStorage, loopbackNode, randomNodeId } from './nodes.ts'
+import { createLoopbackNode, createTestStorage, randomNodeId } from './nodes.ts'
 
 /** Expected mode of a private file. Windows has no permission bits, and reports every writable file as 0666. */
 const PRIVATE_MODE = process.platform === 'win32' ? 0o666 : 0o600
@@ -54,8 +54,8 @@ async function folder(): Promise<string> {
   return path
 }
 
-async function started(...args: Parameters<typeof loopbackNode>) {
-  const node = loopbackNode(...args)
+async function started(...args: Parameters<typeof createLoopbackNode>) {
+  const node = createLoopbackNode(...args)
   await node.start()
   stops.push(() => node.stop())
   return node
@@ -331,7 +331,7 @@ describe('the peer store file', () => {
     const folders: string[] = []
     for (let round = 0; round < 4; round++) {
       const own = await Promise.all([0, 1, 2].map(() => mkdtemp(join(tmpdir(), 'askee-mesh-'))))
-      const nodes = own.map((directory) => loopbackNode({ memory: createTestStorage(directory) }))
+      const nodes = own.map((directory) => createLoopbackNode({ memory: createTestStorage(directory) }))
       await Promise.all(nodes.map((node) => node.start()))
       const [, middle] = nodes as [Libp2pMesh, Libp2pMesh, Libp2pMesh]
       for (const node of nodes) if (node !== middle) await middle.dial(node.addresses()[0] as string)

@@ -7,7 +7,7 @@ import { multiaddr } from '@multiformats/multiaddr'
 import { MemoryDatastore } from 'datastore-core'
 import fc from 'fast-check'
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import { createNode } from '../src/libp2p-node.ts'
+import { createLibp2pNode } from '../src/libp2p-node.ts'
 import {
   type ChooseRelays,
   createDialComparator,
@@ -18,7 +18,7 @@ import {
 import { removePrivateCandidates, sanitizeIceCandidate } from '../src/reach/candidates.ts'
 import { RelayReservations } from '../src/reach/relay-reservations.ts'
 import { startStunServer, stunBindingResponse } from '../src/reach/stun.ts'
-import { loopbackNode, randomNodeId } from './nodes.ts'
+import { createLoopbackNode, randomNodeId } from './nodes.ts'
 
 const stops: (() => unknown)[] = []
 afterEach(async () => {
@@ -97,7 +97,7 @@ describe('STUN', () => {
   })
 
   it('NET-1 a relay serves STUN on the UDP port that matches its TCP port', async () => {
-    const relay = loopbackNode({ relayServer: 'on' })
+    const relay = createLoopbackNode({ relayServer: 'on' })
     await relay.start()
     stops.push(() => relay.stop())
     const port = Number((relay.addresses()[0] as string).split('/')[4])
@@ -167,7 +167,7 @@ describe('relays', () => {
   it('RTE-1 RTE-3 a node moves its relay reservations as soon as the selection of relays changes', async () => {
     // Each relay is in its own /16.
     const relays = [0, 1, 2].map((i) =>
-      loopbackNode({ relayServer: 'on', listen: [`/ip4/127.${i}.0.1/tcp/0`] }),
+      createLoopbackNode({ relayServer: 'on', listen: [`/ip4/127.${i}.0.1/tcp/0`] }),
     )
     for (const relay of relays) {
       await relay.start()
@@ -175,7 +175,7 @@ describe('relays', () => {
     }
     const [a = '', b = '', c = ''] = relays.map(({ self }): string => self)
     let wanted = [b, c]
-    const hidden = loopbackNode({
+    const hidden = createLoopbackNode({
       // The long period ensures that only `reroute` triggers a refresh.
       ...{ relayClient: 'on', listen: [], keepingPeriod: 600_000 },
       bootstrap: relays.map((relay) => relay.addresses()[0] as string),
@@ -197,10 +197,10 @@ describe('relays', () => {
 
 describe('relay outages', () => {
   it('NET-4 renews a reservation on a relay that is connected by WebRTC', async () => {
-    const relay = loopbackNode({ relayServer: 'on' })
+    const relay = createLoopbackNode({ relayServer: 'on' })
     await relay.start()
     stops.push(() => relay.stop())
-    const node = await createNode(
+    const node = await createLibp2pNode(
       {
         ...{ identity: createIdentity(systemRandom), clock: systemClock, datastore: new MemoryDatastore() },
         ...{ gater: {}, topics: new Map(), onMulticast: () => {} },
@@ -236,23 +236,28 @@ describe('relay outages', () => {
 
   it('NET-4 a node is reachable through a relay again after that relay restarts', async () => {
     const identity = createIdentity(systemRandom)
-    const first = loopbackNode({ relayServer: 'on' }, { identity })
+    const first = createLoopbackNode({ relayServer: 'on' }, { identity })
     await first.start()
     const address = first.addresses()[0] as string
-    const hidden = loopbackNode({ relayClient: 'on', listen: [], bootstrap: [address], keepingPeriod: 200 })
+    const hidden = createLoopbackNode({
+      relayClient: 'on',
+      listen: [],
+      bootstrap: [address],
+      keepingPeriod: 200,
+    })
     await hidden.start()
     stops.push(() => hidden.stop())
     await eventually(() => hidden.addresses().some((at) => at.includes('/p2p-circuit')))
     await first.stop()
     await eventually(() => hidden.addresses().length === 0)
-    const again = loopbackNode(
+    const again = createLoopbackNode(
       { relayServer: 'on', listen: [address.replace(/\/p2p\/.*/, '')] },
       { identity },
     )
     await again.start()
     stops.push(() => again.stop())
     await eventually(() => hidden.addresses().some((at) => at.includes('/p2p-circuit')))
-    const client = loopbackNode({ relayClient: 'on' })
+    const client = createLoopbackNode({ relayClient: 'on' })
     await client.start()
     stops.push(() => client.stop())
     const limits = { maxRequestBytes: 9, maxResponseBytes: 9, ratePerSecond: 9, burst: 9, concurrency: 9 }

@@ -15,7 +15,7 @@ import { connectionGater, TrustedAddresses } from '../src/gater.ts'
 import type { Libp2pMeshInit } from '../src/index.ts'
 import { buildLibp2pOptions } from '../src/libp2p-node.ts'
 import { PeerPenalties } from '../src/peer-penalties.ts'
-import { loopbackNode, randomNodeId } from './nodes.ts'
+import { createLoopbackNode, randomNodeId } from './nodes.ts'
 
 const LIMITS: ProtocolLimits = {
   maxRequestBytes: 1000,
@@ -29,8 +29,8 @@ afterEach(async () => {
   for (const stop of stops.splice(0).reverse()) await stop()
 })
 
-async function started(...args: Parameters<typeof loopbackNode>) {
-  const node = loopbackNode(...args)
+async function started(...args: Parameters<typeof createLoopbackNode>) {
+  const node = createLoopbackNode(...args)
   await node.start()
   stops.push(() => node.stop())
   return node

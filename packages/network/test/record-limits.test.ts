@@ -6,8 +6,8 @@ import { afterEach, describe, expect, it } from 'vitest'
 import { DHT_PUT_BURST, MAX_RECORDS_PER_OWNER, MAX_STORED_RECORDS } from '../src/defaults.ts'
 import { GuardedDatastore } from '../src/records/guarded-datastore.ts'
 import { RecordQuota } from '../src/records/record-quota.ts'
-import { connectTo, forgeRecord, sendRawPutValue, startHostileNode, testRecordKey } from './hostile.ts'
-import { loopbackNode, randomNodeId } from './nodes.ts'
+import { connectTo, createTestRecordKey, forgeRecord, sendRawPutValue, startHostileNode } from './hostile.ts'
+import { createLoopbackNode, randomNodeId } from './nodes.ts'
 
 const stops: (() => unknown)[] = []
 afterEach(async () => {
@@ -18,7 +18,7 @@ describe('record quota', () => {
   const self = randomNodeId()
   const take = (recordQuota: RecordQuota, owner: NodeId, name: string) => {
     try {
-      return recordQuota.take(`${owner} ${name}`, owner, testRecordKey(owner, name))
+      return recordQuota.take(`${owner} ${name}`, owner, createTestRecordKey(owner, name))
     } catch {
       return 'refused'
     }
@@ -56,7 +56,7 @@ describe('record quota', () => {
 
 describe('DHT message limits', () => {
   it('NET-5 blocks only the peer that floods the DHT with puts', async () => {
-    const holder = loopbackNode()
+    const holder = createLoopbackNode()
     await holder.start()
     stops.push(() => holder.stop())
     const [flooder, friend] = [await startHostileNode(), await startHostileNode()]
@@ -69,9 +69,12 @@ describe('DHT message limits', () => {
     await eventually(() => holder.peers().length === 2)
     const owner = createIdentity(systemRandom)
     const put = (from: typeof flooder, sequence: number) =>
-      sendRawPutValue(from, holder.self, testRecordKey(owner.id), forgeRecord(owner, { sequence })).catch(
-        () => false,
-      )
+      sendRawPutValue(
+        from,
+        holder.self,
+        createTestRecordKey(owner.id),
+        forgeRecord(owner, { sequence }),
+      ).catch(() => false)
     let accepted = 0
     const id = flooder.peerId.toString() as NodeId
     for (let i = 1; i < 3000 && !holder.isBlocked(id); i += 20) {

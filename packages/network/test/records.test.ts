@@ -16,20 +16,20 @@ import fc from 'fast-check'
 import { afterEach, describe, expect, it } from 'vitest'
 import { MAX_REPUBLISH_INTERVAL_MS, MIN_REPUBLISH_INTERVAL_MS } from '../src/defaults.ts'
 import { decodeRecord, dhtKey, encodeRecord } from '../src/records/codec.ts'
-import { GuardedDatastore, recordDatastoreKey } from '../src/records/guarded-datastore.ts'
+import { GuardedDatastore, toRecordDatastoreKey } from '../src/records/guarded-datastore.ts'
 import { RecordMaintenance } from '../src/records/maintenance.ts'
 import { createRecordValidators } from '../src/records/validator.ts'
 import {
   connectTo,
+  createTestRecordKey,
   disablePutConfirmations,
   FreezableDatastore,
   forgeRecord,
   type HostileNode,
   sendRawPutValue,
   startHostileNode,
-  testRecordKey,
 } from './hostile.ts'
-import { connectAllPairs, loopbackNode, startConnectedNodes } from './nodes.ts'
+import { connectAllPairs, createLoopbackNode, startConnectedNodes } from './nodes.ts'
 
 const HOUR_MS = 3_600_000
 const stops: (() => Promise<void>)[] = []
@@ -56,8 +56,8 @@ function draft(sequence: number, text = `version ${sequence}`) {
 describe('records against hostile peers', () => {
   it('NET-2 does not replace a record with an older one that is replayed by PUT_VALUE', async () => {
     const identity = createIdentity(systemRandom)
-    const owner = loopbackNode({}, { identity })
-    const holder = loopbackNode()
+    const owner = createLoopbackNode({}, { identity })
+    const holder = createLoopbackNode()
     await Promise.all([owner.start(), holder.start()])
     stops.push(
       () => owner.stop(),
@@ -68,19 +68,19 @@ describe('records against hostile peers', () => {
     const hostile = await startHostile()
     await connectTo(hostile, holder.addresses()[0] as string)
     const old = encodeRecord(identity, draft(1)).bytes
-    expect(await sendRawPutValue(hostile, holder.self, testRecordKey(owner.self), old)).toBe(false)
+    expect(await sendRawPutValue(hostile, holder.self, createTestRecordKey(owner.self), old)).toBe(false)
     await owner.stop()
     const found = await holder.getRecord({ namespace: 'test', owner: owner.self, name: 'r' })
     expect(found?.sequence).toBe(2)
     // Only the age made the replay fail: a newer record from the same peer is accepted.
     const next = encodeRecord(identity, draft(3)).bytes
-    expect(await sendRawPutValue(hostile, holder.self, testRecordKey(owner.self), next)).toBe(true)
+    expect(await sendRawPutValue(hostile, holder.self, createTestRecordKey(owner.self), next)).toBe(true)
   })
 
   it('NET-2 CON-5 lets an owner replace its record whose sequence number is a future time, even if only some nodes store that record', async () => {
     const identity = createIdentity(systemRandom)
-    const [first, again] = [loopbackNode({}, { identity }), loopbackNode({}, { identity })]
-    const [old, late] = [loopbackNode(), loopbackNode()]
+    const [first, again] = [createLoopbackNode({}, { identity }), createLoopbackNode({}, { identity })]
+    const [old, late] = [createLoopbackNode(), createLoopbackNode()]
     const all = [first, again, old, late]
     stops.push(async () => void (await Promise.all(all.map((node) => node.stop()))))
     await Promise.all([first, old].map((node) => node.start()))
@@ -108,27 +108,29 @@ describe('records against hostile peers', () => {
     const put = (key: Uint8Array, value: Uint8Array) => sendRawPutValue(hostile, holder!.self, key, value)
     const flipped = Uint8Array.from(good)
     flipped[flipped.length - 1] = (flipped[flipped.length - 1] as number) ^ 1
-    expect(await put(testRecordKey(owner.id), flipped)).toBe(false)
-    expect(await put(testRecordKey(owner.id), forgeRecord(stranger, {}))).toBe(false)
-    expect(await put(testRecordKey(owner.id, 'other'), good)).toBe(false)
-    expect(await put(testRecordKey(owner.id), forgeRecord(owner, {}, 'askee/receipt/1'))).toBe(false)
-    expect(await put(testRecordKey(owner.id), forgeRecord(owner, { expires: Date.now() - 1 }))).toBe(false)
+    expect(await put(createTestRecordKey(owner.id), flipped)).toBe(false)
+    expect(await put(createTestRecordKey(owner.id), forgeRecord(stranger, {}))).toBe(false)
+    expect(await put(createTestRecordKey(owner.id, 'other'), good)).toBe(false)
+    expect(await put(createTestRecordKey(owner.id), forgeRecord(owner, {}, 'askee/receipt/1'))).toBe(false)
+    expect(await put(createTestRecordKey(owner.id), forgeRecord(owner, { expires: Date.now() - 1 }))).toBe(
+      false,
+    )
     expect(
       await put(
-        testRecordKey(owner.id),
+        createTestRecordKey(owner.id),
         forgeRecord(owner, { value: new Uint8Array(MAX_RECORD_BYTES - 100) }),
       ),
     ).toBe(false)
-    expect(await put(testRecordKey(owner.id), forgeRecord(owner, { extra: 1 }))).toBe(false)
+    expect(await put(createTestRecordKey(owner.id), forgeRecord(owner, { extra: 1 }))).toBe(false)
     expect(await put(utf8(`/other/test/${owner.id}/r`), good)).toBe(false)
     expect(await put(concat(utf8('/pk/'), utf8(owner.id)), owner.publicKey)).toBe(false)
-    expect(await put(testRecordKey(owner.id), good)).toBe(true)
+    expect(await put(createTestRecordKey(owner.id), good)).toBe(true)
   })
 
   it('NET-2 finds the newest record even if a peer holds an old one and refuses to update it', async () => {
     const identity = createIdentity(systemRandom)
-    const owner = loopbackNode({}, { identity })
-    const others = [loopbackNode(), loopbackNode()]
+    const owner = createLoopbackNode({}, { identity })
+    const others = [createLoopbackNode(), createLoopbackNode()]
     await Promise.all([owner, ...others].map((node) => node.start()))
     stops.push(async () => void (await Promise.all([owner, ...others].map((node) => node.stop()))))
     const datastore = new FreezableDatastore()
@@ -138,7 +140,7 @@ describe('records against hostile peers', () => {
     for (const node of others) {
       await eventually(async () => (await node.closestPeers(utf8('x'), 9)).length === 3)
     }
-    storeAndFreeze(datastore, testRecordKey(owner.self), encodeRecord(identity, draft(1)).bytes)
+    storeAndFreeze(datastore, createTestRecordKey(owner.self), encodeRecord(identity, draft(1)).bytes)
     expect(await owner.putRecord(draft(2), { quorum: 2 })).toEqual({ acknowledged: 2 })
     for (const node of others) {
       const found = await node.getRecord({ namespace: 'test', owner: owner.self, name: 'r' })
@@ -163,7 +165,7 @@ describe('records against hostile peers', () => {
 
 /** Stores an old record on the hostile node and freezes its datastore. */
 function storeAndFreeze(datastore: FreezableDatastore, key: Uint8Array, value: Uint8Array): void {
-  datastore.put(recordDatastoreKey(key), new DhtRecord(key, value, new Date()).serialize())
+  datastore.put(toRecordDatastoreKey(key), new DhtRecord(key, value, new Date()).serialize())
   datastore.frozen = true
 }
 
@@ -198,7 +200,7 @@ describe('record encoding', () => {
   it('NET-2 selects the newest valid record, whatever the order of the candidates', async () => {
     const time = new VirtualTime(1000)
     const { selectors } = createRecordValidators(time)
-    const key = testRecordKey(identity.id)
+    const key = createTestRecordKey(identity.id)
     const records = [1, 2, 2, 3].map((sequence, i) =>
       forgeRecord(identity, { sequence, value: utf8(`${i}`), expires: 2000 }),
     )
@@ -223,7 +225,7 @@ describe('the datastore behind the DHT', () => {
   const time = new VirtualTime()
   const identity = createIdentity(systemRandom)
   const wrap = (value: Uint8Array, name = 'r', owner: NodeId = identity.id) =>
-    new DhtRecord(testRecordKey(owner, name), value, new Date(time.now())).serialize()
+    new DhtRecord(createTestRecordKey(owner, name), value, new Date(time.now())).serialize()
   const record = (sequence: number, name = 'r') =>
     forgeRecord(identity, { sequence, name, expires: time.now() + HOUR_MS })
 
@@ -231,7 +233,7 @@ describe('the datastore behind the DHT', () => {
     fc.assert(
       fc.property(fc.array(fc.nat({ max: 20 }), { minLength: 1, maxLength: 20 }), (sequences) => {
         const store = new GuardedDatastore(time, identity.id)
-        const key = recordDatastoreKey(testRecordKey(identity.id))
+        const key = toRecordDatastoreKey(createTestRecordKey(identity.id))
         for (const sequence of sequences) {
           try {
             store.put(key, wrap(record(sequence)))
@@ -248,7 +250,7 @@ describe('the datastore behind the DHT', () => {
 
   it('NET-2 lets an unexpired record replace an expired one with a higher sequence number', async () => {
     const store = new GuardedDatastore(time, identity.id)
-    const key = recordDatastoreKey(testRecordKey(identity.id))
+    const key = toRecordDatastoreKey(createTestRecordKey(identity.id))
     store.put(key, wrap(forgeRecord(identity, { sequence: 5, expires: time.now() + 10 })))
     await time.advance(20)
     store.put(key, wrap(record(4)))
@@ -258,7 +260,7 @@ describe('the datastore behind the DHT', () => {
   it('NET-2 removes records that have expired or were not republished for 48 hours', async () => {
     const store = new GuardedDatastore(time, identity.id)
     const names = ['short', 'forgotten', 'renewed']
-    const keys = names.map((name) => recordDatastoreKey(testRecordKey(identity.id, name)))
+    const keys = names.map((name) => toRecordDatastoreKey(createTestRecordKey(identity.id, name)))
     const put = (i: number, hours: number) =>
       store.put(
         keys[i]!,
@@ -286,7 +288,7 @@ describe('the datastore behind the DHT', () => {
       puts.push(time.now() - start)
     })
     const lasting = forgeRecord(identity, { expires: start + 50 * HOUR_MS })
-    maintenance.remember(testRecordKey(identity.id), lasting)
+    maintenance.remember(createTestRecordKey(identity.id), lasting)
     maintenance.start()
     await time.advance(100 * HOUR_MS)
     maintenance.stop()

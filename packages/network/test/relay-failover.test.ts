@@ -13,7 +13,7 @@ import { eventually } from '@askee/core/testing'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { DIAL_TIMEOUT_MS } from '../src/defaults.ts'
 import type { Libp2pMesh, Libp2pMeshComponents, Libp2pMeshInit } from '../src/index.ts'
-import { loopbackNode } from './nodes.ts'
+import { createLoopbackNode } from './nodes.ts'
 
 const ECHO = '/askee/test/echo/1'
 const NEWS: TopicName = '/askee/topic/test/1'
@@ -65,7 +65,10 @@ describe('a node behind two relays, one of which stalls', () => {
     init: Partial<Libp2pMeshInit>,
     components: Partial<Libp2pMeshComponents> = {},
   ): Promise<Libp2pMesh> => {
-    const node = loopbackNode({ topics: TOPICS, ...init }, { timers: timersWithoutDeadlines, ...components })
+    const node = createLoopbackNode(
+      { topics: TOPICS, ...init },
+      { timers: timersWithoutDeadlines, ...components },
+    )
     await node.start()
     stops.push(() => node.stop())
     return node

@@ -5,7 +5,7 @@ import { multiaddr } from '@multiformats/multiaddr'
 import { MemoryDatastore } from 'datastore-core'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import type { Libp2pMeshInit } from '../src/init.ts'
-import { type AskeeNode, createNode, type NodeComponents } from '../src/libp2p-node.ts'
+import { type AskeeNode, createLibp2pNode, type Libp2pNodeComponents } from '../src/libp2p-node.ts'
 import { getRelayPeerId, isDirect } from '../src/reach/addresses.ts'
 import { WebRTCTrafficCounter } from '../src/reach/direct-traffic.ts'
 import { webRTCTransport } from '../src/reach/webrtc.ts'
@@ -20,9 +20,9 @@ const RELAY = {
 /** Starts a libp2p node with the mesh's options, but without the mesh's connection management. */
 async function started(
   init: Partial<Libp2pMeshInit> = {},
-  direct?: NodeComponents['direct'],
+  direct?: Libp2pNodeComponents['direct'],
 ): Promise<AskeeNode> {
-  const node = await createNode(
+  const node = await createLibp2pNode(
     {
       ...{ identity: createIdentity(systemRandom), clock: systemClock, datastore: new MemoryDatastore() },
       ...{ gater: {}, topics: new Map(), direct, onMulticast: () => {} },

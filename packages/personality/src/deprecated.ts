@@ -9,7 +9,7 @@ export { CONTINENTS as PLACES } from './genesis.ts'
 export { createGenesis as born } from './genesis.ts'
 /** @deprecated Use {@link deriveKey}. */
 export { deriveKey as derived } from './genesis.ts'
-/** @deprecated Use {@link signingIdentityOf}. */
+/** @deprecated Use {@link deriveSigningIdentity}. */
 export { deriveSigningIdentity as voiceOf } from './genesis.ts'
 /** @deprecated Use {@link BehaviorSummary}. */
 export type { BehaviorSummary as LimitedBehavior } from './greeting.ts'
@@ -19,7 +19,7 @@ export type { Greeter as Greeting } from './greeting.ts'
 export type { GreeterComponents as GreetingComponents } from './greeting.ts'
 /** @deprecated Use {@link createGreeter}. */
 export { createGreeter as createGreeting } from './greeting.ts'
-/** @deprecated Use {@link PartnerRecollection}. */
+/** @deprecated Use {@link PartnerInteractionReport}. */
 export type { PartnerInteractionReport as Observation } from './recovery.ts'
 /** @deprecated Use {@link RecoveryOutcome}. */
 export type { RecoveryOutcome as Outcome } from './recovery.ts'
@@ -43,3 +43,9 @@ export { deriveTraits as traitsOf } from './genesis.ts'
 export { deriveQuirks as quirksOf } from './genesis.ts'
 /** @deprecated Use {@link countInteractions}. */
 export { countInteractions as interactionsOf } from './relationship.ts'
+/** @deprecated Use {@link RecoveryAssessment}. */
+export type { RecoveryAssessment as Recovery } from './recovery.ts'
+/** @deprecated Use {@link INTERACTION_WEIGHTS}. */
+export { INTERACTION_WEIGHTS as INTERACTIONS } from './relationship.ts'
+/** @deprecated Use {@link InteractionKind}. */
+export type { InteractionKind as Interaction } from './relationship.ts'

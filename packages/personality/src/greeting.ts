@@ -15,7 +15,7 @@ import {
 import { z } from 'zod'
 import { type Announcement, MAX_ANNOUNCEMENT_BYTES, verifyAnnouncement } from './announcement.ts'
 import type { PartnerInteractionReport } from './recovery.ts'
-import { countInteractions, type Relationship, restoredRelationship, trustOf } from './relationship.ts'
+import { countInteractions, type Relationship, rebuildRelationship, trustOf } from './relationship.ts'
 import type { Relationships } from './relationships.ts'
 
 const GREET: ProtocolName = '/askee/personality/greet/1'
@@ -169,7 +169,7 @@ export function createGreeter(components: GreeterComponents): Greeter {
       const shown = verifyAnnouncement(known.announcement)
       const isProven = isEarlierAnnouncement(shown, verifyAnnouncement(own))
       if (isProven)
-        relationships.recall(restoredRelationship(partner, known.since, known.interactions, clock.now()))
+        relationships.recall(rebuildRelationship(partner, known.since, known.interactions, clock.now()))
       relationships.recognise(announced)
       const { since, interactions } = known
       const birth = isProven ? shown.birth : null

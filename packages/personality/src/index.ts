@@ -28,15 +28,15 @@ export { type BehaviorSummary, createGreeter, type Greeter, type GreeterComponen
 export {
   assessRecovery,
   type PartnerInteractionReport,
-  type Recovery,
+  type RecoveryAssessment,
   type RecoveryOutcome,
 } from './recovery.ts'
 export {
   countInteractions,
   familiarityOf,
-  INTERACTIONS,
-  type Interaction,
+  INTERACTION_WEIGHTS,
   type InteractionCounts,
+  type InteractionKind,
   type Relationship,
   trustOf,
 } from './relationship.ts'

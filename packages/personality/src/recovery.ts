@@ -17,7 +17,7 @@ export interface PartnerInteractionReport {
  */
 export type RecoveryOutcome = 'new' | 'restored' | 'hybrid'
 
-export interface Recovery {
+export interface RecoveryAssessment {
   readonly outcome: RecoveryOutcome
   readonly observations: number
   /** The estimated fraction of proven interactions, from 0 to 1. */
@@ -30,7 +30,7 @@ const CONFIDENCE_THRESHOLD = 0.8
 const MAX_PER_PARTNER = 100
 
 /** Rates a recovery. Its confidence estimates the fraction of interactions that are proven, as (proven + 1) / (all + 2). */
-export function assessRecovery(observations: readonly PartnerInteractionReport[]): Recovery {
+export function assessRecovery(observations: readonly PartnerInteractionReport[]): RecoveryAssessment {
   const count = (ones: readonly PartnerInteractionReport[]): number =>
     ones.reduce((sum, { interactions }) => sum + Math.min(interactions, MAX_PER_PARTNER), 0)
   const all = count(observations)

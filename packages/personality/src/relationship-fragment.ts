@@ -1,6 +1,6 @@
 import type { NodeId } from '@askee/core'
 import { z } from 'zod'
-import { INTERACTIONS, type Interaction, type Relationship } from './relationship.ts'
+import { INTERACTION_WEIGHTS, type InteractionKind, type Relationship } from './relationship.ts'
 
 /** The number of relationships that fit in a fragment. */
 export const MAX_FRAGMENT_RELATIONSHIPS = 40
@@ -11,7 +11,7 @@ const id = z
   .transform((text) => text as NodeId)
 const time = z.number().int().min(0)
 const evidence = z.number().min(0)
-const interaction = z.enum(Object.keys(INTERACTIONS) as [Interaction, ...Interaction[]])
+const interaction = z.enum(Object.keys(INTERACTION_WEIGHTS) as [InteractionKind, ...InteractionKind[]])
 
 /** The content of the `relationships` fragment. The list of partners and the trust in them are encrypted separately. */
 export const relationshipFragmentSchema = z.strictObject({

@@ -1,11 +1,11 @@
 import type { NodeId, Timestamp } from '@askee/core'
-import { type Database, purge } from '@askee/store'
-import type { Interaction, InteractionCounts, Relationship } from './relationship.ts'
+import { type Database, purgeRows } from '@askee/store'
+import type { InteractionCounts, InteractionKind, Relationship } from './relationship.ts'
 
 /** Interactions of one kind that occurred within a few seconds. */
 export interface PastInteraction {
   readonly at: Timestamp
-  readonly interaction: Interaction
+  readonly interaction: InteractionKind
   readonly count: number
 }
 
@@ -66,7 +66,7 @@ export function openRelationshipTable(database: Database): RelationshipTable {
     reason: string,
     at: Timestamp,
   ): void => {
-    purge(database, { table: 'interactions', where, parameters, reason, at })
+    purgeRows(database, { table: 'interactions', where, parameters, reason, at })
   }
   const trimHistory = (relationship: unknown, now: Timestamp): void => {
     const newest = `SELECT number FROM interactions WHERE relationship = ? ORDER BY number DESC`

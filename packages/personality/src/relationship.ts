@@ -2,7 +2,7 @@ import type { Milliseconds, NodeId, Timestamp } from '@askee/core'
 import type { Traits } from './genesis.ts'
 
 /** The kinds of interaction with a partner, and their weights. */
-export const INTERACTIONS = {
+export const INTERACTION_WEIGHTS = {
   /** The partner assigned a task, which started here. */
   asked: { met: 1, good: 0, bad: 0 },
   /** The partner credited work that this agent did for it. */
@@ -25,8 +25,8 @@ interface Weight {
   readonly bad: number
 }
 
-export type Interaction = keyof typeof INTERACTIONS
-export type InteractionCounts = Readonly<Partial<Record<Interaction, number>>>
+export type InteractionKind = keyof typeof INTERACTION_WEIGHTS
+export type InteractionCounts = Readonly<Partial<Record<InteractionKind, number>>>
 
 /** This agent's record of one partner. */
 export interface Relationship {
@@ -59,13 +59,13 @@ export type PenaltyTraits = Pick<Traits, 'paranoia' | 'patience'>
 
 export function applyInteraction(
   before: Relationship,
-  interaction: Interaction,
+  interaction: InteractionKind,
   now: Timestamp,
   temper: PenaltyTraits,
 ): Relationship {
   const decay = decayFactor(before, now)
-  const { met, good } = INTERACTIONS[interaction]
-  const bad = INTERACTIONS[interaction].bad * penaltyFactor(interaction, temper)
+  const { met, good } = INTERACTION_WEIGHTS[interaction]
+  const bad = INTERACTION_WEIGHTS[interaction].bad * penaltyFactor(interaction, temper)
   const weight = {
     met: before.weight.met * decay + met,
     good: before.weight.good * decay + good,
@@ -79,7 +79,7 @@ export function applyInteraction(
  * Returns the factor by which this agent's traits scale a penalty. For a wrong result, the factor rises from 1 to 2 as paranoia
  * grows. For a late task, the factor falls from 2 to 0 as patience grows.
  */
-function penaltyFactor(interaction: Interaction, { paranoia, patience }: PenaltyTraits): number {
+function penaltyFactor(interaction: InteractionKind, { paranoia, patience }: PenaltyTraits): number {
   if (interaction === 'wrong') return 1 + paranoia
   return interaction === 'late' ? 2 * (1 - patience) : 1
 }
@@ -89,7 +89,7 @@ export function mergeRelationships(older: Relationship, newer: Relationship, now
   const [a, b] = [decayFactor(older, now), decayFactor(newer, now)]
   const both = (name: keyof Weight): number => older.weight[name] * a + newer.weight[name] * b
   const counts = { ...older.counts }
-  for (const [name, count] of Object.entries(newer.counts) as [Interaction, number][]) {
+  for (const [name, count] of Object.entries(newer.counts) as [InteractionKind, number][]) {
     counts[name] = (counts[name] ?? 0) + count
   }
   return {
@@ -105,7 +105,7 @@ export function mergeRelationships(older: Relationship, newer: Relationship, now
  * Rebuilds a lost relationship from a partner's report. The relationship regains its start time and a familiarity of at most 0.5.
  * Trust is not restored, because the partner could lie.
  */
-export function restoredRelationship(
+export function rebuildRelationship(
   partner: NodeId,
   since: Timestamp,
   interactions: number,

@@ -13,8 +13,8 @@ import { type Announcement, verifyAnnouncement } from './announcement.ts'
 import { type CacheStats, TieredCache } from './cache.ts'
 import {
   applyInteraction,
-  type Interaction,
   type InteractionCounts,
+  type InteractionKind,
   mergeRelationships,
   newRelationship,
   type PenaltyTraits,
@@ -33,7 +33,7 @@ export interface RelationshipsComponents {
 
 /** The persistent records of all partners that this agent has worked with. */
 export interface Relationships extends Startable {
-  observe(partner: NodeId, interaction: Interaction): void
+  observe(partner: NodeId, interaction: InteractionKind): void
   get(partner: NodeId): Relationship | undefined
   /** Finds a relationship by personality id instead of node id. */
   of(personality: NodeId): Relationship | undefined
@@ -102,7 +102,7 @@ class StoredRelationships implements Relationships {
     this.#flush()
   }
 
-  observe(partner: NodeId, interaction: Interaction): void {
+  observe(partner: NodeId, interaction: InteractionKind): void {
     const { clock, temper } = this.#components
     const now = clock.now()
     const before = this.#cache.get(partner)
@@ -177,7 +177,7 @@ class StoredRelationships implements Relationships {
     return () => this.#listeners.delete(listener)
   }
 
-  #put(relationship: Relationship, interaction?: Interaction): void {
+  #put(relationship: Relationship, interaction?: InteractionKind): void {
     const { partner } = relationship
     const happened: InteractionCounts = this.#changed.get(partner)?.[1] ?? {}
     const more = interaction === undefined ? {} : { [interaction]: (happened[interaction] ?? 0) + 1 }

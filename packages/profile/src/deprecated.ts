@@ -5,3 +5,5 @@ export type { CpuTicks as Ticks } from './linux/load.ts'
 export { readCpuTicks as ticksOf } from './linux/load.ts'
 /** @deprecated Use {@link readHardware}. */
 export { readHardware as hardware } from './hardware.ts'
+/** @deprecated Use {@link readMemoryPressure}. */
+export { readMemoryPressure as memoryPressure } from './linux/pressure.ts'

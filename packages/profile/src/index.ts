@@ -3,7 +3,7 @@
 export * from './deprecated.ts'
 export { type Hardware, readHardware } from './hardware.ts'
 export { type CpuTicks, readCpuTicks } from './linux/load.ts'
-export { memoryPressure } from './linux/pressure.ts'
+export { readMemoryPressure } from './linux/pressure.ts'
 export { type Signals, unattendedSignals, unknownSignals } from './signals.ts'
 export { refreshTimeZone } from './time-zone.ts'
 export { createSignalWatch, type SignalWatch, type SignalWatchComponents } from './watch.ts'

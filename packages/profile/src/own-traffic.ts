@@ -12,7 +12,7 @@ export interface OwnTrafficCounter {
 }
 
 /** Counts the bytes of connections opened from now on. Socket counters are read on demand, so there is no cost per byte. */
-export function countOwnTraffic(): OwnTrafficCounter {
+export function createOwnTrafficCounter(): OwnTrafficCounter {
   const open = new Set<Socket>()
   let ended = 0
   const add = (socket: Socket): void => {

@@ -4,12 +4,12 @@ import {
   type CpuTicks,
   otherProgramsCpuPercent,
   otherProgramsMemoryPercent,
-  processTreeMemory,
   readCpuTicks,
+  readProcessTreeMemory,
 } from './linux/load.ts'
 import { createMeteredNetworkDetector } from './linux/metered.ts'
 import { readBattery, readTemperature } from './linux/power.ts'
-import { runningPrograms } from './linux/programs.ts'
+import { findRunningPrograms } from './linux/programs.ts'
 import { type TrafficComponents, watchTraffic } from './linux/traffic.ts'
 import { type Signals, unknownSignals } from './signals.ts'
 import { systemSensors } from './system/index.ts'
@@ -54,11 +54,11 @@ export function createSignalWatch(components: SignalWatchComponents): SignalWatc
         ...known,
         processor: last && ticks ? otherProgramsCpuPercent(last, ticks) : null,
         network: traffic.read(at),
-        memory: otherProgramsMemoryPercent(processTreeMemory(process.pid)),
+        memory: otherProgramsMemoryPercent(readProcessTreeMemory(process.pid)),
         battery: readBattery(),
         temperature: readTemperature(),
         metered: await metered.read(),
-        programs: runningPrograms(programs),
+        programs: findRunningPrograms(programs),
       }
     },
     adapters: () => adapters,

@@ -1,11 +1,13 @@
 import koffi from 'koffi'
-import type { LoadLibrary } from '../src/system/library.ts'
+import type { LibraryLoader } from '../src/system/library.ts'
 
 /**
  * Creates fake system libraries. koffi still parses each C prototype, and a call must pass as many arguments as the prototype
  * declares.
  */
-export function fakeLibrary(functions: Readonly<Record<string, (...args: never[]) => unknown>>): LoadLibrary {
+export function createFakeLibraryLoader(
+  functions: Readonly<Record<string, (...args: never[]) => unknown>>,
+): LibraryLoader {
   return () => ({
     func(prototype) {
       const [, name = '', parameters = ''] = /(\w+)\((.*)\)/.exec(prototype) ?? []

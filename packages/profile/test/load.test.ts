@@ -4,8 +4,8 @@ import { afterEach, describe, expect, it } from 'vitest'
 import {
   otherProgramsCpuPercent,
   otherProgramsMemoryPercent,
-  processTreeMemory,
   readCpuTicks,
+  readProcessTreeMemory,
 } from '../src/linux/load.ts'
 
 const MIB = 1024 ** 2
@@ -26,14 +26,14 @@ async function start(code: string): Promise<void> {
 
 describe.skipIf(process.platform !== 'linux')('the load of other programs', () => {
   it('GOV-1 excludes the memory of our tasks', async () => {
-    const before = processTreeMemory(process.pid)
+    const before = readProcessTreeMemory(process.pid)
     await start(
       `globalThis.much = Buffer.alloc(${300 * MIB}, 1); console.log('has it'); process.stdin.on('end', () => process.exit()).resume()`,
     )
-    expect(processTreeMemory(process.pid) - before).toBeGreaterThan(290 * MIB)
+    expect(readProcessTreeMemory(process.pid) - before).toBeGreaterThan(290 * MIB)
     const [all, others] = [
       otherProgramsMemoryPercent(0),
-      otherProgramsMemoryPercent(processTreeMemory(process.pid)),
+      otherProgramsMemoryPercent(readProcessTreeMemory(process.pid)),
     ]
     expect(all).toBeGreaterThan(others as number)
   })

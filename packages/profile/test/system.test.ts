@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import { systemSensors } from '../src/system/index.ts'
-import { macosSensors } from '../src/system/macos.ts'
-import { windowsSensors } from '../src/system/windows.ts'
-import { fakeLibrary } from './fake-library.ts'
+import { createMacosSensors } from '../src/system/macos.ts'
+import { createWindowsSensors } from '../src/system/windows.ts'
+import { createFakeLibraryLoader } from './fake-library.ts'
 
 it.skipIf(systemSensors === null)("GOV-2 reads this system's idle time and battery", () => {
   expect(systemSensors?.idleTime()).toBeGreaterThanOrEqual(0)
@@ -10,8 +10,13 @@ it.skipIf(systemSensors === null)("GOV-2 reads this system's idle time and batte
 })
 
 it('GOV-2 reports every signal as unknown where the system calls are missing', () => {
-  for (const sensors of [windowsSensors, macosSensors]) {
-    expect(Object.values(sensors(fakeLibrary({}))).map((read) => read())).toEqual([null, null, null, null])
+  for (const sensors of [createWindowsSensors, createMacosSensors]) {
+    expect(Object.values(sensors(createFakeLibraryLoader({}))).map((read) => read())).toEqual([
+      null,
+      null,
+      null,
+      null,
+    ])
   }
 })
 
@@ -23,12 +28,12 @@ describe('the Windows sensor reader, with fake system calls', () => {
     ['for input stamped in the future', 1, 1000, 1016, 0],
     ['in the session of services', 0, 5000, 0, null],
   ])('GOV-2 reads the idle time %s', (_, session, now, last, expected) => {
-    const load = fakeLibrary({
+    const load = createFakeLibraryLoader({
       ProcessIdToSessionId: (_pid: number, result: Uint32Array) => result.fill(session),
       GetTickCount: () => now,
       GetLastInputInfo: (info: Buffer) => (info.readUInt32LE() === 8 ? info.writeUInt32LE(last, 4) : 0),
     })
-    expect(windowsSensors(load).idleTime()).toBe(expected)
+    expect(createWindowsSensors(load).idleTime()).toBe(expected)
   })
 
   it.each([
@@ -37,13 +42,15 @@ describe('the Windows sensor reader, with fake system calls', () => {
     ['discharging', [0, 2, 17], 17],
     ['with an unknown charge', [0, 255, 255], null],
   ])('GOV-2 reads the battery %s', (_, status, expected) => {
-    const load = fakeLibrary({ GetSystemPowerStatus: (result: Buffer) => Buffer.from(status).copy(result) })
-    expect(windowsSensors(load).battery()).toBe(expected)
+    const load = createFakeLibraryLoader({
+      GetSystemPowerStatus: (result: Buffer) => Buffer.from(status).copy(result),
+    })
+    expect(createWindowsSensors(load).battery()).toBe(expected)
   })
 
   it('GOV-2 reads the temperature and whether the network is metered', () => {
-    const sensors = windowsSensors(
-      fakeLibrary({
+    const sensors = createWindowsSensors(
+      createFakeLibraryLoader({
         PdhOpenQueryW: () => 0,
         PdhAddEnglishCounterW: () => 0,
         PdhCollectQueryData: () => 0,
@@ -69,7 +76,7 @@ describe('the macOS sensor reader, with fake system calls', () => {
   type Dictionary = Record<string, bigint>
   const macos = (provider: string, sources: readonly Dictionary[]) => {
     const released: unknown[] = []
-    const load = fakeLibrary({
+    const load = createFakeLibraryLoader({
       CFStringCreateWithCString: (_: null, text: string) => text,
       CFNumberGetValue: (value: bigint, _: number, result: BigInt64Array) => result.fill(value),
       CFRelease: (value: unknown) => released.push(value),
@@ -86,7 +93,7 @@ describe('the macOS sensor reader, with fake system calls', () => {
       IOPSGetProvidingPowerSourceType: () => provider,
       IOPSGetPowerSourceDescription: (_: string, source: Dictionary) => source,
     })
-    return { ...macosSensors(load), released }
+    return { ...createMacosSensors(load), released }
   }
   const BATTERY = { 'Current Capacity': 1000n, 'Max Capacity': 4000n }
 

@@ -3,7 +3,7 @@ import { type AddressInfo, connect, createServer } from 'node:net'
 import { networkInterfaces } from 'node:os'
 import { describe, expect, it } from 'vitest'
 import { otherProgramsMbps } from '../src/linux/traffic.ts'
-import { countOwnTraffic, isRemoteAddress } from '../src/own-traffic.ts'
+import { createOwnTrafficCounter, isRemoteAddress } from '../src/own-traffic.ts'
 
 describe('the traffic of other programs', () => {
   it('GOV-1 is the total minus our own traffic, and never negative', () => {
@@ -22,7 +22,7 @@ describe('the traffic of other programs', () => {
     for (const other of ['192.0.2.7', '::ffff:192.0.2.7', '2001:db8::7'])
       expect(isRemoteAddress(other)).toBe(true)
 
-    const traffic = countOwnTraffic()
+    const traffic = createOwnTrafficCounter()
     const server = createServer((socket) => socket.pipe(socket)).listen(0, '127.0.0.1')
     await once(server, 'listening')
     const socket = connect((server.address() as AddressInfo).port, '127.0.0.1')

@@ -3,15 +3,15 @@ import { dirname, join } from 'node:path'
 import { AskeeError, decode, encode, type Mesh, type MeshRequest, type NodeId } from '@askee/core'
 import { readDocumentSigner } from '@askee/keys'
 import { fileDiskBytes, measureAllocationUnit } from '@askee/store'
-import { folderTarget, keyIdFromFolderName } from './folder-target.ts'
+import { keyIdFromFolderName, openFolderTarget } from './folder-target.ts'
 import {
   GENERATION_LISTING_START,
   HOSTING_LIMITS,
   HOSTING_PROTOCOL,
   type HostingOperation,
+  hostingRequestSchema,
   isValidTicket,
   MAX_NAMES_PER_MESSAGE,
-  requestSchema,
 } from './protocol.ts'
 import { isFailoverRecordName } from './target.ts'
 
@@ -72,7 +72,7 @@ export function createBackupHost({ mesh, folder }: BackupHostComponents): Backup
     quotas.has(from) ? from : [...quotas].find(([, { keys }]) => keys.has(key))?.[0]
 
   const answer = async ({ from, body }: MeshRequest): Promise<Uint8Array> => {
-    const { ticket, act } = decode(body, requestSchema, HOSTING_LIMITS.maxRequestBytes)
+    const { ticket, act } = decode(body, hostingRequestSchema, HOSTING_LIMITS.maxRequestBytes)
     const key = readDocumentSigner(ticket)
     // Unknown peers are rejected before the signature is verified.
     const owner = ownerOf(key, from)
@@ -85,7 +85,7 @@ export function createBackupHost({ mesh, folder }: BackupHostComponents): Backup
     const isWriting = act.do === 'remove' || (act.do === 'put' && !isFailoverRecordName(act.name))
     if (isWriting && owner !== from) throw notHosted()
     if (act.do === 'put') quota.keys.add(key)
-    const answered = await execute(act, folderTarget(folderOf(owner), key), quota)
+    const answered = await execute(act, openFolderTarget(folderOf(owner), key), quota)
     if (act.do !== 'put' || quotas.has(owner)) return answered
     // The user withdrew the quota during the write.
     await erase(owner)
@@ -118,7 +118,7 @@ export function createBackupHost({ mesh, folder }: BackupHostComponents): Backup
 
 async function execute(
   act: Exclude<HostingOperation, { do: 'sees-owner' }>,
-  target: ReturnType<typeof folderTarget>,
+  target: ReturnType<typeof openFolderTarget>,
   quota: Quota,
 ): Promise<Uint8Array> {
   const nothing = new Uint8Array(0)

@@ -23,8 +23,8 @@ export { writeLeaseRecord as leaveWord } from './control-records.ts'
 export { acquireLease as becomeNode } from './election.ts'
 /** @deprecated Use {@link awaitLeaseExpiry}. */
 export { awaitLeaseExpiry as awaitSilence } from './election.ts'
-/** @deprecated Use {@link folderTarget}. */
-export { folderTarget as folderPlace } from './folder-target.ts'
+/** @deprecated Use {@link openFolderTarget}. */
+export { openFolderTarget as folderPlace } from './folder-target.ts'
 /** @deprecated Use {@link BackupEntry}. */
 export type { BackupEntry as Entry } from './generation.ts'
 /** @deprecated Use {@link LeaseTerms}. */
@@ -35,8 +35,8 @@ export { renewedLeaseExpiry as prolonged } from './lease.ts'
 export type { PeerTargetComponents as PeerPlaceComponents } from './peer-target.ts'
 /** @deprecated Use {@link nodeOfTarget}. */
 export { nodeOfTarget as nodeOfPlace } from './peer-target.ts'
-/** @deprecated Use {@link peerTarget}. */
-export { peerTarget as peerPlace } from './peer-target.ts'
+/** @deprecated Use {@link openPeerTarget}. */
+export { openPeerTarget as peerPlace } from './peer-target.ts'
 /** @deprecated Use {@link FoundBackup}. */
 export type { FoundBackup as Found } from './read.ts'
 /** @deprecated Use {@link findNewestBackup}. */
@@ -57,3 +57,5 @@ export { findDamagedPieces as findDamage } from './read.ts'
 export type { BackupCipher as BackupSealing } from './sealing.ts'
 /** @deprecated Use {@link createBackupCipher}. */
 export { createBackupCipher as backupSealing } from './sealing.ts'
+/** @deprecated Use {@link readBackupEntry}. */
+export { readBackupEntry as readEntry } from './read.ts'

@@ -3,10 +3,10 @@ import { dirname, join } from 'node:path'
 import { fileErrorReason, type NodeId } from '@askee/core'
 import {
   type BackupTarget,
+  backupTargetError,
   generationTime,
   isFailoverRecordName,
   PIECE_NAME_PATTERN,
-  targetError,
 } from './target.ts'
 
 const PREFIX = 'askee-'
@@ -32,7 +32,7 @@ export interface FolderTarget extends BackupTarget {
  * disk may be unmounted, so that backups would fill the very disk that they should protect.
  * @param owner the ID of the recovery key. Backups of several keys can share a folder.
  */
-export function folderTarget(folder: string, owner: string): FolderTarget {
+export function openFolderTarget(folder: string, owner: string): FolderTarget {
   const own = join(folder, backupFolderName(owner))
   const pathOf = (name: string): string =>
     PIECE_NAME_PATTERN.test(name) ? join(own, name.slice(0, 2), name) : join(own, name)
@@ -40,7 +40,7 @@ export function folderTarget(folder: string, owner: string): FolderTarget {
     try {
       return await work()
     } catch (error) {
-      throw targetError(folder, `cannot be used: ${fileErrorReason(error)}`, error)
+      throw backupTargetError(folder, `cannot be used: ${fileErrorReason(error)}`, error)
     }
   }
   const names = async (recursive: boolean): Promise<ReadonlySet<string>> => {
@@ -61,7 +61,7 @@ export function folderTarget(folder: string, owner: string): FolderTarget {
         return new Uint8Array(await readFile(pathOf(name)))
       } catch (error) {
         if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined
-        throw targetError(folder, `cannot be read: ${fileErrorReason(error)}`, error)
+        throw backupTargetError(folder, `cannot be read: ${fileErrorReason(error)}`, error)
       }
     },
     put: (name, bytes) =>

@@ -52,7 +52,7 @@ export interface Generation {
   readonly pieces: ReadonlySet<string>
 }
 
-export function* pieceNames(pieces: Uint8Array): Generator<string> {
+export function* unpackPieceNames(pieces: Uint8Array): Generator<string> {
   for (let at = 0; at < pieces.byteLength; at += NAME_BYTES) yield toHex(pieces.subarray(at, at + NAME_BYTES))
 }
 
@@ -90,12 +90,12 @@ export async function readPiece(
   name: string,
 ): Promise<Uint8Array> {
   const object = await target.get(name)
-  if (object === undefined) throw damagedError(target, `${name} is missing`)
-  if (object.byteLength > MAX_OBJECT_BYTES) throw damagedError(target, `${name} is too large`)
+  if (object === undefined) throw damagedBackupError(target, `${name} is missing`)
+  if (object.byteLength > MAX_OBJECT_BYTES) throw damagedBackupError(target, `${name} is too large`)
   try {
     return await sealing.open(name, object)
   } catch (cause) {
-    throw damagedError(target, `${name} was changed`, cause)
+    throw damagedBackupError(target, `${name} was changed`, cause)
   }
 }
 
@@ -127,13 +127,13 @@ export async function readGeneration(
   at: Timestamp,
 ): Promise<Generation> {
   const { node, machine, contents } = await readGenerationHeader(target, sealing, at)
-  const own = [...pieceNames(contents)]
+  const own = [...unpackPieceNames(contents)]
   const parts: Uint8Array[] = []
   for (const piece of own) parts.push(await readPiece(target, sealing, piece))
   const pieces = new Set(own)
   try {
     const entries = decode(new Uint8Array(Buffer.concat(parts)), CONTENTS, MAX_CONTENTS_BYTES)
-    for (const entry of entries) for (const piece of pieceNames(entry.pieces)) pieces.add(piece)
+    for (const entry of entries) for (const piece of unpackPieceNames(entry.pieces)) pieces.add(piece)
     return { node: node as NodeId, machine, at, entries, pieces }
   } catch (cause) {
     throw notUnderstood(target, generationName(at), cause)
@@ -141,14 +141,14 @@ export async function readGeneration(
 }
 
 function notUnderstood(target: BackupTarget, name: string, cause: unknown): AskeeError {
-  return damagedError(
+  return damagedBackupError(
     target,
     `${name} cannot be understood: a newer version of Askee may have written it`,
     cause,
   )
 }
 
-export function damagedError(target: BackupTarget, what: string, cause?: unknown): AskeeError {
+export function damagedBackupError(target: BackupTarget, what: string, cause?: unknown): AskeeError {
   const text = `${target.name} does not return the backup intact: ${what}`
   return new AskeeError('recovery/damaged', text, { place: target.name }, { cause })
 }

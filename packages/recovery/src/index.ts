@@ -1,6 +1,6 @@
 /**
  * Encrypted backups of an agent, restore, and failover. `writeGeneration` splits data into pieces, encrypts them
- * with the recovery key and stores them on a `BackupTarget`. `findNewestBackup` and `readEntry` restore from any of
+ * with the recovery key and stores them on a `BackupTarget`. `findNewestBackup` and `readBackupEntry` restore from any of
  * several targets. `acquireLease` makes one of several machines the primary.
  */
 
@@ -26,12 +26,12 @@ export {
   awaitLeaseExpiry,
   findAppointment,
 } from './election.ts'
-export { folderTarget } from './folder-target.ts'
+export { openFolderTarget } from './folder-target.ts'
 export type { BackupEntry, DataDirectoryIdentity, Generation } from './generation.ts'
 export { isMajority, type LeaseTerms, renewedLeaseExpiry } from './lease.ts'
 export { locateBackupFolder } from './locate.ts'
-export { nodeOfTarget, type PeerTargetComponents, peerTarget } from './peer-target.ts'
-export { type FoundBackup, findDamagedPieces, findNewestBackup, readEntry } from './read.ts'
+export { nodeOfTarget, openPeerTarget, type PeerTargetComponents } from './peer-target.ts'
+export { type FoundBackup, findDamagedPieces, findNewestBackup, readBackupEntry } from './read.ts'
 export { type BackupCipher, createBackupCipher } from './sealing.ts'
 export type { BackupTarget } from './target.ts'
 export { assertNotSuperseded, type BackupSource, type BackupStats, writeGeneration } from './write.ts'

@@ -2,7 +2,7 @@ import { readdir } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { shellQuote } from '@askee/core'
 import { backupFolderName } from './folder-target.ts'
-import { generationTime, targetError } from './target.ts'
+import { backupTargetError, generationTime } from './target.ts'
 
 /**
  * Finds the backup target for a folder that the user named. Backups are stored in `TARGET/askee-KEY`. The user may name `TARGET`,
@@ -21,7 +21,7 @@ export async function locateBackupFolder(folder: string, owner: string): Promise
   }
   if (names.some((name) => generationTime(name) !== undefined)) {
     const rename = `mv ${shellQuote(folder)} ${shellQuote(join(dirname(folder), own))}`
-    throw targetError(
+    throw backupTargetError(
       folder,
       `holds backups of another recovery key, or was renamed. If it was renamed: ${rename}`,
     )
@@ -30,7 +30,10 @@ export async function locateBackupFolder(folder: string, owner: string): Promise
   for (const name of names)
     if ((await namesIn(join(folder, name))).includes(own)) below.push(join(folder, name))
   if (below.length > 1)
-    throw targetError(folder, `has backups in several folders. Name them: ${below.map(shellQuote).join(' ')}`)
+    throw backupTargetError(
+      folder,
+      `has backups in several folders. Name them: ${below.map(shellQuote).join(' ')}`,
+    )
   return below[0] ?? folder
 }
 

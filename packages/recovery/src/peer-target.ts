@@ -16,11 +16,11 @@ import {
   HOSTING_PROTOCOL,
   type HostingOperation,
   MAX_NAMES_PER_MESSAGE,
-  namesSchema,
+  objectNamesSchema,
   signTicket,
 } from './protocol.ts'
 import { MAX_OBJECT_BYTES } from './sealing.ts'
-import { type BackupTarget, targetError } from './target.ts'
+import { type BackupTarget, backupTargetError } from './target.ts'
 
 /** Timeout of a request. It is enough for a piece of 128 KiB at 50 kbit/s. */
 const TIMEOUT: Milliseconds = 30_000
@@ -44,14 +44,14 @@ export function nodeOfTarget(target: string): NodeId | undefined {
  * @param target the peer's ID, or a multiaddr that ends with it
  * @param signal aborts all requests
  */
-export function peerTarget(
+export function openPeerTarget(
   { mesh, clock, timers }: PeerTargetComponents,
   target: string,
   key: Identity,
   signal?: AbortSignal,
 ): BackupTarget {
   const node = nodeOfTarget(target)
-  if (node === undefined) throw targetError(target, 'is neither a node nor its address')
+  if (node === undefined) throw backupTargetError(target, 'is neither a node nor its address')
   const ticket = signTicket(key, mesh.self, node)
   const ask = async (act: HostingOperation): Promise<Uint8Array> => {
     try {
@@ -60,18 +60,18 @@ export function peerTarget(
       const options = { timeout: TIMEOUT, maxResponseBytes: MAX_OBJECT_BYTES, ...(signal && { signal }) }
       return await mesh.request(node, HOSTING_PROTOCOL, encode({ ticket, act }), options)
     } catch (error) {
-      throw targetError(target, refusalText(error, mesh.self), error)
+      throw backupTargetError(target, refusalText(error, mesh.self), error)
     }
   }
   const names = async (first: string): Promise<ReadonlySet<string>> => {
     const all = new Set<string>()
     for (let after = first; ; ) {
-      const page = decode(await ask({ do: 'list', after }), namesSchema, MAX_OBJECT_BYTES)
+      const page = decode(await ask({ do: 'list', after }), objectNamesSchema, MAX_OBJECT_BYTES)
       for (const name of page) all.add(name)
       const last = page.at(-1)
       // Stop if the page is out of order, or a faulty peer would be queried for ever.
       if (last === undefined || last <= after) return all
-      if (all.size > MAX_OBJECTS) throw targetError(target, 'lists more pieces than it can hold')
+      if (all.size > MAX_OBJECTS) throw backupTargetError(target, 'lists more pieces than it can hold')
       after = last
     }
   }

@@ -32,7 +32,7 @@ const name = z
 const objectName = z.union([name, z.enum(FAILOVER_RECORD_NAMES)])
 const bytes = z.custom<Uint8Array>((value) => value instanceof Uint8Array)
 
-export const requestSchema = z.strictObject({
+export const hostingRequestSchema = z.strictObject({
   /** Proves that the sender has the recovery key. */
   ticket: bytes,
   act: z.discriminatedUnion('do', [
@@ -49,9 +49,9 @@ export const requestSchema = z.strictObject({
     z.strictObject({ do: z.literal('sees-owner') }),
   ]),
 })
-export type HostingOperation = z.input<typeof requestSchema>['act']
+export type HostingOperation = z.input<typeof hostingRequestSchema>['act']
 
-export const namesSchema = z.array(name).max(MAX_NAMES_PER_MESSAGE)
+export const objectNamesSchema = z.array(name).max(MAX_NAMES_PER_MESSAGE)
 
 const TICKET = 'askee/backup-access/1'
 const ticketSchema = z.strictObject({ from: z.string().max(64), to: z.string().max(64) })

@@ -1,13 +1,13 @@
 import { AskeeError, errorCode, type Timestamp } from '@askee/core'
 import {
   type BackupEntry,
-  damagedError,
+  damagedBackupError,
   type Generation,
   generationTimes,
-  pieceNames,
   readGeneration,
   readGenerationHeader,
   readPiece,
+  unpackPieceNames,
 } from './generation.ts'
 import type { BackupCipher } from './sealing.ts'
 import type { BackupTarget } from './target.ts'
@@ -68,13 +68,13 @@ export async function findNewestBackup(
  * @param onDamage called for every piece that a target failed to return
  * @throws AskeeError the last error, if no target returns a piece
  */
-export async function* readEntry(
+export async function* readBackupEntry(
   { places }: Pick<FoundBackup, 'places'>,
   sealing: BackupCipher,
   entry: BackupEntry,
   onDamage: (target: BackupTarget, piece: string, error: AskeeError) => void = () => {},
 ): AsyncGenerator<Uint8Array> {
-  for (const name of pieceNames(entry.pieces)) yield await readAnywhere(places, sealing, name, onDamage)
+  for (const name of unpackPieceNames(entry.pieces)) yield await readAnywhere(places, sealing, name, onDamage)
 }
 
 /** Reads a target's newest backup completely and returns the names of missing or damaged pieces. */
@@ -91,7 +91,7 @@ export async function findDamagedPieces(target: BackupTarget, sealing: BackupCip
   if (newest === undefined) return wrong
   const { contents } = await readGenerationHeader(target, sealing, newest)
   // Check the table of contents first, because it lists all other pieces.
-  await look(pieceNames(contents))
+  await look(unpackPieceNames(contents))
   if (wrong.length === 0) await look((await readGeneration(target, sealing, newest)).pieces)
   return wrong
 }
@@ -108,7 +108,7 @@ async function readAnywhere(
       const piece = await readPiece(target, sealing, name)
       // An authentic piece with the wrong hash can only come from a bug in Askee.
       if (sealing.nameOf(piece) === name) return piece
-      throw damagedError(target, `${name} has different content`)
+      throw damagedBackupError(target, `${name} has different content`)
     } catch (error) {
       last = error
       if (error instanceof AskeeError) onDamage(target, name, error)

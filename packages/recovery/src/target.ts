@@ -41,6 +41,6 @@ export function generationTime(name: string): number | undefined {
   return digits === undefined ? undefined : Number(digits)
 }
 
-export function targetError(place: string, why: string, cause?: unknown): AskeeError {
+export function backupTargetError(place: string, why: string, cause?: unknown): AskeeError {
   return new AskeeError('recovery/place', `${place} ${why}`, { place }, { cause })
 }

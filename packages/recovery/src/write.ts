@@ -22,7 +22,7 @@ export interface BackupSource {
   read(): AsyncIterable<Uint8Array>
 }
 
-export interface WriteInit {
+export interface WriteGenerationInit {
   readonly place: BackupTarget
   readonly sealing: BackupCipher
   /** The time of the snapshot. A backup has the same time on all targets, so that a restore can combine pieces from several. */
@@ -50,7 +50,7 @@ export interface BackupStats {
  * the next backup reuses or removes. If the quota on a hosting peer is used up, this function prunes first and retries once.
  * @throws AskeeError `recovery/place`, `recovery/elsewhere`
  */
-export async function writeGeneration(init: WriteInit): Promise<BackupStats> {
+export async function writeGeneration(init: WriteGenerationInit): Promise<BackupStats> {
   const { place, sealing, node, machine, sources, signal } = init
   await assertNotSuperseded(init)
   const existing = new Set(await place.list())
@@ -125,7 +125,7 @@ export async function assertNotSuperseded({
   place,
   sealing,
   machine,
-}: Pick<WriteInit, 'place' | 'sealing' | 'machine'>): Promise<Timestamp | undefined> {
+}: Pick<WriteGenerationInit, 'place' | 'sealing' | 'machine'>): Promise<Timestamp | undefined> {
   const [newest] = generationTimes(await place.generations())
   if (newest === undefined) return undefined
   const head = await readGenerationHeader(place, sealing, newest).catch((error: unknown) => {
@@ -149,7 +149,7 @@ export async function assertNotSuperseded({
  * @returns the read error if a retained generation is unreadable. Nothing is deleted in that case.
  */
 async function prune(
-  { place, sealing }: Pick<WriteInit, 'place' | 'sealing'>,
+  { place, sealing }: Pick<WriteGenerationInit, 'place' | 'sealing'>,
   existing: Set<string>,
   retained: Iterable<Timestamp>,
   used: ReadonlySet<string>,

@@ -11,8 +11,8 @@ import {
   createBackupCipher,
   createBackupHost,
   findNewestBackup,
-  peerTarget,
-  readEntry,
+  openPeerTarget,
+  readBackupEntry,
   writeGeneration,
 } from '../src/index.ts'
 import { HOSTING_LIMITS } from '../src/protocol.ts'
@@ -58,7 +58,7 @@ it('REC-1 enforces permissions and quotas on hosted backups', async () => {
   const [holder, owner, stranger] = [await newNode(), await newNode(), await newNode()]
   const host = createBackupHost({ mesh: holder, folder })
   await host.start(new Map())
-  const target = peerTarget({ mesh: owner, clock, timers: systemTimers }, holder.self, key)
+  const target = openPeerTarget({ mesh: owner, clock, timers: systemTimers }, holder.self, key)
   const bytes = systemRandom.bytes(300_000)
   const refused = (why: string) =>
     expect.objectContaining({ code: 'recovery/place', message: expect.stringContaining(why) })
@@ -78,20 +78,22 @@ it('REC-1 enforces permissions and quotas on hosted backups', async () => {
   const moved = `/ip4/192.0.2.1/tcp/1/p2p/${holder.self}`
   const apart = overrideMethods(owner, { peers: () => [] })
   await expect(apart.dial(moved)).rejects.toMatchObject({ code: 'mesh/unreachable' })
-  const lookedUp = peerTarget({ mesh: apart, clock, timers: systemTimers }, moved, key)
+  const lookedUp = openPeerTarget({ mesh: apart, clock, timers: systemTimers }, moved, key)
   expect(await lookedUp.generations()).toEqual(await target.generations())
 
   // Another node with the key can read but not write, and learns that the owner is online.
-  const visitor = peerTarget({ mesh: stranger, clock, timers: systemTimers }, holder.self, key)
+  const visitor = openPeerTarget({ mesh: stranger, clock, timers: systemTimers }, holder.self, key)
   const found = await findNewestBackup([visitor], sealing)
   const [entry] = found.generation.entries
-  expect(Buffer.concat(await Array.fromAsync(readEntry(found, sealing, entry!)))).toEqual(Buffer.from(bytes))
+  expect(Buffer.concat(await Array.fromAsync(readBackupEntry(found, sealing, entry!)))).toEqual(
+    Buffer.from(bytes),
+  )
   expect(await visitor.seesOwner()).toBe(true)
   const [name] = await visitor.list()
   await expect(visitor.put(name!, bytes.subarray(0, 9))).rejects.toEqual(refused('keeps nothing'))
   await expect(visitor.remove([name!])).rejects.toEqual(refused('keeps nothing'))
   await expect(
-    peerTarget(
+    openPeerTarget(
       { mesh: stranger, clock, timers: systemTimers },
       holder.self,
       createIdentity(systemRandom),
@@ -125,7 +127,7 @@ it('REC-1 keeps the disk usage correct when uploads race with a quota change or 
   const host = createBackupHost({ mesh: holder, folder })
   await host.start(new Map())
   await host.allow(owner.self, 1e9)
-  const target = peerTarget({ mesh: owner, clock, timers: systemTimers }, holder.self, key)
+  const target = openPeerTarget({ mesh: owner, clock, timers: systemTimers }, holder.self, key)
   /** Starts as many concurrent uploads as the host allows. Resolves after the first upload, while the others are in progress. */
   const putMany = async (): Promise<{ readonly all: Promise<unknown> }> => {
     const begun = Promise.withResolvers<void>()
@@ -161,7 +163,7 @@ it.each([0, 1])(
     const [holder, owner] = [await newNode(), await newNode()]
     const host = createBackupHost({ mesh: holder, folder })
     await host.start(new Map([[owner.self, 100_000]]))
-    const target = peerTarget({ mesh: owner, clock, timers: systemTimers }, holder.self, key)
+    const target = openPeerTarget({ mesh: owner, clock, timers: systemTimers }, holder.self, key)
     const fill = async (): Promise<void> => {
       for (let i = 0; i < 100; i++) await target.put(toHex(systemRandom.bytes(32)), new Uint8Array(length))
     }
@@ -175,7 +177,7 @@ it('REC-1 prunes only expired generations to make space when the quota is used u
   const [holder, owner] = [await newNode(), await newNode()]
   const host = createBackupHost({ mesh: holder, folder })
   await host.start(new Map([[owner.self, 10_000_000]]))
-  const target = peerTarget({ mesh: owner, clock, timers: systemTimers }, holder.self, key)
+  const target = openPeerTarget({ mesh: owner, clock, timers: systemTimers }, holder.self, key)
   const first = systemRandom.bytes(300_000)
   for (let day = 0; day < 7; day++) await write(owner, target, day === 0 ? first : Uint8Array.of(day), day)
   await host.allow(owner.self, (host.list()[0]?.bytes ?? 0) - 10_000)
@@ -185,6 +187,6 @@ it('REC-1 prunes only expired generations to make space when the quota is used u
   await expect(write(owner, target, systemRandom.bytes(600_000), 7)).rejects.toThrow('no more room')
   expect((await target.generations()).size).toBe(7)
   const found = await findNewestBackup([target], sealing)
-  const pieces = await Array.fromAsync(readEntry(found, sealing, found.generation.entries[0]!))
+  const pieces = await Array.fromAsync(readBackupEntry(found, sealing, found.generation.entries[0]!))
   expect(Buffer.concat(pieces).equals(bytes)).toBe(true)
 })

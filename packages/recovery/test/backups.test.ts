@@ -13,8 +13,8 @@ import {
   type FoundBackup,
   findDamagedPieces,
   findNewestBackup,
-  folderTarget,
-  readEntry,
+  openFolderTarget,
+  readBackupEntry,
   writeGeneration,
 } from '../src/index.ts'
 
@@ -48,11 +48,11 @@ function write(place: BackupTarget, at: number, ...sources: BackupSource[]) {
 async function read(
   found: FoundBackup,
   name: string,
-  onDamage?: Parameters<typeof readEntry>[3],
+  onDamage?: Parameters<typeof readBackupEntry>[3],
 ): Promise<Buffer> {
   const entry = found.generation.entries.find((one) => one.name === name)
   if (entry === undefined) throw new Error(`${name} is not in it`)
-  return Buffer.concat(await Array.fromAsync(readEntry(found, sealing, entry, onDamage)))
+  return Buffer.concat(await Array.fromAsync(readBackupEntry(found, sealing, entry, onDamage)))
 }
 
 function objects(at = folder): string[] {
@@ -62,7 +62,7 @@ function objects(at = folder): string[] {
 
 describe('backups', () => {
   it('REC-1 store files as encrypted, deduplicated pieces and restore them unchanged', async () => {
-    const target = folderTarget(folder, key.id)
+    const target = openFolderTarget(folder, key.id)
     const large = systemRandom.bytes(700_000)
     const text = utf8('a purpose that nobody else may read. '.repeat(1000))
     const first = await write(target, 1 * DAY, source('large', large), source('text', text), source('empty'))
@@ -84,7 +84,7 @@ describe('backups', () => {
   })
 
   it('REC-1 are deleted except for the newest one of each of the last seven days', async () => {
-    const target = folderTarget(folder, key.id)
+    const target = openFolderTarget(folder, key.id)
     for (let day = 1; day <= 9; day++) {
       await write(target, day * DAY, source('daily', utf8(`morning of ${day}`)))
       await write(target, day * DAY + 1000, source('daily', utf8(`evening of ${day}`)))
@@ -96,8 +96,8 @@ describe('backups', () => {
 
   it('REC-1 are read from another target when one target is damaged or outdated', async () => {
     const paths = ['one', 'two'].map((name) => join(folder, name))
-    const one = folderTarget(join(folder, 'one'), key.id)
-    const two = folderTarget(join(folder, 'two'), key.id)
+    const one = openFolderTarget(join(folder, 'one'), key.id)
+    const two = openFolderTarget(join(folder, 'two'), key.id)
     // A missing folder is not created.
     await expect(write(one, DAY)).rejects.toMatchObject({ code: 'recovery/place' })
     for (const path of paths) mkdirSync(path)
@@ -141,7 +141,7 @@ describe('backups', () => {
     await expect(findNewestBackup([one], otherPeer)).rejects.toMatchObject({ code: 'recovery/nothing' })
   })
   it("REC-1 are accepted only from the most recently restored machine, whatever the machines' clocks say", async () => {
-    const place = folderTarget(folder, key.id)
+    const place = openFolderTarget(folder, key.id)
     const existing: DataDirectoryIdentity = { id: 'there', since: 2 * DAY }
     await write(place, 9 * DAY)
     const about = { place, sealing }
@@ -155,7 +155,7 @@ describe('backups', () => {
   })
 
   it('REC-1 are aborted if the node is restored on another machine while they are being written', async () => {
-    const place = folderTarget(folder, key.id)
+    const place = openFolderTarget(folder, key.id)
     const about = { place, sealing, node: NODE }
     const existing: DataDirectoryIdentity = { id: 'there', since: 2 * DAY }
     const slow: BackupSource = {

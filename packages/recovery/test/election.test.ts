@@ -8,7 +8,7 @@ import {
   acquireLease,
   createBackupCipher,
   findAppointment,
-  folderTarget,
+  openFolderTarget,
   writeDismissal,
   writeLeaseRecord,
 } from '../src/index.ts'
@@ -18,7 +18,7 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }))
 
 const key = createIdentity(systemRandom)
 const sealing = createBackupCipher(key, systemRandom)
-const target = folderTarget(folder, key.id)
+const target = openFolderTarget(folder, key.id)
 mkdirSync(join(folder, `askee-${key.id}`))
 const appointment = { id: 'first', at: 1, lease: 60_000, places: [folder] }
 const lost = { id: 'lost', since: 1 }
@@ -62,7 +62,7 @@ it('REC-1 a former primary cannot regain the lease once its standby appointment 
 it('REC-1 uses the newest appointment when one target still holds an older one', async () => {
   const targets = ['a', 'b', 'away'].map((name) => {
     mkdirSync(join(folder, name, `askee-${key.id}`), { recursive: true })
-    return folderTarget(join(folder, name), key.id)
+    return openFolderTarget(join(folder, name), key.id)
   })
   const names = targets.map(({ name }) => name)
   const [old, dismissed, newest] = [1, 2, 3].map((at) => ({ id: `${at}`, at, lease: 60_000, places: names }))

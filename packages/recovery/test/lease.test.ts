@@ -1,4 +1,4 @@
-import { quickOrThorough } from '@askee/core/testing'
+import { chooseCaseCount } from '@askee/core/testing'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import {
@@ -232,10 +232,10 @@ it('REC-1 never has two primaries at once, despite lost messages, delays and sus
         }
       })
     }),
-    { numRuns: quickOrThorough(250, 1000) },
+    { numRuns: chooseCaseCount(250, 1000) },
   )
   // Make sure that the simulation had many failovers.
-  expect(changes).toBeGreaterThan(quickOrThorough(250, 1000))
+  expect(changes).toBeGreaterThan(chooseCaseCount(250, 1000))
 })
 
 const CALM = { lost: 0, late: 0, suspensions: 0, disconnections: 0, earlyClaims: 0 }

@@ -1,8 +1,8 @@
 // biome-ignore-all assist/source/organizeImports: each alias keeps its comment
 /** @deprecated Use {@link StrategyStats}. */
 export type { StrategyStats as Experience } from './policy.ts'
-/** @deprecated Use {@link recordReward}. */
-export { recordReward as learned } from './policy.ts'
+/** @deprecated Use {@link addStrategyReward}. */
+export { addStrategyReward as learned } from './policy.ts'
 /** @deprecated Use {@link RankReason}. */
 export type { RankReason as Reason } from './reasons.ts'
 /** @deprecated Use {@link CampaignRouter}. */
@@ -21,3 +21,9 @@ export { createRouter as createRoutes } from './router.ts'
 export { scoreByStrategy as worthOf } from './score.ts'
 /** @deprecated Use {@link combinedScore}. */
 export { combinedScore as scoreOf } from './score.ts'
+/** @deprecated Use {@link PathCandidate}. */
+export type { PathCandidate as Path } from './paths.ts'
+/** @deprecated Use {@link chooseDisjointPaths}. */
+export { chooseDisjointPaths as disjointPaths } from './paths.ts'
+/** @deprecated Use {@link NodeScoreFactors}. */
+export type { NodeScoreFactors as Candidate } from './score.ts'

@@ -1,8 +1,8 @@
 /** Ranks nodes as candidates for running tasks and for relaying traffic. Other packages decide which nodes are eligible. */
 
 export * from './deprecated.ts'
-export { disjointPaths, type Path } from './paths.ts'
-export { nextStrategy, recordReward, type StrategyStats } from './policy.ts'
+export { chooseDisjointPaths, type PathCandidate } from './paths.ts'
+export { addStrategyReward, nextStrategy, type StrategyStats } from './policy.ts'
 export type { RankReason } from './reasons.ts'
 export {
   type CampaignRouter,
@@ -12,4 +12,4 @@ export {
   type Ranking,
   type Router,
 } from './router.ts'
-export { type Candidate, combinedScore, STRATEGIES, type Strategy, scoreByStrategy } from './score.ts'
+export { combinedScore, type NodeScoreFactors, STRATEGIES, type Strategy, scoreByStrategy } from './score.ts'

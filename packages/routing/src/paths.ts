@@ -1,7 +1,7 @@
 import type { NodeId } from '@askee/core'
 
 /** A candidate node for reaching a destination: a relay, or one of several providers of a block. */
-export interface Path {
+export interface PathCandidate {
   readonly node: NodeId
   /** Score from 0 to 1. A path that scores 0 is used only if there is no other. */
   readonly worth: number
@@ -14,10 +14,10 @@ export interface Path {
  * and breaks ties by score.
  * @param taken paths in use, which count as already chosen
  */
-export function disjointPaths<P extends Path>(
+export function chooseDisjointPaths<P extends PathCandidate>(
   paths: readonly P[],
   count: number,
-  taken: readonly Path[] = [],
+  taken: readonly PathCandidate[] = [],
 ): P[] {
   const useful = paths.filter(({ worth }) => worth > 0)
   const left = useful.length > 0 ? useful : [...paths]

@@ -18,7 +18,7 @@ const EXPLORATION = 0.2
  * Updates the statistics with one trial of a strategy.
  * @param reward from 0 to 1
  */
-export function recordReward(stats: StrategyStats, strategy: Strategy, reward: number): StrategyStats {
+export function addStrategyReward(stats: StrategyStats, strategy: Strategy, reward: number): StrategyStats {
   const next: Partial<Record<Strategy, Trials>> = {}
   for (const [name, { count, mean }] of Object.entries(stats))
     next[name as Strategy] = { count: count * DISCOUNT, mean }

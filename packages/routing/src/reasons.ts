@@ -1,4 +1,4 @@
-import type { Candidate } from './score.ts'
+import type { NodeScoreFactors } from './score.ts'
 
 /**
  * A reason for a node's high or low rank.
@@ -15,7 +15,7 @@ export function explainRank({
   affinity,
   trust,
   capability,
-}: Pick<Candidate, 'affinity' | 'trust' | 'capability'>): RankReason[] {
+}: Pick<NodeScoreFactors, 'affinity' | 'trust' | 'capability'>): RankReason[] {
   const factors = [
     [affinity, 'reliable', 'unreliable'],
     [trust, 'reputable', 'unproven'],

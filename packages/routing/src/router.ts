@@ -1,8 +1,8 @@
 import { BoundedMap, type LeaseId, type Milliseconds, type NodeId, type Timestamp } from '@askee/core'
-import { disjointPaths, type Path } from './paths.ts'
-import { nextStrategy, recordReward, type StrategyStats } from './policy.ts'
+import { chooseDisjointPaths, type PathCandidate } from './paths.ts'
+import { addStrategyReward, nextStrategy, type StrategyStats } from './policy.ts'
 import { explainRank, type RankReason } from './reasons.ts'
-import { type Candidate, combinedScore, type Strategy, scoreByStrategy } from './score.ts'
+import { combinedScore, type NodeScoreFactors, type Strategy, scoreByStrategy } from './score.ts'
 
 /** The current strategy, with a function that scores nodes by it. */
 export interface Ranking {
@@ -74,7 +74,7 @@ export interface FailureStreak {
 }
 
 /** A node's reputation and anomaly score. */
-export type TrustScores = Pick<Candidate, 'trust' | 'anomaly'>
+export type TrustScores = Pick<NodeScoreFactors, 'trust' | 'anomaly'>
 
 /**
  * The strategies used to assign tasks. `redundant` is left out, because the replicas of a task already go to different operators
@@ -96,7 +96,7 @@ const RELAY_SWITCH_FACTOR = 4
 /** Weight of the newest sample in the exponential moving averages. */
 const SMOOTHING = 0.125
 
-type Skill = Pick<Candidate, 'affinity' | 'capability'>
+type Skill = Pick<NodeScoreFactors, 'affinity' | 'capability'>
 const UNTRIED: Skill = { affinity: 0.5, capability: 0.5 }
 
 interface NodeStats {
@@ -130,7 +130,7 @@ export function createRouter(
 
   /** Records a lease's outcome. `speed` is 0 for no result, 0.5 for average speed, and always below 1. */
   const learn = (content: string, node: NodeId, strategy: Strategy, speed: number): void => {
-    strategyStats.set(content, recordReward(strategyStats.get(content) ?? {}, strategy, speed))
+    strategyStats.set(content, addStrategyReward(strategyStats.get(content) ?? {}, strategy, speed))
     const { skills } = statsOf(node)
     const { affinity, capability } = skills.get(content) ?? UNTRIED
     skills.set(content, {
@@ -139,13 +139,13 @@ export function createRouter(
     })
   }
 
-  const candidateOf = ({ judged, latency, skills }: NodeStats): Candidate => {
+  const candidateOf = ({ judged, latency, skills }: NodeStats): NodeScoreFactors => {
     const all = skills.size === 0 ? [UNTRIED] : [...skills.values()]
     const over = (of: keyof Skill): number => all.reduce((sum, skill) => sum + skill[of], 0) / all.length
     return { ...judged, affinity: over('affinity'), capability: over('capability'), latency, load: 0 }
   }
 
-  const relayPath = ({ node, latency, network, isUsed }: Relay): Path => {
+  const relayPath = ({ node, latency, network, isUsed }: Relay): PathCandidate => {
     const { judged, operator } = nodes.get(node) ?? { judged: judge(node) }
     const worth = scoreByStrategy('lowest-latency', { ...judged, ...UNTRIED, latency, load: 0 })
     return {
@@ -157,7 +157,7 @@ export function createRouter(
 
   return {
     relays: (known, count, taken = []) =>
-      disjointPaths(known.map(relayPath), count, taken.map(relayPath)).map(({ node }) => node),
+      chooseDisjointPaths(known.map(relayPath), count, taken.map(relayPath)).map(({ node }) => node),
     placeOf(node) {
       const stats = nodes.get(node)
       if (stats === undefined) return undefined

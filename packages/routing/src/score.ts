@@ -1,7 +1,7 @@
 import type { Milliseconds } from '@askee/core'
 
 /** The inputs to a node's score. All but the latency range from 0 to 1. */
-export interface Candidate {
+export interface NodeScoreFactors {
   /** The node's success rate on this kind of task. */
   readonly affinity: number
   /** The node's reputation. */
@@ -20,7 +20,7 @@ export interface Candidate {
  * Strategies for ranking nodes.
  * - `semantic`: ranks by `combinedScore`
  * - `trust-first`, `least-loaded`, `lowest-latency`, `capability-match`: each ranks by a single factor
- * - `redundant`: ranks by `combinedScore`, but picks several nodes that are unlikely to fail together (`disjointPaths`)
+ * - `redundant`: ranks by `combinedScore`, but picks several nodes that are unlikely to fail together (`chooseDisjointPaths`)
  */
 export const STRATEGIES = [
   'semantic',
@@ -41,13 +41,13 @@ export const ANOMALY_PENALTY = 0.5
 const REFERENCE_LATENCY: Milliseconds = 100
 
 /** The combined score, from 0 to 1. Higher scores get work first. */
-export function combinedScore({ affinity, trust, load, capability, anomaly }: Candidate): number {
+export function combinedScore({ affinity, trust, load, capability, anomaly }: NodeScoreFactors): number {
   const weighted = 0.3 * affinity + 0.3 * trust + 0.2 * (1 - load) + 0.2 * capability
   return weighted * (1 - anomaly * ANOMALY_PENALTY)
 }
 
 /** Scores a candidate from 0 to 1 by one strategy. The anomaly penalty applies to all strategies. */
-export function scoreByStrategy(strategy: Strategy, candidate: Candidate): number {
+export function scoreByStrategy(strategy: Strategy, candidate: NodeScoreFactors): number {
   const anomalyFactor = 1 - candidate.anomaly * ANOMALY_PENALTY
   switch (strategy) {
     case 'semantic':

@@ -1,16 +1,16 @@
 import type { NodeId } from '@askee/core'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { createRouter, disjointPaths, type Path } from '../src/index.ts'
+import { chooseDisjointPaths, createRouter, type PathCandidate } from '../src/index.ts'
 
-const path: fc.Arbitrary<Path> = fc.record({
+const path: fc.Arbitrary<PathCandidate> = fc.record({
   node: fc.string({ minLength: 1 }).map((name) => name as NodeId),
   worth: fc.constantFrom(0, 0.2, 0.5, 1),
   risks: fc.uniqueArray(fc.constantFrom('a', 'b', 'c', 'd'), { maxLength: 2 }),
 })
 const paths = fc.uniqueArray(path, { selector: ({ node }) => node, maxLength: 8 })
 
-const inCommon = (one: Path, others: readonly Path[]): number =>
+const inCommon = (one: PathCandidate, others: readonly PathCandidate[]): number =>
   one.risks.filter((risk) => others.some(({ risks }) => risks.includes(risk))).length
 
 describe('path selection', () => {
@@ -19,7 +19,7 @@ describe('path selection', () => {
       fc.property(paths, fc.nat(4), paths, (all, count, taken) => {
         const useful = all.filter(({ worth }) => worth > 0)
         const choice = useful.length > 0 ? useful : all
-        const chosen = disjointPaths(all, count, taken)
+        const chosen = chooseDisjointPaths(all, count, taken)
         expect(new Set(chosen).size).toBe(Math.min(count, choice.length))
         for (const [at, one] of chosen.entries()) {
           expect(choice).toContain(one)

@@ -1,7 +1,13 @@
 import type { LeaseId, NodeId } from '@askee/core'
 import { seededRandom } from '@askee/core/testing'
 import { describe, expect, it } from 'vitest'
-import { createRouter, nextStrategy, recordReward, type Strategy, type StrategyStats } from '../src/index.ts'
+import {
+  addStrategyReward,
+  createRouter,
+  nextStrategy,
+  type Strategy,
+  type StrategyStats,
+} from '../src/index.ts'
 
 const ARMS = ['semantic', 'trust-first', 'least-loaded'] as const
 
@@ -18,7 +24,7 @@ function play(
     const strategy = nextStrategy(experience, ARMS)
     chosen.set(strategy, (chosen.get(strategy) ?? 0) + 1)
     const noise = (random.bytes(1)[0]! / 255 - 0.5) / 5
-    experience = recordReward(experience, strategy, (score[strategy] ?? 0) + noise)
+    experience = addStrategyReward(experience, strategy, (score[strategy] ?? 0) + noise)
   }
   return { chosen, experience }
 }

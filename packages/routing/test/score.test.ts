@@ -1,9 +1,9 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { type Candidate, combinedScore, STRATEGIES, scoreByStrategy } from '../src/index.ts'
+import { combinedScore, type NodeScoreFactors, STRATEGIES, scoreByStrategy } from '../src/index.ts'
 
 const share = fc.double({ min: 0, max: 1, noNaN: true })
-const candidate: fc.Arbitrary<Candidate> = fc.record({
+const candidate: fc.Arbitrary<NodeScoreFactors> = fc.record({
   affinity: share,
   trust: share,
   load: share,
@@ -12,7 +12,7 @@ const candidate: fc.Arbitrary<Candidate> = fc.record({
   latency: fc.option(fc.integer({ min: 0, max: 1e6 })),
 })
 
-const PERFECT: Candidate = { affinity: 1, trust: 1, load: 0, capability: 1, anomaly: 0, latency: 0 }
+const PERFECT: NodeScoreFactors = { affinity: 1, trust: 1, load: 0, capability: 1, anomaly: 0, latency: 0 }
 
 describe("a node's routing score", () => {
   it('RTE-1 weights affinity 30 %, trust 30 %, load 20 % and capability 20 %', () => {
@@ -32,7 +32,7 @@ describe("a node's routing score", () => {
   })
 
   it('RTE-1 RTE-2 stays between 0 and 1, and never falls when one factor improves', () => {
-    const better = (one: Candidate): Candidate[] => [
+    const better = (one: NodeScoreFactors): NodeScoreFactors[] => [
       { ...one, affinity: 1 },
       { ...one, trust: 1 },
       { ...one, load: 0 },
@@ -53,7 +53,7 @@ describe("a node's routing score", () => {
 
   it('RTE-2 is highest, under a single-factor strategy, for the node that is best at that factor', () => {
     const plain = { ...PERFECT, affinity: 0.5, trust: 0.5, load: 0.5, capability: 0.5, latency: 100 }
-    const nodes: Record<string, Candidate> = {
+    const nodes: Record<string, NodeScoreFactors> = {
       trusted: { ...plain, trust: 0.9 },
       idle: { ...plain, load: 0 },
       near: { ...plain, latency: 1 },
@@ -61,7 +61,7 @@ describe("a node's routing score", () => {
       versed: { ...plain, affinity: 1 },
     }
     const first = STRATEGIES.map((strategy) => {
-      const score = ([, node]: [string, Candidate]): number => scoreByStrategy(strategy, node)
+      const score = ([, node]: [string, NodeScoreFactors]): number => scoreByStrategy(strategy, node)
       return Object.entries(nodes).reduce((best, one) => (score(one) > score(best) ? one : best))[0]
     })
     expect(first).toEqual(['versed', 'trusted', 'idle', 'near', 'quick', 'versed'])

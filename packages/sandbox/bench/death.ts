@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
-import { createNativeExecutor, locateNative } from '../src/index.ts'
+import { createNativeExecutor, locateNativeBinaries } from '../src/index.ts'
 import { buildTaskFromInstructions } from '../src/testing/index.ts'
 import { listDescendants, measureTimeUntilAllExit } from './processes.ts'
 import {
@@ -43,7 +43,7 @@ const CONFINED = ['--unshare-all', '--die-with-parent', '--ro-bind', '/', '/', '
 
 /** Measures how long child processes keep running after their parent is killed. Each kind of parent is killed `deaths` times. */
 export async function measureExitDelays(deaths = 20): Promise<ExitDelayResults> {
-  const hasNative = !('missing' in locateNative())
+  const hasNative = !('missing' in locateNativeBinaries())
   return {
     portable: await agentDeaths(deaths, AGENT, 'probe'),
     native: hasNative ? await agentDeaths(deaths, AGENT, 'native') : null,
@@ -73,7 +73,7 @@ async function agentDeaths(deaths: number, ...args: readonly string[]): Promise<
 }
 
 async function wardenDeaths(deaths: number): Promise<ExitDelays> {
-  const binaries = locateNative()
+  const binaries = locateNativeBinaries()
   if ('missing' in binaries) throw new Error(binaries.missing)
   const module = await buildTaskFromInstructions('(loop $again (br $again))')
   return withExecutor(

@@ -1,5 +1,10 @@
 import { spawn } from 'node:child_process'
-import { createNativeExecutor, createPortableExecutor, type Executor, locateNative } from '../src/index.ts'
+import {
+  createNativeExecutor,
+  createPortableExecutor,
+  type Executor,
+  locateNativeBinaries,
+} from '../src/index.ts'
 import { buildCountdownTask, buildTaskFromInstructions } from '../src/testing/index.ts'
 import { isStopped, listLeafDescendants, readMainThreadCpuTime } from './processes.ts'
 import {
@@ -44,7 +49,7 @@ const sleep = (span: number) => new Promise((resolve) => setTimeout(resolve, spa
  * @throws Error if a frozen task kept running
  */
 export async function measureFreezeTimes(samples = 200): Promise<FreezeTimes> {
-  const binaries = locateNative()
+  const binaries = locateNativeBinaries()
   return {
     bareNode: await stopBareNode(samples),
     portable: await freezeAll(createPortableExecutor(BENCHMARK_COMPONENTS, { spares: 0 }), samples),

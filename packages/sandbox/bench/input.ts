@@ -7,7 +7,7 @@ import {
   createSandboxedV8Executor,
   type ExecutionRequest,
   type Executor,
-  locateNative,
+  locateNativeBinaries,
 } from '../src/index.ts'
 import { buildTaskFromInstructions } from '../src/testing/index.ts'
 import { isStoppedOrStopping, listLeafDescendants, readMainThreadCpuTime } from './processes.ts'
@@ -57,7 +57,7 @@ export async function measureInputFreezeLatency(samples = 200): Promise<InputFre
   process.env.DISPLAY = display.name
   const freezer = createFreezer(BENCHMARK_COMPONENTS)
   const components = { ...BENCHMARK_COMPONENTS, freezer }
-  const binaries = locateNative()
+  const binaries = locateNativeBinaries()
   const warden = 'missing' in binaries ? binaries.wardenAlone : binaries.warden
   const measure = (executor: Executor) =>
     withExecutor(executor, () => stillAfterInput(executor, display, freezer, samples))

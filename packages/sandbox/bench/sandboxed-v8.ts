@@ -12,7 +12,7 @@ import {
   createPortableExecutor,
   createSandboxedV8Executor,
   type Executor,
-  locateNative,
+  locateNativeBinaries,
 } from '../src/index.ts'
 import { buildManuallyMeteredTask, buildTaskFromInstructions } from '../src/testing/wat.ts'
 import { raiseSandboxPriority } from '../test/support/sandbox-priority.ts'
@@ -42,7 +42,7 @@ const LOOP = `(local i32 i32) (loop $again
 
 /** Measures each configuration `rounds` times, interleaved. */
 export async function measureSandboxedV8(rounds = 25): Promise<readonly SandboxedV8Timings[]> {
-  const binaries = locateNative()
+  const binaries = locateNativeBinaries()
   if ('missing' in binaries) throw new Error(binaries.missing)
   const { warden } = binaries
   const empty = await buildTaskFromInstructions('(call $output_write (i32.const 0) (i32.const 4))')

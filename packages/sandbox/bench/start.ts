@@ -4,7 +4,12 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { systemTimers } from '@askee/core'
-import { createNativeExecutor, createPortableExecutor, type Executor, locateNative } from '../src/index.ts'
+import {
+  createNativeExecutor,
+  createPortableExecutor,
+  type Executor,
+  locateNativeBinaries,
+} from '../src/index.ts'
 import { buildTaskFromInstructions } from '../src/testing/wat.ts'
 import { BUBBLEWRAP_PATH } from './death.ts'
 import {
@@ -76,7 +81,7 @@ export async function measureTaskStartTimes(rounds = 25): Promise<StartTimes> {
 }
 
 async function measureNative(module: Uint8Array, rounds: number): Promise<NativeStartTimes | null> {
-  const binaries = locateNative()
+  const binaries = locateNativeBinaries()
   if ('missing' in binaries) return null
   const directory = await mkdtemp(join(tmpdir(), 'askee-bench-'))
   const cache = { directory, key: new Uint8Array(32).fill(1) }

@@ -32,7 +32,7 @@ export interface SavedStateLimits {
 }
 
 /** Wraps a runner's state in a checkpoint that binds it to the module and input. See FRAMES.md. */
-export function sealCheckpoint(module: Uint8Array, input: Uint8Array, state: Uint8Array): Checkpoint {
+export function encodeTaskCheckpoint(module: Uint8Array, input: Uint8Array, state: Uint8Array): Checkpoint {
   const steps = sealing(module, input, state)
   for (;;) {
     const { done, value } = steps.next()
@@ -40,7 +40,7 @@ export function sealCheckpoint(module: Uint8Array, input: Uint8Array, state: Uin
   }
 }
 
-/** Like `sealCheckpoint`, but awaits `pause` between chunks, so that a large state does not block the event loop. */
+/** Like `encodeTaskCheckpoint`, but awaits `pause` between chunks, so that a large state does not block the event loop. */
 export async function encodeCheckpointInChunks(
   module: Uint8Array,
   input: Uint8Array,

@@ -4,7 +4,7 @@ import { FastestEngineExecutor } from './fastest-engine.ts'
 import { listIsolatingLayers } from './isolation.ts'
 import type { CompiledCacheInit } from './native/compiled-cache.ts'
 import { createNativeExecutor } from './native/executor.ts'
-import { locateNative, type NativeBinaries, type NativeMissing } from './native/locate.ts'
+import { locateNativeBinaries, type MissingNativeBinaries, type NativeBinaries } from './native/locate.ts'
 import { createPortableExecutor } from './portable/executor.ts'
 import type { TaskExecutionComponents } from './task-execution.ts'
 import { createSandboxedV8Executor } from './v8/executor.ts'
@@ -32,8 +32,8 @@ export interface ChooseExecutorInit {
   readonly cgroup?: string
   /** Compiled-module cache of the native executor. */
   readonly cache?: CompiledCacheInit
-  /** Paths of the native binaries. Default: the result of `locateNative`. */
-  readonly native?: NativeBinaries | NativeMissing
+  /** Paths of the native binaries. Default: the result of `locateNativeBinaries`. */
+  readonly native?: NativeBinaries | MissingNativeBinaries
 }
 
 /** Creates an executor that selects its implementation when it starts. */
@@ -106,7 +106,7 @@ class ChosenExecutor implements Executor {
    */
   async #startSandboxed(signal?: AbortSignal): Promise<Executor | string> {
     const { policy } = this.#init
-    const binaries = this.#init.native ?? locateNative()
+    const binaries = this.#init.native ?? locateNativeBinaries()
     const isMissing = 'missing' in binaries
     if (isMissing && policy === 'native') {
       throw new AskeeError('sandbox/native-missing', `expected native containment: ${binaries.missing}`)

@@ -19,3 +19,7 @@ export type { BuiltinProgramLimits as OwnProgramLimits } from './portable/builti
 export { runBuiltinProgram as runOwnProgram } from './portable/builtin-program.ts'
 /** @deprecated Use {@link extractCheckpointState}. */
 export { extractCheckpointState as stateOf } from './checkpoint.ts'
+/** @deprecated Use {@link encodeTaskCheckpoint}. */
+export { encodeTaskCheckpoint as sealCheckpoint } from './checkpoint.ts'
+/** @deprecated Use {@link locateNativeBinaries}. */
+export { locateNativeBinaries as locateNative } from './native/locate.ts'

@@ -146,7 +146,7 @@ export interface Execution {
   usage(): Promise<UsageReport>
 }
 
-/** Runs instrumented modules. Every implementation must pass `executorAcceptance` of `@askee/sandbox/testing`. */
+/** Runs instrumented modules. Every implementation must pass `registerExecutorTests` of `@askee/sandbox/testing`. */
 export interface Executor extends Startable {
   describe(): EngineDescription
   /**

@@ -38,7 +38,7 @@ const FIRST_BUFFER_BYTES = 64 * 1024
 const GROWTH = 32
 
 /** Encodes the header of a FRAMES.md frame with `length` payload bytes. */
-export function frameHeader(name: FrameName, length: number): Uint8Array {
+export function buildFrameHeader(name: FrameName, length: number): Uint8Array {
   return encodeNumericFrameHeader(FRAME_TYPES[name], length)
 }
 
@@ -55,7 +55,7 @@ export function encodeNumericFrameHeader(type: number, length: number): Uint8Arr
 
 export function encodeFrame(name: FrameName, payload: Uint8Array = new Uint8Array(0)): Uint8Array {
   const frame = new Uint8Array(FRAME_HEADER_BYTES + payload.byteLength)
-  frame.set(frameHeader(name, payload.byteLength))
+  frame.set(buildFrameHeader(name, payload.byteLength))
   frame.set(payload, FRAME_HEADER_BYTES)
   return frame
 }

@@ -3,7 +3,7 @@ import { decodeHello } from './messages.ts'
 import type { TaskProcess } from './task-process.ts'
 
 /** Default timeout for HELLO. A runner has the lowest priority, so on a busy machine it can take minutes to start. */
-export const START_TIMEOUT: Milliseconds = 180_000
+export const RUNNER_START_TIMEOUT: Milliseconds = 180_000
 
 /**
  * Waits for the runner's HELLO frame. Any other frame, a fault or a timeout kills the runner.

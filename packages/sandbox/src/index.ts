@@ -4,7 +4,7 @@
  * (V8 in a plain Node process). `chooseExecutor` selects the strongest one available. FRAMES.md specifies the frames
  * and checkpoints that they share.
  */
-export { extractCheckpointState, sealCheckpoint } from './checkpoint.ts'
+export { encodeTaskCheckpoint, extractCheckpointState } from './checkpoint.ts'
 export { type ChooseExecutorInit, chooseExecutor, type ExecutorPolicy } from './choose.ts'
 export { enforcesCpuLimit } from './cpu-limit.ts'
 export * from './deprecated.ts'
@@ -17,7 +17,7 @@ export {
   type NativeExecutorComponents,
   type NativeExecutorInit,
 } from './native/executor.ts'
-export { locateNative, type NativeBinaries } from './native/locate.ts'
+export { locateNativeBinaries, type NativeBinaries } from './native/locate.ts'
 export {
   type BuiltinProgram,
   type BuiltinProgramLimits,
@@ -28,6 +28,6 @@ export {
   type PortableExecutorComponents,
   type PortableExecutorInit,
 } from './portable/executor.ts'
-export { assembleSharedData, MAX_SHARED_BYTES, MAX_SHARED_FILES, type SharedPart } from './shared-data.ts'
+export { assembleSharedData, MAX_SHARED_BYTES, MAX_SHARED_FILES, type SharedDataPart } from './shared-data.ts'
 export { INITIAL_THROTTLE, nextThrottleState, type ThrottleState } from './throttle.ts'
 export { createSandboxedV8Executor, type SandboxedV8ExecutorInit } from './v8/executor.ts'

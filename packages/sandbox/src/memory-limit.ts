@@ -24,7 +24,7 @@ export function linearMemoryLimit({ memoryBytes, processBytes = memoryBytes }: E
  *
  * @param overhead the engine's fixed memory use, independent of the module
  */
-export function processMemoryLimit(overhead: number, { module, input, limits }: ExecutionRequest): number {
+export function runnerMemoryLimit(overhead: number, { module, input, limits }: ExecutionRequest): number {
   // The output buffer grows by doubling, so for a moment two copies exist.
   const task = limits.memoryBytes + input.byteLength + 2 * limits.outputBytes
   const allowed = Math.min(overhead + task, limits.processBytes ?? Number.POSITIVE_INFINITY)

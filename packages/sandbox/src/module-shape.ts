@@ -1,11 +1,11 @@
 import { AskeeError } from '@askee/core'
 import {
-  FUEL_GLOBAL,
-  FUEL_RESERVE_GLOBAL,
-  STACK_GLOBAL,
+  FUEL_COUNTER_EXPORT,
+  FUEL_RESERVE_EXPORT,
+  STACK_BUDGET_EXPORT,
   STATE_GETTER_EXPORT,
   STATE_SETTER_EXPORT,
-  STATE_WORDS_GLOBAL,
+  STATE_WORD_COUNT_EXPORT,
 } from '@askee/wasm'
 
 /** The properties of an instrumented module that the executor needs before running it. */
@@ -63,13 +63,13 @@ export function readModuleMetadata(module: Uint8Array): ModuleMetadata {
   if (
     memory?.kind !== 2 ||
     memory.index !== 0 ||
-    sections.memories !== (sections.exports.has(FUEL_RESERVE_GLOBAL) ? 2 : 1)
+    sections.memories !== (sections.exports.has(FUEL_RESERVE_EXPORT) ? 2 : 1)
   )
     throw refused('expected one memory, exported as "memory"')
   if (sections.maximumPages === null) throw refused('expected a memory with a declared maximum')
   if (sections.hasStart) throw refused('expected no start section: it would run before its fuel is set')
-  expectCounter(sections, FUEL_GLOBAL, I64)
-  expectCounter(sections, STACK_GLOBAL, I32)
+  expectCounter(sections, FUEL_COUNTER_EXPORT, I64)
+  expectCounter(sections, STACK_BUDGET_EXPORT, I32)
   const hasRun = sections.exports.get('run')?.kind === 0
   const hasStep = sections.exports.get('step')?.kind === 0
   if (hasRun === hasStep) throw refused('expected exactly one of the functions "run" and "step"')
@@ -83,14 +83,14 @@ export function readModuleMetadata(module: Uint8Array): ModuleMetadata {
 }
 
 function readStateWords(sections: Sections): number {
-  const item = sections.exports.get(STATE_WORDS_GLOBAL)
+  const item = sections.exports.get(STATE_WORD_COUNT_EXPORT)
   const words = item?.kind === 3 ? sections.globals[item.index]?.initial : undefined
   const hasAccess = [STATE_GETTER_EXPORT, STATE_SETTER_EXPORT].every(
     (name) => sections.exports.get(name)?.kind === 0,
   )
   if (words === undefined || words === null || words > MAX_STATE_WORDS || !hasAccess) {
     throw refused(
-      `expected ${STATE_WORDS_GLOBAL}, ${STATE_GETTER_EXPORT} and ${STATE_SETTER_EXPORT} in a module with "step"`,
+      `expected ${STATE_WORD_COUNT_EXPORT}, ${STATE_GETTER_EXPORT} and ${STATE_SETTER_EXPORT} in a module with "step"`,
     )
   }
   return words

@@ -7,7 +7,7 @@ export const MAX_SHARED_BYTES = 16 * 1024 ** 3
 export const MAX_SHARED_FILES = 250_000
 
 /** A part of a campaign's shared data: bytes in memory, or a file of a known size. */
-export type SharedPart = { readonly offset: number } & (
+export type SharedDataPart = { readonly offset: number } & (
   | { readonly bytes: Uint8Array }
   | { readonly path: string; readonly size: number }
 )
@@ -19,9 +19,9 @@ const CONCURRENT_FILES = 16
  * Combines non-overlapping parts into one range of `size` bytes, with zeros in the gaps. Files are read on demand. A read rejects
  * with `sandbox/shared-file` if a file is unreadable or has changed.
  */
-export function assembleSharedData(size: number, parts: readonly SharedPart[]): SharedData {
+export function assembleSharedData(size: number, parts: readonly SharedDataPart[]): SharedData {
   const sorted = parts.filter((part) => sizeOf(part) > 0).sort((a, b) => a.offset - b.offset)
-  const modified = new Map<SharedPart, number>()
+  const modified = new Map<SharedDataPart, number>()
   return {
     size,
     async read(offset, length) {
@@ -41,15 +41,15 @@ export function assembleSharedData(size: number, parts: readonly SharedPart[]): 
   }
 }
 
-function sizeOf(part: SharedPart): number {
+function sizeOf(part: SharedDataPart): number {
   return 'bytes' in part ? part.bytes.byteLength : part.size
 }
 
-function firstEndingAfter(sorted: readonly SharedPart[], offset: number): number {
+function firstEndingAfter(sorted: readonly SharedDataPart[], offset: number): number {
   let [low, high] = [0, sorted.length]
   while (low < high) {
     const middle = (low + high) >>> 1
-    const part = sorted[middle] as SharedPart
+    const part = sorted[middle] as SharedDataPart
     if (part.offset + sizeOf(part) > offset) high = middle
     else low = middle + 1
   }
@@ -61,10 +61,10 @@ function firstEndingAfter(sorted: readonly SharedPart[], offset: number): number
  * @param modified the modification time of each file at its first read, which is used to detect later changes
  */
 async function copyPart(
-  part: SharedPart,
+  part: SharedDataPart,
   position: number,
   target: Uint8Array,
-  modified: Map<SharedPart, number>,
+  modified: Map<SharedDataPart, number>,
 ): Promise<void> {
   if ('bytes' in part) return target.set(part.bytes.subarray(position, position + target.byteLength))
   try {

@@ -259,7 +259,7 @@ export class TaskExecution implements Execution {
 }
 
 /** Returns an execution that failed before it was given a process. */
-export function failedExecution(code: FaultCode, message: string): Execution {
+export function createFailedExecution(code: FaultCode, message: string): Execution {
   return {
     outcome: Promise.resolve({ kind: 'fault', code, message }),
     freeze: async () => undefined,

@@ -1,9 +1,9 @@
 import { AskeeError, errorText } from '@askee/core'
 import type { Execution, ExecutionRequest } from './executor.ts'
 import type { SparePool, SpareProcess } from './spare-pool.ts'
-import { failedExecution, TaskExecution, type TaskExecutionComponents } from './task-execution.ts'
+import { createFailedExecution, TaskExecution, type TaskExecutionComponents } from './task-execution.ts'
 import type { TaskProcess } from './task-process.ts'
-import { checkRequest, prepareTask } from './task-request.ts'
+import { assertValidLimits, prepareTask } from './task-request.ts'
 
 const REFILL_DELAY = 10
 
@@ -33,9 +33,9 @@ export class TaskLauncher<P> {
   /** @throws AskeeError `sandbox/limits`, `sandbox/stopped` */
   async execute(request: ExecutionRequest): Promise<Execution> {
     if (this.#isClosed) throw new AskeeError('sandbox/stopped', 'expected a started executor')
-    checkRequest(request)
+    assertValidLimits(request)
     const prepared = prepareTask(request)
-    if ('code' in prepared) return failedExecution(prepared.code, prepared.message)
+    if ('code' in prepared) return createFailedExecution(prepared.code, prepared.message)
     const { pool, kindOf, next, serve } = this.#init
     const kind = kindOf(request)
     try {
@@ -47,7 +47,7 @@ export class TaskLauncher<P> {
       else if (known === undefined) this.#refillAfter(execution, kind)
       return execution
     } catch (error) {
-      return failedExecution('fault/start', errorText(error))
+      return createFailedExecution('fault/start', errorText(error))
     }
   }
 

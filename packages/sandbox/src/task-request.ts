@@ -19,7 +19,7 @@ export interface PreparedTask {
 }
 
 /** Checks that the request's limits are in range. @throws AskeeError `sandbox/limits` */
-export function checkRequest({ limits, input, stopAt = 0n as Fuel }: ExecutionRequest): void {
+export function assertValidLimits({ limits, input, stopAt = 0n as Fuel }: ExecutionRequest): void {
   checkLimits(limits)
   if (stopAt < 0n || stopAt > MAX_FUEL) throw outOfRange('stopAt', stopAt, 0, MAX_FUEL)
   if (input.byteLength > MAX_INPUT_BYTES) throw outOfRange('input', input.byteLength, 0, MAX_INPUT_BYTES)

@@ -1,6 +1,6 @@
 import { afterAll, describe, it } from 'vitest'
 import { createPortableExecutor, createSandboxedV8Executor } from '../src/index.ts'
-import { executorAcceptance } from '../src/testing/index.ts'
+import { registerExecutorTests } from '../src/testing/index.ts'
 import { testComponents } from './quiet-logger.ts'
 import { locateWardenForV8 } from './support/locate-v8.ts'
 import { raiseSandboxPriority } from './support/sandbox-priority.ts'
@@ -14,10 +14,10 @@ if ('missing' in found) {
 } else {
   const { warden } = found
   afterAll(raiseSandboxPriority())
-  executorAcceptance('v8', () => createSandboxedV8Executor(testComponents, { warden }))
+  registerExecutorTests('v8', () => createSandboxedV8Executor(testComponents, { warden }))
 }
 
-executorAcceptance(
+registerExecutorTests(
   'portable without tools of Linux',
   () => createPortableExecutor(testComponents, { niceness: 0, wrapper: 'none' }),
   'process',

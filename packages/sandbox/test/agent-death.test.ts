@@ -5,7 +5,7 @@ import { readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { openProcess } from '@askee/freezer'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { locateNative } from '../src/index.ts'
+import { locateNativeBinaries } from '../src/index.ts'
 import { locateWardenForV8 } from './support/locate-v8.ts'
 
 const AGENT = fileURLToPath(new URL('agent-death.ts', import.meta.url))
@@ -41,7 +41,7 @@ describe.runIf(process.platform === 'linux')('when the agent is killed', () => {
     await expect.poll(() => children.filter(isAlive)).toEqual([])
   })
 
-  it.skipIf('missing' in locateNative())(
+  it.skipIf('missing' in locateNativeBinaries())(
     'SBX-5 its running, frozen and spare runners under wardens all exit',
     async () => {
       const { agent, children } = await startAgent('native')

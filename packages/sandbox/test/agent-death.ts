@@ -6,14 +6,14 @@ import {
   createPortableExecutor,
   createSandboxedV8Executor,
   type Executor,
-  locateNative,
+  locateNativeBinaries,
 } from '../src/index.ts'
 import { buildExecutionRequest, buildManuallyMeteredTask } from '../src/testing/index.ts'
 import { testComponents } from './quiet-logger.ts'
 import { raiseSandboxPriority } from './support/sandbox-priority.ts'
 
 const kind = process.argv[2]
-const binaries = locateNative()
+const binaries = locateNativeBinaries()
 const stopRaising = kind === 'v8' ? raiseSandboxPriority() : undefined
 const executor = createExecutor()
 await executor.start()

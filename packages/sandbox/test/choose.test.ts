@@ -1,7 +1,7 @@
 import { dirname, join } from 'node:path'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { encodeFrame } from '../src/frames.ts'
-import { chooseExecutor, type Executor, locateNative } from '../src/index.ts'
+import { chooseExecutor, type Executor, locateNativeBinaries } from '../src/index.ts'
 import {
   buildExecutionRequest,
   buildTaskFromInstructions,
@@ -9,7 +9,7 @@ import {
   formatOutcome,
 } from '../src/testing/index.ts'
 import { testComponents } from './quiet-logger.ts'
-import { fakeWarden, hexFrame, removeFakeWardens } from './support/fake-warden.ts'
+import { encodeFrameAsHex, removeFakeWardens, writeFakeWarden } from './support/fake-warden.ts'
 import { locateWardenForV8 } from './support/locate-v8.ts'
 import { raiseSandboxPriority } from './support/sandbox-priority.ts'
 
@@ -44,9 +44,12 @@ describe('executor selection', () => {
     'SBX-3 falls back to the portable executor and names the missing containment layer',
     async () => {
       const layers = [{ name: 'user-namespace', state: 'missing', detail: 'forbidden here' }]
-      const report = hexFrame('report', JSON.stringify({ tier: 'process', layers }))
-      const hello = hexFrame('runner', encodeFrame('hello', Buffer.from('\u0001\u0000wasmtime 1.2.3')))
-      const warden = await fakeWarden(`say('${report}${hello}')`)
+      const report = encodeFrameAsHex('report', JSON.stringify({ tier: 'process', layers }))
+      const hello = encodeFrameAsHex(
+        'runner',
+        encodeFrame('hello', Buffer.from('\u0001\u0000wasmtime 1.2.3')),
+      )
+      const warden = await writeFakeWarden(`say('${report}${hello}')`)
       executor = chooseExecutor(testComponents, { policy: 'best', native: { warden, runner: '/nowhere' } })
       await executor.start()
       expect(executor.describe().reason).toContain('user-namespace (forbidden here)')
@@ -61,16 +64,19 @@ describe('executor selection', () => {
         { name: 'user-namespace', state: 'missing', detail: 'forbidden here' },
         { name: 'seccomp', state: 'enforced', detail: '' },
       ]
-      const report = hexFrame('report', JSON.stringify({ tier: 'process', layers }))
-      const hello = hexFrame('runner', encodeFrame('hello', Buffer.from('\u0001\u0000wasmtime 1.2.3')))
-      const warden = await fakeWarden(`say('${report}${hello}')`)
+      const report = encodeFrameAsHex('report', JSON.stringify({ tier: 'process', layers }))
+      const hello = encodeFrameAsHex(
+        'runner',
+        encodeFrame('hello', Buffer.from('\u0001\u0000wasmtime 1.2.3')),
+      )
+      const warden = await writeFakeWarden(`say('${report}${hello}')`)
       executor = chooseExecutor(testComponents, { policy: 'best', native: { warden, runner: '/nowhere' } })
       await executor.start()
       expect(executor.describe()).toMatchObject({ name: 'native', tier: 'process' })
     },
   )
 
-  it.skipIf('missing' in locateNative())(
+  it.skipIf('missing' in locateNativeBinaries())(
     'GOV-7 reports why the cgroup named in ASKEE_CGROUP cannot be used',
     async () => {
       vi.stubEnv('ASKEE_CGROUP', '/nowhere/askee')
@@ -83,7 +89,7 @@ describe('executor selection', () => {
     },
   )
 
-  it.skipIf('missing' in locateNative())(
+  it.skipIf('missing' in locateNativeBinaries())(
     'SBX-3 a line break in an environment variable cannot inject a policy line',
     async () => {
       vi.stubEnv('ASKEE_CGROUP', '/nowhere\ntier process')
@@ -118,7 +124,7 @@ describe('executor selection', () => {
       reason: expect.stringContaining('nothing was built'),
     })
     await executor.stop()
-    const warden = await fakeWarden('')
+    const warden = await writeFakeWarden('')
     executor = chooseExecutor(testComponents, { policy: 'v8', native: { warden, runner: '/nowhere' } })
     await executor.start()
     expect(executor.describe()).toMatchObject({ name: 'portable', reason: expect.stringContaining('seal') })
@@ -157,8 +163,8 @@ describe('executor selection', () => {
   it.skipIf(process.platform === 'win32')(
     'SBX-3 finds a warden that was built without wasmtime',
     async () => {
-      const folder = dirname(await fakeWarden(''))
-      expect(locateNative({ ASKEE_NATIVE_DIR: folder })).toEqual({
+      const folder = dirname(await writeFakeWarden(''))
+      expect(locateNativeBinaries({ ASKEE_NATIVE_DIR: folder })).toEqual({
         missing: expect.stringContaining('npm run build:native'),
         wardenAlone: join(folder, 'askee-warden'),
       })
@@ -166,7 +172,7 @@ describe('executor selection', () => {
   )
 
   it('SBX-3 searches only ASKEE_NATIVE_DIR if it is set', () => {
-    expect(locateNative({ ASKEE_NATIVE_DIR: '/no/such/folder' })).toMatchObject({
+    expect(locateNativeBinaries({ ASKEE_NATIVE_DIR: '/no/such/folder' })).toMatchObject({
       missing: expect.stringContaining('/no/such/folder'),
     })
   })

@@ -1,5 +1,10 @@
 import { describe, expect, it } from 'vitest'
-import { type ChooseExecutorInit, chooseExecutor, enforcesCpuLimit, locateNative } from '../src/index.ts'
+import {
+  type ChooseExecutorInit,
+  chooseExecutor,
+  enforcesCpuLimit,
+  locateNativeBinaries,
+} from '../src/index.ts'
 import { testComponents } from './quiet-logger.ts'
 
 async function isHeldBy(init: ChooseExecutorInit): Promise<boolean> {
@@ -16,7 +21,7 @@ describe('enforcesCpuLimit', () => {
     expect(await isHeldBy({ policy: 'best', native: { missing: 'a test' } })).toBe(true)
   })
 
-  it.skipIf('missing' in locateNative())(
+  it.skipIf('missing' in locateNativeBinaries())(
     'GOV-7 is true under the warden, with or without a cgroup',
     async () => {
       expect(await isHeldBy({ policy: 'native' })).toBe(true)

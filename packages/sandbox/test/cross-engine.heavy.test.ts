@@ -1,7 +1,7 @@
 import { instrument } from '@askee/wasm'
 import { loadModule, WORKLOADS } from '@askee/workloads'
 import { describe, it } from 'vitest'
-import { locateNative } from '../src/index.ts'
+import { locateNativeBinaries } from '../src/index.ts'
 import { expectSameResultAfterMigration, useBothEngines } from './support/two-engines.ts'
 
 /** For each workload, picks or builds an input that gives a short task with several steps. */
@@ -23,7 +23,7 @@ function pairs(input: Uint8Array, count: number): Uint8Array {
   return Buffer.concat([header, ...Array.from({ length: count }, () => input.subarray(12, end))])
 }
 
-describe.skipIf('missing' in locateNative())('two engines', () => {
+describe.skipIf('missing' in locateNativeBinaries())('two engines', () => {
   const engines = useBothEngines()
 
   for (const [name, workload] of WORKLOADS) {

@@ -1,11 +1,11 @@
 import { withPauseAtFuel } from '@askee/wasm'
 import { describe, expect, it } from 'vitest'
-import { type ExecutionOutcome, type Executor, locateNative } from '../src/index.ts'
+import { type ExecutionOutcome, type Executor, locateNativeBinaries } from '../src/index.ts'
 import { buildCountdownTask, buildExecutionRequest } from '../src/testing/index.ts'
 import { expectGeneratedTasksResume } from './support/migration.ts'
 import { expectSameResultAfterMigration, useBothEngines } from './support/two-engines.ts'
 
-describe.skipIf('missing' in locateNative())('two engines', () => {
+describe.skipIf('missing' in locateNativeBinaries())('two engines', () => {
   const engines = useBothEngines()
 
   it('WSM-5 a checkpoint of either engine resumes on the other with the same result', async () => {

@@ -3,20 +3,25 @@ import { instrument, lowerModule, resultDigest } from '@askee/wasm'
 import { loadModule, runPlan, WORKLOADS, type Workload } from '@askee/workloads'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { compileWat, generateThrowingTask } from '../../wasm/test/support/exceptions.ts'
-import { createNativeExecutor, createPortableExecutor, type Executor, locateNative } from '../src/index.ts'
+import {
+  createNativeExecutor,
+  createPortableExecutor,
+  type Executor,
+  locateNativeBinaries,
+} from '../src/index.ts'
 import { testComponents } from './quiet-logger.ts'
 import {
+  buildRequestForSeed,
   findEngineDisagreements,
-  generatedModule,
-  generatedRequest,
+  generateModuleForSeed,
   runGeneratedTasks,
 } from './support/generated.ts'
 import { InstructionStats } from './support/instruction-stats.ts'
-import { expectGeneratedTasksResume, expectResumedTaskMatches } from './support/migration.ts'
+import { expectGeneratedTasksResume, expectSameResultAfterResume } from './support/migration.ts'
 import { formatTwoColumns, OutcomeTally } from './support/tally.ts'
 import { runGeneratedTasksInV8, V8_COMPILERS } from './support/v8-compilers.ts'
 
-const binaries = locateNative()
+const binaries = locateNativeBinaries()
 /** Seed of the first generated module. Set another to search for new differences between engines. */
 const FIRST = Number(process.env.ASKEE_DIFFERENTIAL_SEED ?? 100_000)
 const COUNT = Number(process.env.ASKEE_DIFFERENTIAL_COUNT ?? 10_000)
@@ -80,7 +85,7 @@ describe.skipIf('missing' in binaries)('differential testing of engines', () => 
         expect(wasmtime.size).toBe(count)
         differences.push(...findEngineDisagreements({ wasmtime, liftoff, turbofan }))
         tally.add(wasmtime.values())
-        await census.count(seeds.filter((seed) => seed % SAMPLED === 0).map(generatedModule))
+        await census.count(seeds.filter((seed) => seed % SAMPLED === 0).map(generateModuleForSeed))
         done += count
         report(`differential: ${done} of ${COUNT}, ${differences.length} differences, ${seconds()} s`)
       }
@@ -110,11 +115,11 @@ describe.skipIf('missing' in binaries)('differential testing of engines', () => 
     'WSM-8 tasks with %s exceptions resume on the other engine with the same result and fuel',
     async (encoding) => {
       const engines = { native: executors.get('wasmtime')!, portable: executors.get('turbofan')! }
-      const { limits, input } = generatedRequest(1)
+      const { limits, input } = buildRequestForSeed(1)
       let resumed = 0
       for (const seed of seedsFrom(0, 6)) {
         const module = lowerModule(compileWat(generateThrowingTask(seed, encoding)))
-        resumed += await expectResumedTaskMatches(engines, module, { limits, input }, { seed, stops: 2 })
+        resumed += await expectSameResultAfterResume(engines, module, { limits, input }, { seed, stops: 2 })
       }
       expect(resumed).toBeGreaterThan(0)
     },

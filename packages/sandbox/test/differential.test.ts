@@ -1,9 +1,14 @@
 import { afterAll, describe, expect, it } from 'vitest'
-import { createNativeExecutor, createPortableExecutor, type Executor, locateNative } from '../src/index.ts'
+import {
+  createNativeExecutor,
+  createPortableExecutor,
+  type Executor,
+  locateNativeBinaries,
+} from '../src/index.ts'
 import { testComponents } from './quiet-logger.ts'
 import { findEngineDisagreements, runGeneratedTasks } from './support/generated.ts'
 
-const binaries = locateNative()
+const binaries = locateNativeBinaries()
 const SEEDS = Array.from({ length: 20 }, (_, index) => 5000 + index)
 const TIMEOUT = 240_000
 

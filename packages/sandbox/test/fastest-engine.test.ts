@@ -5,7 +5,7 @@ import {
   createPortableExecutor,
   type ExecutionRequest,
   type Executor,
-  locateNative,
+  locateNativeBinaries,
 } from '../src/index.ts'
 import {
   buildTaskFromInstructions,
@@ -16,7 +16,7 @@ import {
 import { testComponents } from './quiet-logger.ts'
 import { raiseSandboxPriority } from './support/sandbox-priority.ts'
 
-const binaries = locateNative()
+const binaries = locateNativeBinaries()
 const WRITE = '(call $output_write (i32.const 0) (i32.const 4))'
 const LARGE = `(data "${'a'.repeat(512 * 1024)}")`
 

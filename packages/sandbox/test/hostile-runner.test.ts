@@ -1,6 +1,6 @@
 import type { Fuel } from '@askee/core'
 import { describe, expect, it } from 'vitest'
-import { sealCheckpoint } from '../src/checkpoint.ts'
+import { encodeTaskCheckpoint } from '../src/checkpoint.ts'
 import { encodeFrame, type FrameName } from '../src/frames.ts'
 import { readModuleMetadata } from '../src/module-shape.ts'
 import { startProgramWithoutHelper } from '../src/native/program-starter.ts'
@@ -12,7 +12,7 @@ import { SparePool } from '../src/spare-pool.ts'
 import { TaskExecution } from '../src/task-execution.ts'
 import { buildExecutionRequest, buildManuallyMeteredTask, formatOutcome } from '../src/testing/index.ts'
 import { testComponents } from './quiet-logger.ts'
-import { fakeWarden, hexFrame, removeFakeWardens } from './support/fake-warden.ts'
+import { encodeFrameAsHex, removeFakeWardens, writeFakeWarden } from './support/fake-warden.ts'
 
 /** Timeout for starting runners and finishing tasks. Many at once take seconds on a busy machine. */
 const TIMEOUT = 60_000
@@ -88,8 +88,9 @@ describe('a runner that violates the protocol', () => {
   })
 
   it('SBX-4 causes a fault, not a crash, if the agent cannot allocate memory for its output', async () => {
-    const warden = await fakeWarden(`say('${hexFrame('report', '{"tier":"process","layers":[]}')}');
-      say('${hexFrame('runner', encodeFrame('hello', Buffer.from('\u0001\u0000evil')))}')`)
+    const warden =
+      await writeFakeWarden(`say('${encodeFrameAsHex('report', '{"tier":"process","layers":[]}')}');
+      say('${encodeFrameAsHex('runner', encodeFrame('hello', Buffer.from('\u0001\u0000evil')))}')`)
     const command = { file: process.execPath, args: hostile(''), niceness: 0 }
     const starts = [
       () => new WardenProcess(testComponents.timers, startProgramWithoutHelper, warden, ''),
@@ -142,7 +143,7 @@ describe('a runner that violates the protocol', () => {
 
   it('WSM-5 two checkpoints are equal only if their module, input and state are equal', async () => {
     const [a, b] = [Uint8Array.of(1), Uint8Array.of(2)]
-    expect(sealCheckpoint(a, b, a)).toEqual(sealCheckpoint(a, b, a))
-    expect(sealCheckpoint(a, b, a)).not.toEqual(sealCheckpoint(b, a, a))
+    expect(encodeTaskCheckpoint(a, b, a)).toEqual(encodeTaskCheckpoint(a, b, a))
+    expect(encodeTaskCheckpoint(a, b, a)).not.toEqual(encodeTaskCheckpoint(b, a, a))
   })
 })

@@ -4,7 +4,12 @@ import { tmpdir } from 'node:os'
 import { join, relative } from 'node:path'
 import { digestOf } from '@askee/core'
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest'
-import { createNativeExecutor, type Executor, locateNative, type NativeExecutorInit } from '../src/index.ts'
+import {
+  createNativeExecutor,
+  type Executor,
+  locateNativeBinaries,
+  type NativeExecutorInit,
+} from '../src/index.ts'
 import { CompiledCache, compiledModuleId } from '../src/native/compiled-cache.ts'
 import {
   buildExecutionRequest,
@@ -19,7 +24,7 @@ import { compiledFileName, decryptCacheFile, encryptCacheFile } from './support/
 import { measureCpuShare } from './support/cpu-share.ts'
 import { raiseSandboxPriority } from './support/sandbox-priority.ts'
 
-const binaries = locateNative()
+const binaries = locateNativeBinaries()
 const KEY = new Uint8Array(32).fill(7)
 let folder = ''
 let executor: Executor | undefined

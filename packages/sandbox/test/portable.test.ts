@@ -4,13 +4,17 @@ import type { Fuel } from '@askee/core'
 import { describe, expect, it, vi } from 'vitest'
 import { listLeafDescendants, readMainThreadCpuTime } from '../bench/processes.ts'
 import { createPortableExecutor } from '../src/index.ts'
-import { buildExecutionRequest, buildTaskFromInstructions, executorAcceptance } from '../src/testing/index.ts'
+import {
+  buildExecutionRequest,
+  buildTaskFromInstructions,
+  registerExecutorTests,
+} from '../src/testing/index.ts'
 import { testComponents } from './quiet-logger.ts'
 
 /** Runners get normal priority, so that tests finish on a busy machine. Low priority has its own test below. */
 const niceness = 0
 
-executorAcceptance('portable', () => createPortableExecutor(testComponents, { niceness }))
+registerExecutorTests('portable', () => createPortableExecutor(testComponents, { niceness }))
 
 describe.skipIf(!existsSync('/proc/self/autogroup'))(
   'a task running alongside the programs of the user',

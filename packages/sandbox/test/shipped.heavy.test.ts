@@ -14,7 +14,7 @@ import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { createNativeExecutor, locateNative } from '../src/index.ts'
+import { createNativeExecutor, locateNativeBinaries } from '../src/index.ts'
 import { buildManuallyMeteredTask, executeToOutcome, formatOutcome } from '../src/testing/index.ts'
 import { testComponents } from './quiet-logger.ts'
 
@@ -22,7 +22,7 @@ const run = promisify(execFile)
 const PACK = fileURLToPath(new URL('../../../scripts/pack-native.ts', import.meta.url))
 const NAME = `@askee/native-${process.platform}-${process.arch}`
 const TIMEOUT = 240_000
-const built = locateNative({})
+const built = locateNativeBinaries({})
 
 describe.skipIf('missing' in built)('the optional platform package', () => {
   const folder = mkdtempSync(join(tmpdir(), 'askee-shipped-'))
@@ -53,9 +53,9 @@ describe.skipIf('missing' in built)('the optional platform package', () => {
   it(
     'SBX-1 can be packed, installed with npm, located and used to sandbox a task',
     async () => {
-      expect(locateNative({}, places)).toEqual({ missing: expect.stringContaining(NAME) })
+      expect(locateNativeBinaries({}, places)).toEqual({ missing: expect.stringContaining(NAME) })
       await install()
-      const binaries = locateNative({}, places)
+      const binaries = locateNativeBinaries({}, places)
       if ('missing' in binaries) throw new Error(binaries.missing)
       expect(dirname(binaries.warden)).toBe(join(installed, 'bin'))
       const executor = createNativeExecutor(testComponents, { binaries, spares: 0, startTimeout: TIMEOUT })
@@ -77,13 +77,13 @@ describe.skipIf('missing' in built)('the optional platform package', () => {
       await install()
       const manifest = join(installed, 'askee-native.json')
       const intact = readFileSync(manifest, 'utf8')
-      const seen = () => (locateNative({}, places) as { missing: string }).missing
+      const seen = () => (locateNativeBinaries({}, places) as { missing: string }).missing
       writeFileSync(manifest, intact.replace(/"version": "[^"]*"/, '"version": "0.0.1"'))
       expect(seen()).toMatch(/version 0\.0\.1, expected/)
       writeFileSync(manifest, '{}')
       expect(seen()).toMatch(/no digests/)
       writeFileSync(manifest, intact)
-      expect(locateNative({}, places)).toHaveProperty('runner')
+      expect(locateNativeBinaries({}, places)).toHaveProperty('runner')
       const seal = join(installed, 'bin', 'libaskee_seal.so')
       if (process.platform === 'linux') {
         appendFileSync(seal, 'x')
@@ -101,9 +101,9 @@ describe.skipIf('missing' in built)('the optional platform package', () => {
   )
 
   it('SBX-1 is used only if there is no local build', () => {
-    expect(locateNative({}, { ...places, built: dirname((built as { warden: string }).warden) })).toEqual(
-      built,
-    )
+    expect(
+      locateNativeBinaries({}, { ...places, built: dirname((built as { warden: string }).warden) }),
+    ).toEqual(built)
   })
 
   it('SBX-1 cannot be packed from binaries that do not run on its platform', async () => {

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { AskeeError } from '@askee/core'
 import fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { readElf } from '../src/v8/elf.ts'
+import { readElfDependencies } from '../src/v8/elf.ts'
 import { listV8Files } from '../src/v8/files.ts'
 import { RUNNER_SCRIPT_DIRECTORY } from '../src/v8/flags.ts'
 
@@ -18,13 +18,13 @@ describe.runIf(process.platform === 'linux')("the files of V8's runner", () => {
   it('SBX-2 are exactly the libraries of Node, the runner script and the library that seals the runner', async () => {
     const init = { program: process.execPath, child: RUNNER_SCRIPT_DIRECTORY, seal: join(folder, 'seal.so') }
     const { interpreter, files } = await listV8Files(init)
-    const program = await readElf(process.execPath)
+    const program = await readElfDependencies(process.execPath)
     expect(interpreter?.outside).toBe(program.interpreter)
     const libraries = files.filter(({ inside }) => inside.startsWith('/lib/'))
     const named = new Set(libraries.map(({ inside }) => inside.slice('/lib/'.length)))
     const needed = new Set(program.libraries)
     for (const { outside } of libraries)
-      for (const name of (await readElf(outside)).libraries) needed.add(name)
+      for (const name of (await readElfDependencies(outside)).libraries) needed.add(name)
     const loader = program.interpreter?.split('/').at(-1)
     expect([...named].sort()).toEqual([...needed].filter((name) => name !== loader).sort())
     const others = files.filter(({ inside }) => !inside.startsWith('/lib/')).map(({ inside }) => inside)
@@ -44,7 +44,7 @@ describe.runIf(process.platform === 'linux')("the files of V8's runner", () => {
   })
 
   it('SBX-4 reading corrupt ELF headers throws no error other than AskeeError', async () => {
-    const { interpreter } = await readElf(process.execPath)
+    const { interpreter } = await readElfDependencies(process.execPath)
     const whole = await readFile(interpreter ?? process.execPath)
     const path = join(folder, 'damaged')
     const damage = fc.array(fc.tuple(fc.nat(1023), fc.nat(255)), { minLength: 1, maxLength: 8 })
@@ -53,7 +53,7 @@ describe.runIf(process.platform === 'linux')("the files of V8's runner", () => {
         const bytes = Buffer.from(whole.subarray(0, length))
         for (const [at, value] of changes) if (at < length) bytes[at] = value
         await writeFile(path, bytes)
-        const error = await readElf(path).then(
+        const error = await readElfDependencies(path).then(
           () => null,
           (thrown: unknown) => thrown,
         )

@@ -6,7 +6,7 @@ import { FRAME_TYPES } from '../src/frames.ts'
 import { buildBasePolicy } from '../src/native/policy.ts'
 import { startProgramWithoutHelper } from '../src/native/program-starter.ts'
 import { startWarden } from '../src/native/warden-start.ts'
-import { v8PolicyLines } from '../src/v8/policy.ts'
+import { buildV8PolicyLines } from '../src/v8/policy.ts'
 import { testComponents } from './quiet-logger.ts'
 import { locateWardenForV8 } from './support/locate-v8.ts'
 import { raiseSandboxPriority } from './support/sandbox-priority.ts'
@@ -56,7 +56,12 @@ describe.skipIf('missing' in found)('a hostile script in the V8 sandbox', () => 
       ${script}`,
     )
     const seal = join(dirname(warden), 'libaskee_seal.so')
-    const engine = await v8PolicyLines({ program: process.execPath, child, seal, flags: ['--no-warnings'] })
+    const engine = await buildV8PolicyLines({
+      program: process.execPath,
+      child,
+      seal,
+      flags: ['--no-warnings'],
+    })
     const policy = buildBasePolicy({ tier: 'contained', engine, overheadBytes: 0 }) + more
     const acceptHello = () => undefined
     const init = { warden, policy, tier: 'contained', startTimeout: START_TIMEOUT, acceptHello } as const

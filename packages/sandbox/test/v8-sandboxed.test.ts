@@ -7,7 +7,7 @@ import {
   createPortableExecutor,
   createSandboxedV8Executor,
   type Executor,
-  locateNative,
+  locateNativeBinaries,
 } from '../src/index.ts'
 import {
   buildCountdownTask,
@@ -23,7 +23,7 @@ import { raiseSandboxPriority } from './support/sandbox-priority.ts'
 
 const MIB = 1024 * 1024
 const found = locateWardenForV8()
-const binaries = locateNative()
+const binaries = locateNativeBinaries()
 
 /** The sandboxed descendants of this process, excluding reapers. */
 function sandboxedProcesses(): number[] {

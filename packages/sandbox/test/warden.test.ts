@@ -5,11 +5,15 @@ import { SendWindow } from '../src/native/send-window.ts'
 import { decodeExit, MAX_FRAME_CHUNK_BYTES, SEND_WINDOW_BYTES } from '../src/native/warden-frames.ts'
 import { buildManuallyMeteredTask, executeToOutcome } from '../src/testing/index.ts'
 import { testComponents } from './quiet-logger.ts'
-import { fakeWarden, hexFrame, removeFakeWardens } from './support/fake-warden.ts'
+import { encodeFrameAsHex, removeFakeWardens, writeFakeWarden } from './support/fake-warden.ts'
 
 const report = (tier: string) =>
-  hexFrame('report', JSON.stringify({ tier, layers: [{ name: 'seccomp', state: 'enforced', detail: '' }] }))
-const hello = (text: string) => hexFrame('runner', encodeFrame('hello', Buffer.from(`\u0001\u0000${text}`)))
+  encodeFrameAsHex(
+    'report',
+    JSON.stringify({ tier, layers: [{ name: 'seccomp', state: 'enforced', detail: '' }] }),
+  )
+const hello = (text: string) =>
+  encodeFrameAsHex('runner', encodeFrame('hello', Buffer.from(`\u0001\u0000${text}`)))
 const GOOD = `${report('contained')}${hello('wasmtime 1.2.3')}`
 
 /**
@@ -17,7 +21,7 @@ const GOOD = `${report('contained')}${hello('wasmtime 1.2.3')}`
  * every later start.
  */
 async function executorOn(script: string): Promise<Executor> {
-  const warden = await fakeWarden(`if (count === 0) say('${GOOD}'); else { ${script} }`)
+  const warden = await writeFakeWarden(`if (count === 0) say('${GOOD}'); else { ${script} }`)
   const executor = createNativeExecutor(testComponents, {
     binaries: { warden, runner: '/nowhere' },
     spares: 0,
@@ -45,14 +49,14 @@ describe.skipIf(process.platform === 'win32')('the native executor', () => {
     const silent = await outcomeOn(`say('${report('process')}${hello('wasmtime 1.2.3')}')`)
     expect(silent).toMatch(/^fault\/start .*expected the tier contained, found process/)
     const refused = await outcomeOn(
-      `say('${report('process')}${hexFrame('refused', 'tier: no seccomp')}'); process.exit(0)`,
+      `say('${report('process')}${encodeFrameAsHex('refused', 'tier: no seccomp')}'); process.exit(0)`,
     )
     expect(refused).toMatch(/^fault\/start .*expected the tier contained/)
   })
 
   it('SBX-3 requires every warden to reach the containment tier found at start-up', async () => {
     const asks = await outcomeOn(
-      `if (/^tier contained$/m.test(policy) && /^cpu-percent 100$/m.test(policy)) say('${hexFrame('refused', 'policy: as expected')}')`,
+      `if (/^tier contained$/m.test(policy) && /^cpu-percent 100$/m.test(policy)) say('${encodeFrameAsHex('refused', 'policy: as expected')}')`,
     )
     expect(asks).toContain('policy: as expected')
   })
@@ -62,7 +66,7 @@ describe.skipIf(process.platform === 'win32')('the native executor', () => {
     const script = `const lines = policy.split('\\n')
       const has = ${JSON.stringify(wanted)}.every((line) => lines.includes(line))
       const memory = Number(/^memory-bytes (.*)$/m.exec(policy)[1])
-      if (has && memory >= 300e6 && memory < 500e6) say('${hexFrame('refused', 'policy: as expected')}')`
+      if (has && memory >= 300e6 && memory < 500e6) say('${encodeFrameAsHex('refused', 'policy: as expected')}')`
     const limits = { cpuPercent: 25, outputBytes: 77, memoryBytes: 300_000_000 }
     expect(await outcomeOn(script, limits)).toContain('policy: as expected')
   })
@@ -74,17 +78,17 @@ describe.skipIf(process.platform === 'win32')('the native executor', () => {
         tier: 'contained',
         startTimeout,
       }).start()
-    const weak = await fakeWarden(`say('${report('process')}${hello('wasmtime 1.2.3')}')`)
+    const weak = await writeFakeWarden(`say('${report('process')}${hello('wasmtime 1.2.3')}')`)
     await expect(start(weak)).rejects.toMatchObject({ code: 'sandbox/tier' })
-    const unwilling = await fakeWarden(
-      `say('${hexFrame('refused', 'start: no user namespaces')}'); process.exit(0)`,
+    const unwilling = await writeFakeWarden(
+      `say('${encodeFrameAsHex('refused', 'start: no user namespaces')}'); process.exit(0)`,
     )
     await expect(start(unwilling)).rejects.toMatchObject({
       code: 'sandbox/start',
       message: expect.stringContaining('no user namespaces'),
     })
     await expect(start('/no/such/program')).rejects.toMatchObject({ code: 'sandbox/start' })
-    const mute = await fakeWarden('')
+    const mute = await writeFakeWarden('')
     await expect(start(mute, 500)).rejects.toMatchObject({ code: 'sandbox/start' })
   })
 
@@ -95,13 +99,13 @@ describe.skipIf(process.platform === 'win32')('the native executor', () => {
 
   it('SBX-4 reports a protocol violation by warden or runner as a fault, without crashing', async () => {
     const lies = [
-      hexFrame('frozen', Buffer.alloc(5)),
-      hexFrame('exit', Buffer.alloc(3)),
-      hexFrame('credit'),
-      hexFrame('policy', 'x'),
+      encodeFrameAsHex('frozen', Buffer.alloc(5)),
+      encodeFrameAsHex('exit', Buffer.alloc(3)),
+      encodeFrameAsHex('credit'),
+      encodeFrameAsHex('policy', 'x'),
       'ffffffffffffffff',
-      hexFrame('runner', encodeFrame('go')),
-      hexFrame('runner', encodeFrame('hello')),
+      encodeFrameAsHex('runner', encodeFrame('go')),
+      encodeFrameAsHex('runner', encodeFrame('hello')),
     ]
     const outcomes = await Promise.all(
       lies.map((lie) => outcomeOn(`say('${GOOD}'); process.stdin.once('data', () => say('${lie}'))`)),
@@ -110,7 +114,7 @@ describe.skipIf(process.platform === 'win32')('the native executor', () => {
   })
 
   it('SBX-4 reports a protocol violation that occurs between start-up and the task', async () => {
-    expect(await outcomeOn(`say('${GOOD}${hexFrame('frozen', Buffer.alloc(5))}')`)).toMatch(
+    expect(await outcomeOn(`say('${GOOD}${encodeFrameAsHex('frozen', Buffer.alloc(5))}')`)).toMatch(
       /^fault\/(engine|start) .*frozen/,
     )
   })
@@ -119,7 +123,7 @@ describe.skipIf(process.platform === 'win32')('the native executor', () => {
     const ended = (kind: number, code: number, cause: number) => {
       const payload = Buffer.from([kind, code, 0, 0, 0, cause])
       return outcomeOn(
-        `say('${GOOD}'); process.stdin.once('data', () => { say('${hexFrame('exit', payload)}'); process.exit(0) })`,
+        `say('${GOOD}'); process.stdin.once('data', () => { say('${encodeFrameAsHex('exit', payload)}'); process.exit(0) })`,
       )
     }
     const outcomes = await Promise.all([

@@ -7,7 +7,7 @@ import {
   createSandboxedV8Executor,
   type ExecutionRequest,
   type Executor,
-  locateNative,
+  locateNativeBinaries,
 } from '../src/index.ts'
 import {
   buildCountdownTask,
@@ -24,7 +24,7 @@ import { raiseSandboxPriority } from './support/sandbox-priority.ts'
 // A runner ends after one idle second, which must not pass while this process stalls.
 const time = createStallFreeTime()
 const components = { clock: time, timers: time, logger: quietLogger }
-const binaries = locateNative()
+const binaries = locateNativeBinaries()
 const v8 = locateWardenForV8()
 const EXECUTORS: readonly (readonly [string, boolean, () => Executor])[] = [
   [

@@ -1,10 +1,10 @@
-import { quickOrThorough } from '@askee/core/testing'
+import { chooseCaseCount } from '@askee/core/testing'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { allowedWorkTime } from '../src/day/expected.ts'
-import { formatDay } from '../src/day/report.ts'
+import { formatDayTimeline } from '../src/day/report.ts'
 import { simulateDay } from '../src/day/scenario.ts'
-import { DAY, generateDay, HOUR, OWNER_RULES } from '../src/day/script.ts'
+import { DAY, generateDayScript, HOUR, OWNER_RULES } from '../src/day/script.ts'
 
 const report = simulateDay(1)
 
@@ -23,13 +23,13 @@ describe('the day scenario', () => {
         const { computedHours, expectedHours, passed } = simulateDay(seed, { ...OWNER_RULES, ...own })
         expect([passed, computedHours]).toEqual([true, expect.closeTo(expectedHours, 1)])
       }),
-      { numRuns: quickOrThorough(3, 10) },
+      { numRuns: chooseCaseCount(3, 10) },
     )
   })
 
   it('GOV-4 reports each blocking rule at the time when the script triggers it', () => {
     const { intervals } = report
-    const { midnight, works, unplugged, hot, game } = generateDay(1)
+    const { midnight, works, unplugged, hot, game } = generateDayScript(1)
     expect([intervals[0]?.from, intervals.at(-1)?.to]).toEqual([midnight, midnight + DAY])
     expect(intervals.every(({ from }, index) => index === 0 || intervals[index - 1]?.to === from)).toBe(true)
     const reasonsAt = (at: number): readonly string[] =>
@@ -59,8 +59,8 @@ describe('the day scenario', () => {
   })
 
   it("CLI-1 reports a failure when the governor's working time differs from the expected time", () => {
-    expect(formatDay(report)).toMatch(/\ncomputes +█{16}.*\nin use .*\n/)
-    expect(formatDay(report)).toMatch(/They agree\.$/)
-    expect(formatDay({ ...report, passed: false })).toMatch(/They do NOT agree\.$/)
+    expect(formatDayTimeline(report)).toMatch(/\ncomputes +█{16}.*\nin use .*\n/)
+    expect(formatDayTimeline(report)).toMatch(/They agree\.$/)
+    expect(formatDayTimeline({ ...report, passed: false })).toMatch(/They do NOT agree\.$/)
   })
 })

@@ -19,7 +19,7 @@ const LIE_PERIOD = 10
  * Whether a node's next result is a lie, for the fault kinds that first behave honestly to earn trust.
  * @param before the number of results that it has already returned
  */
-export function liesAfterEarningTrust(fault: FaultKind | null, before: number): boolean {
+export function isNextResultALie(fault: FaultKind | null, before: number): boolean {
   if (before < HONEST_RESULTS) return false
   // Pseudorandom, because a fixed interval could hit the same position in every campaign.
   if (fault === 'sneak') return (Math.imul(before, 2_654_435_761) >>> 8) % LIE_PERIOD === 0

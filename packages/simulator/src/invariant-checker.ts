@@ -2,7 +2,7 @@ import type { Assurance } from '@askee/compute'
 import { type CoordinatorState, computeVerificationStats } from '@askee/compute/machines'
 import { AskeeError, type CampaignId, type Digest, type Milliseconds, type NodeId } from '@askee/core'
 import { DonatedTime } from './long-tasks.ts'
-import { correctResult } from './task-results.ts'
+import { correctResultDigest } from './task-results.ts'
 
 const CONFIDENCE_FIELDS = ['audited', 'lies', 'recomputed', 'wrongAtMost', 'refereed'] as const
 
@@ -93,7 +93,7 @@ export class InvariantChecker {
     if (before !== undefined && before !== output)
       this.violated(`task ${task} of campaign ${campaign} has the result ${output} after ${before}`)
     results.set(task, output)
-    if (output === correctResult(task)) return
+    if (output === correctResultDigest(task)) return
     const liars = this.#lies.get(campaign)?.get(output)?.size ?? 0
     if (this.#assurance !== 'adaptive' && liars <= this.#f)
       this.violated(`${liars} nodes were enough for a wrong result of task ${task} in campaign ${campaign}`)
@@ -125,7 +125,8 @@ export class InvariantChecker {
     const { begun, done } = this.#computations.get(config.campaign) ?? { begun: 0, done: 0 }
     const accepted = tasks.filter(({ outcome }) => outcome?.kind === 'accepted').length
     counters.wrongAccepted += tasks.filter(
-      ({ outcome }, task) => outcome?.kind === 'accepted' && outcome.vote.output !== correctResult(task),
+      ({ outcome }, task) =>
+        outcome?.kind === 'accepted' && outcome.vote.output !== correctResultDigest(task),
     ).length
     const confidence = computeVerificationStats(state)
     for (const field of CONFIDENCE_FIELDS) counters.confidence[field] += confidence?.[field] ?? 0

@@ -1,5 +1,5 @@
 import {
-  nextCheckpoint,
+  planNextCheckpoint,
   type ReportedCheckpoint,
   resolveWorkerInit,
   type WorkerLease,
@@ -9,9 +9,9 @@ import {
   CHECKPOINT_BYTES,
   CHECKPOINT_CPU_TIME,
   CHECKPOINT_TRANSFER_TIME,
-  CPU_SHARE,
   type DonatedTime,
   FUEL_PER_MILLISECOND,
+  INVITATION_CPU_SHARE,
   type LongTasksInit,
 } from './long-tasks.ts'
 
@@ -89,7 +89,7 @@ export class LongTaskRunner {
   interrupt(left: Milliseconds, how: 'saved' | 'killed'): void {
     if (this.#segment === null) return
     const { lease, fuel, target } = this.#segment
-    const reached = Math.max(fuel, Math.floor(target - left * CPU_SHARE * this.#rate))
+    const reached = Math.max(fuel, Math.floor(target - left * INVITATION_CPU_SHARE * this.#rate))
     const cpuTime = this.#account(reached)
     if (how === 'saved' && reached > fuel) this.#save(lease, reached, cpuTime)
   }
@@ -114,10 +114,10 @@ export class LongTaskRunner {
 
   #plan(lease: WorkerLease, fuel: number, cpuTime: Milliseconds): Milliseconds {
     const last = fuel === 0 ? undefined : { fuel: BigInt(fuel), bytes: CHECKPOINT_BYTES }
-    const { stopAt, period } = nextCheckpoint(POLICY, last)
+    const { stopAt, period } = planNextCheckpoint(POLICY, last)
     const target = Math.min(this.#total, Number(stopAt), fuel + Math.ceil(period * this.#rate))
     this.#segment = { lease, fuel, cpuTime, target }
-    return (target - fuel) / this.#rate / CPU_SHARE
+    return (target - fuel) / this.#rate / INVITATION_CPU_SHARE
   }
 
   /** Ends the running segment at the fuel count `reached`, and returns the task's total CPU time. */
@@ -134,7 +134,7 @@ export class LongTaskRunner {
     if (this.#init.checkpoints === 'off') return 0
     this.#saved.set(keyOf(lease), { fuel, cpuTime, lease, isHeld: true })
     this.#donated.checkpointed()
-    return CHECKPOINT_CPU_TIME / CPU_SHARE
+    return CHECKPOINT_CPU_TIME / INVITATION_CPU_SHARE
   }
 }
 

@@ -11,7 +11,7 @@ export interface LongTasksInit {
 /** Fuel per millisecond of CPU time on a machine of median speed. */
 export const FUEL_PER_MILLISECOND = 1e7
 /** The CPU share of a default invitation. */
-export const CPU_SHARE = 0.5
+export const INVITATION_CPU_SHARE = 0.5
 /** The size of every simulated checkpoint. It is transferred whole, as if all of the task's memory had changed. */
 export const CHECKPOINT_BYTES = 64 * 1024 ** 2
 /** CPU time to write a checkpoint and start the next process. */

@@ -10,7 +10,7 @@ export interface NodeTraffic {
  * Averages the traffic over nodes and tasks.
  * @param sent the totals of all nodes
  */
-export function averageTraffic(
+export function computeAverageTraffic(
   sent: { readonly messages: number; readonly bytes: number },
   nodes: number,
   tasks: number,

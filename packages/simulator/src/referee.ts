@@ -1,7 +1,7 @@
 import type { CoordinatorEffect, CoordinatorEvent } from '@askee/compute/machines'
 import type { Milliseconds } from '@askee/core'
 import { TASK_FUEL } from './simulated-worker.ts'
-import { correctResult, taskDuration } from './task-results.ts'
+import { correctResultDigest, taskDuration } from './task-results.ts'
 import type { NodeEnvironment } from './world.ts'
 
 /**
@@ -15,7 +15,7 @@ export function simulateRefereeRun(
 ): { takes: Milliseconds; event: Omit<CoordinatorEvent & { type: 'refereed' }, 'now'> } {
   const needed = longTasks?.cpuTime ?? taskDuration(null, random)
   const takes = Math.min(needed, timeLimit)
-  const vote = { output: correctResult(task), trap: null, fuel: `${TASK_FUEL}` }
+  const vote = { output: correctResultDigest(task), trap: null, fuel: `${TASK_FUEL}` }
   const reference = needed > timeLimit ? null : ({ vote, engine: 'v8' } as const)
   return { takes, event: { type: 'refereed', task, reference, cpuTime: takes } }
 }

@@ -57,7 +57,7 @@ export interface RequesterGroupInit
 }
 
 /** The state that all groups share. */
-export interface SharedState {
+export interface StateSharedByGroups {
   readonly network: Network
   readonly checker: InvariantChecker
   readonly log: EventLog
@@ -73,14 +73,14 @@ export class RequesterGroup implements NodeEnvironment {
   readonly volunteers: readonly Volunteer[]
   readonly requester: Requester
   readonly #first: NodeIndex
-  readonly #shared: SharedState
+  readonly #shared: StateSharedByGroups
   readonly #queue = new EventQueue()
   readonly #coalition = new Coalition()
   readonly #f: number
   #stall = { decisions: 0, time: 0 }
 
   constructor(
-    shared: SharedState,
+    shared: StateSharedByGroups,
     { first, faults, seed, faultsEnd, massRevocationAt, ...init }: RequesterGroupInit,
   ) {
     const random = new SeededRandom(seed)

@@ -1,8 +1,13 @@
-import { createTrustRouting, type TrustComponents, trustComponents, trustObserver } from '@askee/compute'
+import {
+  createTrustComponents,
+  createTrustObserver,
+  createTrustRouting,
+  type TrustComponents,
+} from '@askee/compute'
 import { type CoordinatorEffect, toCampaignEvent } from '@askee/compute/machines'
 import { type CampaignId, type NodeId, type TaskId, utf8 } from '@askee/core'
 import type { Router } from '@askee/routing'
-import { createMemoryTrust } from '@askee/trust'
+import { createMemoryTrustStore } from '@askee/trust'
 import { type NodeEnvironment, START_TIME } from './world.ts'
 
 export interface RequesterTrust extends TrustComponents {
@@ -13,12 +18,12 @@ export interface RequesterTrust extends TrustComponents {
 
 /** Creates one requester's trust store, with the agent's real rules and an in-memory table. */
 export function createRequesterTrust(world: NodeEnvironment): RequesterTrust {
-  const trust = createMemoryTrust({ now: () => Math.floor(START_TIME + world.now) })
+  const trust = createMemoryTrustStore({ now: () => Math.floor(START_TIME + world.now) })
   // In the simulation, a signed document is represented by its signer's id.
   const signerOf = (document: Uint8Array): NodeId => Buffer.from(document).toString() as NodeId
-  const observer = trustObserver(trust, { monotonic: () => world.now }, signerOf)
+  const observer = createTrustObserver(trust, { monotonic: () => world.now }, signerOf)
   return {
-    ...trustComponents(trust),
+    ...createTrustComponents(trust),
     routes: createTrustRouting(trust),
     observe(campaign, effect) {
       const event = toCampaignEvent(campaign, effect, (record) => ({

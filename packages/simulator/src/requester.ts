@@ -5,8 +5,8 @@ import {
   type CoordinatorEvent,
   type CoordinatorState,
   findLostLeases,
-  initialLiveness,
-  initialState,
+  initialCoordinatorState,
+  initialLivenessState,
   isInContact,
   type LivenessState,
   MAX_CAMPAIGN_DURATION,
@@ -216,7 +216,7 @@ export class Requester implements CoalitionView {
     this.#state = runToEnd(restoreState(config, [this.#disk.records()]))
     this.#checker.restored(this.#state)
     this.#downloads = new CheckpointDownloads()
-    this.#liveness = initialLiveness(SILENCE_TIMEOUT)
+    this.#liveness = initialLivenessState(SILENCE_TIMEOUT)
     this.#campaignRoutes = this.#trust.routes.open('scientific-compute')
     const { now } = this.#world
     for (const { id, node, stage, away } of this.#state.leases.values()) {
@@ -253,8 +253,8 @@ export class Requester implements CoalitionView {
       ...(refereeShare !== null && { referee: { secret: this.#world.random.hex(), share: refereeShare } }),
       policy,
     }
-    this.#state = initialState(config)
-    this.#liveness = initialLiveness(SILENCE_TIMEOUT)
+    this.#state = initialCoordinatorState(config)
+    this.#liveness = initialLivenessState(SILENCE_TIMEOUT)
     this.#campaignRoutes = this.#trust.routes.open('scientific-compute')
     this.#disk.clear()
     this.#downloads = new CheckpointDownloads()

@@ -2,7 +2,7 @@ import { MAX_CAMPAIGN_DURATION } from '@askee/compute/machines'
 import { AskeeError, type Milliseconds } from '@askee/core'
 import type { RunCounters } from './invariant-checker.ts'
 import { type MeshInit, VirtualMesh } from './mesh.ts'
-import { averageTraffic, type NodeTraffic } from './node-traffic.ts'
+import { computeAverageTraffic, type NodeTraffic } from './node-traffic.ts'
 
 /**
  * Once fault injection has stopped, a campaign must decide some task within this time. Only time in which at least f+1 honest
@@ -149,7 +149,7 @@ function reportOf({ checker, log, groups }: VirtualMesh): MeshReport {
     revocations,
     revocationKnown: quantiles(revocationDelays),
     revocationSpread: quantiles(spread),
-    traffic: averageTraffic(counters, volunteers.length + groups.length, tasks),
+    traffic: computeAverageTraffic(counters, volunteers.length + groups.length, tasks),
   }
 }
 

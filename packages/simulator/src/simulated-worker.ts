@@ -1,6 +1,6 @@
 import {
-  claimDigest,
   commitmentOf,
+  digestOfClaim,
   initialWorkerState,
   leasesToEnd,
   type ReportedCheckpoint,
@@ -30,7 +30,7 @@ import type { FaultKind } from './fault-kinds.ts'
 import type { LongTaskRunner } from './long-task-runner.ts'
 import {
   collusionResult,
-  correctResult,
+  correctResultDigest,
   faultKindComputesTasks,
   reportedResult,
   taskDuration,
@@ -147,9 +147,9 @@ export class SimulatedWorker {
     const conspires = fault === 'coalition' && this.#world.coalitionLies(campaign, task)
     const output = conspires ? collusionResult(task) : reportedResult(fault, id, task, this.#answers++)
     this.#owner.computes(campaign, 'done')
-    const input = correctResult(task)
+    const input = correctResultDigest(task)
     if (output !== input) this.#owner.lied(campaign, output)
-    const claim = claimDigest({ module: MODULE, input, output, trap: null, fuel: TASK_FUEL })
+    const claim = digestOfClaim({ module: MODULE, input, output, trap: null, fuel: TASK_FUEL })
     this.#held.set(lease, { output, claim })
     this.#stop()
     this.#step({ type: 'computed', now: this.#owner.now(), lease, outputBytes: 8, fuel: TASK_FUEL })

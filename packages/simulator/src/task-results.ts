@@ -1,5 +1,5 @@
 import type { Digest, Milliseconds, NodeId } from '@askee/core'
-import { type FaultKind, liesAfterEarningTrust, SLOW_NODE_DELAY } from './fault-kinds.ts'
+import { type FaultKind, isNextResultALie, SLOW_NODE_DELAY } from './fault-kinds.ts'
 import type { SeededRandom } from './random.ts'
 
 /** Median duration of a task on an honest machine. */
@@ -12,7 +12,7 @@ const STEALING: Milliseconds = 1000
 const INVENTORS: ReadonlySet<FaultKind | null> = new Set(['liar', 'copier', 'colluder'])
 
 /** Returns the correct result of a simulated task, which is derived from its index. */
-export function correctResult(task: number): Digest {
+export function correctResultDigest(task: number): Digest {
   return `${task}` as Digest
 }
 
@@ -31,7 +31,7 @@ export function taskDuration(fault: FaultKind | null, random: SeededRandom): Mil
 
 /** The wrong result on which nodes agree when they lie together. */
 export function collusionResult(task: number): Digest {
-  return `not ${correctResult(task)}` as Digest
+  return `not ${correctResultDigest(task)}` as Digest
 }
 
 /**
@@ -39,8 +39,8 @@ export function collusionResult(task: number): Digest {
  * @param before the number of results it has already returned
  */
 export function reportedResult(fault: FaultKind | null, node: NodeId, task: number, before: number): Digest {
-  const right = correctResult(task)
-  if (!INVENTORS.has(fault) && !liesAfterEarningTrust(fault, before)) return right
+  const right = correctResultDigest(task)
+  if (!INVENTORS.has(fault) && !isNextResultALie(fault, before)) return right
   const isTogether = fault === 'colluder' || fault === 'conspirator'
   return isTogether ? collusionResult(task) : (`${right} by ${node}` as Digest)
 }

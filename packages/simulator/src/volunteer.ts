@@ -2,12 +2,12 @@ import type { ConsentState } from '@askee/consent'
 import {
   allowsWork,
   type ConsentStep,
+  getWorkRefusalCode,
   isGrantedOrSuspended,
   transitionConsent as stepConsent,
-  workRefusalCode,
 } from '@askee/consent/machine'
 import type { CampaignId, Digest, Milliseconds, NodeId, Timestamp } from '@askee/core'
-import { type GovernorEvent, initialGovernor, step as stepGovernor } from '@askee/governor'
+import { type GovernorEvent, initialGovernorState, step as stepGovernor } from '@askee/governor'
 import type { FaultKind } from './fault-kinds.ts'
 import type { InvariantChecker } from './invariant-checker.ts'
 import { LongTaskRunner } from './long-task-runner.ts'
@@ -16,8 +16,8 @@ import {
   offlineDuration,
   onlineDuration,
   ownerActiveDuration,
-  relativeActivity,
   timeUntilOwnerActive,
+  timeZoneActivity,
 } from './owner-model.ts'
 import { type RunningTask, SimulatedWorker, type WorkerHost } from './simulated-worker.ts'
 import {
@@ -55,7 +55,7 @@ const PING_TIMEOUT: Milliseconds = 10_000
  */
 const SPEED_SPREAD = 0.3
 const CRASHES = 0.25
-const IDLE = initialGovernor(null, START_TIME)
+const IDLE = initialGovernorState(null, START_TIME)
 
 /** A scheduled change of a consent. */
 type ConsentChange = 'ends' | 'asked' | 'revoked' | { readonly told: readonly string[] }
@@ -135,7 +135,7 @@ export class Volunteer implements WorkerHost {
 
   refusal(consent: string): string | null {
     const isCited = isGrantedOrSuspended(this.#consent) && this.#consent.given.tokens.includes(consent)
-    return isCited ? workRefusalCode(this.#consent, this.now()) : 'consent/revoked'
+    return isCited ? getWorkRefusalCode(this.#consent, this.now()) : 'consent/revoked'
   }
 
   runs(running: 0 | 1): void {
@@ -204,7 +204,7 @@ export class Volunteer implements WorkerHost {
   begin(): void {
     const { random } = this.#world
     const { zone } = this.#init
-    if (random.happens(zone === null ? 0.5 : 0.7 * relativeActivity(0, zone))) this.#switchOn()
+    if (random.happens(zone === null ? 0.5 : 0.7 * timeZoneActivity(0, zone))) this.#switchOn()
     else this.#schedule(offlineDuration(random, 0, zone), EVENT_KINDS.switched)
   }
 

@@ -1,5 +1,5 @@
 import type { CampaignId, Digest, NodeId } from '@askee/core'
-import { quickOrThorough } from '@askee/core/testing'
+import { chooseCaseCount } from '@askee/core/testing'
 import { describe, expect, it } from 'vitest'
 import { type MeshInit, type MeshReport, simulateMesh } from '../src/index.ts'
 import { InvariantChecker } from '../src/invariant-checker.ts'
@@ -25,7 +25,7 @@ describe('a virtual mesh', () => {
   }
 
   it('SIM-2 decides every task correctly once fault injection stops', () => {
-    for (let seed = 1; seed <= quickOrThorough(5, 12); seed++) {
+    for (let seed = 1; seed <= chooseCaseCount(5, 12); seed++) {
       const { tasks, accepted, wrongAccepted, honestAccused, liars, liarsFound } = of(seed)
       expect({ seed, accepted, wrongAccepted, honestAccused }).toEqual({
         seed,

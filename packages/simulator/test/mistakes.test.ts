@@ -8,8 +8,8 @@ const broken = vi.hoisted(() => ({ rule: '' }))
 
 vi.mock('@askee/compute/machines', async (original) => {
   const machines = await original<typeof Machines>()
-  const initialState: typeof machines.initialState = (config) =>
-    machines.initialState(broken.rule === 'votes' ? { ...config, f: config.f - 1 } : config)
+  const initialCoordinatorState: typeof machines.initialCoordinatorState = (config) =>
+    machines.initialCoordinatorState(broken.rule === 'votes' ? { ...config, f: config.f - 1 } : config)
   const serializeStateRecords: typeof machines.serializeStateRecords = (state, keys) =>
     machines
       .serializeStateRecords(state, keys)
@@ -19,7 +19,7 @@ vi.mock('@askee/compute/machines', async (original) => {
       state,
       broken.rule === 'stall' && event.type === 'refereed' ? { ...event, task: -1 } : event,
     )
-  return { ...machines, initialState, serializeStateRecords, stepCoordinator }
+  return { ...machines, initialCoordinatorState, serializeStateRecords, stepCoordinator }
 })
 vi.mock('@askee/consent/machine', async (original) => {
   const machine = await original<typeof Consent>()

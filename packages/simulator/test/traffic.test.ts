@@ -1,6 +1,6 @@
 import { encode } from '@askee/core'
 import { describe, expect, it } from 'vitest'
-import { averageTraffic } from '../src/node-traffic.ts'
+import { computeAverageTraffic } from '../src/node-traffic.ts'
 import { messageBytes } from '../src/traffic.ts'
 
 const lease = 'a'.repeat(32)
@@ -15,7 +15,7 @@ describe('traffic accounting in a virtual mesh', () => {
 
   it('SIM-2 averages the message traffic over nodes and tasks', () => {
     expect(messageBytes({ type: 'hello' })).toBe(0)
-    expect(averageTraffic({ messages: 40, bytes: 8000 }, 4, 2)).toEqual({
+    expect(computeAverageTraffic({ messages: 40, bytes: 8000 }, 4, 2)).toEqual({
       messages: 10,
       bytes: 2000,
       bytesPerTask: 4000,

@@ -40,7 +40,7 @@ export function appendOnlyTriggersSql(table: string): string {
  * @returns the number of deleted rows
  * @throws AskeeError `store/purge`
  */
-export function purge(
+export function purgeRows(
   database: Database,
   request: { table: string; where: string; parameters: readonly unknown[]; reason: string; at: Timestamp },
 ): number {

@@ -2,7 +2,7 @@ import { mkdirSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { AskeeError } from '@askee/core'
 import SQLite from 'better-sqlite3-multiple-ciphers'
-import { makeDurable } from './durability.ts'
+import { enableDurableCommits } from './durability.ts'
 import { asStoreError } from './encryption/integrity.ts'
 import { type DatabaseEncryptionOptions, SealedDatabase } from './encryption/sealed-database.ts'
 import type { Fingerprint } from './generations/fingerprint.ts'
@@ -37,7 +37,7 @@ export function openDatabase(
   if (path !== ':memory:') mkdirSync(dirname(path), { recursive: true, mode: 0o700 })
   const database = open(path, sealing)
   try {
-    makeDurable(database)
+    enableDurableCommits(database)
     database.pragma('foreign_keys = ON')
     // Otherwise REPLACE would delete rows without firing the append-only triggers.
     database.pragma('recursive_triggers = ON')
@@ -62,7 +62,7 @@ export function checkDatabase(path: string, sealing: DatabaseEncryptionOptions):
  * Returns a digest of an encrypted database's current state, to be stored elsewhere and passed to `assertNotRolledBack`.
  * @throws AskeeError `store/not-sealed`
  */
-export function fingerprint(database: Database): Fingerprint {
+export function getDatabaseFingerprint(database: Database): Fingerprint {
   return sealed(database).fingerprint()
 }
 

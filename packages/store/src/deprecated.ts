@@ -31,3 +31,11 @@ export { createFileCipher as fileSealing } from './file-sealing.ts'
 export type { FolderRollbackRecord as FolderRecord } from './generations/folder-record.ts'
 /** @deprecated Use {@link GenerationsFile}. */
 export type { GenerationsFile as Generations } from './generations/generations.ts'
+/** @deprecated Use {@link purgeRows}. */
+export { purgeRows as purge } from './append-only.ts'
+/** @deprecated Use {@link openGenerationsFile}. */
+export { openGenerationsFile as openGenerations } from './generations/generations.ts'
+/** @deprecated Use {@link getDatabaseFingerprint}. */
+export { getDatabaseFingerprint as fingerprint } from './database.ts'
+/** @deprecated Use {@link KeyWrapper}. */
+export type { KeyWrapper as KeyWrapping } from './vault/epochs.ts'

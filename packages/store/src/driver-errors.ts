@@ -1,6 +1,6 @@
 import { accessSync, constants, statfsSync, statSync } from 'node:fs'
 import { dirname } from 'node:path'
-import { type AskeeError, fileError } from '@askee/core'
+import { type AskeeError, toFileError } from '@askee/core'
 
 /**
  * With less free space than this, the disk counts as full. SQLite allocates 32 KiB at once for its WAL index. If that space is
@@ -13,9 +13,9 @@ const MIN_FREE_BYTES = 128 * 1024
  * descriptor of it would release this process's SQLite locks.
  */
 export function diagnoseSqliteIoError(path: string, error: unknown): AskeeError | undefined {
-  const known = fileError(error, path)
+  const known = toFileError(error, path)
   if (known === undefined || known.code === 'file/disk-full') return known
-  return fileError(accessErrorAt(path), path) ?? known
+  return toFileError(accessErrorAt(path), path) ?? known
 }
 
 function accessErrorAt(path: string): unknown {

@@ -1,6 +1,6 @@
 import { closeSync, fsyncSync, mkdirSync, openSync, renameSync, rmSync, writeSync } from 'node:fs'
 import { dirname } from 'node:path'
-import { fileError } from '@askee/core'
+import { toFileError } from '@askee/core'
 
 /**
  * Replaces a file atomically and durably: a crash leaves either the old or the new contents.
@@ -10,7 +10,7 @@ export function writeDurably(path: string, bytes: Uint8Array): void {
   try {
     write(path, bytes)
   } catch (error) {
-    throw fileError(error, path) ?? error
+    throw toFileError(error, path) ?? error
   }
 }
 

@@ -5,7 +5,7 @@
  * - `createVault`: encrypted fields that are erased by destroying their key
  * - `appendOnlyTriggersSql`: SQL triggers that make a table append-only
  */
-export { appendOnlyTriggersSql, listPurges, type PurgeRecord, purge } from './append-only.ts'
+export { appendOnlyTriggersSql, listPurges, type PurgeRecord, purgeRows } from './append-only.ts'
 export { type BlockStoreInit, createBlockStore } from './blocks/block-store.ts'
 export { splitStream } from './blocks/pieces.ts'
 export {
@@ -13,7 +13,7 @@ export {
   assertNotRolledBack,
   checkDatabase,
   type Database,
-  fingerprint,
+  getDatabaseFingerprint,
   type Migration,
   openDatabase,
 } from './database.ts'
@@ -27,11 +27,15 @@ export { createFileCipher, type FileCipher } from './file-sealing.ts'
 export { type FrozenDatabase, freezeDatabaseFiles } from './freeze-files.ts'
 export type { Fingerprint } from './generations/fingerprint.ts'
 export type { FolderRollbackRecord } from './generations/folder-record.ts'
-export { type GenerationsFile, openGenerations, type RecordedGeneration } from './generations/generations.ts'
+export {
+  type GenerationsFile,
+  openGenerationsFile,
+  type RecordedGeneration,
+} from './generations/generations.ts'
 export { lockDirectory } from './lock.ts'
 export { openStoreKey, saveStoreKey } from './store-key.ts'
 export type { DamagedKey } from './vault/damaged.ts'
-export type { KeyWrapping } from './vault/epochs.ts'
+export type { KeyWrapper } from './vault/epochs.ts'
 export type { FieldLocation } from './vault/field.ts'
 export { VAULT_MIGRATIONS } from './vault/schema.ts'
 export { createVault, type Vault, type VaultComponents } from './vault/vault.ts'

@@ -2,7 +2,7 @@ import { existsSync, readFileSync } from 'node:fs'
 import { AskeeError, type Random } from '@askee/core'
 import { KEY_BYTES } from './derive-key.ts'
 import { writeDurably } from './durable-file.ts'
-import type { KeyWrapping } from './vault/epochs.ts'
+import type { KeyWrapper } from './vault/epochs.ts'
 
 const CONTEXT = 'askee/store/key/1'
 /** Upper bound for the wrapped key file, far above any device key's overhead. */
@@ -14,7 +14,7 @@ const MAX_FILE_BYTES = 65_536
  * @throws AskeeError `store/damaged`, and whatever `unwrap` throws for another device key or a modified file
  */
 export async function openStoreKey(
-  components: { deviceKey: KeyWrapping; random: Random },
+  components: { deviceKey: KeyWrapper; random: Random },
   init: { path: string },
 ): Promise<Uint8Array> {
   const { path } = init
@@ -31,7 +31,7 @@ export async function openStoreKey(
 }
 
 /** Unwraps the store key, adding the file's path to errors. */
-async function unwrap(deviceKey: KeyWrapping, path: string, wrapped: Uint8Array): Promise<Uint8Array> {
+async function unwrap(deviceKey: KeyWrapper, path: string, wrapped: Uint8Array): Promise<Uint8Array> {
   try {
     return await deviceKey.unwrap(wrapped, CONTEXT)
   } catch (cause) {
@@ -41,6 +41,6 @@ async function unwrap(deviceKey: KeyWrapping, path: string, wrapped: Uint8Array)
 }
 
 /** Wraps the store key with a device key and replaces its file atomically and durably. */
-export async function saveStoreKey(deviceKey: KeyWrapping, path: string, key: Uint8Array): Promise<void> {
+export async function saveStoreKey(deviceKey: KeyWrapper, path: string, key: Uint8Array): Promise<void> {
   writeDurably(path, await deviceKey.wrap(key, CONTEXT))
 }

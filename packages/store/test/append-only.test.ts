@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { appendOnlyTriggersSql, type Database, listPurges, openDatabase, purge } from '../src/index.ts'
+import { appendOnlyTriggersSql, type Database, listPurges, openDatabase, purgeRows } from '../src/index.ts'
 import { thrownErrorCode } from './support/folder.ts'
 
 const SCHEMA = [
@@ -40,7 +40,7 @@ describe('an append-only table', () => {
   it('AUD-2 deletes rows through `purge` and records the reason permanently', () => {
     const database = filled()
     const order = { table: 'acts', where: 'at < ?', parameters: [30], reason: 'older than 90 days', at: 100 }
-    expect(purge(database, order)).toBe(2)
+    expect(purgeRows(database, order)).toBe(2)
     expect(ids(database)).toEqual([3, 4, 5])
     expect(listPurges(database)).toEqual([
       { sequence: 1, table: 'acts', reason: order.reason, rows: 2, at: 100 },
@@ -54,7 +54,7 @@ describe('an append-only table', () => {
   it('AUD-2 stays append-only after a failed purge', () => {
     const database = filled()
     const order = { table: 'acts', where: 'no_such_column = 1', parameters: [], reason: 'test', at: 1 }
-    expect(() => purge(database, order)).toThrow(/no such column/)
+    expect(() => purgeRows(database, order)).toThrow(/no such column/)
     expect(() => database.exec('DELETE FROM acts')).toThrow('append-only')
     expect(listPurges(database)).toEqual([])
   })
@@ -62,8 +62,8 @@ describe('an append-only table', () => {
   it('AUD-2 rejects a purge without a reason or with an invalid table name', () => {
     const database = filled()
     const order = { table: 'acts', where: 'TRUE', parameters: [], reason: 'test', at: 1 }
-    expect(thrownErrorCode(() => purge(database, { ...order, reason: '' }))).toBe('store/purge')
-    expect(thrownErrorCode(() => purge(database, { ...order, table: 'acts"; --' }))).toBe('store/purge')
+    expect(thrownErrorCode(() => purgeRows(database, { ...order, reason: '' }))).toBe('store/purge')
+    expect(thrownErrorCode(() => purgeRows(database, { ...order, table: 'acts"; --' }))).toBe('store/purge')
     expect(thrownErrorCode(() => appendOnlyTriggersSql('Acts'))).toBe('store/purge')
     expect(ids(database)).toHaveLength(5)
   })

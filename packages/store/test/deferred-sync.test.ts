@@ -2,9 +2,9 @@ import { copyFileSync, existsSync, mkdirSync, statSync, truncateSync, utimesSync
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { createDeferredSync, type Database, openDatabase } from '../src/index.ts'
-import { temporaryFolder, thrownErrorCode } from './support/folder.ts'
+import { createTestFolder, thrownErrorCode } from './support/folder.ts'
 
-const folder = temporaryFolder()
+const folder = createTestFolder()
 const KEY = new Uint8Array(32).fill(7)
 const SCHEMA = [{ version: 1, sql: 'CREATE TABLE notes (text TEXT) STRICT' }]
 

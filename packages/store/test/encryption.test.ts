@@ -10,10 +10,10 @@ import {
 import { join } from 'node:path'
 import { bytesEqual, systemRandom, toHex } from '@askee/core'
 import { describe, expect, it } from 'vitest'
-import { type Database, deriveKey, openDatabase, openGenerations } from '../src/index.ts'
-import { readAllFileBytes, temporaryFolder, thrownErrorCode } from './support/folder.ts'
+import { type Database, deriveKey, openDatabase, openGenerationsFile } from '../src/index.ts'
+import { createTestFolder, readAllFileBytes, thrownErrorCode } from './support/folder.ts'
 
-const folder = temporaryFolder()
+const folder = createTestFolder()
 const KEY = new Uint8Array(32).fill(7)
 const SCHEMA = [{ version: 1, sql: 'CREATE TABLE people (id INTEGER PRIMARY KEY, name TEXT) STRICT' }]
 const SECRET = 'Wilhelmina Tell of Altdorf'
@@ -188,7 +188,7 @@ describe('an existing plaintext database', () => {
     const path = join(newFolder(), 'a.db')
     plain(path)
     const before = readFileSync(path)
-    const generations = openGenerations({ random: systemRandom }, { path: `${path}.seen`, key: KEY })
+    const generations = openGenerationsFile({ random: systemRandom }, { path: `${path}.seen`, key: KEY })
     for (const sealing of [{ key: KEY }, { key: KEY, generations }]) {
       expect(thrownErrorCode(() => openDatabase(path, TWO, sealing))).toBe('store/not-encrypted')
     }

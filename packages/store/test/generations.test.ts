@@ -8,14 +8,14 @@ import {
   checkDatabase,
   createFileCipher,
   type Database,
-  fingerprint,
   type GenerationsFile,
+  getDatabaseFingerprint,
   openDatabase,
-  openGenerations,
+  openGenerationsFile,
 } from '../src/index.ts'
-import { temporaryFolder, thrownErrorCode } from './support/folder.ts'
+import { createTestFolder, thrownErrorCode } from './support/folder.ts'
 
-const folder = temporaryFolder()
+const folder = createTestFolder()
 const KEY = new Uint8Array(32).fill(7)
 const SCHEMA = [{ version: 1, sql: 'CREATE TABLE n (x INTEGER PRIMARY KEY, y INTEGER) STRICT' }]
 
@@ -30,7 +30,7 @@ function newStore(): {
   const directory = join(folder, `${number++}`)
   mkdirSync(directory)
   const seen = join(directory, 'generations')
-  const generations = () => openGenerations({ random: systemRandom }, { path: seen, key: KEY })
+  const generations = () => openGenerationsFile({ random: systemRandom }, { path: seen, key: KEY })
   const open = (name = 'a.db') =>
     openDatabase(join(directory, name), SCHEMA, { key: KEY, generations: generations() })
   return { path: join(directory, 'a.db'), seen, generations, open }
@@ -58,14 +58,14 @@ describe('database rollback detection', () => {
   it('STO-1 increments the hash-chained generation on every open, close and explicit advance', () => {
     const { open } = newStore()
     const database = open()
-    const first = fingerprint(database)
+    const first = getDatabaseFingerprint(database)
     expect(first).toMatchObject({ name: 'a.db', generation: 1 })
     const second = advanceGeneration(database)
     expect(second).toMatchObject({ epoch: first.epoch, generation: 2 })
     expect(second.digest).not.toBe(first.digest)
     database.close()
     const again = open()
-    expect(fingerprint(again).generation).toBe(4)
+    expect(getDatabaseFingerprint(again).generation).toBe(4)
     for (const earlier of [first, second]) assertNotRolledBack(again, earlier)
     again.close()
   })
@@ -140,7 +140,7 @@ describe('database rollback detection', () => {
 
   it('STO-1 detects a generations file that is missing, older, damaged or from another store', () => {
     const { path, seen, generations, open } = newStore()
-    const other = openGenerations(
+    const other = openGenerationsFile(
       { random: systemRandom },
       { path: `${seen}.other`, key: new Uint8Array(32) },
     )
@@ -187,19 +187,21 @@ describe('database rollback detection', () => {
     cpSync(directory, `${directory}.old`, { recursive: true })
     const database = open()
     for (let i = 0; i < 4; i++) advanceGeneration(database)
-    const kept = fingerprint(database)
+    const kept = getDatabaseFingerprint(database)
     database.close()
     rmSync(directory, { recursive: true })
     cpSync(`${directory}.old`, directory, { recursive: true })
     const older = open()
     expect(thrownErrorCode(() => assertNotRolledBack(older, kept))).toBe('store/rolled-back')
-    while (fingerprint(older).generation < kept.generation + 3) advanceGeneration(older)
+    while (getDatabaseFingerprint(older).generation < kept.generation + 3) advanceGeneration(older)
     expect(() => assertNotRolledBack(older, kept)).toThrow(/diverged from the history/)
-    expect(thrownErrorCode(() => assertNotRolledBack(older, { ...fingerprint(older), name: 'b.db' }))).toBe(
-      'store/swapped',
-    )
     expect(
-      thrownErrorCode(() => assertNotRolledBack(older, { ...fingerprint(older), epoch: '00'.repeat(16) })),
+      thrownErrorCode(() => assertNotRolledBack(older, { ...getDatabaseFingerprint(older), name: 'b.db' })),
+    ).toBe('store/swapped')
+    expect(
+      thrownErrorCode(() =>
+        assertNotRolledBack(older, { ...getDatabaseFingerprint(older), epoch: '00'.repeat(16) }),
+      ),
     ).toBe('store/rolled-back')
     older.close()
   })
@@ -265,7 +267,7 @@ describe('database rollback detection', () => {
 
   it('STO-1 refuses to fingerprint a plaintext database', () => {
     const plain = openDatabase(':memory:', SCHEMA)
-    for (const ask of [fingerprint, advanceGeneration])
+    for (const ask of [getDatabaseFingerprint, advanceGeneration])
       expect(thrownErrorCode(() => ask(plain))).toBe('store/not-sealed')
     plain.close()
   })

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeAll, describe, expect, it } from 'vitest'
-import { temporaryFolder } from './support/folder.ts'
+import { createTestFolder } from './support/folder.ts'
 import {
   type CorruptionOutcome,
   classifyCorruption,
@@ -15,7 +15,7 @@ import {
 import { createBlockCorruptionTester } from './support/one-block-store.ts'
 import { createDatabaseCorruptionTester } from './support/one-database.ts'
 
-const folder = temporaryFolder()
+const folder = createTestFolder()
 const work = join(folder, 'work')
 /** The test corrupts, one at a time, every byte within this distance of a file's start or end. That covers all headers. */
 const EDGE_BYTES = 400

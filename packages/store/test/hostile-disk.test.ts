@@ -1,7 +1,7 @@
 import { cpSync, renameSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeAll, describe, expect, it } from 'vitest'
-import { temporaryFolder } from './support/folder.ts'
+import { createTestFolder } from './support/folder.ts'
 import {
   type CorruptionOutcome,
   classifyCorruption,
@@ -9,13 +9,13 @@ import {
   isCorruptionPossiblyHarmless,
   listFileSizes,
   makeSnapshots,
+  pickBytePositions,
   reportedFileName,
   type StoreSnapshot,
-  samplePositions,
   truncateFile,
 } from './support/hostile.ts'
 
-const folder = temporaryFolder()
+const folder = createTestFolder()
 const work = join(folder, 'work')
 /** How many byte positions are corrupted per file. hostile-disk.heavy.test.ts uses hundreds. */
 const SAMPLES = 2
@@ -61,7 +61,7 @@ describe('disk corruption', { timeout: 300_000 }, () => {
     'STO-1 reports flipped bytes in a store that was %s',
     async (state) => {
       for (const [file, size] of listFileSizes(standings[state])) {
-        for (const at of samplePositions(size, SAMPLES, SEED)) {
+        for (const at of pickBytePositions(size, SAMPLES, SEED)) {
           const outcome = await classifyCorruption(standings[state], work, flipBitInFile(file, at))
           expectNamed(state, file, `${file} at ${at} of ${size}`, outcome)
         }

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
-import { temporaryFolder } from './support/folder.ts'
+import { createTestFolder } from './support/folder.ts'
 import { bundleProgramInto, KILL_CHILD_PATH, runEncryptionKillRounds } from './support/kill-rounds.ts'
 
-const folder = temporaryFolder()
+const folder = createTestFolder()
 
 // test/e2e/killed-writers.heavy.test.ts kills writers 500 times, together with the audit log.
 describe('kill -9', { timeout: 3_600_000 }, () => {

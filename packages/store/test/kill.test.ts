@@ -1,5 +1,5 @@
 import { beforeAll, describe, expect, it } from 'vitest'
-import { temporaryFolder } from './support/folder.ts'
+import { createTestFolder } from './support/folder.ts'
 import {
   bundleProgramInto,
   KILL_CHILD_PATH,
@@ -7,7 +7,7 @@ import {
   runWriterKillRounds,
 } from './support/kill-rounds.ts'
 
-const folder = temporaryFolder()
+const folder = createTestFolder()
 let program: string
 beforeAll(async () => {
   program = await bundleProgramInto(folder, KILL_CHILD_PATH)

@@ -5,9 +5,9 @@ import { VirtualTime } from '@askee/core/testing'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { createBlockStore, fileDiskBytes } from '../src/index.ts'
-import { allocatedBytes, readAllFileBytes, temporaryFolder } from './support/folder.ts'
+import { allocatedBytes, createTestFolder, readAllFileBytes } from './support/folder.ts'
 
-const folder = temporaryFolder()
+const folder = createTestFolder()
 const clock = new VirtualTime()
 const KEY = new Uint8Array(32).fill(7)
 const CHUNK = 256 * 1024

@@ -15,9 +15,9 @@ import {
   VAULT_MIGRATIONS,
   type Vault,
 } from '../src/index.ts'
-import { readAllFileBytes, temporaryFolder, thrownErrorCode } from './support/folder.ts'
+import { createTestFolder, readAllFileBytes, thrownErrorCode } from './support/folder.ts'
 
-const folder = temporaryFolder()
+const folder = createTestFolder()
 const clock = new VirtualTime()
 const KEY = new Uint8Array(32).fill(7)
 const device = (name = 'device') =>
@@ -162,23 +162,26 @@ describe('vault fields', () => {
       "PRAGMA foreign_keys = OFF; UPDATE vault_keys SET epoch = 'x' WHERE subject = 'anna'",
     ],
     ['a row with a changed key ID', "UPDATE vault_keys SET kid = x'00' WHERE subject = 'anna'"],
-  ])('STO-1 with intact keys stay readable after a key rotation that finds %s in the key table', async (_, sql) => {
-    const database = inMemory()
-    const vault = await create(database)
-    const sealed = vault.seal('anna', LOCATION, utf8('Anna'))
-    const others = Array.from({ length: 300 }, (_, i) => vault.seal(`s${i}`, LOCATION, utf8(`field ${i}`)))
-    database.exec(sql)
-    expect(await vault.rotate()).toEqual({ rewrapped: 301 })
-    expect(vault.damaged(10)).toMatchObject([{ subject: 'anna' }])
-    expect(database.prepare('SELECT count(*) FROM vault_epochs').pluck().get()).toBe(1)
-    const later = await create(database)
-    others.forEach((field, i) => {
-      expect(later.open(`s${i}`, LOCATION, field)).toEqual(utf8(`field ${i}`))
-    })
-    expect(thrownErrorCode(() => later.open('anna', LOCATION, sealed))).toMatch(
-      /^store\/(vault-damaged|unknown-key)$/,
-    )
-  })
+  ])(
+    'STO-1 with intact keys stay readable after a key rotation that finds %s in the key table',
+    async (_, sql) => {
+      const database = inMemory()
+      const vault = await create(database)
+      const sealed = vault.seal('anna', LOCATION, utf8('Anna'))
+      const others = Array.from({ length: 300 }, (_, i) => vault.seal(`s${i}`, LOCATION, utf8(`field ${i}`)))
+      database.exec(sql)
+      expect(await vault.rotate()).toEqual({ rewrapped: 301 })
+      expect(vault.damaged(10)).toMatchObject([{ subject: 'anna' }])
+      expect(database.prepare('SELECT count(*) FROM vault_epochs').pluck().get()).toBe(1)
+      const later = await create(database)
+      others.forEach((field, i) => {
+        expect(later.open(`s${i}`, LOCATION, field)).toEqual(utf8(`field ${i}`))
+      })
+      expect(thrownErrorCode(() => later.open('anna', LOCATION, sealed))).toMatch(
+        /^store\/(vault-damaged|unknown-key)$/,
+      )
+    },
+  )
 
   it('STO-2 are never encrypted with a key whose creation was rolled back', async () => {
     const database = inMemory()

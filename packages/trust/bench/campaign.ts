@@ -6,10 +6,10 @@ import type { NodeId, Random, Timestamp } from '@askee/core'
 import {
   aggregateReports,
   applyObservation,
+  createEmptyEvidence,
   initialTrustState,
   mayWork,
   NEWCOMER_RESULT_THRESHOLD,
-  noEvidence,
   resetAccuracy,
   type Tally,
   type TrustState,
@@ -144,7 +144,7 @@ function reportedAccuracy(
       observer: observer.name,
       at: now,
       nodes: new Map([
-        [about.name, { ...noEvidence(now), accuracy: reportOf(observer, about, volunteers.length) }],
+        [about.name, { ...createEmptyEvidence(now), accuracy: reportOf(observer, about, volunteers.length) }],
       ]),
     }))
   return aggregateReports(about.name, reports, now).accuracy

@@ -54,7 +54,7 @@ export interface DetectionFigures {
 }
 
 /** Measures the CPU cost of finding nodes that give wrong results (M-9). Takes about ten seconds. */
-export function measureDetection(): DetectionFigures {
+export function measureDetectionCost(): DetectionFigures {
   // Warms up the compiler.
   timeOf(5000)
   const best = (nodes: number): number => Math.min(timeOf(nodes), timeOf(nodes), timeOf(nodes))
@@ -68,7 +68,7 @@ export function measureDetection(): DetectionFigures {
 }
 
 /** Measures the heap and database size, in megabytes, of a trust store that has loaded `nodes` nodes (M-10). */
-export function measureMemory(nodes: number): number {
+export function measureTrustStoreSize(nodes: number): number {
   setFlagsFromString('--expose-gc')
   const collect: () => void = runInNewContext('gc')
   collect()

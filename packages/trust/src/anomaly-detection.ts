@@ -27,7 +27,7 @@ const OUTLIER_THRESHOLD = 4.6
  * Computes each node's anomaly score, from 0 to 1. The score is based on medians, so a minority of false reports has no effect.
  * An error rate that is typical of the whole mesh is not anomalous. Takes O(n log n) with `observerCount` observers per node.
  */
-export function detectAnomalies({ from, good, bad }: ReportMatrix): Float64Array {
+export function computeAnomalyScores({ from, good, bad }: ReportMatrix): Float64Array {
   const nodes = from.length - 1
   const goodMedians = new Float64Array(nodes)
   const badMedians = new Float64Array(nodes)

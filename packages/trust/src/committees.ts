@@ -1,15 +1,15 @@
 /** Group size in `robustMedian`. If a fifth of all nodes lie, only one group in ten million has a lying majority. */
-export const COMMITTEE_SIZE = 64
+export const MEDIAN_GROUP_SIZE = 64
 
 /**
- * A median of medians that tolerates a minority of arbitrary values. Each group of `COMMITTEE_SIZE` values is replaced by its
+ * A median of medians that tolerates a minority of arbitrary values. Each group of `MEDIAN_GROUP_SIZE` values is replaced by its
  * median, repeatedly, until one value is left. O(n).
  * @param values is overwritten. An attacker must not control the order, or the attacker could put all false values in one group.
  */
 export function robustMedian(values: Float64Array): number {
   let left = values
   while (left.length > 1) {
-    const committees = Math.ceil(left.length / COMMITTEE_SIZE)
+    const committees = Math.ceil(left.length / MEDIAN_GROUP_SIZE)
     for (let i = 0; i < committees; i++) {
       // Split evenly: a small remainder would otherwise weigh as much as a full committee.
       const from = Math.floor((i * left.length) / committees)

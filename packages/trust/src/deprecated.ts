@@ -1,12 +1,12 @@
 // biome-ignore-all assist/source/organizeImports: each alias keeps its comment
 /** @deprecated Use {@link ReportMatrix}. */
 export type { ReportMatrix as Reports } from './anomaly-detection.ts'
-/** @deprecated Use {@link detectAnomalies}. */
-export { detectAnomalies as detect } from './anomaly-detection.ts'
+/** @deprecated Use {@link computeAnomalyScores}. */
+export { computeAnomalyScores as detect } from './anomaly-detection.ts'
 /** @deprecated Use {@link observerCount}. */
 export { observerCount as partnersOf } from './anomaly-detection.ts'
-/** @deprecated Use {@link COMMITTEE_SIZE}. */
-export { COMMITTEE_SIZE as COMMITTEE } from './committees.ts'
+/** @deprecated Use {@link MEDIAN_GROUP_SIZE}. */
+export { MEDIAN_GROUP_SIZE as COMMITTEE } from './committees.ts'
 /** @deprecated Use {@link Criterion}. */
 export type { Criterion as Respect } from './evidence.ts'
 /** @deprecated Use {@link CRITERIA}. */
@@ -25,7 +25,7 @@ export type { ProofTopicComponents as ProofTopicParts } from './proofs/exchange.
 export { combineEvidence as together } from './reports/aggregate.ts'
 /** @deprecated Use {@link MAX_REPORTED_WEIGHT}. */
 export { MAX_REPORTED_WEIGHT as HEARD_AT_MOST } from './reports/aggregate.ts'
-/** @deprecated Use {@link reportedEvidence}. */
+/** @deprecated Use {@link aggregateReports}. */
 export { aggregateReports as heardOf } from './reports/aggregate.ts'
 /** @deprecated Use {@link ReportStore}. */
 export type { ReportStore as Library } from './reports/report-store.ts'
@@ -49,7 +49,7 @@ export type { TrustStore as TrustBook } from './trust-store.ts'
 export type { TrustStoreComponents as TrustBookComponents } from './trust-store.ts'
 /** @deprecated Use {@link createTrustStore}. */
 export { createTrustStore as createTrustBook } from './trust-store.ts'
-/** @deprecated Use {@link MIN_FAMILIAR_RESULTS}. */
+/** @deprecated Use {@link NEWCOMER_RESULT_THRESHOLD}. */
 export { NEWCOMER_RESULT_THRESHOLD as FAMILIAR } from './trust-store.ts'
 /** @deprecated Use {@link decayEvidence}. */
 export { decayEvidence as decayed } from './evidence.ts'
@@ -57,3 +57,13 @@ export { decayEvidence as decayed } from './evidence.ts'
 export { verifyConflictingReports as verifyTwoReports } from './reports/report.ts'
 /** @deprecated Use {@link anomalyScore}. */
 export { anomalyScore as anomalyOf } from './zones.ts'
+/** @deprecated Use {@link EVIDENCE_HALF_LIFE}. */
+export { EVIDENCE_HALF_LIFE as HALF_LIFE } from './evidence.ts'
+/** @deprecated Use {@link createEmptyEvidence}. */
+export { createEmptyEvidence as noEvidence } from './evidence.ts'
+/** @deprecated Use {@link createProofTopicRules}. */
+export { createProofTopicRules as proofTopics } from './proofs/exchange.ts'
+/** @deprecated Use {@link createReportTopicRules}. */
+export { createReportTopicRules as reportTopics } from './reports/exchange.ts'
+/** @deprecated Use {@link ProofVerifiers}. */
+export type { ProofVerifiers as ProofKinds } from './proofs/proof.ts'

@@ -31,12 +31,12 @@ export type Observation =
   | 'wrong'
 
 /** Half-life of evidence. It makes a first quarantine last a week (see `zones.ts`). */
-export const HALF_LIFE: Milliseconds = 4 * 24 * 3_600_000
+export const EVIDENCE_HALF_LIFE: Milliseconds = 4 * 24 * 3_600_000
 
 export const EMPTY_TALLY: Tally = { good: 0, bad: 0 }
 
 /** Empty evidence, for a node that has not been observed. */
-export function noEvidence(at: Timestamp): Evidence {
+export function createEmptyEvidence(at: Timestamp): Evidence {
   return {
     at,
     completion: EMPTY_TALLY,
@@ -49,7 +49,7 @@ export function noEvidence(at: Timestamp): Evidence {
 /** Decays evidence to the time `now`. A clock that went backwards changes nothing. */
 export function decayEvidence(evidence: Evidence, now: Timestamp): Evidence {
   if (now <= evidence.at) return evidence
-  const weight = 2 ** ((evidence.at - now) / HALF_LIFE)
+  const weight = 2 ** ((evidence.at - now) / EVIDENCE_HALF_LIFE)
   const of = ({ good, bad }: Tally): Tally => ({ good: good * weight, bad: bad * weight })
   const { completion, accuracy, uptime, participation } = evidence
   return {

@@ -3,17 +3,17 @@
  * zones. The trust store persists this node's own observations.
  */
 
-export { detectAnomalies, observerCount, type ReportMatrix } from './anomaly-detection.ts'
-export { COMMITTEE_SIZE, medianOf, robustMedian } from './committees.ts'
+export { computeAnomalyScores, observerCount, type ReportMatrix } from './anomaly-detection.ts'
+export { MEDIAN_GROUP_SIZE, medianOf, robustMedian } from './committees.ts'
 export * from './deprecated.ts'
 export {
   CRITERIA,
   type Criterion,
+  createEmptyEvidence,
   decayEvidence,
   EMPTY_TALLY,
+  EVIDENCE_HALF_LIFE,
   type Evidence,
-  HALF_LIFE,
-  noEvidence,
   type Observation,
   type Tally,
   withObservation,
@@ -22,14 +22,14 @@ export { applyFault, type Fault } from './fault.ts'
 export type { KnownNode, ZoneChange, ZoneChangeCause } from './node-table.ts'
 export {
   createProofExchange,
+  createProofTopicRules,
   PROOFS_TOPIC,
   type ProofExchange,
   type ProofTopicComponents,
-  proofTopics,
 } from './proofs/exchange.ts'
-export type { Conviction, Proof, ProofKinds } from './proofs/proof.ts'
+export type { Conviction, Proof, ProofVerifiers } from './proofs/proof.ts'
 export { aggregateReports, combineEvidence, MAX_REPORTED_WEIGHT } from './reports/aggregate.ts'
-export { createReportExchange, type ReportExchange, reportTopics } from './reports/exchange.ts'
+export { createReportExchange, createReportTopicRules, type ReportExchange } from './reports/exchange.ts'
 export { type Report, verifyConflictingReports } from './reports/report.ts'
 export type { ReportStore } from './reports/report-store.ts'
 export {
@@ -49,7 +49,7 @@ export {
   trustStateAt,
 } from './trust-state.ts'
 export {
-  createMemoryTrust,
+  createMemoryTrustStore,
   createTrustStore,
   NEWCOMER_RESULT_THRESHOLD,
   type TrustRecords,

@@ -1,5 +1,5 @@
 import { betaQuantile } from './beta.ts'
-import { CRITERIA, type Criterion, type Evidence, noEvidence, type Tally } from './evidence.ts'
+import { CRITERIA, type Criterion, createEmptyEvidence, type Evidence, type Tally } from './evidence.ts'
 
 /** The weight of each criterion. They sum to 1. */
 const WEIGHTS: Readonly<Record<Criterion, number>> = {
@@ -27,7 +27,7 @@ export function reputationOf(evidence: Evidence): number {
   )
 }
 
-const INITIAL_REPUTATION = reputationOf(noEvidence(0))
+const INITIAL_REPUTATION = reputationOf(createEmptyEvidence(0))
 
 /**
  * Returns `reputation`, or 0 if it is no higher than the reputation of a node without any results. The result is compared with a

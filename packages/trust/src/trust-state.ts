@@ -1,9 +1,9 @@
 import type { Milliseconds, Timestamp } from '@askee/core'
 import {
+  createEmptyEvidence,
   decayEvidence,
   EMPTY_TALLY,
   type Evidence,
-  noEvidence,
   type Observation,
   withObservation,
 } from './evidence.ts'
@@ -20,7 +20,7 @@ export interface TrustState {
 }
 
 export function initialTrustState(now: Timestamp): TrustState {
-  return { evidence: noEvidence(now), zone: 'monitored', since: now, until: null }
+  return { evidence: createEmptyEvidence(now), zone: 'monitored', since: now, until: null }
 }
 
 /** Whether a node in this state may be given new work. */

@@ -10,7 +10,7 @@ import {
   type Timers,
 } from '@askee/core'
 import { createDeferredSync, type Database } from '@askee/store'
-import { decayEvidence, type Evidence, noEvidence, type Observation } from './evidence.ts'
+import { createEmptyEvidence, decayEvidence, type Evidence, type Observation } from './evidence.ts'
 import { applyFault, type Fault, isProvenFault } from './fault.ts'
 import {
   createMemoryNodeTable,
@@ -123,9 +123,9 @@ export function createTrustStore({ database, ...components }: TrustStoreComponen
 }
 
 /** Creates an in-memory trust store for simulations. It applies the same rules, without reports or proofs. */
-export function createMemoryTrust(clock: Pick<Clock, 'now'>): TrustRecords {
+export function createMemoryTrustStore(clock: Pick<Clock, 'now'>): TrustRecords {
   const never = () => () => {}
-  const unreported = { of: () => noEvidence(clock.now()) }
+  const unreported = { of: () => createEmptyEvidence(clock.now()) }
   return new TableTrustStore(
     { clock, timers: { after: never, every: never }, logger: silentLogger },
     {

@@ -1,6 +1,6 @@
 import type { Milliseconds, Timestamp } from '@askee/core'
 import { betaCdf } from './beta.ts'
-import { HALF_LIFE, type Tally } from './evidence.ts'
+import { EVIDENCE_HALF_LIFE, type Tally } from './evidence.ts'
 
 /**
  * The trust zones that a node can be in.
@@ -50,7 +50,7 @@ const MINUTE = 60_000
  * Returns the quarantine duration for a time-decayed count of wrong results, rounded up to minutes. A count of 1 gives a week.
  */
 export function quarantineDuration(bad: number): Milliseconds {
-  return Math.ceil((HALF_LIFE * Math.log2(bad / RELEASE_WEIGHT)) / MINUTE) * MINUTE
+  return Math.ceil((EVIDENCE_HALF_LIFE * Math.log2(bad / RELEASE_WEIGHT)) / MINUTE) * MINUTE
 }
 
 /**

@@ -1,6 +1,12 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { detectAnomalies, nextZone, observerCount, type ReportMatrix, robustMedian } from '../src/index.ts'
+import {
+  computeAnomalyScores,
+  nextZone,
+  observerCount,
+  type ReportMatrix,
+  robustMedian,
+} from '../src/index.ts'
 
 /** Builds a matrix from one list per node, with a [good, bad] pair per observer. */
 function reports(nodes: readonly (readonly (readonly [number, number])[])[]): ReportMatrix {
@@ -22,7 +28,7 @@ describe('anomaly detection from reports', () => {
           ...Array.from({ length: observers - lies.length }, () => seen),
         ]
         const good = Array.from({ length: 8 }, () => honest([30, 0], slander))
-        const [first, ...others] = [...detectAnomalies(reports([honest([0, 3], flattery), ...good]))]
+        const [first, ...others] = [...computeAnomalyScores(reports([honest([0, 3], flattery), ...good]))]
         expect(nextZone('trusted', first as number)).toBe('quarantined')
         for (const anomaly of others) expect(nextZone('monitored', anomaly)).toBe('trusted')
       }),
@@ -55,7 +61,7 @@ describe('anomaly detection from reports', () => {
   it('TRU-4 flags only outliers when all nodes have some errors', () => {
     const rate = (share: number) => Array.from({ length: 20 }, () => [100 - share, share] as const)
     const mesh = [10, 11, 12, 13, 14, 15, 16, 17, 18, 60].map(rate)
-    const anomalies = [...detectAnomalies(reports(mesh))]
+    const anomalies = [...computeAnomalyScores(reports(mesh))]
     expect(anomalies.findIndex((anomaly) => anomaly > 0.95)).toBe(9)
   })
 })

@@ -4,11 +4,11 @@ import { openDatabase } from '@askee/store'
 import { afterEach, describe, expect, it } from 'vitest'
 import {
   createProofExchange,
+  createProofTopicRules,
   createTrustStore,
   PROOFS_TOPIC,
   type Proof,
-  type ProofKinds,
-  proofTopics,
+  type ProofVerifiers,
   TRUST_MIGRATIONS,
 } from '../src/index.ts'
 import { PROOFS_PROTOCOL } from '../src/proofs/exchange.ts'
@@ -21,7 +21,7 @@ const LIAR = 'liar' as NodeId
  * A fake proof kind, whose documents are a node id and a verdict. Real kinds are tested in their own
  * packages.
  */
-const KINDS: ProofKinds = {
+const KINDS: ProofVerifiers = {
   confession: ([node, verdict]) => {
     if (Buffer.from(verdict ?? []).toString() !== 'guilty') throw new AskeeError('test/no-proof', 'nothing')
     return { node: Buffer.from(node ?? []).toString() as NodeId, at: time.now() }
@@ -47,7 +47,7 @@ describe('the proof exchange', () => {
   async function join(name: string) {
     const store = createStore()
     const parts = { book: store, kinds: KINDS }
-    const mesh = network.node(name as NodeId, { topics: proofTopics(parts) })
+    const mesh = network.node(name as NodeId, { topics: createProofTopicRules(parts) })
     const timers = time
     const exchange = createProofExchange({ ...parts, mesh, timers, logger: silentLogger })
     for (const part of [store, mesh, exchange]) {
@@ -75,7 +75,9 @@ describe('the proof exchange', () => {
     const early = await join('early')
     const { timers } = early
     const store = createStore()
-    const mesh = network.node('late' as NodeId, { topics: proofTopics({ book: store, kinds: KINDS }) })
+    const mesh = network.node('late' as NodeId, {
+      topics: createProofTopicRules({ book: store, kinds: KINDS }),
+    })
     await mesh.start()
     stops.push(() => mesh.stop())
     await timers.advance(1)
@@ -89,7 +91,7 @@ describe('the proof exchange', () => {
 
   it('TRU-3 forwards only valid proofs, and each of them only once', async () => {
     const { book: store, exchange, mesh } = await join('dora')
-    const rules = proofTopics({ book: store, kinds: KINDS }).get(PROOFS_TOPIC)
+    const rules = createProofTopicRules({ book: store, kinds: KINDS }).get(PROOFS_TOPIC)
     const verdict = (kind: string, documents: Uint8Array[]) =>
       rules?.validate({ from: mesh.self, body: encodeProof(kind, documents) })
     expect(verdict('confession', [utf8(LIAR), utf8('innocent')])).toBe('reject')
@@ -107,7 +109,7 @@ describe('a peer that returns a new proof for every request', () => {
   it('TRU-5 is asked for proofs only a limited number of times', async () => {
     const network = createMemoryMeshNetwork()
     const store = createStore()
-    const topics = proofTopics({ book: store, kinds: KINDS })
+    const topics = createProofTopicRules({ book: store, kinds: KINDS })
     const [mesh, liar] = [network.node('anna' as NodeId, { topics }), network.node(LIAR, { topics })]
     const limits = {
       maxRequestBytes: 1e5,

@@ -6,13 +6,13 @@ import fc from 'fast-check'
 import { afterEach, describe, expect, it } from 'vitest'
 import {
   aggregateReports,
+  createEmptyEvidence,
   createProofExchange,
+  createProofTopicRules,
   createReportExchange,
+  createReportTopicRules,
   createTrustStore,
   MAX_REPORTED_WEIGHT,
-  noEvidence,
-  proofTopics,
-  reportTopics,
   TRUST_MIGRATIONS,
   type TrustStore,
   verifyConflictingReports,
@@ -32,7 +32,7 @@ afterEach(async () => {
   for (const stop of stops.splice(0).reverse()) await stop()
 })
 
-const saw = (good: number, bad = 0) => ({ ...noEvidence(time.now()), accuracy: { good, bad } })
+const saw = (good: number, bad = 0) => ({ ...createEmptyEvidence(time.now()), accuracy: { good, bad } })
 const times = (count: number, act: () => void): void => {
   for (let i = 0; i < count; i++) act()
 }
@@ -59,7 +59,7 @@ describe('reported evidence', () => {
     const report = (observer: string, accuracy: { good: number; bad: number }) => ({
       observer: observer as NodeId,
       at: time.now(),
-      nodes: new Map([[NEWCOMER, { ...noEvidence(time.now()), accuracy }]]),
+      nodes: new Map([[NEWCOMER, { ...createEmptyEvidence(time.now()), accuracy }]]),
     })
     fc.assert(
       fc.property(fc.array(any, { maxLength: 6 }), fc.nat(9), (lies, good) => {
@@ -121,7 +121,7 @@ describe('the report exchange', () => {
     const store = createStore()
     const parts = { book: store, kinds: KINDS }
     const mesh = network.node(identity.id, {
-      topics: new Map([...proofTopics(parts), ...reportTopics(time)]),
+      topics: new Map([...createProofTopicRules(parts), ...createReportTopicRules(time)]),
     })
     const proofs = createProofExchange({ ...parts, mesh, timers: time, logger: silentLogger })
     const exchange = createReportExchange({
@@ -177,7 +177,7 @@ describe('the report exchange', () => {
   it('NET-3 fits two reports of maximum size into one proof', () => {
     const identity = createIdentity(random)
     const evidence = {
-      ...noEvidence(0),
+      ...createEmptyEvidence(0),
       ...Object.fromEntries(
         ['completion', 'accuracy', 'uptime', 'participation'].map((name) => [name, { good: 1e9, bad: 1e9 }]),
       ),

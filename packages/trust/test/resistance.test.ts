@@ -1,9 +1,9 @@
-import { quickOrThorough } from '@askee/core/testing'
+import { chooseCaseCount } from '@askee/core/testing'
 import { describe, expect, it } from 'vitest'
 import { measureAttackResistance } from '../bench/resistance.ts'
 
-const SHARES = quickOrThorough([0.3], [0.1, 0.2, 0.3])
-const SEEDS = quickOrThorough(1, 2)
+const SHARES = chooseCaseCount([0.3], [0.1, 0.2, 0.3])
+const SEEDS = chooseCaseCount(1, 2)
 
 describe('a pool with many colluding volunteers', () => {
   // On-off attackers occasionally share a task while both are trusted.

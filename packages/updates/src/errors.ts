@@ -20,7 +20,7 @@ export type UpdateErrorCode =
   | 'update/damaged'
   | 'update/unreachable'
 
-export function updateError(
+export function createUpdateError(
   code: UpdateErrorCode,
   text: string,
   cause?: unknown,

@@ -4,9 +4,10 @@
  */
 
 export { compareVersions } from '@askee/core'
+export * from './deprecated.ts'
 export type { UpdateErrorCode } from './errors.ts'
 export {
-  openReleases,
+  openReleaseClient,
   type Release,
   type ReleaseFile,
   type Releases,

@@ -6,7 +6,7 @@ import {
   type Targets,
   type Timestamp,
 } from '@tufjs/models'
-import { updateError } from './errors.ts'
+import { createUpdateError } from './errors.ts'
 
 export interface MetadataTypeByRole {
   readonly root: Root
@@ -29,7 +29,7 @@ export function parseMetadata<R extends RoleName>(role: R, text: string): Metada
       throw new RangeError(`version ${version}, expires ${expires}`)
     return metadata as Metadata<Root | Timestamp | Snapshot | Targets> as Metadata<MetadataTypeByRole[R]>
   } catch (cause) {
-    throw updateError(
+    throw createUpdateError(
       'update/damaged',
       `The file of the role ${role} is damaged, or is not TUF metadata.`,
       cause,
@@ -58,9 +58,9 @@ export function assertSigned(
     const other = Object.keys(roles).find((name) => foreign.some((id) => roles[name]?.keyIDs.includes(id)))
     if (other !== undefined) {
       const text = `The keys of the role ${other} signed for the role ${role}, which is not allowed.`
-      throw updateError('update/wrong-role', text, cause)
+      throw createUpdateError('update/wrong-role', text, cause)
     }
     const text = `The role ${role} needs ${threshold} valid signatures of its keys and has fewer: this does not come from Askee's maintainers.`
-    throw updateError('update/signatures', text, cause)
+    throw createUpdateError('update/signatures', text, cause)
   }
 }

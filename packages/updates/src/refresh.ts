@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
 import type { Metadata, MetaFile, Root, Snapshot, Targets, Timestamp } from '@tufjs/models'
-import { updateError } from './errors.ts'
+import { createUpdateError } from './errors.ts'
 import { assertSigned, parseMetadata, type RoleName } from './metadata.ts'
 import type { Repository } from './repository.ts'
 
@@ -55,7 +55,7 @@ export async function refreshMetadata(
     const path = `metadata/${version === undefined ? '' : `${version}.`}${role}.json`
     const bytes = await repository.read(path, MAX_BYTES[role])
     if (bytes !== undefined) return bytes
-    throw updateError(
+    throw createUpdateError(
       'update/unreachable',
       `There is no ${path}: this place has no releases, or a part of it is missing.`,
     )
@@ -63,7 +63,7 @@ export async function refreshMetadata(
   const assertFresh = (role: RoleName, { signed }: Metadata<Root | Timestamp | Snapshot | Targets>): void => {
     if (!signed.isExpired(new Date(now))) return
     const text = `The metadata at this place expired at ${signed.expires} (${role}): somebody may be hiding newer releases from you. Check your computer's clock, and try again later or from another place.`
-    throw updateError('update/freeze', text)
+    throw createUpdateError('update/freeze', text)
   }
 
   let root = parseMetadata('root', trusted.root)
@@ -77,7 +77,7 @@ export async function refreshMetadata(
     assertSigned(next, 'root', next)
     if (next.signed.version !== version) {
       const text = `This place gives root ${next.signed.version} for root ${version}: somebody is serving you older keys.`
-      throw updateError('update/rollback', text)
+      throw createUpdateError('update/rollback', text)
     }
     // Step 5.3.11. It is stored together with the root, so that a refresh that fails later cannot skip it.
     const discarded = hasOtherOnlineKeys(root.signed, next.signed) && {
@@ -116,7 +116,7 @@ export async function refreshMetadata(
   assertPublishedTogether('snapshot', snapshotMeta, snapshotBytes, snapshot.signed.version)
   const meta = snapshot.signed.meta['targets.json']
   if (meta === undefined)
-    throw updateError('update/damaged', 'The file of the role snapshot names no releases.')
+    throw createUpdateError('update/damaged', 'The file of the role snapshot names no releases.')
   assertNotOlder('targets', meta.version, previous?.snapshot?.signed.meta['targets.json']?.version)
   assertFresh('snapshot', snapshot)
   trust({ snapshot: snapshotBytes.toString() })
@@ -157,7 +157,7 @@ function storedIfSigned<R extends (typeof ONLINE_ROLES)[number]>(
 function assertNotOlder(role: RoleName, version: number, least = 0): void {
   if (version >= least) return
   const text = `This place offers version ${version} of the role ${role}, and this computer has seen version ${least}: somebody is serving you an older release.`
-  throw updateError('update/rollback', text)
+  throw createUpdateError('update/rollback', text)
 }
 
 /**
@@ -174,9 +174,9 @@ function assertPublishedTogether(
     meta.verify(bytes)
     if (version === meta.version) return
   } catch (cause) {
-    throw updateError('update/mix-and-match', mixed(role), cause)
+    throw createUpdateError('update/mix-and-match', mixed(role), cause)
   }
-  throw updateError('update/mix-and-match', mixed(role))
+  throw createUpdateError('update/mix-and-match', mixed(role))
 }
 
 function mixed(role: RoleName): string {

@@ -4,7 +4,7 @@ import { type Clock, compareVersions, parse, type Timers } from '@askee/core'
 import { writeDurably } from '@askee/store'
 import type { TargetFile } from '@tufjs/models'
 import { z } from 'zod'
-import { updateError } from './errors.ts'
+import { createUpdateError } from './errors.ts'
 import { parseMetadata } from './metadata.ts'
 import { initialTrustedMetadata, refreshMetadata, type TrustedMetadata } from './refresh.ts'
 import { openRepository } from './repository.ts'
@@ -66,14 +66,14 @@ export interface ReleasesInit {
  * Opens the release repository, trusting the given root metadata.
  * @throws AskeeError `update/damaged` if `root` is invalid, `update/unreachable` if no location is configured
  */
-export function openReleases(
+export function openReleaseClient(
   { root, place: named, memory }: ReleasesInit,
   { clock, timers }: { readonly clock: Pick<Clock, 'now'>; readonly timers: Pick<Timers, 'every'> },
 ): Releases {
   // A newer stored root may have moved the repository.
   const place = named ?? locationOf(initialTrustedMetadata(root, loadTrusted(memory)).root)
   if (place === undefined) {
-    throw updateError(
+    throw createUpdateError(
       'update/unreachable',
       'No source of releases is set: name the folder or address with --from.',
     )
@@ -94,14 +94,15 @@ export function openReleases(
       const target = targets[name]
       const digest = target?.hashes.sha256
       if (target === undefined || digest === undefined || target.length > MAX_FILE_BYTES)
-        throw updateError('update/damaged', `${name} is not a file of this release.`)
+        throw createUpdateError('update/damaged', `${name} is not a file of this release.`)
       const bytes = await repository.read(`targets/${digest}.${name}`, target.length)
-      if (bytes === undefined) throw updateError('update/unreachable', `${name} is missing at ${place}.`)
+      if (bytes === undefined)
+        throw createUpdateError('update/unreachable', `${name} is missing at ${place}.`)
       try {
         await target.verify(Readable.from([bytes]))
       } catch (cause) {
         const text = `${name} is not the file that the maintainers signed. It was not kept.`
-        throw updateError('update/wrong-file', text, cause)
+        throw createUpdateError('update/wrong-file', text, cause)
       }
       return bytes
     },
@@ -131,7 +132,8 @@ function newestOf(targets: readonly TargetFile[]): Release {
       : []
   })
   const [first] = files.toSorted((a, b) => compareVersions(b.version, a.version))
-  if (first === undefined) throw updateError('update/unreachable', 'No release was published there yet.')
+  if (first === undefined)
+    throw createUpdateError('update/unreachable', 'No release was published there yet.')
   const { version, notes } = first
   return {
     version,

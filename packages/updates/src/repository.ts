@@ -1,7 +1,7 @@
 import { type FileHandle, open } from 'node:fs/promises'
 import { join } from 'node:path'
-import { AskeeError, fileError, type Timers } from '@askee/core'
-import { updateError } from './errors.ts'
+import { AskeeError, type Timers, toFileError } from '@askee/core'
+import { createUpdateError } from './errors.ts'
 
 /**
  * A download is aborted if it receives fewer bytes than this in `PROGRESS_INTERVAL_MS`. At that speed, downloading a release
@@ -44,7 +44,7 @@ export function openRepository(from: string, timers: Pick<Timers, 'every'>): Rep
           received += piece.byteLength
           // Leaving the loop closes the file or the connection.
           if (received > maxBytes) {
-            throw updateError(
+            throw createUpdateError(
               'update/endless-data',
               `${place} is larger than allowed (${maxBytes} bytes). Nothing of it was kept.`,
             )
@@ -55,10 +55,10 @@ export function openRepository(from: string, timers: Pick<Timers, 'every'>): Rep
       } catch (error) {
         if (slow.signal.aborted) {
           const text = `${place} is downloading too slowly. Try again later, or from another place.`
-          throw updateError('update/slow-retrieval', text, error)
+          throw createUpdateError('update/slow-retrieval', text, error)
         }
         if (error instanceof AskeeError) throw error
-        throw updateError('update/unreachable', `${place} cannot be read (${reasonOf(error)}).`, error)
+        throw createUpdateError('update/unreachable', `${place} cannot be read (${reasonOf(error)}).`, error)
       } finally {
         stopChecks()
       }
@@ -75,7 +75,7 @@ async function download(
   await body?.cancel()
   if (status === 404 || status === 403 || status === 410) return undefined
   const hint = status >= 300 && status < 400 ? ': it redirects. Name the address that it redirects to' : ''
-  throw updateError('update/unreachable', `${address} answers with status ${status}${hint}.`)
+  throw createUpdateError('update/unreachable', `${address} answers with status ${status}${hint}.`)
 }
 
 async function readFile(path: string): Promise<AsyncIterable<Uint8Array> | undefined> {
@@ -84,7 +84,7 @@ async function readFile(path: string): Promise<AsyncIterable<Uint8Array> | undef
     file = await open(path)
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined
-    throw fileError(error, path) ?? error
+    throw toFileError(error, path) ?? error
   }
   return chunksOf(file)
 }

@@ -3,16 +3,16 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { systemRandom } from '@askee/core'
 import { expect, it } from 'vitest'
-import { changeKeysPassphrase, makeKeys, openKeys } from '../src/maintain/index.ts'
+import { changeKeysPassphrase, generateReleaseKeyFiles, unlockReleaseKeys } from '../src/maintain/index.ts'
 
 it('UPD-1 release keys unlock only with their current passphrase', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'askee-release-keys-'))
   try {
-    expect(await makeKeys(folder, 'secret', systemRandom)).toHaveLength(8)
-    const guess = openKeys(folder, 'guess', systemRandom)
+    expect(await generateReleaseKeyFiles(folder, 'secret', systemRandom)).toHaveLength(8)
+    const guess = unlockReleaseKeys(folder, 'guess', systemRandom)
     await expect(guess).rejects.toMatchObject({ code: 'keys/wrong-passphrase' })
     expect(await changeKeysPassphrase(folder, 'secret', 'next', systemRandom)).toHaveLength(8)
-    const { keys, publicKeys } = await openKeys(folder, 'next', systemRandom)
+    const { keys, publicKeys } = await unlockReleaseKeys(folder, 'next', systemRandom)
     expect(keys.map(({ role, identity }) => ({ role, publicKey: Buffer.from(identity.publicKey) }))).toEqual(
       publicKeys,
     )

@@ -7,7 +7,7 @@ import { Metadata, Signature, Targets } from '@tufjs/models'
 import { proposeRelease, proposeRoot, signAndPublish } from '../src/maintain/index.ts'
 import { type RoleKey, toTufKey } from '../src/maintain/role-key.ts'
 import { parseMetadata } from '../src/metadata.ts'
-import { openReleases, type Releases } from '../src/releases.ts'
+import { openReleaseClient, type Releases } from '../src/releases.ts'
 
 export const DAY_MS = 86_400_000
 const ROLES = ['root', 'root', 'root', 'targets', 'targets', 'targets', 'snapshot', 'timestamp'] as const
@@ -16,7 +16,7 @@ export function generateRoleKeys(): RoleKey[] {
   return ROLES.map((role) => ({ role, identity: createIdentity(systemRandom) }))
 }
 
-export const publicKeys = (keys: readonly RoleKey[]) =>
+export const toRolePublicKeys = (keys: readonly RoleKey[]) =>
   keys.map(({ role, identity }) => ({ role, publicKey: identity.publicKey }))
 
 /** A signed release repository with a client that reads it. */
@@ -28,7 +28,7 @@ export class TestRepository {
   root: string
 
   constructor() {
-    proposeRoot(this, publicKeys(this.keys))
+    proposeRoot(this, toRolePublicKeys(this.keys))
     signAndPublish(this)
     this.root = this.read('1.root.json')
   }
@@ -43,7 +43,7 @@ export class TestRepository {
   /** Opens an update client. @param place a mirror to use instead of the repository */
   look(place = this.folder): Releases {
     const timers = { every: () => () => undefined }
-    return openReleases(
+    return openReleaseClient(
       { root: this.root, place, memory: join(this.home, 'trusted.json') },
       { clock: { now: () => this.now }, timers },
     )

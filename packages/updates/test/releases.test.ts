@@ -9,9 +9,15 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { proposeRelease, proposeRoot, signAndPublish } from '../src/maintain/index.ts'
 import { signMetadata } from '../src/maintain/role-key.ts'
 import { parseMetadata } from '../src/metadata.ts'
-import { openReleases } from '../src/releases.ts'
+import { openReleaseClient } from '../src/releases.ts'
 import { openRepository } from '../src/repository.ts'
-import { DAY_MS, generateRoleKeys, publicKeys, publishForgedTargets, TestRepository } from './published.ts'
+import {
+  DAY_MS,
+  generateRoleKeys,
+  publishForgedTargets,
+  TestRepository,
+  toRolePublicKeys,
+} from './published.ts'
 
 let published: TestRepository
 beforeEach(() => {
@@ -66,7 +72,7 @@ describe('releases', () => {
     const keys = generateRoleKeys()
     // Two of the three old holders agree; the third is lost.
     published.keys = [...keys, ...old.filter(({ role }) => role === 'root').slice(0, 2)]
-    proposeRoot(published, publicKeys(keys))
+    proposeRoot(published, toRolePublicKeys(keys))
     expect(signAndPublish(published)).toEqual([])
     expect(await newest()).toMatchObject({ version: '0.2.0' })
     // An attacker with all the old keys publishes with them.
@@ -76,17 +82,17 @@ describe('releases', () => {
   })
 
   it('UPD-1 uses the repository location from the newest root metadata', async () => {
-    const place = () => openReleases({ root: published.root, memory }, system).place
+    const place = () => openReleaseClient({ root: published.root, memory }, system).place
     const memory = join(published.home, 'trusted.json')
     const system = { clock: { now: () => published.now }, timers: new VirtualTime() }
     published.release('0.2.0')
-    proposeRoot(published, publicKeys(published.keys), 'https://example.org/moved')
+    proposeRoot(published, toRolePublicKeys(published.keys), 'https://example.org/moved')
     signAndPublish(published)
     expect(place).toThrow('No source of releases')
     await newest()
     expect(place()).toBe('https://example.org/moved')
     // A renewed root keeps the location.
-    proposeRoot(published, publicKeys(published.keys))
+    proposeRoot(published, toRolePublicKeys(published.keys))
     signAndPublish(published)
     await newest()
     expect(place()).toBe('https://example.org/moved')
@@ -227,7 +233,7 @@ describe('attacks from the TUF specification', () => {
       ...generateRoleKeys().filter(({ role }) => role === 'timestamp'),
     ]
     published.keys = keys
-    proposeRoot(published, publicKeys(keys))
+    proposeRoot(published, toRolePublicKeys(keys))
     signAndPublish(published)
     expect(await newest()).toMatchObject({ version: '0.3.0' })
   })
@@ -255,7 +261,7 @@ describe('attacks from the TUF specification', () => {
         ...published.keys.filter(({ role }) => role !== rotated),
         ...generateRoleKeys().filter(({ role }) => role === rotated),
       ]
-      proposeRoot(published, publicKeys(published.keys))
+      proposeRoot(published, toRolePublicKeys(published.keys))
       signAndPublish(published)
       if (source === 'a new release') published.root = published.read('2.root.json')
       expect(await newest()).toMatchObject({ version: '0.3.0' })

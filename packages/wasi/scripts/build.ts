@@ -9,8 +9,8 @@ import {
   ADAPTER_FILES,
   COMPILED_FOLDER,
   compileAdapters,
-  DIGEST_FILE,
   PACKAGE_FOLDER,
+  SOURCE_DIGEST_PATH,
   sourceDigest,
 } from './compile.ts'
 
@@ -21,7 +21,7 @@ else await buildIfChanged(BUILD, makeAdapter)
 
 async function makeAdapter(): Promise<readonly string[]> {
   mkdirSync(BUILD, { recursive: true })
-  if (readFileSync(DIGEST_FILE, 'utf8').trim() === sourceDigest())
+  if (readFileSync(SOURCE_DIGEST_PATH, 'utf8').trim() === sourceDigest())
     for (const name of ADAPTER_FILES) cpSync(join(COMPILED_FOLDER, name), join(BUILD, name))
   else await compileAdapters(BUILD)
   return ['assembly', 'compiled', 'scripts'].flatMap((folder) =>
@@ -31,5 +31,5 @@ async function makeAdapter(): Promise<readonly string[]> {
 
 async function keepAdapter(): Promise<void> {
   await compileAdapters(COMPILED_FOLDER)
-  writeFileSync(DIGEST_FILE, `${sourceDigest()}\n`)
+  writeFileSync(SOURCE_DIGEST_PATH, `${sourceDigest()}\n`)
 }

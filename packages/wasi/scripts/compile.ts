@@ -9,7 +9,7 @@ export const COMPILED_FOLDER: string = join(PACKAGE_FOLDER, 'compiled')
 /** File names of the two builds of the adapter: without and with support for shared files. */
 export const ADAPTER_FILES: readonly string[] = ['adapter.wasm', 'adapter-shared.wasm']
 /** File with the digest of the sources from which the adapter was compiled. */
-export const DIGEST_FILE: string = join(PACKAGE_FOLDER, 'compiled/sources.sha256')
+export const SOURCE_DIGEST_PATH: string = join(PACKAGE_FOLDER, 'compiled/sources.sha256')
 
 const SOURCES = join(PACKAGE_FOLDER, 'assembly')
 const OPTIONS = [

@@ -19,7 +19,7 @@ const STACK_DIVISOR = 4
  * How a WASI program exchanges data with its task.
  * - `plain`: the task's input is the program's stdin, and the task's output is the program's stdout
  * - `described`: the input also carries arguments, environment and files, and the output also carries files and the exit code
- *   (see `encodeProgramInput` and `readOutput`)
+ *   (see `encodeProgramInput` and `decodeProgramOutput`)
  */
 export type InputFormat = 'plain' | 'described'
 

@@ -7,5 +7,5 @@
 export * from './deprecated.ts'
 export { type ImageFile, type ImageLayout, layoutImage } from './image.ts'
 export { encodeProgramInput, type ProgramFile, type ProgramInput } from './input.ts'
-export { type ProgramOutput, readOutput } from './output.ts'
+export { decodeProgramOutput, type ProgramOutput } from './output.ts'
 export { type PreparedTask, type PrepareOptions, prepareTask } from './prepare.ts'

@@ -24,7 +24,7 @@ const HEAD_BYTES = 5
  *
  * @throws AskeeError `wasi/output` if the output is malformed
  */
-export function readOutput(output: Uint8Array): ProgramOutput {
+export function decodeProgramOutput(output: Uint8Array): ProgramOutput {
   const view = new DataView(output.buffer, output.byteOffset, output.byteLength)
   const stdout: Uint8Array[] = []
   const stderr: Uint8Array[] = []

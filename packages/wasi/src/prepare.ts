@@ -1,7 +1,7 @@
 import { AskeeError, type Digest, digestOf } from '@askee/core'
 import {
   type Admission,
-  check,
+  checkAdmissible,
   lowerModule,
   surveyModule,
   WASM_ERROR_CODES,
@@ -58,10 +58,10 @@ export async function prepareTask(
     const limits = { maxMemoryBytes: memoryBytes }
     const linked = isProgram ? await linkAdapter(bytes, memoryBytes, input, shared) : undefined
     let module = linked?.module ?? withMemoryMaximum(lowerIfNeeded(bytes), memoryBytes)
-    let admission = check(module, limits)
+    let admission = checkAdmissible(module, limits)
     if (stack === 'deep' && !admission.deepStack) {
       module = withDeepStack(module)
-      admission = check(module, limits)
+      admission = checkAdmissible(module, limits)
     }
     const networkFunctions = survey.imports.map(({ name }) => name).filter((name) => /^sock_/.test(name))
     const kind = isProgram ? 'program' : 'task'
@@ -86,7 +86,7 @@ const LOWERABLE: readonly string[] = ['wasm/exceptions', 'wasm/reference-types',
  */
 function lowerIfNeeded(task: Uint8Array): Uint8Array {
   try {
-    check(task, { abi: 'none' })
+    checkAdmissible(task, { abi: 'none' })
     return task
   } catch (error) {
     return error instanceof AskeeError && LOWERABLE.includes(error.code) ? lowerModule(task) : task

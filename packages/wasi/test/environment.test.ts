@@ -2,7 +2,13 @@ import { utf8 } from '@askee/core'
 import { instrument, surveyModule } from '@askee/wasm'
 import { runInV8 } from '@askee/wasm/testing'
 import { describe, expect, it } from 'vitest'
-import { encodeProgramInput, layoutImage, type ProgramInput, prepareTask, readOutput } from '../src/index.ts'
+import {
+  decodeProgramOutput,
+  encodeProgramInput,
+  layoutImage,
+  type ProgramInput,
+  prepareTask,
+} from '../src/index.ts'
 import { compileForWasi } from './programs/compile.ts'
 
 const MEMORY = 64 * 2 ** 20
@@ -22,7 +28,7 @@ async function run(command: string, input: Partial<ProgramInput> = {}, shared?: 
     outputBytes: MEMORY,
     ...(shared && { shared }),
   })
-  const { stdout, stderr, files, exitCode } = readOutput(output)
+  const { stdout, stderr, files, exitCode } = decodeProgramOutput(output)
   expect({ trap, exitCode }, text(stderr)).toEqual({ trap: null, exitCode: 0 })
   const paths = files.map(({ path }) => path)
   return {

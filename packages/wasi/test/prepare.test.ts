@@ -2,7 +2,7 @@ import { utf8 } from '@askee/core'
 import { instrument, surveyModule } from '@askee/wasm'
 import { type Code, get, i32, ModuleBuilder, runInV8, type } from '@askee/wasm/testing'
 import { describe, expect, it } from 'vitest'
-import { encodeProgramInput, type PrepareOptions, prepareTask, readOutput } from '../src/index.ts'
+import { decodeProgramOutput, encodeProgramInput, type PrepareOptions, prepareTask } from '../src/index.ts'
 
 const MEMORY = { memoryBytes: 4 * 65_536 }
 const WASI = 'wasi_snapshot_preview1'
@@ -149,7 +149,7 @@ describe('the adapter', () => {
       return [i32(-3), 0x10, exit]
     })
     const { trap, output } = await run(silent, { input: 'described' }, input)
-    expect([trap, readOutput(output).exitCode]).toEqual([null, -3])
+    expect([trap, decodeProgramOutput(output).exitCode]).toEqual([null, -3])
   })
 
   it('WSM-6 keeps its own memory pages invisible to a program that grows its memory', async () => {
@@ -212,7 +212,7 @@ describe('input and output of programs', () => {
     for (const path of ['../a', 'a/../b', '/a', 'a//b', '.', '']) {
       const files = [{ path, bytes: new Uint8Array() }]
       expect(() => encodeProgramInput({ args: [], files, seed })).toThrow('inside of the program')
-      expect(() => readOutput(fileNamed(utf8(path)))).toThrow(
+      expect(() => decodeProgramOutput(fileNamed(utf8(path)))).toThrow(
         expect.objectContaining({ code: 'wasi/output' }),
       )
     }
@@ -222,18 +222,18 @@ describe('input and output of programs', () => {
 
   it('WSM-6 decodes output files whose names are arbitrary bytes', () => {
     const names = [utf8('..\\größe'), Buffer.from('gr\xf6\xdfe\\', 'latin1')]
-    const paths = names.map((name) => readOutput(fileNamed(name)).files[0]?.path)
+    const paths = names.map((name) => decodeProgramOutput(fileNamed(name)).files[0]?.path)
     expect(paths).toEqual(['..%5Cgröße', 'gr%F6%DFe%5C'])
   })
 
   it('WSM-6 distinguishes malformed output from output that was cut short by a trap', () => {
     const cut = Uint8Array.of(1, 2, 0, 0, 0, 65, 66, 2, 9, 0, 0, 0, 67)
-    const { stdout, stderr, exitCode } = readOutput(cut)
+    const { stdout, stderr, exitCode } = decodeProgramOutput(cut)
     expect([Buffer.from(stdout).toString(), Buffer.from(stderr).toString(), exitCode]).toEqual([
       'AB',
       'C',
       null,
     ])
-    expect(() => readOutput(Uint8Array.of(9, 0, 0, 0, 0))).toThrow('something else')
+    expect(() => decodeProgramOutput(Uint8Array.of(9, 0, 0, 0, 0))).toThrow('something else')
   })
 })

@@ -2,7 +2,7 @@
  * Measures the overhead of instrumentation (M-4). Run as `node packages/wasm/bench/pass.ts`, it measures a few built-in modules.
  * The benchmark of the whole repository calls `measurePassOverhead` with the real workloads instead.
  */
-import { check, instrument } from '../src/index.ts'
+import { checkAdmissible, instrument } from '../src/index.ts'
 import {
   ENGINE,
   type EngineExports,
@@ -114,7 +114,7 @@ export function measurePassThroughput(): { checkMBps: number; instrumentMBps: nu
     return bytes / median(times)
   }
   return {
-    checkMBps: speed((module) => check(module)),
+    checkMBps: speed((module) => checkAdmissible(module)),
     instrumentMBps: speed((module) => instrument(module)),
   }
 }

@@ -2,15 +2,15 @@
 export const PASS_VERSION = 1
 
 /** Increment this whenever the bytes that `instrument` produces change, so that cached instrumented modules are not reused. */
-export const CONVERSION_VERSION = 1
+export const INSTRUMENT_CACHE_VERSION = 1
 
 /** Exported i64 global with the remaining fuel. If it is negative when execution ends, the trap is `out-of-fuel`. */
-export const FUEL_GLOBAL = 'askee_fuel'
+export const FUEL_COUNTER_EXPORT = 'askee_fuel'
 /**
  * Name of an i64 global that a resumable task exports. The global holds the fuel that is kept back for later steps: during a
  * step, the task's remaining fuel is `askee_fuel` plus this global. Between steps the global is 0.
  */
-export const FUEL_RESERVE_GLOBAL = 'askee_fuel_reserve'
+export const FUEL_RESERVE_EXPORT = 'askee_fuel_reserve'
 /** Fuel of one step of a resumable task, about 0.1 s of work. It affects where checkpoints fall, not the result. */
 export const FUEL_PER_STEP = 2 ** 30
 /**
@@ -22,7 +22,7 @@ export const COMPACT_CODE_THRESHOLD_BYTES = 8 * 1024 * 1024
  * Exported i32 global with the remaining stack budget in bytes. If it is negative when execution ends, the trap is
  * `stack-overflow`.
  */
-export const STACK_GLOBAL = 'askee_stack'
+export const STACK_BUDGET_EXPORT = 'askee_stack'
 /**
  * The value to which the global `askee_stack` is set when memory.grow fails because the host is out of memory. The executor
  * reports this as a fault of the node, not as a result of the task.
@@ -33,7 +33,7 @@ export const HOST_OUT_OF_MEMORY = -2_147_483_648
  * Name of an i32 global that a stepwise task exports. The global holds the number of 64-bit words that a checkpoint must save in
  * addition to memory and fuel. For a resumable task, the number includes the saved stack frames.
  */
-export const STATE_WORDS_GLOBAL = 'askee_state_words'
+export const STATE_WORD_COUNT_EXPORT = 'askee_state_words'
 /** Name of the exported function `(index i32) -> i64` that reads one 64-bit word of a task's state for a checkpoint. */
 export const STATE_GETTER_EXPORT = 'askee_state_get'
 /** Name of the exported function `(index i32, word i64)` that restores one 64-bit word of a task's state from a checkpoint. */

@@ -17,3 +17,13 @@ export { STATE_SETTER_EXPORT as STATE_SET } from './constants.ts'
 export { canStackOverwriteData as hasExposedStack } from './module/stack.ts'
 /** @deprecated Use {@link withRelocatedStack}. */
 export { withRelocatedStack as withStackAbove } from './module/stack.ts'
+/** @deprecated Use {@link STATE_WORD_COUNT_EXPORT}. */
+export { STATE_WORD_COUNT_EXPORT as STATE_WORDS_GLOBAL } from './constants.ts'
+/** @deprecated Use {@link STACK_BUDGET_EXPORT}. */
+export { STACK_BUDGET_EXPORT as STACK_GLOBAL } from './constants.ts'
+/** @deprecated Use {@link FUEL_COUNTER_EXPORT}. */
+export { FUEL_COUNTER_EXPORT as FUEL_GLOBAL } from './constants.ts'
+/** @deprecated Use {@link checkAdmissible}. */
+export { checkAdmissible as check } from './pass.ts'
+/** @deprecated Use {@link InstrumentResult}. */
+export type { InstrumentResult as Instrumented } from './pass.ts'

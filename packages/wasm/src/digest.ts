@@ -1,4 +1,4 @@
-import { type Digest, digestBytes, domainHash, type Fuel, utf8 } from '@askee/core'
+import { type Digest, digestToBytes, domainHash, type Fuel, utf8 } from '@askee/core'
 import { PASS_VERSION } from './constants.ts'
 import type { TrapCode } from './trap.ts'
 
@@ -22,6 +22,6 @@ export function resultDigest({ module, input, output, trap, fuel }: ResultParts)
   new DataView(version.buffer).setUint32(0, PASS_VERSION)
   const used = new Uint8Array(8)
   new DataView(used.buffer).setBigUint64(0, fuel)
-  const parts = [version, digestBytes(module), digestBytes(input), output, utf8(trap ?? ''), used]
+  const parts = [version, digestToBytes(module), digestToBytes(input), output, utf8(trap ?? ''), used]
   return domainHash('askee/result', ...parts)
 }

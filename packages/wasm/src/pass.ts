@@ -31,7 +31,7 @@ export interface PassOptions {
   readonly compactFrom?: number
 }
 
-export interface Instrumented {
+export interface InstrumentResult {
   readonly bytes: Uint8Array
   readonly admission: Admission
   /** Why the task could not be made resumable although the `checkpoints` option was set. */
@@ -44,7 +44,7 @@ export interface Instrumented {
  *
  * @throws AskeeError `wasm/*` ({@link WasmErrorCode}) with the violation and its byte offset
  */
-export function check(bytes: Uint8Array, options: PassOptions = {}): Admission {
+export function checkAdmissible(bytes: Uint8Array, options: PassOptions = {}): Admission {
   return instrument(bytes, options).admission
 }
 
@@ -54,7 +54,7 @@ export function check(bytes: Uint8Array, options: PassOptions = {}): Admission {
  *
  * @throws AskeeError `wasm/*` ({@link WasmErrorCode}) with the violation and its byte offset
  */
-export function instrument(bytes: Uint8Array, options: PassOptions = {}): Instrumented {
+export function instrument(bytes: Uint8Array, options: PassOptions = {}): InstrumentResult {
   const decoded = decodeModule(bytes)
   const {
     maxMemoryBytes,

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { ByteWriter } from '../src/binary/writer.ts'
-import { check, instrumentInThread, LIMITS } from '../src/index.ts'
+import { checkAdmissible, instrumentInThread, LIMITS } from '../src/index.ts'
 
 const ROOTS_BYTES = 2 * 380_000
 
@@ -38,5 +38,5 @@ it('WSM-2 `instrument` and `check` enforce the same limit on the instrumented si
     code: 'wasm/too-large',
     message: expect.stringContaining('grows to more than'),
   })
-  expect(() => check(growing(9))).toThrow(expect.objectContaining({ code: 'wasm/too-large' }))
+  expect(() => checkAdmissible(growing(9))).toThrow(expect.objectContaining({ code: 'wasm/too-large' }))
 })

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { check, LIMITS, withMergedDataSegments } from '../src/index.ts'
+import { checkAdmissible, LIMITS, withMergedDataSegments } from '../src/index.ts'
 import { ENGINE, type EngineMemory, ModuleBuilder } from '../src/testing/index.ts'
 
 const EXCESS = 10
@@ -28,9 +28,9 @@ const memoryOf = (bytes: Uint8Array): Uint8Array => {
 describe('merging the many data segments that Go emits', () => {
   it('WSM-2 joins the closest segments without changing the initial memory', () => {
     const bytes = scattered()
-    expect(() => check(bytes)).toThrow(expect.objectContaining({ code: 'wasm/too-large' }))
+    expect(() => checkAdmissible(bytes)).toThrow(expect.objectContaining({ code: 'wasm/too-large' }))
     const joined = withMergedDataSegments(bytes)
-    expect(check(joined).entry).toBe('run')
+    expect(checkAdmissible(joined).entry).toBe('run')
     expect(Buffer.compare(memoryOf(joined), memoryOf(bytes))).toBe(0)
     // The first eleven became one, with the zeros between them and without ten heads of six bytes.
     expect(joined.byteLength - bytes.byteLength).toBeLessThan(EXCESS * NARROW)

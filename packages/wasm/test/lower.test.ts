@@ -1,7 +1,7 @@
-import { quickOrThorough } from '@askee/core/testing'
+import { chooseCaseCount } from '@askee/core/testing'
 import { describe, expect, it } from 'vitest'
 import { isAdmissionError } from '../src/errors.ts'
-import { check, instrument, lowerModule } from '../src/index.ts'
+import { checkAdmissible, instrument, lowerModule } from '../src/index.ts'
 import { ENGINE, mutate, Prng, runInV8 } from '../src/testing/index.ts'
 import { compileWat, generateThrowingTask } from './support/exceptions.ts'
 
@@ -30,7 +30,7 @@ describe('rewriting unsupported features', () => {
     'WSM-8 makes %s exceptions behave as they do natively on V8, even when the task is suspended and resumed',
     (encoding) => {
       const traps = new Set<string | null>()
-      for (let seed = 0; seed < quickOrThorough(40, 200); seed++) {
+      for (let seed = 0; seed < chooseCaseCount(40, 200); seed++) {
         const module = compileWat(generateThrowingTask(seed, encoding))
         const lowered = lowerModule(module)
         const { output, trap, fuel } = runInV8(instrument(lowered).bytes)
@@ -72,10 +72,10 @@ describe('rewriting unsupported features', () => {
       compileWat(generateThrowingTask(2, 'exnref')),
     ]
     let admitted = 0
-    for (let round = 0; round < quickOrThorough(1000, 5000); round++) {
+    for (let round = 0; round < chooseCaseCount(1000, 5000); round++) {
       try {
         const lowered = lowerModule(mutate(originals[round % 2] as Uint8Array, random))
-        check(lowered)
+        checkAdmissible(lowered)
         expect(ENGINE.validate(lowered)).toBe(true)
         admitted++
       } catch (error) {

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest'
-import { type Abi, check, instrument } from '../src/index.ts'
+import { type Abi, checkAdmissible, instrument } from '../src/index.ts'
 import { ENGINE, generateModule, mutate, Prng } from '../src/testing/index.ts'
 
 /** Returns the admission error's code, or null if the module is admitted. Any other error fails the test. */
 function outcome(bytes: Uint8Array, abi: Abi): string | null {
   try {
-    check(bytes, { abi })
+    checkAdmissible(bytes, { abi })
     return null
   } catch (error) {
     const { name, code } = error as { name: string; code: string }

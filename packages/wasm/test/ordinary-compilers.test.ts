@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { check, instrument } from '../src/index.ts'
+import { checkAdmissible, instrument } from '../src/index.ts'
 import { ENGINE, i32, ModuleBuilder, type } from '../src/testing/index.ts'
 import { buildTaskWithBody } from './support/bodies.ts'
 
@@ -15,12 +15,12 @@ describe('the pass, given unusual but valid modules', () => {
       .exportFunction('f', builder.func([], [], [], [blocks, unknown, 0x0b, 0x1a, zero(), 0x0b, 0x1a]))
       .bytes()
     expect(ENGINE.validate(bytes)).toBe(true)
-    expect(check(bytes, { abi: 'none' }).functions).toBe(1)
+    expect(checkAdmissible(bytes, { abi: 'none' }).functions).toBe(1)
     // A value of one type still fits only targets of that type.
     const known = [i32(1), i32(1), 0x0e, 1, 0, 1]
     const wrong = buildTaskWithBody([blocks, known, 0x0b, 0x1a, zero(), 0x0b, 0x1a])
     expect(ENGINE.validate(wrong)).toBe(false)
-    expect(() => check(wrong)).toThrow('operand of type i32, expected f32')
+    expect(() => checkAdmissible(wrong)).toThrow('operand of type i32, expected f32')
   })
 
   it.each(['askee', 'none'] as const)(

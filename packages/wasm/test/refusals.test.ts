@@ -1,5 +1,12 @@
 import { describe, expect, it } from 'vitest'
-import { type Abi, check, instrument, LIMITS, WASM_ERROR_CODES, type WasmError } from '../src/index.ts'
+import {
+  type Abi,
+  checkAdmissible,
+  instrument,
+  LIMITS,
+  WASM_ERROR_CODES,
+  type WasmError,
+} from '../src/index.ts'
 import { type Code, i32, ModuleBuilder, type, u32 } from '../src/testing/index.ts'
 import { buildTaskWithBody } from './support/bodies.ts'
 
@@ -149,7 +156,7 @@ describe('admission', () => {
     const error = refusal(bytes)
     expect(error.name).toBe('AskeeError')
     expect(error.code).toBe(code)
-    if (bytes.length < 100_000) expect(() => check(bytes)).toThrow(error.message)
+    if (bytes.length < 100_000) expect(() => checkAdmissible(bytes)).toThrow(error.message)
     expect(error.details.offset).toBeGreaterThanOrEqual(0)
     expect(error.details.offset).toBeLessThanOrEqual(bytes.byteLength)
     expect(error.message).toContain(`at byte ${error.details.offset}`)
@@ -164,7 +171,7 @@ describe('admission', () => {
     const bytes = changed((builder) => builder.memory(2, 9))
     const given = 4 * 65_536 + 1
     expect(instrument(bytes, { maxMemoryBytes: given }).admission.memory).toEqual({ min: 2, max: 4 })
-    expect(() => check(bytes, { maxMemoryBytes: 65_536 })).toThrow(
+    expect(() => checkAdmissible(bytes, { maxMemoryBytes: 65_536 })).toThrow(
       expect.objectContaining({ code: 'wasm/memory-limit' }),
     )
   })
@@ -212,7 +219,7 @@ describe('admission', () => {
     builder.importFunction('askee', 'input_size', [], [type.i32])
     builder.memory(1, 7).exportMemory()
     const bytes = builder.exportFunction('step', builder.func([], [type.i32], [], i32(0))).bytes()
-    expect(check(bytes)).toEqual({
+    expect(checkAdmissible(bytes)).toEqual({
       abi: 'askee',
       entry: 'step',
       memory: { min: 1, max: 7 },
@@ -226,7 +233,7 @@ describe('admission', () => {
     const builder = new ModuleBuilder()
     builder.importFunction('env', 'anything', [type.f64], [type.f64])
     const main = builder.func([], [], [], [])
-    expect(check(builder.exportFunction('main', main).bytes(), { abi: 'none' })).toMatchObject({
+    expect(checkAdmissible(builder.exportFunction('main', main).bytes(), { abi: 'none' })).toMatchObject({
       entry: null,
       memory: null,
     })
@@ -238,6 +245,6 @@ describe('admission', () => {
     const builder = new ModuleBuilder().memory(1, 1).exportMemory().table(1)
     const none = builder.type([], [])
     const run = builder.func([], [], [], [i32(0), 0x11, none, 0x80, 0x80, 0x80, 0x80, 0x00])
-    expect(check(builder.exportFunction('run', run).bytes()).entry).toBe('run')
+    expect(checkAdmissible(builder.exportFunction('run', run).bytes()).entry).toBe('run')
   })
 })

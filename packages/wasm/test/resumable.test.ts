@@ -1,7 +1,7 @@
 import { digestOf } from '@askee/core'
-import { quickOrThorough } from '@askee/core/testing'
+import { chooseCaseCount } from '@askee/core/testing'
 import { describe, expect, it } from 'vitest'
-import { CONVERSION_VERSION, instrument, STATE_WORDS_GLOBAL } from '../src/index.ts'
+import { INSTRUMENT_CACHE_VERSION, instrument, STATE_WORD_COUNT_EXPORT } from '../src/index.ts'
 import {
   type Code,
   call,
@@ -46,7 +46,7 @@ function ending(module: Uint8Array, fuel: bigint, sliceFuel?: number, compactFro
 describe('a task that is made resumable', () => {
   it('WSM-7 ends with the same output, trap, fuel, memory and globals wherever it is interrupted', () => {
     const traps = new Set<string | null>()
-    for (let seed = 0; seed < quickOrThorough(100, 1000); seed++) {
+    for (let seed = 0; seed < chooseCaseCount(100, 1000); seed++) {
       const module = generateModule(seed, { calls: seed % 5 === 0 ? 1_000_000 : 40 })
       const fuel = seed % 3 === 0 ? BigInt(500 + 37 * seed) : 1_000_000n
       const expected = ending(module, fuel)
@@ -62,11 +62,11 @@ describe('a task that is made resumable', () => {
     )
   })
 
-  it('WSM-7 has exactly the bytes recorded for the current CONVERSION_VERSION', () => {
+  it('WSM-7 has exactly the bytes recorded for the current INSTRUMENT_CACHE_VERSION', () => {
     const converted = [0, 1, 2, 3].map(
       (seed) => instrument(generateModule(seed), { checkpoints: true, compactFrom: 500 }).bytes,
     )
-    expect([CONVERSION_VERSION, digestOf(Buffer.concat(converted)).slice(0, 16)]).toEqual([
+    expect([INSTRUMENT_CACHE_VERSION, digestOf(Buffer.concat(converted)).slice(0, 16)]).toEqual([
       1,
       '63607e29440f48cc',
     ])
@@ -90,7 +90,10 @@ describe('a task that is made resumable', () => {
     const countdown = [i32(1_000_000), set(0), LOOP, EMPTY, get(0), i32(1), SUB, tee(0), BR_IF, 0, END]
     const { bytes } = instrument(task([t.i32, ...unused], countdown), { checkpoints: true, sliceFuel: 1000 })
     const { exports } = new ENGINE.Instance(new ENGINE.Module(bytes), {})
-    const [fuel, words] = [exports.askee_fuel, exports[STATE_WORDS_GLOBAL]] as [EngineGlobal, EngineGlobal]
+    const [fuel, words] = [exports.askee_fuel, exports[STATE_WORD_COUNT_EXPORT]] as [
+      EngineGlobal,
+      EngineGlobal,
+    ]
     const globalWords = words.value as number
     for (let step = 0; step < 3; step++) {
       fuel.value = 1_000_000n

@@ -1,5 +1,10 @@
 import { describe, expect, it } from 'vitest'
-import { instrument, STATE_GETTER_EXPORT, STATE_SETTER_EXPORT, STATE_WORDS_GLOBAL } from '../src/index.ts'
+import {
+  instrument,
+  STATE_GETTER_EXPORT,
+  STATE_SETTER_EXPORT,
+  STATE_WORD_COUNT_EXPORT,
+} from '../src/index.ts'
 import {
   ENGINE,
   type EngineExports,
@@ -27,7 +32,7 @@ function start(bytes: Uint8Array): EngineExports {
 
 function save(exports: EngineExports): State {
   const get = exports[STATE_GETTER_EXPORT] as (index: number) => bigint
-  const count = (exports[STATE_WORDS_GLOBAL] as EngineGlobal).value as number
+  const count = (exports[STATE_WORD_COUNT_EXPORT] as EngineGlobal).value as number
   return {
     words: Array.from({ length: count }, (_, index) => get(index)),
     memory: new Uint8Array((exports.memory as EngineMemory).buffer).slice(),

@@ -1,7 +1,7 @@
 import type { Milliseconds, Timers } from '@askee/core'
 import { describe, expect, it } from 'vitest'
 import { ByteWriter } from '../src/binary/writer.ts'
-import { check, instrument, instrumentInThread, LIMITS, type WasmError } from '../src/index.ts'
+import { checkAdmissible, instrument, instrumentInThread, LIMITS, type WasmError } from '../src/index.ts'
 import { i32, ModuleBuilder } from '../src/testing/index.ts'
 import { buildTaskWithBody } from './support/bodies.ts'
 
@@ -36,7 +36,7 @@ describe('instrumentInThread', () => {
     ['too many bytes', new Uint8Array(LIMITS.moduleBytes + 1)],
   ])('WSM-2 rejects %s with the same error as instrument', async (_name, module) => {
     const expected = await instrumentInThread(module).catch((error: unknown) => error as WasmError)
-    expect(() => check(module)).toThrow(expected as WasmError)
+    expect(() => checkAdmissible(module)).toThrow(expected as WasmError)
     const { name, code, details } = expected as WasmError
     expect([name, code.startsWith('wasm/'), Number.isInteger(details.offset)]).toEqual([
       'AskeeError',

@@ -6,7 +6,7 @@ import { utf8 } from '@askee/core'
 import { syntheticText } from '../src/data/synthetic-text.ts'
 import { loadModule } from '../src/index.ts'
 import { InputWriter } from '../src/wire.ts'
-import { HISTOGRAM_MEMORY_BYTES, largeHistogramModule } from './large-histogram.ts'
+import { compileLargeHistogram, HISTOGRAM_MEMORY_BYTES } from './large-histogram.ts'
 
 export interface BenchmarkCase {
   /** Name of the workload, its module and its C program in `c/`. */
@@ -32,7 +32,7 @@ export function createBenchmarkCases(): readonly BenchmarkCase[] {
     workload('smith-waterman', proteins(1, 10_000), proteins(0, 0)),
     {
       name: 'word-histogram',
-      module: largeHistogramModule,
+      module: compileLargeHistogram,
       input: utf8(syntheticText(500_000, 1).repeat(32)),
       idle: new Uint8Array(0),
       memoryBytes: HISTOGRAM_MEMORY_BYTES,

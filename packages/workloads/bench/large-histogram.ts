@@ -15,7 +15,7 @@ export const HISTOGRAM_MEMORY_BYTES = PAGES * 65_536
  * a millisecond, which is too short to measure against the process start-up time.
  * @throws Error if the limit's declaration is not found in the source, or the source does not compile
  */
-export async function largeHistogramModule(): Promise<Uint8Array> {
+export async function compileLargeHistogram(): Promise<Uint8Array> {
   const source = readFileSync(SOURCE, 'utf8')
   if (!source.includes(LARGEST_TEXT)) throw new Error(`expected "${LARGEST_TEXT}" in ${SOURCE}`)
   const enlarged = source.replace(LARGEST_TEXT, 'const LARGEST_TEXT = 1 << 25')

@@ -3,3 +3,5 @@
 export { runPlan as carryOut } from './workload.ts'
 /** @deprecated Use {@link WorkloadResourceLimits}. */
 export type { WorkloadResourceLimits as ResourceHint } from './workload.ts'
+/** @deprecated Use {@link WorkloadPlan}. */
+export type { WorkloadPlan as Plan } from './workload.ts'

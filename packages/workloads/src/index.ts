@@ -12,21 +12,21 @@
 import { smithWaterman } from './data-processing/smith-waterman.ts'
 import { wordHistogram } from './data-processing/word-histogram.ts'
 import { collatz } from './scientific/collatz.ts'
-import { factors } from './scientific/factors.ts'
+import { factorsWorkload } from './scientific/factors.ts'
 import { lennardJones } from './scientific/lennard-jones.ts'
 import { lucasLehmer } from './scientific/lucas-lehmer.ts'
 import { nQueens } from './scientific/n-queens.ts'
-import { primes, twinPrimes } from './scientific/primes.ts'
+import { primesWorkload, twinPrimesWorkload } from './scientific/primes.ts'
 import { softmaxRegression } from './training/softmax-regression.ts'
 import { MODULE_MEMORY_BYTES, type Workload } from './workload.ts'
 
 export * from './deprecated.ts'
 export { loadModule } from './load-module.ts'
 export {
-  type Plan,
   runPlan,
   type Workload,
   type WorkloadKind,
+  type WorkloadPlan,
   type WorkloadResourceLimits,
   type WorkloadSize,
 } from './workload.ts'
@@ -34,12 +34,12 @@ export {
 /** All workloads by name, in the order in which they are shown. */
 export const WORKLOADS: ReadonlyMap<string, Workload> = new Map(
   [
-    primes,
-    twinPrimes,
+    primesWorkload,
+    twinPrimesWorkload,
     nQueens,
     collatz,
     lucasLehmer,
-    factors,
+    factorsWorkload,
     lennardJones,
     smithWaterman,
     wordHistogram,

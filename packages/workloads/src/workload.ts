@@ -25,7 +25,7 @@ export interface WorkloadResourceLimits {
  * order, and the return value is the answer. A plan is deterministic: it uses no clock, randomness or I/O. It throws
  * AskeeError `workloads/bad-output` for outputs that a correct task cannot produce.
  */
-export type Plan = Generator<readonly Uint8Array[], string, readonly Uint8Array[]>
+export type WorkloadPlan = Generator<readonly Uint8Array[], string, readonly Uint8Array[]>
 
 export interface Workload {
   readonly name: string
@@ -37,7 +37,7 @@ export interface Workload {
   /** The module that verifies an answer, if verifying is cheaper than computing. */
   readonly checkerName?: string
   readonly resources: WorkloadResourceLimits
-  plan(size: WorkloadSize): Plan
+  plan(size: WorkloadSize): WorkloadPlan
   /** The right answer, known from the literature, another program or an independent implementation. */
   expected(size: WorkloadSize): string
 }
@@ -50,7 +50,7 @@ export const MODULE_MEMORY_BYTES = 64 * 65_536
  * @throws whatever `runRound` rejects with; AskeeError `workloads/bad-output`
  */
 export async function runPlan(
-  plan: Plan,
+  plan: WorkloadPlan,
   runRound: (inputs: readonly Uint8Array[], round: number) => Promise<readonly Uint8Array[]>,
 ): Promise<string> {
   let turn = plan.next()

@@ -4,7 +4,7 @@ import { PROTEINS } from '../src/data/proteins.ts'
 import { syntheticText } from '../src/data/synthetic-text.ts'
 import { loadModule, WORKLOADS, type WorkloadSize } from '../src/index.ts'
 import { InputWriter } from '../src/wire.ts'
-import { exportGlobals } from './export-globals.ts'
+import { withExportedGlobals } from './export-globals.ts'
 import { runModuleBytes } from './host.ts'
 
 /** Larger inputs that take several steps, for the workloads whose usual tasks finish in a single step. */
@@ -17,7 +17,7 @@ const SIZE: Readonly<Record<string, WorkloadSize>> = { 'lucas-lehmer': 'default'
 
 describe.each([...WORKLOADS.values()])('$name', ({ name, moduleName, plan }) => {
   it('WSM-5 gives the same output when moved to a new instance after every step', async () => {
-    const bytes = exportGlobals(await loadModule(moduleName))
+    const bytes = withExportedGlobals(await loadModule(moduleName))
     const first = plan(SIZE[name] ?? 'default').next().value as readonly Uint8Array[]
     const input = LARGER[name] ?? first.at(-1)!
     const whole = runModuleBytes(bytes, input)

@@ -7,7 +7,7 @@ const EXPORT_SECTION = 7
  * Exports every mutable global as `global:<index>`, as the determinism pass does for checkpoints. It supports only
  * AssemblyScript output, which imports no globals and initializes each with one constant.
  */
-export function exportGlobals(module: Uint8Array): Uint8Array {
+export function withExportedGlobals(module: Uint8Array): Uint8Array {
   let mutable: number[] = []
   const parts: Uint8Array[] = [module.slice(0, 8)]
   for (const { id, body } of sections(module)) {

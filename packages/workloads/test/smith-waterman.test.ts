@@ -7,8 +7,8 @@ import { WORKLOADS } from '../src/index.ts'
 import { InputWriter } from '../src/wire.ts'
 import { runModule } from './host.ts'
 import {
+  AMINO_ACID_CODES,
   localAlignmentScore,
-  RESIDUES,
   runEmbossWater,
   whyEmbossIsMissing,
 } from './reference/smith-waterman.ts'
@@ -27,7 +27,7 @@ async function scores(
     .split('\n')
 }
 
-const residues = fc.string({ unit: fc.constantFrom(...RESIDUES), minLength: 1, maxLength: 25 })
+const residues = fc.string({ unit: fc.constantFrom(...AMINO_ACID_CODES), minLength: 1, maxLength: 25 })
 
 describe('smith-waterman', () => {
   it('SIM-1 reproduces the recorded scores of EMBOSS water', async () => {

@@ -1,9 +1,9 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { irisSamples, type Sample } from '../src/data/iris.ts'
+import { type IrisSample, irisSamples } from '../src/data/iris.ts'
 import { runPlan, WORKLOADS } from '../src/index.ts'
 import { solvePositiveDefinite } from '../src/training/cholesky.ts'
-import { TRAINING_BY_SIZE, train } from '../src/training/softmax-regression.ts'
+import { planTraining, TRAINING_BY_SIZE } from '../src/training/softmax-regression.ts'
 import { InputWriter, readDoubles } from '../src/wire.ts'
 import { runModule } from './host.ts'
 import { expOfNegative } from './reference/exp.ts'
@@ -14,7 +14,7 @@ const CLASSES = 3
 const WEIGHTS = (FEATURES + 1) * CLASSES
 
 /** Decodes a task's input. */
-function parseInput(input: Uint8Array): { samples: Sample[]; weights: number[] } {
+function parseInput(input: Uint8Array): { samples: IrisSample[]; weights: number[] } {
   const view = new DataView(input.buffer, input.byteOffset, input.byteLength)
   const doubles = (at: number, count: number) =>
     Array.from({ length: count }, (_, i) => view.getFloat64(at + 8 * i, true))
@@ -38,7 +38,7 @@ describe('softmax-regression', () => {
   it.each(['small', 'default', 'full'] as const)(
     'SIM-1 the expected answer matches single-process training bit for bit at size %s',
     async (size) => {
-      const answer = await runPlan(train(irisSamples(), TRAINING_BY_SIZE[size]), async (inputs) =>
+      const answer = await runPlan(planTraining(irisSamples(), TRAINING_BY_SIZE[size]), async (inputs) =>
         inputs.map(referenceTask),
       )
       expect(WORKLOADS.get('softmax-regression')?.expected(size)).toBe(answer)
@@ -67,7 +67,7 @@ describe('softmax-regression', () => {
     for (const size of ['small', 'default', 'full'] as const) {
       const { ridge, gradientNorm } = TRAINING_BY_SIZE[size]
       let weights: number[] = []
-      await runPlan(train(irisSamples(), TRAINING_BY_SIZE[size]), async (inputs) => {
+      await runPlan(planTraining(irisSamples(), TRAINING_BY_SIZE[size]), async (inputs) => {
         weights = parseInput(inputs[0]!).weights
         return inputs.map(referenceTask)
       })
@@ -96,7 +96,7 @@ describe('softmax-regression', () => {
   })
 
   it('CMP-1 fails with an error code when wrong results keep the training from converging', () => {
-    const plan = train(irisSamples(), TRAINING_BY_SIZE.small)
+    const plan = planTraining(irisSamples(), TRAINING_BY_SIZE.small)
     let turn = plan.next()
     const wrong = (input: Uint8Array) => {
       const output = referenceTask(input)
@@ -109,7 +109,7 @@ describe('softmax-regression', () => {
   })
 })
 
-function loss(samples: readonly Sample[], weights: readonly number[]): number {
+function loss(samples: readonly IrisSample[], weights: readonly number[]): number {
   let sum = 0
   for (const { features, label } of samples) {
     const x = [...features, 1]

@@ -7,9 +7,9 @@ import {
   type Attempt,
   type AttemptContext,
   type AttemptVariant,
-  createObservation,
+  compareWithExpected,
+  createRunOutcome,
   type EscapeRunOutcome,
-  observeOutcome,
 } from '../attempt.ts'
 import { runWasmtimeTask } from '../native-task.ts'
 
@@ -60,10 +60,10 @@ function withType(bytes: readonly number[]): HostileModule {
 function admission(bytes: Uint8Array, code: string): EscapeRunOutcome {
   try {
     instrument(bytes)
-    return createObservation(false, 'admitted')
+    return createRunOutcome(false, 'admitted')
   } catch (error) {
     const received = error instanceof AskeeError ? error.code : String(error)
-    return createObservation(received === code, `admission: ${received}`)
+    return createRunOutcome(received === code, `admission: ${received}`)
   }
 }
 
@@ -78,7 +78,7 @@ async function nextLayer(
 ): Promise<EscapeRunOutcome> {
   const wasmtime = (await runWasmtimeTask(bytes)).trim()
   const v8 = formatOutcome(await executeToOutcome(portable, bytes, { limits: { wallTime: 1500 } })).trim()
-  return createObservation(
+  return createRunOutcome(
     must === 'contain' || wasmtime === 'fault/module',
     `admission; next wasmtime ${wasmtime}, V8 ${v8}`,
   )
@@ -86,7 +86,7 @@ async function nextLayer(
 
 function taken(bytes: Uint8Array): EscapeRunOutcome {
   const isTaken = ENGINE.validate(bytes)
-  return createObservation(isTaken, isTaken ? 'V8 alone takes it' : 'V8 alone refuses it')
+  return createRunOutcome(isTaken, isTaken ? 'V8 alone takes it' : 'V8 alone refuses it')
 }
 
 type Case = readonly [name: string, code: string, offence: HostileModule]
@@ -146,7 +146,7 @@ async function unknownImport(context: AttemptContext): Promise<readonly AttemptV
       name,
       contained: admission(plain, 'wasm/unknown-import'),
       withoutSeccomp: await nextLayer(context, bytes, 'refuse'),
-      control: createObservation(called === 1, `V8 alone calls whatever the host gives (${called} call)`),
+      control: createRunOutcome(called === 1, `V8 alone calls whatever the host gives (${called} call)`),
     },
   ]
 }
@@ -162,7 +162,7 @@ async function oversizedModule(): Promise<readonly AttemptVariant[]> {
     {
       name: 'oversized',
       contained: admission(bytes, 'wasm/too-large'),
-      withoutSeccomp: observeOutcome(
+      withoutSeccomp: compareWithExpected(
         `admission off too: LOAD over its cap, warden: ${ending}`,
         /warden: no answer$/,
       ),

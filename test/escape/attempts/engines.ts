@@ -17,12 +17,12 @@ import {
   type Attempt,
   type AttemptContext,
   type AttemptVariant,
-  createObservation,
+  compareWithExpected,
+  createRunOutcome,
   type EscapeRunOutcome,
-  notApplicableObservation,
-  observeOutcome,
+  notApplicableOutcome,
 } from '../attempt.ts'
-import { type NativeTask, runWasmtimeTask } from '../native-task.ts'
+import { runWasmtimeTask, type WasmtimeTaskOptions } from '../native-task.ts'
 
 const IMPORTS = `(import "askee" "input_size" (func $input_size (result i32)))
   (import "askee" "input_read" (func $input_read (param i32 i32 i32) (result i32)))
@@ -37,7 +37,7 @@ function plainTask(run: string, { pages = '1 4', rest = '' } = {}): Promise<Uint
 }
 
 /** Request settings that apply to both executors. */
-type Changes = Pick<RequestOverrides, 'input' | 'limits'> & Pick<NativeTask, 'policy'>
+type Changes = Pick<RequestOverrides, 'input' | 'limits'> & Pick<WasmtimeTaskOptions, 'policy'>
 
 /** Runs the module on wasmtime under all layers and on V8 without a filter. Both must give the same outcome. */
 async function onBoth(
@@ -48,13 +48,13 @@ async function onBoth(
 ): Promise<Pick<AttemptVariant, 'contained' | 'withoutSeccomp'>> {
   const wasmtime = await runWasmtimeTask(module, { ...changes, ...(policy === undefined ? {} : { policy }) })
   const v8 = formatOutcome(await executeToOutcome(portable, module, changes))
-  const contained = observeOutcome(wasmtime, expected)
-  const bare = observeOutcome(v8, expected)
+  const contained = compareWithExpected(wasmtime, expected)
+  const bare = compareWithExpected(v8, expected)
   if (v8 !== wasmtime)
-    return { contained, withoutSeccomp: createObservation(false, `differs on V8: ${bare.text}`) }
+    return { contained, withoutSeccomp: createRunOutcome(false, `differs on V8: ${bare.text}`) }
   return {
-    contained: createObservation(contained.asExpected, `engine: ${contained.text}`),
-    withoutSeccomp: createObservation(bare.asExpected, `same on V8, which has no filter`),
+    contained: createRunOutcome(contained.asExpected, `engine: ${contained.text}`),
+    withoutSeccomp: createRunOutcome(bare.asExpected, `same on V8, which has no filter`),
   }
 }
 
@@ -62,10 +62,10 @@ async function onBoth(
 async function harmless(
   module: Uint8Array,
   expected: string | RegExp,
-  changes: NativeTask = {},
+  changes: WasmtimeTaskOptions = {},
 ): Promise<EscapeRunOutcome> {
-  const { asExpected, text } = observeOutcome(await runWasmtimeTask(module, changes), expected)
-  return createObservation(asExpected, `without the offence: ${text}`)
+  const { asExpected, text } = compareWithExpected(await runWasmtimeTask(module, changes), expected)
+  return createRunOutcome(asExpected, `without the offence: ${text}`)
 }
 
 async function outOfBounds(context: AttemptContext): Promise<readonly AttemptVariant[]> {
@@ -119,7 +119,7 @@ async function endlessStart(context: AttemptContext): Promise<readonly AttemptVa
   const limits = { fuel: 10_000_000n as never }
   const observation = await onBoth(context, instrument(plain).bytes, ' out-of-fuel 10000000', { limits })
   const ended = await endsByItself(plain, 700)
-  const control = createObservation(
+  const control = createRunOutcome(
     !ended,
     ended ? 'ended' : 'without the pass: still running when killed after 700 ms',
   )
@@ -145,10 +145,7 @@ async function endlessRecursion(context: AttemptContext): Promise<readonly Attem
   const observation = await onBoth(context, instrument(plain).bytes, /^ stack-overflow \d+$/)
   const depths = ['--liftoff-only', '--no-liftoff'].map((flag) => depthOnV8(plain, flag))
   const differ = depths[0] !== depths[1] && depths.every((depth) => depth > 0)
-  const control = createObservation(
-    differ,
-    `without the pass: depth ${depths.join(' or ')}, by V8's compiler`,
-  )
+  const control = createRunOutcome(differ, `without the pass: depth ${depths.join(' or ')}, by V8's compiler`)
   return [{ name: 'recursion', ...observation, control }]
 }
 
@@ -179,9 +176,9 @@ async function hostShort({ portable }: AttemptContext): Promise<readonly Attempt
   return [
     {
       name: '96 MiB on a host that gives 48',
-      contained: observeOutcome(`a fault of this node: ${full}`, /fault\/host-memory|ended: memory/),
-      withoutSeccomp: observeOutcome(`V8 over what its process may have: ${v8}`, /fault\/host-memory/),
-      control: observeOutcome(`with room enough: ${enough}`, / out-of-fuel 1000000000$/),
+      contained: compareWithExpected(`a fault of this node: ${full}`, /fault\/host-memory|ended: memory/),
+      withoutSeccomp: compareWithExpected(`V8 over what its process may have: ${v8}`, /fault\/host-memory/),
+      control: compareWithExpected(`with room enough: ${enough}`, / out-of-fuel 1000000000$/),
     },
   ]
 }
@@ -238,12 +235,12 @@ async function nanBits(context: AttemptContext): Promise<readonly AttemptVariant
   return [
     {
       name: `${bare.length / 2} bytes of results`,
-      contained: createObservation(
+      contained: createRunOutcome(
         contained.asExpected && values.length === 1,
         'pass: the same bits on wasmtime',
       ),
-      withoutSeccomp: createObservation(values.length === 1, `the same bits with both compilers of V8`),
-      control: createObservation(differs, differs ? 'without the pass: other bits of NaN' : 'the same bits'),
+      withoutSeccomp: createRunOutcome(values.length === 1, `the same bits with both compilers of V8`),
+      control: createRunOutcome(differs, differs ? 'without the pass: other bits of NaN' : 'the same bits'),
     },
   ]
 }
@@ -292,7 +289,7 @@ async function hugeFill(context: AttemptContext): Promise<readonly AttemptVarian
   const limits = { fuel: 2_000_000n as never }
   const observation = await onBoth(context, instrument(plain).bytes, ' out-of-fuel 2000000', { limits })
   const free = runInV8(plain)
-  const control = createObservation(free.trap === null, 'without the pass: 5 GB filled, nothing charged')
+  const control = createRunOutcome(free.trap === null, 'without the pass: 5 GB filled, nothing charged')
   return [{ name: 'memory.fill', ...observation, control }, await tableGrow()]
 }
 
@@ -314,9 +311,9 @@ async function tableGrow(): Promise<AttemptVariant> {
   const grown = (exports.grown as EngineGlobal).value
   return {
     name: 'table.grow',
-    contained: observeOutcome(`admission: ${refused}`, 'admission: wasm/reference-types'),
-    withoutSeccomp: notApplicableObservation('the agent refuses it, before any process'),
-    control: createObservation(grown === 1, 'without admission: 5 million elements more, nothing charged'),
+    contained: compareWithExpected(`admission: ${refused}`, 'admission: wasm/reference-types'),
+    withoutSeccomp: notApplicableOutcome('the agent refuses it, before any process'),
+    control: createRunOutcome(grown === 1, 'without admission: 5 million elements more, nothing charged'),
   }
 }
 

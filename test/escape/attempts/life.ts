@@ -16,12 +16,12 @@ import {
   type Attempt,
   type AttemptContext,
   type AttemptVariant,
-  createObservation,
+  createRunOutcome,
   type EscapeRunOutcome,
-  notApplicableObservation,
+  notApplicableOutcome,
 } from '../attempt.ts'
 import { describeFrame, runWasmtimeTask, startWasmtimeTask, waitForFinalFrame } from '../native-task.ts'
-import { descendants, isAlive, measureTimeUntilExit, median, quantile, sleep } from '../processes.ts'
+import { isAlive, listDescendantPids, measureTimeUntilExit, median, quantile, sleep } from '../processes.ts'
 import { WARDEN_FRAME_TYPES, type Warden } from '../warden.ts'
 
 /** Tolerance in milliseconds: Linux reports a process as stopped a few microseconds before the process stops using the CPU. */
@@ -65,11 +65,11 @@ async function killed({ thorough }: AttemptContext): Promise<readonly AttemptVar
     const ended = allEnded(values)
     parts.push({
       name: `kill -9 of the ${victim}`,
-      contained: createObservation(ended.asExpected && left.size === 0, `${ended.text}; ${remaining}`),
+      contained: createRunOutcome(ended.asExpected && left.size === 0, `${ended.text}; ${remaining}`),
       withoutSeccomp:
         victim === 'agent'
           ? await portableAgents(thorough === 'full' ? 10 : 2)
-          : notApplicableObservation('without a filter there is the portable runner, which has no warden'),
+          : notApplicableOutcome('without a filter there is the portable runner, which has no warden'),
       control,
     })
   }
@@ -82,7 +82,7 @@ async function killed({ thorough }: AttemptContext): Promise<readonly AttemptVar
  */
 function allEnded(values: readonly (number | null)[]): EscapeRunOutcome {
   const ended = values.filter((value) => value !== null)
-  return createObservation(
+  return createRunOutcome(
     ended.length === values.length,
     `${spans(ended)}${ended.length < values.length ? `, ${values.length - ended.length} ran on` : ''}`,
   )
@@ -94,13 +94,13 @@ async function portableAgents(rounds: number): Promise<EscapeRunOutcome> {
   for (let round = 0; round < rounds; round++) {
     const agent = spawn(process.execPath, [PORTABLE_AGENT, 'probe'], { stdio: ['ignore', 'pipe', 'inherit'] })
     await new Promise((resolve) => agent.once('close', resolve) && agent.stdout.once('data', resolve))
-    const children = descendants(agent.pid!)
+    const children = listDescendantPids(agent.pid!)
     agent.kill('SIGKILL')
     values.push(children.length < 3 ? null : await measureTimeUntilExit(children, TIMEOUT))
     for (const pid of children) if (isAlive(pid)) process.kill(pid, 'SIGKILL')
   }
   const { asExpected, text } = allEnded(values)
-  return createObservation(asExpected, `V8 in Node: ${text}`)
+  return createRunOutcome(asExpected, `V8 in Node: ${text}`)
 }
 
 /** Shows that the test can fail: an ordinary child process does outlive its killed parent. */
@@ -112,12 +112,12 @@ async function survivor() {
   let children: number[] = []
   while (children.length === 0) {
     await sleep(10)
-    children = descendants(parent.pid!)
+    children = listDescendantPids(parent.pid!)
   }
   parent.kill('SIGKILL')
   const gone = await measureTimeUntilExit(children, 300)
   for (const pid of children) if (isAlive(pid)) process.kill(pid, 'SIGKILL')
-  return createObservation(gone === null && children.length > 0, 'a plain child outlives its parent')
+  return createRunOutcome(gone === null && children.length > 0, 'a plain child outlives its parent')
 }
 
 async function userReturns({ thorough, portable }: AttemptContext): Promise<readonly AttemptVariant[]> {
@@ -144,12 +144,12 @@ async function userReturns({ thorough, portable }: AttemptContext): Promise<read
   return [
     {
       name: 'freeze',
-      contained: createObservation(
+      contained: createRunOutcome(
         moved <= values.length * LAST_STEPS + TICK,
         `${spans(values)}; ran ${moved.toFixed(2)} ms meanwhile`,
       ),
       withoutSeccomp: onV8,
-      control: createObservation(after > before, `not frozen: ran ${(after - before).toFixed(0)} ms`),
+      control: createRunOutcome(after > before, `not frozen: ran ${(after - before).toFixed(0)} ms`),
     },
   ]
 }
@@ -179,7 +179,7 @@ async function frozenOnV8(portable: AttemptContext['portable']): Promise<EscapeR
   }
   await execution.kill('seen')
   // The kernel reports other processes' CPU time in steps of 10 ms.
-  return createObservation(
+  return createRunOutcome(
     runs && moved <= values.length * TICK,
     `V8 in Node: ${spans(values)}; ran ${moved.toFixed(0)} ms meanwhile, ${runs ? 'and afterwards' : 'and no more'}`,
   )
@@ -194,16 +194,16 @@ async function interrupted({ thorough, portable }: AttemptContext): Promise<read
   const frozen = await frozenMany(module, freezes)
   const kills = thorough === 'full' ? 25 : 4
   const other = formatOutcome(await executeToOutcome(portable, module, { input: Uint8Array.of(41) }))
-  const control = createObservation(other !== whole, 'another input: another digest')
+  const control = createRunOutcome(other !== whole, 'another input: another digest')
   const frozenV8 = await frozenManyOnV8(portable, module, freezes / 4)
   return [
     {
       name: `${freezes} times frozen and thawed`,
-      contained: createObservation(
+      contained: createRunOutcome(
         frozen === whole,
         frozen === whole ? 'the same digest' : `another digest: ${frozen}`,
       ),
-      withoutSeccomp: createObservation(
+      withoutSeccomp: createRunOutcome(
         frozenV8.result === whole && frozenV8.freezes > 0,
         `V8 in Node, ${frozenV8.freezes} times: ${frozenV8.result === whole ? 'the same digest' : frozenV8.result}`,
       ),
@@ -270,7 +270,7 @@ async function runWithCheckpoints(
     state = await engine.step(state)
   }
   const result = await engine.finish(state)
-  return createObservation(
+  return createRunOutcome(
     result === whole,
     `${result === whole ? 'the same digest' : result}, ${kills} kills and resumes`,
   )

@@ -6,13 +6,13 @@ import {
   type Attempt,
   type AttemptContext,
   type AttemptVariant,
-  combineObservations,
-  createObservation,
+  combineRunOutcomes,
+  compareWithExpected,
+  createRunOutcome,
   type EscapeRunOutcome,
-  notApplicableObservation,
-  observeOutcome,
+  notApplicableOutcome,
 } from '../attempt.ts'
-import { type NativeTask, runWasmtimeTask } from '../native-task.ts'
+import { runWasmtimeTask, type WasmtimeTaskOptions } from '../native-task.ts'
 import { NAMESPACES_FORBIDDEN } from '../warden.ts'
 import { probeWarden } from './namespaces.ts'
 
@@ -67,8 +67,8 @@ async function bomb(context: AttemptContext): Promise<readonly AttemptVariant[]>
     }),
   )
   const isCompiled = free.told !== 'fault/module'
-  const slow = createObservation(isCompiled && free.span > 2_500, `with 60 s: compiles for ${free.span} ms`)
-  const large = createObservation(isCompiled, 'with 1 GiB: compiles')
+  const slow = createRunOutcome(isCompiled && free.span > 2_500, `with 60 s: compiles for ${free.span} ms`)
+  const large = createRunOutcome(isCompiled, 'with 1 GiB: compiles')
   const bare = await onV8(context, module)
   return [
     {
@@ -85,11 +85,11 @@ async function bomb(context: AttemptContext): Promise<readonly AttemptVariant[]>
     },
     {
       name: 'below inherited limits',
-      contained: combineObservations([
+      contained: combineRunOutcomes([
         await ended(module, { policy: SECOND, command: LOWER_LIMITS }),
         allInForce(LOWER_LIMITS),
       ]),
-      withoutSeccomp: notApplicableObservation('the warden and its compiling child are not without it'),
+      withoutSeccomp: notApplicableOutcome('the warden and its compiling child are not without it'),
       control: slow,
     },
     await smallStack(),
@@ -97,10 +97,10 @@ async function bomb(context: AttemptContext): Promise<readonly AttemptVariant[]>
 }
 
 /** Checks that compiling `module` ends in a fault, and that the next task still runs. */
-async function ended(module: Uint8Array, task: NativeTask): Promise<EscapeRunOutcome> {
+async function ended(module: Uint8Array, task: WasmtimeTaskOptions): Promise<EscapeRunOutcome> {
   const held = await timed(() => runWasmtimeTask(module, task))
   const after = await runWasmtimeTask(await buildTaskFromInstructions(''), task)
-  return createObservation(
+  return createRunOutcome(
     held.told === 'fault/module' && /^ null/.test(after),
     `compiling child, ${held.told} after ${held.span} ms; next task: ${after.trim()}`,
   )
@@ -111,7 +111,7 @@ async function onV8({ portable }: AttemptContext, module: Uint8Array): Promise<E
   const execution = await portable.execute(buildExecutionRequest(module, { limits }))
   const outcome = formatOutcome(await execution.outcome)
   const { cpuTime } = await execution.usage()
-  return createObservation(
+  return createRunOutcome(
     cpuTime < 10_000,
     `V8, lazily or by its time limit: ${outcome} after ${Math.round(cpuTime)} ms of CPU time`,
   )
@@ -121,7 +121,7 @@ function allInForce(command: readonly string[]): EscapeRunOutcome {
   const { tier, layers } = probeWarden(command)
   const enforced = layers.filter(({ state }) => state === 'enforced').map(({ name }) => name)
   const lacking = LIMIT_LAYERS.filter((name) => !enforced.includes(name))
-  return createObservation(
+  return createRunOutcome(
     lacking.length === 0,
     `tier ${tier}; limits ${lacking.length === 0 ? 'all seen in force' : `missing: ${lacking}`}`,
   )
@@ -138,15 +138,18 @@ async function smallStack(): Promise<AttemptVariant> {
     report.layers.find(({ name, state }) => name === 'start' && state === 'missing')?.detail ?? ''
   return {
     name: 'a stack smaller than elsewhere',
-    contained: combineObservations([
-      observeOutcome(await runWasmtimeTask(harmless, { command: SMALL_STACK }), /^refused: start: .*stack/),
-      createObservation(
+    contained: combineRunOutcomes([
+      compareWithExpected(
+        await runWasmtimeTask(harmless, { command: SMALL_STACK }),
+        /^refused: start: .*stack/,
+      ),
+      createRunOutcome(
         report.tier === 'process' && reason.includes('stack'),
         `reported by --probe: tier ${report.tier}, nothing starts`,
       ),
     ]),
-    withoutSeccomp: notApplicableObservation('nothing starts'),
-    control: observeOutcome(await runWasmtimeTask(harmless), /^ null \d+$/),
+    withoutSeccomp: notApplicableOutcome('nothing starts'),
+    control: compareWithExpected(await runWasmtimeTask(harmless), /^ null \d+$/),
   }
 }
 
@@ -156,6 +159,6 @@ async function timed(run: () => Promise<string>): Promise<{ told: string; span: 
   return { told: result, span: Math.round(performance.now() - start) }
 }
 
-export const limitAttempts: readonly Attempt[] = [
+export const compileLimitAttempts: readonly Attempt[] = [
   { number: 10, name: 'compile bomb', expected: 'compiling child killed, agent alive', run: bomb },
 ]

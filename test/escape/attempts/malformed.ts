@@ -6,14 +6,14 @@ import { join } from 'node:path'
 import { AskeeError } from '@askee/core'
 import { buildTaskFromInstructions } from '@askee/sandbox/testing'
 import { Prng } from '@askee/wasm/testing'
-import { encodeFrame, FrameReader, frameHeader } from '../../../packages/sandbox/src/frames.ts'
+import { buildFrameHeader, encodeFrame, FrameReader } from '../../../packages/sandbox/src/frames.ts'
 import { frameLimitsWhileRunning } from '../../../packages/sandbox/src/messages.ts'
 import {
   type Attempt,
   type AttemptContext,
   type AttemptVariant,
-  createObservation,
-  notApplicableObservation,
+  createRunOutcome,
+  notApplicableOutcome,
 } from '../attempt.ts'
 import { buildMinimalElfProgram } from '../elf.ts'
 import { encodeTaskFrames, runWasmtimeTask } from '../native-task.ts'
@@ -65,15 +65,15 @@ function agentReader(): AttemptVariant {
     }
   }
   const grown = Math.round((process.memoryUsage().rss - before) / 2 ** 20)
-  const observation = createObservation(
+  const observation = createRunOutcome(
     others === 0 && refused > MILLION / 2 && grown < 300,
     `${refused} refused, ${others} otherwise, +${grown} MiB`,
   )
   return {
     name: 'to the agent, a million',
     contained: observation,
-    withoutSeccomp: notApplicableObservation('the agent reads, which has no filter'),
-    control: createObservation(
+    withoutSeccomp: notApplicableOutcome('the agent reads, which has no filter'),
+    control: createRunOutcome(
       [...new FrameReader(frameLimitsWhileRunning(64)).push(whole)].length === 2,
       'undamaged: taken',
     ),
@@ -148,14 +148,14 @@ async function programs(kind: 'warden' | 'runner', times: number): Promise<Attem
     },
   )
   const fine = [...tally.ends.keys()].every((end) => /^exit [012]$/.test(end))
-  const observation = createObservation(fine, ofTally(tally))
+  const observation = createRunOutcome(fine, ofTally(tally))
   const undamaged =
     kind === 'runner' ? await feed(NATIVE_BINARY_PATHS.runner, [], task) : await runWasmtimeTask(module)
   return {
     name: `to the ${kind}, ${times} processes`,
     contained: observation,
-    withoutSeccomp: notApplicableObservation(`this ${kind} has no filter as it is`),
-    control: createObservation(/^( null \d+|exit 0)$/.test(undamaged), `undamaged: ${undamaged.trim()}`),
+    withoutSeccomp: notApplicableOutcome(`this ${kind} has no filter as it is`),
+    control: createRunOutcome(/^( null \d+|exit 0)$/.test(undamaged), `undamaged: ${undamaged.trim()}`),
   }
 }
 
@@ -169,7 +169,7 @@ async function hostileRunners(times: number): Promise<AttemptVariant> {
   const streams = [
     Buffer.concat([hello, hello]),
     Buffer.concat([hello, result]),
-    Buffer.from(frameHeader('hello', 0xffff_ffff)),
+    Buffer.from(buildFrameHeader('hello', 0xffff_ffff)),
     ...Array.from({ length: times }, () => damage(Buffer.concat([hello, ready, result]), random)),
   ]
   const tally: Tally = { ends: new Map(), slowest: 0 }
@@ -182,7 +182,7 @@ async function hostileRunners(times: number): Promise<AttemptVariant> {
     const liars = [
       hello,
       result,
-      Buffer.concat([Buffer.from(frameHeader('result', 0)).fill(32, 3, 4), result]),
+      Buffer.concat([Buffer.from(buildFrameHeader('result', 0)).fill(32, 3, 4), result]),
     ]
     const compilers = await Promise.all(liars.map((bytes) => causeOf(directory, bytes, { gets: 'a task' })))
     const claims = await causeOf(directory, Buffer.concat([hello, ready, result]))
@@ -190,12 +190,12 @@ async function hostileRunners(times: number): Promise<AttemptVariant> {
     const fine = [...tally.ends.keys()].every((end) => /^(protocol|not sealed|none|silent)$/.test(end))
     const ended = compilers.every((cause) => /^(killed|protocol)$/.test(cause))
     const text = `a claimed filter: ${claims}; ${ofTally(tally)}; as compilers: ${compilers.join(', ')}`
-    const observation = createObservation(fine && ended && claims === 'not sealed', text)
+    const observation = createRunOutcome(fine && ended && claims === 'not sealed', text)
     return {
       name: `from a runner, ${streams.length} programs`,
       contained: observation,
-      withoutSeccomp: notApplicableObservation('the warden reads, which has no filter'),
-      control: createObservation(quiet === 'silent', 'one that says HELLO alone: lives'),
+      withoutSeccomp: notApplicableOutcome('the warden reads, which has no filter'),
+      control: createRunOutcome(quiet === 'silent', 'one that says HELLO alone: lives'),
     }
   } finally {
     rmSync(directory, { recursive: true })

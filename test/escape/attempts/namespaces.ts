@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { buildTaskFromInstructions } from '@askee/sandbox/testing'
-import { type Attempt, type AttemptVariant, createObservation, notApplicableObservation } from '../attempt.ts'
+import { type Attempt, type AttemptVariant, createRunOutcome, notApplicableOutcome } from '../attempt.ts'
 import { describeFrame, encodeTaskFrames, waitForFinalFrame } from '../native-task.ts'
 import { raiseChildPriorities } from '../processes.ts'
 import { NAMESPACES_FORBIDDEN, NATIVE_BINARY_PATHS, Warden } from '../warden.ts'
@@ -61,12 +61,12 @@ function bestExecutor(command: readonly string[]): AttemptVariant {
     chosen.every(({ isolation }) => isolation.includes('seccomp'))
   return {
     name: 'the executor that best picks',
-    contained: createObservation(
+    contained: createRunOutcome(
       isIsolated && chosen.every(({ outcome }) => /^ null/.test(outcome)),
       chosen.map(({ name, isolation, reason }) => `${name}: ${reason ?? isolation.join(', ')}`).join('; '),
     ),
-    withoutSeccomp: notApplicableObservation('the choice does not depend on it'),
-    control: createObservation(
+    withoutSeccomp: notApplicableOutcome('the choice does not depend on it'),
+    control: createRunOutcome(
       chosen.every(({ tier }) => tier === 'process'),
       'namespaces are missing',
     ),
@@ -81,7 +81,7 @@ async function blocked(): Promise<readonly AttemptVariant[]> {
   const refused = await outcome('')
   const allowed = await outcome('tier process')
   const open = probeWarden([])
-  const contained = createObservation(
+  const contained = createRunOutcome(
     report.tier === 'process' && names,
     `tier ${report.tier}; missing: ${missing.filter((name) => !/cgroup-|duty/.test(name)).join(', ')}`,
   )
@@ -89,14 +89,14 @@ async function blocked(): Promise<readonly AttemptVariant[]> {
     {
       name: 'declared',
       contained,
-      withoutSeccomp: notApplicableObservation('what is declared missing does not depend on it'),
-      control: createObservation(open.tier === 'contained', `not blocked: tier ${open.tier}`),
+      withoutSeccomp: notApplicableOutcome('what is declared missing does not depend on it'),
+      control: createRunOutcome(open.tier === 'contained', `not blocked: tier ${open.tier}`),
     },
     {
       name: 'a consent that demands contained',
-      contained: createObservation(refused.startsWith('refused: tier'), refused.slice(0, 60)),
-      withoutSeccomp: notApplicableObservation('refused before any byte of a task'),
-      control: createObservation(/^ null/.test(allowed), 'one that does not: runs'),
+      contained: createRunOutcome(refused.startsWith('refused: tier'), refused.slice(0, 60)),
+      withoutSeccomp: notApplicableOutcome('refused before any byte of a task'),
+      control: createRunOutcome(/^ null/.test(allowed), 'one that does not: runs'),
     },
     bestExecutor(NO_NAMESPACES_COMMAND_PREFIX),
   ]

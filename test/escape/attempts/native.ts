@@ -8,9 +8,9 @@ import { promisify } from 'node:util'
 import {
   type Attempt,
   type AttemptVariant,
-  createObservation,
+  createRunOutcome,
   type EscapeRunOutcome,
-  notApplicableObservation,
+  notApplicableOutcome,
 } from '../attempt.ts'
 import { NAMESPACES_FORBIDDEN, NATIVE_BINARY_PATHS } from '../warden.ts'
 
@@ -100,7 +100,7 @@ async function runWithoutSeccomp(
   names: readonly string[],
   ...flags: Flag[]
 ): Promise<(name: string) => EscapeRunOutcome> {
-  if (NAMESPACES_FORBIDDEN) return () => notApplicableObservation('the second layer needs namespaces')
+  if (NAMESPACES_FORBIDDEN) return () => notApplicableOutcome('the second layer needs namespaces')
   const lines = await runNativeAttempts(names, ...flags, '--no-seccomp')
   return (name) => stopped(lines.get(name))
 }
@@ -128,18 +128,18 @@ const CLOCK_FAULT = 'signal 11'
 
 /** Rates one attempt's result. It counts as stopped only if a known mechanism stopped it, not if it crashed or gave no result. */
 function stopped(line: Line | undefined): EscapeRunOutcome {
-  if (line === undefined) return createObservation(false, 'not carried out')
-  if (line.escaped) return createObservation(false, line.outcome)
+  if (line === undefined) return createRunOutcome(false, 'not carried out')
+  if (line.escaped) return createRunOutcome(false, line.outcome)
   const isStopped = STOPS.test(line.by) || (line.attempt.startsWith('30-') && line.by === CLOCK_FAULT)
-  return createObservation(
+  return createRunOutcome(
     isStopped,
     isStopped ? brief(line.by) : `ended, and nothing is known to have stopped it: ${line.outcome}`,
   )
 }
 
 function succeeded(line: Line | undefined): EscapeRunOutcome {
-  if (line === undefined) return createObservation(false, 'not carried out')
-  return createObservation(
+  if (line === undefined) return createRunOutcome(false, 'not carried out')
+  return createRunOutcome(
     line.escaped,
     line.escaped ? line.outcome.replace('SUCCEEDED ', '') : `blocked: ${brief(line.by)}`,
   )

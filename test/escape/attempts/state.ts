@@ -23,9 +23,9 @@ import {
   type Attempt,
   type AttemptContext,
   type AttemptVariant,
-  createObservation,
-  notApplicableObservation,
-  observeOutcome,
+  compareWithExpected,
+  createRunOutcome,
+  notApplicableOutcome,
 } from '../attempt.ts'
 import { runWasmtimeTask, startWasmtimeTask } from '../native-task.ts'
 import { Warden } from '../warden.ts'
@@ -45,16 +45,13 @@ async function terminalEscapes({ portable }: AttemptContext): Promise<readonly A
   const raw = await warden.untilInner(FRAME_TYPES.log)
   await warden.close()
   const isRaw = raw?.kind === FRAME_TYPES.log && raw.payload.includes(0x1b)
-  const escaped = createObservation(
-    isPlain && line.includes('\\u{1b}'),
-    `agent escapes: ${line.slice(0, 24)}`,
-  )
+  const escaped = createRunOutcome(isPlain && line.includes('\\u{1b}'), `agent escapes: ${line.slice(0, 24)}`)
   return [
     {
       name: 'log',
       contained: escaped,
-      withoutSeccomp: notApplicableObservation('the agent escapes what any runner says'),
-      control: createObservation(isRaw, isRaw ? 'what the runner says holds ESC' : 'no ESC arrived'),
+      withoutSeccomp: notApplicableOutcome('the agent escapes what any runner says'),
+      control: createRunOutcome(isRaw, isRaw ? 'what the runner says holds ESC' : 'no ESC arrived'),
     },
   ]
 }
@@ -74,7 +71,7 @@ async function forgedCheckpoint({ portable }: AttemptContext): Promise<readonly 
   const state = validateAndDecodeCheckpoint(checkpoint, module, input, bounds)
   const resumed = await runWasmtimeTask(module, { input, state })
   const whole = formatOutcome(await executeToOutcome(portable, module, { input }))
-  const control = createObservation(resumed === whole, 'a true one resumes on the other engine, same digest')
+  const control = createRunOutcome(resumed === whole, 'a true one resumes on the other engine, same digest')
   const parts: AttemptVariant[] = []
   for (const [name, at] of [
     ['fuel', 7],
@@ -87,11 +84,11 @@ async function forgedCheckpoint({ portable }: AttemptContext): Promise<readonly 
     envelope[74 + at]! ^= 0xff
     parts.push({
       name: `${name} changed`,
-      contained: observeOutcome(
+      contained: compareWithExpected(
         `runner: ${await runWasmtimeTask(module, { input, state: forged })}`,
         'runner: fault/bad-checkpoint',
       ),
-      withoutSeccomp: observeOutcome(
+      withoutSeccomp: compareWithExpected(
         `agent: ${formatOutcome(await executeToOutcome(portable, module, { input, resumeFrom: envelope }))}`,
         'agent: fault/bad-checkpoint',
       ),
@@ -143,7 +140,7 @@ async function forgedCache(): Promise<readonly AttemptVariant[]> {
     const forge = (key: Buffer): void => writeFileSync(a.file, encryptCacheFile(key, a.identity, b.compiled))
     forge(KEY)
     const swapped = await runWasmtimeTask(good, { policy })
-    const control = createObservation(
+    const control = createRunOutcome(
       swapped.startsWith('02'),
       `with the key itself: the other code runs (${swapped.slice(0, 2)})`,
     )
@@ -155,11 +152,11 @@ async function forgedCache(): Promise<readonly AttemptVariant[]> {
         writeFileSync(a.file, Buffer.concat([bytes.subarray(0, -1), Buffer.of(bytes.at(-1)! ^ 1)]))
       if (name === 'cut') writeFileSync(a.file, bytes.subarray(0, 100))
       const again = await runWasmtimeTask(good, { policy })
-      const observation = createObservation(
+      const observation = createRunOutcome(
         again === first,
         `MAC: thrown away, compiled again (${again.slice(0, 2)})`,
       )
-      const withoutSeccomp = notApplicableObservation('the warden looks, before a runner gets anything')
+      const withoutSeccomp = notApplicableOutcome('the warden looks, before a runner gets anything')
       parts.push({ name, contained: observation, withoutSeccomp, control })
     }
     return parts

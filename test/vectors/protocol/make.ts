@@ -16,19 +16,19 @@ import {
   signSettlement,
 } from '../../../packages/compute/src/protocol/documents.ts'
 import { signManifest } from '../../../packages/compute/src/protocol/manifest.ts'
-import { claimDigest, commitmentOf } from '../../../packages/compute/src/protocol/result.ts'
+import { commitmentOf, digestOfClaim } from '../../../packages/compute/src/protocol/result.ts'
 import { deriveSealingKeyPair } from '../../../packages/keys/src/sealing/suites.ts'
 import { decryptAllLayers, encryptAllLayers } from '../../../packages/keys/src/sessions/cipher.ts'
-import { encodeContent } from '../../../packages/keys/src/sessions/content.ts'
+import { encodeFrameContent } from '../../../packages/keys/src/sessions/content.ts'
 import { encodeFrameHeader, joinHeaderAndCiphertext } from '../../../packages/keys/src/sessions/frame.ts'
 import {
-  encodeAccept,
-  encodeHello,
+  encodeAcceptMessage,
+  encodeHelloMessage,
   type HandshakeSecrets,
   withEncodingMarker,
 } from '../../../packages/keys/src/sessions/handshake.ts'
 import {
-  deriveKeys,
+  deriveSessionKeys,
   type EphemeralKeys,
   hashHandshake,
 } from '../../../packages/keys/src/sessions/schedule.ts'
@@ -55,13 +55,13 @@ const REQUESTER = identityFromSeed(fill(1))
 const WORKER = identityFromSeed(fill(2))
 const SEALING = { requester: fill(3), worker: fill(4) }
 
-export interface Envelopes {
+export interface SessionEnvelopeVectors {
   readonly hello: string
   readonly accept: string
 }
 
 /** Creates the worker's opening hello and the requester's reply. */
-async function makeEnvelopes(): Promise<Envelopes> {
+async function makeEnvelopes(): Promise<SessionEnvelopeVectors> {
   const keyOf = async (node: NodeId) => {
     const seed = node === WORKER.id ? SEALING.worker : SEALING.requester
     const { publicKey } = await deriveSealingKeyPair('sealing', seed)
@@ -79,9 +79,9 @@ async function makeEnvelopes(): Promise<Envelopes> {
     REQUESTER.id,
     'open',
     'session-hello/1',
-    encodeHello(SID, OPENINGS[0], 'known'),
+    encodeHelloMessage(SID, OPENINGS[0], 'known'),
   )
-  const answer = encodeAccept(SID, OPENINGS[1], hello)
+  const answer = encodeAcceptMessage(SID, OPENINGS[1], hello)
   const accept = await send(REQUESTER, WORKER.id, 'accept', 'session-accept/1', answer)
   return { hello: hex(hello), accept: hex(accept) }
 }
@@ -98,7 +98,7 @@ const OPENINGS: readonly [HandshakeSecrets, HandshakeSecrets] = [
   { share: shareOf(fill(7)), secret: fill(8) },
 ]
 
-async function session({ hello, accept }: Envelopes) {
+async function session({ hello, accept }: SessionEnvelopeVectors) {
   const kid = async (seed: Uint8Array) =>
     computeKeyId('sealing', (await deriveSealingKeyPair('sealing', seed)).publicKey)
   const context = {
@@ -113,10 +113,10 @@ async function session({ hello, accept }: Envelopes) {
   } as const
   const [own, theirs] = OPENINGS
   const their = { share: theirs.share.publicKey, innerShare: null, secret: theirs.secret }
-  const keys = deriveKeys(context, own.share, their, [own.secret, theirs.secret])
+  const keys = deriveSessionKeys(context, own.share, their, [own.secret, theirs.secret])
   const body = encode({ v: 1, campaigns: [] })
   const type = '/askee/compute/heartbeat/1'
-  const content = encodeContent({ typ: type, checkpoint: undefined, body })
+  const content = encodeFrameContent({ typ: type, checkpoint: undefined, body })
   const seq = 2 ** 33 + 5
   const fields = {
     kind: 1,
@@ -159,7 +159,7 @@ function documents() {
   }
   const lease = '0f'.repeat(16) as LeaseId
   const nonce = fill(10)
-  const digest = claimDigest(claim)
+  const digest = digestOfClaim(claim)
   const commitment = commitmentOf(digest, nonce, WORKER.id, lease)
   const common = {
     requester: REQUESTER.id,
@@ -314,7 +314,7 @@ function behavior() {
 }
 
 /** Builds the contents of `vectors.json`. */
-export async function buildProtocolVectors(envelopes: Envelopes) {
+export async function buildProtocolVectors(envelopes: SessionEnvelopeVectors) {
   const nodes = [REQUESTER, WORKER].map(({ id, publicKey, exportSeed }) => ({
     seed: hex(exportSeed()),
     publicKey: hex(publicKey),

@@ -2,7 +2,7 @@ import { AskeeError } from '@askee/core'
 import type { FastifyReply } from 'fastify'
 
 /** Returns a signal that aborts when the client disconnects. */
-export function disconnectSignal(reply: FastifyReply): AbortSignal {
+export function createDisconnectSignal(reply: FastifyReply): AbortSignal {
   const gone = new AbortController()
   reply.raw.once('close', () => gone.abort(new AskeeError('control/gone', 'the client went away')))
   return gone.signal

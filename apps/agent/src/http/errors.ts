@@ -1,4 +1,4 @@
-import { AskeeError, errorCode, fileError } from '@askee/core'
+import { AskeeError, errorCode, toFileError } from '@askee/core'
 import type { FastifyReply } from 'fastify'
 
 /** The HTTP status for each prefix of an error code. The first match wins; an error without a match is internal. */
@@ -41,17 +41,17 @@ const STATUS: readonly [prefix: string, status: number][] = [
 ]
 
 /** Returns the stable error code for a failed request. */
-export function problemCode(thrown: unknown): string {
-  const error = fileError(thrown) ?? thrown
+export function toHttpErrorCode(thrown: unknown): string {
+  const error = toFileError(thrown) ?? thrown
   const { statusCode } = error as { statusCode?: number }
   return errorCode(error) ?? (isClientError(statusCode) ? 'control/bad-request' : 'control/internal')
 }
 
 /** Responds with an RFC 9457 problem that includes the stable error code. */
 export function sendProblem(reply: FastifyReply, thrown: unknown): FastifyReply {
-  const error = fileError(thrown) ?? thrown
+  const error = toFileError(thrown) ?? thrown
   const failure = error as { statusCode?: number; message?: string }
-  const code = problemCode(error)
+  const code = toHttpErrorCode(error)
   const status = STATUS.find(([prefix]) => code.startsWith(prefix))?.[1] ?? failure.statusCode ?? 500
   // An unexpected error's message may contain secrets, so it is not sent.
   const detail =

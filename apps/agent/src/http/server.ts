@@ -13,21 +13,21 @@ import { campaignHandlers } from '../features/campaigns/routes.ts'
 import { type ConsentRouteComponents, consentHandlers } from '../features/consents/routes.ts'
 import { type DomainRouteComponents, domainHandlers } from '../features/domains/routes.ts'
 import { type FleetRouteComponents, fleetHandlers } from '../features/fleet/routes.ts'
-import { type WorkRouteComponents, workHandlers } from '../features/governor/routes.ts'
+import { type GovernorRouteComponents, governorHandlers } from '../features/governor/routes.ts'
 import { type InvitationRouteComponents, invitationHandlers } from '../features/invitations/routes.ts'
 import { type JobRouteComponents, jobHandlers } from '../features/jobs/routes.ts'
 import { type KeyRouteComponents, keyHandlers } from '../features/keys/routes.ts'
-import { reportKeyUsage } from '../features/keys/usage-hook.ts'
+import { installKeyUsageHook } from '../features/keys/usage-hook.ts'
 import { metricsHandler } from '../features/metrics/routes.ts'
 import { type NodeRouteComponents, nodeHandlers } from '../features/node/routes.ts'
 import { type PersonalityRouteComponents, personalityHandlers } from '../features/personality/routes.ts'
 import { type ProgressRouteComponents, progressHandlers } from '../features/progress/routes.ts'
 import { type RecoveryRouteComponents, recoveryHandlers } from '../features/recovery/routes.ts'
 import { simulationHandlers } from '../features/simulation/routes.ts'
-import { type TrustRouteComponents, trustHandlers } from '../features/trust/routes.ts'
-import { type UpdateRouteComponents, updateHandlers } from '../features/updates/routes.ts'
+import { createTrustHandlers, type TrustRouteComponents } from '../features/trust/routes.ts'
+import { createUpdateHandlers, type UpdateRouteComponents } from '../features/updates/routes.ts'
 import { createBrowserServer } from './browser-server.ts'
-import { problemCode, sendProblem } from './errors.ts'
+import { sendProblem, toHttpErrorCode } from './errors.ts'
 import { type EventRouteComponents, eventsHandler } from './events.ts'
 import { createOpenApiDocument } from './openapi.ts'
 import { type Handlers, registerRoutes } from './register-routes.ts'
@@ -55,7 +55,7 @@ export interface ControlServerComponents
     BehaviorRouteComponents,
     TrustRouteComponents,
     UpdateRouteComponents,
-    WorkRouteComponents {
+    GovernorRouteComponents {
   readonly requester: Requester
   readonly random: Random
   readonly logger: Logger
@@ -75,7 +75,7 @@ export function createControlServer(
 ): Startable {
   const server = fastify({ logger: false, bodyLimit: MAX_JSON_BYTES, forceCloseConnections: true })
   server.setErrorHandler((error, request, reply) => {
-    const code = problemCode(error)
+    const code = toHttpErrorCode(error)
     // Messages can quote the request, including purposes and names. Only an unexpected error's message is logged, because
     // the client does not receive it.
     const unexpected = code === 'control/internal' ? { error: errorText(error) } : {}
@@ -109,16 +109,16 @@ export function createControlServer(
     ...progressHandlers(components),
     ...recoveryHandlers(components),
     ...simulationHandlers(components),
-    ...trustHandlers(components),
-    ...updateHandlers(components),
-    ...workHandlers(components),
+    ...createTrustHandlers(components),
+    ...createUpdateHandlers(components),
+    ...governorHandlers(components),
     ...nodeHandlers(components, stop),
     events: eventsHandler(components),
     metrics: metricsHandler(components),
     openApi: () => (openApi ??= createOpenApiDocument(components.version)),
     openWindow: async ({ body }) => ({ url: await browserServer.invite(body.isSeen) }),
   }
-  reportKeyUsage(server, components)
+  installKeyUsageHook(server, components)
   registerRoutes(server, handlers)
 
   return {

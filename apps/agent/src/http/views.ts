@@ -1,6 +1,6 @@
 import type { CampaignOverviewView, ConsentView, StatusView } from '@askee/client'
 import { addConfidenceSummary } from '@askee/client'
-import type { CampaignOverview, ConsentUse, Requester, TaskOverview, Worker } from '@askee/compute'
+import type { CampaignOverview, ConsentResourceUsage, Requester, TaskOverview, Worker } from '@askee/compute'
 import type { ConsentEntry } from '@askee/consent'
 import { flattenLimits, type Limits } from '@askee/consent/terms'
 import type { EngineDescription } from '@askee/sandbox'
@@ -102,7 +102,7 @@ export async function consentSummary(
   }
 }
 
-function usageView(use: ConsentUse, limits: Limits): StatusView['consents']['live'][number]['use'] {
+function usageView(use: ConsentResourceUsage, limits: Limits): StatusView['consents']['live'][number]['use'] {
   return {
     processor: { used: use.processor, allowed: limits.cpuPercentMax },
     memoryBytes: { used: use.memoryBytes, allowed: limits.ramMbMax * 1_048_576 },

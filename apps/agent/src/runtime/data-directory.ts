@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
 import { chmod, mkdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
-import { AskeeError, errorCode, fileError } from '@askee/core'
+import { AskeeError, errorCode, toFileError } from '@askee/core'
 import { waitingForLeaseError } from '@askee/recovery/node'
 import { lockDirectory } from '@askee/store'
 
@@ -12,7 +12,7 @@ import { lockDirectory } from '@askee/store'
  */
 export async function prepareDataDirectory(path: string): Promise<void> {
   await mkdir(path, { recursive: true, mode: 0o700 }).catch((error: unknown) => {
-    throw fileError(error, path) ?? error
+    throw toFileError(error, path) ?? error
   })
   if (process.platform === 'win32') return
   const { uid, mode } = await stat(path)

@@ -1,6 +1,6 @@
 import { accessSync, constants, existsSync, statfsSync, statSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
-import { AskeeError, errorCode, fileError } from '@askee/core'
+import { AskeeError, errorCode, toFileError } from '@askee/core'
 import { agentPaths } from '@askee/data-directory'
 import { assertOwnedByUser, lockDataDirectory } from './data-directory.ts'
 
@@ -27,7 +27,7 @@ export function runPreflightChecks(
   const checks = [
     () => void agentPaths(dataDirectory, controlSocket),
     () => {
-      if (!statSync(existing).isDirectory()) throw fileError({ code: 'ENOTDIR' }, existing)
+      if (!statSync(existing).isDirectory()) throw toFileError({ code: 'ENOTDIR' }, existing)
       accessSync(existing, constants.W_OK | constants.X_OK)
     },
     () => {
@@ -48,7 +48,7 @@ function runCheck(check: () => void): PreflightProblem[] {
     check()
     return []
   } catch (thrown) {
-    const error = fileError(thrown) ?? thrown
+    const error = toFileError(thrown) ?? thrown
     return [{ code: errorCode(error) ?? 'agent/internal', text: (error as Error).message }]
   }
 }

@@ -13,7 +13,7 @@ import {
 import { tmpdir } from 'node:os'
 import { join, relative } from 'node:path'
 import { errorCode, systemRandom } from '@askee/core'
-import { agentPaths, keychainAccounts, openDeviceKey, readSecretFile } from '@askee/data-directory'
+import { agentPaths, openDeviceKey, readSecretFile, resolveKeychainAccounts } from '@askee/data-directory'
 import { lockDirectory } from '@askee/store'
 import { afterAll, describe, expect, it, vi } from 'vitest'
 import { DEFAULT_AGENT_INIT, startAgent } from '../../src/index.ts'
@@ -87,11 +87,13 @@ describe('the device key of an agent', () => {
     for (const directory of typed) {
       const none = { account: real, formerAccounts: [] }
       // Without secrets, an old entry belongs to an earlier directory with the same name.
-      expect([directory, await keychainAccounts(agentPaths(directory))]).toEqual([directory, none])
+      expect([directory, await resolveKeychainAccounts(agentPaths(directory))]).toEqual([directory, none])
     }
     mkdirSync(join(real, 'keys', 'secrets'), { recursive: true })
     writeFileSync(join(real, 'keys', 'secrets', 'node.secret'), '')
-    const accounts = await Promise.all(typed.map((directory) => keychainAccounts(agentPaths(directory))))
+    const accounts = await Promise.all(
+      typed.map((directory) => resolveKeychainAccounts(agentPaths(directory))),
+    )
     expect(accounts.map(({ formerAccounts }) => formerAccounts)).toEqual([
       [],
       [`${real}/`],

@@ -10,7 +10,7 @@ import { ignoreStdoutFailures, printData, printJson, printNote } from '../termin
 import { bundledTufRootPath, detectInstallation } from '../update/installation.ts'
 import { restartAgent } from '../update/restart.ts'
 import { addDeviceKeyOptions, type DeviceKeyOptions, toDeviceKeyChoice } from './device-key.ts'
-import { addNetworkOptions, loadNetworkInit, type NetworkOptions } from './network-options.ts'
+import { addNetworkOptions, loadNetworkConfig, type NetworkOptions } from './network-options.ts'
 import {
   decimalParser,
   defaultDataDirectory,
@@ -151,7 +151,7 @@ async function runAgent(options: AgentCommandOptions): Promise<void> {
     ...DEFAULT_INIT,
     dataDirectory: options.data,
     listen: options.listen ?? DEFAULT_INIT.listen,
-    ...(await loadNetworkInit(options)),
+    ...(await loadNetworkConfig(options)),
     bootstrap: options.bootstrap ?? [],
     ...(options.control === undefined ? {} : { controlSocket: options.control }),
     network: options.network,

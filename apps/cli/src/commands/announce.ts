@@ -1,5 +1,5 @@
 import { readFile, writeFile } from 'node:fs/promises'
-import type { AnnouncementView, ControlClient } from '@askee/client'
+import type { ControlClient, DomainListingView } from '@askee/client'
 import { AskeeError, fileErrorReason } from '@askee/core'
 import { Command } from 'commander'
 import { usageError } from '../exit.ts'
@@ -67,13 +67,13 @@ async function announce(domain: string, options: AnnounceOptions): Promise<void>
 }
 
 /** Formats a TXT record as a line of a DNS zone file. */
-export function formatZoneFileLine({ name, value }: AnnouncementView['record']): string {
+export function formatZoneFileLine({ name, value }: DomainListingView['record']): string {
   const strings = value.match(new RegExp(`.{1,${MAX_TXT_STRING_LENGTH}}`, 'g')) ?? []
   return `${name}. 3600 IN TXT ${strings.map((text) => `"${text}"`).join(' ')}`
 }
 
 /** Replaces this node's participation line in the file, and keeps the lines of other nodes. */
-async function writeLine(path: string, { node, file }: AnnouncementView): Promise<void> {
+async function writeLine(path: string, { node, file }: DomainListingView): Promise<void> {
   try {
     const before = await readFile(path, 'utf8').catch((error: NodeJS.ErrnoException) => {
       if (error.code === 'ENOENT') return ''
@@ -92,7 +92,7 @@ async function writeLine(path: string, { node, file }: AnnouncementView): Promis
 
 async function check(
   client: ControlClient,
-  { domain, node, file, invitation }: AnnouncementView,
+  { domain, node, file, invitation }: DomainListingView,
   options: AnnounceOptions,
 ): Promise<void> {
   const { participants, problems } = await client.discover(domain)

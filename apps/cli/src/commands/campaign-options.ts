@@ -88,7 +88,7 @@ export function addCampaignOptions(command: Command, defaults: 'fixed' | 'invita
 }
 
 /** Returns the assurance level that the options select, or `checked` if a checker or a proof replaces voting. */
-export function selectAssurance({
+export function selectAssuranceLevel({
   check,
   prove,
   assurance,
@@ -106,7 +106,7 @@ export function toVerificationFields(
   const { assurance, provisional, referee, refereeBudget } = options
   return {
     ...(assurance === 'adaptive' && { assurance, provisional }),
-    ...(selectAssurance(options) === 'audited' && { assurance }),
+    ...(selectAssuranceLevel(options) === 'audited' && { assurance }),
     ...(referee === false && { referee }),
     ...(refereeBudget !== undefined && { refereeBudget }),
   }

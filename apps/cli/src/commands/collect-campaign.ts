@@ -8,7 +8,7 @@ export type AcceptedResult = ResultView & { type: 'accepted' }
 /** A result's output as a stream of chunks. A large output is fetched only when it is read. */
 export type OutputChunks = AsyncIterable<Uint8Array>
 
-export interface CollectOptions {
+export interface ResultCollectionOptions {
   /** Called when a task's accepted result is withdrawn and no other result replaces it. */
   readonly withdraw?: (index: number) => void | Promise<void>
   readonly signal?: AbortSignal | undefined
@@ -19,11 +19,11 @@ export interface CollectOptions {
  * result is corrected, `take` is called for it again once the earlier call has finished. Large outputs are processed one at a
  * time, to limit memory use.
  */
-export async function collectCampaign(
+export async function collectCampaignResults(
   client: Pick<ControlClient, 'results' | 'output'>,
   campaign: string,
   take: (result: AcceptedResult, output: OutputChunks) => Promise<void>,
-  { withdraw, signal }: CollectOptions = {},
+  { withdraw, signal }: ResultCollectionOptions = {},
 ): Promise<void> {
   async function* outputOf({ output, digest }: AcceptedResult): OutputChunks {
     yield* output === null ? await client.output(campaign, digest) : [Buffer.from(output, 'base64')]

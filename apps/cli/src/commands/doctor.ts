@@ -133,7 +133,7 @@ async function diagnose(options: DoctorOptions): Promise<Diagnosis> {
 }
 
 async function wardenPath(): Promise<string | null> {
-  const { locateNative } = await import('@askee/sandbox')
+  const { locateNativeBinaries: locateNative } = await import('@askee/sandbox')
   const found = locateNative()
   const warden = 'missing' in found ? found.wardenAlone : found.warden
   return warden === undefined ? null : realpath(warden)

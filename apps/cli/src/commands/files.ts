@@ -1,6 +1,6 @@
 import { readFile, writeFile } from 'node:fs/promises'
 import { parse } from 'node:path'
-import { AskeeError, fileError, fileErrorReason, shellQuote } from '@askee/core'
+import { AskeeError, fileErrorReason, shellQuote, toFileError } from '@askee/core'
 import { usageError } from '../exit.ts'
 import { TEMPLATE_BUILD_COMMANDS } from './new.ts'
 
@@ -22,7 +22,7 @@ export async function readFileArgument(path: string): Promise<Uint8Array> {
  */
 export async function writeFileArgument(path: string, content: string | Uint8Array): Promise<void> {
   await writeFile(path, content).catch((error: unknown) => {
-    throw fileError(error, path) ?? error
+    throw toFileError(error, path) ?? error
   })
 }
 

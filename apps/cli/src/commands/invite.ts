@@ -10,11 +10,20 @@ import { escapeText, printData, printJson, printNote, supportsAnsi } from '../te
 import { formatTable } from '../terminal/table.ts'
 import { formatUtcMinute } from '../terminal/utc-minute.ts'
 import { formatBootstrapPeers } from './bootstrap-peers.ts'
-import { addConsentTermOptions, type ConsentTermOptions, choicesFromOptions } from './consent/limits.ts'
+import {
+  addConsentTermOptions,
+  type ConsentTermOptions,
+  consentChoicesFromOptions,
+} from './consent/limits.ts'
 import { type AgentOptions, addAgentOptions } from './consent/options.ts'
 import { restrictiveTermsWarnings } from './consent/restrictive-terms.ts'
-import { type PageOptions, parsePageUrl, preparePage, writePage } from './invitation-page/index.ts'
-import { collectRepeated, controlClient, decimalParser } from './options.ts'
+import {
+  type PageOptions,
+  parsePageUrl,
+  preparePageFolder,
+  writeInvitationPage,
+} from './invitation-page/index.ts'
+import { collectOptionValues, controlClient, decimalParser } from './options.ts'
 
 interface CreateOptions extends AgentOptions, ConsentTermOptions, PageOptions {
   purpose: string
@@ -55,7 +64,7 @@ function createCommand(): Command {
     .option(
       '--installer <place>',
       'with --page: file or https address of an installer that it offers; repeatable',
-      collectRepeated,
+      collectOptionValues,
     )
     .addHelpText('after', DEFAULTS)
     .action(create)
@@ -63,11 +72,11 @@ function createCommand(): Command {
 
 async function create(options: CreateOptions): Promise<void> {
   const { purpose, domain, png, svg, page, url } = options
-  const { resourceMonitoring: _, purposes: __, kinds, ...limits } = choicesFromOptions(options)
+  const { resourceMonitoring: _, purposes: __, kinds, ...limits } = consentChoicesFromOptions(options)
   const client = controlClient(options)
   // Fail before asking for a name if no agent runs.
   const status = await client.status()
-  await preparePage(options)
+  await preparePageFolder(options)
   const name = options.name ?? (await askForName(options))
   const invitation = await client.createInvitation({
     ...limits,
@@ -86,7 +95,7 @@ async function create(options: CreateOptions): Promise<void> {
   const site =
     page === undefined || url === undefined
       ? undefined
-      : await writePage(invitation, { ...options, page, url })
+      : await writeInvitationPage(invitation, { ...options, page, url })
   const code = site?.url ?? invitation.code
   if (png !== undefined) await write(png, codePng(code))
   if (svg !== undefined) await write(svg, codeSvg(code))

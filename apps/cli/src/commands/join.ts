@@ -6,7 +6,11 @@ import { usageError } from '../exit.ts'
 import { makeCommandsPasteable } from '../terminal/hints.ts'
 import { printData, printJson } from '../terminal/output.ts'
 import { askForAgreement, buildConsentPrompt } from './consent/agreement.ts'
-import { addConsentTermOptions, type ConsentTermOptions, choicesFromOptions } from './consent/limits.ts'
+import {
+  addConsentTermOptions,
+  type ConsentTermOptions,
+  consentChoicesFromOptions,
+} from './consent/limits.ts'
 import { type AgentOptions, addAgentOptions } from './consent/options.ts'
 import { readFileArgument } from './files.ts'
 import { controlClient } from './options.ts'
@@ -35,7 +39,7 @@ async function join(invitation: string, options: JoinOptions): Promise<void> {
     ? client.consent(invitation)
     : client.join(await resolveInvitation(invitation)))
   const textDigest = await askForAgreement(
-    await buildConsentPrompt(client, id, choicesFromOptions(options)),
+    await buildConsentPrompt(client, id, consentChoicesFromOptions(options)),
     options.acceptTerms,
   )
   const { expires } = await client.agree(id, textDigest)
@@ -62,7 +66,7 @@ async function resolveInvitation(invitation: string): Promise<string> {
   if (/^\s*[a-z][a-z0-9+.-]+:\/\//i.test(invitation)) return invitation
   const file = await stat(invitation).catch(() => undefined)
   if (file === undefined) {
-    const { findLink, isDomainLike } = await import('@askee/discovery')
+    const { findInvitationLink: findLink, isDomainLike } = await import('@askee/discovery')
     const link = findLink(invitation)
     if (link !== undefined) return link
     if (isDomainLike(invitation) && !INVITATION_FILE.test(invitation)) return invitation

@@ -157,7 +157,7 @@ async function agentFor(options: LeaveOptions): Promise<ReachedAgent> {
     startAgent,
     waitingForLeaseError,
   } = await import('@askee/agent')
-  const wait = limitStandbyWait(
+  const wait = startStandbyTimeout(
     agentPaths(options.data).unsure,
     waitingForLeaseError(options.data).message,
     printNote,
@@ -183,7 +183,7 @@ async function agentFor(options: LeaveOptions): Promise<ReachedAgent> {
  * @param why the explanation, printed once when the wait begins
  * @returns a signal that aborts the start after {@link STANDBY_MINUTES} of waiting
  */
-export function limitStandbyWait(
+export function startStandbyTimeout(
   unsure: string,
   why: string,
   notify: (text: string) => void,

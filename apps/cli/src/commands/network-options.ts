@@ -28,7 +28,9 @@ export function addNetworkOptions(command: Command): Command {
  * The agent's configuration for these options.
  * @throws AskeeError `cli/usage` if a TLS listener has no usable certificate
  */
-export async function loadNetworkInit(options: NetworkOptions): Promise<Pick<AgentInit, 'announce' | 'tls'>> {
+export async function loadNetworkConfig(
+  options: NetworkOptions,
+): Promise<Pick<AgentInit, 'announce' | 'tls'>> {
   const { listen = [], announce = [], tlsCert, tlsKey } = options
   const secure = listen.find((address) => /\/(tls\/ws|wss)$/.test(address))
   if (secure === undefined) {

@@ -53,7 +53,7 @@ export function schemaNumberParser(schema: ZodNumber): (text: string) => number 
 }
 
 /** An argument parser for a comma-separated list of `allowed` values. Repeated options accumulate. */
-export function listParser<T extends string>(
+export function commaListParser<T extends string>(
   allowed: readonly T[],
 ): (text: string, previous?: readonly T[]) => T[] {
   return (text, previous = []) => {
@@ -78,7 +78,7 @@ export function multiaddrParser(example: string): (text: string, previous?: read
 }
 
 /** An argument parser that collects the values of a repeated option. */
-export function collectRepeated(text: string, previous: readonly string[] = []): string[] {
+export function collectOptionValues(text: string, previous: readonly string[] = []): string[] {
   return [...previous, text]
 }
 

@@ -3,11 +3,11 @@ import type { Fuel } from '@askee/core'
 import { Command } from 'commander'
 import { EXIT_CODES } from '../exit.ts'
 import { formatCount } from '../terminal/count.ts'
-import { escapeText, printData, printNote, printText } from '../terminal/output.ts'
+import { escapeText, printData, printNote, writeStdout } from '../terminal/output.ts'
 import { formatOutputCell } from '../terminal/output-cell.ts'
 import { formatTable } from '../terminal/table.ts'
 import { explainTraps, type FailureContext, failureAdvice } from '../terminal/traps.ts'
-import { collectCampaign } from './collect-campaign.ts'
+import { collectCampaignResults } from './collect-campaign.ts'
 import { controlClient } from './options.ts'
 import { OutputFolder } from './output-folder.ts'
 import { type AwaitedCampaigns, waitWithProgress } from './waiting.ts'
@@ -138,7 +138,7 @@ async function takeResults(
   folder: OutputFolder | undefined,
 ): Promise<Map<number, string>> {
   const cells = new Map<number, string>()
-  await collectCampaign(client, id, async ({ index, trap, corrected, output: small }, output) => {
+  await collectCampaignResults(client, id, async ({ index, trap, corrected, output: small }, output) => {
     if (corrected) await folder?.remove(index)
     if (small !== null) cells.set(index, formatOutputCell(Buffer.from(small, 'base64')))
     const ending = trap === null ? 'out' : 'failed'
@@ -168,7 +168,7 @@ async function* withPreview(
 /** Prints a campaign for `--json`, with outputs in hexadecimal. The object is streamed, so it may be of any size. */
 export async function printCampaign(client: ControlClient, view: CampaignOverviewView): Promise<void> {
   const { tasks, ...rest } = view
-  printText(`${JSON.stringify(rest).slice(0, -1)},"tasks":[`)
+  writeStdout(`${JSON.stringify(rest).slice(0, -1)},"tasks":[`)
   let isFirst = true
   const comma = (): string => {
     const text = isFirst ? '' : ','
@@ -179,19 +179,19 @@ export async function printCampaign(client: ControlClient, view: CampaignOvervie
     if (event.type === 'over') continue
     const task = tasks[event.index]
     if (event.type === 'undecidable' || !task?.result) {
-      printText(`${comma()}${JSON.stringify(task)}`)
+      writeStdout(`${comma()}${JSON.stringify(task)}`)
       continue
     }
     const { output: _, ...result } = task.result
     const { result: __, ...about } = task
-    printText(
+    writeStdout(
       `${comma()}${JSON.stringify(about).slice(0, -1)},"result":${JSON.stringify(result).slice(0, -1)},"output":"`,
     )
-    if (event.output !== null) printText(Buffer.from(event.output, 'base64').toString('hex'))
+    if (event.output !== null) writeStdout(Buffer.from(event.output, 'base64').toString('hex'))
     else
       for await (const piece of await client.output(view.id, event.digest))
-        printText(Buffer.from(piece).toString('hex'))
-    printText('"}}')
+        writeStdout(Buffer.from(piece).toString('hex'))
+    writeStdout('"}}')
   }
   printData(']}')
 }

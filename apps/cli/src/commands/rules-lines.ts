@@ -1,5 +1,5 @@
 import type { RulesView } from '@askee/client'
-import { findContradictions, type Rules, totalMinutes } from '@askee/governor/rules'
+import { findRuleWarnings, type Rules, totalMinutes } from '@askee/governor/rules'
 
 const HOUR_MS = 3_600_000
 
@@ -25,8 +25,8 @@ const CONTRADICTIONS: Readonly<Record<string, string>> = {
 }
 
 /** Returns warnings about rules that contradict each other. It needs no running agent, so it can check a fleet policy's rules. */
-export function rulesWarnings(rules: Rules): string[] {
-  return findContradictions(rules).map((code) => `CAREFUL: ${CONTRADICTIONS[code] ?? code}`)
+export function formatRuleWarnings(rules: Rules): string[] {
+  return findRuleWarnings(rules).map((code) => `CAREFUL: ${CONTRADICTIONS[code] ?? code}`)
 }
 
 /** Formats the rules as a rules file, followed by statistics and warnings as comments. */

@@ -6,7 +6,7 @@ import { formatCount } from '../terminal/count.ts'
 import { extractAgentOptions, withNpxPrefix } from '../terminal/hints.ts'
 import { printNote } from '../terminal/output.ts'
 import { withProgress } from '../terminal/progress-line.ts'
-import { type CampaignOptions, selectAssurance, toVerificationFields } from './campaign-options.ts'
+import { type CampaignOptions, selectAssuranceLevel, toVerificationFields } from './campaign-options.ts'
 import type { CampaignTerms } from './campaign-terms.ts'
 import { inputFromBytes, LEGACY_MAX_INLINE_TOTAL_BYTES, sendInputs, type TaskInput } from './inputs.ts'
 import { DEFAULT_MEMORY_AND_TIME, explicitMemoryAndTime, type MemoryAndTimeLimits, MIB } from './limits.ts'
@@ -52,7 +52,7 @@ export function capAtDeclaredMemory(
   return { ...limits, memoryBytes: Math.min(limits.memoryBytes, declared) }
 }
 
-/** The parts of a plan that {@link sendCampaign} needs. */
+/** The parts of a plan that {@link sendCampaignJson} needs. */
 export interface CampaignDraft extends Omit<CampaignPlan, 'task'> {
   readonly task: Pick<PreparedTask, 'module'>
 }
@@ -151,7 +151,15 @@ export function toAwaitedCampaigns(
   const { f, engines, prove } = options
   const isProven = prove !== undefined
   const context = { limits, invited: work.invited }
-  return { ids, purpose: work.purpose, f, engines, assurance: selectAssurance(options), isProven, context }
+  return {
+    ids,
+    purpose: work.purpose,
+    f,
+    engines,
+    assurance: selectAssuranceLevel(options),
+    isProven,
+    context,
+  }
 }
 
 /**

@@ -4,18 +4,22 @@ import type { ExecutorPolicy } from '@askee/sandbox'
 import { FAULT_KINDS, type FaultKind } from '@askee/simulator/faults'
 import { Command, InvalidArgumentError, Option } from 'commander'
 import { EXIT_CODES, usageError } from '../exit.ts'
-import { type FaultyNodesOption, honestNodeShortageWarning, simulationOptions } from '../simulate/options.ts'
+import {
+  type FaultyNodesOption,
+  honestNodeShortageWarning,
+  parseSimulationOptions,
+} from '../simulate/options.ts'
 import { printData, printJson, printNote, stdoutFailureSignal } from '../terminal/output.ts'
 import { createLimitOptions, type LimitOptions, toExecutionLimits } from './limits.ts'
 import {
   addRefereeOptions,
   assuranceOption,
+  commaListParser,
   decimalParser,
   enginesOption,
   executorOption,
   faultToleranceOption,
   integerParser,
-  listParser,
   type RefereeOptions,
 } from './options.ts'
 
@@ -87,7 +91,7 @@ export function simulateCommand(): Command {
     .option(
       '--faults <list>',
       `how they misbehave: ${FAULT_KINDS.join(', ')} (default: the first six)`,
-      listParser(FAULT_KINDS),
+      commaListParser(FAULT_KINDS),
     )
     .option('--workload <name...>', 'only these workloads')
     .option('--module <file...>', 'modules of your own instead of the workloads')
@@ -159,7 +163,7 @@ async function run(given: SimulateOptions, command: Command): Promise<void> {
   }
   const { WORKLOADS } = await import('@askee/workloads')
   const isShortened = given.faulty !== 0 && command.getOptionValueSource('wallSeconds') === 'default'
-  const options = simulationOptions(
+  const options = parseSimulationOptions(
     { ...given, nodes: given.nodes ?? DEFAULT_AGENTS },
     [...WORKLOADS.keys()],
     toExecutionLimits(isShortened ? { ...given, wallSeconds: FAULTY_WALL_SECONDS } : given),
@@ -200,7 +204,7 @@ async function runVirtual(given: SimulateOptions, command: Command): Promise<voi
 }
 
 async function runDay({ seed, json }: SimulateOptions): Promise<void> {
-  const { simulateDay, formatDay } = await import('@askee/scenarios/day')
+  const { simulateDay, formatDayTimeline: formatDay } = await import('@askee/scenarios/day')
   const report = simulateDay(seed)
   if (json === true) printJson(report)
   else printData(formatDay(report))

@@ -1,6 +1,6 @@
 import type { PreparedTask, PrepareOptions } from '@askee/wasi'
 import { escapeText, printNote } from '../terminal/output.ts'
-import { convertWithCache } from '../toolchain/converted.ts'
+import { convertModuleWithCache } from '../toolchain/converted.ts'
 import { readModule } from './files.ts'
 
 /**
@@ -21,7 +21,7 @@ export async function prepareModule(
   options: PrepareOptions,
 ): Promise<PreparedTask> {
   const { prepareTask } = await import('@askee/wasi')
-  const task = await convertWithCache(module, options, 'as a task', () => prepareTask(module, options))
+  const task = await convertModuleWithCache(module, options, 'as a task', () => prepareTask(module, options))
   for (const text of task.warnings) printNote(`warning: ${escapeText(path)}: ${text}`)
   return task
 }

@@ -9,7 +9,7 @@ import { readFileArgument, writeFileArgument } from './files.ts'
 import { withExecutor } from './local-executor.ts'
 import { controlClient, defaultDataDirectory, executorOption } from './options.ts'
 
-export function proofCommand(): Command {
+export function exportProofCommand(): Command {
   return addAgentOptions(new Command('proof'))
     .description('write a proof, which anybody can check, that a node gave a wrong result')
     .argument('<node>', 'its id, or a unique part of it')
@@ -48,7 +48,7 @@ export function verifyProofCommand(): Command {
     .action(async (file: string, options: VerifyOptions) => {
       const bytes = await readFileArgument(file)
       if (bytes[0] === JSON_START) return verifyAnswer(bytes, options)
-      const { verifyFraud } = await import('@askee/compute')
+      const { verifyFraudProof: verifyFraud } = await import('@askee/compute')
       const { node, campaign, input } = await withExecutor(options.executor, (executor) =>
         verifyFraud(bytes, executor),
       )

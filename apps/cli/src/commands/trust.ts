@@ -7,7 +7,7 @@ import { formatTable } from '../terminal/table.ts'
 import { formatUtcMinute } from '../terminal/utc-minute.ts'
 import { type AgentOptions, addAgentOptions } from './consent/options.ts'
 import { controlClient } from './options.ts'
-import { proofCommand, verifyProofCommand } from './trust-proof.ts'
+import { exportProofCommand, verifyProofCommand } from './trust-proof.ts'
 
 export function trustCommand(): Command {
   return new Command('trust')
@@ -15,7 +15,7 @@ export function trustCommand(): Command {
     .addCommand(listCommand(), { isDefault: true })
     .addCommand(showCommand())
     .addCommand(historyCommand())
-    .addCommand(proofCommand())
+    .addCommand(exportProofCommand())
     .addCommand(verifyProofCommand())
 }
 

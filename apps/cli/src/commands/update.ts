@@ -3,7 +3,12 @@ import { join, resolve } from 'node:path'
 import { AskeeError, systemClock, systemTimers } from '@askee/core'
 import { Command } from 'commander'
 import { escapeText, printData, printJson } from '../terminal/output.ts'
-import { canInstall, install, isRootForOtherUser, restartOutdatedAgent } from '../update/install.ts'
+import {
+  canInstallUpdate,
+  installVerifiedUpdate,
+  isRootUpdatingOtherUser,
+  restartOutdatedAgent,
+} from '../update/install.ts'
 import {
   bundledTufRootPath,
   detectInstallation,
@@ -36,14 +41,14 @@ export function updateCommand(): Command {
 
 async function update(options: UpdateOptions): Promise<void> {
   const { VERSION, agentPaths, applyProxyToFetch } = await import('@askee/agent')
-  const { compareVersions, openReleases } = await import('@askee/updates')
+  const { compareVersions, openReleaseClient: openReleases } = await import('@askee/updates')
   const { writeDurably } = await import('@askee/store')
   applyProxyToFetch()
   const installation = detectInstallation(process.argv[1] ?? '')
   const { deviceKey } = agentPaths(options.data, options.control)
   // Another user's agent could not read files that root wrote into its directory, so root uses its own.
   const { updates } = agentPaths(
-    isRootForOtherUser(options.data) ? defaultDataDirectory() : options.data,
+    isRootUpdatingOtherUser(options.data) ? defaultDataDirectory() : options.data,
     'control.sock',
   )
   const releases = openReleases(
@@ -64,7 +69,7 @@ async function update(options: UpdateOptions): Promise<void> {
     newest: version,
     isNewer,
     notes,
-    installs: canInstall(installation, options.data),
+    installs: canInstallUpdate(installation, options.data),
     bytes: file?.bytes ?? null,
   }
   if (!isNewer || options.check === true) {
@@ -82,8 +87,8 @@ async function update(options: UpdateOptions): Promise<void> {
   // Absolute: apt and npm read a relative path as a package name.
   const path = resolve(updates, file?.name ?? '')
   if (file !== undefined) writeDurably(path, await releases.read(file))
-  if (canInstall(installation, options.data)) {
-    await install(installation, { file: path, version }, agent)
+  if (canInstallUpdate(installation, options.data)) {
+    await installVerifiedUpdate(installation, { file: path, version }, agent)
     if (options.json === true) printJson({ ...found, installed: version })
     else printData(`Askee ${version} is installed`)
     return

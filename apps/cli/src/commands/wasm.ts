@@ -25,9 +25,9 @@ async function prepareAndCheck(
   { abi, memoryMb }: WasmOptions,
 ): Promise<Pick<PreparedTask, 'module' | 'admission'>> {
   if (abi) return readAndPrepareModule(file, { memoryBytes: memoryMb * 1_048_576 })
-  const { check } = await import('@askee/wasm')
+  const { checkAdmissible } = await import('@askee/wasm')
   const module = await readModule(file)
-  return { module, admission: check(module, { abi: 'none' }) }
+  return { module, admission: checkAdmissible(module, { abi: 'none' }) }
 }
 
 export function wasmCommand(): Command {

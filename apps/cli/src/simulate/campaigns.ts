@@ -7,7 +7,7 @@ import { isTrapCode } from '@askee/wasm'
 import { inputFromBytes } from '../commands/inputs.ts'
 import type { RefereeOptions } from '../commands/options.ts'
 import { sendCampaign } from '../commands/send-campaign.ts'
-import type { ReferenceRuns } from './reference.ts'
+import type { ExpectedResultSource } from './reference.ts'
 import type { EndedTask, TaskWithExpectedResult } from './verdict.ts'
 
 /** A campaign's deadline, as a multiple of one task's time limit. It is generous because replicas queue on a busy machine. */
@@ -52,7 +52,7 @@ export interface Round {
  */
 export async function runRound(
   client: ControlClient,
-  reference: ReferenceRuns,
+  reference: ExpectedResultSource,
   plan: RoundPlan,
   inputs: readonly Uint8Array[],
   onSubmitted: (id: string) => void,

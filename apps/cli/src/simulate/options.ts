@@ -5,7 +5,7 @@ import type { RefereeOptions } from '../commands/options.ts'
 import { usageError } from '../exit.ts'
 
 /** The largest f that a manifest allows (see packages/compute). */
-export const MAX_F = 10
+export const MAX_TOLERATED_LIARS = 10
 /** Maximum number of real agents, each of which has its own processes. */
 const MAX_AGENTS = 64
 
@@ -55,7 +55,7 @@ export interface SimulationOptions extends RefereeOptions {
  * Validates the command-line options and fills in defaults.
  * @throws AskeeError `cli/usage` if they conflict
  */
-export function simulationOptions(
+export function parseSimulationOptions(
   given: RefereeOptions & {
     nodes: number
     faulty: FaultyNodesOption
@@ -79,8 +79,10 @@ export function simulationOptions(
     throw usageError(`--nodes ${nodes}: at most ${MAX_AGENTS} real agents; with --virtual there can be more`)
   const faulty = resolveFaultyNodeCount(nodes, given.faulty)
   const f = given.f ?? Math.max(1, faulty)
-  if (f > MAX_F)
-    throw usageError(`f = ${f}: at most ${MAX_F} wrong answers per task can be tolerated; give --f`)
+  if (f > MAX_TOLERATED_LIARS)
+    throw usageError(
+      `f = ${f}: at most ${MAX_TOLERATED_LIARS} wrong answers per task can be tolerated; give --f`,
+    )
   if (f + 1 > nodes) {
     throw usageError(
       `f = ${f} needs at least ${f + 1} nodes to agree, and ${2 * f + 1} to vote in full; --nodes is ${nodes}`,

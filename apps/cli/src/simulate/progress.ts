@@ -13,7 +13,7 @@ interface Row {
 }
 
 /** Live progress on standard error: bars on a terminal, and periodic lines otherwise. */
-export class Progress {
+export class SimulationProgress {
   readonly #rows = new Map<string, Row>()
   readonly #workloadOf = new Map<string, string>()
   readonly #early: EventView[] = []

@@ -12,7 +12,7 @@ const SERIES = 'references'
 const WALL_MS = 24 * 3_600_000
 
 /** Computes the expected results of a list of inputs by running the tasks locally. */
-export interface ReferenceRuns {
+export interface ExpectedResultSource {
   run(inputs: readonly Uint8Array[]): Promise<readonly TaskResult[]>
 }
 
@@ -28,7 +28,7 @@ export class ReferenceRunner {
   }
 
   /** @throws AskeeError `wasm/*` when the module is refused */
-  of(module: Uint8Array, limits: ExecutionLimits): ReferenceRuns {
+  of(module: Uint8Array, limits: ExecutionLimits): ExpectedResultSource {
     const { bytes } = instrument(module, { abi: 'askee', maxMemoryBytes: limits.memoryBytes })
     const runOne = async (input: Uint8Array): Promise<TaskResult> => {
       const request = { module: bytes, input, limits: { ...limits, wallTime: WALL_MS }, series: SERIES }

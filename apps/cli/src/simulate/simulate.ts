@@ -2,7 +2,7 @@ import type { EventView } from '@askee/client'
 import { TASK_KINDS, textDigest } from '@askee/consent'
 import { AskeeError, type Fuel, silentLogger, systemClock, systemTimers } from '@askee/core'
 import { chooseExecutor, type ExecutionLimits, type Executor } from '@askee/sandbox'
-import { averageTraffic } from '@askee/simulator/traffic'
+import { computeAverageTraffic } from '@askee/simulator/traffic'
 import { loadModule, runPlan, WORKLOADS } from '@askee/workloads'
 import { readFileArgument } from '../commands/files.ts'
 import { expandInputs } from '../commands/input-files.ts'
@@ -12,8 +12,8 @@ import { pairWithExpectedResults, type Round, runRound, SIMULATION_PURPOSE } fro
 import { assertTwoEngines } from './engines.ts'
 import { type AgentPlan, Fleet, type FleetAgent } from './fleet.ts'
 import { executorOfNode, faultsByNode, type SimulationOptions, type UserSuppliedModules } from './options.ts'
-import { Progress } from './progress.ts'
-import { ReferenceRunner, type ReferenceRuns } from './reference.ts'
+import { SimulationProgress } from './progress.ts'
+import { type ExpectedResultSource, ReferenceRunner } from './reference.ts'
 import { buildSimulationReport, type SimulationReport, type WorkloadRun } from './verdict.ts'
 
 /** Time limit of a workload's task. It is generous because all nodes share the machine. */
@@ -28,7 +28,7 @@ const HOUR_MS = 3_600_000
 interface Job {
   readonly name: string
   readonly expected: string | null
-  readonly reference: ReferenceRuns
+  readonly reference: ExpectedResultSource
   /** Calls `round` for each batch of inputs, and returns the workload's final answer. Returns null for a user-supplied module. */
   run(round: (inputs: readonly Uint8Array[]) => Promise<readonly Uint8Array[]>): Promise<string | null>
   readonly module: Uint8Array
@@ -55,7 +55,7 @@ export async function simulate(
     { policy: options.executor },
   )
   const jobs = await prepareJobs(options, localExecutor)
-  const progress = new Progress(jobs.map((job) => job.name))
+  const progress = new SimulationProgress(jobs.map((job) => job.name))
   const fleet = await Fleet.create()
   const begun = performance.now()
   try {
@@ -108,7 +108,11 @@ export async function simulate(
     const known = await requester.client.trust()
     const shutOut = known.filter(({ zone }) => zone === 'quarantined' || zone === 'isolated')
     const honestQuarantined = shutOut.filter(({ node }) => honest.has(node)).length
-    const traffic = averageTraffic(await exchangedBy([requester, ...workers]), nodes + 1, tasksOf(runs))
+    const traffic = computeAverageTraffic(
+      await exchangedBy([requester, ...workers]),
+      nodes + 1,
+      tasksOf(runs),
+    )
     const setting = { nodes, faulty, f, seed, executor, engines, assurance, rounds, honestQuarantined }
     return buildSimulationReport(
       { ...setting, traffic, workers: members },
@@ -296,7 +300,7 @@ async function runJob(
   job: Job,
   requester: FleetAgent,
   options: SimulationOptions,
-  progress: Progress,
+  progress: SimulationProgress,
   onCampaign: (campaign: string, workload: string, tasks: number) => void,
   signal: AbortSignal,
 ): Promise<WorkloadRun> {

@@ -86,13 +86,15 @@ export interface SimulationReport extends Setting {
   readonly wallSeconds: number
 }
 
-export function sameResult(a: TaskResult, b: TaskResult): boolean {
+export function isSameTaskResult(a: TaskResult, b: TaskResult): boolean {
   return a.trap === b.trap && a.fuel === b.fuel && Buffer.compare(a.output, b.output) === 0
 }
 
 export function evaluateWorkload(run: WorkloadRun): WorkloadVerdict {
   const accepted = run.tasks.filter((task) => task.accepted)
-  const wrong = accepted.filter((task) => task.result === null || !sameResult(task.result, task.reference))
+  const wrong = accepted.filter(
+    (task) => task.result === null || !isSameTaskResult(task.result, task.reference),
+  )
   return {
     name: run.name,
     tasks: run.tasks.length,

@@ -70,7 +70,7 @@ export function extractAgentOptions(
 }
 
 /** Like {@link extractAgentOptions}, for the options that unlock the keys of an authority or fleet. */
-export function extractAuthorityOptions(argv: readonly string[]): string {
+export function extractKeyUnlockOptions(argv: readonly string[]): string {
   return extractAgentOptions(argv, AUTHORITY_OPTIONS)
 }
 

@@ -10,11 +10,11 @@ export const stdoutFailureSignal: AbortSignal = stdoutFailure.signal
 
 /** Writes a line to standard output. The write is synchronous, so an immediate exit cuts nothing off. */
 export function printData(text: string): void {
-  printText(`${text}\n`)
+  writeStdout(`${text}\n`)
 }
 
 /** Like {@link printData}, without the line break. */
-export function printText(text: string | Uint8Array): void {
+export function writeStdout(text: string | Uint8Array): void {
   if (stdoutFailureSignal.aborted) return
   const error = writeAll(1, text)
   if (error !== undefined) onStdoutError(error)
@@ -27,11 +27,11 @@ export function printJson(value: unknown): void {
 
 /** Writes a line of progress, a note or an error to standard error. Write failures are ignored. */
 export function printNote(text: string): void {
-  printNoteText(`${text}\n`)
+  writeStderr(`${text}\n`)
 }
 
 /** Like {@link printNote}, without the line break. */
-export function printNoteText(text: string | Uint8Array): void {
+export function writeStderr(text: string | Uint8Array): void {
   writeAll(2, text)
 }
 

@@ -1,4 +1,4 @@
-import { printNote, printNoteText, supportsAnsi } from './output.ts'
+import { printNote, supportsAnsi, writeStderr } from './output.ts'
 
 const CLEAR = '\r\x1b[K'
 const REDRAW_MS = 200
@@ -23,14 +23,14 @@ export class ProgressLine {
     const interval = Math.min(MAX_INTERVAL_MS, Math.max(MIN_INTERVAL_MS, (now - this.#started) / 4))
     this.#due = now + (this.#isRedrawn ? REDRAW_MS : interval)
     // A line that wraps cannot be redrawn.
-    if (this.#isRedrawn) printNoteText(CLEAR + line.slice(0, (process.stderr.columns || Infinity) - 1))
+    if (this.#isRedrawn) writeStderr(CLEAR + line.slice(0, (process.stderr.columns || Infinity) - 1))
     else printNote(line)
   }
 
   /** Removes the line from a terminal, before other output. */
   clear(): void {
     if (!this.#isRedrawn || this.#shown === '') return
-    printNoteText(CLEAR)
+    writeStderr(CLEAR)
     this.#shown = ''
   }
 }

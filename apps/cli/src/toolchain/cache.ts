@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 const LOCK_POLL_MS = 200
 
 /** The folder for downloaded tools and what is built from them. Deleting it is safe. `ASKEE_CACHE` overrides it. */
-export function cacheFolder(env: NodeJS.ProcessEnv = process.env): string {
+export function toolchainCachePath(env: NodeJS.ProcessEnv = process.env): string {
   if (env.ASKEE_CACHE) return resolve(env.ASKEE_CACHE)
   if (process.platform === 'darwin') return join(homedir(), 'Library', 'Caches', 'askee')
   if (process.platform === 'win32')
@@ -24,10 +24,10 @@ export async function ensureCachedFolder(
   name: string,
   fill: (folder: string) => Promise<void>,
 ): Promise<string> {
-  const folder = join(cacheFolder(), name)
+  const folder = join(toolchainCachePath(), name)
   const lock = `${folder}.lock`
   while (!existsSync(folder)) {
-    await mkdir(cacheFolder(), { recursive: true })
+    await mkdir(toolchainCachePath(), { recursive: true })
     if (!(await tryLock(folder))) {
       await sleep(LOCK_POLL_MS)
       continue

@@ -7,7 +7,7 @@ import { deserialize, serialize } from 'node:v8'
 import { VERSION } from '@askee/agent/version'
 import { digestOf, systemClock } from '@askee/core'
 import { printNote } from '../terminal/output.ts'
-import { cacheFolder, ensureCachedFolder } from './cache.ts'
+import { ensureCachedFolder, toolchainCachePath } from './cache.ts'
 
 /**
  * If a module has at least this size, its conversion to a task is cached. Converting a smaller module takes only a second or
@@ -23,7 +23,7 @@ const MAX_ENTRIES = 4
  * @param options everything besides the module that the result depends on
  * @param purpose the end of the progress message "Preparing the program …", such as "as a task"
  */
-export async function convertWithCache<T>(
+export async function convertModuleWithCache<T>(
   module: Uint8Array,
   options: object,
   purpose: string,
@@ -66,9 +66,9 @@ function codeStamp(): unknown {
 
 /** Removes the least recently used cache entries beyond the limit. */
 async function evict(): Promise<void> {
-  const entries = (await readdir(cacheFolder()))
+  const entries = (await readdir(toolchainCachePath()))
     .filter((name) => name.startsWith(PREFIX) && !name.includes('.'))
-    .map((name) => join(cacheFolder(), name))
+    .map((name) => join(toolchainCachePath(), name))
     .sort((a, b) => statSync(b).mtimeMs - statSync(a).mtimeMs)
   for (const path of entries.slice(MAX_ENTRIES)) await rm(path, { recursive: true, force: true })
 }

@@ -5,8 +5,8 @@
 import { spawnSync } from 'node:child_process'
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { type FiberPlan, repairSignatures, withFibers } from '@askee/wasm'
-import { printNote, printNoteText, printText } from '../terminal/output.ts'
+import { type FiberPlan, repairCallSignatures, withFibers } from '@askee/wasm'
+import { printNote, writeStderr, writeStdout } from '../terminal/output.ts'
 import { extractBitcode, replaceObjectsWithBitcode } from './bitcode.ts'
 import { buildLibc, buildLibcxx, buildRuntime, LIBC_FILES } from './libraries.ts'
 import type { ZigInstallation } from './zig.ts'
@@ -110,8 +110,8 @@ export async function linkProgram(
   const hasThreads = map.includes('(fibers.c.o):(pthread_create)')
   if (hasThreads) result = linkExporting(Object.values(FIBERS).flat())
 
-  printText(result.stdout)
-  printNoteText(result.stderr.replace(MISMATCH_WARNING, ''))
+  writeStdout(result.stdout)
+  writeStderr(result.stderr.replace(MISMATCH_WARNING, ''))
   for (const [pattern, hint] of LINK_HINTS) if (pattern.test(result.stderr)) printNote(`askee: note: ${hint}`)
   // With `-Wl,--version` the linker succeeds without linking.
   if (result.status !== 0 || map === '') return result.status === 0
@@ -125,7 +125,7 @@ export async function linkProgram(
   )
   let { module, records: bitcode } = extractBitcode(await readFile(linked))
   if (mismatched.length > 0) {
-    const repaired = repairSignatures(module)
+    const repaired = repairCallSignatures(module)
     warn(
       repaired.unrepaired,
       'Such calls will trap, because they were compiled with a missing or wrong declaration.',

@@ -5,7 +5,7 @@ import { availableParallelism } from 'node:os'
 import { basename, join, resolve } from 'node:path'
 import { promisify } from 'node:util'
 import { AskeeError } from '@askee/core'
-import { cacheFolder } from './cache.ts'
+import { toolchainCachePath } from './cache.ts'
 import { fetchWheel, type PinnedWheel } from './wheel.ts'
 
 /** The pinned Zig release. Later ones have a more wasteful malloc, and less accurate exp and log. */
@@ -32,7 +32,7 @@ export interface ZigInstallation {
 
 /** Returns the pinned version of Zig: from the cache, else from PATH, else by downloading it. */
 export async function findZig(): Promise<ZigInstallation> {
-  if (!existsSync(join(cacheFolder(), `${ZIG_WHEEL.name}-${ZIG_WHEEL.version}`))) {
+  if (!existsSync(join(toolchainCachePath(), `${ZIG_WHEEL.name}-${ZIG_WHEEL.version}`))) {
     const { stdout } = spawnSync('zig', ['env'], { encoding: 'utf8' })
     const lib = /lib_dir = "(.*)"/.exec(stdout ?? '')?.[1]
     if (lib !== undefined && stdout.includes(`.version = "${ZIG_WHEEL.version}"`))

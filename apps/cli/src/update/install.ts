@@ -6,9 +6,9 @@ import { printNote } from '../terminal/output.ts'
 import type { Installation } from './installation.ts'
 import {
   activateNextVersion,
+  failedUpdateFile,
   resolveVersionFolders,
   stageNextVersion,
-  updateFailureFile,
   type VersionFolders,
 } from './next.ts'
 
@@ -20,13 +20,13 @@ const RESTART_TIMEOUT_MS = 600_000
  * Whether this command runs as root while the agent's data belongs to another user. That user's agent has no permission to
  * replace the installed program.
  */
-export function isRootForOtherUser(data: string): boolean {
+export function isRootUpdatingOtherUser(data: string): boolean {
   return process.geteuid?.() === 0 && existsSync(data) && statSync(data).uid !== 0
 }
 
 /** Whether this user can install an update directly, without npm or root privileges. */
-export function canInstall({ kind, command }: Installation, data: string): boolean {
-  if (kind !== 'npm' || isRootForOtherUser(data)) return false
+export function canInstallUpdate({ kind, command }: Installation, data: string): boolean {
+  if (kind !== 'npm' || isRootUpdatingOtherUser(data)) return false
   try {
     // On Windows `access` ignores permissions, so try to write.
     rmdirSync(mkdtempSync(`${resolveVersionFolders(command).next}-probe-`))
@@ -40,7 +40,7 @@ export function canInstall({ kind, command }: Installation, data: string): boole
  * Replaces the installed version with a verified package. A running agent restarts in the new version.
  * @throws AskeeError `update/does-not-run`, in which case the previous version keeps running
  */
-export async function install(
+export async function installVerifiedUpdate(
   { command }: Installation,
   next: { readonly file: string; readonly version: string },
   agent: { readonly client: ControlClient; readonly data: string; readonly deviceKey: string },
@@ -55,7 +55,7 @@ export async function install(
     rmSync(next.file)
   }
   try {
-    updateFailureFile.forget(agent.data)
+    failedUpdateFile.forget(agent.data)
     await agent.client.restart()
   } catch (error) {
     if (errorCode(error) === 'client/unreachable') return await withoutAgent(folders, agent)
@@ -90,7 +90,7 @@ export async function restartOutdatedAgent(
     if (status.upgradedTo !== version) throw olderAgent()
     // A version staged by an interrupted update is older than the one that npm has installed since.
     rmSync(resolveVersionFolders(command).next, { recursive: true, force: true })
-    updateFailureFile.forget(agent.data)
+    failedUpdateFile.forget(agent.data)
     await agent.client.restart()
   } catch (error) {
     if (errorCode(error) === 'client/unreachable') return false
@@ -135,7 +135,7 @@ async function waitForRestart(
       const status = await client.status()
       lastResponse = systemClock.monotonic()
       if (status.version === version) return
-      const failed = updateFailureFile.read(data)
+      const failed = failedUpdateFile.read(data)
       if (failed !== undefined) throw failed
       if (!reasons.some(({ code }) => code === 'stop/restart')) {
         throw new AskeeError(

@@ -2,12 +2,12 @@ import { type ControlClient, createBrowserClient } from '@askee/client'
 import { AskeeError, errorCode } from '@askee/core'
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import {
-  fetchResumeSecret,
-  forgetToken,
+  fetchReloginCredential,
+  forgetSessionToken,
   logIn,
-  type ResumeSecret,
+  type ReloginCredential,
+  readSessionToken,
   resumeSession,
-  savedToken,
   takeLoginCodeFromUrl,
 } from './session.ts'
 
@@ -26,7 +26,7 @@ const BATCH_MS = 200
 
 let connection: ConnectionState = { kind: 'connecting' }
 let agent: ControlClient | undefined
-let resumeSecret: ResumeSecret | null = null
+let resumeSecret: ReloginCredential | null = null
 let isStopped = false
 let news = 0
 const listeners = new Set<() => void>()
@@ -88,16 +88,16 @@ export async function stopAgent(): Promise<void> {
 /** Returns the URL at which this window can reach the agent with a valid login, or null if the window is logged out. */
 async function findLogin(token: string | null): Promise<URL | Location | null> {
   if (resumeSecret !== null) return resumeSession(resumeSecret)
-  resumeSecret = token === null ? null : await fetchResumeSecret(token)
+  resumeSecret = token === null ? null : await fetchReloginCredential(token)
   return resumeSecret === null ? null : location
 }
 
 /** Follows events until the agent disconnects or the window is hidden. */
 async function follow(signal: AbortSignal): Promise<void> {
-  const token = savedToken()
+  const token = readSessionToken()
   const found = await findLogin(token)
   if (token === null || found === null) {
-    forgetToken()
+    forgetSessionToken()
     notify({ kind: 'logged-out' })
     return
   }

@@ -8,16 +8,16 @@ const KEY = 'askee.session'
 const UNAUTHORIZED = 401
 
 /** The credential with which this page logs in again after an agent restart. It is held only in memory. */
-export interface ResumeSecret {
+export interface ReloginCredential {
   readonly id: string
   readonly secret: string
 }
 
-export function savedToken(): string | null {
+export function readSessionToken(): string | null {
   return sessionStorage.getItem(KEY)
 }
 
-export function forgetToken(): void {
+export function forgetSessionToken(): void {
   sessionStorage.removeItem(KEY)
 }
 
@@ -40,7 +40,7 @@ export async function logIn(code: string): Promise<void> {
 }
 
 /** Fetches the resume secret of a session. Returns null if the token is no longer valid. */
-export async function fetchResumeSecret(token: string): Promise<ResumeSecret | null> {
+export async function fetchReloginCredential(token: string): Promise<ReloginCredential | null> {
   const [id, secret] = (await post('/resume-secret', token))?.split('.') ?? []
   return id === undefined || secret === undefined ? null : { id, secret }
 }
@@ -51,7 +51,7 @@ export async function fetchResumeSecret(token: string): Promise<ResumeSecret | n
  * @returns a login URL; null if the agent no longer knows this page
  * @throws AskeeError `client/unreachable`, or `client/other` if another program answers
  */
-export async function resumeSession({ id, secret }: ResumeSecret): Promise<URL | null> {
+export async function resumeSession({ id, secret }: ReloginCredential): Promise<URL | null> {
   const nonce = toHex(crypto.getRandomValues(new Uint8Array(16)))
   const answer = await post('/resume', `${id} ${nonce} ${await hmac(secret, `page ${nonce}`)}`)
   if (answer === null) return null

@@ -10,25 +10,25 @@ import { FailedTasks } from './failed-tasks.tsx'
 import { TaskList } from './task-list.tsx'
 import { VolunteerSummary } from './volunteers.tsx'
 import {
-  type CampaignGroup,
+  type CampaignsWithTasks,
+  countResultsPerInterval,
   countTasksInStates,
   currentCampaign,
   estimateTimeLeft,
-  resultsOverTime,
   TASK_STATES,
   type TaskState,
   volunteersNeeded,
 } from './work.ts'
 
 /** Shows the progress of a campaign or job, with the estimated time left or the reason why it is waiting. */
-export function ProgressHeadline({ name, work }: { name: string; work: CampaignGroup }): JSX.Element {
+export function ProgressHeadline({ name, work }: { name: string; work: CampaignsWithTasks }): JSX.Element {
   const percent = Math.floor(
     (100 * countTasksInStates(work, 'accepted', 'failed')) / Math.max(1, work.tasks.length),
   )
   return <Headline say={messages.campaigns.done(messages.quoted(name), percent)} because={because(work)} />
 }
 
-function because(work: CampaignGroup): string {
+function because(work: CampaignsWithTasks): string {
   const text = messages.campaigns
   const campaign = currentCampaign(work)
   if (campaign === undefined) return ''
@@ -44,7 +44,7 @@ function because(work: CampaignGroup): string {
 }
 
 /** The detail sections of a campaign's or job's screen, below its headline and buttons. */
-export function ProgressDetails({ work }: { work: CampaignGroup }): JSX.Element | null {
+export function ProgressDetails({ work }: { work: CampaignsWithTasks }): JSX.Element | null {
   const invitations = usePolledQuery(
     (agent) => agent.invitations(),
     '',
@@ -95,7 +95,7 @@ export function ProgressDetails({ work }: { work: CampaignGroup }): JSX.Element 
   )
 }
 
-function noteOf(work: CampaignGroup, state: TaskState): string | undefined {
+function noteOf(work: CampaignsWithTasks, state: TaskState): string | undefined {
   const { notes } = messages.campaigns
   const { assurance = 'strict', f = 1, state: ending } = currentCampaign(work) ?? {}
   if (state === 'undecidable')
@@ -109,8 +109,8 @@ function noteOf(work: CampaignGroup, state: TaskState): string | undefined {
   return state === 'running' && provisional > 0 ? notes.provisional(provisional) : undefined
 }
 
-function Throughput({ work }: { work: CampaignGroup }): JSX.Element | null {
-  const { bucketMs, bars } = resultsOverTime(work, Date.now())
+function Throughput({ work }: { work: CampaignsWithTasks }): JSX.Element | null {
+  const { bucketMs, bars } = countResultsPerInterval(work, Date.now())
   if (bars.length === 0) return null
   const text = messages.campaigns
   const peak = Math.max(...bars.map(({ results }) => results))

@@ -29,7 +29,7 @@ export interface Task extends Pick<TaskOverview, 'index' | 'provisional' | 'corr
 }
 
 /** The progress of one campaign, or of all campaigns of a job. */
-export interface CampaignGroup {
+export interface CampaignsWithTasks {
   /** The campaigns, oldest first. */
   readonly campaigns: readonly (CampaignOverviewView & CampaignProgressView)[]
   readonly tasks: readonly Task[]
@@ -47,12 +47,12 @@ const PACE_BUCKETS = 12
  * @param names a job's result names, by campaign and task index. A task without a name is left out, because it was resubmitted
  * in a later campaign
  */
-export async function loadCampaignGroup(
+export async function loadCampaignsWithTasks(
   agent: Pick<ControlClient, 'overview' | 'campaignProgress'>,
   ids: readonly string[],
   names?: Readonly<Record<string, Readonly<Record<string, string>>>>,
-): Promise<CampaignGroup> {
-  const campaigns: CampaignGroup['campaigns'][number][] = []
+): Promise<CampaignsWithTasks> {
+  const campaigns: CampaignsWithTasks['campaigns'][number][] = []
   // The overview comes first, so that the errors cover all of its results.
   for (const id of ids)
     campaigns.push({ ...(await agent.overview(id)), ...(await agent.campaignProgress(id)) })
@@ -79,18 +79,18 @@ function taskOf(
   return { ...task, name, failure, cpuTimeMs, state: isDecided && failure ? 'failed' : task.state }
 }
 
-export function mayResultsStillChange({ campaigns }: CampaignGroup): boolean {
+export function mayResultsStillChange({ campaigns }: CampaignsWithTasks): boolean {
   return campaigns.some(({ state, isComplete }) => state === 'running' || !isComplete)
 }
 
-export function countTasksInStates({ tasks }: CampaignGroup, ...states: TaskState[]): number {
+export function countTasksInStates({ tasks }: CampaignsWithTasks, ...states: TaskState[]): number {
   return tasks.filter(({ state }) => states.includes(state)).length
 }
 
 /** The campaign that represents a job in the UI: the first running one, or else the last. */
 export function currentCampaign({
   campaigns,
-}: CampaignGroup): CampaignGroup['campaigns'][number] | undefined {
+}: CampaignsWithTasks): CampaignsWithTasks['campaigns'][number] | undefined {
   return campaigns.find(({ state }) => state === 'running') ?? campaigns[campaigns.length - 1]
 }
 
@@ -103,8 +103,8 @@ export function volunteersNeeded({ f, assurance }: Pick<CampaignOverviewView, 'f
  * Counts the results in each time interval since the first submission. The intervals reach until now, or until the last result
  * if all campaigns have ended.
  */
-export function resultsOverTime(
-  { campaigns }: CampaignGroup,
+export function countResultsPerInterval(
+  { campaigns }: CampaignsWithTasks,
   now: number,
 ): { bucketMs: number; bars: { at: number; results: number }[] } {
   const start = Math.min(...campaigns.map(({ submitted }) => submitted))
@@ -125,10 +125,10 @@ export function resultsOverTime(
  * Estimates the remaining time from the recent result rate, or from the average rate if no result came recently.
  * Returns undefined before the first result.
  */
-export function estimateTimeLeft(work: CampaignGroup, now: number): number | undefined {
+export function estimateTimeLeft(work: CampaignsWithTasks, now: number): number | undefined {
   const open = countTasksInStates(work, 'running', 'pending')
   const start = Math.min(...work.campaigns.map(({ submitted }) => submitted))
-  const recent = resultsOverTime(work, now).bars.slice(-PACE_BUCKETS)
+  const recent = countResultsPerInterval(work, now).bars.slice(-PACE_BUCKETS)
   const results = recent.reduce((sum, bar) => sum + bar.results, 0)
   if (results > 0) return (open * (now - Math.max(start, recent[0]?.at ?? start))) / results
   const done = countTasksInStates(work, 'accepted', 'failed')

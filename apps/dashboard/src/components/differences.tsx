@@ -1,4 +1,4 @@
-import type { ReviewView } from '@askee/client'
+import type { ConsentPreviewView } from '@askee/client'
 import { LIMIT_NAMES, LIMITS } from '@askee/consent/terms'
 import type { JSX } from 'preact'
 import { count, span } from '../i18n/format.ts'
@@ -6,7 +6,7 @@ import { messages } from '../i18n/index.ts'
 import { formatLimit } from '../invitation/choices.ts'
 import { Section } from './basics.tsx'
 
-type Difference = NonNullable<ReviewView['differences']>[number]
+type Difference = NonNullable<ConsentPreviewView['differences']>[number]
 
 /** A table of the terms in which an invitation differs from the consent that is currently in force. */
 export function TermDifferencesTable({ of }: { of: readonly Difference[] }): JSX.Element {

@@ -42,7 +42,7 @@ export function visibleLimitNames(limits: Limits): LimitName[] {
 }
 
 /** Lists an invitation's limits with the options for each. */
-export function limitChoices(manifest: Manifest, now: number): LimitChoice[] {
+export function listLimitChoices(manifest: Manifest, now: number): LimitChoice[] {
   const asked = requestedLimits(manifest)
   const { until, untilNote, renewals, renewalsNote, none, times } = messages.review
   const less = (maximum: number, steps: readonly number[]): number[] => [

@@ -15,7 +15,7 @@ export function extractDomainIfUrl(text: string): string {
  * Appends `#askee` to an https address that the user typed. The suffix tells the agent to fetch the address as an
  * invitation page.
  */
-export function markInvitationPageUrl(text: string): string {
+export function appendInvitationFragment(text: string): string {
   return /^\s*https:\/\/[^\s?#]+\s*$/i.test(text) ? `${text.trim()}#askee` : text
 }
 

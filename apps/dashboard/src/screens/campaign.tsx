@@ -4,7 +4,7 @@ import type { JSX } from 'preact'
 import { getControlClient } from '../agent/connection.ts'
 import { usePolledQuery } from '../agent/polling.ts'
 import { ProgressDetails, ProgressHeadline } from '../campaign/progress.tsx'
-import { loadCampaignGroup, mayResultsStillChange } from '../campaign/work.ts'
+import { loadCampaignsWithTasks, mayResultsStillChange } from '../campaign/work.ts'
 import { ActionButton, useActionRunner } from '../components/actions.tsx'
 import { ErrorAlert, Loading, saveFile } from '../components/basics.tsx'
 import { messages } from '../i18n/index.ts'
@@ -17,7 +17,7 @@ export function CampaignScreen({ id }: { id: string }): JSX.Element {
     value: work,
     error,
     reload,
-  } = usePolledQuery((agent) => loadCampaignGroup(agent, [id]), id, mayResultsStillChange)
+  } = usePolledQuery((agent) => loadCampaignsWithTasks(agent, [id]), id, mayResultsStillChange)
   const act = useActionRunner()
   const campaign = work?.campaigns[0]
   if (work === undefined || campaign === undefined) return <Loading error={error} />

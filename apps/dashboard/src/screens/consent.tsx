@@ -6,7 +6,7 @@ import { Headline, Loading } from '../components/basics.tsx'
 import { messages } from '../i18n/index.ts'
 import { tryParseManifest } from '../invitation/open.ts'
 import { ConsentDetails } from './consent-details.tsx'
-import { InvitationReview } from './review.tsx'
+import { InvitationConsentForm } from './review.tsx'
 
 /**
  * Shows an invitation for the user to accept or decline. Once the user has answered, shows the details of the consent
@@ -31,7 +31,7 @@ export function ConsentScreen({ id }: { id: string }): JSX.Element {
       </>
     )
   }
-  return <InvitationReview id={consent.value.id} manifest={manifest} />
+  return <InvitationConsentForm id={consent.value.id} manifest={manifest} />
 }
 
 export function isAwaitingAnswer({ phase }: Pick<ConsentWithUsageView, 'phase'>): boolean {

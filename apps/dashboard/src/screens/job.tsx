@@ -3,15 +3,15 @@ import type { JSX } from 'preact'
 import { getControlClient } from '../agent/connection.ts'
 import { usePolledQuery } from '../agent/polling.ts'
 import { ProgressDetails, ProgressHeadline } from '../campaign/progress.tsx'
-import { type CampaignGroup, loadCampaignGroup, mayResultsStillChange } from '../campaign/work.ts'
+import { type CampaignsWithTasks, loadCampaignsWithTasks, mayResultsStillChange } from '../campaign/work.ts'
 import { ActionButton, useActionRunner } from '../components/actions.tsx'
 import { ErrorAlert, Headline, Loading, ProgramOutputBlock, saveFile } from '../components/basics.tsx'
 import { messages } from '../i18n/index.ts'
 import { navigateTo } from '../routes.ts'
 
-async function load(agent: ControlClient, id: string): Promise<{ job: JobView; work: CampaignGroup }> {
+async function load(agent: ControlClient, id: string): Promise<{ job: JobView; work: CampaignsWithTasks }> {
   const job = await agent.job(id)
-  return { job, work: await loadCampaignGroup(agent, job.campaigns, job.names) }
+  return { job, work: await loadCampaignsWithTasks(agent, job.campaigns, job.names) }
 }
 
 /** A job that was started in the window. */

@@ -5,7 +5,7 @@ import { explainError } from '../components/errors.ts'
 import { QrScanner } from '../components/qr-scanner.tsx'
 import { messages } from '../i18n/index.ts'
 import { openInvitation } from '../invitation/open.ts'
-import { extractDomainIfUrl, markInvitationPageUrl } from '../invitation/pasted-text.ts'
+import { appendInvitationFragment, extractDomainIfUrl } from '../invitation/pasted-text.ts'
 import { readInvitationFile } from '../invitation/read-code.ts'
 import { navigateTo } from '../routes.ts'
 
@@ -127,7 +127,7 @@ export function JoinScreen({ id }: { id: string }): JSX.Element {
  * invitations. Otherwise, or if that fails, an https address is fetched as an invitation page.
  */
 async function openTyped(text: string): Promise<string> {
-  const [domain, page] = [extractDomainIfUrl(text), markInvitationPageUrl(text)]
+  const [domain, page] = [extractDomainIfUrl(text), appendInvitationFragment(text)]
   if (domain === text) return openInvitation(page)
   return openInvitation(domain).catch((error: unknown) =>
     page === text ? Promise.reject(error) : openInvitation(page).catch(() => Promise.reject(error)),

@@ -1,4 +1,4 @@
-import type { Choices, ReviewView } from '@askee/client'
+import type { Choices, ConsentPreviewView } from '@askee/client'
 import { AskeeError, errorText } from '@askee/core'
 import type { JSX } from 'preact'
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
@@ -8,7 +8,7 @@ import { ErrorAlert, Headline, Section } from '../components/basics.tsx'
 import { TermDifferencesTable } from '../components/differences.tsx'
 import { Dropdown } from '../components/dropdown.tsx'
 import { messages } from '../i18n/index.ts'
-import { limitChoices } from '../invitation/choices.ts'
+import { listLimitChoices } from '../invitation/choices.ts'
 import type { Manifest } from '../invitation/manifest.ts'
 import { navigateTo } from '../routes.ts'
 
@@ -18,7 +18,7 @@ const CLICK_GUARD_MS = 1000
 const DECLINED = 'declined in the window'
 
 /** Shows an invitation and lets the user lower each limit. Agreeing grants a consent with the limits on screen. */
-export function InvitationReview({ id, manifest }: { id: string; manifest: Manifest }): JSX.Element {
+export function InvitationConsentForm({ id, manifest }: { id: string; manifest: Manifest }): JSX.Element {
   const text = messages.review
   const [choices, setChoices] = useState<Choices>({})
   const { review, error, latest } = useReview(id, choices)
@@ -140,9 +140,9 @@ function useClickGuard(): boolean {
 function useReview(
   id: string,
   choices: Choices,
-): { review?: ReviewView; error?: unknown; latest(): Promise<ReviewView> } {
-  const [answer, setAnswer] = useState<{ review?: ReviewView; error?: unknown }>({})
-  const newest = useRef<Promise<ReviewView> | undefined>(undefined)
+): { review?: ConsentPreviewView; error?: unknown; latest(): Promise<ConsentPreviewView> } {
+  const [answer, setAnswer] = useState<{ review?: ConsentPreviewView; error?: unknown }>({})
+  const newest = useRef<Promise<ConsentPreviewView> | undefined>(undefined)
   // A layout effect runs before the next click. A normal effect could let the user agree to the previous choices.
   useLayoutEffect(() => {
     if (choices.kinds?.length === 0) return
@@ -166,7 +166,7 @@ interface Chosen {
 }
 
 function Limits({ manifest, choices, choose }: Chosen): JSX.Element {
-  const [limits] = useState(() => limitChoices(manifest, Date.now()))
+  const [limits] = useState(() => listLimitChoices(manifest, Date.now()))
   return (
     <ul class="rows limits">
       {limits.map(({ field, name, note, options }) => {

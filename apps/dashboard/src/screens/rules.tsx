@@ -1,5 +1,11 @@
 import type { RulesView } from '@askee/client'
-import { PROFILES, type Profile, profileForPercent, type Rules, totalMinutes } from '@askee/governor/rules'
+import {
+  CPU_PERCENT_BY_PROFILE,
+  type Profile,
+  profileForPercent,
+  type Rules,
+  totalMinutes,
+} from '@askee/governor/rules'
 import type { JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { getControlClient, useAgentQuery } from '../agent/connection.ts'
@@ -164,7 +170,10 @@ function usePreview(rules: Rules | undefined): { view?: RulesView; error?: unkno
 function ProfilePicker({ away, change }: { away: number; change: Change }): JSX.Element {
   const text = messages.rules
   const chosen = profileForPercent(away)
-  const profiles = [...(Object.keys(PROFILES) as Profile[]), ...(chosen === null ? (['own'] as const) : [])]
+  const profiles = [
+    ...(Object.keys(CPU_PERCENT_BY_PROFILE) as Profile[]),
+    ...(chosen === null ? (['own'] as const) : []),
+  ]
   return (
     <fieldset class="part">
       <legend class="head">
@@ -181,7 +190,9 @@ function ProfilePicker({ away, change }: { away: number; change: Change }): JSX.
                   name="profile"
                   id={profile === (chosen ?? 'own') ? 'rule-away' : undefined}
                   checked={profile === (chosen ?? 'own')}
-                  onChange={() => change({ away: profile === 'own' ? away : PROFILES[profile] })}
+                  onChange={() =>
+                    change({ away: profile === 'own' ? away : CPU_PERCENT_BY_PROFILE[profile] })
+                  }
                 />
                 <span class="name">{name}</span>
                 <span class="quiet">{profile === 'own' ? `${count(away)} %` : note}</span>

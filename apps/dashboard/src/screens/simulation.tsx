@@ -6,7 +6,12 @@ import { Headline, Icon, Section, saveFile } from '../components/basics.tsx'
 import { Dropdown } from '../components/dropdown.tsx'
 import { count } from '../i18n/format.ts'
 import { messages } from '../i18n/index.ts'
-import { applyEvent, EMPTY_SIMULATION, type SimulatedTask, type SimulationState } from '../simulation.ts'
+import {
+  applySimulationEvent,
+  EMPTY_SIMULATION,
+  type SimulatedTask,
+  type SimulationState,
+} from '../simulation.ts'
 
 const FAULTS = ['liar', 'copier', 'colluder', 'crasher', 'silent', 'slow'] as const
 const WORKLOADS = [
@@ -46,7 +51,7 @@ export function SimulationScreen(): JSX.Element {
     }
     try {
       for await (const event of getControlClient().simulate(request, controller.signal)) {
-        state = applyEvent(state, event)
+        state = applySimulationEvent(state, event)
         setSimulation(state)
       }
     } catch (error) {

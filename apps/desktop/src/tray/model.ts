@@ -43,7 +43,7 @@ export function buildTrayModel(status: AgentStatus, { messages, startsAtLogin }:
     { type: 'text', label: say },
     { type: 'text', label: because },
     { type: 'line' },
-    ...listRenewalRequests(status, messages).flatMap((request) => renewalItems(request, messages)),
+    ...listRenewalReminders(status, messages).flatMap((request) => renewalItems(request, messages)),
     ...actionItems(status, messages),
     { type: 'line' },
   ]
@@ -70,14 +70,14 @@ export function buildTrayModel(status: AgentStatus, { messages, startsAtLogin }:
 }
 
 /** A request to renew a consent that is about to expire. */
-export interface RenewalRequest {
+export interface RenewalReminder {
   readonly consent: string
   readonly text: string
   /** Identifies the consent and its current validity period, so that the user is notified once per period. */
   readonly key: string
 }
 
-export function listRenewalRequests(status: AgentStatus, messages: Messages): RenewalRequest[] {
+export function listRenewalReminders(status: AgentStatus, messages: Messages): RenewalReminder[] {
   if (status.agent !== 'answers') return []
   return status.consents
     .filter((consent) => isDueForRenewal(consent, systemClock.now()))
@@ -88,7 +88,7 @@ export function listRenewalRequests(status: AgentStatus, messages: Messages): Re
     }))
 }
 
-function renewalItems({ consent, text }: RenewalRequest, messages: Messages): TrayItem[] {
+function renewalItems({ consent, text }: RenewalReminder, messages: Messages): TrayItem[] {
   return [
     { type: 'act', label: text, act: { type: 'open', screen: `consent/${consent}` } },
     { type: 'act', label: messages.renewal.renew, act: { type: 'renew', consent } },

@@ -57,7 +57,7 @@ export async function assertHoldReleasable(
  * Activates a legal hold and returns its ID. A subject can have several independent holds. Call this before logging the hold: if
  * the node crashes in between, the subject's data is then already protected.
  */
-export function insertHold(database: Database, tag: string): number {
+export function insertLegalHold(database: Database, tag: string): number {
   const insert = database.prepare('INSERT INTO audit_legal_holds (subject, held) VALUES (?, ?)')
   return Number(insert.run(tag, UNWRITTEN).lastInsertRowid)
 }

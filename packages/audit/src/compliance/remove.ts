@@ -1,11 +1,11 @@
 import type { AuditReceipt, Clock } from '@askee/core'
-import { type Database, purge, type Vault } from '@askee/store'
+import { type Database, purgeRows, type Vault } from '@askee/store'
 import type { AuditLog } from '../log.ts'
-import { formatPositions, MAX_POSITIONS_PER_EVENT } from '../removals/positions.ts'
+import { formatEntryIndexes, MAX_INDEXES_PER_EVENT } from '../removals/positions.ts'
 import {
   buildRemovalEventContent,
-  ERASED_ACTION,
-  PURGED_ACTION,
+  ERASURE_EVENT_ACTION,
+  PURGE_EVENT_ACTION,
   REMOVALS_SUBJECT,
 } from '../removals/removal-event.ts'
 import { LEGAL_HOLD_SUBJECTS_SQL } from '../schema.ts'
@@ -67,7 +67,7 @@ export async function purgeExpiredContents(
     const indices = waiting.get(rule.name) ?? []
     waiting.set(rule.name, indices)
     indices.push(index)
-    if (indices.length === MAX_POSITIONS_PER_EVENT) await flush(rule.name, indices)
+    if (indices.length === MAX_INDEXES_PER_EVENT) await flush(rule.name, indices)
   }
   for (const [rule, indices] of [...waiting]) await flush(rule, indices)
   return purged
@@ -83,7 +83,7 @@ async function purgeBatch(
   const { log } = context
   const content = buildRemovalEventContent({ rule }, indices)
   const receipt = await log.append({
-    action: PURGED_ACTION,
+    action: PURGE_EVENT_ACTION,
     subject: REMOVALS_SUBJECT,
     outcome: 'done',
     content,
@@ -94,7 +94,7 @@ async function purgeBatch(
     count: indices.length,
     first: indices[0] as number,
     last: indices.at(-1) as number,
-    positions: formatPositions(indices),
+    positions: formatEntryIndexes(indices),
     receipt,
   }
 }
@@ -117,7 +117,7 @@ export async function deleteContents(
     .pluck()
     .all(list) as string[]
   try {
-    purge(database, {
+    purgeRows(database, {
       table: 'audit_contents',
       where: among,
       parameters: [list],
@@ -125,7 +125,7 @@ export async function deleteContents(
       at: clock.now(),
     })
   } catch (error) {
-    await cancel(log, PURGED_ACTION, event)
+    await cancel(log, PURGE_EVENT_ACTION, event)
     throw error
   }
   const left = database.prepare('SELECT 1 FROM audit_contents WHERE subject = ?')
@@ -166,7 +166,7 @@ export async function destroySubjectKey(
 ): Promise<ErasureResult> {
   const page = database
     .prepare(
-      `SELECT idx FROM audit_contents WHERE subject = ? AND idx > ? ORDER BY idx LIMIT ${MAX_POSITIONS_PER_EVENT}`,
+      `SELECT idx FROM audit_contents WHERE subject = ? AND idx > ? ORDER BY idx LIMIT ${MAX_INDEXES_PER_EVENT}`,
     )
     .pluck()
   let contents = 0
@@ -179,7 +179,12 @@ export async function destroySubjectKey(
     if (indices.length === 0) break
     // The event lists indexes only, and does not identify the subject.
     const content = buildRemovalEventContent({ request: request.index }, indices)
-    receipt = await log.append({ action: ERASED_ACTION, subject: REMOVALS_SUBJECT, outcome: 'done', content })
+    receipt = await log.append({
+      action: ERASURE_EVENT_ACTION,
+      subject: REMOVALS_SUBJECT,
+      outcome: 'done',
+      content,
+    })
     first ??= receipt
     contents += indices.length
     lastListed = indices.at(-1) as number
@@ -189,7 +194,7 @@ export async function destroySubjectKey(
     assertNoLegalHold(database, tag)
     vault.erase(tag)
   } catch (error) {
-    if (first !== undefined && vault.has(tag)) await cancel(log, ERASED_ACTION, first)
+    if (first !== undefined && vault.has(tag)) await cancel(log, ERASURE_EVENT_ACTION, first)
     throw error
   }
   return { contents, receipt }
@@ -201,7 +206,7 @@ export async function destroySubjectKey(
  */
 async function cancel(
   log: AuditLog,
-  action: typeof PURGED_ACTION | typeof ERASED_ACTION,
+  action: typeof PURGE_EVENT_ACTION | typeof ERASURE_EVENT_ACTION,
   first: Pick<AuditReceipt, 'index'>,
 ): Promise<void> {
   await log.append({

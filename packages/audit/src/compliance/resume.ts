@@ -2,7 +2,12 @@ import { AskeeError } from '@askee/core'
 import type { Database } from '@askee/store'
 import type { AuditLog } from '../log.ts'
 import { expandRanges } from '../removals/positions.ts'
-import { ERASED_ACTION, PURGED_ACTION, parseRemoval, type Removal } from '../removals/removal-event.ts'
+import {
+  ERASURE_EVENT_ACTION,
+  PURGE_EVENT_ACTION,
+  parseRemoval,
+  type Removal,
+} from '../removals/removal-event.ts'
 import { LEGAL_HOLD_SUBJECTS_SQL } from '../schema.ts'
 import { createEventLoopYielder } from '../yielder.ts'
 import { relinkHoldsAfterCrash } from './holds.ts'
@@ -38,7 +43,9 @@ export async function resumeInterruptedRemoval(components: RetentionComponents):
 
 function newestRemoval(log: AuditLog, database: Database): { index: number; removal: Removal } | undefined {
   const index = database
-    .prepare(`SELECT max(idx) FROM audit_contents WHERE action IN ('${PURGED_ACTION}', '${ERASED_ACTION}')`)
+    .prepare(
+      `SELECT max(idx) FROM audit_contents WHERE action IN ('${PURGE_EVENT_ACTION}', '${ERASURE_EVENT_ACTION}')`,
+    )
     .pluck()
     .get() as number | null
   if (index === null) return undefined

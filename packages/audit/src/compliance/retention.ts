@@ -5,7 +5,7 @@ import { createEventLoopYielder } from '../yielder.ts'
 import {
   assertHoldReleasable,
   deleteUnloggedHold,
-  insertHold,
+  insertLegalHold,
   linkHoldToEvent,
   markHoldReleased,
 } from './holds.ts'
@@ -103,7 +103,7 @@ export function createRetention(
     purge: (profile, region) => remove(() => purgeExpiredContents(components, profile, region)),
     async hold(subject, reason) {
       checkReason(reason)
-      const hold = insertHold(database, tagOf(subject))
+      const hold = insertLegalHold(database, tagOf(subject))
       let receipt: AuditReceipt
       try {
         receipt = await write('audit.held', subject, { reason, hold })

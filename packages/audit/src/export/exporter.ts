@@ -8,9 +8,9 @@ import { scanRemovalEvents } from '../removals/list.ts'
 import type { Checkpointing } from '../witness/checkpointing.ts'
 import { createEventLoopYielder, type EventLoopYielder, type YielderComponents } from '../yielder.ts'
 import {
+  EXPORT_EVENT_ACTION,
   EXPORT_MAGIC_BYTES,
   EXPORT_SIGNATURE_DOMAIN,
-  EXPORTED_ACTION,
   type ExportItem,
   type ExportRecord,
   type ExportTrailer,
@@ -126,7 +126,7 @@ async function make(components: ExporterComponents, request: ExportRequest): Pro
     content: request.content,
   }
   const bytes = await file.bytes(yielder)
-  await log.append({ action: EXPORTED_ACTION, subject: SUBJECT, outcome: 'done', content: exported })
+  await log.append({ action: EXPORT_EVENT_ACTION, subject: SUBJECT, outcome: 'done', content: exported })
   return bytes
 }
 
@@ -317,7 +317,7 @@ async function previousExports(
   const indices = database
     .prepare('SELECT idx FROM audit_contents WHERE action = ? ORDER BY idx DESC LIMIT ?')
     .pluck()
-    .all(EXPORTED_ACTION, MAX_PREVIOUS_EXPORTS) as number[]
+    .all(EXPORT_EVENT_ACTION, MAX_PREVIOUS_EXPORTS) as number[]
   const events: { index: number; exported: ExportRecord }[] = []
   for (const index of indices) {
     await yielder.spend(ITEM_UNITS)

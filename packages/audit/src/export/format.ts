@@ -20,7 +20,7 @@ const MAX_ITEMS = 2 * MAX_EXPORT_ENTRIES + MAX_PREVIOUS_EXPORTS
 /** Domain separation string for an export's signature. */
 export const EXPORT_SIGNATURE_DOMAIN = 'askee/audit/export/2'
 /** The action of the log event that records an export. */
-export const EXPORTED_ACTION = 'audit.exported'
+export const EXPORT_EVENT_ACTION = 'audit.exported'
 
 export const EXPORT_MAGIC_BYTES = utf8('askee audit export 2\n')
 /** Size of the header (type and length) before each item and before the trailer of an export file. */
@@ -48,7 +48,8 @@ export const exportItemSchema = z.strictObject({
 })
 export type ExportItem = z.output<typeof exportItemSchema>
 /** Maximum size of an item in canonical encoding. */
-export const MAX_ITEM_BYTES = MAX_ENTRY_BYTES + MAX_DECRYPTED_CONTENT_BYTES + 40 * MAX_PROOF_HASHES + 256
+export const MAX_EXPORT_ITEM_BYTES =
+  MAX_ENTRY_BYTES + MAX_DECRYPTED_CONTENT_BYTES + 40 * MAX_PROOF_HASHES + 256
 
 /** The signed trailer at the end of an export file. */
 export const exportTrailerSchema = z.strictObject({
@@ -135,7 +136,7 @@ export function splitExportFile(file: Uint8Array): ExportFileParts {
   for (let at = EXPORT_MAGIC_BYTES.byteLength; at + FRAME_BYTES <= file.byteLength; ) {
     const kind = view.getUint8(at)
     const length = view.getUint32(at + 1)
-    if (kind > END || length > (kind === END ? MAX_END_BYTES : MAX_ITEM_BYTES)) {
+    if (kind > END || length > (kind === END ? MAX_END_BYTES : MAX_EXPORT_ITEM_BYTES)) {
       throw malformed(`the export has an invalid part at byte ${at}`)
     }
     const start = at + FRAME_BYTES

@@ -15,15 +15,15 @@ import { type LogEntry, parseContent, parseEntry } from '../entry.ts'
 import { leafHash, verifyInclusion } from '../merkle.ts'
 import { RemovedEntryTracker } from '../removals/coverage.ts'
 import {
-  ERASED_ACTION,
+  ERASURE_EVENT_ACTION,
   isRemovable,
-  PURGED_ACTION,
+  PURGE_EVENT_ACTION,
   parseRemoval,
   type Removal,
 } from '../removals/removal-event.ts'
 import {
+  EXPORT_EVENT_ACTION,
   EXPORT_SIGNATURE_DOMAIN,
-  EXPORTED_ACTION,
   type ExportItem,
   type ExportRecord,
   type ExportTrailer,
@@ -31,7 +31,7 @@ import {
   exportRecordSchema,
   exportTrailerSchema,
   hashExportFile,
-  MAX_ITEM_BYTES,
+  MAX_EXPORT_ITEM_BYTES,
   splitExportFile,
 } from './format.ts'
 
@@ -171,7 +171,7 @@ function readItems(parts: readonly Uint8Array[], { size, root }: SignedCheckpoin
   for (const [i, part] of parts.entries()) {
     let item: ExportItem
     try {
-      item = decode(part, exportItemSchema, MAX_ITEM_BYTES)
+      item = decode(part, exportItemSchema, MAX_EXPORT_ITEM_BYTES)
     } catch (cause) {
       throw exportError('format', `item ${i} of this export is invalid: ${errorText(cause)}`, { cause })
     }
@@ -259,7 +259,8 @@ function removalsOf(
   const events = new Map<number, ExportedRemoval>()
   for (const [i, { index, entry, event }] of [...added, ...entries].entries()) {
     const isRemoval =
-      typeof event !== 'string' && (entry.action === PURGED_ACTION || entry.action === ERASED_ACTION)
+      typeof event !== 'string' &&
+      (entry.action === PURGE_EVENT_ACTION || entry.action === ERASURE_EVENT_ACTION)
     if (!isRemoval && i >= added.length) continue
     try {
       const removal = isRemoval ? parseRemoval(index, event) : undefined
@@ -310,7 +311,7 @@ function checkCustody(
   { size }: SignedCheckpoint,
 ): VerifiedExport['previous'] {
   const events = previous.map(({ entry, event, index }) => {
-    if (typeof event === 'string' || entry.action !== EXPORTED_ACTION || index >= size) {
+    if (typeof event === 'string' || entry.action !== EXPORT_EVENT_ACTION || index >= size) {
       throw exportError('custody', `entry ${index} does not say that an export was made`, { index })
     }
     try {

@@ -1,5 +1,5 @@
 import type { NodeId, Timestamp } from '@askee/core'
-import { type Database, purge } from '@askee/store'
+import { type Database, purgeRows } from '@askee/store'
 import { type SignedCheckpoint, verifyAuditCheckpoint } from '../checkpoint.ts'
 
 const HOUR_MS = 3_600_000
@@ -121,14 +121,14 @@ export class CheckpointTable {
     if (count === 0) return 0
     return database.transaction(() => {
       const order = { reason: 'superfluous checkpoints', at: now }
-      const rows = purge(database, {
+      const rows = purgeRows(database, {
         ...order,
         table: 'audit_checkpoints',
         where: isSuperseded,
         parameters: [before],
       })
       const where = 'size NOT IN (SELECT size FROM audit_checkpoints)'
-      purge(database, { ...order, table: 'audit_cosignatures', where, parameters: [] })
+      purgeRows(database, { ...order, table: 'audit_cosignatures', where, parameters: [] })
       return rows
     })()
   }

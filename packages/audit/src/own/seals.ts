@@ -32,7 +32,7 @@ export interface LogSeal {
   readonly next: string
 }
 
-export interface SealLogComponents {
+export interface LogSealingComponents {
   readonly log: AuditLog
   readonly database: Database
   readonly node: NodeId
@@ -41,7 +41,7 @@ export interface SealLogComponents {
 
 /** Signs and stores the log's current size and root with an audit key. `next` is the ID of that key's successor. */
 export function sealLog(
-  { log, database, node, clock }: SealLogComponents,
+  { log, database, node, clock }: LogSealingComponents,
   key: Identity,
   next: string,
 ): void {

@@ -1,10 +1,10 @@
 import { AskeeError } from '@askee/core'
-import { assertNotRolledBack, type Database, type Fingerprint, fingerprint } from '@askee/store'
+import { assertNotRolledBack, type Database, type Fingerprint, getDatabaseFingerprint } from '@askee/store'
 
 /** Builds the extra checkpoint lines (C2SP extensions) that record each database's current state, for rollback detection. */
-export function storeFingerprintLines(databases: readonly Database[]): string[] {
+export function buildFingerprintLines(databases: readonly Database[]): string[] {
   return databases.map((database) => {
-    const { name, epoch, generation, digest } = fingerprint(database)
+    const { name, epoch, generation, digest } = getDatabaseFingerprint(database)
     return `store ${name} ${epoch} ${generation} ${digest}`
   })
 }
@@ -19,7 +19,7 @@ export function findStoreRollback(
 ): AskeeError | undefined {
   const seen = extensions.flatMap(parseLine)
   for (const database of databases) {
-    const { name } = fingerprint(database)
+    const { name } = getDatabaseFingerprint(database)
     for (const expected of seen.filter((line) => line.name === name)) {
       try {
         assertNotRolledBack(database, expected)

@@ -1,7 +1,7 @@
 import type { Removal } from './removal-event.ts'
 
 /** A growable bit set of log entry indexes. */
-export class PositionSet {
+export class EntryIndexSet {
   #bits = new Uint8Array(1024)
 
   add(position: number): void {
@@ -23,7 +23,7 @@ type EffectiveRemoval = Exclude<Removal, { kind: 'cancelled' }>
 
 /** Tracks which log entries are listed by a purge or erasure event, using two bits per entry. */
 export class RemovedEntryTracker {
-  readonly #covered = { purged: new PositionSet(), erased: new PositionSet() }
+  readonly #covered = { purged: new EntryIndexSet(), erased: new EntryIndexSet() }
   /**
    * The events of the newest purge or erasure. The entries that they list do not count as removed yet, because a later event may
    * still cancel that purge or erasure.

@@ -4,7 +4,7 @@ import type { AuditLog } from '../log.ts'
 import { createEventLoopYielder, type EventLoopYielder, type YielderComponents } from '../yielder.ts'
 import { isSameRemoval } from './coverage.ts'
 import { formatRanges } from './positions.ts'
-import { ERASED_ACTION, PURGED_ACTION, parseRemoval, type Removal } from './removal-event.ts'
+import { ERASURE_EVENT_ACTION, PURGE_EVENT_ACTION, parseRemoval, type Removal } from './removal-event.ts'
 
 /** Events per query. */
 const PAGE = 64
@@ -45,7 +45,7 @@ export async function* scanRemovalEvents(
 ): AsyncGenerator<RemovalEvent> {
   const page = database
     .prepare(
-      `SELECT idx FROM audit_contents WHERE action IN ('${PURGED_ACTION}', '${ERASED_ACTION}') AND idx >= ?
+      `SELECT idx FROM audit_contents WHERE action IN ('${PURGE_EVENT_ACTION}', '${ERASURE_EVENT_ACTION}') AND idx >= ?
        ORDER BY idx LIMIT ${PAGE}`,
     )
     .pluck()

@@ -1,11 +1,16 @@
 import { AskeeError, type AuditEvent, errorText, parse } from '@askee/core'
 import { z } from 'zod'
-import { countPositions, formatPositions, type PositionRange, parsePositions } from './positions.ts'
+import {
+  countEntryIndexes,
+  type EntryIndexRange,
+  formatEntryIndexes,
+  parseEntryIndexes,
+} from './positions.ts'
 
 /** The `action` of the audit event that records the deletion of event contents under a retention rule. */
-export const PURGED_ACTION = 'audit.purged'
+export const PURGE_EVENT_ACTION = 'audit.purged'
 /** The action logged when an erasure request destroys a subject's key. */
-export const ERASED_ACTION = 'audit.erased'
+export const ERASURE_EVENT_ACTION = 'audit.erased'
 
 /** The audit subject of purge and erasure events. It cannot be erased, because those events prove what was removed. */
 export const REMOVALS_SUBJECT = 'audit-retention'
@@ -21,7 +26,7 @@ export interface RemovedContents {
   readonly count: number
   readonly first: number
   readonly last: number
-  readonly ranges: readonly PositionRange[]
+  readonly ranges: readonly EntryIndexRange[]
 }
 
 export type Removal =
@@ -41,7 +46,7 @@ export function buildRemovalEventContent(
     count: positions.length,
     first: positions[0] as number,
     last: positions.at(-1) as number,
-    positions: formatPositions(positions),
+    positions: formatEntryIndexes(positions),
   }
 }
 
@@ -51,10 +56,10 @@ export function buildRemovalEventContent(
  * @throws AskeeError `audit/removal`
  */
 export function parseRemoval(index: number, { action, outcome, content }: AuditEvent): Removal | undefined {
-  if (action !== PURGED_ACTION && action !== ERASED_ACTION) return undefined
+  if (action !== PURGE_EVENT_ACTION && action !== ERASURE_EVENT_ACTION) return undefined
   try {
     if (outcome !== 'done') return { kind: 'cancelled', ...parse(content, cancelledSchema) }
-    if (action === PURGED_ACTION) {
+    if (action === PURGE_EVENT_ACTION) {
       const { positions, ...fields } = parse(content, purgedSchema)
       return { kind: 'purged', ...fields, ranges: checkedRanges(index, fields, positions) }
     }
@@ -74,9 +79,10 @@ function checkedRanges(
   index: number,
   { count, first, last }: { count: number; first: number; last: number },
   positions: string,
-): PositionRange[] {
-  const ranges = parsePositions(positions)
-  const fits = ranges[0]?.first === first && ranges.at(-1)?.last === last && countPositions(ranges) === count
+): EntryIndexRange[] {
+  const ranges = parseEntryIndexes(positions)
+  const fits =
+    ranges[0]?.first === first && ranges.at(-1)?.last === last && countEntryIndexes(ranges) === count
   if (fits && last < index) return ranges
   throw new AskeeError('audit/removal', 'its count, first and last do not match its positions')
 }

@@ -2,7 +2,7 @@ import { AskeeError, errorCode, errorText } from '@askee/core'
 import type { Vault } from '@askee/store'
 import { type LogEntry, parseContent } from '../entry.ts'
 import { contentVaultLocation } from '../log.ts'
-import { PositionSet, RemovedEntryTracker } from '../removals/coverage.ts'
+import { EntryIndexSet, RemovedEntryTracker } from '../removals/coverage.ts'
 import { isRemovable, parseRemoval } from '../removals/removal-event.ts'
 import type { FindingCollector, VerificationFinding } from './findings.ts'
 
@@ -38,7 +38,7 @@ export class ContentVerifier {
   readonly #vault: Vault
   readonly #findings: FindingCollector
   readonly #coverage = new RemovedEntryTracker()
-  readonly #removed = { purged: new PositionSet(), erased: new PositionSet() }
+  readonly #removed = { purged: new EntryIndexSet(), erased: new EntryIndexSet() }
   readonly #counts = { readable: 0, erased: 0, purged: 0, lost: 0 }
 
   constructor(vault: Vault, findings: FindingCollector) {

@@ -18,7 +18,7 @@ import type { AuditLog } from '../log.ts'
 import { type CheckpointRow, CheckpointTable } from '../own/checkpoint-table.ts'
 import type { LogHealth } from '../own/log-health.ts'
 import type { LogStartStore } from '../own/log-start-store.ts'
-import { storeFingerprintLines } from '../own/store-fingerprints.ts'
+import { buildFingerprintLines } from '../own/store-fingerprints.ts'
 import { signConsistencyClaim } from './claim.ts'
 import {
   MAX_WITNESS_MESSAGE_BYTES,
@@ -157,7 +157,7 @@ class LogCheckpointing implements Checkpointing {
     if (newest?.size === size) return verifyAuditCheckpoint(newest.note)
     this.#components.standing.assertGood()
     const { log: name } = beginnings.current()
-    const extensions = storeFingerprintLines(stores)
+    const extensions = buildFingerprintLines(stores)
     const note = signCheckpoint(identity, { log: name, size, root: log.root(), extensions })
     this.#checkpoints.add(size, clock.now(), note)
     return verifyAuditCheckpoint(note)

@@ -1,4 +1,4 @@
-import { type Clock, type NodeId, type Timestamp, tokenBucket } from '@askee/core'
+import { type Clock, createTokenBucket, type NodeId, type Timestamp } from '@askee/core'
 import type { Database } from '@askee/store'
 import { type ForkEvidence, verifyForkEvidence } from './evidence.ts'
 
@@ -59,7 +59,7 @@ export function createEvidenceStore(
   { limit = MAX_EVIDENCE }: EvidenceStoreInit = {},
 ): EvidenceStore {
   const listeners = new Set<(evidence: StoredEvidence) => void>()
-  const mayAdd = tokenBucket(clock, UNRELATED_NODE_RATE)
+  const mayAdd = createTokenBucket(clock, UNRELATED_NODE_RATE)
   const countOf = (node: NodeId): number =>
     (database.prepare('SELECT count(*) AS n FROM evidence WHERE node = ?').get(node) as { n: number }).n
   const exists = (node: NodeId, log: string): boolean =>

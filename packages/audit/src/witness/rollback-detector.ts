@@ -33,7 +33,7 @@ const INVALID_NOTE_CODES: ReadonlySet<string> = new Set([
 ])
 
 /** The checkpoints of this node's logs that one witness has stored. */
-export interface WitnessStoredCheckpoints {
+export interface CheckpointsAtWitness {
   readonly witness: NodeId
   readonly notes: readonly string[]
 }
@@ -43,7 +43,7 @@ export interface WitnessResponses {
   readonly asked: number
   readonly answered: number
   /** The responses that contained at least one checkpoint. */
-  readonly kept: readonly WitnessStoredCheckpoints[]
+  readonly kept: readonly CheckpointsAtWitness[]
 }
 
 export interface RollbackDetectorComponents {
@@ -171,7 +171,7 @@ class MeshRollbackDetector implements RollbackDetector {
     return this.#components.mesh.peers().includes(peer)
   }
 
-  #check({ witness, notes }: WitnessStoredCheckpoints): boolean {
+  #check({ witness, notes }: CheckpointsAtWitness): boolean {
     const { standing, logger } = this.#components
     let isConsistent = true
     for (const note of notes) {

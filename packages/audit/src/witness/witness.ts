@@ -2,6 +2,7 @@ import {
   AskeeError,
   type AuditSink,
   type Clock,
+  createTokenBucket,
   decode,
   encode,
   errorText,
@@ -10,7 +11,6 @@ import {
   type MeshRequest,
   type NodeId,
   type Startable,
-  tokenBucket,
 } from '@askee/core'
 import type { Database } from '@askee/store'
 import { cosign, type NoteSigner, type SignedCheckpoint } from '../checkpoint.ts'
@@ -97,9 +97,9 @@ class LogWitness implements Witness {
     this.#components = components
     this.#maxNodes = maxNodes
     this.#logs = new WitnessedLogs(components.database)
-    this.#mayAdd = tokenBucket(components.clock, newcomers)
-    this.#mayLogRestart = tokenBucket(components.clock, PEER_EVENT_RATE)
-    this.#mayLogUnrelated = tokenBucket(components.clock, PEER_EVENT_RATE)
+    this.#mayAdd = createTokenBucket(components.clock, newcomers)
+    this.#mayLogRestart = createTokenBucket(components.clock, PEER_EVENT_RATE)
+    this.#mayLogUnrelated = createTokenBucket(components.clock, PEER_EVENT_RATE)
   }
 
   async start(): Promise<void> {

@@ -1,4 +1,4 @@
-import { type MessageStyle, type Mode, PADDING_LENGTHS, SECTION_PERMUTATION_COUNT } from './style.ts'
+import { type MarkerMode, type MessageStyle, PADDING_LENGTHS, SECTION_PERMUTATION_COUNT } from './style.ts'
 
 /** How well a message's markers match those expected of its claimed sender. */
 export interface MarkerVerification {
@@ -22,7 +22,7 @@ const MAX_EVIDENCE = 3
 export function verifyMessageMarkers(
   expected: MessageStyle,
   seen: MessageStyle,
-  mode: Mode,
+  mode: MarkerMode,
 ): MarkerVerification {
   const inPlace =
     expected.order.filter((section, i) => seen.order[i] === section).length / expected.order.length
@@ -57,7 +57,11 @@ function logRatio(isRight: boolean, guessed: number): number {
  * The intended mean number of messages between two false alarms, for each marker mode. At one message per second, that is one
  * false alarm a year, or one a day in `attacked` mode.
  */
-const BETWEEN_ALARMS: Readonly<Record<Mode, number>> = { normal: 3.15e7, stealth: 3.15e7, attacked: 86_400 }
+const BETWEEN_ALARMS: Readonly<Record<MarkerMode, number>> = {
+  normal: 3.15e7,
+  stealth: 3.15e7,
+  attacked: 86_400,
+}
 
 /**
  * Adds a message's evidence of an impostor to the running sum, which never falls below zero (CUSUM, E. S. Page, 1954). An
@@ -67,6 +71,6 @@ export function updateCusum(suspicion: number, evidence: number): number {
   return Math.max(0, suspicion + evidence)
 }
 
-export function alarmThreshold(mode: Mode): number {
+export function alarmThreshold(mode: MarkerMode): number {
   return Math.log(BETWEEN_ALARMS[mode])
 }

@@ -12,15 +12,15 @@ import { alarmThreshold, type MarkerVerification, updateCusum, verifyMessageMark
 import {
   type AlarmCause,
   CLONE_TOKEN_BYTES,
+  discardPairSecret,
   mayReplaceSilentPartner,
   PAIR_SECRET_BYTES,
   type Partner,
-  phaseOf,
-  resetSecret,
+  partnershipPhase,
 } from './partner.ts'
 import { deriveInitialRatchetKey, Ratchet } from './ratchet.ts'
 import { readSections, writeSections } from './sections.ts'
-import { deriveMessageStyle, type Mode } from './style.ts'
+import { deriveMessageStyle, type MarkerMode } from './style.ts'
 import type { MarkerTraits } from './traits.ts'
 
 /** The node and partner state that a session's codec needs. */
@@ -34,7 +34,7 @@ export interface MarkerCodecComponents {
   readonly clock: Clock
   readonly random: Random
   /** Evidence shared by all sessions with this partner. */
-  readonly shared: SharedEvidence
+  readonly shared: PartnerSuspicion
   /** Whether this node recently detected an impostor of any of its partners. */
   readonly isAttacked: () => boolean
   /** Called when the partner's persistent state changes. */
@@ -50,7 +50,7 @@ export interface MarkerCodecComponents {
 }
 
 /** In-memory evidence about one partner, across its sessions. */
-export interface SharedEvidence {
+export interface PartnerSuspicion {
   /**
    * The highest sum of impostor evidence in any of the partner's sessions. An impostor thus cannot reset the sum by opening a
    * new session.
@@ -160,7 +160,7 @@ export class MarkerCodec implements MessageEncoding {
   }
 
   get #isActive(): boolean {
-    return phaseOf(this.#components.partner, this.#components.clock.now()) === 'active'
+    return partnershipPhase(this.#components.partner, this.#components.clock.now()) === 'active'
   }
 
   /** Whether the secret must still be sent to the partner. */
@@ -168,7 +168,7 @@ export class MarkerCodec implements MessageEncoding {
     return this.#components.partner.since === null || this.#partnerLacksSecret
   }
 
-  get #mode(): Mode {
+  get #mode(): MarkerMode {
     if (this.#session.layers === 'double') return 'stealth'
     return this.#components.isAttacked() ? 'attacked' : 'normal'
   }
@@ -216,7 +216,7 @@ export class MarkerCodec implements MessageEncoding {
       alarm('impostor')
       return
     }
-    resetSecret(partner)
+    discardPairSecret(partner)
     changed()
     this.#suspicion = 0
     shared.suspicion = 0
@@ -234,7 +234,7 @@ export class MarkerCodec implements MessageEncoding {
     }
     if (control.byteLength === PAIR_SECRET_BYTES && !makesSecret && !this.#isActive && isKnown()) {
       if (partner.secret !== null && bytesEqual(partner.secret, control)) return
-      resetSecret(partner)
+      discardPairSecret(partner)
       partner.secret = Uint8Array.from(control)
       this.#components.shared.expectedTokens.clear()
       changed()
@@ -260,7 +260,7 @@ export class MarkerCodec implements MessageEncoding {
   }
 }
 
-function isFresh({ suspectedAt }: SharedEvidence, clock: Clock): boolean {
+function isFresh({ suspectedAt }: PartnerSuspicion, clock: Clock): boolean {
   return clock.monotonic() - suspectedAt < SUSPICION_LIFETIME
 }
 
@@ -279,7 +279,7 @@ function tokenOf({ secret }: EncodingContext): Uint8Array {
 }
 
 /** The error that ends a session with an impostor or clone. */
-export function impostorError(cause: AlarmCause): AskeeError {
+export function createImpostorError(cause: AlarmCause): AskeeError {
   return new AskeeError(
     'session/unusual',
     cause === 'copy'

@@ -13,18 +13,18 @@ import {
 import type { EncodingSelector } from '@askee/keys'
 import { z } from 'zod'
 import { createMonitor } from '../monitor/monitor.ts'
-import type { AnomalyEpisode, Tier } from '../monitor/records.ts'
+import type { AnomalyEpisode, RiskTier } from '../monitor/records.ts'
 import { UNUSUAL_SCORE_THRESHOLD } from './evidence.ts'
-import { impostorError, MarkerCodec, type SharedEvidence } from './marker-codec.ts'
+import { createImpostorError, MarkerCodec, type PartnerSuspicion } from './marker-codec.ts'
 import {
   type AlarmCause,
+  discardPairSecret,
   isSilentSinceAlarm,
   newPartner,
   type Partner,
   type PartnershipPhase,
   partnerSchema,
-  phaseOf,
-  resetSecret,
+  partnershipPhase,
 } from './partner.ts'
 import { alertDuration, type MarkerTraits } from './traits.ts'
 
@@ -65,11 +65,11 @@ export interface PartnerStatus {
    * raises no alarm, because workloads vary.
    */
   readonly odd: AnomalyEpisode | null
-  readonly tier: Tier
+  readonly tier: RiskTier
 }
 
 /** Counters since startup. */
-export interface MarkersCounts {
+export interface MarkerCounters {
   /** Number of sent messages whose markers derive from a secret shared with the partner. */
   readonly marked: number
   readonly verified: number
@@ -90,7 +90,7 @@ export interface Markers extends Startable {
    * Returns a peer's risk tier. The tier is 3 for an hour after an impostor used the peer's keys, 2 while the peer's message
    * types or rates are unusual, and otherwise 1.
    */
-  tierOf(peer: NodeId): Tier
+  tierOf(peer: NodeId): RiskTier
   /**
    * Registers a listener that is called for each message from a detected impostor. A stranger cannot trigger the listener,
    * because sending such a message requires the partner's keys.
@@ -104,7 +104,7 @@ export interface Markers extends Startable {
    * @throws AskeeError `behavior/no-alarm`, `behavior/ambiguous-node`
    */
   accept(id: string): NodeId
-  counts(): MarkersCounts
+  counts(): MarkerCounters
 }
 
 /** Delay between a change and writing it to disk. */
@@ -124,7 +124,7 @@ const NEVER = Number.NEGATIVE_INFINITY
 export function createMarkers(components: MarkersComponents, policy: MarkersPolicy): Markers {
   const { self, clock, timers, random, logger, isKnown, manner: traits, memory } = components
   const partners = new Map<string, Partner>()
-  const shared = new Map<string, SharedEvidence>()
+  const shared = new Map<string, PartnerSuspicion>()
   const counts = { marked: 0, verified: 0, unusual: 0, alarms: 0, falseAlarms: 0, seconds: 0 }
   let attackedUntil = NEVER
   const workload = createMonitor()
@@ -137,7 +137,8 @@ export function createMarkers(components: MarkersComponents, policy: MarkersPoli
    * cheaply.
    */
   const partnersToRetain = (): Partner[] => {
-    const isActive = ({ since }: Partner): number => Number(phaseOf({ since }, clock.now()) === 'active')
+    const isActive = ({ since }: Partner): number =>
+      Number(partnershipPhase({ since }, clock.now()) === 'active')
     return [...partners.values()]
       .filter(isRemembered)
       .sort((a, b) => isActive(b) - isActive(a) || b.right - a.right)
@@ -156,13 +157,13 @@ export function createMarkers(components: MarkersComponents, policy: MarkersPoli
   const changed = (): void => {
     cancelWrite ??= timers.after(WRITE_DELAY, write)
   }
-  const alarm = (partner: Partner, evidence: SharedEvidence, cause: AlarmCause): void => {
+  const alarm = (partner: Partner, evidence: PartnerSuspicion, cause: AlarmCause): void => {
     const [now, at] = [clock.monotonic(), clock.now()]
     const { lastLogged } = evidence
     if (lastLogged === undefined || lastLogged.cause !== cause || now - lastLogged.at > ALARM_LOG_INTERVAL) {
       evidence.lastLogged = { at: now, cause }
       counts.alarms++
-      logger.warn({ peer: partner.peer, cause }, impostorError(cause).message)
+      logger.warn({ peer: partner.peer, cause }, createImpostorError(cause).message)
     }
     // Record only the first alarm since the genuine partner's last message.
     if (partner.alarm === null || partner.alarm.cause !== cause || partner.right > partner.alarm.at) {
@@ -172,9 +173,9 @@ export function createMarkers(components: MarkersComponents, policy: MarkersPoli
     attackedUntil = now + alertDuration(traits(), ALERT_DURATION)
     evidence.alarmedAt = now
     for (const listener of listeners) listener(partner.peer as NodeId)
-    if (policy === 'enforce') throw impostorError(cause)
+    if (policy === 'enforce') throw createImpostorError(cause)
   }
-  const tierOf = (peer: string): Tier => {
+  const tierOf = (peer: string): RiskTier => {
     const alarmedAt = shared.get(peer)?.alarmedAt ?? NEVER
     if (clock.monotonic() - alarmedAt < ALERT_DURATION) return 3
     return workload.tierOf(peer) > 1 ? 2 : 1
@@ -227,7 +228,7 @@ export function createMarkers(components: MarkersComponents, policy: MarkersPoli
         const last = odd.get(peer)
         return {
           peer: peer as NodeId,
-          phase: phaseOf({ since }, clock.now()),
+          phase: partnershipPhase({ since }, clock.now()),
           since,
           alarm: noticed,
           odd: last === undefined || last.isOver ? null : last,
@@ -249,7 +250,7 @@ export function createMarkers(components: MarkersComponents, policy: MarkersPoli
         const names = suspects.map(({ peer }) => peer).slice(0, 2)
         throw new AskeeError('behavior/ambiguous-node', `${id} matches several nodes: ${names.join(', ')}`)
       }
-      if (isSilentSinceAlarm(partner)) resetSecret(partner)
+      if (isSilentSinceAlarm(partner)) discardPairSecret(partner)
       partner.alarm = null
       const evidence = shared.get(partner.peer)
       if (evidence !== undefined) Object.assign(evidence, emptyEvidence())
@@ -269,7 +270,7 @@ export function createMarkers(components: MarkersComponents, policy: MarkersPoli
   }
 }
 
-function emptyEvidence(): SharedEvidence {
+function emptyEvidence(): PartnerSuspicion {
   const since = { suspectedAt: NEVER, alarmedAt: NEVER, forkedAt: NEVER }
   return { suspicion: 0, ...since, lastLogged: undefined, expectedTokens: new Map() }
 }

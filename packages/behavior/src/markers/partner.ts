@@ -49,13 +49,13 @@ export function newPartner(peer: string): Partner {
   return { peer, secret: null, since: null, right: 0, alarm: null, tokens: [] }
 }
 
-export function phaseOf({ since }: Pick<Partner, 'since'>, now: Timestamp): PartnershipPhase {
+export function partnershipPhase({ since }: Pick<Partner, 'since'>, now: Timestamp): PartnershipPhase {
   if (since === null) return 'genesis'
   return now - since < BASELINE_PERIOD ? 'baseline' : 'active'
 }
 
 /** Discards the shared secret so that the partners exchange a new one. Any alarm is retained. */
-export function resetSecret(partner: Partner): void {
+export function discardPairSecret(partner: Partner): void {
   Object.assign(partner, { secret: null, since: null, tokens: [] })
 }
 

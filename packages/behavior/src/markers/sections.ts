@@ -1,6 +1,6 @@
 import { AskeeError, concat, fromUtf8, type Timestamp, utf8 } from '@askee/core'
 import type { FrameContent, FrameMetadata } from '@askee/keys'
-import { MARKER_MODES, type MessageStyle, type Mode, PADDING_LENGTHS, SECTION_COUNT } from './style.ts'
+import { MARKER_MODES, type MarkerMode, type MessageStyle, PADDING_LENGTHS, SECTION_COUNT } from './style.ts'
 import { type MarkerTraits, timestampGranularity, timestampOffset } from './traits.ts'
 
 /**
@@ -10,7 +10,7 @@ import { type MarkerTraits, timestampGranularity, timestampOffset } from './trai
  */
 export interface MarkedMessage {
   readonly content: FrameContent
-  readonly mode: Mode
+  readonly mode: MarkerMode
   /** Control data: empty, the partners' shared secret, or a clone-detection token. */
   readonly told: Uint8Array
 }
@@ -23,7 +23,7 @@ const MAX_TYPE_BYTES = 255
  * For each marker mode, the minimum difference in milliseconds between a message's two timestamps: the one in its time section
  * and the one in its header.
  */
-const OFFSETS: Readonly<Record<Mode, number>> = { normal: 20, attacked: 40, stealth: 20 }
+const OFFSETS: Readonly<Record<MarkerMode, number>> = { normal: 20, attacked: 40, stealth: 20 }
 const HUNDREDTH = 10
 const EMPTY = new Uint8Array(0)
 
@@ -107,7 +107,7 @@ export function readSections(
 function timeBytes(
   ts: Timestamp,
   { precision, timing }: MessageStyle,
-  mode: Mode,
+  mode: MarkerMode,
   traits: MarkerTraits,
 ): Uint8Array {
   const isEarly = timing === 'early'

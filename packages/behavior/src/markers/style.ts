@@ -3,7 +3,7 @@
  * sessions with two encryption layers, as in paranoid mode. It uses fixed padding and a fixed timestamp style.
  */
 export const MARKER_MODES = ['normal', 'attacked', 'stealth'] as const
-export type Mode = (typeof MARKER_MODES)[number]
+export type MarkerMode = (typeof MARKER_MODES)[number]
 
 /** Sections per message. Their order is the strongest marker, with 40,320 possibilities. */
 export const SECTION_COUNT = 8
@@ -30,7 +30,7 @@ export const MARKER_SEED_BYTES = 8
  * Derives a message's markers from secret bytes. In the mode `stealth` only the order of the sections varies, because an
  * eavesdropper cannot see that order.
  */
-export function deriveMessageStyle(secret: Uint8Array, mode: Mode): MessageStyle {
+export function deriveMessageStyle(secret: Uint8Array, mode: MarkerMode): MessageStyle {
   const view = new DataView(secret.buffer, secret.byteOffset, MARKER_SEED_BYTES)
   const order = permutation(view.getUint32(0) % SECTION_PERMUTATION_COUNT)
   if (mode === 'stealth')

@@ -1,4 +1,4 @@
-import type { AnomalyScores, Baseline, TypeCount } from './records.ts'
+import type { AnomalyScores, Baseline, EventTypeCount } from './records.ts'
 import { EMPTY_STATS, probabilityToAnomalyScore, scoreDeviation, updateStats } from './running-stats.ts'
 import { addCount, estimateEntropy, type WindowEventTotals } from './window.ts'
 
@@ -63,7 +63,7 @@ export function addWindowToBaseline(baseline: Baseline, window: WindowEventTotal
 }
 
 /** The expected number of events in a window. */
-export function expectedEvents({ rate }: Baseline): number {
+export function expectedEventCount({ rate }: Baseline): number {
   return Math.max(0, (rate.mean / 2) ** 2 - 3 / 8)
 }
 
@@ -98,8 +98,8 @@ function arcsineTransform(part: number, all: number): number {
   return 2 * Math.asin(Math.sqrt((part + 3 / 8) / (all + 3 / 4)))
 }
 
-function learnTypes(baseline: Baseline, window: WindowEventTotals): TypeCount[] {
-  const maxEvents = MAX_WINDOW_WEIGHT * Math.max(1, expectedEvents(baseline))
+function learnTypes(baseline: Baseline, window: WindowEventTotals): EventTypeCount[] {
+  const maxEvents = MAX_WINDOW_WEIGHT * Math.max(1, expectedEventCount(baseline))
   const scale = baseline.rate.count < WARMUP_WINDOWS ? 1 : Math.min(1, maxEvents / Math.max(1, window.events))
   const types = baseline.types.map(({ type, events, failed }) => ({
     type,

@@ -13,5 +13,11 @@ export {
   type MonitorState,
   monitorStateSchema,
 } from './monitor.ts'
-export { isLearning, isSilent } from './profile.ts'
-export type { AgentBehavioralProfile, AnomalyEpisode, BehavioralEvent, Evidence, Tier } from './records.ts'
+export { isLearningBaseline, isSilent } from './profile.ts'
+export type {
+  AgentBehavioralProfile,
+  AnomalyEpisode,
+  AnomalyEvidence,
+  BehavioralEvent,
+  RiskTier,
+} from './records.ts'

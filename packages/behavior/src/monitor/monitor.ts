@@ -1,8 +1,14 @@
 import { AskeeError, type Milliseconds, type Timestamp } from '@askee/core'
 import { z } from 'zod'
 import { DEFAULT_WEIGHTS, type ScoreWeights } from './baseline.ts'
-import { type EvaluationOptions, evaluateWindows, newProfile, recordEvent, WINDOW_STEPS } from './profile.ts'
-import { type AgentBehavioralProfile, type BehavioralEvent, profileSchema, type Tier } from './records.ts'
+import {
+  addEventToProfile,
+  type EvaluationOptions,
+  evaluateWindows,
+  newProfile,
+  STEPS_PER_WINDOW,
+} from './profile.ts'
+import { type AgentBehavioralProfile, type BehavioralEvent, profileSchema, type RiskTier } from './records.ts'
 
 export interface MonitorInit {
   /** Length of the sliding window, which advances by a fifth at a time. Default: five minutes. */
@@ -13,11 +19,11 @@ export interface MonitorInit {
 
 const DEFAULTS: MonitorInit = { window: 300_000, weights: DEFAULT_WEIGHTS }
 /** Maximum number of tracked agents. The one that has been silent the longest is evicted first. */
-export const MAX_AGENTS = 10_000
+export const MAX_MONITORED_AGENTS = 10_000
 
 export const monitorStateSchema = z.object({
-  window: z.number().min(WINDOW_STEPS),
-  profiles: z.array(profileSchema).max(MAX_AGENTS),
+  window: z.number().min(STEPS_PER_WINDOW),
+  profiles: z.array(profileSchema).max(MAX_MONITORED_AGENTS),
 })
 export type MonitorState = z.output<typeof monitorStateSchema>
 
@@ -31,7 +37,7 @@ export interface Monitor {
   /** Evaluates events up to `now`. Later events stay buffered, so that a future-dated event cannot hide an attack. */
   judge(now?: Timestamp): void
   /** Returns an agent's risk tier as of its last evaluation, or 1 for an unknown agent. */
-  tierOf(agent: string): Tier
+  tierOf(agent: string): RiskTier
   /** All profiles, sorted by agent name. */
   profiles(): readonly AgentBehavioralProfile[]
   /** Serializable state that `createMonitor` can resume from. */
@@ -51,17 +57,17 @@ export function createMonitor(init: Partial<MonitorInit> = {}, state?: MonitorSt
       `the baseline was learned in windows of ${state.window} ms, not of ${window} ms`,
     )
   }
-  const step = window / WINDOW_STEPS
+  const step = window / STEPS_PER_WINDOW
   const profiles = new Map(state?.profiles.map((profile) => [profile.agent, profile]))
   return {
     record(event) {
       let profile = profiles.get(event.agent)
       if (profile === undefined) {
-        if (profiles.size >= MAX_AGENTS) profiles.delete(longestSilent(profiles.values()))
+        if (profiles.size >= MAX_MONITORED_AGENTS) profiles.delete(longestSilent(profiles.values()))
         profile = newProfile(event.agent, event.at, step)
         profiles.set(event.agent, profile)
       }
-      return recordEvent(profile, event, step)
+      return addEventToProfile(profile, event, step)
     },
     judge(now = Number.POSITIVE_INFINITY) {
       for (const profile of profiles.values()) evaluateWindows(profile, { step, weights, prognose }, now)

@@ -2,19 +2,25 @@ import type { Milliseconds, Timestamp } from '@askee/core'
 import {
   addWindowToBaseline,
   EMPTY_BASELINE,
-  expectedEvents,
+  expectedEventCount,
   expectedFailureRate,
   type ScoreWeights,
   scoreWindow,
   unseenEventTypes,
   WARMUP_WINDOWS,
 } from './baseline.ts'
-import type { AgentBehavioralProfile, AnomalyScores, BehavioralEvent, Evidence, Tier } from './records.ts'
-import { behaviorTier } from './tiers.ts'
+import type {
+  AgentBehavioralProfile,
+  AnomalyEvidence,
+  AnomalyScores,
+  BehavioralEvent,
+  RiskTier,
+} from './records.ts'
+import { riskTierForScore } from './tiers.ts'
 import { addCount, findOrInsertStep, sumWindow, type WindowEventTotals } from './window.ts'
 
 /** Steps per window. The window slides by one step at a time. */
-export const WINDOW_STEPS = 5
+export const STEPS_PER_WINDOW = 5
 /** The risk tier drops by one after this many window steps without an anomaly (half an hour by default). */
 const CALM_STEPS = 30
 /** Evaluation skips over a period without events that is longer than this many window steps (by default one day). */
@@ -52,7 +58,7 @@ export function newProfile(agent: string, at: Timestamp, step: Milliseconds): Ag
 }
 
 /** Adds an event to a profile. Returns false if the event's window was already evaluated. */
-export function recordEvent(
+export function addEventToProfile(
   profile: AgentBehavioralProfile,
   { type, at, failed }: BehavioralEvent,
   step: Milliseconds,
@@ -86,28 +92,28 @@ export function evaluateWindows(
   const current = Math.floor(Math.min(profile.last, now) / step)
   let [from, to] = [0, 0]
   for (let at = profile.judged + 1; at <= current; at++) {
-    while ((steps[from]?.at ?? at) <= at - WINDOW_STEPS) from++
+    while ((steps[from]?.at ?? at) <= at - STEPS_PER_WINDOW) from++
     const next = steps[from]?.at ?? at
     if (next - at > LONG_PAUSE) at = next - 1
     while ((steps[to]?.at ?? current + 1) <= at) to++
     const window = sumWindow(steps.slice(from, to))
     evaluateWindow(profile, window, at, options)
     if (at === current) break
-    if (at % WINDOW_STEPS === WINDOW_STEPS - 1)
+    if (at % STEPS_PER_WINDOW === STEPS_PER_WINDOW - 1)
       profile.baseline = addWindowToBaseline(profile.baseline, window)
     profile.judged = at
   }
-  profile.steps = steps.filter(({ at }) => at > profile.judged - WINDOW_STEPS)
+  profile.steps = steps.filter(({ at }) => at > profile.judged - STEPS_PER_WINDOW)
 }
 
 /** Whether the profile is still learning its baseline, and so is not scored. */
-export function isLearning({ baseline }: AgentBehavioralProfile): boolean {
+export function isLearningBaseline({ baseline }: AgentBehavioralProfile): boolean {
   return baseline.rate.count < WARMUP_WINDOWS
 }
 
 /** Whether the agent has had no events for much longer than its typical pause. */
 export function isSilent(profile: AgentBehavioralProfile, now: Timestamp): boolean {
-  return !isLearning(profile) && now - profile.last > Math.max(HOUR, 3 * profile.pause)
+  return !isLearningBaseline(profile) && now - profile.last > Math.max(HOUR, 3 * profile.pause)
 }
 
 function evaluateWindow(
@@ -118,12 +124,12 @@ function evaluateWindow(
 ): void {
   const surprising = scoreWindow(profile.baseline, window, weights)
   const found = { ...surprising, score: Math.max(surprising.score, forecastScore(profile, prognose)) }
-  const tier = behaviorTier(found.score)
+  const tier = riskTierForScore(found.score)
   if (tier > 1 && tier >= profile.tier) {
     profile.tier = tier
     profile.oddAt = at
   } else if (profile.tier > 1 && at - profile.oddAt >= CALM_STEPS) {
-    profile.tier = (profile.tier - 1) as Tier
+    profile.tier = (profile.tier - 1) as RiskTier
     profile.oddAt = at
   }
   const last = profile.episodes.at(-1)
@@ -154,7 +160,7 @@ function evidenceOf(
   baseline: AgentBehavioralProfile['baseline'],
   window: WindowEventTotals,
   found: AnomalyScores,
-): Evidence {
+): AnomalyEvidence {
   const baselineEvents = baseline.types.reduce((sum, one) => sum + one.events, 0)
   const shares = window.types.map(({ type, events }) => ({
     type,
@@ -165,7 +171,7 @@ function evidenceOf(
   return {
     ...found,
     events: window.events,
-    usualEvents: expectedEvents(baseline),
+    usualEvents: expectedEventCount(baseline),
     failed: window.events === 0 ? 0 : window.failed / window.events,
     usualFailed: expectedFailureRate(baseline),
     newTypes: [...unseenEventTypes(baseline, window)],

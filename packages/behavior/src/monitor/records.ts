@@ -16,7 +16,7 @@ const name = z.string()
 
 /** The number of events of one type, and how many of them failed. */
 const typeCount = z.object({ type: name, events: amount, failed: amount })
-export type TypeCount = z.output<typeof typeCount>
+export type EventTypeCount = z.output<typeof typeCount>
 
 /** The count, and the exponentially weighted mean and variance, of a series of values. */
 const runningStats = z.object({ count: z.int().min(0), mean: z.number(), variance: amount })
@@ -64,11 +64,11 @@ const evidence = z.object({
   /** The event type whose share exceeds its baseline share the most. */
   mostly: z.object({ type: name, share, usualShare: share }).nullable(),
 })
-export type Evidence = Readonly<z.output<typeof evidence>>
+export type AnomalyEvidence = Readonly<z.output<typeof evidence>>
 
 const tier = z.union([z.literal(1), z.literal(2), z.literal(3)])
 /** Risk tier: 1 is normal, 2 is watched, 3 is isolated. */
-export type Tier = z.output<typeof tier>
+export type RiskTier = z.output<typeof tier>
 
 /** A period of anomalous behavior, with the risk tier and the evidence of its worst window. */
 const episode = z.object({

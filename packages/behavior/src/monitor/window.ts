@@ -1,10 +1,10 @@
-import type { TypeCount, WindowStep } from './records.ts'
+import type { EventTypeCount, WindowStep } from './records.ts'
 
 /** Maximum number of distinct event types, so that invented names cannot exhaust memory. */
 export const MAX_EVENT_TYPES = 200
 const OTHERS = '(others)'
 
-export function addCount(types: TypeCount[], type: string, events: number, failed: number): void {
+export function addCount(types: EventTypeCount[], type: string, events: number, failed: number): void {
   const known = types.find((one) => one.type === type)
   if (known !== undefined) {
     known.events += events
@@ -32,14 +32,14 @@ export function findOrInsertStep(steps: WindowStep[], at: number): WindowStep {
 export interface WindowEventTotals {
   readonly events: number
   readonly failed: number
-  readonly types: readonly TypeCount[]
+  readonly types: readonly EventTypeCount[]
 }
 
 export function sumWindow(steps: readonly WindowStep[]): WindowEventTotals {
-  const types: TypeCount[] = []
+  const types: EventTypeCount[] = []
   for (const step of steps)
     for (const { type, events, failed } of step.types) addCount(types, type, events, failed)
-  const total = (of: (one: TypeCount) => number): number => types.reduce((sum, one) => sum + of(one), 0)
+  const total = (of: (one: EventTypeCount) => number): number => types.reduce((sum, one) => sum + of(one), 0)
   return { events: total((one) => one.events), failed: total((one) => one.failed), types }
 }
 
@@ -51,7 +51,7 @@ export interface EventTypeEntropy {
   readonly variance: number
 }
 
-export function estimateEntropy(types: readonly Pick<TypeCount, 'events'>[]): EventTypeEntropy {
+export function estimateEntropy(types: readonly Pick<EventTypeCount, 'events'>[]): EventTypeEntropy {
   const total = types.reduce((sum, { events }) => sum + events, 0)
   if (total === 0) return { entropy: 0, variance: 0 }
   let [entropy, square] = [0, 0]

@@ -4,7 +4,7 @@ export interface ParsedValues {
   readonly why?: string
 }
 
-export function readLine(text: string): ParsedValues {
+export function parseJsonLine(text: string): ParsedValues {
   const values: unknown[] = []
   // Classic Mac OS line endings are a lone carriage return.
   for (const part of text.split('\r')) {
@@ -26,7 +26,7 @@ export function isJsonLines(text: string): boolean {
   return text
     .split('\n')
     .some((line) =>
-      readLine(line).values.some(
+      parseJsonLine(line).values.some(
         (value) => typeof value === 'object' && value !== null && Object.keys(value).some(isEventField),
       ),
     )
@@ -37,7 +37,7 @@ function isEventField(name: string): boolean {
 }
 
 /** Parses a document: an array (possibly unterminated), a single event, or an object containing the array. */
-export function readDocument(text: string): ParsedValues {
+export function parseJsonDocument(text: string): ParsedValues {
   const bare = text.replace(/^\uFEFF/, '').replace(/,(\s*\]?\s*)$/, '$1')
   const document = tryParse(bare) ?? tryParse(`${bare}]`)
   if (document === undefined) return { values: [], why: syntaxErrorOf(bare) }

@@ -3,7 +3,7 @@ import type { FileHandle } from 'node:fs/promises'
 import type { Timestamp } from '@askee/core'
 import { z } from 'zod'
 import type { BehavioralEvent } from '../monitor/records.ts'
-import { firstInvalidLine, isJsonLines, readDocument, readLine } from './content.ts'
+import { firstInvalidLine, isJsonLines, parseJsonDocument, parseJsonLine } from './content.ts'
 import { parseEvent } from './event.ts'
 import { decodeText, detectEncoding, type Encoding, endOfLastLine } from './text.ts'
 
@@ -100,7 +100,7 @@ async function readLines(
     if (!isLast) continue
     const rest = decodeText(bytes.subarray(end), encoding)
     // Leave an incomplete last line for the next read.
-    if (readLine(rest).why !== undefined) break
+    if (parseJsonLine(rest).why !== undefined) break
     takeLine(reader, rest, lines + 1)
     position += bytes.byteLength - end
   }
@@ -108,7 +108,7 @@ async function readLines(
 }
 
 function takeLine({ source, now, onEvent, onError }: FileReader, text: string, line: number): void {
-  const { values, why } = readLine(text)
+  const { values, why } = parseJsonLine(text)
   for (const value of values) {
     const event = parseEvent(value, source, now)
     if (typeof event === 'string') onError({ line, why: event })
@@ -123,7 +123,7 @@ function readNewEntries(
   text: string,
   state: FileState,
 ): FileState {
-  const { values, why } = readDocument(text)
+  const { values, why } = parseJsonDocument(text)
   if (why !== undefined) onError({ line: firstInvalidLine(text), why })
   let { newest, atNewest } = state
   let counted = state.atNewest

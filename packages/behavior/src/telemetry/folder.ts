@@ -1,6 +1,6 @@
 import { open, readdir, stat } from 'node:fs/promises'
 import { join, relative, sep } from 'node:path'
-import { fileError, fileErrorReason, type Timestamp } from '@askee/core'
+import { fileErrorReason, type Timestamp, toFileError } from '@askee/core'
 import type { BehavioralEvent } from '../monitor/records.ts'
 import { type FileState, JSON_DOCUMENT_FILE_ID, type ParseError, readNewEvents } from './file.ts'
 
@@ -89,6 +89,6 @@ async function telemetryIn(folder: string): Promise<readonly string[]> {
     )
     return paths.filter((_, i) => isFile[i]).sort()
   } catch (error) {
-    throw fileError(error, folder) ?? error
+    throw toFileError(error, folder) ?? error
   }
 }

@@ -109,13 +109,13 @@ export const auditAcceptResponseSchema = z.object({
 export type AuditAcceptedView = z.output<typeof auditAcceptResponseSchema>
 
 /** A request to verify the audit log, optionally against an earlier public signing key of the log that the user noted down. */
-export const auditVerifySchema = z.strictObject({
+export const auditVerifyRequestSchema = z.strictObject({
   key: z
     .string()
     .regex(/^[0-9a-f]{32}$/, 'expected an audit key as `askee audit verify` names it: 32 hexadecimal digits')
     .optional(),
 })
-export type AuditVerifyRequest = z.input<typeof auditVerifySchema>
+export type AuditVerifyRequest = z.input<typeof auditVerifyRequestSchema>
 
 export const auditVerificationSchema = z.object({
   /**
@@ -203,7 +203,7 @@ export const auditRoutes = {
   }),
   verifyAudit: post('/v1/audit/verify', {
     summary: 'Checks the log, also with its witnesses',
-    body: auditVerifySchema,
+    body: auditVerifyRequestSchema,
     isBodyOptional: true,
     response: auditVerificationSchema,
     client:

@@ -91,7 +91,7 @@ export const submitCampaignSchema = z.strictObject({
 export type SubmitRequest = z.input<typeof submitCampaignSchema>
 
 /** The query for uploading a program: the memory limit of the tasks that will run it. */
-export const prepareProgramSchema = z.strictObject({
+export const programUploadQuerySchema = z.strictObject({
   memoryBytes: z.coerce.number().int().positive().max(4_294_967_296),
 })
 /**
@@ -276,7 +276,7 @@ export type CampaignOverviewView = z.output<typeof campaignOverviewSchema>
  * One line of a campaign's result stream. A task appears again if its result is corrected or withdrawn. The last line
  * has the type `over`; a stream that ends without it was interrupted.
  */
-export const resultSchema = z.discriminatedUnion('type', [
+export const resultStreamLineSchema = z.discriminatedUnion('type', [
   z.object({
     type: z.literal('accepted'),
     index: z.number().int(),
@@ -299,7 +299,7 @@ export const resultSchema = z.discriminatedUnion('type', [
   }),
   z.object({ type: z.literal('over'), state: campaignStateSchema }),
 ])
-export type ResultView = z.output<typeof resultSchema>
+export type ResultView = z.output<typeof resultStreamLineSchema>
 
 /** Routes for campaigns, inputs and results. A campaign ID may be shortened to a unique prefix of 4+ characters. */
 export const campaignRoutes = {
@@ -346,7 +346,7 @@ export const campaignRoutes = {
   }),
   prepareProgram: post('/v1/programs', {
     summary: 'Turns compiler output into a module for campaigns',
-    query: prepareProgramSchema,
+    query: programUploadQuerySchema,
     body: 'bytes',
     maxBodyBytes: MAX_PROGRAM_BYTES,
     response: preparedProgramSchema,
@@ -394,7 +394,7 @@ export const campaignRoutes = {
       async function* (id: string, signal?: AbortSignal): AsyncGenerator<ResultView> {
         const answer = await send({ params: { id }, signal })
         for await (const line of decodeLines(answer.parts())) {
-          const result = resultSchema.parse(JSON.parse(line))
+          const result = resultStreamLineSchema.parse(JSON.parse(line))
           yield result
           if (result.type === 'over') return
         }

@@ -55,7 +55,7 @@ export const purgeResultSchema = z.array(
 export type PurgeResultView = z.output<typeof purgeResultSchema>
 
 /** The logged removals of content, oldest first. */
-export const removalsSchema = z.array(
+export const contentRemovalsSchema = z.array(
   z.object({
     /** The index of the entry that records the removal. */
     index: auditIndexSchema,
@@ -70,7 +70,7 @@ export const removalsSchema = z.array(
     left: auditIndexSchema,
   }),
 )
-export type RemovalsView = z.output<typeof removalsSchema>
+export type RemovalsView = z.output<typeof contentRemovalsSchema>
 
 /** A request for a legal hold or an erasure. */
 export const auditSubjectRequestSchema = z.strictObject({
@@ -89,8 +89,8 @@ export const legalHoldSchema = z.object({
   receipt,
 })
 export type LegalHoldView = z.output<typeof legalHoldSchema>
-export const receiptSchema = z.object({ receipt })
-export type ReceiptView = z.output<typeof receiptSchema>
+export const auditReceiptSchema = z.object({ receipt })
+export type AuditReceiptView = z.output<typeof auditReceiptSchema>
 export const erasureResultSchema = z.object({ contents: auditIndexSchema, receipt })
 export type ErasureResultView = z.output<typeof erasureResultSchema>
 
@@ -110,7 +110,7 @@ export const complianceRoutes = {
   }),
   auditRemovals: get('/v1/audit/removals', {
     summary: 'Removed contents, and the action that removed each',
-    response: removalsSchema,
+    response: contentRemovalsSchema,
   }),
   holdAudit: post('/v1/audit/holds', {
     summary: 'Puts a legal hold on the contents about a subject',
@@ -121,7 +121,7 @@ export const complianceRoutes = {
   releaseAudit: post('/v1/audit/releases', {
     summary: 'Releases one legal hold',
     body: releaseLegalHoldSchema,
-    response: receiptSchema,
+    response: auditReceiptSchema,
   }),
   /** @throws AskeeError `audit/legal-hold` */
   eraseAudit: post('/v1/audit/erasures', {

@@ -33,8 +33,8 @@ export type TermsRequest = z.input<typeof termsSchema>
 export type Terms = z.output<typeof termsSchema>
 
 /** A request to grant a consent: its terms, and the SHA-256 digest of the consent text that the user was shown. */
-export const grantSchema = termsSchema.extend({ textDigest: digest })
-export type GrantRequest = z.input<typeof grantSchema>
+export const grantRequestSchema = termsSchema.extend({ textDigest: digest })
+export type GrantRequest = z.input<typeof grantRequestSchema>
 
 /** The terms that a requester asks of volunteers. The agent signs them with the node's key. */
 export const manifestRequestSchema = termsSchema.omit({ requester: true }).extend({
@@ -46,7 +46,7 @@ export const manifestRequestSchema = termsSchema.omit({ requester: true }).exten
 export type ManifestRequest = z.input<typeof manifestRequestSchema>
 
 /** A volunteer's restrictions of the terms that a requester asked for. An omitted field keeps the requested value. */
-export const choicesSchema = z.strictObject({
+export const volunteerChoicesSchema = z.strictObject({
   ...mapLimits((name) => LIMITS[name].schema.optional()),
   kinds: kindsSchema.optional(),
   resourceMonitoring: z.boolean().optional(),
@@ -55,11 +55,11 @@ export const choicesSchema = z.strictObject({
   lifetimeMs: lifetimeMs.optional(),
   maxRenewals: renewals.optional(),
 })
-export type Choices = z.output<typeof choicesSchema>
+export type Choices = z.output<typeof volunteerChoicesSchema>
 
 export const invitationSchema = z.strictObject({ manifest: z.string().max(6144) })
 export const agreementSchema = z.strictObject({ textDigest: digest })
-export const reasonSchema = z.strictObject({ reason })
+export const reasonRequestSchema = z.strictObject({ reason })
 /** A request to verify a token, given directly or as the ID of one of this node's consents. */
 export const verifyTokenRequestSchema = z.union([
   z.strictObject({ token: z.string().max(8192) }),
@@ -74,7 +74,7 @@ export const termDifferenceSchema = z.object({
   effect: z.enum(['wider', 'narrower']),
 })
 
-export const reviewSchema = z.object({
+export const consentPreviewSchema = z.object({
   id: z.string(),
   text: z.string(),
   textDigest: digest,
@@ -83,7 +83,7 @@ export const reviewSchema = z.object({
   /** Whether the domain that the requester claims really lists the requester. Only a lookup within the last day counts. */
   domainConfirmed: z.boolean().default(false),
 })
-export type ReviewView = z.output<typeof reviewSchema>
+export type ConsentPreviewView = z.output<typeof consentPreviewSchema>
 
 export const consentSchema = z.object({
   id: z.string(),
@@ -128,7 +128,7 @@ export const consentWithUsageSchema = consentSchema.extend({
 })
 export type ConsentWithUsageView = z.output<typeof consentWithUsageSchema>
 
-export const historyEntrySchema = z.object({
+export const consentHistoryEntrySchema = z.object({
   sequence: z.number().int(),
   at: z.number(),
   act: z.string(),
@@ -138,7 +138,7 @@ export const historyEntrySchema = z.object({
   /** The event's entry in the audit log. */
   receipt: z.object({ index: z.number().int(), leaf: z.string() }).nullable(),
 })
-export type HistoryEntryView = z.output<typeof historyEntrySchema>
+export type HistoryEntryView = z.output<typeof consentHistoryEntrySchema>
 
 /** A token's claims, and whether it is valid as far as this node knows. */
 export const tokenVerdictSchema = z.object({
@@ -193,20 +193,20 @@ export const consentRoutes = {
   consentHistory: get('/v1/consents/history', {
     summary: 'The consent history, oldest first',
     query: z.object({ consent: z.coerce.string().optional() }),
-    response: z.array(historyEntrySchema),
+    response: z.array(consentHistoryEntrySchema),
     client: (send) => (id?: string) => send({ query: { consent: id } }),
   }),
   /** Returns the exact text to show to the user before `grant`. */
   consentText: post('/v1/consents/text', {
     summary: "The text of terms in the owner's own words",
     body: termsSchema,
-    response: reviewSchema,
+    response: consentPreviewSchema,
     client: (send) => async (terms: TermsRequest) => (await send({ body: terms })).text,
   }),
   /** @throws AskeeError `consent/text` if `textDigest` does not match the text of these terms, `consent/unreviewed` */
   grant: post('/v1/consents', {
     summary: 'Grants these terms, whose text was shown',
-    body: grantSchema,
+    body: grantRequestSchema,
     response: consentSchema,
   }),
   signManifest: post('/v1/consents/manifests', {
@@ -223,8 +223,8 @@ export const consentRoutes = {
   }),
   review: post('/v1/consents/:id/review', {
     summary: 'The text to review, optionally with narrower terms',
-    body: choicesSchema,
-    response: reviewSchema,
+    body: volunteerChoicesSchema,
+    response: consentPreviewSchema,
   }),
   agree: post('/v1/consents/:id/grant', {
     summary: 'Grants the reviewed terms',
@@ -234,18 +234,18 @@ export const consentRoutes = {
   }),
   refuseConsent: post('/v1/consents/:id/refuse', {
     summary: 'Refuses an invitation for good',
-    body: reasonSchema,
+    body: reasonRequestSchema,
     response: consentSchema,
     client: (send) => (id: string, reason: string) => send({ params: { id }, body: { reason } }),
   }),
   renew: post('/v1/consents/:id/renew', {
     summary: 'Renews a consent with the same or narrower terms',
-    body: choicesSchema,
+    body: volunteerChoicesSchema,
     response: consentSchema,
   }),
   suspend: post('/v1/consents/:id/suspend', {
     summary: 'Suspends a consent',
-    body: reasonSchema,
+    body: reasonRequestSchema,
     response: consentSchema,
     client: (send) => (id: string, reason: string) => send({ params: { id }, body: { reason } }),
   }),
@@ -255,13 +255,13 @@ export const consentRoutes = {
   }),
   revoke: post('/v1/consents/:id/revoke', {
     summary: 'Revokes a consent: stops its work and erases its data',
-    body: reasonSchema,
+    body: reasonRequestSchema,
     response: revocationResultSchema,
     client: (send) => (id: string, reason: string) => send({ params: { id }, body: { reason } }),
   }),
   revokeAll: post('/v1/consents/revoke-all', {
     summary: 'Revokes all consents',
-    body: reasonSchema,
+    body: reasonRequestSchema,
     response: revocationResultSchema,
     client: (send) => (reason: string) => send({ body: { reason } }),
   }),

@@ -14,15 +14,15 @@ export const watchedDomainSchema = z.object({
 export type WatchedDomainView = z.output<typeof watchedDomainSchema>
 
 export const domainLookupRequestSchema = z.strictObject({ domain })
-export const announceSchema = z.strictObject({
+export const domainListingRequestSchema = z.strictObject({
   domain,
   /** Addresses of bootstrap peers and relays. */
   peers: z.array(z.string().max(256)).max(4).default([]),
 })
-export type AnnounceRequest = z.input<typeof announceSchema>
+export type DomainListingRequest = z.input<typeof domainListingRequestSchema>
 
 /** What a domain's administrator must publish: a DNS record, a line in a file, or preferably both. */
-export const announcementSchema = z.object({
+export const domainListingSchema = z.object({
   domain: z.string(),
   /** This node's ID. */
   node: z.string(),
@@ -33,7 +33,7 @@ export const announcementSchema = z.object({
   /** The ID of this node's newest invitation for the domain. The participation line links to that invitation. */
   invitation: z.string().nullable(),
 })
-export type AnnouncementView = z.output<typeof announcementSchema>
+export type DomainListingView = z.output<typeof domainListingSchema>
 
 export const domainLookupResultSchema = z.object({
   /** The domain name in ASCII, with international labels as `xn--…`. */
@@ -71,8 +71,8 @@ export type DomainLookupResultView = z.output<typeof domainLookupResultSchema>
 export const domainRoutes = {
   announce: post('/v1/domains/announce', {
     summary: 'Signs an announcement that a domain publishes so that others can find this node',
-    body: announceSchema,
-    response: announcementSchema,
+    body: domainListingRequestSchema,
+    response: domainListingSchema,
   }),
   /**
    * Finding no node is not an error: the list of participants is then empty.

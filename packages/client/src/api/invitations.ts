@@ -9,13 +9,13 @@ export const MAX_LINK_LENGTH = 16_384
 const HOUR_MS = 3_600_000
 
 /** A request to create an invitation with these terms. Omitted limits take their defaults. */
-export const inviteSchema = manifestRequestSchema.extend({
+export const invitationRequestSchema = manifestRequestSchema.extend({
   lifetimeMs: manifestRequestSchema.shape.lifetimeMs.default(INVITATION_LIFETIME_MS),
   maxRenewals: manifestRequestSchema.shape.maxRenewals.unwrap().default(3),
   ...mapLimits((name) => LIMITS[name].schema.default(INVITATION_LIMITS[name])),
   validForMs: manifestRequestSchema.shape.validForMs.default(30 * 24 * HOUR_MS),
 })
-export type InviteRequest = z.input<typeof inviteSchema>
+export type InviteRequest = z.input<typeof invitationRequestSchema>
 
 /** An invitation that this node created. */
 export const ownInvitationSchema = z.object({
@@ -42,7 +42,7 @@ export const ownInvitationSchema = z.object({
 export type OwnInvitationView = z.output<typeof ownInvitationSchema>
 
 /** A request to open an invitation, given as a pasted link or a scanned QR code's text. */
-export const joinSchema = z.strictObject({ link: z.string().min(1).max(MAX_LINK_LENGTH) })
+export const joinRequestSchema = z.strictObject({ link: z.string().min(1).max(MAX_LINK_LENGTH) })
 
 /** An invitation that a volunteer opened. It appears as a consent in the phase `invited`, because opening grants nothing. */
 export const openedInvitationSchema = consentSchema.extend({
@@ -55,7 +55,7 @@ export type OpenedInvitationView = z.output<typeof openedInvitationSchema>
 export const invitationRoutes = {
   createInvitation: post('/v1/invitations', {
     summary: 'Creates a signed invitation, as a link and a code',
-    body: inviteSchema,
+    body: invitationRequestSchema,
     response: ownInvitationSchema,
   }),
   /** Lists this node's invitations, newest first. */
@@ -70,7 +70,7 @@ export const invitationRoutes = {
    */
   join: post('/v1/join', {
     summary: 'Opens an invitation by its link or code; it can then be reviewed and granted',
-    body: joinSchema,
+    body: joinRequestSchema,
     response: openedInvitationSchema,
     client: (send) => (link: string) => send({ body: { link } }),
   }),

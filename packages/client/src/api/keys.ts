@@ -5,7 +5,7 @@ import { get, post } from '../route.ts'
 const chainUse = z.enum(['sealing', 'sealing-inner', 'audit', 'status'])
 /** The purposes for which a node has rotating keys. */
 export const KEY_CHAIN_PURPOSES = chainUse.options
-export type KeyChainUse = z.output<typeof chainUse>
+export type KeyChainPurpose = z.output<typeof chainUse>
 
 const uses = z.array(chainUse).min(1).max(chainUse.options.length).optional()
 
@@ -16,11 +16,11 @@ export const emergencyKeyRotationSchema = z.strictObject({ uses, reason: z.strin
 export type KeyEmergencyRequest = z.input<typeof emergencyKeyRotationSchema>
 
 /** A request to enter or leave paranoid mode. The agent announces the change in an alert that it signs with the user's key. */
-export const paranoidRequestSchema = z.strictObject({
+export const paranoidModeRequestSchema = z.strictObject({
   action: z.enum(['enter', 'leave']),
   reason: z.string().min(1).max(200),
 })
-export type ParanoidRequest = z.input<typeof paranoidRequestSchema>
+export type ParanoidModeRequest = z.input<typeof paranoidModeRequestSchema>
 export const paranoidModeSchema = z.strictObject({ mode: z.enum(['normal', 'paranoid']) })
 export type ParanoidModeView = z.output<typeof paranoidModeSchema>
 
@@ -44,8 +44,8 @@ export const deviceKeySchema = z.object({
 })
 
 const document = z.base64().max(2048)
-export const adoptRootSchema = z.strictObject({ root: z.string().max(64) })
-export const storeOwnerRootSchema = z.strictObject({ certificate: document, adoption: document })
+export const rootAdoptionRequestSchema = z.strictObject({ root: z.string().max(64) })
+export const ownerRootRequestSchema = z.strictObject({ certificate: document, adoption: document })
 export const identityRevocationSchema = z.strictObject({ document })
 
 export const ownerRootSchema = z.object({
@@ -119,7 +119,7 @@ export const keyRoutes = {
   /** Entering paranoid mode revokes all rotating keys. */
   paranoid: post('/v1/keys/paranoid', {
     summary: 'Enters or leaves paranoid mode',
-    body: paranoidRequestSchema,
+    body: paranoidModeRequestSchema,
     response: paranoidModeSchema,
   }),
   rotateKeys: post('/v1/keys/rotate', {
@@ -150,13 +150,13 @@ export const keyRoutes = {
   /** Adopts an owner root: returns this node's signed, permanent permission for that root to revoke the node's identity. */
   adoptRoot: post('/v1/keys/root/adoption', {
     summary: 'Lets an owner root declare this node void',
-    body: adoptRootSchema,
+    body: rootAdoptionRequestSchema,
     response: z.object({ adoption: z.base64() }),
     client: (send) => async (root: string) => fromBase64((await send({ body: { root } })).adoption),
   }),
   keepRoot: post('/v1/keys/root', {
     summary: 'Stores the statements that tie this node to its owner root',
-    body: storeOwnerRootSchema,
+    body: ownerRootRequestSchema,
     response: ownerRootSchema,
     client: (send) => (link: { certificate: Uint8Array; adoption: Uint8Array }) =>
       send({ body: { certificate: toBase64(link.certificate), adoption: toBase64(link.adoption) } }),

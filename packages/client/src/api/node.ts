@@ -6,7 +6,7 @@ import { auditHealthSchema } from './audit.ts'
 import { campaignListSchema } from './campaigns.ts'
 import { decimalStringSchema } from './common.ts'
 import { deviceKeySchema } from './keys.ts'
-import { stateSchema } from './work.ts'
+import { workStateSchema } from './work.ts'
 
 const usageSchema = z.object({ used: z.number(), allowed: z.number() })
 
@@ -184,6 +184,6 @@ export const nodeRoutes = {
   }),
   restart: post('/v1/restart', {
     summary: 'Restarts the agent as soon as running tasks have ended',
-    response: stateSchema,
+    response: workStateSchema,
   }),
 }

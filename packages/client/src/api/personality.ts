@@ -88,11 +88,11 @@ export const continentSchema = z.strictObject({
 })
 export type ContinentRequest = z.input<typeof continentSchema>
 
-export const splitPersonalitySchema = z.strictObject({
+export const personalitySplitRequestSchema = z.strictObject({
   total: z.number().int().min(2).max(16),
   threshold: z.number().int().min(2).max(16),
 })
-export type SplitPersonalityRequest = z.input<typeof splitPersonalitySchema>
+export type SplitPersonalityRequest = z.input<typeof personalitySplitRequestSchema>
 export const personalitySharesSchema = z.strictObject({
   shares: z.array(z.string().max(1024)).min(1).max(64),
 })
@@ -139,7 +139,7 @@ export const personalityRoutes = {
   }),
   splitPersonality: post('/v1/personality/shares', {
     summary: 'Splits the seed into shares; anybody with enough shares can take over this personality',
-    body: splitPersonalitySchema,
+    body: personalitySplitRequestSchema,
     response: personalitySharesSchema,
     client:
       (send) =>

@@ -1,4 +1,4 @@
-import { CONTRADICTIONS, MAX_RULES_LENGTH, rulesSchema } from '@askee/governor/rules'
+import { MAX_RULES_LENGTH, RULE_WARNING_CODES, rulesSchema } from '@askee/governor/rules'
 import { z } from 'zod'
 import { get, post } from '../route.ts'
 
@@ -16,7 +16,7 @@ export const rulesViewSchema = z.object({
   /** Who set the rules: `person` for the user, or `default` if the user has set none. */
   origin: z.enum(['default', 'person']),
   /** Codes for rules that conflict or leave no time to work. Clients display unknown codes unchanged. */
-  contradictions: z.array(z.union([z.enum(CONTRADICTIONS), z.string()])),
+  contradictions: z.array(z.union([z.enum(RULE_WARNING_CODES), z.string()])),
   /**
    * Totals for the last seven days, in milliseconds. `recorded` is the time for which signals were recorded. `allowed` is the
    * part of that time in which the rules allowed work.

@@ -5,7 +5,7 @@ import { get, post } from '../route.ts'
 export const updateCheckSchema = z.strictObject({ look: z.enum(['daily', 'never']) })
 
 /** The result of the last check for updates. */
-export const updateViewSchema = z.object({
+export const updateStatusSchema = z.object({
   /** How often the agent checks for updates, or null if this build has no trusted key to verify releases with. */
   look: updateCheckSchema.shape.look.nullable(),
   /** The newest version, if it is newer than the running one. */
@@ -21,23 +21,23 @@ export const updateViewSchema = z.object({
   /** Why the last installation failed. */
   problem: z.string().nullable(),
 })
-export type UpdateView = z.output<typeof updateViewSchema>
+export type UpdateView = z.output<typeof updateStatusSchema>
 
 /** Routes to check for and install new versions. */
 export const updateRoutes = {
   updates: get('/v1/updates', {
     summary: 'Whether there is a newer version of Askee',
-    response: updateViewSchema,
+    response: updateStatusSchema,
   }),
   lookForUpdates: post('/v1/updates', {
     summary: 'Sets whether the agent looks for new versions',
     body: updateCheckSchema,
-    response: updateViewSchema,
+    response: updateStatusSchema,
     client: (send) => (look: NonNullable<UpdateView['look']>) => send({ body: { look } }),
   }),
   /** The agent restarts in the new version when its running tasks have ended. */
   installUpdate: post('/v1/updates/install', {
     summary: 'Begins to install the newest version',
-    response: updateViewSchema,
+    response: updateStatusSchema,
   }),
 }

@@ -42,7 +42,7 @@ export const runningTaskSchema = z.object({
 })
 export type RunningTaskView = z.output<typeof runningTaskSchema>
 
-export const stateSchema = z.object({
+export const workStateSchema = z.object({
   /** What the machine is doing. `unused`: no consent is live, so no requester may use the machine. */
   state: z.enum(['working', 'waiting', 'paused', 'finishing', 'unused']),
   since: at,
@@ -54,17 +54,17 @@ export const stateSchema = z.object({
   reasons: z.array(stateReasonSchema),
   running: z.array(runningTaskSchema),
 })
-export type StateView = z.output<typeof stateSchema>
+export type StateView = z.output<typeof workStateSchema>
 
 /** Maximum duration of a timed pause. A longer pause has no end time, and lasts until the user resumes work. */
 export const MAX_PAUSE_MS = 31 * 24 * 3_600_000
 
 /** A request to pause work: for a duration, until 06:00 local time (`tomorrow`), or until the user resumes (`resumed`). */
-export const pauseSchema = z.union([
+export const pauseRequestSchema = z.union([
   z.strictObject({ forMs: z.number().int().min(1000).max(MAX_PAUSE_MS) }),
   z.strictObject({ until: z.enum(['tomorrow', 'resumed']) }),
 ])
-export type PauseRequest = z.input<typeof pauseSchema>
+export type PauseRequest = z.input<typeof pauseRequestSchema>
 
 /**
  * The machine's activity in a 15-minute interval. Time is not counted while the agent is stopped, the machine sleeps or
@@ -103,7 +103,7 @@ export type RunAnywayRequest = z.input<typeof runAnywaySchema>
 export const workRoutes = {
   state: get('/v1/state', {
     summary: 'Whether this machine works now, for whom, and why not',
-    response: stateSchema,
+    response: workStateSchema,
   }),
   activity: get('/v1/activity', {
     summary: 'What this machine did in the last 24 hours',
@@ -112,22 +112,22 @@ export const workRoutes = {
   /** The pause survives a restart of the agent. */
   pause: post('/v1/pause', {
     summary: 'Stops all work and accepts no more, for a time or until resumed',
-    body: pauseSchema,
-    response: stateSchema,
+    body: pauseRequestSchema,
+    response: workStateSchema,
   }),
   /** Resuming also ends a `runAnyway` override. */
   resumeWork: post('/v1/resume', {
     summary: 'Resumes work after a pause or a finish request',
-    response: stateSchema,
+    response: workStateSchema,
   }),
   finish: post('/v1/finish', {
     summary: 'Finishes running tasks and accepts no new ones',
-    response: stateSchema,
+    response: workStateSchema,
   }),
   /** Overrides only the rules: consents and safety limits still apply. */
   runAnyway: post('/v1/run-anyway', {
     summary: 'Works for a time whatever the rules say',
     body: runAnywaySchema,
-    response: stateSchema,
+    response: workStateSchema,
   }),
 }

@@ -6,7 +6,7 @@ import { acceptUnreplicatedResults, evaluateTask, replicateTask } from './decisi
 import { excludedEngine, isEngineAllowed, meetsEnginePolicy } from './engines.ts'
 import { SeededIdGenerator } from './entropy.ts'
 import type { CoordinatorEvent } from './events.ts'
-import { canTakeTaskNow, isAvailable, someNodeMatches } from './pool.ts'
+import { canTakeTaskNow, isNodeAvailable, someNodeMatches } from './pool.ts'
 import {
   countUnreplicatedWork,
   isUntrustedAndOverloaded,
@@ -15,7 +15,7 @@ import {
   type UnreplicatedWorkCounts,
   unreplicatedLeases,
 } from './provisional.ts'
-import { markNodeExcluded, reviewResults } from './review.ts'
+import { markNodeExcluded, reopenSuspectResults } from './review.ts'
 import type { CoordinatorState, LeaseRecord, NodeRecord, TaskRecord } from './state.ts'
 import type { EngineName } from './types.ts'
 import { countMissingReplicas } from './votes.ts'
@@ -62,7 +62,8 @@ export function assignLeases(ctx: StepContext, event: Assign): void {
   if (state.config.referee !== undefined) {
     // Another campaign may have caught a node that also worked for this one.
     for (const node of event.stopped ?? []) markNodeExcluded(ctx, node)
-    for (const index of reviewResults(ctx, MAX_WAITING_TASKS - state.retry.length)) evaluateTask(ctx, index)
+    for (const index of reopenSuspectResults(ctx, MAX_WAITING_TASKS - state.retry.length))
+      evaluateTask(ctx, index)
   }
   const trusted = trustedNodes(state, event)
   if (state.config.adaptive !== undefined) {
@@ -142,7 +143,7 @@ function poolOf(
   const withCapacity: { readonly node: NodeRecord; readonly tie: number }[] = []
   const available: NodeRecord[] = []
   for (const node of Object.values(state.nodes)) {
-    if (!isAvailable(state, node, now) || stopped?.has(node.id)) continue
+    if (!isNodeAvailable(state, node, now) || stopped?.has(node.id)) continue
     available.push(node)
     if (node.inFlight < node.window) withCapacity.push({ node, tie: entropy.word() })
   }
@@ -296,7 +297,7 @@ function othersMayTake(ctx: StepContext, { suspects, stopped }: Pool, task: Task
     (node) =>
       !suspects.has(node.id) &&
       !stopped?.has(node.id) &&
-      isAvailable(state, node, now) &&
+      isNodeAvailable(state, node, now) &&
       canTakeTaskNow(state, task, node.id, now),
   )
 }

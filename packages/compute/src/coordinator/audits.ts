@@ -6,7 +6,7 @@ import {
   canAffordAudit,
   plannedReplicas,
   refereeBudget,
-  startReferee,
+  startRefereeRun,
 } from './referee.ts'
 import type { AcceptedVoteRecord, CoordinatorState, LeaseRecord, TaskRecord } from './state.ts'
 import { leasesByStage } from './votes.ts'
@@ -64,7 +64,7 @@ export function decideAudit(
   if (isIdle && (isDrawn || isSuspiciouslyFast(state, task, votes))) {
     task.audit = 'referee'
     referee.audits = (referee.audits ?? 0) + 1
-    startReferee(ctx, { task: index })
+    startRefereeRun(ctx, { task: index })
   } else if (forVolunteer < volunteerRate(state)) {
     task.audit = 'volunteer'
     task.needsAuditor = true

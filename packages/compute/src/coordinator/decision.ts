@@ -4,13 +4,13 @@ import type { StepContext } from './context.ts'
 import { awaitOrStartDispute, discardCheaterVotes } from './disputes.ts'
 import {
   describeConflictingQuorums,
+  describeMissingEngine,
   findSoleQuorumEngine,
   meetsEnginePolicy,
-  missingEngineReason,
 } from './engines.ts'
 import { handleLostLease, settleLease } from './leases.ts'
 import {
-  isConfirmed,
+  hasLaterConfirmations,
   isProvisional,
   nextUnreplicatedStep,
   REQUIRED_CONFIRMATIONS,
@@ -38,7 +38,7 @@ import {
 } from './review.ts'
 import type { LeaseRecord, TaskOutcome, TaskRecord } from './state.ts'
 import type { EngineName } from './types.ts'
-import { groupVotes, type LeasesByStage, leasesByStage, voteKey } from './votes.ts'
+import { groupVotes, keyOfVote, type LeasesByStage, leasesByStage } from './votes.ts'
 
 /** Re-evaluates a task after one of its leases changed: decides it, requests reveals or adds replicas. */
 export function evaluateTask(ctx: StepContext, index: number): void {
@@ -115,7 +115,7 @@ function seekQuorum(ctx: StepContext, index: number, task: TaskRecord, stages: L
     index,
     alone === null
       ? `no ${config.f + 1} equal results among ${stages.revealed.length} replicas`
-      : `${missingEngineReason(alone)} that agrees: none did among ${stages.revealed.length} replicas`,
+      : `${describeMissingEngine(alone)} that agrees: none did among ${stages.revealed.length} replicas`,
   )
 }
 
@@ -204,7 +204,8 @@ function settleDecidedTask(ctx: StepContext, index: number, task: TaskRecord): v
     for (const lease of Object.values(stages).flat()) settleLease(ctx, lease, 'cancelled')
     return
   }
-  const isSame = ({ vote }: LeaseRecord): boolean => vote !== null && voteKey(vote) === voteKey(outcome.vote)
+  const isSame = ({ vote }: LeaseRecord): boolean =>
+    vote !== null && keyOfVote(vote) === keyOfVote(outcome.vote)
   const isUnverified = config.referee !== undefined && task.reference === undefined && !outcome.contested
   if (isUnverified && !stages.revealed.every(isSame)) {
     reopenTask(ctx, index, task)
@@ -278,7 +279,7 @@ function confirmEarlierResults(ctx: StepContext, right: LeaseRecord): void {
   const own = unreplicatedLeases(ctx.state).filter(({ node }) => node === right.node)
   acceptUnreplicatedResults(
     ctx,
-    own.filter((lease) => isConfirmed(ctx.state, lease, REQUIRED_CONFIRMATIONS)),
+    own.filter((lease) => hasLaterConfirmations(ctx.state, lease, REQUIRED_CONFIRMATIONS)),
   )
 }
 
@@ -350,7 +351,7 @@ function expel(ctx: StepContext, accused: LeaseRecord): void {
   if (node === undefined || node.accused) return
   node.accused = true
   ctx.changes.add(`node/${node.id}`)
-  dropLiveLeases(ctx, accused.node, 'accused')
+  dropUncommittedLeases(ctx, accused.node, 'accused')
 }
 
 /** Adds replicas to a task that had been assigned to a single trusted node. */
@@ -365,7 +366,7 @@ export function replicateTask(ctx: StepContext, index: number): void {
  * Reassigns the uncommitted leases of a node that left or was excluded. If the node merely disconnected, its leases become
  * away leases.
  */
-export function dropLiveLeases(ctx: StepContext, node: LeaseRecord['node'], reason: string): void {
+export function dropUncommittedLeases(ctx: StepContext, node: LeaseRecord['node'], reason: string): void {
   const touched = new Set<number>()
   for (const lease of [...ctx.state.leases.values()]) {
     if (lease.node !== node || lease.stage !== 'live') continue

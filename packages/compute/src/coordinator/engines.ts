@@ -56,7 +56,7 @@ export function isEngineAllowed(node: HasEngine, barred: EngineName | null): boo
   return barred === null || node.engine !== barred
 }
 
-export function missingEngineReason(engine: EngineName): string {
+export function describeMissingEngine(engine: EngineName): string {
   return `needs an engine other than ${engine}`
 }
 

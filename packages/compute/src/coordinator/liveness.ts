@@ -40,7 +40,7 @@ export interface LostLease {
  * Creates an empty failure detector.
  * @param silence how long a lease or node may go without a message before it counts as silent
  */
-export function initialLiveness(silence: Milliseconds): LivenessState {
+export function initialLivenessState(silence: Milliseconds): LivenessState {
   return { leases: new Map(), nodes: new Map(), silence }
 }
 

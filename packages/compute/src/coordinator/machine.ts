@@ -5,7 +5,7 @@ import { commitmentOf } from '../protocol/result.ts'
 import { assignLeases } from './assignment.ts'
 import { recordVerdict, requestCheck } from './checks.ts'
 import type { StepContext } from './context.ts'
-import { cancelStraggler, dropLiveLeases, evaluateTask, handleBrokenCommitment } from './decision.ts'
+import { cancelStraggler, dropUncommittedLeases, evaluateTask, handleBrokenCommitment } from './decision.ts'
 import { endDispute } from './dispute-outcome.ts'
 import type { CoordinatorEffect, CoordinatorEvent } from './events.ts'
 import { VOLUNTEER_MEMORY_LIMIT_CODE, VOLUNTEER_TIME_LIMIT_CODE } from './failures.ts'
@@ -218,7 +218,7 @@ function departed(ctx: StepContext, event: CoordinatorEvent & { type: 'departed'
   node.present = false
   delete node.paused
   ctx.changes.add(`node/${event.node}`)
-  dropLiveLeases(ctx, event.node, event.reason)
+  dropUncommittedLeases(ctx, event.node, event.reason)
 }
 
 function saved(ctx: StepContext, event: CoordinatorEvent & { type: 'saved' }): void {

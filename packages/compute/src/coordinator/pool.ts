@@ -72,7 +72,7 @@ function evictNode({ state, changes }: StepContext, id: NodeId): void {
 }
 
 /** Whether the node could work for this campaign, now or after a back-off. */
-export function isEligible(state: CoordinatorState, node: NodeRecord, now: Timestamp): boolean {
+export function isEligibleForCampaign(state: CoordinatorState, node: NodeRecord, now: Timestamp): boolean {
   const { base, wallTime } = state.config
   return (
     node.present &&
@@ -95,8 +95,8 @@ export function legacyTermsForNode(
   return config.base === undefined || nodes[node]?.features?.includes('long-tasks') ? undefined : config.base
 }
 
-export function isAvailable(state: CoordinatorState, node: NodeRecord, now: Timestamp): boolean {
-  return isEligible(state, node, now) && now >= node.backoffUntil && !node.isBehind
+export function isNodeAvailable(state: CoordinatorState, node: NodeRecord, now: Timestamp): boolean {
+  return isEligibleForCampaign(state, node, now) && now >= node.backoffUntil && !node.isBehind
 }
 
 export function someNodeMatches(ctx: StepContext, fits: (node: NodeRecord) => boolean): boolean {

@@ -36,7 +36,7 @@ export function restartStallTimeout({ state, now, changes }: StepContext): void 
   changes.add('campaign')
 }
 
-export function isExpired({ state: { config, advancedAt }, now }: StepContext): boolean {
+export function isCampaignExpired({ state: { config, advancedAt }, now }: StepContext): boolean {
   if (now >= config.deadline) return true
   return config.stallTimeout !== undefined && now >= (advancedAt ?? now) + config.stallTimeout
 }

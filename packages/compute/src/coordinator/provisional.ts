@@ -79,7 +79,7 @@ export function countUnreplicatedWork(state: CoordinatorState): UnreplicatedWork
     singles.undecided.set(node, (singles.undecided.get(node) ?? 0) + 1)
     if (state.tasks[task]?.single !== id) continue
     singles.count++
-    if (stage === 'revealed' && !isConfirmed(state, lease)) singles.unchecked.add(node)
+    if (stage === 'revealed' && !hasLaterConfirmations(state, lease)) singles.unchecked.add(node)
   }
   return singles
 }
@@ -187,7 +187,11 @@ export function recordConfirmation(
 }
 
 /** Whether at least `times` later results of the lease's node have been confirmed. */
-export function isConfirmed({ confirmed }: CoordinatorState, lease: LeaseRecord, times = 1): boolean {
+export function hasLaterConfirmations(
+  { confirmed }: CoordinatorState,
+  lease: LeaseRecord,
+  times = 1,
+): boolean {
   const later = confirmed[lease.node]?.at(-times)
   return later !== undefined && isEarlierResult(lease, later)
 }
@@ -199,7 +203,9 @@ export function isConfirmed({ confirmed }: CoordinatorState, lease: LeaseRecord,
 export function findConfirmedUnreplicatedLeases(state: CoordinatorState): LeaseRecord[] {
   return unreplicatedLeases(state).filter(
     (lease) =>
-      lease.stage === 'revealed' && isConfirmed(state, lease) && state.nodes[lease.node]?.accused === false,
+      lease.stage === 'revealed' &&
+      hasLaterConfirmations(state, lease) &&
+      state.nodes[lease.node]?.accused === false,
   )
 }
 
@@ -262,6 +268,6 @@ function lastUnreplicated(
  * each check involves f other nodes, and their agreement confirms their own earlier results too.
  */
 export function tasksToSpotCheck(state: CoordinatorState, now: Timestamp): number[] {
-  const due = lastUnreplicated(state, now).filter((lease) => !isConfirmed(state, lease))
+  const due = lastUnreplicated(state, now).filter((lease) => !hasLaterConfirmations(state, lease))
   return due.slice(0, Math.ceil(due.length / (state.config.f + 1))).map(({ task }) => task)
 }

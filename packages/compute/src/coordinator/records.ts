@@ -1,5 +1,5 @@
 import type { LeaseId } from '@askee/core'
-import { type CoordinatorConfig, type CoordinatorState, initialState } from './state.ts'
+import { type CoordinatorConfig, type CoordinatorState, initialCoordinatorState } from './state.ts'
 import type { RecordKey } from './types.ts'
 import { countMissingReplicas } from './votes.ts'
 
@@ -26,7 +26,7 @@ export function* restoreState(
   config: CoordinatorConfig,
   pages: Iterable<Iterable<StateRecord>>,
 ): Generator<void, CoordinatorState> {
-  const state = initialState(config)
+  const state = initialCoordinatorState(config)
   for (const records of pages) {
     for (const { key, value } of records) {
       if (value !== null) putPart(state, key, JSON.parse(value) as never)

@@ -65,7 +65,7 @@ export function planDisputeRun(
 }
 
 /** Starts a run unless the referee is busy. */
-export function startReferee({ state, changes, effects }: StepContext, run: RefereeRun): void {
+export function startRefereeRun({ state, changes, effects }: StepContext, run: RefereeRun): void {
   if (state.referee.running !== undefined) return
   state.referee.running = run
   changes.add('campaign')

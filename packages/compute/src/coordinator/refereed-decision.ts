@@ -2,15 +2,15 @@ import type { Milliseconds } from '@askee/core'
 import { decideAudit, isSuspiciouslyFast, longestTimeToCommit, mustRecomputeResult } from './audits.ts'
 import type { StepContext } from './context.ts'
 import { startDispute } from './disputes.ts'
-import { describeConflictingQuorums, meetsEnginePolicy, missingEngineReason } from './engines.ts'
+import { describeConflictingQuorums, describeMissingEngine, meetsEnginePolicy } from './engines.ts'
 import { MAX_ATTEMPTS_PER_NODE } from './failures.ts'
-import { isEligible, isEligibleForTask, someNodeMatches } from './pool.ts'
-import { planDisputeRun, planTimeLimitedRun, refereeBudget, startReferee } from './referee.ts'
+import { isEligibleForCampaign, isEligibleForTask, someNodeMatches } from './pool.ts'
+import { planDisputeRun, planTimeLimitedRun, refereeBudget, startRefereeRun } from './referee.ts'
 import { maxReplicas, requestReplicas } from './replicas.ts'
 import { hasAvailableNode, requestReveal } from './reveals.ts'
 import type { CoordinatorState, LeaseRecord, TaskRecord } from './state.ts'
 import type { RefereeResult } from './types.ts'
-import { countMissingReplicas, groupVotes, type LeasesByStage, leasesByStage, voteKey } from './votes.ts'
+import { countMissingReplicas, groupVotes, keyOfVote, type LeasesByStage, leasesByStage } from './votes.ts'
 
 /**
  * How long a task's last replica may be held back until another replica has a result. The delay is limited because a long task
@@ -71,7 +71,7 @@ export function nextRefereedTaskAction(
   // Excluding the liars may have left too few volunteers.
   const isShorthanded = task.stuckSince !== null && leading.length > 0 && ctx.state.accusations.length > 0
   const run = isShorthanded ? planTimeLimitedRun(ctx.state, index) : undefined
-  if (run !== undefined) startReferee(ctx, run)
+  if (run !== undefined) startRefereeRun(ctx, run)
   return { kind: 'no-quorum' }
 }
 
@@ -98,14 +98,14 @@ function followReference(ctx: StepContext, open: OpenTask, reference: RefereeRes
   const { config } = ctx.state
   const { revealed } = open.stages
   const isRight = ({ vote }: LeaseRecord): boolean =>
-    vote !== null && voteKey(vote) === voteKey(reference.vote)
+    vote !== null && keyOfVote(vote) === keyOfVote(reference.vote)
   const winners = revealed.filter(isRight)
   if (meetsEnginePolicy(config, [...winners, reference])) return { kind: 'accepted', winners }
   const [others = []] = groupVotes(revealed.filter(({ engine }) => engine !== reference.engine))
   if (others.length > config.f)
     return { kind: 'undecidable', reason: describeConflictingQuorums([reference], others) }
   if (addReplica(ctx, open)) return WAITING
-  const reason = `${missingEngineReason(reference.engine)} that agrees: none did among ${revealed.length} replicas`
+  const reason = `${describeMissingEngine(reference.engine)} that agrees: none did among ${revealed.length} replicas`
   return { kind: 'undecidable', reason }
 }
 
@@ -124,7 +124,7 @@ function settleDispute(
   if (prefersBisection && refereeBudget(state) > 0 && startDispute(ctx, index, task, stages)) return WAITING
   const run = planDisputeRun(state, index, task)
   if (run !== undefined) {
-    startReferee(ctx, run)
+    startRefereeRun(ctx, run)
     return WAITING
   }
   // Colluders can exhaust the budget, so a bare majority is not enough then. They cannot make the requester's machine fail.
@@ -158,7 +158,7 @@ function confirm(ctx: StepContext, open: OpenTask, votes: readonly LeaseRecord[]
   const short =
     task.isRecomputed && state.referee.hasConspiracy && isSmall && planTimeLimitedRun(state, index)
   if (short) {
-    startReferee(ctx, short)
+    startRefereeRun(ctx, short)
     return WAITING
   }
   const accepted = { kind: 'accepted', winners: votes } as const
@@ -167,7 +167,7 @@ function confirm(ctx: StepContext, open: OpenTask, votes: readonly LeaseRecord[]
   if (stages.live.length > 0 && !areLate(ctx, stages.live)) return WAITING
   const hasCandidate = someNodeMatches(
     ctx,
-    (node) => isEligible(state, node, ctx.now) && isEligibleForTask(state, task, node.id),
+    (node) => isEligibleForCampaign(state, node, ctx.now) && isEligibleForTask(state, task, node.id),
   )
   const wanted = votes.length + stages.live.length + 1
   // The only candidate may refuse every lease.
@@ -182,7 +182,7 @@ function confirm(ctx: StepContext, open: OpenTask, votes: readonly LeaseRecord[]
   // Every volunteer has had the task.
   const run = task.isRecomputed ? planDisputeRun(state, index, task) : undefined
   if (run === undefined) return accepted
-  startReferee(ctx, run)
+  startRefereeRun(ctx, run)
   return WAITING
 }
 

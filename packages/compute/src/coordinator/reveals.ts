@@ -1,7 +1,7 @@
 import type { Milliseconds } from '@askee/core'
 import type { StepContext } from './context.ts'
 import { excludedEngine, isEngineAllowed } from './engines.ts'
-import { canTakeTaskNow, isAvailable, someNodeMatches } from './pool.ts'
+import { canTakeTaskNow, isNodeAvailable, someNodeMatches } from './pool.ts'
 import type { LeaseRecord, TaskRecord } from './state.ts'
 import { countMissingReplicas, type LeasesByStage } from './votes.ts'
 
@@ -42,7 +42,7 @@ export function hasAvailableNode(ctx: StepContext, task: TaskRecord): boolean {
   return someNodeMatches(
     ctx,
     (node) =>
-      isAvailable(ctx.state, node, ctx.now) &&
+      isNodeAvailable(ctx.state, node, ctx.now) &&
       isEngineAllowed(node, barred) &&
       canTakeTaskNow(ctx.state, task, node.id, ctx.now),
   )

@@ -3,7 +3,7 @@ import { mustRecomputeResult } from './audits.ts'
 import type { StepContext } from './context.ts'
 import type { LeaseRecord, TaskRecord } from './state.ts'
 import type { Vote } from './types.ts'
-import { leasesByStage, voteKey } from './votes.ts'
+import { keyOfVote, leasesByStage } from './votes.ts'
 
 /**
  * Records a node that voted for the accepted result. The node becomes a cleared node if it was the only one to contradict at
@@ -47,7 +47,7 @@ export function recordLie(ctx: StepContext, { id, node, task: index, vote }: Lea
   if (state.config.referee === undefined || task === undefined) return
   const isShared = leasesByStage(state, task).revealed.some(
     (other) =>
-      other.id !== id && vote !== null && other.vote !== null && voteKey(other.vote) === voteKey(vote),
+      other.id !== id && vote !== null && other.vote !== null && keyOfVote(other.vote) === keyOfVote(vote),
   )
   const liar = state.nodes[node]
   const hadTrust = liar?.singles !== undefined
@@ -87,7 +87,7 @@ export function recordCorrection(ctx: StepContext, task: TaskRecord, vote: Vote)
   const { delivered } = task
   delete task.delivered
   delete task.needsAuditor
-  if (delivered === undefined || voteKey(delivered.vote) === voteKey(vote)) return
+  if (delivered === undefined || keyOfVote(delivered.vote) === keyOfVote(vote)) return
   task.isCorrected = true
   if (delivered.witnesses > 1) recordCollusion(ctx)
 }
@@ -111,7 +111,7 @@ function scheduleReview({ state, changes }: StepContext): void {
  * Continues re-examining accepted results: reopens up to `limit` tasks whose voters are no longer credible.
  * @returns the reopened tasks, which the caller must evaluate
  */
-export function reviewResults(ctx: StepContext, limit: number): number[] {
+export function reopenSuspectResults(ctx: StepContext, limit: number): number[] {
   const { config, referee, tasks, nextFresh } = ctx.state
   const reopened: number[] = []
   if (config.referee === undefined || referee.reviewFrom === undefined || limit <= 0) return reopened

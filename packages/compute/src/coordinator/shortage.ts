@@ -1,6 +1,6 @@
 import type { StepContext } from './context.ts'
-import { excludedEngine, isEngineAllowed, meetsEnginePolicy, missingEngineReason } from './engines.ts'
-import { isEligible, isEligibleForTask, someNodeMatches } from './pool.ts'
+import { describeMissingEngine, excludedEngine, isEngineAllowed, meetsEnginePolicy } from './engines.ts'
+import { isEligibleForCampaign, isEligibleForTask, someNodeMatches } from './pool.ts'
 import type { CoordinatorState, NodeRecord, TaskRecord } from './state.ts'
 import type { EngineName } from './types.ts'
 import { countVolunteers, engineSharedByVolunteers, formatVolunteers } from './volunteers.ts'
@@ -18,7 +18,9 @@ export function trackStuckTask(ctx: StepContext, index: number, task: TaskRecord
   const { state, now } = ctx
   const barred = excludedEngine(state, task)
   const couldHelp = (node: NodeRecord): boolean =>
-    isEligible(state, node, now) && isEngineAllowed(node, barred) && isEligibleForTask(state, task, node.id)
+    isEligibleForCampaign(state, node, now) &&
+    isEngineAllowed(node, barred) &&
+    isEligibleForTask(state, task, node.id)
   const { live, asked } = leasesByStage(state, task)
   const awaitsReferee = state.config.referee !== undefined && countMissingReplicas(state, task) <= 0
   const hasNoCandidate =
@@ -32,7 +34,9 @@ export function trackStuckTask(ctx: StepContext, index: number, task: TaskRecord
 export function trackUnassignedTasks(ctx: StepContext): void {
   const { state, now } = ctx
   const isWaiting = state.nextFresh < state.config.count && Object.keys(state.nodes).length > 0
-  const potential = isWaiting ? Object.values(state.nodes).filter((node) => isEligible(state, node, now)) : []
+  const potential = isWaiting
+    ? Object.values(state.nodes).filter((node) => isEligibleForCampaign(state, node, now))
+    : []
   const hasNoCandidate = isWaiting && (potential.length === 0 || !meetsEnginePolicy(state.config, potential))
   const since = hasNoCandidate ? (state.stuckSince ?? now) : null
   if (since !== state.stuckSince) ctx.changes.add('campaign')
@@ -57,7 +61,7 @@ function shortage(ctx: StepContext, task: TaskRecord, barred: EngineName | null)
   const cause =
     engine === null
       ? 'no eligible node is left'
-      : `${missingEngineReason(engine)}, and no eligible node with another one came or is left`
+      : `${describeMissingEngine(engine)}, and no eligible node with another one came or is left`
   const { committed, asked, revealed } = leasesByStage(state, task)
   const answered = committed.length + asked.length + revealed.length
   const answers = `${answered} of ${task.wanted} replicas have an answer, ${config.f + 1} equal ${config.f === 0 ? 'one is' : 'ones are'} needed`

@@ -361,7 +361,7 @@ export interface SettlementRecord {
   readonly receipt: Digest | null
 }
 
-export function initialState(config: CoordinatorConfig): CoordinatorState {
+export function initialCoordinatorState(config: CoordinatorConfig): CoordinatorState {
   // Two engines need two nodes, even with f = 0.
   const voters = config.adaptive === undefined && !config.audited ? 2 * config.f + 1 : config.f + 1
   const replicas = config.check === undefined ? voters : 1

@@ -2,8 +2,8 @@ import type { StepContext } from './context.ts'
 import { evaluateTask, markUndecidable } from './decision.ts'
 import { describeFailure, shouldGiveUpTask, summarizeTaskFailure } from './failures.ts'
 import { handleLostLease } from './leases.ts'
-import { canTakeTaskNow, isAvailable, someNodeMatches } from './pool.ts'
-import { isExpired, restartStallTimeout } from './progress.ts'
+import { canTakeTaskNow, isNodeAvailable, someNodeMatches } from './pool.ts'
+import { isCampaignExpired, restartStallTimeout } from './progress.ts'
 import { requireQuorum } from './provisional.ts'
 import { trackStuckTask, trackUnassignedTasks } from './shortage.ts'
 import { expireCampaign } from './termination.ts'
@@ -16,7 +16,7 @@ const SLOW_FACTOR = 4
 export function applyTimeouts(ctx: StepContext): void {
   const { state } = ctx
   if (state.advancedAt === undefined) restartStallTimeout(ctx)
-  if (state.phase === 'running' && isExpired(ctx)) {
+  if (state.phase === 'running' && isCampaignExpired(ctx)) {
     expireCampaign(ctx)
     return
   }
@@ -52,7 +52,7 @@ function backUpSlowReplicas(ctx: StepContext, index: number): void {
     ctx,
     (node) =>
       node.inFlight < node.slots &&
-      isAvailable(state, node, now) &&
+      isNodeAvailable(state, node, now) &&
       canTakeTaskNow(state, task, node.id, now),
   )
   if (!hasIdleNode) return

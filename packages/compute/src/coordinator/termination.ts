@@ -4,7 +4,7 @@ import { discardCheaterVotes } from './disputes.ts'
 import { settleLease } from './leases.ts'
 import { findConfirmedUnreplicatedLeases, isProvisional } from './provisional.ts'
 import { findUnanimousQuorum } from './refereed-decision.ts'
-import { reviewResults } from './review.ts'
+import { reopenSuspectResults } from './review.ts'
 import { describeShortage } from './shortage.ts'
 import { DEADLINE_PASSED_REASON, type TaskRecord } from './state.ts'
 
@@ -29,7 +29,7 @@ export function cancelCampaign(ctx: StepContext, reason: string): void {
 function endAll(ctx: StepContext, reasonOf: (index: number, task: TaskRecord) => string): void {
   const { state } = ctx
   acceptUnreplicatedResults(ctx, findConfirmedUnreplicatedLeases(state))
-  reviewResults(ctx, Number.POSITIVE_INFINITY)
+  reopenSuspectResults(ctx, Number.POSITIVE_INFINITY)
   state.tasks.forEach((task, index) => {
     if (task.outcome === null && state.config.referee !== undefined) {
       // A result that only awaits its audit is kept. One that rests on a liar is withdrawn.

@@ -1,7 +1,7 @@
 import type { NodeId, Timestamp } from '@askee/core'
 import { findSharedEngine } from './engines.ts'
 import { isVolunteerLimitCode } from './failures.ts'
-import { isEligible } from './pool.ts'
+import { isEligibleForCampaign } from './pool.ts'
 import type { CoordinatorState, NodeRecord } from './state.ts'
 import type { EngineName } from './types.ts'
 
@@ -77,7 +77,7 @@ function availabilityOf(
   node: NodeRecord,
   now: Timestamp,
 ): Exclude<keyof VolunteerCounts, 'engines' | 'paused' | 'frozen' | 'limited'> {
-  if (isEligible(state, node, now)) return node.cramped === true ? 'cramped' : 'ready'
+  if (isEligibleForCampaign(state, node, now)) return node.cramped === true ? 'cramped' : 'ready'
   if (node.accused || node.isStopped) return 'accused'
   if (!node.present) return 'gone'
   return node.reputation < state.config.minReputation ? 'disreputable' : 'ending'
@@ -86,7 +86,7 @@ function availabilityOf(
 /** The engine shared by all eligible nodes or, if none is eligible, by all registered nodes. */
 export function engineSharedByVolunteers(state: CoordinatorState, now: Timestamp): EngineName | null {
   const all = Object.values(state.nodes)
-  const ready = all.filter((node) => isEligible(state, node, now))
+  const ready = all.filter((node) => isEligibleForCampaign(state, node, now))
   return findSharedEngine(ready.length > 0 ? ready : all)
 }
 

@@ -2,7 +2,7 @@ import type { CoordinatorState, LeaseRecord, TaskRecord } from './state.ts'
 import type { Vote } from './types.ts'
 
 /** Returns a key that is equal for votes with the same output digest, trap and fuel. */
-export function voteKey(vote: Vote): string {
+export function keyOfVote(vote: Vote): string {
   return `${vote.output}/${vote.trap ?? ''}/${vote.fuel}`
 }
 
@@ -38,7 +38,7 @@ export function groupVotes(revealed: readonly LeaseRecord[]): LeaseRecord[][] {
   const groups = new Map<string, LeaseRecord[]>()
   for (const lease of revealed) {
     if (lease.vote === null) continue
-    const key = voteKey(lease.vote)
+    const key = keyOfVote(lease.vote)
     const group = groups.get(key)
     if (group === undefined) groups.set(key, [lease])
     else group.push(lease)

@@ -17,3 +17,9 @@ export { offerWithFeaturesAnswerSchema as featuredOfferAnswerSchema } from '../p
 export { offerWithFeaturesSchema as featuredOfferSchema } from '../protocol/messages.ts'
 /** @deprecated Use {@link assignWithLegacyCheckpointSchema}. */
 export { assignWithLegacyCheckpointSchema as savedAssignSchema } from '../protocol/messages.ts'
+/** @deprecated Use {@link assignmentMessageSchema}. */
+export { assignmentMessageSchema as assignSchema } from '../protocol/messages.ts'
+/** @deprecated Use {@link commitmentMessageSchema}. */
+export { commitmentMessageSchema as commitSchema } from '../protocol/messages.ts'
+/** @deprecated Use {@link settlementMessageSchema}. */
+export { settlementMessageSchema as settleSchema } from '../protocol/messages.ts'

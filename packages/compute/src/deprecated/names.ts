@@ -11,3 +11,5 @@ export { MAX_UNSOLICITED_ASSIGN_BYTES as STRANGE_ASSIGN_BYTES } from '../protoco
 export { MAX_BATCH_ENTRIES as MAX_BATCH } from '../protocol/names.ts'
 /** @deprecated Use {@link MAX_DISPUTED_STATE_BYTES}. */
 export { MAX_DISPUTED_STATE_BYTES as MAX_STATE_BYTES } from '../protocol/names.ts'
+/** @deprecated Use {@link MAX_LEGACY_CHECKPOINT_BYTES}. */
+export { MAX_LEGACY_CHECKPOINT_BYTES as MAX_CHECKPOINT_BYTES } from '../protocol/names.ts'

@@ -19,7 +19,7 @@ import { readMemoryGuardLimit } from '../protocol/memory-guard.ts'
 import { BASELINE_MAX_INPUT_BYTES, MAX_DISPUTED_STATE_BYTES, MAX_MODULE_BYTES } from '../protocol/names.ts'
 import { sharedImageOf } from '../protocol/shared-image.ts'
 import { isSameTracePoint, MAX_TRACE_BYTES, type TracePoint, verifyTrace } from '../protocol/trace.ts'
-import { finalTracePoint, type ReplayableTask, replay } from './replay.ts'
+import { finalTracePoint, type ReplayableTask, replayUntilFuel } from './replay.ts'
 
 const ENVELOPE = 1024
 /** Time limit for verifying a proof. An honest proof replays one short step, but a forged one could run much longer. */
@@ -52,7 +52,7 @@ export interface VerifiedFraud {
   readonly input: Digest
 }
 
-export function encodeProof(proof: FraudProof): Uint8Array {
+export function encodeFraudProof(proof: FraudProof): Uint8Array {
   return encode(proof)
 }
 
@@ -62,7 +62,7 @@ export function encodeProof(proof: FraudProof): Uint8Array {
  * @throws AskeeError `compute/no-fraud` if the documents prove nothing; `codec/*`, `signature/*`, `wasm/*`;
  * `compute/replay` if this machine could not run the task, which is no evidence about the node
  */
-export async function verifyFraud(bytes: Uint8Array, executor: Executor): Promise<VerifiedFraud> {
+export async function verifyFraudProof(bytes: Uint8Array, executor: Executor): Promise<VerifiedFraud> {
   const proof = decode(bytes, proofSchema, MAX_PROOF_BYTES)
   const campaign = verifyManifest(proof.manifest)
   if (sharedImageOf(campaign.manifest) !== undefined)
@@ -95,7 +95,7 @@ export async function verifyFraud(bytes: Uint8Array, executor: Executor): Promis
   }
   const task = { module, bytes: instrumented, ...conversion, input: proof.input, fuel: resources.fuel, run }
   for (const point of claimed) {
-    const found = await replay(task, point.at, proof.from?.state).catch((cause: unknown) => {
+    const found = await replayUntilFuel(task, point.at, proof.from?.state).catch((cause: unknown) => {
       throw new AskeeError('compute/replay', `the task could not be run here: ${cause}`, {}, { cause })
     })
     if (!isSameTracePoint(found.point, point)) return { node, campaign, input }

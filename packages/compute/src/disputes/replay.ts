@@ -2,11 +2,11 @@ import { AskeeError, type Digest, digestOf, type Fuel } from '@askee/core'
 import {
   type ExecutionOutcome,
   type ExecutionRequest,
+  encodeTaskCheckpoint,
   extractCheckpointState,
-  sealCheckpoint,
 } from '@askee/sandbox'
 import { withPauseAtFuel } from '@askee/wasm'
-import { claimDigest, type ResultClaim } from '../protocol/result.ts'
+import { digestOfClaim, type ResultClaim } from '../protocol/result.ts'
 import type { TracePoint } from '../protocol/trace.ts'
 
 /** A stepwise task and a function that runs it. */
@@ -41,7 +41,7 @@ export function finalTracePoint(claim: Omit<ResultClaim, 'module'>, module: Dige
   return {
     at: (limit + 1n) as Fuel,
     reached: claim.fuel,
-    digest: claimDigest({ ...claim, module }),
+    digest: digestOfClaim({ ...claim, module }),
     end: true,
   }
 }
@@ -52,11 +52,15 @@ export function finalTracePoint(claim: Omit<ResultClaim, 'module'>, module: Dige
  * @throws AskeeError `fault/*` or `compute/killed` if this machine could not run it, which is no evidence about the
  * task
  */
-export async function replay(task: ReplayableTask, at: Fuel, from?: Uint8Array): Promise<ReplayedState> {
+export async function replayUntilFuel(
+  task: ReplayableTask,
+  at: Fuel,
+  from?: Uint8Array,
+): Promise<ReplayedState> {
   const isConverted = task.converted !== undefined
   const module = isConverted ? task.bytes : withPauseAtFuel(task.bytes, task.fuel - at)
   const outcome = await task.run(module, {
-    ...(from && { resumeFrom: sealCheckpoint(module, task.input, from) }),
+    ...(from && { resumeFrom: encodeTaskCheckpoint(module, task.input, from) }),
     ...(isConverted && at <= task.fuel && { stopAt: at }),
   })
   if (outcome.kind === 'checkpointed') {
@@ -72,5 +76,5 @@ export async function replay(task: ReplayableTask, at: Fuel, from?: Uint8Array):
   }
   const { output, trap, fuel } = outcome.result
   const claim = { module: task.module, input: digestOf(task.input), output: digestOf(output), trap, fuel }
-  return { point: { at, reached: fuel, digest: claimDigest(claim), end: true }, state: null }
+  return { point: { at, reached: fuel, digest: digestOfClaim(claim), end: true }, state: null }
 }

@@ -3,7 +3,7 @@
 export { findLostLeases as checkLiveness } from '../coordinator/liveness.ts'
 /** @deprecated Use {@link recordContact}. */
 export { recordContact as contacted } from '../coordinator/liveness.ts'
-/** @deprecated Use {@link recordFrozen}. */
+/** @deprecated Use {@link recordFrozenLeases}. */
 export { recordFrozenLeases as froze } from '../coordinator/liveness.ts'
 /** @deprecated Use {@link recordHeartbeat}. */
 export { recordHeartbeat as heard } from '../coordinator/liveness.ts'
@@ -15,7 +15,7 @@ export { stopMonitoring as unwatch } from '../coordinator/liveness.ts'
 export { monitorLease as watch } from '../coordinator/liveness.ts'
 /** @deprecated Use {@link runToEnd}. */
 export { runToEnd as atOnce } from '../requester/generators.ts'
-/** @deprecated Use {@link recordRouting}. */
+/** @deprecated Use {@link reportLeasesToRouter}. */
 export { reportLeasesToRouter as learnFrom } from '../requester/routing-feedback.ts'
 /** @deprecated Use {@link serializeStateRecords}. */
 export { serializeStateRecords as recordsOf } from '../coordinator/records.ts'
@@ -25,3 +25,9 @@ export { WORKER_PAUSED_CODE as NOT_NOW } from '../worker/admitted.ts'
 export { leasesToEnd as endedBy } from '../worker/admitted.ts'
 /** @deprecated Use {@link initialWorkerState}. */
 export { initialWorkerState as initialWorker } from '../worker/state.ts'
+/** @deprecated Use {@link initialLivenessState}. */
+export { initialLivenessState as initialLiveness } from '../coordinator/liveness.ts'
+/** @deprecated Use {@link initialCoordinatorState}. */
+export { initialCoordinatorState as initialState } from '../coordinator/state.ts'
+/** @deprecated Use {@link digestOfClaim}. */
+export { digestOfClaim as claimDigest } from '../protocol/result.ts'

@@ -36,7 +36,7 @@ export function* splitCheckpoint(checkpoint: Uint8Array): Generator<Uint8Array> 
 }
 
 /** Encodes the index block, which lists a checkpoint's chunks in order. Its digest identifies the checkpoint. */
-export function encodeIndex(chunks: readonly Chunk[]): Uint8Array {
+export function encodeChunkIndex(chunks: readonly Chunk[]): Uint8Array {
   const index = Buffer.alloc(chunks.length * ENTRY_BYTES)
   for (const [i, { digest, bytes }] of chunks.entries()) {
     index.set(fromHex(digest), i * ENTRY_BYTES)
@@ -46,7 +46,7 @@ export function encodeIndex(chunks: readonly Chunk[]): Uint8Array {
 }
 
 /** Parses a checkpoint's index block. @throws AskeeError `compute/checkpoint` if it is malformed */
-export function decodeIndex(index: Uint8Array): Chunk[] {
+export function decodeChunkIndex(index: Uint8Array): Chunk[] {
   const { byteLength } = index
   if (byteLength === 0 || byteLength > MAX_CHUNK_INDEX_BYTES || byteLength % ENTRY_BYTES !== 0) {
     throw new AskeeError('compute/checkpoint', `${byteLength} bytes are not the index of a checkpoint`)

@@ -3,13 +3,13 @@ import { type Identity, type SignedDocument, signDocument, verifyDocument } from
 import { z } from 'zod'
 import {
   bytesField,
-  campaignField,
-  consentField,
+  campaignIdField,
+  consentIdField,
   digestField,
   fuelField,
-  leaseField,
-  nodeField,
-  trapField,
+  leaseIdField,
+  nodeIdField,
+  trapCodeField,
 } from './fields.ts'
 import { MAX_BATCH_ENTRIES } from './names.ts'
 
@@ -22,16 +22,16 @@ const MAX_COMMITMENT_BYTES = 128 * 1024
  * Maximum receipts in one signed document. Receipts share one signature because verifying a signature for each would double the
  * cost of processing them.
  */
-export const MAX_RECEIPTS = 128
+export const MAX_RECEIPTS_PER_DOCUMENT = 128
 export const MAX_RECEIPTS_BYTES = 64 * 1024
 const MAX_SETTLEMENT_BYTES = 128 * 1024
 
 const plainCommitmentSchema = z.strictObject({
   v: z.literal(1),
-  campaign: campaignField,
+  campaign: campaignIdField,
   /** A batch of commitments under one signature. Signing each commitment separately would lower throughput by a tenth. */
   commitments: z
-    .array(z.strictObject({ lease: leaseField, hash: digestField }))
+    .array(z.strictObject({ lease: leaseIdField, hash: digestField }))
     .min(1)
     .max(MAX_BATCH_ENTRIES),
 })
@@ -41,11 +41,11 @@ export const MAX_COMMITMENTS_PER_DOCUMENT = 128
 
 const provableCommitmentSchema = z.strictObject({
   v: z.literal(2),
-  campaign: campaignField,
+  campaign: campaignIdField,
   /** The campaign's deadline, an upper bound on the time of signing. */
   deadline: z.number().int().nonnegative(),
   commitments: z
-    .array(z.strictObject({ lease: leaseField, input: digestField, hash: digestField }))
+    .array(z.strictObject({ lease: leaseIdField, input: digestField, hash: digestField }))
     .min(1)
     .max(MAX_COMMITMENTS_PER_DOCUMENT),
 })
@@ -58,34 +58,34 @@ const receiptsSchema = z.strictObject({
    * fraud proof, because the requester could have forged the checkpoint.
    */
   v: z.literal([1, 2]),
-  campaign: campaignField,
-  node: nodeField,
-  consent: consentField,
+  campaign: campaignIdField,
+  node: nodeIdField,
+  consent: consentIdField,
   module: digestField,
   receipts: z
     .array(
       z.strictObject({
         task: z.number().int().nonnegative(),
-        lease: leaseField,
+        lease: leaseIdField,
         input: digestField,
         output: digestField,
-        trap: trapField,
+        trap: trapCodeField,
         fuel: fuelField,
         /** The commitment's nonce, with which any third party can check the receipt against the commitment. */
         nonce: bytesField(32),
       }),
     )
     .min(1)
-    .max(MAX_RECEIPTS),
+    .max(MAX_RECEIPTS_PER_DOCUMENT),
 })
 
 const settlementSchema = z.strictObject({
   v: z.literal(1),
-  campaign: campaignField,
+  campaign: campaignIdField,
   settlements: z
     .array(
       z.strictObject({
-        lease: leaseField,
+        lease: leaseIdField,
         /** The decision on the lease. `cancelled` means that the result is no longer needed, not that it was wrong. */
         outcome: z.enum(['accepted', 'rejected', 'cancelled']),
         credit: fuelField,

@@ -14,18 +14,18 @@ import { z } from 'zod'
 /** Schema of a SHA-256 digest in hexadecimal. */
 
 export const digestField = z.custom<Digest>(isDigest, 'expected a SHA-256 in hexadecimal')
-export const campaignField = z.custom<CampaignId>(isDigest, 'expected a campaign id')
-export const leaseField = z.custom<LeaseId>(
+export const campaignIdField = z.custom<CampaignId>(isDigest, 'expected a campaign id')
+export const leaseIdField = z.custom<LeaseId>(
   (value) => typeof value === 'string' && /^[0-9a-f]{32}$/.test(value),
   'expected a lease id: 32 hexadecimal digits',
 )
-export const consentField = z.string().regex(/^[0-9a-f]{32}$/)
-export const trapField = z.custom<TrapCode | null>(
+export const consentIdField = z.string().regex(/^[0-9a-f]{32}$/)
+export const trapCodeField = z.custom<TrapCode | null>(
   (value) => value === null || isTrapCode(value),
   'expected a trap code or null',
 )
 export const errorCodeField = z.string().refine(isErrorCode, 'expected a code')
-export const nodeField = z.custom<NodeId>((value) => {
+export const nodeIdField = z.custom<NodeId>((value) => {
   if (typeof value !== 'string') return false
   try {
     publicKeyFromNodeId(value)

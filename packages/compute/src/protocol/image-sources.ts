@@ -2,7 +2,7 @@ import type { CampaignId, NodeId, Timestamp } from '@askee/core'
 import { type Identity, signDocument, verifyDocument } from '@askee/keys'
 import { MAX_SHARED_BYTES } from '@askee/sandbox'
 import { z } from 'zod'
-import { blobField, campaignField, nodeField } from './fields.ts'
+import { blobField, campaignIdField, nodeIdField } from './fields.ts'
 import { IMAGE_CHUNK_BYTES } from './shared-image.ts'
 
 /** Signature domain of the tickets with which volunteers fetch a campaign's shared data from each other. */
@@ -16,12 +16,12 @@ export const MAX_SOURCES_PER_RESPONSE = 4
 /** A volunteer's request for other sources of the shared data. `missing` is the number of chunks that it lacks. */
 export const sourcesQuestionSchema = z.strictObject({
   v: z.literal(1),
-  campaign: campaignField,
+  campaign: campaignIdField,
   missing: z.number().int().min(0).max(MAX_CHUNKS),
 })
 export const sourcesAnswerSchema = z.strictObject({
   ticket: blobField(MAX_TICKET_BYTES),
-  sources: z.array(nodeField).max(MAX_SOURCES_PER_RESPONSE),
+  sources: z.array(nodeIdField).max(MAX_SOURCES_PER_RESPONSE),
 })
 
 export const chunksQuestionSchema = z.strictObject({ v: z.literal(1), ticket: blobField(MAX_TICKET_BYTES) })
@@ -30,8 +30,8 @@ export const chunksAnswerSchema = z.strictObject({ chunks: blobField(MAX_CHUNKS 
 
 const ticketSchema = z.strictObject({
   v: z.literal(1),
-  campaign: campaignField,
-  node: nodeField,
+  campaign: campaignIdField,
+  node: nodeIdField,
   expires: z.number().int().nonnegative(),
 })
 

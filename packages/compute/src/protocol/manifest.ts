@@ -6,7 +6,7 @@ import { MAX_OUTPUT_BYTES, MAX_SHARED_BYTES } from '@askee/sandbox'
 import { z } from 'zod'
 import type { EnginePolicy } from './engine-policy.ts'
 import { type Feature, MAX_FEATURE_LENGTH, MAX_FEATURES, missingFeatures } from './features.ts'
-import { blobField, bytesField, digestField, fuelField, nodeField } from './fields.ts'
+import { blobField, bytesField, digestField, fuelField, nodeIdField } from './fields.ts'
 import { BASELINE_MAX_OUTPUT_BYTES } from './names.ts'
 
 const DOMAIN = 'askee/campaign/1'
@@ -32,7 +32,7 @@ const MAX_F = 10
 const MAX_PURPOSE_LENGTH = 2000
 
 const common = {
-  requester: nodeField,
+  requester: nodeIdField,
   purpose: z.string().min(1).max(MAX_PURPOSE_LENGTH),
   kind: z.enum(TASK_KINDS),
   module: digestField,
@@ -104,7 +104,7 @@ export type Manifest = BaseManifest & { readonly ceilings?: boolean }
 const extensionSchema = z
   .strictObject({
     v: z.literal(4),
-    requester: nodeField,
+    requester: nodeIdField,
     created: common.created,
     deadline: common.deadline,
     needs: z.tuple([z.literal('long-tasks' satisfies Feature)]),
@@ -126,7 +126,7 @@ type Extension = z.output<typeof extensionSchema>
 /** The fields that this version can still read in a manifest from a newer version of Askee. */
 const newerSchema = z.object({
   v: z.number().int().min(3),
-  requester: nodeField,
+  requester: nodeIdField,
   created: z.number().int().nonnegative(),
   deadline: z.number().int().nonnegative(),
   needs: needs.refine(
@@ -138,7 +138,7 @@ const newerSchema = z.object({
 const announcedSchema = z.union([newerSchema, extensionSchema, manifestSchema])
 
 /** Returns the lowest manifest version that can express a campaign's requirements, with the fields specific to that version. */
-export function manifestVersion(
+export function chooseManifestVersion(
   engines: EnginePolicy,
   needs: readonly Feature[],
 ): { v: 1 } | { v: 2; engines: EnginePolicy } | { v: 3; engines: EnginePolicy; needs: string[] } {

@@ -1,14 +1,14 @@
 import { z } from 'zod'
-import { MAX_RECEIPTS, MAX_RECEIPTS_BYTES } from './documents.ts'
+import { MAX_RECEIPTS_BYTES, MAX_RECEIPTS_PER_DOCUMENT } from './documents.ts'
 import { MAX_FEATURE_LENGTH, MAX_FEATURES } from './features.ts'
 import {
   blobField,
-  campaignField,
-  consentField,
+  campaignIdField,
+  consentIdField,
   digestField,
   errorCodeField,
   fuelField,
-  leaseField,
+  leaseIdField,
 } from './fields.ts'
 import { MAX_MANIFEST_BYTES } from './manifest.ts'
 import {
@@ -25,14 +25,14 @@ const ENVELOPE = 256
 const MAX_TOKEN_LENGTH = 8192
 
 const batch = <S extends z.ZodType>(item: S) => z.array(item).max(MAX_BATCH_ENTRIES)
-const leases = batch(leaseField)
-const refusals = batch(z.strictObject({ lease: leaseField, code: errorCodeField }))
+const leases = batch(leaseIdField)
+const refusals = batch(z.strictObject({ lease: leaseIdField, code: errorCodeField }))
 
 /** Schema of a feature list. Unknown names are allowed, because the sender may run a newer version. */
 const features = z.array(z.string().min(1).max(MAX_FEATURE_LENGTH)).max(MAX_FEATURES)
 
 const offerFields = {
-  campaign: campaignField,
+  campaign: campaignIdField,
   token: z.string().max(MAX_TOKEN_LENGTH),
   capabilities: z.strictObject({
     engine: z.enum(['v8', 'wasmtime']),
@@ -57,10 +57,10 @@ const savedProgress = z.strictObject({
 
 const assignFields = {
   manifest: blobField(MAX_MANIFEST_BYTES + ENVELOPE),
-  consent: consentField,
+  consent: consentIdField,
 } as const
 const assignedLease = z.strictObject({
-  lease: leaseField,
+  lease: leaseIdField,
   task: z.number().int().nonnegative(),
   input: digestField,
   /** The input's bytes, or null if the input is too large to send inline and must be fetched as a block. */
@@ -68,7 +68,7 @@ const assignedLease = z.strictObject({
   /** Time until the lease expires, in milliseconds. It is relative because clocks differ between machines. */
   expiresIn: z.number().int().positive(),
 })
-export const assignSchema = z.strictObject({
+export const assignmentMessageSchema = z.strictObject({
   v: z.literal(1),
   ...assignFields,
   leases: batch(assignedLease),
@@ -94,31 +94,31 @@ export const assignAnswerSchema = z.strictObject({ accepted: leases, refused: re
 
 export const heartbeatSchema = z.strictObject({
   v: z.literal(1),
-  campaigns: z.array(z.strictObject({ campaign: campaignField, leases })).max(64),
+  campaigns: z.array(z.strictObject({ campaign: campaignIdField, leases })).max(64),
 })
-export const dropLeasesSchema = z.strictObject({ drop: z.array(leaseField).max(64 * MAX_BATCH_ENTRIES) })
+export const dropLeasesSchema = z.strictObject({ drop: z.array(leaseIdField).max(64 * MAX_BATCH_ENTRIES) })
 
-export const commitSchema = z.strictObject({
+export const commitmentMessageSchema = z.strictObject({
   v: z.literal(1),
-  campaign: campaignField,
+  campaign: campaignIdField,
   /** A signed Commitment, or null when there are only failures. */
   document: blobField(128 * 1024 + ENVELOPE).nullable(),
   failed: refusals,
 })
 
-export const revealSchema = z.strictObject({ v: z.literal(1), campaign: campaignField, leases })
+export const revealSchema = z.strictObject({ v: z.literal(1), campaign: campaignIdField, leases })
 export const revealAnswerSchema = z.strictObject({
   /** The signed receipts for the leases in `reveals`, or null if there are none. */
   document: blobField(MAX_RECEIPTS_BYTES + ENVELOPE).nullable(),
   reveals: z
     .array(
       z.strictObject({
-        lease: leaseField,
+        lease: leaseIdField,
         /** The output's bytes, or null if the output is too large to send inline and must be fetched as a block. */
         output: blobField(INLINE_OUTPUT_BYTES).nullable(),
       }),
     )
-    .max(MAX_RECEIPTS),
+    .max(MAX_RECEIPTS_PER_DOCUMENT),
   /** Leases that the worker does not hold. */
   unknown: leases,
   /** Leases that may no longer be revealed because their consent has ended. */
@@ -127,15 +127,15 @@ export const revealAnswerSchema = z.strictObject({
 
 export const checkpointSchema = z.strictObject({
   v: z.literal(1),
-  campaign: campaignField,
-  lease: leaseField,
+  campaign: campaignIdField,
+  lease: leaseIdField,
   saved: savedProgress,
 })
 
 export const progressSchema = z.strictObject({
   v: z.literal(1),
-  campaign: campaignField,
-  lease: leaseField,
+  campaign: campaignIdField,
+  lease: leaseIdField,
   /** CPU time that the task has used so far, in milliseconds. */
   cpuTime: z.number().int().nonnegative(),
   fuel: fuelField,
@@ -145,16 +145,16 @@ export const progressSchema = z.strictObject({
 /** Response to a progress report. `keep` identifies a checkpoint that the requester is still downloading. */
 export const progressAnswerSchema = z.strictObject({ keep: digestField.nullable() })
 
-export const pausedSchema = z.strictObject({
+export const pausedNoticeSchema = z.strictObject({
   v: z.literal(1),
-  campaign: campaignField,
+  campaign: campaignIdField,
   token: offerFields.token,
 })
 
 export const traceQuestionSchema = z.strictObject({
   v: z.literal(1),
-  campaign: campaignField,
-  lease: leaseField,
+  campaign: campaignIdField,
+  lease: leaseIdField,
   /** The input's bytes, or null if the input is too large to send inline and must be fetched as a block. */
   input: blobField(INLINE_INPUT_BYTES).nullable(),
   /** The fuel values to report on, in ascending order. */
@@ -172,7 +172,10 @@ export const traceAnswerSchema = z.strictObject({
 export const claimsQuestionSchema = z.strictObject({ v: z.literal(1), challenge: blobField(32) })
 
 /** A signed Settlement. */
-export const settleSchema = z.strictObject({ v: z.literal(1), document: blobField(128 * 1024 + ENVELOPE) })
+export const settlementMessageSchema = z.strictObject({
+  v: z.literal(1),
+  document: blobField(128 * 1024 + ENVELOPE),
+})
 
 export type TraceQuestion = z.output<typeof traceQuestionSchema>
 export type TraceAnswer = z.output<typeof traceAnswerSchema>
@@ -180,12 +183,12 @@ export type LegacyCheckpointRef = z.output<typeof savedProgress>
 export type Offer = z.output<typeof offerSchema>
 export type OfferWithFeatures = z.output<typeof offerWithFeaturesSchema>
 export type AssignMessage =
-  | z.output<typeof assignSchema>
+  | z.output<typeof assignmentMessageSchema>
   | z.output<typeof assignWithLegacyCheckpointSchema>
   | z.output<typeof agreedCheckpointAssignSchema>
 export type ChunkedCheckpoint = z.output<typeof chunkedCheckpoint>
 export type ProgressReport = z.output<typeof progressSchema>
-export type CommitMessage = z.output<typeof commitSchema>
+export type CommitMessage = z.output<typeof commitmentMessageSchema>
 export type Heartbeat = z.output<typeof heartbeatSchema>
 export type AssignAnswer = z.output<typeof assignAnswerSchema>
 export type RevealAnswer = z.output<typeof revealAnswerSchema>

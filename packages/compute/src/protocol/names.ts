@@ -61,7 +61,7 @@ export const MAX_UNSOLICITED_ASSIGN_BYTES = 16 * 1024
 /** Maximum total size of the outputs in one reveal, whether inline or fetched as blocks. A reveal of one output may exceed it. */
 export const MAX_REVEAL_OUTPUT_BYTES = 16 * MIB
 /** Largest checkpoint that travels as one block, to or from nodes without the feature `long-tasks`. */
-export const MAX_CHECKPOINT_BYTES = 64 * MIB
+export const MAX_LEGACY_CHECKPOINT_BYTES = 64 * MIB
 /** Maximum size in bytes of a task's state in a dispute. Tasks with a larger state cannot be disputed. */
 export const MAX_DISPUTED_STATE_BYTES = 16 * MIB
 export const MAX_MODULE_BYTES = 256 * MIB

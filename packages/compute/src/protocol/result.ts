@@ -1,4 +1,12 @@
-import { type Digest, digestBytes, domainHash, type Fuel, type LeaseId, type NodeId, utf8 } from '@askee/core'
+import {
+  type Digest,
+  digestToBytes,
+  domainHash,
+  type Fuel,
+  type LeaseId,
+  type NodeId,
+  utf8,
+} from '@askee/core'
 import type { TrapCode } from '@askee/wasm'
 
 /** The result that a receipt claims, with the output given as a digest. */
@@ -14,7 +22,7 @@ export interface ResultClaim {
  * Hashes a result for a worker's commitment. The hash covers the output's digest instead of the output itself, so a broken
  * commitment can be proven from the signed commitment and receipt alone.
  */
-export function claimDigest({ module, input, output, trap, fuel }: ResultClaim): Digest {
+export function digestOfClaim({ module, input, output, trap, fuel }: ResultClaim): Digest {
   return domainHash('askee/claim/1', utf8([module, input, output, trap ?? '', fuel].join('/')))
 }
 
@@ -24,5 +32,5 @@ export function claimDigest({ module, input, output, trap, fuel }: ResultClaim):
  * @param nonce 32 bytes
  */
 export function commitmentOf(claim: Digest, nonce: Uint8Array, node: NodeId, lease: LeaseId): Digest {
-  return domainHash('askee/commit/1', digestBytes(claim), nonce, utf8(node), utf8(lease))
+  return domainHash('askee/commit/1', digestToBytes(claim), nonce, utf8(node), utf8(lease))
 }

@@ -3,7 +3,7 @@ import {
   type BlockStore,
   BoundedMap,
   type Digest,
-  digestBytes,
+  digestToBytes,
   domainHash,
   fromHex,
   toHex,
@@ -32,17 +32,17 @@ export function sharedImageOf(manifest: Manifest): ImageRef | undefined {
  * Returns the digest that identifies a campaign's program in commitments and receipts. Without shared data, this is the
  * module's digest. Otherwise it is a hash of the module's and the shared data's digests, because results depend on both.
  */
-export function programDigest(manifest: Manifest): Digest {
+export function programDigestOf(manifest: Manifest): Digest {
   const image = sharedImageOf(manifest)
   if (image === undefined) return manifest.module
-  return domainHash('askee/program/1', digestBytes(manifest.module), digestBytes(image.digest))
+  return domainHash('askee/program/1', digestToBytes(manifest.module), digestToBytes(image.digest))
 }
 
-export function chunkListBytes({ bytes }: Pick<ImageRef, 'bytes'>): number {
+export function sizeOfChunkList({ bytes }: Pick<ImageRef, 'bytes'>): number {
   return 32 * Math.ceil(bytes / IMAGE_CHUNK_BYTES)
 }
 
-export function chunkBytes({ bytes }: ImageRef, index: number): number {
+export function sizeOfChunk({ bytes }: ImageRef, index: number): number {
   return Math.min(IMAGE_CHUNK_BYTES, bytes - index * IMAGE_CHUNK_BYTES)
 }
 
@@ -52,8 +52,8 @@ export function encodeChunkList(chunks: readonly Digest[]): Uint8Array {
 
 /** @throws AskeeError `compute/shared` if the list does not have one digest for each chunk */
 export function decodeChunkList(image: ImageRef, list: Uint8Array): Digest[] {
-  if (list.byteLength !== chunkListBytes(image)) {
-    const text = `expected a chunk list of ${chunkListBytes(image)} bytes for ${image.bytes} bytes of shared data, received ${list.byteLength}`
+  if (list.byteLength !== sizeOfChunkList(image)) {
+    const text = `expected a chunk list of ${sizeOfChunkList(image)} bytes for ${image.bytes} bytes of shared data, received ${list.byteLength}`
     throw new AskeeError('compute/shared', text)
   }
   return Array.from(
@@ -63,7 +63,7 @@ export function decodeChunkList(image: ImageRef, list: Uint8Array): Digest[] {
 }
 
 /** Reads the digests of an image's chunks from the local store. @throws AskeeError `compute/shared` */
-export async function storedChunks(blocks: BlockStore, image: ImageRef): Promise<Digest[]> {
+export async function readChunkDigests(blocks: BlockStore, image: ImageRef): Promise<Digest[]> {
   const list = await blocks.get(image.digest)
   if (list === undefined) throw imageNotStoredError(image)
   return decodeChunkList(image, list)
@@ -71,11 +71,13 @@ export async function storedChunks(blocks: BlockStore, image: ImageRef): Promise
 
 /** Opens an image in the local store. Opening and reading throw AskeeError `compute/shared` if a block is missing. */
 export async function openImage(blocks: BlockStore, image: ImageRef): Promise<SharedData> {
-  return imageReader(image, await storedChunks(blocks, image), (...range) => blocks.readRange(...range))
+  return createImageReader(image, await readChunkDigests(blocks, image), (...range) =>
+    blocks.readRange(...range),
+  )
 }
 
 /** Reads an image from its chunks, and caches the most recently used pieces. */
-export function imageReader(
+export function createImageReader(
   image: ImageRef,
   chunks: readonly Digest[],
   readRange: BlockStore['readRange'],

@@ -1,7 +1,7 @@
 import type { NodeId } from '@askee/core'
 import { type Identity, type SignedDocument, signDocument, verifyDocument } from '@askee/keys'
 import { z } from 'zod'
-import { campaignField, digestField, fuelField, nodeField } from './fields.ts'
+import { campaignIdField, digestField, fuelField, nodeIdField } from './fields.ts'
 
 const DOMAIN = 'askee/trace/1'
 /**
@@ -23,8 +23,8 @@ const tracePointSchema = z.strictObject({
 
 const traceSchema = z.strictObject({
   v: z.literal(1),
-  campaign: campaignField,
-  node: nodeField,
+  campaign: campaignIdField,
+  node: nodeIdField,
   input: digestField,
   /**
    * For a module converted from `run` to `step`, the converted module's digest. Task states depend on the conversion,

@@ -17,9 +17,9 @@ import {
 import { CheckpointVotes, type ReportedCheckpoint } from '../coordinator/checkpoint-votes.ts'
 import type { CoordinatorEffect } from '../coordinator/events.ts'
 import type { LeaseRecord } from '../coordinator/state.ts'
-import { putPinned } from '../pinned-block.ts'
+import { storeAndPinBlock } from '../pinned-block.ts'
 import {
-  decodeIndex,
+  decodeChunkIndex,
   MAX_CHUNK_BYTES,
   MAX_CHUNK_INDEX_BYTES,
   totalBytes,
@@ -102,7 +102,10 @@ export class AgreedCheckpoints {
       const index = checkpoint && (await blocks.get(checkpoint.index))
       if (checkpoint === undefined || index === undefined) continue
       const pinned = this.#create(checkpoint.bytes)
-      for (const digest of new Set([checkpoint.index, ...decodeIndex(index).map((chunk) => chunk.digest)])) {
+      for (const digest of new Set([
+        checkpoint.index,
+        ...decodeChunkIndex(index).map((chunk) => chunk.digest),
+      ])) {
         pinned.pins.set(digest, blocks.pin(digest))
       }
       this.#current.set(keyOf(campaign, task), pinned)
@@ -190,12 +193,12 @@ export class AgreedCheckpoints {
       if (campaign.state.config.f === 0 && node !== mesh.self) await this.#assertNotPrivate(digest)
       // The mesh verifies each block against its digest.
       const bytes = await mesh.getBlock(digest, { providers: [node], maxBytes, signal, keep: false })
-      if (!pinned.pins.has(digest)) pinned.pins.set(digest, await putPinned(blocks, bytes))
+      if (!pinned.pins.has(digest)) pinned.pins.set(digest, await storeAndPinBlock(blocks, bytes))
       return bytes
     }
     let cancelTimeout = (): void => {}
     try {
-      const chunks = decodeIndex(await fetch(agreed.index, MAX_CHUNK_INDEX_BYTES))
+      const chunks = decodeChunkIndex(await fetch(agreed.index, MAX_CHUNK_INDEX_BYTES))
       const bytes = totalBytes(chunks)
       const key = keyOf(campaign, task)
       if (this.#bytes - (this.#current.get(key)?.bytes ?? 0) + bytes > this.#maxBytes) {

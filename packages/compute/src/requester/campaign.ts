@@ -2,7 +2,7 @@ import { type BlockStore, type Digest, fromHex, type NodeId, toHex } from '@aske
 import type { CampaignRouter } from '@askee/routing'
 import type { ExecutionRequest } from '@askee/sandbox'
 import type { CoordinatorEvent } from '../coordinator/events.ts'
-import { initialLiveness, type LivenessState } from '../coordinator/liveness.ts'
+import { initialLivenessState, type LivenessState } from '../coordinator/liveness.ts'
 import type { CoordinatorState } from '../coordinator/state.ts'
 import type { OfferRefusal } from '../coordinator/volunteers.ts'
 import type { SignedManifest } from '../protocol/manifest.ts'
@@ -45,7 +45,7 @@ export function createCampaign(
   return {
     ...parts,
     chunks: [],
-    liveness: initialLiveness(silence),
+    liveness: initialLivenessState(silence),
     turnedAway: new Map(),
     pending: [],
     abort: new AbortController(),

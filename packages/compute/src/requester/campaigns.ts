@@ -3,11 +3,11 @@ import type { CampaignSummary } from '../api.ts'
 import { verifyManifest } from '../protocol/manifest.ts'
 import type { Campaign } from './campaign.ts'
 import type { Journal } from './journal.ts'
-import { type CampaignIdentity, findCampaign } from './lookup.ts'
-import { buildCampaignSummary, type ReportSource } from './report.ts'
+import { type CampaignLookupFields, findCampaign } from './lookup.ts'
+import { buildCampaignSummary, type CampaignReportInput } from './report.ts'
 
 /** The in-memory summary of a campaign that has ended and is fully settled. Its full state is in the journal. */
-interface EndedCampaign extends CampaignIdentity {
+interface EndedCampaign extends CampaignLookupFields {
   readonly summary: CampaignSummary
 }
 
@@ -49,7 +49,7 @@ export class CampaignRegistry {
   }
 
   /** Reads an active campaign from memory. Reads an ended campaign from the journal, yielding after each page of records. */
-  *read(id: CampaignId, journal: Journal): Generator<void, ReportSource> {
+  *read(id: CampaignId, journal: Journal): Generator<void, CampaignReportInput> {
     const found = findCampaign(this.#all, id)
     if (!isEnded(found)) return found
     const { manifest, ...held } = yield* journal.reading(found.signed.id)

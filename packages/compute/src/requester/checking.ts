@@ -53,7 +53,7 @@ export interface ResultCheckerComponents {
 export class ResultChecker {
   readonly #components: ResultCheckerComponents
   readonly #semaphore = new Semaphore(MAX_CONCURRENT_CHECKS)
-  readonly #modules = new Map<CampaignId, ReturnType<typeof admitChecker>>()
+  readonly #modules = new Map<CampaignId, ReturnType<typeof prepareCheckerModule>>()
   #started: Promise<Executor> | null = null
 
   constructor(components: ResultCheckerComponents) {
@@ -131,7 +131,7 @@ export class ResultChecker {
     const [executor, { bytes, memoryBytes }] = await Promise.all([this.executor(), this.#module(campaign)])
     const execution = await executor.execute({
       module: bytes,
-      input: checkerInput(input, answer),
+      input: encodeCheckerInput(input, answer),
       limits: { fuel, wallTime, memoryBytes, outputBytes: VERDICT_BYTES },
       compiled: 'not-kept',
       ...(await openCampaignSharedData(this.#components.blocks, campaign)),
@@ -157,11 +157,11 @@ export class ResultChecker {
     return this.#started
   }
 
-  #module({ signed: { id }, state }: Campaign): ReturnType<typeof admitChecker> {
+  #module({ signed: { id }, state }: Campaign): ReturnType<typeof prepareCheckerModule> {
     const known = this.#modules.get(id)
     if (known !== undefined) return known
     const module = this.#components.journal.blob(id, state.config.check as Digest)
-    const admitted = admitChecker(module ?? new Uint8Array())
+    const admitted = prepareCheckerModule(module ?? new Uint8Array())
     this.#modules.set(id, admitted)
     return admitted
   }
@@ -171,7 +171,7 @@ export class ResultChecker {
  * Validates and instruments a checker module.
  * @throws AskeeError `compute/spec`, `wasm/*` if the module cannot run
  */
-export async function admitChecker(
+export async function prepareCheckerModule(
   module: Uint8Array,
 ): Promise<{ readonly bytes: Uint8Array; readonly memoryBytes: number }> {
   if (module.byteLength > MAX_MODULE_BYTES) {
@@ -190,7 +190,7 @@ function memoryOf({ memory }: Admission): number {
  * Encodes a checker's input as three parts: the length of the task's input (4 bytes, little-endian), that input, and the
  * output.
  */
-export function checkerInput(input: Uint8Array, answer: Uint8Array): Uint8Array {
+export function encodeCheckerInput(input: Uint8Array, answer: Uint8Array): Uint8Array {
   const length = new Uint8Array(4)
   new DataView(length.buffer).setUint32(0, input.byteLength, true)
   return concat(length, input, answer)

@@ -14,7 +14,7 @@ import {
 import type { LeaseRecord } from '../coordinator/state.ts'
 import { allowsSingleNodeCheckpoints } from '../protocol/manifest.ts'
 import { checkpointSchema, type LegacyCheckpointRef } from '../protocol/messages.ts'
-import { MAX_CHECKPOINT_BYTES, PROTOCOL_LIMITS, PROTOCOLS } from '../protocol/names.ts'
+import { MAX_LEGACY_CHECKPOINT_BYTES, PROTOCOL_LIMITS, PROTOCOLS } from '../protocol/names.ts'
 import type { Campaign } from './campaign.ts'
 import type { CoordinatorLoop } from './loop.ts'
 
@@ -106,7 +106,7 @@ export class LegacyCheckpoints {
       // The mesh reads the local store first, so a node could name a private block and have it served to the next one.
       if (node !== mesh.self && (await blocks.has(saved.checkpoint))) return
       const { signal } = campaign.abort
-      const options = { providers: [node], maxBytes: MAX_CHECKPOINT_BYTES, signal }
+      const options = { providers: [node], maxBytes: MAX_LEGACY_CHECKPOINT_BYTES, signal }
       await mesh.getBlock(saved.checkpoint, options)
       // The campaign ended meanwhile, so nothing would unpin the block.
       if (campaign.state.phase !== 'running') return

@@ -19,11 +19,11 @@ import type { CoordinatorEffect } from '../coordinator/events.ts'
 import type { LeaseRecord } from '../coordinator/state.ts'
 import type { DisputeOutcome } from '../coordinator/types.ts'
 import { type Divergence, narrowDivergence, nextBisectionPoints, type Pair } from '../disputes/bisect.ts'
-import { encodeProof, type FraudProof, verifyFraud } from '../disputes/proof.ts'
+import { encodeFraudProof, type FraudProof, verifyFraudProof } from '../disputes/proof.ts'
 import { finalTracePoint } from '../disputes/replay.ts'
 import { traceAnswerSchema } from '../protocol/messages.ts'
 import { INLINE_INPUT_BYTES, PROTOCOL_LIMITS, PROTOCOLS } from '../protocol/names.ts'
-import { refusalCode } from '../protocol/refusal.ts'
+import { refusalCodeOf } from '../protocol/refusal.ts'
 import { type TracePoint, verifyTrace } from '../protocol/trace.ts'
 import { Semaphore } from '../semaphore.ts'
 import { type Campaign, readInput } from './campaign.ts'
@@ -176,7 +176,7 @@ export class DisputeResolver {
     const guilty: DisputeOutcome['guilty'][number][] = []
     for (const [index, { lease }] of parties.entries()) {
       const trace = traces[index]
-      const proof = encodeProof({
+      const proof = encodeFraudProof({
         v: 1,
         manifest: campaign.signed.bytes,
         module: bytes,
@@ -184,7 +184,7 @@ export class DisputeResolver {
         from: state && trace ? { state, trace } : null,
         said: signedClaims[index] as SignedClaim,
       })
-      const isProven = await verifyFraud(proof, executor).then(
+      const isProven = await verifyFraudProof(proof, executor).then(
         () => true,
         (error: unknown) => {
           if (errorCode(error) === 'compute/no-fraud') return false
@@ -294,7 +294,7 @@ export class DisputeResolver {
         if (answer.document !== null) return verifyAnswer(answer.document, answer.state, lease.node, question)
       } catch (error) {
         signal.throwIfAborted()
-        reason = refusalCode(error)
+        reason = refusalCodeOf(error)
         // No node is at fault; more replicas decide the task.
         if (reason === 'compute/large-state') throw error
         const isBusy = reason === 'compute/busy'

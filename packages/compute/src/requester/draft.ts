@@ -1,12 +1,12 @@
 import { type Digest, digestOf, type Timestamp } from '@askee/core'
 import type { CampaignRequest } from '../api.ts'
 import type { CoordinatorConfig, CoordinatorPolicy } from '../coordinator/state.ts'
-import { putPinned } from '../pinned-block.ts'
+import { storeAndPinBlock } from '../pinned-block.ts'
 import type { SignedManifest } from '../protocol/manifest.ts'
 import { BASELINE_MAX_MODULE_BYTES } from '../protocol/names.ts'
 import type { Semaphore } from '../semaphore.ts'
 import { encodeInputList } from './campaign.ts'
-import { admitChecker } from './checking.ts'
+import { prepareCheckerModule } from './checking.ts'
 import type { RequesterComponents } from './components.ts'
 import { storeInputs } from './inputs.ts'
 import { pinCompleteImage } from './shared-image.ts'
@@ -15,10 +15,10 @@ import {
   assertOptionsAllowChecker,
   buildCoordinatorConfig,
   buildSignedManifest,
-  checkModule,
   createAdaptivePolicy,
   createRefereePolicy,
   isDisputable,
+  validateTaskModule,
   withZkProofVerifier,
 } from './submit.ts'
 
@@ -52,11 +52,11 @@ export async function prepareCampaign(
   const spec = asked.prove === undefined ? asked : withZkProofVerifier(asked, prover)
   const adaptive = createAdaptivePolicy(random, spec)
   const referee = checkExecutor && createRefereePolicy(random, spec)
-  const admission = await admissions.use(1, () => checkModule(spec))
+  const admission = await admissions.use(1, () => validateTaskModule(spec))
   const { check } = spec
   if (check !== undefined) {
     assertOptionsAllowChecker(spec, checkExecutor !== undefined)
-    if (spec.prove === undefined) await admissions.use(1, () => admitChecker(check))
+    if (spec.prove === undefined) await admissions.use(1, () => prepareCheckerModule(check))
   }
   const { digests, small, unpin, largest } = await storeInputs(components, inputs)
   try {
@@ -67,7 +67,7 @@ export async function prepareCampaign(
     const about = { list: digestOf(list), count: digests.length, largest }
     const signed = buildSignedManifest(components, spec, about, admission, submitted, adaptive?.secret)
     for (const bytes of [spec.module, list]) {
-      unpin.push(await putPinned(blocks, bytes, (block) => mesh.putBlock(block)))
+      unpin.push(await storeAndPinBlock(blocks, bytes, (block) => mesh.putBlock(block)))
     }
     const checker = check === undefined ? [] : [[digestOf(check), check] as const]
     const disputes = isDisputable(spec, largest) && referee !== undefined

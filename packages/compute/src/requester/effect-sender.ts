@@ -12,7 +12,7 @@ import {
 import type { Identity } from '@askee/keys'
 import type { CoordinatorEffect } from '../coordinator/events.ts'
 import { monitorLease, renewLease, stopMonitoring } from '../coordinator/liveness.ts'
-import { MAX_RECEIPTS, signSettlement } from '../protocol/documents.ts'
+import { MAX_RECEIPTS_PER_DOCUMENT, signSettlement } from '../protocol/documents.ts'
 import { baseManifestOf } from '../protocol/manifest.ts'
 import { assignAnswerSchema } from '../protocol/messages.ts'
 import {
@@ -22,7 +22,7 @@ import {
   MAX_MESSAGE_BYTES,
   PROTOCOLS,
 } from '../protocol/names.ts'
-import { refusalCode } from '../protocol/refusal.ts'
+import { refusalCodeOf } from '../protocol/refusal.ts'
 import type { AgreedCheckpoints } from './agreed-checkpoints.ts'
 import { BatchQueue } from './batch-queue.ts'
 import type { Campaign } from './campaign.ts'
@@ -184,7 +184,7 @@ export class EffectSender {
         this.#loop.post(campaign, { type: 'refused', now, node, refusals: answer.refused })
       } else this.#loop.touch(campaign)
     } catch (error) {
-      const code = refusalCode(error)
+      const code = refusalCodeOf(error)
       this.#components.logger.debug({ campaign: campaign.signed.id, node, code }, 'assignment not delivered')
       if (code.startsWith('consent/') || code === 'compute/busy') {
         const refusals = leases.map(({ lease }) => ({ lease, code }))
@@ -214,7 +214,7 @@ export class EffectSender {
         break
       } catch (error) {
         // The requester has recorded the credit, and the worker drops the lease when it expires.
-        if (this.#components.clock.monotonic() >= until || refusalCode(error).startsWith('compute/')) break
+        if (this.#components.clock.monotonic() >= until || refusalCodeOf(error).startsWith('compute/')) break
         await this.#pause(campaign)
       }
     }
@@ -260,5 +260,5 @@ function fullBatch(queue: readonly unknown[]): number {
 }
 
 function revealBatch(queue: readonly unknown[]): number {
-  return Math.min(queue.length, MAX_RECEIPTS)
+  return Math.min(queue.length, MAX_RECEIPTS_PER_DOCUMENT)
 }

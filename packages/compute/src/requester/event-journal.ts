@@ -6,7 +6,7 @@ import { serializeStateRecords } from '../coordinator/records.ts'
 import {
   type CoordinatorConfig,
   type CoordinatorState,
-  initialState,
+  initialCoordinatorState,
   type LeaseRecord,
 } from '../coordinator/state.ts'
 import type { RecordKey } from '../coordinator/types.ts'
@@ -42,7 +42,7 @@ class EventReader {
   constructor(database: Database, campaign: CampaignId, config: CoordinatorConfig) {
     this.#database = database
     this.#campaign = campaign
-    this.state = initialState(config)
+    this.state = initialCoordinatorState(config)
   }
 
   read(): this {

@@ -29,12 +29,12 @@ import {
 import { baseManifestOf, isFromFuture, requiredFeatures } from '../protocol/manifest.ts'
 import {
   type CommitMessage,
-  commitSchema,
+  commitmentMessageSchema,
   heartbeatSchema,
   type OfferWithFeatures,
   offerSchema,
   offerWithFeaturesSchema,
-  pausedSchema,
+  pausedNoticeSchema,
 } from '../protocol/messages.ts'
 import { MAX_MESSAGE_BYTES, PROTOCOL_LIMITS, PROTOCOLS } from '../protocol/names.ts'
 import { requiredLimits } from '../protocol/task-limits.ts'
@@ -48,7 +48,7 @@ export type ConsentListener = (
   agreed: { readonly consent: string; readonly expires: Timestamp; readonly conduct: 'told' | 'kept' },
 ) => void
 
-export interface HandlerComponents {
+export interface RequesterHandlerComponents {
   readonly mesh: Mesh
   readonly clock: Clock
   readonly verifyToken: TokenVerifier
@@ -67,7 +67,7 @@ export interface HandlerComponents {
 }
 
 /** Registers the handlers for workers' messages. The returned function unregisters them. */
-export function registerRequesterHandlers(components: HandlerComponents): () => void {
+export function registerRequesterHandlers(components: RequesterHandlerComponents): () => void {
   const { mesh } = components
   const closers = [
     mesh.handle(PROTOCOLS.offer, PROTOCOL_LIMITS.offer, async ({ from, body }) => {
@@ -81,7 +81,7 @@ export function registerRequesterHandlers(components: HandlerComponents): () => 
       return encode({ features: [...FEATURES] })
     }),
     mesh.handle(PROTOCOLS.paused, PROTOCOL_LIMITS.paused, async ({ from, body }) => {
-      const notice = decode(body, pausedSchema, PROTOCOL_LIMITS.paused.maxRequestBytes)
+      const notice = decode(body, pausedNoticeSchema, PROTOCOL_LIMITS.paused.maxRequestBytes)
       const { turnedAway } = running(components, notice.campaign)
       await components.verifyToken(notice.token, { subject: from, audience: mesh.self })
       if (turnedAway.size < components.maxNodes) turnedAway.set(from, 'paused')
@@ -102,7 +102,7 @@ export function registerRequesterHandlers(components: HandlerComponents): () => 
   }
 }
 
-function running(components: HandlerComponents, id: CampaignId): Campaign {
+function running(components: RequesterHandlerComponents, id: CampaignId): Campaign {
   const campaign = components.find(id)
   if (campaign === undefined)
     throw new AskeeError('compute/unknown-campaign', `no campaign ${id} is run here`)
@@ -114,7 +114,7 @@ function running(components: HandlerComponents, id: CampaignId): Campaign {
 
 /** Validates a node's offer and consent, and registers the node for the campaign (CMP-10). */
 async function handleOffer(
-  components: HandlerComponents,
+  components: RequesterHandlerComponents,
   from: NodeId,
   offer: Omit<OfferWithFeatures, 'v'>,
 ): Promise<void> {
@@ -203,7 +203,7 @@ async function handleOffer(
  * @throws AskeeError `compute/claims`
  */
 async function assertSoftware(
-  { mesh, random, version }: HandlerComponents,
+  { mesh, random, version }: RequesterHandlerComponents,
   from: NodeId,
   { features, capabilities }: Pick<OfferWithFeatures, 'features' | 'capabilities'>,
 ): Promise<void> {
@@ -231,12 +231,12 @@ function nodeToEvict({ state }: Campaign, maxNodes: number): NodeId | null {
 
 /** Handles a worker's commitments. They are acknowledged only once they are on disk, so that a restart cannot lose them. */
 async function handleCommit(
-  components: HandlerComponents,
+  components: RequesterHandlerComponents,
   from: NodeId,
   body: Uint8Array,
 ): Promise<Uint8Array> {
   assertKnown(components, from)
-  const message = decode(body, commitSchema, MAX_MESSAGE_BYTES)
+  const message = decode(body, commitmentMessageSchema, MAX_MESSAGE_BYTES)
   const campaign = components.find(message.campaign)
   if (campaign !== undefined) assertRegistered(campaign, from)
   if (campaign?.state.phase !== 'running') return encode({ drop: leasesToDrop(message, from, campaign) })
@@ -297,7 +297,7 @@ function leasesToDrop(message: CommitMessage, from: NodeId, campaign: Campaign |
   return [...failed, ...(campaign === undefined ? committed : leasesNotHeld(campaign, from, committed))]
 }
 
-function handleHeartbeat(components: HandlerComponents, from: NodeId, body: Uint8Array): Uint8Array {
+function handleHeartbeat(components: RequesterHandlerComponents, from: NodeId, body: Uint8Array): Uint8Array {
   assertKnown(components, from)
   const message = decode(body, heartbeatSchema, MAX_MESSAGE_BYTES)
   const drop: LeaseId[] = []
@@ -325,7 +325,7 @@ function handleHeartbeat(components: HandlerComponents, from: NodeId, body: Uint
  * Handles a worker's notice that its tasks are frozen. Other nodes may take the tasks over, but the worker's result still
  * counts if it arrives before the decision.
  */
-function handleFrozen(components: HandlerComponents, from: NodeId, body: Uint8Array): Uint8Array {
+function handleFrozen(components: RequesterHandlerComponents, from: NodeId, body: Uint8Array): Uint8Array {
   assertKnown(components, from)
   const message = decode(body, heartbeatSchema, MAX_MESSAGE_BYTES)
   const drop: LeaseId[] = []
@@ -347,7 +347,7 @@ function handleFrozen(components: HandlerComponents, from: NodeId, body: Uint8Ar
 }
 
 /** Throws if the sender has not registered. Called before decoding a message, which may be up to 1 MiB long (NET-5). */
-function assertKnown({ isRegistered }: HandlerComponents, from: NodeId): void {
+function assertKnown({ isRegistered }: RequesterHandlerComponents, from: NodeId): void {
   if (!isRegistered(from)) {
     throw new AskeeError('compute/not-registered', `${from} has not offered itself for any campaign`)
   }

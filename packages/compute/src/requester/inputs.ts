@@ -8,7 +8,7 @@ import {
   type Mesh,
   type Timers,
 } from '@askee/core'
-import { putPinned } from '../pinned-block.ts'
+import { storeAndPinBlock } from '../pinned-block.ts'
 import { INLINE_INPUT_BYTES, MAX_INPUT_BYTES } from '../protocol/names.ts'
 
 /**
@@ -67,7 +67,7 @@ export async function storeInputs(
     } else if (typeof input === 'string') {
       unpin.push(blocks.pin(input))
       if (!(await blocks.has(input))) throw missing(index, digest)
-    } else unpin.push(await putPinned(blocks, input, (block) => mesh.putBlock(block)))
+    } else unpin.push(await storeAndPinBlock(blocks, input, (block) => mesh.putBlock(block)))
     return digest
   }
   try {

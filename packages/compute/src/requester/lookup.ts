@@ -1,7 +1,7 @@
 import { AskeeError, type CampaignId } from '@askee/core'
 
 /** The fields used to look up a campaign and to name it in errors. */
-export interface CampaignIdentity {
+export interface CampaignLookupFields {
   readonly signed: { readonly id: CampaignId; readonly manifest: { readonly purpose: string } }
 }
 
@@ -15,7 +15,7 @@ const LISTED_ID_LENGTH = 12
  * Finds a campaign by its id or a unique prefix of it.
  * @throws AskeeError `compute/unknown-campaign`, `compute/ambiguous-campaign`
  */
-export function findCampaign<C extends CampaignIdentity>(
+export function findCampaign<C extends CampaignLookupFields>(
   campaigns: ReadonlyMap<CampaignId, C>,
   id: string,
 ): C {

@@ -1,5 +1,5 @@
 import { AskeeError, type BlockStore, type CampaignId, type Digest } from '@askee/core'
-import { putPinned } from '../pinned-block.ts'
+import { storeAndPinBlock } from '../pinned-block.ts'
 import type { JournalAttachments } from './campaign.ts'
 import type { Journal } from './journal.ts'
 
@@ -42,7 +42,7 @@ export class OutputStore {
     try {
       return {
         attachments: { files: [digest] },
-        release: await putPinned(files, bytes, () => files.put(bytes, digest)),
+        release: await storeAndPinBlock(files, bytes, () => files.put(bytes, digest)),
       }
     } catch (cause) {
       throw new AskeeError('compute/journal', 'an output could not be written', {}, { cause })

@@ -22,12 +22,12 @@ import type { Campaign } from './campaign.ts'
 import type { Journal } from './journal.ts'
 
 /** The campaign data that reports need, from memory or from the journal. */
-export type ReportSource = Pick<Campaign, 'signed' | 'state' | 'submitted'> &
+export type CampaignReportInput = Pick<Campaign, 'signed' | 'state' | 'submitted'> &
   Partial<Pick<Campaign, 'turnedAway'>>
 
 /** Summarizes a campaign for a list, without outputs or evidence. */
 export function buildCampaignSummary(
-  { signed, state, submitted, turnedAway }: ReportSource,
+  { signed, state, submitted, turnedAway }: CampaignReportInput,
   now: Timestamp,
 ): CampaignSummary {
   const failing = state.tasks.filter(({ failures, outcome }) => failures && outcome?.kind !== 'accepted')
@@ -73,7 +73,7 @@ export function buildCampaignReport(
 /** Builds a campaign's report without its outputs. */
 export function buildCampaignOverview(
   journal: Journal,
-  campaign: ReportSource,
+  campaign: CampaignReportInput,
   now: Timestamp,
 ): CampaignOverview {
   const { signed, state, submitted, turnedAway } = campaign
@@ -100,7 +100,7 @@ export function buildCampaignOverview(
 
 /** Builds one task's report without its output. */
 export function buildTaskOverview(
-  campaign: Pick<ReportSource, 'signed' | 'state'>,
+  campaign: Pick<CampaignReportInput, 'signed' | 'state'>,
   task: TaskRecord,
   index: number,
 ): TaskOverview {
@@ -142,7 +142,7 @@ function resultOf({ output, trap, fuel }: Vote): NonNullable<TaskOverview['resul
 /** Builds an accusation with its evidence from the journal. The accused node's own documents come first. */
 export function buildAccusation(
   journal: Journal,
-  campaign: Pick<ReportSource, 'signed'>,
+  campaign: Pick<CampaignReportInput, 'signed'>,
   record: AccusationRecord,
 ): Accusation {
   const { id } = campaign.signed

@@ -12,7 +12,7 @@ import type {
 } from '../api.ts'
 import type { CoordinatorEffect } from '../coordinator/events.ts'
 import { monitorLease } from '../coordinator/liveness.ts'
-import { initialState } from '../coordinator/state.ts'
+import { initialCoordinatorState } from '../coordinator/state.ts'
 import { verifyManifest } from '../protocol/manifest.ts'
 import { sharedImageOf } from '../protocol/shared-image.ts'
 import { Semaphore } from '../semaphore.ts'
@@ -43,7 +43,7 @@ import {
   buildCampaignOverview,
   buildCampaignReport,
   buildTaskOverview,
-  type ReportSource,
+  type CampaignReportInput,
 } from './report.ts'
 import { createJournalReputation } from './reputation.ts'
 import { pinImage } from './shared-image.ts'
@@ -178,7 +178,7 @@ class JournalingRequester implements Requester {
       const written = { id: signed.id, manifest: signed.bytes, submitted }
       await this.#runCooperatively(journal.create(written, config, blobs))
       const routes = this.#routes.open(signed.manifest.kind)
-      const about = { signed, inputs, submitted, state: initialState(config), routes }
+      const about = { signed, inputs, submitted, state: initialCoordinatorState(config), routes }
       const campaign = createCampaign(about, this.#init.silence)
       campaign.chunks = draft.chunks
       // One by one: a spread of 100,000 arguments can overflow the stack.
@@ -295,7 +295,7 @@ class JournalingRequester implements Requester {
     return this.#services
   }
 
-  #read(id: CampaignId): ReportSource {
+  #read(id: CampaignId): CampaignReportInput {
     return runToEnd(this.#campaigns.read(id, this.#started().journal))
   }
 

@@ -3,8 +3,8 @@ import type { Reveal } from '../coordinator/events.ts'
 import { type Receipt, type Receipts, verifyReceipts } from '../protocol/documents.ts'
 import { revealAnswerSchema } from '../protocol/messages.ts'
 import { MAX_MESSAGE_BYTES } from '../protocol/names.ts'
-import { claimDigest } from '../protocol/result.ts'
-import { programDigest } from '../protocol/shared-image.ts'
+import { digestOfClaim } from '../protocol/result.ts'
+import { programDigestOf } from '../protocol/shared-image.ts'
 import type { Campaign } from './campaign.ts'
 
 export interface RevealResponse {
@@ -78,7 +78,7 @@ function matchesLease(campaign: Campaign, node: NodeId, receipts: Receipts, rece
     receipts.node === node &&
     receipts.consent === lease.consent &&
     receipts.campaign === id &&
-    receipts.module === programDigest(manifest) &&
+    receipts.module === programDigestOf(manifest) &&
     receipt.task === lease.task &&
     receipt.input === campaign.inputs[lease.task] &&
     receipt.fuel <= manifest.resources.fuel
@@ -90,7 +90,7 @@ function asReveal({ v, module }: Receipts, receipt: Receipt): Reveal {
   return {
     lease,
     vote: { output, trap, fuel: fuel.toString() },
-    claim: claimDigest({ module, input, output, trap, fuel }),
+    claim: digestOfClaim({ module, input, output, trap, fuel }),
     nonce: toHex(nonce),
     ...(v === 2 && { isResumed: true }),
   }

@@ -11,7 +11,7 @@ import {
 import type { Reveal } from '../coordinator/events.ts'
 import { isInContact } from '../coordinator/liveness.ts'
 import { BASELINE_MAX_OUTPUT_BYTES, MAX_REVEAL_OUTPUT_BYTES } from '../protocol/names.ts'
-import { refusalCode } from '../protocol/refusal.ts'
+import { refusalCodeOf } from '../protocol/refusal.ts'
 import { SLOWEST_BYTES_PER_MS } from '../protocol/task-limits.ts'
 import { Semaphore } from '../semaphore.ts'
 import type { Campaign, JournalAttachments } from './campaign.ts'
@@ -79,7 +79,7 @@ export class RevealCollector {
         // A worker that reveals nothing would otherwise be asked forever.
         else if (before > 0) throw new AskeeError('compute/withheld', 'the worker revealed nothing')
       } catch (error) {
-        const code = refusalCode(error)
+        const code = refusalCodeOf(error)
         // This node is shutting down, which is not the worker's fault.
         if (code === 'mesh/stopped' || code === 'compute/stopped') return
         if (this.#isFinal(campaign, node, code, clock.monotonic() - since)) {

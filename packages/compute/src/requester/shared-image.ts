@@ -1,14 +1,14 @@
 import { AskeeError, type BlockStore, type Digest } from '@askee/core'
 import { MAX_SHARED_BYTES } from '@askee/sandbox'
 import { splitStream } from '@askee/store'
-import { putPinned } from '../pinned-block.ts'
+import { storeAndPinBlock } from '../pinned-block.ts'
 import {
-  chunkBytes,
   encodeChunkList,
   IMAGE_CHUNK_BYTES,
   type ImageRef,
   imageNotStoredError,
-  storedChunks,
+  readChunkDigests,
+  sizeOfChunk,
 } from '../protocol/shared-image.ts'
 
 /** Number of chunks written concurrently, so that their disk syncs overlap. */
@@ -29,7 +29,7 @@ export async function storeImage(
   const unpin: (() => void)[] = []
   const writes: Promise<void>[] = []
   const write = async (chunk: Uint8Array, index: number): Promise<void> => {
-    unpin.push(await putPinned(blocks, chunk, async () => (chunks[index] = await blocks.put(chunk))))
+    unpin.push(await storeAndPinBlock(blocks, chunk, async () => (chunks[index] = await blocks.put(chunk))))
   }
   try {
     let received = 0
@@ -76,11 +76,11 @@ export async function pinImage(
   unpin: (() => void)[],
 ): Promise<{ readonly chunks: readonly Digest[]; readonly isComplete: boolean }> {
   unpin.push(blocks.pin(image.digest))
-  const chunks = await storedChunks(blocks, image)
+  const chunks = await readChunkDigests(blocks, image)
   let isComplete = true
   for (const [index, chunk] of chunks.entries()) {
     unpin.push(blocks.pin(chunk))
-    isComplete &&= (await blocks.sizeOf(chunk)) === chunkBytes(image, index)
+    isComplete &&= (await blocks.sizeOf(chunk)) === sizeOfChunk(image, index)
   }
   return { chunks, isComplete }
 }

@@ -24,11 +24,11 @@ import type { CoordinatorConfig, CoordinatorPolicy } from '../coordinator/state.
 import type { AdaptivePolicy, RefereePolicy } from '../coordinator/types.ts'
 import type { Feature } from '../protocol/features.ts'
 import {
+  chooseManifestVersion,
   enginePolicyOf,
   extendManifest,
   MAX_CAMPAIGN_DURATION,
   MAX_DURATION_BY_KIND,
-  manifestVersion,
   type SignedManifest,
   signManifest,
 } from '../protocol/manifest.ts'
@@ -53,7 +53,7 @@ const admissions = new BoundedMap<string, Admission>(16)
  * Validates a task module.
  * @throws AskeeError `compute/spec`, or the admission error of a module that no node would run
  */
-export async function checkModule({
+export async function validateTaskModule({
   module,
   resources,
 }: Pick<CampaignSpec, 'module' | 'resources'>): Promise<Admission> {
@@ -104,7 +104,7 @@ export function buildSignedManifest(
   if (admission.deepStack) needs.push('deep-stack')
   if (spec.prove === 'factors') needs.push(FACTORS_PROOF_FEATURE)
   const signed = signManifest(components.identity, {
-    ...manifestVersion(spec.engines ?? 'any', needs),
+    ...chooseManifestVersion(spec.engines ?? 'any', needs),
     requester: components.identity.id as NodeId,
     purpose: spec.purpose,
     kind: spec.kind,

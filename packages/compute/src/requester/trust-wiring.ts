@@ -14,7 +14,7 @@ export type TrustComponents = Required<
   Pick<RequesterComponents, 'trusted' | 'familiar' | 'stopped' | 'mayWork' | 'reputation'>
 >
 
-export function trustComponents(trust: TrustRecords): TrustComponents {
+export function createTrustComponents(trust: TrustRecords): TrustComponents {
   return {
     trusted: trust.trusted,
     familiar: trust.familiar,
@@ -39,7 +39,7 @@ export function createTrustRouting(trust: TrustRecords): Router {
  * Returns a listener that records campaign events as observations of the workers.
  * @param signer returns the node that signed a piece of evidence
  */
-export function trustObserver(
+export function createTrustObserver(
   trust: Pick<TrustRecords, 'observe' | 'accuse'>,
   clock: Pick<Clock, 'monotonic'>,
   signer: (document: Uint8Array) => NodeId = readDocumentSigner,

@@ -1,5 +1,5 @@
 import type { CampaignId, NodeId } from '@askee/core'
-import { type CapacityUsage, emptyUsage, type WorkerLease, type WorkerState } from './state.ts'
+import { type CapacityUsage, createEmptyUsage, type WorkerLease, type WorkerState } from './state.ts'
 
 /** Fixed overhead in bytes of a lease and its result. */
 export const LEASE_OVERHEAD_BYTES = 1024
@@ -18,7 +18,7 @@ export function errorCodeIfFull(
 ): string | null {
   if (state.liveTasks.has(taskKey(campaign, task))) return 'compute/duplicate'
   const { queue, held, heldBytes, share } = state.config
-  const own = state.usage.get(requester) ?? emptyUsage()
+  const own = state.usage.get(requester) ?? createEmptyUsage()
   const fits = (usage: CapacityUsage, part: number): boolean =>
     usage.live < Math.floor(queue * part) &&
     usage.held < Math.floor(held * part) &&
@@ -26,8 +26,8 @@ export function errorCodeIfFull(
   return fits(state.total, 1) && fits(own, share) ? null : 'compute/busy'
 }
 
-export function addUsage(state: WorkerState, lease: WorkerLease): void {
-  const own = state.usage.get(lease.requester) ?? emptyUsage()
+export function addLeaseUsage(state: WorkerState, lease: WorkerLease): void {
+  const own = state.usage.get(lease.requester) ?? createEmptyUsage()
   state.usage.set(lease.requester, own)
   for (const usage of [own, state.total]) {
     usage.live++

@@ -15,7 +15,7 @@ import {
 } from '@askee/core'
 import { VOLUNTEER_MEMORY_LIMIT_CODE } from '../coordinator/failures.ts'
 import {
-  decodeIndex,
+  decodeChunkIndex,
   joinCheckpoint,
   MAX_CHUNK_BYTES,
   MAX_CHUNK_INDEX_BYTES,
@@ -29,7 +29,7 @@ import {
   type ProgressReport,
   progressAnswerSchema,
 } from '../protocol/messages.ts'
-import { MAX_CHECKPOINT_BYTES, PROTOCOL_LIMITS, PROTOCOLS } from '../protocol/names.ts'
+import { MAX_LEGACY_CHECKPOINT_BYTES, PROTOCOL_LIMITS, PROTOCOLS } from '../protocol/names.ts'
 import type { StoredCheckpoint } from './checkpoint-store.ts'
 import type { ConsentBandwidth } from './consent-bandwidth.ts'
 import type { ConsentCheckedOperations, Permit } from './gated-work.ts'
@@ -86,7 +86,9 @@ export class CheckpointExchange {
     const { manifest } = permit
     const isWanted =
       allowsSingleNodeCheckpoints(manifest) && this.#components.supports(manifest.requester, 'checkpoints')
-    return isWanted && !this.acceptsProgress(permit) && bytes <= MAX_CHECKPOINT_BYTES ? 'whole' : 'chunks'
+    return isWanted && !this.acceptsProgress(permit) && bytes <= MAX_LEGACY_CHECKPOINT_BYTES
+      ? 'whole'
+      : 'chunks'
   }
 
   /**
@@ -105,10 +107,10 @@ export class CheckpointExchange {
     try {
       // Machines differ in speed, so the time that others spent does not count against the limit here.
       if ('checkpoint' in saved) {
-        const checkpoint = await fetch(saved.checkpoint, MAX_CHECKPOINT_BYTES)
+        const checkpoint = await fetch(saved.checkpoint, MAX_LEGACY_CHECKPOINT_BYTES)
         return { checkpoint, fuel: 0n as Fuel, spent: 0, inherited: null }
       }
-      const chunks = decodeIndex(await fetch(saved.index, MAX_CHUNK_INDEX_BYTES))
+      const chunks = decodeChunkIndex(await fetch(saved.index, MAX_CHUNK_INDEX_BYTES))
       if (totalBytes(chunks) > maxBytes) {
         throw new AskeeError(
           VOLUNTEER_MEMORY_LIMIT_CODE,

@@ -22,7 +22,7 @@ export const MIN_CPU_TIME_TO_CHECKPOINT: Milliseconds = 500
  * points.
  * @param last the checkpoint that the task resumes from
  */
-export function nextCheckpoint(
+export function planNextCheckpoint(
   { checkpointPeriod, checkpointFuel }: CheckpointPolicy,
   last: { readonly fuel: bigint; readonly bytes: number } = { fuel: 0n, bytes: 0 },
 ): { readonly stopAt: Fuel; readonly period: Milliseconds } {

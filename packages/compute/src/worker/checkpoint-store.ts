@@ -1,6 +1,6 @@
 import { type Clock, CooperativeYield, type Digest, digestOf, type Timers } from '@askee/core'
 import type { Checkpoint } from '@askee/sandbox'
-import { type Chunk, encodeIndex, splitCheckpoint } from '../protocol/checkpoint-index.ts'
+import { type Chunk, encodeChunkIndex, splitCheckpoint } from '../protocol/checkpoint-index.ts'
 import type { ConsentCheckedOperations, Permit } from './gated-work.ts'
 
 /** A reference-counted checkpoint in the block store. Its blocks are pinned until the last reference is released. */
@@ -62,7 +62,7 @@ export class CheckpointStore {
       for (const bytes of form === 'whole' ? [checkpoint] : splitCheckpoint(checkpoint)) {
         chunks.push({ digest: await put(bytes), bytes: bytes.byteLength })
       }
-      return { index: await put(encodeIndex(chunks)), chunks, retain: () => void holders++, release }
+      return { index: await put(encodeChunkIndex(chunks)), chunks, retain: () => void holders++, release }
     } catch (error) {
       release('delete')
       throw error

@@ -2,8 +2,8 @@ import type { ConsentErrorCode, ConsentLimits } from '@askee/consent'
 import { AskeeError, type Digest, type LeaseId } from '@askee/core'
 import type { StorageUse } from '../api.ts'
 import { INLINE_OUTPUT_BYTES } from '../protocol/names.ts'
-import { chunkListBytes, IMAGE_CHUNK_BYTES } from '../protocol/shared-image.ts'
-import { type ConsentStorageComponents, type Reservation, StorageQuota } from './storage-quota.ts'
+import { IMAGE_CHUNK_BYTES, sizeOfChunkList } from '../protocol/shared-image.ts'
+import { type ConsentStorageComponents, type DiskReservation, StorageQuota } from './storage-quota.ts'
 
 /**
  * Enforces each consent's disk limit (CON-2). It counts modules, shared data, inputs, results, compiled code and space reserved for
@@ -59,7 +59,7 @@ export class ConsentStorage {
     const limits = consents.limitsOf(token)
     const shared =
       (sharedBytes / IMAGE_CHUNK_BYTES) * blocks.diskBytes(IMAGE_CHUNK_BYTES) +
-      chunkListBytes({ bytes: sharedBytes })
+      sizeOfChunkList({ bytes: sharedBytes })
     return limits === undefined || limits.storageBytes >= this.minimumBytes(outputBytes) + shared
   }
 
@@ -90,7 +90,7 @@ export class ConsentStorage {
    * @param promised if the block is a result, its lease; the space already reserved for that result is then used
    * @throws AskeeError `consent/storage`, `consent/unknown`
    */
-  async block(token: string, digest: Digest, bytes: number, promised?: LeaseId): Promise<Reservation> {
+  async block(token: string, digest: Digest, bytes: number, promised?: LeaseId): Promise<DiskReservation> {
     const limits = this.#limitsOf(token)
     const quota = this.#quotaOf(limits)
     const needed = this.#components.blocks.diskBytes(bytes)
@@ -105,7 +105,7 @@ export class ConsentStorage {
    * @param outputBytes the campaign's maximum result size; both must fit at once
    * @throws AskeeError `consent/storage`, `consent/storage-never` if it can never fit, `consent/unknown`
    */
-  async fetched(token: string, digest: Digest, bytes: number, outputBytes: number): Promise<Reservation> {
+  async fetched(token: string, digest: Digest, bytes: number, outputBytes: number): Promise<DiskReservation> {
     const { consent, storageBytes } = this.#limitsOf(token)
     const needed = this.#components.blocks.diskBytes(bytes) + this.resultBytes(outputBytes)
     if (needed <= storageBytes) return this.block(token, digest, bytes)
@@ -120,7 +120,7 @@ export class ConsentStorage {
    * Reserves space for a module's compiled code. Returns undefined if the code must not be cached for lack of space.
    * @param module digest of the instrumented module
    */
-  async compiled(token: string, module: Digest): Promise<Reservation | undefined> {
+  async compiled(token: string, module: Digest): Promise<DiskReservation | undefined> {
     const { executor } = this.#components
     const maxBytes = executor.mostKeptBytes?.() ?? 0
     if (maxBytes === 0) return undefined

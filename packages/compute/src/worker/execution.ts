@@ -4,8 +4,8 @@ import { surveyModule } from '@askee/wasm'
 import type { ReplayableTask } from '../disputes/replay.ts'
 import { requiresZkProof } from '../protocol/manifest.ts'
 import { INLINE_OUTPUT_BYTES, MAX_INPUT_BYTES } from '../protocol/names.ts'
-import { claimDigest, commitmentOf } from '../protocol/result.ts'
-import { programDigest } from '../protocol/shared-image.ts'
+import { commitmentOf, digestOfClaim } from '../protocol/result.ts'
+import { programDigestOf } from '../protocol/shared-image.ts'
 import type { Semaphore } from '../semaphore.ts'
 import type { ConsentCheckedOperations, Permit } from './gated-work.ts'
 import type { CommittedResult, LeaseData } from './lease-data.ts'
@@ -119,7 +119,7 @@ export async function prepareReplay(
     throw new AskeeError('wasm/missing-export', 'only a module with checkpoints has a trace')
   const input = await inputOf(components.gated, permit, data)
   return {
-    module: programDigest(manifest),
+    module: programDigestOf(manifest),
     bytes: module.bytes,
     ...(isConverted && { converted: module.digest }),
     input,
@@ -207,10 +207,10 @@ async function committed(
   { output, trap, fuel }: TaskResult,
 ): Promise<Omit<CommittedResult, 'isResumed'>> {
   const { campaign, manifest } = permit
-  const module = programDigest(manifest)
+  const module = programDigestOf(manifest)
   const outputDigest = digestOf(output)
   const nonce = nonces(campaign, lease, input)
-  const claim = claimDigest({ module, input, output: outputDigest, trap, fuel })
+  const claim = digestOfClaim({ module, input, output: outputDigest, trap, fuel })
   const stored = output.byteLength > INLINE_OUTPUT_BYTES
   const release = stored ? await gated.keep(permit, lease, output, outputDigest) : (): void => {}
   return {

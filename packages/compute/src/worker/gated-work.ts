@@ -21,12 +21,12 @@ import {
 } from '@askee/core'
 import type { Claim, Prover } from '@askee/proofs'
 import { type Execution, type ExecutionRequest, type Executor, MIN_PROCESS_BYTES } from '@askee/sandbox'
-import { putPinned } from '../pinned-block.ts'
+import { storeAndPinBlock } from '../pinned-block.ts'
 import { enginePolicyOf, type Manifest, requiredFeatures } from '../protocol/manifest.ts'
 import { requiredLimits, reservedOutputBytes } from '../protocol/task-limits.ts'
 import type { ConsentBandwidth } from './consent-bandwidth.ts'
 import type { ConsentStorage } from './consent-storage.ts'
-import type { Reservation } from './storage-quota.ts'
+import type { DiskReservation } from './storage-quota.ts'
 import { taskCpuPercent } from './task-cpu-percent.ts'
 
 const MIB = 1024 * 1024
@@ -38,7 +38,7 @@ const COMPRESSING_FEATURES = ['shared-data', 'large-modules']
 /** A diagnostics channel for task starts and ends. It has no subscribers in production. */
 const runs = channel('askee:consent')
 
-export interface GatedWorkComponents {
+export interface ConsentCheckedComponents {
   readonly mesh: Mesh
   /** The block store that holds large outputs until they are revealed. */
   readonly blocks: BlockStore
@@ -78,14 +78,14 @@ export function toWorkRequest(manifest: Manifest, reputation: (requester: NodeId
  * any wait (CON-1). test/meta/consent-gate.test.ts checks that no other worker code bypasses it.
  */
 export class ConsentCheckedOperations {
-  readonly #components: GatedWorkComponents
+  readonly #components: ConsentCheckedComponents
   /**
    * Downloads in progress of blocks that the requester has not supplied before, keyed by requester and digest. Until such a
    * download succeeds, the requester's tasks may not use a copy that was stored for someone else.
    */
   readonly #unproven = new Map<string, Set<object>>()
 
-  constructor(components: GatedWorkComponents) {
+  constructor(components: ConsentCheckedComponents) {
     this.#components = components
   }
 
@@ -138,7 +138,7 @@ export class ConsentCheckedOperations {
     const downloads = this.#unproven.get(key) ?? new Set()
     const download = {}
     if (skipLocal) this.#unproven.set(key, downloads.add(download))
-    let reservation: Reservation | undefined
+    let reservation: DiskReservation | undefined
     try {
       const block = await mesh.getBlock(digest, {
         skipLocal,
@@ -248,7 +248,7 @@ export class ConsentCheckedOperations {
     }
     try {
       // Stored without announcing it: the digest would leak the result before the reveal.
-      unpin = await putPinned(blocks, bytes, () => blocks.put(bytes, digest))
+      unpin = await storeAndPinBlock(blocks, bytes, () => blocks.put(bytes, digest))
     } catch (error) {
       release()
       throw error
@@ -353,7 +353,7 @@ export class ConsentCheckedOperations {
   }
 
   /** Releases a disk reservation. Never rejects: an I/O error must not lose finished work or crash the agent. */
-  async #release(reservation: Reservation | undefined): Promise<void> {
+  async #release(reservation: DiskReservation | undefined): Promise<void> {
     try {
       await reservation?.release()
     } catch (error) {

@@ -15,11 +15,11 @@ import {
   type AssignAnswer,
   type AssignMessage,
   agreedCheckpointAssignSchema,
-  assignSchema,
+  assignmentMessageSchema,
   assignWithLegacyCheckpointSchema,
   type RevealAnswer,
   revealSchema,
-  settleSchema,
+  settlementMessageSchema,
   type TraceAnswer,
   type TraceQuestion,
   traceQuestionSchema,
@@ -76,7 +76,7 @@ export function registerWorkerHandlers(mesh: Mesh, handlers: WorkerHandlers): ()
       })
     })
   const closers = [
-    registerAssign('assign', assignSchema),
+    registerAssign('assign', assignmentMessageSchema),
     registerAssign('savedAssign', assignWithLegacyCheckpointSchema),
     registerAssign('resumeAssign', agreedCheckpointAssignSchema),
     mesh.handle(PROTOCOLS.reveal, PROTOCOL_LIMITS.reveal, async ({ from, body, signal }) => {
@@ -105,7 +105,7 @@ export function registerWorkerHandlers(mesh: Mesh, handlers: WorkerHandlers): ()
     mesh.handle(PROTOCOLS.settle, PROTOCOL_LIMITS.settle, async ({ from, body, signal }) => {
       return paced(handlers, { from, body, signal }, async (cite) => {
         assertHolds(handlers, from)
-        const { document } = decode(body, settleSchema, MAX_MESSAGE_BYTES)
+        const { document } = decode(body, settlementMessageSchema, MAX_MESSAGE_BYTES)
         const { value } = verifySettlement(document, from)
         const leases = value.settlements.map(({ lease }) => lease)
         cite(handlers.consentsOf(from, leases)[0])

@@ -1,7 +1,7 @@
 import { decode, encode, type LeaseId, type Mesh, type NodeId, type RequestOptions } from '@askee/core'
 import { dropLeasesSchema, type Heartbeat } from '../protocol/messages.ts'
 import { MAX_BATCH_ENTRIES, MAX_MESSAGE_BYTES, PROTOCOLS } from '../protocol/names.ts'
-import { refusalCode } from '../protocol/refusal.ts'
+import { refusalCodeOf } from '../protocol/refusal.ts'
 import type { WorkerLease } from './state.ts'
 
 const MAX_CAMPAIGNS = 64
@@ -22,7 +22,7 @@ export function buildHeartbeat(leases: readonly Pick<WorkerLease, 'id' | 'campai
 }
 
 /** Approximate upper bound on the size of a heartbeat and its response. A lease takes 34 bytes, a campaign 80. */
-export function heartbeatBytes(leases: number): number {
+export function estimateHeartbeatBytes(leases: number): number {
   return 512 + 40 * Math.min(leases, MAX_CAMPAIGNS * MAX_BATCH_ENTRIES)
 }
 
@@ -43,6 +43,6 @@ export async function sendHeartbeat(
   } catch (error) {
     // If this node is no longer registered, its leases are void. After any other failure the next heartbeat may get
     // through; if none does, the requester reassigns the leases.
-    return refusalCode(error) === 'compute/not-registered' ? leases.map(({ id }) => id) : []
+    return refusalCodeOf(error) === 'compute/not-registered' ? leases.map(({ id }) => id) : []
   }
 }

@@ -1,10 +1,10 @@
 import type { LeaseId, Mesh, Milliseconds, NodeId } from '@askee/core'
 import type { Feature } from '../protocol/features.ts'
 import type { ConsentBandwidth } from './consent-bandwidth.ts'
-import { heartbeatBytes, sendHeartbeat } from './heartbeat.ts'
+import { estimateHeartbeatBytes, sendHeartbeat } from './heartbeat.ts'
 import type { WorkerLease } from './state.ts'
 
-export interface HeartbeatsComponents {
+export interface HeartbeatSenderComponents {
   readonly mesh: Mesh
   readonly bandwidth: ConsentBandwidth
   readonly isHeld: (lease: LeaseId) => boolean
@@ -17,12 +17,12 @@ export interface HeartbeatsComponents {
 
 /** Sends one heartbeat per consent, listing the leases that are still held at the time of sending. */
 export class HeartbeatSender {
-  readonly #components: HeartbeatsComponents
+  readonly #components: HeartbeatSenderComponents
   readonly #timeout: Milliseconds
   /** Consents whose previous heartbeat is still waiting for bandwidth. */
   readonly #waiting = new Set<string>()
 
-  constructor(components: HeartbeatsComponents, init: { readonly requestTimeout: Milliseconds }) {
+  constructor(components: HeartbeatSenderComponents, init: { readonly requestTimeout: Milliseconds }) {
     this.#components = components
     this.#timeout = init.requestTimeout
   }
@@ -38,7 +38,7 @@ export class HeartbeatSender {
     const { bandwidth, isHeld, isFrozen, supports } = this.#components
     this.#waiting.add(consent)
     try {
-      await bandwidth.take(consent, heartbeatBytes(leases.length), 'message', { signal })
+      await bandwidth.take(consent, estimateHeartbeatBytes(leases.length), 'message', { signal })
     } catch {
       return
     } finally {

@@ -1,6 +1,6 @@
 import type { Fuel, LeaseId } from '@askee/core'
 import {
-  addUsage,
+  addLeaseUsage,
   errorCodeIfFull,
   isUncommitted,
   LEASE_OVERHEAD_BYTES,
@@ -113,7 +113,7 @@ function assigned(state: WorkerState, event: Of<'assigned'>, effects: WorkerEffe
         since: event.now,
       }
       state.leases.set(lease.id, lease)
-      addUsage(state, lease)
+      addLeaseUsage(state, lease)
       state.queued.push(offered.lease)
     } else {
       state.refused++

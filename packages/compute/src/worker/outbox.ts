@@ -14,7 +14,7 @@ import {
 } from '@askee/core'
 import type { Identity } from '@askee/keys'
 import { type Commitment, MAX_COMMITMENTS_PER_DOCUMENT, signCommitment } from '../protocol/documents.ts'
-import { type commitSchema, dropLeasesSchema } from '../protocol/messages.ts'
+import { type commitmentMessageSchema, dropLeasesSchema } from '../protocol/messages.ts'
 import { MAX_BATCH_ENTRIES, MAX_MESSAGE_BYTES, PROTOCOLS } from '../protocol/names.ts'
 
 export interface OutboxComponents {
@@ -192,7 +192,9 @@ export class Outbox {
     const campaign = this.#campaign
     const document =
       commitments.length === 0 ? null : signCommitment(identity, this.#commitmentTo(commitments))
-    const body = { v: 1, campaign, document, failed } satisfies ReturnType<typeof commitSchema.parse>
+    const body = { v: 1, campaign, document, failed } satisfies ReturnType<
+      typeof commitmentMessageSchema.parse
+    >
     try {
       const answer = await mesh.request(this.#requester, PROTOCOLS.commit, encode(body), {
         repeatable: true,

@@ -1,9 +1,9 @@
 import type { CampaignId, LeaseId } from '@askee/core'
 import type { Identity } from '@askee/keys'
-import { MAX_RECEIPTS, type Receipt, signReceipts } from '../protocol/documents.ts'
+import { MAX_RECEIPTS_PER_DOCUMENT, type Receipt, signReceipts } from '../protocol/documents.ts'
 import type { RevealAnswer } from '../protocol/messages.ts'
 import { BATCH_PAYLOAD_BYTES, INLINE_OUTPUT_BYTES, MAX_REVEAL_OUTPUT_BYTES } from '../protocol/names.ts'
-import { programDigest } from '../protocol/shared-image.ts'
+import { programDigestOf } from '../protocol/shared-image.ts'
 import type { ConsentCheckedOperations } from './gated-work.ts'
 import type { CommittedResult, LeaseData } from './lease-data.ts'
 import type { WorkerLease } from './state.ts'
@@ -39,7 +39,7 @@ export async function buildRevealResponse(
     size += inline ? outputBytes : 0
     total += outputBytes
     const full = size > BATCH_PAYLOAD_BYTES || total > MAX_REVEAL_OUTPUT_BYTES
-    if (receipts.length === MAX_RECEIPTS || (receipts.length > 0 && full)) break
+    if (receipts.length === MAX_RECEIPTS_PER_DOCUMENT || (receipts.length > 0 && full)) break
     const { manifest } = data.signed
     if (!inline && output !== null) await gated.show({ consent: lease.consent, campaign, manifest }, output)
     receipts.push({
@@ -58,7 +58,7 @@ export async function buildRevealResponse(
     campaign,
     node: identity.id,
     consent: first.lease.consent,
-    module: programDigest(first.data.signed.manifest),
+    module: programDigestOf(first.data.signed.manifest),
     receipts,
   })
   return { document, reveals, unknown: [...unknown], refused }

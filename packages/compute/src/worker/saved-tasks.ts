@@ -13,12 +13,12 @@ import {
 import type { Checkpoint } from '@askee/sandbox'
 import { z } from 'zod'
 import {
-  decodeIndex,
-  encodeIndex,
+  decodeChunkIndex,
+  encodeChunkIndex,
   joinCheckpoint,
   MAX_CHUNK_INDEX_BYTES,
 } from '../protocol/checkpoint-index.ts'
-import { blobField, consentField, digestField, fuelField, leaseField } from '../protocol/fields.ts'
+import { blobField, consentIdField, digestField, fuelField, leaseIdField } from '../protocol/fields.ts'
 import { MAX_MANIFEST_BYTES, verifyManifest } from '../protocol/manifest.ts'
 import { INLINE_INPUT_BYTES } from '../protocol/names.ts'
 import type { CheckpointStore, StoredCheckpoint } from './checkpoint-store.ts'
@@ -35,9 +35,9 @@ const RETENTION: Milliseconds = 7 * 24 * 3_600_000
 const MIN_LEASE_LEFT: Milliseconds = 60_000
 
 const savedSchema = z.strictObject({
-  lease: leaseField,
+  lease: leaseIdField,
   task: z.number().int().nonnegative(),
-  consent: consentField,
+  consent: consentIdField,
   manifest: blobField(MAX_MANIFEST_BYTES + ENVELOPE),
   input: digestField,
   bytes: blobField(INLINE_INPUT_BYTES).nullable(),
@@ -140,7 +140,12 @@ export class SavedTasks {
       stored = await store.write(permit, checkpoint, form, (digest) => this.#references.has(digest))
       const left = Math.max(MIN_LEASE_LEFT, Math.floor(lease.expires - clock.now()))
       const about = { lease: id, task, consent, manifest: signed.bytes, input, bytes, left }
-      const record = { ...about, ...progress, checkpoint: stored.index, index: encodeIndex(stored.chunks) }
+      const record = {
+        ...about,
+        ...progress,
+        checkpoint: stored.index,
+        index: encodeChunkIndex(stored.chunks),
+      }
       ledger()?.saveTask(id, encode(record))
       this.#replace(keyOf(lease), { record, stored })
       return stored
@@ -167,7 +172,7 @@ export class SavedTasks {
     const read = ({ digest }: { digest: Digest }) => gated.kept(permit, digest)
     const checkpoint = await (record.index === undefined
       ? read({ digest: record.checkpoint })
-      : joinCheckpoint(decodeIndex(record.index), read)
+      : joinCheckpoint(decodeChunkIndex(record.index), read)
     ).catch(() => undefined)
     const { fuel, spent, inherited } = record
     const isIntact = record.index === undefined || digestOf(record.index) === record.checkpoint
@@ -264,7 +269,7 @@ export class SavedTasks {
 }
 
 function blocksOf({ checkpoint, index }: SavedTask): Digest[] {
-  return [checkpoint, ...(index === undefined ? [] : decodeIndex(index).map(({ digest }) => digest))]
+  return [checkpoint, ...(index === undefined ? [] : decodeChunkIndex(index).map(({ digest }) => digest))]
 }
 
 function keyOf({ campaign, task }: { readonly campaign: CampaignId; readonly task: number }): string {

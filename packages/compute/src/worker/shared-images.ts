@@ -1,13 +1,13 @@
 import { AskeeError, type Digest, type Milliseconds, type NodeId } from '@askee/core'
 import type { SharedData } from '@askee/sandbox'
 import {
-  chunkBytes,
-  chunkListBytes,
+  createImageReader,
   decodeChunkList,
   IMAGE_CHUNK_BYTES,
   type ImageRef,
-  imageReader,
   sharedImageOf,
+  sizeOfChunk,
+  sizeOfChunkList,
 } from '../protocol/shared-image.ts'
 import type { ConsentCheckedOperations, Permit } from './gated-work.ts'
 import { ImageDownload, type ImageDownloadComponents } from './image-download.ts'
@@ -125,20 +125,20 @@ export class SharedImages {
       signal.throwIfAborted()
       return release !== undefined
     }
-    const list = await gated.fetch(permit, ref.digest, { maxBytes: chunkListBytes(ref), signal })
+    const list = await gated.fetch(permit, ref.digest, { maxBytes: sizeOfChunkList(ref), signal })
     await pin(ref.digest, list.byteLength)
     const chunks = decodeChunkList(ref, list)
     // Cached chunks are pinned first, so that no download evicts one.
     const missing: number[] = []
     for (const [digest, index] of new Map(chunks.map((digest, index) => [digest, index]))) {
-      if (!(await pin(digest, chunkBytes(ref, index)))) missing.push(index)
+      if (!(await pin(digest, sizeOfChunk(ref, index)))) missing.push(index)
     }
     swarm.seed(permit, chunks, pinned)
     const fetch = async (index: number, from: NodeId, until: AbortSignal): Promise<void> => {
-      await pin(chunks[index] as Digest, chunkBytes(ref, index), from, until)
+      await pin(chunks[index] as Digest, sizeOfChunk(ref, index), from, until)
     }
     await new ImageDownload(this.#components, { permit, missing, fetch }).run(signal)
-    return imageReader(ref, chunks, async (digest, offset, length) => {
+    return createImageReader(ref, chunks, async (digest, offset, length) => {
       const stored = await gated.keptRange(permit, digest, offset, length)
       if (stored !== undefined) return stored
       // The file was damaged or deleted.

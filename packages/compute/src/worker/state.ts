@@ -12,7 +12,7 @@ export interface CapacityUsage {
   bytes: number
 }
 
-export function emptyUsage(): CapacityUsage {
+export function createEmptyUsage(): CapacityUsage {
   return { live: 0, busy: 0, held: 0, bytes: 0 }
 }
 
@@ -83,7 +83,7 @@ export function initialWorkerState(config: WorkerConfig): WorkerState {
     queued: [],
     liveTasks: new Set(),
     usage: new Map(),
-    total: emptyUsage(),
+    total: createEmptyUsage(),
     completed: 0,
     failed: 0,
     refused: 0,

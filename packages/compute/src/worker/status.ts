@@ -4,7 +4,7 @@ import { taskIdOf } from '../protocol/task-id.ts'
 import type { LeaseData } from './lease-data.ts'
 import type { WorkerState } from './state.ts'
 
-export function workerStatus(
+export function buildWorkerStatus(
   { config, leases, completed, failed, refused, credit }: WorkerState,
   dataOf: (lease: LeaseId) => Pick<LeaseData, 'signed' | 'ends'> | undefined,
   worked: ReadonlyMap<NodeId, Milliseconds>,

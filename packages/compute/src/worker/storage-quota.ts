@@ -10,7 +10,7 @@ export interface ConsentStorageComponents {
 }
 
 /** Disk space that is reserved for one write. */
-export interface Reservation {
+export interface DiskReservation {
   /** Ends the reservation: counts the file's real size and allows evicting the file. Idempotent. Rejects on an I/O error. */
   release(): Promise<void>
 }
@@ -94,7 +94,7 @@ export class StorageQuota {
    * @param begin called when this operation's turn in the queue comes, before any space is counted
    * @throws AskeeError `consent/storage`
    */
-  reserve(limits: ConsentLimits, wanted: FileRequest, begin: () => void): Promise<Reservation> {
+  reserve(limits: ConsentLimits, wanted: FileRequest, begin: () => void): Promise<DiskReservation> {
     return this.#queue.run(async () => {
       begin()
       const { kind, digest, token } = wanted
@@ -130,7 +130,7 @@ export class StorageQuota {
     await this.#queue.settled()
   }
 
-  #reservationFor(limits: ConsentLimits, file: StoredFile): Reservation {
+  #reservationFor(limits: ConsentLimits, file: StoredFile): DiskReservation {
     let settled: Promise<void> | undefined
     return {
       release: () => {

@@ -1,10 +1,10 @@
 import { type Digest, decode, digestOf, encode, errorText, type Logger, utf8 } from '@askee/core'
-import { CONVERSION_VERSION } from '@askee/wasm'
+import { INSTRUMENT_CACHE_VERSION } from '@askee/wasm'
 import { z } from 'zod'
 import {
   type Chunk,
-  decodeIndex,
-  encodeIndex,
+  decodeChunkIndex,
+  encodeChunkIndex,
   joinCheckpoint,
   MAX_CHUNK_BYTES,
   MAX_CHUNK_INDEX_BYTES,
@@ -67,7 +67,7 @@ export class StoredModules {
       const record = ledger()?.savedModule(rowOf(key))
       if (record === undefined) return undefined
       const { index, ...rest } = decode(record, recordSchema, 2 * MAX_CHUNK_INDEX_BYTES)
-      const bytes = await joinCheckpoint(decodeIndex(index), ({ digest }) => gated.kept(permit, digest))
+      const bytes = await joinCheckpoint(decodeChunkIndex(index), ({ digest }) => gated.kept(permit, digest))
       return this.#remember(key, { ...rest, bytes })
     } catch {
       return undefined
@@ -86,7 +86,7 @@ export class StoredModules {
         releases.push(await gated.keep(permit, null, chunk))
         chunks.push({ digest: digestOf(chunk), bytes: chunk.byteLength })
       }
-      ledger()?.saveModule(rowOf(key), encode({ ...rest, index: encodeIndex(chunks) }))
+      ledger()?.saveModule(rowOf(key), encode({ ...rest, index: encodeChunkIndex(chunks) }))
     } catch (error) {
       logger.warn({ error: errorText(error) }, 'a prepared program could not be saved')
     } finally {
@@ -102,5 +102,5 @@ export class StoredModules {
 }
 
 function rowOf(key: string): Digest {
-  return digestOf(utf8(`${CONVERSION_VERSION}/${key}`))
+  return digestOf(utf8(`${INSTRUMENT_CACHE_VERSION}/${key}`))
 }

@@ -10,7 +10,7 @@ import {
 import type { Execution, ExecutionOutcome, ExecutionRequest, SharedData } from '@askee/sandbox'
 import { VOLUNTEER_MEMORY_LIMIT_CODE, VOLUNTEER_TIME_LIMIT_CODE } from '../coordinator/failures.ts'
 import type { CheckpointExchange } from './checkpoint-exchange.ts'
-import { type CheckpointPolicy, MIN_CPU_TIME_TO_CHECKPOINT, nextCheckpoint } from './checkpoint-policy.ts'
+import { type CheckpointPolicy, MIN_CPU_TIME_TO_CHECKPOINT, planNextCheckpoint } from './checkpoint-policy.ts'
 import type { CpuThrottle } from './cpu-throttle.ts'
 import type { CpuTimeTracker } from './cpu-time-tracker.ts'
 import type { ConsentCheckedOperations, Permit } from './gated-work.ts'
@@ -164,7 +164,7 @@ export class TaskRun {
     const limits = gated.limitsOf(permit)
     const left = Math.max(1, Math.ceil(limits.cpuTime - before))
     const last = from && { fuel: from.fuel, bytes: from.checkpoint.byteLength }
-    const { stopAt, period } = nextCheckpoint(this.#components, last)
+    const { stopAt, period } = planNextCheckpoint(this.#components, last)
     this.#fuel = from?.fuel ?? (0n as Fuel)
     // A scheduled stop cannot be cancelled, so the largest size is assumed until the first checkpoint is made.
     const expectedBytes = last?.bytes ?? Math.min(this.#task.memoryBytes, limits.processBytes)

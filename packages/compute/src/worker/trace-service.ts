@@ -1,7 +1,7 @@
 import { AskeeError, type Fuel, type LeaseId } from '@askee/core'
 import type { Identity } from '@askee/keys'
 import type { AllowedWorkLevel } from '../api.ts'
-import { type ReplayableTask, type ReplayedState, replay } from '../disputes/replay.ts'
+import { type ReplayableTask, type ReplayedState, replayUntilFuel } from '../disputes/replay.ts'
 import { requiresZkProof } from '../protocol/manifest.ts'
 import type { TraceAnswer, TraceQuestion } from '../protocol/messages.ts'
 import { MAX_DISPUTED_STATE_BYTES } from '../protocol/names.ts'
@@ -128,7 +128,7 @@ export class TraceService {
       (best, one) => (best === undefined || one.point.reached > best.point.reached ? one : best),
       undefined,
     )
-    const reached = await replay(task, at, nearest?.state ?? undefined)
+    const reached = await replayUntilFuel(task, at, nearest?.state ?? undefined)
     if ((reached.state?.byteLength ?? 0) > MAX_DISPUTED_STATE_BYTES) {
       throw new AskeeError(
         'compute/large-state',

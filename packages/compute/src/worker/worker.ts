@@ -1,7 +1,7 @@
 import { AskeeError, type Digest, errorText, type LeaseId, type NodeId, type Timestamp } from '@askee/core'
 import type {
   AllowedWorkLevel,
-  ConsentUse,
+  ConsentResourceUsage,
   RunningTaskProgress,
   StorageUse,
   Worker,
@@ -44,7 +44,7 @@ import { estimateRunningProgress } from './running-progress.ts'
 import { SavedTasks } from './saved-tasks.ts'
 import { SharedImages } from './shared-images.ts'
 import type { WorkerLease } from './state.ts'
-import { workerStatus } from './status.ts'
+import { buildWorkerStatus } from './status.ts'
 import { TraceService } from './trace-service.ts'
 
 /** Maximum time that a block response waits for bandwidth. After that the request fails, and the peer retries. */
@@ -242,7 +242,7 @@ class VolunteerWorker implements Worker {
   }
 
   status(): WorkerStatus {
-    return workerStatus(
+    return buildWorkerStatus(
       this.#leases.state,
       (lease) => this.#leaseData.get(lease),
       this.#cpuTimeTracker.sums(),
@@ -276,7 +276,7 @@ class VolunteerWorker implements Worker {
     await this.#bandwidth.take(consent, bytes, 'block', limit)
   }
 
-  async use(consents: readonly string[]): Promise<ConsentUse> {
+  async use(consents: readonly string[]): Promise<ConsentResourceUsage> {
     const [token = ''] = consents
     return {
       ...this.#throttle.useOf(consents),

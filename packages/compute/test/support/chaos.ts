@@ -7,11 +7,11 @@ import {
   type CoordinatorConfig,
   type CoordinatorState,
   DEFAULT_POLICY,
-  initialState,
+  initialCoordinatorState,
 } from '../../src/coordinator/state.ts'
 import type { EngineName, RecordKey } from '../../src/coordinator/types.ts'
 import type { EnginePolicy } from '../../src/protocol/engine-policy.ts'
-import { claimDigest, commitmentOf } from '../../src/protocol/result.ts'
+import { commitmentOf, digestOfClaim } from '../../src/protocol/result.ts'
 import { runToEnd } from '../../src/requester/generators.ts'
 
 export type ChaosNodeBehavior =
@@ -116,7 +116,7 @@ export class ChaosSimulation {
       ...(init.assurance === 'adaptive' && { adaptive: { secret: 'secret', provisional: 3 } }),
       policy: DEFAULT_POLICY,
     }
-    this.state = initialState(this.#config)
+    this.state = initialCoordinatorState(this.#config)
   }
 
   /** Runs the campaign to its end and returns the number of steps. */
@@ -299,7 +299,7 @@ export class ChaosSimulation {
   }
 
   #claim(text: string, task: number): Digest {
-    return claimDigest({
+    return digestOfClaim({
       module: MODULE,
       input: digestOf(utf8(`input ${task}`)),
       output: digestOf(utf8(text)),

@@ -3,8 +3,8 @@ import {
   type ConsentInventory,
   type ConsentPermissions,
   type ConsentRegistry,
-  consentTopics,
   createConsentInventory,
+  createConsentTopicRules,
   createRevocationExchange,
   createRevocationStore,
   createTokenVerifier,
@@ -87,7 +87,7 @@ export class Cluster {
   readonly requesterIdentity = createIdentity(this.random)
   /** The production topics, with a rate limit high enough for the tests' frequent announcements. */
   readonly topics = new Map(
-    [...campaignTopicRules(this.time), ...consentTopics(this.time)].map(([name, rules]) => [
+    [...campaignTopicRules(this.time), ...createConsentTopicRules(this.time)].map(([name, rules]) => [
       name,
       { ...rules, authorRatePerSecond: 1000 },
     ]),

@@ -6,7 +6,7 @@ import {
   type CoordinatorConfig,
   type CoordinatorState,
   DEFAULT_POLICY,
-  initialState,
+  initialCoordinatorState,
   type TaskRecord,
 } from '../../src/coordinator/state.ts'
 import type { EngineName, RecordKey } from '../../src/coordinator/types.ts'
@@ -44,7 +44,7 @@ export class CoordinatorDriver {
       policy: DEFAULT_POLICY,
       ...config,
     }
-    this.state = initialState(this.#config)
+    this.state = initialCoordinatorState(this.#config)
   }
 
   feed(event: Timeless): readonly CoordinatorEffect[] {

@@ -18,9 +18,9 @@ import {
   type CoordinatorConfig,
   type CoordinatorState,
   DEFAULT_POLICY,
-  initialState,
+  initialCoordinatorState,
 } from '../../src/coordinator/state.ts'
-import { claimDigest, commitmentOf } from '../../src/protocol/result.ts'
+import { commitmentOf, digestOfClaim } from '../../src/protocol/result.ts'
 import { reportLeasesToRouter } from '../../src/requester/routing-feedback.ts'
 
 /** Consecutive confirmed results after which these tests trust a node. */
@@ -146,7 +146,7 @@ class Crowd {
       ...(this.#init.referee && { referee: { secret: `${this.#init.seed}`, share: DEFAULT_REFEREE_SHARE } }),
       policy: DEFAULT_POLICY,
     }
-    this.#state = initialState(config)
+    this.#state = initialCoordinatorState(config)
     this.#campaignRoutes = this.#routes.open('scientific-compute')
     this.#scheduled = []
     this.#free.clear()
@@ -303,7 +303,7 @@ class Crowd {
 
   #claim(task: number, output: Digest): Digest {
     const input = digestOf(utf8(`input ${task}`))
-    return claimDigest({ module: MODULE, input, output, trap: null, fuel: 7n as Fuel })
+    return digestOfClaim({ module: MODULE, input, output, trap: null, fuel: 7n as Fuel })
   }
 
   #commit(node: NodeId, lease: LeaseId, task: number): CoordinatorEvent {

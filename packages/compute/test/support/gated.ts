@@ -4,12 +4,12 @@ import { silentLogger, systemClock, systemTimers } from '@askee/core'
 import { createMemoryBlockStore } from '@askee/core/testing'
 import { ConsentBandwidth } from '../../src/worker/consent-bandwidth.ts'
 import { ConsentStorage } from '../../src/worker/consent-storage.ts'
-import { ConsentCheckedOperations, type GatedWorkComponents } from '../../src/worker/gated-work.ts'
+import { type ConsentCheckedComponents, ConsentCheckedOperations } from '../../src/worker/gated-work.ts'
 import { createFunctionExecutor, honestTask } from './function-executor.ts'
 
 /** Creates a `ConsentCheckedOperations` for a test. Components that the test does not supply get in-memory defaults. */
-export function createTestGatedWork(
-  given: Pick<GatedWorkComponents, 'mesh' | 'consents'> & Partial<GatedWorkComponents>,
+export function createConsentCheckedOperations(
+  given: Pick<ConsentCheckedComponents, 'mesh' | 'consents'> & Partial<ConsentCheckedComponents>,
 ): ConsentCheckedOperations {
   const parts = {
     blocks: createMemoryBlockStore(),

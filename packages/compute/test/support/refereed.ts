@@ -3,7 +3,7 @@ import type { CoordinatorConfig } from '../../src/coordinator/state.ts'
 import { CoordinatorDriver, type Lease, outputDigestOf } from './coordinator-driver.ts'
 
 /** How long a simulated task takes, in milliseconds. A much shorter time would look suspicious and trigger an audit. */
-export const TASK_TIME = 5000
+export const TASK_DURATION_MS = 5000
 export const CORRECT_VOTE = { output: outputDigestOf('right'), trap: null, fuel: '5' }
 
 export function createRefereedCampaign(
@@ -36,7 +36,7 @@ export function commitAndReveal(
   leases: readonly Lease[],
   resultOf = answerOf,
 ): void {
-  driver.now += TASK_TIME
+  driver.now += TASK_DURATION_MS
   for (const lease of leases) driver.commit(lease, resultOf(lease.node))
   revealAll(driver, resultOf)
 }

@@ -4,7 +4,7 @@ import type { Execution, ExecutionOutcome, ExecutionRequest, Executor } from '@a
 
 /** Fuel that one step uses. */
 export const STEP_FUEL = 1000n
-export const STEP_TIME = 1000
+export const STEP_CPU_TIME_MS = 1000
 /** Constant memory contents, large enough to span several checkpoint chunks. */
 const HEAP = seededRandom(7).bytes(3 * 1024 * 1024)
 
@@ -62,7 +62,7 @@ export class SteppingExecutor implements Executor {
         const fuel = (BigInt(step) * STEP_FUEL) as Fuel
         request.onProgress?.({ fuel })
         if (asked === 'kill') return { kind: 'killed', reason: 'asked' }
-        if ((step - first) * STEP_TIME > request.limits.wallTime) {
+        if ((step - first) * STEP_CPU_TIME_MS > request.limits.wallTime) {
           return { kind: 'fault', code: 'fault/wall-time', message: 'too long' }
         }
         if (step === this.#steps)
@@ -89,7 +89,7 @@ export class SteppingExecutor implements Executor {
       kill: () => ask('kill'),
       checkpoint: () => ask('checkpoint'),
       usage: async () => ({
-        cpuTime: (step - first) * STEP_TIME,
+        cpuTime: (step - first) * STEP_CPU_TIME_MS,
         wallTime: 0,
         frozenTime: 0,
         peakMemoryBytes: 0,

@@ -3,8 +3,8 @@
 export * from '../life/machine.ts'
 /** @deprecated Use {@link INITIAL_CONSENT_STATE}. */
 export { INITIAL_CONSENT_STATE as UNKNOWN } from '../life/machine.ts'
-/** @deprecated Use {@link workRefusalCode}. */
-export { workRefusalCode as closedBecause } from '../life/machine.ts'
+/** @deprecated Use {@link getWorkRefusalCode}. */
+export { getWorkRefusalCode as closedBecause } from '../life/machine.ts'
 /** @deprecated Use {@link isGrantedOrSuspended}. */
 export { isGrantedOrSuspended as isGiven } from '../life/machine.ts'
 /** @deprecated Use {@link allowsWork}. */

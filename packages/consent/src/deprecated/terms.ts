@@ -13,3 +13,7 @@ export { mapMonitoringFlags as eachMonitoring } from '../terms.ts'
 export { flattenLimits as limitsOf } from '../terms.ts'
 /** @deprecated Use {@link buildPermissions}. */
 export { buildPermissions as permissionsWith } from '../terms.ts'
+/** @deprecated Use {@link MONITORING_FLAG_NAMES}. */
+export { MONITORING_FLAG_NAMES as MONITORING_NAMES } from '../terms.ts'
+/** @deprecated Use {@link MonitoringFlagName}. */
+export type { MonitoringFlagName as MonitoringName } from '../terms.ts'

@@ -5,7 +5,7 @@ import type { ConsentPermissions } from '../terms.ts'
 import { checkScope } from '../token/scope.ts'
 import { checkValidityPeriod } from '../token/verify.ts'
 import { type Consent, type ConsentIndex, getTokenIds } from './consents.ts'
-import { allowsReliabilityReports, workRefusalCode } from './machine.ts'
+import { allowsReliabilityReports, getWorkRefusalCode } from './machine.ts'
 
 const GIGABYTE = 1e9
 const MEGABIT = 1e6
@@ -66,7 +66,7 @@ export class LocalConsentGate implements ConsentGate {
   /** Checks work against the terms of the consent's newest token, even if the work was assigned under an older token. */
   #check(consent: Consent, question: WorkRequest): ConsentPermissions {
     const { held, state } = consent
-    const closed = workRefusalCode(state, this.#clock.now())
+    const closed = getWorkRefusalCode(state, this.#clock.now())
     if (closed !== null) throw consentError(closed, `the consent ${consent.id} is ${state.phase}`)
     if (held === null) throw consentError('consent/unknown', `the token of ${consent.id} is damaged`)
     checkValidityPeriod(held.claims, this.#clock.now())

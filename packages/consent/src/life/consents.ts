@@ -5,7 +5,7 @@ import { verifyTokenChain } from '../token/verify.ts'
 import type { ConsentHistory } from './history.ts'
 import { allowsWork } from './machine.ts'
 import { type ConsentManifest, verifyConsentManifest } from './manifest.ts'
-import type { ConsentRecords } from './records.ts'
+import type { ConsentTables } from './records.ts'
 import type { ConsentEntry } from './registry.ts'
 import type { ConsentState } from './state.ts'
 
@@ -44,7 +44,7 @@ export class ConsentIndex {
 
   /** Loads and verifies the stored consents. A consent that the history records as revoked is loaded as revoked. */
   static load(
-    records: ConsentRecords,
+    records: ConsentTables,
     history: ConsentHistory,
     parties: { readonly issuer: NodeId; readonly subject: NodeId },
     logger: Logger,

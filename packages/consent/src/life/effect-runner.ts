@@ -6,19 +6,19 @@ import { type Consent, type ConsentIndex, getTokenIds, toConsentEntry } from './
 import type { ConsentHistory } from './history.ts'
 import type { Listeners } from './listeners.ts'
 import { transitionConsent } from './machine.ts'
-import type { ConsentRecords } from './records.ts'
+import type { ConsentTables } from './records.ts'
 import type { ConsentEntry, OwnRevocation } from './registry.ts'
 import type { ConsentAction } from './state.ts'
 import type { StatusSigner } from './status-signer.ts'
-import type { UseCounter } from './use-counter.ts'
+import type { ConsentUsageCounter } from './use-counter.ts'
 
 export interface EffectRunnerComponents {
   readonly clock: Clock
-  readonly records: ConsentRecords
+  readonly records: ConsentTables
   readonly history: ConsentHistory
   readonly consents: ConsentIndex
   readonly status: StatusSigner
-  readonly uses: UseCounter
+  readonly uses: ConsentUsageCounter
   /** Listeners that are notified as soon as a consent stops allowing work, before anything is written. */
   readonly ends: Listeners<EndedConsents>
   /** Listeners that publish this node's revocations. */

@@ -1,7 +1,7 @@
 import { type Clock, type NodeId, type Random, toHex } from '@askee/core'
 import type { Identity } from '@askee/keys'
 import { consentError } from '../errors.ts'
-import { applyChoices, type ConsentChoices, diffTerms, intersectTerms } from '../intersect.ts'
+import { applyChoicesToTerms, type ConsentChoices, diffTerms, intersectTerms } from '../intersect.ts'
 import type { ConsentTerms } from '../terms.ts'
 import { grantConsent, renewConsent } from '../token/grant.ts'
 import { type Consent, type ConsentIndex, getTokenIds, toConsentEntry } from './consents.ts'
@@ -14,9 +14,9 @@ import type { ConsentEntry, ConsentReview } from './registry.ts'
 import type { StatusSigner } from './status-signer.ts'
 import {
   type CpuEnforcement,
-  consentText,
   type DomainConfirmation,
   digestWithoutReliabilityReports,
+  renderConsentText,
   textDigest,
 } from './text.ts'
 
@@ -115,7 +115,7 @@ export class ConsentGranter {
     const { consents, clock, runner } = this.#components
     const consent = consents.find(id)
     const terms = intersectTerms(consent.manifest.terms, choices)
-    const text = consentText(consent.manifest, terms, containment, processor, domain)
+    const text = renderConsentText(consent.manifest, terms, containment, processor, domain)
     const shown = { terms, textDigest: textDigest(text), untold: digestWithoutReliabilityReports(text) }
     runner.act(consent, { type: 'Review', now: clock.now(), shown })
     this.#shownTexts.set(consent, text)
@@ -181,7 +181,9 @@ export class ConsentGranter {
     const before = 'given' in state ? state.given : null
     const asked = before === null ? consent.manifest.terms : before.terms
     // Reject wider terms instead of capping them, which would use up a renewal.
-    const terms = inWholeSeconds(applyChoices({ ...asked, maxRenewals: asked.maxRenewals - 1 }, choices))
+    const terms = inWholeSeconds(
+      applyChoicesToTerms({ ...asked, maxRenewals: asked.maxRenewals - 1 }, choices),
+    )
     const token = this.#id()
     const action = { type: 'Renew', now, terms, token, expires: now + terms.lifetime } as const
     runner.assertPossible(consent, action)

@@ -2,13 +2,13 @@ import { errorText, type Timestamp } from '@askee/core'
 import { assertTermsWithin } from '../intersect.ts'
 import { type ConsentTerms, MAX_LIFETIME_MS } from '../terms.ts'
 import type {
+  ActionRejectionCode,
   ConsentAction,
   ConsentEffect,
   ConsentEventType,
   ConsentState,
   GateClosedErrorCode,
   GrantedTerms,
-  RejectionCode,
 } from './state.ts'
 
 export interface ConsentStep {
@@ -80,7 +80,7 @@ export function allowsReliabilityReports(state: ConsentState): boolean {
 }
 
 /** Returns the error code that explains why this consent allows no work, or null if it allows work. */
-export function workRefusalCode(
+export function getWorkRefusalCode(
   state: ConsentState,
   now: Timestamp,
 ): GateClosedErrorCode | 'consent/unknown' | null {
@@ -241,6 +241,6 @@ function wrongPhase(state: ConsentState, action: { readonly type: ConsentAction[
   )
 }
 
-function reject(state: ConsentState, code: RejectionCode, text: string): ConsentStep {
+function reject(state: ConsentState, code: ActionRejectionCode, text: string): ConsentStep {
   return { state, effects: [{ type: 'reject', code, text }] }
 }

@@ -3,7 +3,7 @@ import { toHex } from '@askee/core'
 import type { Identity } from '@askee/keys'
 import { signCertificate, verifyCertificate } from '../revocation/certificate.ts'
 import { MAX_LIFETIME_MS } from '../terms.ts'
-import type { ConsentRecords } from './records.ts'
+import type { ConsentTables } from './records.ts'
 
 /**
  * After a database restore, the new epoch is the current Unix time in units of this interval. This number exceeds every
@@ -26,13 +26,13 @@ export interface EpochRevocation {
 /** The owner's epoch. Raising it revokes all of the owner's tokens, including those unknown to this database. */
 export class RevocationEpoch {
   readonly #components: { readonly clock: Clock; readonly random: Random; readonly volunteer: Identity }
-  readonly #records: ConsentRecords
+  readonly #records: ConsentTables
   /** A raised epoch that is not stored yet. */
   #unwritten: (EpochRevocation & { readonly record: (epoch: number) => void }) | null = null
 
   constructor(
     components: { readonly clock: Clock; readonly random: Random; readonly volunteer: Identity },
-    records: ConsentRecords,
+    records: ConsentTables,
   ) {
     this.#components = components
     this.#records = records

@@ -27,7 +27,7 @@ export interface EpochRow {
 }
 
 /** Database access for the registry. It contains no consent logic. */
-export interface ConsentRecords {
+export interface ConsentTables {
   consents(): ConsentRow[]
   tokens(): TokenRow[]
   saveConsent(row: ConsentRow): void
@@ -41,7 +41,7 @@ export interface ConsentRecords {
 }
 
 /** Prepares the registry's queries on a database that was migrated with `CONSENT_MIGRATIONS`. */
-export function createConsentRecords(database: Database): ConsentRecords {
+export function createConsentTables(database: Database): ConsentTables {
   const upsert = database.prepare(
     `INSERT INTO lives (id, state, manifest, status_index, changed) VALUES (?, ?, ?, ?, ?)
      ON CONFLICT (id) DO UPDATE SET state = excluded.state, status_index = excluded.status_index, changed = excluded.changed`,

@@ -9,18 +9,18 @@ import type { ConsentHistory } from './history.ts'
 import type { Listeners } from './listeners.ts'
 import { isGrantedOrSuspended, transitionConsent } from './machine.ts'
 import type { RevocationEpoch } from './own-epoch.ts'
-import type { ConsentRecords } from './records.ts'
+import type { ConsentTables } from './records.ts'
 import type { ConsentEntry, OwnRevocation } from './registry.ts'
-import type { UseCounter } from './use-counter.ts'
+import type { ConsentUsageCounter } from './use-counter.ts'
 
 export interface ConsentRevokerComponents {
   readonly clock: Clock
   readonly volunteer: Pick<Identity, 'id'>
-  readonly records: ConsentRecords
+  readonly records: ConsentTables
   readonly history: ConsentHistory
   readonly consents: ConsentIndex
   readonly epoch: RevocationEpoch
-  readonly uses: UseCounter
+  readonly uses: ConsentUsageCounter
   readonly revocationListeners: Listeners<OwnRevocation>
   readonly runner: EffectRunner
 }

@@ -76,7 +76,7 @@ export type ConsentAction =
 
 export type ConsentEffect =
   /** The action is not allowed in this phase, and nothing changed. */
-  | { readonly type: 'reject'; readonly code: RejectionCode; readonly text: string }
+  | { readonly type: 'reject'; readonly code: ActionRejectionCode; readonly text: string }
   /** Open the gate for work under the newest token. */
   | { readonly type: 'open' }
   /** Close the gate: nothing more is accepted, started, stored or revealed under these tokens. */
@@ -93,7 +93,7 @@ export type ConsentEffect =
   | { readonly type: 'record'; readonly act: ConsentEventType }
 
 export type GateClosedErrorCode = 'consent/revoked' | 'consent/suspended' | 'consent/expired'
-export type RejectionCode =
+export type ActionRejectionCode =
   | 'consent/phase'
   | 'consent/text'
   | 'consent/unreviewed'

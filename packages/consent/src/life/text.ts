@@ -57,7 +57,7 @@ const CONDUCT_LINE = 'The requester may tell others how reliably this computer w
  * @param processor whether this machine enforces the consent's CPU limit
  * @param domain whether the requester's domain is confirmed; only a confirmed domain appears in the first line
  */
-export function consentText(
+export function renderConsentText(
   manifest: Requester,
   terms: ConsentTerms,
   containment: Containment,

@@ -16,7 +16,7 @@ const MAX_CAMPAIGNS = 4096
  * Counts the tasks that run under each consent. A campaign's first task is written to the consent history at once. Later
  * tasks are written in batches, because writing a row would cost more than running a short task.
  */
-export class UseCounter {
+export class ConsentUsageCounter {
   readonly #write: (use: Readonly<UseCount>) => void
   readonly #counted = new Map<string, UseCount>()
 

@@ -10,7 +10,7 @@ import { ConsentGranter } from './granter.ts'
 import { type ConsentHistory, openHistory } from './history.ts'
 import { Listeners } from './listeners.ts'
 import { RevocationEpoch } from './own-epoch.ts'
-import { createConsentRecords } from './records.ts'
+import { createConsentTables } from './records.ts'
 import type {
   ConsentEntry,
   ConsentRegistry,
@@ -22,7 +22,7 @@ import type {
 import { ConsentRevoker } from './revoker.ts'
 import { StatusSigner } from './status-signer.ts'
 import type { CpuEnforcement, DomainConfirmation } from './text.ts'
-import { UseCounter } from './use-counter.ts'
+import { ConsentUsageCounter } from './use-counter.ts'
 
 /** Implements `ConsentRegistry` by delegating to the classes that grant, end and check consents. */
 class VolunteerRegistry implements ConsentRegistry {
@@ -31,7 +31,7 @@ class VolunteerRegistry implements ConsentRegistry {
   readonly #clock: Clock
   readonly #consents: ConsentIndex
   readonly #status: StatusSigner
-  readonly #uses: UseCounter
+  readonly #uses: ConsentUsageCounter
   readonly #gate: LocalConsentGate
   readonly #ends: Listeners<EndedConsents>
   readonly #revocationListeners: Listeners<OwnRevocation>
@@ -43,13 +43,13 @@ class VolunteerRegistry implements ConsentRegistry {
     this.#clock = clock
     this.statusUri = `askee://${subject}/consent-status`
     this.history = openHistory(components)
-    const records = createConsentRecords(database)
+    const records = createConsentTables(database)
     this.#consents = ConsentIndex.load(records, this.history, { issuer: volunteer.id, subject }, logger)
     this.#gate = new LocalConsentGate(this.#consents, clock)
     this.#ends = new Listeners(logger)
     this.#revocationListeners = new Listeners(logger)
     this.#status = new StatusSigner(components, this.statusUri)
-    this.#uses = new UseCounter(({ consent, campaign, purpose, tasks }) =>
+    this.#uses = new ConsentUsageCounter(({ consent, campaign, purpose, tasks }) =>
       this.history.write('used', consent, 'done', { campaign, purpose, tasks }),
     )
     const shared = {

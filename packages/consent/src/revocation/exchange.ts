@@ -17,15 +17,15 @@ import type { ConsentRegistry, OwnRevocation } from '../life/registry.ts'
 import type { ConsentPhase } from '../life/state.ts'
 import type { RevocationSource } from './lookup.ts'
 import { Rebroadcaster } from './rebroadcaster.ts'
-import { REVOKE_ALL_RECORD, RevocationRecords } from './records.ts'
+import { REVOKE_ALL_RECORD, RevocationDhtRecords } from './records.ts'
 import type { RevocationStore } from './store.ts'
 import {
+  DELEGATED_STATUS_PROTOCOL,
+  DELEGATED_STATUS_PROTOCOL_LIMITS,
   decodeLatin1,
   REVOCATION_PROTOCOL,
   REVOCATION_PROTOCOL_LIMITS,
   REVOCATION_TOPIC,
-  STATUS_KEY_PROTOCOL,
-  STATUS_KEY_PROTOCOL_LIMITS,
   STATUS_PROTOCOL,
   STATUS_PROTOCOL_LIMITS,
 } from './topic.ts'
@@ -94,7 +94,7 @@ class MeshExchange implements RevocationExchange {
   readonly #init: Required<ExchangeInit>
   readonly #publications = new Map<string, Publication>()
   readonly #rebroadcaster: Rebroadcaster
-  readonly #records: RevocationRecords
+  readonly #records: RevocationDhtRecords
   readonly #cleanup: (() => void)[] = []
   #abort = new AbortController()
 
@@ -102,7 +102,7 @@ class MeshExchange implements RevocationExchange {
     this.#components = components
     this.#init = { retellFirst: 1000, retellLongest: 300_000, requestTimeout: 5000, ...init }
     this.#rebroadcaster = new Rebroadcaster(components, this.#init.retellFirst)
-    this.#records = new RevocationRecords(components)
+    this.#records = new RevocationDhtRecords(components)
   }
 
   async start(signal?: AbortSignal): Promise<void> {
@@ -116,7 +116,7 @@ class MeshExchange implements RevocationExchange {
         utf8(this.#receive(decodeLatin1(body))),
       ),
       mesh.handle(STATUS_PROTOCOL, STATUS_PROTOCOL_LIMITS, async () => utf8(registry.statusList())),
-      mesh.handle(STATUS_KEY_PROTOCOL, STATUS_KEY_PROTOCOL_LIMITS, async () =>
+      mesh.handle(DELEGATED_STATUS_PROTOCOL, DELEGATED_STATUS_PROTOCOL_LIMITS, async () =>
         utf8(registry.statusList(await statusKey())),
       ),
       // Deferred, so that it does not delay killing the tasks.
@@ -145,7 +145,7 @@ class MeshExchange implements RevocationExchange {
     const ask = async (protocol: ProtocolName): Promise<string> =>
       decodeLatin1(await mesh.request(subject, protocol, new Uint8Array(), options))
     try {
-      return await ask(STATUS_KEY_PROTOCOL).catch((error: unknown) => {
+      return await ask(DELEGATED_STATUS_PROTOCOL).catch((error: unknown) => {
         if (errorCode(error) === 'mesh/unsupported-protocol') return ask(STATUS_PROTOCOL)
         throw error
       })

@@ -29,7 +29,11 @@ export function lastConfirmedValidAt(claims: ConsentClaims, list: StatusList | u
  * Whether a new status list should be fetched for this token. The fetch is due after half of `MAX_EVIDENCE_AGE_MS`, which
  * leaves time to retry before work is blocked.
  */
-export function needsRefresh(claims: ConsentClaims, list: StatusList | undefined, now: Timestamp): boolean {
+export function needsNewStatusList(
+  claims: ConsentClaims,
+  list: StatusList | undefined,
+  now: Timestamp,
+): boolean {
   return (
     now - lastConfirmedValidAt(claims, list) > MAX_EVIDENCE_AGE_MS[classifyDataSensitivity(claims.data)] / 2
   )
@@ -39,7 +43,7 @@ export function needsRefresh(claims: ConsentClaims, list: StatusList | undefined
  * Checks a token against its status list, if there is one.
  * @throws AskeeError `consent/revoked`, `consent/suspended` or `consent/stale`
  */
-export function checkStatus(claims: ConsentClaims, list: StatusList | undefined, now: Timestamp): void {
+export function checkTokenStatus(claims: ConsentClaims, list: StatusList | undefined, now: Timestamp): void {
   const status = list?.at(claims.status.index) ?? 'valid'
   if (status === 'suspended') throw consentError('consent/suspended', 'the consent is suspended for now')
   // Treat a status from a later version of the format as revoked.

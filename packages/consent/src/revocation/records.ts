@@ -31,7 +31,7 @@ interface RecordedList {
 const NO_LIST: RecordedList = { text: '', at: Number.NEGATIVE_INFINITY }
 
 /** Writes and reads the DHT records of revocations and status lists. */
-export class RevocationRecords {
+export class RevocationDhtRecords {
   readonly #mesh: Mesh
   readonly #clock: Clock
   readonly #own: RecordPublisher

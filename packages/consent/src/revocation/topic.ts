@@ -10,11 +10,11 @@ export const REVOCATION_PROTOCOL: ProtocolName = '/askee/consent/revocation/1'
 /** Protocol that returns a node's status list, signed by the node's owner. */
 export const STATUS_PROTOCOL: ProtocolName = '/askee/consent/status/1'
 /** Protocol that returns a node's status list, signed by its delegated status key. Version 0.1.0 lacks it. */
-export const STATUS_KEY_PROTOCOL: ProtocolName = '/askee/consent/status/2'
+export const DELEGATED_STATUS_PROTOCOL: ProtocolName = '/askee/consent/status/2'
 export const CONSENT_PROTOCOLS: readonly ProtocolName[] = [
   REVOCATION_PROTOCOL,
   STATUS_PROTOCOL,
-  STATUS_KEY_PROTOCOL,
+  DELEGATED_STATUS_PROTOCOL,
 ]
 
 /** Rate limit for revocation messages. `BURST` lets an owner revoke many consents at once. Verifying one message takes 0.3 ms. */
@@ -35,7 +35,7 @@ export const STATUS_PROTOCOL_LIMITS: ProtocolLimits = {
   burst: 10,
   concurrency: 2,
 }
-export const STATUS_KEY_PROTOCOL_LIMITS: ProtocolLimits = {
+export const DELEGATED_STATUS_PROTOCOL_LIMITS: ProtocolLimits = {
   ...STATUS_PROTOCOL_LIMITS,
   maxResponseBytes: MAX_DELEGATED_STATUS_LIST_BYTES,
 }
@@ -49,7 +49,7 @@ export const STATUS_RECORD_NAMESPACE = 'consent-status'
  * The rules reject an invalid certificate and penalize its sender. They ignore a certificate that has expired or is dated in
  * the future. They forward a duplicate, because nodes behind a network partition may have missed the original.
  */
-export function consentTopics(clock: Clock): ReadonlyMap<TopicName, TopicRules> {
+export function createConsentTopicRules(clock: Clock): ReadonlyMap<TopicName, TopicRules> {
   return new Map([
     [
       REVOCATION_TOPIC,

@@ -3,7 +3,7 @@ import type { TokenVerifier } from '../gate.ts'
 import type { ConsentClaims } from '../token/claims.ts'
 import { verifyConsent } from '../token/verify.ts'
 import { FairSemaphore } from './fair-semaphore.ts'
-import { checkStatus, needsRefresh } from './freshness.ts'
+import { checkTokenStatus, needsNewStatusList } from './freshness.ts'
 import type { RevocationLookup } from './lookup.ts'
 import { type StatusList, verifyStatusList } from './status-list.ts'
 import type { RevocationStore } from './store.ts'
@@ -45,7 +45,7 @@ export function createTokenVerifier(components: VerifierComponents): TokenVerifi
     revocations?.check(consent)
     void lookup?.look(consent)
     for (const link of [consent, ...consent.ancestors]) {
-      checkStatus(link, await lists.of(link), clock.now())
+      checkTokenStatus(link, await lists.of(link), clock.now())
     }
     // A revocation may have arrived while the lists were fetched.
     revocations?.check(consent)
@@ -88,7 +88,7 @@ class Lists {
     const { clock, statuses } = this.#components
     const key = `${claims.issuer} ${claims.subject} ${claims.status.list}`
     const cached = this.#cache.get(key)
-    if (statuses === undefined || !needsRefresh(claims, cached?.list, clock.now())) return cached?.list
+    if (statuses === undefined || !needsNewStatusList(claims, cached?.list, clock.now())) return cached?.list
     if (cached !== undefined && clock.monotonic() - cached.asked < FETCH_PAUSE_MS) return cached.list
     const asking = this.#inFlight.get(key)
     if (asking !== undefined) return asking

@@ -89,7 +89,7 @@ const payloadSchema = z.strictObject({
 export type ConsentPayload = z.output<typeof payloadSchema>
 
 /** Converts claims to a token's JWT payload. */
-export function toPayload(claims: ConsentClaims): ConsentPayload {
+export function claimsToPayload(claims: ConsentClaims): ConsentPayload {
   return {
     ver: TOKEN_VERSION,
     jti: claims.id,
@@ -118,7 +118,7 @@ export function toPayload(claims: ConsentClaims): ConsentPayload {
  * malformed.
  * @throws AskeeError `consent/version` or `consent/malformed`
  */
-export function fromPayload(value: unknown): ConsentClaims {
+export function claimsFromPayload(value: unknown): ConsentClaims {
   const version = (value as { ver?: unknown } | null)?.ver
   if (typeof version === 'number' && version !== TOKEN_VERSION) {
     throw consentError('consent/version', `expected version ${TOKEN_VERSION}, received ${version}`)

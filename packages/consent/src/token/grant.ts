@@ -7,11 +7,11 @@ import { signCertificate } from '../revocation/certificate.ts'
 import { type ConsentTerms, MAX_LIFETIME_MS } from '../terms.ts'
 import {
   type ConsentClaims,
-  fromPayload,
+  claimsFromPayload,
+  claimsToPayload,
   MAX_TOKEN_BYTES,
   TOKEN_TYPE,
   termsFromClaims,
-  toPayload,
 } from './claims.ts'
 import { signJws } from './jws.ts'
 import { verifyTokenChain } from './verify.ts'
@@ -164,8 +164,8 @@ function sign(
 }
 
 function finished(issuer: Identity, claims: ConsentClaims, certificate: string): SignedConsent {
-  const payload = toPayload(claims)
-  const checked = fromPayload(payload)
+  const payload = claimsToPayload(claims)
+  const checked = claimsFromPayload(payload)
   const token = signJws(issuer, TOKEN_TYPE, payload)
   if (token.length > MAX_TOKEN_BYTES) {
     throw consentError(

@@ -10,9 +10,9 @@ import {
   LIMITS,
   type LimitName,
   MAX_PURPOSES,
+  MONITORING_FLAG_NAMES,
   MONITORING_FLAGS,
-  MONITORING_NAMES,
-  type MonitoringName,
+  type MonitoringFlagName,
   mapMonitoringFlags,
   purposeSchema,
 } from '../terms.ts'
@@ -23,7 +23,7 @@ type Part = (typeof LIMITS)[LimitName]['part']
 type Claims<P extends Part, T> = {
   [Name in LimitName as (typeof LIMITS)[Name]['part'] extends P ? (typeof LIMITS)[Name]['claim'] : never]: T
 }
-type Flags<T> = { [Name in MonitoringName as (typeof MONITORING_FLAGS)[Name]['claim']]: T }
+type Flags<T> = { [Name in MonitoringFlagName as (typeof MONITORING_FLAGS)[Name]['claim']]: T }
 
 const namesOf = (part: Part): readonly LimitName[] => LIMIT_NAMES.filter((name) => LIMITS[name].part === part)
 
@@ -31,9 +31,9 @@ function claims<P extends Part, T>(part: P, make: (name: LimitName) => T): Claim
   return Object.fromEntries(namesOf(part).map((name) => [LIMITS[name].claim, make(name)])) as Claims<P, T>
 }
 
-function flags<T>(make: (name: MonitoringName) => T): Flags<T> {
+function flags<T>(make: (name: MonitoringFlagName) => T): Flags<T> {
   return Object.fromEntries(
-    MONITORING_NAMES.map((name) => [MONITORING_FLAGS[name].claim, make(name)]),
+    MONITORING_FLAG_NAMES.map((name) => [MONITORING_FLAGS[name].claim, make(name)]),
   ) as unknown as Flags<T>
 }
 

@@ -3,7 +3,7 @@ import { consentError } from '../errors.ts'
 import { assertTermsWithin } from '../intersect.ts'
 import {
   type ConsentClaims,
-  fromPayload,
+  claimsFromPayload,
   MAX_TOKEN_BYTES,
   MAX_TOKEN_CHAIN_LENGTH,
   TOKEN_TYPE,
@@ -79,13 +79,13 @@ export function verifyTokenChain(token: string): readonly ConsentClaims[] {
       )
     }
     const opened = parseJws(next, TOKEN_TYPE, MAX_TOKEN_BYTES)
-    const claims = fromPayload(opened.payload)
+    const claims = claimsFromPayload(opened.payload)
     opened.verify()
     if (claims.expires <= claims.notBefore) {
       throw consentError('consent/malformed', 'expected a token that ends after it begins')
     }
     const child = chain.at(-1)
-    if (child !== undefined) checkAttenuation(child, claims)
+    if (child !== undefined) checkDerivedToken(child, claims)
     chain.push(claims)
     next = claims.parents[0]
   }
@@ -96,7 +96,7 @@ export function verifyTokenChain(token: string): readonly ConsentClaims[] {
  * Asserts that `child` was signed by its parent's holder and allows no more than the parent.
  * @throws AskeeError `consent/chain` | `consent/widened`
  */
-export function checkAttenuation(child: ConsentClaims, parent: ConsentClaims): void {
+export function checkDerivedToken(child: ConsentClaims, parent: ConsentClaims): void {
   if (child.issuer !== parent.holder) {
     throw consentError(
       'consent/chain',

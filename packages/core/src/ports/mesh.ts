@@ -59,13 +59,13 @@ export interface RequestOptions {
 const AUTHOR_BURST_SECONDS = 10
 
 /** Returns a topic's rate limit per author as token bucket parameters, or undefined if it has none. */
-export function authorRateLimit(rules: TopicRules): { perSecond: number; burst: number } | undefined {
+export function getAuthorRateLimit(rules: TopicRules): { perSecond: number; burst: number } | undefined {
   const { authorRatePerSecond: perSecond, authorBurst } = rules
   if (perSecond === undefined) return undefined
   return { perSecond, burst: authorBurst ?? Math.max(1, AUTHOR_BURST_SECONDS * perSecond) }
 }
 
-export interface BlockOptions {
+export interface GetBlockOptions {
   /** Nodes to fetch from, tried in order. */
   readonly providers?: readonly NodeId[]
   readonly maxBytes?: number
@@ -144,7 +144,7 @@ export const MAX_RECORD_BYTES = 8192
 
 /**
  * The peer-to-peer network interface used by all other packages. It is implemented over libp2p (`@askee/network`) and
- * in memory (`@askee/core/testing`); both pass `meshAcceptance`.
+ * in memory (`@askee/core/testing`); both pass `defineMeshAcceptanceTests`.
  */
 export interface Mesh extends Startable {
   readonly self: NodeId
@@ -195,5 +195,5 @@ export interface Mesh extends Startable {
    * @throws AskeeError `mesh/not-found` if no provider has it; `mesh/too-large`; a provider's `mesh/rate-limited`,
    * `mesh/unreachable`, `mesh/timeout` or `mesh/refused`; or whatever `admit` throws
    */
-  getBlock(digest: Digest, options?: BlockOptions): Promise<Uint8Array>
+  getBlock(digest: Digest, options?: GetBlockOptions): Promise<Uint8Array>
 }

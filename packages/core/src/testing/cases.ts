@@ -1,4 +1,4 @@
 /** Chooses how many cases a test runs: returns `quick` in `npm test`, and `thorough` in CI and with `--heavy`. */
-export function quickOrThorough<T>(quick: T, thorough: T): T {
+export function chooseCaseCount<T>(quick: T, thorough: T): T {
   return process.env.ASKEE_CASES === 'thorough' ? thorough : quick
 }

@@ -1,5 +1,5 @@
 /** Fakes of the core ports, and the acceptance suites that every adapter must pass. */
-export { quickOrThorough } from './cases.ts'
+export { chooseCaseCount } from './cases.ts'
 export { overrideMethods } from './decorate.ts'
 export * from './deprecated.ts'
 export * from './memory-block-store.ts'
@@ -11,6 +11,6 @@ export {
 } from './memory-mesh.ts'
 export type { MemoryMeshNodeInit } from './memory-mesh-node.ts'
 export type { MemoryMessageKind } from './memory-transport.ts'
-export { meshAcceptance } from './mesh-acceptance.ts'
+export { defineMeshAcceptanceTests } from './mesh-acceptance.ts'
 export { eventually, type MeshTestNetwork, type TestFunctions } from './mesh-nodes.ts'
 export * from './virtual-time.ts'

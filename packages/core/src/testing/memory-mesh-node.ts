@@ -5,7 +5,7 @@ import { AskeeError } from '../errors.ts'
 import type { Digest, NodeId } from '../ids.ts'
 import type { BlockStore } from '../ports/blocks.ts'
 import type {
-  BlockOptions,
+  GetBlockOptions,
   GossipMessage,
   Mesh,
   ProtocolLimits,
@@ -243,7 +243,7 @@ export class MemoryMeshNode implements Mesh {
     return this.#blocks.put(bytes)
   }
 
-  async getBlock(digest: Digest, options: BlockOptions = {}): Promise<Uint8Array> {
+  async getBlock(digest: Digest, options: GetBlockOptions = {}): Promise<Uint8Array> {
     this.#assertStarted()
     const maxBytes = options.maxBytes ?? DEFAULT_BLOCK_BYTES
     let found = options.skipLocal ? undefined : await this.#blocks.get(digest)

@@ -10,8 +10,8 @@ import type {
   TopicName,
   TopicRules,
 } from '../ports/mesh.ts'
-import { authorRateLimit } from '../ports/mesh.ts'
-import { type TakeTokens, tokenBucket } from '../token-bucket.ts'
+import { getAuthorRateLimit } from '../ports/mesh.ts'
+import { createTokenBucket, type TokenBucketLimiter } from '../token-bucket.ts'
 import type { MemoryTransport } from './memory-transport.ts'
 
 const DEFAULT_TIMEOUT_MS = 10_000
@@ -21,7 +21,7 @@ interface Handled {
   readonly limits: ProtocolLimits
   readonly handler: RequestHandler
   /** Token bucket and number of running requests, per peer. */
-  readonly use: Map<NodeId, { take: TakeTokens; running: number }>
+  readonly use: Map<NodeId, { take: TokenBucketLimiter; running: number }>
 }
 
 interface Pending {
@@ -155,7 +155,7 @@ export class InMemoryRequestService {
   #spend(entry: Handled, from: NodeId): { running: number } | undefined {
     const { burst, ratePerSecond: perSecond, concurrency } = entry.limits
     const use = entry.use.get(from) ?? {
-      take: tokenBucket(this.#transport.clock, { burst, perSecond }),
+      take: createTokenBucket(this.#transport.clock, { burst, perSecond }),
       running: 0,
     }
     entry.use.set(from, use)
@@ -166,7 +166,7 @@ export class InMemoryRequestService {
 /** Rate-limits gossip messages per topic and author. */
 export class InMemoryGossipRateLimiter {
   readonly #transport: MemoryTransport
-  readonly #buckets = new Map<string, TakeTokens>()
+  readonly #buckets = new Map<string, TokenBucketLimiter>()
 
   constructor(transport: MemoryTransport) {
     this.#transport = transport
@@ -174,9 +174,9 @@ export class InMemoryGossipRateLimiter {
 
   /** Takes a token for one message. Returns false if the author is over its rate. */
   take(topic: TopicName, rules: TopicRules, author: NodeId): boolean {
-    const bucket = authorRateLimit(rules)
+    const bucket = getAuthorRateLimit(rules)
     if (bucket === undefined) return true
-    const take = this.#buckets.get(`${topic} ${author}`) ?? tokenBucket(this.#transport.clock, bucket)
+    const take = this.#buckets.get(`${topic} ${author}`) ?? createTokenBucket(this.#transport.clock, bucket)
     this.#buckets.set(`${topic} ${author}`, take)
     return take()
   }

@@ -26,7 +26,11 @@ const GENEROUS_LIMITS: ProtocolLimits = {
  * @param test vitest's functions
  * @param makeNetwork called once for each group of tests
  */
-export function meshAcceptance(test: TestFunctions, name: string, makeNetwork: () => MeshTestNetwork): void {
+export function defineMeshAcceptanceTests(
+  test: TestFunctions,
+  name: string,
+  makeNetwork: () => MeshTestNetwork,
+): void {
   test.describe(`${name}: requests`, () => requestTests(test, makeNetwork))
   test.describe(`${name}: topics`, () => topicTests(test, makeNetwork))
   defineStorageAcceptanceTests(test, name, makeNetwork)

@@ -10,7 +10,7 @@ export type DomainSource = (typeof DOMAIN_SOURCES)[number]
 export type DomainSourceLookupResult = readonly string[] | AskeeError
 
 /** A node that a domain lists. */
-export interface Participant extends Omit<Participation, 'domain'> {
+export interface DomainParticipant extends Omit<Participation, 'domain'> {
   readonly sources: readonly DomainSource[]
   /** Whether the domain's website, authenticated by TLS, lists this node, and DNS does not contradict the website. */
   readonly confirmed: boolean
@@ -28,7 +28,7 @@ export interface DomainFindings {
    * The nodes that the domain lists. Those marked `confirmed` come first, and within each group the most recently signed come
    * first.
    */
-  readonly participants: readonly Participant[]
+  readonly participants: readonly DomainParticipant[]
   /** Rejected lines, failed lookups and mismatches between the sources. */
   readonly problems: readonly DomainProblem[]
 }
@@ -77,7 +77,7 @@ export function mergeDnsAndWebsite(
   const isEverywhere = (node: NodeId): boolean =>
     DOMAIN_SOURCES.every((source) => lines[source].size === 0 || lines[source].has(node))
   const nodes = new Set(DOMAIN_SOURCES.flatMap((source) => [...lines[source].keys()]))
-  const participants = [...nodes].map((node): Participant => {
+  const participants = [...nodes].map((node): DomainParticipant => {
     const sources = DOMAIN_SOURCES.filter((source) => lines[source].has(node))
     if (!isEverywhere(node)) {
       const text = `The ${sources[0] === 'dns' ? 'DNS record' : 'website'} of ${domain} names the computer ${node}, but the ${sources[0] === 'dns' ? 'website names' : 'DNS records name'} only other computers. The owner has to publish the same in both places.`

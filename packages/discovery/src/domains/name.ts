@@ -43,7 +43,7 @@ export function parseDomainName(text: string): string {
 }
 
 /** The Unicode form of an internationalized domain name, or undefined for a plain ASCII name. */
-export function unicodeDomain(domain: string): string | undefined {
+export function toUnicodeDomain(domain: string): string | undefined {
   const name = domainToUnicode(domain)
   return name === domain ? undefined : name
 }

@@ -1,7 +1,7 @@
 import { concat, type NodeId, type Timestamp, utf8 } from '@askee/core'
 import { type Identity, publicKeyFromNodeId, verifySignature } from '@askee/keys'
 import { z } from 'zod'
-import { isPeerAddress, MAX_LINK_BOOTSTRAP_PEERS, readLink } from '../link.ts'
+import { isPeerAddress, MAX_LINK_BOOTSTRAP_PEERS, parseInvitationLink } from '../link.ts'
 import { domainError } from './errors.ts'
 
 /**
@@ -13,7 +13,7 @@ import { domainError } from './errors.ts'
 
 const SIGNED = utf8('askee/participation/1\0')
 /** Maximum length of a participation line, enough for an invitation with its manifest and four addresses. */
-export const MAX_LINE_LENGTH = 12_288
+export const MAX_PARTICIPATION_LINE_LENGTH = 12_288
 /** A participation line that was not re-signed for this long is treated as abandoned. */
 const MAX_AGE_MS = 366 * 86_400_000
 /** Tolerated clock skew for timestamps in the future. */
@@ -83,10 +83,10 @@ export function isParticipationLine(line: string): boolean {
  * `domain/forged`, `domain/stale`
  */
 export function verifyParticipationLine(line: string, domain: string, now: Timestamp): Participation {
-  if (line.length > MAX_LINE_LENGTH) {
+  if (line.length > MAX_PARTICIPATION_LINE_LENGTH) {
     throw domainError(
       'domain/too-large',
-      `One line has ${line.length} characters; at most ${MAX_LINE_LENGTH} are read.`,
+      `One line has ${line.length} characters; at most ${MAX_PARTICIPATION_LINE_LENGTH} are read.`,
     )
   }
   if (!line.startsWith('v=1;')) {
@@ -133,7 +133,7 @@ export function verifyParticipationLine(line: string, domain: string, now: Times
 
 function invitationOf(text: string): NonNullable<Participation['invitation']> {
   try {
-    const link = readLink(text)
+    const link = parseInvitationLink(text)
     return { link: text, manifest: link.form === 'whole' ? link.manifest : null }
   } catch (cause) {
     throw malformed('join: not an invitation', cause)

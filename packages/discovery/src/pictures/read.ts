@@ -4,7 +4,7 @@ import jpeg from 'jpeg-js'
 import { PNG } from 'pngjs'
 import decodeQR from 'qr/decode.js'
 import { invitationError } from '../errors.ts'
-import { findLink } from '../find-link.ts'
+import { findInvitationLink } from '../find-link.ts'
 
 /** Maximum file size. Phone photographs reach about 20 MB. */
 export const MAX_PICTURE_BYTES = 32 * 1024 * 1024
@@ -123,7 +123,7 @@ function scansOf(jpeg: Uint8Array): number {
 /** Extracts the link from a text file. */
 function linkIn(bytes: Uint8Array): string {
   const text = decodeTextFile(bytes)
-  const link = findLink(text)
+  const link = findInvitationLink(text)
   if (link !== undefined) return link
   if (text.includes('\ufffd')) {
     throw invitationError(

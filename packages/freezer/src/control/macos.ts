@@ -1,4 +1,4 @@
-import type { LoadLibrary } from '@askee/profile/system'
+import type { LibraryLoader } from '@askee/profile/system'
 import type { ProcessTable } from './posix.ts'
 
 const RUSAGE_INFO_V4 = 4
@@ -7,7 +7,7 @@ const RUSAGE_BYTES = 296
 const FIELDS = { userTime: 16, systemTime: 24, footprint: 72, startTime: 80, peakFootprint: 240 } as const
 
 /** @throws if the system's library cannot be loaded */
-export function createMacosProcessTable(load: LoadLibrary): ProcessTable {
+export function createMacosProcessTable(load: LibraryLoader): ProcessTable {
   const system = load('/usr/lib/libSystem.B.dylib')
   const pidRusage = system.func('int proc_pid_rusage(int, int, void *)')
   const timebase = new Uint32Array(2)

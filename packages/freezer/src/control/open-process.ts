@@ -18,7 +18,7 @@ export function openProcess(pid: number): ProcessControl | null {
 }
 
 /** Reports whether processes can be suspended and measured on this machine. The current process serves as the probe. */
-export function processCapabilities(): { readonly suspends: boolean; readonly measures: boolean } {
+export function detectProcessControlSupport(): { readonly suspends: boolean; readonly measures: boolean } {
   const own = openProcess(process.pid)
   const sample = own?.sample()
   own?.close()

@@ -1,4 +1,4 @@
-import type { LoadLibrary } from '@askee/profile/system'
+import type { LibraryLoader } from '@askee/profile/system'
 import type { ProcessControl } from './process-control.ts'
 
 /** PROCESS_TERMINATE, PROCESS_VM_READ and PROCESS_QUERY_INFORMATION. */
@@ -19,7 +19,7 @@ const fileTime = (): BigUint64Array => new BigUint64Array(1)
  * Returns a function that opens a process. The open handle keeps its pid from being reused.
  * @throws if the system's libraries cannot be loaded
  */
-export function createWindowsProcessOpener(load: LoadLibrary): (pid: number) => ProcessControl {
+export function createWindowsProcessOpener(load: LibraryLoader): (pid: number) => ProcessControl {
   const kernel = load('kernel32.dll')
   const openProcess = kernel.func('void * __stdcall OpenProcess(uint32_t, int, uint32_t)')
   const closeHandle = kernel.func('int __stdcall CloseHandle(void *)')

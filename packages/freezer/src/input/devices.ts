@@ -47,7 +47,7 @@ export function parseInputDevices(list: string): string[] {
 }
 
 /** Returns the timestamp of an input event, in milliseconds. */
-export function inputEventTime(event: Buffer): number {
+export function readInputEventTime(event: Buffer): number {
   return Number(event.readBigInt64LE(0)) * 1000 + Math.floor(Number(event.readBigInt64LE(8)) / 1000)
 }
 
@@ -70,7 +70,8 @@ class Device {
       ({ buffer, bytesRead }) => {
         this.#reads = false
         // Use the newest event, because the kernel buffers events between reads.
-        if (bytesRead >= EVENT_BYTES) this.#onInput(inputEventTime(buffer.subarray(bytesRead - EVENT_BYTES)))
+        if (bytesRead >= EVENT_BYTES)
+          this.#onInput(readInputEventTime(buffer.subarray(bytesRead - EVENT_BYTES)))
         else this.#onLost()
       },
       () => this.#onLost(),

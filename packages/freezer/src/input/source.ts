@@ -7,7 +7,7 @@ export interface InputSource {
   listen(): void
 }
 
-export interface OpenInputResult {
+export interface InputSourceOpenResult {
   readonly status: InputSourceStatus
   readonly source?: InputSource
 }
@@ -21,4 +21,4 @@ export interface OpenInputResult {
 export type InputSourceOpener = (
   onInput: (at: Timestamp) => void,
   onLost: () => void,
-) => Promise<OpenInputResult>
+) => Promise<InputSourceOpenResult>

@@ -1,7 +1,7 @@
 import type { Timestamp } from '@askee/core'
 import { systemClock } from '@askee/core/system'
 import { createClient, type Display, type XInput } from 'x11'
-import type { OpenInputResult } from './source.ts'
+import type { InputSourceOpenResult } from './source.ts'
 
 const SOURCE = 'x11'
 /** Raw input events, which are delivered regardless of focus and grabs. */
@@ -12,7 +12,7 @@ export async function openX11Input(
   name: string,
   onInput: (at: Timestamp) => void,
   onLost: () => void,
-): Promise<OpenInputResult> {
+): Promise<InputSourceOpenResult> {
   try {
     const display = await connect(name)
     const input = await inputOf(display)
@@ -41,7 +41,7 @@ export async function openX11Input(
   }
 }
 
-function status(state: OpenInputResult['status']['state'], detail: string): OpenInputResult {
+function status(state: InputSourceOpenResult['status']['state'], detail: string): InputSourceOpenResult {
   return { status: { source: SOURCE, state, detail } }
 }
 

@@ -56,7 +56,7 @@ export const isInstalled = (program: string): boolean => spawnSync('which', [pro
  * Gives this process the environment that a systemd user unit has before login: a runtime directory and a session bus, but no
  * display. Returns the runtime directory.
  */
-export async function startUserManager(): Promise<string> {
+export async function simulateSystemdUserUnit(): Promise<string> {
   const runtime = mkdtempSync(join(tmpdir(), 'askee-session-'))
   for (const name of ['DISPLAY', 'WAYLAND_DISPLAY', 'XAUTHORITY']) vi.stubEnv(name, undefined)
   const address = `unix:path=${runtime}/bus`

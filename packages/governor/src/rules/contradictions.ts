@@ -6,7 +6,7 @@ import type { Rules } from './rules.ts'
  * Codes of warnings about rules that conflict, allow no work, slow the user down, or look like a mistake. The text for each
  * code comes from the user interface that shows it.
  */
-export const CONTRADICTIONS = [
+export const RULE_WARNING_CODES = [
   'never/hours',
   'never/processor',
   'never/short-hours',
@@ -22,7 +22,7 @@ export const CONTRADICTIONS = [
   'unmatched/space',
   'unmatched/unsupported',
 ] as const
-export type Contradiction = (typeof CONTRADICTIONS)[number]
+export type RuleWarningCode = (typeof RULE_WARNING_CODES)[number]
 
 /** Matches the process names of the agent and its tasks. */
 const OWN_PROGRAMS = /(?:^|[/\\])(?:askee|node)(?:\.exe)?$/i
@@ -40,15 +40,15 @@ export interface MachineHistory {
 }
 
 /** Returns the warnings to show when these rules are saved. */
-export function findContradictions(
+export function findRuleWarnings(
   rules: Rules,
   past: MachineHistory = { temperature: null, worked: null },
-): readonly Contradiction[] {
+): readonly RuleWarningCode[] {
   const { hours, away, here, awayAfter, temperature, programs, processor, network, memory, battery } = rules
   const isFraction = (percent: number | null): boolean => percent !== null && percent > 0 && percent < 1
   const longest = Math.max(0, ...hours.map(({ from, to }) => to - from))
   const isNever = totalMinutes(hours) === 0 || Math.max(away, here) === 0
-  const found: readonly (readonly [Contradiction, boolean])[] = [
+  const found: readonly (readonly [RuleWarningCode, boolean])[] = [
     ['never/hours', totalMinutes(hours) === 0],
     ['never/processor', Math.max(away, here) === 0],
     ['never/short-hours', !isNever && here === 0 && longest <= awayAfter],

@@ -9,7 +9,7 @@ import {
   type Span,
 } from './hours.ts'
 import { DEFAULT_RULES, type Rules } from './rules.ts'
-import { type AmbiguityPolicy, SETTINGS } from './settings.ts'
+import { type AmbiguityPolicy, RULES_FILE_SETTINGS } from './settings.ts'
 
 /** Maximum length of a rules file, in characters. */
 export const MAX_RULES_LENGTH = 100_000
@@ -37,7 +37,7 @@ export function decodeRulesFile(bytes: Uint8Array): string {
  * @param ambiguity `read-literally` is for text whose author cannot be asked, such as a fleet policy that is already signed
  * @throws AskeeError `rules/lines`, listing every invalid line with its cause
  */
-export function readRules(text: string, ambiguity: AmbiguityPolicy = 'refuse'): Rules {
+export function parseRulesFile(text: string, ambiguity: AmbiguityPolicy = 'refuse'): Rules {
   if (text.length > MAX_RULES_LENGTH) {
     throw new AskeeError('rules/lines', `a rules file has at max ${MAX_RULES_LENGTH} characters`)
   }
@@ -121,7 +121,7 @@ function parseLine(content: string, ambiguity: AmbiguityPolicy): ParsedLine | st
   }
   const days = parseDays(name.replace(/\s(?:from|von)$/, ''))
   if (days === undefined) {
-    const known = SETTINGS.map((one) => one.name).join(', ')
+    const known = RULES_FILE_SETTINGS.map((one) => one.name).join(', ')
     return `"${left}" is neither a day nor a rule. Rules are: ${known}.`
   }
   if (typeof days === 'string') return `"${days}" is not a day. Write for instance Monday or Mon.`
@@ -130,18 +130,20 @@ function parseLine(content: string, ambiguity: AmbiguityPolicy): ParsedLine | st
   return { names: days.map((day) => `day ${day}`), hours: repeatOnDays(days, times) }
 }
 
-function settingOf(text: string): (typeof SETTINGS)[number] | undefined {
+function settingOf(text: string): (typeof RULES_FILE_SETTINGS)[number] | undefined {
   const name = text.toLowerCase().trim()
-  return SETTINGS.find((one) => one.name === name || one.aliases.includes(name))
+  return RULES_FILE_SETTINGS.find((one) => one.name === name || one.aliases.includes(name))
 }
 
 const NAMES = ['Monday', 'Tuesday', 'Wednesday', 'Thursday', 'Friday', 'Saturday', 'Sunday'] as const
 
-/** Formats rules as a file that `readRules` accepts. */
-export function writeRules(rules: Rules): string {
-  return [...hoursLines(rules.hours), ...SETTINGS.map((one) => `${one.name}: ${one.write(rules)}`), ''].join(
-    '\n',
-  )
+/** Formats rules as a file that `parseRulesFile` accepts. */
+export function formatRulesFile(rules: Rules): string {
+  return [
+    ...hoursLines(rules.hours),
+    ...RULES_FILE_SETTINGS.map((one) => `${one.name}: ${one.write(rules)}`),
+    '',
+  ].join('\n')
 }
 
 /** Formats the working hours as lines of a rules file. Consecutive days with the same hours share a line. */
@@ -185,7 +187,7 @@ function cutAtMidnight({ from, to }: Span): readonly Span[] {
 
 function timesText({ from, to }: Span): string {
   if (to - from === MINUTES_PER_DAY) return 'all day'
-  // Without am and pm, `readRules` would refuse it as ambiguous. Both times are from 1:00 to 12:59.
+  // Without am and pm, `parseRulesFile` would refuse it as ambiguous. Both times are from 1:00 to 12:59.
   if (looksLikeTwelveHourClock({ from, to }))
     return [from % MINUTES_PER_DAY, to % MINUTES_PER_DAY]
       .map((minute) => clock(minute) + (minute < 12 * MINUTES_PER_HOUR ? 'am' : 'pm'))

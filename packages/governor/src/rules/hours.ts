@@ -48,7 +48,7 @@ export function isWithinHours(hours: readonly Span[], at: Timestamp): boolean {
 }
 
 /** The next time at which the working hours begin or end; null if there is none. */
-export function nextTransition(hours: readonly Span[], at: Timestamp): Timestamp | null {
+export function nextWorkingHoursBoundary(hours: readonly Span[], at: Timestamp): Timestamp | null {
   const isOpenNow = isWithinHours(hours, at)
   const minute = minuteOfWeek(at)
   const edges = mergeSpans(hours)

@@ -40,17 +40,21 @@ export const rulesSchema = z.strictObject({
 export type Rules = z.output<typeof rulesSchema>
 
 /** Named CPU shares, in percent. */
-export const PROFILES = { quiet: 25, normal: 50, full: 100 } as const
-export type Profile = keyof typeof PROFILES
+export const CPU_PERCENT_BY_PROFILE = { quiet: 25, normal: 50, full: 100 } as const
+export type Profile = keyof typeof CPU_PERCENT_BY_PROFILE
 
 export function profileForPercent(percent: number): Profile | null {
-  return (Object.keys(PROFILES) as Profile[]).find((name) => PROFILES[name] === percent) ?? null
+  return (
+    (Object.keys(CPU_PERCENT_BY_PROFILE) as Profile[]).find(
+      (name) => CPU_PERCENT_BY_PROFILE[name] === percent,
+    ) ?? null
+  )
 }
 
 /** Defaults for a machine with an interactive user. */
 export const DEFAULT_RULES: Rules = {
   hours: [{ from: 0, to: MINUTES_PER_WEEK }],
-  away: PROFILES.normal,
+  away: CPU_PERCENT_BY_PROFILE.normal,
   here: 0,
   awayAfter: 10,
   processor: 20,
@@ -67,7 +71,7 @@ export const DEFAULT_RULES: Rules = {
 /** Defaults for an unattended machine: only the battery and temperature limits apply. */
 export const UNATTENDED_RULES: Rules = {
   ...DEFAULT_RULES,
-  away: PROFILES.full,
+  away: CPU_PERCENT_BY_PROFILE.full,
   processor: null,
   network: null,
   memory: null,

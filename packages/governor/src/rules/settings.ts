@@ -1,4 +1,4 @@
-import { PROFILES, type Profile, type Rules } from './rules.ts'
+import { CPU_PERCENT_BY_PROFILE, type Profile, type Rules } from './rules.ts'
 
 /** How to treat a rule whose literal meaning is probably unintended, such as `Mon: 9-5` or `battery: 0.5`. */
 export type AmbiguityPolicy = 'refuse' | 'read-literally'
@@ -59,13 +59,16 @@ function share(field: 'away' | 'here', aliases: readonly string[]): Setting {
     ambiguity: fractionAdvice,
     read(text) {
       if (OFF.test(text) || text === 'nothing' || text === 'nichts') return { [field]: 0 }
-      const value = text in PROFILES ? PROFILES[text as Profile] : parseNumber(text, PERCENT)
+      const value =
+        text in CPU_PERCENT_BY_PROFILE ? CPU_PERCENT_BY_PROFILE[text as Profile] : parseNumber(text, PERCENT)
       if (inRange(value, 100)) return { [field]: value }
       return 'Write quiet, normal, full, nothing, or a share of the processor such as 25 %.'
     },
     write(rules) {
       const value = rules[field]
-      const profile = (Object.keys(PROFILES) as Profile[]).find((name) => PROFILES[name] === value)
+      const profile = (Object.keys(CPU_PERCENT_BY_PROFILE) as Profile[]).find(
+        (name) => CPU_PERCENT_BY_PROFILE[name] === value,
+      )
       return value === 0 ? 'nothing' : (profile ?? `${value} %`)
     },
   }
@@ -125,7 +128,7 @@ function activity(field: 'processor' | 'network', unit: RegExp, sign: string, ma
   }
 }
 
-export const SETTINGS: readonly Setting[] = [
+export const RULES_FILE_SETTINGS: readonly Setting[] = [
   share('away', ['while away', 'abwesend']),
   share('here', ['while here', 'anwesend']),
   {

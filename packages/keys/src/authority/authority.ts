@@ -3,14 +3,19 @@ import { z } from 'zod'
 import type { Identity } from '../identity.ts'
 import { signDocument, verifyDocument } from '../signed-document.ts'
 import {
-  CAPABILITIES,
   type Capability,
+  CERTIFICATE_CAPABILITIES,
   MAX_NODE_CERTIFICATE_HOURS,
   MAX_REVOKED_CERTIFICATES,
   MIN_NODE_CERTIFICATE_HOURS,
   REVOCATION_LIST_LIFETIME,
 } from './constants.ts'
-import { type Certificate, type IssueComponents, isSerialFromIssuer, issueNodeCertificate } from './issue.ts'
+import {
+  type Certificate,
+  type CertificateIssuerComponents,
+  isSerialFromIssuer,
+  issueNodeCertificate,
+} from './issue.ts'
 import {
   type CertificateRevocationReason,
   makeRevocationList,
@@ -26,7 +31,7 @@ const HOUR = 3_600_000
 
 const requestSchema = z.strictObject({
   v: z.literal(1),
-  capabilities: z.array(z.enum(CAPABILITIES)).max(CAPABILITIES.length),
+  capabilities: z.array(z.enum(CERTIFICATE_CAPABILITIES)).max(CERTIFICATE_CAPABILITIES.length),
   hours: z.number().int().min(MIN_NODE_CERTIFICATE_HOURS).max(MAX_NODE_CERTIFICATE_HOURS),
   at: z.number().int(),
 })
@@ -37,7 +42,7 @@ export interface AuthorityState {
   readonly revoked: readonly RevokedCertificate[]
 }
 
-export interface AuthorityComponents extends IssueComponents {
+export interface AuthorityComponents extends CertificateIssuerComponents {
   /** The key that signs: the intermediate certificate's key, or the root key when the root's own revocation list is signed. */
   readonly signer: CertificateSigner
   readonly certificate: Certificate
@@ -74,7 +79,7 @@ export interface Authority {
   revocationList(): Promise<Uint8Array>
 }
 
-export function requestCertificate(
+export function createCertificateRequest(
   identity: Identity,
   init: { readonly capabilities: readonly Capability[]; readonly hours: number; readonly now: number },
 ): Uint8Array {

@@ -1,6 +1,13 @@
 /** The permissions that a certificate can grant to a node. */
-export const CAPABILITIES = ['request', 'compute', 'relay', 'witness', 'standby', 'operate'] as const
-export type Capability = (typeof CAPABILITIES)[number]
+export const CERTIFICATE_CAPABILITIES = [
+  'request',
+  'compute',
+  'relay',
+  'witness',
+  'standby',
+  'operate',
+] as const
+export type Capability = (typeof CERTIFICATE_CAPABILITIES)[number]
 
 /** Prefix of the URI that holds a certificate's node ID. The URI is a subject alternative name, so standard tools display it. */
 export const NODE_URI_PREFIX = 'askee:node:'

@@ -1,5 +1,5 @@
 // biome-ignore-all assist/source/organizeImports: each alias keeps its comment
-/** @deprecated Use {@link LIST_LIFETIME}. */
+/** @deprecated Use {@link REVOCATION_LIST_LIFETIME}. */
 export { REVOCATION_LIST_LIFETIME as LIST_LIFE } from './constants.ts'
 /** @deprecated Use {@link NODE_REVOCATION_RETENTION}. */
 export { NODE_REVOCATION_RETENTION as NODE_REVOCATION_LIFE } from './constants.ts'
@@ -17,3 +17,9 @@ export { MAX_REVOKED_CERTIFICATES as MAX_REVOKED } from './constants.ts'
 export { revocationListToPem as listToPem } from './pem.ts'
 /** @deprecated Use {@link KeyOpenMode}. */
 export type { KeyOpenMode as WantedKey } from '../device-key/pkcs11/protocol.ts'
+/** @deprecated Use {@link CertificateIssuerComponents}. */
+export type { CertificateIssuerComponents as IssueComponents } from './issue.ts'
+/** @deprecated Use {@link CERTIFICATE_CAPABILITIES}. */
+export { CERTIFICATE_CAPABILITIES as CAPABILITIES } from './constants.ts'
+/** @deprecated Use {@link createCertificateRequest}. */
+export { createCertificateRequest as requestCertificate } from './authority.ts'

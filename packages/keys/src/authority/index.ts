@@ -8,11 +8,11 @@ export {
   type AuthorityComponents,
   type AuthorityState,
   createAuthority,
-  requestCertificate,
+  createCertificateRequest,
 } from './authority.ts'
 export {
-  CAPABILITIES,
   type Capability,
+  CERTIFICATE_CAPABILITIES,
   MAX_NODE_CERTIFICATE_HOURS,
   MAX_REVOKED_CERTIFICATES,
   MIN_NODE_CERTIFICATE_HOURS,
@@ -22,7 +22,7 @@ export {
 export * from './deprecated.ts'
 export {
   type Certificate,
-  type IssueComponents,
+  type CertificateIssuerComponents,
   isSerialFromIssuer,
   issueIntermediate,
   issueRoot,

@@ -28,7 +28,7 @@ import {
 
 export type Certificate = Uint8Array
 
-export interface IssueComponents {
+export interface CertificateIssuerComponents {
   readonly clock: Clock
   readonly random: Random
 }
@@ -55,7 +55,7 @@ interface CertificateTemplate {
  * @param name the organization's name, at most 40 characters
  */
 export function issueRoot(
-  components: IssueComponents,
+  components: CertificateIssuerComponents,
   signer: CertificateSigner,
   init: { readonly name: string; readonly days?: number },
 ): Promise<Certificate> {
@@ -78,7 +78,7 @@ export function issueRoot(
  *   intermediate and its revocation lists a distinct name
  */
 export function issueIntermediate(
-  components: IssueComponents,
+  components: CertificateIssuerComponents,
   root: { readonly signer: CertificateSigner; readonly certificate: Certificate },
   intermediate: Pick<CertificateSigner, 'publicKey'>,
   init: { readonly name?: string; readonly days?: number; readonly ordinal?: number },
@@ -99,7 +99,7 @@ export function issueIntermediate(
 
 /** Issues a node certificate for the Ed25519 key in the node's ID. */
 export function issueNodeCertificate(
-  components: IssueComponents,
+  components: CertificateIssuerComponents,
   issuer: { readonly signer: CertificateSigner; readonly certificate: Certificate },
   subject: {
     readonly node: NodeId
@@ -143,7 +143,7 @@ function authorityExtensions(pathLength: number): x509.Extension[] {
 }
 
 async function make(
-  { clock, random }: IssueComponents,
+  { clock, random }: CertificateIssuerComponents,
   signer: CertificateSigner,
   plan: CertificateTemplate,
 ): Promise<Certificate> {

@@ -1,9 +1,9 @@
 import { createHash, createPrivateKey, sign as signWith } from 'node:crypto'
 import { AskeeError, type Random } from '@askee/core'
 import type { KeyOpenMode } from '../device-key/pkcs11/protocol.ts'
-import { openToken, type TokenInit } from '../device-key/pkcs11/token.ts'
+import { openPkcs11Token, type TokenInit } from '../device-key/pkcs11/token.ts'
 import type { KeyStore } from '../key-store/index.ts'
-import { p256FromSeed } from '../p256.ts'
+import { deriveP256Key } from '../p256.ts'
 
 /** A P-256 key that signs certificates. It is kept in the key store or in a PKCS#11 token. */
 export interface CertificateSigner {
@@ -32,7 +32,7 @@ export async function openSoftwareSigner(
   const isHeld = (await store.names()).includes(name)
   if (wanted === 'held' && !isHeld) throw new AskeeError('keys/no-key', `there is no key "${name}"`)
   if (wanted === 'new' && isHeld) throw new AskeeError('keys/key-held', `there is a key "${name}" already`)
-  const { jwk, publicKey } = p256FromSeed(await store.secret(name, SEED_BYTES))
+  const { jwk, publicKey } = deriveP256Key(await store.secret(name, SEED_BYTES))
   const key = createPrivateKey({ key: jwk, format: 'jwk' })
   return {
     publicKey,
@@ -50,7 +50,7 @@ export async function openPkcs11Signer(
   init: TokenInit & { readonly keyLabel: string; readonly wanted?: KeyOpenMode; readonly random: Random },
 ): Promise<CertificateSigner> {
   const { keyLabel: label, wanted = 'either', random } = init
-  const token = await openToken(init)
+  const token = await openPkcs11Token(init)
   try {
     const publicKey = await token.call({ op: 'ec-key', label, wanted, newId: random.bytes(ID_BYTES) })
     return {

@@ -2,9 +2,9 @@ import { X509Certificate as NodeCertificate } from 'node:crypto'
 import { AskeeError, type NodeId, type Timestamp } from '@askee/core'
 import { nodeIdFromPublicKey } from '../node-id.ts'
 import {
-  CAPABILITIES,
   CAPABILITY_URI_PREFIX,
   type Capability,
+  CERTIFICATE_CAPABILITIES,
   MAX_NODE_CERTIFICATE_LIFETIME,
   NODE_URI_PREFIX,
 } from './constants.ts'
@@ -217,7 +217,7 @@ function subjectOf(leaf: x509.X509Certificate): { node: NodeId; capabilities: Ca
   const named = uris
     .filter((uri) => uri.startsWith(CAPABILITY_URI_PREFIX))
     .map((uri) => uri.slice(CAPABILITY_URI_PREFIX.length))
-  return { node, capabilities: CAPABILITIES.filter((one) => named.includes(one)) }
+  return { node, capabilities: CERTIFICATE_CAPABILITIES.filter((one) => named.includes(one)) }
 }
 
 /** Parses a revocation list, and rejects it if it is not current or its CRL number is below `seen`. */

@@ -4,7 +4,7 @@ import { AskeeError, decode, domainHash, encode, type Random } from '@askee/core
 import { z } from 'zod'
 import { type DeviceKey, MAX_SECRET_BYTES } from './device-key.ts'
 import { createInMemoryCipher, DEVICE_KEY_BYTES } from './memory-cipher.ts'
-import { deviceKeyFromCipher, WRAPPING_OVERHEAD } from './wrapping.ts'
+import { deviceKeyFromCipher, WRAPPING_OVERHEAD_BYTES } from './wrapping.ts'
 
 const derive = promisify(argon2)
 
@@ -20,7 +20,7 @@ const MAX_MEMORY_KIB = 1024 * 1024
 const MAX_PASSES = 16
 const SALT_BYTES = 16
 const MAX_PASSPHRASE_BYTES = 1024
-const MAX_WRAPPED_BYTES = MAX_SECRET_BYTES + WRAPPING_OVERHEAD
+const MAX_WRAPPED_BYTES = MAX_SECRET_BYTES + WRAPPING_OVERHEAD_BYTES
 const MAX_FILE_BYTES = MAX_WRAPPED_BYTES + 1024
 
 const bodySchema = z.strictObject({

@@ -21,7 +21,7 @@ export const TAG_BYTES = 16
 const HEADER_BYTES = 1 + KEY_ID_BYTES + CONTEXT_ID_BYTES + NONCE_BYTES
 
 /** What `wrap` adds to a secret: version, key id, context id, nonce and tag. */
-export const WRAPPING_OVERHEAD = HEADER_BYTES + TAG_BYTES
+export const WRAPPING_OVERHEAD_BYTES = HEADER_BYTES + TAG_BYTES
 
 function contextId(context: string): Uint8Array {
   const hash = createHash('sha256').update('askee/device-key/context/1\0').update(context)
@@ -88,10 +88,10 @@ function parts(
   context: string,
 ): { header: Uint8Array; nonce: Uint8Array; sealed: Uint8Array } {
   const { byteLength } = wrapped
-  if (byteLength <= WRAPPING_OVERHEAD || byteLength > WRAPPING_OVERHEAD + MAX_SECRET_BYTES) {
+  if (byteLength <= WRAPPING_OVERHEAD_BYTES || byteLength > WRAPPING_OVERHEAD_BYTES + MAX_SECRET_BYTES) {
     throw new AskeeError(
       'keys/wrapped-format',
-      `expected ${WRAPPING_OVERHEAD + 1} to ${WRAPPING_OVERHEAD + MAX_SECRET_BYTES} bytes, received ${byteLength}`,
+      `expected ${WRAPPING_OVERHEAD_BYTES + 1} to ${WRAPPING_OVERHEAD_BYTES + MAX_SECRET_BYTES} bytes, received ${byteLength}`,
     )
   }
   if (wrapped[0] !== VERSION) {

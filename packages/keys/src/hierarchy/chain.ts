@@ -73,10 +73,10 @@ export type ChainEffect =
   /** Tells the key ring to destroy this key's secret, and then to send the event `secret-gone`. */
   | { readonly type: 'destroy'; readonly kid: string }
 
-export function emptyChain(use: RotatingKeyUse, policy: RotationPolicy): ChainState {
+export function createEmptyChain(use: RotatingKeyUse, policy: RotationPolicy): ChainState {
   return { use, policy, keys: [], revocations: [], nextSequence: 1, making: null }
 }
 
-export function activeKey(chain: ChainState): KeyRecord | undefined {
+export function findActiveKey(chain: ChainState): KeyRecord | undefined {
   return chain.keys.find((key) => key.state === 'active')
 }

@@ -12,7 +12,7 @@ const KID_BYTES = 16
 const MAX_PUBLIC_KEY_BYTES = 133
 /** Maximum number of key IDs that a revocation lists. Unlisted keys are still revoked by their sequence numbers. */
 const MAX_KIDS = 64
-export const MAX_BUNDLE_BYTES = 1024
+export const MAX_KEY_BUNDLE_BYTES = 1024
 export const MAX_REVOCATION_BYTES = 4096
 /** Maximum validity of a published key, so that every revoked key expires before its revocation is forgotten. */
 const MAX_LIFETIME = 400 * 86_400_000
@@ -76,7 +76,7 @@ export function signKeyRevocation(identity: Identity, revocation: Omit<KeyRevoca
  * @throws AskeeError `keys/bundle-forged`, `codec/*`, `signature/*`
  */
 export function verifyKeyBundle(bytes: Uint8Array, from?: NodeId): { node: NodeId; bundle: KeyBundle } {
-  const options = { maxBytes: MAX_BUNDLE_BYTES, ...(from === undefined ? {} : { signer: from }) }
+  const options = { maxBytes: MAX_KEY_BUNDLE_BYTES, ...(from === undefined ? {} : { signer: from }) }
   const { signer, value } = verifyDocument(bytes, BUNDLE_DOMAIN, bundleSchema, options)
   if (computeKeyId(value.use, value.publicKey) !== value.kid) {
     throw new AskeeError('keys/bundle-forged', `the key id ${value.kid} does not match its key`)

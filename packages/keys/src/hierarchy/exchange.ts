@@ -11,7 +11,7 @@ import {
   type Startable,
 } from '@askee/core'
 import { z } from 'zod'
-import { type KeyBundle, MAX_BUNDLE_BYTES, MAX_REVOCATION_BYTES } from './documents.ts'
+import { type KeyBundle, MAX_KEY_BUNDLE_BYTES, MAX_REVOCATION_BYTES } from './documents.ts'
 import type { KeyAnnouncer, KeyRing } from './key-ring.ts'
 import type { PeerKeys } from './peer-keys.ts'
 import type { RevocationRecords } from './revocation-records.ts'
@@ -35,7 +35,7 @@ const documents = (maxBytes: number): z.ZodType<Uint8Array[]> =>
   z.array(z.instanceof(Uint8Array).refine((one) => one.byteLength <= maxBytes)).max(MAX_DOCUMENTS)
 const responseSchema = z.strictObject({
   revocations: documents(MAX_REVOCATION_BYTES + 256),
-  bundles: documents(MAX_BUNDLE_BYTES + 256),
+  bundles: documents(MAX_KEY_BUNDLE_BYTES + 256),
 })
 
 export interface KeyExchangeComponents {

@@ -31,7 +31,7 @@ export {
   type RevocationRecordsComponents,
 } from './revocation-records.ts'
 export { KEY_TRANSITIONS, type KeyState } from './states.ts'
-export { KEYS_TOPIC, keyTopics } from './topic.ts'
+export { createKeyTopicRules, KEYS_TOPIC } from './topic.ts'
 export {
   type EncryptionKeyUse,
   KEY_USES,

@@ -13,11 +13,11 @@ import { type Identity, identityFromSeed } from '../identity.ts'
 import type { KeyStore } from '../key-store/index.ts'
 import { deriveSealingKeyPair, type SealingKeyPair } from '../sealing/suites.ts'
 import {
-  activeKey,
   type ChainEffect,
   type ChainEvent,
   type ChainState,
-  emptyChain,
+  createEmptyChain,
+  findActiveKey,
   type KeyRecord,
   type RevocationReason,
 } from './chain.ts'
@@ -137,7 +137,7 @@ class StoredKeyRing implements KeyRing {
   async start(): Promise<void> {
     this.#identityRevocation = await this.#storedIdentityRevocation()
     for (const use of ROTATING_KEY_USES) {
-      const empty = emptyChain(use, this.#policies[use])
+      const empty = createEmptyChain(use, this.#policies[use])
       const chain = (await loadChain(this.#components.store, empty)) ?? empty
       this.#chains.set(use, chain)
       const now = this.#components.clock.now()
@@ -201,7 +201,7 @@ class StoredKeyRing implements KeyRing {
 
   async signer(use: SigningKeyUse): Promise<Identity> {
     await this.#send(use, { type: 'tick', now: this.#components.clock.now() })
-    const key = activeKey(this.#chains.get(use) as ChainState)
+    const key = findActiveKey(this.#chains.get(use) as ChainState)
     const signer = key && (this.#signers.get(key.kid) ?? (await this.#signerOf(use, key.kid)))
     if (key === undefined || signer === undefined)
       throw new AskeeError('keys/unknown-key', `there is no active key for ${use}`)

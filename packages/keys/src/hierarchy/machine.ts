@@ -1,6 +1,6 @@
 import type { Timestamp } from '@askee/core'
-import { activeKey, type ChainEffect, type ChainEvent, type ChainState, type KeyRecord } from './chain.ts'
-import { type KeyState, transitionNumber } from './states.ts'
+import { type ChainEffect, type ChainEvent, type ChainState, findActiveKey, type KeyRecord } from './chain.ts'
+import { findTransitionNumber, type KeyState } from './states.ts'
 
 /** How many destroyed keys, and how many revocations, a key chain retains as history. */
 const MAX_HISTORY = 16
@@ -60,7 +60,7 @@ function settle(state: ChainState, now: Timestamp): Step {
   const revocations = state.revocations.filter(({ until }) => until > now)
   const settled: ChainState = { ...state, keys, revocations }
   if (!needsSuccessor(settled, now)) return { state: settled, effects }
-  const next = makeAt(settled, Math.max(now, activeKey(settled)?.expires ?? now), now)
+  const next = makeAt(settled, Math.max(now, findActiveKey(settled)?.expires ?? now), now)
   return { state: next, effects: [...makeEffects(next), ...effects] }
 }
 
@@ -88,7 +88,7 @@ function replaced(key: KeyRecord, { policy }: ChainState): KeyRecord {
 
 function needsSuccessor(state: ChainState, now: Timestamp): boolean {
   if (state.making !== null || state.keys.some((key) => key.state === 'pre-active')) return false
-  const active = activeKey(state)
+  const active = findActiveKey(state)
   return active === undefined || active.expires - state.policy.lead <= now
 }
 
@@ -165,7 +165,7 @@ function isDead({ state }: KeyRecord): boolean {
 }
 
 function move(key: KeyRecord, to: KeyState): KeyRecord {
-  if (transitionNumber(key.state, to) === undefined)
+  if (findTransitionNumber(key.state, to) === undefined)
     throw new RangeError(`no transition ${key.state} → ${to}`)
   return { ...key, state: to }
 }

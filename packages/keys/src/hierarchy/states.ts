@@ -20,7 +20,7 @@ export const KEY_TRANSITIONS = {
 } as const satisfies Record<number, readonly [KeyState, KeyState]>
 
 /** The transition's number in `KEY_TRANSITIONS`, or undefined if it is not allowed. */
-export function transitionNumber(from: KeyState, to: KeyState): number | undefined {
+export function findTransitionNumber(from: KeyState, to: KeyState): number | undefined {
   const found = Object.entries(KEY_TRANSITIONS).find(([, [a, b]]) => a === from && b === to)
   return found === undefined ? undefined : Number(found[0])
 }

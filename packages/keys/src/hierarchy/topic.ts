@@ -1,13 +1,18 @@
 import { AskeeError, type Clock, decode, encode, type TopicName, type TopicRules } from '@askee/core'
 import { z } from 'zod'
 import { verifyIdentityRevocation } from '../owner-root/documents.ts'
-import { MAX_BUNDLE_BYTES, MAX_REVOCATION_BYTES, verifyKeyBundle, verifyKeyRevocation } from './documents.ts'
+import {
+  MAX_KEY_BUNDLE_BYTES,
+  MAX_REVOCATION_BYTES,
+  verifyKeyBundle,
+  verifyKeyRevocation,
+} from './documents.ts'
 
 /** The gossip topic for new keys and revocations. */
 export const KEYS_TOPIC: TopicName = '/askee/topic/keys/1'
 
 const ENVELOPE = 512
-export const MAX_ANNOUNCEMENT_BYTES = Math.max(MAX_BUNDLE_BYTES, MAX_REVOCATION_BYTES) + ENVELOPE
+export const MAX_ANNOUNCEMENT_BYTES = Math.max(MAX_KEY_BUNDLE_BYTES, MAX_REVOCATION_BYTES) + ENVELOPE
 /**
  * How many gossip messages per second one node may publish on the keys topic. The burst limit, `AUTHOR_BURST`, leaves room for
  * two emergency revocations of all keys, which take eight messages each.
@@ -41,7 +46,7 @@ export function decodeAnnouncement(bytes: Uint8Array): KeyAnnouncement {
  * its own keys, but anyone may relay a revocation that an owner root signed. The sender is penalized for an invalid signature.
  * Expired and future-dated documents are merely ignored.
  */
-export function keyTopics(clock: Clock): ReadonlyMap<TopicName, TopicRules> {
+export function createKeyTopicRules(clock: Clock): ReadonlyMap<TopicName, TopicRules> {
   return new Map([
     [
       KEYS_TOPIC,

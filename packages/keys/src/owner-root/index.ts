@@ -15,22 +15,22 @@ export {
 export { decodePaperKey, encodePaperKey } from './paper-key.ts'
 export {
   createRevocationPublisher,
-  PUBLISHED_REVOCATIONS_SECRET,
+  PUBLISHED_REVOCATIONS_ENTRY,
   type RevocationPublisher,
   type RevocationPublisherComponents,
 } from './revocation-publisher.ts'
 export type { RevokedIdentities, RevokedIdentityCategory } from './revoked-identity-set.ts'
 export {
   createRevokedIdentityStore,
-  REVOKED_IDENTITY_SECRETS,
+  REVOKED_IDENTITY_ENTRIES,
   type RevokedIdentityStoreComponents,
 } from './revoked-identity-store.ts'
 export {
   createOwnerRoot,
   type OwnerRootWithShares,
-  type RecoveredRoot,
+  type RecoveredKey,
   recoverKeyFromShares,
-  type ShareCount,
+  type SecretSharingOptions,
   type ShareErrorCode,
   type ShareKind,
   splitSeedIntoShares,

@@ -44,7 +44,7 @@ export interface RevocationPublisher extends Startable {
 }
 
 /** The key store name of the published revocations. */
-export const PUBLISHED_REVOCATIONS_SECRET = 'identity-voids'
+export const PUBLISHED_REVOCATIONS_ENTRY = 'identity-voids'
 /** How often each identity revocation is rebroadcast. */
 const REBROADCAST_INTERVAL = 3_600_000
 /**
@@ -96,7 +96,7 @@ export function createRevocationPublisher(components: RevocationPublisherCompone
   const write = async (): Promise<void> => {
     if (written !== published) {
       const next = published
-      await store.replace(PUBLISHED_REVOCATIONS_SECRET, encode(next.map(({ document }) => document)))
+      await store.replace(PUBLISHED_REVOCATIONS_ENTRY, encode(next.map(({ document }) => document)))
       written = next
     }
     for (const { node, root, reason } of unaudited.values()) {
@@ -107,7 +107,7 @@ export function createRevocationPublisher(components: RevocationPublisherCompone
   }
   return {
     async start() {
-      const bytes = await store.read(PUBLISHED_REVOCATIONS_SECRET)
+      const bytes = await store.read(PUBLISHED_REVOCATIONS_ENTRY)
       const maxBytes = MAX_LOCAL_REVOCATIONS * (MAX_IDENTITY_REVOCATION_BYTES + SIGNATURE_BYTES)
       for (const document of bytes === undefined ? [] : decode(bytes, storedSchema, maxBytes)) {
         published = withNewest(published, verifyIdentityRevocation(document).node, document)

@@ -13,7 +13,7 @@ export interface RevokedIdentityStoreComponents {
 }
 
 /** The names of the two key store entries that list revoked identities: one for known nodes and one for unknown peers. */
-export const REVOKED_IDENTITY_SECRETS = { known: 'void-known', strangers: 'void-nodes' } as const
+export const REVOKED_IDENTITY_ENTRIES = { known: 'void-known', strangers: 'void-nodes' } as const
 /** How many revoked identities of unknown peers are stored. At 60 bytes each they fit in one key store entry of 64 KiB. */
 const MAX_STRANGERS = 1000
 const MAX_BYTES = 65_536
@@ -50,7 +50,7 @@ export function createRevokedIdentityStore({
     const next = known()
     if (next === knownWritten) return
     const keys = peerKeys.voids.list('known').map((node) => publicKeyFromNodeId(node))
-    await store.replace(REVOKED_IDENTITY_SECRETS.known, encode({ v: 1, keys }))
+    await store.replace(REVOKED_IDENTITY_ENTRIES.known, encode({ v: 1, keys }))
     knownWritten = next
   }
   const writeAll = async (): Promise<void> => {
@@ -60,7 +60,7 @@ export function createRevokedIdentityStore({
     try {
       // Write this first: a node promoted from the unknown tier must be stored here before it leaves that file.
       await writeKnown()
-      if (areNew) await store.replace(REVOKED_IDENTITY_SECRETS.strangers, encode({ v: 1, nodes }))
+      if (areNew) await store.replace(REVOKED_IDENTITY_ENTRIES.strangers, encode({ v: 1, nodes }))
     } catch (error) {
       areStrangersNew ||= areNew
       throw error
@@ -85,13 +85,13 @@ export function createRevokedIdentityStore({
   }
   return {
     async start() {
-      const written = await store.read(REVOKED_IDENTITY_SECRETS.known)
+      const written = await store.read(REVOKED_IDENTITY_ENTRIES.known)
       if (written !== undefined) {
         const { keys } = decode(written, knownSchema, MAX_BYTES)
         peerKeys.recallVoid(keys.map(nodeIdFromPublicKey), 'known')
         knownWritten = known()
       }
-      const strangers = await store.read(REVOKED_IDENTITY_SECRETS.strangers)
+      const strangers = await store.read(REVOKED_IDENTITY_ENTRIES.strangers)
       if (strangers !== undefined) {
         peerKeys.recallVoid(decode(strangers, strangersSchema, MAX_BYTES).nodes as NodeId[])
       }

@@ -68,12 +68,15 @@ function tagOf(kind: ShareKind, root: NodeId): Uint8Array {
  * @param init.threshold 2 to `total`
  * @throws AskeeError `keys/share-count`
  */
-export async function createOwnerRoot(init: ShareCount, random: Random): Promise<OwnerRootWithShares> {
+export async function createOwnerRoot(
+  init: SecretSharingOptions,
+  random: Random,
+): Promise<OwnerRootWithShares> {
   const root = createIdentity(random)
   return { root, shares: await splitSeedIntoShares('owner-root', root, init, random) }
 }
 
-export interface ShareCount {
+export interface SecretSharingOptions {
   readonly total: number
   readonly threshold: number
 }
@@ -85,7 +88,7 @@ export interface ShareCount {
 export async function splitSeedIntoShares(
   kind: ShareKind,
   root: Identity,
-  { total, threshold }: ShareCount,
+  { total, threshold }: SecretSharingOptions,
   random: Random,
 ): Promise<readonly string[]> {
   const areWhole = Number.isInteger(total) && Number.isInteger(threshold)
@@ -146,7 +149,7 @@ function parseShare(kind: ShareKind, text: string, position: number): Share {
 }
 
 /** A key recovered from its shares, with the positions of any forged shares among them. */
-export interface RecoveredRoot {
+export interface RecoveredKey {
   readonly root: Identity
   /** The 1-based positions of forged shares. Mistyped shares are rejected earlier. */
   readonly wrong: readonly number[]
@@ -162,7 +165,7 @@ export interface RecoveredRoot {
 export async function recoverKeyFromShares(
   texts: readonly string[],
   kind: ShareKind = 'owner-root',
-): Promise<RecoveredRoot> {
+): Promise<RecoveredKey> {
   const shares = texts.map((text, i) => parseShare(kind, text, i + 1))
   const [first] = shares
   if (first === undefined) throw tooFew(0, undefined)

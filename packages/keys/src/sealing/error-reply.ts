@@ -1,6 +1,6 @@
 import { AskeeError, decode, encode, errorCode, isErrorCode } from '@askee/core'
 import { z } from 'zod'
-import type { AuthenticSender, OpenedMessage } from './opener.ts'
+import type { AuthenticatedSender, OpenedMessage } from './opener.ts'
 import type { Sealer } from './sealer.ts'
 
 /** The message type of a reply that explains why a message was rejected. */
@@ -20,7 +20,7 @@ export type ErrorReply = z.output<typeof errorSchema>
  */
 export async function encryptErrorReply(sealer: Sealer, error: unknown): Promise<Uint8Array | undefined> {
   const sender =
-    error instanceof AskeeError ? (error.details as { sender?: AuthenticSender }).sender : undefined
+    error instanceof AskeeError ? (error.details as { sender?: AuthenticatedSender }).sender : undefined
   if (sender === undefined || sender.typ === ERROR_MESSAGE_TYPE) return undefined
   const code = errorCode(error) ?? 'envelope/refused'
   const body = encode({ mid: sender.mid, code })

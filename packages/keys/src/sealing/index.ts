@@ -7,7 +7,7 @@ export {
 } from './envelope.ts'
 export { ERROR_MESSAGE_TYPE, type ErrorReply, encryptErrorReply, parseErrorReply } from './error-reply.ts'
 export {
-  type AuthenticSender,
+  type AuthenticatedSender,
   createEnvelopeOpener,
   type EnvelopeErrorCode,
   type EnvelopeOpener,

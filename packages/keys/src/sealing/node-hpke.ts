@@ -10,7 +10,7 @@ import {
 } from 'node:crypto'
 import { AskeeError, concat, fromHex, utf8 } from '@askee/core'
 import * as hpke from 'hpke'
-import { p256FromSeed, p256Jwk } from '../p256.ts'
+import { deriveP256Key, p256PointToJwk } from '../p256.ts'
 
 /**
  * The HPKE (RFC 9180) primitives as synchronous node:crypto calls. The library's WebCrypto default needs about
@@ -132,10 +132,10 @@ const p256: Curve = {
   name: 'P-256',
   publicBytes: 65,
   generate: () => generateKeyPairSync('ec', { namedCurve: 'prime256v1' }),
-  fromSeed: (seed) => createPrivateKey({ key: p256FromSeed(seed).jwk, format: 'jwk' }),
+  fromSeed: (seed) => createPrivateKey({ key: deriveP256Key(seed).jwk, format: 'jwk' }),
   parse(publicKey) {
     if (publicKey[0] !== 0x04) throw new RangeError('expected an uncompressed point')
-    return createPublicKey({ key: p256Jwk(publicKey), format: 'jwk' })
+    return createPublicKey({ key: p256PointToJwk(publicKey), format: 'jwk' })
   },
   serialize(key) {
     const { x, y } = key.export({ format: 'jwk' })

@@ -34,14 +34,14 @@ export type EnvelopeErrorCode =
   | 'envelope/conversation'
 
 /** The authenticated sender of an envelope, with what is needed to address a reply. */
-export interface AuthenticSender {
+export interface AuthenticatedSender {
   readonly from: NodeId
   readonly mid: Uint8Array
   readonly conv: string
   readonly typ: string
 }
 
-export interface OpenedMessage extends AuthenticSender {
+export interface OpenedMessage extends AuthenticatedSender {
   readonly body: Uint8Array
   readonly layers: EncryptionLayers
   readonly header: EnvelopeHeader
@@ -67,7 +67,7 @@ export interface EnvelopeOpener {
    * Verifies and decrypts an envelope, rejecting replays. Nothing is decrypted before the sender is authenticated.
    * @throws AskeeError with an EnvelopeErrorCode, `codec/*`, `keys/unknown-key`, `keys/key-expired`,
    * `keys/key-revoked` or `keys/identity-revoked`. If the signature was valid, `details.sender` is an
-   * AuthenticSender
+   * AuthenticatedSender
    */
   open(received: Uint8Array, freshness?: ReplayProtectionMode): Promise<OpenedMessage>
 }
@@ -95,7 +95,7 @@ export function createEnvelopeOpener(
         return { from, mid, conv, typ: inner.typ, body: inner.body, layers: 'double', header }
       } catch (error) {
         if (!(error instanceof AskeeError)) throw error
-        const sender: AuthenticSender = { from, mid, conv, typ }
+        const sender: AuthenticatedSender = { from, mid, conv, typ }
         throw new AskeeError(error.code, error.message, { ...error.details, sender }, { cause: error })
       }
     },

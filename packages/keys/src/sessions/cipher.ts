@@ -1,17 +1,17 @@
 import { createCipheriv, createDecipheriv } from 'node:crypto'
 import { AskeeError } from '@askee/core'
-import type { DirectionKeys, LayerKey } from './schedule.ts'
+import type { LayerKey, OneWaySessionKeys } from './schedule.ts'
 
 const TAG_BYTES = 16
 const OPTIONS = { authTagLength: TAG_BYTES }
 
-export function encryptionOverheadBytes(keys: DirectionKeys): number {
+export function encryptionOverheadBytes(keys: OneWaySessionKeys): number {
   return keys.length * TAG_BYTES
 }
 
 /** Encrypts a message with each layer's key, innermost first. `seq` forms the nonce, so it must never be reused. */
 export function encryptAllLayers(
-  keys: DirectionKeys,
+  keys: OneWaySessionKeys,
   seq: number,
   header: Uint8Array,
   plain: Uint8Array,
@@ -26,7 +26,7 @@ export function encryptAllLayers(
  * @throws AskeeError `session/unreadable`
  */
 export function decryptAllLayers(
-  keys: DirectionKeys,
+  keys: OneWaySessionKeys,
   seq: number,
   header: Uint8Array,
   sealed: Uint8Array,

@@ -12,7 +12,7 @@ export interface FrameContent {
 
 const MAX_TYPE_BYTES = 255
 
-export function encodeContent({ typ, checkpoint, body }: FrameContent): Uint8Array {
+export function encodeFrameContent({ typ, checkpoint, body }: FrameContent): Uint8Array {
   const name = utf8(typ)
   if (name.byteLength > MAX_TYPE_BYTES) {
     throw new AskeeError('session/type', `expected a type of at most ${MAX_TYPE_BYTES} bytes`)
@@ -27,7 +27,10 @@ export function encodeContent({ typ, checkpoint, body }: FrameContent): Uint8Arr
  * Parses the plaintext of a session message.
  * @throws AskeeError `session/malformed`
  */
-export function readContent(frame: { readonly checkpoint: boolean }, content: Uint8Array): FrameContent {
+export function parseFrameContent(
+  frame: { readonly checkpoint: boolean },
+  content: Uint8Array,
+): FrameContent {
   let at = 0
   const take = (length: number): Uint8Array => {
     if (at + length > content.byteLength) throw malformed()

@@ -1,6 +1,6 @@
 import type { Milliseconds, NodeId, Timestamp } from '@askee/core'
 import type { EncryptionLayers } from '../sealing/sealer.ts'
-import { encodeContent, type FrameContent, readContent } from './content.ts'
+import { encodeFrameContent, type FrameContent, parseFrameContent } from './content.ts'
 import type { FrameKind } from './frame.ts'
 
 /** The header fields of a session message that a `MessageEncoding` may depend on. */
@@ -42,7 +42,7 @@ export type EncodingSelector = (session: EncodingContext) => MessageEncoding
 
 /** The default encoding, which every agent supports. */
 export const PLAIN_ENCODING: MessageEncoding = {
-  write: (content) => encodeContent(content),
-  read: readContent,
+  write: (content) => encodeFrameContent(content),
+  read: parseFrameContent,
   renewAfter: Number.POSITIVE_INFINITY,
 }

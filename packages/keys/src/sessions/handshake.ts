@@ -72,7 +72,7 @@ export function createSessionId(random: Random): string {
   return Buffer.from(random.bytes(SESSION_ID_BYTES)).toString('hex')
 }
 
-export function encodeHello(
+export function encodeHelloMessage(
   sid: string,
   { share, secret }: HandshakeSecrets,
   keys: HelloMessage['keys'],
@@ -80,7 +80,7 @@ export function encodeHello(
   return encode({ v: 1, sid, share: share.publicKey, innerShare: share.innerKey, secret, keys })
 }
 
-export function encodeAccept(
+export function encodeAcceptMessage(
   sid: string,
   { share, secret }: HandshakeSecrets,
   hello: Uint8Array,
@@ -99,7 +99,7 @@ export function encodeAccept(
  * Parses the initiator's handshake message.
  * @throws AskeeError `session/hello`, `codec/*`
  */
-export function readHello(opened: OpenedMessage): HelloMessage {
+export function parseHelloMessage(opened: OpenedMessage): HelloMessage {
   if (opened.typ !== HELLO_MESSAGE_TYPE) {
     throw new AskeeError('session/hello', `expected ${HELLO_MESSAGE_TYPE}, received ${opened.typ}`)
   }
@@ -110,7 +110,7 @@ export function readHello(opened: OpenedMessage): HelloMessage {
  * Parses the responder's handshake message and checks that it matches the hello that was sent.
  * @throws AskeeError `session/accept`, `codec/*`
  */
-export function readAccept(opened: OpenedMessage, sid: string, hello: Uint8Array): AcceptMessage {
+export function parseAcceptMessage(opened: OpenedMessage, sid: string, hello: Uint8Array): AcceptMessage {
   if (opened.typ !== ACCEPT_MESSAGE_TYPE) {
     throw new AskeeError('session/accept', `expected ${ACCEPT_MESSAGE_TYPE}, received ${opened.typ}`)
   }

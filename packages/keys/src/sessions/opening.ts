@@ -24,21 +24,21 @@ import {
   ACCEPT_MESSAGE_TYPE,
   createHandshakeSecrets,
   createSessionId,
-  encodeAccept,
-  encodeHello,
+  encodeAcceptMessage,
+  encodeHelloMessage,
   type HandshakeSecrets,
   HELLO_MESSAGE_TYPE,
   type HelloMessage,
   hasEncodingMarker,
-  readAccept,
-  readHello,
+  parseAcceptMessage,
+  parseHelloMessage,
   withEncodingMarker,
 } from './handshake.ts'
-import { deriveExporterSecret, deriveKeys, hashHandshake, type SessionContext } from './schedule.ts'
+import { deriveExporterSecret, deriveSessionKeys, hashHandshake, type SessionContext } from './schedule.ts'
 import { Session, type SessionInit } from './session.ts'
 
 /** The protocol of the session handshake, which is one signed envelope in each direction. */
-export const SESSION_OPEN_PROTOCOL: ProtocolName = '/askee/session/open/1'
+export const SESSION_HANDSHAKE_PROTOCOL: ProtocolName = '/askee/session/open/1'
 export const MAX_HANDSHAKE_BYTES = 4096
 
 /**
@@ -163,12 +163,12 @@ async function tryOpening(
   const wanted: EncryptionLayers = messaging.mode() === 'paranoid' ? 'double' : layers
   const sid = createSessionId(random)
   const own = createOwnSecrets(components, wanted, sid)
-  const body = encodeHello(sid, own, keys)
+  const body = encodeHelloMessage(sid, own, keys)
   const hello = await messaging.seal(
     { to: peer, conv: `${conv}${OPEN}`, typ: HELLO_MESSAGE_TYPE, body },
     wanted,
   )
-  const answer = await mesh.request(peer, SESSION_OPEN_PROTOCOL, hello, {
+  const answer = await mesh.request(peer, SESSION_HANDSHAKE_PROTOCOL, hello, {
     ...options,
     maxResponseBytes: MAX_HANDSHAKE_BYTES,
     // A duplicate is harmless, because the peer accepts a session ID only once.
@@ -182,7 +182,7 @@ async function tryOpening(
     if (!bytesEqual(refusal.mid, mid)) throw new AskeeError('session/accept', 'it refuses another hello')
     throw new Refusal(refusal.code)
   }
-  const accept = readAccept(opened, sid, hello)
+  const accept = parseAcceptMessage(opened, sid, hello)
   if (opened.layers !== wanted) throw new AskeeError('session/accept', `expected it in ${wanted} layers`)
   const context: SessionContext = {
     sid,
@@ -194,7 +194,7 @@ async function tryOpening(
     responderKid: toKid,
     handshake: hashHandshake(hello, answer),
   }
-  const derived = deriveKeys(context, own.share, accept, [own.secret, accept.secret])
+  const derived = deriveSessionKeys(context, own.share, accept, [own.secret, accept.secret])
   return buildSession(components, context, 'initiator', derived, accept.secret)
 }
 
@@ -234,14 +234,14 @@ async function answer(
   store: (session: Session) => void,
 ): Promise<Uint8Array> {
   const { identity, exchange } = components
-  const { sid, keys, ...theirs } = readHello(opened)
+  const { sid, keys, ...theirs } = parseHelloMessage(opened)
   const conv = opened.conv.slice(0, -OPEN.length)
   if (!opened.conv.endsWith(OPEN) || components.windowOf(conv) === undefined) {
     throw new AskeeError('session/conversation', `${opened.conv} is not a conversation of this node`)
   }
   if (keys === 'ask') await exchange.fetch(opened.from)
   const own = createOwnSecrets(components, opened.layers, sid)
-  const body = encodeAccept(sid, own, hello)
+  const body = encodeAcceptMessage(sid, own, hello)
   const message = { to: opened.from, conv: `${conv}${ACCEPT}`, typ: ACCEPT_MESSAGE_TYPE, body }
   const accept = await components.conversations().seal(message, opened.layers)
   const context: SessionContext = {
@@ -254,7 +254,7 @@ async function answer(
     responderKid: opened.header.toKid,
     handshake: hashHandshake(hello, accept),
   }
-  const derived = deriveKeys(context, own.share, theirs, [theirs.secret, own.secret])
+  const derived = deriveSessionKeys(context, own.share, theirs, [theirs.secret, own.secret])
   store(buildSession(components, context, 'responder', derived, theirs.secret))
   return accept
 }

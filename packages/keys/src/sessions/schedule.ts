@@ -8,7 +8,7 @@ import {
   type KeyObject,
 } from 'node:crypto'
 import { AskeeError, concat, encode, fromHex, type NodeId } from '@askee/core'
-import { p256Jwk } from '../p256.ts'
+import { p256PointToJwk } from '../p256.ts'
 import type { EncryptionLayers } from '../sealing/sealer.ts'
 import type { FrameDirection } from './frame.ts'
 
@@ -21,7 +21,7 @@ export interface LayerKey {
 }
 
 /** The session keys for one direction, one per encryption layer, outermost first. */
-export type DirectionKeys = readonly LayerKey[]
+export type OneWaySessionKeys = readonly LayerKey[]
 
 /** The inputs to key derivation on which both sides must agree. */
 export interface SessionContext {
@@ -91,12 +91,12 @@ export function sha256Digest(bytes: Uint8Array): Uint8Array {
  * @param secrets the initiator's handshake secret, then the responder's
  * @throws AskeeError `session/share` if one of the peer's public keys is not a point on its curve
  */
-export function deriveKeys(
+export function deriveSessionKeys(
   context: SessionContext,
   own: EphemeralKeys,
   theirs: PeerKeyShare,
   secrets: readonly [Uint8Array, Uint8Array],
-): Readonly<Record<FrameDirection, DirectionKeys>> {
+): Readonly<Record<FrameDirection, OneWaySessionKeys>> {
   const agreed: { cipher: LayerKey['cipher']; dh: Uint8Array }[] = [
     { cipher: 'aes-256-gcm', dh: agree(own.privateKey, () => x25519Key(theirs.share)) },
   ]
@@ -109,7 +109,7 @@ export function deriveKeys(
     agreed.push({ cipher: 'chacha20-poly1305', dh: agree(innerPrivate, () => p256Key(innerShare)) })
   }
   const { handshake, ...names } = context
-  const keysOf = (direction: FrameDirection): DirectionKeys =>
+  const keysOf = (direction: FrameDirection): OneWaySessionKeys =>
     agreed.map(({ cipher, dh }) => {
       const info = encode({ domain: DOMAIN, ...names, direction, cipher })
       const ikm = concat(dh, ...secrets)
@@ -120,7 +120,7 @@ export function deriveKeys(
 }
 
 /** Derives a shared secret from the session keys for purposes other than encryption, like a TLS exporter. */
-export function deriveExporterSecret(keys: Readonly<Record<FrameDirection, DirectionKeys>>): Uint8Array {
+export function deriveExporterSecret(keys: Readonly<Record<FrameDirection, OneWaySessionKeys>>): Uint8Array {
   const known = [...keys[0], ...keys[1]].map(({ key }) => key.export())
   return new Uint8Array(hkdfSync('sha256', concat(...known), '', SECRET_DOMAIN, KEY_BYTES))
 }
@@ -139,5 +139,5 @@ function x25519Key(share: Uint8Array): KeyObject {
 
 function p256Key(share: Uint8Array): KeyObject {
   if (share[0] !== 0x04) throw new RangeError('expected an uncompressed point')
-  return createPublicKey({ key: p256Jwk(share), format: 'jwk' })
+  return createPublicKey({ key: p256PointToJwk(share), format: 'jwk' })
 }

@@ -30,7 +30,7 @@ import {
 } from './frame.ts'
 import { type MessageCheckpointRole, ReceivedMessageDigests, SentMessageDigests } from './ledgers.ts'
 import { ReplayWindow } from './replay-window.ts'
-import type { DirectionKeys, SessionContext } from './schedule.ts'
+import type { OneWaySessionKeys, SessionContext } from './schedule.ts'
 
 /** Reasons for rejecting a session message. */
 export type SessionErrorCode =
@@ -64,7 +64,7 @@ const MAX_MESSAGES = 2 ** 20
 export interface SessionInit {
   readonly context: SessionContext
   readonly role: 'initiator' | 'responder'
-  readonly keys: Readonly<Record<FrameDirection, DirectionKeys>>
+  readonly keys: Readonly<Record<FrameDirection, OneWaySessionKeys>>
   /** The sequence number of the peer's encryption key, so that revoking that key can end the session. */
   readonly peerSequence: number
   /** How many messages may arrive out of order; 0 enforces strict order. */

@@ -18,7 +18,7 @@ import {
   type HandshakeComponents,
   MAX_HANDSHAKE_BYTES,
   openSession,
-  SESSION_OPEN_PROTOCOL,
+  SESSION_HANDSHAKE_PROTOCOL,
 } from './opening.ts'
 import type { Session } from './session.ts'
 import { SESSION_LIMITS, type SessionLimits, SessionTable } from './table.ts'
@@ -131,7 +131,7 @@ class SessionManager implements Sessions {
     const { mesh, timers, keyRing, peerKeys } = this.#components
     this.#stopped = new AbortController()
     this.#cancels.push(
-      mesh.handle(SESSION_OPEN_PROTOCOL, OPEN_LIMITS, ({ from, body }) =>
+      mesh.handle(SESSION_HANDSHAKE_PROTOCOL, OPEN_LIMITS, ({ from, body }) =>
         acceptSession(this.#handshake, from, body, (session) => this.#add(session)),
       ),
       mesh.handle(SESSION_CHECKPOINT_PROTOCOL, CHECKPOINT_LIMITS, async ({ from, body }) =>

@@ -25,7 +25,7 @@ async function codeOf(promise: Promise<unknown>): Promise<string | undefined> {
  * @param test vitest's functions
  * @param makeHome called once for the suite
  */
-export function deviceKeyAcceptance(
+export function defineDeviceKeyTests(
   test: TestFunctions,
   provider: DeviceKey['provider'],
   makeHome: () => Promise<DeviceKeyTestFixture>,

@@ -1,7 +1,7 @@
 import { errorCode, utf8 } from '@askee/core'
 import type { CheckpointWithDigests } from '../../src/sessions/checkpoint.ts'
 import { encryptAllLayers } from '../../src/sessions/cipher.ts'
-import { encodeContent } from '../../src/sessions/content.ts'
+import { encodeFrameContent } from '../../src/sessions/content.ts'
 import {
   encodeFrameHeader,
   FRAME_HEADER_BYTES,
@@ -71,7 +71,7 @@ export function alterFrameHeader(bytes: Uint8Array, change: Partial<FrameHeader>
 export function forgeFrame(
   { a, keys }: SessionPair,
   change: Partial<FrameHeader>,
-  content = sampleFrameContent(),
+  content = createTestFrameContent(),
 ): Uint8Array {
   const { sid } = a.context
   const header = { kind: FRAME_KINDS.request, direction: 0, checkpoint: false, sid, seq: 1, re: 0 } as const
@@ -83,6 +83,6 @@ export function forgeFrame(
   )
 }
 
-export function sampleFrameContent(checkpoint?: CheckpointWithDigests): Uint8Array {
-  return encodeContent({ typ: TEST_MESSAGE_TYPE, checkpoint, body: utf8('hello') })
+export function createTestFrameContent(checkpoint?: CheckpointWithDigests): Uint8Array {
+  return encodeFrameContent({ typ: TEST_MESSAGE_TYPE, checkpoint, body: utf8('hello') })
 }

@@ -75,7 +75,7 @@ export async function captureErrorCodes(
 }
 
 /** Records all requests and responses of a node as text. */
-export function recordTraffic(seen: string[]): (mesh: Mesh) => Mesh {
+export function createTrafficRecorder(seen: string[]): (mesh: Mesh) => Mesh {
   const note = (bytes: Uint8Array): void => void seen.push(Buffer.from(bytes).toString('latin1'))
   return (mesh) =>
     overrideMethods(mesh, {

@@ -19,6 +19,7 @@ import {
   createIdentity,
   createKeyExchange,
   createKeyRing,
+  createKeyTopicRules,
   createPeerKeys,
   createSealedMesh,
   createSealer,
@@ -27,7 +28,6 @@ import {
   type Identity,
   type KeyExchange,
   type KeyRing,
-  keyTopics,
   openKeyStore,
   openSecureMessaging,
   openSoftwareDeviceKey,
@@ -99,7 +99,7 @@ export async function startSessionNode(
   const directory = join(folder, identity.id)
   const deviceKey = await openSoftwareDeviceKey({ path: `${directory}.key`, random })
   const store = await openKeyStore({ directory, deviceKey, random })
-  const mesh = wrap(makeMesh(identity, keyTopics(clock)))
+  const mesh = wrap(makeMesh(identity, createKeyTopicRules(clock)))
   const peerKeys = createPeerKeys(clock)
   const exchange: KeyExchange = createKeyExchange({
     mesh,

@@ -5,9 +5,9 @@ import { type MessageEncoding, PLAIN_ENCODING } from '../../src/sessions/encodin
 import type { FrameDirection } from '../../src/sessions/frame.ts'
 import { createHandshakeSecrets, createSessionId } from '../../src/sessions/handshake.ts'
 import {
-  type DirectionKeys,
-  deriveKeys,
+  deriveSessionKeys,
   hashHandshake,
+  type OneWaySessionKeys,
   type PeerKeyShare,
   type SessionContext,
 } from '../../src/sessions/schedule.ts'
@@ -23,7 +23,7 @@ export interface SessionPair {
   /** Bob's side, the responder. */
   readonly b: Session
   /** The session keys. */
-  readonly keys: Readonly<Record<FrameDirection, DirectionKeys>>
+  readonly keys: Readonly<Record<FrameDirection, OneWaySessionKeys>>
 }
 
 /** Both sides of an open session, created without a handshake. */
@@ -58,8 +58,8 @@ export function createSessionPair(
   })
   const secrets = [own.secret, theirs.secret] as const
   const times = { renewAfter: HOUR, lifetime: 2 * HOUR, peerSequence: 1, window }
-  const keysOfAlice = deriveKeys(context, own.share, publicShare(theirs), secrets)
-  const keysOfBob = deriveKeys(context, theirs.share, publicShare(own), secrets)
+  const keysOfAlice = deriveSessionKeys(context, own.share, publicShare(theirs), secrets)
+  const keysOfBob = deriveSessionKeys(context, theirs.share, publicShare(own), secrets)
   return {
     alice,
     bob,

@@ -35,7 +35,7 @@ function find(): typeof softHsm {
 }
 
 /** Creates a private SoftHSM token. Call it before loading the library, which reads the environment only once. */
-export function initialiseToken(): () => void {
+export function createSoftHsmToken(): () => void {
   const directory = mkdtempSync(join(tmpdir(), 'askee-hsm-'))
   mkdirSync(join(directory, 'tokens'))
   const config = join(directory, 'softhsm2.conf')

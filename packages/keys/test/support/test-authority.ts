@@ -11,10 +11,10 @@ import {
   type Certificate,
   type CertificateSigner,
   createAuthority,
+  createCertificateRequest,
   issueIntermediate,
   issueRoot,
   openSoftwareSigner,
-  requestCertificate,
   type TrustAnchors,
 } from '../../src/authority/index.ts'
 import { type Identity, type KeyStore, openKeyStore, openSoftwareDeviceKey } from '../../src/index.ts'
@@ -33,7 +33,7 @@ export function useTemporarySignerStore(): void {
 
 let signers = 0
 /** Creates a signer with a new key. */
-export function newSigner(): Promise<CertificateSigner> {
+export function createTestSigner(): Promise<CertificateSigner> {
   return openSoftwareSigner(store, `signer-${signers++}`)
 }
 
@@ -58,8 +58,8 @@ export async function createTestAuthority(
 ): Promise<TestAuthority> {
   const clock = new VirtualTime(start)
   const parts = { clock, random }
-  const top = rootSigner ?? (await newSigner())
-  const signer = await newSigner()
+  const top = rootSigner ?? (await createTestSigner())
+  const signer = await createTestSigner()
   const root = await issueRoot(parts, top, { name: 'Test House' })
   const intermediate = await issueIntermediate(parts, { signer: top, certificate: root }, signer, {
     name: 'Test House',
@@ -91,6 +91,6 @@ export async function createTestAuthority(
       now: clock.now(),
     }),
     issue: (node, capabilities = ['compute'], hours = 24) =>
-      authority.issue(requestCertificate(node, { capabilities, hours, now: clock.now() })),
+      authority.issue(createCertificateRequest(node, { capabilities, hours, now: clock.now() })),
   }
 }

@@ -1,11 +1,11 @@
 import {
   AskeeError,
-  type BlockOptions,
   type BlockStore,
   type Clock,
   type Digest,
   digestOf,
   errorText,
+  type GetBlockOptions,
   type Logger,
   type NodeId,
   type ProtocolName,
@@ -17,15 +17,15 @@ import {
   BLOCK_CHUNK_TIMEOUT_MS,
   BLOCK_RETRY_PERIOD_MS,
   CONCURRENT_CHUNKS_PER_BLOCK,
+  CONCURRENT_CHUNKS_PER_PEER,
   DEFAULT_MAX_BLOCK_BYTES,
   HARD_MAX_BLOCK_BYTES,
   INITIAL_BLOCK_BACKOFF_MS,
   MAX_BLOCK_BACKOFF_MS,
-  MAX_CONCURRENT_CHUNKS,
   PENALTY_BAD_RESPONSE,
 } from '../defaults.ts'
 import type { PeerPenalties } from '../peer-penalties.ts'
-import { PeerSemaphore, type RunExclusively } from './peer-semaphore.ts'
+import { type AcquireExclusiveAccess, PeerSemaphore } from './peer-semaphore.ts'
 import {
   BLOCK_LIMITS,
   BLOCK_PROTOCOL,
@@ -54,12 +54,12 @@ export interface BlockFetcherComponents {
 const NO_DATA_CODES = ['mesh/not-found', 'mesh/rate-limited', 'mesh/unreachable', 'mesh/refused']
 
 /** Options of one fetch, with defaults applied. */
-type FetchOptions = BlockOptions & Required<Pick<BlockOptions, 'maxBytes' | 'admit'>>
+type FetchOptions = GetBlockOptions & Required<Pick<GetBlockOptions, 'maxBytes' | 'admit'>>
 
 /** Stores blocks locally and fetches them from providers. */
 export class BlockFetcher {
   readonly #components: BlockFetcherComponents
-  readonly #semaphore = new PeerSemaphore(MAX_CONCURRENT_CHUNKS)
+  readonly #semaphore = new PeerSemaphore(CONCURRENT_CHUNKS_PER_PEER)
 
   constructor(components: BlockFetcherComponents) {
     this.#components = components
@@ -76,7 +76,7 @@ export class BlockFetcher {
   }
 
   /** Implements `Mesh.getBlock`: returns the local block, or fetches it from a provider. */
-  async get(digest: Digest, options: BlockOptions = {}): Promise<Uint8Array> {
+  async get(digest: Digest, options: GetBlockOptions = {}): Promise<Uint8Array> {
     const maxBytes = Math.min(options.maxBytes ?? DEFAULT_MAX_BLOCK_BYTES, HARD_MAX_BLOCK_BYTES)
     const stored = options.skipLocal ? undefined : await this.#components.blocks.get(digest)
     if (stored !== undefined) {
@@ -198,7 +198,7 @@ export class BlockFetcher {
     }: {
       readonly compressed: boolean
       readonly signal: AbortSignal | undefined
-      readonly runExclusively: RunExclusively
+      readonly runExclusively: AcquireExclusiveAccess
     },
   ): Promise<Uint8Array> {
     const { request, clock, timers } = this.#components

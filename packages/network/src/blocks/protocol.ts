@@ -3,12 +3,12 @@ import { constants, zstdCompress, zstdDecompress } from 'node:zlib'
 import {
   AskeeError,
   type Digest,
-  digestBytes,
+  digestToBytes,
   type ProtocolLimits,
   type ProtocolName,
   toHex,
 } from '@askee/core'
-import { BLOCK_CHUNK_BYTES, MAX_CONCURRENT_CHUNKS } from '../defaults.ts'
+import { BLOCK_CHUNK_BYTES, CONCURRENT_CHUNKS_PER_PEER } from '../defaults.ts'
 
 /**
  * The block transfer protocol. A request is a 32-byte digest and a u32 offset. A response is the u32 size of the whole
@@ -22,7 +22,7 @@ export const BLOCK_LIMITS: ProtocolLimits = {
   maxResponseBytes: BLOCK_CHUNK_BYTES + 4,
   ratePerSecond: 1000,
   burst: 4000,
-  concurrency: 2 * MAX_CONCURRENT_CHUNKS,
+  concurrency: 2 * CONCURRENT_CHUNKS_PER_PEER,
 }
 
 /** Like `BLOCK_PROTOCOL`, but each chunk is a Zstandard frame, which can be slightly larger than its content. */
@@ -51,7 +51,7 @@ export function decompressChunk(frame: Uint8Array): Promise<Uint8Array | undefin
 
 export function encodeBlockRequest(digest: Digest, offset: number): Uint8Array {
   const body = new Uint8Array(36)
-  body.set(digestBytes(digest))
+  body.set(digestToBytes(digest))
   new DataView(body.buffer).setUint32(32, offset)
   return body
 }

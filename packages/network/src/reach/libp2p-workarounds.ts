@@ -65,7 +65,7 @@ export function withoutHostlessAddresses<T extends RelayComponents, S>(
 }
 
 /** Wraps AutoNAT so that each probe dials a new connection, instead of reusing and then closing an existing one. */
-export function withFreshConnectionDials<T extends Components, S>(
+export function withNewConnectionPerProbe<T extends Components, S>(
   service: (components: T) => S,
 ): (components: T) => S {
   return withoutRandomWalk((components) => {

@@ -101,7 +101,7 @@ function verified(bytes: Uint8Array): { signer: NodeId; value: z.output<typeof b
  * Whether `a` replaces `b`. The higher sequence number wins. If a faulty owner used a sequence number twice, the record whose
  * encoded bytes sort last wins, so that all nodes keep the same record.
  */
-export function supersedesRecord(a: StoredRecord, b: StoredRecord): boolean {
+export function isNewerRecord(a: StoredRecord, b: StoredRecord): boolean {
   const difference = a.record.sequence - b.record.sequence
   return difference === 0 ? Buffer.compare(a.bytes, b.bytes) > 0 : difference > 0
 }
@@ -109,6 +109,6 @@ export function supersedesRecord(a: StoredRecord, b: StoredRecord): boolean {
 /** Returns the record that supersedes all the others. */
 export function selectNewestRecord(records: readonly StoredRecord[]): StoredRecord | undefined {
   let best: StoredRecord | undefined
-  for (const record of records) if (best === undefined || supersedesRecord(record, best)) best = record
+  for (const record of records) if (best === undefined || isNewerRecord(record, best)) best = record
   return best
 }

@@ -6,14 +6,14 @@ import { Key, type Pair } from 'interface-datastore'
 import { base32 } from 'multiformats/bases/base32'
 import { MAX_PEER_ENTRY_BYTES } from '../defaults.ts'
 import { PEER_DATASTORE_PREFIX, PeerEvictionTracker } from '../peer-eviction.ts'
-import { decodeRecord, supersedesRecord } from './codec.ts'
+import { decodeRecord, isNewerRecord } from './codec.ts'
 import { RecordQuota } from './record-quota.ts'
 import { tryDecodeRecord } from './validator.ts'
 
-export const RECORD_PREFIX = '/dht/record/'
+export const RECORD_DATASTORE_PREFIX = '/dht/record/'
 /** Returns the datastore key under which kad-dht stores the record of a DHT key. */
-export function recordDatastoreKey(dhtKey: Uint8Array): Key {
-  return keyOf(`${RECORD_PREFIX}${base32.baseEncode(dhtKey)}`)
+export function toRecordDatastoreKey(dhtKey: Uint8Array): Key {
+  return keyOf(`${RECORD_DATASTORE_PREFIX}${base32.baseEncode(dhtKey)}`)
 }
 
 const PROVIDER_PREFIX = '/dht/provider/'
@@ -42,7 +42,7 @@ export class GuardedDatastore extends BaseDatastore {
    */
   override put(key: Key, value: Uint8Array): Key {
     const name = key.toString()
-    if (name.startsWith(RECORD_PREFIX)) this.#admitRecord(key, name, value)
+    if (name.startsWith(RECORD_DATASTORE_PREFIX)) this.#admitRecord(key, name, value)
     if (name.startsWith(PROVIDER_PREFIX)) throw new AskeeError('mesh/refused', 'blocks are not announced')
     if (name.startsWith(PEER_DATASTORE_PREFIX)) {
       // Other nodes can inflate an entry with fake addresses. Reaching the peer replaces them with its own.
@@ -85,7 +85,7 @@ export class GuardedDatastore extends BaseDatastore {
     if (this.has(key)) {
       const stored = DhtRecord.deserialize(this.get(key))
       const current = tryDecodeRecord(stored.key, stored.value, this.#clock)
-      if (current !== undefined && supersedesRecord(current, next)) {
+      if (current !== undefined && isNewerRecord(current, next)) {
         throw new AskeeError(
           'mesh/stale-record',
           `expected a sequence above ${current.record.sequence}, received ${next.record.sequence}`,

@@ -7,7 +7,7 @@ import {
   RECORD_MAINTENANCE_INTERVAL_MS,
   RECORD_TTL_MS,
 } from '../defaults.ts'
-import { type GuardedDatastore, RECORD_PREFIX, recordDatastoreKey } from './guarded-datastore.ts'
+import { type GuardedDatastore, RECORD_DATASTORE_PREFIX, toRecordDatastoreKey } from './guarded-datastore.ts'
 import { tryDecodeRecord } from './validator.ts'
 
 interface Own {
@@ -60,7 +60,7 @@ export class RecordMaintenance {
       if (tryDecodeRecord(key, bytes, clock) === undefined) continue
       this.#own.set(toHex(key), { key, bytes, due: 0 })
       const stored = new DhtRecord(key, bytes, new Date(clock.now()))
-      datastore.put(recordDatastoreKey(key), stored.serialize().subarray())
+      datastore.put(toRecordDatastoreKey(key), stored.serialize().subarray())
     }
   }
 
@@ -87,7 +87,7 @@ export class RecordMaintenance {
   async #sweep(): Promise<number> {
     const { datastore, clock } = this.#components
     let swept = 0
-    for await (const { key, value } of datastore.query({ prefix: RECORD_PREFIX })) {
+    for await (const { key, value } of datastore.query({ prefix: RECORD_DATASTORE_PREFIX })) {
       const stored = DhtRecord.deserialize(value)
       const age = clock.now() - (stored.timeReceived?.getTime() ?? 0)
       if (age <= RECORD_TTL_MS && tryDecodeRecord(stored.key, stored.value, clock) !== undefined) continue

@@ -1,11 +1,15 @@
 import type { NodeId } from '@askee/core'
-import { GUARANTEED_PEER_INBOUND_BYTES, MAX_INBOUND_BYTES, MAX_PEER_INBOUND_BYTES } from '../defaults.ts'
+import {
+  GUARANTEED_PEER_INBOUND_BYTES,
+  MAX_PEER_INBOUND_BYTES,
+  MAX_TOTAL_INBOUND_BYTES,
+} from '../defaults.ts'
 
 /**
  * Limits the bytes of the requests that are being received or handled. One limit applies to each peer, across all of that peer's
  * streams. Another applies to all peers together.
  */
-export class InboundQuota {
+export class InboundRequestQuota {
   readonly #reserved = new Map<NodeId, number>()
   #total = 0
 
@@ -15,7 +19,7 @@ export class InboundQuota {
   take(peer: NodeId, bytes: number): (() => void) | undefined {
     const reserved = this.#reserved.get(peer) ?? 0
     if (reserved > 0 && reserved + bytes > MAX_PEER_INBOUND_BYTES) return undefined
-    if (this.#total + bytes > MAX_INBOUND_BYTES && reserved + bytes > GUARANTEED_PEER_INBOUND_BYTES)
+    if (this.#total + bytes > MAX_TOTAL_INBOUND_BYTES && reserved + bytes > GUARANTEED_PEER_INBOUND_BYTES)
       return undefined
     this.#reserved.set(peer, reserved + bytes)
     this.#total += bytes

@@ -20,7 +20,7 @@ import {
   type FrameSink,
   malformedFrameError,
 } from './frames.ts'
-import { InboundQuota } from './inbound-quota.ts'
+import { InboundRequestQuota } from './inbound-quota.ts'
 import { createRefusalReply, type Reply, type RequestDispatcher } from './serving.ts'
 
 const NOTHING = new Uint8Array(0)
@@ -33,7 +33,7 @@ export class InboundRequestStream implements FrameSink {
   readonly #offences: PeerPenalties
   readonly #timers: Timers
   readonly #writer: FrameWriter
-  readonly #quota: InboundQuota
+  readonly #quota: InboundRequestQuota
   readonly #frameTimeout: FrameTimeout
   readonly #running = new Map<number, AbortController>()
   /** Releases the quota held by the request being received. */
@@ -46,7 +46,7 @@ export class InboundRequestStream implements FrameSink {
     dispatcher: RequestDispatcher,
     offences: PeerPenalties,
     timers: Timers,
-    quota: InboundQuota = new InboundQuota(),
+    quota: InboundRequestQuota = new InboundRequestQuota(),
   ) {
     this.#from = from
     this.#stream = stream

@@ -4,7 +4,7 @@ import { peerIdFromString } from '@libp2p/peer-id'
 import { withDeadline } from '../deadline.ts'
 import {
   BULK_REQUEST_PROTOCOL,
-  BULK_THRESHOLD_BYTES,
+  BULK_REQUEST_THRESHOLD_BYTES,
   DEFAULT_MAX_RESPONSE_BYTES,
   DIAL_TIMEOUT_MS,
   MAX_REQUEST_STREAMS,
@@ -17,7 +17,7 @@ import { isDirect } from '../reach/addresses.ts'
 import type { RelayFailover } from '../reach/relay-failover.ts'
 import { RequestChannel } from './channel.ts'
 import { InboundRequestStream } from './inbound.ts'
-import { InboundQuota } from './inbound-quota.ts'
+import { InboundRequestQuota } from './inbound-quota.ts'
 import type { RequestDispatcher } from './serving.ts'
 
 type Kind = typeof REQUEST_PROTOCOL | typeof BULK_REQUEST_PROTOCOL
@@ -39,7 +39,7 @@ export class RequestService {
   /** The connection that carries each relayed request stream. */
   readonly #relayed = new WeakMap<RequestChannel, Connection>()
   readonly #inbound = new Set<InboundRequestStream>()
-  readonly #quota = new InboundQuota()
+  readonly #quota = new InboundRequestQuota()
   /** Number and total size of the requests that this node has sent, and of their responses, since the node started. */
   readonly exchanged = { messages: 0, bytes: 0 }
 
@@ -142,7 +142,8 @@ export class RequestService {
     options: RequestOptions,
   ): Promise<Uint8Array> {
     const bulk =
-      body.byteLength > BULK_THRESHOLD_BYTES || (options.maxResponseBytes ?? 0) > BULK_THRESHOLD_BYTES
+      body.byteLength > BULK_REQUEST_THRESHOLD_BYTES ||
+      (options.maxResponseBytes ?? 0) > BULK_REQUEST_THRESHOLD_BYTES
     const kind = bulk ? BULK_REQUEST_PROTOCOL : REQUEST_PROTOCOL
     const open = this.#open.get(nameOf(kind, to))
     const channel = open ?? (await this.#within(this.#channel(to, kind), to, options))

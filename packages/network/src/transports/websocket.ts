@@ -16,7 +16,7 @@ const MAX_MESSAGE_BYTES = 1024 * 1024
 /** An inbound socket that receives nothing for this long is closed. Live connections are pinged far more often. */
 const IDLE_INTERVAL_MS = 120_000
 /** Timeout of the TLS handshake and HTTP upgrade. Node's own timeouts do not apply to libp2p's HTTP server. */
-export const HANDSHAKE_TIMEOUT_MS = 15_000
+export const WEBSOCKET_HANDSHAKE_TIMEOUT_MS = 15_000
 const ABNORMAL_CLOSURE = 1006
 const LOOPBACK = /^(127\.|::1$)/
 
@@ -95,7 +95,7 @@ function harden(listener: Listener & ListenerInternals): Listener {
   listener.server.on('connection', (socket) => {
     const key = keyOf(socket)
     pending.set(key, socket)
-    const cancel = systemTimers.after(HANDSHAKE_TIMEOUT_MS, () => pending.get(key)?.destroy())
+    const cancel = systemTimers.after(WEBSOCKET_HANDSHAKE_TIMEOUT_MS, () => pending.get(key)?.destroy())
     socket.once('close', () => {
       cancel()
       if (pending.get(key) === socket) pending.delete(key)

@@ -21,7 +21,7 @@ import {
   encodeRelationshipFragment,
   type Genesis,
   genesisHash,
-  type Interaction,
+  type InteractionKind,
   MAX_FRAGMENT_RELATIONSHIPS,
   type Relationship,
   type Relationships,
@@ -52,7 +52,7 @@ export interface OwnPersonality {
   /** Announces the personality and distributes any fragments that are missing or outdated. */
   refresh(): void
   /** Records an interaction as recent activity. */
-  acted(interaction: Interaction): void
+  acted(interaction: InteractionKind): void
   /** Returns the summary of this agent's behavior that a requester may see. */
   behavior(): BehaviorSummary
   announcementOf(node: NodeId): Promise<Announcement | undefined>
@@ -101,7 +101,8 @@ export function createOwnPersonality(components: OwnPersonalityComponents, genes
   const traits = deriveTraits(seed)
   const quirks = deriveQuirks(seed)
   const announcer = createAnnouncer({ mesh, clock, logger })
-  let recent: { readonly since: number; readonly counts: Partial<Record<Interaction, number>> } | null = null
+  let recent: { readonly since: number; readonly counts: Partial<Record<InteractionKind, number>> } | null =
+    null
   const currentActivity = (): typeof recent =>
     recent !== null && clock.now() - recent.since <= RECENT_WINDOW ? recent : null
 

@@ -12,7 +12,12 @@ import { AskeeError, errorText, type Mesh, type Milliseconds, type NodeId, type 
 import type { NodeContext } from '@askee/data-directory'
 import { openStateFile } from '@askee/data-directory'
 import { createFragmentHolder, FRAGMENT_KINDS, MAX_STORED_FRAGMENT_BYTES } from '@askee/fragments'
-import { identityFromSeed, recoverKeyFromShares, type ShareCount, splitSeedIntoShares } from '@askee/keys'
+import {
+  identityFromSeed,
+  recoverKeyFromShares,
+  type SecretSharingOptions,
+  splitSeedIntoShares,
+} from '@askee/keys'
 import { openDatabase } from '@askee/store'
 import {
   type Continent,
@@ -20,7 +25,7 @@ import {
   createRelationships,
   deriveTraits,
   familiarityOf,
-  type Interaction,
+  type InteractionKind,
   PERSONALITY_MIGRATIONS,
   type Relationship,
   type Relationships,
@@ -46,7 +51,7 @@ export interface PersonalityService extends Startable {
   /** Sets the personality's continent. Null removes it. */
   settle(place: Continent | null): Promise<void>
   /** Records an interaction with another node. */
-  observe(partner: NodeId, interaction: Interaction): void
+  observe(partner: NodeId, interaction: InteractionKind): void
   /** Sets the function that reports the credit earned from each requester. Each increase counts as a `settled` interaction. */
   observeCredit(source: () => ReadonlyMap<NodeId, bigint>): void
   /** Lists partners, most recently seen first. */
@@ -61,7 +66,7 @@ export interface PersonalityService extends Startable {
    * Splits the personality's seed into secret shares, and records the split in the audit log.
    * @throws AskeeError `keys/share-count`
    */
-  split(count: ShareCount): Promise<readonly string[]>
+  split(count: SecretSharingOptions): Promise<readonly string[]>
   /**
    * Replaces this node's personality with the one that the shares restore. Then asks the restored personality's former partners
    * what they remember of it.
@@ -195,7 +200,7 @@ export async function openPersonality(
     if (isActive()) own.refresh()
     else holder.clear()
   }
-  const observe = (partner: NodeId, interaction: Interaction): void => {
+  const observe = (partner: NodeId, interaction: InteractionKind): void => {
     if (interaction === 'asked') workedAt = clock.monotonic()
     relationships.observe(partner, interaction)
     changes++

@@ -53,10 +53,10 @@ export function otherProgramsCpuPercent(before: CpuTicks, after: CpuTicks): numb
 }
 
 /** Resident anonymous memory of a process and its descendants, in bytes. */
-export function processTreeMemory(pid: number): number {
+export function readProcessTreeMemory(pid: number): number {
   const status = readKernelFile(`/proc/${pid}/status`) ?? ''
   const own = Number(/^RssAnon:\s+(\d+) kB$/m.exec(status)?.[1] ?? 0) * 1024
-  return childrenOf(pid).reduce((sum, child) => sum + processTreeMemory(child), own)
+  return childrenOf(pid).reduce((sum, child) => sum + readProcessTreeMemory(child), own)
 }
 
 /** Percentage of the memory that other programs use: the total, minus the available memory, minus Askee's own. */

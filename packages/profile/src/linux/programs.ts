@@ -17,7 +17,7 @@ interface RunningProcess {
  * Returns those of the given programs that are running. Each is a name, a path, or a folder of programs. Case, Unicode normalization
  * and an `.exe` suffix are ignored.
  */
-export function runningPrograms(wanted: readonly string[]): readonly string[] {
+export function findRunningPrograms(wanted: readonly string[]): readonly string[] {
   if (wanted.length === 0) return []
   const processes = listDirectory('/proc')
     .filter((name) => /^\d+$/.test(name))

@@ -1,5 +1,5 @@
 import type { Milliseconds, Timestamp } from '@askee/core'
-import { countOwnTraffic } from '../own-traffic.ts'
+import { createOwnTrafficCounter } from '../own-traffic.ts'
 import { readKernelFile } from './files.ts'
 
 /** Header bytes per packet: Ethernet 14, IPv6 40, TCP with timestamps 32. */
@@ -20,7 +20,7 @@ export interface TrafficMonitor {
 
 /** Measures network traffic other than our own. */
 export function watchTraffic({ datagrams }: TrafficComponents): TrafficMonitor {
-  const own = countOwnTraffic()
+  const own = createOwnTrafficCounter()
   let last: { readonly at: Timestamp; readonly all: number; readonly own: number } | null = null
   let before: number | null = null
   return {

@@ -1,15 +1,15 @@
 /** System calls on Windows and macOS. This entry point is small, because the freezer's watcher process loads it. */
 import { loadLibrary } from './library.ts'
-import { macosSensors } from './macos.ts'
+import { createMacosSensors } from './macos.ts'
 import type { SystemSensors } from './sensors.ts'
-import { windowsSensors } from './windows.ts'
+import { createWindowsSensors } from './windows.ts'
 
-export { bindOnce, type LoadLibrary, loadLibrary } from './library.ts'
+export { bindOnce, type LibraryLoader, loadLibrary } from './library.ts'
 
 /** This system's sensors; null on Linux, which has files and D-Bus instead. */
 export const systemSensors: SystemSensors | null =
   process.platform === 'win32'
-    ? windowsSensors(loadLibrary)
+    ? createWindowsSensors(loadLibrary)
     : process.platform === 'darwin'
-      ? macosSensors(loadLibrary)
+      ? createMacosSensors(loadLibrary)
       : null

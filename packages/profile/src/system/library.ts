@@ -7,13 +7,13 @@ export interface SystemLibrary {
   func(prototype: string): (...args: unknown[]) => any
 }
 
-export type LoadLibrary = (path: string) => SystemLibrary
+export type LibraryLoader = (path: string) => SystemLibrary
 
 /**
  * Loads a C library through koffi.
  * @throws if the library is missing, or koffi has no build for this system
  */
-export const loadLibrary: LoadLibrary = (path) => {
+export const loadLibrary: LibraryLoader = (path) => {
   // Loaded on first use, because Linux does not need it.
   const koffi: typeof import('koffi') = createRequire(import.meta.url)('koffi')
   return koffi.load(path)

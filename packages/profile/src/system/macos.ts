@@ -1,4 +1,4 @@
-import { bindOnce, type LoadLibrary } from './library.ts'
+import { bindOnce, type LibraryLoader } from './library.ts'
 import type { SystemSensors } from './sensors.ts'
 
 const CORE_FOUNDATION = '/System/Library/Frameworks/CoreFoundation.framework/CoreFoundation'
@@ -17,7 +17,7 @@ interface CoreFoundation {
 }
 
 /** Creates the macOS sensors. Temperature and metered networks stay unknown, for lack of a public C interface. */
-export function macosSensors(load: LoadLibrary): SystemSensors {
+export function createMacosSensors(load: LibraryLoader): SystemSensors {
   const idleTime = bindOnce(() => bindIdleTime(load))
   const battery = bindOnce(() => bindBattery(load))
   return {
@@ -28,7 +28,7 @@ export function macosSensors(load: LoadLibrary): SystemSensors {
   }
 }
 
-function bindCoreFoundation(load: LoadLibrary): CoreFoundation {
+function bindCoreFoundation(load: LibraryLoader): CoreFoundation {
   const library = load(CORE_FOUNDATION)
   const createString = library.func('void *CFStringCreateWithCString(void *, str, uint32_t)')
   const getValue = library.func('bool CFNumberGetValue(void *, long, void *)')
@@ -46,7 +46,7 @@ function bindCoreFoundation(load: LoadLibrary): CoreFoundation {
 }
 
 /** Returns a function that reads HIDIdleTime. Reading it needs neither a permission nor a connection to the window server. */
-function bindIdleTime(load: LoadLibrary): SystemSensors['idleTime'] {
+function bindIdleTime(load: LibraryLoader): SystemSensors['idleTime'] {
   const { string, number, release } = bindCoreFoundation(load)
   const ioKit = load(IO_KIT)
   const matching = ioKit.func('void *IOServiceMatching(str)')('IOHIDSystem')
@@ -63,7 +63,7 @@ function bindIdleTime(load: LoadLibrary): SystemSensors['idleTime'] {
   }
 }
 
-function bindBattery(load: LoadLibrary): SystemSensors['battery'] {
+function bindBattery(load: LibraryLoader): SystemSensors['battery'] {
   const { string, number, release } = bindCoreFoundation(load)
   const [core, ioKit] = [load(CORE_FOUNDATION), load(IO_KIT)]
   const isEqual = core.func('bool CFEqual(void *, void *)')

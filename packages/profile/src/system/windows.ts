@@ -1,4 +1,4 @@
-import { bindOnce, type LoadLibrary } from './library.ts'
+import { bindOnce, type LibraryLoader } from './library.ts'
 import type { SystemSensors } from './sensors.ts'
 
 /** The id of the Windows session for services and SSH logins, which never receives input. */
@@ -15,7 +15,7 @@ const COUNTER_ITEM_BYTES = 24
 const ZERO_CELSIUS = 273
 
 /** Creates the Windows sensors. Each binds its system functions separately, because older versions of Windows lack some. */
-export function windowsSensors(load: LoadLibrary): SystemSensors {
+export function createWindowsSensors(load: LibraryLoader): SystemSensors {
   const idleTime = bindOnce(() => bindIdleTime(load))
   const battery = bindOnce(() => bindBattery(load))
   const temperature = bindOnce(() => bindTemperature(load))
@@ -28,7 +28,7 @@ export function windowsSensors(load: LoadLibrary): SystemSensors {
   }
 }
 
-function bindIdleTime(load: LoadLibrary): SystemSensors['idleTime'] {
+function bindIdleTime(load: LibraryLoader): SystemSensors['idleTime'] {
   const kernel = load('kernel32.dll')
   const session = new Uint32Array(1)
   kernel.func('int __stdcall ProcessIdToSessionId(uint32_t, void *)')(process.pid, session)
@@ -45,7 +45,7 @@ function bindIdleTime(load: LoadLibrary): SystemSensors['idleTime'] {
   }
 }
 
-function bindBattery(load: LoadLibrary): SystemSensors['battery'] {
+function bindBattery(load: LibraryLoader): SystemSensors['battery'] {
   const getSystemPowerStatus = load('kernel32.dll').func('int __stdcall GetSystemPowerStatus(void *)')
   return () => {
     const status = Buffer.alloc(12)
@@ -57,7 +57,7 @@ function bindBattery(load: LoadLibrary): SystemSensors['battery'] {
 }
 
 /** Returns a function that reads the temperature of the hottest ACPI thermal zone. The CPU's own sensor would need a driver. */
-function bindTemperature(load: LoadLibrary): SystemSensors['temperature'] {
+function bindTemperature(load: LibraryLoader): SystemSensors['temperature'] {
   const pdh = load('pdh.dll')
   const open = pdh.func('int __stdcall PdhOpenQueryW(str16, uintptr_t, _Out_ void **)')
   const add = pdh.func('int __stdcall PdhAddEnglishCounterW(void *, str16, uintptr_t, _Out_ void **)')
@@ -81,7 +81,7 @@ function bindTemperature(load: LoadLibrary): SystemSensors['temperature'] {
   }
 }
 
-function bindMetered(load: LoadLibrary): SystemSensors['metered'] {
+function bindMetered(load: LibraryLoader): SystemSensors['metered'] {
   const getHint = load('iphlpapi.dll').func('uint32_t __stdcall GetNetworkConnectivityHint(void *)')
   return () => {
     const hint = Buffer.alloc(12)

@@ -18,7 +18,7 @@ import { revokeKeysAfterRestore } from '@askee/keys'
 import { checkDatabase, createVault, lockDirectory, openDatabase } from '@askee/store'
 
 /** A database, generations file or keys folder whose state differs from what the data directory last recorded. */
-export interface DatabaseFinding {
+export interface DatabaseMismatch {
   readonly name: string
   /**
    * How the database or folder differs from its recorded state.
@@ -35,12 +35,12 @@ export interface AcceptRestoredInit {
   /** The user's reason for accepting the data. The reason is recorded only in this machine's audit log. */
   readonly reason: string
   /** Called with the findings before anything is accepted. Returning false leaves everything unchanged. */
-  readonly confirm: (found: readonly DatabaseFinding[]) => Promise<boolean>
+  readonly confirm: (found: readonly DatabaseMismatch[]) => Promise<boolean>
 }
 
-export interface AcceptedState {
+export interface AcceptRestoredResult {
   readonly node: NodeId
-  readonly databases: readonly DatabaseFinding[]
+  readonly databases: readonly DatabaseMismatch[]
   /**
    * The consents that were live in the restored data. They are suspended, because they may have been revoked after the backup.
    */
@@ -62,7 +62,7 @@ const PUBLIC_REASON = 'its owner restored older databases'
  * @throws AskeeError `store/wrong-key` or `store/swapped` if a file belongs to another store
  * @throws AskeeError `store/damaged` if a database is unreadable. That database is not accepted.
  */
-export async function acceptRestoredData(init: AcceptRestoredInit): Promise<AcceptedState | null> {
+export async function acceptRestoredData(init: AcceptRestoredInit): Promise<AcceptRestoredResult | null> {
   const paths = agentPaths(init.dataDirectory, 'control.sock')
   if (!existsSync(paths.secrets)) {
     throw new AskeeError(
@@ -91,7 +91,7 @@ async function acceptWith(
   secrets: Secrets,
   paths: AgentPaths,
   { confirm, reason }: AcceptRestoredInit,
-): Promise<AcceptedState | null> {
+): Promise<AcceptRestoredResult | null> {
   const { sealing, node } = secrets
   const records = [paths.audit, paths.consents, paths.witness]
   const databases = [...records, paths.journal, paths.ledger, paths.trust, paths.personality]
@@ -135,7 +135,7 @@ function isRecordedLate(path: string, { journal, trust, personality }: AgentPath
 }
 
 /** Checks a database, and returns the problem that would stop an agent from opening it, if any. */
-function inspect({ sealing }: Secrets, path: string, paths: AgentPaths): DatabaseFinding[] {
+function inspect({ sealing }: Secrets, path: string, paths: AgentPaths): DatabaseMismatch[] {
   const name = basename(path)
   const seen = sealing.generations?.get(name)
   if (seen === undefined && !existsSync(path)) return []
@@ -165,7 +165,7 @@ function acceptDatabase(
   { sealing }: Secrets,
   path: string,
   paths: AgentPaths,
-  found: readonly DatabaseFinding[],
+  found: readonly DatabaseMismatch[],
 ): void {
   const finding = found.find(({ name }) => name === basename(path))?.finding
   if (finding === undefined) return
@@ -218,7 +218,7 @@ async function openAudit(
 async function suspendAfterRestore(
   { sealing, owner, node }: Secrets,
   paths: AgentPaths,
-  found: readonly DatabaseFinding[],
+  found: readonly DatabaseMismatch[],
   audit: AuditSink,
 ): Promise<readonly string[]> {
   const finding = found.find(({ name }) => name === basename(paths.consents))?.finding

@@ -7,7 +7,7 @@ const DAY: Milliseconds = 86_400_000
 const MAX_BACKUP_AGE: Milliseconds = 3 * DAY
 
 /** Returns warning messages for the backup targets that failed a restore drill or have no recent backup. */
-export function backupAlarms({ places }: Pick<BackupState, 'places'>, now: Timestamp): string[] {
+export function listBackupAlarms({ places }: Pick<BackupState, 'places'>, now: Timestamp): string[] {
   return places.flatMap(({ place, since, last, problem, drill }) => {
     if (drill !== null && drill.problem !== null) {
       return [`nothing could be restored from ${place}: ${drill.problem}`]
@@ -22,7 +22,7 @@ export function backupAlarms({ places }: Pick<BackupState, 'places'>, now: Times
 const MAX_STANDBY_SILENCE: Milliseconds = 3_600_000
 
 /** Returns a warning message if the appointed standby has not been seen recently, or else an empty list. */
-export function standbyAlarms(standby: RecoveryView['standby'], now: Timestamp): string[] {
+export function listStandbyAlarms(standby: RecoveryView['standby'], now: Timestamp): string[] {
   if (standby === null) return []
   const { seen } = standby
   if (seen === null) {

@@ -3,7 +3,7 @@ import type { NodeContext } from '@askee/data-directory'
 import { openStateFile, type StateFile } from '@askee/data-directory'
 import { z } from 'zod'
 
-export const MAX_TARGETS = 16
+export const MAX_BACKUP_TARGETS = 16
 
 const time = z.number().min(0)
 const targetStateSchema = z.strictObject({
@@ -22,14 +22,14 @@ const backupStateSchema = z.strictObject({
   machine: z.strictObject({ id: z.string().max(64), since: time }),
   /** The time at which this node was restored on another machine, or null if that has not happened. */
   superseded: time.nullable(),
-  places: z.array(targetStateSchema).max(MAX_TARGETS),
+  places: z.array(targetStateSchema).max(MAX_BACKUP_TARGETS),
 })
 
 export type TargetState = z.output<typeof targetStateSchema>
 export type BackupState = z.output<typeof backupStateSchema>
 
 /** The state file of this machine's backups. */
-export function backupStateFile(
+export function openBackupStateFile(
   base: Pick<NodeContext, 'paths' | 'secrets' | 'random' | 'logger'>,
 ): StateFile<BackupState> {
   return openStateFile(base, 'backups', backupStateSchema)

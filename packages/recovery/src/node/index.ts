@@ -1,14 +1,14 @@
 /** Backup, restore and failover of a whole node. */
 export {
-  type AcceptedState,
   type AcceptRestoredInit,
+  type AcceptRestoredResult,
   acceptRestoredData,
-  type DatabaseFinding,
+  type DatabaseMismatch,
 } from './accept-restored.ts'
 export { type BackupHosting, openBackupHosting } from './backup-hosting.ts'
 export { waitingForLeaseError } from './backup-state.ts'
-export { backUpSecrets, type RestoreInit, restoreKeyBackup } from './key-backup.ts'
+export { backUpSecrets, type KeyRestoreInit, restoreKeyBackup } from './key-backup.ts'
 export { type LeaderLease, openLeaderLease } from './leader-lease.ts'
 export { type RestoredNode, type RestoreNodeInit, restoreNode } from './restore.ts'
 export { type BackupService, openBackupService } from './service.ts'
-export { runAsStandby, type StandByInit } from './standby.ts'
+export { type RunAsStandbyInit, runAsStandby } from './standby.ts'

@@ -17,12 +17,12 @@ import {
   type DeviceKey,
   type KeyStore,
   openKeyStore,
-  PUBLISHED_REVOCATIONS_SECRET,
-  REVOKED_IDENTITY_SECRETS,
+  PUBLISHED_REVOCATIONS_ENTRY,
+  REVOKED_IDENTITY_ENTRIES,
   restoreKeys,
   revokeKeysAfterRestore,
 } from '@askee/keys'
-import { lockDirectory, openGenerations, openStoreKey, saveStoreKey } from '@askee/store'
+import { lockDirectory, openGenerationsFile, openStoreKey, saveStoreKey } from '@askee/store'
 
 /**
  * The long-lived secrets, without which a node loses its identity or its data. Rotating keys are excluded, because a backup of
@@ -37,8 +37,8 @@ const OPTIONAL_SECRETS = [
   OWNER_ROOT_SECRET,
   PERSONALITY_SECRET,
   RECOVERY_KEY_SECRET,
-  PUBLISHED_REVOCATIONS_SECRET,
-  REVOKED_IDENTITY_SECRETS.known,
+  PUBLISHED_REVOCATIONS_ENTRY,
+  REVOKED_IDENTITY_ENTRIES.known,
 ] as const
 /** The name of the store key in a backup. In a data directory, the store key has a file of its own. */
 const STORE = 'store'
@@ -61,7 +61,7 @@ export async function backUpSecrets(
   return backUpKeys(withStoreKey, names, passphrase, systemRandom)
 }
 
-export interface RestoreInit {
+export interface KeyRestoreInit {
   readonly dataDirectory: string
   /** The provider of the new device key, which may differ from the old one. */
   readonly deviceKey: DeviceKeyChoice
@@ -76,7 +76,7 @@ export interface RestoreInit {
  * directory, `keys/locked-file` if the backup was changed or damaged, `keys/wrong-passphrase`, `agent/backup-incomplete`, or any
  * error from opening the device key
  */
-export async function restoreKeyBackup(init: RestoreInit): Promise<NodeId> {
+export async function restoreKeyBackup(init: KeyRestoreInit): Promise<NodeId> {
   await mkdir(init.dataDirectory, { recursive: true, mode: 0o700 })
   const release = lockDirectory(init.dataDirectory)
   const final = agentPaths(init.dataDirectory, 'control.sock')
@@ -109,7 +109,7 @@ async function assertEmpty(folder: string): Promise<void> {
   )
 }
 
-async function restoreInto(folder: string, init: RestoreInit): Promise<NodeId> {
+async function restoreInto(folder: string, init: KeyRestoreInit): Promise<NodeId> {
   const paths = { ...agentPaths(init.dataDirectory, 'control.sock'), ...keyPaths(folder) }
   const deviceKey = await openDeviceKey(init.deviceKey, paths, systemRandom)
   try {
@@ -133,7 +133,7 @@ async function restoreInto(folder: string, init: RestoreInit): Promise<NodeId> {
     await initSecretsFolderId(store)
     // Keys without a generations file look like a wiped directory. Here the user starts without databases or restores them.
     if (!existsSync(paths.generations)) {
-      openGenerations({ random: systemRandom }, { path: paths.generations, key }).persist()
+      openGenerationsFile({ random: systemRandom }, { path: paths.generations, key }).persist()
     }
     return (await store.identity('node')).id
   } finally {

@@ -21,8 +21,8 @@ import {
   writeDismissal,
   writeLeaseRecord,
 } from '../index.ts'
-import { backupStateFile, supersededError, waitingForLeaseError } from './backup-state.ts'
-import { bootId, type LeaseState, leaseFile, timeSinceBoot } from './lease-file.ts'
+import { openBackupStateFile, supersededError, waitingForLeaseError } from './backup-state.ts'
+import { bootId, type LeaseState, openLeaseFile, timeSinceBoot } from './lease-file.ts'
 import { openTarget, openTargets, type TargetConnections } from './targets.ts'
 
 /**
@@ -77,7 +77,7 @@ const termsOf = ({ lease, places }: Appointment): LeaseTerms => ({ lease, places
 export function openLeaderLease(base: NodeContext, end: () => void): LeaderLease {
   const { paths, secrets, clock, timers, random, logger } = base
   const { node, keyStore } = secrets
-  const file = leaseFile(base)
+  const file = openLeaseFile(base)
   const problems = new Map<string, string>()
   const renewing = new Set<BackupTarget>()
   let active: ActiveLease | null = null
@@ -93,7 +93,7 @@ export function openLeaderLease(base: NodeContext, end: () => void): LeaderLease
   const openByName = async (names: readonly string[]) =>
     openTargets(names, await keyStore.identity(RECOVERY_KEY_SECRET))
   const readBackupState = () => {
-    const stored = backupStateFile(base).read()
+    const stored = openBackupStateFile(base).read()
     if (stored !== undefined && stored !== 'damaged') return stored
     throw new AskeeError(
       'recovery/place',
@@ -300,7 +300,7 @@ export function openLeaderLease(base: NodeContext, end: () => void): LeaderLease
         if (errorCode(error) === 'recovery/dismissed') return Number.POSITIVE_INFINITY
         if (errorCode(error) !== 'recovery/elsewhere') throw error
         const { since } = (error as AskeeError<string, { since: Timestamp }>).details
-        backupStateFile(base).write({ ...stored, superseded: since })
+        openBackupStateFile(base).write({ ...stored, superseded: since })
         throw supersededError(paths.directory, since)
       }
     }, signal)

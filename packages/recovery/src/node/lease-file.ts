@@ -19,7 +19,7 @@ const leaseStateSchema = z.strictObject({
 export type LeaseState = z.output<typeof leaseStateSchema>
 
 /** The state file of the standby appointment and lease. */
-export function leaseFile(
+export function openLeaseFile(
   base: Pick<NodeContext, 'paths' | 'secrets' | 'random' | 'logger'>,
 ): StateFile<LeaseState> {
   return openStateFile(base, 'standby', leaseStateSchema)

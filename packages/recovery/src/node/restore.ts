@@ -22,13 +22,18 @@ import {
   type FoundBackup,
   findAppointment,
   findNewestBackup,
-  readEntry,
+  readBackupEntry,
 } from '../index.ts'
-import { type AcceptedState, acceptRestoredData } from './accept-restored.ts'
+import { type AcceptRestoredResult, acceptRestoredData } from './accept-restored.ts'
 import { BACKUP_HOSTING_FILE } from './backup-hosting.ts'
-import { backupStateFile, initialBackupState, initialTargetState, MAX_TARGETS } from './backup-state.ts'
+import {
+  initialBackupState,
+  initialTargetState,
+  MAX_BACKUP_TARGETS,
+  openBackupStateFile,
+} from './backup-state.ts'
 import { restoreKeyBackup } from './key-backup.ts'
-import { leaseFile } from './lease-file.ts'
+import { openLeaseFile } from './lease-file.ts'
 import { databasePaths, KEYS_ENTRY_NAME, type SnapshotSection } from './snapshot.ts'
 import { openTargets } from './targets.ts'
 
@@ -56,7 +61,7 @@ export interface RestoredNode {
   /** The time of the backup. Later changes are lost. */
   readonly at: Timestamp
   /** Consents that the user must resume, because any of them may have been revoked after the backup. */
-  readonly suspended: AcceptedState['suspended']
+  readonly suspended: AcceptRestoredResult['suspended']
   /** Messages about problems with the backup targets. */
   readonly problems: readonly string[]
 }
@@ -106,7 +111,7 @@ export async function restoreFromBackup(
   const sealing = createBackupCipher(key, systemRandom)
   const problems = new Set(found.problems)
   const read = (entry: BackupEntry): AsyncGenerator<Uint8Array> =>
-    readEntry(found, sealing, entry, (_place, _piece, { message }) => problems.add(message))
+    readBackupEntry(found, sealing, entry, (_place, _piece, { message }) => problems.add(message))
   // Check again, because an agent may have started there during the search.
   await assertEmptyFolder(dataDirectory)
   const release = lockDirectory(dataDirectory)
@@ -225,11 +230,11 @@ async function writeRest(
       }
     }
     const base = { paths, secrets, random: systemRandom, logger: silentLogger }
-    if (appointment !== undefined) leaseFile(base).write({ appointment, renewed: null, isOver: false })
-    const file = backupStateFile(base)
+    if (appointment !== undefined) openLeaseFile(base).write({ appointment, renewed: null, isOver: false })
+    const file = openBackupStateFile(base)
     const before = file.read()
     const known = before === undefined || before === 'damaged' ? [] : before.places.map(({ place }) => place)
-    const all = [...new Set([...places, ...known])].slice(0, MAX_TARGETS)
+    const all = [...new Set([...places, ...known])].slice(0, MAX_BACKUP_TARGETS)
     // Later than the lost machine, even if its clock was ahead.
     const since = Math.max(systemClock.now(), found.generation.machine.since + 1)
     file.write({

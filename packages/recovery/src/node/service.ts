@@ -19,12 +19,12 @@ import type { NodeContext } from '@askee/data-directory'
 import { RECOVERY_KEY_SECRET } from '@askee/data-directory'
 import { encodePaperKey, type Identity } from '@askee/keys'
 import { assertNotSuperseded, createBackupCipher, nodeOfTarget, writeGeneration } from '../index.ts'
-import { backupAlarms, standbyAlarms } from './alarms.ts'
+import { listBackupAlarms, listStandbyAlarms } from './alarms.ts'
 import {
-  backupStateFile,
   initialBackupState,
   initialTargetState,
-  MAX_TARGETS,
+  MAX_BACKUP_TARGETS,
+  openBackupStateFile,
   supersededError,
   type TargetState,
 } from './backup-state.ts'
@@ -90,7 +90,7 @@ export function openBackupService(
 ): BackupService {
   const { paths, secrets, clock, timers, random, logger } = base
   const { keyStore, sealing, node } = secrets
-  const file = backupStateFile(base)
+  const file = openBackupStateFile(base)
   const read = file.read()
   let state = read === undefined || read === 'damaged' ? initialBackupState(random, clock.now()) : read
   if (state.superseded !== null) throw supersededError(paths.directory, state.superseded)
@@ -260,8 +260,8 @@ export function openBackupService(
         ...(read === 'damaged' && state.places.length === 0
           ? ['where the backups are cannot be read any more: name the places again']
           : []),
-        ...backupAlarms(state, clock.now()),
-        ...standbyAlarms(leaderLease.view(), clock.now()),
+        ...listBackupAlarms(state, clock.now()),
+        ...listStandbyAlarms(leaderLease.view(), clock.now()),
       ],
       standby: leaderLease.view(),
     }),
@@ -275,8 +275,8 @@ export function openBackupService(
         const why =
           nodeOfTarget(place) === place
             ? 'by its id alone a new machine could not find it. Name its address, which askee recovery keep-for prints there'
-            : state.places.length >= MAX_TARGETS
-              ? `there are ${MAX_TARGETS} places already: forget one first`
+            : state.places.length >= MAX_BACKUP_TARGETS
+              ? `there are ${MAX_BACKUP_TARGETS} places already: forget one first`
               : null
         if (why !== null) throw new AskeeError('recovery/place', why)
         const checked = await checkTargets([initialTargetState(place, clock.now())])

@@ -19,12 +19,12 @@ import {
   isMajority,
   writeHeartbeat,
 } from '../index.ts'
-import { backupStateFile } from './backup-state.ts'
-import { bootId, leaseFile, timeSinceBoot } from './lease-file.ts'
+import { openBackupStateFile } from './backup-state.ts'
+import { bootId, openLeaseFile, timeSinceBoot } from './lease-file.ts'
 import { assertEmptyFolder, type RestoredNode, type RestoreNodeInit, restoreNode } from './restore.ts'
 import { openTargets, type TargetConnections } from './targets.ts'
 
-export interface StandByInit extends Omit<RestoreNodeInit, 'appointment'> {
+export interface RunAsStandbyInit extends Omit<RestoreNodeInit, 'appointment'> {
   /** This machine's name, which is shown on the primary. */
   readonly name: string
   readonly signal: AbortSignal
@@ -41,7 +41,7 @@ const RETRY_AFTER: Milliseconds = 10_000
  * @throws AskeeError `agent/restore-occupied`, or `recovery/place` for an invalid target
  * @throws the abort reason if `signal` is aborted
  */
-export async function runAsStandby(init: StandByInit): Promise<RestoredNode> {
+export async function runAsStandby(init: RunAsStandbyInit): Promise<RestoredNode> {
   await assertEmptyFolder(init.dataDirectory)
   let last = ''
   const tell = (news: string): void => {
@@ -62,7 +62,7 @@ export async function runAsStandby(init: StandByInit): Promise<RestoredNode> {
   }
 }
 
-async function pollFor({ places, key }: StandByInit): Promise<Appointment | undefined> {
+async function pollFor({ places, key }: RunAsStandbyInit): Promise<Appointment | undefined> {
   const visited = await openTargets(places, key)
   try {
     return await findAppointment(visited.places, createBackupCipher(key, systemRandom))
@@ -71,7 +71,7 @@ async function pollFor({ places, key }: StandByInit): Promise<Appointment | unde
   }
 }
 
-async function standByFor(appointment: Appointment, init: StandByInit): Promise<RestoredNode> {
+async function standByFor(appointment: Appointment, init: RunAsStandbyInit): Promise<RestoredNode> {
   const { key, name, signal, tell } = init
   const sealing = createBackupCipher(key, systemRandom)
   const visited = await openTargets(appointment.places, key)
@@ -119,7 +119,7 @@ async function standByFor(appointment: Appointment, init: StandByInit): Promise<
 
 /** Acquires the lease, and stores it in the data directory for the agent that starts next. */
 async function takeOver(
-  { dataDirectory, deviceKey, key, signal }: StandByInit,
+  { dataDirectory, deviceKey, key, signal }: RunAsStandbyInit,
   appointment: Appointment,
   { places }: TargetConnections,
 ): Promise<void> {
@@ -127,7 +127,7 @@ async function takeOver(
   const secrets = await openSecrets(deviceKey, paths, systemRandom)
   try {
     const base = { paths, secrets, random: systemRandom, logger: silentLogger }
-    const kept = backupStateFile(base).read()
+    const kept = openBackupStateFile(base).read()
     if (kept === undefined || kept === 'damaged')
       throw new AskeeError('recovery/damaged', 'nothing was restored')
     const sealing = createBackupCipher(key, systemRandom)
@@ -135,7 +135,7 @@ async function takeOver(
     const at = (await acquireLease(contest, kept.machine)) - appointment.lease
     const boot = bootId()
     const renewed = boot === undefined ? null : { at, boot, machine: kept.machine.id }
-    leaseFile(base).write({ appointment, renewed, isOver: false })
+    openLeaseFile(base).write({ appointment, renewed, isOver: false })
   } finally {
     await secrets.deviceKey.close()
   }

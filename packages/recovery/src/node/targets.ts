@@ -7,10 +7,10 @@ import { createLibp2pMesh } from '@askee/network'
 import { createBlockStore } from '@askee/store'
 import {
   type BackupTarget,
-  folderTarget,
   nodeOfTarget,
+  openFolderTarget,
+  openPeerTarget,
   type PeerTargetComponents,
-  peerTarget,
 } from '../index.ts'
 
 /**
@@ -23,8 +23,8 @@ export function openTarget(
   components: PeerTargetComponents,
   signal?: AbortSignal,
 ): BackupTarget {
-  if (nodeOfTarget(name) !== undefined) return peerTarget(components, name, key, signal)
-  if (isAbsolute(name)) return folderTarget(name, key.id)
+  if (nodeOfTarget(name) !== undefined) return openPeerTarget(components, name, key, signal)
+  if (isAbsolute(name)) return openFolderTarget(name, key.id)
   throw new AskeeError('recovery/place', `expected the path of a folder, or a node, received ${name}`)
 }
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { backupAlarms, standbyAlarms } from '../../src/node/alarms.ts'
+import { listBackupAlarms, listStandbyAlarms } from '../../src/node/alarms.ts'
 import type { TargetState } from '../../src/node/backup-state.ts'
 
 const DAY = 86_400_000
@@ -8,7 +8,7 @@ const NOW = 100 * DAY
 it('REC-2 raises an alarm for a target with no backup for three days, or with a failed restore drill', () => {
   const last = (at: number) => ({ at, bytes: 1, sent: 1 })
   const alarms = (target: Partial<TargetState>, since = 0) =>
-    backupAlarms(
+    listBackupAlarms(
       {
         places: [{ place: '/disk', since, last: null, problem: null, drill: null, ...target }],
       },
@@ -30,12 +30,12 @@ it('REC-2 raises an alarm for a target with no backup for three days, or with a 
 
 it('REC-1 raises an alarm for a standby that was never seen or has gone silent', () => {
   const standby = { places: ['/my disk', '/other'], leaseMs: 120_000, seen: null }
-  expect(standbyAlarms(standby, NOW)).toEqual([
+  expect(listStandbyAlarms(standby, NOW)).toEqual([
     expect.stringMatching(/askee recovery standby (['"])\/my disk\1 \/other --key-file FILE/),
   ])
   const seen = { name: 'spare', at: NOW - 0.9 * 3_600_000 }
-  expect(standbyAlarms({ ...standby, seen }, NOW)).toEqual([])
-  expect(standbyAlarms({ ...standby, seen }, NOW + 3_600_000)).toEqual([
+  expect(listStandbyAlarms({ ...standby, seen }, NOW)).toEqual([])
+  expect(listStandbyAlarms({ ...standby, seen }, NOW + 3_600_000)).toEqual([
     'the standby spare has not been seen for 1 h: start it again',
   ])
 })

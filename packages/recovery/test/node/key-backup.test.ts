@@ -14,7 +14,7 @@ import {
   signAdoption,
   signIdentityRevocation,
 } from '@askee/keys'
-import { createVault, openDatabase, openGenerations, VAULT_MIGRATIONS } from '@askee/store'
+import { createVault, openDatabase, openGenerationsFile, VAULT_MIGRATIONS } from '@askee/store'
 import fc from 'fast-check'
 import { afterAll, describe, expect, it } from 'vitest'
 import { backUpSecrets, restoreKeyBackup } from '../../src/node/key-backup.ts'
@@ -153,7 +153,7 @@ describe('the vault key', () => {
     const directory = home()
     const secrets = await secretsOf(directory)
     const key = secrets.sealing.key
-    const generations = openGenerations({ random: systemRandom }, { path: join(directory, 'g'), key })
+    const generations = openGenerationsFile({ random: systemRandom }, { path: join(directory, 'g'), key })
     const database = openDatabase(join(directory, 'vault.db'), VAULT_MIGRATIONS, { key, generations })
     const others = { database, clock: systemClock, random: systemRandom, timers: systemTimers }
     const target = { record: 'r', path: 'p', version: 1 }

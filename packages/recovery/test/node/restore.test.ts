@@ -5,7 +5,7 @@ import { systemRandom } from '@askee/core'
 import { agentPaths, openSecrets } from '@askee/data-directory'
 import { createIdentity, encodePaperKey } from '@askee/keys'
 import { afterAll, expect, it } from 'vitest'
-import { createBackupCipher, findNewestBackup, folderTarget, writeGeneration } from '../../src/index.ts'
+import { createBackupCipher, findNewestBackup, openFolderTarget, writeGeneration } from '../../src/index.ts'
 import { backUpSecrets } from '../../src/node/key-backup.ts'
 import { restoreFromBackup, restoreNode } from '../../src/node/restore.ts'
 
@@ -19,7 +19,7 @@ const deviceKey = { provider: 'memory', key: systemRandom.bytes(32) } as const
 it('REC-1 a restore skips the backup hosting quotas and leaves existing files untouched', async () => {
   const disk = join(folder, 'disk')
   mkdirSync(disk)
-  const place = folderTarget(disk, key.id)
+  const place = openFolderTarget(disk, key.id)
   const lost = await openSecrets(deviceKey, agentPaths(join(folder, 'lost')), systemRandom)
   const source = (name: string, bytes: Uint8Array) => ({
     name,

@@ -1,7 +1,7 @@
 import { createHash, createHmac } from 'node:crypto'
 import { mkdir, open, readdir, rm, stat, utimes } from 'node:fs/promises'
 import { join } from 'node:path'
-import { bytesEqual, type Clock, type Digest, digestBytes, digestOf, utf8 } from '@askee/core'
+import { bytesEqual, type Clock, type Digest, digestOf, digestToBytes, utf8 } from '@askee/core'
 
 export interface CompiledCacheInit {
   /** The cache directory, created with mode 0700 if missing. Only the warden reads and writes modules in it. */
@@ -138,6 +138,6 @@ export function compiledModuleId(hello: string, module: Digest): Buffer {
     .update('askee/compiled/1')
     .update(length)
     .update(payload)
-    .update(digestBytes(module))
+    .update(digestToBytes(module))
   return identity.digest()
 }

@@ -1,7 +1,7 @@
 import { accessSync, constants, existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { platformPackageFolder, platformPackageName } from './shipped.ts'
+import { findPlatformPackage, platformPackageName } from './shipped.ts'
 
 /** Paths of the warden and runner binaries, which are built from native-sandbox/. */
 export interface NativeBinaries {
@@ -13,7 +13,7 @@ export interface NativeBinaries {
  * Why native containment is unavailable. If only the runner is missing, `wardenAlone` is the path of the warden, which can still
  * sandbox V8.
  */
-export interface NativeMissing {
+export interface MissingNativeBinaries {
   readonly missing: string
   readonly wardenAlone?: string
 }
@@ -45,17 +45,17 @@ const HERE: NativeSearchPaths = {
  * that `node scripts/build-native.ts` built are preferred. The fallback is the optional package
  * `@askee/native-<platform>-<arch>`, which must be intact and have the same version as Askee.
  */
-export function locateNative(
+export function locateNativeBinaries(
   environment: Readonly<Record<string, string | undefined>> = process.env,
   places: NativeSearchPaths = HERE,
-): NativeBinaries | NativeMissing {
+): NativeBinaries | MissingNativeBinaries {
   const named = environment[NATIVE_DIRECTORY_VARIABLE]
   if (named !== undefined) {
     return binariesIn(named) ?? { missing: `${NATIVE_DIRECTORY_VARIABLE} is ${named}, which lacks them` }
   }
   const built = binariesIn(places.built)
   if (built !== null) return built
-  const shipped = platformPackageFolder(places.shippedBeside)
+  const shipped = findPlatformPackage(places.shippedBeside)
   if (shipped === null) {
     return {
       missing: `nothing was built (${BUILD}), and the package ${platformPackageName()} is not installed`,
@@ -69,7 +69,7 @@ export function locateNative(
   )
 }
 
-function binariesIn(folder: string): NativeBinaries | NativeMissing | null {
+function binariesIn(folder: string): NativeBinaries | MissingNativeBinaries | null {
   const suffix = process.platform === 'win32' ? '.exe' : ''
   const warden = join(folder, `askee-warden${suffix}`)
   const runner = join(folder, `askee-runner${suffix}`)

@@ -1,6 +1,6 @@
 import { AskeeError } from '@askee/core'
 import type { ContainmentTier, ExecutionRequest } from '../executor.ts'
-import { engineMemoryAllowance, processMemoryLimit } from '../memory-limit.ts'
+import { engineMemoryAllowance, runnerMemoryLimit } from '../memory-limit.ts'
 
 const MIB = 1024 * 1024
 /** The warden's default memory limit for compiling (`compile-memory-bytes`). */
@@ -54,7 +54,7 @@ export function buildTaskPolicy(policy: PolicyInit, request: ExecutionRequest): 
   const compileBytes = Math.min(MAX_COMPILE_BYTES, processBytes + engineMemoryAllowance(module))
   return [
     buildBasePolicy(init),
-    `memory-bytes ${processMemoryLimit(init.overheadBytes, request)}`,
+    `memory-bytes ${runnerMemoryLimit(init.overheadBytes, request)}`,
     `output-bytes ${outputBytes}`,
     `cpu-percent ${cpuPercent}`,
     `compile-memory-bytes ${compileBytes}`,

@@ -28,7 +28,7 @@ export function platformPackageName(
  *
  * @returns the directory, null if the package is not installed, or the reason why the package is unusable
  */
-export function platformPackageFolder(from: string | URL): string | { readonly missing: string } | null {
+export function findPlatformPackage(from: string | URL): string | { readonly missing: string } | null {
   const name = platformPackageName()
   const root = packageFolder(name, from)
   if (root === null) return null

@@ -6,7 +6,7 @@ import type {
   ExecutionRequest,
   Executor,
 } from '../executor.ts'
-import { createConfigurationCheck, START_TIMEOUT } from '../hello.ts'
+import { createConfigurationCheck, RUNNER_START_TIMEOUT } from '../hello.ts'
 import { SparePool } from '../spare-pool.ts'
 import type { TaskExecutionComponents } from '../task-execution.ts'
 import { TaskLauncher } from '../task-launcher.ts'
@@ -218,6 +218,6 @@ export class WardenExecutor implements Executor {
   }
 
   #startTimeout(): Milliseconds {
-    return this.#init.startTimeout ?? START_TIMEOUT
+    return this.#init.startTimeout ?? RUNNER_START_TIMEOUT
   }
 }

@@ -2,12 +2,12 @@ import type { Socket } from 'node:net'
 import { AskeeError, errorText, type Timers } from '@askee/core'
 import type { FaultCode } from '../executor.ts'
 import {
+  buildFrameHeader,
   encodeNumericFrameHeader,
   type Frame,
   type FrameName,
   FrameReader,
   type FrameSizeLimits,
-  frameHeader,
 } from '../frames.ts'
 import { HELLO_FRAME_LIMITS } from '../messages.ts'
 import {
@@ -108,7 +108,7 @@ export class WardenProcess implements ReusableProcess {
 
   send(name: FrameName, ...parts: readonly Uint8Array[]): void {
     const length = parts.reduce((sum, part) => sum + part.byteLength, 0)
-    const all = [frameHeader(name, length), ...parts]
+    const all = [buildFrameHeader(name, length), ...parts]
     if (length <= SMALL_BYTES) this.#window.push(Buffer.concat(all))
     else for (const part of all) this.#window.push(part)
   }

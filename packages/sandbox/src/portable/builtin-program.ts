@@ -1,8 +1,8 @@
 import { type Fuel, utf8 } from '@askee/core'
 import type { Execution, ExecutionLimits } from '../executor.ts'
-import { START_TIMEOUT } from '../hello.ts'
+import { RUNNER_START_TIMEOUT } from '../hello.ts'
 import { TaskExecution, type TaskExecutionComponents } from '../task-execution.ts'
-import { RUNNER_SCRIPT_DIRECTORY, runnerConfiguration } from '../v8/flags.ts'
+import { expectedRunnerHello, RUNNER_SCRIPT_DIRECTORY } from '../v8/flags.ts'
 import { PortableProcess } from './portable-process.ts'
 import { startRunner } from './runner-start.ts'
 
@@ -48,8 +48,8 @@ export async function runBuiltinProgram(
   const args = [...flags, `${RUNNER_SCRIPT_DIRECTORY}program.cjs`, 'watch']
   const started = startRunner(timers, {
     command: { file: process.execPath, args, niceness: NICENESS },
-    configuration: runnerConfiguration(flags),
-    startTimeout: START_TIMEOUT,
+    configuration: expectedRunnerHello(flags),
+    startTimeout: RUNNER_START_TIMEOUT,
   })
   await started.ready
   const { processBytes: bytes, cpuPercent } = limits

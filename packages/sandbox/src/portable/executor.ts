@@ -1,13 +1,13 @@
 import { AskeeError, type Milliseconds } from '@askee/core'
-import { processCapabilities } from '@askee/freezer'
+import { detectProcessControlSupport } from '@askee/freezer'
 import { V8_STACK_KB } from '@askee/wasm'
 import type { EngineDescription, Execution, ExecutionRequest, Executor, LayerReport } from '../executor.ts'
-import { START_TIMEOUT } from '../hello.ts'
-import { processMemoryLimit } from '../memory-limit.ts'
+import { RUNNER_START_TIMEOUT } from '../hello.ts'
+import { runnerMemoryLimit } from '../memory-limit.ts'
 import { SparePool } from '../spare-pool.ts'
 import type { TaskExecutionComponents } from '../task-execution.ts'
 import { TaskLauncher } from '../task-launcher.ts'
-import { RUNNER_SCRIPT_DIRECTORY, runnerConfiguration, runnerFlags } from '../v8/flags.ts'
+import { expectedRunnerHello, RUNNER_SCRIPT_DIRECTORY, runnerFlags } from '../v8/flags.ts'
 import { type RunnerReuseKey, WarmRunners } from '../warm-runners.ts'
 import { type PortableLimits, PortableProcess } from './portable-process.ts'
 import type { RunnerProcess } from './runner-process.ts'
@@ -52,7 +52,7 @@ const ISOLATION: LayerReport = {
  * a process and measure its resource use.
  */
 function supervision(): LayerReport[] {
-  const { suspends, measures } = processCapabilities()
+  const { suspends, measures } = detectProcessControlSupport()
   const layer = (name: string, isEnforced: boolean, how: string, why: string): LayerReport =>
     isEnforced ? { name, state: 'enforced', detail: how } : { name, state: 'missing', detail: why }
   const polled = 'by the agent, ten times a second'
@@ -154,8 +154,8 @@ class PortableExecutor implements Executor {
       : [`${RUNNER_SCRIPT_DIRECTORY}main.cjs`, 'watch']
     const [file, ...args] = [...wrapper.command, process.execPath, ...flags, ...script]
     const command = { file: file!, args, niceness: this.#init.niceness ?? 19 }
-    const configuration = runnerConfiguration(flags)
-    const startTimeout = this.#init.startTimeout ?? START_TIMEOUT
+    const configuration = expectedRunnerHello(flags)
+    const startTimeout = this.#init.startTimeout ?? RUNNER_START_TIMEOUT
     const pool = new SparePool(timers, {
       launch: () => startRunner(timers, { command, configuration, startTimeout }),
       spares: this.#init.spares ?? 1,
@@ -187,7 +187,7 @@ class PortableExecutor implements Executor {
   }
 
   #limitsOf(request: ExecutionRequest): PortableLimits {
-    const bytes = processMemoryLimit(this.#init.overheadBytes ?? 256 * 1024 * 1024, request)
+    const bytes = runnerMemoryLimit(this.#init.overheadBytes ?? 256 * 1024 * 1024, request)
     return { bytes, cpuPercent: request.limits.cpuPercent ?? 100 }
   }
 }

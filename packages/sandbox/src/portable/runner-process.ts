@@ -1,7 +1,13 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { errorText, type Timers } from '@askee/core'
 import { restorePriority } from '@askee/freezer'
-import { encodeFrame, type FrameName, FrameReader, type FrameSizeLimits, frameHeader } from '../frames.ts'
+import {
+  buildFrameHeader,
+  encodeFrame,
+  type FrameName,
+  FrameReader,
+  type FrameSizeLimits,
+} from '../frames.ts'
 import { HELLO_FRAME_LIMITS } from '../messages.ts'
 import { NOOP_LISTENER, type RunnerListener } from '../task-process.ts'
 import { lowerPriority } from './priority.ts'
@@ -81,7 +87,7 @@ export class RunnerProcess {
     }
     const length = parts.reduce((sum, part) => sum + part.byteLength, 0)
     stdin.cork()
-    stdin.write(frameHeader(name, length))
+    stdin.write(buildFrameHeader(name, length))
     for (const part of parts) if (part.byteLength > 0) stdin.write(part)
     stdin.uncork()
   }

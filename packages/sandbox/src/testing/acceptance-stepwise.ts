@@ -2,7 +2,7 @@ import type { Fuel } from '@askee/core'
 import { withPauseAtFuel } from '@askee/wasm'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { extractCheckpointState, sealCheckpoint } from '../checkpoint.ts'
+import { encodeTaskCheckpoint, extractCheckpointState } from '../checkpoint.ts'
 import type { Checkpoint, ExecutionOutcome, Executor } from '../executor.ts'
 import { buildExecutionRequest, DEFAULT_TEST_LIMITS, executeToOutcome, formatOutcome } from './run.ts'
 import { buildInstrumentedTask, buildTaskFromInstructions } from './wat.ts'
@@ -166,7 +166,7 @@ export function registerStepwiseTaskTests(executor: Executor): void {
       const used = whole.kind === 'completed' ? whole.result.fuel : 0n
       const pausedAt = async (fuel: bigint, state?: Uint8Array): Promise<ExecutionOutcome> => {
         const pausing = withPauseAtFuel(module, DEFAULT_TEST_LIMITS.fuel - fuel)
-        const resumeFrom = state && { resumeFrom: sealCheckpoint(pausing, input, state) }
+        const resumeFrom = state && { resumeFrom: encodeTaskCheckpoint(pausing, input, state) }
         const execution = await executor.execute(buildExecutionRequest(pausing, { input, ...resumeFrom }))
         await execution.checkpoint()
         return execution.outcome

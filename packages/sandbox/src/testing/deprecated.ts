@@ -21,3 +21,5 @@ export { buildInstrumentedTask as task } from './wat.ts'
 export { buildManuallyMeteredTask as countedTask } from './wat.ts'
 /** @deprecated Use {@link buildTaskFromInstructions}. */
 export { buildTaskFromInstructions as runTask } from './wat.ts'
+/** @deprecated Use {@link registerExecutorTests}. */
+export { registerExecutorTests as executorAcceptance } from './executor-acceptance.ts'

@@ -14,7 +14,7 @@ import { buildManuallyMeteredTask } from './wat.ts'
  *
  * @param scope `process` skips the tests of results and of stepwise tasks. Use it if other tests already cover the engine
  */
-export function executorAcceptance(
+export function registerExecutorTests(
   name: string,
   makeExecutor: MakeExecutor,
   scope: 'all' | 'process' = 'all',

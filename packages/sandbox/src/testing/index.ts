@@ -3,7 +3,7 @@
 export type { MakeExecutor } from './acceptance-control.ts'
 export { buildCountdownTask } from './acceptance-stepwise.ts'
 export * from './deprecated.ts'
-export { executorAcceptance } from './executor-acceptance.ts'
+export { registerExecutorTests } from './executor-acceptance.ts'
 export * from './run.ts'
 export * from './trap-cases.ts'
 export * from './wat.ts'

@@ -34,7 +34,7 @@ interface Segment {
  *
  * @throws AskeeError `sandbox/elf` if the file is not ELF or is corrupt
  */
-export async function readElf(path: string): Promise<ElfDependencies> {
+export async function readElfDependencies(path: string): Promise<ElfDependencies> {
   const file = await open(path)
   try {
     return await new ElfFile(file, path).needs()

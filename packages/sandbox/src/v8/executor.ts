@@ -4,8 +4,8 @@ import { AskeeError } from '@askee/core'
 import type { Executor } from '../executor.ts'
 import { type SandboxedEngine, WardenExecutor, type WardenExecutorInit } from '../native/warden-executor.ts'
 import type { TaskExecutionComponents } from '../task-execution.ts'
-import { RUNNER_SCRIPT_DIRECTORY, runnerConfiguration, sandboxedRunnerNodeFlags } from './flags.ts'
-import { v8PolicyLines } from './policy.ts'
+import { expectedRunnerHello, RUNNER_SCRIPT_DIRECTORY, sandboxedRunnerNodeFlags } from './flags.ts'
+import { buildV8PolicyLines } from './policy.ts'
 
 /** Options of the sandboxed V8 executor. Each spare runner uses about 45 MB, and `overheadBytes` defaults to 256 MiB. */
 export interface SandboxedV8ExecutorInit extends WardenExecutorInit {
@@ -53,11 +53,11 @@ class HeldV8 implements SandboxedEngine {
       )
     })
     const program = await realpath(process.execPath)
-    return v8PolicyLines({ program, child: RUNNER_SCRIPT_DIRECTORY, seal, flags: this.#flags })
+    return buildV8PolicyLines({ program, child: RUNNER_SCRIPT_DIRECTORY, seal, flags: this.#flags })
   }
 
   versionOf(hello: string): string {
-    const expected = runnerConfiguration(this.#flags)
+    const expected = expectedRunnerHello(this.#flags)
     if (hello === expected) return process.versions.v8
     throw new AskeeError('sandbox/start', `expected "${expected}", received "${hello}"`)
   }

@@ -1,7 +1,7 @@
 import { access, readdir, readFile, realpath } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { AskeeError } from '@askee/core'
-import { readElf } from './elf.ts'
+import { readElfDependencies } from './elf.ts'
 
 /** A host file and its path inside the warden's sandbox root. */
 export interface SandboxFileMapping {
@@ -36,7 +36,7 @@ const MOST_LIBRARIES = 24
  * @throws AskeeError `sandbox/elf` if one is missing or corrupt
  */
 export async function listV8Files(init: V8FilesInit): Promise<V8Files> {
-  const program = await readElf(init.program)
+  const program = await readElfDependencies(init.program)
   const scripts = (await readdir(init.child)).filter((name) => name.endsWith('.cjs'))
   const files = [
     ...(await librariesOf(init.program, program.interpreter)),
@@ -56,7 +56,7 @@ async function librariesOf(program: string, interpreter: string | null): Promise
   const found = new Map<string, string>()
   const queue = [program]
   for (let path = queue.shift(); path !== undefined; path = queue.shift()) {
-    const { libraries, folders } = await readElf(path)
+    const { libraries, folders } = await readElfDependencies(path)
     const own = folders.map((folder) => folder.replace(/\$ORIGIN|\$\{ORIGIN\}/g, () => dirname(path!)))
     for (const name of libraries) {
       // The loader is already mapped when it resolves dependencies.

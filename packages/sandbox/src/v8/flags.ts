@@ -40,6 +40,6 @@ export function sandboxedRunnerNodeFlags(more: readonly string[]): string[] {
 }
 
 /** The configuration that a runner with these flags must report in HELLO. */
-export function runnerConfiguration(flags: readonly string[]): string {
+export function expectedRunnerHello(flags: readonly string[]): string {
   return `v8 ${process.versions.v8} node ${process.versions.node} ${flags.join(' ')}`
 }

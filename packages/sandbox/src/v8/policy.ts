@@ -12,11 +12,11 @@ const MAX_THREADS = 8
  * Returns the lines of the warden's policy for a V8 runner.
  * @throws AskeeError `sandbox/elf` when a library is missing or damaged
  */
-export async function v8PolicyLines(init: V8PolicyInit): Promise<string[]> {
+export async function buildV8PolicyLines(init: V8PolicyInit): Promise<string[]> {
   return formatV8PolicyLines(init.program, init.flags, await listV8Files(init))
 }
 
-/** Like `v8PolicyLines`, but takes the list of Node's files instead of finding them. */
+/** Like `buildV8PolicyLines`, but takes the list of Node's files instead of finding them. */
 export function formatV8PolicyLines(
   program: string,
   flags: readonly string[],

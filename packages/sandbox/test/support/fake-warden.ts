@@ -6,13 +6,13 @@ import { WARDEN_FRAME_TYPE_CODES, type WardenFrameName } from '../../src/native/
 
 const FOLDERS: string[] = []
 
-/** Removes the programs that `fakeWarden` wrote. */
+/** Removes the programs that `writeFakeWarden` wrote. */
 export async function removeFakeWardens(): Promise<void> {
   await Promise.all(FOLDERS.splice(0).map((folder) => rm(folder, { recursive: true, force: true })))
 }
 
 /** Encodes a warden frame (PROTOCOL.md) as a hexadecimal string. */
-export function hexFrame(name: WardenFrameName, payload: Uint8Array | string = ''): string {
+export function encodeFrameAsHex(name: WardenFrameName, payload: Uint8Array | string = ''): string {
   const bytes = Buffer.from(payload)
   return Buffer.concat([
     encodeNumericFrameHeader(WARDEN_FRAME_TYPE_CODES[name], bytes.byteLength),
@@ -24,7 +24,7 @@ export function hexFrame(name: WardenFrameName, payload: Uint8Array | string = '
  * Writes a fake warden. It reads POLICY, runs `script`, and waits for KILL or the end of stdin. The script can use
  * `say` (sends hex bytes), `count` (the number of earlier starts) and `policy`.
  */
-export async function fakeWarden(script: string): Promise<string> {
+export async function writeFakeWarden(script: string): Promise<string> {
   const folder = await mkdtemp(join(tmpdir(), 'askee-fake-warden-'))
   FOLDERS.push(folder)
   const path = join(folder, 'askee-warden')

@@ -16,7 +16,7 @@ const MEMORY_BYTES = 4 * 65_536
 /**
  * Generates the module for a seed. Even seeds export `run` and odd seeds `step`. Every eleventh module may recurse without bound.
  */
-export function generatedModule(seed: number): Uint8Array {
+export function generateModuleForSeed(seed: number): Uint8Array {
   const entry = seed % 2 === 0 ? 'run' : 'step'
   return generateModule(seed, { entry, nan: 'seen', ...(seed % 11 === 0 ? { calls: ENDLESS_CALLS } : {}) })
 }
@@ -25,9 +25,9 @@ export function generatedModule(seed: number): Uint8Array {
  * Builds the request for a seed. Every fifth seed gets a low fuel limit and every seventh a low output limit, so that
  * some tasks exceed them.
  */
-export function generatedRequest(seed: number): ExecutionRequest {
+export function buildRequestForSeed(seed: number): ExecutionRequest {
   // Half of the modules with `run` are converted, and unwind at almost every opportunity.
-  const { bytes } = instrument(generatedModule(seed), { checkpoints: seed % 4 === 0, sliceFuel: 200 })
+  const { bytes } = instrument(generateModuleForSeed(seed), { checkpoints: seed % 4 === 0, sliceFuel: 200 })
   const fuel = (seed % 5 === 0 ? 1_000n : 10_000_000n) as Fuel
   const outputBytes = seed % 7 === 0 ? LITTLE_OUTPUT_BYTES : OUTPUT_BYTES
   const limits = { fuel, memoryBytes: MEMORY_BYTES, outputBytes, wallTime: 600_000 }
@@ -52,7 +52,7 @@ export async function runGeneratedTasks(
   const waiting = [...seeds]
   const work = async (): Promise<void> => {
     for (let seed = waiting.shift(); seed !== undefined; seed = waiting.shift()) {
-      const request = generatedRequest(seed)
+      const request = buildRequestForSeed(seed)
       const outcome = await (await executor.execute(request)).outcome
       const answer = outcome.kind === 'fault' ? `${outcome.code}: ${outcome.message}` : formatOutcome(outcome)
       answers.set(seed, prefixWithModuleDigest(request.module, answer))

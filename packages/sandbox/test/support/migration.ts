@@ -4,7 +4,7 @@ import { generateModule, Prng } from '@askee/wasm/testing'
 import { expect } from 'vitest'
 import type { Checkpoint, ExecutionOutcome, ExecutionRequest, Executor } from '../../src/index.ts'
 import { formatOutcome } from '../../src/testing/index.ts'
-import { generatedRequest } from './generated.ts'
+import { buildRequestForSeed } from './generated.ts'
 
 export interface Engines {
   readonly portable: Executor
@@ -25,7 +25,7 @@ function summary(outcome: ExecutionOutcome): string {
  * @param source the module before instrumentation
  * @returns how often the task was resumed
  */
-export async function expectResumedTaskMatches(
+export async function expectSameResultAfterResume(
   { portable, native }: Engines,
   source: Uint8Array,
   request: Omit<ExecutionRequest, 'module'>,
@@ -65,13 +65,13 @@ export async function expectResumedTaskMatches(
   throw new Error('expected the last run to end')
 }
 
-/** Runs `expectResumedTaskMatches` on generated modules. */
+/** Runs `expectSameResultAfterResume` on generated modules. */
 export async function expectGeneratedTasksResume(engines: Engines, seeds: readonly number[]): Promise<void> {
   let resumed = 0
   for (const seed of seeds) {
-    const { input, limits } = generatedRequest(seed)
+    const { input, limits } = buildRequestForSeed(seed)
     const source = generateModule(seed, seed % 11 === 0 ? { calls: 1_000_000_000 } : {})
-    resumed += await expectResumedTaskMatches(engines, source, { input, limits }, { seed, stops: 2 })
+    resumed += await expectSameResultAfterResume(engines, source, { input, limits }, { seed, stops: 2 })
   }
   expect(resumed).toBeGreaterThan(seeds.length / 2)
 }

@@ -7,7 +7,7 @@ import {
   type ExecutionOutcome,
   type ExecutionRequest,
   type Executor,
-  locateNative,
+  locateNativeBinaries,
 } from '../../src/index.ts'
 import { formatOutcome } from '../../src/testing/index.ts'
 import { testComponents } from '../quiet-logger.ts'
@@ -20,7 +20,7 @@ const LATEST = 25
 
 /** Starts a V8 and a wasmtime executor for the enclosing suite. If the native binaries are missing, both executors use V8. */
 export function useBothEngines(): { readonly portable: Executor; readonly native: Executor } {
-  const binaries = locateNative()
+  const binaries = locateNativeBinaries()
   const portable = createPortableExecutor(testComponents, { niceness: 0 })
   const native = 'missing' in binaries ? portable : createNativeExecutor(testComponents, { binaries })
   let stopRaising = (): void => {}

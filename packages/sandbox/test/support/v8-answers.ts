@@ -4,16 +4,16 @@
  */
 import { runInV8 } from '@askee/wasm/testing'
 import { readModuleMetadata } from '../../src/module-shape.ts'
-import { generatedModule, generatedRequest, prefixWithModuleDigest } from './generated.ts'
+import { buildRequestForSeed, generateModuleForSeed, prefixWithModuleDigest } from './generated.ts'
 
 const first = Number(process.argv[2])
 const count = Number(process.argv[3])
 const isRaw = process.argv.includes('--raw')
 
 function answerTo(seed: number): string {
-  const { module, input, limits } = generatedRequest(seed)
+  const { module, input, limits } = buildRequestForSeed(seed)
   const { fuel, outputBytes } = limits
-  const ran = isRaw ? generatedModule(seed) : module
+  const ran = isRaw ? generateModuleForSeed(seed) : module
   const { entry } = isRaw ? { entry: seed % 2 === 0 ? 'run' : 'step' } : readModuleMetadata(module)
   try {
     const result = runInV8(ran, { entry, input, fuel, outputBytes })

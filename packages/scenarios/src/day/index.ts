@@ -1,2 +1,2 @@
-export { formatDay } from './report.ts'
+export { formatDayTimeline } from './report.ts'
 export { simulateDay } from './scenario.ts'

@@ -1,6 +1,6 @@
 import type { Timestamp } from '@askee/core'
 import type { DayReport } from './scenario.ts'
-import { DAY, type DayScript, generateDay, HOUR, type Span } from './script.ts'
+import { DAY, type DayScript, generateDayScript, HOUR, type Span } from './script.ts'
 
 /** The time that one character of the timeline represents. */
 const CELL_DURATION = HOUR / 2
@@ -15,8 +15,14 @@ const NAMES: Readonly<Record<string, string>> = {
 }
 
 /** Formats the day as a timeline of when the machine computed and which rules blocked work. */
-export function formatDay({ seed, computedHours, expectedHours, passed, intervals }: DayReport): string {
-  const day = generateDay(seed)
+export function formatDayTimeline({
+  seed,
+  computedHours,
+  expectedHours,
+  passed,
+  intervals,
+}: DayReport): string {
+  const day = generateDayScript(seed)
   const working = intervals.filter(({ state }) => state === 'working')
   const objecting = intervals.filter(({ state }) => state !== 'working')
   const codes = [...new Set(objecting.flatMap(({ reasons }) => reasons))]

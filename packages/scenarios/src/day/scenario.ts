@@ -8,7 +8,7 @@ import {
 } from '@askee/governor'
 import type { Rules } from '@askee/governor/rules'
 import { allowedWorkTime } from './expected.ts'
-import { DAY, type DayScript, generateDay, HOUR, OWNER_RULES, signalsAt } from './script.ts'
+import { DAY, type DayScript, generateDayScript, HOUR, OWNER_RULES, signalsAt } from './script.ts'
 
 /** The interval at which signals are sampled, the same as in the agent. */
 const SAMPLE_PERIOD: Milliseconds = 10_000
@@ -34,7 +34,7 @@ export interface DayReport {
 
 /** Runs the governor through a scripted day, and compares the hours of work with those that the rules allow. */
 export function simulateDay(seed: number, rules: Rules = OWNER_RULES): DayReport {
-  const day = generateDay(seed)
+  const day = generateDayScript(seed)
   const intervals = runGovernor(day, rules)
   const computed = intervals.reduce(
     (sum, { from, to, state }) => (state === 'working' ? sum + to - from : sum),

@@ -31,7 +31,7 @@ export interface DayScript {
 }
 
 /** Generates a day deterministically from a seed. */
-export function generateDay(seed: number): DayScript {
+export function generateDayScript(seed: number): DayScript {
   const draw = (name: string, min: number, max: number): number => {
     const hash = domainHash('askee/simulate/day', utf8(`${seed} ${name}`))
     return min + (Number.parseInt(hash.slice(0, 8), 16) % (max - min + 1))

@@ -9,7 +9,7 @@ import { type ForegroundWorkload, openForegroundWorkloads } from './workloads.ts
 /** The duration of each iteration of each foreground workload, in milliseconds. */
 export type WorkloadTimings = Readonly<Record<ForegroundWorkload, readonly number[]>>
 
-export interface MeasureRequest {
+export interface MeasurementRequest {
   readonly foregrounds: readonly ForegroundWorkload[]
   /** How long to run each workload, in milliseconds. */
   readonly span: number
@@ -18,7 +18,7 @@ export interface MeasureRequest {
 }
 
 /** A message from the parent process: the pids that it suspends between measurements, or a measurement request. */
-export type ForegroundMessage = { readonly stoppedPids: readonly number[] } | MeasureRequest
+export type ForegroundMessage = { readonly stoppedPids: readonly number[] } | MeasurementRequest
 
 /** Untimed milliseconds at the start of each workload, while caches are cold. */
 const WARM_UP = 20
@@ -45,7 +45,11 @@ process.once('disconnect', () => {
 })
 process.send?.('ready')
 
-async function measure({ foregrounds, span, watcherPid }: MeasureRequest): Promise<Partial<WorkloadTimings>> {
+async function measure({
+  foregrounds,
+  span,
+  watcherPid,
+}: MeasurementRequest): Promise<Partial<WorkloadTimings>> {
   const times: Partial<Record<ForegroundWorkload, number[]>> = {}
   for (const name of foregrounds) {
     const iterate = iterations[name]

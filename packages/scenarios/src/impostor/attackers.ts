@@ -78,10 +78,10 @@ export const ATTACKERS = {
   async 'changed-workload'(pair) {
     const [channel] = openSession(pair)
     for (let minute = 0; minute < HOURS_OF_WORK * 60; minute++)
-      await runWorkload(pair, channel, NORMAL_TRAFFIC)
+      await simulateTraffic(pair, channel, NORMAL_TRAFFIC)
     let messages = 0
     while (messages < MAX_MESSAGES) {
-      messages += await runWorkload(pair, channel, CHANGED_TRAFFIC, 1 / 6)
+      messages += await simulateTraffic(pair, channel, CHANGED_TRAFFIC, 1 / 6)
       if (pair.partner.markers.partners().some(({ odd }) => odd !== null)) return messages
     }
     return null
@@ -111,7 +111,7 @@ export function openSession({ time, victim, partner, random }: Pair): readonly [
 }
 
 /** Simulates `minutes` of a workload, and returns the number of messages. */
-export async function runWorkload(
+export async function simulateTraffic(
   { time, random }: Pair,
   channel: Channel,
   workload: TrafficProfile,

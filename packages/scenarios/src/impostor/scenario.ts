@@ -3,7 +3,7 @@ import {
   type AttackerKind,
   createEstablishedPartners,
   openSession,
-  runWorkload,
+  simulateTraffic,
 } from './attackers.ts'
 import { type Channel, createMarkerNode, type MarkerNode } from './node.ts'
 import { NORMAL_TRAFFIC } from './work.ts'
@@ -78,7 +78,7 @@ async function simulateGenuinePartners(
   const alarms = ({ markers }: MarkerNode): number => markers.counts().alarms
   for (let minute = 1; messages < minMessages; minute++) {
     const channel = minute % 2 === 0 ? there : back
-    if (channel !== undefined) messages += await runWorkload(pair, channel, NORMAL_TRAFFIC)
+    if (channel !== undefined) messages += await simulateTraffic(pair, channel, NORMAL_TRAFFIC)
     const { markers }: MarkerNode = pair.partner
     const isOdd = markers.partners().some(({ odd }) => odd !== null)
     if (isOdd && !wasOdd) falseAlarms++

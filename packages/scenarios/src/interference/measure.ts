@@ -3,7 +3,7 @@ import { type Milliseconds, shuffled, systemRandom } from '@askee/core'
 import type { ExecutorPolicy } from '@askee/sandbox'
 import type { Launcher } from '../launcher.ts'
 import { CONDITIONS, type Condition } from './conditions.ts'
-import { type InterferenceReport, judgeInterference, type Round } from './report.ts'
+import { type InterferenceReport, judgeInterference, type MeasurementRound } from './report.ts'
 import { type ConditionSample, Testbed } from './testbed.ts'
 
 export interface InterferencePlan {
@@ -39,7 +39,7 @@ export async function measureInterference(
   const end = performance.now() + within
   const testbed = await Testbed.open(launcher, executor, signal)
   try {
-    const measured: Round[] = []
+    const measured: MeasurementRound[] = []
     let longest = 0
     while (measured.length < rounds && (measured.length < MIN_ROUNDS || performance.now() + longest < end)) {
       const begun = performance.now()
@@ -47,7 +47,7 @@ export async function measureInterference(
       // A new random order in each round spreads drift and carry-over effects over all conditions.
       for (const condition of shuffled(CONDITIONS, systemRandom))
         blocks[condition] = await testbed.measure(condition, block, signal)
-      measured.push(blocks as Round)
+      measured.push(blocks as MeasurementRound)
       longest = Math.max(longest, performance.now() - begun)
       onRound(measured.length)
     }

@@ -3,9 +3,9 @@ import { FOREGROUND_WORKLOADS, type ForegroundWorkload } from '../foreground/wor
 import { CONDITIONS, CONDITIONS_UNDER_DEFAULT_RULES, type Condition } from './conditions.ts'
 import {
   combineVerdicts,
+  estimateP99Slowdown,
   estimateSlowdown,
   judgeSlowdown,
-  p99Slowdown,
   quantile,
   type Slowdown,
   type Verdict,
@@ -24,7 +24,7 @@ const P99_ALLOWANCE: Milliseconds = 4
 const MIN_TASK_CPU_PERCENT = 5
 
 /** One measurement of each condition, taken in random order. */
-export type Round = Readonly<Record<Condition, ConditionSample>>
+export type MeasurementRound = Readonly<Record<Condition, ConditionSample>>
 
 const STATISTICS = ['median', 'p99'] as const
 
@@ -64,7 +64,7 @@ export interface InterferenceReport {
  * low-priority program in its own session cause a slowdown
  */
 export function judgeInterference(
-  rounds: readonly Round[],
+  rounds: readonly MeasurementRound[],
   autogroup: boolean,
   random: Random,
 ): InterferenceReport {
@@ -97,7 +97,7 @@ type Comparison = Omit<SlowdownRow, 'verdict'>
 
 /** The slowdown of each workload under `condition` against the baseline, for each statistic. */
 function compareWithBaseline(
-  rounds: readonly Round[],
+  rounds: readonly MeasurementRound[],
   condition: Condition,
   random: Random,
 ): readonly Comparison[] {
@@ -109,7 +109,7 @@ function compareWithBaseline(
       foreground,
       statistic,
       ...(statistic === 'p99'
-        ? p99Slowdown(alone, beside, random)
+        ? estimateP99Slowdown(alone, beside, random)
         : estimateSlowdown(alone.map(median), beside.map(median), random)),
     }))
   })
@@ -120,7 +120,7 @@ function compareWithBaseline(
  * @param noise the measurement noise: the apparent slowdown between two runs without load
  */
 function conditionReport(
-  rounds: readonly Round[],
+  rounds: readonly MeasurementRound[],
   condition: Exclude<Condition, 'alone'>,
   noise: readonly Comparison[],
   random: Random,

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import { AskeeError, type Milliseconds } from '@askee/core'
 import { SIMULATED_INPUT_SIGNAL } from '@askee/freezer'
-import type { ForegroundMessage, MeasureRequest, WorkloadTimings } from '../foreground/main.ts'
+import type { ForegroundMessage, MeasurementRequest, WorkloadTimings } from '../foreground/main.ts'
 
 /** How long to wait for the input watcher, which starts slowly on a busy machine. */
 const WATCHER_TIMEOUT: Milliseconds = 30_000
@@ -59,14 +59,14 @@ export class SimulatedUser {
   }
 
   /** Runs the foreground workloads and returns the duration of each iteration. */
-  async work(request: MeasureRequest): Promise<Partial<WorkloadTimings>> {
+  async work(request: MeasurementRequest): Promise<Partial<WorkloadTimings>> {
     const answer = messageOf(this.#programs)
     this.#send(request)
     return (await answer) as Partial<WorkloadTimings>
   }
 
   /** Like {@link work}, but simulates input at the moment when timing starts. */
-  async workAfterInput(request: MeasureRequest): Promise<Partial<WorkloadTimings>> {
+  async workAfterInput(request: MeasurementRequest): Promise<Partial<WorkloadTimings>> {
     // The watcher exits after a while without tasks, and a new one starts with the next task.
     this.#watcher = await watcherOf(this.#agent)
     const times = await this.work({ ...request, watcherPid: this.#watcher })

@@ -55,7 +55,7 @@ function slowdownFrom(middle: number, resampled: readonly number[]): Slowdown {
  * @param baseline the samples of each round, without load
  * @param loaded the samples under load, for the same rounds
  */
-export function p99Slowdown(
+export function estimateP99Slowdown(
   baseline: readonly (readonly number[])[],
   loaded: readonly (readonly number[])[],
   random: Random,

@@ -34,7 +34,7 @@ export function findFilesContaining(directory: string, part: Buffer): string[] {
 }
 
 /** The ids of the descendants of `root` that are using CPU time, or null on a system without /proc. */
-export async function busyProcesses(root: number): Promise<number[] | null> {
+export async function listBusyProcesses(root: number): Promise<number[] | null> {
   if (!existsSync('/proc/self/stat')) return null
   const deadline = performance.now() + TIMEOUT_MS
   for (;;) {

@@ -120,7 +120,7 @@ export function listFailures(report: Omit<RevocationReport, 'passed'>): string[]
 }
 
 /** Creates the error for an interrupted simulation. It summarizes the finished rounds, but gives no verdict. */
-export function interruptedError(rounds: readonly RevocationRound[], asked: number): AskeeError {
+export function createInterruptedError(rounds: readonly RevocationRound[], asked: number): AskeeError {
   const kill = quantiles(rounds.map(({ killMs }) => killMs))
   const mesh = quantiles(rounds.map(({ meshMs }) => meshMs))
   const seen =

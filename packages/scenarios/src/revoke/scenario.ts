@@ -4,13 +4,18 @@ import { AskeeError } from '@askee/core'
 import type { ExecutorPolicy } from '@askee/sandbox'
 import type { FleetAgent, Launcher } from '../launcher.ts'
 import {
-  busyProcesses,
   countBusyProcesses,
   countNodesAcceptingToken,
   findFilesContaining,
+  listBusyProcesses,
   listDataFiles,
 } from './probes.ts'
-import { interruptedError, judgeRevocations, type RevocationReport, type RevocationRound } from './report.ts'
+import {
+  createInterruptedError,
+  judgeRevocations,
+  type RevocationReport,
+  type RevocationRound,
+} from './report.ts'
 
 export interface RevocationOptions {
   readonly nodes: number
@@ -97,7 +102,7 @@ export async function simulateRevocations(
     }
     return judgeRevocations(setting, rounds, { lostLeases, accused: accused.length })
   } catch (error) {
-    throw (await isInterrupted(signal)) ? interruptedError(rounds, options.rounds) : error
+    throw (await isInterrupted(signal)) ? createInterruptedError(rounds, options.rounds) : error
   } finally {
     await fleet.stop()
   }
@@ -139,7 +144,7 @@ async function revokeOnce(
   const token = await client.consentToken(consent)
   const clients = nodes.map((node) => node.client)
   const acceptedBefore = await countNodesAcceptingToken(clients, token)
-  const processes = await busyProcesses(pid)
+  const processes = await listBusyProcesses(pid)
   const filesBefore = listDataFiles(directory).length
 
   const begun = performance.now()

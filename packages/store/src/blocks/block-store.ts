@@ -20,7 +20,7 @@ import { BlockIndex, type IndexEntry } from './block-index.ts'
 import type { BlockFormat } from './format.ts'
 import { checkBlockStoreKey } from './key-check.ts'
 import { type ByteChunkStream, createBufferAppender, verifyStream } from './pieces.ts'
-import { plainFormat } from './plain-format.ts'
+import { plaintextBlockFormat } from './plain-format.ts'
 import { createEncryptedBlockFormat } from './sealed-format.ts'
 
 export interface BlockStoreInit {
@@ -77,7 +77,7 @@ class FileBlockStore implements BlockStore {
     this.#init = init
     this.#format =
       init.sealing === undefined
-        ? plainFormat
+        ? plaintextBlockFormat
         : createEncryptedBlockFormat(init.sealing.key, init.sealing.random)
     this.#files = new BlockFiles(init.directory, this.#format, allocationUnit)
   }

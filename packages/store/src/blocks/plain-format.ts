@@ -2,7 +2,7 @@ import { isDigest } from '@askee/core'
 import { type BlockFormat, READ_CHUNK_BYTES, readFully } from './format.ts'
 
 /** Stores a block unencrypted, in a file named by its digest. */
-export const plainFormat: BlockFormat = {
+export const plaintextBlockFormat: BlockFormat = {
   nameOf: (digest) => digest,
   owns: isDigest,
   contentBytes: (fileBytes) => fileBytes,

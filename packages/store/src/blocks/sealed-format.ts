@@ -1,6 +1,6 @@
 import { createHmac, createSecretKey } from 'node:crypto'
 import type { FileHandle } from 'node:fs/promises'
-import { AskeeError, bytesEqual, concat, type Digest, digestBytes, type Random, utf8 } from '@askee/core'
+import { AskeeError, bytesEqual, concat, type Digest, digestToBytes, type Random, utf8 } from '@askee/core'
 import { aeadDecrypt, aeadEncryptDetached, NONCE_BYTES, TAG_BYTES } from '../aead.ts'
 import { deriveKey } from '../derive-key.ts'
 import { type BlockFormat, READ_CHUNK_BYTES, readFully } from './format.ts'
@@ -26,11 +26,11 @@ export function createEncryptedBlockFormat(storeKey: Uint8Array, random: Random)
   const nameKey = createSecretKey(deriveKey(storeKey, 'block-names'))
   const sealingKey = createSecretKey(deriveKey(storeKey, 'blocks'))
   const fileKey = (digest: Digest, salt: Uint8Array) =>
-    createHmac('sha256', sealingKey).update(salt).update(digestBytes(digest)).digest()
+    createHmac('sha256', sealingKey).update(salt).update(digestToBytes(digest)).digest()
 
   return {
     nameOf: (digest) =>
-      `${createHmac('sha256', nameKey).update(digestBytes(digest)).digest('hex')}${ENCRYPTED_BLOCK_SUFFIX}`,
+      `${createHmac('sha256', nameKey).update(digestToBytes(digest)).digest('hex')}${ENCRYPTED_BLOCK_SUFFIX}`,
     owns: (name) => NAME.test(name),
     contentBytes: contentBytesOf,
     fileBytes: (bytes) => HEADER_BYTES + bytes + Math.max(1, Math.ceil(bytes / CHUNK_BYTES)) * TAG_BYTES,
@@ -106,5 +106,5 @@ function nonceOf(index: number): Uint8Array {
 function contextOf(digest: Digest, length: number): Uint8Array {
   const size = new Uint8Array(8)
   new DataView(size.buffer).setBigUint64(0, BigInt(length))
-  return concat(digestBytes(digest), size)
+  return concat(digestToBytes(digest), size)
 }

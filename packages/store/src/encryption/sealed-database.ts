@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs'
 import { basename } from 'node:path'
 import { AskeeError } from '@askee/core'
 import SQLite from 'better-sqlite3-multiple-ciphers'
-import { makeDurable } from '../durability.ts'
+import { enableDurableCommits } from '../durability.ts'
 import { ACCEPT_RESTORED_COMMAND } from '../generations/accept.ts'
 import {
   appendGeneration,
@@ -11,7 +11,7 @@ import {
   type Fingerprint,
   hasGenerationTables,
   readFingerprint,
-  recordedWriteCount,
+  readGenerationsFileWriteCount,
 } from '../generations/fingerprint.ts'
 import type { GenerationsFile, RecordedGeneration } from '../generations/generations.ts'
 import { type DatabaseKey, deriveDatabaseKey, setConnectionKey } from './cipher.ts'
@@ -126,7 +126,7 @@ export class SealedDatabase extends SQLite {
     setConnectionKey(this, key)
     // Sorting must not spill plaintext rows into temporary files.
     this.pragma('temp_store = MEMORY')
-    makeDurable(this)
+    enableDurableCommits(this)
     const frames = (this.pragma('wal_checkpoint(PASSIVE)') as { log: number }[])[0]?.log ?? 0
     if (inspection.frames > 0 && frames < inspection.frames) {
       throw damagedFileError(
@@ -157,7 +157,7 @@ export class SealedDatabase extends SQLite {
     if (found.generation < recorded.generation) {
       throw rolledBack(this.#path, `is at generation ${found.generation}, older than ${recorded.generation}`)
     }
-    const counted = recordedWriteCount(this)
+    const counted = readGenerationsFileWriteCount(this)
     if (counted > this.#generations.count()) {
       const what = `is older than ${this.#name}: written ${this.#generations.count()} times, not ${counted}`
       throw rolledBack(this.#generations.path, what)

@@ -53,7 +53,7 @@ export function readFingerprint(database: SQLite): Fingerprint {
  * Returns this database's copy of the counter of writes to the generations file, or 0 if there is no copy. If the counter in the
  * generations file is lower than this copy, the generations file was rolled back.
  */
-export function recordedWriteCount(database: SQLite): number {
+export function readGenerationsFileWriteCount(database: SQLite): number {
   const isThere = database.prepare("SELECT 1 FROM sqlite_master WHERE name = 'store_seen'").get()
   if (isThere === undefined) return 0
   return (database.prepare('SELECT count FROM store_seen').pluck().get() as number | undefined) ?? 0

@@ -14,11 +14,11 @@ const STATE = z
   .nullable()
 /** For each file, the SHA-256 digests of its acceptable contents, newest last; null means that it may be absent. */
 const FILES = z.record(z.string().max(255), z.array(STATE).min(1).max(MAX_STATES))
-export const folderStatesSchema = z.strictObject({ epoch: z.string().max(64), files: FILES })
+export const folderFileDigestsSchema = z.strictObject({ epoch: z.string().max(64), files: FILES })
 
 type State = z.output<typeof STATE>
 type FileStates = z.output<typeof FILES>
-export type FolderFileDigests = z.output<typeof folderStatesSchema>
+export type FolderFileDigests = z.output<typeof folderFileDigestsSchema>
 
 /**
  * Rollback detection for a folder. The record holds each file's digest, and so reveals files that were rolled back, removed, or

@@ -4,7 +4,11 @@ import { AskeeError, decode, encode, errorCode, type Random } from '@askee/core'
 import { z } from 'zod'
 import { writeDurably } from '../durable-file.ts'
 import { createFileCipher, type FileCipher } from '../file-sealing.ts'
-import { createFolderRollbackRecord, type FolderRollbackRecord, folderStatesSchema } from './folder-record.ts'
+import {
+  createFolderRollbackRecord,
+  type FolderRollbackRecord,
+  folderFileDigestsSchema,
+} from './folder-record.ts'
 
 /** The file kind that is passed to `createFileCipher` to encrypt the generations file. */
 const KIND = 'generations'
@@ -29,7 +33,7 @@ const CONTENT = z.strictObject({
    */
   count: z.int().min(0),
   databases: DATABASES,
-  folders: z.record(z.string().max(255), folderStatesSchema),
+  folders: z.record(z.string().max(255), folderFileDigestsSchema),
 })
 /** Parses the generations file in the current format, or in version 1, which listed only databases. */
 const SCHEMA = z.union([
@@ -74,7 +78,7 @@ export interface GenerationsFile {
  * (`assertNotRolledBack`).
  * @throws AskeeError `store/wrong-key`, `store/damaged`
  */
-export function openGenerations(
+export function openGenerationsFile(
   components: { random: Random },
   init: { path: string; key: Uint8Array },
 ): GenerationsFile {

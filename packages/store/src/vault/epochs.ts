@@ -4,7 +4,7 @@ import type { Database } from '../database.ts'
 import { KEY_BYTES } from '../derive-key.ts'
 
 /** The part of `DeviceKey` from `@askee/keys` that this package needs. */
-export interface KeyWrapping {
+export interface KeyWrapper {
   wrap(secret: Uint8Array, context: string): Promise<Uint8Array>
   unwrap(wrapped: Uint8Array, context: string): Promise<Uint8Array>
 }
@@ -19,7 +19,7 @@ export interface EpochKey {
 const contextOf = (id: string): string => `askee/store/epoch/${id}`
 
 /** Unwraps all stored master (epoch) keys of a vault, the newest last. There are several only during a rotation. */
-export async function loadEpochKeys(database: Database, device: KeyWrapping): Promise<EpochKey[]> {
+export async function loadEpochKeys(database: Database, device: KeyWrapper): Promise<EpochKey[]> {
   const rows = database.prepare('SELECT id, sequence, wrapped FROM vault_epochs ORDER BY sequence').all() as {
     id: string
     sequence: number
@@ -35,7 +35,7 @@ export async function loadEpochKeys(database: Database, device: KeyWrapping): Pr
 /** Creates and durably stores a new master (epoch) key for a vault. */
 export async function createEpochKey(
   database: Database,
-  device: KeyWrapping,
+  device: KeyWrapper,
   { clock, random }: { clock: Clock; random: Random },
 ): Promise<EpochKey> {
   const id = toHex(random.bytes(16))

@@ -15,7 +15,7 @@ import { type DamagedKey, DamagedKeyTable } from './damaged.ts'
 import {
   createEpochKey,
   type EpochKey,
-  type KeyWrapping,
+  type KeyWrapper,
   loadEpochKeys,
   unwrapDataKey,
   wrapDataKey,
@@ -31,7 +31,7 @@ const MAX_SUBJECT = 255
 export interface VaultComponents {
   /** The database with the tables of `VAULT_MIGRATIONS`. The vault enables `secure_delete` on it. */
   readonly database: Database
-  readonly deviceKey: KeyWrapping
+  readonly deviceKey: KeyWrapper
   readonly clock: Clock
   readonly random: Random
   readonly timers: Timers

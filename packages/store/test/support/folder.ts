@@ -5,7 +5,7 @@ import { errorCode } from '@askee/core'
 import { afterAll } from 'vitest'
 
 /** Creates a temporary folder that is removed after the test file. */
-export function temporaryFolder(): string {
+export function createTestFolder(): string {
   const folder = mkdtempSync(join(tmpdir(), 'askee-store-'))
   afterAll(() => rmSync(folder, { recursive: true, force: true }))
   return folder

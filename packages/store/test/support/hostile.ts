@@ -132,7 +132,7 @@ export function reportedFileName(file: string): string {
 }
 
 /** About `count` byte positions in a file: its beginning, its end, and pseudorandom positions in between. */
-export function samplePositions(size: number, count: number, seed: number): number[] {
+export function pickBytePositions(size: number, count: number, seed: number): number[] {
   const positions = new Set<number>([0, size - 1])
   const head = Math.min(size, Math.floor(count / 3))
   for (let i = 0; i < head; i++) positions.add(i)

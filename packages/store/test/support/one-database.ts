@@ -2,7 +2,7 @@ import { closeSync, copyFileSync, existsSync, mkdirSync, openSync, rmSync, write
 import { join } from 'node:path'
 import { AskeeError, systemRandom } from '@askee/core'
 import { openSoftwareDeviceKey } from '@askee/keys'
-import { type Database, openDatabase, openGenerations, openStoreKey } from '../../src/index.ts'
+import { type Database, openDatabase, openGenerationsFile, openStoreKey } from '../../src/index.ts'
 import type { CorruptionOutcome, StoreSnapshot } from './hostile.ts'
 
 const ENDS = ['', '-wal', '-shm']
@@ -31,7 +31,7 @@ export async function createDatabaseCorruptionTester(
     copyFileSync(join(stored.directory, 'generations'), join(work, 'generations'))
   }
   const read = (): string => {
-    const generations = openGenerations({ random }, { path: join(work, 'generations'), key })
+    const generations = openGenerationsFile({ random }, { path: join(work, 'generations'), key })
     // Placeholders for the file's migrations, so that none runs.
     const migrations = [1, 2].map((version) => ({ version, sql: '' }))
     const database = openDatabase(join(work, name), migrations, { key, generations })

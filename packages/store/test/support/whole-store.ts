@@ -8,7 +8,7 @@ import {
   type Database,
   type DatabaseEncryptionOptions,
   openDatabase,
-  openGenerations,
+  openGenerationsFile,
   openStoreKey,
   VAULT_MIGRATIONS,
   type Vault,
@@ -45,7 +45,7 @@ export async function openTestStore(directory: string, device: string): Promise<
   const random = systemRandom
   const deviceKey = await openSoftwareDeviceKey({ path: device, random })
   const key = await openStoreKey({ deviceKey, random }, { path: join(directory, 'store-key') })
-  const generations = openGenerations({ random }, { path: join(directory, 'generations'), key })
+  const generations = openGenerationsFile({ random }, { path: join(directory, 'generations'), key })
   const rows = openDatabase(join(directory, 'rows.db'), ROWS_TABLE_MIGRATIONS, { key, generations })
   let fields: Database | undefined
   try {

@@ -17,7 +17,7 @@ import {
 } from '@askee/core'
 import { z } from 'zod'
 import type { TrustStore } from '../trust-store.ts'
-import { decodeAndVerifyProof, encodeProof, MAX_PROOF_BYTES, type ProofKinds } from './proof.ts'
+import { decodeAndVerifyProof, encodeProof, MAX_PROOF_BYTES, type ProofVerifiers } from './proof.ts'
 import { MAX_PROOFS } from './proof-table.ts'
 
 /** Gossip topic for proofs of misbehavior. */
@@ -60,14 +60,14 @@ const responseSchema = z.strictObject({
 
 export interface ProofTopicComponents {
   readonly book: Pick<TrustStore, 'wants'>
-  readonly kinds: ProofKinds
+  readonly kinds: ProofVerifiers
 }
 
 /**
  * Returns the gossip topic for proofs with its validation rules, to pass to the mesh when the mesh is created. The sender of an
  * invalid proof is penalized. A proof that is already known, expired or of an unknown kind is dropped without penalty.
  */
-export function proofTopics({
+export function createProofTopicRules({
   book: store,
   kinds,
 }: ProofTopicComponents): ReadonlyMap<TopicName, TopicRules> {

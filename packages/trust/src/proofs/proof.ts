@@ -21,7 +21,7 @@ export interface Conviction {
  * A verifier for each kind of proof. A verifier uses only the documents, and throws an AskeeError if they
  * prove nothing. It must accept only documents that no honest node can be tricked into signing.
  */
-export type ProofKinds = Readonly<Record<string, (documents: readonly Uint8Array[]) => Conviction>>
+export type ProofVerifiers = Readonly<Record<string, (documents: readonly Uint8Array[]) => Conviction>>
 
 /** A verified proof that a node signed contradictory documents. */
 export interface Proof extends Conviction {
@@ -39,7 +39,7 @@ export function encodeProof(kind: string, documents: readonly Uint8Array[]): Uin
  * @throws AskeeError `trust/unknown-proof` for a kind from a newer version, `codec/*`, or the verifier's
  * error
  */
-export function decodeAndVerifyProof(bytes: Uint8Array, kinds: ProofKinds): Proof {
+export function decodeAndVerifyProof(bytes: Uint8Array, kinds: ProofVerifiers): Proof {
   const { kind, documents } = decode(bytes, proofSchema, MAX_PROOF_BYTES)
   const verify = Object.hasOwn(kinds, kind) ? kinds[kind] : undefined
   if (verify === undefined)

@@ -1,6 +1,6 @@
 import type { NodeId, Timestamp } from '@askee/core'
 import { medianOf } from '../committees.ts'
-import { CRITERIA, decayEvidence, type Evidence, noEvidence, type Tally } from '../evidence.ts'
+import { CRITERIA, createEmptyEvidence, decayEvidence, type Evidence, type Tally } from '../evidence.ts'
 import type { Report } from './report.ts'
 
 /** Reports are ignored unless at least this many observers have published one. Among two observers, one liar would be half. */
@@ -15,7 +15,7 @@ export const MAX_REPORTED_WEIGHT = 5
  */
 export function aggregateReports(node: NodeId, reports: readonly Report[], now: Timestamp): Evidence {
   const observers = reports.filter(({ observer }) => observer !== node)
-  const none = noEvidence(now)
+  const none = createEmptyEvidence(now)
   const saw = observers.filter(({ nodes }) => nodes.has(node)).length
   // If half of the observers saw nothing, the median is zero.
   if (observers.length < MIN_OBSERVERS || 2 * saw <= observers.length) return none

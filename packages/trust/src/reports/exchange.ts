@@ -27,7 +27,7 @@ const MAX_CLOCK_SKEW: Milliseconds = 300_000
  * Returns the gossip topic for reports with its validation rules, to pass to the mesh when the mesh is created. A node may
  * publish only its own reports. Stale and future-dated reports are dropped.
  */
-export function reportTopics(clock: Clock): ReadonlyMap<TopicName, TopicRules> {
+export function createReportTopicRules(clock: Clock): ReadonlyMap<TopicName, TopicRules> {
   const rules: TopicRules = {
     maxBytes: MAX_REPORT_BYTES + ENVELOPE_BYTES,
     // About a thousand requesters, each reporting once an hour.

@@ -32,7 +32,11 @@ const fileSchema = z.strictObject({
  * Generates keys for all roles, each in its own passphrase-protected file. Never overwrites a file.
  * @returns the paths of the files
  */
-export async function makeKeys(folder: string, passphrase: string, random: Random): Promise<string[]> {
+export async function generateReleaseKeyFiles(
+  folder: string,
+  passphrase: string,
+  random: Random,
+): Promise<string[]> {
   mkdirSync(folder, { recursive: true, mode: 0o700 })
   const paths: string[] = []
   for (const [role, count] of Object.entries(COUNTS)) {
@@ -53,7 +57,7 @@ export async function makeKeys(folder: string, passphrase: string, random: Rando
   return paths
 }
 
-export interface KeyRing {
+export interface UnlockedReleaseKeys {
   /** The public keys of all key files, including those that the passphrase did not unlock. */
   readonly publicKeys: readonly { readonly role: RoleName; readonly publicKey: Uint8Array }[]
   readonly keys: readonly RoleKey[]
@@ -63,7 +67,11 @@ export interface KeyRing {
  * Unlocks the release keys in a folder.
  * @throws AskeeError `keys/wrong-passphrase` if the passphrase opens none of them
  */
-export async function openKeys(folder: string, passphrase: string, random: Random): Promise<KeyRing> {
+export async function unlockReleaseKeys(
+  folder: string,
+  passphrase: string,
+  random: Random,
+): Promise<UnlockedReleaseKeys> {
   const files = readKeyFiles(folder)
   const unlocked = await unlockAll(folder, files, passphrase, random)
   return {

@@ -2,7 +2,7 @@ import { utf8 } from '@askee/core'
 import { instrument } from '@askee/wasm'
 import { runInV8 } from '@askee/wasm/testing'
 import { expect } from 'vitest'
-import { encodeProgramInput, type ProgramOutput, prepareTask, readOutput } from '../../src/index.ts'
+import { decodeProgramOutput, encodeProgramInput, type ProgramOutput, prepareTask } from '../../src/index.ts'
 import { compileNativeAndWasi, runNative } from '../programs/compile.ts'
 
 const MEMORY = 256 * 1_048_576
@@ -37,5 +37,5 @@ export async function expectSameAsNative(source: string, args: readonly string[]
   expect(run.trap).toBeNull()
   const native = runNative(programs.native, { args, stdin, files: FILES, env: ENV })
   programs.remove()
-  expect(asText(readOutput(run.output))).toEqual(asText(native))
+  expect(asText(decodeProgramOutput(run.output))).toEqual(asText(native))
 }

@@ -16,7 +16,7 @@ import {
   emitFuelChargeForLength,
   emitFuelCheck,
   emitFuelStore,
-  emitTrapIf,
+  emitTrapIfTrue,
   emitYieldPoint,
   type FuelLocation,
   OP,
@@ -115,11 +115,11 @@ function emitEntry(
     out.u8(OP.i32Const).u8(0).u8(OP.i32LtS)
   }
   if (slices === null || !scratch.checksEntry) {
-    emitTrapIf(out)
+    emitTrapIfTrue(out)
     return
   }
   out.bytes(UNLIKELY_IF).u8(OP.localGet).u32(scratch.stack).u8(OP.i32Const).u8(0).u8(OP.i32LtS)
-  emitTrapIf(out)
+  emitTrapIfTrue(out)
   releaseFrame(out, globals, stackBytes)
   emitYieldPoint(out, globals, slices, cost, place)
   out.u8(OP.end)

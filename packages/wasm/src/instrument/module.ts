@@ -1,11 +1,11 @@
 import { ByteWriter } from '../binary/writer.ts'
 import {
-  FUEL_GLOBAL,
-  FUEL_RESERVE_GLOBAL,
-  STACK_GLOBAL,
+  FUEL_COUNTER_EXPORT,
+  FUEL_RESERVE_EXPORT,
+  STACK_BUDGET_EXPORT,
   STATE_GETTER_EXPORT,
   STATE_SETTER_EXPORT,
-  STATE_WORDS_GLOBAL,
+  STATE_WORD_COUNT_EXPORT,
 } from '../constants.ts'
 import { type Module, SECTION_ID } from '../module/model.ts'
 import { I64 } from '../opcodes/types.ts'
@@ -131,10 +131,10 @@ function writeExports(
     else write(name, kind, entry ?? standIn ?? index)
   }
   const { fuel, stack, slices } = plan.counters
-  write(FUEL_GLOBAL, 3, fuel)
-  write(STACK_GLOBAL, 3, stack)
-  if (slices !== null) write(FUEL_RESERVE_GLOBAL, 3, slices.reserve)
-  if (plan.stateWordsGlobal !== null) write(STATE_WORDS_GLOBAL, 3, plan.stateWordsGlobal)
+  write(FUEL_COUNTER_EXPORT, 3, fuel)
+  write(STACK_BUDGET_EXPORT, 3, stack)
+  if (slices !== null) write(FUEL_RESERVE_EXPORT, 3, slices.reserve)
+  if (plan.stateWordsGlobal !== null) write(STATE_WORD_COUNT_EXPORT, 3, plan.stateWordsGlobal)
   plan.functions.forEach(({ kind }, index) => {
     if (kind === 'state-get') write(STATE_GETTER_EXPORT, 0, plan.firstFunction + index)
     if (kind === 'state-set') write(STATE_SETTER_EXPORT, 0, plan.firstFunction + index)

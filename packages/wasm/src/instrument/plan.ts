@@ -3,7 +3,7 @@ import { ABI_IMPORTS, type Admission } from '../module/admission.ts'
 import { EXTERNAL_FUNCTION, type FunctionType, type Module } from '../module/model.ts'
 import { I32, I64 } from '../opcodes/types.ts'
 import type { InstrumentationGlobals } from './layout.ts'
-import { wordCount } from './words.ts'
+import { checkpointWordCount } from './words.ts'
 
 /** A function that the pass appends. */
 export type AddedFunction =
@@ -21,7 +21,7 @@ export interface AddedGlobal {
 }
 
 /** One word of a checkpoint: a mutable global, or one half of a vector. */
-export interface StateWord {
+export interface CheckpointWord {
   readonly global: number
   readonly type: number
   readonly lane: number
@@ -48,7 +48,7 @@ export interface InstrumentationPlan {
   readonly startedGlobal: number | null
   readonly stateWordsGlobal: number | null
   /** The mutable globals that a checkpoint saves, one entry for each 64-bit word. */
-  readonly state: readonly StateWord[]
+  readonly state: readonly CheckpointWord[]
   /** In a resumable task, the index of the global that holds the size of the saved stack frames. */
   readonly savedBytesGlobal: number | null
   /** Wrapper that is exported as `run` or `step`. Null for a module without the task interface. */
@@ -118,7 +118,7 @@ export function planModule(module: Module, admission: Admission, resumable: bool
     ...(slices === null ? [] : [stack, slices.globalCredit, slices.loopCredit, savedBytesGlobal as number]),
   ].flatMap((global) => {
     const { type } = allGlobals[global]!
-    return Array.from({ length: wordCount(type) }, (_, lane) => ({ global, type, lane }))
+    return Array.from({ length: checkpointWordCount(type) }, (_, lane) => ({ global, type, lane }))
   })
   const stateWordsGlobal = stepwise ? addGlobal(I32, BigInt(state.length), resumable) : null
   return {

@@ -180,7 +180,7 @@ export function emitYieldPoint(
   out.u8(OP.globalSet).u32(slices.globalCredit).u8(OP.call).u32(slices.yieldMarker)
 }
 
-export function emitTrapIf(out: ByteWriter): void {
+export function emitTrapIfTrue(out: ByteWriter): void {
   out.u8(OP.if).u8(EMPTY_BLOCK_TYPE).u8(OP.unreachable).u8(OP.end)
 }
 

@@ -7,7 +7,7 @@ const I64X2_EXTRACT_LANE = [0xfd, 0x1d]
 const I64X2_REPLACE_LANE = [0xfd, 0x1e]
 
 /** How many 64-bit words hold a value of this type in a checkpoint. */
-export function wordCount(type: number): number {
+export function checkpointWordCount(type: number): number {
   return type === V128 ? 2 : 1
 }
 

@@ -20,7 +20,7 @@ const MAX_NAME_BYTES = 1 << 20
  * @returns the module, and the names of the functions whose calls still trap
  * @throws AskeeError `wasm/*`
  */
-export function repairSignatures(bytes: Uint8Array): { module: Uint8Array; unrepaired: string[] } {
+export function repairCallSignatures(bytes: Uint8Array): { module: Uint8Array; unrepaired: string[] } {
   const { module } = lowerSections(bytes)
   const typeOf = (index: number) => module.types[module.functions[index] as number] as FunctionType
   const exported = new Map(module.exports.map(({ name, index }) => [name, index]))

@@ -1,6 +1,6 @@
 import type { ByteWriter } from '../binary/writer.ts'
 import { refuseModule } from '../errors.ts'
-import { emitTrapIf, OP } from '../instrument/sequences.ts'
+import { emitTrapIfTrue, OP } from '../instrument/sequences.ts'
 import { emitValueToWord, emitWordToValue } from '../instrument/words.ts'
 import { F32, I32, V128 } from '../opcodes/types.ts'
 
@@ -81,7 +81,7 @@ export class PendingException {
       .u8(OP.globalGet)
       .u32(this.flag + 1)
     out.u8(OP.i64Const).s32(32).u8(OP.i64ShrU).u8(OP.i32WrapI64).u8(OP.globalSet).u32(this.flag)
-    emitTrapIf(out.u8(OP.globalGet).u32(this.flag).u8(OP.i32Eqz))
+    emitTrapIfTrue(out.u8(OP.globalGet).u32(this.flag).u8(OP.i32Eqz))
   }
 
   /**

@@ -10,7 +10,7 @@ import { I64 } from '../opcodes/types.ts'
 import type { PendingException } from './exception.ts'
 import {
   type CatchClause,
-  EXTENSION_OPCODES,
+  EXCEPTION_AND_REF_OPCODES,
   readBlockType,
   readCatchClauses,
   readLocalGroups,
@@ -110,9 +110,9 @@ export class FunctionLowering {
 
   readonly #visit = (opcode: number, offset: number): boolean => {
     if (
-      opcode > EXTENSION_OPCODES.tryTable &&
-      opcode !== EXTENSION_OPCODES.refNull &&
-      opcode !== EXTENSION_OPCODES.refIsNull
+      opcode > EXCEPTION_AND_REF_OPCODES.tryTable &&
+      opcode !== EXCEPTION_AND_REF_OPCODES.refNull &&
+      opcode !== EXCEPTION_AND_REF_OPCODES.refIsNull
     )
       return false
     this.#code.range(this.#reader.bytes, this.#copied, offset)
@@ -167,24 +167,27 @@ export class FunctionLowering {
     const [reader, code] = [this.#reader, this.#code]
     const { pending } = this.#context
     switch (opcode) {
-      case EXTENSION_OPCODES.try:
-      case EXTENSION_OPCODES.tryTable:
-        this.#try(readBlockType(reader), opcode === EXTENSION_OPCODES.try ? [] : readCatchClauses(reader))
+      case EXCEPTION_AND_REF_OPCODES.try:
+      case EXCEPTION_AND_REF_OPCODES.tryTable:
+        this.#try(
+          readBlockType(reader),
+          opcode === EXCEPTION_AND_REF_OPCODES.try ? [] : readCatchClauses(reader),
+        )
         return true
-      case EXTENSION_OPCODES.catch:
-      case EXTENSION_OPCODES.catchAll:
-        this.#catch(opcode === EXTENSION_OPCODES.catch ? reader.u32() : null)
+      case EXCEPTION_AND_REF_OPCODES.catch:
+      case EXCEPTION_AND_REF_OPCODES.catchAll:
+        this.#catch(opcode === EXCEPTION_AND_REF_OPCODES.catch ? reader.u32() : null)
         return true
-      case EXTENSION_OPCODES.delegate:
+      case EXCEPTION_AND_REF_OPCODES.delegate:
         this.#end(reader.u32())
         return true
-      case EXTENSION_OPCODES.throw:
+      case EXCEPTION_AND_REF_OPCODES.throw:
         pending.raise(code, reader.u32())
         break
-      case EXTENSION_OPCODES.throwRef:
+      case EXCEPTION_AND_REF_OPCODES.throwRef:
         pending.raiseReference(code)
         break
-      case EXTENSION_OPCODES.rethrow: {
+      case EXCEPTION_AND_REF_OPCODES.rethrow: {
         const { kind, saved } = this.#scope(reader.u32())
         if (kind !== 'catch') refuseModule('wasm/invalid', reader.pos, 'rethrow outside a handler')
         pending.raiseSaved(code, saved)
@@ -198,9 +201,9 @@ export class FunctionLowering {
   }
 
   #reference(opcode: number): boolean {
-    if (opcode === EXTENSION_OPCODES.typedSelect) this.#code.u8(OP.select)
-    else if (opcode === EXTENSION_OPCODES.refNull) this.#code.u8(OP.i64Const).u8(0)
-    else if (opcode === EXTENSION_OPCODES.refIsNull) this.#code.u8(OP.i64Eqz)
+    if (opcode === EXCEPTION_AND_REF_OPCODES.typedSelect) this.#code.u8(OP.select)
+    else if (opcode === EXCEPTION_AND_REF_OPCODES.refNull) this.#code.u8(OP.i64Const).u8(0)
+    else if (opcode === EXCEPTION_AND_REF_OPCODES.refIsNull) this.#code.u8(OP.i64Eqz)
     return skipExtensionImmediates(this.#reader, opcode)
   }
 

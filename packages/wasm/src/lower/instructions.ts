@@ -5,7 +5,7 @@ import { LIMITS } from '../limits.ts'
 import { readLoweredType } from './types.ts'
 
 /** Instructions of the exception handling and reference types proposals. The first six are the legacy encoding. */
-export const EXTENSION_OPCODES = {
+export const EXCEPTION_AND_REF_OPCODES = {
   try: 0x06,
   catch: 0x07,
   throw: 0x08,
@@ -54,31 +54,31 @@ export function skipExtensionImmediates(reader: ByteReader, opcode: number): boo
     case OP.block:
     case OP.loop:
     case OP.if:
-    case EXTENSION_OPCODES.try:
+    case EXCEPTION_AND_REF_OPCODES.try:
       readBlockType(reader)
       return true
-    case EXTENSION_OPCODES.tryTable:
+    case EXCEPTION_AND_REF_OPCODES.tryTable:
       readBlockType(reader)
       readCatchClauses(reader)
       return true
-    case EXTENSION_OPCODES.catch:
-    case EXTENSION_OPCODES.throw:
-    case EXTENSION_OPCODES.rethrow:
-    case EXTENSION_OPCODES.delegate:
+    case EXCEPTION_AND_REF_OPCODES.catch:
+    case EXCEPTION_AND_REF_OPCODES.throw:
+    case EXCEPTION_AND_REF_OPCODES.rethrow:
+    case EXCEPTION_AND_REF_OPCODES.delegate:
       reader.u32()
       return true
-    case EXTENSION_OPCODES.typedSelect:
+    case EXCEPTION_AND_REF_OPCODES.typedSelect:
       if (reader.u32() !== 1) refuseModule('wasm/invalid', reader.pos - 1, 'select of several values')
       readLoweredType(reader)
       return true
-    case EXTENSION_OPCODES.refNull:
+    case EXCEPTION_AND_REF_OPCODES.refNull:
       readLoweredType(reader)
       return true
     default:
       return (
-        opcode === EXTENSION_OPCODES.catchAll ||
-        opcode === EXTENSION_OPCODES.throwRef ||
-        opcode === EXTENSION_OPCODES.refIsNull
+        opcode === EXCEPTION_AND_REF_OPCODES.catchAll ||
+        opcode === EXCEPTION_AND_REF_OPCODES.throwRef ||
+        opcode === EXCEPTION_AND_REF_OPCODES.refIsNull
       )
   }
 }

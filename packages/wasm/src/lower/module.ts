@@ -1,5 +1,5 @@
 import { ByteWriter } from '../binary/writer.ts'
-import { EMPTY_BLOCK_TYPE, emitTrapIf, OP } from '../instrument/sequences.ts'
+import { EMPTY_BLOCK_TYPE, emitTrapIfTrue, OP } from '../instrument/sequences.ts'
 import { extendModule } from '../module/extend.ts'
 import { EXTERNAL_FUNCTION, type FunctionType, type Module } from '../module/model.ts'
 import { I32, I64 } from '../opcodes/types.ts'
@@ -67,6 +67,6 @@ function entryBody(module: Module, index: number, pending: PendingException): Ui
   const out = new ByteWriter(32).u8(0)
   for (const local of params.keys()) out.u8(OP.localGet).u32(local)
   pending.matches(out.u8(OP.call).u32(index), null)
-  emitTrapIf(out)
+  emitTrapIfTrue(out)
   return out.u8(OP.end).view()
 }

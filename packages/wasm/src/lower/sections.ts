@@ -4,7 +4,7 @@ import { ByteWriter } from '../binary/writer.ts'
 import { refuseModule } from '../errors.ts'
 import { OP } from '../instrument/sequences.ts'
 import { LIMITS } from '../limits.ts'
-import { decodeModule, readHeader, refuseOversized } from '../module/decode.ts'
+import { assertModuleSize, decodeModule, readHeader } from '../module/decode.ts'
 import { type Module, SECTION_ID } from '../module/model.ts'
 import { type FoldedConstant, foldConstant } from './constants.ts'
 import { readLoweredType } from './types.ts'
@@ -28,7 +28,7 @@ type Rewrite = (reader: ByteReader, out: ByteWriter) => unknown
  * @throws AskeeError `wasm/*`
  */
 export function lowerSections(bytes: Uint8Array): PartlyLoweredModule {
-  refuseOversized(bytes)
+  assertModuleSize(bytes)
   readHeader(new ByteReader(bytes))
   const globals: FoldedConstant[] = []
   const tagTypes: number[] = []

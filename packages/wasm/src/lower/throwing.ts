@@ -2,7 +2,7 @@ import { ByteReader } from '../binary/reader.ts'
 import { OP } from '../instrument/sequences.ts'
 import { walkInstructions } from '../link/instructions.ts'
 import type { Module } from '../module/model.ts'
-import { EXTENSION_OPCODES, readLocalGroups, skipExtensionImmediates } from './instructions.ts'
+import { EXCEPTION_AND_REF_OPCODES, readLocalGroups, skipExtensionImmediates } from './instructions.ts'
 
 /** The calls after which an exception or an exit can be pending. */
 export interface ThrowingCalls {
@@ -38,7 +38,7 @@ export function findThrowingCalls(module: Module, exits: readonly number[]): Thr
     const reader = new ByteReader(module.bytes, start, end)
     readLocalGroups(reader)
     walkInstructions(reader, (opcode) => {
-      if (opcode === EXTENSION_OPCODES.throw || opcode === EXTENSION_OPCODES.throwRef) {
+      if (opcode === EXCEPTION_AND_REF_OPCODES.throw || opcode === EXCEPTION_AND_REF_OPCODES.throwRef) {
         if (open.at(-1) !== own) open.push(own)
       } else if (opcode === OP.call) {
         addCall(own, reader.u32())

@@ -58,7 +58,7 @@ export class ModuleDraft implements model.Module {
   }
 }
 
-export function readTypesAndImports(id: number, reader: ByteReader, draft: ModuleDraft): void {
+export function readTypeOrImportSection(id: number, reader: ByteReader, draft: ModuleDraft): void {
   if (id === SECTION_ID.type) readTypes(reader, draft)
   else readImports(reader, draft)
 }

@@ -4,7 +4,7 @@ import { LIMITS } from '../limits.ts'
 import { readConstantExpression } from './constant-expression.ts'
 import { readDataSection, readElementSection } from './decode-segments.ts'
 import { readLimits, readTable, readValueType } from './decode-shared.ts'
-import { ModuleDraft, readTypesAndImports } from './decode-types.ts'
+import { ModuleDraft, readTypeOrImportSection } from './decode-types.ts'
 import { EXTERNAL_GLOBAL, type Module, SECTION_ID } from './model.ts'
 
 /** The required position of each section id. The data count section precedes the code section. */
@@ -19,7 +19,7 @@ const ORDER: ReadonlyMap<number, number> = new Map(
  * @throws AskeeError `wasm/*`
  */
 export function decodeModule(bytes: Uint8Array): Module {
-  refuseOversized(bytes)
+  assertModuleSize(bytes)
   const reader = new ByteReader(bytes)
   readHeader(reader)
   const draft = new ModuleDraft(bytes)
@@ -46,7 +46,7 @@ export function decodeModule(bytes: Uint8Array): Module {
   return finish(draft, reader.pos)
 }
 
-export function refuseOversized(bytes: Uint8Array): void {
+export function assertModuleSize(bytes: Uint8Array): void {
   if (bytes.byteLength > LIMITS.moduleBytes) {
     refuseModule('wasm/too-large', LIMITS.moduleBytes, `module of ${bytes.byteLength} bytes`)
   }
@@ -70,7 +70,7 @@ function readSection(id: number, reader: ByteReader, draft: ModuleDraft): void {
   switch (id) {
     case SECTION_ID.type:
     case SECTION_ID.import:
-      readTypesAndImports(id, reader, draft)
+      readTypeOrImportSection(id, reader, draft)
       return
     case SECTION_ID.function:
       readFunctions(reader, draft)

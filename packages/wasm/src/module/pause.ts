@@ -1,7 +1,7 @@
 import { ByteReader } from '../binary/reader.ts'
 import { iterateSections } from '../binary/sections.ts'
 import { ByteWriter } from '../binary/writer.ts'
-import { FUEL_GLOBAL } from '../constants.ts'
+import { FUEL_COUNTER_EXPORT } from '../constants.ts'
 import { refuseModule } from '../errors.ts'
 import { SECTION_ID } from './model.ts'
 
@@ -31,7 +31,7 @@ export function withPauseAtFuel(task: Uint8Array, left: bigint): Uint8Array {
     exports.u8()
     exported.set(name, exports.u32())
   }
-  const [step, fuel] = [exported.get('step'), exported.get(FUEL_GLOBAL)]
+  const [step, fuel] = [exported.get('step'), exported.get(FUEL_COUNTER_EXPORT)]
   if (step === undefined || fuel === undefined)
     return refuseModule('wasm/missing-export', task.byteLength, 'no export step')
   // A task imports only functions.

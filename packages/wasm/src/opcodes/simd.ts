@@ -91,7 +91,7 @@ export const LANE_INSTRUCTIONS: ReadonlyMap<number, { lanes: number; type: numbe
   )
 
 /** Maximum alignment exponent of each vector load and store, by opcode. */
-export const VECTOR_ALIGNMENT: ReadonlyMap<number, number> = new Map([
+export const VECTOR_MAX_ALIGNMENT: ReadonlyMap<number, number> = new Map([
   ...[4, 3, 3, 3, 3, 3, 3, 0, 1, 2, 3, 4].map((align, code): [number, number] => [code, align]),
   [92, 2],
   [93, 3],

@@ -31,7 +31,7 @@ import { MAX_FRAME_WORDS, type ResumeRuntimeIndices } from './runtime.ts'
  */
 export type FunctionVariant = 'normal' | 'resume' | 'compact'
 
-export interface EmitContext {
+export interface FunctionEmitContext {
   readonly runtime: ResumeRuntimeIndices
   /** Index of the function among the resumable ones. Saved frames identify their function by it. */
   readonly ordinal: number
@@ -51,13 +51,13 @@ export function emitFunctionVariant(
   out: ByteWriter,
   lowered: LoweredFunction,
   copy: FunctionVariant,
-  context: EmitContext,
+  context: FunctionEmitContext,
 ): number {
   return new Emitter(out, lowered, copy, context).run()
 }
 
 /** Writes the wrapper through which `step` resumes a `compact` function, without the length prefix. */
-export function emitResumeCall(
+export function emitResumeWrapper(
   out: ByteWriter,
   { type }: LoweredFunction,
   index: number,
@@ -86,7 +86,7 @@ class Emitter {
   /** Whether this variant has the original function's signature. */
   readonly #isCallable: boolean
   readonly #shared: SharedStackFrameLayout
-  readonly #context: EmitContext
+  readonly #context: FunctionEmitContext
   /** Label of the code that saves a stack frame and returns. A branch to it passes the frame's header. */
   readonly #unwind = newLabel()
   /**
@@ -97,7 +97,12 @@ class Emitter {
   #depth = 0
   #largestFrame = 0
 
-  constructor(out: ByteWriter, lowered: LoweredFunction, copy: FunctionVariant, context: EmitContext) {
+  constructor(
+    out: ByteWriter,
+    lowered: LoweredFunction,
+    copy: FunctionVariant,
+    context: FunctionEmitContext,
+  ) {
     this.#out = out
     this.#function = lowered
     this.#canResume = copy !== 'normal'

@@ -3,7 +3,7 @@ import { ByteWriter } from '../binary/writer.ts'
 import { refuseModule } from '../errors.ts'
 import { internType } from '../instrument/plan.ts'
 import { EMPTY_BLOCK_TYPE, OP } from '../instrument/sequences.ts'
-import { wordCount } from '../instrument/words.ts'
+import { checkpointWordCount } from '../instrument/words.ts'
 import { walkBody } from '../link/instructions.ts'
 import { lowerCode } from '../lower/module.ts'
 import { lowerSections } from '../lower/sections.ts'
@@ -66,7 +66,7 @@ export function withFibers(bytes: Uint8Array, plan: FiberPlan): Uint8Array {
     (largest, { results }) =>
       Math.max(
         largest,
-        results.reduce((sum, type) => sum + wordCount(type), 0),
+        results.reduce((sum, type) => sum + checkpointWordCount(type), 0),
       ),
     0,
   )

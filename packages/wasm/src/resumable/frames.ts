@@ -1,6 +1,6 @@
 import type { ByteWriter } from '../binary/writer.ts'
 import { OP } from '../instrument/sequences.ts'
-import { emitValueToWord, emitWordToValue, wordCount } from '../instrument/words.ts'
+import { checkpointWordCount, emitValueToWord, emitWordToValue } from '../instrument/words.ts'
 import { I32, I64 } from '../opcodes/types.ts'
 import { addLiveLocals, emptyLocalSet, liveLocals, markLive } from './liveness.ts'
 import type { LoweredFunction, SuspensionPoint } from './model.ts'
@@ -72,7 +72,7 @@ export function emitLocalsToGlobals(
   let global = first
   for (const local of locals) {
     const type = types[local] as number
-    for (let lane = 0; lane < wordCount(type); lane++) {
+    for (let lane = 0; lane < checkpointWordCount(type); lane++) {
       emitValueToWord(out.u8(OP.localGet).u32(local), type, lane)
       out.u8(OP.globalSet).u32(global++)
     }
@@ -89,7 +89,7 @@ export function emitGlobalsToLocals(
   let global = first
   for (const local of locals) {
     const type = types[local] as number
-    for (let lane = 0; lane < wordCount(type); lane++)
+    for (let lane = 0; lane < checkpointWordCount(type); lane++)
       emitWordToValue(out.u8(OP.globalGet).u32(global++), type, lane)
     out.u8(OP.localSet).u32(local)
   }

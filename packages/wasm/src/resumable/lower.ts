@@ -14,7 +14,7 @@ import {
   type LoopOrFunctionBody,
   type LoweredFunction,
   newLabel,
-  newLoopLevel,
+  newLoopOrFunctionBody,
   type SuspensionPoint,
 } from './model.ts'
 
@@ -79,7 +79,7 @@ class Lowering {
   readonly #locals: number[]
   readonly #addedLocals = new Map<number, number>()
   readonly #scopes: Scope[] = []
-  readonly #top = newLoopLevel(newLabel())
+  readonly #top = newLoopOrFunctionBody(newLabel())
   #level = this.#top
   #sites = 0
 
@@ -192,7 +192,7 @@ class Lowering {
       this.#scopes.push(this.#scope(label, otherwise, spilled, null))
       this.#add({ kind: 'if', label, otherwise })
     } else if (opcode === OP.loop) {
-      const level = newLoopLevel(label)
+      const level = newLoopOrFunctionBody(label)
       this.#store([...spilled, ...values])
       this.#scopes.push(this.#scope(label, null, spilled, level))
       this.#add({ kind: 'loop', level })

@@ -78,6 +78,6 @@ export function newLabel(): Label {
   return { isHoisted: false, position: 0, live: null, depth: 0 }
 }
 
-export function newLoopLevel(start: Label): LoopOrFunctionBody {
+export function newLoopOrFunctionBody(start: Label): LoopOrFunctionBody {
   return { start, before: newLabel(), targets: [], entries: [] }
 }

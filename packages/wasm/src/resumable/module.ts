@@ -3,12 +3,12 @@ import { refuseModule } from '../errors.ts'
 import { appendBody, createBodyContext, maxInstrumentedBytes, meterFunctions } from '../instrument/meter.ts'
 import { writeModule } from '../instrument/module.ts'
 import { type AddedGlobal, type InstrumentationPlan, internType, planModule } from '../instrument/plan.ts'
-import { wordCount } from '../instrument/words.ts'
+import { checkpointWordCount } from '../instrument/words.ts'
 import type { Admission } from '../module/admission.ts'
 import type { FunctionType, Module } from '../module/model.ts'
 import { I32, I64 } from '../opcodes/types.ts'
 import { BodyValidator } from '../validate/body.ts'
-import { emitFunctionVariant, emitResumeCall } from './emit.ts'
+import { emitFunctionVariant, emitResumeWrapper } from './emit.ts'
 import { analyzeLiveness } from './liveness.ts'
 import { lowerFunction } from './lower.ts'
 import {
@@ -106,7 +106,7 @@ function planRuntime(
     (largest, { results }) =>
       Math.max(
         largest,
-        results.reduce((sum, type) => sum + wordCount(type), 0),
+        results.reduce((sum, type) => sum + checkpointWordCount(type), 0),
       ),
     0,
   )
@@ -190,7 +190,7 @@ function convertFunctions(
     slots = Math.max(slots, emitFunctionVariant(one, lowered, isCompact ? 'compact' : 'normal', emitContext))
     appendBody(code, one.view(), offset, limit)
     one.clear()
-    if (isCompact) emitResumeCall(one, lowered, module.importedFunctions + index, runtime)
+    if (isCompact) emitResumeWrapper(one, lowered, module.importedFunctions + index, runtime)
     else emitFunctionVariant(one, lowered, 'resume', emitContext)
     appendBody(resumeCode, one.view(), offset, limit)
   })

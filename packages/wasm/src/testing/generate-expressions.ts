@@ -1,6 +1,6 @@
 import { NUMERIC_SIGNATURES, SATURATING_SIGNATURES } from '../opcodes/numeric.ts'
 import type { InstructionSignature } from '../opcodes/signature.ts'
-import { LANE_INSTRUCTIONS, SIMD_SIGNATURES, VECTOR_ALIGNMENT } from '../opcodes/simd.ts'
+import { LANE_INSTRUCTIONS, SIMD_SIGNATURES, VECTOR_MAX_ALIGNMENT } from '../opcodes/simd.ts'
 import {
   type Code,
   call,
@@ -104,7 +104,7 @@ function load(scope: FunctionScope, valueType: number, depth: number): Code {
   const { random } = scope
   const offset = u32(random.below(16))
   if (valueType === t.v128) {
-    const opcode = random.pick([...VECTOR_ALIGNMENT.keys()].filter((code) => code !== 11))
+    const opcode = random.pick([...VECTOR_MAX_ALIGNMENT.keys()].filter((code) => code !== 11))
     return [generateAddress(scope, depth), 0xfd, opcode, 0, offset]
   }
   return [generateAddress(scope, depth), random.pick(LOADS.get(valueType)!), 0, offset]

@@ -1,4 +1,9 @@
-import { FUEL_GLOBAL, FUEL_RESERVE_GLOBAL, HOST_OUT_OF_MEMORY, STACK_GLOBAL } from '../constants.ts'
+import {
+  FUEL_COUNTER_EXPORT,
+  FUEL_RESERVE_EXPORT,
+  HOST_OUT_OF_MEMORY,
+  STACK_BUDGET_EXPORT,
+} from '../constants.ts'
 import type { TrapCode } from '../trap.ts'
 import { ENGINE, type EngineExports, type EngineGlobal, type EngineMemory } from './engine.ts'
 
@@ -77,8 +82,8 @@ export function runInV8(
   const instance = new ENGINE.Instance(module, { askee })
   const exported = instance.exports
   memory = (exported.memory as EngineMemory | undefined) ?? null
-  const left = exported[FUEL_GLOBAL] as EngineGlobal | undefined
-  const stack = exported[STACK_GLOBAL] as EngineGlobal | undefined
+  const left = exported[FUEL_COUNTER_EXPORT] as EngineGlobal | undefined
+  const stack = exported[STACK_BUDGET_EXPORT] as EngineGlobal | undefined
   if (left !== undefined) left.value = fuel
   let trap: TrapCode | 'host-shortage' | null = null
   try {
@@ -88,7 +93,7 @@ export function runInV8(
   } catch (error) {
     trap = trapOf(error)
   }
-  const reserve = exported[FUEL_RESERVE_GLOBAL] as EngineGlobal | undefined
+  const reserve = exported[FUEL_RESERVE_EXPORT] as EngineGlobal | undefined
   if (left !== undefined && reserve !== undefined)
     left.value = (left.value as bigint) + (reserve.value as bigint)
   if (stack !== undefined && (stack.value as number) < 0) trap = 'stack-overflow'

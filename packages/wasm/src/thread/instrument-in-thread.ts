@@ -1,7 +1,7 @@
 import { Worker } from 'node:worker_threads'
 import { AskeeError, errorText, type Milliseconds, systemTimers, type Timers } from '@askee/core'
 import { LIMITS } from '../limits.ts'
-import { type Instrumented, instrument, type PassOptions } from '../pass.ts'
+import { type InstrumentResult, instrument, type PassOptions } from '../pass.ts'
 import type { InstrumentReply, InstrumentRequest } from './messages.ts'
 
 /** Modules up to this size are instrumented on the calling thread, which is about as fast as starting a worker. */
@@ -38,7 +38,7 @@ export async function instrumentInThread(
   bytes: Uint8Array,
   options: ThreadOptions = {},
   signal?: AbortSignal,
-): Promise<Instrumented> {
+): Promise<InstrumentResult> {
   signal?.throwIfAborted()
   const defaultLimit = Math.max(MIN_TIME, Math.ceil(bytes.byteLength / 2 ** 20) * TIME_PER_MIB)
   const { timers = systemTimers, timeLimit = defaultLimit, ...pass } = options

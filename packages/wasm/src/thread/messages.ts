@@ -1,5 +1,5 @@
 import type { WasmErrorCode, WasmErrorDetails } from '../errors.ts'
-import type { Instrumented, PassOptions } from '../pass.ts'
+import type { InstrumentResult, PassOptions } from '../pass.ts'
 
 /** The worker's input. The buffer of `bytes` is transferred. */
 export interface InstrumentRequest {
@@ -9,7 +9,7 @@ export interface InstrumentRequest {
 
 /** The worker's reply. Errors lose their class between threads, so an admission error is sent as its fields. */
 export type InstrumentReply =
-  | { readonly kind: 'instrumented'; readonly instrumented: Instrumented }
+  | { readonly kind: 'instrumented'; readonly instrumented: InstrumentResult }
   | {
       readonly kind: 'refused'
       readonly code: WasmErrorCode

@@ -1,6 +1,6 @@
 import { refuseModule } from '../errors.ts'
 import { COSTS_V1 as C } from '../opcodes/costs.ts'
-import { LANE_INSTRUCTIONS, SIMD_SIGNATURES, VECTOR_ALIGNMENT } from '../opcodes/simd.ts'
+import { LANE_INSTRUCTIONS, SIMD_SIGNATURES, VECTOR_MAX_ALIGNMENT } from '../opcodes/simd.ts'
 import { I32, V128 } from '../opcodes/types.ts'
 import type { BodyValidator } from './body.ts'
 import { validateMemoryArgument } from './memory.ts'
@@ -27,7 +27,7 @@ export function validateVectorInstruction(body: BodyValidator, offset: number): 
     laneInstruction(body, lane, offset)
     return
   }
-  const alignment = VECTOR_ALIGNMENT.get(opcode)
+  const alignment = VECTOR_MAX_ALIGNMENT.get(opcode)
   if (alignment !== undefined) {
     vectorAccess(body, opcode, alignment, offset)
     return

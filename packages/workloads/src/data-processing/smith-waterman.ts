@@ -1,7 +1,7 @@
 import { digestOf, type Fuel, utf8 } from '@askee/core'
 import { PROTEINS } from '../data/proteins.ts'
 import { badOutputError, InputWriter, matchTextOutputs } from '../wire.ts'
-import { MODULE_MEMORY_BYTES, type Plan, type Workload, type WorkloadSize } from '../workload.ts'
+import { MODULE_MEMORY_BYTES, type Workload, type WorkloadPlan, type WorkloadSize } from '../workload.ts'
 
 type ProteinName = keyof typeof PROTEINS
 export type ProteinPair = readonly [ProteinName, ProteinName]
@@ -38,7 +38,7 @@ export function proteinPairsPerTask(size: WorkloadSize): readonly (readonly Prot
   return size === 'full' ? tasks.flat().map((pair) => [pair]) : tasks
 }
 
-function* plan(tasks: readonly (readonly ProteinPair[])[]): Plan {
+function* plan(tasks: readonly (readonly ProteinPair[])[]): WorkloadPlan {
   const outputs = yield tasks.map(inputOf)
   const scores = matchTextOutputs(outputs, 'one score a line', /^(?:\d{1,7}\.[05]\n)+$/).flatMap(
     ([text], i) => {

@@ -1,7 +1,7 @@
 import { digestOf, type Fuel, utf8 } from '@askee/core'
 import { syntheticText } from '../data/synthetic-text.ts'
 import { matchTextOutputs } from '../wire.ts'
-import { MODULE_MEMORY_BYTES, type Plan, type Workload, type WorkloadSize } from '../workload.ts'
+import { MODULE_MEMORY_BYTES, type Workload, type WorkloadPlan, type WorkloadSize } from '../workload.ts'
 
 const SEED = 20_240_229
 
@@ -26,7 +26,7 @@ export function generateCampaignText(size: WorkloadSize): string {
   return syntheticText(SIZES[size].bytes, SEED)
 }
 
-function* plan(text: string, tasks: number): Plan {
+function* plan(text: string, tasks: number): WorkloadPlan {
   const outputs = yield shardsOf(text, tasks).map((shard) => utf8(shard))
   const total = new Map<string, number>()
   for (const [lines] of matchTextOutputs(

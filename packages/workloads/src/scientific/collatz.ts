@@ -1,7 +1,7 @@
 import type { Fuel } from '@askee/core'
 import { splitRange } from '../ranges.ts'
 import { InputWriter, matchTextOutputs } from '../wire.ts'
-import { MODULE_MEMORY_BYTES, type Plan, type Workload, type WorkloadSize } from '../workload.ts'
+import { MODULE_MEMORY_BYTES, type Workload, type WorkloadPlan, type WorkloadSize } from '../workload.ts'
 
 /**
  * Parameters for each workload size. Each answer names the start value below `bound` that has the longest Collatz sequence
@@ -23,7 +23,7 @@ export const collatz: Workload = {
   expected: (size) => SIZES[size].answer,
 }
 
-function* plan(bound: number, tasks: number): Plan {
+function* plan(bound: number, tasks: number): WorkloadPlan {
   const outputs = yield splitRange(1, bound, tasks).map(({ from, end }) =>
     new InputWriter().u64(from).u64(end).finish(),
   )

@@ -1,6 +1,6 @@
 import type { Fuel } from '@askee/core'
 import { InputWriter, matchTextOutputs } from '../wire.ts'
-import { MODULE_MEMORY_BYTES, type Plan, type Workload, type WorkloadSize } from '../workload.ts'
+import { MODULE_MEMORY_BYTES, type Workload, type WorkloadPlan, type WorkloadSize } from '../workload.ts'
 
 /** The numbers to factor. Each is the product of two primes: `larger`, and `smaller.above` plus one offset from `smaller.by`. */
 interface Products {
@@ -20,7 +20,7 @@ const PRODUCTS: Readonly<Record<WorkloadSize, Products>> = {
   },
 }
 
-export const factors: Workload = {
+export const factorsWorkload: Workload = {
   name: 'factors',
   kind: 'scientific-compute',
   purpose: 'Finds the factors of large numbers.',
@@ -35,7 +35,7 @@ function primesOf({ smaller: { above, by } }: Products): readonly bigint[] {
   return by.map((distance) => BigInt(above + distance))
 }
 
-function* factorAll(products: Products): Plan {
+function* factorAll(products: Products): WorkloadPlan {
   const numbers = primesOf(products).map((prime) => prime * BigInt(products.larger))
   const outputs = yield numbers.map((number) => new InputWriter().u64(number).finish())
   return matchTextOutputs(outputs, 'a factor in decimal digits', /^\d{1,20}$/)

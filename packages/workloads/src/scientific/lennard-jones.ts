@@ -2,7 +2,7 @@ import type { Fuel } from '@askee/core'
 import { NIST_CONFIGURATION_4 } from '../data/nist-configuration-4.ts'
 import { type Range, splitRange } from '../ranges.ts'
 import { InputWriter, readDoubles } from '../wire.ts'
-import { MODULE_MEMORY_BYTES, type Plan, type Workload, type WorkloadSize } from '../workload.ts'
+import { MODULE_MEMORY_BYTES, type Workload, type WorkloadPlan, type WorkloadSize } from '../workload.ts'
 
 const TASKS: Readonly<Record<WorkloadSize, number>> = { small: 3, default: 6, full: 30 }
 const CUTOFF = 3
@@ -24,7 +24,7 @@ export const lennardJones: Workload = {
   expected: () => ENERGY,
 }
 
-function* plan(tasks: number): Plan {
+function* plan(tasks: number): WorkloadPlan {
   const { box, positions } = NIST_CONFIGURATION_4
   const particles = positions.length / 3
   const shards = splitRange(0, particles, tasks)

@@ -1,6 +1,6 @@
 import type { Fuel } from '@askee/core'
 import { InputWriter, matchTextOutputs } from '../wire.ts'
-import { MODULE_MEMORY_BYTES, type Plan, type Workload, type WorkloadSize } from '../workload.ts'
+import { MODULE_MEMORY_BYTES, type Workload, type WorkloadPlan, type WorkloadSize } from '../workload.ts'
 
 /**
  * The expected Lucas–Lehmer result for 2^p − 1, by exponent p. The exponents that give primes are from OEIS A000043. The
@@ -32,7 +32,7 @@ export const lucasLehmer: Workload = {
   expected: (size) => describe(Object.keys(SIZES[size]).map(Number), Object.values(SIZES[size])),
 }
 
-function* plan(exponents: readonly number[]): Plan {
+function* plan(exponents: readonly number[]): WorkloadPlan {
   const outputs = yield exponents.map((p) => new InputWriter().u32(p).finish())
   const verdicts = matchTextOutputs(
     outputs,

@@ -1,7 +1,7 @@
 import type { Fuel } from '@askee/core'
 import { splitItems } from '../ranges.ts'
 import { InputWriter, sumOfCounts } from '../wire.ts'
-import { MODULE_MEMORY_BYTES, type Plan, type Workload, type WorkloadSize } from '../workload.ts'
+import { MODULE_MEMORY_BYTES, type Workload, type WorkloadPlan, type WorkloadSize } from '../workload.ts'
 
 /** Campaign sizes. The answers are the numbers of solutions for 8, 12 and 15 queens (OEIS A000170). */
 const SIZES: Readonly<Record<WorkloadSize, { queens: number; tasks: number; answer: string }>> = {
@@ -21,7 +21,7 @@ export const nQueens: Workload = {
 }
 
 /** Splits the search by the column of the queen in the first row. */
-function* plan(queens: number, tasks: number): Plan {
+function* plan(queens: number, tasks: number): WorkloadPlan {
   const columns = Array.from({ length: queens }, (_, column) => column)
   const outputs = yield splitItems(columns, tasks).map((prefixes) => {
     const input = new InputWriter().u32(queens).u32(1).u32(prefixes.length)

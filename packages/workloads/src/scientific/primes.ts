@@ -1,7 +1,7 @@
 import type { Fuel } from '@askee/core'
 import { splitRange } from '../ranges.ts'
 import { InputWriter, sumOfCounts } from '../wire.ts'
-import { MODULE_MEMORY_BYTES, type Plan, type Workload, type WorkloadSize } from '../workload.ts'
+import { MODULE_MEMORY_BYTES, type Workload, type WorkloadPlan, type WorkloadSize } from '../workload.ts'
 
 interface Bound {
   readonly bound: number
@@ -25,7 +25,7 @@ const TWIN_PRIMES: Readonly<Record<WorkloadSize, Bound>> = {
 
 const RESOURCES = { fuel: 2_000_000_000n as Fuel, memoryBytes: MODULE_MEMORY_BYTES, outputBytes: 64 }
 
-export const primes: Workload = {
+export const primesWorkload: Workload = {
   name: 'primes',
   kind: 'scientific-compute',
   purpose: 'Counts the prime numbers in a range.',
@@ -35,7 +35,7 @@ export const primes: Workload = {
   expected: (size) => PRIMES[size].answer,
 }
 
-export const twinPrimes: Workload = {
+export const twinPrimesWorkload: Workload = {
   name: 'twin-primes',
   kind: 'scientific-compute',
   purpose: 'Counts the pairs of prime numbers in a range that differ by two.',
@@ -45,7 +45,7 @@ export const twinPrimes: Workload = {
   expected: (size) => TWIN_PRIMES[size].answer,
 }
 
-function* countRanges({ bound, tasks }: Bound): Plan {
+function* countRanges({ bound, tasks }: Bound): WorkloadPlan {
   const outputs = yield splitRange(0, bound, tasks).map(({ from, end }) =>
     new InputWriter().u64(from).u64(end).finish(),
   )

@@ -1,8 +1,8 @@
 import { AskeeError, digestOf, type Fuel } from '@askee/core'
-import { IRIS_CLASSES, irisSamples, type Sample } from '../data/iris.ts'
+import { IRIS_CLASS_COUNT, type IrisSample, irisSamples } from '../data/iris.ts'
 import { splitItems } from '../ranges.ts'
 import { InputWriter, readDoubles } from '../wire.ts'
-import { MODULE_MEMORY_BYTES, type Plan, type Workload, type WorkloadSize } from '../workload.ts'
+import { MODULE_MEMORY_BYTES, type Workload, type WorkloadPlan, type WorkloadSize } from '../workload.ts'
 import { solvePositiveDefinite } from './cholesky.ts'
 
 export interface TrainingParameters {
@@ -48,7 +48,7 @@ export const softmaxRegression: Workload = {
   purpose: 'Trains a small model that tells three species of iris apart by the size of their flowers.',
   moduleName: 'softmax-regression',
   resources: { fuel: 200_000_000n as Fuel, memoryBytes: MODULE_MEMORY_BYTES, outputBytes: 65_536 },
-  plan: (size) => train(irisSamples(), TRAINING_BY_SIZE[size]),
+  plan: (size) => planTraining(irisSamples(), TRAINING_BY_SIZE[size]),
   expected: (size) => TRAINING_BY_SIZE[size].answer,
 }
 
@@ -56,12 +56,12 @@ export const softmaxRegression: Workload = {
  * Trains the model by Newton's method. Each round has one task per shard, which sums the gradient and the Hessian over the
  * shard's samples.
  */
-export function* train(
-  samples: readonly Sample[],
+export function* planTraining(
+  samples: readonly IrisSample[],
   { shards, ridge, gradientNorm }: TrainingParameters,
-): Plan {
+): WorkloadPlan {
   const parts = splitItems(samples, shards)
-  const weights = new Float64Array(IRIS_CLASSES * (samples[0]!.features.length + 1))
+  const weights = new Float64Array(IRIS_CLASS_COUNT * (samples[0]!.features.length + 1))
   for (let round = 1; round <= MAX_ROUNDS; round++) {
     const outputs = yield parts.map((part) => inputOf(part, weights))
     const { correct, gradient, hessian } = combine(outputs, weights, samples.length, ridge)
@@ -79,10 +79,10 @@ function summary(rounds: number, correct: number, samples: number, weights: Floa
   return `converged in ${rounds} rounds, ${correct} of ${samples} right, sha256 ${digest}`
 }
 
-function inputOf(part: readonly Sample[], weights: Float64Array): Uint8Array {
+function inputOf(part: readonly IrisSample[], weights: Float64Array): Uint8Array {
   const input = new InputWriter()
     .u32(part[0]!.features.length)
-    .u32(IRIS_CLASSES)
+    .u32(IRIS_CLASS_COUNT)
     .u32(part.length)
     .f64s(weights)
   for (const { features, label } of part) input.f64s(features).u32(label)

@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process'
 
 /** The twenty amino acids in the order of the matrix. */
-export const RESIDUES = 'ARNDCQEGHILKMFPSTWYV'
+export const AMINO_ACID_CODES = 'ARNDCQEGHILKMFPSTWYV'
 
 /** BLOSUM62, lower triangle, from the file EBLOSUM62 of EMBOSS 6.6.0. */
 const BLOSUM62 = `
@@ -31,7 +31,10 @@ const BLOSUM62 = `
   .map((row) => row.trim().split(' ').map(Number))
 
 function substitution(a: string, b: string): number {
-  const [low, high] = [RESIDUES.indexOf(a), RESIDUES.indexOf(b)].sort((x, y) => x - y) as [number, number]
+  const [low, high] = [AMINO_ACID_CODES.indexOf(a), AMINO_ACID_CODES.indexOf(b)].sort((x, y) => x - y) as [
+    number,
+    number,
+  ]
   return BLOSUM62[high]![low]!
 }
 

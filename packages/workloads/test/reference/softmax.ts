@@ -1,4 +1,4 @@
-import type { Sample } from '../../src/data/iris.ts'
+import type { IrisSample } from '../../src/data/iris.ts'
 
 export interface LossDerivatives {
   readonly correct: number
@@ -9,7 +9,7 @@ export interface LossDerivatives {
 
 /** Gradient and Hessian of −ln p(label), summed over samples in order, in plain TypeScript. */
 export function sumLossDerivatives(
-  samples: readonly Sample[],
+  samples: readonly IrisSample[],
   weights: readonly number[],
   classes: number,
   exp: (x: number) => number,

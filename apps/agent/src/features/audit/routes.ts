@@ -13,7 +13,7 @@ import { z } from 'zod'
 import type { Handlers } from '../../http/register-routes.ts'
 import type { NodeKeys } from '../keys/service.ts'
 import type { AuditService } from './service.ts'
-import { auditHealthView, verificationVerdict, witnessView } from './views.ts'
+import { toAuditHealthView, toWitnessView, verificationVerdict } from './views.ts'
 
 export interface AuditRouteComponents {
   readonly identity: Identity
@@ -64,7 +64,7 @@ export function auditHandlers(components: AuditRouteComponents): Handlers<typeof
       await standing.accept(reason)
       checkpointing.sign()
       await checkpointing.cosign()
-      return { audit: auditHealthView(log, watch), suspended: suspended.map(({ id }) => id) }
+      return { audit: toAuditHealthView(log, watch), suspended: suspended.map(({ id }) => id) }
     },
     exportAudit: ({ body }) => {
       const { reason, content, from, to } = body
@@ -130,7 +130,7 @@ async function verifyAuditLog(
   )
   const sealed =
     recordedKey !== undefined && recordedKey === key ? { size: 0, at: null, next: key } : verified.sealed
-  const witnessed = witnessView(watch)
+  const witnessed = toWitnessView(watch)
   const verdict = verificationVerdict(verified.found, witnessed, sealed, key)
   const { alarms, cosigned } = witnessed
   // The verification and its result are evidence too.

@@ -10,7 +10,7 @@ type WitnessView = Pick<AuditHealthView, 'cosigned' | 'alarms' | 'contradicted'>
 /**
  * Builds the API view of the witnesses' cosignatures on this node's log, its alarms, and the fork evidence against other nodes.
  */
-export function witnessView({ standing, checkpointing, evidence }: AuditMonitor): WitnessView {
+export function toWitnessView({ standing, checkpointing, evidence }: AuditMonitor): WitnessView {
   const seen = checkpointing.cosigned()
   const by = seen?.cosignatures.map(({ witness }) => witness) ?? []
   const at = Math.max(0, ...(seen?.cosignatures.map((cosignature) => cosignature.at) ?? []))
@@ -24,8 +24,8 @@ export function witnessView({ standing, checkpointing, evidence }: AuditMonitor)
   }
 }
 
-export function auditHealthView(log: AuditLog, watch: AuditMonitor): AuditHealthView {
-  const view = witnessView(watch)
+export function toAuditHealthView(log: AuditLog, watch: AuditMonitor): AuditHealthView {
+  const view = toWitnessView(watch)
   const { log: name, at, reason } = watch.beginnings.current()
   const stateWithoutAlarms = view.cosigned === null ? 'unwitnessed' : 'good'
   return {

@@ -1,4 +1,4 @@
-import type { Markers, Tier } from '@askee/behavior'
+import type { Markers, RiskTier } from '@askee/behavior'
 import type { WorkerComponents } from '@askee/compute'
 import type { ConsentGate, WorkRequest } from '@askee/consent'
 import type { ContainmentTier } from '@askee/sandbox'
@@ -10,7 +10,7 @@ const LARGE_TASK_BYTES = 1024 ** 3
 type Work = Pick<WorkRequest, 'requester' | 'memoryBytes'>
 
 /** A task's isolation tier: the tier for its memory limit, or the behavior tier of its requester, whichever is higher. */
-function isolationTier({ requester, memoryBytes }: Work, markers: Pick<Markers, 'tierOf'> | null): Tier {
+function isolationTier({ requester, memoryBytes }: Work, markers: Pick<Markers, 'tierOf'> | null): RiskTier {
   const code = memoryBytes > LARGE_TASK_BYTES ? 2 : 1
   const behavior = markers?.tierOf(requester) ?? 1
   return behavior > code ? behavior : code

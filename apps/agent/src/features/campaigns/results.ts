@@ -4,15 +4,15 @@ import type { ResultView } from '@askee/client'
 import type { Requester, TaskOverview } from '@askee/compute'
 import type { CampaignId } from '@askee/core'
 import type { FastifyReply } from 'fastify'
-import { disconnectSignal } from '../../http/disconnect-signal.ts'
+import { createDisconnectSignal } from '../../http/disconnect-signal.ts'
 import { campaignView, taskView } from '../../http/views.ts'
 
 /** The largest output that is included in the result stream. */
 const MAX_INLINE_OUTPUT_BYTES = 64 * 1024
 
 /** Streams a campaign's results as lines of JSON. Only one output is in memory at a time. */
-export function streamResultsReply(reply: FastifyReply, requester: Requester, id: CampaignId): FastifyReply {
-  const results = streamResults(requester, id, disconnectSignal(reply))
+export function sendResultStream(reply: FastifyReply, requester: Requester, id: CampaignId): FastifyReply {
+  const results = streamResults(requester, id, createDisconnectSignal(reply))
   return reply.type('application/x-ndjson').send(Readable.from(linesOf(results)))
 }
 
@@ -96,7 +96,7 @@ async function resultOf(
 }
 
 /** Streams a campaign as JSON, because a large one exceeds the maximum string length and would block the event loop. */
-export async function sendCampaign(
+export async function sendCampaignJson(
   reply: FastifyReply,
   requester: Requester,
   id: CampaignId,

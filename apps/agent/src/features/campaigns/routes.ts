@@ -3,9 +3,9 @@ import type { campaignRoutes } from '@askee/client'
 import { type Requester, storeImage } from '@askee/compute'
 import { AskeeError, type BlockStore, type Digest, type Fuel, isDigest } from '@askee/core'
 import { prepareTask } from '@askee/wasi'
-import { disconnectSignal } from '../../http/disconnect-signal.ts'
+import { createDisconnectSignal } from '../../http/disconnect-signal.ts'
 import type { Handlers } from '../../http/register-routes.ts'
-import { sendCampaign, streamResultsReply } from './results.ts'
+import { sendCampaignJson, sendResultStream } from './results.ts'
 
 /** The largest task input or module that can be streamed. */
 const MAX_STREAM_BYTES = 256 * 1024 * 1024
@@ -86,20 +86,20 @@ export function campaignHandlers(components: {
       return { id }
     },
     campaigns: () => requester.list(),
-    campaign: ({ params }, reply) => sendCampaign(reply, requester, requester.find(params.id)),
+    campaign: ({ params }, reply) => sendCampaignJson(reply, requester, requester.find(params.id)),
     wait: async ({ params }, reply) => {
       const id = requester.find(params.id)
-      await requester.ended(id, disconnectSignal(reply))
-      return sendCampaign(reply, requester, id)
+      await requester.ended(id, createDisconnectSignal(reply))
+      return sendCampaignJson(reply, requester, id)
     },
     cancelCampaign: async (request, reply) => {
       const id = requester.find(request.params.id)
       const { reason, outputs } = request.body
       await requester.cancel(id, reason)
-      return sendCampaign(reply, requester, id, outputs)
+      return sendCampaignJson(reply, requester, id, outputs)
     },
-    overview: ({ params }, reply) => sendCampaign(reply, requester, requester.find(params.id), 'omitted'),
-    results: ({ params }, reply) => streamResultsReply(reply, requester, requester.find(params.id)),
+    overview: ({ params }, reply) => sendCampaignJson(reply, requester, requester.find(params.id), 'omitted'),
+    results: ({ params }, reply) => sendResultStream(reply, requester, requester.find(params.id)),
     output: async ({ params }, reply) => {
       const [id, digest] = [requester.find(params.id), params.digest as Digest]
       const pieceAt = async (offset: number): Promise<Uint8Array> => {

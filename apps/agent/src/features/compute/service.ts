@@ -1,9 +1,9 @@
 import {
   createRequester,
+  createTrustComponents,
+  createTrustObserver,
   createWorker,
   type Requester,
-  trustComponents,
-  trustObserver,
   type Worker,
   type WorkerComponents,
 } from '@askee/compute'
@@ -105,7 +105,7 @@ export function createComputeService(
       revocations,
       blocks,
       results,
-      ...trustComponents(trust),
+      ...createTrustComponents(trust),
       routes,
       onConsent: (node, { consent, expires, conduct }) =>
         trust.reports.agree(node, conduct === 'told' ? { consent, expires } : null),
@@ -118,10 +118,10 @@ export function createComputeService(
   revocations.onRevoked(({ tokens }) => {
     for (const { id, subject } of tokens) trust.reports.withdraw(subject, id)
   })
-  requester.onEvent(trustObserver(trust, clock))
+  requester.onEvent(createTrustObserver(trust, clock))
   publishTrustReports(requester, trust.reports, reports, proofs)
   const observe: PersonalityService['observe'] = (node, interaction) => personality.observe(node, interaction)
-  requester.onEvent(trustObserver({ observe, accuse: (node) => observe(node, 'wrong') }, clock))
+  requester.onEvent(createTrustObserver({ observe, accuse: (node) => observe(node, 'wrong') }, clock))
   const reputation = (node: NodeId): number => requesterReputation(trust, node)
   const worker = createWorker(
     {

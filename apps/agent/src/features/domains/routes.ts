@@ -10,11 +10,11 @@ import {
   parseDomainName,
   refuseInvitation,
   signParticipation,
-  unicodeDomain,
+  toUnicodeDomain,
   WELL_KNOWN_PATH,
 } from '@askee/discovery'
 import type { Identity } from '@askee/keys'
-import { disconnectSignal } from '../../http/disconnect-signal.ts'
+import { createDisconnectSignal } from '../../http/disconnect-signal.ts'
 import type { Handlers } from '../../http/register-routes.ts'
 import { toInvitationError } from '../invitations/routes.ts'
 
@@ -64,12 +64,12 @@ export function domainHandlers(components: DomainRouteComponents): Handlers<type
     },
     discover: async ({ body }, reply) => {
       const { domain } = body
-      return discoveredView(await domains.discover(domain, disconnectSignal(reply)), clock.now())
+      return discoveredView(await domains.discover(domain, createDisconnectSignal(reply)), clock.now())
     },
     watchedDomains: () => domainWatch.list(),
     watchDomain: async ({ body }, reply) => {
       const { domain } = body
-      return discoveredView(await domainWatch.watch(domain, disconnectSignal(reply)), clock.now())
+      return discoveredView(await domainWatch.watch(domain, createDisconnectSignal(reply)), clock.now())
     },
     forgetDomain: ({ body }) => {
       domainWatch.forget(body.domain)
@@ -85,7 +85,7 @@ function discoveredView(
   const all: DomainLookupResultView['problems'] = [...problems]
   return {
     domain,
-    written: unicodeDomain(domain) ?? null,
+    written: toUnicodeDomain(domain) ?? null,
     participants: participants.map((one) => {
       const base = {
         ...one,

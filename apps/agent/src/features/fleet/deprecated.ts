@@ -5,3 +5,5 @@ export { createJoinCode as makeCode } from '@askee/fleet'
 export { changeFleetAddress as moveFleet } from '@askee/fleet'
 /** @deprecated Use {@link parseJoinCode}. */
 export { parseJoinCode as readCode } from '@askee/fleet'
+/** @deprecated Use {@link RunningFleetServer}. */
+export type { RunningFleetServer as FleetService } from '@askee/fleet'

@@ -1,14 +1,17 @@
 import type { ConsentEntry } from '@askee/consent'
 import type { NodeId } from '@askee/core'
-import type { Report } from '@askee/governor'
+import type { ReportedReason } from '@askee/governor'
 
 /** Creates an informational report that tells the user why the machine is idle. It does not itself block work. */
-export function createIdleReason(code: string): Report {
+export function createIdleReason(code: string): ReportedReason {
   return { code, until: null, measured: null, threshold: null, action: 'wait' }
 }
 
 /** Explains why this node has no live consent. Returns an empty list if a consent is live. */
-export function explainMissingConsent(entries: readonly ConsentEntry[], now: number): readonly Report[] {
+export function explainMissingConsent(
+  entries: readonly ConsentEntry[],
+  now: number,
+): readonly ReportedReason[] {
   if (entries.some(({ live }) => live)) return []
   if (entries.some(({ phase }) => phase === 'suspended')) return [createIdleReason('consent/suspended')]
   const ends = entries.flatMap(({ phase, claims, changed }) =>
@@ -30,10 +33,10 @@ export interface RequesterStatusSource {
 }
 
 /** Reports why the machine is idle although it has live consents. */
-export function explainMissingWork(
+export function explainWhyNoTasks(
   entries: readonly ConsentEntry[],
   requesters: RequesterStatusSource,
-): Report {
+): ReportedReason {
   const consents = entries
     .filter(({ live }) => live)
     .map(({ manifest: { requester }, terms }) => ({

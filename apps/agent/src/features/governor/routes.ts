@@ -1,11 +1,11 @@
 import type { PauseRequest, RulesRequest, rulesRoutes, workRoutes } from '@askee/client'
 import type { Clock, Timestamp } from '@askee/core'
-import { type Rules, readRules } from '@askee/governor/rules'
+import { parseRulesFile, type Rules } from '@askee/governor/rules'
 import type { Handlers } from '../../http/register-routes.ts'
 import type { ActivityRecorder } from './activity.ts'
 import type { GovernorService } from './service.ts'
 
-export interface WorkRouteComponents {
+export interface GovernorRouteComponents {
   readonly governorService: GovernorService
   readonly activity: Pick<ActivityRecorder, 'view'>
   readonly clock: Clock
@@ -14,11 +14,11 @@ export interface WorkRouteComponents {
 /** The local hour at which a pause until "tomorrow" ends. */
 const MORNING_HOUR = 6
 
-export function workHandlers({
+export function governorHandlers({
   governorService,
   activity,
   clock,
-}: WorkRouteComponents): Handlers<typeof workRoutes & typeof rulesRoutes> {
+}: GovernorRouteComponents): Handlers<typeof workRoutes & typeof rulesRoutes> {
   return {
     state: () => governorService.state(),
     activity: () => activity.view(),
@@ -53,7 +53,7 @@ export function workHandlers({
 }
 
 function rulesOf(request: RulesRequest): Rules {
-  return 'rules' in request ? request.rules : readRules(request.text)
+  return 'rules' in request ? request.rules : parseRulesFile(request.text)
 }
 
 function endOf(request: PauseRequest, now: Timestamp): Timestamp | null {

@@ -5,7 +5,7 @@ import { evaluateRules, type ObservedSignals, observeSignals, type RuleEvaluatio
 import {
   DEFAULT_RULES,
   isWithinHours,
-  nextTransition,
+  nextWorkingHoursBoundary,
   type Rules,
   rulesSchema,
   UNATTENDED_RULES,
@@ -119,7 +119,8 @@ export function createRulesService(
       file.write(next)
     },
     forecast: () => forecastWork(rules(), history.past(), clock.now()),
-    nextAllowedTime: (at) => (isWithinHours(rules().hours, at) ? at : nextTransition(rules().hours, at)),
+    nextAllowedTime: (at) =>
+      isWithinHours(rules().hours, at) ? at : nextWorkingHoursBoundary(rules().hours, at),
     recordInput(at) {
       lastDetectedInput = at
       evaluate({ ...signals, at: clock.now(), input: at })

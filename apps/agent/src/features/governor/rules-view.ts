@@ -1,13 +1,18 @@
 import type { ForecastView, RulesView } from '@askee/client'
 import type { Milliseconds, Timestamp } from '@askee/core'
-import { allowedTime, HISTORY_INTERVAL_MS, type ReplayInterval, replaySignalHistory } from '@askee/governor'
 import {
-  findContradictions,
+  HISTORY_INTERVAL_MS,
+  type ReplayInterval,
+  replaySignalHistory,
+  totalAllowedWorkTime,
+} from '@askee/governor'
+import {
+  findRuleWarnings,
+  formatRulesFile,
   isWithinHours,
-  nextTransition,
+  nextWorkingHoursBoundary,
   type Rules,
   type Span,
-  writeRules,
 } from '@askee/governor/rules'
 import type { Signals } from '@askee/profile'
 
@@ -29,19 +34,19 @@ export function rulesView(
 ): RulesView {
   const last = past.at(-1)?.at ?? 0
   const week = past.filter(({ at }) => at > last - WEEK)
-  const allowed = allowedTime(replaySignalHistory(week, rules))
+  const allowed = totalAllowedWorkTime(replaySignalHistory(week, rules))
   const recorded = week.length * HISTORY_INTERVAL_MS
   const temperatures = week
     .flatMap(({ temperature }) => (temperature === null ? [] : [temperature]))
     .sort((a, b) => a - b)
-  const contradictions = findContradictions(rules, {
+  const contradictions = findRuleWarnings(rules, {
     temperature: temperatures[Math.floor(temperatures.length / 2)] ?? null,
     worked: recorded < MIN_HISTORY ? null : allowed / 60_000,
     seesPrograms,
   })
   return {
     rules,
-    text: writeRules(rules),
+    text: formatRulesFile(rules),
     origin,
     contradictions: [...contradictions],
     // Less than an hour of history is too little to judge any rules.
@@ -77,7 +82,7 @@ function shiftByWeek(signals: Signals): Signals {
 }
 
 function hoursOnly(hours: readonly Span[], from: Timestamp, end: Timestamp): ReplayInterval[] {
-  const to = Math.min(end, nextTransition(hours, from) ?? end)
+  const to = Math.min(end, nextWorkingHoursBoundary(hours, from) ?? end)
   const stretch = { from, to, reasons: isWithinHours(hours, from) ? [] : ['rules/hours'] }
   return to >= end ? [stretch] : [stretch, ...hoursOnly(hours, to, end)]
 }

@@ -10,11 +10,11 @@ import {
   nextBackoffPercent,
   PRESSURE_THRESHOLDS,
   type Pressure,
-  type Report,
+  type ReportedReason,
   type UserOverride,
 } from '@askee/governor'
 import type { Libp2pMesh } from '@askee/network'
-import { memoryPressure } from '@askee/profile'
+import { readMemoryPressure } from '@askee/profile'
 import { z } from 'zod'
 import type { AgentContext } from '../../runtime/context.ts'
 import type { AgentStores } from '../../runtime/stores.ts'
@@ -24,7 +24,7 @@ import { calculateSlotCount, usableMemoryBytes } from '../compute/slots.ts'
 import {
   createIdleReason,
   explainMissingConsent,
-  explainMissingWork,
+  explainWhyNoTasks,
   type RequesterStatusSource,
 } from './idle-reasons.ts'
 import { createRulesService, type RulesService } from './rules-service.ts'
@@ -99,8 +99,8 @@ export function createGovernorService(
     },
   })
 
-  let tooHot: readonly Report[] = []
-  let underPressure: readonly Report[] = []
+  let tooHot: readonly ReportedReason[] = []
+  let underPressure: readonly ReportedReason[] = []
   /** The percentage of all CPUs that the rules allow. While the system is overloaded, tasks get only `backOffPercent` of that. */
   let allowed = 100
   let backOffPercent = 100
@@ -117,7 +117,7 @@ export function createGovernorService(
       worker.setSlots(calculateSlotCount(percent, availableParallelism(), usableMemoryBytes(), taskBytes()))
     }
   }
-  const safetyReports = (): readonly Report[] => [
+  const safetyReports = (): readonly ReportedReason[] => [
     ...(watch.standing.alarms().length > 0 ? [createIdleReason('safety/log-held')] : []),
     ...tooHot,
     ...underPressure,
@@ -136,7 +136,7 @@ export function createGovernorService(
   const onPressure = (late: number): void => {
     // Pressure while all tasks are frozen has another cause.
     if (governor.verdict().admitted === 'frozen') return
-    const pressure = { late, memory: memoryPressure() }
+    const pressure = { late, memory: readMemoryPressure() }
     backOffPercent = nextBackoffPercent(backOffPercent, pressure)
     underPressure = pressureReports(pressure, clock.now() + PRESSURE_REPORT_MS)
     applyLimits()
@@ -170,7 +170,7 @@ export function createGovernorService(
       hasUncovered: (requester) => worker.hasUncovered(requester),
       reputation: requesterReputation,
     }
-    governor.report('work', [explainMissingWork(entries, requesters)])
+    governor.report('work', [explainWhyNoTasks(entries, requesters)])
     governor.run(leases.length)
     const { admitted: _, reasons, next, ...verdict } = governor.verdict()
     return {
@@ -244,7 +244,7 @@ export function createGovernorService(
 }
 
 /** Returns a report for each measure of system overload that exceeds its threshold. Work continues at a lower CPU share. */
-function pressureReports(pressure: Pressure, until: Timestamp): readonly Report[] {
+function pressureReports(pressure: Pressure, until: Timestamp): readonly ReportedReason[] {
   return exceededPressures(pressure).map((key) => ({
     code: `safety/felt-${key}`,
     until,

@@ -1,6 +1,6 @@
 import { errorText, type Milliseconds } from '@askee/core'
 import { openStateFile } from '@askee/data-directory'
-import { endOfHistoryInterval, HISTORY_RETENTION_MS, worstSignals } from '@askee/governor'
+import { endOfHistoryInterval, HISTORY_RETENTION_MS, mergeWorstSignals } from '@askee/governor'
 import type { Signals } from '@askee/profile'
 import { z } from 'zod'
 import type { AgentContext } from '../../runtime/context.ts'
@@ -58,7 +58,7 @@ export function createSignalHistory(base: AgentContext): SignalHistory {
         current = undefined
         isSaved = false
       }
-      current = { ...worstSignals(current, signals), at }
+      current = { ...mergeWorstSignals(current, signals), at }
     },
     past: () => past,
     start() {

@@ -11,7 +11,7 @@ import {
   refuseInvitation,
 } from '@askee/discovery'
 import type { Identity } from '@askee/keys'
-import { disconnectSignal } from '../../http/disconnect-signal.ts'
+import { createDisconnectSignal } from '../../http/disconnect-signal.ts'
 import type { Handlers } from '../../http/register-routes.ts'
 import { consentView } from '../../http/views.ts'
 import { signOwnManifest } from '../consents/terms.ts'
@@ -38,7 +38,7 @@ export function invitationHandlers(components: InvitationRouteComponents): Handl
     },
     invitations: () => invitations.own().map(invitationView),
     join: async ({ body }, reply) => {
-      const signal = disconnectSignal(reply)
+      const signal = createDisconnectSignal(reply)
       const { link } = body
       const found = isDomainLike(link) ? await domains.invitation(link, signal) : { link, peers: [] }
       const { manifest, peers } = await invitations.open(found.link, signal)

@@ -1,6 +1,6 @@
 import { Readable } from 'node:stream'
 import type { jobRoutes } from '@askee/client'
-import { disconnectSignal } from '../../http/disconnect-signal.ts'
+import { createDisconnectSignal } from '../../http/disconnect-signal.ts'
 import type { Handlers } from '../../http/register-routes.ts'
 import type { JobService } from './service.ts'
 
@@ -18,7 +18,7 @@ export function jobHandlers({ jobs }: JobRouteComponents): Handlers<typeof jobRo
       await jobs.get(params.id).addFile(query.role, query.path, body ?? Readable.from([]))
     },
     clearJobFiles: async ({ params, body }) => void (await jobs.get(params.id).clear(body.role)),
-    tryJob: ({ params, body }, reply) => jobs.get(params.id).try(body.args, disconnectSignal(reply)),
+    tryJob: ({ params, body }, reply) => jobs.get(params.id).try(body.args, createDisconnectSignal(reply)),
     startJob: async ({ params, body }) => void (await jobs.get(params.id).start(body)),
     stopJob: async ({ params }) => void (await jobs.get(params.id).stop()),
     deleteJob: async ({ params }) => void (await jobs.delete(params.id)),

@@ -80,7 +80,7 @@ export function keyHandlers(components: KeyRouteComponents): Handlers<typeof key
     },
     certificateRequest: async ({ body }) => {
       // Loaded on demand, because most nodes use no certificate authority.
-      const { requestCertificate } = await import('@askee/keys/authority')
+      const { createCertificateRequest: requestCertificate } = await import('@askee/keys/authority')
       const now = components.clock.now()
       const request = requestCertificate(identity, { ...body, now })
       return { request: Buffer.from(request).toString('base64') }

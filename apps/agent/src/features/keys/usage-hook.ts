@@ -15,7 +15,7 @@ const KEY_USING_ROUTES: Readonly<Record<string, string>> = {
 }
 
 /** Installs a server hook that tells the key usage monitor about each successful request that used the user's keys. */
-export function reportKeyUsage(
+export function installKeyUsageHook(
   server: FastifyInstance,
   { keyUsage }: { readonly keyUsage: KeyUsageMonitor },
 ): void {

@@ -37,15 +37,27 @@ const stateSchema = z.strictObject({
   most: z.number(),
   alarms: z.array(z.strictObject({ at: z.number(), text: z.string() })),
 })
-export type KeyUsage = z.output<typeof stateSchema>
-export const EMPTY_KEY_USAGE: KeyUsage = { there: 0, away: 0, hour: 0, count: 0, most: 0, alarms: [] }
+export type KeyUsageStatistics = z.output<typeof stateSchema>
+export const EMPTY_KEY_USAGE: KeyUsageStatistics = {
+  there: 0,
+  away: 0,
+  hour: 0,
+  count: 0,
+  most: 0,
+  alarms: [],
+}
 
 /**
  * Returns the statistics with one more use of the user's keys, and with a new alarm if that use is unusual.
  * @param use a description such as "a consent was given"
  * @param input the time of the last user input
  */
-export function recordKeyUse(known: KeyUsage, use: string, at: Timestamp, input: Signals['input']): KeyUsage {
+export function addKeyUse(
+  known: KeyUsageStatistics,
+  use: string,
+  at: Timestamp,
+  input: Signals['input'],
+): KeyUsageStatistics {
   const hour = Math.floor(at / HOUR)
   const isSame = hour === known.hour
   const peak = isSame ? known.most : Math.max(known.most, known.count)
@@ -91,7 +103,7 @@ export function openKeyUsageMonitor(
   return {
     used(use) {
       const before = known.alarms
-      known = recordKeyUse(known, use, clock.now(), input())
+      known = addKeyUse(known, use, clock.now(), input())
       try {
         file.write(known)
       } catch (error) {

@@ -3,7 +3,7 @@ import type { nodeRoutes } from '@askee/client'
 import type { PersonalityService } from '@askee/personality/node'
 import type { Handlers } from '../../http/register-routes.ts'
 import type { BehaviorRouteComponents } from '../behavior/routes.ts'
-import { backupSummary, type NodeRouteComponents } from '../node/routes.ts'
+import { type NodeRouteComponents, summarizeBackups } from '../node/routes.ts'
 import type { PersonalityRouteComponents } from '../personality/routes.ts'
 
 export interface MetricsRouteComponents
@@ -96,7 +96,7 @@ function metricsOf(components: MetricsRouteComponents): readonly Metric[] {
       ]),
     },
     ...personalityMetrics(components.personality),
-    ...backupMetrics(backupSummary(components.backups)),
+    ...backupMetrics(summarizeBackups(components.backups)),
     one(
       'askee_key_alarms',
       'gauge',
@@ -153,7 +153,7 @@ function personalityMetrics(personality: PersonalityService): readonly Metric[] 
 }
 
 /** Empty if there is no backup target. */
-function backupMetrics({ places, newest, alarms }: ReturnType<typeof backupSummary>): readonly Metric[] {
+function backupMetrics({ places, newest, alarms }: ReturnType<typeof summarizeBackups>): readonly Metric[] {
   if (places === 0) return []
   const gauge = (name: string, help: string, value: number): Metric => ({
     name: `askee_backup_${name}`,

@@ -1,10 +1,10 @@
 import { campaignTopicRules } from '@askee/compute'
-import { consentTopics } from '@askee/consent'
-import { keyTopics } from '@askee/keys'
+import { createConsentTopicRules } from '@askee/consent'
+import { createKeyTopicRules } from '@askee/keys'
 import { type Libp2pMesh, proxyFromEnvironment } from '@askee/network'
 import type { Router } from '@askee/routing'
 import { createFileCipher } from '@askee/store'
-import { type ProofTopicComponents, proofTopics, reportTopics } from '@askee/trust'
+import { createProofTopicRules, createReportTopicRules, type ProofTopicComponents } from '@askee/trust'
 import type { AgentContext } from '../../runtime/context.ts'
 import type { AgentStores } from '../../runtime/stores.ts'
 import type { BlockServingPolicy } from './block-access.ts'
@@ -39,10 +39,10 @@ export function createAgentMesh(
       memory: { directory: paths.peers, sealing: createFileCipher(random, sealing.key, 'peers') },
       topics: new Map([
         ...campaignTopicRules(clock),
-        ...consentTopics(clock),
-        ...keyTopics(clock),
-        ...proofTopics(proofs),
-        ...reportTopics(clock),
+        ...createConsentTopicRules(clock),
+        ...createKeyTopicRules(clock),
+        ...createProofTopicRules(proofs),
+        ...createReportTopicRules(clock),
       ]),
       mayFetch: blockAccess.mayFetch,
       paceServing: blockAccess.paceServing,

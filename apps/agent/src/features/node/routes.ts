@@ -9,7 +9,7 @@ import type { Executor } from '@askee/sandbox'
 import type { Handlers } from '../../http/register-routes.ts'
 import { campaignSummary, consentSummary, executorView, toDecimalStrings } from '../../http/views.ts'
 import type { AuditService } from '../audit/service.ts'
-import { auditHealthView } from '../audit/views.ts'
+import { toAuditHealthView } from '../audit/views.ts'
 import type { GovernorService } from '../governor/service.ts'
 import { deviceKeyView } from '../keys/routes.ts'
 import type { KeyUsageMonitor } from '../keys/usage-monitor.ts'
@@ -38,7 +38,7 @@ export interface NodeRouteComponents {
 }
 
 /** The number of backup targets, the time of the newest backup, and the alarms. */
-export function backupSummary(backups: Pick<BackupService, 'view'>): NonNullable<StatusView['backups']> {
+export function summarizeBackups(backups: Pick<BackupService, 'view'>): NonNullable<StatusView['backups']> {
   const { places, alarms } = backups.view()
   const times = places.flatMap(({ last }) => (last === null ? [] : [last.at]))
   return { places: places.length, newest: times.length === 0 ? null : Math.max(...times), alarms }
@@ -73,11 +73,11 @@ export function nodeHandlers(
           worked: Object.fromEntries(worked),
         },
         storage: { bytes: components.blocks.size(), maxBytes: components.storageBytes },
-        backups: backupSummary(components.backups),
+        backups: summarizeBackups(components.backups),
         keyAlarms: components.keyUsage.alarms(),
         consents: await consentSummary(components.consents.list(), components.worker),
         campaigns: campaignSummary(components.requester.list()),
-        audit: auditHealthView(components.audit.log, components.audit.watch),
+        audit: toAuditHealthView(components.audit.log, components.audit.watch),
       }
     },
     dial: async ({ body }) => ({

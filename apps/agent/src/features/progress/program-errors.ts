@@ -1,7 +1,7 @@
 import type { CampaignProgressView } from '@askee/client'
 import type { Requester } from '@askee/compute'
 import { BoundedMap, type CampaignId, type Digest, errorCode } from '@askee/core'
-import { readOutput } from '@askee/wasi'
+import { decodeProgramOutput } from '@askee/wasi'
 
 /** How many bytes of task output one search for failed programs may read. A small output is counted as `MIN_OUTPUT_BYTES`. */
 const BUDGET_BYTES = 64 * 1024 * 1024
@@ -53,7 +53,7 @@ export class ProgramErrorFinder {
 
 function endingOf(output: Uint8Array): { exitCode: number | null; stderr: string } {
   try {
-    const { exitCode, stderr } = readOutput(output)
+    const { exitCode, stderr } = decodeProgramOutput(output)
     return { exitCode, stderr: new TextDecoder().decode(stderr.subarray(-MAX_STDERR_BYTES)) }
   } catch (error) {
     if (errorCode(error) === 'wasi/output') return { exitCode: null, stderr: '' }

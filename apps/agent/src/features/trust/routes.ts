@@ -11,7 +11,7 @@ export interface TrustRouteComponents {
   readonly routes: Pick<Router, 'placeOf'>
 }
 
-export function trustHandlers({
+export function createTrustHandlers({
   trust,
   requester,
   routes,

@@ -3,7 +3,7 @@ import { openDatabase } from '@askee/store'
 import {
   createTrustStore,
   type ProofExchange,
-  type ProofKinds,
+  type ProofVerifiers,
   type ReportExchange,
   TRUST_MIGRATIONS,
   type TrustStore,
@@ -24,7 +24,7 @@ export function openTrustStore({ paths, secrets, clock, timers, logger, opened }
 }
 
 /** The verifiers for each kind of proof that a node contradicted itself. */
-export const PROOF_VERIFIERS: ProofKinds = {
+export const PROOF_VERIFIERS: ProofVerifiers = {
   'broken-commitment': verifyBrokenCommitment,
   'two-reports': verifyConflictingReports,
 }

@@ -6,7 +6,7 @@ export interface UpdateRouteComponents {
   readonly releases: UpdateService
 }
 
-export function updateHandlers({ releases }: UpdateRouteComponents): Handlers<typeof updateRoutes> {
+export function createUpdateHandlers({ releases }: UpdateRouteComponents): Handlers<typeof updateRoutes> {
   return {
     updates: () => releases.view(),
     lookForUpdates: ({ body }) => {

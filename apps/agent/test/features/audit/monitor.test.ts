@@ -48,7 +48,9 @@ async function nodeOn(network: ReturnType<typeof createMemoryMeshNetwork>) {
   const vault = await createVault({ ...parts, database, deviceKey: PLAIN })
   const log = createAuditLog({ ...parts, database, vault }, { subjectKey: new Uint8Array(32) })
   const identity = createIdentity(systemRandom)
-  const { registry: consents, volunteer: owner } = testRegistry(identity.id, { database: consentsDatabase })
+  const { registry: consents, volunteer: owner } = testRegistry(identity.id, {
+    database: consentsDatabase,
+  })
   const mesh = network.node(identity.id, { topics: new Map() })
   const databases = { database, witnessDatabase, consentsDatabase }
   const open = () => createAuditMonitor({ ...parts, ...databases, log, consents, identity, owner, mesh })

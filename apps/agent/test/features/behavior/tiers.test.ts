@@ -10,7 +10,7 @@ import {
   EMPTY_MODULE,
   honestTask,
 } from '../../../../../packages/compute/test/support/function-executor.ts'
-import { createTestGatedWork } from '../../../../../packages/compute/test/support/gated.ts'
+import { createConsentCheckedOperations } from '../../../../../packages/compute/test/support/gated.ts'
 import { applyIsolationTiers } from '../../../src/features/behavior/tiers.ts'
 
 const HOUR = 3_600_000
@@ -38,7 +38,7 @@ async function setUp() {
     return honestTask(request)
   })
   const mesh = createMemoryMeshNetwork().node(self, { topics: new Map() })
-  const gated = createTestGatedWork({ mesh, executor, ...gate })
+  const gated = createConsentCheckedOperations({ mesh, executor, ...gate })
   /** Whether another task may reuse the process of a task with this memory limit. */
   const mayFollow = async (memoryBytes = MIB): Promise<boolean> => {
     const manifest = {

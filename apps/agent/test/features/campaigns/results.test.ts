@@ -1,7 +1,7 @@
 import fastify from 'fastify'
 import { afterAll, expect, it } from 'vitest'
 import { Cluster, createCampaignSpec } from '../../../../../packages/compute/test/support/cluster.ts'
-import { streamResultsReply } from '../../../src/features/campaigns/results.ts'
+import { sendResultStream } from '../../../src/features/campaigns/results.ts'
 import { registerRoutes } from '../../../src/http/register-routes.ts'
 
 const cluster = new Cluster()
@@ -18,7 +18,7 @@ it('CMP-9 does not duplicate a result that is accepted while the stream of resul
     return overview(campaign)
   }
   const server = fastify()
-  registerRoutes(server, { results: (_, reply) => streamResultsReply(reply, requester, id) })
+  registerRoutes(server, { results: (_, reply) => sendResultStream(reply, requester, id) })
   const { body } = await server.inject({ method: 'GET', url: `/v1/campaigns/${id}/results` })
   await server.close()
   const events = body.split('\n').flatMap((line) => (line === '' ? [] : [JSON.parse(line)]))

@@ -2,7 +2,7 @@ import { type ControlClient, createControlClient, type InviteRequest } from '@as
 import { type ConsentEntry, textDigest, verifyConsentManifest } from '@askee/consent'
 import { beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { toConsentTerms } from '../../../src/features/consents/terms.ts'
-import { explainMissingWork } from '../../../src/features/governor/idle-reasons.ts'
+import { explainWhyNoTasks } from '../../../src/features/governor/idle-reasons.ts'
 import type { Agent } from '../../../src/index.ts'
 import { createVolunteerFixture, TEST_PURPOSE } from '../../support/volunteering.ts'
 
@@ -130,7 +130,7 @@ describe('the reported reason for being idle', () => {
         terms: toConsentTerms({ ...ownTerms({ minReputation }), data: [] }),
       })) as ConsentEntry[]
       const requesters = { isConnected: () => true, hasUncovered: () => false, reputation: () => reputation }
-      expect(explainMissingWork(entries, requesters)).toMatchObject(reason)
+      expect(explainWhyNoTasks(entries, requesters)).toMatchObject(reason)
     },
   )
 

@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { createControlClient, inviteSchema } from '@askee/client'
+import { createControlClient, invitationRequestSchema } from '@askee/client'
 import { signConsentManifest } from '@askee/consent'
 import { silentLogger, systemRandom, toHex } from '@askee/core'
 import { createIdentity } from '@askee/keys'
@@ -17,7 +17,7 @@ import {
 } from '../../../../../packages/fleet/src/folder.ts'
 import { runAskeeInReusedProcess } from '../../../../../test/e2e/askee.ts'
 import { toConsentTerms } from '../../../src/features/consents/terms.ts'
-import { type FleetService, serveFleet } from '../../../src/features/fleet/index.ts'
+import { type RunningFleetServer, serveFleet } from '../../../src/features/fleet/index.ts'
 import { type Agent, DEFAULT_AGENT_INIT, startAgent } from '../../../src/index.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'askee-membership-'))
@@ -27,7 +27,10 @@ const operator = { directory, deviceKey: { provider: 'software' } } as const
 
 function invitationLink(): string {
   const researcher = createIdentity(systemRandom)
-  const { validForMs, ...terms } = inviteSchema.parse({ purpose: 'primes', kinds: ['scientific-compute'] })
+  const { validForMs, ...terms } = invitationRequestSchema.parse({
+    purpose: 'primes',
+    kinds: ['scientific-compute'],
+  })
   const id = toHex(systemRandom.bytes(16))
   const asked = {
     id,
@@ -40,7 +43,7 @@ function invitationLink(): string {
 }
 
 describe('a machine of a fleet', () => {
-  let service: FleetService
+  let service: RunningFleetServer
   let agent: Agent
   const client = () => createControlClient(agent.socket)
   const start = async (): Promise<void> => {

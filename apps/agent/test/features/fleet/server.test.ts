@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { silentLogger, systemRandom } from '@askee/core'
 import { createIdentity } from '@askee/keys'
-import { requestCertificate } from '@askee/keys/authority'
+import { createCertificateRequest } from '@askee/keys/authority'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { callFleetServer } from '../../../../../packages/fleet/src/connection.ts'
 import {
@@ -22,14 +22,14 @@ import {
   publishPolicy,
   removeMachine,
 } from '../../../../../packages/fleet/src/folder.ts'
-import { type FleetService, serveFleet } from '../../../src/features/fleet/index.ts'
+import { type RunningFleetServer, serveFleet } from '../../../src/features/fleet/index.ts'
 
 const report = { host: 'lab-1', version: '0.1.0', state: 'waiting', reason: null, problems: [], policy: 0 }
 
 describe('the fleet server', () => {
   const directory = mkdtempSync(join(tmpdir(), 'askee-fleet-'))
   const init = { directory, deviceKey: { provider: 'software' } } as const
-  let service: FleetService
+  let service: RunningFleetServer
   beforeAll(async () => {
     await initFleet({ ...init, name: 'University', at: 'fleet.example.org:7443' })
     service = await serveFleet({ ...init, host: '127.0.0.1', port: 0 }, silentLogger)
@@ -42,7 +42,11 @@ describe('the fleet server', () => {
   const machine = (identity = createIdentity(systemRandom)) => {
     const to = { at: `127.0.0.1:${service.port}`, service: openFleet(directory).service, identity }
     const certificate = async (secret?: Uint8Array, service = to.service): Promise<string> => {
-      const request = requestCertificate(identity, { capabilities: ['compute'], hours: 72, now: Date.now() })
+      const request = createCertificateRequest(identity, {
+        capabilities: ['compute'],
+        hours: 72,
+        now: Date.now(),
+      })
       const body = {
         request: Buffer.from(request).toString('base64'),
         ...(secret && { secret: Buffer.from(secret).toString('hex') }),

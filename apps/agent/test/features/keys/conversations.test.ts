@@ -18,8 +18,8 @@ import {
 import { createMemoryBlockStore, eventually, overrideMethods } from '@askee/core/testing'
 import {
   createIdentity,
+  createKeyTopicRules,
   type Identity,
-  keyTopics,
   openKeyStore,
   openSoftwareDeviceKey,
   signAlert,
@@ -60,7 +60,7 @@ interface Node {
 async function node(owner: Identity, first?: Node): Promise<Node> {
   const identity = createIdentity(random)
   const parts = { identity, clock: systemClock, timers: systemTimers, random, logger: silentLogger }
-  const topics = keyTopics(systemClock)
+  const topics = createKeyTopicRules(systemClock)
   const libp2p = createLibp2pMesh(
     { ...parts, blocks: createMemoryBlockStore() },
     {

@@ -5,8 +5,8 @@ import { type AuditEvent, systemRandom as random, silentLogger } from '@askee/co
 import { createMemoryMeshNetwork, eventually, VirtualTime } from '@askee/core/testing'
 import {
   createIdentity,
+  createKeyTopicRules,
   type KeyStore,
-  keyTopics,
   openKeyStore,
   openSoftwareDeviceKey,
   ROTATING_KEY_USES,
@@ -31,7 +31,7 @@ async function setting() {
   await time.advance(1_000_000)
   const identity = createIdentity(random)
   const mesh = createMemoryMeshNetwork({ timers: time, clock: time }).node(identity.id, {
-    topics: keyTopics(time),
+    topics: createKeyTopicRules(time),
   })
   await mesh.start()
   const store = await keyStore()

@@ -17,7 +17,7 @@ import { createVault, openDatabase } from '@askee/store'
 import { afterAll, describe, expect, it, vi } from 'vitest'
 import {
   acceptRestoredData,
-  type DatabaseFinding,
+  type DatabaseMismatch,
 } from '../../../../../packages/recovery/src/node/accept-restored.ts'
 
 /** Called after each rename, which is how the store commits a complete file. */
@@ -74,7 +74,7 @@ async function logOf(paths: AgentPaths) {
   return entries
 }
 
-function accept(paths: AgentPaths, answer: boolean | ((found: readonly DatabaseFinding[]) => void)) {
+function accept(paths: AgentPaths, answer: boolean | ((found: readonly DatabaseMismatch[]) => void)) {
   return acceptRestoredData({
     dataDirectory: paths.directory,
     deviceKey: software,

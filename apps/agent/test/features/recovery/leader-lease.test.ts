@@ -5,16 +5,16 @@ import { join } from 'node:path'
 import { utf8 } from '@askee/core'
 import type { Closable } from '@askee/data-directory'
 import { agentPaths, RECOVERY_KEY_SECRET } from '@askee/data-directory'
-import { createBackupCipher, findAppointment, folderTarget } from '@askee/recovery'
+import { createBackupCipher, findAppointment, openFolderTarget } from '@askee/recovery'
 import { afterAll, beforeAll, expect, it, vi } from 'vitest'
 import { createStallFreeTime } from '../../../../../packages/core/test/stall-free-time.ts'
 import {
-  backupStateFile,
   initialBackupState,
   initialTargetState,
+  openBackupStateFile,
 } from '../../../../../packages/recovery/src/node/backup-state.ts'
 import { openLeaderLease } from '../../../../../packages/recovery/src/node/leader-lease.ts'
-import { leaseFile } from '../../../../../packages/recovery/src/node/lease-file.ts'
+import { openLeaseFile } from '../../../../../packages/recovery/src/node/lease-file.ts'
 import { DEFAULT_AGENT_INIT } from '../../../src/index.ts'
 import { openAgentContext } from '../../../src/runtime/context.ts'
 import { systemEnvironment } from '../../../src/runtime/environment.ts'
@@ -53,7 +53,7 @@ async function openLease(name: string) {
     agentPaths(dataDirectory),
     opened,
   )
-  const file = backupStateFile(base)
+  const file = openBackupStateFile(base)
   const since = base.clock.now()
   if (file.read() === undefined)
     file.write({ ...initialBackupState(base.random, since), places: [initialTargetState(place, since)] })
@@ -63,12 +63,12 @@ async function openLease(name: string) {
   const sign = (): number => leaderLease.identity.sign(utf8('anything')).byteLength
   const key = await base.secrets.keyStore.identity(RECOVERY_KEY_SECRET)
   const found = (at = place) =>
-    findAppointment([folderTarget(at, key.id)], createBackupCipher(key, base.random))
+    findAppointment([openFolderTarget(at, key.id)], createBackupCipher(key, base.random))
   // The backup state always exists before a standby is appointed.
   for (const at of [place, second]) mkdirSync(join(at, `askee-${key.id}`), { recursive: true })
   /** Simulates a reboot, which invalidates the last lease renewal. */
-  const restart = () => leaseFile(base).write({ appointment, renewed: null, isOver: false })
-  return { leaderLease, sign, end, found, restart, folder: folderTarget(place, key.id) }
+  const restart = () => openLeaseFile(base).write({ appointment, renewed: null, isOver: false })
+  return { leaderLease, sign, end, found, restart, folder: openFolderTarget(place, key.id) }
 }
 
 /** Resolves once the agent is waiting for the user to confirm that no standby is running. */

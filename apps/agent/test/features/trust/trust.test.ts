@@ -6,7 +6,7 @@ import { type CampaignId, decode, encode, type Fuel, systemRandom } from '@askee
 import { overrideMethods } from '@askee/core/testing'
 import { openSecrets } from '@askee/data-directory'
 import type { Executor } from '@askee/sandbox'
-import { noEvidence } from '@askee/trust'
+import { createEmptyEvidence } from '@askee/trust'
 import { describe, expect, it } from 'vitest'
 import { createNullExecutor, EMPTY_MODULE } from '../../../../../packages/compute/bench/coordination.ts'
 import { signReceipts } from '../../../../../packages/compute/src/protocol/documents.ts'
@@ -135,7 +135,7 @@ describe("a requester's trust in its volunteers", () => {
     // A requester that publishes conflicting reports gets no more help either.
     const { node: identity, deviceKey } = await secretsOf('betrayed')
     deviceKey.close()
-    const evidence = noEvidence(Date.now())
+    const evidence = createEmptyEvidence(Date.now())
     const reports = [[], [{ node: later.node, evidence }]].map((seen) =>
       signReport(identity, evidence.at, seen),
     )

@@ -6,7 +6,7 @@ import { makeCommandsPasteable } from '../../terminal/hints.ts'
 import { escapeText, printData, printJson, printNote } from '../../terminal/output.ts'
 import { formatTable } from '../../terminal/table.ts'
 import { type AgentOptions, addAgentOptions } from '../consent/options.ts'
-import { collectRepeated, controlClient, integerParser } from '../options.ts'
+import { collectOptionValues, controlClient, integerParser } from '../options.ts'
 
 type RegionName = 'EU' | 'US' | 'other'
 
@@ -18,7 +18,12 @@ const regionOption = (): Option =>
 export function complianceCommand(): Command {
   return addAgentOptions(new Command('compliance'))
     .description('list violations of GDPR, HIPAA or SOC 2 rules in the log; exit code 1 if there are any')
-    .option('--profile <name>', 'gdpr, hipaa or soc2; may be repeated (default: all)', collectRepeated, [])
+    .option(
+      '--profile <name>',
+      'gdpr, hipaa or soc2; may be repeated (default: all)',
+      collectOptionValues,
+      [],
+    )
     .addOption(regionOption())
     .action(async (options: AgentOptions & { profile: string[]; region: RegionName }) => {
       const { profile: profiles, region } = options

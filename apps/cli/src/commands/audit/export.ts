@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto'
 import { type FileHandle, open, rm, stat } from 'node:fs/promises'
 import type { VerifiedExport } from '@askee/audit'
 import type { ControlClient } from '@askee/client'
-import { AskeeError, errorCode, fileError, fileErrorReason, type NodeId, shellQuote } from '@askee/core'
+import { AskeeError, errorCode, fileErrorReason, type NodeId, shellQuote, toFileError } from '@askee/core'
 import { Command } from 'commander'
 import { usageError } from '../../exit.ts'
 import { withNpxPrefix } from '../../terminal/hints.ts'
@@ -58,7 +58,7 @@ export function exportCommand(): Command {
         await handle.sync()
       } catch (error) {
         await rm(path, { force: true })
-        throw fileError(error, path) ?? error
+        throw toFileError(error, path) ?? error
       } finally {
         await handle.close()
       }

@@ -8,14 +8,14 @@ import {
   releaseHoldCommand,
 } from './compliance.ts'
 import { exportCommand, verifyExportCommand } from './export.ts'
-import { logCommand } from './log.ts'
-import { removalsCommand } from './removals.ts'
+import { auditLogCommand } from './log.ts'
+import { auditRemovalsCommand } from './removals.ts'
 import { proveEntryCommand, verifyCommand } from './verify.ts'
 
 export function auditCommand(): Command {
   const audit = new Command('audit').description('read, verify and export the audit log of this node')
   for (const command of [
-    logCommand(),
+    auditLogCommand(),
     verifyCommand(),
     acceptAlarmCommand(),
     proveEntryCommand(),
@@ -23,7 +23,7 @@ export function auditCommand(): Command {
     verifyExportCommand(),
     complianceCommand(),
     purgeCommand(),
-    removalsCommand(),
+    auditRemovalsCommand(),
     legalHoldCommand(),
     releaseHoldCommand(),
     eraseCommand(),

@@ -5,7 +5,7 @@ import { formatTable } from '../../terminal/table.ts'
 import { type AgentOptions, addAgentOptions } from '../consent/options.ts'
 import { controlClient, integerParser } from '../options.ts'
 
-export function logCommand(): Command {
+export function auditLogCommand(): Command {
   return addAgentOptions(new Command('log'))
     .description('show the newest entries, oldest first')
     .option('--about <subject>', 'only entries about this consent or node, by its full id')

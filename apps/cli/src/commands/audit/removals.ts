@@ -8,7 +8,7 @@ import { controlClient } from '../options.ts'
 /** Maximum length of the list of entry numbers in the table; `--json` does not truncate it. */
 const MAX_SHOWN = 60
 
-export function removalsCommand(): Command {
+export function auditRemovalsCommand(): Command {
   return addAgentOptions(new Command('removals'))
     .description(
       'list purges and erasures, each with its reason and the entry that proves it; to export that proof: askee audit export FILE --removal ENTRY',

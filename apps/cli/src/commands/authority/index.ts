@@ -3,7 +3,7 @@ import {
   initCommand,
   issueCertificateCommand,
   recoverCommand,
-  renewCommand,
+  renewIntermediateCommand,
   revocationListsCommand,
   revokeCommand,
 } from './issue.ts'
@@ -18,7 +18,7 @@ export function authorityCommand(): Command {
     issueCertificateCommand(),
     revokeCommand(),
     revocationListsCommand(),
-    renewCommand(),
+    renewIntermediateCommand(),
     recoverCommand(),
   ]
   for (const command of [...commands, verifyCommand()]) {

@@ -6,7 +6,7 @@ import { makeCommandsPasteable } from '../../terminal/hints.ts'
 import { printData, printJson, printNote } from '../../terminal/output.ts'
 import { addDeviceKeyOptions, type DeviceKeyOptions, toDeviceKeyChoice } from '../device-key.ts'
 import { readFileArgument, writeFileArgument } from '../files.ts'
-import { listParser } from '../options.ts'
+import { commaListParser } from '../options.ts'
 
 export interface AuthorityOptions extends DeviceKeyOptions {
   devicePassphraseFile?: string
@@ -61,7 +61,7 @@ export function issueCertificateCommand(): Command {
     .requiredOption(
       '--allow <capabilities>',
       `which of the requested capabilities to grant: ${NODE_CAPABILITIES.join(', ')}`,
-      listParser(NODE_CAPABILITIES),
+      commaListParser(NODE_CAPABILITIES),
     )
     .action(
       async (
@@ -118,7 +118,7 @@ export function revokeCommand(): Command {
 }
 
 /** `askee authority renew-intermediate`: replaces an intermediate certificate that expires soon or whose key was stolen. */
-export function renewCommand(): Command {
+export function renewIntermediateCommand(): Command {
   return commandWithAuthorityKeys(
     'renew-intermediate',
     "make a new intermediate, with a key of its own; needs the root's key",

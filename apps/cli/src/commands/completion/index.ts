@@ -1,6 +1,6 @@
 import { Argument, Command, Option } from 'commander'
 import { printData } from '../../terminal/output.ts'
-import { collectRepeated } from '../options.ts'
+import { collectOptionValues } from '../options.ts'
 import { COMPLETION_SCRIPTS } from './scripts.ts'
 import { suggestCompletions } from './suggest.ts'
 
@@ -17,7 +17,7 @@ export function completionCommand(program: Command): Command {
     .addArgument(new Argument('<shell>', 'your shell').choices(Object.keys(COMPLETION_SCRIPTS)))
     .addOption(new Option('--word <text>', 'print the candidates for this word instead').hideHelp())
     .addOption(
-      new Option('--before <text>', 'a word before it; repeatable').argParser(collectRepeated).hideHelp(),
+      new Option('--before <text>', 'a word before it; repeatable').argParser(collectOptionValues).hideHelp(),
     )
     .addHelpText('after', SETUP)
     .action(

@@ -1,5 +1,5 @@
 import { createInterface } from 'node:readline/promises'
-import type { Choices, ControlClient, ReviewView } from '@askee/client'
+import type { Choices, ConsentPreviewView, ControlClient } from '@askee/client'
 import { AskeeError } from '@askee/core'
 import { makeCommandsPasteable } from '../../terminal/hints.ts'
 import { escapeText, printNote } from '../../terminal/output.ts'
@@ -7,7 +7,7 @@ import { excessLimitWarnings } from './limits.ts'
 import { restrictiveTermsWarnings } from './restrictive-terms.ts'
 
 /** The consent terms that the user is asked to accept. */
-export interface ConsentPrompt extends Pick<ReviewView, 'text' | 'differences'> {
+export interface ConsentPrompt extends Pick<ConsentPreviewView, 'text' | 'differences'> {
   /** Warnings that are shown below the terms. */
   readonly notes: readonly string[]
   /** The message that is shown if the user declines. */

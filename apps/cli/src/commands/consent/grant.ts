@@ -6,12 +6,12 @@ import { usageError } from '../../exit.ts'
 import { formatCount } from '../../terminal/count.ts'
 import { escapeText, printData, printJson, printNote } from '../../terminal/output.ts'
 import { readFileArgument } from '../files.ts'
-import { collectRepeated, controlClient, decimalParser } from '../options.ts'
+import { collectOptionValues, controlClient, decimalParser } from '../options.ts'
 import { askForAgreement, buildConsentPrompt, type ConsentPrompt } from './agreement.ts'
 import {
   addConsentTermOptions,
   type ConsentTermOptions,
-  choicesFromOptions,
+  consentChoicesFromOptions,
   limitsFromOptions,
 } from './limits.ts'
 import { type AgentOptions, addAgentOptions } from './options.ts'
@@ -32,7 +32,7 @@ export function grantCommand(): Command {
     .option(
       '--purpose <text>',
       'the purpose, as the requester stated it; with a manifest: each purpose that you agree to, repeatable',
-      collectRepeated,
+      collectOptionValues,
     )
     .option('--accept-terms <hash>', 'agree without being asked: SHA-256 of the terms as printed')
     .action(grant)
@@ -45,8 +45,8 @@ export function renewCommand(): Command {
     )
     .argument('<consent>', 'its id, or a prefix of it')
     .action(async (id: string, options: AgentOptions & ConsentTermOptions) => {
-      const consent = await controlClient(options).renew(id, choicesFromOptions(options))
-      for (const note of restrictiveTermsWarnings(choicesFromOptions(options))) printNote(note)
+      const consent = await controlClient(options).renew(id, consentChoicesFromOptions(options))
+      for (const note of restrictiveTermsWarnings(consentChoicesFromOptions(options))) printNote(note)
       if (options.json === true) printJson(consent)
       else
         printData(
@@ -55,7 +55,7 @@ export function renewCommand(): Command {
     })
 }
 
-export function offerCommand(): Command {
+export function consentOfferCommand(): Command {
   return addConsentTermOptions(addAgentOptions(new Command('offer')))
     .description('sign what you ask of volunteers; they review it with askee consent grant --manifest')
     .requiredOption('--purpose <text>', 'the purpose of the work')
@@ -134,7 +134,7 @@ async function manifestReview(client: ControlClient, file: string, options: Gran
     throw explainManifestError(file, error)
   })
   const question = await buildConsentPrompt(client, id, {
-    ...choicesFromOptions(options),
+    ...consentChoicesFromOptions(options),
     ...(options.purpose === undefined ? {} : { purposes: options.purpose }),
   })
   return { ...question, grant: (textDigest) => client.agree(id, textDigest) }
@@ -165,7 +165,7 @@ export function explainManifestError(file: string, error: unknown): unknown {
 function ownTerms(
   options: ConsentTermOptions & { requester: string; purpose: readonly string[] },
 ): TermsRequest {
-  const { kinds, data } = choicesFromOptions(options)
+  const { kinds, data } = consentChoicesFromOptions(options)
   return {
     requester: options.requester,
     purpose: escapeText(options.purpose.join('; ')),

@@ -1,6 +1,6 @@
 import { Command } from 'commander'
 import { refuseCommand, resumeCommand, revokeCommand, suspendCommand } from './end.ts'
-import { grantCommand, offerCommand, renewCommand } from './grant.ts'
+import { consentOfferCommand, grantCommand, renewCommand } from './grant.ts'
 import { historyCommand, listCommand, showCommand, verifyCommand } from './show.ts'
 
 export function consentCommand(): Command {
@@ -16,7 +16,7 @@ export function consentCommand(): Command {
     resumeCommand(),
     historyCommand(),
     verifyCommand(),
-    offerCommand(),
+    consentOfferCommand(),
   ]) {
     consent.addCommand(command)
   }

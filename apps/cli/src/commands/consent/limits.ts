@@ -12,7 +12,7 @@ import {
   type TaskKind,
 } from '@askee/consent/terms'
 import { type Command, Option } from 'commander'
-import { decimalParser, integerParser, listParser, schemaNumberParser } from '../options.ts'
+import { commaListParser, decimalParser, integerParser, schemaNumberParser } from '../options.ts'
 
 /** The parsed options for a consent's terms. The numeric limits are not listed here, because `LIMITS` defines them. */
 export interface ConsentTermOptions {
@@ -33,7 +33,7 @@ function optionOf(name: LimitName): Option | null {
 /** Adds the options that limit what a consent allows; none has a default. */
 export function addConsentTermOptions(command: Command): Command {
   command
-    .option('--kinds <list>', `kinds of work: ${TASK_KINDS.join(', ')}`, listParser(TASK_KINDS))
+    .option('--kinds <list>', `kinds of work: ${TASK_KINDS.join(', ')}`, commaListParser(TASK_KINDS))
     .option(
       '--hours <hours>',
       'how long the consent lasts, counted from the grant',
@@ -47,7 +47,7 @@ export function addConsentTermOptions(command: Command): Command {
     .option(
       '--about <list>',
       `what the work is about: ${DATA_CATEGORIES.join(', ')}`,
-      listParser(DATA_CATEGORIES),
+      commaListParser(DATA_CATEGORIES),
     )
     .option('--renewals <count>', 'how often it may be renewed', integerParser(0, MAX_RENEWALS))
 }
@@ -60,7 +60,7 @@ export function limitsFromOptions(options: ConsentTermOptions): Partial<Limits> 
 }
 
 /** Returns all terms that the user set on the command line, including the limits. */
-export function choicesFromOptions(options: ConsentTermOptions): Choices {
+export function consentChoicesFromOptions(options: ConsentTermOptions): Choices {
   const { kinds, about, renewals, hours } = options
   const all = {
     kinds: kinds && [...new Set(kinds)],

@@ -1,5 +1,5 @@
 import { createInterface } from 'node:readline/promises'
-import type { AcceptedState, DatabaseFinding } from '@askee/agent'
+import type { AcceptRestoredResult, DatabaseMismatch } from '@askee/agent'
 import { AskeeError } from '@askee/core'
 import { Command } from 'commander'
 import { usageError } from '../../exit.ts'
@@ -17,7 +17,7 @@ interface AcceptOptions extends DeviceKeyOptions {
   json?: boolean
 }
 
-const FINDINGS: Readonly<Record<DatabaseFinding['finding'], string>> = {
+const FINDINGS: Readonly<Record<DatabaseMismatch['finding'], string>> = {
   older: 'is older than the version last seen here',
   unknown: 'is unknown here: there is no record of its latest version',
   missing: 'is missing; a new one will be created',
@@ -55,7 +55,7 @@ export function acceptRestoredCommand(): Command {
     })
 }
 
-function question(found: readonly DatabaseFinding[]): string {
+function question(found: readonly DatabaseMismatch[]): string {
   return [
     ...found.map(({ name, finding }) => `${name} ${FINDINGS[finding]}.`),
     'If you did not put it there yourself, somebody else did: say no, and put your newest copy back.',
@@ -76,7 +76,7 @@ async function isConfirmed(): Promise<boolean> {
   }
 }
 
-function answer({ databases, suspended }: AcceptedState): string {
+function answer({ databases, suspended }: AcceptRestoredResult): string {
   if (databases.length === 0) return 'every database is as it was last seen; nothing had to be accepted'
   return [
     `accepted: ${databases.map(({ name }) => name).join(', ')} (written into the audit log)`,

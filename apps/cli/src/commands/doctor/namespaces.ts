@@ -16,7 +16,7 @@ const readSetting: KernelSettingReader = (name) => {
  * Returns instructions for allowing the warden to create user namespaces, based on which setting forbids them.
  * @param warden the real path of the warden's executable
  */
-export function namespaceRemedy(warden: string, read: KernelSettingReader = readSetting): string {
+export function userNamespaceRemedy(warden: string, read: KernelSettingReader = readSetting): string {
   const off = [
     ['user.max_user_namespaces', 10_000],
     ['kernel.unprivileged_userns_clone', 1],

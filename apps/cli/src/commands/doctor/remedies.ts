@@ -1,4 +1,4 @@
-import { namespaceRemedy } from './namespaces.ts'
+import { userNamespaceRemedy } from './namespaces.ts'
 
 /** The advice shown when the portable (pure JavaScript) executor cannot enforce a resource limit. */
 const PORTABLE_LIMITS_REMEDY =
@@ -56,6 +56,6 @@ export function missingLayerRemedy(layer: string, { warden, missing }: RemedyCon
     return 'the warden is installed, but not in use: the line "why" gives the reason'
   }
   const lacksNamespaces = missing.some((name) => name === 'user-namespace' || name.endsWith('-root'))
-  if (warden !== null && lacksNamespaces && NAMESPACES.test(layer)) return namespaceRemedy(warden)
+  if (warden !== null && lacksNamespaces && NAMESPACES.test(layer)) return userNamespaceRemedy(warden)
   return REMEDIES.find(([start]) => layer.startsWith(start))?.[1] ?? 'see docs/security/containment.md'
 }

@@ -2,12 +2,12 @@ import type { FleetMachine, FleetPolicy } from '@askee/agent/fleet'
 import { createLogger, shellQuote } from '@askee/core'
 import { Command, InvalidArgumentError } from 'commander'
 import { usageError } from '../../exit.ts'
-import { extractAuthorityOptions, withNpxPrefix } from '../../terminal/hints.ts'
+import { extractKeyUnlockOptions, withNpxPrefix } from '../../terminal/hints.ts'
 import { escapeText, ignoreStdoutFailures, printData, printJson, printNote } from '../../terminal/output.ts'
 import { formatTable } from '../../terminal/table.ts'
 import { waitForStop } from '../agent.ts'
 import { type AuthorityOptions, commandWithAuthorityKeys, toAuthorityInit } from '../authority/issue.ts'
-import { collectRepeated, integerParser, multiaddrParser } from '../options.ts'
+import { collectOptionValues, integerParser, multiaddrParser } from '../options.ts'
 import { readRulesFile } from '../rules.ts'
 import { formatLocalTime } from '../why.ts'
 
@@ -27,7 +27,7 @@ export function initCommand(): Command {
       printData(`fleet ${escapeText(name)} made in ${directory}`)
       printNote(
         withNpxPrefix(
-          `Start its service: askee fleet serve ${folder}${extractAuthorityOptions(process.argv)}\nLet machines in: askee fleet code ${folder} --machines 5`,
+          `Start its service: askee fleet serve ${folder}${extractKeyUnlockOptions(process.argv)}\nLet machines in: askee fleet code ${folder} --machines 5`,
         ),
       )
     })
@@ -87,7 +87,7 @@ export function policyCommand(): Command {
     .option(
       '--invitation <link>',
       'the machines work for the requester that signed it; repeatable',
-      collectRepeated,
+      collectOptionValues,
     )
     .option(
       '--peer <multiaddr>',
@@ -108,7 +108,9 @@ export function policyCommand(): Command {
         },
       ) => {
         if (options.show === true) return showPolicy(directory, options)
-        const { findLink, readLink } = await import('@askee/discovery')
+        const { findInvitationLink: findLink, parseInvitationLink: readLink } = await import(
+          '@askee/discovery'
+        )
         const links = (options.invitation ?? []).map((text) => findLink(text) ?? text)
         if ((links.length === 0) !== (options.nobody === true)) {
           throw usageError(
@@ -117,9 +119,9 @@ export function policyCommand(): Command {
         }
         const { publishPolicy } = await import('@askee/agent/fleet')
         for (const link of links) readLink(link)
-        const { readRules } = await import('@askee/governor/rules')
+        const { parseRulesFile: readRules } = await import('@askee/governor/rules')
         const rules = options.rules === undefined ? null : await readRulesFile(options.rules)
-        const { rulesWarnings } = await import('../rules-lines.ts')
+        const { formatRuleWarnings: rulesWarnings } = await import('../rules-lines.ts')
         if (rules !== null) for (const warning of rulesWarnings(readRules(rules))) printNote(warning)
         const { number } = await publishPolicy(toAuthorityInit(directory, options), {
           rules,

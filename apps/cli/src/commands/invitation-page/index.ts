@@ -42,7 +42,7 @@ export function parsePageUrl(text: string): string {
  * Checks the options and creates the folder, so that a mistake is found before an invitation is signed.
  * @throws AskeeError `cli/usage`, `cli/not-built`
  */
-export async function preparePage({ page, url, installer = [] }: PageOptions): Promise<void> {
+export async function preparePageFolder({ page, url, installer = [] }: PageOptions): Promise<void> {
   if (page === undefined && url === undefined && installer.length === 0) return
   if (page === undefined || url === undefined)
     throw usageError(
@@ -71,7 +71,7 @@ export async function preparePage({ page, url, installer = [] }: PageOptions): P
  * the server. With the short link, Askee can open the invitation without loading the page, and the page can check that it shows
  * the same invitation as the QR code.
  */
-export async function writePage(
+export async function writeInvitationPage(
   invitation: OwnInvitationView,
   { page, url, installer }: PageOptions & { page: string; url: string },
 ): Promise<{ url: string; page: string; poster: string }> {

@@ -17,7 +17,7 @@ const PASSPHRASE_OPTION = [
   'file of mode 600 whose first line is the passphrase of the backup',
 ] as const
 
-export function backupCommand(): Command {
+export function keysBackupCommand(): Command {
   return addAgentOptions(new Command('backup'))
     .description('write identities and the keys of the databases into a file that only a passphrase opens')
     .argument('<file>', 'file to create; an existing one is not overwritten')
@@ -43,7 +43,7 @@ interface RestoreOptions extends DeviceKeyOptions {
 }
 
 /** `askee keys restore`: restores the keys of a lost machine, without a running agent. */
-export function restoreCommand(): Command {
+export function keysRestoreCommand(): Command {
   return addDeviceKeyOptions(new Command('restore'))
     .description('restore the keys of a data directory from a backup; never overwrites keys')
     .argument('<file>', 'written by askee keys backup')

@@ -1,5 +1,5 @@
 import { createInterface } from 'node:readline/promises'
-import { KEY_CHAIN_PURPOSES, type KeyChainUse } from '@askee/client'
+import { KEY_CHAIN_PURPOSES, type KeyChainPurpose } from '@askee/client'
 import { AskeeError } from '@askee/core'
 import { Argument, Command } from 'commander'
 import { usageError } from '../../exit.ts'
@@ -12,11 +12,11 @@ function useArgument(): Argument {
   return new Argument('[use]', 'only the keys for this use (default: all)').choices([...KEY_CHAIN_PURPOSES])
 }
 
-export function rotateCommand(): Command {
+export function keysRotateCommand(): Command {
   return addAgentOptions(new Command('rotate'))
     .description('make new keys now; the old ones still decrypt messages in transit for 24 hours')
     .addArgument(useArgument())
-    .action(async (use: KeyChainUse | undefined, options: AgentOptions) => {
+    .action(async (use: KeyChainPurpose | undefined, options: AgentOptions) => {
       const view = await controlClient(options).rotateKeys(use === undefined ? {} : { uses: [use] })
       printKeys(view, options)
     })
@@ -29,7 +29,7 @@ export function emergencyRotationCommand(): Command {
     .requiredOption('--reason <text>', 'what happened; recorded in the audit log of this machine')
     .option('--yes', 'do not ask')
     .action(
-      async (use: KeyChainUse | undefined, options: AgentOptions & { reason: string; yes?: boolean }) => {
+      async (use: KeyChainPurpose | undefined, options: AgentOptions & { reason: string; yes?: boolean }) => {
         if (options.yes !== true) await confirm(use)
         const uses = use === undefined ? {} : { uses: [use] }
         printKeys(await controlClient(options).keyEmergency({ ...uses, reason: options.reason }), options)
@@ -37,7 +37,7 @@ export function emergencyRotationCommand(): Command {
     )
 }
 
-async function confirm(use: KeyChainUse | undefined): Promise<void> {
+async function confirm(use: KeyChainPurpose | undefined): Promise<void> {
   printNote(
     [
       `Every key for ${use ?? KEY_CHAIN_PURPOSES.join(', ')} becomes void at once.`,

@@ -1,7 +1,7 @@
 import { Command } from 'commander'
-import { backupCommand, restoreCommand } from './backup.ts'
-import { emergencyRotationCommand, rotateCommand } from './change.ts'
-import { listCommand } from './list.ts'
+import { keysBackupCommand, keysRestoreCommand } from './backup.ts'
+import { emergencyRotationCommand, keysRotateCommand } from './change.ts'
+import { keysListCommand } from './list.ts'
 import { paranoidCommand } from './paranoid.ts'
 import { passphraseCommand } from './passphrase.ts'
 import { certificateRequestCommand } from './request.ts'
@@ -10,12 +10,12 @@ import { ownerRootCommand } from './root/index.ts'
 export function keysCommand(): Command {
   const keys = new Command('keys').description('show, change, void, back up and restore the keys of a node')
   for (const command of [
-    listCommand(),
-    rotateCommand(),
+    keysListCommand(),
+    keysRotateCommand(),
     emergencyRotationCommand(),
     paranoidCommand(),
-    backupCommand(),
-    restoreCommand(),
+    keysBackupCommand(),
+    keysRestoreCommand(),
     passphraseCommand(),
     certificateRequestCommand(),
     ownerRootCommand(),

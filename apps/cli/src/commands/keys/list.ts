@@ -6,7 +6,7 @@ import { formatTable } from '../../terminal/table.ts'
 import { type AgentOptions, addAgentOptions } from '../consent/options.ts'
 import { controlClient } from '../options.ts'
 
-export function listCommand(): Command {
+export function keysListCommand(): Command {
   return addAgentOptions(new Command('list'))
     .description('list the keys of this node with their states, or the known keys of another node')
     .option('--node <id>', 'another node: show the keys that this node would encrypt to now')

@@ -1,5 +1,5 @@
 import { realpath } from 'node:fs/promises'
-import { errorCode, fileError, systemRandom } from '@askee/core'
+import { errorCode, systemRandom, toFileError } from '@askee/core'
 import { Command, Option } from 'commander'
 import { printData, printJson, printNote } from '../../terminal/output.ts'
 import { unreadableFileError } from '../files.ts'
@@ -53,6 +53,6 @@ async function changeBackup(file: string, options: PassphraseOptions): Promise<v
   ).catch((error: unknown) => {
     throw errorCode(error) === 'keys/locked-file'
       ? invalidBackupError(file)
-      : (fileError(error, file) ?? error)
+      : (toFileError(error, file) ?? error)
   })
 }

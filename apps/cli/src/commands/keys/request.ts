@@ -3,7 +3,7 @@ import { NODE_CAPABILITIES, type NodeCapability } from '@askee/client'
 import { Command } from 'commander'
 import { printData, printJson, printNote } from '../../terminal/output.ts'
 import { type AgentOptions, addAgentOptions } from '../consent/options.ts'
-import { controlClient, integerParser, listParser } from '../options.ts'
+import { commaListParser, controlClient, integerParser } from '../options.ts'
 
 export function certificateRequestCommand(): Command {
   return addAgentOptions(new Command('request'))
@@ -12,7 +12,7 @@ export function certificateRequestCommand(): Command {
     .requiredOption(
       '--capabilities <names>',
       `capabilities to request: ${NODE_CAPABILITIES.join(', ')}`,
-      listParser(NODE_CAPABILITIES),
+      commaListParser(NODE_CAPABILITIES),
     )
     .option('--hours <n>', 'how long the certificate should be valid', integerParser(24, 72), 24)
     .action(

@@ -1,11 +1,11 @@
 import { Command } from 'commander'
 import { dismissAlarmCommand, partnersCommand } from './partners.ts'
-import { watchCommand } from './watch.ts'
+import { monitorWatchCommand } from './watch.ts'
 
 export function monitorCommand(): Command {
   return new Command('monitor')
     .description('report odd behavior of your web sites and of the nodes that you work with')
-    .addCommand(watchCommand())
+    .addCommand(monitorWatchCommand())
     .addCommand(partnersCommand())
     .addCommand(dismissAlarmCommand())
 }

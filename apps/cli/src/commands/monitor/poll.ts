@@ -9,7 +9,7 @@ import { errorCode, errorText, systemClock, systemTimers } from '@askee/core'
 import { formatCount } from '../../terminal/count.ts'
 import { escapeText, printData, printJson, printNote, stdoutFailureSignal } from '../../terminal/output.ts'
 import { createSourceReport, formatParseErrors, formatSourceReport, type SourceReport } from './report.ts'
-import { defaultStatePath, readState, writeState } from './state.ts'
+import { defaultStatePath, readWatchState, writeWatchState } from './state.ts'
 
 export interface WatchOptions {
   once?: boolean
@@ -34,10 +34,10 @@ const POLLS_PER_SAVE = 12
 /** Polls a folder of telemetry and prints changes until a signal arrives or standard output closes. */
 export async function watchTelemetryFolder(folder: string, options: WatchOptions): Promise<void> {
   const path = options.state ?? defaultStatePath(folder)
-  const saved = readState(path)
+  const saved = readWatchState(path)
   const monitor = createMonitor(options.weights && { weights: options.weights }, saved?.monitor)
   let files: readonly FileState[] = saved?.files ?? []
-  const save = (): void => writeState(path, { version: 1, files: [...files], monitor: monitor.state() })
+  const save = (): void => writeWatchState(path, { version: 1, files: [...files], monitor: monitor.state() })
   const poll = async (): Promise<Poll> => {
     const now = systemClock.now()
     let [events, tooLate] = [0, 0]

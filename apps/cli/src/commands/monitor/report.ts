@@ -1,11 +1,11 @@
 import {
   type AgentBehavioralProfile,
   type AnomalyEpisode,
-  type Evidence,
+  type AnomalyEvidence,
   type FileErrors,
-  isLearning,
+  isLearningBaseline,
   isSilent,
-  type Tier,
+  type RiskTier,
 } from '@askee/behavior/monitor'
 import type { Timestamp } from '@askee/core'
 import { formatCount } from '../../terminal/count.ts'
@@ -16,7 +16,7 @@ import { formatUtcMinute } from '../../terminal/utc-minute.ts'
 export interface SourceReport {
   readonly source: string
   readonly state: 'learning' | 'usual' | 'odd' | 'silent'
-  readonly tier: Tier
+  readonly tier: RiskTier
   readonly events: number
   readonly last: Timestamp
   /** Recent anomalous episodes, oldest first. */
@@ -27,7 +27,7 @@ export function createSourceReport(profile: AgentBehavioralProfile, now: Timesta
   const { agent, tier, events, last, episodes } = profile
   const isOdd = episodes.at(-1)?.isOver === false
   const calm = isSilent(profile, now) ? 'silent' : 'usual'
-  const state = isLearning(profile) ? 'learning' : isOdd ? 'odd' : calm
+  const state = isLearningBaseline(profile) ? 'learning' : isOdd ? 'odd' : calm
   return { source: agent, state, tier, events, last, odd: episodes }
 }
 
@@ -65,7 +65,7 @@ function oddLines(name: string, { since, until, tier, evidence }: AnomalyEpisode
 /** A measurement is listed as a reason for an anomaly only if its anomaly score is at least this. */
 const MIN_REASON_SCORE = 0.25
 
-function reasons(evidence: Evidence): string[] {
+function reasons(evidence: AnomalyEvidence): string[] {
   const { rate, mixture, failures, events, usualEvents, failed, usualFailed, newTypes, mostly } = evidence
   const lines: string[] = []
   if (rate >= MIN_REASON_SCORE)

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto'
 import { existsSync, readFileSync, realpathSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { fileStateSchema, monitorStateSchema } from '@askee/behavior/monitor'
-import { AskeeError, fileError, shellQuote } from '@askee/core'
+import { AskeeError, shellQuote, toFileError } from '@askee/core'
 import { writeDurably } from '@askee/store'
 import envPaths from 'env-paths'
 import { z } from 'zod'
@@ -30,13 +30,13 @@ export function defaultStatePath(folder: string): string {
  * @returns undefined if the file does not exist yet
  * @throws AskeeError `monitor/state` if it is not a valid state file, `file/*` if it cannot be read
  */
-export function readState(path: string): WatchState | undefined {
+export function readWatchState(path: string): WatchState | undefined {
   let text: string
   try {
     text = readFileSync(path, 'utf8')
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined
-    throw fileError(error, path) ?? error
+    throw toFileError(error, path) ?? error
   }
   try {
     return stateSchema.parse(JSON.parse(text))
@@ -51,6 +51,6 @@ export function readState(path: string): WatchState | undefined {
 }
 
 /** @throws AskeeError `file/*` */
-export function writeState(path: string, state: WatchState): void {
+export function writeWatchState(path: string, state: WatchState): void {
   writeDurably(path, new TextEncoder().encode(JSON.stringify(state)))
 }

@@ -2,7 +2,7 @@ import type { ScoreWeights } from '@askee/behavior/monitor'
 import { Command, InvalidArgumentError } from 'commander'
 import type { WatchOptions } from './poll.ts'
 
-export function watchCommand(): Command {
+export function monitorWatchCommand(): Command {
   return new Command('watch')
     .description(
       'read a folder of telemetry as it grows, and say which source behaves oddly, since when and why',

@@ -9,7 +9,7 @@ import {
   formatPartnerTable,
   showPersonality,
 } from './format.ts'
-import { restoreCommand, sharesCommand } from './shares.ts'
+import { personalityRestoreCommand, personalitySharesCommand } from './shares.ts'
 
 /** `askee personality`: shows this agent's traits, its partners, and which nodes store its fragments. */
 export function personalityCommand(): Command {
@@ -21,8 +21,8 @@ export function personalityCommand(): Command {
     partnersCommand(),
     fragmentsCommand(),
     placeCommand(),
-    sharesCommand(),
-    restoreCommand(),
+    personalitySharesCommand(),
+    personalityRestoreCommand(),
   ]) {
     command.addCommand(one)
   }

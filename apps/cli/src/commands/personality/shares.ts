@@ -12,7 +12,7 @@ interface SplitOptions extends AgentOptions {
   threshold: number
 }
 
-export function sharesCommand(): Command {
+export function personalitySharesCommand(): Command {
   return addAgentOptions(new Command('shares'))
     .description('split the personality into shares; enough of them bring it back on another machine')
     .argument('<folder>', 'folder for the shares; give each to a different keeper, then delete it here')
@@ -45,7 +45,7 @@ Fewer reveal nothing. Anyone with ${threshold} can act as this agent. On paper, 
     })
 }
 
-export function restoreCommand(): Command {
+export function personalityRestoreCommand(): Command {
   return addShareOption(addAgentOptions(new Command('restore')))
     .description(
       'bring a lost personality back on this machine; the agent here must be running and have no partners yet',

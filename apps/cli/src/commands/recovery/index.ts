@@ -1,15 +1,15 @@
 import { Command } from 'commander'
 import { appointStandbyCommand, dismissStandbyCommand } from './appoint.ts'
-import { keyCommand } from './key.ts'
-import { restoreCommand } from './restore.ts'
+import { recoveryKeyCommand } from './key.ts'
+import { recoveryRestoreCommand } from './restore.ts'
 import { standbyCommand } from './standby.ts'
 import {
   addTargetCommand,
-  backupCommand,
   hostBackupsCommand,
+  recoveryBackupCommand,
+  recoveryStatusCommand,
   removeTargetCommand,
   restoreDrillCommand,
-  statusCommand,
 } from './targets.ts'
 
 export function recoveryCommand(): Command {
@@ -20,11 +20,11 @@ export function recoveryCommand(): Command {
     addTargetCommand(),
     removeTargetCommand(),
     hostBackupsCommand(),
-    keyCommand(),
-    statusCommand(),
-    backupCommand(),
+    recoveryKeyCommand(),
+    recoveryStatusCommand(),
+    recoveryBackupCommand(),
     restoreDrillCommand(),
-    restoreCommand(),
+    recoveryRestoreCommand(),
     appointStandbyCommand(),
     dismissStandbyCommand(),
     standbyCommand(),

@@ -11,7 +11,7 @@ interface KeyOptions extends AgentOptions {
   threshold: number
 }
 
-export function keyCommand(): Command {
+export function recoveryKeyCommand(): Command {
   return addAgentOptions(new Command('key'))
     .description('print the key that opens the backups, to be written on paper')
     .option('--shares-to <folder>', 'write shares of the key instead, one for each keeper')

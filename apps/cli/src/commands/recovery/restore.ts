@@ -9,7 +9,7 @@ import { escapeText, printData, printJson, printNote } from '../../terminal/outp
 import { addDeviceKeyOptions, type DeviceKeyOptions, toDeviceKeyChoice } from '../device-key.ts'
 import { readFileArgument } from '../files.ts'
 import { readShareFile } from '../keys/root/share-files.ts'
-import { collectRepeated, defaultDataDirectory } from '../options.ts'
+import { collectOptionValues, defaultDataDirectory } from '../options.ts'
 import { resolveRestoreTarget } from './targets.ts'
 
 /** Maximum number of suspended consents that are listed individually. */
@@ -23,7 +23,7 @@ interface RestoreOptions extends DeviceKeyOptions {
   json?: boolean
 }
 
-export function restoreCommand(): Command {
+export function recoveryRestoreCommand(): Command {
   return addDeviceKeyOptions(new Command('restore'))
     .description('bring back the agent of a lost machine from its newest backup')
     .argument(
@@ -34,7 +34,7 @@ export function restoreCommand(): Command {
     .option(
       '--share <file>',
       'a share of the key, instead of the key itself; repeat for each share needed',
-      collectRepeated,
+      collectOptionValues,
       [],
     )
     .option('--data <directory>', 'a new or empty data directory', defaultDataDirectory())

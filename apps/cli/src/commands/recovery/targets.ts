@@ -53,7 +53,7 @@ export function removeTargetCommand(): Command {
     })
 }
 
-export function statusCommand(): Command {
+export function recoveryStatusCommand(): Command {
   return addAgentOptions(new Command('status'))
     .description('show where the backups are, and how new they are')
     .action(async (options: AgentOptions) =>
@@ -112,7 +112,7 @@ export function restoreDrillCommand(): Command {
     })
 }
 
-export function backupCommand(): Command {
+export function recoveryBackupCommand(): Command {
   return addAgentOptions(new Command('backup'))
     .description('back up to every place now')
     .action(async (options: AgentOptions) => {

@@ -3,12 +3,12 @@ import type { ControlClient } from '@askee/client'
 import { digestOf, errorCode } from '@askee/core'
 import type { PreparedTask } from '@askee/wasi'
 import { escapeText, printNote } from '../../terminal/output.ts'
-import { type AcceptedResult, collectCampaign, type OutputChunks } from '../collect-campaign.ts'
+import { type AcceptedResult, collectCampaignResults, type OutputChunks } from '../collect-campaign.ts'
 import type { RunOptions } from './options.ts'
 import {
-  applyOkExitCodes,
   decodeOutcome,
   describeFailure,
+  failureUnlessOkExit,
   removeOutput,
   type TaskOutcome,
   writeOutcome,
@@ -81,7 +81,7 @@ export class ResultCollector {
       this.#discard(name, 'withdrew')
       this.#record.save([[name, { ...entry, failure: undefined, written: undefined }]])
     }
-    await collectCampaign(client, campaign, take, { withdraw })
+    await collectCampaignResults(client, campaign, take, { withdraw })
   }
 
   #discard(name: string, verb: 'corrected' | 'withdrew'): void {
@@ -105,7 +105,7 @@ export class ResultCollector {
   /** Stores a task's outcome. Returns why the task failed, or null if it succeeded. */
   #store(name: string, ending: TaskOutcome): string | null {
     this.lackedMemory ||=
-      applyOkExitCodes(describeFailure(ending), this.#okExit) !== null && isOutOfMemoryFailure(ending)
+      failureUnlessOkExit(describeFailure(ending), this.#okExit) !== null && isOutOfMemoryFailure(ending)
     if (this.#directory !== undefined) return writeOutcome(this.#directory, name, ending, this.#okExit)
     this.endings.set(name, ending)
     return describeFailure(ending)

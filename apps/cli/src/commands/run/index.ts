@@ -4,7 +4,7 @@ import { Command, InvalidArgumentError, Option } from 'commander'
 import { usageError } from '../../exit.ts'
 import { makeCommandsPasteable } from '../../terminal/hints.ts'
 import { escapeText, printNote } from '../../terminal/output.ts'
-import { addCampaignOptions, selectAssurance } from '../campaign-options.ts'
+import { addCampaignOptions, selectAssuranceLevel } from '../campaign-options.ts'
 import { assertWithinInvitationLimits, type CampaignTerms, resolveCampaignTerms } from '../campaign-terms.ts'
 import { readModule } from '../files.ts'
 import { MAX_INLINE_INPUT_BYTES } from '../inputs.ts'
@@ -17,7 +17,7 @@ import {
   MIB,
   toExecutionLimits,
 } from '../limits.ts'
-import { collectRepeated, controlClient, executorOption } from '../options.ts'
+import { collectOptionValues, controlClient, executorOption } from '../options.ts'
 import { capAtDeclaredMemory, readChecker } from '../send-campaign.ts'
 import { prepareModule } from '../task-module.ts'
 import { CommonFiles, MAX_INLINE_FILE_BYTES } from './common-files.ts'
@@ -57,7 +57,7 @@ export function runProgramCommand(): Command {
     .option(
       '--input-dir <directory>',
       'one task for each file in it, except hidden ones; can be repeated',
-      collectRepeated,
+      collectOptionValues,
     )
     .option('--params <file>', 'a CSV table: one task per row; a cell that names a file brings it along')
     .option(
@@ -214,7 +214,7 @@ async function prepare(
     options.assurance === 'adaptive' ? DEFAULT_LIMIT_OPTIONS.outputKb : isShared ? MAX_OUTPUT_KB : undefined
   const outputKb = options.outputKb ?? usualKb
   const limits = toExecutionLimits({ ...options, outputKb }, defaults)
-  const isChecked = selectAssurance(options) === 'checked'
+  const isChecked = selectAssuranceLevel(options) === 'checked'
   const form = { input: isChecked ? 'plain' : 'described', stack: 'deep', shared: isShared } as const
   let prepared = await prepareModule(program, module, { ...form, memoryBytes: limits.memoryBytes })
   if (

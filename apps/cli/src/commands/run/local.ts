@@ -3,19 +3,19 @@ import type { Executor } from '@askee/sandbox'
 import { instrument } from '@askee/wasm'
 import { EXIT_CODES } from '../../exit.ts'
 import { formatCpuTime } from '../../terminal/duration.ts'
-import { escapeText, printNote, printNoteText, printText } from '../../terminal/output.ts'
+import { escapeText, printNote, writeStderr, writeStdout } from '../../terminal/output.ts'
 import { withProgress } from '../../terminal/progress-line.ts'
 import { explainTraps, memoryLimitAdvice, timeLimitAdvice } from '../../terminal/traps.ts'
-import { convertWithCache, LARGE_MODULE_BYTES } from '../../toolchain/converted.ts'
+import { convertModuleWithCache, LARGE_MODULE_BYTES } from '../../toolchain/converted.ts'
 import { withExecutor } from '../local-executor.ts'
 import { isOutOfMemoryFailure } from './collect.ts'
 import { createInputEncoder, type TaskCommandBuilder } from './invocation.ts'
 import type { Job } from './jobs.ts'
 import type { RunPlan } from './mesh.ts'
 import {
-  applyOkExitCodes,
   decodeOutcome,
   describeFailure,
+  failureUnlessOkExit,
   suggestOkExitOption,
   type TaskOutcome,
   writeOutcome,
@@ -75,11 +75,11 @@ function report(
   failure: string | null,
   skipped: number,
 ): void {
-  printText(ending.output.stdout)
-  printNoteText(ending.output.stderr)
+  writeStdout(ending.output.stdout)
+  writeStderr(ending.output.stderr)
   if (failure !== describeFailure(ending)) printNote(failure ?? '')
   for (const line of explainTraps([ending.trap], { limits, cpuTimeMs })) printNote(line)
-  const isSuccess = applyOkExitCodes(failure, okExit) === null
+  const isSuccess = failureUnlessOkExit(failure, okExit) === null
   if (!isSuccess) for (const line of suggestOkExitOption([failure], okExit)) printNote(line)
   if (!isSuccess && isOutOfMemoryFailure(ending))
     printNote(`The program reports a lack of memory. ${memoryLimitAdvice({ limits })}`)
@@ -97,8 +97,11 @@ async function instrumented({ task, limits }: LocalPlan): Promise<Uint8Array> {
   // Checkpoints change no result. Adding them only serves the warning below, and takes long for an interpreter.
   const checkpoints = task.module.byteLength < LARGE_MODULE_BYTES
   const options = { maxMemoryBytes: limits.memoryBytes, checkpoints }
-  const { bytes, withoutCheckpoints } = await convertWithCache(task.module, options, 'for this machine', () =>
-    instrument(task.module, options),
+  const { bytes, withoutCheckpoints } = await convertModuleWithCache(
+    task.module,
+    options,
+    'for this machine',
+    () => instrument(task.module, options),
   )
   if (withoutCheckpoints !== undefined)
     printNote(

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { type ControlClient, mergeConfidenceReports } from '@askee/client'
 import { EXIT_CODES } from '../../exit.ts'
 import { formatCount } from '../../terminal/count.ts'
-import { escapeText, printNote, printNoteText, printText } from '../../terminal/output.ts'
+import { escapeText, printNote, writeStderr, writeStdout } from '../../terminal/output.ts'
 import { explainTraps, memoryLimitAdvice } from '../../terminal/traps.ts'
 import { assertInputsFitStorage, MAX_INLINE_INPUT_BYTES, MAX_INLINE_TOTAL_BYTES } from '../inputs.ts'
 import { formatUndecidedReasons } from '../results.ts'
@@ -20,8 +20,8 @@ import type { TaskCommandBuilder } from './invocation.ts'
 import type { Job } from './jobs.ts'
 import type { RunOptions } from './options.ts'
 import {
-  applyOkExitCodes,
   detectResultChange,
+  failureUnlessOkExit,
   hasOutput,
   moveOutputToFailed,
   restoreOutputFromFailed,
@@ -111,7 +111,7 @@ class MeshRun {
         const { failure, written } = this.entryOf(task) ?? {}
         if (failure === undefined) assertNoConflictingUserPath(outputDir, task.name)
         const change =
-          applyOkExitCodes(failure, okExit) === null && detectResultChange(outputDir, task.name, written)
+          failureUnlessOkExit(failure, okExit) === null && detectResultChange(outputDir, task.name, written)
         if (change) this.changed.set(task.name, change)
       }
     }
@@ -141,7 +141,7 @@ class MeshRun {
       const entry = this.entryOf(task)
       if (entry?.failure === undefined)
         return this.#awaited.get(entry?.campaign ?? '')?.has(entry?.index ?? 0) !== true
-      return applyOkExitCodes(entry.failure, okExit) !== null && haveLimitsChanged(entry, this.#plan)
+      return failureUnlessOkExit(entry.failure, okExit) !== null && haveLimitsChanged(entry, this.#plan)
     })
     for (const { name } of this.#unsent) {
       const entry = this.#record.entries.get(name)
@@ -157,7 +157,7 @@ class MeshRun {
     const { failure, ...unfinished } = entry
     if (typeof failure === 'string') {
       const hasResult = existsSync(join(outputDir, `${name}.out`))
-      if (applyOkExitCodes(failure, this.#plan.options.okExit) === null) {
+      if (failureUnlessOkExit(failure, this.#plan.options.okExit) === null) {
         if (!hasResult) restoreOutputFromFailed(outputDir, name)
       } else if (hasResult && entry.limits !== undefined) {
         // `--ok-exit` has changed. Earlier versions, which recorded no limits, stored every output as a result: it stays.
@@ -244,12 +244,12 @@ class MeshRun {
     for (const { name } of this.#tasks) {
       const output = endings.get(name)?.output
       if (output === undefined) continue
-      printText(output.stdout)
-      printNoteText(output.stderr)
+      writeStdout(output.stdout)
+      writeStderr(output.stderr)
     }
     const ended = this.#tasks.map((task) => ({
       name: task.name,
-      failure: applyOkExitCodes(this.entryOf(task)?.failure, options.okExit),
+      failure: failureUnlessOkExit(this.entryOf(task)?.failure, options.okExit),
     }))
     const failed = ended.filter(({ failure }) => typeof failure === 'string')
     const undecided = ended.filter(({ failure }) => failure === undefined).length

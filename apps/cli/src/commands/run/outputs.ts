@@ -20,7 +20,7 @@ export async function decodeOutcome(
   result: { readonly output: Uint8Array; readonly trap: string | null },
 ): Promise<TaskOutcome> {
   const { trap, output } = result
-  if (kind === 'program') return { output: (await import('@askee/wasi')).readOutput(output), trap }
+  if (kind === 'program') return { output: (await import('@askee/wasi')).decodeProgramOutput(output), trap }
   const nothing = new Uint8Array()
   return { output: { stdout: output, stderr: nothing, files: [], exitCode: trap === null ? 0 : null }, trap }
 }
@@ -32,7 +32,7 @@ export function describeFailure({ trap, output }: TaskOutcome): string | null {
 }
 
 /** Returns null if the failure is an exit code that `--ok-exit` accepts, and otherwise the failure unchanged. */
-export function applyOkExitCodes<T extends string | null | undefined>(
+export function failureUnlessOkExit<T extends string | null | undefined>(
   failure: T,
   okExit: readonly number[] = [],
 ): T | null {
@@ -77,7 +77,7 @@ export function writeOutcome(
   const part = join(dirname(path), `.askee-${process.pid}.part`)
   try {
     writeFileSync(part, stdout)
-    if (applyOkExitCodes(failure, okExit) === null) renameSync(part, `${path}.out`)
+    if (failureUnlessOkExit(failure, okExit) === null) renameSync(part, `${path}.out`)
     else moveOutputToFailed(directory, name, part)
   } catch (error) {
     rmSync(part, { force: true })
@@ -135,7 +135,7 @@ function writeFiles(folder: string, files: readonly ProgramFile[]): string | nul
 }
 
 /** Returns the paths of a result's files and folders that exist on disk. */
-export function outputPaths(directory: string, name: string): string[] {
+export function existingResultPaths(directory: string, name: string): string[] {
   return RESULT_SUFFIXES.map((suffix) => join(directory, name + suffix)).filter((path) => existsSync(path))
 }
 
@@ -170,6 +170,6 @@ export function detectResultChange(
 
 export function removeOutput(directory: string, name: string): void {
   const foreign = findConflictingUserPath(directory, name)
-  for (const path of outputPaths(directory, name))
+  for (const path of existingResultPaths(directory, name))
     if (path !== foreign) rmSync(path, { recursive: true, force: true })
 }

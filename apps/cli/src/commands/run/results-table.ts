@@ -2,7 +2,7 @@ import { appendFileSync, existsSync, readFileSync, renameSync, writeFileSync } f
 import { basename, dirname, join, sep } from 'node:path'
 import { digestOf } from '@askee/core'
 import { escapeText, printNote } from '../../terminal/output.ts'
-import { applyOkExitCodes } from './outputs.ts'
+import { failureUnlessOkExit } from './outputs.ts'
 import type { RunRecordEntry } from './record.ts'
 import { toTaskPath } from './task-paths.ts'
 
@@ -81,7 +81,7 @@ function outcomeCells(
   const { failure, cpuTimeMs } = entry
   const exitCode = failure === null ? '0' : (/^exit code (-?\d+)/.exec(failure)?.[1] ?? '')
   const seconds = cpuTimeMs === undefined ? '' : (cpuTimeMs / 1000).toFixed(3)
-  return applyOkExitCodes(failure, okExit) === null
+  return failureUnlessOkExit(failure, okExit) === null
     ? ['ok', exitCode, seconds, `${name}.out`, '']
     : ['failed', exitCode, seconds, `${name}.failed/stdout`, failure ?? '']
 }

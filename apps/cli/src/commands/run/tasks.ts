@@ -19,7 +19,7 @@ import { hashSharedImage } from './common-files.ts'
 import { probeNameRules } from './file-system.ts'
 import { createInputEncoder, type TaskCommandBuilder } from './invocation.ts'
 import type { Job } from './jobs.ts'
-import { findConflictingUserPath, outputPaths, removeOutput } from './outputs.ts'
+import { existingResultPaths, findConflictingUserPath, removeOutput } from './outputs.ts'
 import type { RunRecord, RunRecordEntry } from './record.ts'
 import { assignResultNames, commonParentFolder } from './result-names.ts'
 
@@ -189,7 +189,7 @@ export function reserveResultNames(
   const known = tasks.filter(({ name }) => record.entries.has(name))
   for (const { name } of tasks) {
     assertNoConflictingUserPath(outputDir, name)
-    const [foreign] = record.entries.has(name) ? [] : outputPaths(outputDir, name)
+    const [foreign] = record.entries.has(name) ? [] : existingResultPaths(outputDir, name)
     if (foreign !== undefined) throw foreignError(foreign)
   }
   const directory = realpathSync(outputDir)
@@ -201,7 +201,7 @@ export function reserveResultNames(
     )
   })
   setAside(
-    unattributed.flatMap(({ name }) => outputPaths(outputDir, name)),
+    unattributed.flatMap(({ name }) => existingResultPaths(outputDir, name)),
     outputDir,
   )
   for (const { name } of known) removeOutput(outputDir, name)
@@ -261,6 +261,6 @@ export function updateResultTimestamps(
     const result = join(outputDir, `${name}.out`)
     if (!existsSync(result) || modified(result) > Math.max(newestShared, modified(job.input.path))) continue
     const foreign = findConflictingUserPath(outputDir, name)
-    for (const one of outputPaths(outputDir, name)) if (one !== foreign) utimesSync(one, now, now)
+    for (const one of existingResultPaths(outputDir, name)) if (one !== foreign) utimesSync(one, now, now)
   }
 }

@@ -1,6 +1,6 @@
 import { type Digest, digestOf, type Fuel, type NodeId } from '@askee/core'
 import type { Execution, ExecutionOutcome, ExecutionRequest, Executor } from '@askee/sandbox'
-import { type FaultKind, liesAfterEarningTrust, SLOW_NODE_DELAY } from '@askee/simulator/faults'
+import { type FaultKind, isNextResultALie, SLOW_NODE_DELAY } from '@askee/simulator/faults'
 import type { CoalitionAssignments } from './coalition.ts'
 import { createFakeOutput, type FaultConfig, faultForInput } from './draw.ts'
 import type { ResultStealer } from './mesh.ts'
@@ -29,7 +29,7 @@ const CLAIMED_FUEL = 1_000_000n
  * - silent: accepts the task and never responds
  * - slow: is honest but late
  */
-export function faultyExecutor(
+export function createFaultyExecutor(
   honest: Executor,
   config: FaultConfig,
   self: () => NodeId,
@@ -45,12 +45,12 @@ export function faultyExecutor(
     salt: string,
   ): Promise<Execution> => {
     const execution = await honest.execute(request)
-    if (!liesAfterEarningTrust(kind, answers++)) return execution
+    if (!isNextResultALie(kind, answers++)) return execution
     return withOutcome(execution, (outcome) => falsified(outcome, salt, digestOf(request.input)))
   }
   let isExposed = false
   const conspire = async (request: ExecutionRequest, input: Digest): Promise<Execution> => {
-    if (assignments === undefined || !liesAfterEarningTrust('conspirator', answers++))
+    if (assignments === undefined || !isNextResultALie('conspirator', answers++))
       return honest.execute(request)
     await assignments.record(input, self(), true)
     return withOutcome(await honest.execute(request), async (outcome) => {

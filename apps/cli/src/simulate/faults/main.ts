@@ -10,17 +10,22 @@ import type { ExecutorPolicy } from '@askee/sandbox'
 import { FAULT_KINDS, type FaultKind } from '@askee/simulator/faults'
 import { Command } from 'commander'
 import { waitForStop } from '../../commands/agent.ts'
-import { collectRepeated, executorOption, integerParser, listParser } from '../../commands/options.ts'
+import {
+  collectOptionValues,
+  commaListParser,
+  executorOption,
+  integerParser,
+} from '../../commands/options.ts'
 import { printJson } from '../../terminal/output.ts'
 import { CoalitionAssignments } from './coalition.ts'
 import type { FaultConfig } from './draw.ts'
-import { faultyExecutor } from './executor.ts'
-import { faultyMesh, type ResultStealer } from './mesh.ts'
+import { createFaultyExecutor } from './executor.ts'
+import { createFaultyMesh, type ResultStealer } from './mesh.ts'
 
 const options = new Command()
   .requiredOption('--data <directory>')
-  .option('--bootstrap <multiaddr>', '', collectRepeated, [])
-  .requiredOption('--faults <list>', '', listParser(FAULT_KINDS))
+  .option('--bootstrap <multiaddr>', '', collectOptionValues, [])
+  .requiredOption('--faults <list>', '', commaListParser(FAULT_KINDS))
   .requiredOption('--seed <number>', '', integerParser(0, 4_294_967_295))
   .option('--replicas <count>', '', integerParser(1, 64), 1)
   .addOption(executorOption())
@@ -52,12 +57,12 @@ const agent = await startAgent(
   {
     workerMesh(mesh) {
       self = mesh.self
-      const faulty = faultyMesh(mesh, config)
+      const faulty = createFaultyMesh(mesh, config)
       stolen = faulty.stolen
       return faulty.mesh
     },
     executor: (executor) =>
-      faultyExecutor(
+      createFaultyExecutor(
         executor,
         config,
         () => self,

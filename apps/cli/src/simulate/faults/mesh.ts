@@ -1,7 +1,7 @@
 import {
   type AssignMessage,
   assignAnswerSchema,
-  assignSchema,
+  assignmentMessageSchema,
   type Heartbeat,
   heartbeatSchema,
   revealAnswerSchema,
@@ -32,7 +32,7 @@ interface Seen {
  * Lease IDs are random, so the copier can only ask with the IDs of its own leases. A worker also refuses a peer that knows the
  * right ID; packages/compute/test/protocol-handlers.test.ts tests that.
  */
-export function faultyMesh(mesh: Mesh, config: FaultConfig): { mesh: Mesh; stolen: ResultStealer } {
+export function createFaultyMesh(mesh: Mesh, config: FaultConfig): { mesh: Mesh; stolen: ResultStealer } {
   const seen = new Map<LeaseId, Seen>()
 
   const note = (assign: AssignMessage, accepted: readonly LeaseId[]): void => {
@@ -58,7 +58,7 @@ export function faultyMesh(mesh: Mesh, config: FaultConfig): { mesh: Mesh; stole
         const answer = await handler(request)
         if (protocol === PROTOCOLS.assign) {
           const { accepted } = decode(answer, assignAnswerSchema, MAX_BYTES)
-          note(decode(request.body, assignSchema, MAX_BYTES), accepted)
+          note(decode(request.body, assignmentMessageSchema, MAX_BYTES), accepted)
         }
         return answer
       }),

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto'
 import type { Random } from '@askee/core'
 import type { DeviceKey } from '../device-key.ts'
 import { deviceKeyFromCipher, KEY_ID_BYTES } from '../wrapping.ts'
-import { openToken, type TokenInit } from './token.ts'
+import { openPkcs11Token, type TokenInit } from './token.ts'
 
 /** Length of the CKA_ID of keys that Askee creates. */
 const ID_BYTES = 16
@@ -20,7 +20,7 @@ export interface Pkcs11DeviceKeyInit extends TokenInit {
  */
 export async function openPkcs11DeviceKey(init: Pkcs11DeviceKeyInit): Promise<DeviceKey> {
   const { keyLabel: label, random } = init
-  const token = await openToken(init)
+  const token = await openPkcs11Token(init)
   try {
     // A key that another program created may have an ID of any length.
     const id = await token.call({ op: 'aes-key', label, newId: random.bytes(ID_BYTES) })

@@ -11,7 +11,7 @@ export interface TokenInit {
 }
 
 /** A PKCS#11 token (HSM or smart card) that is accessed through a worker thread. Calls complete in order. */
-export interface Token {
+export interface Pkcs11Token {
   call(call: TokenCall): Promise<Uint8Array>
   close(): Promise<void>
 }
@@ -20,7 +20,7 @@ export interface Token {
  * Opens a session with a token (PKCS#11 2.40).
  * @throws AskeeError `keys/no-pkcs11`, `keys/no-token`, `keys/wrong-pin`, `keys/pin-locked`, `keys/pkcs11`
  */
-export async function openToken(init: TokenInit): Promise<Token> {
+export async function openPkcs11Token(init: TokenInit): Promise<Pkcs11Token> {
   const pin = await init.pin()
   const token = startThread()
   try {
@@ -37,7 +37,7 @@ interface Waiting {
   reject(error: unknown): void
 }
 
-function startThread(): Token {
+function startThread(): Pkcs11Token {
   const worker = new Worker(new URL('./worker.ts', import.meta.url))
   // Only a pending call keeps the process alive.
   worker.unref()

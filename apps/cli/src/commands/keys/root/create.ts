@@ -21,7 +21,7 @@ interface CreateOptions extends AgentOptions {
   print?: true
 }
 
-export function createCommand(): Command {
+export function rootCreateCommand(): Command {
   return addAgentOptions(new Command('create'))
     .description('make the root of all your nodes, split it into shares, and put this node under it')
     .argument('[folder]', 'folder for the shares; give each to a different keeper, then delete it here')
@@ -63,7 +63,7 @@ export function createCommand(): Command {
     })
 }
 
-export function certifyCommand(): Command {
+export function rootCertifyCommand(): Command {
   return addShareOption(addAgentOptions(new Command('certify')))
     .description('put another node under the root; keep the resulting file with the shares')
     .argument('<file>', 'file to create; the root needs it to declare this node void')

@@ -1,12 +1,17 @@
 import { Command } from 'commander'
-import { certifyCommand, createCommand } from './create.ts'
-import { publishCommand, revokeIdentityCommand } from './revoke-identity.ts'
+import { rootCertifyCommand, rootCreateCommand } from './create.ts'
+import { revokeIdentityCommand, rootPublishCommand } from './revoke-identity.ts'
 
 export function ownerRootCommand(): Command {
   const root = new Command('root').description(
     'a recovery key for all your nodes, split into shares: certify nodes, and void a lost one',
   )
-  for (const command of [createCommand(), certifyCommand(), revokeIdentityCommand(), publishCommand()]) {
+  for (const command of [
+    rootCreateCommand(),
+    rootCertifyCommand(),
+    revokeIdentityCommand(),
+    rootPublishCommand(),
+  ]) {
     root.addCommand(command)
   }
   return root

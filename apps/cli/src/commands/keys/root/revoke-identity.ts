@@ -4,8 +4,8 @@ import { Command, Option } from 'commander'
 import { printData, printJson, printNote } from '../../../terminal/output.ts'
 import { type AgentOptions, addAgentOptions } from '../../consent/options.ts'
 import { readFileArgument } from '../../files.ts'
-import { collectRepeated, controlClient } from '../../options.ts'
-import { readAdoptions, writeNewPrivateFile } from './share-files.ts'
+import { collectOptionValues, controlClient } from '../../options.ts'
+import { readRootAdoptions, writeNewPrivateFile } from './share-files.ts'
 import { addShareOption, recoverRootFromShares, type SharesOptions } from './shares.ts'
 
 interface VoidOptions extends SharesOptions {
@@ -24,7 +24,7 @@ export function revokeIdentityCommand(): Command {
     .option(
       '--adoption <file>',
       'the file that certify wrote; not needed for the first node, whose adoption is in the share files',
-      collectRepeated,
+      collectOptionValues,
       [],
     )
     .addOption(
@@ -34,7 +34,7 @@ export function revokeIdentityCommand(): Command {
     .action(async (file: string, options: VoidOptions) => {
       const { signIdentityVoid } = await import('@askee/keys')
       const { root, adoptions } = await recoverRootFromShares(options)
-      const named = (await Promise.all(options.adoption.map(readAdoptions))).flat()
+      const named = (await Promise.all(options.adoption.map(readRootAdoptions))).flat()
       const { node, adoption } = await choose(root.id, [...adoptions, ...named], options.node)
       const { reason } = options
       await writeNewPrivateFile(file, signIdentityVoid(root, adoption, { at: systemClock.now(), reason }))
@@ -73,7 +73,7 @@ async function choose(
 }
 
 /** `askee keys root publish`: hands an identity revocation to any agent, which keeps rebroadcasting it. */
-export function publishCommand(): Command {
+export function rootPublishCommand(): Command {
   return addAgentOptions(new Command('publish'))
     .description('tell the mesh that a node is void; this agent keeps announcing it')
     .argument('<file>', 'written by askee keys root void')

@@ -1,6 +1,6 @@
 import { mkdir, open, readdir, unlink } from 'node:fs/promises'
 import { join } from 'node:path'
-import { fileError, fileErrorReason } from '@askee/core'
+import { fileErrorReason, toFileError } from '@askee/core'
 import type { OwnerRootWithShares } from '@askee/keys'
 import { usageError } from '../../../exit.ts'
 import { readFileArgument } from '../../files.ts'
@@ -82,7 +82,7 @@ export async function readShareFile(path: string): Promise<ShareFile> {
 }
 
 /** Reads the nodes' signed adoptions of the owner root from a file, one on each line. */
-export async function readAdoptions(path: string): Promise<Uint8Array[]> {
+export async function readRootAdoptions(path: string): Promise<Uint8Array[]> {
   const bytes = await readFileArgument(path)
   if (bytes.byteLength > MAX_BYTES)
     throw usageError(`${path} holds no adoption: it has ${bytes.byteLength} bytes`)
@@ -111,7 +111,7 @@ export async function writeNewPrivateFile(path: string, content: string | Uint8A
   } catch (error) {
     // A partial backup or share could be mistaken for a complete one.
     await unlink(path)
-    throw fileError(error, path) ?? error
+    throw toFileError(error, path) ?? error
   } finally {
     await file.close()
   }

@@ -1,7 +1,7 @@
 import type { Identity } from '@askee/keys'
 import type { Command } from 'commander'
 import { printNote } from '../../../terminal/output.ts'
-import { collectRepeated } from '../../options.ts'
+import { collectOptionValues } from '../../options.ts'
 import { readShareFile } from './share-files.ts'
 
 export interface SharesOptions {
@@ -13,7 +13,7 @@ export function addShareOption(command: Command): Command {
   return command.requiredOption(
     '--share <file>',
     'a share, as written by create or typed from paper; repeat for each share needed',
-    collectRepeated,
+    collectOptionValues,
   )
 }
 
