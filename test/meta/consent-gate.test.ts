@@ -21,7 +21,7 @@ const ALLOWED: readonly (readonly [call: RegExp, files: Readonly<Record<string, 
   ],
   [/\bprover\??\.generateZKProof\(/, { 'packages/compute/src/worker/gated-work.ts': 'the consent gate' }],
   [
-    /\.(?:getBlock|putBlock)\(|\bputPinned\(|\bblocks\??\.(?:put|receive)\(/,
+    /\.(?:getBlock|putBlock)\(|\bstoreAndPinBlock\(|\bblocks\??\.(?:put|receive)\(/,
     {
       'packages/compute/src/worker/gated-work.ts': 'the consent gate',
       'packages/compute/src/requester/draft.ts': 'programs of this node’s campaigns',

@@ -3,7 +3,7 @@ import { mkdtempSync } from 'node:fs'
 import { connect, createServer } from 'node:net'
 import { join } from 'node:path'
 import { pipeline } from 'node:stream'
-import { type ControlClient, createControlClient, toControlAddress } from '@askee/client'
+import { type ControlClient, createControlClient, controlAddress } from '@askee/client'
 import { waitForCondition } from '../e2e/mesh.ts'
 import { startInWine, toWindowsPath, WINDOWS_NODE, WINE_DRIVE_DIRECTORY } from './wine.ts'
 
@@ -18,7 +18,7 @@ net.createServer((outer) => {
  * forwarded over TCP.
  */
 export async function connectToWindowsAgent(data: string): Promise<ControlClient> {
-  const pipe = toControlAddress(toWindowsPath(join(data, 'control.sock')), 'win32')
+  const pipe = controlAddress(toWindowsPath(join(data, 'control.sock')), 'win32')
   const forwarder = startInWine([WINDOWS_NODE, '-e', FORWARD, pipe])
   await waitForCondition('the forwarder', async () => forwarder.output().stdout.endsWith('\n'))
   const port = Number(forwarder.output().stdout)

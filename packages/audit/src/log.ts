@@ -31,7 +31,7 @@ import { createSubjectHasher, type SubjectHasher } from './subject.ts'
 /** Maximum events per transaction. A batch shares one disk sync. */
 const MAX_BATCH = 500
 
-/** How many indexes `AuditLog.about` returns by default. */
+/** How many log positions `AuditLog.about` returns for one subject by default. */
 const MAX_ABOUT = 1_000
 /** Maximum number of audit events about damaged encryption keys that one transaction writes. */
 const MAX_DAMAGED_KEYS_PER_BATCH = 100

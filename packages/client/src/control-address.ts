@@ -9,7 +9,7 @@ const DIGITS = 32
  * address is a named pipe derived from the path. Any other system uses the path itself. A path that already names a pipe is
  * returned unchanged.
  */
-export function toControlAddress(path: string, platform: NodeJS.Platform = process.platform): string {
+export function controlAddress(path: string, platform: NodeJS.Platform = process.platform): string {
   if (platform !== 'win32' || PIPE.test(path)) return path
   // Windows paths are case-insensitive, so every spelling must give the same pipe.
   const spelling = win32.resolve(path).toLowerCase()

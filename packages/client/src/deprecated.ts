@@ -159,5 +159,3 @@ export { workStateSchema as stateSchema } from './api/work.ts'
 export { pauseRequestSchema as pauseSchema } from './api/work.ts'
 /** @deprecated Use {@link updateStatusSchema}. */
 export { updateStatusSchema as updateViewSchema } from './api/updates.ts'
-/** @deprecated Use {@link toControlAddress}. */
-export { toControlAddress as controlAddress } from './control-address.ts'

@@ -1,12 +1,12 @@
 import { join } from 'node:path'
-import { toControlAddress } from '@askee/client'
+import { controlAddress } from '@askee/client'
 import { AskeeError } from '@askee/core'
 
 /** The longest portable path of a unix socket (sockaddr_un holds 104 bytes on macOS, 108 on Linux). */
 const MAX_SOCKET_PATH = 103
 
 export function agentPaths(dataDirectory: string, controlSocket?: string) {
-  const socket = toControlAddress(controlSocket ?? join(dataDirectory, 'control.sock'))
+  const socket = controlAddress(controlSocket ?? join(dataDirectory, 'control.sock'))
   if (process.platform !== 'win32' && Buffer.byteLength(socket) > MAX_SOCKET_PATH) {
     throw new AskeeError(
       'agent/socket-path',
