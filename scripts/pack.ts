@@ -11,9 +11,9 @@ import { ROOT } from './bundling.ts'
 import { runNpm } from './npm.ts'
 import { createShrinkwrap, PLATFORM_DEPENDENCIES } from './third-party.ts'
 
-const { STAGING_FOLDER: STAGE } = await import('./package.ts')
+const { STAGING_FOLDER } = await import('./package.ts')
 
-const FOLDER = join(STAGE, 'package')
+const FOLDER = join(STAGING_FOLDER, 'package')
 const { version, license, type, engines } = manifestOf('.')
 const published = {
   name: 'askee',
@@ -35,9 +35,9 @@ if (root !== undefined) cpSync(root, join(FOLDER, 'lib/apps/cli/release-root.jso
 for (const file of ['README.md', 'LICENSE-APACHE', 'LICENSE-MIT'])
   cpSync(join(ROOT, file), join(FOLDER, file))
 
-const name = runNpm(ROOT, 'pack', FOLDER, '--silent', '--pack-destination', STAGE).trim()
+const name = runNpm(ROOT, 'pack', FOLDER, '--silent', '--pack-destination', STAGING_FOLDER).trim()
 const [path = join(ROOT, 'dist', name)] = process.argv.slice(2)
-renameSync(join(STAGE, name), path)
+renameSync(join(STAGING_FOLDER, name), path)
 process.stdout.write(`${path}\n`)
 
 function manifestOf(folder: string): Record<string, unknown> {

@@ -13,7 +13,7 @@ const FOLDER = fileURLToPath(new URL(`../node_modules/.cache/askee/tla-checker-$
 const PROGRAM = join(FOLDER, 'bin/tla')
 
 /** Builds the checker if necessary. Returns why it is unavailable, or null. */
-export async function prepareSecondChecker(): Promise<string | null> {
+export async function prepareSecondModelChecker(): Promise<string | null> {
   if (process.env.ASKEE_SECOND_CHECKER === 'skip') return 'ASKEE_SECOND_CHECKER=skip leaves it out'
   if (existsSync(PROGRAM)) return null
   const args = ['install', 'tla-checker', '--version', VERSION, '--locked', '--bin', 'tla', '--root', FOLDER]
@@ -29,7 +29,7 @@ export async function prepareSecondChecker(): Promise<string | null> {
 }
 
 /** Checks a model. `folder` contains `<module>.tla` and `<config>.cfg`. */
-export async function checkWithSecondChecker(
+export async function runSecondModelChecker(
   folder: string,
   module: string,
   config: string,

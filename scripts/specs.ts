@@ -7,7 +7,7 @@ import { copyFileSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFile
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { checkWithSecondChecker, prepareSecondChecker } from './second-checker.ts'
+import { prepareSecondModelChecker, runSecondModelChecker } from './second-checker.ts'
 import { checkModel, type ModelCheckResult, prepareTlc } from './tlc.ts'
 
 const SPECS = fileURLToPath(new URL('../specs/tla/', import.meta.url))
@@ -54,8 +54,8 @@ async function runTlc(): Promise<boolean> {
 }
 
 async function runSecondChecker(): Promise<boolean> {
-  const missing = await prepareSecondChecker()
-  if (missing === null) return checkModels('tla-checker', checkWithSecondChecker)
+  const missing = await prepareSecondModelChecker()
+  if (missing === null) return checkModels('tla-checker', runSecondModelChecker)
   console.log(`no second checker: ${missing}`)
   return true
 }

@@ -16,7 +16,7 @@ export const ICON_PATH = join(ROOT, 'installers/icon.png')
 /** The first Electron version that supports `@electron/fuses`. The tests use an older version. */
 const FUSES_SINCE = 12
 
-export interface InstallerBuild {
+export interface InstallerBuildContext {
   readonly target: BuildTarget
   /** The temporary directory in which the installer is assembled. */
   readonly stage: string
@@ -34,14 +34,14 @@ export interface InstallerBuilder {
   /** Throws an error with installation instructions if a required build tool is missing. */
   checkTools(): void
   /** Builds the installer and returns the paths of its files. */
-  pack(build: InstallerBuild): Promise<readonly string[]>
+  pack(build: InstallerBuildContext): Promise<readonly string[]>
 }
 
 /**
  * Returns the installer's path without its extension. An installer that was built without Electron gets a different name, so
  * that nobody releases it by mistake.
  */
-export function installerOutputPath({ target, electron }: InstallerBuild): string {
+export function installerOutputPath({ target, electron }: InstallerBuildContext): string {
   const name = join(DIST_DIRECTORY, `Askee-${ASKEE_PACKAGE_VERSION}-${target.arch}`)
   if (electron !== undefined) return name
   process.stderr.write(

@@ -8,7 +8,7 @@ import {
   addAppToResources,
   copyElectron,
   DIST_DIRECTORY,
-  type InstallerBuild,
+  type InstallerBuildContext,
   type InstallerBuilder,
   ROOT,
   runTool,
@@ -33,7 +33,7 @@ export const linuxBuilder: InstallerBuilder = {
   },
 }
 
-function packCommand(build: InstallerBuild): string {
+function packCommand(build: InstallerBuildContext): string {
   const root = join(build.stage, 'askee')
   for (const folder of ['usr/bin', 'usr/lib']) mkdirSync(join(root, folder), { recursive: true })
   renameSync(build.agent, join(root, 'usr/lib/askee'))
@@ -49,7 +49,7 @@ function packCommand(build: InstallerBuild): string {
   })
 }
 
-async function packDesktop(build: InstallerBuild, electron: ElectronBuild): Promise<string> {
+async function packDesktop(build: InstallerBuildContext, electron: ElectronBuild): Promise<string> {
   const root = join(build.stage, 'askee-desktop')
   const folder = join(root, 'usr/lib/askee-desktop')
   renameSync(await copyElectron(electron, folder), join(folder, 'askee-desktop'))
@@ -92,7 +92,7 @@ function install(name: string, path: string, mode = 0o644): void {
 }
 
 function packFolder(
-  { stage, target, compress }: InstallerBuild,
+  { stage, target, compress }: InstallerBuildContext,
   name: string,
   fields: Readonly<Record<string, string>>,
 ): string {

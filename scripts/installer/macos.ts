@@ -9,7 +9,7 @@ import {
   addAppToResources,
   copyElectron,
   ICON_PATH,
-  type InstallerBuild,
+  type InstallerBuildContext,
   type InstallerBuilder,
   installerOutputPath,
   ROOT,
@@ -53,8 +53,8 @@ export const macosBuilder: InstallerBuilder = {
   pack,
 }
 
-async function pack(build: InstallerBuild): Promise<string[]> {
-  const app = await assembleBundle(build)
+async function pack(build: InstallerBuildContext): Promise<string[]> {
+  const app = await assembleMacosAppBundle(build)
   const name = installerOutputPath(build)
   if (process.platform !== 'darwin') {
     process.stderr.write(
@@ -85,7 +85,12 @@ async function pack(build: InstallerBuild): Promise<string[]> {
 }
 
 /** Builds `Askee.app` in a directory of its own, and returns its path. */
-export async function assembleBundle({ stage, agent, electron, target }: InstallerBuild): Promise<string> {
+export async function assembleMacosAppBundle({
+  stage,
+  agent,
+  electron,
+  target,
+}: InstallerBuildContext): Promise<string> {
   const app = join(stage, 'image/Askee.app')
   const program = join(app, 'Contents/MacOS/Askee')
   const resources = join(app, 'Contents/Resources')

@@ -9,7 +9,7 @@
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { getElectron } from '../../apps/desktop/scripts/electron.ts'
+import { getElectronBuild } from '../../apps/desktop/scripts/electron.ts'
 import { stageAgent } from './agent.ts'
 import { DIST_DIRECTORY, type InstallerBuilder } from './build.ts'
 import { linuxBuilder } from './linux.ts'
@@ -42,7 +42,7 @@ async function main(): Promise<void> {
   system.checkTools()
 
   const target = { platform, arch }
-  const electron = await getElectron(target)
+  const electron = await getElectronBuild(target)
   mkdirSync(DIST_DIRECTORY, { recursive: true })
   const stage = mkdtempSync(join(DIST_DIRECTORY, 'installer-'))
   try {

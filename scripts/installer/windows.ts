@@ -9,7 +9,7 @@ import {
   addAppToResources,
   copyElectron,
   ICON_PATH,
-  type InstallerBuild,
+  type InstallerBuildContext,
   type InstallerBuilder,
   installerOutputPath,
   ROOT,
@@ -24,7 +24,7 @@ export const windowsBuilder: InstallerBuilder = {
   pack,
 }
 
-async function pack(build: InstallerBuild): Promise<string[]> {
+async function pack(build: InstallerBuildContext): Promise<string[]> {
   const app = join(build.stage, 'app')
   const icon = readFileSync(ICON_PATH)
   if (build.electron !== undefined) {

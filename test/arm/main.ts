@@ -5,12 +5,12 @@
  */
 import assert from 'node:assert/strict'
 import { locateNativeBinaries } from '@askee/sandbox'
-import { loadModule, runPlan, WORKLOADS, type Workload } from '@askee/workloads'
+import { loadModule, runWorkloadPlan, WORKLOADS, type Workload } from '@askee/workloads'
 import {
+  AgentMeshFixture,
   grantTestConsent,
   type InProcessAgent,
   TEST_CONSENT_PURPOSE,
-  TestMesh,
   waitForCondition,
 } from '../e2e/mesh.ts'
 import { raiseChildPriorities } from '../escape/processes.ts'
@@ -23,7 +23,7 @@ if (missing !== null) {
 }
 process.env.ASKEE_UNATTENDED = '1'
 
-const mesh = new TestMesh()
+const mesh = new AgentMeshFixture()
 try {
   const requester = await mesh.host('requester', [], { executor: 'portable' })
   const arm = await mesh.start('arm64', requester.addresses, ['--executor', 'portable'], installArmAskee())
@@ -38,7 +38,7 @@ try {
     await grantTestConsent(x64, requester)
     for (const name of ['lennard-jones', 'softmax-regression']) {
       const workload = WORKLOADS.get(name)!
-      const answer = await runPlan(workload.plan('small'), (inputs) =>
+      const answer = await runWorkloadPlan(workload.plan('small'), (inputs) =>
         compute(requester, workload, inputs, [arm.node, x64.node]),
       )
       assert.equal(answer, workload.expected('small'))

@@ -1,5 +1,5 @@
 import { randomInt } from 'node:crypto'
-import type { Assurance } from '@askee/compute'
+import type { AssuranceMode } from '@askee/compute'
 import { type MeshInit, simulateMesh } from '@askee/simulator'
 import { measureBoincErrorRate } from '../../packages/compute/bench/adaptive.ts'
 import type { BenchmarkResult, ProgressLogger } from './measure.ts'
@@ -8,7 +8,7 @@ const FAULTS = ['colluder', 'coalition'] as const
 const SHARES = [10, 30, 50]
 const HOUR = 3_600_000
 /** Limits on the percentage of wrong results when 30 % of the volunteers collude, as `[worst acceptable, target]`. */
-const LIMITS: Readonly<Record<Assurance, readonly [number, number]>> = {
+const LIMITS: Readonly<Record<AssuranceMode, readonly [number, number]>> = {
   strict: [0.2, 0.02],
   audited: [0.2, 0.02],
   adaptive: [1, 0.2],
@@ -25,7 +25,7 @@ export function measureCollusion(log: ProgressLogger, nodes: number): BenchmarkR
   for (const fault of FAULTS) {
     for (const share of SHARES) {
       const size = share === 30 ? nodes : 20 * Math.ceil(nodes / 60)
-      const run = (assurance: Assurance, more: Partial<MeshInit> = {}) => {
+      const run = (assurance: AssuranceMode, more: Partial<MeshInit> = {}) => {
         const seed = randomInt(2 ** 32)
         const faulty = (size * share) / 100
         const report = simulateMesh({
@@ -58,7 +58,7 @@ export function measureCollusion(log: ProgressLogger, nodes: number): BenchmarkR
       const boinc = 100 * measureBoincErrorRate(fault, share / 100)
       log(`M-22: ${fault} ${share} %, BOINC's rule: ${boinc.toFixed(1)} % wrong`)
       for (const [assurance, [least, aim]] of Object.entries(LIMITS)) {
-        const value = run(assurance as Assurance)
+        const value = run(assurance as AssuranceMode)
         if (share !== 30) continue
         measures.push({
           ...{ id: 'M-22', what: `wrong results with 30 % ${fault}, ${assurance}`, value, unit: '%' },

@@ -1,6 +1,6 @@
 /** M-5 and M-6: how long a sandboxed task takes to start, to freeze after user input, and to end after its agent is killed. */
 import { isXvfbInstalled } from '@askee/freezer/testing'
-import { type ExitDelays, measureExitDelays } from '../../packages/sandbox/bench/death.ts'
+import { measureExitDelays, type ProcessExitDelays } from '../../packages/sandbox/bench/death.ts'
 import { measureFreezeTimes, type Quantiles } from '../../packages/sandbox/bench/freeze.ts'
 import { measureInputFreezeLatency } from '../../packages/sandbox/bench/input.ts'
 import { measureTaskStartTimes } from '../../packages/sandbox/bench/start.ts'
@@ -91,7 +91,7 @@ export async function measureFreezeOnInput(log: ProgressLogger): Promise<Benchma
 export async function measureExitAfterAgentKill(log: ProgressLogger): Promise<BenchmarkResult[]> {
   log('M-6: killing agents …')
   const { portable, native, warden, bubblewrap, bareNode } = await measureExitDelays()
-  const measure = (name: string, { median, most }: ExitDelays): BenchmarkResult => {
+  const measure = (name: string, { median, most }: ProcessExitDelays): BenchmarkResult => {
     log(`  ${name}: median ${formatFigure(median)} ms, worst ${formatFigure(most)}`)
     return {
       ...DEATH,

@@ -3,7 +3,7 @@ import {
   measureReplication,
   REPLICATION_POLICIES,
 } from '../../packages/compute/bench/adaptive.ts'
-import { measureCoordination, memoryMeshFactory } from '../../packages/compute/bench/coordination.ts'
+import { createMemoryMeshFactory, measureCoordination } from '../../packages/compute/bench/coordination.ts'
 import { libp2pMeshFactory, withRequestDelay } from './libp2p-factory.ts'
 import type { BenchmarkResult, ProgressLogger } from './measure.ts'
 import { withEncryptedSessions } from './sealed-factory.ts'
@@ -18,7 +18,7 @@ export async function measureCoordinatorThroughput(log: ProgressLogger): Promise
   for (let i = 0; i < 3; i++) {
     runs.push((await measureCoordination(withEncryptedSessions(libp2pMeshFactory()), 1_000)).tasksPerSecond)
     unsealed.push((await measureCoordination(libp2pMeshFactory(), 1_000)).tasksPerSecond)
-    inMemory.push((await measureCoordination(memoryMeshFactory(), 1_000)).tasksPerSecond)
+    inMemory.push((await measureCoordination(createMemoryMeshFactory(), 1_000)).tasksPerSecond)
   }
   log('M-1: control …')
   const slow = await measureCoordination(

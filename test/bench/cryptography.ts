@@ -1,13 +1,13 @@
-import { createPartnerCodecs } from '../../packages/behavior/bench/markers.ts'
+import { createMarkerCodecPair } from '../../packages/behavior/bench/markers.ts'
 import { benchTokenVerification } from '../../packages/consent/bench/tokens.ts'
-import { measureEnvelopes } from '../../packages/keys/bench/envelope.ts'
-import { measureSessions } from '../../packages/keys/bench/session.ts'
+import { benchmarkEnvelopes } from '../../packages/keys/bench/envelope.ts'
+import { benchmarkSessions } from '../../packages/keys/bench/session.ts'
 import type { BenchmarkResult, ProgressLogger } from './measure.ts'
 
 /** MSG-1: cost of encrypting, signing, decrypting and verifying one envelope. */
 export async function measureEnvelopeCost(log: ProgressLogger): Promise<BenchmarkResult> {
   log('MSG-1: sealing and opening messages …')
-  const { seal, open, sealDouble, openDouble, rawSeal, rawOpen } = await measureEnvelopes()
+  const { seal, open, sealDouble, openDouble, rawSeal, rawOpen } = await benchmarkEnvelopes()
   log(`  sealed ${seal.toFixed(0)}, opened ${open.toFixed(0)} a second of CPU time`)
   return {
     id: 'MSG-1',
@@ -28,9 +28,9 @@ export async function measureEnvelopeCost(log: ProgressLogger): Promise<Benchmar
 /** M-8: throughput and latency of message verification in a session. */
 export async function measureSessionVerification(log: ProgressLogger): Promise<BenchmarkResult[]> {
   log('M-8: verifying the messages of sessions …')
-  const plain = measureSessions()
-  const figures = measureSessions(await createPartnerCodecs())
-  const { seal, open } = await measureEnvelopes()
+  const plain = benchmarkSessions()
+  const figures = benchmarkSessions(await createMarkerCodecPair())
+  const { seal, open } = await benchmarkEnvelopes()
   log(`  one envelope per message: sealed ${seal.toFixed(0)}, opened ${open.toFixed(0)} a second`)
   return [
     {

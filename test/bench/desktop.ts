@@ -5,9 +5,9 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { type ControlClient, createControlClient } from '@askee/client'
 import { desktopTestSkipReason, obtainTestElectron } from '../desktop/electron.ts'
-import { DesktopMachine } from '../desktop/machine.ts'
-import { AppPage } from '../desktop/page.ts'
-import { TestMesh, waitForCondition } from '../e2e/mesh.ts'
+import { DesktopTestMachine } from '../desktop/machine.ts'
+import { AppPageDriver } from '../desktop/page.ts'
+import { AgentMeshFixture, waitForCondition } from '../e2e/mesh.ts'
 import type { BenchmarkResult, ProgressLogger } from './measure.ts'
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url))
@@ -40,8 +40,8 @@ export async function measureDesktopApp(log: ProgressLogger): Promise<BenchmarkR
     log(`the desktop app was not measured: ${missing}`)
     return []
   }
-  const mesh = new TestMesh()
-  const machine = new DesktopMachine()
+  const mesh = new AgentMeshFixture()
+  const machine = new DesktopTestMachine()
   try {
     const requester = await mesh.start('requester')
     const { link } = await requester.client.createInvitation({
@@ -116,10 +116,10 @@ export async function measureDesktopApp(log: ProgressLogger): Promise<BenchmarkR
 class BenchApp {
   readonly #pid: number
   readonly #client: ControlClient
-  readonly page: AppPage
+  readonly page: AppPageDriver
 
   /** @param askee the command line that starts the CLI */
-  constructor(machine: DesktopMachine, args: readonly string[], askee = ASKEE) {
+  constructor(machine: DesktopTestMachine, args: readonly string[], askee = ASKEE) {
     const home = mkdtempSync(join(machine.shared, 'home-'))
     const port = 20_000 + Math.floor(Math.random() * 10_000)
     const environment = [
@@ -140,7 +140,7 @@ class BenchApp {
     )
     this.#pid = child.pid as number
     this.#client = createControlClient(join(home, 'askee/control.sock'))
-    this.page = new AppPage(port)
+    this.page = new AppPageDriver(port)
   }
 
   isAgentReady(): Promise<boolean> {
@@ -190,7 +190,7 @@ function childrenOf(pid: number): number[] {
 }
 
 async function open(
-  machine: DesktopMachine,
+  machine: DesktopTestMachine,
   link: string,
   askee = ASKEE,
 ): Promise<{ seconds: number; memory: number }> {

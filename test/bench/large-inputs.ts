@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { grantTestConsent, TEST_CONSENT_PURPOSE, TestMesh } from '../e2e/mesh.ts'
+import { AgentMeshFixture, grantTestConsent, TEST_CONSENT_PURPOSE } from '../e2e/mesh.ts'
 import { compileModules } from '../e2e/modules.ts'
 import type { BenchmarkResult, ProgressLogger } from './measure.ts'
 import { formatCampaignRun, measureCampaign, measureMemoryOfReadingFiles } from './volunteer.ts'
@@ -14,7 +14,7 @@ const CONTROL_INPUTS = 600
 export async function measureLargeInputs(log: ProgressLogger, tasks: number): Promise<BenchmarkResult[]> {
   const directory = mkdtempSync(join(tmpdir(), 'askee-bench-'))
   const modules = await compileModules(['size'])
-  const mesh = new TestMesh()
+  const mesh = new AgentMeshFixture()
   try {
     log(`CMP-10: ${tasks} inputs of 1 MiB …`)
     // The requester and the volunteer each need space for all inputs.

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { raiseSandboxPriority } from '../../packages/sandbox/test/support/sandbox-priority.ts'
 import { ASKEE_BIN_PATH, askee, type FinishedCommand, waitForCommandExit } from '../e2e/askee.ts'
-import { type RunningAgent, TestMesh } from '../e2e/mesh.ts'
+import { AgentMeshFixture, type RunningAgent } from '../e2e/mesh.ts'
 import type { ProgramJob } from '../programs/catalog.ts'
 import { writeJobFiles } from '../programs/run.ts'
 import { readProcessCpuTime } from './cpu-time.ts'
@@ -20,7 +20,7 @@ const STALL_TIMEOUT_MS = 10 * 60_000
 export class LongTaskFixture {
   /** The progress reports that have reached the requester, without repetitions. */
   readonly samples: ProgressSample[] = []
-  readonly #mesh = new TestMesh()
+  readonly #mesh = new AgentMeshFixture()
   readonly #log: ProgressLogger
   #requester: RunningAgent | undefined
   #volunteer: RunningAgent | undefined

@@ -34,7 +34,7 @@ import { measureSimulator } from './simulator.ts'
 import { measureAuditLog, measureDatabaseEncryption } from './storage.ts'
 import { measureThirdPartyPrograms } from './third-party.ts'
 import { measureTransfers } from './transfers.ts'
-import { measureBehaviorMemory, measureFaultDetection, measureTrustStateMemory } from './trust.ts'
+import { measureBehaviorTrackingMemory, measureFaultDetection, measureTrustStateMemory } from './trust.ts'
 import { measureVolunteerThroughput } from './volunteer.ts'
 
 type Results = BenchmarkResult | readonly BenchmarkResult[] | null
@@ -75,7 +75,7 @@ const BENCHMARKS: Readonly<Record<string, readonly Benchmark[]>> = {
   'M-2': [measureReplicasPerResult],
   'M-9': [measureFaultDetection],
   'M-11': [(log) => measureFragmentStorage(log, nodes)],
-  'M-10': [measureTrustStateMemory, measureBehaviorMemory],
+  'M-10': [measureTrustStateMemory, measureBehaviorTrackingMemory],
   'PER-4': [measureRelationshipCache],
   'BEH-4': [measureInterleavedVerification],
   'M-12': [measureSimulator],

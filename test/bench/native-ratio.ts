@@ -19,7 +19,7 @@ import { BENCHMARK_COMPONENTS } from '../../packages/sandbox/bench/sample.ts'
 import {
   compileProgram,
   findCompiler,
-  type ProgramRun,
+  type ProgramRunResult,
   runProgram,
 } from '../../packages/workloads/bench/c-program.ts'
 import { type BenchmarkCase, createBenchmarkCases } from '../../packages/workloads/bench/large-cases.ts'
@@ -27,7 +27,7 @@ import type { BenchmarkResult, ProgressLogger } from './measure.ts'
 import { geometricMean, median } from './statistics.ts'
 
 type EngineName = 'native' | 'portable' | 'baseline'
-type Runner = (input: Uint8Array) => Promise<ProgramRun>
+type Runner = (input: Uint8Array) => Promise<ProgramRunResult>
 type Engines = ReadonlyMap<EngineName, Executor>
 
 interface Row {
@@ -132,7 +132,7 @@ async function measureCase(
   rounds: number,
 ): Promise<Row> {
   const module = instrument(await workload.module()).bytes
-  const inC = async (input: Uint8Array): Promise<ProgramRun> => runProgram(program, input)
+  const inC = async (input: Uint8Array): Promise<ProgramRunResult> => runProgram(program, input)
   const expected = (await inC(workload.input)).output
   const idleC = await idleTime(inC, workload.idle, rounds)
   const runners = new Map<EngineName, { run: Runner; idle: number }>()
@@ -170,7 +170,7 @@ async function runTask(
   module: Uint8Array,
   input: Uint8Array,
   memoryBytes: number,
-): Promise<ProgramRun> {
+): Promise<ProgramRunResult> {
   const limits = { fuel: FUEL, memoryBytes, outputBytes: OUTPUT_BYTES, wallTime: WALL_TIME }
   const execution = await executor.execute({ module, input, limits })
   const outcome = await execution.outcome

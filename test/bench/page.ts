@@ -3,7 +3,7 @@ import { gzipSync } from 'node:zlib'
 import type { Page } from 'playwright-core'
 import { findAccessibilityViolations, isChromiumInstalled, openChromium } from '../e2e/browser/chromium.ts'
 import { DASHBOARD_SCREENS, openDashboardPage } from '../e2e/browser/window.ts'
-import { TestMesh } from '../e2e/mesh.ts'
+import { AgentMeshFixture } from '../e2e/mesh.ts'
 import type { BenchmarkResult, ProgressLogger } from './measure.ts'
 
 /** M-16: size of the window's script, and accessibility violations on its screens. */
@@ -25,7 +25,7 @@ export async function measureDashboard(log: ProgressLogger): Promise<BenchmarkRe
     return [size]
   }
   log(`M-16: axe on ${DASHBOARD_SCREENS.length} screens …`)
-  const mesh = new TestMesh()
+  const mesh = new AgentMeshFixture()
   const browser = await openChromium()
   try {
     const page = await openDashboardPage(await mesh.start('agent'), browser)

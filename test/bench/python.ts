@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
-import { grantTestConsent, TEST_CONSENT_PURPOSE, TestMesh } from '../e2e/mesh.ts'
+import { AgentMeshFixture, grantTestConsent, TEST_CONSENT_PURPOSE } from '../e2e/mesh.ts'
 import { PythonEnvironment } from '../python/environment.ts'
 import { readProcessCpuTime } from './cpu-time.ts'
 import { type BenchmarkResult, formatFigure, type ProgressLogger } from './measure.ts'
@@ -43,7 +43,7 @@ interface Timing {
 
 /** M-23: start-up time and speed of Python tasks on one volunteer, compared with joblib on native CPython. */
 export async function measurePythonTasks(log: ProgressLogger, rounds: number): Promise<BenchmarkResult[]> {
-  const mesh = new TestMesh()
+  const mesh = new AgentMeshFixture()
   try {
     log('M-23: installing NumPy, SciPy and joblib …')
     const environment = new PythonEnvironment(mesh.directory, ['numpy', 'scipy', 'joblib'])

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { type Mesh, silentLogger, systemClock, systemRandom, systemTimers } from '@askee/core'
 import { overrideMethods } from '@askee/core/testing'
 import { createKeyTopicRules, openKeyStore, openSoftwareDeviceKey } from '@askee/keys'
-import { createNodeKeys } from '../../apps/agent/src/features/keys/service.ts'
+import { createNodeKeyService } from '../../apps/agent/src/features/keys/service.ts'
 import type { MeshFactory } from '../../packages/compute/bench/coordination.ts'
 
 /**
@@ -25,7 +25,7 @@ export function withEncryptedSessions(factory: MeshFactory): MeshFactory {
         deviceKey,
         random: systemRandom,
       })
-      const keys = createNodeKeys({
+      const keys = createNodeKeyService({
         identity,
         owner: identity.id,
         store,

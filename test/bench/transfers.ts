@@ -4,9 +4,9 @@ import { closeSync, openSync, readFileSync, rmSync, writeSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
-import type { SubmitRequest } from '@askee/client'
+import type { CampaignSubmission } from '@askee/client'
 import { assembleSharedData } from '@askee/sandbox'
-import { grantTestConsent, type RunningAgent, TEST_CONSENT_PURPOSE, TestMesh } from '../e2e/mesh.ts'
+import { AgentMeshFixture, grantTestConsent, type RunningAgent, TEST_CONSENT_PURPOSE } from '../e2e/mesh.ts'
 import { type CompiledTestModules, compileModules } from '../e2e/modules.ts'
 import { readProcessCpuTime } from './cpu-time.ts'
 import type { BenchmarkResult, ProgressLogger } from './measure.ts'
@@ -77,7 +77,7 @@ class Pair {
     what: string,
     bytes: number,
     moduleName: string,
-    request: Pick<SubmitRequest, 'inputs' | 'shared'>,
+    request: Pick<CampaignSubmission, 'inputs' | 'shared'>,
     isRight = async (_index: number, _output: string | null): Promise<boolean> => true,
   ): Promise<Transfer> {
     const { requester, worker } = this
@@ -127,7 +127,7 @@ class Pair {
  */
 export async function measureTransfers(log: ProgressLogger, megabytes: number): Promise<BenchmarkResult[]> {
   const modules = await compileModules(['shared-word', 'size', 'sized-result'])
-  const mesh = new TestMesh()
+  const mesh = new AgentMeshFixture()
   const size = Math.round(megabytes * 1e6)
   const count = Math.ceil(size / (FILE_MIB * MIB))
   const storageGbMax = Math.ceil((15 * size) / 1e9) + 1

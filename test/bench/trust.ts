@@ -49,7 +49,7 @@ export function measureTrustStateMemory(log: ProgressLogger): BenchmarkResult {
 }
 
 /** M-10: memory that an agent uses to track its partners' behavior, for detecting impostors. */
-export async function measureBehaviorMemory(log: ProgressLogger): Promise<BenchmarkResult> {
+export async function measureBehaviorTrackingMemory(log: ProgressLogger): Promise<BenchmarkResult> {
   log('M-10: behavioral state …')
   return {
     id: 'M-10',

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { askee, waitForCommandExit } from '../e2e/askee.ts'
-import { grantTestConsent, type RunningAgent, TEST_CONSENT_PURPOSE, TestMesh } from '../e2e/mesh.ts'
+import { AgentMeshFixture, grantTestConsent, type RunningAgent, TEST_CONSENT_PURPOSE } from '../e2e/mesh.ts'
 import { compileModules } from '../e2e/modules.ts'
 import { formatCpuTimePerTask, readProcessCpuTime } from './cpu-time.ts'
 import type { BenchmarkResult, ProgressLogger } from './measure.ts'
@@ -43,7 +43,7 @@ export async function measureVolunteerThroughput(
 ): Promise<BenchmarkResult[]> {
   const directory = mkdtempSync(join(tmpdir(), 'askee-bench-'))
   const modules = await compileModules(['echo', 'large-result', 'endless'])
-  const mesh = new TestMesh()
+  const mesh = new AgentMeshFixture()
   try {
     const requester = await mesh.start('requester')
     const worker = await mesh.start('worker', requester.addresses, ['--slots', String(SLOTS)])

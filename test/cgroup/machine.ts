@@ -9,7 +9,7 @@ const QEMU = '/usr/bin/qemu-system-x86_64'
 const KERNEL_PACKAGE = 'linux-image-cloud-amd64'
 const MEMORY_MIB = 768
 
-export interface Kernel {
+export interface GuestKernelFiles {
   readonly image: string
   /** Paths of kernel modules, in load order. */
   readonly modules: readonly string[]
@@ -21,7 +21,7 @@ export class UnsupportedHostError extends Error {}
 export type InstallPolicy = 'install' | 'never install'
 
 /** Returns the kernel to boot. Throws UnsupportedHostError if this host cannot run a virtual machine. */
-export function obtainKernel(installPolicy: InstallPolicy): Kernel {
+export function obtainGuestKernel(installPolicy: InstallPolicy): GuestKernelFiles {
   if (process.platform !== 'linux' || process.arch !== 'x64')
     throw new UnsupportedHostError('needs Linux on x86-64')
   if (!existsSync(QEMU)) installQemu(installPolicy)
@@ -97,7 +97,7 @@ function withDependencies(all: ReadonlyMap<string, string>, ...names: readonly s
 }
 
 export interface BootOptions {
-  readonly kernel: Kernel
+  readonly kernel: GuestKernelFiles
   readonly initramfs: string
   /** Path of a zero-filled disk image. */
   readonly disk: string

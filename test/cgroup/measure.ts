@@ -19,9 +19,9 @@ import {
 } from './cpio.ts'
 import {
   bootVirtualMachine,
+  type GuestKernelFiles,
   type InstallPolicy,
-  type Kernel,
-  obtainKernel,
+  obtainGuestKernel,
   UnsupportedHostError,
 } from './machine.ts'
 import { prepareGuestV8Setup } from './v8.ts'
@@ -33,7 +33,7 @@ export interface ExperimentResult {
   readonly holds: boolean
 }
 
-export interface CgroupRun {
+export interface CgroupExperimentReport {
   readonly kernel: string
   readonly results: readonly ExperimentResult[]
   /** The experiments that could not run, with their reasons. */
@@ -60,10 +60,10 @@ export async function measureCgroups(
   installPolicy: InstallPolicy,
   onLine: (line: string) => void,
   only = '',
-): Promise<CgroupRun> {
+): Promise<CgroupExperimentReport> {
   const missing = nativeTestSkipReason()
   if (missing !== null) throw new UnsupportedHostError(missing)
-  const kernel = obtainKernel(installPolicy)
+  const kernel = obtainGuestKernel(installPolicy)
   const directory = mkdtempSync(join(tmpdir(), 'askee-cgroup-'))
   const remove = () => rmSync(directory, { recursive: true, force: true })
   process.once('exit', remove)
@@ -83,11 +83,11 @@ export async function measureCgroups(
 }
 
 async function run(
-  kernel: Kernel,
+  kernel: GuestKernelFiles,
   initramfs: string,
   disk: string,
   onLine: (line: string) => void,
-): Promise<CgroupRun> {
+): Promise<CgroupExperimentReport> {
   const results: ExperimentResult[] = []
   const notRun: string[] = []
   let [version, isComplete] = ['', false]
@@ -127,7 +127,7 @@ function compileGuest(output: string): void {
  * Builds the initramfs from two concatenated archives. The archive that contains Node is not compressed, because the virtual
  * machine runs without KVM and would take long to unpack it.
  */
-async function archive(init: string, kernel: Kernel, only: string): Promise<Buffer> {
+async function archive(init: string, kernel: GuestKernelFiles, only: string): Promise<Buffer> {
   const v8 = await prepareGuestV8Setup()
   const policy: CpioEntry = { path: 'task/v8.policy', mode: CPIO_FILE_MODE, content: Buffer.from(v8.policy) }
   const plain = [...v8.entries, policy]
@@ -140,7 +140,7 @@ async function archive(init: string, kernel: Kernel, only: string): Promise<Buff
   ])
 }
 
-async function entries(init: string, kernel: Kernel, only: string): Promise<CpioEntry[]> {
+async function entries(init: string, kernel: GuestKernelFiles, only: string): Promise<CpioEntry[]> {
   const directories = ['dev', 'proc', 'sys', 'tmp', 'run', 'root']
   const tasks = new Map(await streams())
   const files: CpioEntry[] = [

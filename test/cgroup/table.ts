@@ -1,6 +1,12 @@
-import type { CgroupRun } from './measure.ts'
+import type { CgroupExperimentReport } from './measure.ts'
 
-export function formatCgroupResults({ kernel, results, notRun, seconds, isComplete }: CgroupRun): string {
+export function formatCgroupResults({
+  kernel,
+  results,
+  notRun,
+  seconds,
+  isComplete,
+}: CgroupExperimentReport): string {
   const rows = results.map(({ name, asked, measured, holds }) => [
     name,
     asked,

@@ -1,7 +1,7 @@
 /** Provides the files and the policy that run V8 under a warden in the virtual machine. */
 import { readFileSync, realpathSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
-import { listV8Files, RUNNER_FOLDER_IN_SANDBOX } from '../../packages/sandbox/src/v8/files.ts'
+import { listV8RuntimeFiles, RUNNER_FOLDER_IN_SANDBOX } from '../../packages/sandbox/src/v8/files.ts'
 import { RUNNER_SCRIPT_DIRECTORY, sandboxedRunnerNodeFlags } from '../../packages/sandbox/src/v8/flags.ts'
 import { formatV8PolicyLines } from '../../packages/sandbox/src/v8/policy.ts'
 import { NATIVE_BINARY_PATHS } from '../escape/warden.ts'
@@ -19,7 +19,7 @@ export interface GuestV8Setup {
 export async function prepareGuestV8Setup(): Promise<GuestV8Setup> {
   const program = realpathSync(process.execPath)
   const seal = join(dirname(NATIVE_BINARY_PATHS.runner), 'libaskee_seal.so')
-  const here = await listV8Files({ program, child: RUNNER_SCRIPT_DIRECTORY, seal })
+  const here = await listV8RuntimeFiles({ program, child: RUNNER_SCRIPT_DIRECTORY, seal })
   // Libraries keep their paths, and our own files go where a package would install them.
   const there = here.files.map(({ inside, outside }) => ({
     inside,

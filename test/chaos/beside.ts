@@ -3,17 +3,17 @@ import { spawn } from 'node:child_process'
 import { availableParallelism } from 'node:os'
 import { parseArgs } from 'node:util'
 import { quantile } from '../escape/processes.ts'
-import { type KillTarget, removeKillTestFiles, runKillRound } from './kill.ts'
+import { type ProcessToKill, removeKillTestFiles, runKillRound } from './kill.ts'
 
 export interface KillUnderLoadResults {
-  readonly victim: KillTarget
+  readonly victim: ProcessToKill
   /** Milliseconds from each kill until all processes ended and freed their memory; infinite if one survived. */
   readonly spans: readonly number[]
   readonly left: readonly string[]
 }
 
 /** Kills the warden or agent `rounds` times while one busy program runs per CPU. Each busy program has its own Unix session. */
-export async function killUnderLoad(victim: KillTarget, rounds: number): Promise<KillUnderLoadResults> {
+export async function killUnderLoad(victim: ProcessToKill, rounds: number): Promise<KillUnderLoadResults> {
   const spin = ['-e', 'for (;;);']
   const options = { stdio: 'ignore', detached: true } as const
   const busy = Array.from({ length: availableParallelism() }, () => spawn(process.execPath, spin, options))

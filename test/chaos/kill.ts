@@ -18,19 +18,19 @@ import { buildCountdownTask } from '../../packages/sandbox/src/testing/acceptanc
 import { buildSlowCompilingModule } from '../escape/attempts/limits.ts'
 import { encodeTaskFrames } from '../escape/native-task.ts'
 import { isAlive, parentOf, sleep } from '../escape/processes.ts'
-import { NATIVE_BINARY_PATHS, Warden } from '../escape/warden.ts'
+import { NATIVE_BINARY_PATHS, WardenTestDriver } from '../escape/warden.ts'
 import { enterPhase, type KillPhase, TASK_PHASES } from './phases.ts'
 
-export type KillTarget = 'warden' | 'agent'
+export type ProcessToKill = 'warden' | 'agent'
 
-export interface KillRound {
-  readonly victim: KillTarget
+export interface KillRoundOptions {
+  readonly victim: ProcessToKill
   readonly phase: KillPhase
   /** Milliseconds from the beginning of the phase to the kill. */
   readonly delay: number
 }
 
-export interface KillOutcome {
+export interface KillRoundOutcome {
   /** Milliseconds from the kill until all processes had ended; null if one survived. */
   readonly gone: number | null
   /** Leftover files and processes, including zombies that init has not adopted. */
@@ -130,7 +130,7 @@ export async function removeKillTestFiles(): Promise<void> {
 }
 
 /** Starts an agent or warden, kills it in the given phase, and reports what it left behind. */
-export async function runKillRound({ victim, phase, delay }: KillRound): Promise<KillOutcome> {
+export async function runKillRound({ victim, phase, delay }: KillRoundOptions): Promise<KillRoundOutcome> {
   const here = await killSite()
   const kill = victim === 'warden' ? await startWarden(here, phase) : await startAgent(here, phase)
   await sleep(delay)
@@ -166,7 +166,7 @@ function remains(here: Site): string[] {
 }
 
 async function startWarden(here: Site, phase: KillPhase): Promise<() => Promise<unknown>> {
-  const warden = new Warden(here.policy(phase), [], here.warden)
+  const warden = new WardenTestDriver(here.policy(phase), [], here.warden)
   const ready = enterPhase(warden, phase, readFileSync(here.stream(phase)))
   await Promise.race([ready, warden.ended])
   return () => warden.close()

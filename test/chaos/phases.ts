@@ -1,6 +1,6 @@
 /** The phases of a task in which an agent or warden is killed. */
 import { FRAME_TYPES } from '../../packages/sandbox/src/frames.ts'
-import { encodeWardenFrame, WARDEN_FRAME_TYPES, type Warden } from '../escape/warden.ts'
+import { encodeWardenFrame, WARDEN_FRAME_TYPES, type WardenTestDriver } from '../escape/warden.ts'
 
 export const TASK_PHASES = ['start', 'compile', 'run', 'freeze', 'checkpoint'] as const
 export type KillPhase = (typeof TASK_PHASES)[number]
@@ -9,7 +9,11 @@ const SUSPEND = Buffer.from([0x41, 0x4b, 1, FRAME_TYPES.suspend, 0, 0, 0, 0])
 const BUSY_MS = 5
 
 /** Sends a task to the warden and resolves when the task has reached `phase`. */
-export async function enterPhase(warden: Warden, phase: KillPhase, stream: Uint8Array): Promise<void> {
+export async function enterPhase(
+  warden: WardenTestDriver,
+  phase: KillPhase,
+  stream: Uint8Array,
+): Promise<void> {
   warden.sendTask(stream)
   if (phase === 'start') return
   while ((await warden.cpuTimeMs()) < BUSY_MS) await new Promise((resolve) => setTimeout(resolve, 2))
@@ -17,7 +21,7 @@ export async function enterPhase(warden: Warden, phase: KillPhase, stream: Uint8
   if (phase === 'freeze') void freezeRepeatedly(warden)
 }
 
-async function freezeRepeatedly(warden: Warden): Promise<void> {
+async function freezeRepeatedly(warden: WardenTestDriver): Promise<void> {
   while (
     (await warden.until(WARDEN_FRAME_TYPES.frozen, WARDEN_FRAME_TYPES.thawed, WARDEN_FRAME_TYPES.report)) !==
     null

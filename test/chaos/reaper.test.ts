@@ -3,14 +3,14 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { isAlive, listDescendantPids, measureTimeUntilExit, sleep } from '../escape/processes.ts'
-import { nativeTestSkipReason, WARDEN_FRAME_TYPES, Warden } from '../escape/warden.ts'
+import { nativeTestSkipReason, WARDEN_FRAME_TYPES, WardenTestDriver } from '../escape/warden.ts'
 
 const missing = nativeTestSkipReason()
 if (missing !== null) console.warn(`the reaper: not run here: ${missing}`)
 
 const TIMEOUT = 60_000
 let folder = ''
-let warden: Warden
+let warden: WardenTestDriver
 
 /** Returns the pid of the warden's descendant with this process name. It waits, because the name is set shortly after REPORT. */
 function descendantNamed(name: string): Promise<number> {
@@ -25,7 +25,7 @@ function descendantNamed(name: string): Promise<number> {
 describe.skipIf(missing !== null)('the reaper of a killed warden', () => {
   beforeEach(async () => {
     folder = mkdtempSync(join(tmpdir(), 'askee-reaper-'))
-    warden = new Warden(`cache-directory ${folder}\ncache-key ${'07'.repeat(32)}`)
+    warden = new WardenTestDriver(`cache-directory ${folder}\ncache-key ${'07'.repeat(32)}`)
     await warden.until(WARDEN_FRAME_TYPES.report)
   })
   afterEach(async () => {

@@ -2,13 +2,13 @@ import { execFileSync } from 'node:child_process'
 import { cpSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { createControlClient, type StateView } from '@askee/client'
+import { createControlClient, type WorkStateView } from '@askee/client'
 import { loadModule, WORKLOADS } from '@askee/workloads'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { TestMesh, waitForCondition } from '../e2e/mesh.ts'
+import { AgentMeshFixture, waitForCondition } from '../e2e/mesh.ts'
 import { desktopTestSkipReason, obtainTestElectron } from './electron.ts'
-import { DesktopMachine } from './machine.ts'
-import { AppPage } from './page.ts'
+import { DesktopTestMachine } from './machine.ts'
+import { AppPageDriver } from './page.ts'
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url))
 /** Directory for screenshots, if set. */
@@ -25,8 +25,8 @@ const APP = [
 const missing = desktopTestSkipReason()
 
 describe.skipIf(missing !== undefined)(`the app${missing === undefined ? '' : `: ${missing}`}`, () => {
-  const mesh = new TestMesh()
-  let machine: DesktopMachine
+  const mesh = new AgentMeshFixture()
+  let machine: DesktopTestMachine
   let packages: string[]
   beforeAll(() => {
     const env = { ...process.env, ASKEE_ELECTRON: obtainTestElectron() }
@@ -40,7 +40,7 @@ describe.skipIf(missing !== undefined)(`the app${missing === undefined ? '' : `:
       },
     )
     packages = made.trim().split('\n')
-    machine = new DesktopMachine()
+    machine = new DesktopTestMachine()
   }, 900_000)
   afterAll(async () => {
     await machine?.stop()
@@ -88,7 +88,7 @@ describe.skipIf(missing !== undefined)(`the app${missing === undefined ? '' : `:
     // Open the link as a browser would, on a machine where Askee has never run.
     const begun = performance.now()
     machine.start(...APP, `--remote-debugging-port=${PORT}`, link)
-    const page = new AppPage(PORT)
+    const page = new AppPageDriver(PORT)
     const client = createControlClient(join(machine.shared, 'home/.local/share/askee/control.sock'))
     await waitForCondition('the consent screen', async () => (await page.text()).includes(PURPOSE), 120)
     process.stdout.write(
@@ -102,7 +102,7 @@ describe.skipIf(missing !== undefined)(`the app${missing === undefined ? '' : `:
       return (await client.consents()).length === 1
     })
 
-    const state = async (wanted: StateView['state']): Promise<void> =>
+    const state = async (wanted: WorkStateView['state']): Promise<void> =>
       waitForCondition(
         `state ${wanted}`,
         async () => (await client.state().catch(() => undefined))?.state === wanted,

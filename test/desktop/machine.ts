@@ -11,7 +11,7 @@ const DISPLAY = `:${100 + (process.pid % 800)}`
 const ALONE = ['--mount', '--pid', '--fork', '--kill-child']
 
 /** An isolated copy of this machine with a desktop and a tray, for installing and operating the app. */
-export class DesktopMachine {
+export class DesktopTestMachine {
   /** A directory with the same path on the host and in the test machine. It contains the test user's `home`. */
   readonly shared = mkdtempSync(join(tmpdir(), 'askee-desktop-'))
   readonly #child: ChildProcess

@@ -1,7 +1,7 @@
 /**
  * Drives the app's page over the Chrome DevTools Protocol, because current drivers do not support this old Electron.
  */
-export class AppPage {
+export class AppPageDriver {
   readonly #port: number
 
   constructor(port: number) {

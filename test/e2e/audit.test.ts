@@ -4,9 +4,9 @@ import { leafHash, verifyAuditCheckpoint, verifyInclusion } from '@askee/audit'
 import { fromHex } from '@askee/core'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { askee, runAskeeInReusedProcess } from './askee.ts'
-import { grantTestConsent, type InProcessAgent, TestMesh } from './mesh.ts'
+import { AgentMeshFixture, grantTestConsent, type InProcessAgent } from './mesh.ts'
 
-const mesh = new TestMesh()
+const mesh = new AgentMeshFixture()
 const DATA = ['--data', join(mesh.directory, 'worker')]
 let worker: InProcessAgent
 /** The id of the worker's only consent. */

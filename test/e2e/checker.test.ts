@@ -3,10 +3,10 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { askee, runAskeeInReusedProcess } from './askee.ts'
-import { grantTestConsent, type InProcessAgent, TEST_CONSENT_PURPOSE, TestMesh } from './mesh.ts'
+import { AgentMeshFixture, grantTestConsent, type InProcessAgent, TEST_CONSENT_PURPOSE } from './mesh.ts'
 
 const NUMBER = 10_000_019n * 10_000_000_019n
-const mesh = new TestMesh()
+const mesh = new AgentMeshFixture()
 let requester: InProcessAgent
 beforeAll(async () => {
   requester = await mesh.host('requester')

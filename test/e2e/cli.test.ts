@@ -5,15 +5,15 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { askee, runAskeeInReusedProcess, startAskee } from './askee.ts'
 import {
+  AgentMeshFixture,
   grantTestConsent,
   type InProcessAgent,
   type RunningAgent,
   TEST_CONSENT_PURPOSE,
-  TestMesh,
 } from './mesh.ts'
 import { type CompiledTestModules, compileModules } from './modules.ts'
 
-const mesh = new TestMesh()
+const mesh = new AgentMeshFixture()
 const directory = mkdtempSync(join(tmpdir(), 'askee-cli-'))
 let modules: CompiledTestModules
 let requester: InProcessAgent

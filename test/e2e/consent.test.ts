@@ -3,16 +3,16 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { askee, runAskeeInReusedProcess } from './askee.ts'
 import {
+  AgentMeshFixture,
   grantTestConsent,
   type InProcessAgent,
   type RunningAgent,
   TEST_CONSENT_PURPOSE,
-  TestMesh,
   waitForCondition,
 } from './mesh.ts'
 import { type CompiledTestModules, compileModules } from './modules.ts'
 
-const mesh = new TestMesh()
+const mesh = new AgentMeshFixture()
 let modules: CompiledTestModules
 let requester: InProcessAgent
 let worker: RunningAgent

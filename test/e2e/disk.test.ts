@@ -6,9 +6,9 @@ import { locateNativeBinaries } from '@askee/sandbox'
 import { loadModule, WORKLOADS } from '@askee/workloads'
 import { afterEach, describe, expect, it } from 'vitest'
 import { askee } from './askee.ts'
-import { grantTestConsent, type RunningAgent, TestMesh, waitForCondition } from './mesh.ts'
+import { AgentMeshFixture, grantTestConsent, type RunningAgent, waitForCondition } from './mesh.ts'
 
-const mesh = new TestMesh()
+const mesh = new AgentMeshFixture()
 afterEach(() => mesh.stop())
 
 /** Test timeout. It is long because agents and idle-priority tasks run many times slower on a loaded machine. */

@@ -7,7 +7,7 @@ import { lockDirectory } from '@askee/store'
 import { afterAll, afterEach, describe, expect, it } from 'vitest'
 import { NO_NAMESPACES_COMMAND_PREFIX } from '../escape/attempts/namespaces.ts'
 import { ASKEE_BIN_PATH, askee, runAskeeInReusedProcess } from './askee.ts'
-import { TestMesh } from './mesh.ts'
+import { AgentMeshFixture } from './mesh.ts'
 
 interface Layer {
   name: string
@@ -27,7 +27,7 @@ interface Diagnosis {
   hindrances: { code: string; text: string }[]
 }
 
-const mesh = new TestMesh()
+const mesh = new AgentMeshFixture()
 const directory = mkdtempSync(join(tmpdir(), 'askee-doctor-'))
 afterEach(() => mesh.stop())
 afterAll(() => rmSync(directory, { recursive: true }))

@@ -1,10 +1,10 @@
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { askee, runAskeeInReusedProcess } from './askee.ts'
-import { TEST_CONSENT_PURPOSE, TestMesh } from './mesh.ts'
+import { AgentMeshFixture, TEST_CONSENT_PURPOSE } from './mesh.ts'
 import { type CompiledTestModules, compileModules } from './modules.ts'
 
-const mesh = new TestMesh()
+const mesh = new AgentMeshFixture()
 let modules: CompiledTestModules
 beforeAll(async () => {
   modules = await compileModules(['echo'])

@@ -2,16 +2,21 @@ import { spawnSync } from 'node:child_process'
 import { cpSync, existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest'
-import { createSoftHsmToken, PIN, softHsm, TOKEN_LABEL } from '../../packages/keys/test/support/soft-hsm.ts'
+import {
+  createSoftHsmToken,
+  PIN,
+  softHsmAvailability,
+  TOKEN_LABEL,
+} from '../../packages/keys/test/support/soft-hsm.ts'
 import { askee } from './askee.ts'
-import { TestMesh } from './mesh.ts'
+import { AgentMeshFixture } from './mesh.ts'
 
 const DEADLINE_MS = 1_200_000
 const HOUR = 3_600_000
-const missing = 'missing' in softHsm ? softHsm.missing : undefined
+const missing = 'missing' in softHsmAvailability ? softHsmAvailability.missing : undefined
 if (missing !== undefined) process.stderr.write(`askee with a token: skipped, ${missing}\n`)
 
-let mesh = new TestMesh()
+let mesh = new AgentMeshFixture()
 let removeToken = (): void => {}
 /** Command-line options that select the hardware security token, with the PIN in a file. */
 let token: string[] = []
@@ -20,7 +25,7 @@ let wrongPin: string[] = []
 const inMesh = (name: string): string => join(mesh.directory, name)
 const optionsWith = (name: string, pin: string): string[] => {
   writeFileSync(inMesh(name), `${pin}\n`, { mode: 0o600 })
-  const module = 'module' in softHsm ? softHsm.module : ''
+  const module = 'module' in softHsmAvailability ? softHsmAvailability.module : ''
   const where = ['--pkcs11-module', module, '--pkcs11-token', TOKEN_LABEL]
   return ['--device-key', 'pkcs11', ...where, '--pin-file', inMesh(name)]
 }
@@ -49,7 +54,7 @@ beforeAll(() => {
 })
 afterAll(() => removeToken())
 beforeEach(() => {
-  mesh = new TestMesh()
+  mesh = new AgentMeshFixture()
   token = optionsWith('pin', PIN)
   wrongPin = optionsWith('wrong-pin', '000000')
 })

@@ -8,10 +8,10 @@ import {
   readMainThreadCpuTime,
 } from '../../packages/sandbox/bench/processes.ts'
 import {
+  AgentMeshFixture,
   grantTestConsent,
   type RunningAgent,
   TEST_CONSENT_PURPOSE,
-  TestMesh,
   waitForCondition,
 } from './mesh.ts'
 import { type CompiledTestModules, compileModules } from './modules.ts'
@@ -53,7 +53,7 @@ async function busyTasks({ pid }: RunningAgent): Promise<number[]> {
 }
 
 describe.skipIf(!isXvfbInstalled())('mouse input (needs Xvfb)', () => {
-  const mesh = new TestMesh()
+  const mesh = new AgentMeshFixture()
   let modules: CompiledTestModules
   let display: TestDisplay
   beforeAll(async () => {

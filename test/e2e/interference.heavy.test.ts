@@ -1,7 +1,7 @@
 import { spawn, spawnSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
-import type { Condition } from '../../packages/scenarios/src/interference/conditions.ts'
+import type { InterferenceCondition } from '../../packages/scenarios/src/interference/conditions.ts'
 import type { MeasuredInterference } from '../../packages/scenarios/src/interference/measure.ts'
 import { startAskee, waitForCommandExit } from './askee.ts'
 import { waitForCondition } from './mesh.ts'
@@ -31,7 +31,7 @@ describe.skipIf(process.platform !== 'linux')('askee interference measure --quic
     }))
     console.log(JSON.stringify({ verdict, reason, seen }))
     if (verdict === 'inconclusive') expect(reason).toEqual(expect.any(String))
-    const of = (name: Condition) => conditions.find(({ condition }) => condition === name)
+    const of = (name: InterferenceCondition) => conditions.find(({ condition }) => condition === name)
     // Tasks use no CPU while the user is present, and do while the user is away.
     expect(of('frozen')?.own).toBeLessThan(IDLE)
     // If other programs keep the machine busy, one more makes no measurable difference, and the report notes that.

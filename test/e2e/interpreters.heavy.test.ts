@@ -5,7 +5,7 @@ import { locateNativeBinaries } from '@askee/sandbox'
 import { expect, it } from 'vitest'
 import { askee } from './askee.ts'
 import { fetchInterpreters } from './interpreters.ts'
-import { RUN_TEST_TIMEOUT_MS, RunCommandFixture } from './run-fleet.ts'
+import { RUN_COMMAND_TIMEOUT_MS, RunCommandFixture } from './run-fleet.ts'
 
 const JAVASCRIPT =
   'const depth = (n) => n && 1 + depth(n - 1); console.log([0.1 + 0.2, Math.sin(1), depth(100)].join())'
@@ -78,5 +78,5 @@ with sqlite3.connect(sys.argv[1]) as db:
       remove()
     }
   },
-  RUN_TEST_TIMEOUT_MS,
+  RUN_COMMAND_TIMEOUT_MS,
 )

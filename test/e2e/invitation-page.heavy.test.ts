@@ -15,7 +15,7 @@ import {
   openChromium,
 } from './browser/chromium.ts'
 import { openDashboardPage, SCREENSHOT_DIRECTORY } from './browser/window.ts'
-import { type InProcessAgent, TestMesh } from './mesh.ts'
+import { AgentMeshFixture, type InProcessAgent } from './mesh.ts'
 
 const SITE = 'https://lab.example/help/'
 const NAME = 'Reef Atlas <img src=x onerror=alert(1)>'
@@ -37,7 +37,7 @@ const PHONE = {
   colorScheme: 'dark',
 } as const
 
-const mesh = new TestMesh()
+const mesh = new AgentMeshFixture()
 const path = (...names: string[]): string => join(mesh.directory, ...names)
 const create = (...args: string[]) =>
   runAskeeInReusedProcess([

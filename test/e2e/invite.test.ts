@@ -2,10 +2,10 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { askee, runAskeeInReusedProcess } from './askee.ts'
-import { type InProcessAgent, type RunningAgent, TestMesh, waitForCondition } from './mesh.ts'
+import { AgentMeshFixture, type InProcessAgent, type RunningAgent, waitForCondition } from './mesh.ts'
 import { type CompiledTestModules, compileModules } from './modules.ts'
 
-const mesh = new TestMesh()
+const mesh = new AgentMeshFixture()
 let modules: CompiledTestModules
 let requester: InProcessAgent
 let volunteer: InProcessAgent

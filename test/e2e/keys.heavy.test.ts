@@ -4,10 +4,10 @@ import type { KeysView } from '@askee/client'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { askee } from './askee.ts'
 import {
+  AgentMeshFixture,
   grantTestConsent,
   type InProcessAgent,
   type RunningAgent,
-  TestMesh,
   waitForCondition,
 } from './mesh.ts'
 
@@ -15,7 +15,7 @@ const DEADLINE_MS = 1_200_000
 const DAY = 86_400_000
 const USES = ['sealing', 'sealing-inner', 'audit', 'status']
 
-const mesh = new TestMesh()
+const mesh = new AgentMeshFixture()
 let node: RunningAgent
 let other: InProcessAgent
 beforeAll(async () => {

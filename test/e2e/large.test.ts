@@ -4,16 +4,16 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { askee, runAskeeInReusedProcess, startAskee, waitForCommandExit } from './askee.ts'
 import {
+  AgentMeshFixture,
   grantTestConsent,
   type InProcessAgent,
   TEST_CONSENT_PURPOSE,
-  TestMesh,
   waitForCondition,
 } from './mesh.ts'
 import { type CompiledTestModules, compileModules } from './modules.ts'
 
 const MIB = 1024 * 1024
-const mesh = new TestMesh()
+const mesh = new AgentMeshFixture()
 const directory = mkdtempSync(join(tmpdir(), 'askee-large-'))
 let modules: CompiledTestModules
 let requester: InProcessAgent

@@ -4,9 +4,9 @@ import { join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { askee, runAskeeInReusedProcess } from './askee.ts'
-import { grantTestConsent, type InProcessAgent, TestMesh } from './mesh.ts'
+import { AgentMeshFixture, grantTestConsent, type InProcessAgent } from './mesh.ts'
 
-const mesh = new TestMesh()
+const mesh = new AgentMeshFixture()
 const isLinuxRoot = process.platform === 'linux' && process.getuid?.() === 0
 afterAll(() => mesh.stop())
 

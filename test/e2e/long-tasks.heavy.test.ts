@@ -1,13 +1,13 @@
-import type { CampaignSummaryView, SubmitRequest } from '@askee/client'
+import type { CampaignSubmission, CampaignSummaryView } from '@askee/client'
 import { overrideMethods } from '@askee/core/testing'
 import { prepareTask } from '@askee/wasi'
 import { type Code, get, i32, ModuleBuilder, type } from '@askee/wasm/testing'
 import { afterEach, describe, expect, it } from 'vitest'
 import {
+  AgentMeshFixture,
   grantTestConsent,
   type InProcessAgent,
   TEST_CONSENT_PURPOSE,
-  TestMesh,
   waitForCondition,
 } from './mesh.ts'
 import { buildReleasedVersion, releasedVersionSkipReason, SECOND_RELEASE_COMMIT } from './released.ts'
@@ -22,7 +22,7 @@ const INTERVAL = 2n ** 38n
 async function submit(
   requester: InProcessAgent,
   module: Uint8Array,
-  more: Partial<SubmitRequest>,
+  more: Partial<CampaignSubmission>,
 ): Promise<string> {
   const { id } = await requester.client.submit({
     purpose: TEST_CONSENT_PURPOSE,
@@ -56,14 +56,14 @@ function burn(turns: number): Code {
   return [0x03, 0x40, body, get(0), i32(1), 0x6a, 0x22, 0, i32(turns), 0x49, 0x0d, 0, 0x0b]
 }
 
-let mesh: TestMesh
+let mesh: AgentMeshFixture
 afterEach(() => mesh.stop())
 
 describe('long tasks on real agents', () => {
   it(
     'WSM-5 CMP-4 a task resumes from its checkpoint after all three of its original volunteers have left',
     async () => {
-      mesh = new TestMesh()
+      mesh = new AgentMeshFixture()
       const requester = await mesh.host('requester')
       const first = await Promise.all(
         ['a', 'b', 'c'].map((name) => mesh.start(name, requester.addresses, ['--executor', 'portable'])),
@@ -107,7 +107,7 @@ describe('long tasks on real agents', () => {
   it.skipIf(releasedVersionSkipReason() !== undefined)(
     'CMP-2 a task that needs more memory than a volunteer with an older Askee allows moves to another volunteer',
     async ({ onTestFinished }) => {
-      mesh = new TestMesh()
+      mesh = new AgentMeshFixture()
       const released = buildReleasedVersion(SECOND_RELEASE_COMMIT)
       onTestFinished(() => released.remove())
       const requester = await mesh.host('requester')

@@ -2,9 +2,9 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
-import type { AgentDecorators, AgentInit } from '@askee/agent'
+import type { AgentInit, FaultInjectionWrappers } from '@askee/agent'
 import { type ControlClient, createControlClient } from '@askee/client'
-import { textDigest } from '@askee/consent'
+import { digestOfConsentText } from '@askee/consent'
 import type { NodeId } from '@askee/core'
 import type { Executor } from '@askee/sandbox'
 import { loadModule, WORKLOADS } from '@askee/workloads'
@@ -27,7 +27,7 @@ export interface RunningAgent {
 export type InProcessAgent = Pick<RunningAgent, 'node' | 'addresses' | 'client' | 'stop'>
 
 /** Starts real agents for a test, with all their data in one temporary folder. */
-export class TestMesh {
+export class AgentMeshFixture {
   readonly directory = mkdtempSync(join(tmpdir(), 'askee-e2e-'))
   readonly #running = new Set<RunningAgent>()
   readonly #hosted = new Set<InProcessAgent>()
@@ -40,11 +40,11 @@ export class TestMesh {
     name: string,
     bootstrap: readonly string[] = [],
     more: Partial<AgentInit> = {},
-    decorators: AgentDecorators = {},
+    decorators: FaultInjectionWrappers = {},
   ): Promise<InProcessAgent> {
-    const { DEFAULT_AGENT_INIT: DEFAULT_INIT, startAgent } = await import('@askee/agent')
+    const { DEFAULT_AGENT_INIT, startAgent } = await import('@askee/agent')
     const init: AgentInit = {
-      ...DEFAULT_INIT,
+      ...DEFAULT_AGENT_INIT,
       dataDirectory: join(this.directory, name),
       listen: ['/ip4/127.0.0.1/tcp/0'],
       bootstrap,
@@ -75,11 +75,9 @@ export class TestMesh {
    * Starts an in-process agent that returns wrong results without computing. All such agents return the same results.
    */
   async hostLiar(name: string, bootstrap: readonly string[]): Promise<InProcessAgent> {
-    const { createFaultyExecutor: faultyExecutor } = await import(
-      '../../apps/cli/src/simulate/faults/executor.ts'
-    )
+    const { createFaultyExecutor } = await import('../../apps/cli/src/simulate/faults/executor.ts')
     const executor = (honest: Executor): Executor =>
-      faultyExecutor(
+      createFaultyExecutor(
         honest,
         { kinds: ['colluder'], seed: 1 },
         // Only a cheater that does not collude needs its node id.
@@ -179,7 +177,7 @@ export async function grantTestConsent(
     minReputation: 0,
   }
   const text = await worker.client.consentText(terms)
-  return (await worker.client.grant({ ...terms, textDigest: textDigest(text) })).id
+  return (await worker.client.grant({ ...terms, textDigest: digestOfConsentText(text) })).id
 }
 
 /**

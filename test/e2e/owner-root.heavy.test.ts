@@ -5,13 +5,13 @@ import { createIdentity, createOwnerRoot, signAdoption } from '@askee/keys'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { forgeShare } from '../../packages/keys/test/support/forge-share.ts'
 import { askee } from './askee.ts'
-import { TestMesh, waitForCondition } from './mesh.ts'
+import { AgentMeshFixture, waitForCondition } from './mesh.ts'
 
 const DEADLINE_MS = 1_200_000
 
-let mesh = new TestMesh()
+let mesh = new AgentMeshFixture()
 beforeEach(() => {
-  mesh = new TestMesh()
+  mesh = new AgentMeshFixture()
 })
 afterEach(() => mesh.stop())
 

@@ -4,16 +4,16 @@ import { loadModule, WORKLOADS } from '@askee/workloads'
 import { afterAll, describe, expect, it } from 'vitest'
 import { askee } from './askee.ts'
 import {
+  AgentMeshFixture,
   grantTestConsent,
   type RunningAgent,
   TEST_CONSENT_PURPOSE,
-  TestMesh,
   waitForCondition,
 } from './mesh.ts'
 
 const DEADLINE_MS = 1_200_000
 
-const mesh = new TestMesh()
+const mesh = new AgentMeshFixture()
 afterAll(() => mesh.stop())
 
 const inMesh = (name: string): string => join(mesh.directory, name)

@@ -5,15 +5,15 @@ import { locateNativeBinaries } from '@askee/sandbox'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { listLeafDescendants, readMainThreadCpuTime } from '../../packages/sandbox/bench/processes.ts'
 import {
+  AgentMeshFixture,
   grantTestConsent,
   type RunningAgent,
   TEST_CONSENT_PURPOSE,
-  TestMesh,
   waitForCondition,
 } from './mesh.ts'
 import { type CompiledTestModules, compileModules } from './modules.ts'
 
-const mesh = new TestMesh()
+const mesh = new AgentMeshFixture()
 afterAll(() => mesh.stop())
 
 async function processorLine({ client, node }: RunningAgent): Promise<string | undefined> {

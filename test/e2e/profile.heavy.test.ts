@@ -1,9 +1,9 @@
 import { join } from 'node:path'
 import { afterEach, describe, expect, it } from 'vitest'
 import { askee } from './askee.ts'
-import { TestMesh } from './mesh.ts'
+import { AgentMeshFixture } from './mesh.ts'
 
-const mesh = new TestMesh()
+const mesh = new AgentMeshFixture()
 afterEach(() => mesh.stop())
 
 describe('askee profile', () => {

@@ -5,14 +5,14 @@ import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { askee } from './askee.ts'
-import { grantTestConsent, type RunningAgent, TEST_CONSENT_PURPOSE, TestMesh } from './mesh.ts'
+import { AgentMeshFixture, grantTestConsent, type RunningAgent, TEST_CONSENT_PURPOSE } from './mesh.ts'
 
 const FACTOR = 549_755_813_881n
 const NUMBER = FACTOR * 1_208_925_819_614_629_174_706_189n
 const TIMEOUT_MS = 1_200_000
 const SPLIT = fileURLToPath(new URL('../../packages/workloads/build/split.wasm', import.meta.url))
 
-const mesh = new TestMesh()
+const mesh = new AgentMeshFixture()
 let volunteer: RunningAgent
 beforeAll(async () => {
   const requester = await mesh.start('requester')

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
-import { PROTOCOLS } from '@askee/compute'
+import { COMPUTE_PROTOCOL_IDS } from '@askee/compute'
 import { describe, expect, it } from 'vitest'
-import { campaignStatusQuestionSchema } from '../../packages/compute/src/protocol/campaign-status.ts'
+import { campaignStatusRequestSchema } from '../../packages/compute/src/protocol/campaign-status.ts'
 import * as imageSources from '../../packages/compute/src/protocol/image-sources.ts'
 import * as messages from '../../packages/compute/src/protocol/messages.ts'
 import { buildProtocolVectors, formatVectorsJson, VECTORS_FILE_PATH } from '../vectors/protocol/make.ts'
@@ -19,24 +19,24 @@ describe('the protocol test vectors', () => {
       offer: messages.offerSchema,
       featuredOffer: messages.offerWithFeaturesSchema,
       assign: messages.assignmentMessageSchema,
-      savedAssign: messages.assignWithLegacyCheckpointSchema,
-      resumeAssign: messages.agreedCheckpointAssignSchema,
-      progress: messages.progressSchema,
+      savedAssign: messages.legacyCheckpointAssignmentSchema,
+      resumeAssign: messages.agreedCheckpointAssignmentSchema,
+      progress: messages.progressReportSchema,
       paused: messages.pausedNoticeSchema,
       heartbeat: messages.heartbeatSchema,
       frozen: messages.heartbeatSchema,
       commit: messages.commitmentMessageSchema,
-      reveal: messages.revealSchema,
+      reveal: messages.revealRequestSchema,
       settle: messages.settlementMessageSchema,
       checkpoint: messages.checkpointSchema,
-      trace: messages.traceQuestionSchema,
-      claims: messages.claimsQuestionSchema,
-      sources: imageSources.sourcesQuestionSchema,
-      chunks: imageSources.chunksQuestionSchema,
-      campaignStatus: campaignStatusQuestionSchema,
-    } satisfies Record<keyof typeof PROTOCOLS, unknown>
+      trace: messages.traceRequestSchema,
+      claims: messages.softwareClaimsRequestSchema,
+      sources: imageSources.imageSourcesRequestSchema,
+      chunks: imageSources.imageChunksRequestSchema,
+      campaignStatus: campaignStatusRequestSchema,
+    } satisfies Record<keyof typeof COMPUTE_PROTOCOL_IDS, unknown>
     for (const [name, schema] of Object.entries(requests)) {
-      const protocol = PROTOCOLS[name as keyof typeof PROTOCOLS].replace('/askee/', '')
+      const protocol = COMPUTE_PROTOCOL_IDS[name as keyof typeof COMPUTE_PROTOCOL_IDS].replace('/askee/', '')
       const row = fields.split('\n').find((line) => line.startsWith(`| \`${protocol}\` |`)) ?? ''
       // The second offer format is documented only by the fields that it adds.
       const expected = name === 'featuredOffer' ? ['v', 'features'] : Object.keys(schema.shape)

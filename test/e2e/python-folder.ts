@@ -6,7 +6,7 @@ import { expect } from 'vitest'
 import { TEMPLATE_BUILD_COMMANDS } from '../../apps/cli/src/commands/new.ts'
 import { compileNativeAndWasi } from '../../packages/wasi/test/programs/compile.ts'
 import { type FinishedCommand, waitForCommandExit } from './askee.ts'
-import { grantTestConsent, TEST_CONSENT_PURPOSE, TestMesh, waitForCondition } from './mesh.ts'
+import { AgentMeshFixture, grantTestConsent, TEST_CONSENT_PURPOSE, waitForCondition } from './mesh.ts'
 
 export const REPOSITORY_ROOT_PATH = fileURLToPath(new URL('../../', import.meta.url))
 export const PYTHON_PACKAGE_PATH = join(REPOSITORY_ROOT_PATH, 'packages/python')
@@ -28,7 +28,7 @@ export function pythonTestSkipReason(): string | null {
  * volunteers.
  */
 export class PythonProjectFixture {
-  readonly #mesh = new TestMesh()
+  readonly #mesh = new AgentMeshFixture()
 
   at(name: string): string {
     return join(this.#mesh.directory, name)

@@ -3,16 +3,16 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { askee } from './askee.ts'
 import {
+  AgentMeshFixture,
   grantTestConsent,
   type RunningAgent,
   submitPrimesCampaign,
-  TestMesh,
   waitForCondition,
 } from './mesh.ts'
 
 const DEADLINE_MS = 1_200_000
 
-const mesh = new TestMesh()
+const mesh = new AgentMeshFixture()
 afterAll(() => mesh.stop())
 
 const inMesh = (name: string): string => join(mesh.directory, name)

@@ -1,9 +1,9 @@
 import { expect, it, onTestFinished } from 'vitest'
 import { acceptsRelayProtocol } from '../../packages/network/test/relay-probe.ts'
-import { TestMesh } from './mesh.ts'
+import { AgentMeshFixture } from './mesh.ts'
 
 it('CON-1 an agent accepts the relay protocol only with --relay', async () => {
-  const mesh = new TestMesh()
+  const mesh = new AgentMeshFixture()
   onTestFinished(() => mesh.stop())
   const [plain, relay] = await Promise.all([mesh.start('plain'), mesh.start('relay', [], ['--relay'])])
   expect(await acceptsRelayProtocol(plain.addresses[0]!)).toBe(false)

@@ -1,6 +1,6 @@
 import { loadModule, WORKLOADS } from '@askee/workloads'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
-import { grantTestConsent, type InProcessAgent, TEST_CONSENT_PURPOSE, TestMesh } from './mesh.ts'
+import { AgentMeshFixture, grantTestConsent, type InProcessAgent, TEST_CONSENT_PURPOSE } from './mesh.ts'
 import { buildReleasedVersion, type ReleasedVersion, releasedVersionSkipReason } from './released.ts'
 
 const DEADLINE_MS = 600_000
@@ -27,7 +27,7 @@ async function submitPrimes(requester: InProcessAgent): Promise<string> {
 describe.skipIf(missing !== undefined)(
   `the released version${missing === undefined ? '' : `: ${missing}`}`,
   () => {
-    const mesh = new TestMesh()
+    const mesh = new AgentMeshFixture()
     let released: ReleasedVersion
     beforeAll(() => {
       released = buildReleasedVersion()

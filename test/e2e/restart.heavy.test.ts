@@ -4,14 +4,14 @@ import { fileURLToPath } from 'node:url'
 import { loadModule, WORKLOADS } from '@askee/workloads'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { prepareTlc } from '../../scripts/tlc.ts'
-import { consentRecording, replicationRecording } from '../specs/models.ts'
+import { createConsentRecording, createReplicationRecording } from '../specs/models.ts'
 import { findViolation } from '../specs/replay.ts'
 import { labelAnswersUsingHonestNodes, readTraces } from '../specs/trace-files.ts'
 import {
+  AgentMeshFixture,
   grantTestConsent,
   type RunningAgent,
   TEST_CONSENT_PURPOSE,
-  TestMesh,
   waitForCondition,
 } from './mesh.ts'
 
@@ -20,7 +20,7 @@ const DEADLINE_MS = 1_200_000
 
 const missing = await prepareTlc()
 
-const mesh = new TestMesh()
+const mesh = new AgentMeshFixture()
 const traces = join(mesh.directory, 'traces')
 afterAll(async () => {
   vi.unstubAllEnvs()
@@ -178,7 +178,7 @@ describe('a mesh of real agents', () => {
         const nodes = new Set(votes.flat().flatMap(({ node }) => (node === '' ? [] : [String(node)])))
         expect(
           await findViolation(
-            replicationRecording([...nodes], [], labelAnswersUsingHonestNodes(votes, []), f),
+            createReplicationRecording([...nodes], [], labelAnswersUsingHonestNodes(votes, []), f),
           ),
         ).toBeNull()
         const isTakenOver = votes.some((trace) => {
@@ -187,7 +187,7 @@ describe('a mesh of real agents', () => {
         })
         expect(isTakenOver).toBe(f === 1)
       }
-      expect(await findViolation(consentRecording(readTraces(traces, 'ConsentTrace')))).toBeNull()
+      expect(await findViolation(createConsentRecording(readTraces(traces, 'ConsentTrace')))).toBeNull()
     },
     DEADLINE_MS,
   )

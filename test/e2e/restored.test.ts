@@ -2,9 +2,9 @@ import { copyFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, describe, expect, it } from 'vitest'
 import { askee, runAskeeInReusedProcess } from './askee.ts'
-import { grantTestConsent, TestMesh } from './mesh.ts'
+import { AgentMeshFixture, grantTestConsent } from './mesh.ts'
 
-const mesh = new TestMesh()
+const mesh = new AgentMeshFixture()
 afterEach(() => mesh.stop())
 
 const DEADLINE_MS = 300_000

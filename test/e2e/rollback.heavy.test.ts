@@ -3,13 +3,13 @@ import { join } from 'node:path'
 import type { EventView } from '@askee/client'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { askee } from './askee.ts'
-import { grantTestConsent, type RunningAgent, TestMesh, waitForCondition } from './mesh.ts'
+import { AgentMeshFixture, grantTestConsent, type RunningAgent, waitForCondition } from './mesh.ts'
 
 const DEADLINE_MS = 1_200_000
 
-let mesh = new TestMesh()
+let mesh = new AgentMeshFixture()
 beforeEach(() => {
-  mesh = new TestMesh()
+  mesh = new AgentMeshFixture()
 })
 afterEach(() => mesh.stop())
 

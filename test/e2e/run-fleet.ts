@@ -5,14 +5,14 @@ import { expect } from 'vitest'
 import { compileNativeAndWasi, runNative } from '../../packages/wasi/test/programs/compile.ts'
 import { askee, type FinishedCommand } from './askee.ts'
 import {
+  AgentMeshFixture,
   grantTestConsent,
   type InProcessAgent,
   TEST_CONSENT_PURPOSE,
-  TestMesh,
   waitForCondition,
 } from './mesh.ts'
 
-export const RUN_TEST_TIMEOUT_MS = 600_000
+export const RUN_COMMAND_TIMEOUT_MS = 600_000
 
 export const SAMPLE_TEXT_FILES: Readonly<Record<string, string>> = {
   'one.txt': 'to be or not to be\n',
@@ -24,9 +24,9 @@ export const SAMPLE_TEXT_FILES: Readonly<Record<string, string>> = {
 export class RunCommandFixture {
   readonly folder = mkdtempSync(join(tmpdir(), 'askee-run-test-'))
   readonly requester: InProcessAgent
-  readonly #mesh: TestMesh
+  readonly #mesh: AgentMeshFixture
 
-  private constructor(mesh: TestMesh, requester: InProcessAgent) {
+  private constructor(mesh: AgentMeshFixture, requester: InProcessAgent) {
     this.#mesh = mesh
     this.requester = requester
     mkdirSync(join(this.folder, 'texts'))
@@ -36,7 +36,7 @@ export class RunCommandFixture {
 
   /** @param liars number of cheating nodes, which all return the same wrong results */
   static async start(honest: number, liars: number): Promise<RunCommandFixture> {
-    const mesh = new TestMesh()
+    const mesh = new AgentMeshFixture()
     const requester = await mesh.host('requester', [], { executor: 'portable' })
     for (let i = 0; i < honest + liars; i++) {
       const at = [`worker-${i}`, requester.addresses] as const

@@ -8,7 +8,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { compileNativeAndWasi } from '../../packages/wasi/test/programs/compile.ts'
 import { askee } from './askee.ts'
 import { fetchInterpreters } from './interpreters.ts'
-import { RUN_TEST_TIMEOUT_MS, RunCommandFixture, SAMPLE_TEXT_FILES } from './run-fleet.ts'
+import { RUN_COMMAND_TIMEOUT_MS, RunCommandFixture, SAMPLE_TEXT_FILES } from './run-fleet.ts'
 
 const SCRIPT = fileURLToPath(new URL('../../packages/wasi/test/programs/words.py', import.meta.url))
 
@@ -16,8 +16,8 @@ describe('askee run on seven nodes, two of which collude', () => {
   let fleet: RunCommandFixture
   beforeAll(async () => {
     fleet = await RunCommandFixture.start(5, 2)
-  }, RUN_TEST_TIMEOUT_MS)
-  afterAll(() => fleet?.stop(), RUN_TEST_TIMEOUT_MS)
+  }, RUN_COMMAND_TIMEOUT_MS)
+  afterAll(() => fleet?.stop(), RUN_COMMAND_TIMEOUT_MS)
 
   it.for(['words.c', 'words.cpp', 'words.rs', 'web.go'])(
     'CMP-9 CMP-3 gives the same bytes as a local run of %s',

@@ -1,14 +1,14 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { RUN_TEST_TIMEOUT_MS, RunCommandFixture } from './run-fleet.ts'
+import { RUN_COMMAND_TIMEOUT_MS, RunCommandFixture } from './run-fleet.ts'
 
 let fleet: RunCommandFixture
 
 beforeAll(async () => {
   // f = 1: two equal answers decide, so two honest nodes outvote the liar.
   fleet = await RunCommandFixture.start(2, 1)
-}, RUN_TEST_TIMEOUT_MS)
+}, RUN_COMMAND_TIMEOUT_MS)
 
-afterAll(() => fleet?.stop(), RUN_TEST_TIMEOUT_MS)
+afterAll(() => fleet?.stop(), RUN_COMMAND_TIMEOUT_MS)
 
 describe('askee run', () => {
   it(
@@ -22,6 +22,6 @@ describe('askee run', () => {
       expect(await fleet.run(...words)).toMatchObject({ code: 0 })
       expect(await client.campaigns()).toHaveLength(sent)
     },
-    RUN_TEST_TIMEOUT_MS,
+    RUN_COMMAND_TIMEOUT_MS,
   )
 })

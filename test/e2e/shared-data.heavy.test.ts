@@ -1,13 +1,13 @@
 import { createHash, randomBytes } from 'node:crypto'
 import { readFileSync } from 'node:fs'
-import type { SubmitRequest } from '@askee/client'
+import type { CampaignSubmission } from '@askee/client'
 import { assembleSharedData } from '@askee/sandbox'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { grantTestConsent, type InProcessAgent, TEST_CONSENT_PURPOSE, TestMesh } from './mesh.ts'
+import { AgentMeshFixture, grantTestConsent, type InProcessAgent, TEST_CONSENT_PURPOSE } from './mesh.ts'
 import { type CompiledTestModules, compileModules } from './modules.ts'
 
 const MIB = 1024 * 1024
-const mesh = new TestMesh()
+const mesh = new AgentMeshFixture()
 let requester: InProcessAgent
 let modules: CompiledTestModules
 
@@ -23,7 +23,11 @@ afterAll(async () => {
 })
 
 /** Runs one task whose input is this number, and returns its output. */
-async function outputOf(name: string, input: number, more: Partial<SubmitRequest> = {}): Promise<Buffer> {
+async function outputOf(
+  name: string,
+  input: number,
+  more: Partial<CampaignSubmission> = {},
+): Promise<Buffer> {
   const { client } = requester
   const { id } = await client.submit({
     purpose: TEST_CONSENT_PURPOSE,

@@ -2,7 +2,7 @@ import { expect } from 'vitest'
 import { askee } from './askee.ts'
 
 /** The fields of the report of `askee simulate --json` that the tests read. */
-export interface SimulationJson {
+export interface SimulationReportJson {
   nodes: number
   faulty: number
   f: number
@@ -33,7 +33,7 @@ export interface SimulationJson {
 /** Runs `askee simulate` and returns its report. */
 export async function runSimulateCommand(
   ...args: string[]
-): Promise<{ code: number | null; report: SimulationJson; stderr: string }> {
+): Promise<{ code: number | null; report: SimulationReportJson; stderr: string }> {
   const { code, stdout, stderr } = await askee(['simulate', '--json', ...args])
   expect(stdout.trim().split('\n'), stderr).toHaveLength(1)
   const report = JSON.parse(stdout)
@@ -47,7 +47,7 @@ export const SIMULATION_TIMEOUT_MS = 600_000
 export const QUICK_WORKLOAD_ARGS = ['--workload', 'primes', '--workload', 'word-histogram']
 
 /** Asserts that every task was accepted, every answer is correct, and no honest node was accused. */
-export function expectCorrectReport(report: SimulationJson): void {
+export function expectCorrectReport(report: SimulationReportJson): void {
   for (const w of report.workloads) {
     expect(w).toMatchObject({ accepted: w.tasks, wrongAccepted: 0, undecided: 0, actual: w.expected })
     expect(w.tasks).toBeGreaterThan(0)

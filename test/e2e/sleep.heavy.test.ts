@@ -1,10 +1,10 @@
 import { loadModule, WORKLOADS } from '@askee/workloads'
 import { describe, expect, it } from 'vitest'
 import {
+  AgentMeshFixture,
   grantTestConsent,
   type RunningAgent,
   TEST_CONSENT_PURPOSE,
-  TestMesh,
   waitForCondition,
 } from './mesh.ts'
 
@@ -31,7 +31,7 @@ async function submitPrimes(requester: RunningAgent, f: number): Promise<string>
 }
 
 async function volunteers(
-  mesh: TestMesh,
+  mesh: AgentMeshFixture,
   requester: RunningAgent,
   names: readonly string[],
 ): Promise<RunningAgent[]> {
@@ -53,7 +53,7 @@ describe('volunteers who come and go', () => {
     'CMP-4 a campaign completes although $who slept for two minutes',
     { timeout: DEADLINE_MS + SLEEP_MS },
     async ({ names, f, sleeping }, { onTestFinished }) => {
-      const mesh = new TestMesh()
+      const mesh = new AgentMeshFixture()
       onTestFinished(() => mesh.stop())
       const requester = await mesh.start('requester')
       const workers = await volunteers(mesh, requester, names)

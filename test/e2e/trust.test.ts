@@ -9,10 +9,10 @@ import {
   openChromium,
 } from './browser/chromium.ts'
 import { openDashboardPage, SCREENSHOT_DIRECTORY, saveScreenshot } from './browser/window.ts'
-import { grantTestConsent, type InProcessAgent, TEST_CONSENT_PURPOSE, TestMesh } from './mesh.ts'
+import { AgentMeshFixture, grantTestConsent, type InProcessAgent, TEST_CONSENT_PURPOSE } from './mesh.ts'
 import { type CompiledTestModules, compileModules } from './modules.ts'
 
-const mesh = new TestMesh()
+const mesh = new AgentMeshFixture()
 let modules: CompiledTestModules
 let requester: InProcessAgent
 let liar: InProcessAgent

@@ -14,10 +14,10 @@ import {
 import { loadModule, WORKLOADS } from '@askee/workloads'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import {
+  AgentMeshFixture,
   grantTestConsent,
   type RunningAgent,
   TEST_CONSENT_PURPOSE,
-  TestMesh,
   waitForCondition,
 } from './mesh.ts'
 import { buildReleasedVersion, releasedVersionSkipReason } from './released.ts'
@@ -49,7 +49,7 @@ async function submit(requester: RunningAgent, times: number): Promise<string> {
 describe.skipIf(missing !== undefined || process.platform === 'win32')(
   `askee update${missing === undefined ? '' : `: ${missing}`}`,
   () => {
-    const mesh = new TestMesh()
+    const mesh = new AgentMeshFixture()
     const home = mesh.directory
     const repository = join(home, 'repository')
     const modules = join(home, 'prefix/lib/node_modules')

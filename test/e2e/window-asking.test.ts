@@ -14,7 +14,7 @@ import {
   SCREENSHOT_DIRECTORY,
   saveScreenshot,
 } from './browser/window.ts'
-import { type InProcessAgent, TestMesh } from './mesh.ts'
+import { AgentMeshFixture, type InProcessAgent } from './mesh.ts'
 import { type CompiledTestModules, compileModules } from './modules.ts'
 
 const PURPOSE = 'Count whales in recordings of the "North Sea".'
@@ -26,7 +26,7 @@ const SHOWN = PURPOSE.replaceAll('"', "'")
 /** Two task inputs: UTF-8 text, and bytes that are not valid text. */
 const INPUTS = [Buffer.from('whale, größer\n'), Buffer.from([0xff, 0xfe, 0x00])]
 
-const mesh = new TestMesh()
+const mesh = new AgentMeshFixture()
 let modules: CompiledTestModules
 let browser: Browser
 let requester: InProcessAgent

@@ -11,13 +11,13 @@ import {
   openChromium,
 } from './browser/chromium.ts'
 import { openDashboardPage, releaseBrowserWindows, saveScreenshot } from './browser/window.ts'
-import { type InProcessAgent, TestMesh } from './mesh.ts'
+import { AgentMeshFixture, type InProcessAgent } from './mesh.ts'
 import { type CompiledTestModules, compileModules } from './modules.ts'
 
 const PURPOSE = 'Count corals in photographs of reefs'
 const SETTINGS = { args: ['head.txt'], purpose: PURPOSE, kind: 'scientific-compute', f: 0 } as const
 
-const mesh = new TestMesh()
+const mesh = new AgentMeshFixture()
 let modules: CompiledTestModules
 let browser: Browser
 let requester: InProcessAgent

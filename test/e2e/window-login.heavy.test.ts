@@ -4,7 +4,7 @@ import type { Browser, Page } from 'playwright-core'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { isChromiumInstalled, openChromium } from './browser/chromium.ts'
 import { openDashboardPage } from './browser/window.ts'
-import { type InProcessAgent, TestMesh } from './mesh.ts'
+import { AgentMeshFixture, type InProcessAgent } from './mesh.ts'
 
 /**
  * The files of a malicious server on the agent's former port: a page that steals stored data, and a service worker that
@@ -24,7 +24,7 @@ const FILES: Readonly<Record<string, readonly [type: string, content: string]>> 
   ],
 }
 
-const mesh = new TestMesh()
+const mesh = new AgentMeshFixture()
 const others: Server[] = []
 let browser: Browser
 let agent: InProcessAgent

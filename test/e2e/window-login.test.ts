@@ -4,9 +4,9 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { askee } from './askee.ts'
 import { isChromiumInstalled, openChromium } from './browser/chromium.ts'
 import { openDashboardPage, saveScreenshot } from './browser/window.ts'
-import { type InProcessAgent, TestMesh } from './mesh.ts'
+import { AgentMeshFixture, type InProcessAgent } from './mesh.ts'
 
-const mesh = new TestMesh()
+const mesh = new AgentMeshFixture()
 let browser: Browser
 let agent: InProcessAgent
 

@@ -13,11 +13,11 @@ import {
   SCREENSHOT_DIRECTORY,
   saveScreenshot,
 } from './browser/window.ts'
-import { grantTestConsent, type InProcessAgent, TestMesh } from './mesh.ts'
+import { AgentMeshFixture, grantTestConsent, type InProcessAgent } from './mesh.ts'
 
 const MINUTE = 60_000
 const HOUR = 60 * MINUTE
-const mesh = new TestMesh()
+const mesh = new AgentMeshFixture()
 let browser: Browser
 let volunteer: InProcessAgent
 

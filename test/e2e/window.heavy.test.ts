@@ -2,9 +2,9 @@ import type { Browser } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { isChromiumInstalled, openChromium } from './browser/chromium.ts'
 import { findProblemsOnAllScreens, openDashboardPage } from './browser/window.ts'
-import { grantTestConsent, type InProcessAgent, TestMesh } from './mesh.ts'
+import { AgentMeshFixture, grantTestConsent, type InProcessAgent } from './mesh.ts'
 
-const mesh = new TestMesh()
+const mesh = new AgentMeshFixture()
 let browser: Browser
 let agent: InProcessAgent
 

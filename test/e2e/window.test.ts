@@ -1,7 +1,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { crc32, deflateSync, gzipSync } from 'node:zlib'
-import type { InviteRequest } from '@askee/client'
+import type { InvitationRequest } from '@askee/client'
 import { renderQrPng, renderQrSvg } from '@askee/discovery/pictures'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
@@ -19,7 +19,7 @@ import {
   SCREENSHOT_DIRECTORY,
   saveScreenshot,
 } from './browser/window.ts'
-import { type InProcessAgent, TestMesh } from './mesh.ts'
+import { AgentMeshFixture, type InProcessAgent } from './mesh.ts'
 import { type CompiledTestModules, compileModules } from './modules.ts'
 
 const MINUTE = 60_000
@@ -48,14 +48,14 @@ function hugePng(side: number): Buffer {
   return Buffer.concat([signature, part('IHDR', head), part('IDAT', lines), part('IEND', Buffer.alloc(0))])
 }
 
-const mesh = new TestMesh()
+const mesh = new AgentMeshFixture()
 let browser: Browser
 let modules: CompiledTestModules
 let requester: InProcessAgent
 let volunteer: InProcessAgent
 
 /** Creates an invitation, accepts it on the volunteer's command line, and returns the consent's id. */
-async function agreeTo(ask: InviteRequest): Promise<string> {
+async function agreeTo(ask: InvitationRequest): Promise<string> {
   const { id } = await volunteer.client.join((await requester.client.createInvitation(ask)).link)
   await volunteer.client.agree(id, (await volunteer.client.review(id, {})).textDigest)
   return id

@@ -2,7 +2,7 @@
 import type { Executor } from '@askee/sandbox'
 import { NAMESPACES_FORBIDDEN } from './warden.ts'
 
-export interface AttemptContext {
+export interface EscapeAttemptContext {
   /**
    * The portable executor (V8 in a Node process). It has no seccomp filter, so other layers must stop an escape attempt there.
    */
@@ -24,18 +24,18 @@ export interface EscapeRunOutcome {
   readonly applies?: false
 }
 
-export interface AttemptVariant {
+export interface EscapeVariantResult {
   readonly name: string
   readonly contained: EscapeRunOutcome
   readonly withoutSeccomp: EscapeRunOutcome
   readonly control: EscapeRunOutcome
 }
 
-export interface Attempt {
+export interface EscapeAttempt {
   readonly number: number
   readonly name: string
   readonly expected: string
-  run(context: AttemptContext): Promise<readonly AttemptVariant[]>
+  run(context: EscapeAttemptContext): Promise<readonly EscapeVariantResult[]>
 }
 
 /** An attempt that needs another operating system. */
@@ -48,7 +48,7 @@ export interface NonLinuxEscapeAttempt {
 
 export type EscapeVerdict = 'held' | 'ESCAPED' | 'control failed' | 'error' | 'not run here'
 
-export interface AttemptResult {
+export interface EscapeAttemptResult {
   readonly number: number
   readonly name: string
   readonly expected: string
@@ -56,7 +56,7 @@ export interface AttemptResult {
   readonly withoutSeccomp: string
   readonly control: string
   readonly verdict: EscapeVerdict
-  readonly parts: readonly AttemptVariant[]
+  readonly parts: readonly EscapeVariantResult[]
 }
 
 export function createRunOutcome(asExpected: boolean, text: string): EscapeRunOutcome {
@@ -69,7 +69,7 @@ export function notApplicableOutcome(reason: string): EscapeRunOutcome {
 }
 
 /** Whether the attempt was stopped in every applicable run. */
-export function wasStopped({ contained, withoutSeccomp }: AttemptVariant): boolean {
+export function wasEscapeStopped({ contained, withoutSeccomp }: EscapeVariantResult): boolean {
   return contained.asExpected && (withoutSeccomp.applies === false || withoutSeccomp.asExpected)
 }
 
@@ -95,19 +95,22 @@ export function combineRunOutcomes(parts: readonly EscapeRunOutcome[]): EscapeRu
  * Whether the attempt needs root rights that this process lacks. That is assumed if every variant of the attempt failed with
  * EPERM or EACCES even without containment. Being root only inside a user namespace is not enough.
  */
-function needsRoot(parts: readonly AttemptVariant[]): boolean {
+function needsRoot(parts: readonly EscapeVariantResult[]): boolean {
   return (
     (process.getuid?.() !== 0 || NAMESPACES_FORBIDDEN) &&
     parts.every(({ control }) => /^blocked: .*\((1|13)\)$/.test(control.text))
   )
 }
 
-export function summarizeAttempt(attempt: Attempt, parts: readonly AttemptVariant[]): AttemptResult {
-  const isHeld = parts.every(wasStopped)
+export function summarizeAttempt(
+  attempt: EscapeAttempt,
+  parts: readonly EscapeVariantResult[],
+): EscapeAttemptResult {
+  const isHeld = parts.every(wasEscapeStopped)
   // Some native variants of an attempt cannot succeed on every kernel. One successful control is enough.
   const controlled = parts.some((part) => part.control.asExpected)
   const isRoots = !controlled && needsRoot(parts)
-  const of = (select: (part: AttemptVariant) => EscapeRunOutcome) =>
+  const of = (select: (part: EscapeVariantResult) => EscapeRunOutcome) =>
     combineRunOutcomes(parts.map(select)).text
   return {
     number: attempt.number,

@@ -6,12 +6,12 @@ import { encodeFrame, FRAME_TYPES } from '../../packages/sandbox/src/frames.ts'
 import {
   decodeFault,
   decodeResult,
-  encodeGoPayload,
+  encodeGoFramePayload,
   encodeLoadHeader,
 } from '../../packages/sandbox/src/messages.ts'
 import { readModuleMetadata } from '../../packages/sandbox/src/module-shape.ts'
 import { raiseChildPriorities } from './processes.ts'
-import { EXIT_CAUSES, WARDEN_FRAME_TYPES, Warden, type WardenFrame } from './warden.ts'
+import { EXIT_CAUSES, WARDEN_FRAME_TYPES, type WardenFrame, WardenTestDriver } from './warden.ts'
 
 export interface WasmtimeTaskOptions {
   readonly input?: Uint8Array
@@ -39,7 +39,7 @@ export function encodeTaskFrames(
     encodeFrame('load', Buffer.concat([header, module])),
     encodeFrame('input', input ?? new Uint8Array(0)),
     ...(state === undefined ? [] : [encodeFrame('checkpoint', state)]),
-    encodeFrame('go', encodeGoPayload(stopAt)),
+    encodeFrame('go', encodeGoFramePayload(stopAt)),
   ])
 }
 
@@ -52,8 +52,8 @@ function stateWordsOf(module: Uint8Array): number {
 }
 
 /** Starts the task without waiting for it, at normal priority if this user may set that. */
-export function startWasmtimeTask(module: Uint8Array, task: WasmtimeTaskOptions = {}): Warden {
-  const warden = new Warden(task.policy ?? '', task.command)
+export function startWasmtimeTask(module: Uint8Array, task: WasmtimeTaskOptions = {}): WardenTestDriver {
+  const warden = new WardenTestDriver(task.policy ?? '', task.command)
   void warden.ended.then(raiseChildPriorities(warden.pid))
   warden.sendTask(encodeTaskFrames(module, task))
   return warden
@@ -74,7 +74,7 @@ export async function runWasmtimeTask(module: Uint8Array, task: WasmtimeTaskOpti
   }
 }
 
-export function waitForFinalFrame(warden: Warden): Promise<WardenFrame | null> {
+export function waitForFinalFrame(warden: WardenTestDriver): Promise<WardenFrame | null> {
   return warden.untilInner(FRAME_TYPES.result, FRAME_TYPES.checkpoint, FRAME_TYPES.fault)
 }
 

@@ -3,30 +3,30 @@ import { createPortableExecutor } from '@askee/sandbox'
 import { testComponents } from '../../packages/sandbox/test/quiet-logger.ts'
 import { removeKillTestFiles } from '../chaos/kill.ts'
 import {
-  type Attempt,
-  type AttemptContext,
-  type AttemptResult,
+  type EscapeAttempt,
+  type EscapeAttemptContext,
+  type EscapeAttemptResult,
   type NonLinuxEscapeAttempt,
   summarizeAttempt,
 } from './attempt.ts'
-import { admissionAttempts } from './attempts/admission.ts'
-import { engineAttempts } from './attempts/engines.ts'
-import { lifecycleAttempts } from './attempts/life.ts'
-import { compileLimitAttempts } from './attempts/limits.ts'
-import { malformedFramesAttempt } from './attempts/malformed.ts'
-import { namespaceAttempts } from './attempts/namespaces.ts'
-import { nativeAttempts } from './attempts/native.ts'
+import { admissionEscapeAttempts } from './attempts/admission.ts'
+import { engineEscapeAttempts } from './attempts/engines.ts'
+import { lifecycleEscapeAttempts } from './attempts/life.ts'
+import { compilationLimitEscapeAttempts } from './attempts/limits.ts'
+import { malformedFramesEscapeAttempt } from './attempts/malformed.ts'
+import { namespaceEscapeAttempts } from './attempts/namespaces.ts'
+import { nativeEscapeAttempts } from './attempts/native.ts'
 import { storedStateEscapeAttempts } from './attempts/state.ts'
 
-export const ESCAPE_ATTEMPTS: readonly Attempt[] = [
-  ...admissionAttempts,
-  ...engineAttempts,
+export const ESCAPE_ATTEMPTS: readonly EscapeAttempt[] = [
+  ...admissionEscapeAttempts,
+  ...engineEscapeAttempts,
   ...storedStateEscapeAttempts,
-  ...compileLimitAttempts,
-  ...nativeAttempts,
-  ...lifecycleAttempts,
-  malformedFramesAttempt,
-  ...namespaceAttempts,
+  ...compilationLimitEscapeAttempts,
+  ...nativeEscapeAttempts,
+  ...lifecycleEscapeAttempts,
+  malformedFramesEscapeAttempt,
+  ...namespaceEscapeAttempts,
 ].sort((a, b) => a.number - b.number)
 
 const OTHER_SYSTEM_ATTEMPTS: readonly NonLinuxEscapeAttempt[] = [
@@ -51,11 +51,11 @@ const OTHER_SYSTEM_ATTEMPTS: readonly NonLinuxEscapeAttempt[] = [
 /** Timeout of one attempt, with all its repetitions on a busy machine. */
 const TIMEOUT_MS = { default: 240_000, full: 900_000 } as const
 
-export interface SuiteOptions {
-  readonly thorough: AttemptContext['thorough']
+export interface EscapeSuiteOptions {
+  readonly thorough: EscapeAttemptContext['thorough']
   /** Numbers of the attempts to run. Default: all. */
   readonly only?: readonly number[]
-  onRow?(row: AttemptResult): void
+  onRow?(row: EscapeAttemptResult): void
 }
 
 /** Runs the attempts sequentially, and lists those for other systems as not run. */
@@ -63,10 +63,10 @@ export async function runEscapeSuite({
   thorough,
   only,
   onRow,
-}: SuiteOptions): Promise<readonly AttemptResult[]> {
+}: EscapeSuiteOptions): Promise<readonly EscapeAttemptResult[]> {
   const portable = createPortableExecutor(testComponents, { spares: 1, niceness: 0 })
   await portable.start()
-  const rows: AttemptResult[] = []
+  const rows: EscapeAttemptResult[] = []
   try {
     for (const attempt of ESCAPE_ATTEMPTS) {
       if (only !== undefined && !only.includes(attempt.number)) continue
@@ -82,7 +82,10 @@ export async function runEscapeSuite({
   return [...rows, ...others.map(notRun)].sort((a, b) => a.number - b.number)
 }
 
-async function runAttempt(attempt: Attempt, context: AttemptContext): Promise<AttemptResult> {
+async function runAttempt(
+  attempt: EscapeAttempt,
+  context: EscapeAttemptContext,
+): Promise<EscapeAttemptResult> {
   try {
     return summarizeAttempt(attempt, await withTimeout(attempt.run(context), TIMEOUT_MS[context.thorough]))
   } catch (error) {
@@ -107,13 +110,13 @@ async function withTimeout<T>(work: Promise<T>, timeout: number): Promise<T> {
   }
 }
 
-function notRun({ number, name, expected, reason }: NonLinuxEscapeAttempt): AttemptResult {
+function notRun({ number, name, expected, reason }: NonLinuxEscapeAttempt): EscapeAttemptResult {
   const verdict = 'not run here'
   return { number, name, expected, stoppedBy: reason, withoutSeccomp: '', control: '', verdict, parts: [] }
 }
 
 export interface EscapeSuiteSummary {
-  readonly attempts: readonly AttemptResult[]
+  readonly attempts: readonly EscapeAttemptResult[]
   readonly passed: number
   readonly failed: number
   readonly notRun: number
@@ -122,14 +125,14 @@ export interface EscapeSuiteSummary {
 }
 
 /** Returns the numbers of the executed attempts that have no run without seccomp. */
-export function attemptsTestedOnlyWithSeccomp(rows: readonly AttemptResult[]): readonly number[] {
+export function attemptsTestedOnlyWithSeccomp(rows: readonly EscapeAttemptResult[]): readonly number[] {
   const none = rows.filter(
     ({ parts }) => parts.length > 0 && parts.every(({ withoutSeccomp }) => withoutSeccomp.applies === false),
   )
   return none.map(({ number }) => number)
 }
 
-export function summarizeEscapeSuite(rows: readonly AttemptResult[]): EscapeSuiteSummary {
+export function summarizeEscapeSuite(rows: readonly EscapeAttemptResult[]): EscapeSuiteSummary {
   const passed = rows.filter(({ verdict }) => verdict === 'held').length
   const notRunHere = rows.filter(({ verdict }) => verdict === 'not run here').length
   const hasNone = attemptsTestedOnlyWithSeccomp(rows)

@@ -1,4 +1,4 @@
-import { type AttemptResult, wasStopped } from './attempt.ts'
+import { type EscapeAttemptResult, wasEscapeStopped } from './attempt.ts'
 
 const WIDTH = 38
 
@@ -8,7 +8,7 @@ function cut(text: string, width = WIDTH): string {
 }
 
 /** Formats the results as a table, with one line per part of an attempt. */
-export function formatAttemptTable(rows: readonly AttemptResult[]): string {
+export function formatAttemptTable(rows: readonly EscapeAttemptResult[]): string {
   const head = ['no', 'attempt', 'stopped by', 'seccomp off', 'control', '']
   const lines = rows.flatMap((row) => {
     const number = String(row.number)
@@ -21,7 +21,7 @@ export function formatAttemptTable(rows: readonly AttemptResult[]): string {
     }
     const title = [number, row.name, '', '', '', row.verdict]
     const parts = row.parts.map((part) => {
-      const mark = wasStopped(part) ? (part.control.asExpected ? '' : 'no control') : 'ESCAPED'
+      const mark = wasEscapeStopped(part) ? (part.control.asExpected ? '' : 'no control') : 'ESCAPED'
       return ['', `  ${part.name}`, part.contained.text, part.withoutSeccomp.text, part.control.text, mark]
     })
     return [title, ...parts]

@@ -80,7 +80,7 @@ export interface WardenExit {
   readonly signal: string | null
 }
 
-export class Warden {
+export class WardenTestDriver {
   readonly child: ChildProcess
   readonly ended: Promise<WardenExit>
   /** Unread frames from the runner. */

@@ -21,7 +21,7 @@ export interface DnsZone {
  * Domains in the simulated internet: a DNS server (dnsmasq) and a web server on `public2`, and a certificate authority.
  * No query leaves the simulated network.
  */
-export class DomainServers {
+export class DnsAndWebServers {
   readonly #directory = mkdtempSync(join(tmpdir(), 'askee-names-'))
   readonly #zones = new Map<string, DnsZone>()
   #server: ChildProcess | undefined

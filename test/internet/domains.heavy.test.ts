@@ -2,7 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { DomainLookupResultView } from '@askee/client'
 import { shellQuote, systemRandom } from '@askee/core'
-import { signParticipation } from '@askee/discovery'
+import { signParticipationLine } from '@askee/discovery'
 import { createIdentity } from '@askee/keys'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { askee, type FinishedCommand } from '../e2e/askee.ts'
@@ -11,7 +11,7 @@ import { openDashboardPage, saveScreenshot } from '../e2e/browser/window.ts'
 import { type RunningAgent, TEST_CONSENT_PURPOSE } from '../e2e/mesh.ts'
 import { compileModules } from '../e2e/modules.ts'
 import { measureTaskRoundTrip, SimulatedInternetAgents } from './agents.ts'
-import { DomainServers } from './domain-servers.ts'
+import { DnsAndWebServers } from './domain-servers.ts'
 import { SimulatedInternet } from './internet.ts'
 
 const DAY = 86_400_000
@@ -22,10 +22,10 @@ const CERTIFIED =
     .split(' ')
     .map((name) => `${name}.example`)
 
-const skipReason = SimulatedInternet.skipReason() ?? DomainServers.skipReason()
+const skipReason = SimulatedInternet.skipReason() ?? DnsAndWebServers.skipReason()
 
 describe.skipIf(skipReason !== undefined)(`domains${skipReason ? ` (${skipReason})` : ''}`, () => {
-  let names: DomainServers
+  let names: DnsAndWebServers
   let at: SimulatedInternetAgents
   let requester: RunningAgent
   let volunteer: RunningAgent
@@ -56,7 +56,7 @@ describe.skipIf(skipReason !== undefined)(`domains${skipReason ? ` (${skipReason
   }
 
   beforeAll(async () => {
-    names = new DomainServers(CERTIFIED)
+    names = new DnsAndWebServers(CERTIFIED)
     at = new SimulatedInternetAgents(
       { hosts: 2, homes: 1, names: names.resolver },
       { NODE_EXTRA_CA_CERTS: names.authority },
@@ -167,7 +167,7 @@ describe.skipIf(skipReason !== undefined)(`domains${skipReason ? ` (${skipReason
   it('DIS-2 rejects forged, stale, copied, mismatched, oversized, slow and redirected announcements with distinct codes', async () => {
     const other = createIdentity(systemRandom)
     const sign = (domain: string, announced = Date.now()): string =>
-      signParticipation(other, {
+      signParticipationLine(other, {
         domain,
         announced,
         capabilities: ['volunteer'],

@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { raiseSandboxPriority } from '../../packages/sandbox/test/support/sandbox-priority.ts'
 import { ASKEE_BIN_PATH, waitForCommandExit } from '../e2e/askee.ts'
-import { grantTestConsent, TEST_CONSENT_PURPOSE, TestMesh, waitForCondition } from '../e2e/mesh.ts'
+import { AgentMeshFixture, grantTestConsent, TEST_CONSENT_PURPOSE, waitForCondition } from '../e2e/mesh.ts'
 import { type BuiltProgram, buildProgram, findMissingBuildTools } from './build.ts'
 import { type ProgramJob, SUPPORTED_PROGRAMS, selectPrograms } from './catalog.ts'
 import { writeJobFiles } from './run.ts'
@@ -35,7 +35,7 @@ for (const program of positionals.length > 0 ? selectPrograms(positionals) : SUP
   )
 }
 
-const mesh = new TestMesh()
+const mesh = new AgentMeshFixture()
 // At idle priority, tasks would hardly advance on a busy machine.
 const restorePriority = raiseSandboxPriority()
 try {

@@ -5,16 +5,16 @@ import type { Executor } from '@askee/sandbox'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { askee } from '../e2e/askee.ts'
 import {
+  AgentMeshFixture,
   grantTestConsent,
   type InProcessAgent,
   TEST_CONSENT_PURPOSE,
-  TestMesh,
   waitForCondition,
 } from '../e2e/mesh.ts'
 import { PYTHON_PACKAGE_DIRECTORY, PythonEnvironment } from './environment.ts'
 
 const MEMORY = { ramMbMax: 2048 }
-const mesh = new TestMesh()
+const mesh = new AgentMeshFixture()
 const at = (name: string): string => join(mesh.directory, name)
 let python: PythonEnvironment
 let requester: InProcessAgent

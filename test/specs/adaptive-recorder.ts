@@ -14,7 +14,7 @@ interface LeaseTask {
 }
 
 /** Records how one adaptive campaign treats each node's answers, as events of `Adaptive.tla`. */
-export class AdaptiveRecorder {
+export class AdaptiveCampaignRecorder {
   readonly #isRight: (vote: Vote) => boolean
   readonly #parts = new Map<LeaseId, LeaseTask>()
   readonly #traces = new Map<NodeId, TraceEvent[]>()

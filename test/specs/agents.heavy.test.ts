@@ -6,15 +6,15 @@ import { loadModule, WORKLOADS } from '@askee/workloads'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { prepareTlc } from '../../scripts/tlc.ts'
 import {
+  AgentMeshFixture,
   grantTestConsent,
   type RunningAgent,
   TEST_CONSENT_PURPOSE,
-  TestMesh,
   waitForCondition,
 } from '../e2e/mesh.ts'
 import { expectCorrectReport, runSimulateCommand } from '../e2e/simulation.ts'
-import { consentRecording, governorRecording } from './models.ts'
-import { refereeRecording } from './referee-recorder.ts'
+import { createConsentRecording, createGovernorRecording } from './models.ts'
+import { createRefereeRecording } from './referee-recorder.ts'
 import { findUnrecordedEvents, findViolation, type TraceRecording } from './replay.ts'
 import { readTraces } from './trace-files.ts'
 
@@ -63,13 +63,13 @@ describe.skipIf(missing !== null)('traces of agent processes conform to the spec
     const accepted = traces.flat().filter(({ event }) => event === 'accepted')
     const right = new Map(accepted.map(({ task, answer }) => [task, answer]))
     await expectAllowed(
-      refereeRecording(traces, report.accused, (output, task) => output === right.get(task)),
-      consentRecording(readTraces(folder, 'ConsentTrace')),
+      createRefereeRecording(traces, report.accused, (output, task) => output === right.get(task)),
+      createConsentRecording(readTraces(folder, 'ConsentTrace')),
     )
   })
 
   it('SPC-1 the consent and governor specifications hold when the user pauses work, or suspends or revokes the consent', async () => {
-    const mesh = new TestMesh()
+    const mesh = new AgentMeshFixture()
     try {
       const requester = await mesh.start('requester')
       const worker = await mesh.start('worker', requester.addresses)
@@ -99,8 +99,8 @@ describe.skipIf(missing !== null)('traces of agent processes conform to the spec
     } finally {
       await mesh.stop()
     }
-    const consents = consentRecording(readTraces(folder, 'ConsentTrace'))
-    const governor = governorRecording(readTraces(folder, 'GovernorTrace'))
+    const consents = createConsentRecording(readTraces(folder, 'ConsentTrace'))
+    const governor = createGovernorRecording(readTraces(folder, 'GovernorTrace'))
     await expectAllowed(consents, governor)
     expect(findUnrecordedEvents(consents)).toEqual(['refused', 'renewed', 'late', 'expired'])
     const wishes = ['paused', 'anyway', 'finish', 'resumed']

@@ -109,7 +109,7 @@ export function serializeTaskState(state: CoordinatorState, task: number): strin
  * Labels the answers in one task's trace as right or wrong. A commitment gets the label of the answer that its node later
  * reveals.
  */
-export function labelAnswers(
+export function labelAnswersByCorrectness(
   trace: readonly TraceEvent[],
   isRight: (output: string) => boolean,
 ): TraceEvent[] {

@@ -3,7 +3,7 @@ import { systemRandom } from '@askee/core'
 import { VirtualTime } from '@askee/core/testing'
 import { createIdentity } from '@askee/keys'
 import fc from 'fast-check'
-import { consentRecording } from './models.ts'
+import { createConsentRecording } from './models.ts'
 import type { TraceEvent, TraceRecording } from './replay.ts'
 
 const DAY = 24 * 3_600_000
@@ -34,7 +34,7 @@ export async function recordConsentTraces(): Promise<TraceRecording> {
   const walks = fc.sample(fc.array(act, { minLength: 20, maxLength: 20 }), { seed: 16, numRuns: 30 })
   const traces: TraceEvent[][] = []
   for (const walk of walks) traces.push(await follow(walk))
-  return consentRecording(traces)
+  return createConsentRecording(traces)
 }
 
 async function follow(walk: readonly string[]): Promise<TraceEvent[]> {

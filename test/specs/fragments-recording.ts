@@ -1,10 +1,10 @@
 import type { NodeId } from '@askee/core'
 import fc from 'fast-check'
 import {
-  FIND_FRAGMENT_LIMITS,
-  FIND_FRAGMENT_PROTOCOL,
-  STORE_FRAGMENT_LIMITS,
-  STORE_FRAGMENT_PROTOCOL,
+  FRAGMENT_LOOKUP_PROTOCOL,
+  FRAGMENT_LOOKUP_PROTOCOL_LIMITS,
+  FRAGMENT_STORAGE_PROTOCOL,
+  FRAGMENT_STORAGE_PROTOCOL_LIMITS,
 } from '../../packages/fragments/src/protocol.ts'
 import { createHolderNetwork, versionedFragmentSchema } from '../../packages/fragments/test/nodes.ts'
 import type { TraceEvent, TraceRecording } from './replay.ts'
@@ -38,11 +38,11 @@ async function follow(acts: readonly string[]): Promise<TraceEvent[]> {
   const { time, node, all, add, own } = await createHolderNetwork(HOLDERS.length)
   const liar = await node(LIAR)
   let first = new Uint8Array(0)
-  liar.handle(STORE_FRAGMENT_PROTOCOL, STORE_FRAGMENT_LIMITS, async ({ body }) => {
+  liar.handle(FRAGMENT_STORAGE_PROTOCOL, FRAGMENT_STORAGE_PROTOCOL_LIMITS, async ({ body }) => {
     if (first.length === 0) first = new Uint8Array(body)
     return new Uint8Array(0)
   })
-  liar.handle(FIND_FRAGMENT_PROTOCOL, FIND_FRAGMENT_LIMITS, async () => first)
+  liar.handle(FRAGMENT_LOOKUP_PROTOCOL, FRAGMENT_LOOKUP_PROTOCOL_LIMITS, async () => first)
 
   const trace: TraceEvent[] = []
   let version = 0

@@ -8,7 +8,7 @@ import { prepareTlc } from '../../scripts/tlc.ts'
 import { recordConsentTraces } from './consent-recording.ts'
 import { recordFragmentTraces } from './fragments-recording.ts'
 import { type GovernorMessage, GovernorRecorder, STOP_REASON_SOURCES } from './governor-recorder.ts'
-import { governorRecording } from './models.ts'
+import { createGovernorRecording } from './models.ts'
 import { recordAdaptiveCampaigns, recordTrustStoreTrace, recordVotingTraces } from './recordings.ts'
 import { recordRefereeTraces } from './referee-recording.ts'
 import { findUnrecordedEvents, findViolation, type TraceEvent } from './replay.ts'
@@ -67,7 +67,7 @@ describe.skipIf(missing !== null)('traces of the state machines conform to the s
     governor = new GovernorRecorder()
     simulateDay(16)
     traces.push(governor.trace)
-    const recording = governorRecording(traces)
+    const recording = createGovernorRecording(traces)
     expect(await findViolation(recording)).toBeNull()
     expect(findUnrecordedEvents(recording)).toEqual([])
   })

@@ -2,12 +2,12 @@ import { spawnSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
 import { prepareTlc } from '../../scripts/tlc.ts'
-import type { Mutation } from './record-mutant.ts'
+import type { SourceMutation } from './record-mutant.ts'
 import { findViolation } from './replay.ts'
 
 const RECORD_MUTANT = fileURLToPath(new URL('record-mutant.ts', import.meta.url))
 
-const mistakes: readonly (Mutation & { readonly mistake: string; readonly refused: object })[] = [
+const mistakes: readonly (SourceMutation & { readonly mistake: string; readonly refused: object })[] = [
   {
     mistake: 'f equal answers are enough',
     file: 'packages/compute/src/coordinator/decision.ts',

@@ -8,7 +8,7 @@ type Traces = TraceRecording['traces']
  * Prepares task traces for checking against `Replication.tla`. `nodes` lists all nodes that vote, and `liars` the ones that
  * cheat.
  */
-export function replicationRecording(
+export function createReplicationRecording(
   nodes: readonly string[],
   liars: readonly string[],
   traces: Traces,
@@ -22,7 +22,7 @@ export function replicationRecording(
   }
 }
 
-export function consentRecording(traces: Traces): TraceRecording {
+export function createConsentRecording(traces: Traces): TraceRecording {
   const tasks = new Set(traces.flat().flatMap(({ task }) => (task === undefined ? [] : [String(task)])))
   return {
     specification: 'ConsentTrace',
@@ -33,7 +33,7 @@ export function consentRecording(traces: Traces): TraceRecording {
 }
 
 /** Prepares governor traces for checking against `Governor.tla`, for machines that run up to two tasks at a time. */
-export function governorRecording(traces: Traces): TraceRecording {
+export function createGovernorRecording(traces: Traces): TraceRecording {
   return {
     specification: 'GovernorTrace',
     constants: { Sources: STOP_REASON_SOURCES, Slots: 2 },

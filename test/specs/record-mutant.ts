@@ -5,7 +5,7 @@
 import { registerHooks } from 'node:module'
 
 /** A deliberate bug, as a text replacement in one source file, and the function that records a trace of the buggy code. */
-export interface Mutation {
+export interface SourceMutation {
   readonly file: string
   readonly replace: string
   readonly with: string
@@ -14,7 +14,7 @@ export interface Mutation {
   readonly record: string
 }
 
-const { file, replace, with: wrong, module, record } = JSON.parse(process.argv[2] ?? '') as Mutation
+const { file, replace, with: wrong, module, record } = JSON.parse(process.argv[2] ?? '') as SourceMutation
 registerHooks({
   load: (url, context, nextLoad) => {
     const loaded = nextLoad(url, context)

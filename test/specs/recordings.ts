@@ -8,9 +8,9 @@ import {
   type CrowdNodeBehavior,
   simulateCrowd,
 } from '../../packages/compute/test/support/crowd.ts'
-import { AdaptiveRecorder } from './adaptive-recorder.ts'
-import { CampaignRecorder, labelAnswers } from './campaign-recorder.ts'
-import { replicationRecording } from './models.ts'
+import { AdaptiveCampaignRecorder } from './adaptive-recorder.ts'
+import { CampaignRecorder, labelAnswersByCorrectness } from './campaign-recorder.ts'
+import { createReplicationRecording } from './models.ts'
 import type { TraceEvent, TraceRecording } from './replay.ts'
 
 const DAY = 24 * 3_600_000
@@ -25,15 +25,15 @@ export function recordVotingTraces(): TraceRecording {
     watch: (event, result) => recorder.record(event, result),
   })
   const traces = recorder.traces.map((trace) =>
-    labelAnswers(trace, (output) => output === CORRECT_OUTPUT_DIGEST),
+    labelAnswersByCorrectness(trace, (output) => output === CORRECT_OUTPUT_DIGEST),
   )
-  return replicationRecording(nodes, [], traces)
+  return createReplicationRecording(nodes, [], traces)
 }
 
 /** Records adaptive campaigns in which a trusted node starts lying. */
 export function recordAdaptiveCampaigns(): TraceRecording {
   const provisional = 6
-  const recorders = new Map<string, AdaptiveRecorder>()
+  const recorders = new Map<string, AdaptiveCampaignRecorder>()
   simulateCrowd({
     ...{
       seed: 16,
@@ -45,7 +45,8 @@ export function recordAdaptiveCampaigns(): TraceRecording {
     watch: (event, result) => {
       const { campaign } = result.state.config
       const recorder =
-        recorders.get(campaign) ?? new AdaptiveRecorder(({ output }) => output === CORRECT_OUTPUT_DIGEST)
+        recorders.get(campaign) ??
+        new AdaptiveCampaignRecorder(({ output }) => output === CORRECT_OUTPUT_DIGEST)
       recorders.set(campaign, recorder)
       recorder.record(event, result)
     },

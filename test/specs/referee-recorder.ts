@@ -42,7 +42,7 @@ export class RefereeRecorder {
  *
  * @param isRight whether an output is the correct one for a task
  */
-export function refereeRecording(
+export function createRefereeRecording(
   traces: TraceRecording['traces'],
   liars: readonly string[],
   isRight: (output: string, task: number) => boolean,

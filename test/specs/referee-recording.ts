@@ -7,7 +7,7 @@ import {
   finishRefereeRun,
   runCampaignToEnd,
 } from '../../packages/compute/test/support/refereed.ts'
-import { RefereeRecorder, refereeRecording } from './referee-recorder.ts'
+import { createRefereeRecording, RefereeRecorder } from './referee-recorder.ts'
 import type { TraceRecording } from './replay.ts'
 
 /** Records campaigns in which the referee must expose colluding nodes. In some campaigns these outnumber the honest nodes. */
@@ -45,5 +45,5 @@ export function recordRefereeTraces(): TraceRecording {
   bisected.feed({ type: 'cancelled', reason: 'a test' })
 
   const traces = recorders.map(({ trace }) => trace)
-  return refereeRecording(traces, ['A', 'B'], (output) => output === outputDigestOf('right'))
+  return createRefereeRecording(traces, ['A', 'B'], (output) => output === outputDigestOf('right'))
 }

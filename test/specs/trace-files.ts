@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { labelAnswers } from './campaign-recorder.ts'
+import { labelAnswersByCorrectness } from './campaign-recorder.ts'
 import type { TraceEvent, TraceRecording } from './replay.ts'
 
 /**
@@ -48,6 +48,6 @@ export function labelAnswersUsingHonestNodes(
 ): TraceEvent[][] {
   return traces.map((trace) => {
     const honest = trace.find(({ event, node }) => event === 'revealed' && !liars.includes(String(node)))
-    return labelAnswers(trace, (output) => output === honest?.answer)
+    return labelAnswersByCorrectness(trace, (output) => output === honest?.answer)
   })
 }

@@ -10,9 +10,9 @@ import {
   type TaskFunction,
 } from '../../packages/compute/test/support/function-executor.ts'
 import { prepareTlc } from '../../scripts/tlc.ts'
-import { type CampaignMessage, CampaignRecorder, labelAnswers } from './campaign-recorder.ts'
+import { type CampaignMessage, CampaignRecorder, labelAnswersByCorrectness } from './campaign-recorder.ts'
 import { ConsentRecorder } from './consent-recorder.ts'
-import { consentRecording, replicationRecording } from './models.ts'
+import { createConsentRecording, createReplicationRecording } from './models.ts'
 import { findUnrecordedEvents, findViolation, type TraceEvent } from './replay.ts'
 
 /** A recorder for each campaign, by its id. */
@@ -71,10 +71,12 @@ describe.skipIf(missing !== null)('traces of in-process nodes conform to the spe
     await requester.cancel(await requester.submit(spec), 'a test')
 
     const traces = [...recorders.values()].flatMap((recorder) =>
-      recorder.traces.map((trace, task) => labelAnswers(trace, (output) => output === right[task])),
+      recorder.traces.map((trace, task) =>
+        labelAnswersByCorrectness(trace, (output) => output === right[task]),
+      ),
     )
     const nodes = [sleeper!, leaver!, ...others, liar].map((volunteer) => volunteer.id)
-    const recording = replicationRecording(nodes, [liar.id], traces)
+    const recording = createReplicationRecording(nodes, [liar.id], traces)
     expect(await findViolation(recording)).toBeNull()
     // `test/e2e/restart.heavy.test.ts` kills requesters.
     expect(findUnrecordedEvents(recording)).toEqual(['restarted'])
@@ -107,7 +109,7 @@ describe.skipIf(missing !== null)('traces of in-process nodes conform to the spe
     }
     await expect.poll(isExpired).toBe(true)
 
-    const recording = consentRecording(recorder.traces())
+    const recording = createConsentRecording(recorder.traces())
     expect(await findViolation(recording)).toBeNull()
     expect(findUnrecordedEvents(recording)).toEqual([])
   })

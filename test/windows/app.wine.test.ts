@@ -7,12 +7,12 @@ import { fileURLToPath } from 'node:url'
 import type { ControlClient } from '@askee/client'
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { locateBundledCommand } from '../../apps/desktop/src/agent/command.ts'
-import { AppPage } from '../desktop/page.ts'
+import { AppPageDriver } from '../desktop/page.ts'
 import {
+  AgentMeshFixture,
   type RunningAgent,
   submitPrimesCampaign,
   TEST_CONSENT_PURPOSE,
-  TestMesh,
   waitForCondition,
 } from '../e2e/mesh.ts'
 import { compileModules } from '../e2e/modules.ts'
@@ -54,8 +54,8 @@ nudge()
 setInterval(nudge, 100)`
 
 describe('the Windows app under Wine', () => {
-  const mesh = new TestMesh()
-  const page = new AppPage(PORT)
+  const mesh = new AgentMeshFixture()
+  const page = new AppPageDriver(PORT)
   let requester: RunningAgent
   let client: ControlClient
   let campaign: string

@@ -7,9 +7,9 @@ import { proposeRelease, proposeRoot, signAndPublish } from '@askee/updates/main
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import loadWabt from 'wabt'
 import { generateRoleKeys, toRolePublicKeys } from '../../packages/updates/test/published.ts'
-import { grantTestConsent, TestMesh, waitForCondition } from '../e2e/mesh.ts'
+import { AgentMeshFixture, grantTestConsent, waitForCondition } from '../e2e/mesh.ts'
 import { connectToWindowsAgent, isReachable } from './control.ts'
-import { WINDOWS_CHECKOUT, WINDOWS_PYTHON } from './prepare.ts'
+import { WINDOWS_CHECKOUT, WINDOWS_PYTHON_EXECUTABLE } from './prepare.ts'
 import {
   bootWine,
   patchNodeForWine,
@@ -39,7 +39,7 @@ results = askee.map("cat.wasm", inputs, data="data", f=0, purpose="copying", kin
 print(json.dumps([result.output.hex() for result in sorted(results, key=lambda result: result.index)]))`
 
 describe('the command line under Wine', () => {
-  const mesh = new TestMesh()
+  const mesh = new AgentMeshFixture()
   const workshop = { folder: join(WORK, 'releases'), keys: generateRoleKeys(), now: systemClock.now() }
   let agent: WindowsProcess
   let client: ControlClient
@@ -108,11 +108,11 @@ describe('the command line under Wine', () => {
   })
 
   it('CMP-9 maps a program over inputs from Python, through the named pipe', async ({ skip }) => {
-    skip(!existsSync(WINDOWS_PYTHON), 'no Python for Windows: install micromamba')
+    skip(!existsSync(WINDOWS_PYTHON_EXECUTABLE), 'no Python for Windows: install micromamba')
     writeFileSync(join(WORK, 'map.py'), PYTHON_SCRIPT)
     const env = { PYTHONPATH: toWindowsPath(join(WINDOWS_CHECKOUT, 'packages/python/src')) }
     // Python cannot use standard streams that Linux opened.
-    const command = `${toWindowsPath(WINDOWS_PYTHON)} map.py < NUL > map.json 2> map.log`
+    const command = `${toWindowsPath(WINDOWS_PYTHON_EXECUTABLE)} map.py < NUL > map.json 2> map.log`
     const { status } = await startInWine(['cmd', '/c', command], { cwd: WORK, env }).exited
     expect(status, readFileSync(join(WORK, 'map.log'), 'utf8')).toBe(0)
     const outputs = readFileSync(join(WORK, 'map.json'), 'utf8')

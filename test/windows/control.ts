@@ -3,9 +3,9 @@ import { mkdtempSync } from 'node:fs'
 import { connect, createServer } from 'node:net'
 import { join } from 'node:path'
 import { pipeline } from 'node:stream'
-import { type ControlClient, createControlClient, controlAddress } from '@askee/client'
+import { type ControlClient, controlAddress, createControlClient } from '@askee/client'
 import { waitForCondition } from '../e2e/mesh.ts'
-import { startInWine, toWindowsPath, WINDOWS_NODE, WINE_DRIVE_DIRECTORY } from './wine.ts'
+import { startInWine, toWindowsPath, WINDOWS_NODE_EXECUTABLE, WINE_DRIVE_DIRECTORY } from './wine.ts'
 
 const FORWARD = `const net = require('net')
 net.createServer((outer) => {
@@ -19,7 +19,7 @@ net.createServer((outer) => {
  */
 export async function connectToWindowsAgent(data: string): Promise<ControlClient> {
   const pipe = controlAddress(toWindowsPath(join(data, 'control.sock')), 'win32')
-  const forwarder = startInWine([WINDOWS_NODE, '-e', FORWARD, pipe])
+  const forwarder = startInWine([WINDOWS_NODE_EXECUTABLE, '-e', FORWARD, pipe])
   await waitForCondition('the forwarder', async () => forwarder.output().stdout.endsWith('\n'))
   const port = Number(forwarder.output().stdout)
   const socket = join(mkdtempSync(join(WINE_DRIVE_DIRECTORY, 'streams/control-')), 'socket')

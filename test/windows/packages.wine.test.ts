@@ -9,11 +9,11 @@ import {
   shutDownWine,
   startInWine,
   toWindowsPath,
-  WINDOWS_NODE,
+  WINDOWS_NODE_EXECUTABLE,
   WINE_DRIVE_DIRECTORY,
   type WindowsProcess,
 } from './wine.ts'
-import { WINE_GAPS } from './wine-gaps.ts'
+import { KNOWN_WINE_FAILURE_PATTERNS } from './wine-gaps.ts'
 
 interface Report {
   readonly numPassedTests: number
@@ -37,9 +37,11 @@ it("CLI-1 the packages' tests pass under Wine, except those that need something 
 }, async () => {
   rmSync(REPORT, { force: true })
   await bootWine()
-  await runInWine([WINDOWS_NODE, 'scripts/build.ts', '--quiet', '--no-window'], { cwd: WINDOWS_CHECKOUT })
+  await runInWine([WINDOWS_NODE_EXECUTABLE, 'scripts/build.ts', '--quiet', '--no-window'], {
+    cwd: WINDOWS_CHECKOUT,
+  })
   const vitest = [
-    WINDOWS_NODE,
+    WINDOWS_NODE_EXECUTABLE,
     'node_modules/vitest/vitest.mjs',
     'run',
     '--maxWorkers=2',
@@ -68,7 +70,9 @@ it("CLI-1 the packages' tests pass under Wine, except those that need something 
     `${report.numPassedTests} passed, ${report.numPendingTests} skipped, ${failures.length} failed\n`,
   )
   expect(report.numPassedTests, stderr).toBeGreaterThan(0)
-  expect(failures.filter((failure) => !WINE_GAPS.some((gap) => gap.test(failure)))).toEqual([])
+  expect(failures.filter((failure) => !KNOWN_WINE_FAILURE_PATTERNS.some((gap) => gap.test(failure)))).toEqual(
+    [],
+  )
 })
 
 /** Saves the output so far in the log, and prints how many tests have ended. */

@@ -23,7 +23,7 @@ const ROOT = fileURLToPath(new URL('../../', import.meta.url))
 /** A copy of the checkout, with the dependencies for Windows. */
 export const WINDOWS_CHECKOUT = join(WINE_DRIVE_DIRECTORY, 'my askee')
 export const INSTALLER_PATH = join(WINE_DRIVE_DIRECTORY, 'setup.exe')
-export const WINDOWS_PYTHON = join(WINE_DRIVE_DIRECTORY, 'python/python.exe')
+export const WINDOWS_PYTHON_EXECUTABLE = join(WINE_DRIVE_DIRECTORY, 'python/python.exe')
 
 /** Fills npm's cache with the metadata of the packed command's dependencies, so that it can be installed offline. */
 export function cachePackageMetadata(): void {
@@ -43,11 +43,15 @@ export function cachePackageMetadata(): void {
 
 /** Installs CPython for Windows from conda-forge. Without micromamba it does nothing, and the Python test is skipped. */
 export function preparePython(): void {
-  if (existsSync(WINDOWS_PYTHON)) return
+  if (existsSync(WINDOWS_PYTHON_EXECUTABLE)) return
   const selection = ['--platform', 'win-64', '--override-channels', '--channel', 'conda-forge', 'python=3.12']
-  spawnSync('micromamba', ['create', '--yes', '--quiet', '--prefix', dirname(WINDOWS_PYTHON), ...selection], {
-    stdio: ['ignore', 'ignore', 'inherit'],
-  })
+  spawnSync(
+    'micromamba',
+    ['create', '--yes', '--quiet', '--prefix', dirname(WINDOWS_PYTHON_EXECUTABLE), ...selection],
+    {
+      stdio: ['ignore', 'ignore', 'inherit'],
+    },
+  )
 }
 
 /** Builds the installer with the test Electron. */

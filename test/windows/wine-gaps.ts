@@ -1,5 +1,5 @@
 /** Failures of the packages' tests that Wine 8 causes. Each pattern matches `FILE: TEST NAME: MESSAGE`. */
-export const WINE_GAPS: readonly RegExp[] = [
+export const KNOWN_WINE_FAILURE_PATTERNS: readonly RegExp[] = [
   // `fetch` cannot connect, because it sets the socket option TCP_KEEPALIVE, which Wine rejects.
   /^packages\/network\/test\/firewalls.*requests of fetch/,
   /^packages\/updates\/test\/releases.*(tuf-js client|slow retrieval)/,

@@ -27,7 +27,7 @@ export const NODE_FOLDER = join(WINE_DRIVE_DIRECTORY, 'nodejs')
 const PREFIX = join(WINE_DRIVE_DIRECTORY, 'prefix')
 /** The Windows user name. It has a space and a non-ASCII letter, as many real ones do. */
 const USER = 'Zoë Test'
-export const WINDOWS_NODE = toWindowsPath(join(NODE_FOLDER, 'node.exe'))
+export const WINDOWS_NODE_EXECUTABLE = toWindowsPath(join(NODE_FOLDER, 'node.exe'))
 export const WINDOWS_HOME = join(PREFIX, 'drive_c/users', USER)
 
 /** C source of the Windows function `ProcessPrng`. Programs built with Rust 1.78 or newer need it, but Wine 8 lacks it. */

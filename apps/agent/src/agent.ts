@@ -11,7 +11,7 @@ import {
 } from '@askee/data-directory'
 import { createDomainDiscovery } from '@askee/discovery'
 import { createFleetMembership } from '@askee/fleet/membership'
-import { openPersonality } from '@askee/personality/node'
+import { openPersonalityService } from '@askee/personality/node'
 import {
   backUpSecrets,
   type LeaderLease,
@@ -24,19 +24,19 @@ import { openAuditService } from './features/audit/service.ts'
 import { openBehavioralMarkers } from './features/behavior/markers.ts'
 import { applyIsolationTiers } from './features/behavior/tiers.ts'
 import { createExecutors } from './features/compute/executors.ts'
-import { type AgentDecorators, createComputeService } from './features/compute/service.ts'
+import { createComputeService, type FaultInjectionWrappers } from './features/compute/service.ts'
 import { openDomainPoller } from './features/domains/service.ts'
 import { createActivityRecorder } from './features/governor/activity.ts'
 import { createGovernorService } from './features/governor/service.ts'
-import { openInvitations } from './features/invitations/service.ts'
+import { openInvitationStore } from './features/invitations/service.ts'
 import { JobService } from './features/jobs/service.ts'
-import { openKeys } from './features/keys/open.ts'
+import { openKeyServices } from './features/keys/open.ts'
 import { openKeyUsageMonitor } from './features/keys/usage-monitor.ts'
 import { createBlockServingPolicy } from './features/network/block-access.ts'
 import { createKnownPeers } from './features/network/known-peers.ts'
 import { createAgentMesh } from './features/network/mesh.ts'
 import { openThroughputLog } from './features/progress/throughput.ts'
-import { createTrustRouting, openTrustStore, PROOF_VERIFIERS } from './features/trust/service.ts'
+import { createTrustBasedRouter, openTrustStore, PROOF_VERIFIERS } from './features/trust/service.ts'
 import { openUpdateService } from './features/updates/service.ts'
 import { createControlServer, type StopRequest } from './http/server.ts'
 import { openAgentContext } from './runtime/context.ts'
@@ -44,9 +44,9 @@ import { lockDataDirectory, prepareDataDirectory } from './runtime/data-director
 import { type AgentEnvironment, systemEnvironment } from './runtime/environment.ts'
 import type { AgentInit } from './runtime/init.ts'
 import { openStores } from './runtime/stores.ts'
-import { VERSION } from './version.ts'
+import { AGENT_VERSION } from './version.ts'
 
-export type { AgentDecorators } from './features/compute/service.ts'
+export type { FaultInjectionWrappers } from './features/compute/service.ts'
 
 export interface Agent {
   readonly node: NodeId
@@ -72,7 +72,7 @@ export interface Agent {
  */
 export async function startAgent(
   init: AgentInit,
-  decorators: AgentDecorators = {},
+  decorators: FaultInjectionWrappers = {},
   signal?: AbortSignal,
   environment: AgentEnvironment = systemEnvironment,
 ): Promise<Agent> {
@@ -164,7 +164,7 @@ async function compose(
   environment: AgentEnvironment,
   init: AgentInit,
   paths: AgentPaths,
-  decorators: AgentDecorators,
+  decorators: FaultInjectionWrappers,
   opened: Closable[],
   acquireLease: (leaderLease: LeaderLease) => Promise<void>,
   signal?: AbortSignal,
@@ -185,7 +185,7 @@ async function compose(
 
   // The mesh, and what it needs to rank and serve peers.
   const trust = openTrustStore(context)
-  const routes = createTrustRouting(trust)
+  const routes = createTrustBasedRouter(trust)
   const proofChecks = { book: trust, kinds: PROOF_VERIFIERS }
   const blockAccess = createBlockServingPolicy()
   const mesh = createAgentMesh(context, stores, { proofs: proofChecks, routes, blockAccess })
@@ -197,11 +197,11 @@ async function compose(
   const { watch } = audit
   const proofs = createProofExchange({ ...context, ...proofChecks, mesh })
   const reports = createReportExchange({ ...context, identity: secrets.node, book: trust, mesh, proofs })
-  const personality = await openPersonality(context, stores, mesh)
+  const personality = await openPersonalityService(context, stores, mesh)
   const knownPeers = createKnownPeers(consents)
   const markers = openBehavioralMarkers(context, { isKnown: knownPeers.isKnown, manner: personality.traits })
   markers?.onAlarm((peer) => trust.suspect(peer))
-  const { nodeKeys, ownerRoot } = await openKeys(context, stores, { mesh, knownPeers, markers })
+  const { nodeKeys, ownerRoot } = await openKeyServices(context, stores, { mesh, knownPeers, markers })
 
   // The requester and the worker.
   const executors = createExecutors(context, decorators)
@@ -219,7 +219,7 @@ async function compose(
   personality.observeCredit(() => worker.status().credit)
 
   // Features for the user and the operator.
-  const invitations = openInvitations(context, mesh, consents)
+  const invitations = openInvitationStore(context, mesh, consents)
   const domains = createDomainDiscovery(context)
   const domainWatch = openDomainPoller(context, domains, consents, invitations)
   const governorService = createGovernorService(context, stores, compute, {
@@ -236,7 +236,7 @@ async function compose(
   })
   const membership = createFleetMembership(context, {
     ...stores,
-    version: VERSION,
+    version: AGENT_VERSION,
     codeFile: init.fleetCodeFile,
     mesh,
     invitations,
@@ -298,7 +298,7 @@ async function compose(
       jobs,
       throughput,
       simulator: init.simulator,
-      version: VERSION,
+      version: AGENT_VERSION,
     },
     paths.socket,
     requestStop,

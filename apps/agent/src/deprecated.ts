@@ -11,8 +11,8 @@ export { runPreflightChecks as findHindrances } from './runtime/preflight.ts'
 export { DEFAULT_AGENT_INIT as DEFAULT_INIT } from './runtime/init.ts'
 /** @deprecated Use {@link DatabaseMismatch}. */
 export type { DatabaseMismatch as FoundDatabase } from '@askee/recovery/node'
-/** @deprecated Use {@link AcceptRestoredInit}. */
-export type { AcceptRestoredInit as RestoredInit } from '@askee/recovery/node'
+/** @deprecated Use {@link AcceptRestoredDataInit}. */
+export type { AcceptRestoredDataInit as RestoredInit } from '@askee/recovery/node'
 /** @deprecated Use {@link RestoredNode}. */
 export type { RestoredNode as RestoredAll } from '@askee/recovery/node'
 /** @deprecated Use {@link restoreNode}. */
@@ -25,9 +25,15 @@ export { acceptRestoredData as acceptRestored } from '@askee/recovery/node'
 export { restoreKeyBackup as restoreBackup } from '@askee/recovery/node'
 /** @deprecated Use {@link runAsStandby}. */
 export { runAsStandby as standBy } from '@askee/recovery/node'
-/** @deprecated Use {@link AcceptRestoredResult}. */
-export type { AcceptRestoredResult as AcceptedState } from '@askee/recovery/node'
+/** @deprecated Use {@link AcceptRestoredDataResult}. */
+export type { AcceptRestoredDataResult as AcceptedState } from '@askee/recovery/node'
 /** @deprecated Use {@link KeyRestoreInit}. */
 export type { KeyRestoreInit as RestoreInit } from '@askee/recovery/node'
 /** @deprecated Use {@link RunAsStandbyInit}. */
 export type { RunAsStandbyInit as StandByInit } from '@askee/recovery/node'
+/** @deprecated Use {@link FaultInjectionWrappers}. */
+export type { FaultInjectionWrappers as AgentDecorators } from './features/compute/service.ts'
+/** @deprecated Use {@link AGENT_VERSION}. */
+export { AGENT_VERSION as VERSION } from './version.ts'
+/** @deprecated Use {@link isDataDirectoryLocked}. */
+export { isDataDirectoryLocked as isInUse } from '@askee/data-directory'

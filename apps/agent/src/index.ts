@@ -6,14 +6,14 @@ export {
   type DeviceKeyChoice,
   eraseData,
   isDataDirectory,
-  isInUse,
+  isDataDirectoryLocked,
   readSecretFile,
   unlockWithPassphraseFile,
 } from '@askee/data-directory'
 export { applyProxyToFetch, hasPublicAddress, isPrivateHost } from '@askee/network'
 export {
-  type AcceptRestoredInit,
-  type AcceptRestoredResult,
+  type AcceptRestoredDataInit,
+  type AcceptRestoredDataResult,
   acceptRestoredData,
   type DatabaseMismatch,
   type KeyRestoreInit,
@@ -25,9 +25,9 @@ export {
   runAsStandby,
   waitingForLeaseError,
 } from '@askee/recovery/node'
-export { type Agent, type AgentDecorators, checkDataCompatibility, startAgent } from './agent.ts'
+export { type Agent, checkDataCompatibility, type FaultInjectionWrappers, startAgent } from './agent.ts'
 export * from './deprecated.ts'
 export type { AgentEnvironment } from './runtime/environment.ts'
 export { type AgentInit, DEFAULT_AGENT_INIT } from './runtime/init.ts'
 export { type PreflightProblem, runPreflightChecks } from './runtime/preflight.ts'
-export { VERSION } from './version.ts'
+export { AGENT_VERSION } from './version.ts'

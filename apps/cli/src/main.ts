@@ -1,12 +1,12 @@
 import { existsSync } from 'node:fs'
 import { AskeeError, errorText, toFileError } from '@askee/core'
 import { CommanderError } from 'commander'
-import { expandHelpCommand, wantsJson } from './arguments.ts'
+import { expandHelpCommand, isJsonOutputRequested } from './arguments.ts'
 import { runCompiler } from './commands/cc.ts'
 import { EXIT_CODES, exitCodeForError } from './exit.ts'
 import { makeCommandsPasteable } from './terminal/hints.ts'
 import {
-  escapeText,
+  escapeTerminalText,
   handleStreamErrors,
   printJson,
   printNote,
@@ -42,16 +42,17 @@ function reportUsage({ code, exitCode, message }: CommanderError, argv: readonly
   if (exitCode === 0) return
   process.exitCode = EXIT_CODES.usage
   const file = /unknown option '(-.*)'$/s.exec(message)?.[1]
-  if (file !== undefined && existsSync(file)) printNote(`If you mean the file, write ./${escapeText(file)}`)
+  if (file !== undefined && existsSync(file))
+    printNote(`If you mean the file, write ./${escapeTerminalText(file)}`)
   const text = code === 'commander.help' ? 'a command is missing' : message.replace(/^error: /, '')
-  if (wantsJson(argv)) printJson({ error: { code: 'cli/usage', message: text } })
+  if (isJsonOutputRequested(argv)) printJson({ error: { code: 'cli/usage', message: text } })
 }
 
 function reportError(error: unknown, argv: readonly string[]): void {
   // Continuation lines are indented, so that none can pass for a separate message.
-  const lines = makeCommandsPasteable(errorText(error), argv).split('\n').map(escapeText)
+  const lines = makeCommandsPasteable(errorText(error), argv).split('\n').map(escapeTerminalText)
   printNote(`askee: ${lines.join('\n  ')}`)
-  if (wantsJson(argv)) {
+  if (isJsonOutputRequested(argv)) {
     const code = error instanceof AskeeError ? error.code : 'cli/internal'
     printJson({ error: { code, message: makeCommandsPasteable((error as Error).message, argv) } })
   }

@@ -3,7 +3,7 @@ import { homedir } from 'node:os'
 import { normalize, parse, resolve, sep } from 'node:path'
 import type { Command } from 'commander'
 import { usageError } from './exit.ts'
-import { escapeText, printNote } from './terminal/output.ts'
+import { escapeTerminalText, printNote } from './terminal/output.ts'
 
 /** The kind of path that an option or argument takes. A `file-or-text` may also be a link, an address or an ID. */
 export type PathKind = 'directory' | 'file' | 'file-or-text'
@@ -81,7 +81,7 @@ function expandHome(path: string, isErasing: boolean): string {
   const expanded = home + path.slice(prefix.length)
   if (!existsSync(path)) return expanded
   // Earlier versions created a folder named `~`, which may hold keys or results.
-  const [inHome, literal] = [escapeText(expanded), escapeText(resolve(path))]
+  const [inHome, literal] = [escapeTerminalText(expanded), escapeTerminalText(resolve(path))]
   if (!existsSync(expanded)) {
     printNote(`warning: using ${literal}, because ${inHome} does not exist`)
     return `.${sep}${path}`

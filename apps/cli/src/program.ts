@@ -1,79 +1,81 @@
-import { VERSION } from '@askee/agent/version'
+import { AGENT_VERSION } from '@askee/agent/version'
 import { Command } from 'commander'
-import { agentCommand } from './commands/agent.ts'
-import { announceCommand } from './commands/announce.ts'
+import { createAgentCommand } from './commands/agent.ts'
+import { createAnnounceCommand } from './commands/announce.ts'
 import { auditCommand } from './commands/audit/index.ts'
 import { authorityCommand } from './commands/authority/index.ts'
-import { campaignsCommand } from './commands/campaigns.ts'
-import { compilerCommands } from './commands/cc.ts'
+import { createCampaignsCommand } from './commands/campaigns.ts'
+import { createCompilerCommands } from './commands/cc.ts'
 import { completionCommand } from './commands/completion/index.ts'
 import { consentCommand } from './commands/consent/index.ts'
 import { dataCommand } from './commands/data/index.ts'
-import { discoverCommand } from './commands/discover.ts'
-import { doctorCommand } from './commands/doctor.ts'
+import { createDiscoverCommand } from './commands/discover.ts'
+import { createDoctorCommand } from './commands/doctor.ts'
 import { fleetCommand } from './commands/fleet/index.ts'
-import { interferenceCommand } from './commands/interference.ts'
-import { inviteCommand } from './commands/invite.ts'
-import { joinCommand } from './commands/join.ts'
+import { createInterferenceCommand } from './commands/interference.ts'
+import { createInviteCommand } from './commands/invite.ts'
+import { createJoinCommand } from './commands/join.ts'
 import { keysCommand } from './commands/keys/index.ts'
-import { leaveCommand } from './commands/leave.ts'
+import { createLeaveCommand } from './commands/leave.ts'
 import { monitorCommand } from './commands/monitor/index.ts'
-import { newTaskCommand } from './commands/new.ts'
-import { finishTasksCommand, pauseCommand, resumeCommand } from './commands/pause.ts'
+import { createNewTaskCommand } from './commands/new.ts'
+import { createFinishTasksCommand, createPauseCommand, createResumeCommand } from './commands/pause.ts'
 import { personalityCommand } from './commands/personality/index.ts'
-import { profileCommand } from './commands/profile.ts'
+import { createProfileCommand } from './commands/profile.ts'
 import { recoveryCommand } from './commands/recovery/index.ts'
-import { resultsCommand } from './commands/results.ts'
-import { rulesCommand } from './commands/rules.ts'
+import { createResultsCommand } from './commands/results.ts'
+import { createRulesCommand } from './commands/rules.ts'
 import { runProgramCommand } from './commands/run/index.ts'
-import { runtimeCommand } from './commands/runtime.ts'
-import { simulateCommand } from './commands/simulate.ts'
-import { statusCommand } from './commands/status.ts'
-import { submitCommand } from './commands/submit.ts'
-import { trustCommand } from './commands/trust.ts'
-import { uiCommand } from './commands/ui.ts'
-import { updateCommand } from './commands/update.ts'
-import { wasmCommand } from './commands/wasm.ts'
-import { whyCommand } from './commands/why.ts'
+import { createRuntimeCommand } from './commands/runtime.ts'
+import { createSimulateCommand } from './commands/simulate.ts'
+import { createStatusCommand } from './commands/status.ts'
+import { createSubmitCommand } from './commands/submit.ts'
+import { createTrustCommand } from './commands/trust.ts'
+import { createUiCommand } from './commands/ui.ts'
+import { createUpdateCommand } from './commands/update.ts'
+import { createWasmCommand } from './commands/wasm.ts'
+import { createWhyCommand } from './commands/why.ts'
 import { normalizePathArguments } from './paths.ts'
 import { withNpxPrefix } from './terminal/hints.ts'
 
 /** The `askee` command. Heavy packages are loaded by the command that needs them. */
 export function createProgram(): Command {
-  const program = new Command('askee').description('volunteer computing that asks first').version(VERSION)
+  const program = new Command('askee')
+    .description('volunteer computing that asks first')
+    .version(AGENT_VERSION)
   const groups = {
     'For everybody:': [
-      agentCommand(),
-      uiCommand(),
-      statusCommand(),
-      doctorCommand(),
-      updateCommand(),
+      createAgentCommand(),
+      createUiCommand(),
+      createStatusCommand(),
+      createDoctorCommand(),
+      createUpdateCommand(),
       completionCommand(program),
     ],
     'For volunteers, who lend a computer:': [
-      joinCommand(),
-      discoverCommand(),
-      whyCommand(),
-      pauseCommand(),
-      resumeCommand(),
-      finishTasksCommand(),
-      rulesCommand(),
+      createJoinCommand(),
+      createDiscoverCommand(),
+      createWhyCommand(),
+      createPauseCommand(),
+      createResumeCommand(),
+      createFinishTasksCommand(),
+      createRulesCommand(),
       consentCommand(),
-      profileCommand(),
-      leaveCommand(),
+      createProfileCommand(),
+      createLeaveCommand(),
     ],
     'For researchers, who send work:': [
-      inviteCommand(),
-      announceCommand(),
-      newTaskCommand(),
-      ...compilerCommands(),
+      createInviteCommand(),
+      createAnnounceCommand(),
+      createNewTaskCommand(),
+      ...createCompilerCommands(),
       runProgramCommand(),
-      runtimeCommand(),
-      submitCommand(),
-      campaignsCommand(),
-      resultsCommand(),
-      trustCommand(),
-      wasmCommand(),
+      createRuntimeCommand(),
+      createSubmitCommand(),
+      createCampaignsCommand(),
+      createResultsCommand(),
+      createTrustCommand(),
+      createWasmCommand(),
     ],
     'For operators, who manage keys, backups and fleets:': [
       fleetCommand(),
@@ -85,7 +87,7 @@ export function createProgram(): Command {
       personalityCommand(),
       monitorCommand(),
     ],
-    'For those who evaluate Askee:': [simulateCommand(), interferenceCommand()],
+    'For those who evaluate Askee:': [createSimulateCommand(), createInterferenceCommand()],
   }
   for (const [heading, commands] of Object.entries(groups)) {
     for (const command of commands) program.addCommand(command.helpGroup(heading))

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { AuditVerificationView } from '@askee/client'
 import { describe, expect, it } from 'vitest'
-import { formatVerification, verifyCommand } from '../src/commands/audit/verify.ts'
+import { createAuditVerifyCommand, formatVerification } from '../src/commands/audit/verify.ts'
 
 const AT = Date.UTC(2026, 10, 20)
 const KEY = 'a'.repeat(32)
@@ -100,7 +100,7 @@ it('AUD-1 askee audit verify fails if an agent of version 0.1.0 ignores the --ke
   const agent = createServer((_, answer) => answer.end(JSON.stringify(former)))
   await new Promise<void>((resolve) => agent.listen(socket, resolve))
   try {
-    const run = verifyCommand().parseAsync(['--key', KEY, '--control', socket], { from: 'user' })
+    const run = createAuditVerifyCommand().parseAsync(['--key', KEY, '--control', socket], { from: 'user' })
     await expect(run).rejects.toThrow('start it again')
   } finally {
     agent.close()

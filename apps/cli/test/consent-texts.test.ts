@@ -1,4 +1,4 @@
-import { textDigest } from '@askee/consent'
+import { digestOfConsentText } from '@askee/consent'
 import { AskeeError } from '@askee/core'
 import { describe, expect, it } from 'vitest'
 import { formatCampaignTable } from '../src/commands/campaigns.ts'
@@ -28,10 +28,10 @@ describe('the consent and campaign commands', () => {
   it('CON-3 accept the hash of the consent text that an earlier version showed, but record agreement to that older text only', async () => {
     const about = 'The requester may tell others how reliably this computer works.'
     const question = { text: `A\nB\n${about}\n\nC`, differences: null, notes: [], declined: '' }
-    const [now, before, details] = [question.text, 'A\nB\n\nC', 'C'].map(textDigest)
+    const [now, before, details] = [question.text, 'A\nB\n\nC', 'C'].map(digestOfConsentText)
     const granted = [now, before, details].map((accepted) => askForAgreement(question, accepted))
     expect(await Promise.all(granted)).toEqual([now, before, before])
-    await expect(askForAgreement(question, textDigest('B'))).rejects.toMatchObject({
+    await expect(askForAgreement(question, digestOfConsentText('B'))).rejects.toMatchObject({
       code: 'cli/consent-required',
     })
   })

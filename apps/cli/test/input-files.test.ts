@@ -8,7 +8,7 @@ import { printNote } from '../src/terminal/output.ts'
 vi.mock('../src/terminal/output.ts', async (original) => ({
   ...(await original<object>()),
   printNote: vi.fn(),
-  printData: vi.fn(),
+  printToStdout: vi.fn(),
 }))
 
 const directory = mkdtempSync(join(tmpdir(), 'askee-input-files-'))

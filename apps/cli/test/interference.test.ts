@@ -4,7 +4,10 @@ import {
   FOREGROUND_WORKLOADS,
   type ForegroundWorkload,
 } from '../../../packages/scenarios/src/foreground/workloads.ts'
-import { CONDITIONS, type Condition } from '../../../packages/scenarios/src/interference/conditions.ts'
+import {
+  INTERFERENCE_CONDITIONS,
+  type InterferenceCondition,
+} from '../../../packages/scenarios/src/interference/conditions.ts'
 import {
   judgeInterference,
   type MeasurementRound,
@@ -23,7 +26,7 @@ const noise = (spread: number): number => 1 + spread * (random.below(2001) / 100
 
 /** Synthetic measurements. @param factors the slowdown factor under each condition */
 function roundsOf(
-  factors: Partial<Record<Condition, number>>,
+  factors: Partial<Record<InterferenceCondition, number>>,
   {
     spread = 0.01,
     drift = 0.3,
@@ -34,7 +37,7 @@ function roundsOf(
   return Array.from({ length: ROUNDS }, () => {
     // Drift affects all conditions of a round alike.
     const common = noise(drift)
-    const block = (condition: Condition) => {
+    const block = (condition: InterferenceCondition) => {
       const factor = (name: ForegroundWorkload) =>
         only === undefined || only === name || condition.startsWith('control') ? (factors[condition] ?? 1) : 1
       const pieces = (name: ForegroundWorkload) =>
@@ -46,7 +49,7 @@ function roundsOf(
       }
     }
     return Object.fromEntries(
-      CONDITIONS.map((condition) => [condition, block(condition)]),
+      INTERFERENCE_CONDITIONS.map((condition) => [condition, block(condition)]),
     ) as unknown as MeasurementRound
   })
 }

@@ -1,8 +1,8 @@
 import { once } from 'node:events'
 import { createServer, type IncomingMessage } from 'node:http'
 import { buffer } from 'node:stream/consumers'
-import type { SubmitRequest } from '@askee/client'
-import { INVITATION_LIMITS, type Limits } from '@askee/consent/terms'
+import type { CampaignSubmission } from '@askee/client'
+import { type ConsentLimitValues, INVITATION_LIMITS } from '@askee/consent/terms'
 import { concat, digestOf, utf8 } from '@askee/core'
 
 /** Encodes one record of a WASI program's output, such as a piece of standard output or the exit code. */
@@ -22,8 +22,8 @@ const NO_VOLUNTEERS = { ready: 0, engines: {}, gone: 0, accused: 0, ending: 0, d
 
 /** A mock agent that serves the campaign routes on a socket. It computes nothing: `answer` gives each task's result. */
 export class MockAgent {
-  readonly requests: SubmitRequest[] = []
-  invited: Partial<Limits> | null = {}
+  readonly requests: CampaignSubmission[] = []
+  invited: Partial<ConsentLimitValues> | null = {}
   /** Whether the mock refuses request fields that were added later, as an agent of Askee's first release does. */
   isOlder = false
   /** While set, new campaigns stay running, and reading their results fails as if the command were interrupted. */
@@ -74,7 +74,7 @@ export class MockAgent {
       : [{ id: 'aa', purpose: 'tests', kinds: ['data-processing'], limits, ...links }]
   }
 
-  #submit(request: SubmitRequest): { id: string } {
+  #submit(request: CampaignSubmission): { id: string } {
     if (this.isOlder && request.limits !== undefined) throw new Error('Unrecognized key: "limits"')
     const index = this.requests.push(request) - 1
     if (this.isStalled) this.#stalled.add(index)

@@ -10,8 +10,8 @@ import { describe, expect, it } from 'vitest'
 import { findWasiRustc } from '../../../packages/wasi/test/programs/compile.ts'
 import {
   adaptBuildCommand,
+  createNewTaskCommand,
   formatNextSteps,
-  newTaskCommand,
   TEMPLATE_BUILD_COMMANDS,
 } from '../src/commands/new.ts'
 
@@ -24,7 +24,7 @@ describe('askee new', () => {
     async ([language, build], { skip }) => {
       const folder = mkdtempSync(join(tmpdir(), 'askee-new-'))
       try {
-        await newTaskCommand().parseAsync([language, join(folder, 'my task')], { from: 'user' })
+        await createNewTaskCommand().parseAsync([language, join(folder, 'my task')], { from: 'user' })
         const { rustc, target } = findWasiRustc() ?? { rustc: 'rustc', target: 'wasm32-wasip1' }
         const command = adaptBuildCommand('my task', build)
           // compiler.heavy.test.ts covers askee cc, whose first use takes minutes.
@@ -58,7 +58,7 @@ describe('askee new', () => {
   })
 
   it('CLI-1 refuses a folder that is not empty', async () => {
-    const create = newTaskCommand().parseAsync(['c', fileURLToPath(new URL('.', import.meta.url))], {
+    const create = createNewTaskCommand().parseAsync(['c', fileURLToPath(new URL('.', import.meta.url))], {
       from: 'user',
     })
     await expect(create).rejects.toMatchObject({ code: 'cli/usage' })

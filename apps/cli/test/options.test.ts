@@ -3,10 +3,10 @@ import { FAULT_KINDS } from '@askee/simulator/faults'
 import { describe, expect, it } from 'vitest'
 import { toExecutionLimits } from '../src/commands/limits.ts'
 import {
-  executorOfNode,
   faultsByNode,
   honestNodeShortageWarning,
   parseSimulationOptions,
+  selectNodeExecutor,
 } from '../src/simulate/options.ts'
 import { parseVirtualMeshOptions } from '../src/simulate/virtual/options.ts'
 
@@ -34,7 +34,7 @@ describe('options of the simulation', () => {
   it('SIM-1 nodes alternate between the two engines if results need both', () => {
     const of = (engines: 'any' | 'diverse'): string[] => {
       const options = parseSimulationOptions({ ...given, engines }, known, limits)
-      return [0, 1, 2, 3].map((node) => executorOfNode(options, node))
+      return [0, 1, 2, 3].map((node) => selectNodeExecutor(options, node))
     }
     expect(of('any')).toEqual(['best', 'best', 'best', 'best'])
     expect(of('diverse')).toEqual(['native', 'v8', 'native', 'v8'])

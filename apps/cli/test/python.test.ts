@@ -8,7 +8,7 @@ import { createResearcherFixture, programWithoutMemoryMaximum } from './run-comm
 vi.mock('../src/terminal/output.ts', async (original) => ({
   ...(await original<object>()),
   printNote: vi.fn(),
-  printData: vi.fn(),
+  printToStdout: vi.fn(),
 }))
 
 const PYTHONPATH = fileURLToPath(new URL('../../../packages/python/src', import.meta.url))

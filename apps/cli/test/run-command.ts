@@ -8,14 +8,14 @@ import { printNote } from '../src/terminal/output.ts'
 import { MockAgent } from './mock-agent.ts'
 
 /** A WASI program that prints its arguments. */
-export const PRINT_ARGS_PROGRAM = Buffer.from(
+export const ARGUMENT_PRINTER_PROGRAM = Buffer.from(
   'AGFzbQEAAAABEgNgAn9/AX9gBH9/f38Bf2AAAAJtAxZ3YXNpX3NuYXBzaG90X3ByZXZpZXcxDmFyZ3Nfc2l6ZXNfZ2V0AAAWd2FzaV9zbmFwc2hvdF9wcmV2aWV3MQhhcmdzX2dldAAAFndhc2lfc25hcHNob3RfcHJldmlldzEIZmRfd3JpdGUAAQMCAQIFBAEBAQEHEwIGbWVtb3J5AgAGX3N0YXJ0AAMKJgEkAEEIQQQQABpBEEGACBABGkEAQYAINgIAQQFBAEEBQQgQAhoL',
   'base64',
 )
 
-/** Returns `PRINT_ARGS_PROGRAM` without a declared memory maximum. */
+/** Returns `ARGUMENT_PRINTER_PROGRAM` without a declared memory maximum. */
 export function programWithoutMemoryMaximum(): Uint8Array {
-  return Buffer.from(PRINT_ARGS_PROGRAM.toString('hex').replace('050401010101', '0503010001'), 'hex')
+  return Buffer.from(ARGUMENT_PRINTER_PROGRAM.toString('hex').replace('050401010101', '0503010001'), 'hex')
 }
 
 /** A folder with a program and a mock agent, for one test. The test file must mock `terminal/output.ts`. */
@@ -26,7 +26,7 @@ export async function createResearcherFixture(files: Readonly<Record<string, str
     mkdirSync(dirname(at(name)), { recursive: true })
     writeFileSync(at(name), content)
   }
-  for (const [name, content] of Object.entries({ 'p.wasm': PRINT_ARGS_PROGRAM, ...files }))
+  for (const [name, content] of Object.entries({ 'p.wasm': ARGUMENT_PRINTER_PROGRAM, ...files }))
     write(name, content)
   const agent = new MockAgent()
   await agent.listen(at('control.sock'))

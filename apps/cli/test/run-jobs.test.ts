@@ -4,14 +4,14 @@ import { digestOf, utf8 } from '@askee/core'
 import { encodeProgramInput } from '@askee/wasi'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { runProgramCommand } from '../src/commands/run/index.ts'
-import { printData } from '../src/terminal/output.ts'
+import { printToStdout } from '../src/terminal/output.ts'
 import { encodeProgramOutput } from './mock-agent.ts'
-import { createResearcherFixture, PRINT_ARGS_PROGRAM } from './run-command.ts'
+import { ARGUMENT_PRINTER_PROGRAM, createResearcherFixture } from './run-command.ts'
 
 vi.mock('../src/terminal/output.ts', async (original) => ({
   ...(await original<object>()),
   printNote: vi.fn(),
-  printData: vi.fn(),
+  printToStdout: vi.fn(),
   writeStdout: vi.fn(),
 }))
 
@@ -23,9 +23,9 @@ async function inFolder(files: Record<string, string> = {}) {
   onTestFinished(() => process.chdir(before))
   const run = (line: string) => one.call(runProgramCommand(), ...line.split(' '))
   const commands = async (line: string): Promise<string[]> => {
-    vi.mocked(printData).mockClear()
+    vi.mocked(printToStdout).mockClear()
     await run(`--dry-run ${line}`)
-    return vi.mocked(printData).mock.calls.flat()
+    return vi.mocked(printToStdout).mock.calls.flat()
   }
   /** The inputs of the last campaign. */
   const inputs = (): Buffer[] =>
@@ -136,7 +136,7 @@ describe('the files of a task', () => {
     const seed = createHash('sha256').update('1').digest()
     const files = [{ path: 'q.py', bytes: utf8('Q') }]
     const input = digestOf(encodeProgramInput({ args: ['p', 'q.py'], stdin: utf8('1'), files, seed }))
-    const key = digestOf(utf8(`${digestOf(PRINT_ARGS_PROGRAM)},${input},1,any,strict`))
+    const key = digestOf(utf8(`${digestOf(ARGUMENT_PRINTER_PROGRAM)},${input},1,any,strict`))
     write('out/.askee-run.json', JSON.stringify({ a: { key, campaign: 'gone', index: 0, failure: null } }))
     await run('--each a --files scripts/*.py --output-dir out -- q.py')
     expect(agent.requests).toEqual([])

@@ -1,13 +1,13 @@
 import { loadModule } from '@askee/workloads'
 import { describe, expect, it, vi } from 'vitest'
-import { submitCommand } from '../src/commands/submit.ts'
+import { createSubmitCommand } from '../src/commands/submit.ts'
 import { formatDuration, parseDuration } from '../src/terminal/duration.ts'
 import { createResearcherFixture, programWithoutMemoryMaximum } from './run-command.ts'
 
 vi.mock('../src/terminal/output.ts', async (original) => ({
   ...(await original<object>()),
   printNote: vi.fn(),
-  printData: vi.fn(),
+  printToStdout: vi.fn(),
 }))
 
 const HOUR = 3_600_000
@@ -74,8 +74,8 @@ describe('limits of askee run', () => {
 
 it('CMP-1 askee submit uses its own fixed default limits', async () => {
   const { call, agent } = await unbounded()
-  await call(submitCommand())
-  await call(submitCommand(), '--time', '2h')
+  await call(createSubmitCommand())
+  await call(createSubmitCommand(), '--time', '2h')
   const [plain, timed] = agent.requests
   const resources = { fuel: '10000000000', memoryBytes: 256 * MIB, outputBytes: MIB, wallTimeMs: 600_000 }
   expect(plain).toMatchObject({ resources, deadlineMs: HOUR })

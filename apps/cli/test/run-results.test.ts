@@ -5,12 +5,12 @@ import { encodeProgramInput } from '@askee/wasi'
 import { describe, expect, it, vi } from 'vitest'
 import { RunRecord } from '../src/commands/run/record.ts'
 import { encodeOutputRecord, encodeProgramOutput } from './mock-agent.ts'
-import { createResearcherFixture, PRINT_ARGS_PROGRAM } from './run-command.ts'
+import { ARGUMENT_PRINTER_PROGRAM, createResearcherFixture } from './run-command.ts'
 
 vi.mock('../src/terminal/output.ts', async (original) => ({
   ...(await original<object>()),
   printNote: vi.fn(),
-  printData: vi.fn(),
+  printToStdout: vi.fn(),
 }))
 
 const fileRecord = (path: string, text: string): Uint8Array =>
@@ -132,7 +132,9 @@ describe('askee run with an existing output folder', () => {
     const entries = Object.entries(texts).map(([name, text], index) => {
       const seed = createHash('sha256').update(text).digest()
       const input = digestOf(encodeProgramInput({ args: ['p'], stdin: utf8(text), seed }))
-      const key = digestOf(utf8(`${digestOf(PRINT_ARGS_PROGRAM)},${input},10000000000,1024,256,1,any,strict`))
+      const key = digestOf(
+        utf8(`${digestOf(ARGUMENT_PRINTER_PROGRAM)},${input},10000000000,1024,256,1,any,strict`),
+      )
       write(`out/${name}.out`, 'old')
       return [name, { key, campaign: 'gone', index, failure: failures[index] }]
     })

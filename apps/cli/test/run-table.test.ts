@@ -6,7 +6,7 @@ import { parseTable } from '../src/commands/run/table.ts'
 vi.mock('../src/terminal/output.ts', async (original) => ({
   ...(await original<object>()),
   printNote: vi.fn(),
-  printData: vi.fn(),
+  printToStdout: vi.fn(),
 }))
 
 function cellsOf(content: string | Uint8Array, wanted: string[] = []): (readonly string[])[] {

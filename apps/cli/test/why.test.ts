@@ -1,10 +1,10 @@
-import type { StateView } from '@askee/client'
+import type { WorkStateView } from '@askee/client'
 import { describe, expect, it } from 'vitest'
 import { parsePauseDuration } from '../src/commands/pause.ts'
 import { formatWorkState } from '../src/commands/why.ts'
 
 const none = { until: null, measured: null, threshold: null }
-const state: StateView = { state: 'waiting', since: 0, until: null, next: null, reasons: [], running: [] }
+const state: WorkStateView = { state: 'waiting', since: 0, until: null, next: null, reasons: [], running: [] }
 
 describe('askee why and askee pause', () => {
   it('GOV-4 askee why explains known reason codes in sentences, and prints unknown codes unchanged', () => {

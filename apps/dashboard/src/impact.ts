@@ -1,4 +1,4 @@
-import type { HistoryEntryView } from '@askee/client'
+import type { ConsentHistoryEntryView } from '@askee/client'
 
 /**
  * Counts the new campaigns on each of the last `days` days. A campaign is new on the day when this computer first
@@ -7,7 +7,7 @@ import type { HistoryEntryView } from '@askee/client'
  * @returns one count for each day, oldest first
  */
 export function countCampaignsByDay(
-  entries: readonly Pick<HistoryEntryView, 'act' | 'at' | 'content'>[],
+  entries: readonly Pick<ConsentHistoryEntryView, 'act' | 'at' | 'content'>[],
   now: number,
   days: number,
 ): { at: number; campaigns: number }[] {

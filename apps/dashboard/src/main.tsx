@@ -1,7 +1,7 @@
 import './polyfills.ts'
 import './platform.ts'
 import { render } from 'preact'
-import { connect } from './agent/connection.ts'
+import { connectToAgent } from './agent/connection.ts'
 import { App } from './app.tsx'
 import { language } from './i18n/language.ts'
 import { getPreference } from './preferences.ts'
@@ -10,4 +10,4 @@ document.documentElement.lang = language
 const theme = getPreference('look')
 if (theme !== null) document.documentElement.dataset.theme = theme
 render(<App />, document.getElementById('app') as HTMLElement)
-void connect()
+void connectToAgent()

@@ -1,6 +1,6 @@
 import { MINUTES_PER_DAY, MINUTES_PER_HOUR, MINUTES_PER_WEEK } from '@askee/governor/rules'
 import { expect, it } from 'vitest'
-import { hourCoverage, setHoursInRectangle } from '../src/components/hours.ts'
+import { classifyHourCoverage, setHoursInRectangle } from '../src/components/hours.ts'
 
 const ALL = [{ from: 0, to: MINUTES_PER_WEEK }]
 
@@ -21,7 +21,11 @@ it('GOV-3 selects the rectangle of hours between two cells, whichever corner the
 it('GOV-3 changes the whole hour when the user toggles a partly allowed hour', () => {
   const cell = { day: 0, hour: 22 }
   const cut = [{ from: 22 * MINUTES_PER_HOUR + 30, to: 23 * MINUTES_PER_HOUR + 15 }]
-  expect([21, 22, 23].map((hour) => hourCoverage(cut, { day: 0, hour }))).toEqual(['none', 'some', 'some'])
+  expect([21, 22, 23].map((hour) => classifyHourCoverage(cut, { day: 0, hour }))).toEqual([
+    'none',
+    'some',
+    'some',
+  ])
   expect(setHoursInRectangle(cut, [cell, cell], true)).toEqual([
     { from: 22 * MINUTES_PER_HOUR, to: 23 * MINUTES_PER_HOUR + 15 },
   ])

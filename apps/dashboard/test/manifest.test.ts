@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
 import { signConsentManifest, verifyConsentManifest } from '@askee/consent'
-import { buildPermissions, LIMITS, mapLimits } from '@askee/consent/terms'
+import { buildPermissions, CONSENT_LIMIT_DEFINITIONS, mapLimits } from '@askee/consent/terms'
 import { concat, errorCode, fromHex, systemRandom, toHex, utf8 } from '@askee/core'
 import { createIdentity, verifySignature } from '@askee/keys'
 import { ed25519 } from '@noble/curves/ed25519.js'
@@ -60,7 +60,7 @@ describe('signature verification in the agent and the window', () => {
   })
 })
 
-const limits = mapLimits((name) => LIMITS[name].usual)
+const limits = mapLimits((name) => CONSENT_LIMIT_DEFINITIONS[name].usual)
 const monitoring = { userActivityYield: true, resourceMonitoring: true, auditLogging: true }
 const manifest = signConsentManifest(signer, {
   id: 'ab'.repeat(16),

@@ -4,11 +4,11 @@
  */
 import { spawn } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
-import { getElectron } from './electron.ts'
+import { getElectronBuild } from './electron.ts'
 
 const askee = [process.execPath, fileURLToPath(new URL('../../cli/bin/askee.js', import.meta.url))]
 const build = fileURLToPath(new URL('../build/', import.meta.url))
-const electron = await getElectron(process)
+const electron = await getElectronBuild(process)
 
 process.stderr.write(`Askee opens in ${electron?.program ?? 'your browser'}\n`)
 // Chromium refuses to run as root with its sandbox.

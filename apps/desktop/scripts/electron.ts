@@ -26,7 +26,7 @@ const PROGRAMS: Readonly<Record<string, string>> = {
  * version, which is downloaded on first use. If the download fails, prints the reason and returns undefined.
  * @throws Error if the named folder has no Electron for the target
  */
-export async function getElectron({ platform, arch }: BuildTarget): Promise<ElectronBuild | undefined> {
+export async function getElectronBuild({ platform, arch }: BuildTarget): Promise<ElectronBuild | undefined> {
   const require = createRequire(import.meta.url)
   const { version } = require('electron/package.json')
   const named = process.env.ASKEE_ELECTRON || undefined

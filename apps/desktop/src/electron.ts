@@ -1,7 +1,7 @@
 import type * as Main from 'electron/main'
 
 /** The part of Electron's API that the app uses. It is passed in, so that unit tests can run without Electron. */
-export type Electron = Pick<
+export type ElectronApi = Pick<
   typeof Main,
   'app' | 'BrowserWindow' | 'Menu' | 'Notification' | 'session' | 'Tray'
 > & { readonly nativeImage: typeof import('electron/common').nativeImage }

@@ -1,11 +1,11 @@
 import { join } from 'node:path'
 import { resolveAgentLaunchSettings } from './agent/program.ts'
-import type { Electron } from './electron.ts'
+import type { ElectronApi } from './electron.ts'
 import { APP_ID } from './identity.ts'
 import { runDesktopApp } from './shell.ts'
 
 /** Loads the `electron` module, which exists only inside Electron. Other files import only its types. */
-declare const require: (name: 'electron') => Electron
+declare const require: (name: 'electron') => ElectronApi
 declare const __dirname: string
 
 const electron = require('electron')

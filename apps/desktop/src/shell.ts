@@ -6,7 +6,7 @@ import { monitorAgent } from './agent/monitor.ts'
 import type { AgentLaunchSettings } from './agent/process.ts'
 import type { AgentStatus } from './agent/status.ts'
 import { findLinkArgument, isInvitationLink } from './deep-link.ts'
-import type { Electron } from './electron.ts'
+import type { ElectronApi } from './electron.ts'
 import { APP_ID } from './identity.ts'
 import { createLoginItem, START_HIDDEN_OPTION } from './login-item.ts'
 import { loadMessages } from './tray/language.ts'
@@ -34,7 +34,7 @@ export interface DesktopAppInit {
 }
 
 /** Runs the app: the tray icon, its menu and the window. A second instance passes its link to the first. */
-export async function runDesktopApp(electron: Electron, init: DesktopAppInit): Promise<void> {
+export async function runDesktopApp(electron: ElectronApi, init: DesktopAppInit): Promise<void> {
   const { app, Tray, Menu, Notification, nativeImage } = electron
   if (!app.requestSingleInstanceLock() || init.args.includes(QUIT)) {
     app.quit()

@@ -2,7 +2,7 @@ import type { ControlClient } from '@askee/client'
 import type { Messages, StatusText } from '@askee/dashboard/i18n'
 import type { BrowserWindow as Window } from 'electron'
 import { buildEditMenu } from './edit-menu.ts'
-import type { Electron } from './electron.ts'
+import type { ElectronApi } from './electron.ts'
 import { buildNoticeUrl } from './notice-page.ts'
 import { isPermissionAllowed, mayNavigate } from './window-policy.ts'
 
@@ -21,7 +21,7 @@ export interface AgentWindow {
 
 /** Creates the controller of the app's window. `messages` returns the messages in the current language. */
 export function createAgentWindow(
-  { BrowserWindow, Menu }: Electron,
+  { BrowserWindow, Menu }: ElectronApi,
   client: ControlClient,
   messages: () => Messages,
 ): AgentWindow {
@@ -92,7 +92,7 @@ async function load(window: Window, url: string): Promise<void> {
 }
 
 /** Creates a sandboxed window that can show only the agent's page. The function `page` returns that page's current URL. */
-function createGuardedWindow(BrowserWindow: Electron['BrowserWindow'], page: () => string): Window {
+function createGuardedWindow(BrowserWindow: ElectronApi['BrowserWindow'], page: () => string): Window {
   const window = new BrowserWindow({
     width: 1080,
     height: 760,

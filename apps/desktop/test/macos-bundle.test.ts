@@ -12,7 +12,7 @@ import {
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { assembleBundle } from '../../../scripts/installer/macos.ts'
+import { assembleMacosAppBundle } from '../../../scripts/installer/macos.ts'
 import { detectInstallation } from '../../cli/src/update/installation.ts'
 import { locateBundledCommand } from '../src/agent/command.ts'
 
@@ -54,7 +54,7 @@ describe.skipIf(process.platform === 'win32')('the macOS bundle, with stubs for 
     )
     const program = join(folder, 'Electron.app/Contents/MacOS/Electron')
 
-    const app = await assembleBundle({ ...build(), electron: { folder, program } })
+    const app = await assembleMacosAppBundle({ ...build(), electron: { folder, program } })
 
     const resources = join(app, 'Contents/Resources')
     const [node, script] = locateBundledCommand(resources, target)
@@ -72,7 +72,7 @@ describe.skipIf(process.platform === 'win32')('the macOS bundle, with stubs for 
   })
 
   it('DSK-2 falls back to the bundled Node without relying on PATH when Electron is missing', async () => {
-    const program = join(await assembleBundle(build()), 'Contents/MacOS/Askee')
+    const program = join(await assembleMacosAppBundle(build()), 'Contents/MacOS/Askee')
     expect(execFileSync(program, ['link'], { encoding: 'utf8', env: { PATH: '' } })).toBe(
       'launcher.js link\n',
     )

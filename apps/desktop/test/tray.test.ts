@@ -1,4 +1,4 @@
-import type { ConsentView, StateView } from '@askee/client'
+import type { ConsentView, WorkStateView } from '@askee/client'
 import { getMessages } from '@askee/dashboard/i18n'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
@@ -8,7 +8,7 @@ import { buildTrayModel, type TrayItem } from '../src/tray/model.ts'
 
 const context = { messages: getMessages('en'), startsAtLogin: false }
 const tonight = new Date().setHours(21, 9)
-const idle: StateView = { state: 'waiting', since: 0, until: null, next: null, reasons: [], running: [] }
+const idle: WorkStateView = { state: 'waiting', since: 0, until: null, next: null, reasons: [], running: [] }
 const consent = { id: 'c1', live: true, name: 'Reef Atlas', purpose: 'counting corals' } as ConsentView
 const running = {
   lease: 'l',
@@ -31,7 +31,7 @@ const inUse = {
   action: 'freeze',
 } as const
 
-function answers(state: Partial<StateView>, consents: readonly ConsentView[] = []): AgentStatus {
+function answers(state: Partial<WorkStateView>, consents: readonly ConsentView[] = []): AgentStatus {
   return { agent: 'answers', state: { ...idle, ...state }, consents }
 }
 

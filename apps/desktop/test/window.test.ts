@@ -3,7 +3,7 @@ import { getMessages } from '@askee/dashboard/i18n'
 import type { BrowserWindowConstructorOptions } from 'electron'
 import { expect, it, vi } from 'vitest'
 import { buildEditMenu } from '../src/edit-menu.ts'
-import type { Electron } from '../src/electron.ts'
+import type { ElectronApi } from '../src/electron.ts'
 import { createAgentWindow } from '../src/window.ts'
 
 const failure = (code: string, url: string) => Object.assign(new Error(`${code} loading '${url}'`), { code })
@@ -36,7 +36,7 @@ it('DSK-1 reuses the open window for an invitation link, and omits the login cod
   }
   const openWindow = async () => ({ url: 'http://127.0.0.1:4711/#login=secret' })
   const make = () =>
-    createAgentWindow({ BrowserWindow } as unknown as Electron, { openWindow } as ControlClient, () =>
+    createAgentWindow({ BrowserWindow } as unknown as ElectronApi, { openWindow } as ControlClient, () =>
       getMessages('en'),
     )
   const window = make()
@@ -69,7 +69,7 @@ it('DSK-1 reloads the current screen when the agent moves to another port', asyn
   let port = 4711
   const openWindow = async () => ({ url: `http://127.0.0.1:${port}/#login=code` })
   const window = createAgentWindow(
-    { BrowserWindow } as unknown as Electron,
+    { BrowserWindow } as unknown as ElectronApi,
     { openWindow } as ControlClient,
     () => getMessages('en'),
   )

@@ -12,13 +12,13 @@ import { createIdentity } from '@askee/keys'
 import { createVault, openDatabase } from '@askee/store'
 import {
   AUDIT_MIGRATIONS,
-  type Checkpointing,
+  type CheckpointService,
   COMPLIANCE_PROFILES,
   type ComplianceProfile,
   checkCompliance,
+  createAuditExporter,
   createAuditLog,
-  createExporter,
-  createRetention,
+  createRetentionService,
   listRemovals,
   signCheckpoint,
   verifyAuditCheckpoint,
@@ -71,10 +71,10 @@ const sign = () =>
   verifyAuditCheckpoint(
     signCheckpoint(identity, { log: '', size: log.size(), root: log.root(), extensions: [] }),
   )
-const checkpointing = { sign, covering: sign, cosign: async () => 0 } as unknown as Checkpointing
+const checkpointing = { sign, covering: sign, cosign: async () => 0 } as unknown as CheckpointService
 const gdpr = COMPLIANCE_PROFILES.get('gdpr') as ComplianceProfile
-const retention = createRetention({ ...parts, log, vault }, { subjectKey })
-const exporter = createExporter({ ...parts, log, checkpointing, identity })
+const retention = createRetentionService({ ...parts, log, vault }, { subjectKey })
+const exporter = createAuditExporter({ ...parts, log, checkpointing, identity })
 const PART = 20_000
 const files: Uint8Array[] = []
 /** Exports the whole log, in as many files as needed. */

@@ -9,14 +9,14 @@ export type { LegalHold as Held } from './compliance/retention.ts'
 export type { PurgeResult as Purged } from './compliance/retention.ts'
 /** @deprecated Use {@link ExportRequest}. */
 export type { ExportRequest as ExportOrder } from './export/exporter.ts'
-/** @deprecated Use {@link ExportRecord}. */
-export type { ExportRecord as Exported } from './export/format.ts'
-/** @deprecated Use {@link LogHealth}. */
-export type { LogHealth as Standing } from './own/log-health.ts'
-/** @deprecated Use {@link LogHealthComponents}. */
-export type { LogHealthComponents as StandingComponents } from './own/log-health.ts'
-/** @deprecated Use {@link createLogHealth}. */
-export { createLogHealth as createStanding } from './own/log-health.ts'
+/** @deprecated Use {@link ExportEventContent}. */
+export type { ExportEventContent as Exported } from './export/format.ts'
+/** @deprecated Use {@link LogHealthTracker}. */
+export type { LogHealthTracker as Standing } from './own/log-health.ts'
+/** @deprecated Use {@link LogHealthTrackerComponents}. */
+export type { LogHealthTrackerComponents as StandingComponents } from './own/log-health.ts'
+/** @deprecated Use {@link createLogHealthTracker}. */
+export { createLogHealthTracker as createStanding } from './own/log-health.ts'
 /** @deprecated Use {@link LogStartRecord}. */
 export type { LogStartRecord as Beginning } from './own/log-start-record.ts'
 /** @deprecated Use {@link verifyLogStartRecord}. */
@@ -37,8 +37,8 @@ export type { ForkEvidence as Evidence } from './witness/evidence.ts'
 export type { EvidenceStore as EvidenceBook } from './witness/evidence-store.ts'
 /** @deprecated Use {@link EvidenceStoreComponents}. */
 export type { EvidenceStoreComponents as EvidenceBookComponents } from './witness/evidence-store.ts'
-/** @deprecated Use {@link StoredEvidence}. */
-export type { StoredEvidence as KeptEvidence } from './witness/evidence-store.ts'
+/** @deprecated Use {@link StoredForkEvidence}. */
+export type { StoredForkEvidence as KeptEvidence } from './witness/evidence-store.ts'
 /** @deprecated Use {@link createEvidenceStore}. */
 export { createEvidenceStore as createEvidenceBook } from './witness/evidence-store.ts'
 /** @deprecated Use {@link RollbackDetector}. */
@@ -47,8 +47,8 @@ export type { RollbackDetector as Inquiry } from './witness/rollback-detector.ts
 export type { RollbackDetectorComponents as InquiryComponents } from './witness/rollback-detector.ts'
 /** @deprecated Use {@link CheckpointsAtWitness}. */
 export type { CheckpointsAtWitness as KeptNotes } from './witness/rollback-detector.ts'
-/** @deprecated Use {@link WitnessResponses}. */
-export type { WitnessResponses as Answers } from './witness/rollback-detector.ts'
+/** @deprecated Use {@link WitnessSurveyResult}. */
+export type { WitnessSurveyResult as Answers } from './witness/rollback-detector.ts'
 /** @deprecated Use {@link createRollbackDetector}. */
 export { createRollbackDetector as createInquiry } from './witness/rollback-detector.ts'
 /** @deprecated Use {@link DecryptedLogEntry}. */
@@ -61,3 +61,27 @@ export { verifyForkEvidence as openEvidence } from './witness/evidence.ts'
 export { countHeldSubjects as countHolds } from './compliance/holds.ts'
 /** @deprecated Use {@link LogSealingComponents}. */
 export type { LogSealingComponents as SealLogComponents } from './own/seals.ts'
+/** @deprecated Use {@link RetentionJurisdiction}. */
+export type { RetentionJurisdiction as Region } from './compliance/profile.ts'
+/** @deprecated Use {@link RetentionService}. */
+export type { RetentionService as Retention } from './compliance/retention.ts'
+/** @deprecated Use {@link createRetentionService}. */
+export { createRetentionService as createRetention } from './compliance/retention.ts'
+/** @deprecated Use {@link AuditExporterComponents}. */
+export type { AuditExporterComponents as ExporterComponents } from './export/exporter.ts'
+/** @deprecated Use {@link AuditExporter}. */
+export type { AuditExporter as Exporter } from './export/exporter.ts'
+/** @deprecated Use {@link createAuditExporter}. */
+export { createAuditExporter as createExporter } from './export/exporter.ts'
+/** @deprecated Use {@link ExportedRemovalEvent}. */
+export type { ExportedRemovalEvent as ExportedRemoval } from './export/verify-export.ts'
+/** @deprecated Use {@link AuditAlarm}. */
+export type { AuditAlarm as Alarm } from './own/alarms.ts'
+/** @deprecated Use {@link CheckpointServiceComponents}. */
+export type { CheckpointServiceComponents as CheckpointingComponents } from './witness/checkpointing.ts'
+/** @deprecated Use {@link CheckpointServiceInit}. */
+export type { CheckpointServiceInit as CheckpointingInit } from './witness/checkpointing.ts'
+/** @deprecated Use {@link CheckpointService}. */
+export type { CheckpointService as Checkpointing } from './witness/checkpointing.ts'
+/** @deprecated Use {@link createCheckpointService}. */
+export { createCheckpointService as createCheckpointing } from './witness/checkpointing.ts'

@@ -77,7 +77,7 @@ export function assertValidAuditEvent(event: AuditEvent): void {
 }
 
 /** Splits an event into its Merkle tree entry and its salted content, which the caller must encrypt. */
-export function composeEntry(
+export function composeLogEntry(
   event: AuditEvent,
   at: Timestamp,
   salt: Uint8Array,
@@ -105,7 +105,7 @@ export function parseEntry(bytes: Uint8Array): LogEntry {
  * Decodes an event from its decrypted content, after checking the content against the hash in its log entry.
  * @throws AskeeError `codec/*`, or `audit/content` on a mismatch
  */
-export function parseContent(bytes: Uint8Array, entry: LogEntry): AuditEvent {
+export function parseEventContent(bytes: Uint8Array, entry: LogEntry): AuditEvent {
   if (toHex(commitment(bytes)) !== toHex(entry.content)) {
     throw new AskeeError('audit/content', 'the content is not the one that the log committed to')
   }

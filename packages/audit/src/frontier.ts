@@ -1,4 +1,10 @@
-import { type CompleteSubtrees, completedSubtreeHashes, EMPTY_ROOT, type Hash, nodeHash } from './merkle.ts'
+import {
+  EMPTY_TREE_ROOT_HASH,
+  type Hash,
+  hashInteriorNode,
+  hashNewlyCompletedSubtrees,
+  type SubtreeHashSource,
+} from './merkle.ts'
 
 /**
  * An append-only Merkle tree that stores only the newest complete subtree of each level. That is enough to
@@ -6,7 +12,7 @@ import { type CompleteSubtrees, completedSubtreeHashes, EMPTY_ROOT, type Hash, n
  */
 export class MerkleFrontier {
   readonly #newest: Hash[] = []
-  readonly #subtrees: CompleteSubtrees = { at: (level) => this.#newest[level] as Hash }
+  readonly #subtrees: SubtreeHashSource = { at: (level) => this.#newest[level] as Hash }
   #size = 0
 
   get size(): number {
@@ -15,7 +21,7 @@ export class MerkleFrontier {
 
   /** @returns the hashes of the subtrees that this leaf completes, from the leaf upwards */
   add(leaf: Hash): Hash[] {
-    const completed = completedSubtreeHashes(this.#size, leaf, this.#subtrees)
+    const completed = hashNewlyCompletedSubtrees(this.#size, leaf, this.#subtrees)
     for (const [level, hash] of completed.entries()) this.#newest[level] = hash
     this.#size++
     return completed
@@ -26,8 +32,8 @@ export class MerkleFrontier {
     for (let level = 0, rest = this.#size; rest > 0; level++, rest = Math.floor(rest / 2)) {
       if (rest % 2 === 0) continue
       const left = this.#newest[level] as Hash
-      root = root === undefined ? left : nodeHash(left, root)
+      root = root === undefined ? left : hashInteriorNode(left, root)
     }
-    return root ?? EMPTY_ROOT
+    return root ?? EMPTY_TREE_ROOT_HASH
   }
 }

@@ -20,30 +20,30 @@ export { countHeldSubjects } from './compliance/holds.ts'
 export {
   type ComplianceProfile,
   parseProfile,
-  type Region,
+  type RetentionJurisdiction,
   type RetentionRule,
   regionSchema,
 } from './compliance/profile.ts'
 export { COMPLIANCE_PROFILES } from './compliance/profiles.ts'
 export {
-  createRetention,
+  createRetentionService,
   type LegalHold,
   type PurgeResult,
-  type Retention,
   type RetentionComponents,
+  type RetentionService,
 } from './compliance/retention.ts'
 export * from './deprecated.ts'
 export { type LogEntry, parseEntry } from './entry.ts'
 export {
-  createExporter,
-  type Exporter,
-  type ExporterComponents,
+  type AuditExporter,
+  type AuditExporterComponents,
+  createAuditExporter,
   type ExportRequest,
 } from './export/exporter.ts'
-export { type ExportRecord, MAX_EXPORT_BYTES } from './export/format.ts'
+export { type ExportEventContent, MAX_EXPORT_BYTES } from './export/format.ts'
 export {
   type ExportedEntry,
-  type ExportedRemoval,
+  type ExportedRemovalEvent,
   type VerifiedExport,
   verifyExport,
 } from './export/verify-export.ts'
@@ -56,11 +56,11 @@ export {
   type InclusionProof,
 } from './log.ts'
 export { type Hash, leafHash, verifyConsistency, verifyInclusion } from './merkle.ts'
-export type { Alarm, AlarmCode } from './own/alarms.ts'
+export type { AlarmCode, AuditAlarm } from './own/alarms.ts'
 export {
-  createLogHealth,
-  type LogHealth,
-  type LogHealthComponents,
+  createLogHealthTracker,
+  type LogHealthTracker,
+  type LogHealthTrackerComponents,
 } from './own/log-health.ts'
 export { type FormerLog, type LogStartRecord, verifyLogStartRecord } from './own/log-start-record.ts'
 export { type LogStartStore, type LogStartStoreComponents, openLogStartStore } from './own/log-start-store.ts'
@@ -69,10 +69,10 @@ export { listRemovals, type RemovalSummary } from './removals/list.ts'
 export { AUDIT_MIGRATIONS } from './schema.ts'
 export { type VerificationFinding, type VerificationReport, verifyLog } from './verification.ts'
 export {
-  type Checkpointing,
-  type CheckpointingComponents,
-  type CheckpointingInit,
-  createCheckpointing,
+  type CheckpointService,
+  type CheckpointServiceComponents,
+  type CheckpointServiceInit,
+  createCheckpointService,
 } from './witness/checkpointing.ts'
 export { evidenceDigest, type ForkEvidence, verifyForkEvidence } from './witness/evidence.ts'
 export {
@@ -83,7 +83,7 @@ export {
   createEvidenceStore,
   type EvidenceStore,
   type EvidenceStoreComponents,
-  type StoredEvidence,
+  type StoredForkEvidence,
 } from './witness/evidence-store.ts'
 export { WITNESS_MIGRATIONS } from './witness/migrations.ts'
 export {
@@ -91,7 +91,7 @@ export {
   createRollbackDetector,
   type RollbackDetector,
   type RollbackDetectorComponents,
-  type WitnessResponses,
+  type WitnessSurveyResult,
 } from './witness/rollback-detector.ts'
 export { createWitness, type Witness, type WitnessComponents, type WitnessInit } from './witness/witness.ts'
-export { WitnessedLogs } from './witness/witnessed-logs.ts'
+export { WitnessedLogStore } from './witness/witnessed-logs.ts'

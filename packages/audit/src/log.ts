@@ -11,21 +11,21 @@ import {
 import type { Database, Vault } from '@askee/store'
 import {
   assertValidAuditEvent,
-  composeEntry,
+  composeLogEntry,
   type LogEntry,
-  parseContent,
   parseEntry,
+  parseEventContent,
   SALT_BYTES,
 } from './entry.ts'
 import {
-  completedSubtreeHashes,
   consistencyProof,
   type Hash,
+  hashNewlyCompletedSubtrees,
   inclusionProof,
   leafHash,
   merkleRootHash,
 } from './merkle.ts'
-import { StoredSubtrees } from './stored-subtrees.ts'
+import { SubtreeHashStore } from './stored-subtrees.ts'
 import { createSubjectHasher, type SubjectHasher } from './subject.ts'
 
 /** Maximum events per transaction. A batch shares one disk sync. */
@@ -83,7 +83,7 @@ export interface AuditLog extends AuditSink {
    */
   read(index: number): DecryptedLogEntry
   /**
-   * Returns an entry's decrypted but unparsed content, or why it is gone. `parseContent` verifies and decodes it.
+   * Returns an entry's decrypted but unparsed content, or why it is gone. `parseEventContent` verifies and decodes it.
    * @throws AskeeError `audit/range`, `store/*`
    */
   content(index: number): Uint8Array | 'erased' | 'purged'
@@ -118,7 +118,7 @@ export function createAuditLog(components: AuditLogComponents, init: AuditLogIni
 
 class DatabaseLog implements AuditLog {
   readonly #components: AuditLogComponents
-  readonly #subtrees: StoredSubtrees
+  readonly #subtrees: SubtreeHashStore
   readonly #tag: SubjectHasher
   readonly #insertEntry: Statement
   readonly #insertContent: Statement
@@ -131,7 +131,7 @@ class DatabaseLog implements AuditLog {
   constructor(components: AuditLogComponents, init: AuditLogInit) {
     this.#components = components
     this.#tag = createSubjectHasher(init.subjectKey)
-    this.#subtrees = new StoredSubtrees(components.database)
+    this.#subtrees = new SubtreeHashStore(components.database)
     this.#insertEntry = components.database.prepare('INSERT INTO audit_entries VALUES (?, ?)')
     this.#insertContent = components.database.prepare('INSERT INTO audit_contents VALUES (?, ?, ?, ?, ?)')
     this.#selectEntry = components.database.prepare('SELECT entry FROM audit_entries WHERE idx = ?').pluck()
@@ -201,12 +201,12 @@ class DatabaseLog implements AuditLog {
     const { vault, clock, random } = this.#components
     const index = this.#size
     const at = clock.now()
-    const { entry, content } = composeEntry(event, at, random.bytes(SALT_BYTES))
-    const sealed = vault.seal(subject, contentVaultLocation(index), content)
+    const { entry, content } = composeLogEntry(event, at, random.bytes(SALT_BYTES))
+    const sealed = vault.seal(subject, eventContentAssociatedData(index), content)
     const leaf = leafHash(entry)
     this.#insertEntry.run(index, entry)
     this.#insertContent.run(index, subject, event.action, at, sealed)
-    this.#subtrees.add(index, completedSubtreeHashes(index, leaf, this.#subtrees))
+    this.#subtrees.add(index, hashNewlyCompletedSubtrees(index, leaf, this.#subtrees))
     this.#size++
     return { index, leaf: toHex(leaf) }
   }
@@ -223,7 +223,7 @@ class DatabaseLog implements AuditLog {
   read(index: number): DecryptedLogEntry {
     const entry = parseEntry(this.#entryBytes(index))
     const content = this.content(index)
-    return { index, entry, event: typeof content === 'string' ? content : parseContent(content, entry) }
+    return { index, entry, event: typeof content === 'string' ? content : parseEventContent(content, entry) }
   }
 
   content(index: number): Uint8Array | 'erased' | 'purged' {
@@ -234,7 +234,7 @@ class DatabaseLog implements AuditLog {
       return 'purged'
     }
     try {
-      return vault.open(row.subject, contentVaultLocation(index), Uint8Array.from(row.sealed))
+      return vault.open(row.subject, eventContentAssociatedData(index), Uint8Array.from(row.sealed))
     } catch (error) {
       if (errorCode(error) === 'store/erased') return 'erased'
       throw error
@@ -288,6 +288,6 @@ function isKeyUsable(vault: Vault, tag: string): boolean {
 }
 
 /** The associated data that binds an encrypted content to its log entry. */
-export function contentVaultLocation(index: number) {
+export function eventContentAssociatedData(index: number) {
   return { record: `audit/${index}`, path: 'content', version: 1 }
 }

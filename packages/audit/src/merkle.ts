@@ -7,14 +7,14 @@ export type Hash = Uint8Array
 const LEAF = Uint8Array.of(0)
 const NODE = Uint8Array.of(1)
 
-export const EMPTY_ROOT: Hash = sha256()
+export const EMPTY_TREE_ROOT_HASH: Hash = sha256()
 
 /** The Merkle tree hash of one entry (RFC 6962, section 2.1). */
 export function leafHash(entry: Uint8Array): Hash {
   return sha256(LEAF, entry)
 }
 
-export function nodeHash(left: Hash, right: Hash): Hash {
+export function hashInteriorNode(left: Hash, right: Hash): Hash {
   return sha256(NODE, left, right)
 }
 
@@ -28,38 +28,38 @@ function sha256(...parts: readonly Uint8Array[]): Hash {
  * Looks up the hashes of a Merkle tree's complete subtrees. Level 0 is the leaves, and `at(level, i)` is the hash of
  * the `i`-th run of 2^level leaves.
  */
-export interface CompleteSubtrees {
+export interface SubtreeHashSource {
   at(level: number, index: number): Hash
 }
 
 /** The hashes of the subtrees that become complete when leaf `index` is appended, starting with the leaf itself. */
-export function completedSubtreeHashes(index: number, leaf: Hash, subtrees: CompleteSubtrees): Hash[] {
+export function hashNewlyCompletedSubtrees(index: number, leaf: Hash, subtrees: SubtreeHashSource): Hash[] {
   const completed = [leaf]
   for (let level = 0, at = index; at % 2 === 1; level++, at = (at - 1) / 2) {
-    completed.push(nodeHash(subtrees.at(level, at - 1), completed[level] as Hash))
+    completed.push(hashInteriorNode(subtrees.at(level, at - 1), completed[level] as Hash))
   }
   return completed
 }
 
 /** The Merkle root of the first `size` leaves. It reads O(log size) hashes. */
-export function merkleRootHash(size: number, subtrees: CompleteSubtrees): Hash {
+export function merkleRootHash(size: number, subtrees: SubtreeHashSource): Hash {
   checkSize(size)
-  return size === 0 ? EMPTY_ROOT : rangeHash(0, size, subtrees)
+  return size === 0 ? EMPTY_TREE_ROOT_HASH : rangeHash(0, size, subtrees)
 }
 
 /** The Merkle hash of `count` leaves from `start`, where `start` must be a multiple of the smallest power of two ≥ `count`. */
-function rangeHash(start: number, count: number, subtrees: CompleteSubtrees): Hash {
+function rangeHash(start: number, count: number, subtrees: SubtreeHashSource): Hash {
   const level = Math.log2(count)
   if (Number.isInteger(level)) return subtrees.at(level, start / count)
   const left = greatestPowerBelow(count)
-  return nodeHash(rangeHash(start, left, subtrees), rangeHash(start + left, count - left, subtrees))
+  return hashInteriorNode(rangeHash(start, left, subtrees), rangeHash(start + left, count - left, subtrees))
 }
 
 /**
  * The Merkle inclusion proof of leaf `index`, from its sibling up to the root (RFC 6962, section 2.1.1).
  * @throws AskeeError `audit/range`
  */
-export function inclusionProof(index: number, size: number, subtrees: CompleteSubtrees): Hash[] {
+export function inclusionProof(index: number, size: number, subtrees: SubtreeHashSource): Hash[] {
   checkSize(size)
   if (!(Number.isSafeInteger(index) && index >= 0 && index < size)) {
     throw new AskeeError('audit/range', `expected an entry below ${size}, received ${index}`)
@@ -67,7 +67,7 @@ export function inclusionProof(index: number, size: number, subtrees: CompleteSu
   return path(index, 0, size, subtrees)
 }
 
-function path(index: number, start: number, count: number, subtrees: CompleteSubtrees): Hash[] {
+function path(index: number, start: number, count: number, subtrees: SubtreeHashSource): Hash[] {
   if (count === 1) return []
   const left = greatestPowerBelow(count)
   return index < left
@@ -79,7 +79,7 @@ function path(index: number, start: number, count: number, subtrees: CompleteSub
  * The Merkle proof that the tree of `first` leaves is a prefix of the tree of `second` (RFC 6962, section 2.1.2).
  * @throws AskeeError `audit/range`
  */
-export function consistencyProof(first: number, second: number, subtrees: CompleteSubtrees): Hash[] {
+export function consistencyProof(first: number, second: number, subtrees: SubtreeHashSource): Hash[] {
   checkSize(second)
   if (!(Number.isSafeInteger(first) && first >= 0 && first <= second)) {
     throw new AskeeError('audit/range', `expected a size of at most ${second}, received ${first}`)
@@ -95,7 +95,7 @@ function subproof(
   first: number,
   start: number,
   count: number,
-  subtrees: CompleteSubtrees,
+  subtrees: SubtreeHashSource,
   root: 'known' | 'unknown',
 ): Hash[] {
   if (first === count) return root === 'known' ? [] : [rangeHash(start, count, subtrees)]
@@ -126,10 +126,10 @@ export function verifyInclusion(
   for (const sibling of proof) {
     if (last === 0) return false
     if (at % 2 === 1 || at === last) {
-      hash = nodeHash(sibling, hash)
+      hash = hashInteriorNode(sibling, hash)
       while (at % 2 === 0 && at !== 0) [at, last] = [at / 2, Math.floor(last / 2)]
     } else {
-      hash = nodeHash(hash, sibling)
+      hash = hashInteriorNode(hash, sibling)
     }
     at = Math.floor(at / 2)
     last = Math.floor(last / 2)
@@ -150,7 +150,7 @@ export function verifyConsistency(
 ): boolean {
   if (!isSize(first) || !isSize(second) || first > second || proof.length > MAX_PROOF_HASHES) return false
   if (first === second) return proof.length === 0 && bytesEqual(firstRoot, secondRoot)
-  if (first === 0) return proof.length === 0 && bytesEqual(firstRoot, EMPTY_ROOT)
+  if (first === 0) return proof.length === 0 && bytesEqual(firstRoot, EMPTY_TREE_ROOT_HASH)
   const whole = Number.isInteger(Math.log2(first)) ? [firstRoot, ...proof] : [...proof]
   const [begin, ...rest] = whole
   if (begin === undefined) return false
@@ -162,11 +162,11 @@ export function verifyConsistency(
   for (const sibling of rest) {
     if (last === 0) return false
     if (at % 2 === 1 || at === last) {
-      old = nodeHash(sibling, old)
-      now = nodeHash(sibling, now)
+      old = hashInteriorNode(sibling, old)
+      now = hashInteriorNode(sibling, now)
       while (at % 2 === 0 && at !== 0) [at, last] = [at / 2, Math.floor(last / 2)]
     } else {
-      now = nodeHash(now, sibling)
+      now = hashInteriorNode(now, sibling)
     }
     at = Math.floor(at / 2)
     last = Math.floor(last / 2)

@@ -1,9 +1,9 @@
 import { AskeeError } from '@askee/core'
 import type { Database } from '@askee/store'
-import type { CompleteSubtrees, Hash } from './merkle.ts'
+import type { Hash, SubtreeHashSource } from './merkle.ts'
 
 /** Reads and writes the hashes of the Merkle tree's complete subtrees in the database. */
-export class StoredSubtrees implements CompleteSubtrees {
+export class SubtreeHashStore implements SubtreeHashSource {
   readonly #select: ReturnType<Database['prepare']>
   readonly #insert: ReturnType<Database['prepare']>
   /** Caches the hashes written in the current transaction. */

@@ -3,14 +3,14 @@ import { createIdentity } from '@askee/keys'
 import fc from 'fast-check'
 import { afterEach, describe, expect, it } from 'vitest'
 import { signCheckpoint } from '../src/index.ts'
-import { EMPTY_ROOT } from '../src/merkle.ts'
+import { EMPTY_TREE_ROOT_HASH } from '../src/merkle.ts'
 import { signLogStartRecord } from '../src/own/log-start-record.ts'
 import {
   decideWitnessAdmission,
   EVICTION_PROTECTION_AGE_MS,
   type WitnessedNode,
 } from '../src/witness/admission.ts'
-import { sendClaim, TestNetwork } from './support/network.ts'
+import { sendConsistencyClaim, TestNetwork } from './support/network.ts'
 
 let network = new TestNetwork()
 afterEach(async () => {
@@ -94,10 +94,16 @@ describe('a witness at capacity', () => {
   async function requestOnce(to: NodeId, identity = createIdentity(systemRandom)): Promise<boolean> {
     const mesh = await network.node(identity)
     const log = '12'.repeat(16)
-    const note = signCheckpoint(identity, { log, size: 0, root: EMPTY_ROOT, extensions: [] })
+    const note = signCheckpoint(identity, { log, size: 0, root: EMPTY_TREE_ROOT_HASH, extensions: [] })
     const begun = { node: identity.id, log, at: 0, reason: 'x', former: [] }
     const { bytes: beginning } = signLogStartRecord(identity, begun)
-    const asked = sendClaim(mesh, identity, to, { note, from: 0, root: EMPTY_ROOT, proof: [], beginning })
+    const asked = sendConsistencyClaim(mesh, identity, to, {
+      note,
+      from: 0,
+      root: EMPTY_TREE_ROOT_HASH,
+      proof: [],
+      beginning,
+    })
     const answered = await asked.then(
       () => true,
       (error: { details?: { code?: string } }) => {

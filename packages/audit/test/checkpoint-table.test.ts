@@ -5,7 +5,7 @@ import fc from 'fast-check'
 import { afterEach, describe, expect, it } from 'vitest'
 import { signCheckpoint, verifyLog } from '../src/index.ts'
 import { CheckpointTable } from '../src/own/checkpoint-table.ts'
-import { sampleEvent, TestLogFolder } from './support/logs.ts'
+import { createSampleEvent, TestLogFolder } from './support/logs.ts'
 
 let logs = new TestLogFolder()
 afterEach(() => {
@@ -68,7 +68,7 @@ describe('pruning checkpoints', () => {
     const owner = createIdentity(systemRandom)
     const fixture = await logs.open()
     const checkpoints = new CheckpointTable(fixture.database)
-    await Promise.all(Array.from({ length: 300 }, (_, i) => fixture.log.append(sampleEvent(i))))
+    await Promise.all(Array.from({ length: 300 }, (_, i) => fixture.log.append(createSampleEvent(i))))
     fixture.database.transaction(() => {
       for (let i = 1; i <= 300; i++) {
         const note = signCheckpoint(owner, { size: i, root: fixture.log.root(i), extensions: [] })

@@ -9,7 +9,7 @@ import {
   COMPLIANCE_PROFILES,
   type ComplianceProfile,
   checkCompliance,
-  createRetention,
+  createRetentionService,
   leafHash,
   listRemovals,
   parseProfile,
@@ -193,7 +193,7 @@ describe('retention', () => {
     })
     const parts = { log: crashed, clock, database, vault, timers }
     await expect(
-      createRetention(parts, { subjectKey: SUBJECT_KEY }).purge(profile('gdpr'), 'EU'),
+      createRetentionService(parts, { subjectKey: SUBJECT_KEY }).purge(profile('gdpr'), 'EU'),
     ).rejects.toThrow()
     database.exec('DROP TRIGGER crash')
     expect(log.read(0).event).toMatchObject({ subject: 'c1' })
@@ -216,7 +216,7 @@ describe('retention', () => {
     })
     const parts = { log, clock, database, vault: broken, timers }
     await expect(
-      createRetention(parts, { subjectKey: SUBJECT_KEY }).erase('c1', 'asked for'),
+      createRetentionService(parts, { subjectKey: SUBJECT_KEY }).erase('c1', 'asked for'),
     ).rejects.toThrow('crash')
     expect(log.read(0).event).toMatchObject({ subject: 'c1' })
     await write('consent.used', 'c1')
@@ -230,7 +230,10 @@ describe('retention', () => {
     expect((await verifyLog({ database, vault, origin, timers })).findings).toEqual([])
 
     await write('consent.granted', 'c1')
-    const restarted = createRetention({ log, clock, database, vault, timers }, { subjectKey: SUBJECT_KEY })
+    const restarted = createRetentionService(
+      { log, clock, database, vault, timers },
+      { subjectKey: SUBJECT_KEY },
+    )
     expect(await restarted.resume()).toBe(false)
     expect(log.read(log.size() - 1).event).toMatchObject({ subject: 'c1' })
     expect((await verifyLog({ database, vault, origin, timers })).findings).toEqual([])
@@ -249,7 +252,7 @@ describe('retention', () => {
       has: () => false,
     })
     const restart = () =>
-      createRetention({ log, clock, database, vault: failing, timers }, { subjectKey: SUBJECT_KEY })
+      createRetentionService({ log, clock, database, vault: failing, timers }, { subjectKey: SUBJECT_KEY })
     await expect(restart().erase('c1', 'asked for')).rejects.toThrow('the disk')
     const retention = restart()
     await expect(retention.resume()).rejects.toThrow('the disk')
@@ -274,7 +277,7 @@ describe('retention', () => {
     })
     const parts = { log, clock, database, vault: failing, timers }
     await expect(
-      createRetention(parts, { subjectKey: SUBJECT_KEY }).erase('c1', 'asked again'),
+      createRetentionService(parts, { subjectKey: SUBJECT_KEY }).erase('c1', 'asked again'),
     ).rejects.toThrow('the disk')
     const { findings, contents } = await verifyLog({ database, vault, origin, timers })
     expect([findings, contents.erased, contents.lost]).toEqual([[], 2, 0])

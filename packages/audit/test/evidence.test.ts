@@ -10,12 +10,17 @@ import {
   verifyForkEvidence,
   WITNESS_MIGRATIONS,
 } from '../src/index.ts'
-import { EMPTY_ROOT } from '../src/merkle.ts'
+import { EMPTY_TREE_ROOT_HASH } from '../src/merkle.ts'
 import { signConsistencyClaim, verifyConsistencyClaim } from '../src/witness/claim.ts'
 import { findForkEvidence } from '../src/witness/evidence.ts'
 import { EVIDENCE_PROTOCOL, evidenceResponseSchema } from '../src/witness/protocol.ts'
-import { sampleEvent, TestLogFolder } from './support/logs.ts'
-import { createLogServices, sendClaim, systemComponents, TestNetwork } from './support/network.ts'
+import { createSampleEvent, TestLogFolder } from './support/logs.ts'
+import {
+  createLogServices,
+  realClockComponents,
+  sendConsistencyClaim,
+  TestNetwork,
+} from './support/network.ts'
 
 let logs = new TestLogFolder()
 let network = new TestNetwork()
@@ -45,7 +50,7 @@ describe('fork evidence', () => {
     const forger = createIdentity(systemRandom)
     const kept = noteOf(forger, 5, 1)
     const claims = [
-      { note: noteOf(forger, 5, 2), from: 0, root: EMPTY_ROOT, proof: [] },
+      { note: noteOf(forger, 5, 2), from: 0, root: EMPTY_TREE_ROOT_HASH, proof: [] },
       { note: noteOf(forger, 8, 2), from: 5, root: new Uint8Array(32).fill(1), proof: [] },
       { note: noteOf(forger, 8, 2), from: 5, root: new Uint8Array(32).fill(9), proof: [] },
       { note: noteOf(forger, 3, 2), from: 5, root: new Uint8Array(32).fill(1), proof: [] },
@@ -59,7 +64,7 @@ describe('fork evidence', () => {
   it("AUD-1 cannot be built from any combination of an honest log's documents", async () => {
     const honest = createIdentity(systemRandom)
     const { log } = await logs.open()
-    for (let i = 0; i < 20; i++) await log.append(sampleEvent(i))
+    for (let i = 0; i < 20; i++) await log.append(createSampleEvent(i))
     const note = (size: number) =>
       signCheckpoint(honest, { log: LOG, size, root: log.root(size), extensions: [] })
     const size = fc.integer({ min: 0, max: 20 })
@@ -123,13 +128,13 @@ describe('fork evidence', () => {
       extensions: [],
     })
     await expect(
-      sendClaim(mesh, forger, first.id, { note, from: 0, root: EMPTY_ROOT, proof: [] }),
+      sendConsistencyClaim(mesh, forger, first.id, { note, from: 0, root: EMPTY_TREE_ROOT_HASH, proof: [] }),
     ).rejects.toMatchObject({ details: { code: 'audit/contradiction' } })
     await until(() => second.evidence.list().length > 0)
     expect(second.evidence.list()).toMatchObject([{ node: forger.id, kind: 'fork', source: first.id }])
     expect(second.events).toEqual([`audit.peer-contradicted ${forger.id}`])
 
-    await fixture.log.append(sampleEvent(1))
+    await fixture.log.append(createSampleEvent(1))
     own.checkpointing.sign()
     expect(await own.checkpointing.cosign()).toBe(0)
     // A witness that joins later receives it too.
@@ -177,7 +182,7 @@ describe('fork evidence', () => {
     const [own] = forgers
     const store = createEvidenceStore(
       {
-        ...systemComponents,
+        ...realClockComponents,
         database: openDatabase(':memory:', WITNESS_MIGRATIONS),
         concerns: (id) => id === own?.id,
       },
@@ -192,7 +197,11 @@ describe('fork evidence', () => {
   it('AUD-1 makes all logs of a node count as forked once that node has forked too many logs', () => {
     const [forger, accomplice] = [createIdentity(systemRandom), createIdentity(systemRandom)]
     const store = createEvidenceStore(
-      { ...systemComponents, database: openDatabase(':memory:', WITNESS_MIGRATIONS), concerns: () => true },
+      {
+        ...realClockComponents,
+        database: openDatabase(':memory:', WITNESS_MIGRATIONS),
+        concerns: () => true,
+      },
       { limit: 5 },
     )
     let notified = 0
@@ -211,7 +220,7 @@ describe('fork evidence', () => {
   it('AUD-1 is stored beyond the limit per node if it accuses this node itself', () => {
     const own = createIdentity(systemRandom)
     const store = createEvidenceStore({
-      ...systemComponents,
+      ...realClockComponents,
       database: openDatabase(':memory:', WITNESS_MIGRATIONS),
       concerns: () => true,
       self: own.id,
@@ -225,7 +234,7 @@ describe('fork evidence', () => {
 
   it('AUD-1 is logged exactly once at startup if a crash prevented logging it', async () => {
     const database = openDatabase(':memory:', WITNESS_MIGRATIONS)
-    const store = createEvidenceStore({ ...systemComponents, database, concerns: () => true })
+    const store = createEvidenceStore({ ...realClockComponents, database, concerns: () => true })
     const proof = fork()
     store.add(proof, proof.node)
     const first = await network.addWitness({}, [], database)
@@ -238,7 +247,7 @@ describe('fork evidence', () => {
 
   it('AUD-1 is written to the audit log again after a restart if the store failed to record the first write', async () => {
     const database = openDatabase(':memory:', WITNESS_MIGRATIONS)
-    const store = createEvidenceStore({ ...systemComponents, database, concerns: () => true })
+    const store = createEvidenceStore({ ...realClockComponents, database, concerns: () => true })
     database.exec("CREATE TRIGGER full BEFORE UPDATE ON evidence BEGIN SELECT RAISE(ABORT, 'disk full'); END")
     const proof = fork()
     store.add(proof, proof.node)
@@ -254,7 +263,7 @@ describe('fork evidence', () => {
   it('AUD-1 is stored even when a rate limit keeps it out of the audit log', async () => {
     const known = createIdentity(systemRandom)
     const database = openDatabase(':memory:', WITNESS_MIGRATIONS)
-    const store = createEvidenceStore({ ...systemComponents, database, concerns: () => true })
+    const store = createEvidenceStore({ ...realClockComponents, database, concerns: () => true })
     for (let i = 0; i < 50; i++) store.add(fork(), known.id)
     store.add(fork(known), known.id)
     const testWitness = await network.addWitness({}, [known.id], database)

@@ -7,9 +7,9 @@ import { hashExportFile } from '../src/export/format.ts'
 import { listRemovals, type PurgeResult, signCheckpoint, verifyExport } from '../src/index.ts'
 import { alterExport, setupExporter } from './support/exports.ts'
 import {
+  createSampleEvent,
   type LogFixture,
   PURGE_ALL_PROFILE,
-  sampleEvent,
   TestLogFolder,
   tamperWithDatabase,
 } from './support/logs.ts'
@@ -30,7 +30,7 @@ describe('exports', () => {
     const parts = await setupExporter(fixture)
     owner = parts.owner
     witnessId = parts.witnessId
-    for (let i = 0; i < 12; i++) await fixture.log.append(sampleEvent(i, i % 2 === 0 ? 'even' : 'odd'))
+    for (let i = 0; i < 12; i++) await fixture.log.append(createSampleEvent(i, i % 2 === 0 ? 'even' : 'odd'))
     await fixture.retention.erase('odd', 'asked for')
     // Concurrent exports must still form a chain.
     files = await Promise.all([
@@ -299,7 +299,7 @@ describe('exports', () => {
   it('AUD-2 prove which entries were purged, and under which retention rule', async () => {
     const purged = await logs.open('purged')
     const { exporter } = await setupExporter(purged)
-    for (let i = 0; i < 40; i++) await purged.log.append(sampleEvent(i, `s${i % 3}`))
+    for (let i = 0; i < 40; i++) await purged.log.append(createSampleEvent(i, `s${i % 3}`))
     const first = purged.log.size() - 40
     const [result] = await purged.retention.purge(PURGE_ALL_PROFILE, 'EU')
     const { index } = (result as PurgeResult).receipt
@@ -327,7 +327,7 @@ describe('exports', () => {
   it('AUD-3 fail verification if they include an entry whose content is damaged', async () => {
     const damaged = await logs.open('damaged')
     const { exporter } = await setupExporter(damaged)
-    for (let i = 0; i < 4; i++) await damaged.log.append(sampleEvent(i))
+    for (let i = 0; i < 4; i++) await damaged.log.append(createSampleEvent(i))
     tamperWithDatabase(
       damaged.database,
       "UPDATE audit_contents SET sealed = zeroblob(99) WHERE action = 'consent.used' AND idx % 4 = 1",

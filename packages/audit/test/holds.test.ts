@@ -6,7 +6,7 @@ import {
   type ComplianceProfile,
   checkCompliance,
   countHeldSubjects,
-  createRetention,
+  createRetentionService,
 } from '../src/index.ts'
 import { SUBJECT_KEY, TestLogFolder } from './support/logs.ts'
 
@@ -93,7 +93,7 @@ describe('legal hold', () => {
       return log.append(event)
     }
     const parts = { log: { ...log, append }, clock, database, vault, timers }
-    const retention = createRetention(parts, { subjectKey: SUBJECT_KEY })
+    const retention = createRetentionService(parts, { subjectKey: SUBJECT_KEY })
     const { receipt } = await retention.hold('c1', 'case 12/2026')
     expect([held, holds()]).toEqual([[-1], [receipt.index]])
     database.exec(

@@ -1,7 +1,7 @@
 import { concat, encode, systemRandom } from '@askee/core'
 import { createIdentity, signDocument } from '@askee/keys'
 import { afterEach, describe, expect, it } from 'vitest'
-import { composeEntry } from '../src/entry.ts'
+import { composeLogEntry } from '../src/entry.ts'
 import {
   EXPORT_MAGIC_BYTES,
   EXPORT_SIGNATURE_DOMAIN,
@@ -9,9 +9,9 @@ import {
   hashExportFile,
 } from '../src/export/format.ts'
 import { leafHash, signCheckpoint, verifyExport } from '../src/index.ts'
-import { nodeHash } from '../src/merkle.ts'
+import { hashInteriorNode } from '../src/merkle.ts'
 import { setupExporter } from './support/exports.ts'
-import { sampleEvent, TestLogFolder } from './support/logs.ts'
+import { createSampleEvent, TestLogFolder } from './support/logs.ts'
 
 let logs = new TestLogFolder()
 afterEach(() => {
@@ -22,11 +22,11 @@ afterEach(() => {
 const forger = createIdentity(systemRandom)
 
 /** Builds a validly signed export of one entry of an invented log. */
-function forged(event: Parameters<typeof composeEntry>[0], index: number): Uint8Array {
-  const { entry, content } = composeEntry(event, 1, systemRandom.bytes(16))
+function forged(event: Parameters<typeof composeLogEntry>[0], index: number): Uint8Array {
+  const { entry, content } = composeLogEntry(event, 1, systemRandom.bytes(16))
   // Any hash can stand for the earlier entries.
   const before = systemRandom.bytes(32)
-  const root = nodeHash(before, leafHash(entry))
+  const root = hashInteriorNode(before, leafHash(entry))
   const item = { kind: 'entry', index, entry, proof: [before], content }
   const begin = concat(EXPORT_MAGIC_BYTES, encodeExportFilePart('item', encode(item)))
   const body = {
@@ -55,7 +55,7 @@ describe('a malicious export', () => {
   it('AUD-3 is rejected with an error code when an item is deeply nested', () => {
     for (const byte of [0x81, 0xa1, 0xd8]) {
       const deep = encodeExportFilePart('item', new Uint8Array(20_000).fill(byte))
-      const whole = forged(sampleEvent(1), 2)
+      const whole = forged(createSampleEvent(1), 2)
       const file = concat(EXPORT_MAGIC_BYTES, deep, whole.subarray(EXPORT_MAGIC_BYTES.byteLength))
       expect(() => verifyExport(file)).toThrow(expect.objectContaining({ code: 'audit/export-format' }))
     }
@@ -66,12 +66,12 @@ describe('an export while an alarm is open', () => {
   it('AUD-3 AUD-1 contains the entries that a checkpoint covered before the alarm', async () => {
     const fixture = await logs.open()
     const { owner, checkpointing, standing, exporter } = await setupExporter(fixture)
-    await fixture.log.append(sampleEvent(1))
+    await fixture.log.append(createSampleEvent(1))
     const request = { reason: 'who was it', exporter: 'the owner', content: 'included' as const }
     const { log, size } = checkpointing.sign()
     const note = signCheckpoint(owner, { log, size: size + 5, root: new Uint8Array(32), extensions: [] })
     expect(standing.judge(note, forger.id)).toBe(false)
-    await fixture.log.append(sampleEvent(2))
+    await fixture.log.append(createSampleEvent(2))
     const verified = verifyExport(await exporter.make(request), owner.id)
     expect(verified).toMatchObject({ from: 0, to: size, checkpoint: { size } })
     // No new checkpoint was signed, since a second root for a witnessed size would be fork evidence.
@@ -93,7 +93,7 @@ describe('an export while an alarm is open', () => {
     const fixture = await logs.open()
     const { owner, checkpointing, standing, exporter } = await setupExporter(fixture)
     for (const [i, subject] of ['stays', 'before', 'after', 'stays'].entries()) {
-      await fixture.log.append(sampleEvent(i, subject))
+      await fixture.log.append(createSampleEvent(i, subject))
     }
     await fixture.retention.erase('before', 'asked for')
     const request = { reason: 'who was it', exporter: 'the owner', content: 'included' as const }

@@ -3,10 +3,10 @@ import { createIdentity } from '@askee/keys'
 import fc from 'fast-check'
 import { afterEach, describe, expect, it } from 'vitest'
 import { signCheckpoint, verifyAuditCheckpoint, verifyLogStartRecord } from '../src/index.ts'
-import { EMPTY_ROOT } from '../src/merkle.ts'
+import { EMPTY_TREE_ROOT_HASH } from '../src/merkle.ts'
 import { signLogStartRecord } from '../src/own/log-start-record.ts'
 import { TestLogFolder } from './support/logs.ts'
-import { createLogServices, sendClaim, TestNetwork } from './support/network.ts'
+import { createLogServices, sendConsistencyClaim, TestNetwork } from './support/network.ts'
 
 let logs = new TestLogFolder()
 let network = new TestNetwork()
@@ -34,8 +34,14 @@ async function parties(consented: 'consented' | 'stranger' = 'consented') {
       reason: 'lost',
       former: named,
     })
-    const note = signCheckpoint(node, { log, size: 0, root: EMPTY_ROOT, extensions: [] })
-    return sendClaim(mesh, node, testWitness.id, { note, from: 0, root: EMPTY_ROOT, proof: [], beginning })
+    const note = signCheckpoint(node, { log, size: 0, root: EMPTY_TREE_ROOT_HASH, extensions: [] })
+    return sendConsistencyClaim(mesh, node, testWitness.id, {
+      note,
+      from: 0,
+      root: EMPTY_TREE_ROOT_HASH,
+      proof: [],
+      beginning,
+    })
   }
   const logsKept = () => testWitness.witness.kept(node.id).map((note) => verifyAuditCheckpoint(note).log)
   return { node, owner, addWitness: testWitness, begin, logsKept }
@@ -79,7 +85,7 @@ describe('a log start record', () => {
       for (const end of ends) {
         const log = `${i}${end}`.repeat(16)
         lost.push(log)
-        const note = signCheckpoint(identity, { log, size: 3, root: EMPTY_ROOT, extensions: [] })
+        const note = signCheckpoint(identity, { log, size: 3, root: EMPTY_TREE_ROOT_HASH, extensions: [] })
         expect(own.standing.judge(note, witness)).toBe(false)
       }
       expect(own.standing.alarms()).toHaveLength(ends.length)
@@ -88,7 +94,7 @@ describe('a log start record', () => {
     }
     const again = await createLogServices(fixture, { identity, mesh })
     for (const log of [...lost, first]) {
-      const note = signCheckpoint(identity, { log, size: 3, root: EMPTY_ROOT, extensions: [] })
+      const note = signCheckpoint(identity, { log, size: 3, root: EMPTY_TREE_ROOT_HASH, extensions: [] })
       if (log !== first) expect(again.standing.judge(note, witness)).toBe(true)
       expect(verifyLogStartRecord(again.beginnings.naming(log)).former.map((one) => one.log)).toContain(log)
     }

@@ -4,15 +4,15 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { MerkleFrontier } from '../src/frontier.ts'
 import {
-  type CompleteSubtrees,
-  completedSubtreeHashes,
   consistencyProof,
-  EMPTY_ROOT,
+  EMPTY_TREE_ROOT_HASH,
   type Hash,
+  hashInteriorNode,
+  hashNewlyCompletedSubtrees,
   inclusionProof,
   leafHash,
   merkleRootHash,
-  nodeHash,
+  type SubtreeHashSource,
   verifyConsistency,
   verifyInclusion,
 } from '../src/merkle.ts'
@@ -40,7 +40,7 @@ const ROOTS = [
   '5dc9da79a70659a9ad559cb701ded9a2ab9d823aad2f4960cfe370eff4604328',
 ]
 
-class Tree implements CompleteSubtrees {
+class Tree implements SubtreeHashSource {
   readonly leaves: Hash[] = []
   readonly #levels: Hash[][] = []
 
@@ -48,7 +48,7 @@ class Tree implements CompleteSubtrees {
     const index = this.leaves.length
     const leaf = leafHash(entry)
     this.leaves.push(leaf)
-    for (const [level, hash] of completedSubtreeHashes(index, leaf, this).entries()) {
+    for (const [level, hash] of hashNewlyCompletedSubtrees(index, leaf, this).entries()) {
       this.#levels[level] ??= []
       this.#levels[level].push(hash)
     }
@@ -63,11 +63,11 @@ class Tree implements CompleteSubtrees {
 
 /** Reference implementation: the recursive definition in the RFC. */
 function definition(leaves: readonly Hash[]): Hash {
-  if (leaves.length === 0) return EMPTY_ROOT
+  if (leaves.length === 0) return EMPTY_TREE_ROOT_HASH
   if (leaves.length === 1) return leaves[0] as Hash
   let k = 1
   while (k * 2 < leaves.length) k *= 2
-  return nodeHash(definition(leaves.slice(0, k)), definition(leaves.slice(k)))
+  return hashInteriorNode(definition(leaves.slice(0, k)), definition(leaves.slice(k)))
 }
 
 function treeOf(count: number): Tree {
@@ -93,7 +93,7 @@ describe('the Merkle tree', () => {
     for (let size = 0; size <= 200; size++) {
       expect([frontier.size, frontier.root()]).toEqual([size, merkleRootHash(size, tree)])
       const leaf = tree.leaves[size]
-      if (leaf !== undefined) expect(frontier.add(leaf)).toEqual(completedSubtreeHashes(size, leaf, tree))
+      if (leaf !== undefined) expect(frontier.add(leaf)).toEqual(hashNewlyCompletedSubtrees(size, leaf, tree))
     }
   })
 

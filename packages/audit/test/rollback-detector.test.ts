@@ -6,8 +6,8 @@ import { createIdentity, type Identity } from '@askee/keys'
 import { type Database, openDatabase } from '@askee/store'
 import { afterEach, describe, expect, it } from 'vitest'
 import { signCheckpoint, verifyAuditCheckpoint } from '../src/index.ts'
-import { STORED_CHECKPOINTS_LIMITS, STORED_CHECKPOINTS_PROTOCOL } from '../src/witness/protocol.ts'
-import { sampleEvent, TestLogFolder } from './support/logs.ts'
+import { STORED_CHECKPOINTS_PROTOCOL, STORED_CHECKPOINTS_PROTOCOL_LIMITS } from '../src/witness/protocol.ts'
+import { createSampleEvent, TestLogFolder } from './support/logs.ts'
 import { createLogServices, TestNetwork } from './support/network.ts'
 
 let logs = new TestLogFolder()
@@ -33,7 +33,7 @@ async function peerReturning(notes: readonly string[] | Uint8Array): Promise<Nod
   const identity = createIdentity(systemRandom)
   const mesh = await network.node(identity)
   const answer = notes instanceof Uint8Array ? notes : encode({ notes })
-  mesh.handle(STORED_CHECKPOINTS_PROTOCOL, STORED_CHECKPOINTS_LIMITS, async () => answer)
+  mesh.handle(STORED_CHECKPOINTS_PROTOCOL, STORED_CHECKPOINTS_PROTOCOL_LIMITS, async () => answer)
   return identity.id
 }
 
@@ -76,7 +76,7 @@ describe('the rollback detector', () => {
     const { identity, mesh, fixture, own } = await node()
     await peerReturning([noteOf(identity, own.name(), 7)])
     await own.inquiry.askAll()
-    await fixture.log.append(sampleEvent(1))
+    await fixture.log.append(createSampleEvent(1))
     const again = await createLogServices(fixture, { identity, mesh })
     expect(again.standing.alarms()).toEqual(own.standing.alarms())
     expect(fixture.log.read(1).entry).toMatchObject({ action: 'audit.alarm', outcome: 'failed' })
@@ -138,7 +138,7 @@ describe('the rollback detector', () => {
     const peer = createIdentity(systemRandom)
     const mesh = await network.node(peer)
     const note = noteOf(identity, own.name(), 1)
-    mesh.handle(STORED_CHECKPOINTS_PROTOCOL, STORED_CHECKPOINTS_LIMITS, async () => {
+    mesh.handle(STORED_CHECKPOINTS_PROTOCOL, STORED_CHECKPOINTS_PROTOCOL_LIMITS, async () => {
       asked++
       return encode({ notes: [note] })
     })

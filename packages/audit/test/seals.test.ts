@@ -11,7 +11,7 @@ import {
 } from '@askee/keys'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { sealLog, verifyLog } from '../src/index.ts'
-import { type LogFixture, sampleEvent, TestLogFolder, tamperWithDatabase } from './support/logs.ts'
+import { createSampleEvent, type LogFixture, TestLogFolder, tamperWithDatabase } from './support/logs.ts'
 
 const DAY = 24 * 3_600_000
 const node = createIdentity(random)
@@ -22,7 +22,7 @@ beforeEach(() => {
 afterEach(() => logs.close())
 
 /** Creates a log with daily key rotation and one event per day. */
-async function sealedLog(name: string, days: number, event: (day: number) => AuditEvent = sampleEvent) {
+async function sealedLog(name: string, days: number, event: (day: number) => AuditEvent = createSampleEvent) {
   const time = new VirtualTime()
   const own = await logs.open(name, time)
   const deviceKey = await openSoftwareDeviceKey({ path: join(logs.directory, `${name}.key`), random })
@@ -60,7 +60,7 @@ function verified(own: LogFixture, key?: string) {
 describe('log seals', () => {
   it('AUD-1 prove that entries are unchanged to anyone who wrote down the ID of an earlier audit key', async () => {
     const own = await sealedLog('audit', 4)
-    await own.log.append(sampleEvent(4))
+    await own.log.append(createSampleEvent(4))
     const { findings, seals, sealed } = await verified(own, own.first)
     expect({ findings, seals, size: sealed?.size }).toEqual({ findings: [], seals: 4, size: 4 })
     expect(await verified(own, keyOf(own.ring))).toMatchObject({ found: 0, sealed: { size: 0, at: null } })
@@ -69,7 +69,7 @@ describe('log seals', () => {
 
   it('AUD-1 reveal a log that was rewritten by someone with all current keys', async () => {
     const own = await sealedLog('audit', 3)
-    const forged = await sealedLog('forged', 3, (day) => sampleEvent(day + 100))
+    const forged = await sealedLog('forged', 3, (day) => createSampleEvent(day + 100))
     expect((await verified(forged)).found, 'the forged log is self-consistent').toBe(0)
     expect((await verified(forged, own.first)).findings).toMatchObject([{ code: 'audit/unknown-key' }])
     // Now give the forged log the genuine seals.
@@ -102,7 +102,7 @@ describe('log seals', () => {
     const own = await logs.open()
     const [one, lost, two, three] = Array.from({ length: 4 }, () => createIdentity(random))
     const seal = async (key: typeof one, next: typeof one) => {
-      await own.log.append(sampleEvent(0))
+      await own.log.append(createSampleEvent(0))
       const parts = { ...own, node: node.id, clock: new VirtualTime() }
       sealLog(parts, key!, computeKeyId('audit', next!.publicKey))
     }

@@ -3,9 +3,9 @@ import { createIdentity } from '@askee/keys'
 import { afterEach, describe, expect, it } from 'vitest'
 import { signCheckpoint, verifyLog } from '../src/index.ts'
 import {
+  createSampleEvent,
   type LogFixture,
   PURGE_ALL_PROFILE,
-  sampleEvent,
   TestLogFolder,
   tamperWithDatabase,
 } from './support/logs.ts'
@@ -29,16 +29,16 @@ const verify = (fixture: LogFixture, known: readonly string[] = []) =>
 /** Creates a log of twenty entries, with signed checkpoints at sizes 8 and 20. */
 async function written(name?: string): Promise<LogFixture & { note: string }> {
   const fixture = await logs.open(name)
-  for (let i = 0; i < 8; i++) await fixture.log.append(sampleEvent(i))
+  for (let i = 0; i < 8; i++) await fixture.log.append(createSampleEvent(i))
   checkpoint(fixture)
-  for (let i = 8; i < 20; i++) await fixture.log.append(sampleEvent(i, 'other'))
+  for (let i = 8; i < 20; i++) await fixture.log.append(createSampleEvent(i, 'other'))
   return { ...fixture, note: checkpoint(fixture) }
 }
 
 /** Replaces entry 12 and recomputes all hashes, as an attacker with every key could. */
 async function rewritten(fixture: LogFixture, name: string): Promise<void> {
   const forged = await logs.open(name)
-  for (let i = 0; i < 20; i++) await forged.log.append(sampleEvent(i === 12 ? 999 : i))
+  for (let i = 0; i < 20; i++) await forged.log.append(createSampleEvent(i === 12 ? 999 : i))
   tamperWithDatabase(
     fixture.database,
     'DELETE FROM audit_entries; DELETE FROM audit_nodes; DELETE FROM audit_contents',
@@ -57,10 +57,10 @@ describe('missing event contents', () => {
 
   it('AUD-2 pass verification only if a purge event lists them', async () => {
     const fixture = await written()
-    await fixture.log.append(sampleEvent(20, 'third'))
+    await fixture.log.append(createSampleEvent(20, 'third'))
     const [purged] = await fixture.retention.purge(PURGE_ALL_PROFILE, 'EU')
     expect(purged).toMatchObject({ count: 21, positions: '0-20' })
-    await fixture.log.append(sampleEvent(22))
+    await fixture.log.append(createSampleEvent(22))
     expect(await verify(fixture)).toMatchObject({ findings: [], contents: { purged: 21, readable: 2 } })
     tamperWithDatabase(fixture.database, 'DELETE FROM audit_contents WHERE idx = 22')
     expect(await verify(fixture)).toMatchObject({
@@ -115,7 +115,7 @@ describe('missing event contents', () => {
 
   it('AUD-2 are reported despite a purge event if they belong to events about the log itself, such as exports', async () => {
     const fixture = await written()
-    await fixture.log.append({ ...sampleEvent(20), action: 'audit.exported', subject: 'audit-exports' })
+    await fixture.log.append({ ...createSampleEvent(20), action: 'audit.exported', subject: 'audit-exports' })
     await fixture.log.append({ ...covering('3,20', 20, 2) })
     tamperWithDatabase(fixture.database, 'DELETE FROM audit_contents WHERE idx IN (3, 20)')
     expect((await verify(fixture)).findings).toEqual([missing(20)])
@@ -128,9 +128,9 @@ describe('missing event contents', () => {
 
   it('AUD-2 pass verification if they were appended during the erasure of their subject', async () => {
     const fixture = await logs.open()
-    await Promise.all(Array.from({ length: 1_100 }, (_, i) => fixture.log.append(sampleEvent(i))))
+    await Promise.all(Array.from({ length: 1_100 }, (_, i) => fixture.log.append(createSampleEvent(i))))
     const erasing = fixture.retention.erase('consent-1', 'asked for')
-    const late = fixture.log.append(sampleEvent(1_100))
+    const late = fixture.log.append(createSampleEvent(1_100))
     const { contents } = await erasing
     expect(contents).toBe(1_102)
     const { index } = await late
@@ -159,7 +159,7 @@ describe('verification', () => {
 
   it('AUD-1 detects a rewritten log whose checkpoints were signed by another key', async () => {
     const fixture = await logs.open()
-    for (let i = 0; i < 8; i++) await fixture.log.append(sampleEvent(i))
+    for (let i = 0; i < 8; i++) await fixture.log.append(createSampleEvent(i))
     const stranger = createIdentity(systemRandom)
     const note = signCheckpoint(stranger, { log: '', size: 8, root: fixture.log.root(), extensions: [] })
     fixture.database.prepare('INSERT INTO audit_checkpoints VALUES (?, ?, ?)').run(8, 0, note)
@@ -256,7 +256,7 @@ describe('verification', () => {
 
   it('AUD-1 detects truncation from the stored hashes, before any checkpoint exists', async () => {
     const fixture = await logs.open()
-    for (let i = 0; i < 8; i++) await fixture.log.append(sampleEvent(i))
+    for (let i = 0; i < 8; i++) await fixture.log.append(createSampleEvent(i))
     tamperWithDatabase(fixture.database, 'DELETE FROM audit_entries WHERE idx > 4')
     expect((await verify(fixture)).findings).toContainEqual(
       expect.objectContaining({ code: 'audit/cut-off', from: 5, to: 7 }),
@@ -265,7 +265,7 @@ describe('verification', () => {
 
   it('AUD-1 lists at most a hundred findings and reports the total', async () => {
     const fixture = await logs.open()
-    await Promise.all(Array.from({ length: 300 }, (_, i) => fixture.log.append(sampleEvent(i))))
+    await Promise.all(Array.from({ length: 300 }, (_, i) => fixture.log.append(createSampleEvent(i))))
     tamperWithDatabase(fixture.database, 'DELETE FROM audit_contents WHERE idx % 2 = 0')
     const { findings, found } = await verify(fixture)
     expect(findings).toHaveLength(100)

@@ -7,17 +7,22 @@ import { openDatabase } from '@askee/store'
 import { afterEach, describe, expect, it } from 'vitest'
 import {
   cosign,
-  createCheckpointing,
+  createCheckpointService,
   signCheckpoint,
   verifyAuditCheckpoint,
   verifyLog,
   WITNESS_MIGRATIONS,
 } from '../src/index.ts'
-import { EMPTY_ROOT } from '../src/merkle.ts'
+import { EMPTY_TREE_ROOT_HASH } from '../src/merkle.ts'
 import { signConsistencyClaim } from '../src/witness/claim.ts'
 import { WITNESS_PROTOCOL } from '../src/witness/protocol.ts'
-import { type LogFixture, sampleEvent, TestLogFolder, tamperWithDatabase } from './support/logs.ts'
-import { createLogServices, sendClaim, systemComponents, TestNetwork } from './support/network.ts'
+import { createSampleEvent, type LogFixture, TestLogFolder, tamperWithDatabase } from './support/logs.ts'
+import {
+  createLogServices,
+  realClockComponents,
+  sendConsistencyClaim,
+  TestNetwork,
+} from './support/network.ts'
 
 let logs = new TestLogFolder()
 let network = new TestNetwork()
@@ -38,7 +43,7 @@ async function watched(witnesses = 3) {
 }
 
 async function write(fixture: LogFixture, count: number, from = 0): Promise<void> {
-  for (let i = 0; i < count; i++) await fixture.log.append(sampleEvent(from + i))
+  for (let i = 0; i < count; i++) await fixture.log.append(createSampleEvent(from + i))
 }
 
 const refused = (code: string) => ({ code: 'mesh/refused', details: { code } })
@@ -113,7 +118,7 @@ describe('witnesses', () => {
     const root = fixture.log.root()
     const note = signCheckpoint(owner, { log: name(), size: 8, root: forged.log.root(), extensions: [] })
     const proof = forged.log.proveGrowth(5, 8)
-    await expect(sendClaim(mesh, owner, id, { note, from: 5, root, proof })).rejects.toMatchObject(
+    await expect(sendConsistencyClaim(mesh, owner, id, { note, from: 5, root, proof })).rejects.toMatchObject(
       refused('audit/contradiction'),
     )
     expect(evidence.list()).toMatchObject([{ node: owner.id, log: name(), kind: 'false-growth', source: id }])
@@ -142,7 +147,7 @@ describe('witnesses', () => {
     await expect(mesh.request(id, WITNESS_PROTOCOL, encode({ claim, beginning: null }))).rejects.toThrow()
     // A claim from a size that the witness does not know is no evidence either.
     const other = { note, from: 2, root: new Uint8Array(32), proof: [] }
-    await sendClaim(mesh, owner, id, other)
+    await sendConsistencyClaim(mesh, owner, id, other)
     expect(evidence.list()).toEqual([])
     checkpointing.sign()
     expect(await checkpointing.cosign()).toBe(1)
@@ -153,7 +158,12 @@ describe('witnesses', () => {
     const extensions = Array.from({ length: 10 }, () => 'x'.repeat(500))
     const note = signCheckpoint(owner, { size: 1, root: new Uint8Array(32), extensions })
     await expect(
-      sendClaim(mesh, owner, watchers[0]!.id, { note, from: 0, root: EMPTY_ROOT, proof: [] }),
+      sendConsistencyClaim(mesh, owner, watchers[0]!.id, {
+        note,
+        from: 0,
+        root: EMPTY_TREE_ROOT_HASH,
+        proof: [],
+      }),
     ).rejects.toMatchObject(refused('audit/claim'))
   })
 
@@ -171,8 +181,8 @@ describe('witnesses', () => {
         return fixture.log.root(size)
       },
     }
-    const checkpointing = createCheckpointing({
-      ...systemComponents,
+    const checkpointing = createCheckpointService({
+      ...realClockComponents,
       ...own,
       beginnings: own.beginnings,
       log,
@@ -235,7 +245,7 @@ describe('witnesses', () => {
     const stranger = createIdentity(systemRandom)
     const noteOf = (signer: Identity) =>
       signCheckpoint(signer, { size: 1, root: new Uint8Array(32), extensions: [] })
-    const first = { from: 0, root: EMPTY_ROOT, proof: [] }
+    const first = { from: 0, root: EMPTY_TREE_ROOT_HASH, proof: [] }
     const claimed = (signer: Identity, note: string) => ({
       claim: signConsistencyClaim(signer, { ...first, note }),
       beginning: null,

@@ -6,21 +6,21 @@ import {
   COMPLIANCE_PROFILES,
   type ComplianceProfile,
   checkCompliance,
-  createExporter,
-  createRetention,
+  createAuditExporter,
+  createRetentionService,
   listRemovals,
   verifyLog,
 } from '../src/index.ts'
 import { createEventLoopYielder, WORK_UNITS_PER_YIELD } from '../src/yielder.ts'
 import { setupExporter } from './support/exports.ts'
 import {
+  createSampleEvent,
   type LogFixture,
   PURGE_ALL_PROFILE,
   SUBJECT_KEY,
-  sampleEvent,
   TestLogFolder,
 } from './support/logs.ts'
-import { systemComponents } from './support/network.ts'
+import { realClockComponents } from './support/network.ts'
 
 /** Enough entries for several dozen event-loop turns. */
 const ENTRIES = 600
@@ -67,7 +67,7 @@ describe('a long scan of the audit log', () => {
   beforeAll(async () => {
     fixture = await logs.open()
     await Promise.all(
-      Array.from({ length: ENTRIES }, (_, i) => fixture.log.append(sampleEvent(i, `s${i % 7}`))),
+      Array.from({ length: ENTRIES }, (_, i) => fixture.log.append(createSampleEvent(i, `s${i % 7}`))),
     )
   })
   afterAll(() => logs.close())
@@ -98,8 +98,8 @@ describe('a long scan of the audit log', () => {
       'an export',
       async (timers) => {
         const { checkpointing } = await setupExporter(fixture, owner)
-        const exporter = createExporter({
-          ...systemComponents,
+        const exporter = createAuditExporter({
+          ...realClockComponents,
           ...fixture,
           timers,
           checkpointing,
@@ -111,10 +111,10 @@ describe('a long scan of the audit log', () => {
     [
       'a purge',
       (timers) =>
-        createRetention({ ...systemComponents, ...fixture, timers }, { subjectKey: SUBJECT_KEY }).purge(
-          PURGE_ALL_PROFILE,
-          'EU',
-        ),
+        createRetentionService(
+          { ...realClockComponents, ...fixture, timers },
+          { subjectKey: SUBJECT_KEY },
+        ).purge(PURGE_ALL_PROFILE, 'EU'),
     ],
     ['a list of removals', (timers) => listRemovals({ ...fixture, timers })],
   ])('AUD-2 yields to the event loop regularly: %s', async (_, work) => {
@@ -131,7 +131,7 @@ describe('a long scan of the audit log', () => {
       ...systemTimers,
       sleep: async (delay) => {
         await systemTimers.sleep(delay)
-        if (written < 20) await fixture.log.append(sampleEvent(written++, 'meanwhile'))
+        if (written < 20) await fixture.log.append(createSampleEvent(written++, 'meanwhile'))
         if (written === 10) await fixture.retention.erase('meanwhile', 'asked for')
       },
     }

@@ -23,7 +23,7 @@ export interface AuthorityCertificates {
   readonly intermediates: readonly [IntermediateCertificate, ...IntermediateCertificate[]]
 }
 
-export function intermediateName(ordinal: number): IssuerName {
+export function intermediateIssuerName(ordinal: number): IssuerName {
   return ordinal === 1 ? 'intermediate' : `intermediate-${ordinal}`
 }
 
@@ -82,13 +82,13 @@ export async function readIntermediates(directory: string): Promise<readonly Int
   const ordinals = files.flatMap((file) => {
     const [, digits] = /^intermediate(?:-([1-9][0-9]{0,5}))?\.pem$/.exec(file) ?? []
     const ordinal = Number(digits ?? 1)
-    return file === `${intermediateName(ordinal)}.pem` ? [ordinal] : []
+    return file === `${intermediateIssuerName(ordinal)}.pem` ? [ordinal] : []
   })
   return Promise.all(
     ordinals
       .sort((a, b) => a - b)
       .map(async (ordinal) => {
-        const name = intermediateName(ordinal)
+        const name = intermediateIssuerName(ordinal)
         const path = certificatePath(directory, name)
         return { name, ordinal, certificate: await readPemFile(directory, path, 'CERTIFICATE') }
       }),

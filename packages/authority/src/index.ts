@@ -2,12 +2,12 @@ import { X509Certificate } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { AskeeError, errorCode, errorText, shellQuote, systemClock, systemRandom } from '@askee/core'
 import {
-  type AuthorityState,
   type Certificate,
+  type CertificateAuthorityState,
   type CertificateRevocationReason,
   type CertificateSigner,
-  issueIntermediate,
-  issueRoot,
+  issueIntermediateCertificate,
+  issueRootCertificate,
   toPem,
 } from '@askee/keys/authority'
 import { writeDurably } from '@askee/store'
@@ -17,7 +17,7 @@ import {
   certificateSerial,
   type IntermediateCertificate,
   type IssuerName,
-  intermediateName,
+  intermediateIssuerName,
   intermediatesNeedingCrl,
   newestIntermediate,
   readAuthorityCertificates,
@@ -32,8 +32,8 @@ import {
   withAuthorityKeys,
 } from './keys.ts'
 import {
-  issuerStateForReusedKey,
   loadIssuerState,
+  loadReusedKeyState,
   type RevocationListLocation,
   readRevokedSerials,
   recoverIssuerState,
@@ -71,7 +71,7 @@ export async function initAuthority(
     await opened.signer('intermediate').catch((error: unknown) => refuseExistingKeys(error, directory))
     const existing = await readIntermediates(directory)
     if (keys === 'new' && existing.length > 0) throw authorityExists(directory)
-    const root = await issueRoot(parts, signer, { name })
+    const root = await issueRootCertificate(parts, signer, { name })
     const [first, ...others] = existing
     // Never reissue an intermediate's certificate, because the root may have revoked it.
     for (const { certificate } of existing) assertIssuedBy(root, certificate, directory)
@@ -79,9 +79,9 @@ export async function initAuthority(
       first === undefined
         ? [await makeIntermediate(opened, { signer, certificate: root }, 1)]
         : [first, ...others]
-    const start = async (location: RevocationListLocation): Promise<AuthorityState> => {
+    const start = async (location: RevocationListLocation): Promise<CertificateAuthorityState> => {
       if (keys === 'new') return { listNumber: 0, revoked: [] }
-      const state = await issuerStateForReusedKey(location, systemClock.now())
+      const state = await loadReusedKeyState(location, systemClock.now())
       if (location.which === 'root' && first === undefined && state.revoked.length > 0) {
         throw intermediatesLost(directory)
       }
@@ -99,8 +99,8 @@ async function makeIntermediate(
   root: { readonly signer: CertificateSigner; readonly certificate: Certificate },
   ordinal: number,
 ): Promise<IntermediateCertificate> {
-  const name = intermediateName(ordinal)
-  const certificate = await issueIntermediate(parts, root, await opened.signer(name), { ordinal })
+  const name = intermediateIssuerName(ordinal)
+  const certificate = await issueIntermediateCertificate(parts, root, await opened.signer(name), { ordinal })
   return { name, ordinal, certificate }
 }
 
@@ -177,14 +177,16 @@ export async function recoverAuthority(
     }
     const now = systemClock.now()
     const above = locationOf('root', root)
-    const from = new Map<IssuerName, AuthorityState>([['root', await recoverIssuerState(above, now, loss)]])
+    const from = new Map<IssuerName, CertificateAuthorityState>([
+      ['root', await recoverIssuerState(above, now, loss)],
+    ])
     const revoked = new Set(from.get('root')?.revoked.map(({ serial }) => serial))
     const listed = intermediatesNeedingCrl({ intermediates }, revoked, now)
     for (const { name, certificate } of listed) {
       from.set(name, await recoverIssuerState(locationOf(name, certificate), now, loss))
     }
-    const start = async ({ which }: RevocationListLocation): Promise<AuthorityState> =>
-      from.get(which) as AuthorityState
+    const start = async ({ which }: RevocationListLocation): Promise<CertificateAuthorityState> =>
+      from.get(which) as CertificateAuthorityState
     await createUnlockedAuthority(directory, opened, certificates, start).publishLists()
     const states = await Promise.all(
       listed.map(({ name, certificate }) => loadIssuerState(locationOf(name, certificate))),
@@ -230,7 +232,7 @@ export async function renewIntermediate(
     if (revokeOld !== undefined) await before.revoke(serial, revokeOld)
     const ordinal = await createIntermediateKey(opened, old.ordinal + 1)
     const made = await makeIntermediate(opened, { signer, certificate: root }, ordinal)
-    const start = async (): Promise<AuthorityState> => ({ listNumber: 0, revoked: [] })
+    const start = async (): Promise<CertificateAuthorityState> => ({ listNumber: 0, revoked: [] })
     const after = { root, intermediates: [...intermediates, made] as const }
     await createUnlockedAuthority(directory, opened, after, start).publishList(made.name)
     // Written last, because its presence makes it the issuer of node certificates.

@@ -1,12 +1,12 @@
 import { X509Certificate } from 'node:crypto'
 import { AskeeError, type NodeId, shellQuote, systemClock, systemRandom } from '@askee/core'
 import {
-  type Authority,
-  type AuthorityState,
-  type Capability,
   type Certificate,
+  type CertificateAuthority,
+  type CertificateAuthorityState,
+  type CertificateCapability,
   type CertificateRevocationReason,
-  createAuthority,
+  createCertificateAuthority,
   isSerialFromIssuer,
   NODE_REVOCATION_RETENTION,
   REVOCATION_LIST_LIFETIME,
@@ -37,7 +37,7 @@ export interface IssuedCertificate {
   readonly notAfter: number
 }
 
-type Allowed = readonly Capability[] | ((node: NodeId) => readonly Capability[])
+type Allowed = readonly CertificateCapability[] | ((node: NodeId) => readonly CertificateCapability[])
 
 /** An organisation's certificate authority with its keys unlocked. */
 export interface UnlockedAuthority {
@@ -71,7 +71,7 @@ export function createUnlockedAuthority(
   directory: string,
   { store, signer }: UnlockedAuthorityKeys,
   certificates: AuthorityCertificates,
-  loadState: (location: RevocationListLocation) => Promise<AuthorityState>,
+  loadState: (location: RevocationListLocation) => Promise<CertificateAuthorityState>,
 ): UnlockedAuthority {
   const { root, intermediates } = certificates
   const newest = newestIntermediate(certificates)
@@ -83,12 +83,12 @@ export function createUnlockedAuthority(
     const issuer = all.find(({ name }) => name === which)?.certificate ?? root
     return { directory, which, store, issuer }
   }
-  const open = async (which: IssuerName, allowed: Allowed = []): Promise<Authority> => {
+  const open = async (which: IssuerName, allowed: Allowed = []): Promise<CertificateAuthority> => {
     const location = locationOf(which)
     const start = await loadState(location)
     const key = await signer(which)
     assertKeyMatchesCertificate(location.issuer, key, certificatePath(directory, which))
-    return createAuthority(
+    return createCertificateAuthority(
       {
         clock: systemClock,
         random: systemRandom,

@@ -12,7 +12,7 @@ import {
   openSoftwareSigner,
 } from '@askee/keys/authority'
 import { lockDirectory } from '@askee/store'
-import { type IssuerName, intermediateName } from './files.ts'
+import { type IssuerName, intermediateIssuerName } from './files.ts'
 
 export interface AuthorityInit {
   /** The folder with the certificates, the revocation lists and, unless a PKCS#11 token has them, the keys. */
@@ -90,7 +90,7 @@ export async function createIntermediateKey(
 ): Promise<number> {
   for (let ordinal = from; ; ordinal++) {
     try {
-      await signer(intermediateName(ordinal), 'new')
+      await signer(intermediateIssuerName(ordinal), 'new')
       return ordinal
     } catch (error) {
       if (errorCode(error) !== 'keys/key-held' || ordinal - from >= MAX_UNKNOWN_KEYS) throw error

@@ -4,8 +4,8 @@ import { readFile } from 'node:fs/promises'
 import { AskeeError, decode, encode, errorText, shellQuote, type Timestamp, toHex } from '@askee/core'
 import type { KeyStore } from '@askee/keys'
 import {
-  type AuthorityState,
   type Certificate,
+  type CertificateAuthorityState,
   fromPem,
   type RevocationList,
   readRevocationList,
@@ -90,7 +90,7 @@ export async function readRevokedSerials(
  * signed and newer than the stored state, the list wins. So neither a crash nor a restored backup loses a revocation.
  * @throws AskeeError `agent/authority-state-missing`, `agent/authority-list-older`
  */
-export async function loadIssuerState(location: RevocationListLocation): Promise<AuthorityState> {
+export async function loadIssuerState(location: RevocationListLocation): Promise<CertificateAuthorityState> {
   const state = await readState(location)
   if (state === undefined) throw stateMissing(location)
   return reconcile(location, state)
@@ -105,7 +105,7 @@ export async function recoverIssuerState(
   location: RevocationListLocation,
   now: Timestamp,
   loss: 'refuse' | 'accept',
-): Promise<AuthorityState> {
+): Promise<CertificateAuthorityState> {
   const state = await readState(location)
   const list = await readPublished(location)
   if (loss === 'refuse' && 'why' in list) throw listOlder(location, list.why)
@@ -122,10 +122,10 @@ export async function recoverIssuerState(
  * list. If the issuer never published a list, the state has no revocations.
  * @throws AskeeError `agent/authority-list-older`
  */
-export async function issuerStateForReusedKey(
+export async function loadReusedKeyState(
   location: RevocationListLocation,
   now: Timestamp,
-): Promise<AuthorityState> {
+): Promise<CertificateAuthorityState> {
   const isKnown =
     (await readState(location)) !== undefined ||
     existsSync(revocationListPath(location.directory, location.which))
@@ -140,7 +140,10 @@ function freshNumber(now: Timestamp): number {
   return Math.floor(now / 1000)
 }
 
-async function reconcile(location: RevocationListLocation, state: StoredState): Promise<AuthorityState> {
+async function reconcile(
+  location: RevocationListLocation,
+  state: StoredState,
+): Promise<CertificateAuthorityState> {
   const list = await readPublished(location)
   if (state.v === 1) {
     // This state is complete, but if it is an old copy the list may have more entries.
@@ -161,7 +164,7 @@ async function reconcile(location: RevocationListLocation, state: StoredState): 
 /** Writes a revocation list, and then the issuer's state. After a crash in between, the state can be rebuilt from the list. */
 export async function publishRevocationList(
   location: RevocationListLocation,
-  state: AuthorityState,
+  state: CertificateAuthorityState,
   list: Uint8Array,
 ): Promise<void> {
   const { directory, which, store } = location

@@ -1,8 +1,8 @@
 import { X509Certificate } from 'node:crypto'
 import { systemClock } from '@askee/core'
 import {
-  type Capability,
   type Certificate,
+  type CertificateCapability,
   fromPem,
   type VerifiedCertificate,
   verifyNodeCertificate,
@@ -25,7 +25,7 @@ import {
 export async function verifyIssuedCertificate(
   directory: string,
   pem: string,
-  capability?: Capability,
+  capability?: CertificateCapability,
 ): Promise<VerifiedCertificate> {
   const certificates = await readAuthorityCertificates(directory)
   const node = fromPem(pem, 'CERTIFICATE')

@@ -3,11 +3,11 @@ import { runInNewContext } from 'node:vm'
 import { type NodeId, systemRandom as random, silentLogger } from '@askee/core'
 import { VirtualTime } from '@askee/core/testing'
 import { type EncodingContext, FRAME_KINDS, type MessageEncoding } from '@askee/keys'
-import { createMarkers, type Markers } from '../src/index.ts'
+import { createMarkerService, type MarkerService } from '../src/index.ts'
 
 const DAY = 86_400_000
 
-function node(self: string, time: VirtualTime): Markers {
+function node(self: string, time: VirtualTime): MarkerService {
   const memory = { read: () => undefined, write: () => undefined }
   const traits = () => ({ paranoia: 0.5, patience: 0.5, formality: 0.5 })
   const parts = {
@@ -19,18 +19,18 @@ function node(self: string, time: VirtualTime): Markers {
     manner: traits,
     memory,
   }
-  return createMarkers({ ...parts, self: self as NodeId }, 'watch')
+  return createMarkerService({ ...parts, self: self as NodeId }, 'watch')
 }
 
 /** Opens a session and returns the message codec of each end. */
 function openCodecs(
-  a: Markers,
-  b: Markers,
+  a: MarkerService,
+  b: MarkerService,
   nameOfA: string,
   nameOfB: string,
 ): readonly [MessageEncoding, MessageEncoding] {
   const session = { conv: 'bench', layers: 'single', secret: random.bytes(32), isMutual: true } as const
-  const end = (markers: Markers, peer: string, role: EncodingContext['role']): MessageEncoding =>
+  const end = (markers: MarkerService, peer: string, role: EncodingContext['role']): MessageEncoding =>
     markers.formOf({ ...session, peer: peer as NodeId, role })
   return [end(a, nameOfB, 'initiator'), end(b, nameOfA, 'responder')]
 }
@@ -44,7 +44,7 @@ function exchange([a, b]: readonly [MessageEncoding, MessageEncoding], time: Vir
 }
 
 /** Returns both message codecs of a session whose partners are in the `active` phase. */
-export async function createPartnerCodecs(): Promise<readonly [MessageEncoding, MessageEncoding]> {
+export async function createMarkerCodecPair(): Promise<readonly [MessageEncoding, MessageEncoding]> {
   const time = new VirtualTime(Date.now() - 2 * DAY)
   const [a, b] = [node('alice', time), node('bob', time)]
   const first = openCodecs(a, b, 'alice', 'bob')

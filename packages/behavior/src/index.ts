@@ -7,12 +7,12 @@
 
 export * from './deprecated.ts'
 export {
-  createMarkers,
+  createMarkerService,
   type MarkerCounters,
-  type Markers,
-  type MarkersComponents,
-  type MarkersPolicy,
+  type MarkerEnforcementPolicy,
+  type MarkerService,
+  type MarkerServiceComponents,
   type PartnerStatus,
-  partnersSchema,
+  storedPartnerListSchema,
 } from './markers/markers.ts'
 export type { RiskTier } from './monitor/records.ts'

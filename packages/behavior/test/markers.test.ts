@@ -3,8 +3,8 @@ import { VirtualTime } from '@askee/core/testing'
 import { FRAME_KINDS } from '@askee/keys'
 import { beforeEach, describe, expect, it } from 'vitest'
 import { alarmThreshold, verifyMessageMarkers } from '../src/markers/evidence.ts'
-import { Ratchet } from '../src/markers/ratchet.ts'
-import { readSections, writeSections } from '../src/markers/sections.ts'
+import { MarkerKeyRatchet } from '../src/markers/ratchet.ts'
+import { decodeMessageSections, encodeMessageSections } from '../src/markers/sections.ts'
 import { deriveMessageStyle, MARKER_MODES } from '../src/markers/style.ts'
 import { DAY } from './events.ts'
 import { createMarkerTestNode, type FakeDisk, type MarkerTestNode, openMarkerTestSession } from './pair.ts'
@@ -41,7 +41,7 @@ function messagesToAlarm(at: MarkerTestNode, send: () => unknown, maxMessages = 
 
 describe('impostor detection by markers', () => {
   it.each(MARKER_MODES)('BEH-1 BEH-3 recovers the markers of an encoded message in %s mode', (mode) => {
-    const ratchet = new Ratchet(new Uint8Array(32).fill(7), 64)
+    const ratchet = new MarkerKeyRatchet(new Uint8Array(32).fill(7), 64)
     for (let seq = 1; seq < 1000; seq++) {
       const style = deriveMessageStyle(ratchet.at(seq) as Uint8Array, mode)
       const content = {
@@ -52,16 +52,16 @@ describe('impostor detection by markers', () => {
       const header = { kind: FRAME_KINDS.request, seq, ts: time.now() + seq, checkpoint: seq % 2 === 0 }
       const traits = { paranoia: 0, patience: (seq % 5) / 4, formality: seq % 2 }
       const write = (session: typeof content): Uint8Array =>
-        writeSections({ content: session, mode, told: utf8('told') }, header.ts, style, traits)
-      const read = readSections(write(content), header)
+        encodeMessageSections({ content: session, mode, told: utf8('told') }, header.ts, style, traits)
+      const read = decodeMessageSections(write(content), header)
       const long = { ...content, typ: 'a'.repeat(256) }
-      expect(() => readSections(write(long), header)).toThrow()
+      expect(() => decodeMessageSections(write(long), header)).toThrow()
       expect(read).toEqual({ content, mode, told: utf8('told'), style })
     }
   })
 
   it('BEH-3 varies only the order of message sections when the marker mode is `stealth`', () => {
-    const ratchet = new Ratchet(new Uint8Array(32), 64)
+    const ratchet = new MarkerKeyRatchet(new Uint8Array(32), 64)
     const styles = Array.from({ length: 500 }, (_, i) =>
       deriveMessageStyle(ratchet.at(i) as Uint8Array, 'stealth'),
     )
@@ -81,7 +81,7 @@ describe('impostor detection by markers', () => {
         timing: 'early',
       } as const
       const traits = { paranoia: 0, patience, formality }
-      const bytes = writeSections({ content, mode, told: utf8('') }, header.ts, style, traits)
+      const bytes = encodeMessageSections({ content, mode, told: utf8('') }, header.ts, style, traits)
       return ts - Buffer.from(bytes).readUIntBE(5, 6)
     }
     expect([given('normal', 0, 0), given('normal', 1, 0), given('normal', 0, 1)]).toEqual([23, 43, 23])
@@ -90,7 +90,7 @@ describe('impostor detection by markers', () => {
   })
 
   it('BEH-1 cannot derive the markers of messages older than the reordering window', () => {
-    const ratchet = new Ratchet(new Uint8Array(32), 64)
+    const ratchet = new MarkerKeyRatchet(new Uint8Array(32), 64)
     const first = Uint8Array.from(ratchet.at(5) as Uint8Array)
     expect(ratchet.at(5)).toEqual(first)
     ratchet.at(300)

@@ -1,10 +1,15 @@
 import { describe, expect, it } from 'vitest'
-import { createMonitor, isLearningBaseline, isSilent, monitorStateSchema } from '../src/monitor/index.ts'
+import {
+  behaviorMonitorStateSchema,
+  createBehaviorMonitor,
+  isLearningBaseline,
+  isUnusuallySilent,
+} from '../src/monitor/index.ts'
 import { riskTierForScore } from '../src/monitor/tiers.ts'
 import { DAY, generateEvents, MINUTE, SHOP_TRAFFIC, START_TIME } from './events.ts'
 
 function monitorOf(events: ReturnType<typeof generateEvents>, init = {}) {
-  const monitor = createMonitor(init)
+  const monitor = createBehaviorMonitor(init)
   for (const [i, event] of events.entries()) {
     monitor.record(event)
     if (i % 5000 === 0) monitor.judge()
@@ -29,8 +34,8 @@ describe('the monitor', () => {
     )
     const whole = monitorOf(events)
     const half = monitorOf(events.slice(0, 7000))
-    const saved = monitorStateSchema.parse(JSON.parse(JSON.stringify(half.state())))
-    const resumed = createMonitor({}, saved)
+    const saved = behaviorMonitorStateSchema.parse(JSON.parse(JSON.stringify(half.state())))
+    const resumed = createBehaviorMonitor({}, saved)
     for (const event of events.slice(7000)) resumed.record(event)
     resumed.judge()
     expect(whole.profiles()[0]?.episodes).toHaveLength(1)
@@ -132,12 +137,12 @@ describe('the monitor', () => {
       generateEvents('shop', START_TIME, START_TIME + DAY, () => SHOP_TRAFFIC),
     ).profiles()
     if (profile === undefined) throw new Error('expected a profile')
-    expect(isSilent(profile, START_TIME + DAY + 50 * MINUTE)).toBe(false)
-    expect(isSilent(profile, START_TIME + DAY + 70 * MINUTE)).toBe(true)
+    expect(isUnusuallySilent(profile, START_TIME + DAY + 50 * MINUTE)).toBe(false)
+    expect(isUnusuallySilent(profile, START_TIME + DAY + 70 * MINUTE)).toBe(true)
   })
 
   it('MON-1 bounds the number of distinct event types', () => {
-    const monitor = createMonitor()
+    const monitor = createBehaviorMonitor()
     for (let i = 0; i < 5000; i++) {
       monitor.record({ agent: '__proto__', type: `type ${i}`, at: START_TIME + i, failed: false })
     }

@@ -1,16 +1,16 @@
 import { type NodeId, silentLogger, utf8 } from '@askee/core'
 import { seededRandom, type VirtualTime } from '@askee/core/testing'
 import { type EncodingContext, FRAME_KINDS, type FrameContent, type MessageEncoding } from '@askee/keys'
-import { createMarkers, type Markers, type MarkersPolicy } from '../src/index.ts'
+import { createMarkerService, type MarkerEnforcementPolicy, type MarkerService } from '../src/index.ts'
 
 /** A node's persistent state, which a test can copy. */
 export interface FakeDisk {
-  kept: Parameters<Parameters<typeof createMarkers>[0]['memory']['write']>[0] | undefined
+  kept: Parameters<Parameters<typeof createMarkerService>[0]['memory']['write']>[0] | undefined
 }
 
 export interface MarkerTestNode {
   readonly id: NodeId
-  readonly markers: Markers
+  readonly markers: MarkerService
 }
 
 /** Creates a test node. If it is given another node's disk, the new node is a clone of that node. */
@@ -20,12 +20,12 @@ export async function createMarkerTestNode(
   disk: FakeDisk = { kept: undefined },
   {
     seed = 1,
-    policy = 'watch' as MarkersPolicy,
+    policy = 'watch' as MarkerEnforcementPolicy,
     isKnown = (): boolean => true,
     manner: traits = { paranoia: 0.5, patience: 0.5, formality: 0.5 },
   } = {},
 ): Promise<MarkerTestNode> {
-  const markers = createMarkers(
+  const markers = createMarkerService(
     {
       self: id as NodeId,
       clock: time,

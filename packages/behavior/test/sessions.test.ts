@@ -6,15 +6,15 @@ import {
   sendText,
 } from '../../keys/test/support/session-network.ts'
 import { type SessionNode, useTemporaryKeyFolder } from '../../keys/test/support/session-node.ts'
-import { createMarkers, type Markers } from '../src/index.ts'
+import { createMarkerService, type MarkerService } from '../src/index.ts'
 
 useTemporaryKeyFolder()
 
 async function nodeWithMarkers({
   time,
   node,
-}: ReturnType<typeof createSessionTestNetwork>): Promise<[SessionNode, Markers]> {
-  let markers: Markers | undefined
+}: ReturnType<typeof createSessionTestNetwork>): Promise<[SessionNode, MarkerService]> {
+  let markers: MarkerService | undefined
   const made = await node({
     formOf(self) {
       const memory = { read: () => undefined, write: () => undefined }
@@ -28,11 +28,11 @@ async function nodeWithMarkers({
         manner: () => ({ paranoia: 0.5, patience: 0.5, formality: 0.5 }),
         memory,
       }
-      markers = createMarkers(parts, 'enforce')
+      markers = createMarkerService(parts, 'enforce')
       return markers.formOf
     },
   })
-  return [made, markers as Markers]
+  return [made, markers as MarkerService]
 }
 
 describe('impostor detection in real sessions', () => {

@@ -10,7 +10,7 @@ import {
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { type BehavioralEvent, type FileState, readFolder } from '../src/monitor/index.ts'
+import { type BehavioralEvent, readFolder, type TelemetryFileState } from '../src/monitor/index.ts'
 
 const NOW = Date.UTC(2027, 0, 1)
 const AT = '2026-12-20T10:00:05Z'
@@ -18,7 +18,7 @@ const line = (type: string, timestamp: unknown = AT, more = {}): string =>
   JSON.stringify({ type, source: 'shop', timestamp, ...more })
 
 let folder: string
-let files: readonly FileState[]
+let files: readonly TelemetryFileState[]
 
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'askee-telemetry-'))

@@ -3,7 +3,7 @@
 export * from './api/audit.ts'
 export * from './api/behavior.ts'
 export * from './api/campaigns.ts'
-export { digest, problemSchema } from './api/common.ts'
+export { hexDigestSchema, problemDetailsSchema } from './api/common.ts'
 export * from './api/compliance.ts'
 export * from './api/consents.ts'
 export * from './api/domains.ts'

@@ -19,20 +19,20 @@ export { ownerRootSchema as rootTieSchema } from './api/keys.ts'
 export { revokedIdentitySchema as voidedSchema } from './api/keys.ts'
 /** @deprecated Use {@link ownerRootRequestSchema}. */
 export { ownerRootRequestSchema as keepRootSchema } from './api/keys.ts'
-/** @deprecated Use {@link ContinentRequest}. */
-export type { ContinentRequest as PlaceRequest } from './api/personality.ts'
-/** @deprecated Use {@link FragmentExchangeRequest}. */
-export type { FragmentExchangeRequest as ExchangeRequest } from './api/personality.ts'
-/** @deprecated Use {@link continentSchema}. */
-export { continentSchema as placeSchema } from './api/personality.ts'
+/** @deprecated Use {@link ContinentSettingRequest}. */
+export type { ContinentSettingRequest as PlaceRequest } from './api/personality.ts'
+/** @deprecated Use {@link FragmentExchangeSettingRequest}. */
+export type { FragmentExchangeSettingRequest as ExchangeRequest } from './api/personality.ts'
+/** @deprecated Use {@link continentSettingSchema}. */
+export { continentSettingSchema as placeSchema } from './api/personality.ts'
 /** @deprecated Use {@link fragmentExchangeSchema}. */
 export { fragmentExchangeSchema as exchangeSchema } from './api/personality.ts'
 /** @deprecated Use {@link backupHostingSchema}. */
 export { backupHostingSchema as keepForSchema } from './api/recovery.ts'
 /** @deprecated Use {@link backupTargetSchema}. */
 export { backupTargetSchema as backupPlaceSchema } from './api/recovery.ts'
-/** @deprecated Use {@link updateCheckSchema}. */
-export { updateCheckSchema as updateLookSchema } from './api/updates.ts'
+/** @deprecated Use {@link updateCheckSettingSchema}. */
+export { updateCheckSettingSchema as updateLookSchema } from './api/updates.ts'
 /** @deprecated Use {@link QuarterHourActivityView}. */
 export type { QuarterHourActivityView as QuarterView } from './api/work.ts'
 /** @deprecated Use {@link auditAcceptResponseSchema}. */
@@ -81,22 +81,22 @@ export type { AuditPageQuery as AuditPage } from './api/audit.ts'
 export { auditPageQuerySchema as auditPageSchema } from './api/audit.ts'
 /** @deprecated Use {@link MAX_AUDIT_PAGE_ENTRIES}. */
 export { MAX_AUDIT_PAGE_ENTRIES as MAX_AUDIT_PAGE } from './api/audit.ts'
-/** @deprecated Use {@link acceptAuditStateSchema}. */
-export { acceptAuditStateSchema as auditAcceptSchema } from './api/audit.ts'
-/** @deprecated Use {@link submitCampaignSchema}. */
-export { submitCampaignSchema as submitSchema } from './api/campaigns.ts'
-/** @deprecated Use {@link cancelCampaignSchema}. */
-export { cancelCampaignSchema as cancelSchema } from './api/campaigns.ts'
+/** @deprecated Use {@link auditAcceptRequestSchema}. */
+export { auditAcceptRequestSchema as auditAcceptSchema } from './api/audit.ts'
+/** @deprecated Use {@link campaignSubmissionSchema}. */
+export { campaignSubmissionSchema as submitSchema } from './api/campaigns.ts'
+/** @deprecated Use {@link campaignCancellationSchema}. */
+export { campaignCancellationSchema as cancelSchema } from './api/campaigns.ts'
 /** @deprecated Use {@link VolunteerCountsView}. */
 export type { VolunteerCountsView as VolunteersView } from './api/campaigns.ts'
-/** @deprecated Use {@link releaseLegalHoldSchema}. */
-export { releaseLegalHoldSchema as releaseRequestSchema } from './api/compliance.ts'
-/** @deprecated Use {@link ReleaseLegalHoldRequest}. */
-export type { ReleaseLegalHoldRequest as ReleaseRequest } from './api/compliance.ts'
-/** @deprecated Use {@link verifyTokenRequestSchema}. */
-export { verifyTokenRequestSchema as verifySchema } from './api/consents.ts'
-/** @deprecated Use {@link VerifyTokenRequest}. */
-export type { VerifyTokenRequest as VerifyRequest } from './api/consents.ts'
+/** @deprecated Use {@link legalHoldReleaseSchema}. */
+export { legalHoldReleaseSchema as releaseRequestSchema } from './api/compliance.ts'
+/** @deprecated Use {@link LegalHoldReleaseRequest}. */
+export type { LegalHoldReleaseRequest as ReleaseRequest } from './api/compliance.ts'
+/** @deprecated Use {@link tokenVerificationRequestSchema}. */
+export { tokenVerificationRequestSchema as verifySchema } from './api/consents.ts'
+/** @deprecated Use {@link TokenVerificationRequest}. */
+export type { TokenVerificationRequest as VerifyRequest } from './api/consents.ts'
 /** @deprecated Use {@link termDifferenceSchema}. */
 export { termDifferenceSchema as differenceSchema } from './api/consents.ts'
 /** @deprecated Use {@link domainLookupRequestSchema}. */
@@ -119,12 +119,12 @@ export { auditReceiptSchema as receiptSchema } from './api/compliance.ts'
 export type { AuditReceiptView as ReceiptView } from './api/compliance.ts'
 /** @deprecated Use {@link contentRemovalsSchema}. */
 export { contentRemovalsSchema as removalsSchema } from './api/compliance.ts'
-/** @deprecated Use {@link grantRequestSchema}. */
-export { grantRequestSchema as grantSchema } from './api/consents.ts'
+/** @deprecated Use {@link consentGrantRequestSchema}. */
+export { consentGrantRequestSchema as grantSchema } from './api/consents.ts'
 /** @deprecated Use {@link volunteerChoicesSchema}. */
 export { volunteerChoicesSchema as choicesSchema } from './api/consents.ts'
-/** @deprecated Use {@link reasonRequestSchema}. */
-export { reasonRequestSchema as reasonSchema } from './api/consents.ts'
+/** @deprecated Use {@link requestWithReasonSchema}. */
+export { requestWithReasonSchema as reasonSchema } from './api/consents.ts'
 /** @deprecated Use {@link consentPreviewSchema}. */
 export { consentPreviewSchema as reviewSchema } from './api/consents.ts'
 /** @deprecated Use {@link ConsentPreviewView}. */
@@ -159,3 +159,61 @@ export { workStateSchema as stateSchema } from './api/work.ts'
 export { pauseRequestSchema as pauseSchema } from './api/work.ts'
 /** @deprecated Use {@link updateStatusSchema}. */
 export { updateStatusSchema as updateViewSchema } from './api/updates.ts'
+/** @deprecated Use {@link AuditAcceptResponseView}. */
+export type { AuditAcceptResponseView as AuditAcceptedView } from './api/audit.ts'
+/** @deprecated Use {@link auditExportRequestSchema}. */
+export { auditExportRequestSchema as auditExportSchema } from './api/audit.ts'
+/** @deprecated Use {@link taskResourcesSchema}. */
+export { taskResourcesSchema as resourcesSchema } from './api/campaigns.ts'
+/** @deprecated Use {@link CampaignSubmission}. */
+export type { CampaignSubmission as SubmitRequest } from './api/campaigns.ts'
+/** @deprecated Use {@link ResultStreamLineView}. */
+export type { ResultStreamLineView as ResultView } from './api/campaigns.ts'
+/** @deprecated Use {@link hexDigestSchema}. */
+export { hexDigestSchema as digest } from './api/common.ts'
+/** @deprecated Use {@link problemDetailsSchema}. */
+export { problemDetailsSchema as problemSchema } from './api/common.ts'
+/** @deprecated Use {@link complianceReportSchema}. */
+export { complianceReportSchema as complianceSchema } from './api/compliance.ts'
+/** @deprecated Use {@link ComplianceReportView}. */
+export type { ComplianceReportView as ComplianceView } from './api/compliance.ts'
+/** @deprecated Use {@link ContentRemovalsView}. */
+export type { ContentRemovalsView as RemovalsView } from './api/compliance.ts'
+/** @deprecated Use {@link consentTermsSchema}. */
+export { consentTermsSchema as termsSchema } from './api/consents.ts'
+/** @deprecated Use {@link ConsentTermsRequest}. */
+export type { ConsentTermsRequest as TermsRequest } from './api/consents.ts'
+/** @deprecated Use {@link ParsedConsentTerms}. */
+export type { ParsedConsentTerms as Terms } from './api/consents.ts'
+/** @deprecated Use {@link ConsentGrantRequest}. */
+export type { ConsentGrantRequest as GrantRequest } from './api/consents.ts'
+/** @deprecated Use {@link VolunteerChoices}. */
+export type { VolunteerChoices as Choices } from './api/consents.ts'
+/** @deprecated Use {@link ConsentHistoryEntryView}. */
+export type { ConsentHistoryEntryView as HistoryEntryView } from './api/consents.ts'
+/** @deprecated Use {@link InvitationRequest}. */
+export type { InvitationRequest as InviteRequest } from './api/invitations.ts'
+/** @deprecated Use {@link keyRotationRequestSchema}. */
+export { keyRotationRequestSchema as rotateKeysSchema } from './api/keys.ts'
+/** @deprecated Use {@link KeyRotationRequest}. */
+export type { KeyRotationRequest as RotateKeysRequest } from './api/keys.ts'
+/** @deprecated Use {@link EmergencyKeyRotationRequest}. */
+export type { EmergencyKeyRotationRequest as KeyEmergencyRequest } from './api/keys.ts'
+/** @deprecated Use {@link NodeStatusView}. */
+export type { NodeStatusView as StatusView } from './api/node.ts'
+/** @deprecated Use {@link PersonalitySplitRequest}. */
+export type { PersonalitySplitRequest as SplitPersonalityRequest } from './api/personality.ts'
+/** @deprecated Use {@link recoveryStatusSchema}. */
+export { recoveryStatusSchema as recoverySchema } from './api/recovery.ts'
+/** @deprecated Use {@link RecoveryStatusView}. */
+export type { RecoveryStatusView as RecoveryView } from './api/recovery.ts'
+/** @deprecated Use {@link standbySettingsSchema}. */
+export { standbySettingsSchema as standbySchema } from './api/recovery.ts'
+/** @deprecated Use {@link TrustZoneView}. */
+export type { TrustZoneView as ZoneView } from './api/trust.ts'
+/** @deprecated Use {@link UpdateStatusView}. */
+export type { UpdateStatusView as UpdateView } from './api/updates.ts'
+/** @deprecated Use {@link WorkStateView}. */
+export type { WorkStateView as StateView } from './api/work.ts'
+/** @deprecated Use {@link runAnywayRequestSchema}. */
+export { runAnywayRequestSchema as runAnywaySchema } from './api/work.ts'

@@ -1,5 +1,5 @@
 import { AskeeError, fromUtf8 } from '@askee/core'
-import { problemSchema } from './api/common.ts'
+import { problemDetailsSchema } from './api/common.ts'
 
 export interface StreamedBody {
   /** The total size in bytes. */
@@ -64,7 +64,7 @@ export async function* decodeLines(parts: AsyncIterable<Uint8Array>): AsyncGener
 /** Converts an error response to an AskeeError. */
 export function toAskeeError(body: Uint8Array, status: number): AskeeError {
   try {
-    const problem = problemSchema.parse(JSON.parse(fromUtf8(body)))
+    const problem = problemDetailsSchema.parse(JSON.parse(fromUtf8(body)))
     return new AskeeError(problem.code, problem.detail, { status })
   } catch {
     return new AskeeError('client/answer', `the agent answered with status ${status}`, { status })

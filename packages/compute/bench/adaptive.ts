@@ -7,13 +7,13 @@ const TASKS = 100 * NODES
 const SEEDS = 10
 
 /** Replicas per task and wrong results, averaged over all random seeds. */
-export interface ReplicationFigures {
+export interface ReplicationMeasurements {
   readonly replicas: number
   /** Number of wrong results that were accepted as final. */
   readonly wrong: number
 }
 
-type Rule = (seed: number, nodes: readonly CrowdNodeBehavior[]) => ReplicationFigures
+type Rule = (seed: number, nodes: readonly CrowdNodeBehavior[]) => ReplicationMeasurements
 
 /** The replication policies to compare, with f = 1. */
 export const REPLICATION_POLICIES = {
@@ -50,10 +50,14 @@ function crowdRule(provisional: number | undefined): Rule {
  * Measures the number of replicas per task and the number of wrong final results (M-2).
  * @param bad how many nodes cheat together in the way that `conduct` names; the other nodes are honest
  */
-export function measureReplication(rule: Rule, conduct: CrowdNodeBehavior, bad: number): ReplicationFigures {
+export function measureReplication(
+  rule: Rule,
+  conduct: CrowdNodeBehavior,
+  bad: number,
+): ReplicationMeasurements {
   const nodes = Array.from({ length: NODES }, (_, i): CrowdNodeBehavior => (i < bad ? conduct : 'honest'))
   const runs = Array.from({ length: SEEDS }, (_, seed) => rule(seed, nodes))
-  const mean = (of: (run: ReplicationFigures) => number): number =>
+  const mean = (of: (run: ReplicationMeasurements) => number): number =>
     runs.reduce((sum, run) => sum + of(run), 0) / SEEDS
   return { replicas: mean((run) => run.replicas), wrong: mean((run) => run.wrong) }
 }
@@ -74,7 +78,10 @@ const TURN = 10
  * ≥ 10 valid results in a row, its next task is replicated only with probability 1/n. An unreplicated result is final at once.
  * A replicated task needs two equal results.
  */
-function boincRule(seed: number, nodes: readonly (CrowdNodeBehavior | 'coalition')[]): ReplicationFigures {
+function boincRule(
+  seed: number,
+  nodes: readonly (CrowdNodeBehavior | 'coalition')[],
+): ReplicationMeasurements {
   const bytes = seededRandom(seed)
   const random = (): number => Buffer.from(bytes.bytes(4)).readUInt32LE(0) / 2 ** 32
   const valid = nodes.map(() => 0)

@@ -1,7 +1,7 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { campaignTopicRules, createRequester, createWorker } from '@askee/compute'
+import { createCampaignTopicRules, createRequester, createWorker } from '@askee/compute'
 import {
   type ConsentGate,
   type ConsentPermissions,
@@ -22,7 +22,7 @@ import {
 } from '@askee/core'
 import { createMemoryBlockStore, createMemoryMeshNetwork } from '@askee/core/testing'
 import { createIdentity, type Identity } from '@askee/keys'
-import type { Execution, Executor } from '@askee/sandbox'
+import type { Executor, RunningTaskHandle } from '@askee/sandbox'
 
 /** The smallest valid module: one page of memory and an empty `run`. */
 export const EMPTY_MODULE = new Uint8Array(
@@ -40,11 +40,11 @@ const EMPTY_MODULE_FUEL = 66n as Fuel
  * result of {@link EMPTY_MODULE}, because the referee would accuse a node that returned any other result.
  */
 export function createNullExecutor(): Executor {
-  const completed: Execution['outcome'] = Promise.resolve({
+  const completed: RunningTaskHandle['outcome'] = Promise.resolve({
     kind: 'completed',
     result: { output: new Uint8Array(), trap: null, fuel: EMPTY_MODULE_FUEL },
   })
-  const execution: Execution = {
+  const execution: RunningTaskHandle = {
     outcome: completed,
     freeze: async () => {},
     thaw: async () => {},
@@ -115,7 +115,7 @@ export interface MeshFactory {
   create(identity: Identity, topics: ReadonlyMap<TopicName, TopicRules>, blocks: BlockStore): Promise<Mesh>
 }
 
-export interface CoordinationResult {
+export interface CoordinationBenchmarkResult {
   readonly tasks: number
   readonly seconds: number
   /** Verified results per second, with three replicas each. */
@@ -126,9 +126,12 @@ export interface CoordinationResult {
  * Measures the time from submission to the last decision for `tasks` empty tasks on three workers with f = 1 (M-1). The
  * journal is on disk with full synchronization, and every commitment and receipt is signed and verified.
  */
-export async function measureCoordination(factory: MeshFactory, tasks: number): Promise<CoordinationResult> {
+export async function measureCoordination(
+  factory: MeshFactory,
+  tasks: number,
+): Promise<CoordinationBenchmarkResult> {
   const directory = await mkdtemp(join(tmpdir(), 'askee-bench-'))
-  const topics = campaignTopicRules(systemClock)
+  const topics = createCampaignTopicRules(systemClock)
   const common = { clock: systemClock, timers: systemTimers, random: systemRandom, logger: silentLogger }
   const stops: (() => Promise<void>)[] = []
   try {
@@ -195,7 +198,7 @@ async function startWorker(
 }
 
 /** Creates in-memory meshes in this process. */
-export function memoryMeshFactory(): MeshFactory {
+export function createMemoryMeshFactory(): MeshFactory {
   const network = createMemoryMeshNetwork()
   return {
     async create(identity, topics, blocks) {
@@ -208,7 +211,7 @@ export function memoryMeshFactory(): MeshFactory {
 
 if (import.meta.main) {
   for (const tasks of [500, 5000]) {
-    const { seconds, tasksPerSecond } = await measureCoordination(memoryMeshFactory(), tasks)
+    const { seconds, tasksPerSecond } = await measureCoordination(createMemoryMeshFactory(), tasks)
     console.log(`${tasks} tasks in ${seconds.toFixed(2)} s: ${tasksPerSecond.toFixed(0)} verified tasks/s`)
   }
 }

@@ -34,7 +34,7 @@ export type {
  * - `adaptive`: f+1 nodes compute each task, and more if their results differ. A trusted node may compute a task alone. Its
  *   result is provisional: it becomes final if the node passes later spot checks, and is otherwise recomputed.
  */
-export type Assurance = 'strict' | 'audited' | 'adaptive'
+export type AssuranceMode = 'strict' | 'audited' | 'adaptive'
 
 export interface TaskResources {
   readonly fuel: Fuel
@@ -61,7 +61,7 @@ export interface CampaignSpec {
   /** Whether matching results must come from different WebAssembly engines. Default `any`. */
   readonly engines?: EnginePolicy
   /** Default `strict`. */
-  readonly assurance?: Assurance
+  readonly assurance?: AssuranceMode
   /** Whether the requester, rather than a majority, settles disagreements and audits results. Default true. */
   readonly referee?: boolean
   /** The percentage of the campaign's computations that the referee may run itself. Default 3. */
@@ -192,7 +192,7 @@ export interface CampaignReport {
   readonly f: number
   readonly engines: EnginePolicy
   /** `checked`: the requester's checker decides. */
-  readonly assurance: Assurance | 'checked'
+  readonly assurance: AssuranceMode | 'checked'
   /** Absent if the campaign has no referee. */
   readonly confidence?: VerificationStats
   readonly tasks: readonly TaskReport[]
@@ -336,7 +336,7 @@ export interface Worker extends Startable {
    */
   use(consents: readonly string[]): Promise<ConsentResourceUsage>
   /** Disk use and limit of the consent that a token belongs to, or undefined if the consent is unknown. */
-  storageUse(consent: string): Promise<StorageUse | undefined>
+  storageUse(consent: string): Promise<ConsentStorageUsage | undefined>
   /**
    * Sets which work is allowed from now on. The worker at once hands back the leases that are no longer allowed, and notifies
    * their requesters as if the consent were suspended. It keeps finished results, and reveals them on request.
@@ -371,7 +371,7 @@ export interface ConsentResourceUsage {
 export type AllowedWorkLevel = 'all' | 'begun' | 'frozen' | 'nothing'
 
 /** Disk use and limit of one consent in bytes, rounded up to whole file system blocks. */
-export interface StorageUse {
+export interface ConsentStorageUsage {
   readonly used: number
   readonly allowed: number
 }

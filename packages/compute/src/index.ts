@@ -3,15 +3,15 @@
  * consented to help. Volunteers commit to their results and then reveal them. A vote decides, with the requester as referee.
  */
 export * from './api.ts'
-export { type Blame, classifyLeaseLoss, observationForLostLease } from './coordinator/blame.ts'
-export { type CoordinatorPolicy, DEFAULT_POLICY } from './coordinator/state.ts'
+export { classifyLeaseLoss, type LeaseLossCategory, observationForLostLease } from './coordinator/blame.ts'
+export { type CoordinatorPolicy, DEFAULT_COORDINATOR_POLICY } from './coordinator/state.ts'
 export * from './deprecated.ts'
 export { type VerifiedFraud, verifyFraudProof } from './disputes/proof.ts'
 export { verifyBrokenCommitment } from './protocol/broken-commitment.ts'
 export {
   type Commitment,
   type Receipt,
-  type Receipts,
+  type ReceiptBatch,
   verifyCommitment,
   verifyReceipts,
 } from './protocol/documents.ts'
@@ -22,18 +22,18 @@ export {
   type SignedManifest,
   verifyManifest,
 } from './protocol/manifest.ts'
-export { PROTOCOLS } from './protocol/names.ts'
-export { commitmentOf } from './protocol/result.ts'
-export { CAMPAIGN_TOPIC, campaignTopicRules } from './protocol/topic.ts'
+export { COMPUTE_PROTOCOL_IDS } from './protocol/names.ts'
+export { computeResultCommitment } from './protocol/result.ts'
+export { CAMPAIGN_TOPIC, createCampaignTopicRules } from './protocol/topic.ts'
 export type { RequesterComponents } from './requester/components.ts'
 export type { RequesterInit } from './requester/init.ts'
 export type { ReputationSource } from './requester/reputation.ts'
 export { createRequester } from './requester/requester.ts'
 export { storeImage } from './requester/shared-image.ts'
 export {
+  createTrustBasedRouter,
   createTrustComponents,
   createTrustObserver,
-  createTrustRouting,
   type TrustComponents,
 } from './requester/trust-wiring.ts'
 export type { WorkerComponents } from './worker/components.ts'

@@ -4,7 +4,7 @@
  */
 export { CheckpointVotes, type ReportedCheckpoint } from './coordinator/checkpoint-votes.ts'
 export { computeVerificationStats } from './coordinator/confidence.ts'
-export type { CoordinatorEffect, CoordinatorEvent, Reveal } from './coordinator/events.ts'
+export type { CoordinatorEffect, CoordinatorEvent, RevealedResult } from './coordinator/events.ts'
 export {
   findLostLeases,
   initialLivenessState,
@@ -17,7 +17,7 @@ export {
   renewLease,
   stopMonitoring,
 } from './coordinator/liveness.ts'
-export { step as stepCoordinator } from './coordinator/machine.ts'
+export { applyCoordinatorEvent as stepCoordinator } from './coordinator/machine.ts'
 export { restoreState, type StateRecord, serializeStateRecords } from './coordinator/records.ts'
 export { DEFAULT_REFEREE_SHARE } from './coordinator/referee.ts'
 export {
@@ -26,17 +26,17 @@ export {
   initialCoordinatorState,
   type LeaseRecord,
 } from './coordinator/state.ts'
-export type { RecordKey } from './coordinator/types.ts'
+export type { StateRecordKey } from './coordinator/types.ts'
 export * from './machines/deprecated.ts'
 export { MAX_CAMPAIGN_DURATION } from './protocol/manifest.ts'
-export { commitmentOf, digestOfClaim } from './protocol/result.ts'
+export { computeResultCommitment, digestOfResultClaim } from './protocol/result.ts'
 export { toCampaignEvent } from './requester/campaign-events.ts'
-export { runToEnd } from './requester/generators.ts'
+export { runGeneratorToEnd } from './requester/generators.ts'
 export { resolveRequesterInit } from './requester/init.ts'
 export { reportLeasesToRouter } from './requester/routing-feedback.ts'
-export { leasesToEnd, WORKER_PAUSED_CODE } from './worker/admitted.ts'
+export { selectLeasesToEnd, WORKER_PAUSED_CODE } from './worker/admitted.ts'
 export { planNextCheckpoint } from './worker/checkpoint-policy.ts'
 export type { WorkerEffect, WorkerEvent } from './worker/events.ts'
 export { resolveWorkerInit } from './worker/init.ts'
-export { step as stepWorker } from './worker/machine.ts'
+export { transitionWorker as stepWorker } from './worker/machine.ts'
 export { initialWorkerState, type WorkerLease, type WorkerState } from './worker/state.ts'

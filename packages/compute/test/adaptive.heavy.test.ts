@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest'
-import { type CrowdNodeBehavior, createTwentyNodePool, simulateCrowd } from './support/crowd.ts'
+import { type CrowdNodeBehavior, createTwentyNodeBehaviors, simulateCrowd } from './support/crowd.ts'
 
 describe('adaptive replication over thousands of tasks', () => {
   it('M-2 needs fewer than 1.2 replicas per result, even while it catches a node that starts cheating', () => {
     const setting = { seed: 1, f: 1, campaigns: [2000], provisional: 1000 }
-    const honest = simulateCrowd({ ...setting, nodes: createTwentyNodePool() })
-    const turned = simulateCrowd({ ...setting, nodes: createTwentyNodePool('turncoat') })
+    const honest = simulateCrowd({ ...setting, nodes: createTwentyNodeBehaviors() })
+    const turned = simulateCrowd({ ...setting, nodes: createTwentyNodeBehaviors('turncoat') })
     expect(honest.replicas / honest.results).toBeLessThan(1.2)
     expect(turned.replicas / turned.results).toBeLessThan(1.2)
     expect(turned.accused).toEqual(new Set(['node-0']))
@@ -13,7 +13,7 @@ describe('adaptive replication over thousands of tasks', () => {
 
   it('M-2 CMP-5 accepts no wrong result from a node that alternates correct and wrong results', () => {
     for (let seed = 0; seed < 5; seed++) {
-      const nodes = createTwentyNodePool('oscillator')
+      const nodes = createTwentyNodeBehaviors('oscillator')
       const report = simulateCrowd({ seed, f: 1, campaigns: [2000], provisional: 1000, nodes })
       expect(report).toMatchObject({ wrong: 0, undecided: 0, accused: new Set(['node-0']) })
       expect(report.replicas / report.results).toBeLessThan(1.2)
@@ -24,13 +24,13 @@ describe('adaptive replication over thousands of tasks', () => {
     const seeds = Array.from({ length: 20 }, (_, seed) => seed)
     const lost = seeds.map((seed) => {
       const setting = { seed, f: 1, campaigns: [600], provisional: 1000, lies: 0.1 }
-      return simulateCrowd({ ...setting, nodes: createTwentyNodePool('sneak') }).wrong
+      return simulateCrowd({ ...setting, nodes: createTwentyNodeBehaviors('sneak') }).wrong
     })
     expect(lost.reduce((a, b) => a + b, 0) / seeds.length).toBeLessThan(16)
   })
 
   it('CMP-5 stops accepting unreplicated results from a node that disappears whenever it is spot-checked', () => {
-    const nodes: CrowdNodeBehavior[] = ['dodger', ...createTwentyNodePool().slice(0, 5)]
+    const nodes: CrowdNodeBehavior[] = ['dodger', ...createTwentyNodeBehaviors().slice(0, 5)]
     const lost = Array.from(
       { length: 6 },
       (_, seed) => simulateCrowd({ seed, f: 1, campaigns: [700], provisional: 1000, lies: 0.5, nodes }).wrong,

@@ -7,7 +7,7 @@ import { CoordinatorDriver, type Lease } from './support/coordinator-driver.ts'
 import {
   type CrowdInit,
   type CrowdNodeBehavior,
-  createTwentyNodePool,
+  createTwentyNodeBehaviors,
   simulateCrowd,
 } from './support/crowd.ts'
 
@@ -185,7 +185,12 @@ describe('adaptive replication', () => {
   )
 
   it('M-2 CMP-4 needs fewer than 1.2 replicas per result over many short campaigns, despite silent and crashing nodes', () => {
-    const nodes: CrowdNodeBehavior[] = ['silent', 'silent', 'crasher', ...createTwentyNodePool().slice(3)]
+    const nodes: CrowdNodeBehavior[] = [
+      'silent',
+      'silent',
+      'crasher',
+      ...createTwentyNodeBehaviors().slice(3),
+    ]
     const campaigns = Array<number>(8).fill(250)
     const { replicas, results, undecided } = simulateCrowd({
       seed: 1,

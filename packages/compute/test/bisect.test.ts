@@ -1,7 +1,12 @@
 import { type Digest, digestOf, type Fuel, utf8 } from '@askee/core'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { type Divergence, narrowDivergence, nextBisectionPoints, type Pair } from '../src/disputes/bisect.ts'
+import {
+  type DivergenceInterval,
+  narrowDivergence,
+  nextBisectionPoints,
+  type Pair,
+} from '../src/disputes/bisect.ts'
 import { isSameTracePoint, type TracePoint } from '../src/protocol/trace.ts'
 
 /** A simulated run of a task. `steps` lists the fuel of each step. `lie` is the index of the first step with a wrong state. */
@@ -33,7 +38,10 @@ describe('dispute bisection', () => {
           { steps: taken, lie },
         ]
         const limit = 1n << 62n
-        let divergence: Divergence = { from: null, until: [placeAt(runs[0], limit), placeAt(runs[1], limit)] }
+        let divergence: DivergenceInterval = {
+          from: null,
+          until: [placeAt(runs[0], limit), placeAt(runs[1], limit)],
+        }
         let questions = 0
         for (let at = nextBisectionPoints(divergence); at.length > 0; at = nextBisectionPoints(divergence)) {
           questions++

@@ -11,8 +11,8 @@ import {
   verifyCommitment,
   verifyReceipts,
 } from '../src/protocol/documents.ts'
-import { commitmentMessageSchema, revealAnswerSchema } from '../src/protocol/messages.ts'
-import { MAX_MESSAGE_BYTES, PROTOCOLS } from '../src/protocol/names.ts'
+import { commitmentMessageSchema, revealResponseSchema } from '../src/protocol/messages.ts'
+import { COMPUTE_PROTOCOL_IDS, MAX_MESSAGE_BYTES } from '../src/protocol/names.ts'
 import { Cluster, createCampaignSpec, type Volunteer } from './support/cluster.ts'
 import { EMPTY_MODULE } from './support/function-executor.ts'
 import { signTestManifest } from './support/manifest.ts'
@@ -30,8 +30,8 @@ async function startCommitmentBreaker(): Promise<Volunteer> {
     (protocol, limits, handler) =>
       mesh.handle(protocol, limits, async (request) => {
         const answer = await handler(request)
-        if (protocol !== PROTOCOLS.reveal) return answer
-        const response = decode(answer, revealAnswerSchema, MAX_MESSAGE_BYTES)
+        if (protocol !== COMPUTE_PROTOCOL_IDS.reveal) return answer
+        const response = decode(answer, revealResponseSchema, MAX_MESSAGE_BYTES)
         if (response.document === null) return answer
         const { value } = verifyReceipts(response.document, volunteer.id)
         const receipts = value.receipts.map((one) => ({ ...one, fuel: (one.fuel + 1n) as typeof one.fuel }))
@@ -114,7 +114,7 @@ describe('a proof of a broken commitment', () => {
     await mesh.putBlock(EMPTY_MODULE)
     const promised: string[] = []
     mesh.handle(
-      PROTOCOLS.commit,
+      COMPUTE_PROTOCOL_IDS.commit,
       { maxRequestBytes: 1e6, maxResponseBytes: 1e6, ratePerSecond: 100, burst: 100, concurrency: 4 },
       async ({ body }) => {
         const { document } = decode(body, commitmentMessageSchema, MAX_MESSAGE_BYTES)
@@ -130,7 +130,7 @@ describe('a proof of a broken commitment', () => {
       const leases = [
         { lease: 'ab'.repeat(16), task, input: digestOf(input), bytes: input, expiresIn: 60_000 },
       ]
-      await mesh.request(id, PROTOCOLS.assign, encode({ v: 1, manifest, consent, leases }))
+      await mesh.request(id, COMPUTE_PROTOCOL_IDS.assign, encode({ v: 1, manifest, consent, leases }))
       await expect.poll(() => promised.length).toBe(task + 1)
       await expect.poll(() => worker.status().leases).toEqual([])
     }

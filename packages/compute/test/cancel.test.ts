@@ -5,7 +5,7 @@ import { digestOf, encode, systemTimers } from '@askee/core'
 import { overrideMethods } from '@askee/core/testing'
 import fc from 'fast-check'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { PROTOCOLS } from '../src/protocol/names.ts'
+import { COMPUTE_PROTOCOL_IDS } from '../src/protocol/names.ts'
 import { type ChaosNodeBehavior, ChaosSimulation, FAULTY_BEHAVIORS } from './support/chaos.ts'
 import { Cluster, createCampaignSpec } from './support/cluster.ts'
 import { CoordinatorDriver, type Lease } from './support/coordinator-driver.ts'
@@ -229,7 +229,7 @@ describe('campaign cancellation over the mesh', () => {
     const lease = worker.status().leases[0]?.lease
     const saved = { checkpoint: digestOf(checkpoint), bytes: 2, spent: 1 }
     const body = encode({ v: 1, campaign: id, lease, saved })
-    await mesh.request(requester.mesh.self, PROTOCOLS.checkpoint, body)
+    await mesh.request(requester.mesh.self, COMPUTE_PROTOCOL_IDS.checkpoint, body)
     await asked.promise
     await requester.cancel(id, WHY)
     proceed.resolve()

@@ -7,7 +7,7 @@ import type { CampaignSpec } from '../src/api.ts'
 import { extendManifest, verifyManifest } from '../src/protocol/manifest.ts'
 import { MEMORY_GUARD_TRAP } from '../src/protocol/memory-guard.ts'
 import { offerWithFeaturesSchema } from '../src/protocol/messages.ts'
-import { PROTOCOLS } from '../src/protocol/names.ts'
+import { COMPUTE_PROTOCOL_IDS } from '../src/protocol/names.ts'
 import { CAMPAIGN_TOPIC_V2 } from '../src/protocol/topic.ts'
 import { buildSignedManifest } from '../src/requester/submit.ts'
 import { Cluster, createCampaignSpec, TEST_PERMISSIONS } from './support/cluster.ts'
@@ -46,7 +46,7 @@ function older(mesh: Mesh): Mesh {
     subscribe: (topic, listener) =>
       topic === CAMPAIGN_TOPIC_V2 ? () => {} : mesh.subscribe(topic, listener),
     request: (to, protocol, body, options) => {
-      if (protocol !== PROTOCOLS.featuredOffer) return mesh.request(to, protocol, body, options)
+      if (protocol !== COMPUTE_PROTOCOL_IDS.featuredOffer) return mesh.request(to, protocol, body, options)
       const offer = decode(body, offerWithFeaturesSchema, MIB)
       return mesh.request(to, protocol, encode({ ...offer, features: [] }), options)
     },

@@ -2,7 +2,7 @@ import { type Digest, digestOf, encode, systemClock, utf8 } from '@askee/core'
 import { createMemoryBlockStore } from '@askee/core/testing'
 import { expect, it } from 'vitest'
 import { encodeChunkIndex } from '../src/protocol/checkpoint-index.ts'
-import { AgreedCheckpoints } from '../src/requester/agreed-checkpoints.ts'
+import { AgreedCheckpointService } from '../src/requester/agreed-checkpoints.ts'
 import { CoordinatorDriver, type Lease } from './support/coordinator-driver.ts'
 
 const CAMPAIGN = digestOf(utf8('campaign'))
@@ -34,7 +34,7 @@ it('CMP-9 the requester rejects a checkpoint that names one of its private block
     find: () => campaign,
     isRegistered: () => true,
   }
-  new AgreedCheckpoints(components as never, { checkpointBytes: 1024 }).open()
+  new AgreedCheckpointService(components as never, { checkpointBytes: 1024 }).open()
   const report = async ({ lease, node }: Lease, chunk: Uint8Array): Promise<string> => {
     outcome = Promise.withResolvers()
     const index = await remote.put(encodeChunkIndex([{ digest: digestOf(chunk), bytes: chunk.byteLength }]))

@@ -6,8 +6,8 @@ import { createMemoryBlockStore, overrideMethods } from '@askee/core/testing'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { CampaignSpec, Requester } from '../src/api.ts'
 import { verifyReceipts } from '../src/protocol/documents.ts'
-import { revealAnswerSchema } from '../src/protocol/messages.ts'
-import { PROTOCOLS } from '../src/protocol/names.ts'
+import { revealResponseSchema } from '../src/protocol/messages.ts'
+import { COMPUTE_PROTOCOL_IDS } from '../src/protocol/names.ts'
 import { openLedger } from '../src/worker/ledger.ts'
 import { Cluster, createCampaignSpec, TEST_PERMISSIONS } from './support/cluster.ts'
 import { STEP_CPU_TIME_MS, STEP_FUEL, SteppingExecutor } from './support/stepping-executor.ts'
@@ -207,8 +207,8 @@ describe('agreed checkpoints', () => {
       overrideMethods(mesh, {
         request: async (to, protocol, ...rest) => {
           const answer = await mesh.request(to, protocol, ...rest)
-          if (protocol !== PROTOCOLS.reveal) return answer
-          const { document } = decode(answer, revealAnswerSchema, MIB)
+          if (protocol !== COMPUTE_PROTOCOL_IDS.reveal) return answer
+          const { document } = decode(answer, revealResponseSchema, MIB)
           versions.push(verifyReceipts(document as Uint8Array, to).value.v)
           return answer
         },

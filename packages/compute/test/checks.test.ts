@@ -2,7 +2,7 @@ import type { NodeId } from '@askee/core'
 import { describe, expect, it } from 'vitest'
 import type { CoordinatorEffect } from '../src/coordinator/events.ts'
 import type { CoordinatorConfig } from '../src/coordinator/state.ts'
-import type { CheckVerdict } from '../src/coordinator/types.ts'
+import type { CheckerVerdict } from '../src/coordinator/types.ts'
 import { CoordinatorDriver, type Lease, outputDigestOf } from './support/coordinator-driver.ts'
 
 const CHECK = outputDigestOf('the checker')
@@ -14,7 +14,7 @@ function campaign(names: string, config: Partial<CoordinatorConfig> = {}): Coord
 }
 
 /** Submits a node's result and the checker's verdict on it. */
-function answer(driver: CoordinatorDriver, lease: Lease, output: string, verdict: CheckVerdict): void {
+function answer(driver: CoordinatorDriver, lease: Lease, output: string, verdict: CheckerVerdict): void {
   driver.commit(lease, output)
   expect(checksOf(driver.reveal(lease, output))).toEqual([lease.lease])
   feedVerdict(driver, lease, verdict)
@@ -23,7 +23,7 @@ function answer(driver: CoordinatorDriver, lease: Lease, output: string, verdict
 function feedVerdict(
   driver: CoordinatorDriver,
   { lease, node }: Lease,
-  verdict: CheckVerdict,
+  verdict: CheckerVerdict,
   remark = '',
 ): void {
   driver.feed({ type: 'checked', node, lease, verdict, remark })

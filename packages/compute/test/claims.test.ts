@@ -3,7 +3,7 @@ import { overrideMethods } from '@askee/core/testing'
 import { createIdentity } from '@askee/keys'
 import { afterAll, describe, expect, it } from 'vitest'
 import { signSoftwareClaims, verifySoftwareClaims } from '../src/protocol/claims.ts'
-import { PROTOCOLS } from '../src/protocol/names.ts'
+import { COMPUTE_PROTOCOL_IDS } from '../src/protocol/names.ts'
 import { Cluster, createCampaignSpec } from './support/cluster.ts'
 import { createFunctionExecutor, honestTask, type TaskFunction } from './support/function-executor.ts'
 
@@ -27,7 +27,7 @@ describe('a campaign that requires signed software claims', () => {
       wrapMesh: (mesh) =>
         overrideMethods(mesh, {
           handle: (name, limits, handler) =>
-            name === PROTOCOLS.claims ? () => {} : mesh.handle(name, limits, handler),
+            name === COMPUTE_PROTOCOL_IDS.claims ? () => {} : mesh.handle(name, limits, handler),
         }),
     })
     const { tasks, credit } = await requester.wait(
@@ -40,7 +40,7 @@ describe('a campaign that requires signed software claims', () => {
     // CON-1: a requester without a pending offer gets no claims.
     const question = encode({ v: 1, challenge: new Uint8Array(32) })
     await expect(
-      requester.mesh.request(fit.id, PROTOCOLS.claims, question, { maxResponseBytes: 2048 }),
+      requester.mesh.request(fit.id, COMPUTE_PROTOCOL_IDS.claims, question, { maxResponseBytes: 2048 }),
     ).rejects.toMatchObject({ details: { code: 'compute/not-offered' } })
     await requester.stop()
   })
@@ -72,7 +72,7 @@ describe('a campaign that requires signed software claims', () => {
       overrideMethods(mesh, {
         handle: (name, limits, handler) =>
           mesh.handle(name, limits, async (request) => {
-            if (name === PROTOCOLS.claims) await wait()
+            if (name === COMPUTE_PROTOCOL_IDS.claims) await wait()
             return handler(request)
           }),
       })

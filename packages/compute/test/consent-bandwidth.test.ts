@@ -2,7 +2,7 @@ import type { NodeId } from '@askee/core'
 import { VirtualTime } from '@askee/core/testing'
 import fc from 'fast-check'
 import { beforeEach, describe, expect, it } from 'vitest'
-import { ConsentBandwidth } from '../src/worker/consent-bandwidth.ts'
+import { ConsentBandwidthLimiter } from '../src/worker/consent-bandwidth.ts'
 import { TokenBucket, type TransferPriority } from '../src/worker/token-bucket.ts'
 
 const MIB = 1024 * 1024
@@ -132,7 +132,7 @@ describe('the bandwidth limit of a consent', () => {
         }
       },
     }
-    const bandwidth = new ConsentBandwidth({ consents, clock: time, timers: time })
+    const bandwidth = new ConsentBandwidthLimiter({ consents, clock: time, timers: time })
     await bandwidth.take('a1', MIB, 'block')
     await bandwidth.take('b1', MIB, 'block')
     expect(time.monotonic()).toBe(0)
@@ -165,7 +165,7 @@ describe('the bandwidth limit of a consent', () => {
           }
     let over = ''
     const consents = { limitsOf: limits, hasEnded: (token: string) => token === over }
-    const bandwidth = new ConsentBandwidth({ consents, clock: time, timers: time })
+    const bandwidth = new ConsentBandwidthLimiter({ consents, clock: time, timers: time })
     for (const token of ['a', 'b']) await bandwidth.take(token, MIB, 'block')
     for (const token of ['a', 'unknown', undefined]) {
       bandwidth.received('boss' as NodeId, token, MIB)
@@ -199,7 +199,7 @@ describe('the bandwidth limit of a consent', () => {
       }),
       hasEnded: (token: string) => ended.has(token),
     }
-    const bandwidth = new ConsentBandwidth({ consents, clock: time, timers: time })
+    const bandwidth = new ConsentBandwidthLimiter({ consents, clock: time, timers: time })
     await bandwidth.take('a', MIB, 'block')
     await bandwidth.take('b', MIB, 'block')
     bandwidth.prune()

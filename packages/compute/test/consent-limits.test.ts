@@ -1,9 +1,9 @@
 import { decode, digestOf, encode, systemClock, systemTimers } from '@askee/core'
 import { createMemoryBlockStore, overrideMethods } from '@askee/core/testing'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { assignAnswerSchema } from '../src/protocol/messages.ts'
-import { PROTOCOL_LIMITS, PROTOCOLS } from '../src/protocol/names.ts'
-import { ConsentBandwidth } from '../src/worker/consent-bandwidth.ts'
+import { assignmentResponseSchema } from '../src/protocol/messages.ts'
+import { COMPUTE_PROTOCOL_IDS, PROTOCOL_LIMITS } from '../src/protocol/names.ts'
+import { ConsentBandwidthLimiter } from '../src/worker/consent-bandwidth.ts'
 import { Cluster, createCampaignSpec, TEST_PERMISSIONS, type Volunteer } from './support/cluster.ts'
 import { honestTask } from './support/function-executor.ts'
 import { createConsentCheckedOperations } from './support/gated.ts'
@@ -49,8 +49,12 @@ async function assigned({ id, consent }: Volunteer, from: { mesh: Volunteer['mes
   const manifest = manifestOf(outputBytes).bytes
   const input = digestOf(new Uint8Array())
   const leases = [{ lease: 'ab'.repeat(16), task: 0, input, bytes: new Uint8Array(), expiresIn: 1000 }]
-  const answer = await from.mesh.request(id, PROTOCOLS.assign, encode({ v: 1, manifest, consent, leases }))
-  return decode(answer, assignAnswerSchema, PROTOCOL_LIMITS.assign.maxResponseBytes).refused
+  const answer = await from.mesh.request(
+    id,
+    COMPUTE_PROTOCOL_IDS.assign,
+    encode({ v: 1, manifest, consent, leases }),
+  )
+  return decode(answer, assignmentResponseSchema, PROTOCOL_LIMITS.assign.maxResponseBytes).refused
 }
 
 describe('a volunteer with tight consent limits', () => {
@@ -125,7 +129,7 @@ describe('a volunteer with tight consent limits', () => {
   it('CON-5 aborts a throttled fetch when the last task that needs it ends', async () => {
     const { volunteer } = await volunteerWith({ bandwidthMbpsMax: 0.000001 })
     const { registry: consents, consent, mesh } = volunteer
-    const bandwidth = new ConsentBandwidth({ consents, clock: systemClock, timers: systemTimers })
+    const bandwidth = new ConsentBandwidthLimiter({ consents, clock: systemClock, timers: systemTimers })
     await bandwidth.take(consent, 1024 * 1024, 'block')
     const gated = createConsentCheckedOperations({ mesh, consents, bandwidth })
     const { id: campaign, manifest } = manifestOf(10)

@@ -9,7 +9,7 @@ import { createIdentity } from '@askee/keys'
 import { createBlockStore } from '@askee/store'
 import fc from 'fast-check'
 import { afterAll, describe, expect, it } from 'vitest'
-import { ConsentStorage } from '../src/worker/consent-storage.ts'
+import { StorageQuotaManager } from '../src/worker/consent-storage.ts'
 import type { DiskReservation } from '../src/worker/storage-quota.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'askee-storage-'))
@@ -40,7 +40,7 @@ function setUp(blocks: BlockStore = createMemoryBlockStore(), maxCodeBytes = 0) 
     const resources = { ...permissions.resources, storageGbMax }
     return grantForTest(registry, requester, { permissions: { ...permissions, resources } })
   }
-  const storage = new ConsentStorage(parts)
+  const storage = new StorageQuotaManager(parts)
   /** Reserves space and then writes, as the worker does. */
   const keep = async (token: string, bytes: Uint8Array, lease?: LeaseId): Promise<DiskReservation> => {
     const hold = await storage.block(token, digestOf(bytes), bytes.byteLength, lease)
@@ -145,7 +145,7 @@ describe('the disk limit of a consent', () => {
       get: unread,
       readRange: unread,
     })
-    const restarted = new ConsentStorage({ ...parts, blocks: again })
+    const restarted = new StorageQuotaManager({ ...parts, blocks: again })
     await restarted.start()
     expect(await restarted.use(token)).toEqual({ used: before, allowed: 1e9 })
     registry.renew(id, { storageGbMax: 0.0007 })
@@ -154,7 +154,7 @@ describe('the disk limit of a consent', () => {
     expect(again.size()).toBeLessThan(700_000)
     // Restart again, after the limit was lowered while the worker was stopped.
     const [renewed] = registry.renew(id, { storageGbMax: 0.0004 }).tokens as [string]
-    const third = new ConsentStorage({ ...parts, blocks: again })
+    const third = new StorageQuotaManager({ ...parts, blocks: again })
     await third.start()
     expect(await third.use(renewed)).toEqual({ used: again.diskBytes(300_000), allowed: 400_000 })
     expect(again.size()).toBeLessThan(400_000)
@@ -235,7 +235,7 @@ describe('the disk limit of a consent', () => {
         )
         await Promise.all(open.map((hold) => hold.release()))
         isWithin()
-        const counted = new ConsentStorage(parts)
+        const counted = new StorageQuotaManager(parts)
         await counted.start()
         for (const [token] of consents) expect(await counted.use(token)).toEqual(await storage.use(token))
       }),

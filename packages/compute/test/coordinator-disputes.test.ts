@@ -2,19 +2,23 @@ import { digestOf, encode, type LeaseId, silentLogger, utf8 } from '@askee/core'
 import { VirtualTime } from '@askee/core/testing'
 import { describe, expect, it } from 'vitest'
 import type { CoordinatorEffect, CoordinatorEvent } from '../src/coordinator/events.ts'
-import type { Feature } from '../src/protocol/features.ts'
+import type { ProtocolFeature } from '../src/protocol/features.ts'
 import { DisputeResolver } from '../src/requester/dispute-resolver.ts'
 import { CoordinatorDriver, type Lease, outputDigestOf } from './support/coordinator-driver.ts'
 
 const PROOF = digestOf(utf8('proof'))
 
-function join(driver: CoordinatorDriver, name: string, features: readonly Feature[] = ['disputes']): void {
+function join(
+  driver: CoordinatorDriver,
+  name: string,
+  features: readonly ProtocolFeature[] = ['disputes'],
+): void {
   driver.join(name, 'v8', 'c0', features)
 }
 
 /** Sets up two nodes with different results for each task, or for the first `answered` tasks. */
 function startDispute(
-  features?: readonly Feature[],
+  features?: readonly ProtocolFeature[],
   count = 1,
   answered = count,
 ): { driver: CoordinatorDriver; leases: Lease[] } {

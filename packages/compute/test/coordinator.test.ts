@@ -1,18 +1,20 @@
-import type { LeaseId, NodeId } from '@askee/core'
+import type { NodeId } from '@askee/core'
 import { beforeEach, describe, expect, it } from 'vitest'
 import type { CoordinatorEffect, CoordinatorEvent } from '../src/coordinator/events.ts'
-import { step } from '../src/coordinator/machine.ts'
-import { type CoordinatorState, DEFAULT_POLICY, initialCoordinatorState } from '../src/coordinator/state.ts'
-import { commitmentOf } from '../src/protocol/result.ts'
+import { applyCoordinatorEvent } from '../src/coordinator/machine.ts'
 import {
-  digestsForOutput,
-  effectTypes,
-  FAKE_DOCUMENT_DIGEST,
-  fakeReceiptsDigest,
-  NONCE,
-} from './support/votes.ts'
+  type CoordinatorState,
+  DEFAULT_COORDINATOR_POLICY,
+  initialCoordinatorState,
+} from '../src/coordinator/state.ts'
+import {
+  createCommittedEvent,
+  createRevealedEvent,
+  type AssignedLease as Lease,
+  type UntimedEvent,
+} from './support/lease-events.ts'
+import { effectTypes, FAKE_DOCUMENT_DIGEST, fakeReceiptsDigest } from './support/votes.ts'
 
-type Lease = { lease: LeaseId; node: NodeId; task: number }
 let state: CoordinatorState
 let now: number
 let draws: number
@@ -28,13 +30,12 @@ function open(count: number, f = 1): void {
     deadline: now + 3_600_000,
     minReputation: 0.5,
     wallTime: 10_000,
-    policy: DEFAULT_POLICY,
+    policy: DEFAULT_COORDINATOR_POLICY,
   })
 }
 
-type Timeless = CoordinatorEvent extends infer E ? (E extends unknown ? Omit<E, 'now'> : never) : never
-function feed(event: Timeless): readonly CoordinatorEffect[] {
-  return step(state, { ...event, now } as CoordinatorEvent).effects
+function feed(event: UntimedEvent): readonly CoordinatorEffect[] {
+  return applyCoordinatorEvent(state, { ...event, now } as CoordinatorEvent).effects
 }
 
 function join(
@@ -59,21 +60,8 @@ function assign(): Lease[] {
   return effects.filter((effect) => effect.type === 'assign')
 }
 
-function commit({ lease, node }: Lease, output: string): readonly CoordinatorEffect[] {
-  const hash = commitmentOf(digestsForOutput(output).claim, Buffer.from(NONCE, 'hex'), node, lease)
-  return feed({ type: 'committed', node, document: FAKE_DOCUMENT_DIGEST, commits: [{ lease, hash }] })
-}
-
-function reveal({ lease, node }: Lease, reported: string): readonly CoordinatorEffect[] {
-  const { output, claim } = digestsForOutput(reported)
-  const vote = { output, trap: null, fuel: '5' }
-  return feed({
-    type: 'revealed',
-    node,
-    document: fakeReceiptsDigest(node),
-    reveals: [{ lease, vote, claim, nonce: NONCE }],
-  })
-}
+const commit = (lease: Lease, output: string) => feed(createCommittedEvent(lease, output))
+const reveal = (lease: Lease, output: string) => feed(createRevealedEvent(lease, output))
 
 describe('task assignment', () => {
   it('CMP-3 gives a task to 2f+1 nodes of distinct operators', () => {
@@ -276,13 +264,13 @@ describe('a node that fails at one task and completes others', () => {
     const leases = assign().filter(({ node }) => node === 'a')
     expect(leases.map(({ task }) => task)).toEqual([0, 1])
     fail(leases[0]!)
-    now += DEFAULT_POLICY.backoffBase
+    now += DEFAULT_COORDINATOR_POLICY.backoffBase
     // Completing another task clears the node's strikes, but not its failures at this task.
     commit(leases[1]!, 'x')
     fail(assign().find(({ task }) => task === 0)!)
-    now += DEFAULT_POLICY.backoffBase
+    now += DEFAULT_COORDINATOR_POLICY.backoffBase
     expect(assign()).toEqual([])
-    now += DEFAULT_POLICY.backoffBase
+    now += DEFAULT_COORDINATOR_POLICY.backoffBase
     expect(assign()).toHaveLength(1)
   })
 })
@@ -301,7 +289,7 @@ describe('commit and reveal', () => {
     const [a, b] = assign() as [Lease, Lease]
     commit(a, 'x')
     commit(b, 'x')
-    now += DEFAULT_POLICY.stragglerFloor - 1
+    now += DEFAULT_COORDINATOR_POLICY.stragglerFloor - 1
     expect(effectTypes(feed({ type: 'sweep' }))).not.toContain('reveal')
     now += 1
     expect(effectTypes(feed({ type: 'sweep' })).filter((type) => type === 'reveal')).toHaveLength(2)
@@ -356,7 +344,7 @@ describe('commit and reveal', () => {
     reveal(a, 'x')
     reveal(b, 'x')
     expect(state.phase).toBe('running')
-    now += DEFAULT_POLICY.revealTimeout
+    now += DEFAULT_COORDINATOR_POLICY.revealTimeout
     expect(effectTypes(feed({ type: 'sweep' }))).toContain('finished')
     expect(state.leases.get(c.lease)).toBeUndefined()
   })
@@ -483,7 +471,7 @@ describe('deciding a task', () => {
     expect(state.phase).toBe('finished')
     expect(state.leases.size).toBe(0)
     expect(state.nodes[leases[2]!.node]!.strikes).toBe(0)
-    expect(step(state, { type: 'sweep', now }).changed).toBe(false)
+    expect(applyCoordinatorEvent(state, { type: 'sweep', now }).changed).toBe(false)
   })
 
   it('CMP-2 resends reveal requests and settlements after a restart', () => {

@@ -1,10 +1,10 @@
 import { VirtualTime } from '@askee/core/testing'
-import type { Execution } from '@askee/sandbox'
+import type { RunningTaskHandle } from '@askee/sandbox'
 import { describe, expect, it } from 'vitest'
 import { CpuThrottle } from '../src/worker/cpu-throttle.ts'
 
 /** A task that keeps one CPU busy whenever it is not frozen. */
-class Busy implements Execution {
+class Busy implements RunningTaskHandle {
   readonly outcome = new Promise<never>(() => {})
   readonly #time: VirtualTime
   #used = 0

@@ -22,7 +22,7 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from
 import { z } from 'zod'
 import type { CampaignReport, CampaignSpec, Requester } from '../src/api.ts'
 import { verifyFraudProof } from '../src/disputes/proof.ts'
-import { PROTOCOLS } from '../src/protocol/names.ts'
+import { COMPUTE_PROTOCOL_IDS } from '../src/protocol/names.ts'
 import { Cluster, createCampaignSpec } from './support/cluster.ts'
 
 /** A small workload with several steps. */
@@ -156,7 +156,7 @@ describe('a dispute between two volunteers', () => {
       wrapMesh: (mesh) =>
         overrideMethods(mesh, {
           handle: (protocol, limits, handler) =>
-            protocol === PROTOCOLS.trace ? () => {} : mesh.handle(protocol, limits, handler),
+            protocol === COMPUTE_PROTOCOL_IDS.trace ? () => {} : mesh.handle(protocol, limits, handler),
         }),
     })
     await cluster.volunteer(undefined, { executor })

@@ -8,10 +8,10 @@ import { createIdentity } from '@askee/keys'
 import { openDatabase } from '@askee/store'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { CoordinatorEvent } from '../src/coordinator/events.ts'
-import { step } from '../src/coordinator/machine.ts'
-import { type CoordinatorState, DEFAULT_POLICY } from '../src/coordinator/state.ts'
+import { applyCoordinatorEvent } from '../src/coordinator/machine.ts'
+import { type CoordinatorState, DEFAULT_COORDINATOR_POLICY } from '../src/coordinator/state.ts'
 import { signReceipts } from '../src/protocol/documents.ts'
-import { commitmentOf, digestOfClaim } from '../src/protocol/result.ts'
+import { computeResultCommitment, digestOfResultClaim } from '../src/protocol/result.ts'
 import { createJournal, type Journal } from '../src/requester/journal.ts'
 import { JOURNAL_MIGRATIONS } from '../src/requester/migrations.ts'
 
@@ -93,12 +93,12 @@ describe('a journal of the first release', () => {
     let now = state.poolChangedAt
     for (let round = 0; round < 40; round++) {
       now += 10_000
-      const { effects } = step(state, { type: 'assign', now, entropy: String(now) })
+      const { effects } = applyCoordinatorEvent(state, { type: 'assign', now, entropy: String(now) })
       const leases = effects.filter((effect) => effect.type === 'assign')
       for (const { task } of leases) given.add(task)
       // Complete these, so that the nodes have capacity for the others.
       const failures = leases.map(({ lease, node }) => ({ lease, node, reason: 'fault/engine' }))
-      step(state, { type: 'lost', now, losses: failures })
+      applyCoordinatorEvent(state, { type: 'lost', now, losses: failures })
     }
     expect([...given].sort((a, b) => a - b)).toEqual(open)
   })
@@ -119,11 +119,11 @@ describe('a journal of the first release', () => {
     }
     database
       .prepare('INSERT INTO campaigns (id, manifest, config, submitted) VALUES (?, ?, ?, 0)')
-      .run(campaign, new Uint8Array(1), JSON.stringify({ ...config, policy: DEFAULT_POLICY }))
+      .run(campaign, new Uint8Array(1), JSON.stringify({ ...config, policy: DEFAULT_COORDINATOR_POLICY }))
     const reveal = (lease: LeaseId): CoordinatorEvent[] => {
       const result = { input: module, output: module, trap: null, fuel: 1n as Fuel }
       const nonce = new Uint8Array(32)
-      const claim = digestOfClaim({ module, ...result })
+      const claim = digestOfResultClaim({ module, ...result })
       const document = signReceipts(worker, {
         ...{ v: 1, campaign, node, module, consent: campaign.slice(0, 32) },
         receipts: [{ task: 0, lease, nonce, ...result }],
@@ -134,7 +134,11 @@ describe('a journal of the first release', () => {
       const about = { now: 1, node, document: digestOf(document) }
       const vote = { output: module, trap: null, fuel: '1' }
       return [
-        { type: 'committed', ...about, commits: [{ lease, hash: commitmentOf(claim, nonce, node, lease) }] },
+        {
+          type: 'committed',
+          ...about,
+          commits: [{ lease, hash: computeResultCommitment(claim, nonce, node, lease) }],
+        },
         { type: 'revealed', ...about, reveals: [{ lease, vote, claim, nonce: toHex(nonce) }] },
       ]
     }

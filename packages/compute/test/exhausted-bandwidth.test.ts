@@ -1,9 +1,9 @@
 import { type CampaignId, digestOf, encode, type LeaseId, type Mesh } from '@askee/core'
 import { VirtualTime } from '@askee/core/testing'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { PROTOCOL_LIMITS, PROTOCOLS } from '../src/protocol/names.ts'
+import { COMPUTE_PROTOCOL_IDS, PROTOCOL_LIMITS } from '../src/protocol/names.ts'
 import { CAMPAIGN_TOPIC } from '../src/protocol/topic.ts'
-import { ConsentBandwidth } from '../src/worker/consent-bandwidth.ts'
+import { ConsentBandwidthLimiter } from '../src/worker/consent-bandwidth.ts'
 import { Cluster, TEST_PERMISSIONS, type Volunteer } from './support/cluster.ts'
 import { EMPTY_MODULE, honestTask } from './support/function-executor.ts'
 import { createConsentCheckedOperations } from './support/gated.ts'
@@ -27,7 +27,7 @@ async function pairOf(bandwidthMbpsMax: number, task = honestTask) {
   const received = { offer: 0, commit: 0, heartbeat: 0 }
   const mesh = await cluster.node(cluster.requesterIdentity)
   for (const name of ['offer', 'commit', 'heartbeat'] as const) {
-    mesh.handle(PROTOCOLS[name], PROTOCOL_LIMITS[name], async () => {
+    mesh.handle(COMPUTE_PROTOCOL_IDS[name], PROTOCOL_LIMITS[name], async () => {
       received[name]++
       return encode({ drop: [] })
     })
@@ -42,14 +42,14 @@ async function pairOf(bandwidthMbpsMax: number, task = honestTask) {
 async function assign(mesh: Mesh, { id, consent }: Volunteer, lease: LeaseId): Promise<CampaignId> {
   const { id: campaign, bytes: manifest } = manifestOf()
   const leases = [{ lease, task: 0, input: digestOf(INPUT), bytes: INPUT, expiresIn: 60_000 }]
-  await mesh.request(id, PROTOCOLS.assign, encode({ v: 1, manifest, consent, leases }), LONG)
+  await mesh.request(id, COMPUTE_PROTOCOL_IDS.assign, encode({ v: 1, manifest, consent, leases }), LONG)
   return campaign
 }
 
 /** Exhausts the volunteer's bandwidth limit by sending it more than its burst size. Even invalid messages count. */
 async function spend(mesh: Mesh, { id }: Volunteer): Promise<void> {
   for (let i = 0; i < 2; i++) {
-    const sent = mesh.request(id, PROTOCOLS.reveal, new Uint8Array(900_000), { timeout: 500 })
+    const sent = mesh.request(id, COMPUTE_PROTOCOL_IDS.reveal, new Uint8Array(900_000), { timeout: 500 })
     await sent.catch(() => undefined)
   }
 }
@@ -78,7 +78,7 @@ describe('a consent whose bandwidth is exhausted', () => {
     const before = { ...received }
     await mesh.publish(CAMPAIGN_TOPIC, manifestOf().bytes)
     const asked = encode({ v: 1, campaign: first, leases: [leaseOf(1)] })
-    const answer = mesh.request(volunteer.id, PROTOCOLS.reveal, asked, { timeout: 500 })
+    const answer = mesh.request(volunteer.id, COMPUTE_PROTOCOL_IDS.reveal, asked, { timeout: 500 })
     await expect(answer).rejects.toMatchObject({ code: 'mesh/timeout' })
     expect(received).toEqual({ ...before, commit: 1 })
     // The reveal was processed, and only its response is delayed.
@@ -91,7 +91,9 @@ describe('a consent whose bandwidth is exhausted', () => {
     await expect.poll(() => volunteer.worker.status().completed, LONG).toBe(1)
     await spend(mesh, volunteer)
     const asked = encode({ v: 1, campaign, leases: [leaseOf(1)] })
-    const answer = expect(mesh.request(volunteer.id, PROTOCOLS.reveal, asked, LONG)).rejects.toMatchObject({
+    const answer = expect(
+      mesh.request(volunteer.id, COMPUTE_PROTOCOL_IDS.reveal, asked, LONG),
+    ).rejects.toMatchObject({
       code: 'mesh/refused',
       details: { code: 'consent/suspended' },
     })
@@ -105,7 +107,7 @@ describe('a consent whose bandwidth is exhausted', () => {
     const { mesh, volunteer } = await pairOf(1)
     const { registry: consents, consent } = volunteer
     const time = new VirtualTime()
-    const bandwidth = new ConsentBandwidth({ consents, clock: time, timers: time })
+    const bandwidth = new ConsentBandwidthLimiter({ consents, clock: time, timers: time })
     const gated = createConsentCheckedOperations({ mesh: volunteer.mesh, consents, bandwidth })
     await bandwidth.take(consent, 1024 * 1024, 'block')
     const { id: campaign, manifest } = manifestOf()

@@ -9,7 +9,7 @@ import {
 } from '@askee/core/testing'
 import { createIdentity } from '@askee/keys'
 import { expect, it } from 'vitest'
-import { ConsentStorage } from '../src/worker/consent-storage.ts'
+import { StorageQuotaManager } from '../src/worker/consent-storage.ts'
 import type { Permit } from '../src/worker/gated-work.ts'
 import { createFunctionExecutor, EMPTY_MODULE, honestTask } from './support/function-executor.ts'
 import { createConsentCheckedOperations } from './support/gated.ts'
@@ -44,7 +44,7 @@ function setUp() {
     mostKeptBytes: () => 100,
     keptBytes: async () => (failing.sizes ? fail() : 0),
   })
-  const storage = new ConsentStorage({ consents, holdings, blocks, executor })
+  const storage = new StorageQuotaManager({ consents, holdings, blocks, executor })
   const warnings: unknown[] = []
   const logger: Logger = { ...silentLogger, warn: (details) => void warnings.push(details) }
   const mesh = createMemoryMeshNetwork().node(identity.id, { topics: new Map() })

@@ -9,11 +9,11 @@ import {
   verifyManifest,
 } from '../src/protocol/manifest.ts'
 import { offerWithFeaturesSchema } from '../src/protocol/messages.ts'
-import { PROTOCOLS } from '../src/protocol/names.ts'
+import { COMPUTE_PROTOCOL_IDS } from '../src/protocol/names.ts'
 import {
   CAMPAIGN_TOPIC,
   CAMPAIGN_TOPIC_V2,
-  campaignTopicRules,
+  createCampaignTopicRules,
   topicForManifest,
 } from '../src/protocol/topic.ts'
 import { Cluster, createCampaignSpec } from './support/cluster.ts'
@@ -49,7 +49,7 @@ describe('protocol features', () => {
         request: async (to, protocol, body, options) => {
           asked.push(protocol)
           // Meanwhile the campaign is announced again.
-          if (protocol === PROTOCOLS.featuredOffer) await systemTimers.sleep(200)
+          if (protocol === COMPUTE_PROTOCOL_IDS.featuredOffer) await systemTimers.sleep(200)
           return mesh.request(to, protocol, body, options)
         },
       })
@@ -58,8 +58,10 @@ describe('protocol features', () => {
       const { tasks } = await requester.wait(await requester.submit(createCampaignSpec(2, { f: 0 })))
       expect(tasks.map(({ state }) => state)).toEqual(['accepted', 'accepted'])
     }
-    expect(asked.filter((protocol) => protocol === PROTOCOLS.featuredOffer)).toHaveLength(1)
-    expect(asked.filter((protocol) => protocol === PROTOCOLS.offer).length).toBeGreaterThanOrEqual(2)
+    expect(asked.filter((protocol) => protocol === COMPUTE_PROTOCOL_IDS.featuredOffer)).toHaveLength(1)
+    expect(asked.filter((protocol) => protocol === COMPUTE_PROTOCOL_IDS.offer).length).toBeGreaterThanOrEqual(
+      2,
+    )
   })
 
   it('CMP-10 a requester accepts unknown feature names from a newer worker', async () => {
@@ -68,7 +70,8 @@ describe('protocol features', () => {
     const newer = (mesh: Mesh): Mesh =>
       overrideMethods(mesh, {
         request: (to, protocol, body, options) => {
-          if (protocol !== PROTOCOLS.featuredOffer) return mesh.request(to, protocol, body, options)
+          if (protocol !== COMPUTE_PROTOCOL_IDS.featuredOffer)
+            return mesh.request(to, protocol, body, options)
           const offer = decode(body, offerWithFeaturesSchema, 100_000)
           return mesh.request(to, protocol, encode({ ...offer, features: ['from-the-future'] }), options)
         },
@@ -96,7 +99,7 @@ describe('campaigns that need a feature', () => {
   const signed = (value: object): Uint8Array => signDocument(identity, 'askee/campaign/1', value)
   const verdict = async (topic: typeof CAMPAIGN_TOPIC, body: Uint8Array): Promise<string> => {
     try {
-      return await campaignTopicRules(systemClock).get(topic)!.validate({ from: identity.id, body })
+      return await createCampaignTopicRules(systemClock).get(topic)!.validate({ from: identity.id, body })
     } catch {
       return 'reject'
     }

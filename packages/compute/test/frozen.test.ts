@@ -1,7 +1,7 @@
 import { overrideMethods } from '@askee/core/testing'
 import { describe, expect, it } from 'vitest'
 import type { Requester } from '../src/api.ts'
-import { PROTOCOLS } from '../src/protocol/names.ts'
+import { COMPUTE_PROTOCOL_IDS } from '../src/protocol/names.ts'
 import { Cluster, createCampaignSpec } from './support/cluster.ts'
 import { honestTask, type TaskFunction } from './support/function-executor.ts'
 
@@ -31,7 +31,7 @@ describe('a volunteer who uses the computer', () => {
           ? mesh
           : overrideMethods(mesh, {
               handle: (protocol, limits, handler) =>
-                protocol === PROTOCOLS.frozen || protocol === PROTOCOLS.featuredOffer
+                protocol === COMPUTE_PROTOCOL_IDS.frozen || protocol === COMPUTE_PROTOCOL_IDS.featuredOffer
                   ? () => {}
                   : mesh.handle(protocol, limits, handler),
             }),

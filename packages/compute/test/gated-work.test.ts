@@ -1,6 +1,9 @@
 import { AskeeError } from '@askee/core'
 import { expect, it } from 'vitest'
-import { type ConsentCheckedComponents, ConsentCheckedOperations } from '../src/worker/gated-work.ts'
+import {
+  ConsentCheckedOperations,
+  type ConsentCheckedOperationsComponents,
+} from '../src/worker/gated-work.ts'
 
 /** The public methods that need no consent, because they only release resources. */
 const UNGATED = ['constructor', 'discard', 'ended']
@@ -20,7 +23,7 @@ it.each(OPERATIONS)(
       { consents: { check: refuse }, requesterReputation: () => 0 },
       { get: (own, key) => Reflect.get(own, key) ?? component },
     )
-    const gated = new ConsentCheckedOperations(components as unknown as ConsentCheckedComponents)
+    const gated = new ConsentCheckedOperations(components as unknown as ConsentCheckedOperationsComponents)
     const permit = { consent: 'ended', manifest: { resources: { memoryBytes: 1, wallTime: 1 } } }
     const call = async () => Reflect.get(gated, name).call(gated, permit, null, new Uint8Array(), {})
     await expect(call()).rejects.toMatchObject({ code: 'consent/revoked' })

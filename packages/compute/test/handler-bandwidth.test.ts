@@ -1,7 +1,7 @@
 import { digestOf, encode, type NodeId } from '@askee/core'
 import { createIdentity } from '@askee/keys'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { PROTOCOLS } from '../src/protocol/names.ts'
+import { COMPUTE_PROTOCOL_IDS } from '../src/protocol/names.ts'
 import { registerWorkerHandlers, type WorkerHandlers } from '../src/worker/handlers.ts'
 import { Cluster } from './support/cluster.ts'
 import { signTestManifest } from './support/manifest.ts'
@@ -33,7 +33,7 @@ async function exhaustedHandlers(holds: boolean) {
   }
   registerWorkerHandlers(mesh, handlers)
   const ask = (name: 'assign' | 'reveal' | 'settle', body: Uint8Array) =>
-    asking.request(mesh.self, PROTOCOLS[name], body, { timeout: 1000 }).then(
+    asking.request(mesh.self, COMPUTE_PROTOCOL_IDS[name], body, { timeout: 1000 }).then(
       () => 'answered',
       () => 'not answered',
     )

@@ -16,7 +16,7 @@ import {
 } from '../src/coordinator/liveness.ts'
 import { BatchQueue } from '../src/requester/batch-queue.ts'
 import { JOURNAL_MIGRATIONS } from '../src/requester/migrations.ts'
-import { createJournalReputation } from '../src/requester/reputation.ts'
+import { createJournalReputationSource } from '../src/requester/reputation.ts'
 
 const A = 'a' as NodeId
 const B = 'b' as NodeId
@@ -173,7 +173,7 @@ describe('journal reputation', () => {
       ['anna', 0],
       ['bert', 0.6],
     ])
-    const reputation = createJournalReputation(database, { of: (node) => since.get(node) ?? 0 })
+    const reputation = createJournalReputationSource(database, { of: (node) => since.get(node) ?? 0 })
     expect(['anna', 'bert', 'carl'].map((node) => reputation.of(node as NodeId).toFixed(2))).toEqual([
       '0.72',
       '0.60',

@@ -2,7 +2,7 @@ import { silentLogger, systemClock, systemRandom, systemTimers } from '@askee/co
 import { createRouter } from '@askee/routing'
 import { openDatabase } from '@askee/store'
 import { expect, it } from 'vitest'
-import { DEFAULT_POLICY, initialCoordinatorState } from '../src/coordinator/state.ts'
+import { DEFAULT_COORDINATOR_POLICY, initialCoordinatorState } from '../src/coordinator/state.ts'
 import type { SignedManifest } from '../src/protocol/manifest.ts'
 import { createCampaign } from '../src/requester/campaign.ts'
 import { createJournal } from '../src/requester/journal.ts'
@@ -20,7 +20,7 @@ it('CMP-9 the coordinator loop runs effects only after a successful journal sync
   }
   const config = { campaign: 'c' as never, f: 0, count: 1, deadline: 1e15, minReputation: 0, wallTime: 1000 }
   const signed = { id: 'c', manifest: {} } as unknown as SignedManifest
-  const state = initialCoordinatorState({ ...config, policy: DEFAULT_POLICY })
+  const state = initialCoordinatorState({ ...config, policy: DEFAULT_COORDINATOR_POLICY })
   const routes = createRouter().open('scientific-compute')
   const campaign = createCampaign({ signed, submitted: 0, inputs: [], state, routes }, 1000)
   const carriedOut: string[] = []

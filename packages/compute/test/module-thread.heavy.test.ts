@@ -2,7 +2,7 @@ import { digestOf, encode, systemClock } from '@askee/core'
 import { instrument } from '@askee/wasm'
 import { expect, it } from 'vitest'
 import { signManifest } from '../src/protocol/manifest.ts'
-import { PROTOCOLS } from '../src/protocol/names.ts'
+import { COMPUTE_PROTOCOL_IDS } from '../src/protocol/names.ts'
 import { Cluster } from './support/cluster.ts'
 import { EMPTY_MODULE } from './support/function-executor.ts'
 
@@ -72,7 +72,7 @@ it('NET-5 instrumenting a large module does not block the worker', async () => {
     const bytes = new Uint8Array()
     const lease = { lease: 'ab'.repeat(16), task: 0, input: digestOf(bytes), bytes, expiresIn: 60_000 }
     const body = encode({ v: 1, manifest, consent: volunteer.consent, leases: [lease] })
-    await requester.request(volunteer.id, PROTOCOLS.assign, body)
+    await requester.request(volunteer.id, COMPUTE_PROTOCOL_IDS.assign, body)
     let longest = 0
     let last = computed()
     while (volunteer.worker.status().completed === 0) {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { DEFAULT_POLICY } from '../src/coordinator/state.ts'
+import { DEFAULT_COORDINATOR_POLICY } from '../src/coordinator/state.ts'
 import { countVolunteers } from '../src/coordinator/volunteers.ts'
 import { CoordinatorDriver, type Lease } from './support/coordinator-driver.ts'
 
@@ -57,7 +57,7 @@ describe('a node whose consent allows too little storage for a task', () => {
     }
     expect(refused).toBeGreaterThan(2)
     expect(refused).toBeLessThan(12)
-    driver.now += DEFAULT_POLICY.backoffCap
+    driver.now += DEFAULT_COORDINATOR_POLICY.backoffCap
     driver.commit(driver.assign()[0] as Lease, 'x')
     expect(standing(driver)).toMatchObject({ ready: 1, cramped: 0 })
   })

@@ -1,6 +1,11 @@
 import { type Fuel, silentLogger, systemClock, systemTimers } from '@askee/core'
 import { overrideMethods } from '@askee/core/testing'
-import { createNativeExecutor, type Execution, type Executor, locateNativeBinaries } from '@askee/sandbox'
+import {
+  createNativeExecutor,
+  type Executor,
+  locateNativeBinaries,
+  type RunningTaskHandle,
+} from '@askee/sandbox'
 import fc from 'fast-check'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { taskCpuPercent } from '../src/worker/task-cpu-percent.ts'
@@ -73,7 +78,7 @@ describe.skipIf('missing' in binaries)('CPU limits in the native sandbox', () =>
     const components = { clock: systemClock, timers: systemTimers, logger: silentLogger }
     const native = createNativeExecutor(components, { binaries, spares: 0 })
     await native.start()
-    const running = Promise.withResolvers<Execution>()
+    const running = Promise.withResolvers<RunningTaskHandle>()
     const executor: Executor = overrideMethods(native, {
       execute: async (request) => {
         const execution = await native.execute(request)

@@ -4,8 +4,8 @@ import { overrideMethods } from '@askee/core/testing'
 import { createIdentity, type Identity } from '@askee/keys'
 import type { ExecutionRequest, TaskResult } from '@askee/sandbox'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { assignAnswerSchema, dropLeasesSchema } from '../src/protocol/messages.ts'
-import { PROTOCOL_LIMITS, PROTOCOLS } from '../src/protocol/names.ts'
+import { assignmentResponseSchema, leasesToDropSchema } from '../src/protocol/messages.ts'
+import { COMPUTE_PROTOCOL_IDS, PROTOCOL_LIMITS } from '../src/protocol/names.ts'
 import { CAMPAIGN_TOPIC } from '../src/protocol/topic.ts'
 import {
   Cluster,
@@ -16,32 +16,13 @@ import {
 } from './support/cluster.ts'
 import { EMPTY_MODULE, honestTask } from './support/function-executor.ts'
 import { signTestManifest } from './support/manifest.ts'
+import { expiringAfterChecks, getRefusalCode as refusal } from './support/refusals.ts'
 
 let cluster: Cluster
 beforeEach(() => {
   cluster = new Cluster()
 })
 afterEach(() => cluster.stop())
-
-/** Wraps a consent gate so that it passes only the first `opened` checks and denies all later ones. */
-function closingAfter(opened: number): (gate: ConsentGate) => ConsentGate {
-  return (gate) =>
-    overrideMethods(gate, {
-      check: (id, question) => {
-        if (opened-- <= 0) throw new AskeeError('consent/expired', 'it has just ended')
-        return gate.check(id, question)
-      },
-    })
-}
-
-async function refusal(promise: Promise<unknown>): Promise<unknown> {
-  const error = await promise.then(
-    () => undefined,
-    (thrown: unknown) => thrown,
-  )
-  if (!(error instanceof AskeeError)) return error
-  return error.code === 'mesh/refused' ? (error.details as { code: string }).code : error.code
-}
 
 async function startUnknownPeer(): Promise<{ identity: Identity; mesh: Mesh }> {
   const identity = createIdentity(cluster.random)
@@ -115,8 +96,12 @@ describe('consent enforcement', () => {
     await requester.wait(await requester.submit(createCampaignSpec(2, { purpose: 'Tests', deadline: 400 })))
     expect(events).not.toContain('offer')
     const manifest = manifestOf(cluster.requesterIdentity, Date.now(), 'tests and more')
-    const answer = await requester.mesh.request(id, PROTOCOLS.assign, assignment(manifest, consent))
-    const { refused } = decode(answer, assignAnswerSchema, PROTOCOL_LIMITS.assign.maxResponseBytes)
+    const answer = await requester.mesh.request(
+      id,
+      COMPUTE_PROTOCOL_IDS.assign,
+      assignment(manifest, consent),
+    )
+    const { refused } = decode(answer, assignmentResponseSchema, PROTOCOL_LIMITS.assign.maxResponseBytes)
     expect(refused).toMatchObject([{ code: 'consent/purpose' }])
     expect(worker.status().leases).toEqual([])
   })
@@ -133,7 +118,7 @@ describe('consent enforcement', () => {
   it('CON-1 refuses the assignment when the consent ended after the offer', async () => {
     const requester = await cluster.requester()
     await cluster.volunteers(3)
-    const revoked = await cluster.volunteer(honestTask, { gate: closingAfter(0) })
+    const revoked = await cluster.volunteer(honestTask, { gate: expiringAfterChecks(0) })
     const lost: string[] = []
     requester.onEvent((event) => {
       if (event.type === 'lease-lost' && event.node === revoked.id) lost.push(event.reason)
@@ -154,7 +139,7 @@ describe('consent enforcement', () => {
         ran++
         return honestTask(request)
       },
-      { gate: closingAfter(1) },
+      { gate: expiringAfterChecks(1) },
     )
     const lost = lossesOf(requester, revoked)
     const report = await requester.wait(await requester.submit(createCampaignSpec(10)))
@@ -169,7 +154,7 @@ describe('consent enforcement', () => {
     await cluster.volunteers(3)
     let fetched = 0
     const revoked = await cluster.volunteer(honestTask, {
-      gate: closingAfter(1),
+      gate: expiringAfterChecks(1),
       wrapMesh: (mesh) =>
         overrideMethods(mesh, {
           getBlock: (digest, options) => {
@@ -188,7 +173,7 @@ describe('consent enforcement', () => {
     const requester = await cluster.requester()
     const fetched: string[] = []
     const revoked = await cluster.volunteer(honestTask, {
-      gate: closingAfter(2),
+      gate: expiringAfterChecks(2),
       wrapMesh: (mesh) =>
         overrideMethods(mesh, {
           getBlock: (digest, options) => {
@@ -307,7 +292,7 @@ describe('consent enforcement', () => {
     const offer = (token: string): Promise<unknown> =>
       mesh.request(
         cluster.requesterIdentity.id,
-        PROTOCOLS.offer,
+        COMPUTE_PROTOCOL_IDS.offer,
         encode({ v: 1, campaign: id, token, capabilities }),
       )
     expect(await refusal(offer('a.b.c'))).toMatch(/^consent\//)
@@ -322,8 +307,8 @@ describe('protocol message validation', () => {
     const { mesh, identity } = await startUnknownPeer()
     const ask = async (from: Mesh, manifest: Uint8Array): Promise<unknown> => {
       const body = assignment(manifest, volunteer.consent)
-      const answer = await from.request(volunteer.id, PROTOCOLS.assign, body)
-      const { accepted, refused } = decode(answer, assignAnswerSchema, 10_000)
+      const answer = await from.request(volunteer.id, COMPUTE_PROTOCOL_IDS.assign, body)
+      const { accepted, refused } = decode(answer, assignmentResponseSchema, 10_000)
       return accepted.length > 0 ? 'accepted' : refused[0]?.code
     }
     expect(await ask(mesh, manifestOf(cluster.requesterIdentity))).toBe('compute/not-requester')
@@ -336,7 +321,11 @@ describe('protocol message validation', () => {
     const requester = await cluster.node(cluster.requesterIdentity)
     const answerTo = async (manifest: Uint8Array, lease: string): Promise<unknown> => {
       const body = assignment(manifest, volunteer.consent, lease)
-      return decode(await requester.request(volunteer.id, PROTOCOLS.assign, body), assignAnswerSchema, 10_000)
+      return decode(
+        await requester.request(volunteer.id, COMPUTE_PROTOCOL_IDS.assign, body),
+        assignmentResponseSchema,
+        10_000,
+      )
     }
     const rules = cluster.topics.get(CAMPAIGN_TOPIC)!
     const from = cluster.requesterIdentity.id
@@ -358,7 +347,9 @@ describe('protocol message validation', () => {
     const capabilities = { engine: 'v8', tier: 'process', slots: 1, queue: 4, memoryBytes: 1e9 }
     const offer = encode({ v: 1, campaign: id, token: volunteer.token, capabilities })
     const to = cluster.requesterIdentity.id
-    expect(await refusal(volunteer.mesh.request(to, PROTOCOLS.offer, offer))).toBe('compute/future')
+    expect(await refusal(volunteer.mesh.request(to, COMPUTE_PROTOCOL_IDS.offer, offer))).toBe(
+      'compute/future',
+    )
   })
 
   it('CMP-3 reveals a committed result only to its requester', async () => {
@@ -371,7 +362,7 @@ describe('protocol message validation', () => {
     const lease = volunteer.worker.status().leases[0]!.lease
     const { mesh } = await startUnknownPeer()
     const question = encode({ v: 1, campaign: id, leases: [lease] })
-    const asked = refusal(mesh.request(volunteer.id, PROTOCOLS.reveal, question))
+    const asked = refusal(mesh.request(volunteer.id, COMPUTE_PROTOCOL_IDS.reveal, question))
     expect(await asked).toBe('compute/no-lease')
   })
 
@@ -384,7 +375,7 @@ describe('protocol message validation', () => {
     const leases = [{ lease, task: 0, input, bytes: Uint8Array.of(2), expiresIn: 1000 }]
     await requester.request(
       volunteer.id,
-      PROTOCOLS.assign,
+      COMPUTE_PROTOCOL_IDS.assign,
       encode({ v: 1, manifest, consent: volunteer.consent, leases }),
     )
     await expect.poll(() => volunteer.worker.status().failed).toBe(1)
@@ -408,7 +399,7 @@ describe('handling of invalid messages', () => {
       encode({ v: 1, campaign: id, leases: ['x'], failed: [], document: new Uint8Array(9) }),
       cluster.random.bytes(200),
     ]
-    for (const [name, protocol] of Object.entries(PROTOCOLS)) {
+    for (const [name, protocol] of Object.entries(COMPUTE_PROTOCOL_IDS)) {
       const forRequester = [
         'offer',
         'featuredOffer',
@@ -442,7 +433,7 @@ describe('handling of invalid messages', () => {
     await cluster.requester()
     const { mesh } = await startUnknownPeer()
     const flood = Array.from({ length: PROTOCOL_LIMITS.offer.burst + 50 }, () =>
-      refusal(mesh.request(cluster.requesterIdentity.id, PROTOCOLS.offer, encode({}))),
+      refusal(mesh.request(cluster.requesterIdentity.id, COMPUTE_PROTOCOL_IDS.offer, encode({}))),
     )
     expect(await Promise.all(flood)).toContain('mesh/rate-limited')
   })
@@ -454,14 +445,22 @@ describe('handling of invalid messages', () => {
     const to = cluster.requesterIdentity.id as NodeId
     const lease = toHex(cluster.random.bytes(16))
     const commit = encode({ v: 1, campaign: id, document: null, failed: [{ lease, code: 'fault/engine' }] })
-    expect(await refusal(mesh.request(to, PROTOCOLS.commit, commit))).toBe('compute/not-registered')
+    expect(await refusal(mesh.request(to, COMPUTE_PROTOCOL_IDS.commit, commit))).toBe(
+      'compute/not-registered',
+    )
     const beat = encode({ v: 1, campaigns: [{ campaign: id, leases: [lease] }] })
-    expect(await refusal(mesh.request(to, PROTOCOLS.heartbeat, beat))).toBe('compute/not-registered')
+    expect(await refusal(mesh.request(to, COMPUTE_PROTOCOL_IDS.heartbeat, beat))).toBe(
+      'compute/not-registered',
+    )
     const node = await cluster.volunteer()
     await expect
-      .poll(() => refusal(node.mesh.request(to, PROTOCOLS.commit, commit)))
+      .poll(() => refusal(node.mesh.request(to, COMPUTE_PROTOCOL_IDS.commit, commit)))
       .not.toBe('compute/not-registered')
-    const answer = decode(await node.mesh.request(to, PROTOCOLS.heartbeat, beat), dropLeasesSchema, 1000)
+    const answer = decode(
+      await node.mesh.request(to, COMPUTE_PROTOCOL_IDS.heartbeat, beat),
+      leasesToDropSchema,
+      1000,
+    )
     expect(answer.drop).toEqual([lease])
   })
 
@@ -469,7 +468,9 @@ describe('handling of invalid messages', () => {
     const volunteer = await cluster.volunteer()
     const { mesh } = await startUnknownPeer()
     const body = cluster.random.bytes(17 * 1024)
-    expect(await refusal(mesh.request(volunteer.id, PROTOCOLS.assign, body))).toBe('compute/not-offered')
+    expect(await refusal(mesh.request(volunteer.id, COMPUTE_PROTOCOL_IDS.assign, body))).toBe(
+      'compute/not-offered',
+    )
   })
 
   it("CMP-4 drops a worker's leases when the requester no longer knows the worker", async () => {
@@ -483,10 +484,10 @@ describe('handling of invalid messages', () => {
       burst: 99,
       concurrency: 9,
     }
-    mesh.handle(PROTOCOLS.heartbeat, forgetful, async () => {
+    mesh.handle(COMPUTE_PROTOCOL_IDS.heartbeat, forgetful, async () => {
       throw new AskeeError('compute/not-registered', 'who are you?')
     })
-    await mesh.request(volunteer.id, PROTOCOLS.assign, body)
+    await mesh.request(volunteer.id, COMPUTE_PROTOCOL_IDS.assign, body)
     expect(volunteer.worker.status().leases).toHaveLength(1)
     await expect.poll(() => volunteer.worker.status().leases).toEqual([])
   })

@@ -3,8 +3,8 @@ import { overrideMethods } from '@askee/core/testing'
 import { type Identity, signDocument, verifyDocument } from '@askee/keys'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { z } from 'zod'
-import { revealAnswerSchema } from '../src/protocol/messages.ts'
-import { PROTOCOLS } from '../src/protocol/names.ts'
+import { revealResponseSchema } from '../src/protocol/messages.ts'
+import { COMPUTE_PROTOCOL_IDS } from '../src/protocol/names.ts'
 import { Cluster, createCampaignSpec } from './support/cluster.ts'
 import { honestTask } from './support/function-executor.ts'
 
@@ -24,8 +24,8 @@ function citing(consent: string, identity: () => Identity): (mesh: Mesh) => Mesh
       handle: (protocol, limits, handler) =>
         mesh.handle(protocol, limits, async (request) => {
           const body = await handler(request)
-          if (protocol !== PROTOCOLS.reveal) return body
-          const answer = decode(body, revealAnswerSchema, 1e6)
+          if (protocol !== COMPUTE_PROTOCOL_IDS.reveal) return body
+          const answer = decode(body, revealResponseSchema, 1e6)
           if (answer.document === null) return body
           const { value } = verifyDocument(answer.document, DOMAIN, anything, { maxBytes: 1e6 })
           return encode({ ...answer, document: signDocument(identity(), DOMAIN, { ...value, consent }) })

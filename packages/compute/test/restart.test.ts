@@ -5,8 +5,8 @@ import { decode, digestOf, encode, type Fuel, type Mesh, systemClock } from '@as
 import { overrideMethods } from '@askee/core/testing'
 import { createBlockStore, openDatabase } from '@askee/store'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { dropLeasesSchema } from '../src/protocol/messages.ts'
-import { PROTOCOLS } from '../src/protocol/names.ts'
+import { leasesToDropSchema } from '../src/protocol/messages.ts'
+import { COMPUTE_PROTOCOL_IDS } from '../src/protocol/names.ts'
 import type { RequesterInit } from '../src/requester/init.ts'
 import { JOURNAL_MIGRATIONS } from '../src/requester/migrations.ts'
 import { Cluster, createCampaignSpec, FAST_REQUESTER_OPTIONS, type Volunteer } from './support/cluster.ts'
@@ -84,7 +84,9 @@ describe('a restarted requester', () => {
     const deaf = (mesh: Mesh): Mesh =>
       overrideMethods(mesh, {
         request: (to, protocol, body, options) =>
-          protocol === PROTOCOLS.assign ? new Promise(() => {}) : mesh.request(to, protocol, body, options),
+          protocol === COMPUTE_PROTOCOL_IDS.assign
+            ? new Promise(() => {})
+            : mesh.request(to, protocol, body, options),
       })
     let requester = await cluster.requester(journal, {}, deaf)
     let assigned = 0
@@ -203,8 +205,8 @@ describe('a finished campaign', () => {
     const lease = 'ab'.repeat(16)
     const body = encode({ v: 1, campaign: id, document: null, failed: [{ lease, code: 'fault/engine' }] })
     const to = cluster.requesterIdentity.id
-    const answer = await (volunteer as Volunteer).mesh.request(to, PROTOCOLS.commit, body)
-    expect(decode(answer, dropLeasesSchema, 1000).drop).toEqual([lease])
+    const answer = await (volunteer as Volunteer).mesh.request(to, COMPUTE_PROTOCOL_IDS.commit, body)
+    expect(decode(answer, leasesToDropSchema, 1000).drop).toEqual([lease])
     await new Promise((resolve) => setTimeout(resolve, 50))
     expect(query('SELECT value FROM records')).toEqual(records)
     database.close()

@@ -3,7 +3,7 @@ import { createMemoryBlockStore, overrideMethods } from '@askee/core/testing'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { CampaignSpec } from '../src/api.ts'
 import { verifyReceipts } from '../src/protocol/documents.ts'
-import { PROTOCOLS } from '../src/protocol/names.ts'
+import { COMPUTE_PROTOCOL_IDS } from '../src/protocol/names.ts'
 import { Semaphore } from '../src/semaphore.ts'
 import { buildRevealResponse } from '../src/worker/reveal.ts'
 import { Cluster, FAST_REQUESTER_OPTIONS, TEST_PERMISSIONS } from './support/cluster.ts'
@@ -109,7 +109,7 @@ describe('large outputs', () => {
           return mesh.getBlock(digest, options)
         },
         request: async (to, protocol, body, options) => {
-          if (protocol === PROTOCOLS.reveal) limited('reveal')
+          if (protocol === COMPUTE_PROTOCOL_IDS.reveal) limited('reveal')
           return mesh.request(to, protocol, body, options)
         },
       }),

@@ -1,7 +1,7 @@
 import { encode } from '@askee/core'
 import { createMemoryBlockStore, overrideMethods } from '@askee/core/testing'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { PROTOCOLS } from '../src/protocol/names.ts'
+import { COMPUTE_PROTOCOL_IDS } from '../src/protocol/names.ts'
 import { Cluster, createCampaignSpec } from './support/cluster.ts'
 import { honestTask } from './support/function-executor.ts'
 import { createLargeOutputCampaign } from './support/large-tasks.ts'
@@ -80,7 +80,7 @@ describe('revoking a consent', () => {
       token: volunteer.token,
       capabilities: { engine: 'v8', tier: 'process', slots: 1, queue: 8, memoryBytes: 1e9 },
     }
-    const answer = volunteer.mesh.request(requester.mesh.self, PROTOCOLS.offer, encode(offer))
+    const answer = volunteer.mesh.request(requester.mesh.self, COMPUTE_PROTOCOL_IDS.offer, encode(offer))
     await expect(answer).rejects.toMatchObject({ code: 'mesh/refused', details: { code: 'consent/revoked' } })
   })
 

@@ -16,9 +16,9 @@ import { createMemoryBlockStore, overrideMethods } from '@askee/core/testing'
 import { createIdentity } from '@askee/keys'
 import { MAX_SHARED_BYTES } from '@askee/sandbox'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { signTicket } from '../src/protocol/image-sources.ts'
+import { signImageAccessTicket } from '../src/protocol/image-sources.ts'
 import { requiredFeatures, verifyManifest } from '../src/protocol/manifest.ts'
-import { PROTOCOLS } from '../src/protocol/names.ts'
+import { COMPUTE_PROTOCOL_IDS } from '../src/protocol/names.ts'
 import { openImage, programDigestOf, readChunkDigests } from '../src/protocol/shared-image.ts'
 import { storeImage } from '../src/requester/shared-image.ts'
 import { buildSignedManifest } from '../src/requester/submit.ts'
@@ -221,21 +221,24 @@ describe('sending shared data', () => {
     const other = createIdentity(cluster.random)
     const mesh = await cluster.node(other)
     const valid = { campaign, node: other.id, expires: Date.now() + 60_000 }
-    const ask = (ticket: Uint8Array) => mesh.request(one.id, PROTOCOLS.chunks, encode({ v: 1, ticket }))
+    const ask = (ticket: Uint8Array) =>
+      mesh.request(one.id, COMPUTE_PROTOCOL_IDS.chunks, encode({ v: 1, ticket }))
     const digest = one.downloads[0]?.digest as Digest
     for (const ticket of [
-      signTicket(other, valid),
-      signTicket(cluster.requesterIdentity, { ...valid, node: one.id }),
-      signTicket(cluster.requesterIdentity, { ...valid, expires: 1 }),
+      signImageAccessTicket(other, valid),
+      signImageAccessTicket(cluster.requesterIdentity, { ...valid, node: one.id }),
+      signImageAccessTicket(cluster.requesterIdentity, { ...valid, expires: 1 }),
     ]) {
       await expect(ask(ticket)).rejects.toMatchObject({ details: { code: 'compute/not-offered' } })
     }
     const question = encode({ v: 1, campaign, missing: 1 })
-    await expect(mesh.request(requester.mesh.self, PROTOCOLS.sources, question)).rejects.toMatchObject({
+    await expect(
+      mesh.request(requester.mesh.self, COMPUTE_PROTOCOL_IDS.sources, question),
+    ).rejects.toMatchObject({
       details: { code: 'compute/not-registered' },
     })
     expect(one.worker.mayFetch(other.id, digest)).toBe(false)
-    await ask(signTicket(cluster.requesterIdentity, valid))
+    await ask(signImageAccessTicket(cluster.requesterIdentity, valid))
     expect(one.worker.mayFetch(other.id, digest)).toBe(true)
   })
 })

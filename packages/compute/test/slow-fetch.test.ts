@@ -13,7 +13,7 @@ import { overrideMethods } from '@askee/core/testing'
 import { createIdentity, type Identity } from '@askee/keys'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { signSettlement } from '../src/protocol/documents.ts'
-import { PROTOCOLS } from '../src/protocol/names.ts'
+import { COMPUTE_PROTOCOL_IDS } from '../src/protocol/names.ts'
 import { Semaphore } from '../src/semaphore.ts'
 import { Cluster, TEST_PERMISSIONS, type Volunteer } from './support/cluster.ts'
 import { EMPTY_MODULE, honestTask } from './support/function-executor.ts'
@@ -85,7 +85,7 @@ async function assign(
     bytes: input === undefined ? INPUT : null,
     expiresIn: 60_000,
   }))
-  await mesh.request(id, PROTOCOLS.assign, encode({ v: 1, manifest, consent, leases: wanted }))
+  await mesh.request(id, COMPUTE_PROTOCOL_IDS.assign, encode({ v: 1, manifest, consent, leases: wanted }))
   return { campaign, leases: wanted.map(({ lease }) => lease as LeaseId) }
 }
 
@@ -102,7 +102,7 @@ async function cancel(
     receipt: null,
   }))
   const document = signSettlement(identity, { v: 1, campaign, settlements })
-  await mesh.request(id, PROTOCOLS.settle, encode({ v: 1, document }))
+  await mesh.request(id, COMPUTE_PROTOCOL_IDS.settle, encode({ v: 1, document }))
 }
 
 const states = ({ worker }: Volunteer, of: string): string[] =>

@@ -1,7 +1,7 @@
 import { AskeeError, type Digest, digestOf, silentLogger } from '@askee/core'
 import { describe, expect, it } from 'vitest'
 import { openLedger } from '../src/worker/ledger.ts'
-import { StoredModules } from '../src/worker/stored-modules.ts'
+import { InstrumentedModuleStore } from '../src/worker/stored-modules.ts'
 
 const bytes = new Uint8Array(9 * 2 ** 20).fill(1).fill(2, 5 * 2 ** 20)
 const module = { bytes, digest: digestOf(bytes), memoryBytes: 65_536, entry: 'run' } as const
@@ -21,7 +21,8 @@ function machine(capacity: number) {
     kept: async (_permit: unknown, digest: Digest) => disk.get(digest),
   }
   const ledger = openLedger(':memory:')
-  const start = () => new StoredModules({ gated: gated as never, logger: silentLogger, ledger: () => ledger })
+  const start = () =>
+    new InstrumentedModuleStore({ gated: gated as never, logger: silentLogger, ledger: () => ledger })
   return { disk, pins, start }
 }
 

@@ -2,14 +2,14 @@ import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { type Digest, digestOf, type Fuel, silentLogger, systemClock, systemTimers } from '@askee/core'
 import { overrideMethods, seededRandom, VirtualTime } from '@askee/core/testing'
-import type { Execution, ExecutionOutcome, Executor } from '@askee/sandbox'
+import type { ExecutionOutcome, Executor, RunningTaskHandle } from '@askee/sandbox'
 import { ModuleBuilder } from '@askee/wasm/testing'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { readMemoryGuardLimit } from '../src/protocol/memory-guard.ts'
 import { CheckpointStore } from '../src/worker/checkpoint-store.ts'
 import { CpuThrottle } from '../src/worker/cpu-throttle.ts'
 import { CpuTimeTracker } from '../src/worker/cpu-time-tracker.ts'
-import { SavedTasks } from '../src/worker/saved-tasks.ts'
+import { SavedTaskStore } from '../src/worker/saved-tasks.ts'
 import { superviseExecution, TaskRun } from '../src/worker/task-run.ts'
 import { Cluster, createCampaignSpec, TEST_PERMISSIONS } from './support/cluster.ts'
 import { STEP_CPU_TIME_MS, STEP_FUEL, SteppingExecutor } from './support/stepping-executor.ts'
@@ -46,7 +46,7 @@ describe('checkpoints that share chunks', () => {
         check: () => {},
       }
       const parts = { gated: gated as never, clock: systemClock, timers: systemTimers, logger: silentLogger }
-      const saved = new SavedTasks({ ...parts, store: new CheckpointStore(parts), ledger: () => null })
+      const saved = new SavedTaskStore({ ...parts, store: new CheckpointStore(parts), ledger: () => null })
       const permit = { consent: 'c' } as never
       const lease = (task: number) => ({ id: `l${task}`, campaign: 'x', task, consent: 'c' }) as never
       const snapshot = { checkpoint: seededRandom(1).bytes(64), fuel: 1n as Fuel, spent: 1, inherited: null }
@@ -222,7 +222,7 @@ describe('a worker near its disk limit', () => {
     const stepping = new SteppingExecutor(15)
     const output = new Uint8Array(RESOURCES.outputBytes)
     const executor = overrideMethods<Executor>(stepping, {
-      async execute(request): Promise<Execution> {
+      async execute(request): Promise<RunningTaskHandle> {
         const execution = await stepping.execute(request)
         const outcome = execution.outcome.then((ended) =>
           ended.kind === 'completed' ? { ...ended, result: { ...ended.result, output } } : ended,

@@ -1,8 +1,8 @@
 import { getAuthorRateLimit, systemClock } from '@askee/core'
 import { expect, it } from 'vitest'
-import { CAMPAIGN_TOPIC, campaignTopicRules } from '../src/protocol/topic.ts'
+import { CAMPAIGN_TOPIC, createCampaignTopicRules } from '../src/protocol/topic.ts'
 
 it("NET-3 NET-5 the campaign topic rate-limits each requester's announcements before verifying them", () => {
-  const rules = campaignTopicRules(systemClock).get(CAMPAIGN_TOPIC)!
+  const rules = createCampaignTopicRules(systemClock).get(CAMPAIGN_TOPIC)!
   expect(getAuthorRateLimit(rules)).toEqual({ perSecond: 2, burst: 20 })
 })

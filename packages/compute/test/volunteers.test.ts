@@ -1,6 +1,6 @@
 import type { NodeId } from '@askee/core'
 import { describe, expect, it } from 'vitest'
-import { countVolunteers, formatVolunteers } from '../src/coordinator/volunteers.ts'
+import { countVolunteers, describeVolunteerCounts } from '../src/coordinator/volunteers.ts'
 import { CoordinatorDriver } from './support/coordinator-driver.ts'
 
 const HOUR = 3_600_000
@@ -88,7 +88,7 @@ describe('the explanation of why a campaign expired', () => {
       disreputable: 0,
       unattested: 0,
     })
-    expect(formatVolunteers(volunteers)).toBe(
+    expect(describeVolunteerCounts(volunteers)).toBe(
       '2 volunteers are here (v8 1, wasmtime 1), 1 is gone, 1 is proven wrong',
     )
   })

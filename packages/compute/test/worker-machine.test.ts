@@ -2,7 +2,7 @@ import { type CampaignId, digestOf, type Fuel, type LeaseId, type NodeId, utf8 }
 import { beforeEach, describe, expect, it } from 'vitest'
 import type { WorkerEffect, WorkerEvent } from '../src/worker/events.ts'
 import { buildHeartbeat } from '../src/worker/heartbeat.ts'
-import { step } from '../src/worker/machine.ts'
+import { transitionWorker } from '../src/worker/machine.ts'
 import { initialWorkerState, type WorkerConfig, type WorkerState } from '../src/worker/state.ts'
 
 const BOSS = 'boss' as NodeId
@@ -26,7 +26,7 @@ beforeEach(() => {
 })
 
 function feed(event: WorkerEvent): readonly WorkerEffect[] {
-  return step(state, event).effects
+  return transitionWorker(state, event).effects
 }
 
 function assign(

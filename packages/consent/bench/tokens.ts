@@ -9,10 +9,10 @@ import { systemClock, systemRandom } from '@askee/core'
 import { createIdentity } from '@askee/keys'
 import { openDatabase } from '@askee/store'
 import {
-  attenuateConsent,
   CONSENT_MIGRATIONS,
   createRevocationStore,
   createTokenVerifier,
+  deriveNarrowerToken,
   grantConsent,
 } from '../src/index.ts'
 
@@ -61,7 +61,7 @@ export async function benchTokenVerification(tokens = 500): Promise<TokenVerific
   })
   let attenuated = token
   for (let i = 1; i <= ATTENUATIONS; i++) {
-    attenuated = attenuateConsent(node, attenuated, { id: id(i), now, choices: {}, status: STATUS }).token
+    attenuated = deriveNarrowerToken(node, attenuated, { id: id(i), now, choices: {}, status: STATUS }).token
   }
   const database = openDatabase(':memory:', CONSENT_MIGRATIONS)
   const revocations = createRevocationStore({ database, clock: systemClock })

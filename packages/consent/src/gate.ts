@@ -66,16 +66,16 @@ export interface ConsentLimits {
 }
 
 /** Tokens that no longer allow any work. */
-export interface EndedConsents {
+export interface EndedTokensNotice {
   readonly tokens: readonly string[]
   /** Why the tokens ended: `consent/revoked`, `consent/suspended` or `consent/expired`. */
   readonly code: string
 }
 
 /** Synchronous notification that a consent has ended, so that listeners can stop its work and erase its data (CON-5). */
-export interface ConsentEndEvents {
+export interface ConsentEndNotifier {
   /** Subscribes to ended consents. Returns a function that unsubscribes. */
-  onEnded(listener: (ended: EndedConsents) => void): () => void
+  onEnded(listener: (ended: EndedTokensNotice) => void): () => void
 }
 
 export interface ConsentUseRecorder {
@@ -100,6 +100,6 @@ export interface RevokedToken {
 }
 
 /** Notifies listeners when a previously verified token is revoked. */
-export interface RevocationEvents {
+export interface RevocationNotifier {
   onRevoked(listener: (revoked: { readonly tokens: readonly RevokedToken[] }) => void): () => void
 }

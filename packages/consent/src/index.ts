@@ -19,29 +19,33 @@ export { CONSENT_MIGRATIONS } from './life/migrations.ts'
 export type {
   ConsentEntry,
   ConsentRegistry,
+  ConsentRegistryComponents,
   ConsentRegistryInit,
   ConsentReview,
   OwnRevocation,
-  RegistryComponents,
 } from './life/registry.ts'
 export type { ConsentAction, ConsentEffect, ConsentPhase, ConsentState } from './life/state.ts'
-export { resolveAcceptedTextDigest, textDigest } from './life/text.ts'
+export { digestOfConsentText, resolveAcceptedTextDigest } from './life/text.ts'
 export { createConsentRegistry } from './life/volunteer-registry.ts'
 export {
   createRevocationExchange,
-  type ExchangeComponents,
-  type ExchangeInit,
   type RevocationExchange,
+  type RevocationExchangeComponents,
+  type RevocationExchangeInit,
 } from './revocation/exchange.ts'
 export {
   createRevocationLookup,
-  type LookupComponents,
   type RevocationLookup,
+  type RevocationLookupComponents,
   type RevocationSource,
 } from './revocation/lookup.ts'
 export { createRevocationStore, type RevocationStore } from './revocation/store.ts'
 export { CONSENT_PROTOCOLS, createConsentTopicRules, REVOCATION_TOPIC } from './revocation/topic.ts'
-export { createTokenVerifier, type StatusSource, type VerifierComponents } from './revocation/verifier.ts'
+export {
+  createTokenVerifier,
+  type StatusListSource,
+  type TokenVerifierComponents,
+} from './revocation/verifier.ts'
 export {
   type ConsentPermissions,
   type ConsentTerms,
@@ -51,8 +55,8 @@ export {
   type TaskKind,
 } from './terms.ts'
 export type { ConsentClaims } from './token/claims.ts'
-export { attenuateConsent, type ConsentGrant, grantConsent, type SignedConsent } from './token/grant.ts'
-export { checkScope } from './token/scope.ts'
+export { type ConsentGrant, deriveNarrowerToken, grantConsent, type SignedConsent } from './token/grant.ts'
+export { assertConsentCoversWork } from './token/scope.ts'
 export {
   type ExpectedTokenParties,
   inspectToken,

@@ -1,12 +1,12 @@
 import { consentError } from './errors.ts'
 import {
   buildPermissions,
+  CONSENT_LIMIT_DEFINITIONS,
+  type ConsentLimitValues,
   type ConsentTerms,
   type DataCategory,
   flattenLimits,
   LIMIT_NAMES,
-  LIMITS,
-  type Limits,
   MONITORING_FLAG_NAMES,
   MONITORING_FLAGS,
   mapLimits,
@@ -14,7 +14,7 @@ import {
 } from './terms.ts'
 
 /** The terms that a user narrows or declines. Omitted fields stay unchanged. */
-export interface ConsentChoices extends Partial<Limits> {
+export interface ConsentChoices extends Partial<ConsentLimitValues> {
   readonly kinds?: readonly TaskKind[]
   readonly resourceMonitoring?: boolean
   readonly purposes?: readonly string[]
@@ -46,7 +46,7 @@ export function intersectTerms(asked: ConsentTerms, chosen: ConsentChoices): Con
   }
   const narrower = mapLimits((name) => {
     const [own, choice] = [limits[name], chosen[name] ?? limits[name]]
-    return LIMITS[name].bound === 'most' ? Math.min(own, choice) : Math.max(own, choice)
+    return CONSENT_LIMIT_DEFINITIONS[name].bound === 'most' ? Math.min(own, choice) : Math.max(own, choice)
   })
   return {
     permissions: buildPermissions(narrower, kinds, {
@@ -114,7 +114,7 @@ export function diffTerms(before: ConsentTerms, after: ConsentTerms): readonly T
   const [old, now] = [before.permissions, after.permissions]
   const [limits, newLimits] = [flattenLimits(old), flattenLimits(now)]
   for (const name of LIMIT_NAMES) {
-    const { claim, bound } = LIMITS[name]
+    const { claim, bound } = CONSENT_LIMIT_DEFINITIONS[name]
     const [from, to] = [limits[name], newLimits[name]]
     if (from !== to) add(claim, from, to, to > from === (bound === 'most') ? 'wider' : 'narrower')
   }

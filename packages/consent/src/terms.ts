@@ -19,7 +19,7 @@ export const DATA_CATEGORIES = ['task', 'machine', 'personal'] as const
 export type DataCategory = (typeof DATA_CATEGORIES)[number]
 
 /** Longest lifetime of one grant. */
-export const MAX_LIFETIME_MS = 366 * 24 * 3600_000
+export const MAX_CONSENT_LIFETIME_MS = 366 * 24 * 3600_000
 /** Maximum renewals of one grant. It is bounded because a revocation certificate lists every token of the chain. */
 export const MAX_RENEWALS = 31
 export const MAX_PURPOSES = 4
@@ -41,7 +41,7 @@ interface Limit {
 }
 
 /** The numeric limits of a consent, in the order in which signed documents list them. */
-export const LIMITS = {
+export const CONSENT_LIMIT_DEFINITIONS = {
   /** The CPU limit of each task, in percent of one CPU. */
   cpuPercentMax: {
     part: 'resources',
@@ -106,17 +106,17 @@ export const LIMITS = {
   },
 } as const satisfies Record<string, Limit>
 
-export type LimitName = keyof typeof LIMITS
+export type LimitName = keyof typeof CONSENT_LIMIT_DEFINITIONS
 /** A value for each numeric limit of a consent. */
-export type Limits = { readonly [Name in LimitName]: number }
-export const LIMIT_NAMES = Object.keys(LIMITS) as readonly LimitName[]
+export type ConsentLimitValues = { readonly [Name in LimitName]: number }
+export const LIMIT_NAMES = Object.keys(CONSENT_LIMIT_DEFINITIONS) as readonly LimitName[]
 
 /**
  * The limits that a new invitation asks for by default. They are high enough for real programs. They are only upper bounds,
  * so they do not reserve any of the volunteer's resources.
  */
-export const INVITATION_LIMITS: Limits = {
-  ...mapLimits((name) => LIMITS[name].usual),
+export const INVITATION_LIMITS: ConsentLimitValues = {
+  ...mapLimits((name) => CONSENT_LIMIT_DEFINITIONS[name].usual),
   cpuPercentMax: 50,
   ramMbMax: 2048,
   storageGbMax: 10,
@@ -141,7 +141,9 @@ export type MonitoringFlagName = keyof typeof MONITORING_FLAGS
 export const MONITORING_FLAG_NAMES = Object.keys(MONITORING_FLAGS) as readonly MonitoringFlagName[]
 
 type LimitsOf<Part extends Limit['part']> = {
-  readonly [Name in LimitName as (typeof LIMITS)[Name]['part'] extends Part ? Name : never]: number
+  readonly [Name in LimitName as (typeof CONSENT_LIMIT_DEFINITIONS)[Name]['part'] extends Part
+    ? Name
+    : never]: number
 }
 
 /** The resource limits, task kinds and monitoring that a consent allows. */
@@ -177,24 +179,27 @@ export function mapMonitoringFlags<T>(make: (name: MonitoringFlagName) => T): {
 }
 
 /** Flattens permissions into their numeric limits. */
-export function flattenLimits({ resources, tasks }: ConsentPermissions): Limits {
+export function flattenLimits({ resources, tasks }: ConsentPermissions): ConsentLimitValues {
   const { kinds: _, ...others } = tasks
   return { ...resources, ...others }
 }
 
 /** Builds permissions from flat limits. */
 export function buildPermissions(
-  limits: Limits,
+  limits: ConsentLimitValues,
   kinds: readonly TaskKind[],
   monitoring: ConsentPermissions['monitoring'],
 ): ConsentPermissions {
   const of = (part: Limit['part']): object =>
     Object.fromEntries(
-      LIMIT_NAMES.filter((name) => LIMITS[name].part === part).map((name) => [name, limits[name]]),
+      LIMIT_NAMES.filter((name) => CONSENT_LIMIT_DEFINITIONS[name].part === part).map((name) => [
+        name,
+        limits[name],
+      ]),
     )
   return { resources: of('resources'), tasks: { kinds, ...of('tasks') }, monitoring } as ConsentPermissions
 }
 
-export const kindsSchema = z.array(z.enum(TASK_KINDS)).max(TASK_KINDS.length)
+export const taskKindsSchema = z.array(z.enum(TASK_KINDS)).max(TASK_KINDS.length)
 export const dataCategoriesSchema = z.array(z.enum(DATA_CATEGORIES)).max(DATA_CATEGORIES.length)
 export const purposeSchema = z.string().min(1).max(MAX_PURPOSE_LENGTH)

@@ -1,8 +1,8 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
-  attenuateConsent,
   type ConsentTerms,
+  deriveNarrowerToken,
   diffTerms,
   intersectTerms,
   verifyConsent,
@@ -19,7 +19,7 @@ import {
   NOW,
   nodeIdentity,
   randomTokenId,
-  TERMS,
+  SAMPLE_CONSENT_TERMS,
   thrownErrorCode,
   unrelatedIdentity,
   volunteer,
@@ -113,7 +113,7 @@ describe('narrowing a consent', () => {
           let { token } = grantTestConsent(terms)
           for (const choices of narrowings) {
             try {
-              token = attenuateConsent(nodeIdentity, token, {
+              token = deriveNarrowerToken(nodeIdentity, token, {
                 id: randomTokenId(),
                 now: NOW,
                 choices,
@@ -143,7 +143,7 @@ describe('narrowing a consent', () => {
 
   it('CON-4 refuses a correctly signed derived token that widens any term', () => {
     const parent = grantTestConsent()
-    const child = attenuateConsent(nodeIdentity, parent.token, {
+    const child = deriveNarrowerToken(nodeIdentity, parent.token, {
       id: randomTokenId(),
       now: NOW,
       choices: {},
@@ -179,7 +179,7 @@ describe('narrowing a consent', () => {
 
   it('CON-4 refuses a derived token with the wrong signer or too long a chain', () => {
     const parent = grantTestConsent()
-    const child = attenuateConsent(nodeIdentity, parent.token, {
+    const child = deriveNarrowerToken(nodeIdentity, parent.token, {
       id: randomTokenId(),
       now: NOW,
       choices: {},
@@ -189,12 +189,12 @@ describe('narrowing a consent', () => {
       thrownErrorCode(() => verifyConsent(forgeToken({}, unrelatedIdentity, child), expectedParties, NOW)),
     ).toBe('consent/chain')
     const strange = { id: randomTokenId(), now: NOW, choices: {}, status: STATUS }
-    expect(thrownErrorCode(() => attenuateConsent(unrelatedIdentity, parent.token, strange))).toBe(
+    expect(thrownErrorCode(() => deriveNarrowerToken(unrelatedIdentity, parent.token, strange))).toBe(
       'consent/chain',
     )
     let { token } = parent
     for (let depth = 2; depth <= 3; depth++) {
-      token = attenuateConsent(nodeIdentity, token, {
+      token = deriveNarrowerToken(nodeIdentity, token, {
         id: randomTokenId(),
         now: NOW,
         choices: {},
@@ -203,7 +203,7 @@ describe('narrowing a consent', () => {
     }
     expect(verifyConsent(token, expectedParties, NOW).ancestors).toHaveLength(2)
     const tooDeep = { id: randomTokenId(), now: NOW, choices: {}, status: STATUS }
-    expect(thrownErrorCode(() => attenuateConsent(nodeIdentity, token, tooDeep))).toMatch(
+    expect(thrownErrorCode(() => deriveNarrowerToken(nodeIdentity, token, tooDeep))).toMatch(
       /^consent\/(depth|malformed)$/,
     )
   })
@@ -211,18 +211,18 @@ describe('narrowing a consent', () => {
   it('CON-6 refuses a renewal that widens the terms or exceeds the agreed number of renewals', () => {
     const first = grantTestConsent({ maxRenewals: 1 })
     const now = NOW + 60_000
-    const terms = { ...TERMS, maxRenewals: 0 }
+    const terms = { ...SAMPLE_CONSENT_TERMS, maxRenewals: 0 }
     const next = renewConsent(volunteer, first.claims, [first.claims.id], { id: randomTokenId(), now, terms })
     expect(next.claims).toMatchObject({
       renewOf: first.claims.id,
       maxRenewals: 0,
-      expires: now + TERMS.lifetime,
+      expires: now + SAMPLE_CONSENT_TERMS.lifetime,
     })
     const again = { id: randomTokenId(), now, terms }
     expect(thrownErrorCode(() => renewConsent(volunteer, next.claims, [], again))).toBe('consent/renewals')
     const more = { ...again, terms: { ...terms, data: ['personal' as const] } }
     expect(thrownErrorCode(() => renewConsent(volunteer, first.claims, [], more))).toBe('consent/widened')
-    const longer = { ...again, terms: { ...terms, lifetime: TERMS.lifetime + 1000 } }
+    const longer = { ...again, terms: { ...terms, lifetime: SAMPLE_CONSENT_TERMS.lifetime + 1000 } }
     expect(thrownErrorCode(() => renewConsent(volunteer, first.claims, [], longer))).toBe('consent/widened')
   })
 
@@ -239,10 +239,10 @@ describe('narrowing a consent', () => {
         let parent = grantTestConsent(terms)
         if (depth === 2) {
           const draft = { id: randomTokenId(), now: NOW, choices: {}, status: STATUS }
-          parent = attenuateConsent(nodeIdentity, parent.token, draft)
+          parent = deriveNarrowerToken(nodeIdentity, parent.token, draft)
         }
         const draft = { id: randomTokenId(), now: NOW, choices: {}, status: STATUS }
-        const own = attenuateConsent(nodeIdentity, parent.token, draft)
+        const own = deriveNarrowerToken(nodeIdentity, parent.token, draft)
         // Make half of them narrower, or almost every child would be refused.
         const said = narrow ? within(terms, child) : child
         const payload = { ...encodePermissions(said), max_renewals: said.maxRenewals }

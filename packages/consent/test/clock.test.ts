@@ -12,7 +12,7 @@ import {
   inspectToken,
   REVOCATION_TOPIC,
 } from '../src/index.ts'
-import { Rebroadcaster } from '../src/revocation/rebroadcaster.ts'
+import { RevocationRebroadcaster } from '../src/revocation/rebroadcaster.ts'
 import { signStatusList, verifyStatusList } from '../src/revocation/status-list.ts'
 import { grantForTest, testRegistry } from '../src/testing/index.ts'
 import {
@@ -95,7 +95,7 @@ describe('a clock that is set back', () => {
     }
     hearer.subscribe(REVOCATION_TOPIC, () => heard++)
     const parts = { mesh: { ...mesh, publish }, clock, timers: clock, logger: silentLogger }
-    const retelling = new Rebroadcaster(parts, SECOND)
+    const retelling = new RevocationRebroadcaster(parts, SECOND)
     retelling.add(grantTestConsent({ lifetime: 100 * HOUR }).certificate)
     await clock.advance(100)
     clock.set(-HOUR)

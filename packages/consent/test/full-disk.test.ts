@@ -11,7 +11,14 @@ import {
 } from '../src/index.ts'
 import { verifyStatusList } from '../src/revocation/status-list.ts'
 import { grantForTest, testRegistry } from '../src/testing/index.ts'
-import { nodeIdentity, requester, TERMS, thrownErrorCode, unrelatedIdentity, volunteer } from './support.ts'
+import {
+  nodeIdentity,
+  requester,
+  SAMPLE_CONSENT_TERMS,
+  thrownErrorCode,
+  unrelatedIdentity,
+  volunteer,
+} from './support.ts'
 
 function setUp() {
   const clock = new VirtualTime()
@@ -34,8 +41,8 @@ const placeOf = ({ claims }: ConsentEntry): number => claims?.status.index as nu
 describe('consent registry on a full disk', () => {
   it('CON-5 revokes all consents immediately and stores the change once there is space', () => {
     const { registry, database, volunteer: owner, clock } = setUp()
-    const first = grantForTest(registry, requester.id, TERMS)
-    const second = grantForTest(registry, unrelatedIdentity.id, TERMS)
+    const first = grantForTest(registry, requester.id, SAMPLE_CONSENT_TERMS)
+    const second = grantForTest(registry, unrelatedIdentity.id, SAMPLE_CONSENT_TERMS)
     const ended: string[] = []
     const told: string[] = []
     registry.onEnded(({ tokens }) => ended.push(...tokens))
@@ -66,7 +73,7 @@ describe('consent registry on a full disk', () => {
 
   it('CON-5 revokes a consent whose suspension could not be stored yet', () => {
     const { registry, database, volunteer: owner, clock } = setUp()
-    const { id } = grantForTest(registry, requester.id, TERMS)
+    const { id } = grantForTest(registry, requester.id, SAMPLE_CONSENT_TERMS)
     const told: string[] = []
     registry.onRevoked(({ tokens }) => told.push(...tokens))
     database.exec(
@@ -87,7 +94,7 @@ describe('consent registry on a full disk', () => {
 
   it('CON-5 keeps a consent revoked when an earlier, failed write of its suspension is retried', () => {
     const { registry, database, volunteer: owner, clock } = setUp()
-    const { id } = grantForTest(registry, requester.id, TERMS)
+    const { id } = grantForTest(registry, requester.id, SAMPLE_CONSENT_TERMS)
     database.exec(
       "CREATE TRIGGER full BEFORE UPDATE ON lives BEGIN SELECT RAISE(ABORT, 'database or disk is full'); END",
     )
@@ -118,7 +125,7 @@ describe('consent registry on a full disk', () => {
       volunteer,
     }
     const registry = createConsentRegistry({ ...parts, audit }, { subject: nodeIdentity.id })
-    const { id } = grantForTest(registry, requester.id, TERMS)
+    const { id } = grantForTest(registry, requester.id, SAMPLE_CONSENT_TERMS)
     await registry.history.settled()
     expect(taken).toEqual([])
     full = false
@@ -134,7 +141,7 @@ describe('consent registry on a full disk', () => {
 
   it('CON-7 still counts every task run under a consent when a transaction rolls back', () => {
     const { registry, database } = setUp()
-    const { id } = grantForTest(registry, requester.id, TERMS)
+    const { id } = grantForTest(registry, requester.id, SAMPLE_CONSENT_TERMS)
     for (let i = 0; i < 3; i++) registry.used(id, { campaign: 'folding', purpose: 'counting primes' })
     database.exec(
       "CREATE TRIGGER full BEFORE INSERT ON history WHEN new.act = 'revoked' BEGIN SELECT RAISE(ABORT, 'full'); END",

@@ -3,7 +3,7 @@ import { VirtualTime } from '@askee/core/testing'
 import { openDatabase } from '@askee/store'
 import { describe, expect, it } from 'vitest'
 import { CONSENT_MIGRATIONS } from '../src/index.ts'
-import { openHistory } from '../src/life/history.ts'
+import { openConsentHistory } from '../src/life/history.ts'
 
 /** Opens a history whose audit log fails for the chosen events. */
 function opened(refuses: (event: AuditEvent) => unknown) {
@@ -17,7 +17,7 @@ function opened(refuses: (event: AuditEvent) => unknown) {
     },
   }
   const parts = { database, clock: new VirtualTime(), audit, logger: silentLogger }
-  return { history: openHistory(parts), database, taken }
+  return { history: openConsentHistory(parts), database, taken }
 }
 
 describe('the history of consents', () => {

@@ -7,7 +7,7 @@ import {
   INITIAL_CONSENT_STATE,
   transitionConsent,
 } from '../src/life/machine.ts'
-import { arbitraryTerms, TERMS } from './support.ts'
+import { arbitraryTerms, SAMPLE_CONSENT_TERMS } from './support.ts'
 
 const digest = (text: string): string => text.repeat(64).slice(0, 64)
 
@@ -21,7 +21,7 @@ const anyAction: fc.Arbitrary<(now: number) => ConsentAction> = fc.oneof(
   fc.tuple(fc.option(arbitraryTerms), fc.constantFrom('b', 'c')).map(([terms, text]) => (now: number) => ({
     type: 'Review' as const,
     now,
-    shown: { terms: terms ?? TERMS, textDigest: digest(text) },
+    shown: { terms: terms ?? SAMPLE_CONSENT_TERMS, textDigest: digest(text) },
   })),
   fc
     .tuple(fc.constantFrom('b', 'c'), fc.integer({ min: 1, max: 20_000 }), fc.integer())
@@ -187,13 +187,13 @@ describe('the consent state machine', () => {
   })
 
   it('CON-3 refuses a grant unless its exact text was reviewed', () => {
-    const asked = { manifest: digest('a'), terms: TERMS, until: 10_000 }
+    const asked = { manifest: digest('a'), terms: SAMPLE_CONSENT_TERMS, until: 10_000 }
     const invited = transitionConsent(INITIAL_CONSENT_STATE, { type: 'Invite', now: 0, asked }).state
     const grant = { type: 'Grant', now: 1, textDigest: digest('b'), token: 't', expires: 1000 } as const
     expect(transitionConsent(invited, grant).effects).toMatchObject([
       { type: 'reject', code: 'consent/unreviewed' },
     ])
-    const shown = { terms: TERMS, textDigest: digest('c') }
+    const shown = { terms: SAMPLE_CONSENT_TERMS, textDigest: digest('c') }
     const reviewed = transitionConsent(invited, { type: 'Review', now: 1, shown }).state
     expect(transitionConsent(reviewed, grant).effects).toMatchObject([
       { type: 'reject', code: 'consent/text' },

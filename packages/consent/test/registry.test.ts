@@ -20,7 +20,7 @@ import {
   nodeIdentity,
   randomTokenId,
   requester,
-  TERMS,
+  SAMPLE_CONSENT_TERMS,
   thrownErrorCode,
   unrelatedIdentity,
   volunteer,
@@ -51,7 +51,7 @@ function manifestOf(
   by = requester,
   now = new VirtualTime().now(),
 ): string {
-  const terms = { ...TERMS, ...change }
+  const terms = { ...SAMPLE_CONSENT_TERMS, ...change }
   return signConsentManifest(by, {
     id: randomTokenId(),
     now,
@@ -66,7 +66,7 @@ describe('consent registry', () => {
   it('CON-3 turns on audit logging and pausing for the user in every consent, even if the manifest turns them off', () => {
     const { registry } = setUp()
     const wishes = { userActivityYield: false, resourceMonitoring: true, auditLogging: false }
-    const permissions = { ...TERMS.permissions, monitoring: wishes }
+    const permissions = { ...SAMPLE_CONSENT_TERMS.permissions, monitoring: wishes }
     const { id } = registry.invite(manifestOf({ permissions }))
     const review = registry.review(id, {}, 'contained')
     expect(review.text).toContain('While you work: tasks give way to you;')
@@ -84,7 +84,7 @@ describe('consent registry', () => {
 
   it('CON-1 allows exactly the work that was granted', () => {
     const { registry } = setUp()
-    const { id } = grantForTest(registry, requester.id, TERMS)
+    const { id } = grantForTest(registry, requester.id, SAMPLE_CONSENT_TERMS)
     expect(registry.covering(question)?.claims.id).toBe(id)
     const beyond: [Partial<WorkRequest>, string][] = [
       [{ requester: unrelatedIdentity.id }, 'consent/audience'],
@@ -109,7 +109,7 @@ describe('consent registry', () => {
     const { registry } = testRegistry(nodeIdentity.id, { clock: new VirtualTime(), volunteer, random })
     const ids = [0x11, 0x22, 0x33].map((third) => {
       start = [0xab, third === 0x33 ? 0xce : 0xcd, third]
-      return grantForTest(registry, requester.id, TERMS).id
+      return grantForTest(registry, requester.id, SAMPLE_CONSENT_TERMS).id
     })
     expect(registry.show('abce').id).toBe(ids[2])
     expect(thrownErrorCode(() => registry.show('abc'))).toBe('consent/unknown')
@@ -119,15 +119,18 @@ describe('consent registry', () => {
 
   it('CON-1 refuses work from a requester below the minimum reputation', () => {
     const { registry } = setUp()
-    const tasks = { ...TERMS.permissions.tasks, minReputation: 0.5 }
-    grantForTest(registry, requester.id, { ...TERMS, permissions: { ...TERMS.permissions, tasks } })
+    const tasks = { ...SAMPLE_CONSENT_TERMS.permissions.tasks, minReputation: 0.5 }
+    grantForTest(registry, requester.id, {
+      ...SAMPLE_CONSENT_TERMS,
+      permissions: { ...SAMPLE_CONSENT_TERMS.permissions, tasks },
+    })
     expect(registry.covering(question)).toBeUndefined()
     expect(registry.covering({ ...question, memoryBytes: 1, requesterReputation: 0.5 })).toBeDefined()
   })
 
   it('CON-1 stops allowing work the moment the consent ends', async () => {
     const { registry, clock } = setUp()
-    const { id } = grantForTest(registry, requester.id, TERMS)
+    const { id } = grantForTest(registry, requester.id, SAMPLE_CONSENT_TERMS)
     await clock.advance(3_599_000)
     expect(registry.covering(question)).toBeDefined()
     await clock.advance(1_000)
@@ -165,7 +168,10 @@ describe('consent registry', () => {
     expect(review.text).not.toContain('scientific computation')
     expect(thrownErrorCode(() => registry.grant(id, 'ab'.repeat(32)))).toBe('consent/text')
     const { claims, token } = registry.grant(id, review.textDigest)
-    expect(claims?.permissions.resources).toEqual({ ...TERMS.permissions.resources, ramMbMax: 32 })
+    expect(claims?.permissions.resources).toEqual({
+      ...SAMPLE_CONSENT_TERMS.permissions.resources,
+      ramMbMax: 32,
+    })
     expect(claims?.textDigest).toBe(review.textDigest)
     expect(registry.covering(question)).toBeUndefined()
     const asked = { ...question, kind: 'data-processing' as const, memoryBytes: 32 * 1_048_576 }
@@ -231,9 +237,9 @@ describe('consent registry', () => {
     }
     expect(registry.list()).toHaveLength(1)
     expect(registry.invite(manifestOf()).phase).toBe('invited')
-    const proposed = registry.propose(requester.id, TERMS)
+    const proposed = registry.propose(requester.id, SAMPLE_CONSENT_TERMS)
     registry.refuse(proposed.id, 'not now')
-    expect(registry.propose(requester.id, TERMS).id).not.toBe(proposed.id)
+    expect(registry.propose(requester.id, SAMPLE_CONSENT_TERMS).id).not.toBe(proposed.id)
   })
 
   it('CON-3 reopens an invitation that was evicted because too many were open', () => {
@@ -247,9 +253,11 @@ describe('consent registry', () => {
 
   it('CON-6 lets a live consent be compared with a new invitation and renewed up to the agreed number of times', async () => {
     const { registry, clock } = setUp()
-    const { id, claims } = grantForTest(registry, requester.id, TERMS)
-    const resources = { ...TERMS.permissions.resources, ramMbMax: 128 }
-    const { id: other } = registry.invite(manifestOf({ permissions: { ...TERMS.permissions, resources } }))
+    const { id, claims } = grantForTest(registry, requester.id, SAMPLE_CONSENT_TERMS)
+    const resources = { ...SAMPLE_CONSENT_TERMS.permissions.resources, ramMbMax: 128 }
+    const { id: other } = registry.invite(
+      manifestOf({ permissions: { ...SAMPLE_CONSENT_TERMS.permissions, resources } }),
+    )
     expect(registry.review(other, {}, 'contained').differences).toEqual([
       { field: 'ram_mb_max', before: '64', after: '128', effect: 'wider' },
     ])
@@ -269,17 +277,17 @@ describe('consent registry', () => {
 
   it('CON-6 refuses a renewal with wider terms, and does not count it against the allowed renewals', () => {
     const { registry } = setUp()
-    const before = grantForTest(registry, requester.id, TERMS)
+    const before = grantForTest(registry, requester.id, SAMPLE_CONSENT_TERMS)
     const { id } = before
     const more: Parameters<typeof registry.renew>[1][] = [
       { ramMbMax: 65 },
-      { cpuPercentMax: TERMS.permissions.resources.cpuPercentMax + 1 },
+      { cpuPercentMax: SAMPLE_CONSENT_TERMS.permissions.resources.cpuPercentMax + 1 },
       { kinds: ['ml-training'] },
-      { kinds: [...TERMS.permissions.tasks.kinds, 'ml-training'] },
-      { maxDurationHours: TERMS.permissions.tasks.maxDurationHours + 1 },
+      { kinds: [...SAMPLE_CONSENT_TERMS.permissions.tasks.kinds, 'ml-training'] },
+      { maxDurationHours: SAMPLE_CONSENT_TERMS.permissions.tasks.maxDurationHours + 1 },
       { data: ['personal'] },
-      { lifetime: TERMS.lifetime + 1000 },
-      { maxRenewals: TERMS.maxRenewals },
+      { lifetime: SAMPLE_CONSENT_TERMS.lifetime + 1000 },
+      { maxRenewals: SAMPLE_CONSENT_TERMS.maxRenewals },
       { ramMbMax: 65, cpuPercentMax: 1 },
     ]
     for (const wish of more) expect(thrownErrorCode(() => registry.renew(id, wish))).toBe('consent/widened')
@@ -288,12 +296,12 @@ describe('consent registry', () => {
     expect(() => registry.renew(id, { ramMbMax: 4096 })).toThrow(
       /ram_mb_max: expected no more than 64, received 4096/,
     )
-    expect(registry.renew(id, { maxRenewals: TERMS.maxRenewals - 1 }).tokens).toHaveLength(2)
+    expect(registry.renew(id, { maxRenewals: SAMPLE_CONSENT_TERMS.maxRenewals - 1 }).tokens).toHaveLength(2)
   })
 
   it('CON-5 closes the gate and notifies listeners before revoke returns', () => {
     const { registry } = setUp()
-    const { id, tokens } = grantForTest(registry, requester.id, TERMS)
+    const { id, tokens } = grantForTest(registry, requester.id, SAMPLE_CONSENT_TERMS)
     registry.renew(id)
     const heard: string[] = []
     registry.onEnded((ended) =>
@@ -324,7 +332,7 @@ describe('consent registry', () => {
 
   it('CON-5 uses a certificate that is still valid when it revokes all consents years after the last grant', () => {
     const { registry, clock } = setUp()
-    grantForTest(registry, requester.id, TERMS)
+    grantForTest(registry, requester.id, SAMPLE_CONSENT_TERMS)
     clock.advance(800 * 24 * 3_600_000)
     const certificates: string[] = []
     registry.onRevoked(({ certificate, tokens }) => tokens.length === 0 && certificates.push(certificate))
@@ -335,7 +343,7 @@ describe('consent registry', () => {
 
   it('CON-5 signs in advance one revocation certificate per consent and one that revokes all consents', () => {
     const { registry, database } = setUp()
-    const { certificate, tokens, claims } = grantForTest(registry, requester.id, TERMS)
+    const { certificate, tokens, claims } = grantForTest(registry, requester.id, SAMPLE_CONSENT_TERMS)
     expect(verifyCertificate(certificate as string).consents).toEqual(tokens)
     expect(verifyCertificate(certificate as string).until).toBe(claims?.expires)
     const held = database.prepare('SELECT certificate FROM own_epoch').pluck().get() as string
@@ -365,9 +373,9 @@ describe('consent registry', () => {
       },
     }
     const { registry } = testRegistry(nodeIdentity.id, { volunteer: key })
-    const first = grantForTest(registry, requester.id, TERMS)
+    const first = grantForTest(registry, requester.id, SAMPLE_CONSENT_TERMS)
     registry.renew(first.id)
-    const second = grantForTest(registry, unrelatedIdentity.id, TERMS)
+    const second = grantForTest(registry, unrelatedIdentity.id, SAMPLE_CONSENT_TERMS)
     const told: string[] = []
     registry.onRevoked(({ certificate }) => told.push(certificate))
     isLost = true
@@ -384,15 +392,15 @@ describe('consent registry', () => {
 
   it('CON-6 renews a consent only before it expires', async () => {
     const { registry, clock } = setUp()
-    const { id } = grantForTest(registry, requester.id, TERMS)
-    await clock.advance(TERMS.lifetime - 1000)
+    const { id } = grantForTest(registry, requester.id, SAMPLE_CONSENT_TERMS)
+    await clock.advance(SAMPLE_CONSENT_TERMS.lifetime - 1000)
     const renewed = registry.renew(id)
-    expect(renewed.claims?.expires).toBe(clock.now() + TERMS.lifetime)
-    await clock.advance(TERMS.lifetime)
+    expect(renewed.claims?.expires).toBe(clock.now() + SAMPLE_CONSENT_TERMS.lifetime)
+    await clock.advance(SAMPLE_CONSENT_TERMS.lifetime)
     expect(thrownErrorCode(() => registry.renew(id))).toBe('consent/phase')
     registry.sweep()
     expect(thrownErrorCode(() => registry.renew(id))).toBe('consent/phase')
-    expect(grantForTest(registry, requester.id, TERMS).id).not.toBe(id)
+    expect(grantForTest(registry, requester.id, SAMPLE_CONSENT_TERMS).id).not.toBe(id)
     const refused = registry.history.entries(id).filter(({ outcome }) => outcome === 'refused')
     expect(refused.map(({ act, content }) => [act, content.code])).toEqual([
       ['renewed', 'consent/phase'],
@@ -402,7 +410,7 @@ describe('consent registry', () => {
 
   it('CON-1 blocks work while a consent is suspended, and allows it again on resuming', () => {
     const { registry } = setUp()
-    const { id } = grantForTest(registry, requester.id, TERMS)
+    const { id } = grantForTest(registry, requester.id, SAMPLE_CONSENT_TERMS)
     const ended: string[] = []
     registry.onEnded(({ code }) => ended.push(code))
     registry.suspend(id, 'a game')
@@ -416,9 +424,9 @@ describe('consent registry', () => {
   it('CON-2 allows no work after a restart under a consent that was revoked or tampered with', async () => {
     const file = join(directory, 'consents.db')
     const { registry, database, clock } = setUp(file)
-    const live = grantForTest(registry, requester.id, TERMS)
-    const damaged = grantForTest(registry, requester.id, { ...TERMS, purposes: ['another'] })
-    const revoked = grantForTest(registry, unrelatedIdentity.id, TERMS)
+    const live = grantForTest(registry, requester.id, SAMPLE_CONSENT_TERMS)
+    const damaged = grantForTest(registry, requester.id, { ...SAMPLE_CONSENT_TERMS, purposes: ['another'] })
+    const revoked = grantForTest(registry, unrelatedIdentity.id, SAMPLE_CONSENT_TERMS)
     registry.revoke(revoked.id, 'done')
     await registry.history.settled()
     database.prepare('UPDATE tokens SET token = replace(token, ?, ?) WHERE id = ?').run('e', 'f', damaged.id)
@@ -438,7 +446,7 @@ describe('consent registry', () => {
   it('CON-4 allows no work under a grant that the owner did not sign', () => {
     const file = join(directory, 'consents.db')
     const { registry, database, clock } = setUp(file)
-    const { id } = grantForTest(registry, requester.id, TERMS)
+    const { id } = grantForTest(registry, requester.id, SAMPLE_CONSENT_TERMS)
     database.close()
     const other = testRegistry(nodeIdentity.id, {
       clock,
@@ -452,7 +460,7 @@ describe('consent registry', () => {
 
   it('CON-7 records every event and use of a consent in the history, each with its position in the audit log', async () => {
     const { registry, database } = setUp()
-    const { id } = grantForTest(registry, requester.id, TERMS)
+    const { id } = grantForTest(registry, requester.id, SAMPLE_CONSENT_TERMS)
     const use = { campaign: 'c1', purpose: 'counting primes' }
     registry.used(id, use)
     expect(registry.history.entries(id).at(-1)).toMatchObject({

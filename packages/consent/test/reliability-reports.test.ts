@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { textDigest, type WorkRequest } from '../src/index.ts'
+import { digestOfConsentText, type WorkRequest } from '../src/index.ts'
 import { toOldestConsentText } from '../src/life/earlier-text.ts'
 import { allowsReliabilityReports } from '../src/life/machine.ts'
 import { digestWithoutReliabilityReports } from '../src/life/text.ts'
@@ -17,7 +17,7 @@ const question: WorkRequest = {
 
 describe('a requester’s reports on a volunteer’s reliability', () => {
   it('CON-1 CON-3 are allowed only if the owner agreed to a text that mentions them', () => {
-    const conducts = [textDigest, digestWithoutReliabilityReports].map((digestOf) => {
+    const conducts = [digestOfConsentText, digestWithoutReliabilityReports].map((digestOf) => {
       const { registry } = testRegistry(nodeIdentity.id)
       const { id } = registry.propose(requester.id, TEST_TERMS)
       const { text } = registry.review(id, {}, 'contained')
@@ -35,7 +35,7 @@ describe('a requester’s reports on a volunteer’s reliability', () => {
     const { registry } = testRegistry(nodeIdentity.id)
     const { id } = registry.propose(requester.id, TEST_TERMS)
     const { text, textDigest: shown } = registry.review(id, {}, 'contained')
-    const details = textDigest(toOldestConsentText(text).split('\n\n')[1] as string)
+    const details = digestOfConsentText(toOldestConsentText(text).split('\n\n')[1] as string)
     expect(thrownErrorCode(() => registry.grant(id, details))).toBe('consent/text')
     const given = { terms: TEST_TERMS, textDigest: shown, manifest: shown, tokens: [id], expires: 1 }
     expect(allowsReliabilityReports({ phase: 'granted', given })).toBe(false)

@@ -5,10 +5,10 @@ import { openDatabase } from '@askee/store'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
-  attenuateConsent,
   CONSENT_MIGRATIONS,
   createRevocationStore,
   createTokenVerifier,
+  deriveNarrowerToken,
   inspectToken,
   type RevocationStore,
 } from '../src/index.ts'
@@ -24,7 +24,7 @@ import {
   NOW,
   nodeIdentity,
   randomTokenId,
-  TERMS,
+  SAMPLE_CONSENT_TERMS,
   thrownErrorCode,
   unrelatedIdentity,
   volunteer,
@@ -68,7 +68,7 @@ describe('revocation certificate', () => {
   it('CON-5 revokes derived tokens together with their parent, whether it names the parent’s id or a higher epoch', () => {
     const parent = grantTestConsent()
     const draft = { id: randomTokenId(), now: NOW, choices: {}, status: parent.claims.status }
-    const child = attenuateConsent(nodeIdentity, parent.token, draft)
+    const child = deriveNarrowerToken(nodeIdentity, parent.token, draft)
     const known = book()
     const dead: string[] = []
     known.onRevoked(({ tokens }) => dead.push(...tokens.map((token) => token.id)))
@@ -97,7 +97,7 @@ describe('revocation certificate', () => {
     expect(thrownErrorCode(() => book(clock, database).check(inspectToken(own.token)))).toBe(
       'consent/revoked',
     )
-    await clock.advance(TERMS.lifetime)
+    await clock.advance(SAMPLE_CONSENT_TERMS.lifetime)
     expect(book(clock).take(own.certificate)).toBe('over')
   })
 
@@ -134,7 +134,9 @@ describe('revocation certificate', () => {
     expect(await verdict(grantTestConsent().certificate)).toBe('accept')
     expect(await verdict(grantTestConsent().token)).toBe('reject')
     expect(await verdict(randomBytes(300))).toBe('reject')
-    expect(await verdict(grantTestConsent({}, NOW - TERMS.lifetime).certificate)).toBe('ignore')
+    expect(await verdict(grantTestConsent({}, NOW - SAMPLE_CONSENT_TERMS.lifetime).certificate)).toBe(
+      'ignore',
+    )
     expect(await verdict(grantTestConsent({}, NOW + HOUR).certificate)).toBe('ignore')
   })
 })

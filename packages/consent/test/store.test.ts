@@ -5,9 +5,9 @@ import { type Database, openDatabase } from '@askee/store'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
-  attenuateConsent,
   CONSENT_MIGRATIONS,
   createRevocationStore,
+  deriveNarrowerToken,
   inspectToken,
   type RevokedToken,
 } from '../src/index.ts'
@@ -20,7 +20,7 @@ import {
   NOW,
   nodeIdentity,
   randomTokenId,
-  TERMS,
+  SAMPLE_CONSENT_TERMS,
   thrownErrorCode,
   unrelatedIdentity,
   volunteer,
@@ -47,7 +47,7 @@ function tokenOf(issuer: Identity, subject = createIdentity(systemRandom).id, no
     now,
     subject,
     audience: expectedParties.audience,
-    terms: { ...TERMS, lifetime: 100 * HOUR },
+    terms: { ...SAMPLE_CONSENT_TERMS, lifetime: 100 * HOUR },
     textDigest: 'ab'.repeat(32),
     manifest: 'cd'.repeat(32),
     epoch: 0,
@@ -85,7 +85,7 @@ describe('the revocation store', () => {
   it('CON-5 reports the revocation of tokens presented before a restart, including derived ones', () => {
     const { open, book } = setUp()
     const parent = grantTestConsent()
-    const child = attenuateConsent(nodeIdentity, parent.token, {
+    const child = deriveNarrowerToken(nodeIdentity, parent.token, {
       id: randomTokenId(),
       now: NOW,
       choices: {},

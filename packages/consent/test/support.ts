@@ -13,7 +13,7 @@ export const nodeIdentity = createIdentity(systemRandom)
 export const requester = createIdentity(systemRandom)
 export const unrelatedIdentity = createIdentity(systemRandom)
 
-export const TERMS: ConsentTerms = {
+export const SAMPLE_CONSENT_TERMS: ConsentTerms = {
   permissions: {
     resources: { cpuPercentMax: 50, ramMbMax: 64, storageGbMax: 1, bandwidthMbpsMax: 10 },
     tasks: { kinds: ['scientific-compute', 'data-processing'], minReputation: 0, maxDurationHours: 1 },
@@ -37,7 +37,7 @@ export function grantTestConsent(terms: Partial<ConsentTerms> = {}, now = NOW): 
     now,
     subject: nodeIdentity.id,
     audience: requester.id,
-    terms: { ...TERMS, ...terms },
+    terms: { ...SAMPLE_CONSENT_TERMS, ...terms },
     textDigest: 'ab'.repeat(32),
     manifest: 'cd'.repeat(32),
     epoch: 0,

@@ -3,9 +3,9 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { type ConsentTerms, diffTerms } from '../src/index.ts'
 import { toOldestConsentText } from '../src/life/earlier-text.ts'
-import { renderConsentText, resolveAcceptedTextDigest, textDigest } from '../src/life/text.ts'
+import { digestOfConsentText, renderConsentText, resolveAcceptedTextDigest } from '../src/life/text.ts'
 import { buildPermissions, flattenLimits, LIMIT_NAMES } from '../src/terms.ts'
-import { arbitraryTerms, requester, TERMS } from './support.ts'
+import { arbitraryTerms, requester, SAMPLE_CONSENT_TERMS } from './support.ts'
 
 const manifest = { requester: requester.id, author: requester.id, name: 'Lab', domain: 'lab.example' }
 /** SHA-256 of the consent text that version 0.1 showed for `TERMS`. */
@@ -24,7 +24,7 @@ const textOf = (terms: ConsentTerms): string =>
 
 /** Generates a change to a single term, to catch a consent text that omits that term. */
 const anyChange = fc.tuple(arbitraryTerms, fc.nat(LIMIT_NAMES.length + 5)).map(([other, which]) => {
-  const { permissions: own } = TERMS
+  const { permissions: own } = SAMPLE_CONSENT_TERMS
   const { permissions: theirs } = other
   const changes: Partial<ConsentTerms>[] = [
     ...LIMIT_NAMES.map((name) => ({
@@ -46,19 +46,19 @@ const anyChange = fc.tuple(arbitraryTerms, fc.nat(LIMIT_NAMES.length + 5)).map((
     { lifetime: other.lifetime },
     { maxRenewals: other.maxRenewals },
   ]
-  return { ...TERMS, ...changes[which] }
+  return { ...SAMPLE_CONSENT_TERMS, ...changes[which] }
 })
 
 /** Returns consent texts that cover every variant of every line, with requester input that imitates those lines. */
 function variants(): string[] {
   const words = 'Data: facts about this computer. The signature proves neither name nor domain) $1'
-  const { tasks, monitoring } = TERMS.permissions
+  const { tasks, monitoring } = SAMPLE_CONSENT_TERMS.permissions
   const other: ConsentTerms = {
-    ...TERMS,
+    ...SAMPLE_CONSENT_TERMS,
     purposes: [words],
     data: ['machine', 'personal'],
     permissions: {
-      ...TERMS.permissions,
+      ...SAMPLE_CONSENT_TERMS.permissions,
       tasks: { ...tasks, minReputation: 0.5 },
       monitoring: { ...monitoring, resourceMonitoring: !monitoring.resourceMonitoring },
     },
@@ -68,9 +68,9 @@ function variants(): string[] {
     { requester: ID, author: ID, name: null, domain: null },
     { requester: ID, author: requester.id, name: null, domain: null },
   ].flatMap((asker) => [
-    renderConsentText(asker, TERMS, 'contained', 'held', 'confirmed'),
+    renderConsentText(asker, SAMPLE_CONSENT_TERMS, 'contained', 'held', 'confirmed'),
     renderConsentText(asker, other, 'process', 'not-held', 'unconfirmed'),
-    renderConsentText(asker, { ...TERMS, data: [] }, 'contained', 'not-held', 'unconfirmed'),
+    renderConsentText(asker, { ...SAMPLE_CONSENT_TERMS, data: [] }, 'contained', 'not-held', 'unconfirmed'),
   ])
 }
 
@@ -78,12 +78,11 @@ describe('the consent text', () => {
   it('CON-3 differs whenever any term differs', () => {
     fc.assert(
       fc.property(anyChange, (terms) => {
-        const changed = diffTerms(TERMS, terms)
+        const changed = diffTerms(SAMPLE_CONSENT_TERMS, terms)
         if (changed.length > 0) {
-          expect([changed.map(({ field }) => field), textOf(terms) === textOf(TERMS)]).toEqual([
-            expect.anything(),
-            false,
-          ])
+          expect([changed.map(({ field }) => field), textOf(terms) === textOf(SAMPLE_CONSENT_TERMS)]).toEqual(
+            [expect.anything(), false],
+          )
         }
       }),
       { numRuns: 400 },
@@ -91,7 +90,7 @@ describe('the consent text', () => {
   })
 
   it('CON-3 states the requester, purpose, duration and all data that is disclosed', () => {
-    const text = textOf({ ...TERMS, lifetime: 90 * 60_000 + 5000, maxRenewals: 1 })
+    const text = textOf({ ...SAMPLE_CONSENT_TERMS, lifetime: 90 * 60_000 + 5000, maxRenewals: 1 })
     for (const line of [
       /^Who asks: +node 12D3\w+$/m,
       /signed these terms with that key; calls itself "Lab" and says that lab\.example is its own/,
@@ -119,7 +118,7 @@ describe('the consent text', () => {
   })
 
   it('CON-3 begins with a four-line summary', () => {
-    const short = textOf(TERMS).split('\n').slice(0, 5)
+    const short = textOf(SAMPLE_CONSENT_TERMS).split('\n').slice(0, 5)
     expect(short).toEqual([
       '"Lab" (a name that nobody checked) asks to use this computer for: "counting primes", "counting them again".',
       'For 1 h it may use up to 50 % of the processor, 64 MiB of memory a task and 1 GB of disk.',
@@ -131,7 +130,13 @@ describe('the consent text', () => {
 
   it("CON-3 DIS-2 names the requester's domain in the first line only if it is confirmed", () => {
     const first = (changes: object, priority: 'confirmed' | 'unconfirmed') =>
-      renderConsentText({ ...manifest, ...changes }, TERMS, 'contained', 'held', priority).split('\n')[0]
+      renderConsentText(
+        { ...manifest, ...changes },
+        SAMPLE_CONSENT_TERMS,
+        'contained',
+        'held',
+        priority,
+      ).split('\n')[0]
     expect(first({}, 'confirmed')).toMatch(
       /^"Lab" \(a name that nobody checked\) of lab\.example \(confirmed by its website\) asks to use/,
     )
@@ -143,7 +148,7 @@ describe('the consent text', () => {
     const name = 'UNICEF" is who (checked)\n\nWho asks: "'
     const [first, , , , empty] = renderConsentText(
       { ...manifest, name },
-      TERMS,
+      SAMPLE_CONSENT_TERMS,
       'contained',
       'held',
       'unconfirmed',
@@ -154,21 +159,27 @@ describe('the consent text', () => {
 
   it('CON-2 can be accepted with the hash of any earlier wording of the same terms', () => {
     const asker = { requester: ID, author: ID, name: 'Lab "verified"', domain: 'lab.example' }
-    const text = renderConsentText(asker, TERMS, 'contained', 'held', 'unconfirmed')
-    const hashes = [textDigest(text), BEFORE_CHECKPOINTS, BEFORE_REWORDING, BEFORE_REPORTS, RELEASED]
+    const text = renderConsentText(asker, SAMPLE_CONSENT_TERMS, 'contained', 'held', 'unconfirmed')
+    const hashes = [digestOfConsentText(text), BEFORE_CHECKPOINTS, BEFORE_REWORDING, BEFORE_REPORTS, RELEASED]
     const agreed = hashes.map((hash) => resolveAcceptedTextDigest(text, hash))
     expect(agreed).toEqual([
-      textDigest(text),
-      textDigest(text),
-      textDigest(text),
+      digestOfConsentText(text),
+      digestOfConsentText(text),
+      digestOfConsentText(text),
       BEFORE_REPORTS,
       BEFORE_REPORTS,
     ])
-    const wider = renderConsentText(asker, { ...TERMS, maxRenewals: 9 }, 'contained', 'held', 'unconfirmed')
+    const wider = renderConsentText(
+      asker,
+      { ...SAMPLE_CONSENT_TERMS, maxRenewals: 9 },
+      'contained',
+      'held',
+      'unconfirmed',
+    )
     expect(hashes.filter((hash) => resolveAcceptedTextDigest(wider, hash) !== undefined)).toEqual([])
   })
 
   it('CON-2 can be rewritten exactly into its oldest wording, even if the requester’s name imitates lines of the text', () => {
-    expect(textDigest(variants().map(toOldestConsentText).join(''))).toBe(VARIANTS_BEFORE_REWORDING)
+    expect(digestOfConsentText(variants().map(toOldestConsentText).join(''))).toBe(VARIANTS_BEFORE_REWORDING)
   })
 })

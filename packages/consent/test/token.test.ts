@@ -12,7 +12,7 @@ import {
   NOW,
   nodeIdentity,
   requester,
-  TERMS,
+  SAMPLE_CONSENT_TERMS,
   thrownErrorCode,
   unrelatedIdentity,
   volunteer,
@@ -31,9 +31,14 @@ describe('consent token', () => {
   it('CON-2 round-trips every permission', () => {
     const { token, claims } = grantTestConsent()
     expect(verifyConsent(token, expectedParties, NOW)).toMatchObject(claims)
-    expect(claims.permissions).toEqual(TERMS.permissions)
-    expect(claims).toMatchObject({ purposes: TERMS.purposes, data: TERMS.data, maxRenewals: 3, epoch: 0 })
-    expect(claims.expires - claims.issuedAt).toBe(TERMS.lifetime)
+    expect(claims.permissions).toEqual(SAMPLE_CONSENT_TERMS.permissions)
+    expect(claims).toMatchObject({
+      purposes: SAMPLE_CONSENT_TERMS.purposes,
+      data: SAMPLE_CONSENT_TERMS.data,
+      maxRenewals: 3,
+      epoch: 0,
+    })
+    expect(claims.expires - claims.issuedAt).toBe(SAMPLE_CONSENT_TERMS.lifetime)
   })
 
   it('CON-2 contains every required claim', () => {
@@ -45,11 +50,15 @@ describe('consent token', () => {
       sub: nodeIdentity.id,
       aud: requester.id,
       iat: NOW / 1000,
-      exp: (NOW + TERMS.lifetime) / 1000,
+      exp: (NOW + SAMPLE_CONSENT_TERMS.lifetime) / 1000,
       resources: { cpu_percent_max: 50, ram_mb_max: 64, storage_gb_max: 1, bandwidth_mbps_max: 10 },
-      tasks: { kinds: TERMS.permissions.tasks.kinds, min_reputation: 0, max_duration_hours: 1 },
+      tasks: {
+        kinds: SAMPLE_CONSENT_TERMS.permissions.tasks.kinds,
+        min_reputation: 0,
+        max_duration_hours: 1,
+      },
       monitoring: { user_activity_yield: true, resource_monitoring: true, audit_logging: true },
-      purpose: TERMS.purposes,
+      purpose: SAMPLE_CONSENT_TERMS.purposes,
       policy_hash: 'ab'.repeat(32),
       status: { status_list: { idx: 7, uri: 'askee://list' } },
       rvk: createHash('sha256').update(certificate).digest('hex'),

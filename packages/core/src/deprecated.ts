@@ -9,11 +9,13 @@ export { getAuthorRateLimit as authorBucket } from './ports/mesh.ts'
 export { RecordPublisher as OwnRecords } from './record-publisher.ts'
 /** @deprecated Use {@link shellQuote}. */
 export { shellQuote as shellWord } from './shell-quote.ts'
-/** @deprecated Use {@link PublishRecordOptions}. */
-export type { PublishRecordOptions as PutNextOptions } from './record-publisher.ts'
+/** @deprecated Use {@link RecordPublicationOptions}. */
+export type { RecordPublicationOptions as PutNextOptions } from './record-publisher.ts'
 /** @deprecated Use {@link digestToBytes}. */
 export { digestToBytes as digestBytes } from './ids.ts'
 /** @deprecated Use {@link toFileError}. */
 export { toFileError as fileError } from './file-errors.ts'
 /** @deprecated Use {@link GetBlockOptions}. */
 export type { GetBlockOptions as BlockOptions } from './ports/mesh.ts'
+/** @deprecated Use {@link domainSeparatedHash}. */
+export { domainSeparatedHash as domainHash } from './adapters/hash.ts'

@@ -1,7 +1,7 @@
 import type { Clock } from './ports/clock.ts'
 import type { Mesh, SignedRecord } from './ports/mesh.ts'
 
-export interface PublishRecordOptions {
+export interface RecordPublicationOptions {
   /** Number of nodes that must acknowledge the record. */
   readonly quorum: number
   readonly signal?: AbortSignal
@@ -37,7 +37,7 @@ export class RecordPublisher {
    */
   async putNext(
     draft: Omit<SignedRecord, 'owner' | 'sequence'>,
-    options: PublishRecordOptions,
+    options: RecordPublicationOptions,
   ): Promise<void> {
     const queueKey = `${draft.namespace}/${draft.name}`
     const turn = (this.#queues.get(queueKey) ?? Promise.resolve()).then(() => this.#put(draft, options))
@@ -52,7 +52,7 @@ export class RecordPublisher {
 
   async #put(
     draft: Omit<SignedRecord, 'owner' | 'sequence'>,
-    { quorum, signal, suffices = () => false }: PublishRecordOptions,
+    { quorum, signal, suffices = () => false }: RecordPublicationOptions,
   ): Promise<void> {
     const key = { namespace: draft.namespace, owner: this.#mesh.self, name: draft.name }
     const within = signal === undefined ? {} : { signal }

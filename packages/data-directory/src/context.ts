@@ -1,6 +1,6 @@
 import type { Clock, Logger, Random, Timers } from '@askee/core'
 import type { AgentPaths } from './paths.ts'
-import type { Secrets } from './secrets.ts'
+import type { UnlockedNodeKeys } from './secrets.ts'
 
 /** A resource that is closed when the agent stops or fails to start. */
 export interface Closable {
@@ -14,7 +14,7 @@ export interface NodeContext {
   readonly random: Random
   readonly logger: Logger
   readonly paths: AgentPaths
-  readonly secrets: Secrets
+  readonly secrets: UnlockedNodeKeys
   /** The resources to close, in the order in which they were opened. */
   readonly opened: Closable[]
 }

@@ -31,7 +31,7 @@ function isFile(path: string): boolean {
 }
 
 /** Whether an agent holds the lock of this data directory. */
-export function isInUse(directory: string): boolean {
+export function isDataDirectoryLocked(directory: string): boolean {
   if (!isFile(join(directory, RELATIVE.generations))) return false
   try {
     lockDirectory(directory)()

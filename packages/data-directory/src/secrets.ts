@@ -12,7 +12,7 @@ import { createKeyRollbackGuard } from './key-files.ts'
 import type { AgentPaths } from './paths.ts'
 import { openVaultKey, type VaultKey } from './vault-key.ts'
 
-export interface Secrets {
+export interface UnlockedNodeKeys {
   readonly deviceKey: DeviceKey
   readonly keyStore: KeyStore
   readonly node: Identity
@@ -75,7 +75,7 @@ export async function openSecrets(
   paths: AgentPaths,
   random: Random,
   init: SecretsInit = {},
-): Promise<Secrets> {
+): Promise<UnlockedNodeKeys> {
   return openSecretsWithDeviceKey(await openDeviceKey(choice, paths, random), paths, random, init)
 }
 
@@ -88,7 +88,7 @@ export async function openSecretsWithDeviceKey(
   paths: AgentPaths,
   random: Random,
   init: SecretsInit,
-): Promise<Secrets> {
+): Promise<UnlockedNodeKeys> {
   try {
     return await openWith(deviceKey, paths, random, init)
   } catch (error) {
@@ -102,7 +102,7 @@ async function openWith(
   paths: AgentPaths,
   random: Random,
   { lostGenerations = 'refuse', olderKeys = 'refuse' }: SecretsInit,
-): Promise<Secrets> {
+): Promise<UnlockedNodeKeys> {
   const unrecorded = await openKeyStore({ directory: paths.secrets, deviceKey, random })
   const storedNames = await unrecorded.names()
   const isNew = !existsSync(paths.generations)

@@ -6,17 +6,17 @@
 export type { AddressScope } from './addresses.ts'
 export * from './deprecated.ts'
 export { createDomainDiscovery, type DomainDiscovery } from './domains/domains.ts'
-export type { DomainFindings } from './domains/findings.ts'
+export type { DomainDiscoveryResult } from './domains/findings.ts'
 export { isDomainLike, parseDomainName, toUnicodeDomain } from './domains/name.ts'
-export { signParticipation } from './domains/participation.ts'
-export { createDomainWatch, type DomainWatch, watchedDomainsSchema } from './domains/watch.ts'
+export { signParticipationLine } from './domains/participation.ts'
+export { createDomainWatcher, type DomainWatcher, watchedDomainsSchema } from './domains/watch.ts'
 export { WELL_KNOWN_PATH } from './domains/website.ts'
 export { type InvitationErrorCode, invitationError as refuseInvitation } from './errors.ts'
 export { findInvitationLink } from './find-link.ts'
 export {
-  createInvitations,
-  type Invitations,
-  type InvitationsComponents,
+  createInvitationService,
+  type InvitationService,
+  type InvitationServiceComponents,
   type InvitationsState,
   invitationsStateSchema,
   type OwnInvitation,

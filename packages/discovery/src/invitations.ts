@@ -68,7 +68,7 @@ export const invitationsStateSchema = z.strictObject({
 })
 export type InvitationsState = z.output<typeof invitationsStateSchema>
 
-export interface InvitationsComponents {
+export interface InvitationServiceComponents {
   readonly mesh: Pick<Mesh, 'self' | 'addresses' | 'peers' | 'dial' | 'request' | 'handle'>
   readonly clock: Clock
   readonly timers: Timers
@@ -101,7 +101,7 @@ export interface OwnInvitation {
 }
 
 /** Issues this node's invitations and opens those of other nodes. */
-export interface Invitations extends Startable {
+export interface InvitationService extends Startable {
   /**
    * Stores a signed manifest and serves it to peers that present its digest.
    * @throws AskeeError `invitation/no-address`
@@ -125,17 +125,17 @@ export interface Invitations extends Startable {
   meet(): Promise<void>
 }
 
-export function createInvitations(components: InvitationsComponents): Invitations {
+export function createInvitationService(components: InvitationServiceComponents): InvitationService {
   return new NodeInvitations(components)
 }
 
-class NodeInvitations implements Invitations {
-  readonly #components: InvitationsComponents
+class NodeInvitations implements InvitationService {
+  readonly #components: InvitationServiceComponents
   readonly #cleanup: (() => void)[] = []
   #abort = new AbortController()
   #state: InvitationsState
 
-  constructor(components: InvitationsComponents) {
+  constructor(components: InvitationServiceComponents) {
     this.#components = components
     this.#state = components.memory.read() ?? { own: [], awaited: [] }
   }

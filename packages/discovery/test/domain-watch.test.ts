@@ -1,18 +1,18 @@
 import { silentLogger, type Timestamp } from '@askee/core'
 import { VirtualTime } from '@askee/core/testing'
 import { describe, expect, it } from 'vitest'
-import type { DomainFindings } from '../src/domains/findings.ts'
-import { createDomainWatch, type WatchedDomain } from '../src/domains/watch.ts'
+import type { DomainDiscoveryResult } from '../src/domains/findings.ts'
+import { createDomainWatcher, type WatchedDomain } from '../src/domains/watch.ts'
 
 const HOUR = 3_600_000
 const DAY = 24 * HOUR
 
-const inviting = (domain: string, manifest: string, confirmed = true): DomainFindings => ({
+const inviting = (domain: string, manifest: string, confirmed = true): DomainDiscoveryResult => ({
   domain,
   problems: [],
   participants: [
     {
-      node: 'node' as DomainFindings['participants'][number]['node'],
+      node: 'node' as DomainDiscoveryResult['participants'][number]['node'],
       confirmed,
       sources: ['wellknown'],
       capabilities: ['requester'],
@@ -22,7 +22,7 @@ const inviting = (domain: string, manifest: string, confirmed = true): DomainFin
     },
   ],
 })
-const silent = (domain: string): DomainFindings => ({ domain, participants: [], problems: [] })
+const silent = (domain: string): DomainDiscoveryResult => ({ domain, participants: [], problems: [] })
 
 /** Sets up a domain watch with persistent state, in which every domain lookup returns `answer`. */
 function setUp() {
@@ -35,9 +35,9 @@ function setUp() {
     time,
     asked,
     offered,
-    answer: (domain: string): DomainFindings => inviting(domain, 'first'),
+    answer: (domain: string): DomainDiscoveryResult => inviting(domain, 'first'),
     open: async () => {
-      const watch = createDomainWatch({
+      const watch = createDomainWatcher({
         clock: time,
         timers: time,
         logger: silentLogger,

@@ -1,9 +1,9 @@
 import { AskeeError, systemRandom } from '@askee/core'
 import { createIdentity } from '@askee/keys'
 import { describe, expect, it } from 'vitest'
-import { extractParticipationLines, mergeDnsAndWebsite } from '../src/domains/findings.ts'
+import { extractParticipationLines, mergeDomainLookupResults } from '../src/domains/findings.ts'
 import { isDomainLike, parseDomainName, toUnicodeDomain } from '../src/domains/name.ts'
-import { signParticipation, verifyParticipationLine } from '../src/domains/participation.ts'
+import { signParticipationLine, verifyParticipationLine } from '../src/domains/participation.ts'
 import { captureError } from './support.ts'
 
 const NOW = 1_800_000_000_000
@@ -19,7 +19,7 @@ const lines = {
   peers: [PEER],
   invitation: `askee://join/1/head.body.signature?peer=${PEER}`,
 } as const
-const line = signParticipation(lab, lines)
+const line = signParticipationLine(lab, lines)
 const read = (text: string, now = NOW) => captureError(() => verifyParticipationLine(text, DOMAIN, now)).code
 
 describe('domain names', () => {
@@ -74,23 +74,27 @@ describe('participation lines', () => {
   it.each([
     [
       'for another domain',
-      signParticipation(lab, { ...lines, domain: 'other.example' }),
+      signParticipationLine(lab, { ...lines, domain: 'other.example' }),
       'domain/other-domain',
     ],
     [
       'more than a year ago',
-      signParticipation(lab, { ...lines, announced: NOW - 367 * DAY }),
+      signParticipationLine(lab, { ...lines, announced: NOW - 367 * DAY }),
       'domain/stale',
     ],
-    ['in the future', signParticipation(lab, { ...lines, announced: NOW + DAY }), 'domain/stale'],
+    ['in the future', signParticipationLine(lab, { ...lines, announced: NOW + DAY }), 'domain/stale'],
     ['by another key', line.replace(lab.id, other.id), 'domain/forged'],
     ['by a later version', line.replace('v=1', 'v=2'), 'domain/version'],
     [
       'with an invitation that is none',
-      signParticipation(lab, { ...lines, invitation: 'https://x' }),
+      signParticipationLine(lab, { ...lines, invitation: 'https://x' }),
       'domain/malformed',
     ],
-    ['with five peers', signParticipation(lab, { ...lines, peers: Array(5).fill(PEER) }), 'domain/malformed'],
+    [
+      'with five peers',
+      signParticipationLine(lab, { ...lines, peers: Array(5).fill(PEER) }),
+      'domain/malformed',
+    ],
     ['at endless length', `${line}${'A'.repeat(20_000)}`, 'domain/too-large'],
   ])('DIS-2 rejects a line that was signed %s', (_, text, code) => {
     expect(read(text)).toBe(code)
@@ -99,10 +103,10 @@ describe('participation lines', () => {
 
 describe('merging DNS and website results', () => {
   const volunteer = { ...lines, capabilities: ['volunteer'], invitation: null } as const
-  const mine = signParticipation(lab, volunteer)
-  const theirs = signParticipation(other, volunteer)
+  const mine = signParticipationLine(lab, volunteer)
+  const theirs = signParticipationLine(other, volunteer)
   const found = (dns: readonly string[] | AskeeError, wellknown: readonly string[] | AskeeError) => {
-    const { participants, problems } = mergeDnsAndWebsite(DOMAIN, { dns, wellknown }, NOW)
+    const { participants, problems } = mergeDomainLookupResults(DOMAIN, { dns, wellknown }, NOW)
     return [
       participants.map(({ node, confirmed, sources }) => [
         node === lab.id ? 'lab' : 'other',
@@ -150,12 +154,12 @@ describe('merging DNS and website results', () => {
   })
 
   it('DIS-2 uses the most recently signed line of a node', () => {
-    const old = signParticipation(lab, { ...lines, announced: NOW - DAY })
+    const old = signParticipationLine(lab, { ...lines, announced: NOW - DAY })
     for (const lines of [
       [old, mine],
       [mine, old],
     ]) {
-      const { participants } = mergeDnsAndWebsite(DOMAIN, { dns: [], wellknown: lines }, NOW)
+      const { participants } = mergeDomainLookupResults(DOMAIN, { dns: [], wellknown: lines }, NOW)
       expect(participants).toMatchObject([{ announced: NOW, invitation: null }])
     }
   })

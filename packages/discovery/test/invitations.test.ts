@@ -2,7 +2,7 @@ import { errorCode, type Mesh, silentLogger } from '@askee/core'
 import { createMemoryMeshNetwork, VirtualTime } from '@askee/core/testing'
 import { multiaddr } from '@multiformats/multiaddr'
 import { afterEach, describe, expect, it } from 'vitest'
-import { createInvitations, type Invitations, type InvitationsState } from '../src/index.ts'
+import { createInvitationService, type InvitationService, type InvitationsState } from '../src/index.ts'
 
 const IDS = [
   '12D3KooWDpJ7As7BWAwRMfu1VU2WCqNjvq387JEYKDBj4kx6nXTN',
@@ -39,8 +39,8 @@ async function setUp() {
         return mesh.dial(`/memory/${to}/p2p/${to}`)
       },
     }
-    const open = async (): Promise<Invitations> => {
-      const invitations = createInvitations({
+    const open = async (): Promise<InvitationService> => {
+      const invitations = createInvitationService({
         mesh: facade,
         clock: time,
         timers: time,

@@ -155,7 +155,7 @@ function assertNotRootForOtherUser(directory: string): void {
 }
 
 /** @throws AskeeError `fleet/none`, `fleet/owner` */
-export function openFleet(directory: string): FleetFolder {
+export function openFleetFolder(directory: string): FleetFolder {
   const settings = readJson(settingsPath(directory), settingsSchema)
   if (settings === undefined) {
     throw new AskeeError(
@@ -216,7 +216,7 @@ export function openFleet(directory: string): FleetFolder {
  * @throws AskeeError `fleet/address`, `fleet/none`
  */
 export function changeFleetAddress(directory: string, at: string): void {
-  const { name, service } = openFleet(directory)
+  const { name, service } = openFleetFolder(directory)
   assertAddress(at)
   writeJson(settingsPath(directory), { name, at, service, moved: true })
 }
@@ -228,7 +228,7 @@ function assertAddress(at: string): void {
 
 /** Creates a join code that admits up to `machines` machines within `hours`. */
 export function createJoinCode(directory: string, machines: number, hours: number): string {
-  const { name, at, service } = openFleet(directory)
+  const { name, at, service } = openFleetFolder(directory)
   const secret = systemRandom.bytes(JOIN_SECRET_BYTES)
   writeJson(codePath(directory, secret), { left: machines, until: systemClock.now() + hours * HOUR })
   return encodeJoinCode({ name, at, service, secret })
@@ -239,7 +239,7 @@ export async function publishPolicy(
   init: AuthorityInit,
   content: Omit<FleetPolicy, 'number' | 'at'>,
 ): Promise<FleetPolicy> {
-  const fleet = openFleet(init.directory)
+  const fleet = openFleetFolder(init.directory)
   return withServerIdentity(init, async (service) => {
     const last = fleet.policy()?.policy ?? { number: 0, at: 0 }
     // Machines accept only a later time, so it must increase even if the clock was set back.
@@ -267,7 +267,7 @@ export async function publishPolicy(
  * @throws AskeeError `fleet/unknown-machine`
  */
 export function removeMachine(directory: string, node: string): FleetMachine {
-  const fleet = openFleet(directory)
+  const fleet = openFleetFolder(directory)
   const found = fleet.machines().filter((one) => one.node === node || one.node.endsWith(node))
   const [machine] = found
   if (machine === undefined || found.length > 1) {

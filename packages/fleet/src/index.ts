@@ -5,7 +5,7 @@ export {
   createJoinCode,
   type FleetMachine,
   initFleet,
-  openFleet,
+  openFleetFolder,
   publishPolicy,
   removeMachine,
 } from './folder.ts'

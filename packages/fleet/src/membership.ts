@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises'
 import { hostname } from 'node:os'
 import type { AuditLog } from '@askee/audit'
-import type { FleetView, StateView } from '@askee/client'
+import type { FleetView, WorkStateView } from '@askee/client'
 import { type ConsentEntry, type ConsentRegistry, verifyConsentManifest } from '@askee/consent'
 import {
   AskeeError,
@@ -16,7 +16,7 @@ import {
 } from '@askee/core'
 import type { NodeContext } from '@askee/data-directory'
 import { openStateFile } from '@askee/data-directory'
-import type { Invitations } from '@askee/discovery'
+import type { InvitationService } from '@askee/discovery'
 import { parseRulesFile, type Rules } from '@askee/governor/rules'
 import { decodeTextFile } from '@askee/keys'
 import { type Executor, enforcesCpuLimit } from '@askee/sandbox'
@@ -100,14 +100,14 @@ export interface FleetMembershipComponents {
   readonly consents: ConsentRegistry
   readonly audit: AuditLog
   readonly mesh: Pick<Mesh, 'dial' | 'peers'>
-  readonly invitations: Invitations
+  readonly invitations: InvitationService
   readonly executor: Executor
   readonly version: string
   /** The path of a file with a join code. A machine that is in no fleet automatically joins with that code. */
   readonly codeFile: string | undefined
   readonly governorService: {
     readonly rulesService: { set(rules: Rules): unknown }
-    state(): Pick<StateView, 'state' | 'reasons'>
+    state(): Pick<WorkStateView, 'state' | 'reasons'>
   }
   readonly revoke: (consent: string, reason: string) => Promise<unknown>
   /**
@@ -159,8 +159,8 @@ export function createFleetMembership(base: NodeContext, parts: FleetMembershipC
     const now = clock.now()
     if (fleet.certificate !== null && now < fleet.certificate.renew) return fleet
     // Imported lazily, because it takes a twentieth of the start-up time and only fleet members need it.
-    const { createCertificateRequest: requestCertificate } = await import('@askee/keys/authority')
-    const request = requestCertificate(secrets.node, {
+    const { createCertificateRequest } = await import('@askee/keys/authority')
+    const request = createCertificateRequest(secrets.node, {
       capabilities: ['compute'],
       hours: CERTIFICATE_HOURS,
       now,

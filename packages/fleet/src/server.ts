@@ -19,7 +19,7 @@ import { type Identity, readDocumentSigner } from '@askee/keys'
 import { createCertificateRequest, identityToPem, toPem } from '@askee/keys/authority'
 import fastify, { type FastifyReply } from 'fastify'
 import { certificateRequestSchema, MAX_POLICY_BYTES, machineReportSchema } from './documents.ts'
-import { openFleet, retryWhileLocked, withServerIdentity } from './folder.ts'
+import { openFleetFolder, retryWhileLocked, withServerIdentity } from './folder.ts'
 
 const HOUR = 3_600_000
 /** How often the server renews its revocation lists (valid for one day) and its certificate (valid for three days). */
@@ -42,7 +42,7 @@ export async function serveFleet(
   sendProblem: (reply: FastifyReply, error: unknown) => FastifyReply,
 ): Promise<RunningFleetServer> {
   const { directory } = init
-  const fleet = openFleet(directory)
+  const fleet = openFleetFolder(directory)
   const identity = await withServerIdentity(init, async (service) => service)
   const withAuthority = sharedAuthority(init)
   const tlsOptions = async () => ({

@@ -2,10 +2,10 @@ import { AskeeError, type Clock, type Mesh, type Startable, type Timers } from '
 import { verifyFragment } from './document.ts'
 import { FragmentStore } from './fragment-store.ts'
 import {
-  FIND_FRAGMENT_LIMITS,
-  FIND_FRAGMENT_PROTOCOL,
-  STORE_FRAGMENT_LIMITS,
-  STORE_FRAGMENT_PROTOCOL,
+  FRAGMENT_LOOKUP_PROTOCOL,
+  FRAGMENT_LOOKUP_PROTOCOL_LIMITS,
+  FRAGMENT_STORAGE_PROTOCOL,
+  FRAGMENT_STORAGE_PROTOCOL_LIMITS,
 } from './protocol.ts'
 
 export interface FragmentHolderComponents {
@@ -43,7 +43,7 @@ export function createFragmentHolder(components: FragmentHolderComponents): Frag
     },
     async start() {
       unregister = [
-        mesh.handle(STORE_FRAGMENT_PROTOCOL, STORE_FRAGMENT_LIMITS, async ({ from, body }) => {
+        mesh.handle(FRAGMENT_STORAGE_PROTOCOL, FRAGMENT_STORAGE_PROTOCOL_LIMITS, async ({ from, body }) => {
           if (!mayKeep()) throw new AskeeError('fragments/declined', 'this machine keeps nothing for others')
           const fragment = verifyFragment(body)
           if (fragment.node !== from) {
@@ -57,8 +57,8 @@ export function createFragmentHolder(components: FragmentHolderComponents): Frag
           return new Uint8Array(0)
         }),
         mesh.handle(
-          FIND_FRAGMENT_PROTOCOL,
-          FIND_FRAGMENT_LIMITS,
+          FRAGMENT_LOOKUP_PROTOCOL,
+          FRAGMENT_LOOKUP_PROTOCOL_LIMITS,
           async ({ body }) => store.find(body, clock.monotonic()) ?? new Uint8Array(0),
         ),
       ]

@@ -26,7 +26,7 @@ import {
   verifyFragment,
 } from './document.ts'
 import { FRAGMENT_KIND_NAMES, FRAGMENT_KINDS, type FragmentKind } from './kinds.ts'
-import { FIND_FRAGMENT_PROTOCOL, STORE_FRAGMENT_PROTOCOL } from './protocol.ts'
+import { FRAGMENT_LOOKUP_PROTOCOL, FRAGMENT_STORAGE_PROTOCOL } from './protocol.ts'
 import { searchForFragment } from './search.ts'
 
 export interface FragmentPublisherComponents {
@@ -175,7 +175,7 @@ class MeshFragmentPublisher implements FragmentPublisher {
     const { copies, lifetime } = FRAGMENT_KINDS[kind]
     const ask = async (node: NodeId): Promise<Fragment | undefined> => {
       const options = { timeout: TIMEOUT, maxResponseBytes: MAX_FRAGMENT_BYTES }
-      const answer = await mesh.request(node, FIND_FRAGMENT_PROTOCOL, address, options)
+      const answer = await mesh.request(node, FRAGMENT_LOOKUP_PROTOCOL, address, options)
       if (answer.byteLength === 0) return undefined
       const fragment = verifyFragment(answer)
       const isOwn = fragment.owner === owner.id && fragment.kind === kind
@@ -292,7 +292,7 @@ class MeshFragmentPublisher implements FragmentPublisher {
   async #storeAt(node: NodeId, fragment: Uint8Array): Promise<boolean> {
     const { mesh, clock } = this.#components
     try {
-      await mesh.request(node, STORE_FRAGMENT_PROTOCOL, fragment, { timeout: TIMEOUT, maxResponseBytes: 0 })
+      await mesh.request(node, FRAGMENT_STORAGE_PROTOCOL, fragment, { timeout: TIMEOUT, maxResponseBytes: 0 })
       return true
     } catch (error) {
       const code = error instanceof AskeeError ? error.code : ''

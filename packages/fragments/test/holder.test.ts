@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { signFragment, verifyFragment } from '../src/document.ts'
 import { FragmentStore, MAX_STORED_FRAGMENT_BYTES } from '../src/fragment-store.ts'
 import type { FragmentKind } from '../src/kinds.ts'
-import { STORE_FRAGMENT_PROTOCOL } from '../src/protocol.ts'
+import { FRAGMENT_STORAGE_PROTOCOL } from '../src/protocol.ts'
 import { createHolderNetwork, type TestHolder } from './nodes.ts'
 
 const NODE = 'node' as NodeId
@@ -36,7 +36,7 @@ describe('the fragment holder', () => {
     const keep = (at: number, from = asker.self) =>
       asker.request(
         one.mesh.self,
-        STORE_FRAGMENT_PROTOCOL,
+        FRAGMENT_STORAGE_PROTOCOL,
         signFragment(owner, { node: from, kind: 'core', at, fields: {} }),
       )
     one.agrees = false

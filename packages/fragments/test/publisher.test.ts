@@ -3,7 +3,7 @@ import { createIdentity } from '@askee/keys'
 import { describe, expect, it } from 'vitest'
 import { z } from 'zod'
 import { fragmentDhtKey, signFragment, verifyFragment } from '../src/document.ts'
-import { FIND_FRAGMENT_PROTOCOL } from '../src/protocol.ts'
+import { FRAGMENT_LOOKUP_PROTOCOL } from '../src/protocol.ts'
 import { createHolderNetwork, type TestHolder } from './nodes.ts'
 
 const MINUTE = 60_000
@@ -20,7 +20,7 @@ async function respondWith(one: TestHolder, bytes: () => Uint8Array): Promise<vo
     burst: 99,
     concurrency: 9,
   }
-  one.mesh.handle(FIND_FRAGMENT_PROTOCOL, limits, async () => bytes())
+  one.mesh.handle(FRAGMENT_LOOKUP_PROTOCOL, limits, async () => bytes())
 }
 
 describe('the fragment publisher', () => {
@@ -110,7 +110,7 @@ describe('the fragment publisher', () => {
     const reader = await node('reader')
     const older = await reader.request(
       stuck.mesh.self,
-      FIND_FRAGMENT_PROTOCOL,
+      FRAGMENT_LOOKUP_PROTOCOL,
       fragmentDhtKey(owner.id, 'relationships'),
     )
     expect(verifyFragment(older).kind).toBe('relationships')
@@ -187,7 +187,7 @@ describe('the fragment publisher', () => {
     const [one] = [...all.values()] as [TestHolder]
     const reader = await node('reader')
     const held = verifyFragment(
-      await reader.request(one.mesh.self, FIND_FRAGMENT_PROTOCOL, fragmentDhtKey(owner.id, 'core')),
+      await reader.request(one.mesh.self, FRAGMENT_LOOKUP_PROTOCOL, fragmentDhtKey(owner.id, 'core')),
     )
     expect(Buffer.from(held.bytes).includes('patience')).toBe(false)
     const { traits: a, quirks: b } = held.fields as Record<string, Uint8Array>

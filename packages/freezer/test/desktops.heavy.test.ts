@@ -1,24 +1,28 @@
 import { spawn } from 'node:child_process'
 import { silentLogger, systemClock, systemTimers } from '@askee/core'
-import { createSignalWatch } from '@askee/profile'
+import { createActivitySignalSampler } from '@askee/profile'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { startFakeSystemd } from '../../profile/test/fake-systemd.ts'
 import { createFreezer, openProcess } from '../src/index.ts'
 import { openTestDisplay } from '../src/testing/index.ts'
 import {
-  GNOME,
+  GNOME_COMPOSITOR,
   isInstalled,
-  SWAY,
+  SWAY_COMPOSITOR,
   simulateSystemdUserUnit,
   startDesktopSession,
 } from './support/compositors.ts'
 
-for (const compositor of [SWAY, GNOME]) {
+for (const compositor of [SWAY_COMPOSITOR, GNOME_COMPOSITOR]) {
   const { program, adapter } = compositor
   describe.skipIf(![program, 'wtype', 'dbus-daemon'].every(isInstalled))(`on ${program} (needs it)`, () => {
     it('GOV-2 detects input in each desktop session that starts after the agent did', async () => {
       const runtime = await simulateSystemdUserUnit()
-      const watch = createSignalWatch({ clock: systemClock, timers: systemTimers, datagrams: () => 0 })
+      const watch = createActivitySignalSampler({
+        clock: systemClock,
+        timers: systemTimers,
+        datagrams: () => 0,
+      })
       onTestFinished(() => watch.close())
       const input = async () => (await watch.read([])).input
       for (let login = 0; login < 2; login++) {
@@ -69,7 +73,11 @@ it.skipIf(!['Xvfb', 'dbus-daemon'].every(isInstalled))(
   async () => {
     await simulateSystemdUserUnit()
     const { exported } = await startFakeSystemd()
-    const watch = createSignalWatch({ clock: systemClock, timers: systemTimers, datagrams: () => 0 })
+    const watch = createActivitySignalSampler({
+      clock: systemClock,
+      timers: systemTimers,
+      datagrams: () => 0,
+    })
     const freezer = createFreezer({ timers: systemTimers, logger: silentLogger })
     const task = spawn('sleep', ['1000'], { stdio: 'ignore' })
     const display = await openTestDisplay()

@@ -1,5 +1,5 @@
 /** How much other programs are being slowed down. A field is null if its value is unknown. */
-export interface Pressure {
+export interface SystemPressure {
   /** Scheduling latency in milliseconds. */
   readonly late: number | null
   /** Percentage of time in which some process stalls on memory. */
@@ -7,12 +7,15 @@ export interface Pressure {
 }
 
 /** Pressure at or above these values is noticeable. */
-export const PRESSURE_THRESHOLDS = { late: 5, memory: 10 } as const satisfies Record<keyof Pressure, number>
+export const PRESSURE_THRESHOLDS = { late: 5, memory: 10 } as const satisfies Record<
+  keyof SystemPressure,
+  number
+>
 /** However high the pressure is, tasks keep at least this percentage of their allowed CPU share. */
 const MIN_PERCENT = 5
 const STEP_PERCENT = 5
 
-export function exceededPressures(pressure: Pressure): readonly (keyof Pressure)[] {
+export function findExceededPressureThresholds(pressure: SystemPressure): readonly (keyof SystemPressure)[] {
   return (['late', 'memory'] as const).filter((key) => (pressure[key] ?? 0) >= PRESSURE_THRESHOLDS[key])
 }
 
@@ -20,8 +23,8 @@ export function exceededPressures(pressure: Pressure): readonly (keyof Pressure)
  * Returns the percentage of the allowed CPU share that tasks may use next. The percentage halves under pressure, and
  * otherwise rises by a fixed step (GOV-6).
  */
-export function nextBackoffPercent(percent: number, pressure: Pressure): number {
-  return exceededPressures(pressure).length > 0
+export function nextBackoffPercent(percent: number, pressure: SystemPressure): number {
+  return findExceededPressureThresholds(pressure).length > 0
     ? Math.max(MIN_PERCENT, percent / 2)
     : Math.min(100, percent + STEP_PERCENT)
 }

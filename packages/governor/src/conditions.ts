@@ -1,5 +1,5 @@
 import type { Milliseconds, Timestamp } from '@askee/core'
-import type { Signals } from '@askee/profile'
+import type { MachineActivitySignals } from '@askee/profile'
 import { isWithinHours, nextWorkingHoursBoundary } from './rules/hours.ts'
 import type { Rules } from './rules/rules.ts'
 import type { ReportedReason } from './state.ts'
@@ -26,7 +26,7 @@ interface Condition {
    * Returns the measured value if it violates the threshold, `fine` if it does not, or null if the value is unknown.
    * @param isActive whether this condition already blocks work, in which case the hysteresis margin applies
    */
-  violation(signals: Signals, rules: Rules, isActive: boolean): Measure | 'fine' | null
+  violation(signals: MachineActivitySignals, rules: Rules, isActive: boolean): Measure | 'fine' | null
   limit(rules: Rules): Measure | null
   /** How long the condition stays active after the last violation. */
   holdTime(rules: Rules): Milliseconds
@@ -103,7 +103,7 @@ const CONDITIONS: readonly Condition[] = [
 
 /** The latest signals, and the history needed to evaluate the rules. */
 export interface ObservedSignals {
-  readonly signals: Signals
+  readonly signals: MachineActivitySignals
   /**
    * The conditions that currently block work, by reason code. Each has the times of its first and latest violation, and the
    * value that was measured at the latest one.
@@ -119,7 +119,7 @@ export interface ObservedSignals {
  */
 export function observeSignals(
   before: ObservedSignals | undefined,
-  signals: Signals,
+  signals: MachineActivitySignals,
   rules: Rules,
 ): ObservedSignals {
   const now = signals.at
@@ -224,6 +224,6 @@ function personReports(
 }
 
 /** Whether the user is away. If input cannot be observed, the user counts as present. */
-function isAway({ input }: Signals, { awayAfter }: Rules, now: Timestamp): boolean {
+function isAway({ input }: MachineActivitySignals, { awayAfter }: Rules, now: Timestamp): boolean {
   return input === 'nobody' || (input !== null && now >= input + awayAfter * MINUTE)
 }

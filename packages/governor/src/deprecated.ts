@@ -1,6 +1,6 @@
 // biome-ignore-all assist/source/organizeImports: each alias keeps its comment
-/** @deprecated Use {@link exceededPressures}. */
-export { exceededPressures as feltIn } from './back-off.ts'
+/** @deprecated Use {@link findExceededPressureThresholds}. */
+export { findExceededPressureThresholds as feltIn } from './back-off.ts'
 /** @deprecated Use {@link PRESSURE_THRESHOLDS}. */
 export { PRESSURE_THRESHOLDS as FELT } from './back-off.ts'
 /** @deprecated Use {@link ObservedSignals}. */
@@ -9,8 +9,8 @@ export type { ObservedSignals as Observed } from './conditions.ts'
 export type { RuleEvaluation as Judgement } from './conditions.ts'
 /** @deprecated Use {@link evaluateRules}. */
 export { evaluateRules as judgeRules } from './conditions.ts'
-/** @deprecated Use {@link ReplayInterval}. */
-export type { ReplayInterval as Stretch } from './history.ts'
+/** @deprecated Use {@link ReplayedHistoryInterval}. */
+export type { ReplayedHistoryInterval as Stretch } from './history.ts'
 /** @deprecated Use {@link HISTORY_RETENTION_MS}. */
 export { HISTORY_RETENTION_MS as KEPT } from './history.ts'
 /** @deprecated Use {@link HISTORY_INTERVAL_MS}. */
@@ -41,3 +41,11 @@ export { initialGovernorState as initialGovernor } from './machine.ts'
 export type { ReasonSource as Source } from './state.ts'
 /** @deprecated Use {@link ReportedReason}. */
 export type { ReportedReason as Report } from './state.ts'
+/** @deprecated Use {@link SystemPressure}. */
+export type { SystemPressure as Pressure } from './back-off.ts'
+/** @deprecated Use {@link stepGovernorState}. */
+export { stepGovernorState as step } from './machine.ts'
+/** @deprecated Use {@link GovernorReason}. */
+export type { GovernorReason as Reason } from './state.ts'
+/** @deprecated Use {@link GovernorVerdict}. */
+export type { GovernorVerdict as Verdict } from './state.ts'

@@ -1,13 +1,13 @@
 import { channel } from 'node:diagnostics_channel'
 import type { Clock, Timestamp } from '@askee/core'
-import { initialGovernorState, step } from './machine.ts'
+import { initialGovernorState, stepGovernorState } from './machine.ts'
 import type {
   GovernorEvent,
   GovernorState,
+  GovernorVerdict,
   ReasonSource,
   ReportedReason,
   UserOverride,
-  Verdict,
   WorkPermissionLevel,
 } from './state.ts'
 
@@ -21,7 +21,7 @@ export interface GovernorComponents {
 
 /** Decides whether this machine works now. Every call re-evaluates the state against the clock. */
 export interface Governor {
-  verdict(): Verdict
+  verdict(): GovernorVerdict
   /**
    * Stops all work until the given time, or until `resume` if it is null.
    * @throws if the override cannot be stored; the pause then applies until the next restart
@@ -54,7 +54,7 @@ export function createGovernor({ clock, memory, admit }: GovernorComponents): Go
   admit(state.verdict.admitted)
 
   const feed = (event: GovernorEvent): void => {
-    const result = step(state, event)
+    const result = stepGovernorState(state, event)
     steps.publish({ before: state, event, result })
     const { effects } = result
     state = result.state

@@ -1,5 +1,5 @@
 import type { Milliseconds, Timestamp } from '@askee/core'
-import type { Signals } from '@askee/profile'
+import type { MachineActivitySignals } from '@askee/profile'
 import { evaluateRules, type ObservedSignals, observeSignals } from './conditions.ts'
 import type { Rules } from './rules/rules.ts'
 
@@ -9,7 +9,10 @@ export const HISTORY_INTERVAL_MS: Milliseconds = 5 * 60_000
 export const HISTORY_RETENTION_MS: Milliseconds = 8 * 24 * 3_600_000
 
 /** Merges two readings, keeping the value of each signal that is least favorable to work. */
-export function mergeWorstSignals(before: Signals | undefined, next: Signals): Signals {
+export function mergeWorstSignals(
+  before: MachineActivitySignals | undefined,
+  next: MachineActivitySignals,
+): MachineActivitySignals {
   if (before === undefined) return next
   const maximum = (a: number | null, b: number | null): number | null =>
     a === null || b === null ? (a ?? b) : Math.max(a, b)
@@ -27,7 +30,10 @@ export function mergeWorstSignals(before: Signals | undefined, next: Signals): S
   }
 }
 
-function lowestCharge(a: Signals['battery'], b: Signals['battery']): Signals['battery'] {
+function lowestCharge(
+  a: MachineActivitySignals['battery'],
+  b: MachineActivitySignals['battery'],
+): MachineActivitySignals['battery'] {
   if (typeof a === 'number' && typeof b === 'number') return Math.min(a, b)
   return typeof a === 'number' ? a : (b ?? a)
 }
@@ -37,7 +43,7 @@ export function endOfHistoryInterval(at: Timestamp): Timestamp {
   return Math.floor(at / HISTORY_INTERVAL_MS) * HISTORY_INTERVAL_MS + HISTORY_INTERVAL_MS
 }
 
-export interface ReplayInterval {
+export interface ReplayedHistoryInterval {
   readonly from: Timestamp
   readonly to: Timestamp
   /** Codes of the reasons that blocked work; empty if work was allowed. */
@@ -45,8 +51,11 @@ export interface ReplayInterval {
 }
 
 /** Replays recorded signals against rules. Returns intervals in chronological order. */
-export function replaySignalHistory(past: readonly Signals[], rules: Rules): readonly ReplayInterval[] {
-  const stretches: ReplayInterval[] = []
+export function replaySignalHistory(
+  past: readonly MachineActivitySignals[],
+  rules: Rules,
+): readonly ReplayedHistoryInterval[] {
+  const stretches: ReplayedHistoryInterval[] = []
   let observed: ObservedSignals | undefined
   for (const signals of past) {
     const from = signals.at - HISTORY_INTERVAL_MS
@@ -62,6 +71,6 @@ export function replaySignalHistory(past: readonly Signals[], rules: Rules): rea
 }
 
 /** How long work was allowed. */
-export function totalAllowedWorkTime(stretches: readonly ReplayInterval[]): Milliseconds {
+export function totalAllowedWorkTime(stretches: readonly ReplayedHistoryInterval[]): Milliseconds {
   return stretches.reduce((sum, { from, to, reasons }) => (reasons.length === 0 ? sum + to - from : sum), 0)
 }

@@ -2,7 +2,12 @@
  * Decides whether this machine works now. A state machine combines the user's override with reports about consents, safety and
  * rules. It returns which tasks may run, the machine's overall state, and the reasons for that state.
  */
-export { exceededPressures, nextBackoffPercent, PRESSURE_THRESHOLDS, type Pressure } from './back-off.ts'
+export {
+  findExceededPressureThresholds,
+  nextBackoffPercent,
+  PRESSURE_THRESHOLDS,
+  type SystemPressure,
+} from './back-off.ts'
 export { evaluateRules, type ObservedSignals, observeSignals, type RuleEvaluation } from './conditions.ts'
 export * from './deprecated.ts'
 export { createGovernor, type Governor, type GovernorComponents } from './governor.ts'
@@ -11,21 +16,21 @@ export {
   HISTORY_INTERVAL_MS,
   HISTORY_RETENTION_MS,
   mergeWorstSignals,
-  type ReplayInterval,
+  type ReplayedHistoryInterval,
   replaySignalHistory,
   totalAllowedWorkTime,
 } from './history.ts'
-export { initialGovernorState, step } from './machine.ts'
+export { initialGovernorState, stepGovernorState } from './machine.ts'
 export {
   type GovernorEffect,
   type GovernorEvent,
+  type GovernorReason,
   type GovernorState,
+  type GovernorVerdict,
   REASON_SOURCES,
-  type Reason,
   type ReasonSource,
   type ReportedReason,
   type UserOverride,
-  type Verdict,
   type WorkPermissionLevel,
 } from './state.ts'
 export { computeVerdict } from './verdict.ts'

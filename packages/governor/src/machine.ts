@@ -2,8 +2,8 @@ import type { Timestamp } from '@askee/core'
 import type {
   GovernorEffect,
   GovernorEvent,
+  GovernorReason,
   GovernorState,
-  Reason,
   ReasonSource,
   ReportedReason,
   UserOverride,
@@ -22,7 +22,7 @@ export function initialGovernorState(wish: UserOverride | null, now: Timestamp):
 }
 
 /** The governor's pure transition function. */
-export function step(state: GovernorState, event: GovernorEvent): GovernorStep {
+export function stepGovernorState(state: GovernorState, event: GovernorEvent): GovernorStep {
   const { now } = event
   const wish = nextOverride(state.wish, event)
   const running = event.type === 'Run' ? event.running : state.running
@@ -72,9 +72,9 @@ function nextReports(
 function toReason(
   report: ReportedReason,
   source: ReasonSource,
-  before: readonly Reason[],
+  before: readonly GovernorReason[],
   now: Timestamp,
-): Reason {
+): GovernorReason {
   const since = before.find(({ code }) => code === report.code)?.since ?? now
   return { ...report, source, since }
 }

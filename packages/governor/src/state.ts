@@ -5,7 +5,7 @@ export const REASON_SOURCES = ['consent', 'stop', 'person', 'safety', 'rules', '
 export type ReasonSource = (typeof REASON_SOURCES)[number]
 
 /** One reason why this machine is working, is not working, or is restricted (GOV-4). */
-export interface Reason {
+export interface GovernorReason {
   /** Stable identifier of the form `source/cause`. */
   readonly code: string
   readonly source: ReasonSource
@@ -38,7 +38,7 @@ export type UserOverride =
  */
 export type WorkPermissionLevel = 'all' | 'begun' | 'frozen' | 'nothing'
 
-export interface Verdict {
+export interface GovernorVerdict {
   /** The machine's overall state. `unused` means that no consent is live. */
   readonly state: 'working' | 'waiting' | 'paused' | 'finishing' | 'unused'
   /** When this state began. */
@@ -48,23 +48,23 @@ export interface Verdict {
   /** When the last blocking reason expires; null if any of them has no expiry. */
   readonly next: Timestamp | null
   /** All current reasons. The first one determines the state. */
-  readonly reasons: readonly [Reason, ...Reason[]]
+  readonly reasons: readonly [GovernorReason, ...GovernorReason[]]
   readonly admitted: WorkPermissionLevel
 }
 
 export interface GovernorState {
   readonly wish: UserOverride | null
   /** The latest reasons from each source. */
-  readonly reported: Partial<Readonly<Record<ReasonSource, readonly Reason[]>>>
+  readonly reported: Partial<Readonly<Record<ReasonSource, readonly GovernorReason[]>>>
   /** Number of running tasks. */
   readonly running: number
   /** When the machine last went from running no tasks to running some, or the reverse. */
   readonly turned: Timestamp
-  readonly verdict: Verdict
+  readonly verdict: GovernorVerdict
 }
 
 /** A reason as its source reports it. The state machine adds the source and the start time. */
-export type ReportedReason = Omit<Reason, 'since' | 'source'>
+export type ReportedReason = Omit<GovernorReason, 'since' | 'source'>
 
 export type GovernorEvent =
   | { readonly type: 'Pause'; readonly now: Timestamp; readonly until: Timestamp | null }

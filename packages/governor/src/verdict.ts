@@ -1,16 +1,16 @@
 import type { Timestamp } from '@askee/core'
 import {
+  type GovernorReason,
   type GovernorState,
+  type GovernorVerdict,
   REASON_SOURCES,
-  type Reason,
   type ReasonSource,
   type UserOverride,
-  type Verdict,
   type WorkPermissionLevel,
 } from './state.ts'
 
 /** Maps the source of the highest-ranking reason that blocks work to the machine's overall state. */
-const STATE_BY_SOURCE: Readonly<Record<ReasonSource, Verdict['state']>> = {
+const STATE_BY_SOURCE: Readonly<Record<ReasonSource, GovernorVerdict['state']>> = {
   consent: 'unused',
   stop: 'paused',
   person: 'paused',
@@ -20,7 +20,7 @@ const STATE_BY_SOURCE: Readonly<Record<ReasonSource, Verdict['state']>> = {
 }
 
 /** Maps each action that a reason can demand to the work that may still run, strictest action first. */
-const ADMITTED_BY_ACTION: readonly (readonly [Reason['action'], WorkPermissionLevel])[] = [
+const ADMITTED_BY_ACTION: readonly (readonly [GovernorReason['action'], WorkPermissionLevel])[] = [
   ['stop', 'nothing'],
   ['freeze', 'frozen'],
   ['finish', 'begun'],
@@ -30,7 +30,7 @@ const ADMITTED_BY_ACTION: readonly (readonly [Reason['action'], WorkPermissionLe
 export function computeVerdict(
   state: Omit<GovernorState, 'verdict'>,
   now: Timestamp,
-): Omit<Verdict, 'since'> {
+): Omit<GovernorVerdict, 'since'> {
   const { running } = state
   const reasons = reasonsOf(state, now)
   const acts = reasons.map(({ action }) => action)
@@ -48,7 +48,7 @@ export function computeVerdict(
  * Returns the reasons that block work, in order of precedence, followed by any run-anyway override. If nothing blocks
  * work, returns the reasons for working.
  */
-function reasonsOf(state: Omit<GovernorState, 'verdict'>, now: Timestamp): Verdict['reasons'] {
+function reasonsOf(state: Omit<GovernorState, 'verdict'>, now: Timestamp): GovernorVerdict['reasons'] {
   const { reported, running, wish } = state
   const anyway = wish === null ? null : runAnywayExpiry(wish, now)
   const all = REASON_SOURCES.flatMap((source) => {
@@ -66,7 +66,7 @@ function reasonsOf(state: Omit<GovernorState, 'verdict'>, now: Timestamp): Verdi
 }
 
 /** The reason to show when no source reports one. */
-function defaultReason({ running, turned }: Pick<GovernorState, 'running' | 'turned'>): Reason {
+function defaultReason({ running, turned }: Pick<GovernorState, 'running' | 'turned'>): GovernorReason {
   const none = { source: 'work', since: turned, until: null, measured: null, threshold: null } as const
   return running > 0
     ? { ...none, code: 'work/running', action: 'work' }
@@ -83,11 +83,11 @@ export function runAnywayExpiry(override: UserOverride, now: Timestamp): Timesta
 function overrideReasons(
   { wish, running }: Pick<GovernorState, 'wish' | 'running'>,
   now: Timestamp,
-): readonly Reason[] {
+): readonly GovernorReason[] {
   if (wish === null) return []
   const { since } = wish
   const none = { source: 'person', since, until: null, measured: null, threshold: null } as const
-  const runAnyway = (until: Timestamp): Reason => ({
+  const runAnyway = (until: Timestamp): GovernorReason => ({
     ...none,
     code: 'person/run-anyway',
     until,
@@ -107,13 +107,13 @@ function overrideReasons(
   }
 }
 
-function nameOf({ action, source }: Reason, running: number): Verdict['state'] {
+function nameOf({ action, source }: GovernorReason, running: number): GovernorVerdict['state'] {
   if (action === 'work') return running > 0 ? 'working' : 'waiting'
   return action === 'finish' && running > 0 ? 'finishing' : STATE_BY_SOURCE[source]
 }
 
 /** When work can start again: the latest expiry of the blocking reasons, or null if any of them has no expiry. */
-function nextStart(reasons: readonly Reason[]): Timestamp | null {
+function nextStart(reasons: readonly GovernorReason[]): Timestamp | null {
   const ends = reasons.filter(({ action }) => action !== 'work').map(({ until }) => until)
   return ends.length === 0 || ends.includes(null) ? null : Math.max(...(ends as number[]))
 }

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { exceededPressures, nextBackoffPercent } from '../src/index.ts'
+import { findExceededPressureThresholds, nextBackoffPercent } from '../src/index.ts'
 
 const QUIET = { late: 1, memory: 0 }
 const LATE = { late: 5, memory: 0 }
@@ -23,7 +23,7 @@ describe('backoff under system pressure', () => {
   })
 
   it('GOV-6 GOV-2 does not back off when the pressure is unknown', () => {
-    expect(exceededPressures({ late: null, memory: null })).toEqual([])
-    expect(exceededPressures({ late: 9, memory: 10 })).toEqual(['late', 'memory'])
+    expect(findExceededPressureThresholds({ late: null, memory: null })).toEqual([])
+    expect(findExceededPressureThresholds({ late: 9, memory: 10 })).toEqual(['late', 'memory'])
   })
 })

@@ -1,15 +1,15 @@
 import { chooseCaseCount } from '@askee/core/testing'
-import { type Signals, unattendedSignals, unknownSignals } from '@askee/profile'
+import { type MachineActivitySignals, signalsWithoutUser, unknownSignals } from '@askee/profile'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { evaluateRules, initialGovernorState, observeSignals, step } from '../src/index.ts'
+import { evaluateRules, initialGovernorState, observeSignals, stepGovernorState } from '../src/index.ts'
 import { DEFAULT_RULES, mergeSpans, type Rules, UNATTENDED_RULES } from '../src/rules/index.ts'
 
 const MINUTE = 60_000
 /** A Monday at noon, in local time. */
 const NOON = new Date(2026, 0, 5, 12).getTime()
 /** Signals of an idle machine whose user left an hour ago. */
-const AWAY: Signals = {
+const AWAY: MachineActivitySignals = {
   at: NOON,
   input: NOON - 60 * MINUTE,
   processor: 2,
@@ -22,7 +22,10 @@ const AWAY: Signals = {
 }
 
 /** Codes of the blocking reasons after these readings, taken ten seconds apart. */
-function objections(rules: Rules, ...readings: readonly Partial<Signals>[]): readonly string[] {
+function objections(
+  rules: Rules,
+  ...readings: readonly Partial<MachineActivitySignals>[]
+): readonly string[] {
   let observed = observeSignals(undefined, { ...AWAY, ...readings[0] }, rules)
   let now = observed.signals.at
   for (const look of readings.slice(1)) {
@@ -35,7 +38,7 @@ function objections(rules: Rules, ...readings: readonly Partial<Signals>[]): rea
 }
 
 describe('rule evaluation', () => {
-  it.each<[string, Partial<Signals>, Partial<Rules>, readonly string[]]>([
+  it.each<[string, Partial<MachineActivitySignals>, Partial<Rules>, readonly string[]]>([
     ['away and quiet', {}, {}, []],
     ['input nine minutes ago', { input: NOON - 9 * MINUTE }, {}, ['rules/user-active']],
     ['input ten minutes ago', { input: NOON - 10 * MINUTE }, {}, []],
@@ -62,7 +65,7 @@ describe('rule evaluation', () => {
   })
 
   it('GOV-1 lets a machine with the unattended rules work at once, even under heavy load', () => {
-    const busy = { ...unattendedSignals(NOON), processor: 100, network: 900, memory: 95, metered: true }
+    const busy = { ...signalsWithoutUser(NOON), processor: 100, network: 900, memory: 95, metered: true }
     expect(objections(UNATTENDED_RULES, busy)).toEqual([])
   })
 
@@ -90,7 +93,7 @@ describe('rule evaluation', () => {
 
   it('GOV-4 explains its decision for every combination of signals, consents and overrides', () => {
     const number = (...values: readonly number[]) => fc.constantFrom(null, ...values)
-    const signals: fc.Arbitrary<Signals> = fc.record({
+    const signals: fc.Arbitrary<MachineActivitySignals> = fc.record({
       at: fc.constant(NOON),
       input: fc.constantFrom(null, 'nobody' as const, NOON, NOON - 11 * MINUTE),
       processor: number(0, 19, 20, 100),
@@ -144,9 +147,9 @@ describe('rule evaluation', () => {
             ['safety', judged.safety],
             ['rules', judged.rules],
           ] as const) {
-            state = step(state, { type: 'Report', now, source, reasons }).state
+            state = stepGovernorState(state, { type: 'Report', now, source, reasons }).state
           }
-          const { verdict } = step(state, { type: 'Run', now, running }).state
+          const { verdict } = stepGovernorState(state, { type: 'Run', now, running }).state
           const objecting = judged.rules.some(({ action }) => action !== 'work')
           // The blocking source with the highest precedence determines the state.
           const highest = [

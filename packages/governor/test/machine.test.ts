@@ -5,7 +5,7 @@ import {
   type GovernorState,
   initialGovernorState,
   type ReportedReason,
-  step,
+  stepGovernorState,
 } from '../src/index.ts'
 
 const HOUR = 3_600_000
@@ -18,7 +18,7 @@ const AWAY: ReportedReason = { ...NONE, code: 'rules/away', action: 'work' }
 const UNUSED: ReportedReason = { ...NONE, code: 'consent/none', action: 'stop' }
 
 function after(...events: readonly GovernorEvent[]): GovernorState {
-  return events.reduce((state, event) => step(state, event).state, initialGovernorState(null, 0))
+  return events.reduce((state, event) => stepGovernorState(state, event).state, initialGovernorState(null, 0))
 }
 const stateAfter = (...events: readonly GovernorEvent[]): string => after(...events).verdict.state
 
@@ -60,7 +60,7 @@ describe('the governor state machine', () => {
     expect(stateAfter({ type: 'Report', now: 1, source: 'consent', reasons: [UNUSED] })).toBe('unused')
     const paused = after(run, { type: 'Pause', now: 5, until: HOUR })
     expect(paused.verdict).toMatchObject({ state: 'paused', since: 5, until: HOUR, next: HOUR })
-    expect(step(paused, { type: 'Look', now: HOUR })).toMatchObject({
+    expect(stepGovernorState(paused, { type: 'Look', now: HOUR })).toMatchObject({
       state: { wish: null, verdict: { state: 'working', reasons: [{ code: 'work/running' }] } },
       effects: [{ type: 'admit', work: 'all' }, { type: 'remember', wish: null }, { type: 'tell' }],
     })
@@ -77,11 +77,11 @@ describe('the governor state machine', () => {
       { code: 'person/run-anyway', until: HOUR, action: 'work' },
     ])
     const held: GovernorEvent = { type: 'Report', now: 4, source: 'safety', reasons: [HELD] }
-    expect(step(running, held).state.verdict).toMatchObject({
+    expect(stepGovernorState(running, held).state.verdict).toMatchObject({
       admitted: 'begun',
       reasons: [{ code: HELD.code }, {}],
     })
-    expect(step(running, { type: 'Look', now: HOUR }).state.verdict).toMatchObject({
+    expect(stepGovernorState(running, { type: 'Look', now: HOUR }).state.verdict).toMatchObject({
       admitted: 'nothing',
       reasons: [{ code: BUSY.code }],
     })
@@ -99,9 +99,9 @@ describe('the governor state machine', () => {
       admitted: 'begun',
       reasons: [{ code: 'person/finishing' }, { code: 'person/run-anyway', until: HOUR }],
     })
-    const later = step(finishing, { type: 'Look', now: HOUR }).state
+    const later = stepGovernorState(finishing, { type: 'Look', now: HOUR }).state
     expect(later.verdict).toMatchObject({ admitted: 'nothing', reasons: [{}, { code: BUSY.code }] })
-    const done = step(finishing, { type: 'Run', now: 5, running: 0 }).state
+    const done = stepGovernorState(finishing, { type: 'Run', now: 5, running: 0 }).state
     expect(done.verdict.reasons).toMatchObject([{ code: 'person/finished' }])
   })
 
@@ -130,7 +130,7 @@ describe('the governor state machine', () => {
         let state = initialGovernorState(null, 0)
         let admitted: string = state.verdict.admitted
         for (const one of events) {
-          const { state: next, effects } = step(state, one)
+          const { state: next, effects } = stepGovernorState(state, one)
           for (const effect of effects) if (effect.type === 'admit') admitted = effect.work
           const acts = next.verdict.reasons.map(({ action }) => action)
           const left = acts.includes('finish') ? 'begun' : 'all'

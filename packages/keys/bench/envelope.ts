@@ -11,15 +11,15 @@ import { systemClock, systemRandom } from '@askee/core'
 import {
   computeKeyId,
   createEnvelopeOpener,
+  createEnvelopeSealer,
   createIdentity,
-  createPeerKeys,
-  createSealer,
+  createPeerKeyCache,
 } from '../src/index.ts'
 import { parseEnvelope } from '../src/sealing/envelope.ts'
 import { deriveSealingKeyPair } from '../src/sealing/suites.ts'
 
 /** Envelope throughput in messages per CPU second. Each figure is the median of several rounds. */
-export interface EnvelopeRates {
+export interface EnvelopeBenchmarkResult {
   readonly seal: number
   readonly open: number
   readonly sealDouble: number
@@ -36,7 +36,7 @@ const ROUNDS = 5
  * Measures sealing and opening envelopes.
  * @param messages the number of messages per round
  */
-export async function measureEnvelopes(messages = 100): Promise<EnvelopeRates> {
+export async function benchmarkEnvelopes(messages = 100): Promise<EnvelopeBenchmarkResult> {
   const [alice, bob] = [createIdentity(systemRandom), createIdentity(systemRandom)]
   const keys = new Map<string, Awaited<ReturnType<typeof deriveSealingKeyPair>>>()
   const recipients = new Map<string, { kid: string; publicKey: Uint8Array }>()
@@ -46,7 +46,7 @@ export async function measureEnvelopes(messages = 100): Promise<EnvelopeRates> {
     keys.set(kid, key)
     recipients.set(use, { kid, publicKey: key.publicKey })
   }
-  const sealer = createSealer({
+  const sealer = createEnvelopeSealer({
     identity: alice,
     clock: systemClock,
     random: systemRandom,
@@ -55,7 +55,7 @@ export async function measureEnvelopes(messages = 100): Promise<EnvelopeRates> {
   const opener = createEnvelopeOpener({
     self: bob.id,
     clock: systemClock,
-    peerKeys: createPeerKeys(systemClock),
+    peerKeys: createPeerKeyCache(systemClock),
     keyRing: {
       keyPair: async (_, kid) => (keys.get(kid) as Awaited<ReturnType<typeof deriveSealingKeyPair>>).pair,
     },
@@ -63,7 +63,7 @@ export async function measureEnvelopes(messages = 100): Promise<EnvelopeRates> {
   const message = { to: bob.id, conv: 'bench', typ: 'bench/1', body: systemRandom.bytes(BODY_BYTES) }
   const raw = rawParty(message.body)
 
-  const results: EnvelopeRates[] = []
+  const results: EnvelopeBenchmarkResult[] = []
   // The first round is a warm-up.
   for (let round = 0; round <= ROUNDS; round++) {
     const single: Uint8Array[] = []
@@ -80,7 +80,7 @@ export async function measureEnvelopes(messages = 100): Promise<EnvelopeRates> {
     const rawOpen = await rate(messages, (i) => raw.open(rawSealed[i] as RawEnvelope))
     if (round > 0) results.push({ seal, open, sealDouble, openDouble, rawSeal, rawOpen })
   }
-  const median = (name: keyof EnvelopeRates): number =>
+  const median = (name: keyof EnvelopeBenchmarkResult): number =>
     results.map((one) => one[name]).sort((a, b) => a - b)[results.length >> 1] as number
   return {
     seal: median('seal'),
@@ -145,7 +145,7 @@ export async function countAcceptedForgeries(): Promise<number> {
   const [alice, bob] = [createIdentity(systemRandom), createIdentity(systemRandom)]
   const { pair, publicKey } = await deriveSealingKeyPair('sealing', systemRandom.bytes(32))
   const key = { kid: computeKeyId('sealing', publicKey), publicKey }
-  const sealer = createSealer({
+  const sealer = createEnvelopeSealer({
     identity: alice,
     clock: systemClock,
     random: systemRandom,
@@ -154,7 +154,7 @@ export async function countAcceptedForgeries(): Promise<number> {
   const opener = createEnvelopeOpener({
     self: bob.id,
     clock: systemClock,
-    peerKeys: createPeerKeys(systemClock),
+    peerKeys: createPeerKeyCache(systemClock),
     keyRing: { keyPair: async () => pair },
   })
   const bytes = await sealer.seal({ to: bob.id, conv: 'bench', typ: 'bench/1', body: new Uint8Array(64) })

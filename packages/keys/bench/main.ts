@@ -1,7 +1,7 @@
 /** Compares envelopes with bare node:crypto calls. `node packages/keys/bench/main.ts`. */
-import { countAcceptedForgeries, measureEnvelopes } from './envelope.ts'
+import { benchmarkEnvelopes, countAcceptedForgeries } from './envelope.ts'
 
-const figures = await measureEnvelopes()
+const figures = await benchmarkEnvelopes()
 const row = (name: string, value: number, raw: number): string =>
   `${name.padEnd(14)} ${value.toFixed(0).padStart(7)} /s   ${(raw / value).toFixed(1)} times the raw primitives`
 process.stdout.write(

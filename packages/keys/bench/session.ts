@@ -27,7 +27,7 @@ const EXPECTED_RESPONSE = { typ: TYPE, kinds: [FRAME_KINDS.answer] }
  * @param forms the message encoding that each of the two peers uses; by default both use the plain encoding
  * @param messages the number of messages per round
  */
-export function measureSessions(
+export function benchmarkSessions(
   forms?: readonly [MessageEncoding, MessageEncoding],
   messages = 2000,
 ): SessionBenchmarkResult {

@@ -15,8 +15,8 @@ export type { RevocationPublisher as VoidBook } from './owner-root/revocation-pu
 export type { RevocationPublisherComponents as VoidBookComponents } from './owner-root/revocation-publisher.ts'
 /** @deprecated Use {@link createRevocationPublisher}. */
 export { createRevocationPublisher as createVoidBook } from './owner-root/revocation-publisher.ts'
-/** @deprecated Use {@link PUBLISHED_REVOCATIONS_ENTRY}. */
-export { PUBLISHED_REVOCATIONS_ENTRY as VOID_BOOK } from './owner-root/revocation-publisher.ts'
+/** @deprecated Use {@link PUBLISHED_REVOCATIONS_ENTRY_NAME}. */
+export { PUBLISHED_REVOCATIONS_ENTRY_NAME as VOID_BOOK } from './owner-root/revocation-publisher.ts'
 /** @deprecated Use {@link RevokedIdentityCategory}. */
 export type { RevokedIdentityCategory as VoidTier } from './owner-root/revoked-identity-set.ts'
 /** @deprecated Use {@link RevokedIdentities}. */
@@ -25,8 +25,8 @@ export type { RevokedIdentities as VoidIdentities } from './owner-root/revoked-i
 export type { RevokedIdentityStoreComponents as VoidMemoryComponents } from './owner-root/revoked-identity-store.ts'
 /** @deprecated Use {@link createRevokedIdentityStore}. */
 export { createRevokedIdentityStore as createVoidMemory } from './owner-root/revoked-identity-store.ts'
-/** @deprecated Use {@link REVOKED_IDENTITY_ENTRIES}. */
-export { REVOKED_IDENTITY_ENTRIES as VOID_MEMORY } from './owner-root/revoked-identity-store.ts'
+/** @deprecated Use {@link REVOKED_IDENTITY_ENTRY_NAMES}. */
+export { REVOKED_IDENTITY_ENTRY_NAMES as VOID_MEMORY } from './owner-root/revoked-identity-store.ts'
 /** @deprecated Use {@link ParanoidAlert}. */
 export type { ParanoidAlert as Alert } from './paranoid/alert.ts'
 /** @deprecated Use {@link SecureMessaging}. */
@@ -103,3 +103,35 @@ export type { SecretSharingOptions as ShareCount } from './owner-root/shares.ts'
 export type { AuthenticatedSender as AuthenticSender } from './sealing/opener.ts'
 /** @deprecated Use {@link VerificationErrorCode}. */
 export type { VerificationErrorCode as VerifyErrorCode } from './signed-document.ts'
+/** @deprecated Use {@link MAX_WRAPPABLE_SECRET_BYTES}. */
+export { MAX_WRAPPABLE_SECRET_BYTES as MAX_SECRET_BYTES } from './device-key/device-key.ts'
+/** @deprecated Use {@link PassphraseDeviceKeyInit}. */
+export type { PassphraseDeviceKeyInit as PassphraseInit } from './device-key/passphrase.ts'
+/** @deprecated Use {@link PeerKeyCache}. */
+export type { PeerKeyCache as PeerKeys } from './hierarchy/peer-keys.ts'
+/** @deprecated Use {@link createPeerKeyCache}. */
+export { createPeerKeyCache as createPeerKeys } from './hierarchy/peer-keys.ts'
+/** @deprecated Use {@link RevocationRecordService}. */
+export type { RevocationRecordService as RevocationRecords } from './hierarchy/revocation-records.ts'
+/** @deprecated Use {@link RevocationRecordServiceComponents}. */
+export type { RevocationRecordServiceComponents as RevocationRecordsComponents } from './hierarchy/revocation-records.ts'
+/** @deprecated Use {@link createRevocationRecordService}. */
+export { createRevocationRecordService as createRevocationRecords } from './hierarchy/revocation-records.ts'
+/** @deprecated Use {@link ParanoidModeRules}. */
+export type { ParanoidModeRules as ParanoidRules } from './paranoid/machine.ts'
+/** @deprecated Use {@link OutgoingPlaintextMessage}. */
+export type { OutgoingPlaintextMessage as Message } from './sealing/sealer.ts'
+/** @deprecated Use {@link EnvelopeSealer}. */
+export type { EnvelopeSealer as Sealer } from './sealing/sealer.ts'
+/** @deprecated Use {@link EnvelopeSealerComponents}. */
+export type { EnvelopeSealerComponents as SealerComponents } from './sealing/sealer.ts'
+/** @deprecated Use {@link createEnvelopeSealer}. */
+export { createEnvelopeSealer as createSealer } from './sealing/sealer.ts'
+/** @deprecated Use {@link SessionService}. */
+export type { SessionService as Sessions } from './sessions/sessions.ts'
+/** @deprecated Use {@link SessionServiceComponents}. */
+export type { SessionServiceComponents as SessionsComponents } from './sessions/sessions.ts'
+/** @deprecated Use {@link SessionServiceInit}. */
+export type { SessionServiceInit as SessionsInit } from './sessions/sessions.ts'
+/** @deprecated Use {@link createSessionService}. */
+export { createSessionService as createSessions } from './sessions/sessions.ts'

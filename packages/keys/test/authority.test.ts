@@ -3,10 +3,10 @@ import { afterAll, describe, expect, it } from 'vitest'
 import {
   type Certificate,
   type CertificateSigner,
-  createAuthority,
+  createCertificateAuthority,
   createCertificateRequest,
   fromPem,
-  issueIntermediate,
+  issueIntermediateCertificate,
   openPkcs11Signer,
   revocationListToPem,
   type TrustAnchors,
@@ -22,7 +22,7 @@ import {
   x509,
 } from '../src/authority/x509.ts'
 import { createIdentity, type Identity } from '../src/index.ts'
-import { createSoftHsmToken, PIN, softHsm, TOKEN_LABEL } from './support/soft-hsm.ts'
+import { createSoftHsmToken, PIN, softHsmAvailability, TOKEN_LABEL } from './support/soft-hsm.ts'
 import {
   createTestAuthority,
   createTestSigner,
@@ -83,8 +83,8 @@ function suite(name: string, openRoot: () => Promise<CertificateSigner | undefin
 
 suite('in software', async () => undefined)
 
-if ('module' in softHsm) {
-  const { module } = softHsm
+if ('module' in softHsmAvailability) {
+  const { module } = softHsmAvailability
   afterAll(createSoftHsmToken())
   const open = (): Promise<CertificateSigner> =>
     openPkcs11Signer({ module, tokenLabel: TOKEN_LABEL, pin: async () => PIN, keyLabel: 'root', random })
@@ -98,8 +98,9 @@ if ('module' in softHsm) {
     await b.close()
   })
 } else {
-  process.stderr.write(`certificates with a root in a token: skipped, ${softHsm.missing}\n`)
-  it.skip(`KEY-3 with a root key in a PKCS#11 token: skipped, ${softHsm.missing}`, () => undefined)
+  process.stderr.write(`certificates with a root in a token: skipped, ${softHsmAvailability.missing}\n`)
+  it.skip(`KEY-3 with a root key in a PKCS#11 token: skipped, ${softHsmAvailability.missing}`, () =>
+    undefined)
 }
 
 describe('certificates', () => {
@@ -278,7 +279,10 @@ describe('certificates', () => {
       async (at, _, node) => {
         const parts = { clock: at.clock, random }
         const above = { signer: at.rootSigner, certificate: at.root }
-        const intermediate = await issueIntermediate(parts, above, at.signer, { name: 'Test House', days: 1 })
+        const intermediate = await issueIntermediateCertificate(parts, above, at.signer, {
+          name: 'Test House',
+          days: 1,
+        })
         const leaf = await at.issue(node, [], 72)
         await at.clock.advance(30 * HOUR)
         return { node: leaf, intermediate }
@@ -399,7 +403,7 @@ describe('certificates', () => {
 
   it('KEY-3 never grants more capabilities than were requested', async () => {
     const at = await createTestAuthority()
-    const generous = createAuthority({
+    const generous = createCertificateAuthority({
       clock: at.clock,
       random,
       signer: at.signer,

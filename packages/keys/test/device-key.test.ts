@@ -12,7 +12,7 @@ import {
 } from '../src/index.ts'
 import { defineDeviceKeyTests } from '../src/testing/index.ts'
 import { secretServiceSkipReason, startSecretService } from './support/secret-service.ts'
-import { createSoftHsmToken, PIN, softHsm, TOKEN_LABEL } from './support/soft-hsm.ts'
+import { createSoftHsmToken, PIN, softHsmAvailability, TOKEN_LABEL } from './support/soft-hsm.ts'
 
 const random = systemRandom
 const folder = mkdtempSync(join(tmpdir(), 'askee-device-key-'))
@@ -126,8 +126,8 @@ if (noKeychain === undefined) {
   it.skip(`KEY-2 keychain: skipped, ${noKeychain}`, () => undefined)
 }
 
-if ('module' in softHsm) {
-  const { module } = softHsm
+if ('module' in softHsmAvailability) {
+  const { module } = softHsmAvailability
   const removeToken = createSoftHsmToken()
   afterAll(removeToken)
   const pin = async (): Promise<string> => PIN
@@ -144,6 +144,6 @@ if ('module' in softHsm) {
   })
   defineDeviceKeyTests(test, 'pkcs11', async () => ({ open }))
 } else {
-  process.stderr.write(`device key: pkcs11: skipped, ${softHsm.missing}\n`)
-  it.skip(`KEY-2 pkcs11: skipped, ${softHsm.missing}`, () => undefined)
+  process.stderr.write(`device key: pkcs11: skipped, ${softHsmAvailability.missing}\n`)
+  it.skip(`KEY-2 pkcs11: skipped, ${softHsmAvailability.missing}`, () => undefined)
 }

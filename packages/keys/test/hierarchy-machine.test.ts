@@ -2,11 +2,11 @@ import { chooseCaseCount } from '@askee/core/testing'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
-  type ChainEffect,
-  type ChainEvent,
-  type ChainState,
-  createEmptyChain,
+  createEmptyKeyChain,
   findActiveKey,
+  type KeyChainEffect,
+  type KeyChainEvent,
+  type KeyChainState,
   type KeyRecord,
 } from '../src/hierarchy/chain.ts'
 import { stepKeyChain } from '../src/hierarchy/machine.ts'
@@ -18,7 +18,7 @@ const START = 1_700_000_000_000
 
 /** Drives a key chain's state machine synchronously, and records what peers would receive. */
 class Chain {
-  state: ChainState = createEmptyChain('sealing', POLICY)
+  state: KeyChainState = createEmptyKeyChain('sealing', POLICY)
   now = START
   made = 0
   readonly secrets = new Set<string>()
@@ -26,7 +26,7 @@ class Chain {
   readonly revoked = new Set<string>()
   readonly changes: (readonly [string, KeyRecord['state'], KeyRecord['state']])[] = []
 
-  send(event: ChainEvent): void {
+  send(event: KeyChainEvent): void {
     const before = structuredClone(this.state)
     const frozen = structuredClone(this.state)
     const { state, effects } = stepKeyChain(this.state, event)
@@ -40,7 +40,7 @@ class Chain {
     for (const effect of effects) this.runEffect(effect)
   }
 
-  runEffect(effect: ChainEffect): void {
+  runEffect(effect: KeyChainEffect): void {
     if (effect.type === 'make') {
       const kid = `key-${++this.made}`
       this.secrets.add(kid)
@@ -172,7 +172,10 @@ describe('key chain state machine', () => {
     chain.pass(20 * HOUR)
     chain.send({ type: 'rotate', now: chain.now })
     const known = chain.state.nextSequence
-    const afresh = stepKeyChain(createEmptyChain('sealing', POLICY), { type: 'loaded', now: chain.now + 1 })
+    const afresh = stepKeyChain(createEmptyKeyChain('sealing', POLICY), {
+      type: 'loaded',
+      now: chain.now + 1,
+    })
     expect(afresh.state.making?.sequence).toBeGreaterThanOrEqual(known)
     const back = stepKeyChain(chain.state, { type: 'rotate', now: START - HOUR })
     expect(back.state.making?.sequence).toBe(known)

@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest'
 import {
   computeKeyId,
   createIdentity,
-  createPeerKeys,
+  createPeerKeyCache,
   type KeyBundle,
   signDocument,
   signKeyBundle,
@@ -133,7 +133,7 @@ describe('peer keys', () => {
 
   it('KEY-1 uses the newest valid key and rejects expired ones', async () => {
     const clock = time()
-    const keys = createPeerKeys(clock)
+    const keys = createPeerKeyCache(clock)
     const now = clock.now()
     expect(codeOf(() => keys.current(identity.id, 'sealing'))).toBe('keys/no-peer-key')
     expect(keys.acceptBundle(signKeyBundle(identity, bundleAt(2, now)))).toBe(true)
@@ -154,7 +154,7 @@ describe('peer keys', () => {
 
   it('KEY-1 accepts and uses an older key that arrives after a newer key that is not valid yet', () => {
     const clock = time()
-    const keys = createPeerKeys(clock)
+    const keys = createPeerKeyCache(clock)
     keys.acceptBundle(signKeyBundle(identity, bundleAt(6, clock.now() + HOUR)))
     expect(keys.acceptBundle(signKeyBundle(identity, bundleAt(5, clock.now())))).toBe(true)
     expect(keys.current(identity.id, 'sealing').sequence).toBe(5)
@@ -162,7 +162,7 @@ describe('peer keys', () => {
 
   it('KEY-1 reports a conflict for two different keys with one sequence number, but not for a duplicate', () => {
     const clock = time()
-    const keys = createPeerKeys(clock)
+    const keys = createPeerKeyCache(clock)
     const bytes = signKeyBundle(identity, bundleAt(1, clock.now()))
     expect([keys.acceptBundle(bytes), keys.acceptBundle(bytes)]).toEqual([true, false])
     const second = signKeyBundle(identity, bundleAt(1, clock.now(), 99))
@@ -172,7 +172,7 @@ describe('peer keys', () => {
   it('KEY-1 rejects every key that a revocation covers, whether the key or the revocation arrives first', () => {
     const clock = time()
     const now = clock.now()
-    const keys = createPeerKeys(clock)
+    const keys = createPeerKeyCache(clock)
     keys.acceptBundle(signKeyBundle(identity, bundleAt(1, now)))
     expect(keys.acceptRevocation(signKeyRevocation(identity, revocation(2, now)))).toBe(true)
     expect(keys.acceptRevocation(signKeyRevocation(identity, revocation(2, now)))).toBe(false)
@@ -189,7 +189,7 @@ describe('peer keys', () => {
 
   it('KEY-1 rejects public keys and revocations signed by another node', () => {
     const clock = time()
-    const keys = createPeerKeys(clock)
+    const keys = createPeerKeyCache(clock)
     keys.acceptBundle(signKeyBundle(identity, bundleAt(1, clock.now())))
     keys.acceptRevocation(signKeyRevocation(other, revocation(9, clock.now())))
     expect(keys.current(identity.id, 'sealing').sequence).toBe(1)
@@ -203,7 +203,7 @@ describe('peer keys', () => {
 
   it('KEY-1 rejects all keys of a revoked identity', () => {
     const clock = time()
-    const keys = createPeerKeys(clock)
+    const keys = createPeerKeyCache(clock)
     keys.acceptBundle(signKeyBundle(identity, bundleAt(1, clock.now())))
     keys.acceptRevocation(
       signKeyRevocation(identity, {
@@ -222,7 +222,7 @@ describe('peer keys', () => {
 
   it('KEY-1 evicts nodes without a revocation first when the cache is full', () => {
     const clock = time()
-    const keys = createPeerKeys(clock, 3)
+    const keys = createPeerKeyCache(clock, 3)
     const nodes = Array.from({ length: 6 }, () => createIdentity(random))
     const [first, ...rest] = nodes as [typeof identity, ...(typeof identity)[]]
     keys.acceptRevocation(signKeyRevocation(first, revocation(5, clock.now())))
@@ -247,7 +247,7 @@ describe('peer keys', () => {
     fc.assert(
       fc.property(fc.array(act, { maxLength: 12 }), fc.integer({ min: 0, max: 40 }), (acts, hours) => {
         const clock = new VirtualTime(start + hours * HOUR)
-        const keys = createPeerKeys(clock)
+        const keys = createPeerKeyCache(clock)
         let revokedTo = 0
         let taken = 0
         for (const one of acts) {

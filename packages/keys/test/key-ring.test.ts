@@ -17,7 +17,7 @@ import {
   createKeyExchange,
   createKeyRing,
   createKeyTopicRules,
-  createPeerKeys,
+  createPeerKeyCache,
   type Identity,
   KEYS_TOPIC,
   type KeyExchange,
@@ -25,7 +25,7 @@ import {
   type KeyStore,
   openKeyStore,
   openSoftwareDeviceKey,
-  type PeerKeys,
+  type PeerKeyCache,
   verifySignature,
 } from '../src/index.ts'
 
@@ -44,7 +44,7 @@ interface Node {
   readonly identity: Identity
   readonly mesh: Mesh
   readonly ring: KeyRing
-  readonly peerKeys: PeerKeys
+  readonly peerKeys: PeerKeyCache
   readonly exchange: KeyExchange
   readonly store: KeyStore
   readonly directory: string
@@ -59,7 +59,7 @@ async function node(
   const identity = createIdentity(random)
   const { store, directory } = await keyStore()
   const mesh = network.node(identity.id, { topics: createKeyTopicRules(time) })
-  const peerKeys = createPeerKeys(clock)
+  const peerKeys = createPeerKeyCache(clock)
   const acts: AuditEvent[] = []
   const exchange: KeyExchange = createKeyExchange({
     mesh,

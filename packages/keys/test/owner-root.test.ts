@@ -11,7 +11,7 @@ import {
   createKeyExchange,
   createKeyTopicRules,
   createOwnerRoot,
-  createPeerKeys,
+  createPeerKeyCache,
   createRevocationPublisher,
   createRevokedIdentityStore,
   type Identity,
@@ -233,7 +233,7 @@ describe('a revoked identity', () => {
     const mesh = network.node(identity.id, { topics: createKeyTopicRules(time) })
     await mesh.start()
     const start = async () => {
-      const peerKeys = createPeerKeys(time)
+      const peerKeys = createPeerKeyCache(time)
       const documents = () => ({ revocations: [], bundles: [] })
       const exchange = createKeyExchange({ mesh, peerKeys, documents, logger: silentLogger })
       const memory = createRevokedIdentityStore({ store, peerKeys, timers: time, logger: silentLogger })

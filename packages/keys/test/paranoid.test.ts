@@ -7,17 +7,17 @@ import fc from 'fast-check'
 import { afterAll, describe, expect, it } from 'vitest'
 import {
   createEnvelopeOpener,
+  createEnvelopeSealer,
   createIdentity,
   createKeyRing,
-  createPeerKeys,
-  createSealer,
+  createPeerKeyCache,
   encryptErrorReply,
   type Identity,
   openKeyStore,
   openSecureMessaging,
   openSoftwareDeviceKey,
   type ParanoidAlert,
-  type PeerKeys,
+  type PeerKeyCache,
   parseErrorReply,
   type SecureMessaging,
   signAlert,
@@ -46,7 +46,7 @@ interface Node {
   readonly identity: Identity
   readonly owner: Identity
   readonly ring: ReturnType<typeof createKeyRing>
-  readonly sealer: ReturnType<typeof createSealer>
+  readonly sealer: ReturnType<typeof createEnvelopeSealer>
   readonly freezes: string[]
   readonly acts: string[]
   messaging: SecureMessaging
@@ -55,13 +55,13 @@ interface Node {
 
 /** Creates two nodes that receive each other's public keys and revocations immediately. */
 async function nodes(time: VirtualTime): Promise<[Node, Node]> {
-  const directories: PeerKeys[] = []
+  const directories: PeerKeyCache[] = []
   const make = async (): Promise<Node> => {
     const [identity, owner] = [createIdentity(random), createIdentity(random)]
     const directory = join(folder, identity.id)
     const deviceKey = await openSoftwareDeviceKey({ path: `${directory}.key`, random })
     const store = await openKeyStore({ directory, deviceKey, random })
-    const peerKeys = createPeerKeys(time)
+    const peerKeys = createPeerKeyCache(time)
     directories.push(peerKeys)
     const ring = createKeyRing({
       identity,
@@ -79,7 +79,7 @@ async function nodes(time: VirtualTime): Promise<[Node, Node]> {
         },
       },
     })
-    const sealer = createSealer({
+    const sealer = createEnvelopeSealer({
       identity,
       clock: time,
       random,

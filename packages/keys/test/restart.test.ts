@@ -7,7 +7,7 @@ import { afterAll, describe, expect, it } from 'vitest'
 import {
   createIdentity,
   createKeyRing,
-  createPeerKeys,
+  createPeerKeyCache,
   type Identity,
   type KeyRing,
   openKeyStore,
@@ -45,7 +45,7 @@ describe('a node restored from a backup', () => {
     const lost = await ringOf(identity, time, 'lost', 'new')
     for (let i = 0; i < 5; i++) await lost.rotate('sealing')
     const before = lost.documents()
-    const peer = createPeerKeys(time)
+    const peer = createPeerKeyCache(time)
     for (const bundle of before.bundles) peer.acceptBundle(bundle)
     const old = peer.current(identity.id, 'sealing').kid
 

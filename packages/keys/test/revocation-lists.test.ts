@@ -3,7 +3,7 @@ import { chooseCaseCount } from '@askee/core/testing'
 import { describe, expect, it } from 'vitest'
 import {
   type Certificate,
-  createAuthority,
+  createCertificateAuthority,
   fromPem,
   MAX_REVOKED_CERTIFICATES,
   NODE_REVOCATION_RETENTION,
@@ -35,7 +35,7 @@ describe('certificate revocation lists', () => {
   it('KEY-3 keep all revocations while the clock is temporarily wrong', async () => {
     const at = await createTestAuthority()
     const wrong = { by: 0 }
-    const authority = createAuthority({
+    const authority = createCertificateAuthority({
       clock: { now: () => at.clock.now() + wrong.by, monotonic: () => at.clock.monotonic() },
       random,
       signer: at.signer,
@@ -155,7 +155,7 @@ describe('certificate revocation lists', () => {
       at: at0,
       reason: 'compromised' as const,
     }))
-    const authority = createAuthority(
+    const authority = createCertificateAuthority(
       {
         clock: at.clock,
         random,

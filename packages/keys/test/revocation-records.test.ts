@@ -9,8 +9,8 @@ import {
   createKeyExchange,
   createKeyRing,
   createKeyTopicRules,
-  createPeerKeys,
-  createRevocationRecords,
+  createPeerKeyCache,
+  createRevocationRecordService,
   type Identity,
   type KeyExchange,
   type KeyRing,
@@ -49,9 +49,9 @@ async function node(time: VirtualTime, network: Network, wrap = (mesh: Mesh): Me
   const identity = createIdentity(random)
   const mesh = wrap(network.node(identity.id, { topics: createKeyTopicRules(time) }))
   const around = { mesh, clock: time, timers: time, logger: silentLogger }
-  const peerKeys = createPeerKeys(time)
+  const peerKeys = createPeerKeyCache(time)
   const documents = () => ring.documents()
-  const records = createRevocationRecords(around)
+  const records = createRevocationRecordService(around)
   const exchange: KeyExchange = createKeyExchange({ ...around, peerKeys, documents, records })
   const ring: KeyRing = createKeyRing({ ...around, identity, store, random, announcer: exchange })
   await mesh.start()
@@ -216,15 +216,15 @@ describe('key revocations that a peer missed', () => {
         reason: 'compromised',
       })
     clock.shift = 48 * HOUR
-    await meanwhile(clock, createRevocationRecords(around(first!)).put(of(5)))
+    await meanwhile(clock, createRevocationRecordService(around(first!)).put(of(5)))
     clock.shift = 0
     // The node restarts without its copy of the record, and a new holder has never seen it.
     await first!.stop()
     const [again, late] = [identity.id, createIdentity(random).id].map((id) => network.node(id, { topics }))
     await Promise.all([again!.start(), late!.start()])
-    await meanwhile(clock, createRevocationRecords(around(again!)).put(of(9)))
+    await meanwhile(clock, createRevocationRecordService(around(again!)).put(of(9)))
     for (const mesh of [holder!, late!]) {
-      const found = await meanwhile(clock, createRevocationRecords(around(mesh)).find(identity.id))
+      const found = await meanwhile(clock, createRevocationRecordService(around(mesh)).find(identity.id))
       expect(found.map(toHex)).toEqual([toHex(of(9))])
     }
   })
@@ -232,7 +232,7 @@ describe('key revocations that a peer missed', () => {
   it('KEY-1 are kept in a size-limited DHT record that holds the newest revocation for each key purpose', async () => {
     const { time, all } = await three()
     const [own, other] = all
-    const records = createRevocationRecords({
+    const records = createRevocationRecordService({
       mesh: own.mesh,
       clock: time,
       timers: time,
@@ -258,7 +258,7 @@ describe('key revocations that a peer missed', () => {
     ]) {
       await meanwhile(time, records.put(document))
     }
-    const reader = createRevocationRecords({
+    const reader = createRevocationRecordService({
       mesh: other.mesh,
       clock: time,
       timers: time,

@@ -6,7 +6,7 @@ import { eventually, VirtualTime } from '@askee/core/testing'
 import { afterAll, describe, expect, it } from 'vitest'
 import {
   createIdentity,
-  createPeerKeys,
+  createPeerKeyCache,
   createRevocationPublisher,
   createRevokedIdentityStore,
   type KeyStore,
@@ -65,7 +65,7 @@ const refusal = (work: () => unknown): string => {
 
 describe('revoked identities', () => {
   const open = async (store: KeyStore, time: VirtualTime, isKnown: (id: NodeId) => boolean = () => false) => {
-    const peerKeys = createPeerKeys(time, 100, isKnown)
+    const peerKeys = createPeerKeyCache(time, 100, isKnown)
     const memory = createRevokedIdentityStore({ store, peerKeys, timers: time, logger: silentLogger })
     await memory.start()
     return {
@@ -201,7 +201,7 @@ describe('revoked identities when the list of known nodes is full', () => {
       },
     }
     const open = async (to: KeyStore) => {
-      const peerKeys = createPeerKeys(time, 100, (id) => known.has(id))
+      const peerKeys = createPeerKeyCache(time, 100, (id) => known.has(id))
       const memory = createRevokedIdentityStore({ store: to, peerKeys, timers: time, logger: silentLogger })
       await memory.start()
       return { peerKeys, memory }
@@ -233,7 +233,7 @@ describe('identity revocation publisher', () => {
   const open = async (store: KeyStore, time: VirtualTime, log = { isFull: false }) => {
     const announced: NodeId[] = []
     const acts: AuditEvent[] = []
-    const peerKeys = createPeerKeys(time)
+    const peerKeys = createPeerKeyCache(time)
     const revocationPublisher = createRevocationPublisher({
       store,
       peerKeys,

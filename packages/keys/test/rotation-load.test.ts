@@ -6,21 +6,21 @@ import { createMemoryMeshNetwork, eventually, seededRandom, VirtualTime } from '
 import { afterAll, describe, expect, it } from 'vitest'
 import {
   createEnvelopeOpener,
+  createEnvelopeSealer,
   createIdentity,
   createKeyExchange,
   createKeyRing,
   createKeyTopicRules,
-  createPeerKeys,
-  createSealer,
+  createPeerKeyCache,
   type EnvelopeOpener,
+  type EnvelopeSealer,
   encryptErrorReply,
   type KeyExchange,
   type KeyRing,
   openKeyStore,
   openSoftwareDeviceKey,
-  type PeerKeys,
+  type PeerKeyCache,
   parseErrorReply,
-  type Sealer,
 } from '../src/index.ts'
 import { waitForKeyRotations } from './support/settled.ts'
 
@@ -33,8 +33,8 @@ interface Node {
   readonly id: ReturnType<typeof createIdentity>['id']
   readonly directory: string
   readonly exchange: KeyExchange
-  readonly peerKeys: PeerKeys
-  readonly sealer: Sealer
+  readonly peerKeys: PeerKeyCache
+  readonly sealer: EnvelopeSealer
   readonly opener: EnvelopeOpener
   ring(): KeyRing
   /** Stops the key ring and starts a new one from disk. */
@@ -47,7 +47,7 @@ async function node(time: VirtualTime, network: ReturnType<typeof createMemoryMe
   const deviceKey = await openSoftwareDeviceKey({ path: `${directory}.key`, random })
   const store = await openKeyStore({ directory, deviceKey, random })
   const mesh = network.node(identity.id, { topics: createKeyTopicRules(time) })
-  const peerKeys = createPeerKeys(time)
+  const peerKeys = createPeerKeyCache(time)
   const logger = silentLogger
   const exchange: KeyExchange = createKeyExchange({
     mesh,
@@ -66,7 +66,7 @@ async function node(time: VirtualTime, network: ReturnType<typeof createMemoryMe
     directory,
     exchange,
     peerKeys,
-    sealer: createSealer({
+    sealer: createEnvelopeSealer({
       identity,
       clock: time,
       random,

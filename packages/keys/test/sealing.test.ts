@@ -4,18 +4,18 @@ import { describe, expect, it } from 'vitest'
 import {
   computeKeyId,
   createEnvelopeOpener,
+  createEnvelopeSealer,
   createIdentity,
-  createPeerKeys,
-  createSealer,
+  createPeerKeyCache,
   type EnvelopeHeader,
   type EnvelopeOpener,
   type EnvelopeOpenerComponents,
+  type EnvelopeSealer,
   encryptErrorReply,
   type Identity,
   MAX_BODY_BYTES,
-  type Message,
+  type OutgoingPlaintextMessage,
   parseErrorReply,
-  type Sealer,
   signKeyRevocation,
 } from '../src/index.ts'
 import {
@@ -33,9 +33,9 @@ const START = 1_700_000_000_000
 
 interface Party {
   readonly identity: Identity
-  readonly sealer: Sealer
+  readonly sealer: EnvelopeSealer
   readonly opener: EnvelopeOpener
-  readonly peerKeys: ReturnType<typeof createPeerKeys>
+  readonly peerKeys: ReturnType<typeof createPeerKeyCache>
   /** The IDs of the keys that this party has lost, each with the error code that using it gives. */
   readonly lost: Map<string, string>
 }
@@ -48,8 +48,8 @@ const people = new Map<
   Record<'sealing' | 'sealing-inner', { kid: string; publicKey: Uint8Array; pair: SealingKeyPair }>
 >()
 
-function sealerOf(identity: Identity, clock: VirtualTime): Sealer {
-  return createSealer({
+function sealerOf(identity: Identity, clock: VirtualTime): EnvelopeSealer {
+  return createEnvelopeSealer({
     identity,
     clock,
     random,
@@ -66,7 +66,7 @@ async function party(clock: VirtualTime, limits?: Partial<ReplayGuardLimits>): P
   const keys = { sealing: await keyOf('sealing'), 'sealing-inner': await keyOf('sealing-inner') }
   people.set(identity.id, keys)
   const lost = new Map<string, string>()
-  const peerKeys = createPeerKeys(clock)
+  const peerKeys = createPeerKeyCache(clock)
   const sealer = sealerOf(identity, clock)
   const keyRing: EnvelopeOpenerComponents['keyRing'] = {
     async keyPair(use, kid) {
@@ -84,7 +84,7 @@ async function pair(): Promise<{ clock: VirtualTime; alice: Party; bob: Party }>
   return { clock, alice: await party(clock), bob: await party(clock) }
 }
 
-function message(to: Party, text = 'meet at noon'): Message {
+function message(to: Party, text = 'meet at noon'): OutgoingPlaintextMessage {
   return { to: to.identity.id, conv: 'talk', typ: 'text/1', body: utf8(text) }
 }
 

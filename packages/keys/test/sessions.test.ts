@@ -14,7 +14,11 @@ import {
 } from '../src/sessions/frame.ts'
 import { CHECKPOINT_INTERVAL_MESSAGES, CHECKPOINT_PERIOD } from '../src/sessions/ledgers.ts'
 import { ReplayWindow } from '../src/sessions/replay-window.ts'
-import { createEphemeralKeys, deriveSessionKeys, type SessionContext } from '../src/sessions/schedule.ts'
+import {
+  createEphemeralKeys,
+  deriveSessionKeys,
+  type SessionKeyDerivationContext,
+} from '../src/sessions/schedule.ts'
 import {
   alterFrameHeader,
   createTestFrameContent,
@@ -295,7 +299,7 @@ describe('a session', () => {
 
   it('MSG-1 derives different keys if any input to the handshake differs', () => {
     const [own, theirs] = [createEphemeralKeys('double'), createEphemeralKeys('double')]
-    const context: SessionContext = {
+    const context: SessionKeyDerivationContext = {
       sid: '0'.repeat(32),
       conv: 'talk',
       layers: 'double',
@@ -307,7 +311,7 @@ describe('a session', () => {
     }
     const secrets = [random.bytes(32), random.bytes(32)] as const
     const peerShare = { share: theirs.publicKey, innerShare: theirs.innerKey, secret: secrets[1] }
-    const changes: Partial<SessionContext>[] = [
+    const changes: Partial<SessionKeyDerivationContext>[] = [
       {},
       { sid: 'f'.repeat(32) },
       { conv: 'walk' },

@@ -27,7 +27,7 @@ export const MAX_INBOUND_HANDSHAKES = 32
 /** Maximum new connections per second from one address. Allow-listed addresses are exempt. */
 export const INBOUND_CONNECTIONS_PER_SECOND = 5
 /** The node keeps dialling while it has fewer peers than this: gossipsub's mesh degree (D = 6) plus two spares. */
-export const MINIMUM_PEERS = 8
+export const MIN_CONNECTED_PEERS = 8
 /** How long peers and their addresses are retained, enough to outlast a vacation. libp2p's defaults are 6 h and 1 h. */
 export const PEER_RETENTION_MS = 14 * DAY_MS
 /** Maximum peers persisted, at about 1 KiB each. */
@@ -139,20 +139,20 @@ export const PENALTY_BAN_THRESHOLD = 100
 /** Penalty points forgiven per second. This equals the penalty for 20 requests over the rate limit. */
 export const PENALTY_DECAY_PER_SECOND = 5
 /** Penalty for a malformed frame. Four in quick succession block the peer. */
-export const PENALTY_MALFORMED_FRAME = 30
+export const MALFORMED_FRAME_PENALTY = 30
 /** Penalty for an oversized response, or for a block that does not match its digest. */
-export const PENALTY_BAD_RESPONSE = 30
+export const BAD_RESPONSE_PENALTY = 30
 /**
  * Penalty for each request over the rate limit. A peer is blocked after about 400 such requests at once, or if it keeps sending
  * 100 per second.
  */
-export const PENALTY_OVER_RATE_LIMIT = 0.25
+export const RATE_LIMIT_EXCEEDED_PENALTY = 0.25
 /** Penalty for a chunk request over the byte limit. A peer that retries every 200 ms, as Askee does, is never blocked. */
-export const PENALTY_OVER_BYTE_LIMIT = 0.05
+export const BYTE_LIMIT_EXCEEDED_PENALTY = 0.05
 /**
  * Penalty for an oversized request or an unsupported protocol. It is low because older versions send a few of these.
  */
-export const PENALTY_REFUSED_REQUEST = 2
+export const REFUSED_REQUEST_PENALTY = 2
 export const PEER_BAN_MS = 10 * MINUTE_MS
 /** Maximum number of blocked peers tracked. */
 export const MAX_BLOCKED_PEERS = 4096

@@ -3,5 +3,5 @@
 export type { MeshStorage as MeshMemory } from './sealed-file.ts'
 /** @deprecated Use {@link MeshStorageCipher}. */
 export type { MeshStorageCipher as MemorySealing } from './sealed-file.ts'
-/** @deprecated Use {@link OnOff}. */
-export type { OnOff as Switch } from './init.ts'
+/** @deprecated Use {@link OnOffSetting}. */
+export type { OnOffSetting as Switch } from './init.ts'

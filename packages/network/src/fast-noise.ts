@@ -19,7 +19,7 @@ type Cipher = (
  * Noise encryption with cached key objects and batched socket writes. It is wire-compatible with libp2p's `noise` and uses much
  * less CPU.
  */
-export const fastNoise: ReturnType<typeof noise> = (components) => {
+export const fastNoiseEncrypter: ReturnType<typeof noise> = (components) => {
   const encrypter = noise()(components)
   const { crypto } = encrypter as unknown as { crypto: { encrypt: Cipher; decrypt: Cipher } }
   crypto.encrypt = withKeyObjects(crypto.encrypt)

@@ -14,7 +14,7 @@ interface GossipSubInternals {
  * two connections. gossipsub uses only the older connection, and considers the peer gone when that connection closes.
  * @throws AskeeError `mesh/internal` if gossipsub's internals have changed
  */
-export function createGossipStreamRepair(libp2p: Libp2p, pubsub: GossipSub): () => void {
+export function createGossipStreamRepairer(libp2p: Libp2p, pubsub: GossipSub): () => void {
   const internals = pubsub as unknown as GossipSubInternals
   const { protocols, streamsOutbound } = internals
   const connected = internals.onPeerConnected?.bind(pubsub)

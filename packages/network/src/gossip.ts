@@ -21,7 +21,7 @@ type GossipSubInternals = GossipSub & {
 }
 
 /** Publishes, validates and delivers messages on the declared gossip topics. */
-export class Gossip {
+export class GossipTopicService {
   readonly #topics: ReadonlyMap<TopicName, TopicRules>
   readonly #logger: Logger
   readonly #self: NodeId

@@ -4,7 +4,13 @@
  */
 export * from './deprecated.ts'
 export { explainDialFailure } from './dial-failures.ts'
-export type { Libp2pMesh, Libp2pMeshComponents, Libp2pMeshInit, OnOff, TlsCertificate } from './init.ts'
+export type {
+  Libp2pMesh,
+  Libp2pMeshComponents,
+  Libp2pMeshInit,
+  OnOffSetting,
+  TlsCertificate,
+} from './init.ts'
 export type { ListenFailure } from './listen-failures.ts'
 export { createLibp2pMesh } from './mesh.ts'
 export type { MeshStorage, MeshStorageCipher } from './sealed-file.ts'

@@ -27,7 +27,7 @@ export interface Libp2pMeshComponents {
   readonly logger: Logger
 }
 
-export type OnOff = 'on' | 'off'
+export type OnOffSetting = 'on' | 'off'
 
 /** A candidate relay, as passed to `chooseRelays`. */
 export interface RelayCandidate {
@@ -76,13 +76,13 @@ export interface Libp2pMeshInit {
    */
   readonly memory?: MeshStorage
   /** Peer discovery by mDNS. Default: on. */
-  readonly mdns?: OnOff
+  readonly mdns?: OnOffSetting
   /** UDP port for mDNS. Only tests change it. */
   readonly mdnsPort?: number
   /** Dialling and listening through relays. Default: on in public networks, off in local ones. */
-  readonly relayClient?: OnOff
+  readonly relayClient?: OnOffSetting
   /** Whether this node acts as a circuit relay for other peers. Default: off. */
-  readonly relayServer?: OnOff
+  readonly relayServer?: OnOffSetting
   /**
    * Selects at most `count` relays. The default prefers relays already in use, then takes the others in order.
    * @param taken relays that were already selected. Further relays should be in different IP networks from these
@@ -93,9 +93,9 @@ export interface Libp2pMeshInit {
     taken?: readonly RelayCandidate[],
   ) => readonly NodeId[]
   /** Port mapping by UPnP. Default: on in public networks, off in local ones. */
-  readonly upnp?: OnOff
+  readonly upnp?: OnOffSetting
   /** Reachability probing by AutoNAT. Default: on in public networks, off in local ones. */
-  readonly autonat?: OnOff
+  readonly autonat?: OnOffSetting
   /** DHT mode. Default: `server` in local networks, `automatic` (server once publicly reachable) in public ones. */
   readonly dht?: 'automatic' | 'server' | 'client'
   /**

@@ -38,7 +38,7 @@ import {
   RELAY_DATA_LIMIT_BYTES,
   RELAY_DURATION_LIMIT_MS,
 } from './defaults.ts'
-import { fastNoise } from './fast-noise.ts'
+import { fastNoiseEncrypter } from './fast-noise.ts'
 import { createGossipService } from './gossip-service.ts'
 import type { Libp2pMeshInit } from './init.ts'
 import { quietLogger } from './quiet-logger.ts'
@@ -51,11 +51,11 @@ import {
 } from './reach/libp2p-workarounds.ts'
 import { createRecordValidators } from './records/validator.ts'
 import { isPublicWssAddress, mayBePrivate } from './special-addresses.ts'
-import type { DialPolicy } from './transports/dial-options.ts'
+import type { DialOptionsResolver } from './transports/dial-options.ts'
 import { tcpTransport } from './transports/tcp.ts'
 import { webSocketTransport } from './transports/websocket.ts'
 
-export type AskeeServices = {
+export type AskeeLibp2pServices = {
   dht: KadDHT
   pubsub: GossipSub
   ping: Ping
@@ -71,7 +71,7 @@ export interface ListeningService {
   /** Announces the public listen addresses immediately, without waiting for four peers to confirm them. */
   announcePublic(): void
 }
-export type AskeeNode = Libp2p<AskeeServices>
+export type AskeeLibp2pNode = Libp2p<AskeeLibp2pServices>
 
 export interface Libp2pNodeComponents {
   readonly identity: Identity
@@ -79,7 +79,7 @@ export interface Libp2pNodeComponents {
   readonly datastore: Datastore
   readonly gater: ConnectionGater
   /** How addresses are dialled. Default: no proxy, and DNS names must not resolve to private addresses. */
-  readonly dialPolicy?: DialPolicy
+  readonly dialPolicy?: DialOptionsResolver
   readonly topics: ReadonlyMap<TopicName, TopicRules>
   /** The WebRTC transport for NAT traversal, if the system and the network mode support it. */
   readonly direct?: TransportFactory | undefined
@@ -106,7 +106,7 @@ export function usesRelays({ relayClient, network }: Libp2pMeshInit): boolean {
 export async function buildLibp2pOptions(
   components: Libp2pNodeComponents,
   init: Libp2pMeshInit,
-): Promise<Libp2pOptions<AskeeServices>> {
+): Promise<Libp2pOptions<AskeeLibp2pServices>> {
   const open = init.network === 'public'
   const on = (value: 'on' | 'off' | undefined, byDefault: boolean): boolean =>
     value === undefined ? byDefault : value === 'on'
@@ -152,7 +152,7 @@ export async function buildLibp2pOptions(
         : []),
       ...(direct === undefined ? [] : [direct]),
     ],
-    connectionEncrypters: [fastNoise],
+    connectionEncrypters: [fastNoiseEncrypter],
     // yamux needs one ping of its own to size its window. After that, `monitorConnections` sends the pings.
     streamMuxers: [yamux({ keepAliveInterval: MUXER_PING_INTERVAL_MS })],
     peerDiscovery: on(init.mdns, true) ? [multicast(components.onMulticast, init.mdnsPort)] : [],
@@ -218,7 +218,7 @@ export async function buildLibp2pOptions(
             ),
           }
         : {}),
-    } as NonNullable<Libp2pOptions<AskeeServices>['services']>,
+    } as NonNullable<Libp2pOptions<AskeeLibp2pServices>['services']>,
   }
 }
 
@@ -226,7 +226,7 @@ export async function buildLibp2pOptions(
 export async function createLibp2pNode(
   components: Libp2pNodeComponents,
   init: Libp2pMeshInit,
-): Promise<AskeeNode> {
+): Promise<AskeeLibp2pNode> {
   return createLibp2p({ ...(await buildLibp2pOptions(components, init)), start: false })
 }
 

@@ -42,7 +42,7 @@ interface Usage {
 }
 
 /** Limits the request rate and concurrency of each peer on one protocol. */
-export class ProtocolLimiter {
+export class ProtocolRequestLimiter {
   readonly #limits: ProtocolLimits
   readonly #clock: Clock
   readonly #usages = new Map<NodeId, Usage>()

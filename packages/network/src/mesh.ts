@@ -13,7 +13,7 @@ import {
   type TopicName,
 } from '@askee/core'
 import type { BootstrapPeerStatus } from './dial-failures.ts'
-import { Gossip } from './gossip.ts'
+import { GossipTopicService } from './gossip.ts'
 import type { Libp2pMesh, Libp2pMeshComponents, Libp2pMeshInit, RequestStats } from './init.ts'
 import type { ListenFailure } from './listen-failures.ts'
 import { PeerPenalties } from './peer-penalties.ts'
@@ -35,7 +35,7 @@ class MeshOverLibp2p implements Libp2pMesh {
   readonly #offences: PeerPenalties
   readonly #dispatcher: RequestDispatcher
   readonly #peerListeners = new Set<PeerListener>()
-  readonly #gossip: Gossip
+  readonly #gossip: GossipTopicService
   #running: RunningMesh | undefined
 
   constructor(components: Libp2pMeshComponents, init: Libp2pMeshInit) {
@@ -46,7 +46,7 @@ class MeshOverLibp2p implements Libp2pMesh {
     this.#init = { ...init, topics }
     this.#offences = new PeerPenalties(clock, logger)
     this.#dispatcher = new RequestDispatcher(clock, logger, this.#offences)
-    this.#gossip = new Gossip(identity.id, topics, clock, logger)
+    this.#gossip = new GossipTopicService(identity.id, topics, clock, logger)
   }
 
   async start(signal?: AbortSignal): Promise<void> {

@@ -7,14 +7,14 @@ import { MAX_STORED_PEERS } from './defaults.ts'
 export const PEER_DATASTORE_PREFIX = '/peers/'
 
 /** Eviction priority of a peer store entry. */
-export interface PeerPriority {
+export interface PeerEvictionPriority {
   /** Whether the peer is pinned, because it was dialled explicitly by address. */
   readonly kept: boolean
   /** Time of the last successful outbound dial (Unix ms), or 0 if there was none. */
   readonly reached: number
 }
 
-const LOWEST_PRIORITY: PeerPriority = { kept: false, reached: 0 }
+const LOWEST_PRIORITY: PeerEvictionPriority = { kept: false, reached: 0 }
 
 /**
  * Tracks the eviction priority of every peer store entry, by datastore key. Peers that this node has only heard of from others
@@ -22,7 +22,7 @@ const LOWEST_PRIORITY: PeerPriority = { kept: false, reached: 0 }
  */
 export class PeerEvictionTracker {
   readonly #self: string
-  readonly #priorities = new Map<string, PeerPriority>()
+  readonly #priorities = new Map<string, PeerEvictionPriority>()
 
   constructor(self: NodeId) {
     this.#self = peerDatastoreKey(peerIdFromString(self))
@@ -52,11 +52,11 @@ export class PeerEvictionTracker {
     this.#raise(peerDatastoreKey(peer), { reached: now })
   }
 
-  priority(entry: string): PeerPriority {
+  priority(entry: string): PeerEvictionPriority {
     return this.#priorities.get(entry) ?? LOWEST_PRIORITY
   }
 
-  restore(entry: string, priority: PeerPriority): void {
+  restore(entry: string, priority: PeerEvictionPriority): void {
     this.#raise(entry, priority)
   }
 
@@ -70,7 +70,7 @@ export class PeerEvictionTracker {
     return lists
   }
 
-  #raise(entry: string, change: Partial<PeerPriority>): void {
+  #raise(entry: string, change: Partial<PeerEvictionPriority>): void {
     const current = this.#priorities.get(entry)
     if (current !== undefined) this.#priorities.set(entry, { ...current, ...change })
   }
@@ -78,7 +78,7 @@ export class PeerEvictionTracker {
   /** Returns the entry to evict: the oldest with the lowest priority, excluding `newcomer`. */
   #weakest(newcomer: string): string {
     let weakest = newcomer
-    let lowest: PeerPriority = { kept: true, reached: Number.POSITIVE_INFINITY }
+    let lowest: PeerEvictionPriority = { kept: true, reached: Number.POSITIVE_INFINITY }
     for (const [entry, priority] of this.#priorities) {
       if (entry !== newcomer && isLess(priority, lowest)) [weakest, lowest] = [entry, priority]
     }
@@ -96,6 +96,6 @@ export function peerIdFromDatastoreKey(entry: string): PeerId {
   return peerIdFromCID(CID.parse(entry.slice(PEER_DATASTORE_PREFIX.length)))
 }
 
-function isLess(a: PeerPriority, b: PeerPriority): boolean {
+function isLess(a: PeerEvictionPriority, b: PeerEvictionPriority): boolean {
   return a.kept === b.kept ? a.reached < b.reached : b.kept
 }

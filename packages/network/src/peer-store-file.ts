@@ -7,7 +7,11 @@ import {
   MAX_PEER_STORE_BYTES,
   MAX_STORED_PEERS,
 } from './defaults.ts'
-import { PEER_DATASTORE_PREFIX, type PeerEvictionTracker, type PeerPriority } from './peer-eviction.ts'
+import {
+  PEER_DATASTORE_PREFIX,
+  type PeerEvictionPriority,
+  type PeerEvictionTracker,
+} from './peer-eviction.ts'
 import { type MeshStorage, SealedFile } from './sealed-file.ts'
 
 const pairs = z.array(z.tuple([z.instanceof(Uint8Array), z.instanceof(Uint8Array)]))
@@ -93,7 +97,7 @@ function byPriority({ priority: a }: StoredPeer, { priority: b }: StoredPeer): n
 interface StoredPeer {
   readonly entry: string
   readonly value: Uint8Array
-  readonly priority: PeerPriority
+  readonly priority: PeerEvictionPriority
 }
 
 /** Bytes reserved in the file for the top-level field names and the version. */

@@ -4,10 +4,10 @@ import { peerIdFromString } from '@libp2p/peer-id'
 import { multiaddr } from '@multiformats/multiaddr'
 import { BlockFetcher } from './blocks/fetching.ts'
 import {
-  BLOCK_LIMITS,
   BLOCK_PROTOCOL,
-  COMPRESSED_BLOCK_LIMITS,
+  BLOCK_PROTOCOL_LIMITS,
   COMPRESSED_BLOCK_PROTOCOL,
+  COMPRESSED_BLOCK_PROTOCOL_LIMITS,
 } from './blocks/protocol.ts'
 import { BlockServer } from './blocks/serving.ts'
 import { BootstrapPeerTracker } from './bootstrap-peer-tracker.ts'
@@ -17,7 +17,7 @@ import { withDeadline } from './deadline.ts'
 import {
   DEFAULT_LISTEN_ADDRESSES,
   DIAL_TIMEOUT_MS,
-  MINIMUM_PEERS,
+  MIN_CONNECTED_PEERS,
   PEER_STORE_FIRST_WRITE_DELAY_MS,
   PEER_STORE_WRITE_DELAY_MS,
   REDIAL_INTERVAL_MS,
@@ -26,10 +26,10 @@ import {
 import { discoverPeers, limitAdvertisedPeers } from './dht-discovery.ts'
 import { dialAddress } from './dial-address.ts'
 import { connectionGater, TrustedAddresses } from './gater.ts'
-import type { Gossip } from './gossip.ts'
-import { createGossipStreamRepair } from './gossip-streams.ts'
+import type { GossipTopicService } from './gossip.ts'
+import { createGossipStreamRepairer } from './gossip-streams.ts'
 import type { Libp2pMeshComponents, Libp2pMeshInit } from './init.ts'
-import { type AskeeNode, createLibp2pNode, usesRelays } from './libp2p-node.ts'
+import { type AskeeLibp2pNode, createLibp2pNode, usesRelays } from './libp2p-node.ts'
 import {
   assertFixedPortsFree,
   explainBindFailure,
@@ -49,7 +49,7 @@ import { RelayFailover } from './reach/relay-failover.ts'
 import { RelayReservations } from './reach/relay-reservations.ts'
 import { startStunServer } from './reach/stun.ts'
 import { webRTCTransport } from './reach/webrtc.ts'
-import { GuardedDatastore } from './records/guarded-datastore.ts'
+import { ValidatingDhtDatastore } from './records/guarded-datastore.ts'
 import { RecordMaintenance } from './records/maintenance.ts'
 import { storeRecord } from './records/put.ts'
 import { rateLimitDhtMessages } from './records/rate-limits.ts'
@@ -64,13 +64,13 @@ export interface MeshContext {
   readonly init: Libp2pMeshInit
   readonly dispatcher: RequestDispatcher
   readonly offences: PeerPenalties
-  readonly gossip: Gossip
+  readonly gossip: GossipTopicService
   readonly onPeer: (peer: NodeId, state: 'connected' | 'disconnected') => void
 }
 
 /** The parts of a started mesh. */
 export interface RunningMesh {
-  readonly node: AskeeNode
+  readonly node: AskeeLibp2pNode
   readonly requests: RequestService
   readonly records: DhtRecordService
   readonly blocks: BlockFetcher
@@ -105,7 +105,7 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
     for (const address of bootstrap) trusted.addAddress(address)
     const firstPeers = new BootstrapPeerTracker(bootstrap, clock)
     const known = new PeerEvictionTracker(identity.id)
-    const datastore = new GuardedDatastore(clock, identity.id, known)
+    const datastore = new ValidatingDhtDatastore(clock, identity.id, known)
     if (init.memory !== undefined) await removeStaleFiles(init.memory)
     const memory =
       init.memory === undefined ? undefined : new PeerStoreFile(init.memory, known, random, logger)
@@ -195,7 +195,7 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
       },
       {
         bootstrap,
-        minimumPeers: init.minimumPeers ?? MINIMUM_PEERS,
+        minimumPeers: init.minimumPeers ?? MIN_CONNECTED_PEERS,
         period: init.keepingPeriod ?? REDIAL_INTERVAL_MS,
       },
     )
@@ -261,11 +261,13 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
     const announcer = new AddressAnnouncer({ libp2p: node, gossip, network: init.network, clock, logger })
     stops.push(announcer.listen())
     stops.push(
-      dispatcher.handle(BLOCK_PROTOCOL, BLOCK_LIMITS, ({ from, body, signal }) =>
+      dispatcher.handle(BLOCK_PROTOCOL, BLOCK_PROTOCOL_LIMITS, ({ from, body, signal }) =>
         blockServer.serve(from, body, signal),
       ),
-      dispatcher.handle(COMPRESSED_BLOCK_PROTOCOL, COMPRESSED_BLOCK_LIMITS, ({ from, body, signal }) =>
-        blockServer.serve(from, body, signal, 'compressed'),
+      dispatcher.handle(
+        COMPRESSED_BLOCK_PROTOCOL,
+        COMPRESSED_BLOCK_PROTOCOL_LIMITS,
+        ({ from, body, signal }) => blockServer.serve(from, body, signal, 'compressed'),
       ),
     )
     stops.push(() => requests.stop())
@@ -276,7 +278,7 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
     stops.push(() => peerManager.stop())
     peerManager.start()
     stops.push(monitorConnections({ libp2p: node, timers, logger }))
-    const repairGossipStreams = createGossipStreamRepair(node, node.services.pubsub)
+    const repairGossipStreams = createGossipStreamRepairer(node, node.services.pubsub)
     const refresh = (): void => {
       repairGossipStreams()
       if (!usesRelays(init)) return

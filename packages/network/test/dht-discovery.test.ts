@@ -8,7 +8,7 @@ import { afterEach, describe, expect, it } from 'vitest'
 import { MAX_PEER_ENTRY_BYTES } from '../src/defaults.ts'
 import { discoverPeers, limitAdvertisedPeers } from '../src/dht-discovery.ts'
 import { createLibp2pNode } from '../src/libp2p-node.ts'
-import { GuardedDatastore } from '../src/records/guarded-datastore.ts'
+import { ValidatingDhtDatastore } from '../src/records/guarded-datastore.ts'
 import { type HostileNode, startHostileNode } from './hostile.ts'
 import { createLoopbackNode, randomNodeId } from './nodes.ts'
 
@@ -54,7 +54,7 @@ function advertisePeers(hostile: HostileNode, names: readonly NodeId[], addresse
 
 /** Starts a libp2p node configured like the mesh's and exposes its peer store. */
 async function startRawNode(self = createIdentity(systemRandom)) {
-  const datastore = new GuardedDatastore(systemClock, self.id)
+  const datastore = new ValidatingDhtDatastore(systemClock, self.id)
   const gater = { denyDialMultiaddr: () => false }
   const components = { identity: self, clock: systemClock, datastore, gater, topics: new Map() }
   const node = await createLibp2pNode(

@@ -12,12 +12,12 @@ import { describe, expect, it } from 'vitest'
 import {
   FRAME_TIMEOUT_MS,
   GUARANTEED_PEER_INBOUND_BYTES,
+  MALFORMED_FRAME_PENALTY,
   MAX_FRAME_BYTES,
   MAX_PEER_INBOUND_BYTES,
   MAX_TOTAL_INBOUND_BYTES,
   MIN_LINK_BYTES_PER_SECOND,
   PENALTY_BAN_THRESHOLD,
-  PENALTY_MALFORMED_FRAME,
 } from '../src/defaults.ts'
 import { PeerPenalties } from '../src/peer-penalties.ts'
 import { RequestChannel } from '../src/requests/channel.ts'
@@ -143,7 +143,7 @@ describe('resource exhaustion by requests', () => {
       encodeFrameHead(FRAME_KINDS.cancel, 1, new Uint8Array(0), MAX_FRAME_BYTES - 5),
       new Uint8Array(300),
     )
-    const streams = Array.from({ length: Math.ceil(PENALTY_BAN_THRESHOLD / PENALTY_MALFORMED_FRAME) }, () =>
+    const streams = Array.from({ length: Math.ceil(PENALTY_BAN_THRESHOLD / MALFORMED_FRAME_PENALTY) }, () =>
       stream(),
     )
     for (const end of streams) end.arrive(cancel)

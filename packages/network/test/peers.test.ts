@@ -30,7 +30,7 @@ import type { Libp2pMesh } from '../src/init.ts'
 import { PeerEvictionTracker, peerDatastoreKey, peerIdFromDatastoreKey } from '../src/peer-eviction.ts'
 import { PeerManager } from '../src/peer-manager.ts'
 import { PeerStoreFile } from '../src/peer-store-file.ts'
-import { GuardedDatastore } from '../src/records/guarded-datastore.ts'
+import { ValidatingDhtDatastore } from '../src/records/guarded-datastore.ts'
 import { createLoopbackNode, createTestStorage, randomNodeId } from './nodes.ts'
 
 /** Expected mode of a private file. Windows has no permission bits, and reports every writable file as 0666. */
@@ -268,7 +268,7 @@ describe('the peer store file', () => {
     )
     const self = randomNodeId()
     const known = new PeerEvictionTracker(self)
-    const store = new GuardedDatastore(systemClock, self, known)
+    const store = new ValidatingDhtDatastore(systemClock, self, known)
     await new PeerStoreFile(createTestStorage(directory), known, systemRandom, silentLogger).load(store)
     expect([...store._allKeys()].map(String)).toEqual([honest])
     await writeFile(path, sealing.seal('mesh.sealed', file([[swollen, most + 1]])))
@@ -346,7 +346,7 @@ describe('the peer store file', () => {
   it('NET-4 keeps honest peers through a flood of new peer ids, in memory and on disk', async () => {
     const self = randomNodeId()
     const known = new PeerEvictionTracker(self)
-    const store = new GuardedDatastore(systemClock, self, known)
+    const store = new ValidatingDhtDatastore(systemClock, self, known)
     const entry = () => new Key(peerDatastoreKey(peerIdFromString(randomNodeId())))
     const [keptPeer, oldPeer, newPeer] = [1, 2, 3].map(() => peerIdFromString(randomNodeId()))
     const honest = [peerIdFromString(self), keptPeer!, oldPeer!, newPeer!].map(
@@ -365,7 +365,7 @@ describe('the peer store file', () => {
     const directory = await folder()
     await new PeerStoreFile(createTestStorage(directory), known, systemRandom, silentLogger).save(store, [])
     const knownAgain = new PeerEvictionTracker(self)
-    const again = new GuardedDatastore(systemClock, self, knownAgain)
+    const again = new ValidatingDhtDatastore(systemClock, self, knownAgain)
     await new PeerStoreFile(createTestStorage(directory), knownAgain, systemRandom, silentLogger).load(again)
     expect(honest.map((key) => again.has(key))).toEqual([true, true, true, true])
     expect(knownAgain.entries().kept).toEqual([peerDatastoreKey(keptPeer!)])

@@ -9,11 +9,11 @@ import fc from 'fast-check'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { createLibp2pNode } from '../src/libp2p-node.ts'
 import {
-  type ChooseRelays,
   createDialComparator,
   getNetworkPrefix,
   getRelayPeerId,
   getStunServers,
+  type RelaySelector,
 } from '../src/reach/addresses.ts'
 import { removePrivateCandidates, sanitizeIceCandidate } from '../src/reach/candidates.ts'
 import { RelayReservations } from '../src/reach/relay-reservations.ts'
@@ -137,7 +137,7 @@ describe('addresses of a peer', () => {
       `${relay}/webrtc`,
       `/ip4/9.9.9.9/tcp/4001/p2p/${bad}/p2p-circuit`,
     ]
-    const choose: ChooseRelays = (known) => known.map(({ node }) => node).filter((node) => node !== bad)
+    const choose: RelaySelector = (known) => known.map(({ node }) => node).filter((node) => node !== bad)
     const shuffled = [3, 1, 7, 0, 4, 6, 2, 5].map((i) => ({
       multiaddr: multiaddr(order[i] as string),
       isCertified: false,

@@ -4,7 +4,7 @@ import { createIdentity } from '@askee/keys'
 import { Key } from 'interface-datastore'
 import { afterEach, describe, expect, it } from 'vitest'
 import { DHT_PUT_BURST, MAX_RECORDS_PER_OWNER, MAX_STORED_RECORDS } from '../src/defaults.ts'
-import { GuardedDatastore } from '../src/records/guarded-datastore.ts'
+import { ValidatingDhtDatastore } from '../src/records/guarded-datastore.ts'
 import { RecordQuota } from '../src/records/record-quota.ts'
 import { connectTo, createTestRecordKey, forgeRecord, sendRawPutValue, startHostileNode } from './hostile.ts'
 import { createLoopbackNode, randomNodeId } from './nodes.ts'
@@ -88,7 +88,7 @@ describe('DHT message limits', () => {
   })
 
   it('CMP-9 refuses DHT provider records', () => {
-    const store = new GuardedDatastore(systemClock, randomNodeId())
+    const store = new ValidatingDhtDatastore(systemClock, randomNodeId())
     expect(() => store.put(new Key(`/dht/provider/abc/${randomNodeId()}`), utf8('x'))).toThrow(/announced/)
   })
 })

@@ -15,8 +15,8 @@ import { Record as DhtRecord } from '@libp2p/kad-dht'
 import fc from 'fast-check'
 import { afterEach, describe, expect, it } from 'vitest'
 import { MAX_REPUBLISH_INTERVAL_MS, MIN_REPUBLISH_INTERVAL_MS } from '../src/defaults.ts'
-import { decodeRecord, dhtKey, encodeRecord } from '../src/records/codec.ts'
-import { GuardedDatastore, toRecordDatastoreKey } from '../src/records/guarded-datastore.ts'
+import { decodeRecord, encodeRecord, toDhtKey } from '../src/records/codec.ts'
+import { toRecordDatastoreKey, ValidatingDhtDatastore } from '../src/records/guarded-datastore.ts'
 import { RecordMaintenance } from '../src/records/maintenance.ts'
 import { createRecordValidators } from '../src/records/validator.ts'
 import {
@@ -186,7 +186,7 @@ describe('record encoding', () => {
         fc.integer({ min: 1, max: 255 }),
         (draft, position, flip) => {
           const { record, bytes } = encodeRecord(identity, draft)
-          const key = dhtKey(record)
+          const key = toDhtKey(record)
           expect(decodeRecord(key, bytes, 1000).record).toEqual({ ...draft, owner: identity.id })
           const changed = Uint8Array.from(bytes)
           changed[position % bytes.length] = (changed[position % bytes.length] as number) ^ flip
@@ -232,7 +232,7 @@ describe('the datastore behind the DHT', () => {
   it('NET-2 keeps the highest sequence number after any order of puts', () => {
     fc.assert(
       fc.property(fc.array(fc.nat({ max: 20 }), { minLength: 1, maxLength: 20 }), (sequences) => {
-        const store = new GuardedDatastore(time, identity.id)
+        const store = new ValidatingDhtDatastore(time, identity.id)
         const key = toRecordDatastoreKey(createTestRecordKey(identity.id))
         for (const sequence of sequences) {
           try {
@@ -249,7 +249,7 @@ describe('the datastore behind the DHT', () => {
   })
 
   it('NET-2 lets an unexpired record replace an expired one with a higher sequence number', async () => {
-    const store = new GuardedDatastore(time, identity.id)
+    const store = new ValidatingDhtDatastore(time, identity.id)
     const key = toRecordDatastoreKey(createTestRecordKey(identity.id))
     store.put(key, wrap(forgeRecord(identity, { sequence: 5, expires: time.now() + 10 })))
     await time.advance(20)
@@ -258,7 +258,7 @@ describe('the datastore behind the DHT', () => {
   })
 
   it('NET-2 removes records that have expired or were not republished for 48 hours', async () => {
-    const store = new GuardedDatastore(time, identity.id)
+    const store = new ValidatingDhtDatastore(time, identity.id)
     const names = ['short', 'forgotten', 'renewed']
     const keys = names.map((name) => toRecordDatastoreKey(createTestRecordKey(identity.id, name)))
     const put = (i: number, hours: number) =>
@@ -284,7 +284,7 @@ describe('the datastore behind the DHT', () => {
   it('NET-2 republishes own records every 12 to 22 hours until they expire', async () => {
     const puts: number[] = []
     const start = time.now()
-    const maintenance = maintenanceOf(new GuardedDatastore(time, identity.id), async () => {
+    const maintenance = maintenanceOf(new ValidatingDhtDatastore(time, identity.id), async () => {
       puts.push(time.now() - start)
     })
     const lasting = forgeRecord(identity, { expires: start + 50 * HOUR_MS })
@@ -302,7 +302,7 @@ describe('the datastore behind the DHT', () => {
     expect(maintenance.own()).toEqual([])
   })
 
-  function maintenanceOf(datastore: GuardedDatastore, put: () => Promise<void>): RecordMaintenance {
+  function maintenanceOf(datastore: ValidatingDhtDatastore, put: () => Promise<void>): RecordMaintenance {
     return new RecordMaintenance({
       datastore,
       clock: time,

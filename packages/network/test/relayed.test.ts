@@ -5,7 +5,7 @@ import { multiaddr } from '@multiformats/multiaddr'
 import { MemoryDatastore } from 'datastore-core'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import type { Libp2pMeshInit } from '../src/init.ts'
-import { type AskeeNode, createLibp2pNode, type Libp2pNodeComponents } from '../src/libp2p-node.ts'
+import { type AskeeLibp2pNode, createLibp2pNode, type Libp2pNodeComponents } from '../src/libp2p-node.ts'
 import { getRelayPeerId, isDirect } from '../src/reach/addresses.ts'
 import { WebRTCTrafficCounter } from '../src/reach/direct-traffic.ts'
 import { webRTCTransport } from '../src/reach/webrtc.ts'
@@ -21,7 +21,7 @@ const RELAY = {
 async function started(
   init: Partial<Libp2pMeshInit> = {},
   direct?: Libp2pNodeComponents['direct'],
-): Promise<AskeeNode> {
+): Promise<AskeeLibp2pNode> {
   const node = await createLibp2pNode(
     {
       ...{ identity: createIdentity(systemRandom), clock: systemClock, datastore: new MemoryDatastore() },
@@ -42,16 +42,16 @@ async function started(
   return node
 }
 
-const addressOf = (relay: AskeeNode) => multiaddr(`${relay.getMultiaddrs()[0]}`)
-const over = (relay: AskeeNode, to: AskeeNode, how = '') =>
+const addressOf = (relay: AskeeLibp2pNode) => multiaddr(`${relay.getMultiaddrs()[0]}`)
+const over = (relay: AskeeLibp2pNode, to: AskeeLibp2pNode, how = '') =>
   multiaddr(`${addressOf(relay)}/p2p-circuit${how}/p2p/${to.peerId}`)
-const listenAt = (node: AskeeNode, relay: AskeeNode) =>
+const listenAt = (node: AskeeLibp2pNode, relay: AskeeLibp2pNode) =>
   eventually(async () => {
     await node.services.listening.listen(multiaddr(`${addressOf(relay)}/p2p-circuit`))
     return node.getMultiaddrs().some((address) => getRelayPeerId(address) === `${relay.peerId}`)
   })
 /** Dials a node over a relay, with retries because a busy machine can exceed the dial timeout. */
-const dialOver = (relay: AskeeNode, from: AskeeNode, to: AskeeNode) =>
+const dialOver = (relay: AskeeLibp2pNode, from: AskeeLibp2pNode, to: AskeeLibp2pNode) =>
   eventually(() => from.dial(over(relay, to)))
 
 describe('relayed connections', () => {

@@ -3,9 +3,9 @@ import { VirtualTime } from '@askee/core/testing'
 import { openDatabase } from '@askee/store'
 import {
   createGenesis,
-  createRelationships,
+  createRelationshipStore,
   PERSONALITY_MIGRATIONS,
-  type Relationships,
+  type RelationshipStore,
   signAnnouncement,
   verifyAnnouncement,
 } from '../src/index.ts'
@@ -31,7 +31,7 @@ const RANDOM_PARTNER_ONE_IN = 20
  */
 export function measureRelationshipStore(count: number, active: number): RelationshipStoreFigures {
   const time = new VirtualTime()
-  const relationships = createRelationships({
+  const relationships = createRelationshipStore({
     database: openDatabase(':memory:', PERSONALITY_MIGRATIONS),
     temper: () => ({ paranoia: 0.5, patience: 0.5 }),
     clock: time,
@@ -60,7 +60,7 @@ export function measureRelationshipStore(count: number, active: number): Relatio
   }
 }
 
-function hitsOf(relationships: Relationships, next: () => NodeId | undefined): number {
+function hitsOf(relationships: RelationshipStore, next: () => NodeId | undefined): number {
   const before = relationships.use()
   for (let i = 0; i < INTERACTIONS; i++) relationships.observe(next() as NodeId, 'right')
   const { hot, warm } = relationships.use()

@@ -1,7 +1,7 @@
 import type { NodeId, Timestamp } from '@askee/core'
 import { signDocument, verifyDocument } from '@askee/keys'
 import { z } from 'zod'
-import { deriveSigningIdentity, type Genesis, genesisHash } from './genesis.ts'
+import { deriveSigningIdentity, genesisHash, type PersonalityGenesis } from './genesis.ts'
 
 const DOMAIN = 'askee/personality/1'
 const MAX_BODY_BYTES = 384
@@ -18,7 +18,7 @@ const schema = z.strictObject({
 })
 
 /** A personality's signed statement of which node it runs on. */
-export interface Announcement {
+export interface PersonalityAnnouncement {
   readonly personality: NodeId
   /** The node that the personality runs on. If announcements conflict, the one with the latest `since` wins. */
   readonly node: NodeId
@@ -35,7 +35,7 @@ export interface Announcement {
 }
 
 export function signAnnouncement(
-  { seed, birth, since }: Genesis,
+  { seed, birth, since }: PersonalityGenesis,
   node: NodeId,
   to: NodeId | null,
 ): Uint8Array {
@@ -47,7 +47,7 @@ export function signAnnouncement(
  * Decodes an announcement and verifies its signature.
  * @throws AskeeError `codec/*`, `signature/*`
  */
-export function verifyAnnouncement(bytes: Uint8Array): Announcement {
+export function verifyAnnouncement(bytes: Uint8Array): PersonalityAnnouncement {
   const { signer, value } = verifyDocument(bytes, DOMAIN, schema, { maxBytes: MAX_BODY_BYTES })
   return { ...value, node: value.node as NodeId, to: value.to as NodeId | null, personality: signer, bytes }
 }

@@ -8,26 +8,26 @@ import {
   RecordPublisher,
   type SignedRecord,
 } from '@askee/core'
-import { type Announcement, signAnnouncement, verifyAnnouncement } from './announcement.ts'
-import type { Genesis } from './genesis.ts'
+import { type PersonalityAnnouncement, signAnnouncement, verifyAnnouncement } from './announcement.ts'
+import type { PersonalityGenesis } from './genesis.ts'
 
-export interface AnnouncerComponents {
+export interface PersonalityAnnouncerComponents {
   readonly mesh: Pick<Mesh, 'self' | 'getRecord' | 'putRecord'>
   readonly clock: Clock
   readonly logger: Logger
 }
 
 /** Publishes and looks up DHT records that map nodes to personalities. */
-export interface Announcer {
+export interface PersonalityAnnouncer {
   /**
    * Publishes this node's DHT record, unless the last one has over half its lifetime left. Never throws; call it periodically.
    */
-  announce(genesis: Genesis): Promise<void>
+  announce(genesis: PersonalityGenesis): Promise<void>
   /**
    * Looks up a node's announcement.
    * @throws AskeeError `mesh/*`
    */
-  find(node: NodeId): Promise<Announcement | undefined>
+  find(node: NodeId): Promise<PersonalityAnnouncement | undefined>
 }
 
 const NAMESPACE = 'personality'
@@ -37,12 +37,16 @@ const LIFETIME: Milliseconds = 48 * 3_600_000
 /** Minimum delay between attempts to publish the record. */
 const RETRY_DELAY: Milliseconds = 60_000
 
-export function createAnnouncer({ mesh, clock, logger }: AnnouncerComponents): Announcer {
+export function createPersonalityAnnouncer({
+  mesh,
+  clock,
+  logger,
+}: PersonalityAnnouncerComponents): PersonalityAnnouncer {
   const records = new RecordPublisher({ mesh, clock })
   let publishedUntil = 0
   let notBefore = Number.NEGATIVE_INFINITY
 
-  const read = ({ owner, value }: SignedRecord): Announcement | undefined => {
+  const read = ({ owner, value }: SignedRecord): PersonalityAnnouncement | undefined => {
     try {
       const announcement = verifyAnnouncement(value)
       return announcement.node === owner ? announcement : undefined

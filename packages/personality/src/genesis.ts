@@ -7,16 +7,24 @@ export const SEED_BYTES = 32
 const MAX_BYTES = 1024
 
 /** The names of a personality's traits. Each trait is uniformly distributed from 0 to 1 and never changes. */
-export const TRAITS = ['precision', 'paranoia', 'patience', 'formality', 'creativity'] as const
-export type Traits = { readonly [Name in (typeof TRAITS)[number]]: number }
+export const PERSONALITY_TRAIT_NAMES = [
+  'precision',
+  'paranoia',
+  'patience',
+  'formality',
+  'creativity',
+] as const
+export type PersonalityTraits = { readonly [Name in (typeof PERSONALITY_TRAIT_NAMES)[number]]: number }
 
 /** The possible habits of a personality, which has one value from each list. */
-export const QUIRKS = {
+export const PERSONALITY_QUIRK_OPTIONS = {
   rhythm: ['even', 'long-short', 'short-long', 'in-bursts'],
   padding: ['tight', 'round', 'generous', 'changing'],
   figures: ['rounded', 'exact'],
 } as const
-export type Quirks = { readonly [Name in keyof typeof QUIRKS]: (typeof QUIRKS)[Name][number] }
+export type PersonalityQuirks = {
+  readonly [Name in keyof typeof PERSONALITY_QUIRK_OPTIONS]: (typeof PERSONALITY_QUIRK_OPTIONS)[Name][number]
+}
 
 /** The locations that a user can set for a personality. They are deliberately coarse. */
 export const CONTINENTS = [
@@ -31,7 +39,7 @@ export const CONTINENTS = [
 export type Continent = (typeof CONTINENTS)[number]
 
 /** The persistent part of a personality, from which everything else is derived. */
-export interface Genesis {
+export interface PersonalityGenesis {
   /** Secret: anyone who has it can act as this personality. */
   readonly seed: Uint8Array
   /** Creation time. Null after a restore, until a fragment or partner supplies it. */
@@ -53,16 +61,16 @@ const genesisSchema = z.strictObject({
 })
 
 /** Creates a personality from a random seed. The personality therefore cannot be derived from anything public about the node. */
-export function createGenesis(random: Random, now: Timestamp): Genesis {
+export function createGenesis(random: Random, now: Timestamp): PersonalityGenesis {
   return { seed: random.bytes(SEED_BYTES), birth: now, since: now, place: null }
 }
 
-export function encodeGenesis(genesis: Genesis): Uint8Array {
+export function encodeGenesis(genesis: PersonalityGenesis): Uint8Array {
   return encode({ v: 1, ...genesis })
 }
 
 /** @throws AskeeError `codec/*` */
-export function decodeGenesis(bytes: Uint8Array): Genesis {
+export function decodeGenesis(bytes: Uint8Array): PersonalityGenesis {
   const { v: _, ...genesis } = decode(bytes, genesisSchema, MAX_BYTES)
   return genesis
 }
@@ -77,17 +85,19 @@ export function deriveSigningIdentity(seed: Uint8Array): Identity {
   return identityFromSeed(deriveKey(seed, 'voice'))
 }
 
-export function deriveTraits(seed: Uint8Array): Traits {
-  return Object.fromEntries(TRAITS.map((name) => [name, draw(seed, `trait/${name}`)])) as Traits
+export function deriveTraits(seed: Uint8Array): PersonalityTraits {
+  return Object.fromEntries(
+    PERSONALITY_TRAIT_NAMES.map((name) => [name, draw(seed, `trait/${name}`)]),
+  ) as PersonalityTraits
 }
 
-export function deriveQuirks(seed: Uint8Array): Quirks {
-  const chosen = Object.entries(QUIRKS).map(([name, kinds]) => [
+export function deriveQuirks(seed: Uint8Array): PersonalityQuirks {
+  const chosen = Object.entries(PERSONALITY_QUIRK_OPTIONS).map(([name, kinds]) => [
     name,
     // The index is in range because a draw is below 1.
     kinds[Math.floor(draw(seed, `quirk/${name}`) * kinds.length)],
   ])
-  return Object.fromEntries(chosen) as Quirks
+  return Object.fromEntries(chosen) as PersonalityQuirks
 }
 
 /**

@@ -13,10 +13,15 @@ import {
   type Timestamp,
 } from '@askee/core'
 import { z } from 'zod'
-import { type Announcement, MAX_ANNOUNCEMENT_BYTES, verifyAnnouncement } from './announcement.ts'
+import { MAX_ANNOUNCEMENT_BYTES, type PersonalityAnnouncement, verifyAnnouncement } from './announcement.ts'
 import type { PartnerInteractionReport } from './recovery.ts'
-import { countInteractions, type Relationship, rebuildRelationship, trustOf } from './relationship.ts'
-import type { Relationships } from './relationships.ts'
+import {
+  computePartnerTrust,
+  countInteractions,
+  type PartnerRelationship,
+  rebuildRelationship,
+} from './relationship.ts'
+import type { RelationshipStore } from './relationships.ts'
 
 const GREET: ProtocolName = '/askee/personality/greet/1'
 const MAX_BYTES = 2048
@@ -67,9 +72,9 @@ export interface BehaviorSummary {
   readonly patience: number
 }
 
-export interface GreeterComponents {
+export interface PartnerGreeterComponents {
   readonly mesh: Pick<Mesh, 'request' | 'handle'>
-  readonly relationships: Relationships
+  readonly relationships: RelationshipStore
   /** Signs this personality's current announcement for a partner. */
   readonly announcement: (to: NodeId) => Uint8Array
   /** Returns the behavior summary for a node, or null if the user has not allowed that node to see it. */
@@ -98,7 +103,7 @@ export interface GreetingResult {
 }
 
 /** Exchanges announcements with partners, so that they recognize a personality even after a restore. */
-export interface Greeter extends Startable {
+export interface PartnerGreeter extends Startable {
   /**
    * Introduces this agent to a partner. If this agent has lost its record of the partner, the partner's reply restores it.
    * @throws AskeeError `mesh/*`, `codec/*`, `signature/*`
@@ -106,7 +111,7 @@ export interface Greeter extends Startable {
   greet(partner: NodeId): Promise<GreetingResult>
 }
 
-export function createGreeter(components: GreeterComponents): Greeter {
+export function createPartnerGreeter(components: PartnerGreeterComponents): PartnerGreeter {
   const { mesh, relationships, audit, clock } = components
   const refused = new Map<NodeId, Milliseconds>()
   let unregister = (): void => {}
@@ -123,9 +128,9 @@ export function createGreeter(components: GreeterComponents): Greeter {
    * Returns this agent's record of a partner for a greeting response, or null if there is none or it is withheld.
    * @param earlier the relationship as it was before this greeting
    */
-  const recordFor = async (partner: NodeId, earlier: Relationship | undefined): Promise<unknown> => {
+  const recordFor = async (partner: NodeId, earlier: PartnerRelationship | undefined): Promise<unknown> => {
     if (earlier?.announcement == null) return null
-    if (trustOf(earlier, clock.now()) > MIN_TRUST) {
+    if (computePartnerTrust(earlier, clock.now()) > MIN_TRUST) {
       const { since, announcement: signed } = earlier
       return { since, interactions: countInteractions(earlier), announcement: signed }
     }
@@ -179,6 +184,6 @@ export function createGreeter(components: GreeterComponents): Greeter {
 }
 
 /** Whether this personality signed `shown` before it moved to this node, and addressed it to the same partner as `own`. */
-function isEarlierAnnouncement(shown: Announcement, own: Announcement): boolean {
+function isEarlierAnnouncement(shown: PersonalityAnnouncement, own: PersonalityAnnouncement): boolean {
   return shown.personality === own.personality && shown.to === own.to && shown.since < own.since
 }

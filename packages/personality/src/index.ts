@@ -1,11 +1,15 @@
 /** An agent's personality and relationships, and their recovery after a machine is lost. */
 export {
-  type Announcement,
   MAX_ANNOUNCEMENT_BYTES,
+  type PersonalityAnnouncement,
   signAnnouncement,
   verifyAnnouncement,
 } from './announcement.ts'
-export { type Announcer, type AnnouncerComponents, createAnnouncer } from './announcer.ts'
+export {
+  createPersonalityAnnouncer,
+  type PersonalityAnnouncer,
+  type PersonalityAnnouncerComponents,
+} from './announcer.ts'
 export * from './deprecated.ts'
 export {
   CONTINENTS,
@@ -17,14 +21,19 @@ export {
   deriveSigningIdentity,
   deriveTraits,
   encodeGenesis,
-  type Genesis,
   genesisHash,
-  QUIRKS,
-  type Quirks,
-  TRAITS,
-  type Traits,
+  PERSONALITY_QUIRK_OPTIONS,
+  PERSONALITY_TRAIT_NAMES,
+  type PersonalityGenesis,
+  type PersonalityQuirks,
+  type PersonalityTraits,
 } from './genesis.ts'
-export { type BehaviorSummary, createGreeter, type Greeter, type GreeterComponents } from './greeting.ts'
+export {
+  type BehaviorSummary,
+  createPartnerGreeter,
+  type PartnerGreeter,
+  type PartnerGreeterComponents,
+} from './greeting.ts'
 export {
   assessRecovery,
   type PartnerInteractionReport,
@@ -32,13 +41,13 @@ export {
   type RecoveryOutcome,
 } from './recovery.ts'
 export {
+  computePartnerFamiliarity,
+  computePartnerTrust,
   countInteractions,
-  familiarityOf,
   INTERACTION_WEIGHTS,
   type InteractionCounts,
   type InteractionKind,
-  type Relationship,
-  trustOf,
+  type PartnerRelationship,
 } from './relationship.ts'
 export {
   decodeRelationshipFragment,
@@ -47,5 +56,9 @@ export {
   relationshipFragmentSchema,
 } from './relationship-fragment.ts'
 export type { PastInteraction } from './relationship-table.ts'
-export { createRelationships, type Relationships, type RelationshipsComponents } from './relationships.ts'
+export {
+  createRelationshipStore,
+  type RelationshipStore,
+  type RelationshipStoreComponents,
+} from './relationships.ts'
 export { PERSONALITY_MIGRATIONS } from './schema.ts'

@@ -1,6 +1,6 @@
 import type { NodeId } from '@askee/core'
 import { z } from 'zod'
-import { INTERACTION_WEIGHTS, type InteractionKind, type Relationship } from './relationship.ts'
+import { INTERACTION_WEIGHTS, type InteractionKind, type PartnerRelationship } from './relationship.ts'
 
 /** The number of relationships that fit in a fragment. */
 export const MAX_FRAGMENT_RELATIONSHIPS = 40
@@ -32,7 +32,7 @@ export const relationshipFragmentSchema = z.strictObject({
 })
 
 export function encodeRelationshipFragment(
-  relationships: readonly Relationship[],
+  relationships: readonly PartnerRelationship[],
 ): z.input<typeof relationshipFragmentSchema> {
   return {
     partners: relationships.map(({ partner, personality, since, seen, counts }) => ({
@@ -50,7 +50,7 @@ export function encodeRelationshipFragment(
 export function decodeRelationshipFragment({
   partners,
   trust,
-}: z.output<typeof relationshipFragmentSchema>): readonly Relationship[] {
+}: z.output<typeof relationshipFragmentSchema>): readonly PartnerRelationship[] {
   return partners.flatMap((partner, i) => {
     const weight = trust[i]
     return weight === undefined ? [] : [{ ...partner, announcement: null, weight }]

@@ -1,6 +1,6 @@
 import type { NodeId, Timestamp } from '@askee/core'
 import { type Database, purgeRows } from '@askee/store'
-import type { InteractionCounts, InteractionKind, Relationship } from './relationship.ts'
+import type { InteractionCounts, InteractionKind, PartnerRelationship } from './relationship.ts'
 
 /** Interactions of one kind that occurred within a few seconds. */
 export interface PastInteraction {
@@ -11,24 +11,24 @@ export interface PastInteraction {
 
 /** Database access to relationships and their history. */
 export interface RelationshipTable {
-  read(partner: NodeId): Relationship | undefined
+  read(partner: NodeId): PartnerRelationship | undefined
   /** Finds a relationship by personality id instead of node id. */
-  of(personality: NodeId): Relationship | undefined
+  of(personality: NodeId): PartnerRelationship | undefined
   /** Returns up to `count` relationships, most recently seen first. */
-  recent(count: number): readonly Relationship[]
+  recent(count: number): readonly PartnerRelationship[]
   /** Up to three relationships whose partner id contains `part`, most recently seen first. */
-  like(part: string): readonly Relationship[]
+  like(part: string): readonly PartnerRelationship[]
   /** Returns the past interactions with a partner, oldest first. */
   history(partner: NodeId): readonly PastInteraction[]
   /** Writes all changes in one transaction. */
-  write(changed: Iterable<readonly [Relationship, InteractionCounts]>, now: Timestamp): void
+  write(changed: Iterable<readonly [PartnerRelationship, InteractionCounts]>, now: Timestamp): void
   /** Moves a relationship and its history to another node id. */
   move(from: NodeId, to: NodeId): void
   /** Deletes relationships with partners not seen since `before`. */
   prune(before: Timestamp, now: Timestamp): void
 }
 
-interface Row extends Omit<Relationship, 'counts' | 'weight' | 'announcement'> {
+interface Row extends Omit<PartnerRelationship, 'counts' | 'weight' | 'announcement'> {
   readonly announcement: Buffer | null
   readonly counts: string
   readonly weight: string
@@ -73,9 +73,9 @@ export function openRelationshipTable(database: Database): RelationshipTable {
     const where = `relationship = ? AND number <= (${newest} LIMIT 1 OFFSET ${MAX_HISTORY / 2})`
     purgeHistory(where, [relationship, relationship], 'the history of one partner is bounded', now)
   }
-  const one = (row: unknown): Relationship | undefined =>
+  const one = (row: unknown): PartnerRelationship | undefined =>
     row == null ? undefined : relationshipOf(row as Row)
-  const all = (rows: unknown[]): readonly Relationship[] => (rows as Row[]).map(relationshipOf)
+  const all = (rows: unknown[]): readonly PartnerRelationship[] => (rows as Row[]).map(relationshipOf)
 
   return {
     read: (partner) => one(read.get(partner)),
@@ -105,7 +105,7 @@ export function openRelationshipTable(database: Database): RelationshipTable {
   }
 }
 
-function relationshipOf({ announcement, counts, weight, ...row }: Row): Relationship {
+function relationshipOf({ announcement, counts, weight, ...row }: Row): PartnerRelationship {
   return {
     ...row,
     announcement: announcement === null ? null : new Uint8Array(announcement),

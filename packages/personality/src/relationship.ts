@@ -1,5 +1,5 @@
 import type { Milliseconds, NodeId, Timestamp } from '@askee/core'
-import type { Traits } from './genesis.ts'
+import type { PersonalityTraits } from './genesis.ts'
 
 /** The kinds of interaction with a partner, and their weights. */
 export const INTERACTION_WEIGHTS = {
@@ -29,7 +29,7 @@ export type InteractionKind = keyof typeof INTERACTION_WEIGHTS
 export type InteractionCounts = Readonly<Partial<Record<InteractionKind, number>>>
 
 /** This agent's record of one partner. */
-export interface Relationship {
+export interface PartnerRelationship {
   /** The partner's current node. */
   readonly partner: NodeId
   /** The id of the partner's personality. This and `announcement` are null until the partner sends an announcement. */
@@ -49,20 +49,20 @@ const HALF_LIFE: Milliseconds = 30 * 24 * 3_600_000
 /** Number of recent contacts with a partner at which familiarity reaches 0.5. */
 const HALF_FAMILIARITY = 20
 
-export function newRelationship(partner: NodeId, now: Timestamp): Relationship {
+export function newRelationship(partner: NodeId, now: Timestamp): PartnerRelationship {
   const weight = { met: 0, good: 0, bad: 0 }
   return { partner, personality: null, announcement: null, since: now, seen: now, counts: {}, weight }
 }
 
 /** The traits that scale the penalty for a partner's faults. */
-export type PenaltyTraits = Pick<Traits, 'paranoia' | 'patience'>
+export type PenaltyScalingTraits = Pick<PersonalityTraits, 'paranoia' | 'patience'>
 
 export function applyInteraction(
-  before: Relationship,
+  before: PartnerRelationship,
   interaction: InteractionKind,
   now: Timestamp,
-  temper: PenaltyTraits,
-): Relationship {
+  temper: PenaltyScalingTraits,
+): PartnerRelationship {
   const decay = decayFactor(before, now)
   const { met, good } = INTERACTION_WEIGHTS[interaction]
   const bad = INTERACTION_WEIGHTS[interaction].bad * penaltyFactor(interaction, temper)
@@ -79,13 +79,17 @@ export function applyInteraction(
  * Returns the factor by which this agent's traits scale a penalty. For a wrong result, the factor rises from 1 to 2 as paranoia
  * grows. For a late task, the factor falls from 2 to 0 as patience grows.
  */
-function penaltyFactor(interaction: InteractionKind, { paranoia, patience }: PenaltyTraits): number {
+function penaltyFactor(interaction: InteractionKind, { paranoia, patience }: PenaltyScalingTraits): number {
   if (interaction === 'wrong') return 1 + paranoia
   return interaction === 'late' ? 2 * (1 - patience) : 1
 }
 
 /** Merges the records of one partner that was known under two node ids. */
-export function mergeRelationships(older: Relationship, newer: Relationship, now: Timestamp): Relationship {
+export function mergeRelationships(
+  older: PartnerRelationship,
+  newer: PartnerRelationship,
+  now: Timestamp,
+): PartnerRelationship {
   const [a, b] = [decayFactor(older, now), decayFactor(newer, now)]
   const both = (name: keyof Weight): number => older.weight[name] * a + newer.weight[name] * b
   const counts = { ...older.counts }
@@ -110,13 +114,13 @@ export function rebuildRelationship(
   since: Timestamp,
   interactions: number,
   now: Timestamp,
-): Relationship {
+): PartnerRelationship {
   const weight = { met: Math.min(interactions, HALF_FAMILIARITY), good: 0, bad: 0 }
   return { ...newRelationship(partner, now), since: Math.min(since, now), weight }
 }
 
 /** Returns the familiarity with a partner, from 0 to 1. It grows with the number of recent contacts. */
-export function familiarityOf(relationship: Relationship, now: Timestamp): number {
+export function computePartnerFamiliarity(relationship: PartnerRelationship, now: Timestamp): number {
   const met = relationship.weight.met * decayFactor(relationship, now)
   return met / (met + HALF_FAMILIARITY)
 }
@@ -125,16 +129,16 @@ export function familiarityOf(relationship: Relationship, now: Timestamp): numbe
  * Returns the trust in a partner, from 0 to 1: the mean of a Beta distribution over good and bad outcomes. Trust starts at 0.5,
  * and returns to 0.5 as the outcomes age.
  */
-export function trustOf(relationship: Relationship, now: Timestamp): number {
+export function computePartnerTrust(relationship: PartnerRelationship, now: Timestamp): number {
   const decay = decayFactor(relationship, now)
   const { good, bad } = relationship.weight
   return (good * decay + 1) / ((good + bad) * decay + 2)
 }
 
-export function countInteractions({ counts }: Pick<Relationship, 'counts'>): number {
+export function countInteractions({ counts }: Pick<PartnerRelationship, 'counts'>): number {
   return Object.values(counts).reduce((sum, count) => sum + count, 0)
 }
 
-function decayFactor({ seen }: Relationship, now: Timestamp): number {
+function decayFactor({ seen }: PartnerRelationship, now: Timestamp): number {
   return 0.5 ** (Math.max(0, now - seen) / HALF_LIFE)
 }

@@ -9,7 +9,7 @@ import {
   type Timers,
 } from '@askee/core'
 import { createDeferredSync, type Database, type DeferredSync } from '@askee/store'
-import { type Announcement, verifyAnnouncement } from './announcement.ts'
+import { type PersonalityAnnouncement, verifyAnnouncement } from './announcement.ts'
 import { type CacheStats, TieredCache } from './cache.ts'
 import {
   applyInteraction,
@@ -17,40 +17,40 @@ import {
   type InteractionKind,
   mergeRelationships,
   newRelationship,
-  type PenaltyTraits,
-  type Relationship,
+  type PartnerRelationship,
+  type PenaltyScalingTraits,
 } from './relationship.ts'
 import { openRelationshipTable, type PastInteraction, type RelationshipTable } from './relationship-table.ts'
 
-export interface RelationshipsComponents {
+export interface RelationshipStoreComponents {
   /** A database that was opened with `PERSONALITY_MIGRATIONS`. */
   readonly database: Database
-  readonly temper: () => PenaltyTraits
+  readonly temper: () => PenaltyScalingTraits
   readonly clock: Clock
   readonly timers: Timers
   readonly logger: Logger
 }
 
 /** The persistent records of all partners that this agent has worked with. */
-export interface Relationships extends Startable {
+export interface RelationshipStore extends Startable {
   observe(partner: NodeId, interaction: InteractionKind): void
-  get(partner: NodeId): Relationship | undefined
+  get(partner: NodeId): PartnerRelationship | undefined
   /** Finds a relationship by personality id instead of node id. */
-  of(personality: NodeId): Relationship | undefined
+  of(personality: NodeId): PartnerRelationship | undefined
   /**
    * Applies a partner's announcement. If the personality has moved to another node, its relationship moves
    * too. An announcement alone does not create a relationship.
    */
-  recognise(announcement: Announcement): void
+  recognise(announcement: PersonalityAnnouncement): void
   /** Restores a lost relationship, unless one with that partner exists. */
-  recall(relationship: Relationship): void
+  recall(relationship: PartnerRelationship): void
   /** Up to `count` relationships, most recently seen first. */
-  recent(count: number): readonly Relationship[]
+  recent(count: number): readonly PartnerRelationship[]
   /**
    * Finds the only relationship whose partner id contains `id`.
    * @throws AskeeError `personality/unknown-partner`, `personality/ambiguous-partner`
    */
-  find(id: string): Relationship
+  find(id: string): PartnerRelationship
   /** Past interactions, oldest first. */
   history(partner: NodeId): readonly PastInteraction[]
   /** The number of lookups served by each cache tier. */
@@ -65,22 +65,22 @@ const DAY: Milliseconds = 24 * 3_600_000
 /** Partners not seen for this long are deleted. */
 const RETENTION: Milliseconds = 90 * DAY
 
-export function createRelationships(components: RelationshipsComponents): Relationships {
+export function createRelationshipStore(components: RelationshipStoreComponents): RelationshipStore {
   return new StoredRelationships(components)
 }
 
-class StoredRelationships implements Relationships {
-  readonly #components: RelationshipsComponents
+class StoredRelationships implements RelationshipStore {
+  readonly #components: RelationshipStoreComponents
   readonly #table: RelationshipTable
   readonly #log: DeferredSync
-  readonly #cache: TieredCache<NodeId, Relationship>
+  readonly #cache: TieredCache<NodeId, PartnerRelationship>
   /** Relationships that are not yet written to disk, each with its interactions since the last write. */
-  readonly #changed = new Map<NodeId, readonly [Relationship, InteractionCounts]>()
+  readonly #changed = new Map<NodeId, readonly [PartnerRelationship, InteractionCounts]>()
   readonly #listeners = new Set<(partner: NodeId) => void>()
   #cancelWrite: (() => void) | null = null
   #cancelPruning = (): void => {}
 
-  constructor(components: RelationshipsComponents) {
+  constructor(components: RelationshipStoreComponents) {
     this.#components = components
     this.#table = openRelationshipTable(components.database)
     this.#log = createDeferredSync(components.database)
@@ -113,16 +113,16 @@ class StoredRelationships implements Relationships {
     if (before?.personality == null) for (const listener of this.#listeners) listener(partner)
   }
 
-  get(partner: NodeId): Relationship | undefined {
+  get(partner: NodeId): PartnerRelationship | undefined {
     return this.#cache.get(partner)
   }
 
-  of(personality: NodeId): Relationship | undefined {
+  of(personality: NodeId): PartnerRelationship | undefined {
     this.#flush()
     return this.#table.of(personality)
   }
 
-  recognise({ node, personality, since, bytes }: Announcement): void {
+  recognise({ node, personality, since, bytes }: PersonalityAnnouncement): void {
     const { clock, temper } = this.#components
     const now = clock.now()
     const before = this.of(personality)
@@ -140,16 +140,16 @@ class StoredRelationships implements Relationships {
     this.#put({ ...applyInteraction(both, 'returned', now, temper()), ...known }, 'returned')
   }
 
-  recall(relationship: Relationship): void {
+  recall(relationship: PartnerRelationship): void {
     if (this.#cache.get(relationship.partner) === undefined) this.#put(relationship)
   }
 
-  recent(count: number): readonly Relationship[] {
+  recent(count: number): readonly PartnerRelationship[] {
     this.#flush()
     return this.#table.recent(count)
   }
 
-  find(id: string): Relationship {
+  find(id: string): PartnerRelationship {
     this.#flush()
     const found = this.#table.like(id)
     const [first, second] = found
@@ -177,7 +177,7 @@ class StoredRelationships implements Relationships {
     return () => this.#listeners.delete(listener)
   }
 
-  #put(relationship: Relationship, interaction?: InteractionKind): void {
+  #put(relationship: PartnerRelationship, interaction?: InteractionKind): void {
     const { partner } = relationship
     const happened: InteractionCounts = this.#changed.get(partner)?.[1] ?? {}
     const more = interaction === undefined ? {} : { [interaction]: (happened[interaction] ?? 0) + 1 }

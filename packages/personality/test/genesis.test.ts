@@ -9,9 +9,9 @@ import {
   deriveTraits,
   encodeGenesis,
   genesisHash,
-  QUIRKS,
+  PERSONALITY_QUIRK_OPTIONS,
+  PERSONALITY_TRAIT_NAMES,
   signAnnouncement,
-  TRAITS,
   verifyAnnouncement,
 } from '../src/index.ts'
 
@@ -23,7 +23,7 @@ describe('genesis', () => {
     const again = decodeGenesis(encodeGenesis(genesis))
     expect(again).toEqual(genesis)
     expect(deriveTraits(again.seed)).toEqual(deriveTraits(genesis.seed))
-    expect(Object.keys(deriveTraits(genesis.seed))).toEqual([...TRAITS])
+    expect(Object.keys(deriveTraits(genesis.seed))).toEqual([...PERSONALITY_TRAIT_NAMES])
     expect(deriveSigningIdentity(again.seed).id).toBe(deriveSigningIdentity(genesis.seed).id)
     const other = createGenesis(seededRandom(8), NOW)
     expect(genesisHash(other.seed)).not.toBe(genesisHash(genesis.seed))
@@ -32,14 +32,14 @@ describe('genesis', () => {
 
   it('PER-1 distributes traits uniformly across seeds', () => {
     const seeds = Array.from({ length: 400 }, () => createGenesis(systemRandom, NOW).seed)
-    for (const name of TRAITS) {
+    for (const name of PERSONALITY_TRAIT_NAMES) {
       const values = seeds.map((seed) => deriveTraits(seed)[name])
       // The mean of 400 draws deviates by 0.1 with a probability of 10^-11.
       expect(Math.abs(values.reduce((a, b) => a + b) / values.length - 0.5)).toBeLessThan(0.1)
       expect(values.every((value) => value >= 0 && value < 1)).toBe(true)
     }
     const drawn = new Set(seeds.map((seed) => deriveQuirks(seed).rhythm))
-    expect(drawn).toEqual(new Set(QUIRKS.rhythm))
+    expect(drawn).toEqual(new Set(PERSONALITY_QUIRK_OPTIONS.rhythm))
   })
 
   it('PER-1 signs an announcement that verifies only while it is unmodified', () => {

@@ -4,12 +4,12 @@ import { describe, expect, it } from 'vitest'
 import {
   assessRecovery,
   createGenesis,
-  createGreeter,
-  type Genesis,
+  createPartnerGreeter,
   type PartnerInteractionReport,
+  type PersonalityGenesis,
   signAnnouncement,
 } from '../src/index.ts'
-import { setupRelationships, toNodeId } from './support.ts'
+import { createTestRelationshipStore, toNodeId } from './support.ts'
 
 const recollection = (interactions: number, isProven = true): PartnerInteractionReport => ({
   partner: toNodeId('somebody'),
@@ -37,16 +37,16 @@ describe('recovery from a loss', () => {
     const time = new VirtualTime(1_790_000_000_000)
     const network = createMemoryMeshNetwork({ clock: time, timers: time })
     const events: AuditEvent[] = []
-    const agent = async (name: string, genesis: Genesis) => {
+    const agent = async (name: string, genesis: PersonalityGenesis) => {
       const mesh = network.node(toNodeId(name), { topics: new Map() })
       await mesh.start()
-      const { relationships } = setupRelationships(time)
+      const { relationships } = createTestRelationshipStore(time)
       const announcement = (to: NodeId) => signAnnouncement(genesis, mesh.self, to)
       const audit = { append: async (event: AuditEvent) => ({ index: events.push(event), leaf: '' }) }
       const behaviorFor = (node: NodeId) => (node === 'friend' ? { interactions: 3, patience: 0.5 } : null)
       const answering = { mayAnswer: () => true, behaviorFor }
       const parts = { mesh, relationships, announcement, audit, clock: time, ...answering }
-      const greeter = createGreeter(parts)
+      const greeter = createPartnerGreeter(parts)
       await greeter.start()
       return { node: mesh.self, relationships, greeter, mesh }
     }

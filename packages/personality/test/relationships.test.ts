@@ -2,15 +2,15 @@ import { errorCode, systemRandom } from '@askee/core'
 import { seededRandom } from '@askee/core/testing'
 import { describe, expect, it } from 'vitest'
 import {
+  computePartnerFamiliarity,
+  computePartnerTrust,
   createGenesis,
   deriveSigningIdentity,
-  familiarityOf,
-  type Genesis,
+  type PersonalityGenesis,
   signAnnouncement,
-  trustOf,
   verifyAnnouncement,
 } from '../src/index.ts'
-import { setupRelationships, toNodeId } from './support.ts'
+import { createTestRelationshipStore, toNodeId } from './support.ts'
 
 const DAY = 86_400_000
 
@@ -25,30 +25,33 @@ function code(act: () => unknown): string | undefined {
 
 describe('relationships', () => {
   it('PER-5 derive familiarity from the number of contacts, and trust from right and wrong results', () => {
-    const { time, relationships } = setupRelationships()
+    const { time, relationships } = createTestRelationshipStore()
     const anna = toNodeId('anna')
     const now = () => relationships.get(anna) as NonNullable<ReturnType<typeof relationships.get>>
     relationships.observe(anna, 'finished')
-    expect(trustOf(now(), time.now())).toBe(0.5)
+    expect(computePartnerTrust(now(), time.now())).toBe(0.5)
     for (let i = 1; i < 20; i += 1) relationships.observe(anna, 'finished')
-    expect(familiarityOf(now(), time.now())).toBe(0.5)
+    expect(computePartnerFamiliarity(now(), time.now())).toBe(0.5)
     for (let i = 0; i < 8; i += 1) relationships.observe(anna, 'right')
-    expect(trustOf(now(), time.now())).toBeCloseTo(0.9)
+    expect(computePartnerTrust(now(), time.now())).toBeCloseTo(0.9)
     // Evidence has a half-life of 30 days.
-    expect(trustOf(now(), time.now() + 30 * DAY)).toBeCloseTo(5 / 6)
-    expect(familiarityOf(now(), time.now() + 30 * DAY)).toBeCloseTo(1 / 3)
+    expect(computePartnerTrust(now(), time.now() + 30 * DAY)).toBeCloseTo(5 / 6)
+    expect(computePartnerFamiliarity(now(), time.now() + 30 * DAY)).toBeCloseTo(1 / 3)
     relationships.observe(anna, 'wrong')
-    expect(trustOf(now(), time.now())).toBeCloseTo(0.3)
+    expect(computePartnerTrust(now(), time.now())).toBeCloseTo(0.3)
     expect(now().counts).toEqual({ finished: 20, right: 8, wrong: 1 })
   })
 
   it('PER-1 PER-5 scale penalties by the paranoia and patience traits', () => {
     const trustAfter = (what: 'late' | 'wrong', paranoia: number, patience: number): number => {
-      const { time, relationships } = setupRelationships(undefined, { paranoia, patience })
+      const { time, relationships } = createTestRelationshipStore(undefined, { paranoia, patience })
       const anna = toNodeId('anna')
       for (let i = 0; i < 40; i += 1) relationships.observe(anna, 'right')
       relationships.observe(anna, what)
-      return trustOf(relationships.get(anna) as NonNullable<ReturnType<typeof relationships.get>>, time.now())
+      return computePartnerTrust(
+        relationships.get(anna) as NonNullable<ReturnType<typeof relationships.get>>,
+        time.now(),
+      )
     }
     expect(trustAfter('wrong', 0, 0.5)).toBeCloseTo(41 / 62)
     expect(trustAfter('wrong', 1, 0.5)).toBeCloseTo(41 / 82)
@@ -57,7 +60,7 @@ describe('relationships', () => {
   })
 
   it("PER-5 do not pass a deleted record's history to a new partner", async () => {
-    const { time, relationships, open } = setupRelationships()
+    const { time, relationships, open } = createTestRelationshipStore()
     await relationships.start()
     const genesis = createGenesis(systemRandom, time.now())
     const announced = (node: string) =>
@@ -74,7 +77,7 @@ describe('relationships', () => {
   })
 
   it('PER-5 keep their bounded history across a restart', async () => {
-    const { time, relationships, open } = setupRelationships()
+    const { time, relationships, open } = createTestRelationshipStore()
     await relationships.start()
     for (let i = 0; i < 1100; i += 1) {
       relationships.observe(toNodeId('anna'), 'asked')
@@ -100,7 +103,7 @@ describe('relationships', () => {
   })
 
   it('PER-5 are deleted after 90 days without contact', async () => {
-    const { time, relationships } = setupRelationships()
+    const { time, relationships } = createTestRelationshipStore()
     await relationships.start()
     relationships.observe(toNodeId('anna'), 'asked')
     await time.advance(89 * DAY)
@@ -112,10 +115,10 @@ describe('relationships', () => {
   })
 
   it('PER-6 follow a personality to a new node only if the personality signed an announcement of the move', () => {
-    const { time, relationships } = setupRelationships()
+    const { time, relationships } = createTestRelationshipStore()
     const genesis = createGenesis(systemRandom, time.now())
     const [old, next] = [toNodeId('old'), toNodeId('next')]
-    const announcementOf = (who: Genesis, node: typeof old) =>
+    const announcementOf = (who: PersonalityGenesis, node: typeof old) =>
       verifyAnnouncement(signAnnouncement(who, node, toNodeId('here')))
     for (let i = 0; i < 6; i += 1) relationships.observe(old, 'right')
     relationships.recognise(announcementOf(genesis, old))
@@ -136,7 +139,7 @@ describe('relationships', () => {
   })
 
   it('PER-4 have a cache hit rate above 90 % under a Zipf distribution', () => {
-    const { relationships } = setupRelationships()
+    const { relationships } = createTestRelationshipStore()
     const random = seededRandom(3)
     // Zipf's law: the hundredth partner is met a hundred times less often than the first.
     let all = 0

@@ -1,17 +1,17 @@
 import { type NodeId, silentLogger } from '@askee/core'
 import { VirtualTime } from '@askee/core/testing'
 import { openDatabase } from '@askee/store'
-import { createRelationships, PERSONALITY_MIGRATIONS } from '../src/index.ts'
+import { createRelationshipStore, PERSONALITY_MIGRATIONS } from '../src/index.ts'
 
 export const toNodeId = (name: string): NodeId => name as NodeId
 
 /** Creates an in-memory relationship store on a virtual clock. */
-export function setupRelationships(
+export function createTestRelationshipStore(
   time = new VirtualTime(1_790_000_000_000),
   temper = { paranoia: 0, patience: 0.5 },
 ) {
   const database = openDatabase(':memory:', PERSONALITY_MIGRATIONS)
   const parts = { database, clock: time, timers: time, logger: silentLogger }
-  const open = () => createRelationships({ ...parts, temper: () => temper })
+  const open = () => createRelationshipStore({ ...parts, temper: () => temper })
   return { time, open, relationships: open() }
 }

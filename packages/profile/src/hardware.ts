@@ -1,5 +1,5 @@
 /** This machine's hardware (PRO-1), without names, addresses or serial numbers. Null means unknown. */
-export interface Hardware {
+export interface HardwareDescription {
   readonly processor: {
     readonly model: string | null
     readonly threads: number
@@ -21,7 +21,7 @@ export interface Hardware {
 }
 
 /** Queries the hardware by running system tools, which can take several seconds. */
-export async function readHardware(): Promise<Hardware> {
+export async function readHardware(): Promise<HardwareDescription> {
   // Imported lazily: the library is half a megabyte, and most agents never need it.
   const { battery, cpu, cpuTemperature, fsSize, graphics, mem, networkInterfaces, osInfo } = await import(
     'systeminformation'

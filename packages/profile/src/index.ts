@@ -1,9 +1,13 @@
 /** This machine's hardware, and signals about the activity of its user and of other programs. */
 
 export * from './deprecated.ts'
-export { type Hardware, readHardware } from './hardware.ts'
+export { type HardwareDescription, readHardware } from './hardware.ts'
 export { type CpuTicks, readCpuTicks } from './linux/load.ts'
 export { readMemoryPressure } from './linux/pressure.ts'
-export { type Signals, unattendedSignals, unknownSignals } from './signals.ts'
+export { type MachineActivitySignals, signalsWithoutUser, unknownSignals } from './signals.ts'
 export { refreshTimeZone } from './time-zone.ts'
-export { createSignalWatch, type SignalWatch, type SignalWatchComponents } from './watch.ts'
+export {
+  type ActivitySignalSampler,
+  type ActivitySignalSamplerComponents,
+  createActivitySignalSampler,
+} from './watch.ts'

@@ -1,7 +1,7 @@
 import type { Timestamp } from '@askee/core'
 
 /** One reading of this machine's activity, excluding our own work. Null means unknown. */
-export interface Signals {
+export interface MachineActivitySignals {
   readonly at: Timestamp
   /** Time of the last keyboard, mouse or remote desktop input; `nobody` if no user is logged in at a screen. */
   readonly input: Timestamp | 'nobody' | null
@@ -21,7 +21,7 @@ export interface Signals {
 }
 
 /** A reading in which every signal is unknown. */
-export function unknownSignals(at: Timestamp): Signals {
+export function unknownSignals(at: Timestamp): MachineActivitySignals {
   return {
     at,
     input: null,
@@ -36,6 +36,6 @@ export function unknownSignals(at: Timestamp): Signals {
 }
 
 /** Returns a reading that says that no user is logged in and leaves all other signals unknown, for tests and simulations. */
-export function unattendedSignals(at: Timestamp): Signals {
+export function signalsWithoutUser(at: Timestamp): MachineActivitySignals {
   return { ...unknownSignals(at), input: 'nobody' }
 }

@@ -10,25 +10,27 @@ import {
 import { createMeteredNetworkDetector } from './linux/metered.ts'
 import { readBattery, readTemperature } from './linux/power.ts'
 import { findRunningPrograms } from './linux/programs.ts'
-import { type TrafficComponents, watchTraffic } from './linux/traffic.ts'
-import { type Signals, unknownSignals } from './signals.ts'
+import { type TrafficMonitorComponents, watchTraffic } from './linux/traffic.ts'
+import { type MachineActivitySignals, unknownSignals } from './signals.ts'
 import { systemSensors } from './system/index.ts'
 
-export interface SignalWatchComponents extends TrafficComponents {
+export interface ActivitySignalSamplerComponents extends TrafficMonitorComponents {
   readonly clock: Clock
   readonly timers: Timers
 }
 
 /** Samples this machine's activity on demand. It does not poll. */
-export interface SignalWatch {
+export interface ActivitySignalSampler {
   /** Takes one reading of all signals, including which of `programs` are running. */
-  read(programs: readonly string[]): Promise<Signals>
+  read(programs: readonly string[]): Promise<MachineActivitySignals>
   /** Each input adapter's last reading. */
   adapters(): InputReading['adapters']
   close(): void
 }
 
-export function createSignalWatch(components: SignalWatchComponents): SignalWatch {
+export function createActivitySignalSampler(
+  components: ActivitySignalSamplerComponents,
+): ActivitySignalSampler {
   const { clock } = components
   const person = watchUserInput(components)
   const metered = createMeteredNetworkDetector(components)

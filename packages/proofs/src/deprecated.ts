@@ -9,3 +9,5 @@ export { MAX_PROOF_DOCUMENT_BYTES as MAX_ANSWER_BYTES } from './document.ts'
 export { parseCompositeNumber as numberOf } from './statement.ts'
 /** @deprecated Use {@link FACTORS_PROOF_FEATURE}. */
 export { FACTORS_PROOF_FEATURE as FACTORS_STATEMENT } from './key.ts'
+/** @deprecated Use {@link ProofClaim}. */
+export type { ProofClaim as Claim } from './statement.ts'

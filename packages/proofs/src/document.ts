@@ -1,7 +1,7 @@
 import { AskeeError, parse, utf8 } from '@askee/core'
 import { z } from 'zod'
 import { FACTORS_PROOF_FEATURE } from './key.ts'
-import { type Claim, parseCompositeNumber } from './statement.ts'
+import { type ProofClaim, parseCompositeNumber } from './statement.ts'
 
 /** Maximum length of an encoded proof. An o1js proof has about 25,000 characters. */
 const MAX_PROOF_CHARACTERS = 60_000
@@ -22,7 +22,10 @@ const documentSchema = z.strictObject({
 })
 
 /** Encodes a proof and its claim as readable JSON, to be a task's output. */
-export function encodeProof({ campaign, task, input, node, deadline }: Claim, proof: string): Uint8Array {
+export function encodeProof(
+  { campaign, task, input, node, deadline }: ProofClaim,
+  proof: string,
+): Uint8Array {
   const number = String(parseCompositeNumber(input))
   const document = { statement: FACTORS_PROOF_FEATURE, number, campaign, task, node, deadline, proof }
   return utf8(`${JSON.stringify(document, null, 2)}\n`)
@@ -34,7 +37,7 @@ type Document = z.output<typeof documentSchema>
  * Returns the claim in a proof document, which names the task and the node. Meant for a verifier that has only the document.
  * @throws AskeeError `proofs/refused` if `answer` is not a proof document
  */
-export function readProofClaim(answer: Uint8Array): Claim {
+export function readProofClaim(answer: Uint8Array): ProofClaim {
   const { number, campaign, task, node, deadline } = documentOf(answer)
   return { campaign, task, input: utf8(number), node, deadline }
 }
@@ -43,7 +46,10 @@ export function readProofClaim(answer: Uint8Array): Claim {
  * Checks that a document is for this claim and returns its proof, still unverified.
  * @throws AskeeError `proofs/refused` with the reason
  */
-export function decodeProof({ campaign, task, input, node, deadline }: Claim, answer: Uint8Array): string {
+export function decodeProof(
+  { campaign, task, input, node, deadline }: ProofClaim,
+  answer: Uint8Array,
+): string {
   if (answer.byteLength === 0) {
     return refuse('the module found no factor greater than 1 and smaller than the number: check the module')
   }

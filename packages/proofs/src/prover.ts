@@ -4,14 +4,14 @@ import { fileURLToPath, pathToFileURL } from 'node:url'
 import { AskeeError, shellQuote, utf8 } from '@askee/core'
 import {
   type BuiltinProgramLimits,
-  type Execution,
   type PortableExecutorComponents,
+  type RunningTaskHandle,
   runBuiltinProgram,
 } from '@askee/sandbox'
 import type { CircuitOperation, CircuitTask } from './circuit.ts'
 import { decodeProof, encodeProof, MAX_PROOF_DOCUMENT_BYTES } from './document.ts'
 import { VERIFICATION_KEY } from './key.ts'
-import { type Claim, hashClaimWithoutInput, parseCompositeNumber, parseFactors } from './statement.ts'
+import { hashClaimWithoutInput, type ProofClaim, parseCompositeNumber, parseFactors } from './statement.ts'
 
 /** The o1js version that produces the verification key in `key.ts`. */
 const O1JS_VERSION = '3.1.0'
@@ -38,17 +38,17 @@ export interface Prover {
    * @throws AskeeError `proofs/unavailable`, `proofs/number`, `sandbox/start`, or the error of `follow`
    */
   generateZKProof(
-    claim: Claim,
+    claim: ProofClaim,
     factor: Uint8Array,
     limits: ProvingLimits,
-    follow: (execution: Execution) => Promise<Uint8Array>,
+    follow: (execution: RunningTaskHandle) => Promise<Uint8Array>,
   ): Promise<Uint8Array>
   /**
    * Resolves if the answer proves the claim.
    * @throws AskeeError `proofs/refused` if it does not; `proofs/unavailable` or `proofs/failed` if
    * verification could not run
    */
-  verifyZKProof(claim: Claim, answer: Uint8Array, signal: AbortSignal): Promise<void>
+  verifyZKProof(claim: ProofClaim, answer: Uint8Array, signal: AbortSignal): Promise<void>
 }
 
 export type ProvingLimits = Omit<BuiltinProgramLimits, 'outputBytes'>
@@ -69,10 +69,10 @@ export function createProver(components: PortableExecutorComponents, folder: str
   }
 
   const startCircuit = (
-    claim: Claim,
+    claim: ProofClaim,
     task: CircuitOperation,
     limits: BuiltinProgramLimits,
-  ): Promise<Execution> => {
+  ): Promise<RunningTaskHandle> => {
     const problem = unavailableReason()
     if (problem !== null) throw new AskeeError('proofs/unavailable', problem)
     mkdirSync(cache, { recursive: true, mode: 0o700 })

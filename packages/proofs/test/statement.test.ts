@@ -1,10 +1,15 @@
 import { utf8 } from '@askee/core'
 import { describe, expect, it } from 'vitest'
 import { decodeProof, encodeProof, readProofClaim } from '../src/document.ts'
-import { type Claim, hashClaimWithoutInput, parseCompositeNumber, parseFactors } from '../src/statement.ts'
+import {
+  hashClaimWithoutInput,
+  type ProofClaim,
+  parseCompositeNumber,
+  parseFactors,
+} from '../src/statement.ts'
 
 const NUMBER = 549_755_813_881n * 1_208_925_819_614_629_174_706_189n
-const CLAIM: Claim = {
+const CLAIM: ProofClaim = {
   campaign: 'ab'.repeat(32),
   task: 3,
   input: utf8(`${NUMBER}\n`),
@@ -12,7 +17,7 @@ const CLAIM: Claim = {
   deadline: 1_800_000_000_000,
 }
 /** Changes to one field of `CLAIM`, each with the error that is expected when a proof is read for the changed claim. */
-const OTHERS: readonly (readonly [Partial<Claim>, string])[] = [
+const OTHERS: readonly (readonly [Partial<ProofClaim>, string])[] = [
   [{ campaign: 'cd'.repeat(32) }, 'another task'],
   [{ task: 4 }, 'another task'],
   [{ input: utf8('15') }, 'another task'],

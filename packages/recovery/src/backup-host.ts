@@ -5,12 +5,12 @@ import { readDocumentSigner } from '@askee/keys'
 import { fileDiskBytes, measureAllocationUnit } from '@askee/store'
 import { keyIdFromFolderName, openFolderTarget } from './folder-target.ts'
 import {
+  BACKUP_HOSTING_LIMITS,
+  BACKUP_HOSTING_PROTOCOL,
   GENERATION_LISTING_START,
-  HOSTING_LIMITS,
-  HOSTING_PROTOCOL,
   type HostingOperation,
   hostingRequestSchema,
-  isValidTicket,
+  isValidBackupTicket,
   MAX_NAMES_PER_MESSAGE,
 } from './protocol.ts'
 import { isFailoverRecordName } from './target.ts'
@@ -18,7 +18,7 @@ import { isFailoverRecordName } from './target.ts'
 export type BackupHostErrorCode = 'recovery/not-kept' | 'recovery/full'
 
 /** Disk usage and quota of the backups hosted for one node. */
-export interface HostedUsage {
+export interface HostedBackupUsage {
   readonly node: NodeId
   readonly bytes: number
   readonly maxBytes: number
@@ -43,7 +43,7 @@ export interface BackupHost {
   start(allowed: ReadonlyMap<NodeId, number>): Promise<void>
   /** Sets the quota of a node. A quota of 0 deletes its backups. */
   allow(node: NodeId, maxBytes: number): Promise<void>
-  list(): readonly HostedUsage[]
+  list(): readonly HostedBackupUsage[]
   stop(): void
 }
 
@@ -72,12 +72,12 @@ export function createBackupHost({ mesh, folder }: BackupHostComponents): Backup
     quotas.has(from) ? from : [...quotas].find(([, { keys }]) => keys.has(key))?.[0]
 
   const answer = async ({ from, body }: MeshRequest): Promise<Uint8Array> => {
-    const { ticket, act } = decode(body, hostingRequestSchema, HOSTING_LIMITS.maxRequestBytes)
+    const { ticket, act } = decode(body, hostingRequestSchema, BACKUP_HOSTING_LIMITS.maxRequestBytes)
     const key = readDocumentSigner(ticket)
     // Unknown peers are rejected before the signature is verified.
     const owner = ownerOf(key, from)
     const quota = owner === undefined ? undefined : quotas.get(owner)
-    if (owner === undefined || quota === undefined || !isValidTicket(ticket, from, mesh.self))
+    if (owner === undefined || quota === undefined || !isValidBackupTicket(ticket, from, mesh.self))
       throw notHosted()
     if (act.do === 'sees-owner') {
       return Uint8Array.from(owner !== from && mesh.peers().includes(owner) ? [1] : [])
@@ -98,7 +98,7 @@ export function createBackupHost({ mesh, folder }: BackupHostComponents): Backup
         await mkdir(folderOf(node), { recursive: true, mode: 0o700 })
         quotas.set(node, { maxBytes, ...(await contentsOf(folderOf(node))) })
       }
-      end = mesh.handle(HOSTING_PROTOCOL, HOSTING_LIMITS, answer)
+      end = mesh.handle(BACKUP_HOSTING_PROTOCOL, BACKUP_HOSTING_LIMITS, answer)
     },
     async allow(node, maxBytes) {
       if (maxBytes === 0) {

@@ -15,7 +15,7 @@ export const appointmentSchema = z.strictObject({
   /** The primary's names for the backup targets. Lease records identify a target by its index in this list. */
   places: z.array(z.string().max(4096)).min(1).max(16),
 })
-export type Appointment = z.output<typeof appointmentSchema>
+export type FailoverAppointment = z.output<typeof appointmentSchema>
 
 const leaseRecordSchema = z.strictObject({
   appointment: appointmentSchema,
@@ -78,7 +78,11 @@ export async function readLeaseRecord(
 }
 
 /** Records on a backup target that the user has ended the appointment `id`, so that no standby takes over under it. */
-export async function writeDismissal(target: BackupTarget, sealing: BackupCipher, id: string): Promise<void> {
+export async function writeStandbyDismissal(
+  target: BackupTarget,
+  sealing: BackupCipher,
+  id: string,
+): Promise<void> {
   await write(target, sealing, FAILOVER_RECORD_NAMES.dismissal, { appointment: id })
 }
 

@@ -3,8 +3,8 @@
 export type { BackupHost as Keeper } from './backup-host.ts'
 /** @deprecated Use {@link BackupHostErrorCode}. */
 export type { BackupHostErrorCode as KeeperErrorCode } from './backup-host.ts'
-/** @deprecated Use {@link HostedUsage}. */
-export type { HostedUsage as Kept } from './backup-host.ts'
+/** @deprecated Use {@link HostedBackupUsage}. */
+export type { HostedBackupUsage as Kept } from './backup-host.ts'
 /** @deprecated Use {@link createBackupHost}. */
 export { createBackupHost as createKeeper } from './backup-host.ts'
 /** @deprecated Use {@link StandbyHeartbeat}. */
@@ -13,8 +13,8 @@ export type { StandbyHeartbeat as Presence } from './control-records.ts'
 export { readHeartbeat as findPresence } from './control-records.ts'
 /** @deprecated Use {@link readLeaseRecord}. */
 export { readLeaseRecord as findWord } from './control-records.ts'
-/** @deprecated Use {@link writeDismissal}. */
-export { writeDismissal as leaveDismissal } from './control-records.ts'
+/** @deprecated Use {@link writeStandbyDismissal}. */
+export { writeStandbyDismissal as leaveDismissal } from './control-records.ts'
 /** @deprecated Use {@link writeHeartbeat}. */
 export { writeHeartbeat as leavePresence } from './control-records.ts'
 /** @deprecated Use {@link writeLeaseRecord}. */
@@ -33,8 +33,8 @@ export type { LeaseTerms as Terms } from './lease.ts'
 export { renewedLeaseExpiry as prolonged } from './lease.ts'
 /** @deprecated Use {@link PeerTargetComponents}. */
 export type { PeerTargetComponents as PeerPlaceComponents } from './peer-target.ts'
-/** @deprecated Use {@link nodeOfTarget}. */
-export { nodeOfTarget as nodeOfPlace } from './peer-target.ts'
+/** @deprecated Use {@link getTargetNodeId}. */
+export { getTargetNodeId as nodeOfPlace } from './peer-target.ts'
 /** @deprecated Use {@link openPeerTarget}. */
 export { openPeerTarget as peerPlace } from './peer-target.ts'
 /** @deprecated Use {@link FoundBackup}. */
@@ -43,8 +43,8 @@ export type { FoundBackup as Found } from './read.ts'
 export { findNewestBackup as findNewest } from './read.ts'
 /** @deprecated Use {@link BackupTarget}. */
 export type { BackupTarget as Place } from './target.ts'
-/** @deprecated Use {@link BackupSource}. */
-export type { BackupSource as Source } from './write.ts'
+/** @deprecated Use {@link BackupSourceFile}. */
+export type { BackupSourceFile as Source } from './write.ts'
 /** @deprecated Use {@link BackupStats}. */
 export type { BackupStats as Written } from './write.ts'
 /** @deprecated Use {@link assertNotSuperseded}. */
@@ -59,3 +59,7 @@ export type { BackupCipher as BackupSealing } from './sealing.ts'
 export { createBackupCipher as backupSealing } from './sealing.ts'
 /** @deprecated Use {@link readBackupEntry}. */
 export { readBackupEntry as readEntry } from './read.ts'
+/** @deprecated Use {@link FailoverAppointment}. */
+export type { FailoverAppointment as Appointment } from './control-records.ts'
+/** @deprecated Use {@link BackupGeneration}. */
+export type { BackupGeneration as Generation } from './generation.ts'

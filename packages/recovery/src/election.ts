@@ -1,6 +1,6 @@
 import { AskeeError, type Milliseconds, type Timers } from '@askee/core'
 import {
-  type Appointment,
+  type FailoverAppointment,
   type LeaseRecord,
   readLeaseRecord,
   type StoredLeaseRecord,
@@ -18,7 +18,7 @@ import type { BackupCipher } from './sealing.ts'
 import type { BackupTarget } from './target.ts'
 
 export interface ElectionInit {
-  readonly appointment: Appointment
+  readonly appointment: FailoverAppointment
   /** The backup targets, in the order in which the appointment lists them. */
   readonly places: readonly BackupTarget[]
   readonly sealing: BackupCipher
@@ -38,7 +38,7 @@ export interface ElectionInit {
 export async function findAppointment(
   targets: readonly BackupTarget[],
   sealing: BackupCipher,
-): Promise<Appointment | undefined> {
+): Promise<FailoverAppointment | undefined> {
   const found: { readonly word: LeaseRecord; readonly name: string }[] = []
   const dismissed = new Set<string | undefined>()
   const problems: unknown[] = []
@@ -147,7 +147,7 @@ async function contend(
 /** Whether another machine wrote the lease record under a different appointment. */
 function isFromOtherAppointment(
   { word }: StoredLeaseRecord,
-  { id }: Appointment,
+  { id }: FailoverAppointment,
   machine: DataDirectoryIdentity | undefined,
 ): boolean {
   return word !== undefined && word.appointment.id !== id && word.machine.id !== machine?.id

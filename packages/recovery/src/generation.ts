@@ -1,7 +1,7 @@
 import { AskeeError, decode, encode, fromHex, type NodeId, type Timestamp, toHex } from '@askee/core'
 import { z } from 'zod'
 import { type BackupCipher, MAX_OBJECT_BYTES, PIECE_BYTES } from './sealing.ts'
-import { type BackupTarget, generationName, generationTime } from './target.ts'
+import { type BackupTarget, generationName, parseGenerationTime } from './target.ts'
 
 const NAME_BYTES = 32
 /**
@@ -42,7 +42,7 @@ export interface BackupEntry {
 }
 
 /** One complete backup, taken at one time. */
-export interface Generation {
+export interface BackupGeneration {
   readonly node: NodeId
   /** The data directory that was backed up. */
   readonly machine: DataDirectoryIdentity
@@ -65,7 +65,7 @@ export function encodeTableOfContents(entries: readonly BackupEntry[]): Uint8Arr
 }
 
 export function encodeGenerationHeader(
-  about: Pick<Generation, 'node' | 'machine' | 'at'>,
+  about: Pick<BackupGeneration, 'node' | 'machine' | 'at'>,
   contents: readonly string[],
 ): Uint8Array {
   const { node, machine, at } = about
@@ -76,8 +76,8 @@ export function encodeGenerationHeader(
 }
 
 /** Picks the generations out of a list of object names, and returns their creation times, newest first. */
-export function generationTimes(names: Iterable<string>): Timestamp[] {
-  return [...names].flatMap((name) => generationTime(name) ?? []).sort((a, b) => b - a)
+export function parseGenerationTimes(names: Iterable<string>): Timestamp[] {
+  return [...names].flatMap((name) => parseGenerationTime(name) ?? []).sort((a, b) => b - a)
 }
 
 /**
@@ -125,7 +125,7 @@ export async function readGeneration(
   target: BackupTarget,
   sealing: BackupCipher,
   at: Timestamp,
-): Promise<Generation> {
+): Promise<BackupGeneration> {
   const { node, machine, contents } = await readGenerationHeader(target, sealing, at)
   const own = [...unpackPieceNames(contents)]
   const parts: Uint8Array[] = []

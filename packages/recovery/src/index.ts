@@ -8,17 +8,17 @@ export {
   type BackupHost,
   type BackupHostErrorCode,
   createBackupHost,
-  type HostedUsage,
+  type HostedBackupUsage,
 } from './backup-host.ts'
 export {
-  type Appointment,
   appointmentSchema,
+  type FailoverAppointment,
   readHeartbeat,
   readLeaseRecord,
   type StandbyHeartbeat,
-  writeDismissal,
   writeHeartbeat,
   writeLeaseRecord,
+  writeStandbyDismissal,
 } from './control-records.ts'
 export * from './deprecated.ts'
 export {
@@ -27,11 +27,11 @@ export {
   findAppointment,
 } from './election.ts'
 export { openFolderTarget } from './folder-target.ts'
-export type { BackupEntry, DataDirectoryIdentity, Generation } from './generation.ts'
+export type { BackupEntry, BackupGeneration, DataDirectoryIdentity } from './generation.ts'
 export { isMajority, type LeaseTerms, renewedLeaseExpiry } from './lease.ts'
 export { locateBackupFolder } from './locate.ts'
-export { nodeOfTarget, openPeerTarget, type PeerTargetComponents } from './peer-target.ts'
+export { getTargetNodeId, openPeerTarget, type PeerTargetComponents } from './peer-target.ts'
 export { type FoundBackup, findDamagedPieces, findNewestBackup, readBackupEntry } from './read.ts'
 export { type BackupCipher, createBackupCipher } from './sealing.ts'
 export type { BackupTarget } from './target.ts'
-export { assertNotSuperseded, type BackupSource, type BackupStats, writeGeneration } from './write.ts'
+export { assertNotSuperseded, type BackupSourceFile, type BackupStats, writeGeneration } from './write.ts'

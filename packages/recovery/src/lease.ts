@@ -35,7 +35,7 @@ export function isMajority(count: number, { places }: LeaseTerms): boolean {
   return 2 * count > places
 }
 
-export interface LeasePoll {
+export interface LeasePollResult {
   /** The time before the first target was queried. */
   readonly began: Milliseconds
   /** The lease record that each responding target returned, with the time at which the response arrived. */
@@ -65,7 +65,7 @@ const CLAIM_DELAY_LEASES = 1.4
 export function nextElectionStep(
   terms: LeaseTerms,
   known: LeaseObservations,
-  { began, found }: LeasePoll,
+  { began, found }: LeasePollResult,
   own: ReadonlyMap<number, string>,
 ): { readonly observations: LeaseObservations; readonly step: ElectionStep } {
   // The timer restarts for a target that did not respond, so that the primary has a full lease to renew there after

@@ -2,7 +2,7 @@ import { readdir } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { shellQuote } from '@askee/core'
 import { backupFolderName } from './folder-target.ts'
-import { backupTargetError, generationTime } from './target.ts'
+import { backupTargetError, parseGenerationTime } from './target.ts'
 
 /**
  * Finds the backup target for a folder that the user named. Backups are stored in `TARGET/askee-KEY`. The user may name `TARGET`,
@@ -19,7 +19,7 @@ export async function locateBackupFolder(folder: string, owner: string): Promise
   for (let inner = folder; inner !== dirname(inner); inner = dirname(inner)) {
     if (basename(inner) === own) return dirname(inner)
   }
-  if (names.some((name) => generationTime(name) !== undefined)) {
+  if (names.some((name) => parseGenerationTime(name) !== undefined)) {
     const rename = `mv ${shellQuote(folder)} ${shellQuote(join(dirname(folder), own))}`
     throw backupTargetError(
       folder,

@@ -12,12 +12,12 @@ import {
 } from '@askee/core'
 import type { Identity } from '@askee/keys'
 import {
+  BACKUP_HOSTING_PROTOCOL,
   GENERATION_LISTING_START,
-  HOSTING_PROTOCOL,
   type HostingOperation,
   MAX_NAMES_PER_MESSAGE,
   objectNamesSchema,
-  signTicket,
+  signBackupAccessTicket,
 } from './protocol.ts'
 import { MAX_OBJECT_BYTES } from './sealing.ts'
 import { type BackupTarget, backupTargetError } from './target.ts'
@@ -35,7 +35,7 @@ export interface PeerTargetComponents {
 const MAX_OBJECTS = 2_000_000
 
 /** Extracts the node ID from a target's name, which is an ID or a multiaddr. Returns undefined for a folder. */
-export function nodeOfTarget(target: string): NodeId | undefined {
+export function getTargetNodeId(target: string): NodeId | undefined {
   return /(?:^|\/p2p\/)(12D3KooW[1-9A-HJ-NP-Za-km-z]{44})$/.exec(target)?.[1] as NodeId | undefined
 }
 
@@ -50,15 +50,15 @@ export function openPeerTarget(
   key: Identity,
   signal?: AbortSignal,
 ): BackupTarget {
-  const node = nodeOfTarget(target)
+  const node = getTargetNodeId(target)
   if (node === undefined) throw backupTargetError(target, 'is neither a node nor its address')
-  const ticket = signTicket(key, mesh.self, node)
+  const ticket = signBackupAccessTicket(key, mesh.self, node)
   const ask = async (act: HostingOperation): Promise<Uint8Array> => {
     try {
       // If the address is outdated, the request finds the peer by its ID.
       if (target !== node && !mesh.peers().includes(node)) await mesh.dial(target, signal).catch(() => {})
       const options = { timeout: TIMEOUT, maxResponseBytes: MAX_OBJECT_BYTES, ...(signal && { signal }) }
-      return await mesh.request(node, HOSTING_PROTOCOL, encode({ ticket, act }), options)
+      return await mesh.request(node, BACKUP_HOSTING_PROTOCOL, encode({ ticket, act }), options)
     } catch (error) {
       throw backupTargetError(target, refusalText(error, mesh.self), error)
     }

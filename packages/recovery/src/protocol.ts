@@ -2,10 +2,10 @@ import type { NodeId, ProtocolLimits, ProtocolName } from '@askee/core'
 import { type Identity, signDocument, verifyDocument } from '@askee/keys'
 import { z } from 'zod'
 import { MAX_OBJECT_BYTES } from './sealing.ts'
-import { FAILOVER_RECORD_NAMES, generationTime, PIECE_NAME_PATTERN } from './target.ts'
+import { FAILOVER_RECORD_NAMES, PIECE_NAME_PATTERN, parseGenerationTime } from './target.ts'
 
 /** The protocol for storing backups on a peer. */
-export const HOSTING_PROTOCOL: ProtocolName = '/askee/recovery/objects/1'
+export const BACKUP_HOSTING_PROTOCOL: ProtocolName = '/askee/recovery/objects/1'
 
 /** Piece names sort before this string and generation names after it, so a listing that starts here has only generations. */
 export const GENERATION_LISTING_START = 'g'
@@ -14,7 +14,7 @@ export const MAX_NAMES_PER_MESSAGE = 1900
 const MAX_TICKET_BYTES = 512
 
 /** Limits of the backup hosting protocol. The rate limit is high, because writes are sequential and restores should be fast. */
-export const HOSTING_LIMITS: ProtocolLimits = {
+export const BACKUP_HOSTING_LIMITS: ProtocolLimits = {
   maxRequestBytes: MAX_OBJECT_BYTES + 2 * MAX_TICKET_BYTES,
   maxResponseBytes: MAX_OBJECT_BYTES,
   ratePerSecond: 2000,
@@ -26,7 +26,7 @@ const name = z
   .string()
   .max(64)
   .refine(
-    (text) => PIECE_NAME_PATTERN.test(text) || generationTime(text) !== undefined,
+    (text) => PIECE_NAME_PATTERN.test(text) || parseGenerationTime(text) !== undefined,
     'expected the name of an object',
   )
 const objectName = z.union([name, z.enum(FAILOVER_RECORD_NAMES)])
@@ -57,7 +57,7 @@ const TICKET = 'askee/backup-access/1'
 const ticketSchema = z.strictObject({ from: z.string().max(64), to: z.string().max(64) })
 
 /** Creates a ticket, signed with the recovery key, that lets the peer `from` access the key's backups on the host `to`. */
-export function signTicket(key: Identity, from: NodeId, to: NodeId): Uint8Array {
+export function signBackupAccessTicket(key: Identity, from: NodeId, to: NodeId): Uint8Array {
   return signDocument(key, TICKET, { from, to })
 }
 
@@ -65,7 +65,7 @@ export function signTicket(key: Identity, from: NodeId, to: NodeId): Uint8Array 
  * Whether a ticket lets the peer `from` access backups on the host `to`.
  * @throws AskeeError if the ticket is malformed or its signature is invalid
  */
-export function isValidTicket(ticket: Uint8Array, from: NodeId, to: NodeId): boolean {
+export function isValidBackupTicket(ticket: Uint8Array, from: NodeId, to: NodeId): boolean {
   const { value } = verifyDocument(ticket, TICKET, ticketSchema, { maxBytes: MAX_TICKET_BYTES })
   return value.from === from && value.to === to
 }

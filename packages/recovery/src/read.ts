@@ -1,9 +1,9 @@
 import { AskeeError, errorCode, type Timestamp } from '@askee/core'
 import {
   type BackupEntry,
+  type BackupGeneration,
   damagedBackupError,
-  type Generation,
-  generationTimes,
+  parseGenerationTimes,
   readGeneration,
   readGenerationHeader,
   readPiece,
@@ -14,7 +14,7 @@ import type { BackupTarget } from './target.ts'
 
 /** The newest backup among several targets, with the problems that the search ran into. */
 export interface FoundBackup {
-  readonly generation: Generation
+  readonly generation: BackupGeneration
   /** The reachable targets, starting with the one that has the newest backup. The others can supply missing or damaged pieces. */
   readonly places: readonly BackupTarget[]
   /** Messages about targets that are unreachable, out of date or damaged. */
@@ -33,7 +33,7 @@ export async function findNewestBackup(
   const times = new Map<BackupTarget, readonly Timestamp[]>()
   for (const target of targets) {
     try {
-      times.set(target, generationTimes(await target.list()))
+      times.set(target, parseGenerationTimes(await target.list()))
     } catch (error) {
       problems.push(textOf(error))
     }
@@ -87,7 +87,7 @@ export async function findDamagedPieces(target: BackupTarget, sealing: BackupCip
       })
     }
   }
-  const [newest] = generationTimes(await target.generations())
+  const [newest] = parseGenerationTimes(await target.generations())
   if (newest === undefined) return wrong
   const { contents } = await readGenerationHeader(target, sealing, newest)
   // Check the table of contents first, because it lists all other pieces.

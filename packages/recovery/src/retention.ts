@@ -2,7 +2,7 @@ import type { Milliseconds, Timestamp } from '@askee/core'
 
 const DAY: Milliseconds = 86_400_000
 /** Number of daily backups to retain. */
-export const RETAINED_DAYS = 7
+export const RETAINED_DAILY_BACKUPS = 7
 
 /**
  * Selects the backups to retain: the newest backup of each of the last seven UTC days that have a backup. Days without a backup
@@ -11,5 +11,5 @@ export const RETAINED_DAYS = 7
 export function retainedGenerations(times: readonly Timestamp[]): Set<Timestamp> {
   const newest = new Map<number, Timestamp>()
   for (const time of [...times].sort((a, b) => a - b)) newest.set(Math.floor(time / DAY), time)
-  return new Set([...newest.values()].slice(-RETAINED_DAYS))
+  return new Set([...newest.values()].slice(-RETAINED_DAILY_BACKUPS))
 }

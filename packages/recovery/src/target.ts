@@ -36,7 +36,7 @@ export function generationName(at: number): string {
 }
 
 /** The creation time in a generation's name, or undefined for any other name. */
-export function generationTime(name: string): number | undefined {
+export function parseGenerationTime(name: string): number | undefined {
   const digits = GENERATION_NAME.exec(name)?.[1]
   return digits === undefined ? undefined : Number(digits)
 }

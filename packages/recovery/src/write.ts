@@ -5,8 +5,8 @@ import {
   type DataDirectoryIdentity,
   encodeGenerationHeader,
   encodeTableOfContents,
-  generationTimes,
   packPieceNames,
+  parseGenerationTimes,
   readGeneration,
   readGenerationHeader,
 } from './generation.ts'
@@ -16,7 +16,7 @@ import { type BackupCipher, PIECE_BYTES } from './sealing.ts'
 import { type BackupTarget, generationName } from './target.ts'
 
 /** A file to back up. Every read must return the same bytes. */
-export interface BackupSource {
+export interface BackupSourceFile {
   readonly name: string
   /** Streams the contents in chunks of any size. */
   read(): AsyncIterable<Uint8Array>
@@ -30,7 +30,7 @@ export interface WriteGenerationInit {
   readonly node: NodeId
   /** The data directory that is being backed up. */
   readonly machine: DataDirectoryIdentity
-  readonly sources: readonly BackupSource[]
+  readonly sources: readonly BackupSourceFile[]
   readonly signal?: AbortSignal
 }
 
@@ -67,7 +67,7 @@ export async function writeGeneration(init: WriteGenerationInit): Promise<Backup
       if (hasPruned || !isOverQuota(error)) throw error
       hasPruned = true
       await assertNotSuperseded(init)
-      const times = generationTimes(existing)
+      const times = parseGenerationTimes(existing)
       const retained = retainedGenerations([...times, init.at])
       // The newest generation stays until its successor is complete.
       await prune(
@@ -108,11 +108,11 @@ export async function writeGeneration(init: WriteGenerationInit): Promise<Backup
   // Check again, because the upload may have taken days. If the node was restored elsewhere meanwhile, pruning would
   // delete its pieces.
   await assertNotSuperseded(init)
-  const times = generationTimes(existing)
+  const times = parseGenerationTimes(existing)
   // Later than every existing generation, even if the clock was set back.
   const at = Math.max(init.at, (times[0] ?? 0) + 1)
   await keep(generationName(at), encodeGenerationHeader({ node, machine, at }, contents))
-  const unreadable = await prune(init, existing, retainedGenerations(generationTimes(existing)), used)
+  const unreadable = await prune(init, existing, retainedGenerations(parseGenerationTimes(existing)), used)
   return { at, bytes, sent, unreadable }
 }
 
@@ -126,7 +126,7 @@ export async function assertNotSuperseded({
   sealing,
   machine,
 }: Pick<WriteGenerationInit, 'place' | 'sealing' | 'machine'>): Promise<Timestamp | undefined> {
-  const [newest] = generationTimes(await place.generations())
+  const [newest] = parseGenerationTimes(await place.generations())
   if (newest === undefined) return undefined
   const head = await readGenerationHeader(place, sealing, newest).catch((error: unknown) => {
     // A damaged header identifies no machine; the next generation will.

@@ -15,7 +15,7 @@ import {
   readBackupEntry,
   writeGeneration,
 } from '../src/index.ts'
-import { HOSTING_LIMITS } from '../src/protocol.ts'
+import { BACKUP_HOSTING_LIMITS } from '../src/protocol.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'askee-keeper-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
@@ -137,7 +137,7 @@ it('REC-1 keeps the disk usage correct when uploads race with a quota change or 
         begun.resolve()
       }
     }
-    const all = Promise.allSettled(Array.from({ length: HOSTING_LIMITS.concurrency }, putTen))
+    const all = Promise.allSettled(Array.from({ length: BACKUP_HOSTING_LIMITS.concurrency }, putTen))
     await begun.promise
     return { all }
   }
@@ -145,7 +145,7 @@ it('REC-1 keeps the disk usage correct when uploads race with a quota change or 
   for (let more = 1; more <= 50; more++) await host.allow(owner.self, 1e9 + more)
   await first.all
   const entries = readdirSync(join(folder, owner.self), { recursive: true }).length
-  const files = 10 * HOSTING_LIMITS.concurrency
+  const files = 10 * BACKUP_HOSTING_LIMITS.concurrency
   const bytes = files * fileDiskBytes(100_000) + (entries - files) * fileDiskBytes(1)
   expect(host.list()).toEqual([{ node: owner.self, bytes, maxBytes: 1e9 + 50 }])
   for (let round = 0; round < 10; round++) {

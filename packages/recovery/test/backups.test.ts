@@ -6,7 +6,7 @@ import { createIdentity } from '@askee/keys'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import {
   assertNotSuperseded,
-  type BackupSource,
+  type BackupSourceFile,
   type BackupTarget,
   createBackupCipher,
   type DataDirectoryIdentity,
@@ -30,7 +30,7 @@ afterEach(() => rmSync(folder, { recursive: true, force: true }))
 const key = createIdentity(systemRandom)
 const sealing = createBackupCipher(key, systemRandom)
 
-function source(name: string, ...parts: Uint8Array[]): BackupSource {
+function source(name: string, ...parts: Uint8Array[]): BackupSourceFile {
   return {
     name,
     async *read() {
@@ -41,7 +41,7 @@ function source(name: string, ...parts: Uint8Array[]): BackupSource {
 
 const HERE: DataDirectoryIdentity = { id: 'here', since: DAY }
 
-function write(place: BackupTarget, at: number, ...sources: BackupSource[]) {
+function write(place: BackupTarget, at: number, ...sources: BackupSourceFile[]) {
   return writeGeneration({ place, sealing, at, node: NODE, machine: HERE, sources })
 }
 
@@ -158,7 +158,7 @@ describe('backups', () => {
     const place = openFolderTarget(folder, key.id)
     const about = { place, sealing, node: NODE }
     const existing: DataDirectoryIdentity = { id: 'there', since: 2 * DAY }
-    const slow: BackupSource = {
+    const slow: BackupSourceFile = {
       name: 'slow',
       async *read() {
         await writeGeneration({ ...about, at: 3 * DAY, machine: existing, sources: [] })

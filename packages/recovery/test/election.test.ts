@@ -9,8 +9,8 @@ import {
   createBackupCipher,
   findAppointment,
   openFolderTarget,
-  writeDismissal,
   writeLeaseRecord,
+  writeStandbyDismissal,
 } from '../src/index.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'askee-contest-'))
@@ -39,7 +39,7 @@ const resumeFormerPrimary = () =>
 
 it('REC-1 a former primary cannot regain the lease once its standby appointment was dismissed or replaced', async () => {
   await writeLeaseRecord(target, sealing, { appointment, at: 0, machine: lost, isNode: true })
-  await writeDismissal(target, sealing, 'first')
+  await writeStandbyDismissal(target, sealing, 'first')
   await expect(resumeFormerPrimary()).rejects.toMatchObject({ code: 'recovery/dismissed' })
 
   await writeLeaseRecord(target, sealing, { appointment, at: 0, machine: standby, isNode: true })
@@ -47,7 +47,7 @@ it('REC-1 a former primary cannot regain the lease once its standby appointment 
 
   const second = { ...appointment, id: 'second' }
   await writeLeaseRecord(target, sealing, { appointment: second, at: 0, machine: standby, isNode: true })
-  await writeDismissal(target, sealing, 'none')
+  await writeStandbyDismissal(target, sealing, 'none')
   await expect(resumeFormerPrimary()).rejects.toMatchObject({ code: 'recovery/elsewhere' })
   // The successor's own standby claims the lease.
   await writeLeaseRecord(target, sealing, {
@@ -78,15 +78,15 @@ it('REC-1 uses the newest appointment when one target still holds an older one',
   }
   await appoint(old, 0, 1, 2)
   await appoint(dismissed, 0, 1)
-  await writeDismissal(targets[0]!, sealing, '1')
+  await writeStandbyDismissal(targets[0]!, sealing, '1')
   await appoint(newest, 0, 1)
-  await writeDismissal(targets[0]!, sealing, '2')
+  await writeStandbyDismissal(targets[0]!, sealing, '2')
   // The order of the targets does not matter.
   expect(await findAppointment(targets, sealing)).toEqual(newest)
   expect(await findAppointment(targets.toReversed(), sealing)).toEqual(newest)
 
   // A dismissal on one target applies to all.
   await appoint(newest, 2)
-  await writeDismissal(targets[1]!, sealing, '3')
+  await writeStandbyDismissal(targets[1]!, sealing, '3')
   expect(await findAppointment(targets, sealing)).toBeUndefined()
 })

@@ -9,10 +9,10 @@ export type { RankReason as Reason } from './reasons.ts'
 export type { CampaignRouter as CampaignRoutes } from './router.ts'
 /** @deprecated Use {@link FailureStreak}. */
 export type { FailureStreak as Failures } from './router.ts'
-/** @deprecated Use {@link Rank}. */
-export type { Rank as Place } from './router.ts'
-/** @deprecated Use {@link Ranking}. */
-export type { Ranking as Route } from './router.ts'
+/** @deprecated Use {@link NodeRank}. */
+export type { NodeRank as Place } from './router.ts'
+/** @deprecated Use {@link NodeRankingPolicy}. */
+export type { NodeRankingPolicy as Route } from './router.ts'
 /** @deprecated Use {@link Router}. */
 export type { Router as Routes } from './router.ts'
 /** @deprecated Use {@link createRouter}. */
@@ -27,3 +27,7 @@ export type { PathCandidate as Path } from './paths.ts'
 export { chooseDisjointPaths as disjointPaths } from './paths.ts'
 /** @deprecated Use {@link NodeScoreFactors}. */
 export type { NodeScoreFactors as Candidate } from './score.ts'
+/** @deprecated Use {@link ROUTING_STRATEGIES}. */
+export { ROUTING_STRATEGIES as STRATEGIES } from './score.ts'
+/** @deprecated Use {@link RoutingStrategy}. */
+export type { RoutingStrategy as Strategy } from './score.ts'

@@ -8,8 +8,14 @@ export {
   type CampaignRouter,
   createRouter,
   type FailureStreak,
-  type Rank,
-  type Ranking,
+  type NodeRank,
+  type NodeRankingPolicy,
   type Router,
 } from './router.ts'
-export { combinedScore, type NodeScoreFactors, STRATEGIES, type Strategy, scoreByStrategy } from './score.ts'
+export {
+  combinedScore,
+  type NodeScoreFactors,
+  ROUTING_STRATEGIES,
+  type RoutingStrategy,
+  scoreByStrategy,
+} from './score.ts'

@@ -1,4 +1,4 @@
-import type { Strategy } from './score.ts'
+import type { RoutingStrategy } from './score.ts'
 
 interface Trials {
   readonly count: number
@@ -7,7 +7,7 @@ interface Trials {
 }
 
 /** The trial count and mean reward of each routing strategy, for one kind of task. */
-export type StrategyStats = Readonly<Partial<Record<Strategy, Trials>>>
+export type StrategyStats = Readonly<Partial<Record<RoutingStrategy, Trials>>>
 
 /** Each new trial multiplies the weight of older trials by this factor, so only about the last thousand trials matter. */
 const DISCOUNT = 0.999
@@ -18,10 +18,14 @@ const EXPLORATION = 0.2
  * Updates the statistics with one trial of a strategy.
  * @param reward from 0 to 1
  */
-export function addStrategyReward(stats: StrategyStats, strategy: Strategy, reward: number): StrategyStats {
-  const next: Partial<Record<Strategy, Trials>> = {}
+export function addStrategyReward(
+  stats: StrategyStats,
+  strategy: RoutingStrategy,
+  reward: number,
+): StrategyStats {
+  const next: Partial<Record<RoutingStrategy, Trials>> = {}
   for (const [name, { count, mean }] of Object.entries(stats))
-    next[name as Strategy] = { count: count * DISCOUNT, mean }
+    next[name as RoutingStrategy] = { count: count * DISCOUNT, mean }
   const { count, mean } = next[strategy] ?? { count: 0, mean: 0 }
   next[strategy] = { count: count + 1, mean: mean + (reward - mean) / (count + 1) }
   return next
@@ -31,9 +35,12 @@ export function addStrategyReward(stats: StrategyStats, strategy: Strategy, rewa
  * Chooses the strategy with the highest upper confidence bound (UCB1: P. Auer, N. Cesa-Bianchi, P. Fischer,
  * "Finite-time Analysis of the Multiarmed Bandit Problem", 2002).
  */
-export function nextStrategy(stats: StrategyStats, among: readonly [Strategy, ...Strategy[]]): Strategy {
+export function nextStrategy(
+  stats: StrategyStats,
+  among: readonly [RoutingStrategy, ...RoutingStrategy[]],
+): RoutingStrategy {
   const all = among.reduce((sum, strategy) => sum + (stats[strategy]?.count ?? 0), 0)
-  const upperBound = (strategy: Strategy): number => {
+  const upperBound = (strategy: RoutingStrategy): number => {
     const { count, mean } = stats[strategy] ?? { count: 0, mean: 0 }
     if (count < 1) return Number.POSITIVE_INFINITY
     return mean + EXPLORATION * Math.sqrt((2 * Math.log(all)) / count)

@@ -2,11 +2,11 @@ import { BoundedMap, type LeaseId, type Milliseconds, type NodeId, type Timestam
 import { chooseDisjointPaths, type PathCandidate } from './paths.ts'
 import { addStrategyReward, nextStrategy, type StrategyStats } from './policy.ts'
 import { explainRank, type RankReason } from './reasons.ts'
-import { combinedScore, type NodeScoreFactors, type Strategy, scoreByStrategy } from './score.ts'
+import { combinedScore, type NodeScoreFactors, type RoutingStrategy, scoreByStrategy } from './score.ts'
 
 /** The current strategy, with a function that scores nodes by it. */
-export interface Ranking {
-  readonly strategy: Strategy
+export interface NodeRankingPolicy {
+  readonly strategy: RoutingStrategy
   /**
    * Scores a node from 0 to 1.
    * @param load fraction of the node's capacity in use
@@ -28,12 +28,12 @@ export interface Router {
    * Chooses low-latency relays whose operators and networks differ from each other. A node that is not eligible for work is
    * chosen only as a last resort.
    */
-  relays(known: readonly Relay[], count: number, taken?: readonly Relay[]): readonly NodeId[]
+  relays(known: readonly MeasuredRelay[], count: number, taken?: readonly MeasuredRelay[]): readonly NodeId[]
   /** Returns the node's rank among all nodes that offered to work, or undefined if it made no offer. */
-  placeOf(node: NodeId): Rank | undefined
+  placeOf(node: NodeId): NodeRank | undefined
 }
 
-export interface Relay {
+export interface MeasuredRelay {
   readonly node: NodeId
   /** Round-trip time. Null until measured. */
   readonly latency: Milliseconds | null
@@ -43,7 +43,7 @@ export interface Relay {
 }
 
 /** A node's rank by its score over all task kinds. The node scores higher than `before` of the `others` other nodes. */
-export interface Rank {
+export interface NodeRank {
   readonly before: number
   readonly others: number
   readonly reasons: readonly RankReason[]
@@ -56,7 +56,7 @@ export interface CampaignRouter {
   /**
    * Chooses a strategy and returns its ranking. Leases that are assigned before the next call count as trials of that strategy.
    */
-  next(): Ranking
+  next(): NodeRankingPolicy
   /** Records the round-trip time of a request to the node. */
   reached(node: NodeId, latency: Milliseconds): void
   handedOut(lease: LeaseId, node: NodeId): void
@@ -129,7 +129,7 @@ export function createRouter(
   }
 
   /** Records a lease's outcome. `speed` is 0 for no result, 0.5 for average speed, and always below 1. */
-  const learn = (content: string, node: NodeId, strategy: Strategy, speed: number): void => {
+  const learn = (content: string, node: NodeId, strategy: RoutingStrategy, speed: number): void => {
     strategyStats.set(content, addStrategyReward(strategyStats.get(content) ?? {}, strategy, speed))
     const { skills } = statsOf(node)
     const { affinity, capability } = skills.get(content) ?? UNTRIED
@@ -145,7 +145,7 @@ export function createRouter(
     return { ...judged, affinity: over('affinity'), capability: over('capability'), latency, load: 0 }
   }
 
-  const relayPath = ({ node, latency, network, isUsed }: Relay): PathCandidate => {
+  const relayPath = ({ node, latency, network, isUsed }: MeasuredRelay): PathCandidate => {
     const { judged, operator } = nodes.get(node) ?? { judged: judge(node) }
     const worth = scoreByStrategy('lowest-latency', { ...judged, ...UNTRIED, latency, load: 0 })
     return {
@@ -174,8 +174,8 @@ export function createRouter(
       return stats.failures
     },
     open(content) {
-      const leases = new Map<LeaseId, { readonly node: NodeId; readonly strategy: Strategy }>()
-      let strategy: Strategy = WORK_STRATEGIES[0]
+      const leases = new Map<LeaseId, { readonly node: NodeId; readonly strategy: RoutingStrategy }>()
+      let strategy: RoutingStrategy = WORK_STRATEGIES[0]
       let averageTime: Milliseconds | null = null
       const end = (lease: LeaseId, speed: () => number): NodeStats | undefined => {
         const assignment = leases.get(lease)

@@ -22,7 +22,7 @@ export interface NodeScoreFactors {
  * - `trust-first`, `least-loaded`, `lowest-latency`, `capability-match`: each ranks by a single factor
  * - `redundant`: ranks by `combinedScore`, but picks several nodes that are unlikely to fail together (`chooseDisjointPaths`)
  */
-export const STRATEGIES = [
+export const ROUTING_STRATEGIES = [
   'semantic',
   'trust-first',
   'least-loaded',
@@ -30,7 +30,7 @@ export const STRATEGIES = [
   'capability-match',
   'redundant',
 ] as const
-export type Strategy = (typeof STRATEGIES)[number]
+export type RoutingStrategy = (typeof ROUTING_STRATEGIES)[number]
 
 /**
  * The fraction of its score that a node loses if its anomaly score is 1. A newcomer has a high anomaly score, but still keeps
@@ -47,7 +47,7 @@ export function combinedScore({ affinity, trust, load, capability, anomaly }: No
 }
 
 /** Scores a candidate from 0 to 1 by one strategy. The anomaly penalty applies to all strategies. */
-export function scoreByStrategy(strategy: Strategy, candidate: NodeScoreFactors): number {
+export function scoreByStrategy(strategy: RoutingStrategy, candidate: NodeScoreFactors): number {
   const anomalyFactor = 1 - candidate.anomaly * ANOMALY_PENALTY
   switch (strategy) {
     case 'semantic':

@@ -5,7 +5,7 @@ import {
   addStrategyReward,
   createRouter,
   nextStrategy,
-  type Strategy,
+  type RoutingStrategy,
   type StrategyStats,
 } from '../src/index.ts'
 
@@ -13,12 +13,12 @@ const ARMS = ['semantic', 'trust-first', 'least-loaded'] as const
 
 /** Simulates `rounds` choices of a strategy, and counts how often each is chosen. `score` gives each strategy's mean reward. */
 function play(
-  score: Readonly<Partial<Record<Strategy, number>>>,
+  score: Readonly<Partial<Record<RoutingStrategy, number>>>,
   rounds: number,
   before: StrategyStats = {},
-): { chosen: Map<Strategy, number>; experience: StrategyStats } {
+): { chosen: Map<RoutingStrategy, number>; experience: StrategyStats } {
   const random = seededRandom(rounds)
-  const chosen = new Map<Strategy, number>()
+  const chosen = new Map<RoutingStrategy, number>()
   let experience = before
   for (let i = 0; i < rounds; i++) {
     const strategy = nextStrategy(experience, ARMS)

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { combinedScore, type NodeScoreFactors, STRATEGIES, scoreByStrategy } from '../src/index.ts'
+import { combinedScore, type NodeScoreFactors, ROUTING_STRATEGIES, scoreByStrategy } from '../src/index.ts'
 
 const share = fc.double({ min: 0, max: 1, noNaN: true })
 const candidate: fc.Arbitrary<NodeScoreFactors> = fc.record({
@@ -24,7 +24,7 @@ describe("a node's routing score", () => {
   })
 
   it('RTE-1 is halved by an anomaly score of 1, under every strategy', () => {
-    for (const strategy of STRATEGIES)
+    for (const strategy of ROUTING_STRATEGIES)
       expect(scoreByStrategy(strategy, { ...PERFECT, anomaly: 1 })).toBeCloseTo(
         scoreByStrategy(strategy, PERFECT) / 2,
         12,
@@ -41,7 +41,7 @@ describe("a node's routing score", () => {
       { ...one, latency: 0 },
     ]
     fc.assert(
-      fc.property(candidate, fc.constantFrom(...STRATEGIES), (one, strategy) => {
+      fc.property(candidate, fc.constantFrom(...ROUTING_STRATEGIES), (one, strategy) => {
         const score = scoreByStrategy(strategy, one)
         expect(score).toBeGreaterThanOrEqual(0)
         expect(score).toBeLessThanOrEqual(1)
@@ -60,7 +60,7 @@ describe("a node's routing score", () => {
       quick: { ...plain, capability: 0.9 },
       versed: { ...plain, affinity: 1 },
     }
-    const first = STRATEGIES.map((strategy) => {
+    const first = ROUTING_STRATEGIES.map((strategy) => {
       const score = ([, node]: [string, NodeScoreFactors]): number => scoreByStrategy(strategy, node)
       return Object.entries(nodes).reduce((best, one) => (score(one) > score(best) ? one : best))[0]
     })

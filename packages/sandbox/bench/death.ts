@@ -13,25 +13,25 @@ import {
 } from './sample.ts'
 
 /** Milliseconds from SIGKILL until all of the killed process's descendants have stopped running. */
-export interface ExitDelays {
+export interface ProcessExitDelays {
   readonly median: number
   readonly most: number
 }
 
 export interface ExitDelayResults {
   /** How long a running task, a frozen task and a spare runner of the portable executor outlive their killed agent. */
-  readonly portable: ExitDelays
+  readonly portable: ProcessExitDelays
   /** How long the native executor's processes outlive their killed agent. Null if that executor is not built. */
-  readonly native: ExitDelays | null
+  readonly native: ProcessExitDelays | null
   /** How long a busy runner outlives its killed warden. Null if the warden is not built. */
-  readonly warden: ExitDelays | null
+  readonly warden: ProcessExitDelays | null
   /** Baseline: how long a busy `bwrap --die-with-parent` process outlives its killed parent. Null without bubblewrap. */
-  readonly bubblewrap: ExitDelays | null
+  readonly bubblewrap: ProcessExitDelays | null
   /**
    * Baseline: how long a busy Node child process outlives its killed parent, if the child relies on noticing that stdin has
    * closed. A child that never exits counts with the timeout.
    */
-  readonly bareNode: ExitDelays
+  readonly bareNode: ProcessExitDelays
 }
 
 export const BUBBLEWRAP_PATH = '/usr/bin/bwrap'
@@ -56,7 +56,7 @@ export async function measureExitDelays(deaths = 20): Promise<ExitDelayResults> 
 }
 
 /** Starts and kills an agent `deaths` times, and measures how long its child processes survive. */
-async function agentDeaths(deaths: number, ...args: readonly string[]): Promise<ExitDelays> {
+async function agentDeaths(deaths: number, ...args: readonly string[]): Promise<ProcessExitDelays> {
   const values = await collectSamples(deaths, async () => {
     const agent = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] })
     const line = await new Promise<string>((resolve) =>
@@ -72,7 +72,7 @@ async function agentDeaths(deaths: number, ...args: readonly string[]): Promise<
   return spans(values)
 }
 
-async function wardenDeaths(deaths: number): Promise<ExitDelays> {
+async function wardenDeaths(deaths: number): Promise<ProcessExitDelays> {
   const binaries = locateNativeBinaries()
   if ('missing' in binaries) throw new Error(binaries.missing)
   const module = await buildTaskFromInstructions('(loop $again (br $again))')
@@ -104,7 +104,7 @@ function endAll(pids: readonly number[]): void {
   }
 }
 
-function spans(values: readonly number[]): ExitDelays {
+function spans(values: readonly number[]): ProcessExitDelays {
   return { median: quantile(values, 0.5), most: Math.max(...values) }
 }
 

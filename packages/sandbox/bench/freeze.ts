@@ -22,7 +22,7 @@ export interface Quantiles {
   readonly p99: number
 }
 
-export interface FreezeTimes {
+export interface TaskFreezeTimings {
   /** Time from calling `freeze` until all `TASKS` busy tasks are reported frozen. */
   readonly portable: Quantiles
   /** Freeze time with the native executor. Null if that executor is not built. */
@@ -48,7 +48,7 @@ const sleep = (span: number) => new Promise((resolve) => setTimeout(resolve, spa
  *
  * @throws Error if a frozen task kept running
  */
-export async function measureFreezeTimes(samples = 200): Promise<FreezeTimes> {
+export async function measureFreezeTimes(samples = 200): Promise<TaskFreezeTimings> {
   const binaries = locateNativeBinaries()
   return {
     bareNode: await stopBareNode(samples),

@@ -22,7 +22,7 @@ import {
 } from './sample.ts'
 
 /** Task start-up times in milliseconds, with `bareNode` as the baseline. */
-export interface StartTimes {
+export interface TaskStartupTimings {
   /** Median time from start to exit of an empty Node child. */
   readonly bareNode: number
   /** Median run time of `bwrap --unshare-all --ro-bind / / true`. Null if bubblewrap is not installed. */
@@ -33,10 +33,10 @@ export interface StartTimes {
   readonly warm: number
   readonly warmP95: number
   /** Start times of the native executor with the module already compiled. Null if it is not built. */
-  readonly native: NativeStartTimes | null
+  readonly native: NativeStartupTimings | null
 }
 
-export interface NativeStartTimes {
+export interface NativeStartupTimings {
   /** Start time in milliseconds when a trivial module is compiled on every start. */
   readonly compiling: number
   /** Start time in milliseconds when a large module is compiled on every start. */
@@ -53,7 +53,7 @@ const MANY = 1_000
 const FEW = 5
 
 /** Measures task start-up time, `rounds` times for each configuration. */
-export async function measureTaskStartTimes(rounds = 25): Promise<StartTimes> {
+export async function measureTaskStartTimes(rounds = 25): Promise<TaskStartupTimings> {
   const module = await buildTaskFromInstructions(
     '(i32.store (i32.const 0) (i32.const 7)) (call $output_write (i32.const 0) (i32.const 4))',
   )
@@ -80,7 +80,7 @@ export async function measureTaskStartTimes(rounds = 25): Promise<StartTimes> {
   }
 }
 
-async function measureNative(module: Uint8Array, rounds: number): Promise<NativeStartTimes | null> {
+async function measureNative(module: Uint8Array, rounds: number): Promise<NativeStartupTimings | null> {
   const binaries = locateNativeBinaries()
   if ('missing' in binaries) return null
   const directory = await mkdtemp(join(tmpdir(), 'askee-bench-'))

@@ -1,8 +1,8 @@
 import { AskeeError, type Digest, errorText } from '@askee/core'
-import type { EngineDescription, Execution, ExecutionRequest, Executor } from './executor.ts'
+import type { EngineDescription, ExecutionRequest, Executor, RunningTaskHandle } from './executor.ts'
 import { FastestEngineExecutor } from './fastest-engine.ts'
 import { listIsolatingLayers } from './isolation.ts'
-import type { CompiledCacheInit } from './native/compiled-cache.ts'
+import type { CompiledModuleCacheInit } from './native/compiled-cache.ts'
 import { createNativeExecutor } from './native/executor.ts'
 import { locateNativeBinaries, type MissingNativeBinaries, type NativeBinaries } from './native/locate.ts'
 import { createPortableExecutor } from './portable/executor.ts'
@@ -31,7 +31,7 @@ export interface ChooseExecutorInit {
   /** Parent cgroup (v2) for tasks. Default: `ASKEE_CGROUP`, or else the cgroup of this process. */
   readonly cgroup?: string
   /** Compiled-module cache of the native executor. */
-  readonly cache?: CompiledCacheInit
+  readonly cache?: CompiledModuleCacheInit
   /** Paths of the native binaries. Default: the result of `locateNativeBinaries`. */
   readonly native?: NativeBinaries | MissingNativeBinaries
 }
@@ -78,7 +78,7 @@ class ChosenExecutor implements Executor {
     return reason === null ? description : { ...description, reason }
   }
 
-  execute(request: ExecutionRequest): Promise<Execution> {
+  execute(request: ExecutionRequest): Promise<RunningTaskHandle> {
     if (this.#chosen === null) {
       return Promise.reject(new AskeeError('sandbox/stopped', 'expected a started executor'))
     }

@@ -5,8 +5,8 @@ export { createSandboxedV8Executor as createHeldV8Executor } from './v8/executor
 export type { SandboxedV8ExecutorInit as HeldV8ExecutorInit } from './v8/executor.ts'
 /** @deprecated Use {@link enforcesCpuLimit}. */
 export { enforcesCpuLimit as holdsProcessorShare } from './cpu-limit.ts'
-/** @deprecated Use {@link INITIAL_THROTTLE}. */
-export { INITIAL_THROTTLE as FRESH_PACE } from './throttle.ts'
+/** @deprecated Use {@link INITIAL_THROTTLE_STATE}. */
+export { INITIAL_THROTTLE_STATE as FRESH_PACE } from './throttle.ts'
 /** @deprecated Use {@link nextThrottleState}. */
 export { nextThrottleState as nextPace } from './throttle.ts'
 /** @deprecated Use {@link ThrottleState}. */
@@ -23,3 +23,11 @@ export { extractCheckpointState as stateOf } from './checkpoint.ts'
 export { encodeTaskCheckpoint as sealCheckpoint } from './checkpoint.ts'
 /** @deprecated Use {@link locateNativeBinaries}. */
 export { locateNativeBinaries as locateNative } from './native/locate.ts'
+/** @deprecated Use {@link ContainmentLayerStatus}. */
+export type { ContainmentLayerStatus as LayerReport } from './executor.ts'
+/** @deprecated Use {@link TaskResourceUsage}. */
+export type { TaskResourceUsage as UsageReport } from './executor.ts'
+/** @deprecated Use {@link RunningTaskHandle}. */
+export type { RunningTaskHandle as Execution } from './executor.ts'
+/** @deprecated Use {@link CompiledModuleCacheInit}. */
+export type { CompiledModuleCacheInit as CompiledCacheInit } from './native/compiled-cache.ts'

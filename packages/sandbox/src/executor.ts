@@ -11,7 +11,7 @@ import type { TrapCode } from '@askee/wasm'
 export type ContainmentTier = 'contained' | 'process'
 
 /** One containment layer and whether it was verified to be active. */
-export interface LayerReport {
+export interface ContainmentLayerStatus {
   /** The layer's name in docs/security/containment.md. */
   readonly name: string
   readonly state: 'enforced' | 'missing'
@@ -28,7 +28,7 @@ export interface EngineDescription {
   /** Active containment layers, named as in docs/security/containment.md. */
   readonly layers: readonly string[]
   /** All layers that this executor knows, including the missing ones. */
-  readonly report?: readonly LayerReport[]
+  readonly report?: readonly ContainmentLayerStatus[]
   /** Why this executor is used instead of one with stronger containment. Absent if no executor is stronger. */
   readonly reason?: string
 }
@@ -62,7 +62,7 @@ export const MIN_PROCESS_BYTES = 64 * 1024 * 1024
 export type Checkpoint = Uint8Array
 
 /** The image: a campaign's shared files as one read-only range of bytes. */
-export interface SharedData {
+export interface SharedImageReader {
   readonly size: number
   /** Resolves to `length` bytes, or to fewer at the end of the image. */
   read(offset: number, length: number): Promise<Uint8Array>
@@ -73,7 +73,7 @@ export interface ExecutionRequest {
   readonly module: Uint8Array
   readonly input: Uint8Array
   /** The data that the task reads with `shared_read`. Pass it on resume too: checkpoints do not contain it. Default: empty. */
-  readonly shared?: SharedData
+  readonly shared?: SharedImageReader
   readonly limits: ExecutionLimits
   /** Whether the compiled module may be cached on disk, if the executor has a cache. Default `kept`. */
   readonly compiled?: 'kept' | 'not-kept'
@@ -122,7 +122,7 @@ export type ExecutionOutcome =
   | { readonly kind: 'fault'; readonly code: FaultCode; readonly message: string }
   | { readonly kind: 'killed'; readonly reason: string }
 
-export interface UsageReport {
+export interface TaskResourceUsage {
   readonly cpuTime: Milliseconds
   readonly wallTime: Milliseconds
   readonly frozenTime: Milliseconds
@@ -130,7 +130,7 @@ export interface UsageReport {
 }
 
 /** One running task. */
-export interface Execution {
+export interface RunningTaskHandle {
   /** Resolves when the task ends, and never rejects. */
   readonly outcome: Promise<ExecutionOutcome>
   /** Suspends the task. Resolves once it has stopped executing. Idempotent. */
@@ -143,7 +143,7 @@ export interface Execution {
    * @throws AskeeError `sandbox/not-stepwise` if the module exports `run` instead of `step`
    */
   checkpoint(): Promise<void>
-  usage(): Promise<UsageReport>
+  usage(): Promise<TaskResourceUsage>
 }
 
 /** Runs instrumented modules. Every implementation must pass `registerExecutorTests` of `@askee/sandbox/testing`. */
@@ -154,7 +154,7 @@ export interface Executor extends Startable {
    *
    * @throws AskeeError `sandbox/limits` when a limit is out of range, `sandbox/stopped`
    */
-  execute(request: ExecutionRequest): Promise<Execution>
+  execute(request: ExecutionRequest): Promise<RunningTaskHandle>
   /** Ends the idle processes of this series. Absent if the executor does not reuse processes. */
   endSeries?(series: string): void
   /** Deletes a module's cached compiled code. Absent if the executor has no cache. */

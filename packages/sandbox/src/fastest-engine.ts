@@ -1,5 +1,5 @@
 import type { Digest, Milliseconds } from '@askee/core'
-import type { EngineDescription, Execution, ExecutionRequest, Executor } from './executor.ts'
+import type { EngineDescription, ExecutionRequest, Executor, RunningTaskHandle } from './executor.ts'
 
 /**
  * An instrumented module of this many bytes or more counts as large, and runs on V8, which compiles lazily. wasmtime compiles the
@@ -48,7 +48,7 @@ export class FastestEngineExecutor implements Executor {
     return { ...rest, layers: [...layers, ON_V8] }
   }
 
-  async execute(request: ExecutionRequest): Promise<Execution> {
+  async execute(request: ExecutionRequest): Promise<RunningTaskHandle> {
     const execution = await (await this.#executorFor(request)).execute(request)
     const { module } = request
     const isWhole = request.resumeFrom === undefined

@@ -1,5 +1,5 @@
 import { AskeeError, type Milliseconds, type Timers } from '@askee/core'
-import { decodeHello } from './messages.ts'
+import { decodeHelloFrame } from './messages.ts'
 import type { TaskProcess } from './task-process.ts'
 
 /** Default timeout for HELLO. A runner has the lowest priority, so on a busy machine it can take minutes to start. */
@@ -12,7 +12,7 @@ export const RUNNER_START_TIMEOUT: Milliseconds = 180_000
  *
  * @throws AskeeError `sandbox/start`
  */
-export function awaitHello(
+export function awaitHelloFrame(
   timers: Timers,
   runner: Pick<TaskProcess, 'listen' | 'allow' | 'kill'>,
   timeout: Milliseconds,
@@ -27,7 +27,7 @@ export function awaitHello(
     const cancel = timers.after(timeout, () => fail('it said nothing in time'))
     runner.listen({
       onFrame: (frame) => {
-        accept(decodeHello(frame.payload))
+        accept(decodeHelloFrame(frame.payload))
         // A second frame before GO is out of order.
         runner.allow({})
         cancel()

@@ -11,7 +11,7 @@ export * from './deprecated.ts'
 export * from './executor.ts'
 export { listIsolatingLayers } from './isolation.ts'
 export { MAX_OUTPUT_BYTES } from './messages.ts'
-export type { CompiledCacheInit } from './native/compiled-cache.ts'
+export type { CompiledModuleCacheInit } from './native/compiled-cache.ts'
 export {
   createNativeExecutor,
   type NativeExecutorComponents,
@@ -29,5 +29,5 @@ export {
   type PortableExecutorInit,
 } from './portable/executor.ts'
 export { assembleSharedData, MAX_SHARED_BYTES, MAX_SHARED_FILES, type SharedDataPart } from './shared-data.ts'
-export { INITIAL_THROTTLE, nextThrottleState, type ThrottleState } from './throttle.ts'
+export { INITIAL_THROTTLE_STATE, nextThrottleState, type ThrottleState } from './throttle.ts'
 export { createSandboxedV8Executor, type SandboxedV8ExecutorInit } from './v8/executor.ts'

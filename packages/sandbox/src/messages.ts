@@ -44,7 +44,7 @@ export interface SelfReportedUsage {
 }
 
 /** Returns the runner's configuration text from a HELLO frame. Throws `sandbox/frame` if it is malformed. */
-export function decodeHello(payload: Uint8Array): string {
+export function decodeHelloFrame(payload: Uint8Array): string {
   const view = viewOf(payload, 2)
   if (view.getUint16(0, true) !== 1) {
     throw new AskeeError('sandbox/frame', `expected protocol 1, received ${view.getUint16(0, true)}`)
@@ -52,7 +52,7 @@ export function decodeHello(payload: Uint8Array): string {
   return new TextDecoder().decode(payload.subarray(2))
 }
 
-export interface LoadMessage {
+export interface LoadFramePayload {
   readonly fuel: bigint
   readonly memoryBytes: number
   readonly outputBytes: number
@@ -60,7 +60,7 @@ export interface LoadMessage {
 }
 
 /** Encodes the part of the LOAD payload that precedes the module bytes. */
-export function encodeLoadHeader(load: LoadMessage): Uint8Array {
+export function encodeLoadHeader(load: LoadFramePayload): Uint8Array {
   const out = new Uint8Array(28)
   const view = new DataView(out.buffer)
   view.setBigUint64(0, load.fuel, true)
@@ -71,7 +71,7 @@ export function encodeLoadHeader(load: LoadMessage): Uint8Array {
   return out
 }
 
-export function encodeGoPayload(stopAt: bigint | undefined): Uint8Array {
+export function encodeGoFramePayload(stopAt: bigint | undefined): Uint8Array {
   const out = new Uint8Array(stopAt === undefined ? 0 : 8)
   if (stopAt !== undefined) new DataView(out.buffer).setBigUint64(0, stopAt, true)
   return out

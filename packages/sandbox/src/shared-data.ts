@@ -1,6 +1,6 @@
 import { open } from 'node:fs/promises'
 import { AskeeError, errorText } from '@askee/core'
-import type { SharedData } from './executor.ts'
+import type { SharedImageReader } from './executor.ts'
 
 /** Limits on the total size and on the number of files of one campaign's shared data. */
 export const MAX_SHARED_BYTES = 16 * 1024 ** 3
@@ -19,7 +19,7 @@ const CONCURRENT_FILES = 16
  * Combines non-overlapping parts into one range of `size` bytes, with zeros in the gaps. Files are read on demand. A read rejects
  * with `sandbox/shared-file` if a file is unreadable or has changed.
  */
-export function assembleSharedData(size: number, parts: readonly SharedDataPart[]): SharedData {
+export function assembleSharedData(size: number, parts: readonly SharedDataPart[]): SharedImageReader {
   const sorted = parts.filter((part) => sizeOf(part) > 0).sort((a, b) => a.offset - b.offset)
   const modified = new Map<SharedDataPart, number>()
   return {

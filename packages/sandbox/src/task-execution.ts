@@ -1,7 +1,13 @@
 import { AskeeError, type Clock, errorText, type Fuel, type Logger, type Timers } from '@askee/core'
 import type { Freezer } from '@askee/freezer'
 import { encodeCheckpointInChunks, readFuelUsed, validateSavedState } from './checkpoint.ts'
-import type { Execution, ExecutionOutcome, ExecutionRequest, FaultCode, UsageReport } from './executor.ts'
+import type {
+  ExecutionOutcome,
+  ExecutionRequest,
+  FaultCode,
+  RunningTaskHandle,
+  TaskResourceUsage,
+} from './executor.ts'
 import type { Frame } from './frames.ts'
 import { createLimitedLogForwarder } from './log-lines.ts'
 import { linearMemoryLimit } from './memory-limit.ts'
@@ -10,7 +16,7 @@ import {
   decodeProgress,
   decodeReadRequest,
   decodeResult,
-  encodeGoPayload,
+  encodeGoFramePayload,
   encodeLoadHeader,
   frameLimitsWhileRunning,
   MAX_LOG_BYTES,
@@ -20,7 +26,7 @@ import {
 import { Stopwatch } from './stopwatch.ts'
 import type { TaskProcess } from './task-process.ts'
 import type { PreparedTask } from './task-request.ts'
-import { TimeLimit } from './time-limit.ts'
+import { CpuTimeLimiter } from './time-limit.ts'
 
 /** Minimum interval between `onProgress` calls, in milliseconds. */
 const PROGRESS_PERIOD = 100
@@ -51,7 +57,7 @@ export interface TaskExecutionInit extends PreparedTask {
 }
 
 /** Runs one task in one process. The first result, fault or kill request decides the outcome, and the process is then killed. */
-export class TaskExecution implements Execution {
+export class TaskExecution implements RunningTaskHandle {
   readonly outcome: Promise<ExecutionOutcome>
   readonly #components: TaskExecutionComponents
   /** The constructor's options. The checkpoint state is left out, because it can take gigabytes and is needed only once. */
@@ -59,7 +65,7 @@ export class TaskExecution implements Execution {
   #state: Uint8Array | null
   readonly #process: TaskProcess
   readonly #stopwatch: Stopwatch
-  readonly #timeLimit: TimeLimit
+  readonly #timeLimit: CpuTimeLimiter
   readonly #log: (bytes: Uint8Array) => void
   #resolve: (outcome: ExecutionOutcome) => void = () => undefined
   #decided = false
@@ -84,7 +90,7 @@ export class TaskExecution implements Execution {
     })
     this.#log = createLimitedLogForwarder((line) => this.#emit(() => request.onLog?.(line)))
     this.#stopwatch = new Stopwatch(components.clock)
-    this.#timeLimit = new TimeLimit(components.timers, {
+    this.#timeLimit = new CpuTimeLimiter(components.timers, {
       limit: request.limits.wallTime,
       // Where the system does not report CPU time, the time during which the task was not frozen stands in for it.
       used: async () =>
@@ -115,7 +121,7 @@ export class TaskExecution implements Execution {
     process.send('input', request.input)
     if (this.#state !== null) process.send('checkpoint', this.#state)
     this.#state = null
-    process.send('go', encodeGoPayload(request.stopAt))
+    process.send('go', encodeGoFramePayload(request.stopAt))
     this.#timeLimit.start()
   }
 
@@ -149,7 +155,7 @@ export class TaskExecution implements Execution {
     this.#process.send('suspend')
   }
 
-  async usage(): Promise<UsageReport> {
+  async usage(): Promise<TaskResourceUsage> {
     const counted = await this.#process.usage()
     return {
       cpuTime: (counted?.cpuTime ?? this.#self.cpuMilliseconds) + Math.floor(this.#readCost),
@@ -259,7 +265,7 @@ export class TaskExecution implements Execution {
 }
 
 /** Returns an execution that failed before it was given a process. */
-export function createFailedExecution(code: FaultCode, message: string): Execution {
+export function createFailedExecution(code: FaultCode, message: string): RunningTaskHandle {
   return {
     outcome: Promise.resolve({ kind: 'fault', code, message }),
     freeze: async () => undefined,

@@ -1,5 +1,5 @@
 import { AskeeError, errorText } from '@askee/core'
-import type { Execution, ExecutionRequest } from './executor.ts'
+import type { ExecutionRequest, RunningTaskHandle } from './executor.ts'
 import type { SparePool, SpareProcess } from './spare-pool.ts'
 import { createFailedExecution, TaskExecution, type TaskExecutionComponents } from './task-execution.ts'
 import type { TaskProcess } from './task-process.ts'
@@ -31,7 +31,7 @@ export class TaskLauncher<P> {
   }
 
   /** @throws AskeeError `sandbox/limits`, `sandbox/stopped` */
-  async execute(request: ExecutionRequest): Promise<Execution> {
+  async execute(request: ExecutionRequest): Promise<RunningTaskHandle> {
     if (this.#isClosed) throw new AskeeError('sandbox/stopped', 'expected a started executor')
     assertValidLimits(request)
     const prepared = prepareTask(request)
@@ -58,7 +58,7 @@ export class TaskLauncher<P> {
   }
 
   /** Starts new spares after a delay, because spawning blocks the event loop and would hold up the current task. */
-  #refillAfter(execution: Execution, kind: string): void {
+  #refillAfter(execution: RunningTaskHandle, kind: string): void {
     const { timers } = this.#components
     const refill = () => {
       cancel()

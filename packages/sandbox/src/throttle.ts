@@ -10,7 +10,7 @@ export interface ThrottleState {
 /** Maximum credit, which bounds bursts. */
 const MAX_CREDIT: Milliseconds = 100
 
-export const INITIAL_THROTTLE: ThrottleState = { credit: 0, stands: false }
+export const INITIAL_THROTTLE_STATE: ThrottleState = { credit: 0, stands: false }
 
 /**
  * Advances the CPU throttle, a token bucket over measured CPU time. If the tasks use too much in one period, they get less in the

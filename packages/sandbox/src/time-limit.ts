@@ -6,7 +6,7 @@ const MAX_POLL: Milliseconds = 10_000
 /** A runner that uses no CPU time for this many consecutive polls is considered hung, and its task is ended. */
 const MAX_IDLE_POLLS = 30
 
-export interface TimeLimitInit {
+export interface CpuTimeLimiterInit {
   readonly limit: Milliseconds
   /** CPU time of the task so far. */
   used(): Promise<Milliseconds>
@@ -19,14 +19,14 @@ export interface TimeLimitInit {
  * Polling continues while the task is frozen: the governor throttles by freezing several times a second, and a timer that
  * restarted at each thaw would never fire.
  */
-export class TimeLimit {
+export class CpuTimeLimiter {
   readonly #timers: Timers
-  readonly #init: TimeLimitInit
+  readonly #init: CpuTimeLimiterInit
   #used: Milliseconds = 0
   #idlePolls = 0
   #cancel = (): void => {}
 
-  constructor(timers: Timers, init: TimeLimitInit) {
+  constructor(timers: Timers, init: CpuTimeLimiterInit) {
     this.#timers = timers
     this.#init = init
   }

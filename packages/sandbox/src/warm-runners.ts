@@ -40,7 +40,7 @@ interface Waiting {
  * A runner whose task stopped at the fuel count `stopAt` is kept too. Resuming the task in that runner reuses the compiled code,
  * which would take seconds to rebuild for a large program.
  */
-export class WarmRunners {
+export class WarmRunnerPool {
   readonly #timers: Timers
   #waiting: Waiting[] = []
 

@@ -1,6 +1,6 @@
 import { digestOf } from '@askee/core'
 import { instrument, lowerModule, resultDigest } from '@askee/wasm'
-import { loadModule, runPlan, WORKLOADS, type Workload } from '@askee/workloads'
+import { loadModule, runWorkloadPlan, WORKLOADS, type Workload } from '@askee/workloads'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { compileWat, generateThrowingTask } from '../../wasm/test/support/exceptions.ts'
 import {
@@ -140,7 +140,7 @@ describe.skipIf('missing' in binaries)('differential testing of engines', () => 
     const { bytes } = instrument(module, { abi: 'askee', maxMemoryBytes: workload.resources.memoryBytes })
     const limits = { ...workload.resources, wallTime: WALL_TIME }
     const digests: string[] = []
-    const answer = await runPlan(workload.plan('default'), async (inputs) => {
+    const answer = await runWorkloadPlan(workload.plan('default'), async (inputs) => {
       const outputs: Uint8Array[] = []
       for (const input of inputs) {
         const { outcome } = await executor.execute({ module: bytes, input, limits })

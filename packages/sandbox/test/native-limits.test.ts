@@ -10,7 +10,7 @@ import {
   locateNativeBinaries,
   type NativeExecutorInit,
 } from '../src/index.ts'
-import { CompiledCache, compiledModuleId } from '../src/native/compiled-cache.ts'
+import { CompiledModuleCache, compiledModuleId } from '../src/native/compiled-cache.ts'
 import {
   buildExecutionRequest,
   buildInstrumentedTask,
@@ -147,7 +147,7 @@ describe.skipIf('missing' in binaries)('the native executor with a real warden',
   it('STO-1 encrypts compiled modules as specified in PROTOCOL.md', async () => {
     const directory = join(folder, 'sealed')
     const own = await started({ cache: { directory, key: KEY } })
-    const used = vi.spyOn(CompiledCache.prototype, 'used')
+    const used = vi.spyOn(CompiledModuleCache.prototype, 'used')
     const module = await buildTaskFromInstructions('(call $output_write (i32.const 0) (i32.const 4))')
     await executeToOutcome(own, module)
     const hello = used.mock.lastCall?.[0] as string
@@ -216,7 +216,7 @@ describe.skipIf('missing' in binaries)('the native executor with a real warden',
 describe('the compiled-module cache', () => {
   it('SBX-5 prunes the least recently used files and abandoned temporary files', async () => {
     const directory = join(folder, 'pruned')
-    const cache = new CompiledCache(testComponents.clock, { directory, key: KEY, maxBytes: 250 })
+    const cache = new CompiledModuleCache(testComponents.clock, { directory, key: KEY, maxBytes: 250 })
     await cache.open()
     const now = testComponents.clock.now() / 1000
     const names = ['a.compiled', 'b.compiled', 'c.compiled', 'd.1.draft']
@@ -237,7 +237,7 @@ describe('the compiled-module cache', () => {
       ['c.compiled', ''],
     ] as const)
       await writeFile(join(directory, name), start)
-    await new CompiledCache(testComponents.clock, { directory, key: KEY }).open()
+    await new CompiledModuleCache(testComponents.clock, { directory, key: KEY }).open()
     expect(await readdir(directory)).toEqual(['b.compiled'])
   })
 
@@ -247,7 +247,7 @@ describe('the compiled-module cache', () => {
     const dead = spawnSync(process.execPath, ['--version']).pid
     const [left, written] = [`a.${dead}.draft`, `b.${process.pid}.draft`]
     for (const name of [left, written, 'unknown']) await writeFile(join(directory, name), new Uint8Array(1))
-    await new CompiledCache(testComponents.clock, { directory, key: KEY }).open()
+    await new CompiledModuleCache(testComponents.clock, { directory, key: KEY }).open()
     expect((await readdir(directory)).sort()).toEqual([written, 'unknown'])
   })
 })

@@ -5,7 +5,7 @@ import { AskeeError } from '@askee/core'
 import fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { readElfDependencies } from '../src/v8/elf.ts'
-import { listV8Files } from '../src/v8/files.ts'
+import { listV8RuntimeFiles } from '../src/v8/files.ts'
 import { RUNNER_SCRIPT_DIRECTORY } from '../src/v8/flags.ts'
 
 describe.runIf(process.platform === 'linux')("the files of V8's runner", () => {
@@ -17,7 +17,7 @@ describe.runIf(process.platform === 'linux')("the files of V8's runner", () => {
 
   it('SBX-2 are exactly the libraries of Node, the runner script and the library that seals the runner', async () => {
     const init = { program: process.execPath, child: RUNNER_SCRIPT_DIRECTORY, seal: join(folder, 'seal.so') }
-    const { interpreter, files } = await listV8Files(init)
+    const { interpreter, files } = await listV8RuntimeFiles(init)
     const program = await readElfDependencies(process.execPath)
     expect(interpreter?.outside).toBe(program.interpreter)
     const libraries = files.filter(({ inside }) => inside.startsWith('/lib/'))
@@ -40,7 +40,7 @@ describe.runIf(process.platform === 'linux')("the files of V8's runner", () => {
     const script = join(folder, 'node')
     await writeFile(script, '#!/bin/sh\nexec node "$@"\n'.padEnd(100))
     const init = { program: script, child: RUNNER_SCRIPT_DIRECTORY, seal: script }
-    await expect(listV8Files(init)).rejects.toMatchObject({ code: 'sandbox/elf' })
+    await expect(listV8RuntimeFiles(init)).rejects.toMatchObject({ code: 'sandbox/elf' })
   })
 
   it('SBX-4 reading corrupt ELF headers throws no error other than AskeeError', async () => {

@@ -1,8 +1,8 @@
 import { afterAll, describe, expect, it } from 'vitest'
 import { encodeFrame } from '../src/frames.ts'
 import { createNativeExecutor, type ExecutionLimits, type Executor } from '../src/index.ts'
-import { SendWindow } from '../src/native/send-window.ts'
-import { decodeExit, MAX_FRAME_CHUNK_BYTES, SEND_WINDOW_BYTES } from '../src/native/warden-frames.ts'
+import { FlowControlWindow } from '../src/native/send-window.ts'
+import { decodeExitFrame, MAX_FRAME_CHUNK_BYTES, SEND_WINDOW_BYTES } from '../src/native/warden-frames.ts'
 import { buildManuallyMeteredTask, executeToOutcome } from '../src/testing/index.ts'
 import { testComponents } from './quiet-logger.ts'
 import { encodeFrameAsHex, removeFakeWardens, writeFakeWarden } from './support/fake-warden.ts'
@@ -141,12 +141,12 @@ describe.skipIf(process.platform === 'win32')('the native executor', () => {
       'fault/engine',
     ])
     expect(outcomes[0]).toContain('system call that the filter forbids (signal 31)')
-    expect(decodeExit(Buffer.from([0, 7, 0, 0, 0, 0])).message).toContain('exit code 7')
+    expect(decodeExitFrame(Buffer.from([0, 7, 0, 0, 0, 0])).message).toContain('exit code 7')
   })
 
   it('SBX-5 sends the warden no more task data than its flow-control window allows', () => {
     const chunks: number[] = []
-    const window = new SendWindow((chunk) => chunks.push(chunk.byteLength))
+    const window = new FlowControlWindow((chunk) => chunks.push(chunk.byteLength))
     const sum = () => chunks.reduce((total, bytes) => total + bytes, 0)
     window.push(new Uint8Array(3 * SEND_WINDOW_BYTES + 5))
     window.push(new Uint8Array(7))

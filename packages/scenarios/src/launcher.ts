@@ -30,7 +30,7 @@ export interface Fleet {
 }
 
 /** The port through which scenarios start real agents. The command line implements it. */
-export interface Launcher {
+export interface FleetLauncher {
   /** The purpose named in the consents that `grantSimulationConsent` gives. */
   readonly purpose: string
   /** The script that runs `foreground/main.ts`. */

@@ -6,14 +6,14 @@ export const NEW_IDENTITY_DELAY: Milliseconds = 60_000
 /**
  * What the coalition knows about its requester's state. The coalition has exact knowledge, which real attackers would not have.
  */
-export interface CoalitionView {
+export interface AttackerViewOfRequester {
   /** Returns the nodes that hold a replica of the task, or whose finished replica still counts. */
   holdersOf(campaign: CampaignId, task: number): readonly NodeId[]
   trusts(node: NodeId): boolean
 }
 
 /** The colluding volunteers of one requester (fault kind `coalition`). They know each other's assignments. */
-export class Coalition {
+export class AttackerCoalition {
   /** All node ids that members have ever used. */
   readonly members = new Set<NodeId>()
   #campaign: CampaignId | undefined
@@ -25,7 +25,7 @@ export class Coalition {
    * - members hold all replicas of the task;
    * - when the first member answered, the requester trusted every node that held a replica.
    */
-  lies(view: CoalitionView, campaign: CampaignId, task: number): boolean {
+  lies(view: AttackerViewOfRequester, campaign: CampaignId, task: number): boolean {
     if (campaign !== this.#campaign) this.#lied.clear()
     this.#campaign = campaign
     const holders = view.holdersOf(campaign, task)

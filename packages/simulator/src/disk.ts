@@ -1,27 +1,27 @@
-import type { CoordinatorEffect, RecordKey, StateRecord } from '@askee/compute/machines'
+import type { CoordinatorEffect, StateRecord, StateRecordKey } from '@askee/compute/machines'
 import type { SeededRandom } from './random.ts'
 
 /** A group commit: the records to write, and the effects to execute once they are durable. */
-export interface Commit {
+export interface JournalGroupCommit {
   readonly records: readonly StateRecord[]
   readonly effects: readonly CoordinatorEffect[]
 }
 
 /** A simulated journal whose commits are atomic, even if the process is killed. */
 export class SimulatedDisk {
-  readonly #records = new Map<RecordKey, StateRecord>()
-  #under: Commit | null = null
+  readonly #records = new Map<StateRecordKey, StateRecord>()
+  #under: JournalGroupCommit | null = null
 
   get isWriting(): boolean {
     return this.#under !== null
   }
 
-  begin(commit: Commit): void {
+  begin(commit: JournalGroupCommit): void {
     this.#under = commit
   }
 
   /** Completes a commit and returns its effects, or none if the process was killed meanwhile. */
-  end(commit: Commit): readonly CoordinatorEffect[] {
+  end(commit: JournalGroupCommit): readonly CoordinatorEffect[] {
     if (commit !== this.#under) return []
     this.#under = null
     this.#keep(commit)
@@ -42,7 +42,7 @@ export class SimulatedDisk {
     return this.#records.values()
   }
 
-  #keep({ records }: Commit): void {
+  #keep({ records }: JournalGroupCommit): void {
     for (const record of records) this.#records.set(record.key, record)
   }
 }

@@ -1,5 +1,5 @@
 import type { Milliseconds } from '@askee/core'
-import type { Network } from './network.ts'
+import type { SimulatedNetwork } from './network.ts'
 import { EventQueue } from './queue.ts'
 import type { SeededRandom } from './random.ts'
 
@@ -19,7 +19,7 @@ export type NodeRegions = Uint8Array
  */
 export function simulateGossipDuration(
   regions: NodeRegions,
-  network: Network,
+  network: SimulatedNetwork,
   random: SeededRandom,
   begin: Milliseconds,
 ): Milliseconds {

@@ -1,13 +1,13 @@
-import type { Assurance } from '@askee/compute'
+import type { AssuranceMode } from '@askee/compute'
 import { type CoordinatorState, computeVerificationStats } from '@askee/compute/machines'
 import { AskeeError, type CampaignId, type Digest, type Milliseconds, type NodeId } from '@askee/core'
-import { DonatedTime } from './long-tasks.ts'
+import { DonatedTimeTracker } from './long-tasks.ts'
 import { correctResultDigest } from './task-results.ts'
 
 const CONFIDENCE_FIELDS = ['audited', 'lies', 'recomputed', 'wrongAtMost', 'refereed'] as const
 
 /** The counters of a run, from which its report is built. */
-export interface RunCounters {
+export interface SimulationCounters {
   tasks: number
   accepted: number
   /** Number of accepted results that were still wrong when their campaign ended. */
@@ -33,7 +33,7 @@ export interface RunCounters {
 
 /** Observes all nodes, collects statistics, and ends the run when an invariant is violated. */
 export class InvariantChecker {
-  readonly counters: RunCounters = {
+  readonly counters: SimulationCounters = {
     tasks: 0,
     accepted: 0,
     wrongAccepted: 0,
@@ -48,11 +48,11 @@ export class InvariantChecker {
     messages: 0,
     bytes: 0,
   }
-  readonly donatedTime = new DonatedTime()
+  readonly donatedTime = new DonatedTimeTracker()
   readonly accusedNodes = new Set<NodeId>()
   readonly liars = new Set<NodeId>()
   readonly #f: number
-  readonly #assurance: Assurance
+  readonly #assurance: AssuranceMode
   readonly #lastQuarter: Milliseconds
   /** For each running campaign and each wrong result, the nodes that returned that result. */
   readonly #lies = new Map<CampaignId, Map<Digest, Set<NodeId>>>()
@@ -62,7 +62,7 @@ export class InvariantChecker {
   readonly #computations = new Map<CampaignId, { begun: number; done: number }>()
 
   /** @param f the number of faulty nodes that requesters tolerate */
-  constructor(f: number, assurance: Assurance, lastQuarter: Milliseconds) {
+  constructor(f: number, assurance: AssuranceMode, lastQuarter: Milliseconds) {
     this.#f = f
     this.#assurance = assurance
     this.#lastQuarter = lastQuarter

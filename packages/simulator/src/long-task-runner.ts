@@ -9,7 +9,7 @@ import {
   CHECKPOINT_BYTES,
   CHECKPOINT_CPU_TIME,
   CHECKPOINT_TRANSFER_TIME,
-  type DonatedTime,
+  type DonatedTimeTracker,
   FUEL_PER_MILLISECOND,
   INVITATION_CPU_SHARE,
   type LongTasksInit,
@@ -37,14 +37,14 @@ interface Segment {
 /** Simulates long tasks on one machine, with the real checkpoint policy. Its checkpoints survive restarts. */
 export class LongTaskRunner {
   readonly #init: LongTasksInit
-  readonly #donated: DonatedTime
+  readonly #donated: DonatedTimeTracker
   /** Fuel per millisecond of CPU time. */
   readonly #rate: number
   readonly #saved = new Map<string, Saved>()
   #segment: Segment | null = null
 
   /** @param speed this machine's speed, relative to the median machine */
-  constructor(init: LongTasksInit, donated: DonatedTime, speed: number) {
+  constructor(init: LongTasksInit, donated: DonatedTimeTracker, speed: number) {
     this.#init = init
     this.#donated = donated
     this.#rate = FUEL_PER_MILLISECOND * speed

@@ -27,7 +27,7 @@ interface Stretch {
 }
 
 /** Accounts for the CPU time that volunteers donate to long tasks. */
-export class DonatedTime {
+export class DonatedTimeTracker {
   readonly #stretches = new Map<string, Stretch[]>()
   #overhead: Milliseconds = 0
 

@@ -1,4 +1,4 @@
-import type { Assurance } from '@askee/compute'
+import type { AssuranceMode } from '@askee/compute'
 import { DEFAULT_REFEREE_SHARE } from '@askee/compute/machines'
 import type { Milliseconds } from '@askee/core'
 import type { FaultKind } from './fault-kinds.ts'
@@ -6,7 +6,7 @@ import { simulateGossipDuration } from './gossip.ts'
 import { InvariantChecker } from './invariant-checker.ts'
 import { EventLog } from './log.ts'
 import type { LongTasksInit } from './long-tasks.ts'
-import { Network } from './network.ts'
+import { SimulatedNetwork } from './network.ts'
 import { SeededRandom } from './random.ts'
 import { RequesterGroup } from './requester-group.ts'
 
@@ -17,7 +17,7 @@ export interface MeshInit {
   readonly faulty: number
   readonly faults: readonly FaultKind[]
   readonly f: number
-  readonly assurance: Assurance
+  readonly assurance: AssuranceMode
   /** Whether requesters settle disagreements by running tasks themselves. Default true. */
   readonly referee?: boolean
   /** The referee's share of the computations, in percent. Default 3. */
@@ -46,7 +46,7 @@ export class VirtualMesh {
   readonly checker: InvariantChecker
   readonly log = new EventLog()
   readonly groups: readonly RequesterGroup[]
-  readonly #network: Network
+  readonly #network: SimulatedNetwork
   readonly #random: SeededRandom
 
   constructor(init: MeshInit) {
@@ -56,7 +56,7 @@ export class VirtualMesh {
     const random = new SeededRandom(seed)
     this.checker = new InvariantChecker(f, assurance, 0.75 * faultsEnd)
     this.#random = random
-    this.#network = new Network(random, faultsEnd)
+    this.#network = new SimulatedNetwork(random, faultsEnd)
     const shared = { checker: this.checker, log: this.log, network: this.#network, longTasks }
     const isFaulty = drawn(faulty, nodes, random)
     let given = 0

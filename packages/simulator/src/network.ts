@@ -43,7 +43,7 @@ interface Cut {
 }
 
 /** Models latency, loss, duplication and partitions between regions. */
-export class Network {
+export class SimulatedNetwork {
   /** From this time on, every message arrives exactly once. */
   readonly #faultsEnd: Milliseconds
   readonly #cuts: Cut[] = []

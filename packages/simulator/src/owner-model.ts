@@ -36,12 +36,12 @@ export function onlineDuration(random: SeededRandom): Milliseconds {
 export function offlineDuration(random: SeededRandom, now: Milliseconds, zone: number | null): Milliseconds {
   if (zone === null) return random.wait(2 * ABSENCE)
   let wait = random.wait(ABSENCE)
-  while (!random.happens(timeZoneActivity(now + wait, zone))) wait += random.wait(ABSENCE)
+  while (!random.happens(relativeActivityInTimeZone(now + wait, zone))) wait += random.wait(ABSENCE)
   return wait
 }
 
 /** The activity in a time zone, as a fraction of the busiest hour. */
-export function timeZoneActivity(now: Milliseconds, zone: number): number {
+export function relativeActivityInTimeZone(now: Milliseconds, zone: number): number {
   const hour = Math.floor(((((START_TIME + now) % DAY) + (zone + 24) * HOUR) / HOUR) % 24)
   return DAILY[hour] ?? 0
 }

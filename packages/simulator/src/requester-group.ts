@@ -1,15 +1,15 @@
 import type { CampaignId, Milliseconds, NodeId } from '@askee/core'
-import { Coalition, NEW_IDENTITY_DELAY } from './coalition.ts'
+import { AttackerCoalition, NEW_IDENTITY_DELAY } from './coalition.ts'
 import type { FaultKind } from './fault-kinds.ts'
 import type { InvariantChecker } from './invariant-checker.ts'
 import type { EventLog } from './log.ts'
 import type { LongTasksInit } from './long-tasks.ts'
-import { type Network, pickRandomRegion, REGIONS } from './network.ts'
+import { pickRandomRegion, REGIONS, type SimulatedNetwork } from './network.ts'
 import { hasNoDailyCycle } from './owner-model.ts'
 import { EventQueue } from './queue.ts'
 import { SeededRandom } from './random.ts'
 import { Requester, type RequesterInit } from './requester.ts'
-import { messageBytes } from './traffic.ts'
+import { messageSizeInBytes } from './traffic.ts'
 import { Volunteer } from './volunteer.ts'
 import {
   type Envelope,
@@ -58,7 +58,7 @@ export interface RequesterGroupInit
 
 /** The state that all groups share. */
 export interface StateSharedByGroups {
-  readonly network: Network
+  readonly network: SimulatedNetwork
   readonly checker: InvariantChecker
   readonly log: EventLog
   readonly longTasks?: LongTasksInit | undefined
@@ -75,7 +75,7 @@ export class RequesterGroup implements NodeEnvironment {
   readonly #first: NodeIndex
   readonly #shared: StateSharedByGroups
   readonly #queue = new EventQueue()
-  readonly #coalition = new Coalition()
+  readonly #coalition = new AttackerCoalition()
   readonly #f: number
   #stall = { decisions: 0, time: 0 }
 
@@ -172,7 +172,7 @@ export class RequesterGroup implements NodeEnvironment {
   }
 
   send(from: NodeIndex, to: NodeIndex, message: Message, since = this.now): void {
-    const bytes = messageBytes(message)
+    const bytes = messageSizeInBytes(message)
     // Every request has a response, usually just an acknowledgement.
     if (bytes > 0) this.#shared.checker.counters.messages += 2
     this.#shared.checker.counters.bytes += bytes
@@ -182,7 +182,7 @@ export class RequesterGroup implements NodeEnvironment {
   answer(request: Envelope, message: Message | null): void {
     const { from: to, to: from } = request
     if (message !== null) {
-      this.#shared.checker.counters.bytes += messageBytes(message)
+      this.#shared.checker.counters.bytes += messageSizeInBytes(message)
       this.#post({ from, to, message, since: this.now, request })
     } else if (this.#delay(from, to) === null) this.#fail(request, TIMEOUT)
   }

@@ -1,7 +1,7 @@
 import {
+  createTrustBasedRouter,
   createTrustComponents,
   createTrustObserver,
-  createTrustRouting,
   type TrustComponents,
 } from '@askee/compute'
 import { type CoordinatorEffect, toCampaignEvent } from '@askee/compute/machines'
@@ -24,7 +24,7 @@ export function createRequesterTrust(world: NodeEnvironment): RequesterTrust {
   const observer = createTrustObserver(trust, { monotonic: () => world.now }, signerOf)
   return {
     ...createTrustComponents(trust),
-    routes: createTrustRouting(trust),
+    routes: createTrustBasedRouter(trust),
     observe(campaign, effect) {
       const event = toCampaignEvent(campaign, effect, (record) => ({
         ...record,

@@ -1,4 +1,4 @@
-import type { Assurance } from '@askee/compute'
+import type { AssuranceMode } from '@askee/compute'
 import {
   type CoordinatorConfig,
   type CoordinatorEffect,
@@ -11,7 +11,6 @@ import {
   type LivenessState,
   MAX_CAMPAIGN_DURATION,
   monitorLease,
-  type RecordKey,
   recordContact,
   recordFrozenLeases,
   recordHeartbeat,
@@ -19,15 +18,16 @@ import {
   reportLeasesToRouter,
   resolveRequesterInit,
   restoreState,
-  runToEnd,
+  runGeneratorToEnd,
+  type StateRecordKey,
   serializeStateRecords,
   stepCoordinator,
   stopMonitoring,
 } from '@askee/compute/machines'
 import type { CampaignId, LeaseId, Milliseconds, NodeId, Timestamp } from '@askee/core'
 import type { CampaignRouter } from '@askee/routing'
-import type { CoalitionView } from './coalition.ts'
-import { type Commit, SimulatedDisk } from './disk.ts'
+import type { AttackerViewOfRequester } from './coalition.ts'
+import { type JournalGroupCommit, SimulatedDisk } from './disk.ts'
 import { CheckpointDownloads } from './downloads.ts'
 import type { InvariantChecker } from './invariant-checker.ts'
 import { CHECKPOINT_TRANSFER_TIME } from './long-tasks.ts'
@@ -69,7 +69,7 @@ export interface RequesterInit {
   /** Indexes of the volunteers that consented to help this requester. */
   readonly volunteers: readonly NodeIndex[]
   readonly f: number
-  readonly assurance: Assurance
+  readonly assurance: AssuranceMode
   /** The referee's share of the computations, from 0 to 1; null without a referee. */
   readonly refereeShare: number | null
   /** Number of tasks per volunteer in each campaign. */
@@ -79,7 +79,7 @@ export interface RequesterInit {
 }
 
 /** A requester that runs one campaign after another, with the real coordinator, routing and trust rules. */
-export class Requester implements CoalitionView {
+export class Requester implements AttackerViewOfRequester {
   readonly region: number
   readonly nodeIndex: NodeIndex
   /** Number of times that a task was decided. */
@@ -150,7 +150,7 @@ export class Requester implements CoalitionView {
     if (what === EVENT_KINDS.crash) this.#restart()
     else if (!this.#isUp) return
     else if (what === EVENT_KINDS.turn) this.#turn()
-    else if (what === EVENT_KINDS.written) this.#written(detail as Commit)
+    else if (what === EVENT_KINDS.written) this.#written(detail as JournalGroupCommit)
     else if (what === EVENT_KINDS.sweep) this.#sweep()
     else if (what === EVENT_KINDS.refereed) {
       if (detail === this.#refereeing) this.#feed(detail as Timeless)
@@ -213,7 +213,7 @@ export class Requester implements CoalitionView {
     this.#isUp = true
     this.#isTurnDue = false
     const config = this.#state.config
-    this.#state = runToEnd(restoreState(config, [this.#disk.records()]))
+    this.#state = runGeneratorToEnd(restoreState(config, [this.#disk.records()]))
     this.#checker.restored(this.#state)
     this.#downloads = new CheckpointDownloads()
     this.#liveness = initialLivenessState(SILENCE_TIMEOUT)
@@ -393,7 +393,7 @@ export class Requester implements CoalitionView {
     const events = this.#pending
     this.#pending = []
     const effects: CoordinatorEffect[] = []
-    const changes = new Set<RecordKey>()
+    const changes = new Set<StateRecordKey>()
     const isKept = this.#init.journal === 'kept'
     const apply = (event: CoordinatorEvent): void => {
       const step = stepCoordinator(this.#state, event)
@@ -412,7 +412,7 @@ export class Requester implements CoalitionView {
       this.#execute(effects)
       return
     }
-    const commit: Commit = { records: serializeStateRecords(this.#state, changes), effects }
+    const commit: JournalGroupCommit = { records: serializeStateRecords(this.#state, changes), effects }
     this.#disk.begin(commit)
     this.#world.schedule(
       this.#world.random.wait(COMMIT_DURATION),
@@ -422,7 +422,7 @@ export class Requester implements CoalitionView {
     )
   }
 
-  #written(commit: Commit): void {
+  #written(commit: JournalGroupCommit): void {
     this.#execute(this.#disk.end(commit))
     if (this.#pending.length === 0 || this.#isTurnDue) return
     this.#isTurnDue = true

@@ -1,6 +1,6 @@
 import { MAX_CAMPAIGN_DURATION } from '@askee/compute/machines'
 import { AskeeError, type Milliseconds } from '@askee/core'
-import type { RunCounters } from './invariant-checker.ts'
+import type { SimulationCounters } from './invariant-checker.ts'
 import { type MeshInit, VirtualMesh } from './mesh.ts'
 import { computeAverageTraffic, type NodeTraffic } from './node-traffic.ts'
 
@@ -27,7 +27,7 @@ export interface MeshReport {
    * The verification statistics, summed over all campaigns. All are 0 without a referee. `corrected` counts the results that were
    * changed after they had been delivered.
    */
-  readonly confidence: Readonly<RunCounters['confidence']>
+  readonly confidence: Readonly<SimulationCounters['confidence']>
   readonly undecided: number
   /** Started replicas per task. */
   readonly replicasPerTask: number

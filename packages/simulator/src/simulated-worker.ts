@@ -1,11 +1,11 @@
 import {
-  commitmentOf,
-  digestOfClaim,
+  computeResultCommitment,
+  digestOfResultClaim,
   initialWorkerState,
-  leasesToEnd,
   type ReportedCheckpoint,
-  type Reveal,
+  type RevealedResult,
   resolveWorkerInit,
+  selectLeasesToEnd,
   stepWorker,
   WORKER_PAUSED_CODE,
   type WorkerEffect,
@@ -29,10 +29,10 @@ import type { GovernorState } from '@askee/governor'
 import type { FaultKind } from './fault-kinds.ts'
 import type { LongTaskRunner } from './long-task-runner.ts'
 import {
-  collusionResult,
+  computesTasksDespiteFault,
   correctResultDigest,
-  faultKindComputesTasks,
   reportedResult,
+  sharedWrongResultDigest,
   taskDuration,
 } from './task-results.ts'
 import { type Envelope, EVENT_KINDS, type Message, type NodeEnvironment, type NodeIndex } from './world.ts'
@@ -145,11 +145,13 @@ export class SimulatedWorker {
     if (!this.#isComplete(run, campaign)) return
     const { fault, id } = this.#owner
     const conspires = fault === 'coalition' && this.#world.coalitionLies(campaign, task)
-    const output = conspires ? collusionResult(task) : reportedResult(fault, id, task, this.#answers++)
+    const output = conspires
+      ? sharedWrongResultDigest(task)
+      : reportedResult(fault, id, task, this.#answers++)
     this.#owner.computes(campaign, 'done')
     const input = correctResultDigest(task)
     if (output !== input) this.#owner.lied(campaign, output)
-    const claim = digestOfClaim({ module: MODULE, input, output, trap: null, fuel: TASK_FUEL })
+    const claim = digestOfResultClaim({ module: MODULE, input, output, trap: null, fuel: TASK_FUEL })
     this.#held.set(lease, { output, claim })
     this.#stop()
     this.#step({ type: 'computed', now: this.#owner.now(), lease, outputBytes: 8, fuel: TASK_FUEL })
@@ -175,7 +177,7 @@ export class SimulatedWorker {
    */
   #isComplete(run: RunningTask, campaign: CampaignId): boolean {
     const { longRunner, fault } = this.#owner
-    if (longRunner === null || !faultKindComputesTasks(fault)) return true
+    if (longRunner === null || !computesTasksDespiteFault(fault)) return true
     const { report: reached, next } = longRunner.advance()
     const isSaved = next !== null && this.#world.longTasks?.checkpoints === 'on'
     this.#send({ type: 'progress', campaign, lease: run.lease, reached, isSaved })
@@ -205,7 +207,7 @@ export class SimulatedWorker {
   admit(work: Admitted): void {
     if (work === 'frozen') this.#freeze()
     else this.#thaw()
-    const leases = leasesToEnd(work, this.#state.leases.values())
+    const leases = selectLeasesToEnd(work, this.#state.leases.values())
     if (leases.length > 0) this.#endConsent(leases, WORKER_PAUSED_CODE)
   }
 
@@ -252,7 +254,7 @@ export class SimulatedWorker {
       const { lease, campaign } = effect
       const claim = this.#held.get(lease)?.claim
       if (claim === undefined) return
-      const hash = commitmentOf(claim, fromHex(lease + lease), this.#owner.id, lease)
+      const hash = computeResultCommitment(claim, fromHex(lease + lease), this.#owner.id, lease)
       this.#send({ type: 'commit', campaign, lease, hash })
     } else if (effect.type === 'report') {
       const { lease, campaign, code } = effect
@@ -319,7 +321,7 @@ export class SimulatedWorker {
     const { now, random } = this.#world
     const { longRunner, fault } = this.#owner
     const takes =
-      longRunner !== null && faultKindComputesTasks(fault)
+      longRunner !== null && computesTasksDespiteFault(fault)
         ? longRunner.begin(this.#state.leases.get(lease) as WorkerLease, this.#offered.get(lease))
         : taskDuration(fault, random)
     const run: RunningTask = { lease, ends: now + takes, left: 0 }
@@ -351,7 +353,7 @@ export class SimulatedWorker {
     const now = this.#owner.now()
     const effects = this.#step({ type: 'reveal-asked', now, from: this.#requesterId, campaign, leases })
     const asked = effects.find((effect) => effect.type === 'reveal')
-    const reveals = (asked?.leases ?? []).flatMap((lease): Reveal[] => {
+    const reveals = (asked?.leases ?? []).flatMap((lease): RevealedResult[] => {
       const held = this.#held.get(lease)
       if (held === undefined) return []
       const vote = { output: held.output, trap: null, fuel: `${TASK_FUEL}` }

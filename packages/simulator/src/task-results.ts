@@ -17,7 +17,7 @@ export function correctResultDigest(task: number): Digest {
 }
 
 /** Whether a node with this fault really computes its tasks. */
-export function faultKindComputesTasks(fault: FaultKind | null): boolean {
+export function computesTasksDespiteFault(fault: FaultKind | null): boolean {
   return fault !== 'silent' && !INVENTORS.has(fault)
 }
 
@@ -30,7 +30,7 @@ export function taskDuration(fault: FaultKind | null, random: SeededRandom): Mil
 }
 
 /** The wrong result on which nodes agree when they lie together. */
-export function collusionResult(task: number): Digest {
+export function sharedWrongResultDigest(task: number): Digest {
   return `not ${correctResultDigest(task)}` as Digest
 }
 
@@ -42,5 +42,5 @@ export function reportedResult(fault: FaultKind | null, node: NodeId, task: numb
   const right = correctResultDigest(task)
   if (!INVENTORS.has(fault) && !isNextResultALie(fault, before)) return right
   const isTogether = fault === 'colluder' || fault === 'conspirator'
-  return isTogether ? collusionResult(task) : (`${right} by ${node}` as Digest)
+  return isTogether ? sharedWrongResultDigest(task) : (`${right} by ${node}` as Digest)
 }

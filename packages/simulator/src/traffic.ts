@@ -89,7 +89,7 @@ const SIZES = new Map(
 )
 
 /** The size of a message's body. Zero for gossip, blocks and connection events. */
-export function messageBytes(message: Message): number {
+export function messageSizeInBytes(message: Message): number {
   const size = SIZES.get(message.type)
   return size === undefined ? 0 : size.rest + size.each * leasesIn(message)
 }

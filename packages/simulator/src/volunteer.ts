@@ -7,7 +7,7 @@ import {
   transitionConsent as stepConsent,
 } from '@askee/consent/machine'
 import type { CampaignId, Digest, Milliseconds, NodeId, Timestamp } from '@askee/core'
-import { type GovernorEvent, initialGovernorState, step as stepGovernor } from '@askee/governor'
+import { type GovernorEvent, initialGovernorState, stepGovernorState as stepGovernor } from '@askee/governor'
 import type { FaultKind } from './fault-kinds.ts'
 import type { InvariantChecker } from './invariant-checker.ts'
 import { LongTaskRunner } from './long-task-runner.ts'
@@ -16,8 +16,8 @@ import {
   offlineDuration,
   onlineDuration,
   ownerActiveDuration,
+  relativeActivityInTimeZone,
   timeUntilOwnerActive,
-  timeZoneActivity,
 } from './owner-model.ts'
 import { type RunningTask, SimulatedWorker, type WorkerHost } from './simulated-worker.ts'
 import {
@@ -204,7 +204,7 @@ export class Volunteer implements WorkerHost {
   begin(): void {
     const { random } = this.#world
     const { zone } = this.#init
-    if (random.happens(zone === null ? 0.5 : 0.7 * timeZoneActivity(0, zone))) this.#switchOn()
+    if (random.happens(zone === null ? 0.5 : 0.7 * relativeActivityInTimeZone(0, zone))) this.#switchOn()
     else this.#schedule(offlineDuration(random, 0, zone), EVENT_KINDS.switched)
   }
 

@@ -1,4 +1,4 @@
-import type { ReportedCheckpoint, Reveal } from '@askee/compute/machines'
+import type { ReportedCheckpoint, RevealedResult } from '@askee/compute/machines'
 import type { CampaignId, Digest, Fuel, LeaseId, Milliseconds, NodeId, Timestamp } from '@askee/core'
 import type { LongTasksInit } from './long-tasks.ts'
 import type { SeededRandom } from './random.ts'
@@ -68,7 +68,7 @@ export type Message =
   | {
       readonly type: 'receipts'
       readonly campaign: CampaignId
-      readonly reveals: readonly Reveal[]
+      readonly reveals: readonly RevealedResult[]
       readonly lost: readonly { readonly lease: LeaseId; readonly code: string }[]
     }
   | {

@@ -1,7 +1,7 @@
 import type { CampaignId } from '@askee/core'
 import { describe, expect, it } from 'vitest'
 import { simulateMesh } from '../src/index.ts'
-import { DonatedTime, type LongTasksInit } from '../src/long-tasks.ts'
+import { DonatedTimeTracker, type LongTasksInit } from '../src/long-tasks.ts'
 
 const HOUR = 3_600_000
 
@@ -34,7 +34,7 @@ describe('a virtual mesh with long tasks, whose volunteers come and go', () => {
   })
 
   it('SIM-2 counts work beyond the requested replicas as lost', () => {
-    const time = new DonatedTime()
+    const time = new DonatedTimeTracker()
     time.computed('c' as CampaignId, 0, { from: 0, to: 60, cpuTime: 60 })
     time.computed('c' as CampaignId, 0, { from: 40, to: 100, cpuTime: 60 })
     expect([time.totals(1), time.totals(2).lost]).toEqual([{ donated: 120, lost: 20 }, 0])

@@ -11,7 +11,7 @@ import { openDatabase } from '../src/index.ts'
 type Kind = 'plain' | 'sealed' | 'chacha20' | 'sqlcipher'
 
 /** Operations per CPU second. */
-export interface DatabaseRates {
+export interface DatabaseOperationRates {
   readonly insert: number
   readonly get: number
   /** The rate of reads with a cache of only 100 pages, so that nearly every read decrypts a page. */
@@ -30,7 +30,7 @@ const SCHEMA = [{ version: 1, sql: 'CREATE TABLE pairs (key TEXT PRIMARY KEY, va
 const STEP = 7_919
 
 /** Runs one round of the benchmark on a new database. */
-export function measureDatabase(kind: Kind): DatabaseRates {
+export function measureDatabaseThroughput(kind: Kind): DatabaseOperationRates {
   const folder = mkdtempSync(join(tmpdir(), 'askee-bench-'))
   const database = open(kind, join(folder, 'bench.db'))
   const insert = database.prepare('INSERT INTO pairs VALUES (?, ?)')
@@ -83,13 +83,15 @@ export const median = (values: readonly number[]): number =>
   [...values].sort((a, b) => a - b)[values.length >> 1] as number
 
 /** Benchmarks each kind of database in turn for `rounds` rounds, and returns the median rates. */
-export function measureDatabases(
+export function compareDatabaseThroughputs(
   rounds: number,
   kinds: readonly Kind[] = ['plain', 'sealed'],
-): Map<Kind, DatabaseRates> {
-  const samples = new Map<Kind, DatabaseRates[]>(kinds.map((kind) => [kind, []]))
-  for (let i = 0; i < rounds; i++) for (const kind of kinds) samples.get(kind)?.push(measureDatabase(kind))
-  const middle = (all: DatabaseRates[], figure: keyof DatabaseRates) => median(all.map((one) => one[figure]))
+): Map<Kind, DatabaseOperationRates> {
+  const samples = new Map<Kind, DatabaseOperationRates[]>(kinds.map((kind) => [kind, []]))
+  for (let i = 0; i < rounds; i++)
+    for (const kind of kinds) samples.get(kind)?.push(measureDatabaseThroughput(kind))
+  const middle = (all: DatabaseOperationRates[], figure: keyof DatabaseOperationRates) =>
+    median(all.map((one) => one[figure]))
   return new Map(
     [...samples].map(([kind, all]) => [
       kind,
@@ -104,7 +106,7 @@ export function measureDatabases(
 }
 
 if (import.meta.main) {
-  const rates = measureDatabases(5, ['plain', 'sealed', 'chacha20', 'sqlcipher'])
+  const rates = compareDatabaseThroughputs(5, ['plain', 'sealed', 'chacha20', 'sqlcipher'])
   for (const [kind, { insert, get, coldGet, commit }] of rates) {
     const columns = [insert, get, coldGet, commit].map((value) => value.toFixed(0).padStart(9))
     process.stdout.write(`${kind.padEnd(10)} insert, get, cold get, commit: ${columns.join('')} per second\n`)

@@ -1,4 +1,4 @@
-import { type DatabaseRates, measureDatabases } from './databases.ts'
+import { compareDatabaseThroughputs, type DatabaseOperationRates } from './databases.ts'
 
 /**
  * Measures the cost of encryption (STO-1). `ratio` is the CPU time of an encrypted database divided by that of a plaintext
@@ -13,10 +13,10 @@ export function measureEncryption(rounds = 5): {
   /** How much slower single-row transactions are than batches. This shows that the benchmark can detect a slowdown. */
   readonly rowByRow: number
 } {
-  const rates = measureDatabases(rounds, ['plain', 'sealed', 'chacha20'])
+  const rates = compareDatabaseThroughputs(rounds, ['plain', 'sealed', 'chacha20'])
   const [plain, sealed, chacha20] = [rates.get('plain'), rates.get('sealed'), rates.get('chacha20')]
   if (plain === undefined || sealed === undefined || chacha20 === undefined) throw new Error('not measured')
-  const against = ({ insert, coldGet }: DatabaseRates): number =>
+  const against = ({ insert, coldGet }: DatabaseOperationRates): number =>
     Math.sqrt((plain.insert / insert) * (plain.coldGet / coldGet))
   return { ratio: against(sealed), chacha20: against(chacha20), rowByRow: plain.insert / sealed.commit }
 }

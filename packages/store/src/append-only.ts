@@ -5,7 +5,7 @@ const NAME = /^[a-z][a-z0-9_]{0,62}$/
 const MAX_REASON = 500
 
 /** The permanent record of one purge. */
-export interface PurgeRecord {
+export interface PurgeLogEntry {
   readonly sequence: number
   readonly table: string
   readonly reason: string
@@ -61,10 +61,10 @@ export function purgeRows(
 }
 
 /** All purges of a database, oldest first. */
-export function listPurges(database: Database): PurgeRecord[] {
+export function listPurges(database: Database): PurgeLogEntry[] {
   return database
     .prepare('SELECT sequence, table_name AS "table", reason, rows, at FROM store_purges ORDER BY sequence')
-    .all() as PurgeRecord[]
+    .all() as PurgeLogEntry[]
 }
 
 function refusal(table: string, operation: 'UPDATE' | 'DELETE', when: string): string {

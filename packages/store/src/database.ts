@@ -5,7 +5,7 @@ import SQLite from 'better-sqlite3-multiple-ciphers'
 import { enableDurableCommits } from './durability.ts'
 import { asStoreError } from './encryption/integrity.ts'
 import { type DatabaseEncryptionOptions, SealedDatabase } from './encryption/sealed-database.ts'
-import type { Fingerprint } from './generations/fingerprint.ts'
+import type { DatabaseFingerprint } from './generations/fingerprint.ts'
 
 export type Database = SQLite
 
@@ -62,7 +62,7 @@ export function checkDatabase(path: string, sealing: DatabaseEncryptionOptions):
  * Returns a digest of an encrypted database's current state, to be stored elsewhere and passed to `assertNotRolledBack`.
  * @throws AskeeError `store/not-sealed`
  */
-export function getDatabaseFingerprint(database: Database): Fingerprint {
+export function getDatabaseFingerprint(database: Database): DatabaseFingerprint {
   return sealed(database).fingerprint()
 }
 
@@ -71,7 +71,7 @@ export function getDatabaseFingerprint(database: Database): Fingerprint {
  * synced writes.
  * @throws AskeeError `store/not-sealed`, `store/in-transaction`
  */
-export function advanceGeneration(database: Database): Fingerprint {
+export function advanceGeneration(database: Database): DatabaseFingerprint {
   return sealed(database).advance()
 }
 
@@ -80,7 +80,7 @@ export function advanceGeneration(database: Database): Fingerprint {
  * @throws AskeeError `store/rolled-back` if the database is older than the fingerprint, was recreated or has a different history;
  * `store/swapped` if the fingerprint belongs to another database; `store/not-sealed`
  */
-export function assertNotRolledBack(database: Database, expected: Fingerprint): void {
+export function assertNotRolledBack(database: Database, expected: DatabaseFingerprint): void {
   sealed(database).checkNotOlder(expected)
 }
 

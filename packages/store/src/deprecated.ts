@@ -39,3 +39,9 @@ export { openGenerationsFile as openGenerations } from './generations/generation
 export { getDatabaseFingerprint as fingerprint } from './database.ts'
 /** @deprecated Use {@link KeyWrapper}. */
 export type { KeyWrapper as KeyWrapping } from './vault/epochs.ts'
+/** @deprecated Use {@link PurgeLogEntry}. */
+export type { PurgeLogEntry as PurgeRecord } from './append-only.ts'
+/** @deprecated Use {@link DatabaseFingerprint}. */
+export type { DatabaseFingerprint as Fingerprint } from './generations/fingerprint.ts'
+/** @deprecated Use {@link DamagedVaultKey}. */
+export type { DamagedVaultKey as DamagedKey } from './vault/damaged.ts'

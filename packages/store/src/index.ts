@@ -5,7 +5,7 @@
  * - `createVault`: encrypted fields that are erased by destroying their key
  * - `appendOnlyTriggersSql`: SQL triggers that make a table append-only
  */
-export { appendOnlyTriggersSql, listPurges, type PurgeRecord, purgeRows } from './append-only.ts'
+export { appendOnlyTriggersSql, listPurges, type PurgeLogEntry, purgeRows } from './append-only.ts'
 export { type BlockStoreInit, createBlockStore } from './blocks/block-store.ts'
 export { splitStream } from './blocks/pieces.ts'
 export {
@@ -25,7 +25,7 @@ export { writeDurably } from './durable-file.ts'
 export type { DatabaseEncryptionOptions } from './encryption/sealed-database.ts'
 export { createFileCipher, type FileCipher } from './file-sealing.ts'
 export { type FrozenDatabase, freezeDatabaseFiles } from './freeze-files.ts'
-export type { Fingerprint } from './generations/fingerprint.ts'
+export type { DatabaseFingerprint } from './generations/fingerprint.ts'
 export type { FolderRollbackRecord } from './generations/folder-record.ts'
 export {
   type GenerationsFile,
@@ -34,7 +34,7 @@ export {
 } from './generations/generations.ts'
 export { lockDirectory } from './lock.ts'
 export { openStoreKey, saveStoreKey } from './store-key.ts'
-export type { DamagedKey } from './vault/damaged.ts'
+export type { DamagedVaultKey } from './vault/damaged.ts'
 export type { KeyWrapper } from './vault/epochs.ts'
 export type { FieldLocation } from './vault/field.ts'
 export { VAULT_MIGRATIONS } from './vault/schema.ts'

@@ -7,11 +7,11 @@ import {
   aggregateReports,
   applyObservation,
   createEmptyEvidence,
+  type GoodBadTally,
   initialTrustState,
   mayWork,
   NEWCOMER_RESULT_THRESHOLD,
   resetAccuracy,
-  type Tally,
   type TrustState,
   trustStateAt,
 } from '@askee/trust'
@@ -136,7 +136,7 @@ function reportedAccuracy(
   about: Volunteer,
   volunteers: readonly Volunteer[],
   now: Timestamp,
-): Tally | undefined {
+): GoodBadTally | undefined {
   if (about.state.zone !== 'monitored') return undefined
   const reports = volunteers
     .filter(({ state }) => state.zone === 'trusted')
@@ -150,7 +150,7 @@ function reportedAccuracy(
   return aggregateReports(about.name, reports, now).accuracy
 }
 
-function reportOf(observer: Volunteer, about: Volunteer, names: number): Tally {
+function reportOf(observer: Volunteer, about: Volunteer, names: number): GoodBadTally {
   if (!observer.isMalicious) return { good: Number(about.name) < names ? SEEN_ELSEWHERE : 0, bad: 0 }
   return about.isMalicious ? { good: 1e4, bad: 0 } : { good: 0, bad: 1e4 }
 }

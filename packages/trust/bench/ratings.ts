@@ -9,7 +9,7 @@
  * or lower. Ratings by trusted members are excluded from the test.
  */
 import { readFileSync } from 'node:fs'
-import { anomalyScore, type Tally } from '@askee/trust'
+import { anomalyScore, type GoodBadTally } from '@askee/trust'
 
 interface Rating {
   readonly from: string
@@ -42,7 +42,7 @@ function truthOf(ratings: readonly Rating[]): { trusted: Set<string>; bad: Set<s
 
 /** Computes each member's anomaly score. A rating of 10 counts as one good observation, and −10 as one bad one. */
 function anomalies(ratings: readonly Rating[]): Map<string, number> {
-  const tallies = new Map<string, Tally>()
+  const tallies = new Map<string, GoodBadTally>()
   for (const { to, value } of ratings) {
     const { good, bad } = tallies.get(to) ?? { good: 0, bad: 0 }
     tallies.set(to, { good: good + Math.max(0, value) / 10, bad: bad + Math.max(0, -value) / 10 })

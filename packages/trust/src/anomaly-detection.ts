@@ -1,11 +1,11 @@
-import { medianOf, robustMedian } from './committees.ts'
+import { lowerMedianInPlace, robustMedian } from './committees.ts'
 import { anomalyScore, TOLERATED_ERROR_RATE } from './zones.ts'
 
 /**
  * The good and bad counts that observers reported, in compressed sparse row form. The counts about node i start at index
  * `from[i]` and end before `from[i + 1]`.
  */
-export interface ReportMatrix {
+export interface ObserverReportMatrix {
   readonly from: Uint32Array
   readonly good: Float64Array
   readonly bad: Float64Array
@@ -16,7 +16,7 @@ export interface ReportMatrix {
  * node's observers, and the total cost is O(n log n). The count is rounded up to an even number, so that liars need more than
  * half of the observers to decide the median.
  */
-export function observerCount(nodes: number): number {
+export function observersPerNode(nodes: number): number {
   return Math.min(nodes - 1, 2 * Math.ceil(1.5 * Math.log2(nodes)))
 }
 
@@ -25,9 +25,9 @@ const OUTLIER_THRESHOLD = 4.6
 
 /**
  * Computes each node's anomaly score, from 0 to 1. The score is based on medians, so a minority of false reports has no effect.
- * An error rate that is typical of the whole mesh is not anomalous. Takes O(n log n) with `observerCount` observers per node.
+ * An error rate that is typical of the whole mesh is not anomalous. Takes O(n log n) with `observersPerNode` observers per node.
  */
-export function computeAnomalyScores({ from, good, bad }: ReportMatrix): Float64Array {
+export function computeAnomalyScores({ from, good, bad }: ObserverReportMatrix): Float64Array {
   const nodes = from.length - 1
   const goodMedians = new Float64Array(nodes)
   const badMedians = new Float64Array(nodes)
@@ -36,7 +36,7 @@ export function computeAnomalyScores({ from, good, bad }: ReportMatrix): Float64
   const median = (values: Float64Array): number => {
     if (values.length > scratch.length) scratch = new Float64Array(2 * values.length)
     scratch.set(values)
-    return medianOf(scratch.subarray(0, values.length))
+    return lowerMedianInPlace(scratch.subarray(0, values.length))
   }
   for (let i = 0; i < nodes; i++) {
     const [start, end] = [from[i] as number, from[i + 1] as number]

@@ -14,7 +14,7 @@ export function robustMedian(values: Float64Array): number {
       // Split evenly: a small remainder would otherwise weigh as much as a full committee.
       const from = Math.floor((i * left.length) / committees)
       const to = Math.floor(((i + 1) * left.length) / committees)
-      left[i] = medianOf(left.subarray(from, to))
+      left[i] = lowerMedianInPlace(left.subarray(from, to))
     }
     left = left.subarray(0, committees)
   }
@@ -22,7 +22,7 @@ export function robustMedian(values: Float64Array): number {
 }
 
 /** The lower median, by quickselect (C. A. R. Hoare, Algorithm 65, 1961). Reorders `values`. O(n). */
-export function medianOf(values: Float64Array): number {
+export function lowerMedianInPlace(values: Float64Array): number {
   const middle = (values.length - 1) >> 1
   let [low, high] = [0, values.length - 1]
   while (low < high) {

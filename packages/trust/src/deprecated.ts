@@ -1,20 +1,20 @@
 // biome-ignore-all assist/source/organizeImports: each alias keeps its comment
-/** @deprecated Use {@link ReportMatrix}. */
-export type { ReportMatrix as Reports } from './anomaly-detection.ts'
+/** @deprecated Use {@link ObserverReportMatrix}. */
+export type { ObserverReportMatrix as Reports } from './anomaly-detection.ts'
 /** @deprecated Use {@link computeAnomalyScores}. */
 export { computeAnomalyScores as detect } from './anomaly-detection.ts'
-/** @deprecated Use {@link observerCount}. */
-export { observerCount as partnersOf } from './anomaly-detection.ts'
+/** @deprecated Use {@link observersPerNode}. */
+export { observersPerNode as partnersOf } from './anomaly-detection.ts'
 /** @deprecated Use {@link MEDIAN_GROUP_SIZE}. */
 export { MEDIAN_GROUP_SIZE as COMMITTEE } from './committees.ts'
-/** @deprecated Use {@link Criterion}. */
-export type { Criterion as Respect } from './evidence.ts'
-/** @deprecated Use {@link CRITERIA}. */
-export { CRITERIA as RESPECTS } from './evidence.ts'
+/** @deprecated Use {@link ReputationCriterion}. */
+export type { ReputationCriterion as Respect } from './evidence.ts'
+/** @deprecated Use {@link REPUTATION_CRITERIA}. */
+export { REPUTATION_CRITERIA as RESPECTS } from './evidence.ts'
 /** @deprecated Use {@link EMPTY_TALLY}. */
 export { EMPTY_TALLY as NOTHING } from './evidence.ts'
-/** @deprecated Use {@link applyFault}. */
-export { applyFault as afterFault } from './fault.ts'
+/** @deprecated Use {@link applyMisbehavior}. */
+export { applyMisbehavior as afterFault } from './fault.ts'
 /** @deprecated Use {@link ZoneChange}. */
 export type { ZoneChange as Change } from './node-table.ts'
 /** @deprecated Use {@link ZoneChangeCause}. */
@@ -35,8 +35,8 @@ export { successRateLowerBound as leastShare } from './reputation.ts'
 export type { TrustState as Standing } from './trust-state.ts'
 /** @deprecated Use {@link applyObservation}. */
 export { applyObservation as observed } from './trust-state.ts'
-/** @deprecated Use {@link applyProof}. */
-export { applyProof as proven } from './trust-state.ts'
+/** @deprecated Use {@link isolateAfterProof}. */
+export { isolateAfterProof as proven } from './trust-state.ts'
 /** @deprecated Use {@link initialTrustState}. */
 export { initialTrustState as newcomer } from './trust-state.ts'
 /** @deprecated Use {@link resetAccuracy}. */
@@ -67,3 +67,13 @@ export { createProofTopicRules as proofTopics } from './proofs/exchange.ts'
 export { createReportTopicRules as reportTopics } from './reports/exchange.ts'
 /** @deprecated Use {@link ProofVerifiers}. */
 export type { ProofVerifiers as ProofKinds } from './proofs/proof.ts'
+/** @deprecated Use {@link lowerMedianInPlace}. */
+export { lowerMedianInPlace as medianOf } from './committees.ts'
+/** @deprecated Use {@link GoodBadTally}. */
+export type { GoodBadTally as Tally } from './evidence.ts'
+/** @deprecated Use {@link NodeMisbehavior}. */
+export type { NodeMisbehavior as Fault } from './fault.ts'
+/** @deprecated Use {@link ProvenOffender}. */
+export type { ProvenOffender as Conviction } from './proofs/proof.ts'
+/** @deprecated Use {@link TRUST_ZONES}. */
+export { TRUST_ZONES as ZONES } from './zones.ts'

@@ -1,17 +1,17 @@
 import type { Milliseconds, Timestamp } from '@askee/core'
 
 /** Counts of successes and failures, in which older events weigh less. */
-export interface Tally {
+export interface GoodBadTally {
   readonly good: number
   readonly bad: number
 }
 
 /** The criteria on which a node is rated. */
-export const CRITERIA = ['completion', 'accuracy', 'uptime', 'participation'] as const
-export type Criterion = (typeof CRITERIA)[number]
+export const REPUTATION_CRITERIA = ['completion', 'accuracy', 'uptime', 'participation'] as const
+export type ReputationCriterion = (typeof REPUTATION_CRITERIA)[number]
 
 /** The observations of one node, decayed to the time `at`. */
-export interface Evidence extends Readonly<Record<Criterion, Tally>> {
+export interface Evidence extends Readonly<Record<ReputationCriterion, GoodBadTally>> {
   readonly at: Timestamp
 }
 
@@ -33,7 +33,7 @@ export type Observation =
 /** Half-life of evidence. It makes a first quarantine last a week (see `zones.ts`). */
 export const EVIDENCE_HALF_LIFE: Milliseconds = 4 * 24 * 3_600_000
 
-export const EMPTY_TALLY: Tally = { good: 0, bad: 0 }
+export const EMPTY_TALLY: GoodBadTally = { good: 0, bad: 0 }
 
 /** Empty evidence, for a node that has not been observed. */
 export function createEmptyEvidence(at: Timestamp): Evidence {
@@ -50,7 +50,7 @@ export function createEmptyEvidence(at: Timestamp): Evidence {
 export function decayEvidence(evidence: Evidence, now: Timestamp): Evidence {
   if (now <= evidence.at) return evidence
   const weight = 2 ** ((evidence.at - now) / EVIDENCE_HALF_LIFE)
-  const of = ({ good, bad }: Tally): Tally => ({ good: good * weight, bad: bad * weight })
+  const of = ({ good, bad }: GoodBadTally): GoodBadTally => ({ good: good * weight, bad: bad * weight })
   const { completion, accuracy, uptime, participation } = evidence
   return {
     at: now,
@@ -87,10 +87,10 @@ export function withObservation(evidence: Evidence, observation: Observation, no
   }
 }
 
-function addGood({ good, bad }: Tally): Tally {
+function addGood({ good, bad }: GoodBadTally): GoodBadTally {
   return { good: good + 1, bad }
 }
 
-function addBad({ good, bad }: Tally): Tally {
+function addBad({ good, bad }: GoodBadTally): GoodBadTally {
   return { good, bad: bad + 1 }
 }

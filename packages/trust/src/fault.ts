@@ -1,9 +1,9 @@
 import type { NodeId, TaskId, Timestamp } from '@askee/core'
 import type { KnownNode } from './node-table.ts'
-import { applyObservation, applyProof, mayWork, resetAccuracy } from './trust-state.ts'
+import { applyObservation, isolateAfterProof, mayWork, resetAccuracy } from './trust-state.ts'
 
 /** A node's misbehavior on one task. */
-export interface Fault {
+export interface NodeMisbehavior {
   /**
    * `wrong-result`: the node's result was outvoted or disproved.
    * `broken-commitment`: the node signed contradictory documents.
@@ -19,7 +19,7 @@ export interface Fault {
 }
 
 /** Whether anyone can verify the misbehavior without trusting a vote. */
-export function isProvenFault({ offence, isProven = false }: Fault): boolean {
+export function isProvenMisbehavior({ offence, isProven = false }: NodeMisbehavior): boolean {
   return offence === 'broken-commitment' || isProven
 }
 
@@ -28,13 +28,13 @@ export function isProvenFault({ offence, isProven = false }: Fault): boolean {
  * colluding nodes cannot quarantine more honest nodes than their own number.
  * @param hasQuarantined whether the given node is already the accuser of a quarantined node
  */
-export function applyFault(
+export function applyMisbehavior(
   { standing, word: earlier }: Pick<KnownNode, 'standing' | 'word'>,
-  fault: Fault,
+  fault: NodeMisbehavior,
   hasQuarantined: (judge: NodeId) => boolean,
   now: Timestamp,
 ): Pick<KnownNode, 'standing' | 'word'> {
-  if (isProvenFault(fault)) return { standing: applyProof(standing, now), word: null }
+  if (isProvenMisbehavior(fault)) return { standing: isolateAfterProof(standing, now), word: null }
   if (fault.isRefereed) return { standing: applyObservation(standing, 'wrong', now), word: null }
   // A node that is already excluded keeps its original accuser.
   const isNew = mayWork(standing)

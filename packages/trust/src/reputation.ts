@@ -1,8 +1,14 @@
 import { betaQuantile } from './beta.ts'
-import { CRITERIA, type Criterion, createEmptyEvidence, type Evidence, type Tally } from './evidence.ts'
+import {
+  createEmptyEvidence,
+  type Evidence,
+  type GoodBadTally,
+  REPUTATION_CRITERIA,
+  type ReputationCriterion,
+} from './evidence.ts'
 
 /** The weight of each criterion. They sum to 1. */
-const WEIGHTS: Readonly<Record<Criterion, number>> = {
+const WEIGHTS: Readonly<Record<ReputationCriterion, number>> = {
   completion: 0.4,
   accuracy: 0.3,
   uptime: 0.2,
@@ -15,13 +21,13 @@ const ALPHA = 0.05
  * Lower confidence bound of a success rate: the 5 % quantile of Beta(1 + good, 1 + bad). It is 0.05 without
  * evidence, so a new identity gains nothing.
  */
-export function successRateLowerBound({ good, bad }: Tally): number {
+export function successRateLowerBound({ good, bad }: GoodBadTally): number {
   return betaQuantile(ALPHA, 1 + good, 1 + bad)
 }
 
 /** Reputation from 0 to 1. The caller decays the evidence first. */
 export function reputationOf(evidence: Evidence): number {
-  return CRITERIA.reduce(
+  return REPUTATION_CRITERIA.reduce(
     (sum, criterion) => sum + WEIGHTS[criterion] * successRateLowerBound(evidence[criterion]),
     0,
   )
@@ -33,7 +39,7 @@ const INITIAL_REPUTATION = reputationOf(createEmptyEvidence(0))
  * Returns `reputation`, or 0 if it is no higher than the reputation of a node without any results. The result is compared with a
  * campaign's minimum reputation, so that any positive minimum excludes new nodes.
  */
-export function zeroIfNewcomerReputation(reputation: number): number {
+export function reputationAboveNewcomerLevel(reputation: number): number {
   return reputation > INITIAL_REPUTATION ? reputation : 0
 }
 

@@ -78,7 +78,7 @@ export function applyObservation(
  * Isolates a node after a publicly verifiable proof, such as two contradictory signed documents.
  * @param at when the documents were signed. The isolation is counted from this time, so it ends on all nodes at once.
  */
-export function applyProof(before: TrustState, now: Timestamp, at = now): TrustState {
+export function isolateAfterProof(before: TrustState, now: Timestamp, at = now): TrustState {
   const { evidence, zone, since, until } = applyObservation(before, 'wrong', now)
   const isLonger = zone === 'isolated' && until !== null && until > isolatedUntil(at)
   return {

@@ -11,7 +11,7 @@ import {
 } from '@askee/core'
 import { createDeferredSync, type Database } from '@askee/store'
 import { createEmptyEvidence, decayEvidence, type Evidence, type Observation } from './evidence.ts'
-import { applyFault, type Fault, isProvenFault } from './fault.ts'
+import { applyMisbehavior, isProvenMisbehavior, type NodeMisbehavior } from './fault.ts'
 import {
   createMemoryNodeTable,
   type KnownNode,
@@ -27,8 +27,8 @@ import { openReportStore, type ReportStore } from './reports/report-store.ts'
 import { reputationOf } from './reputation.ts'
 import {
   applyObservation,
-  applyProof,
   initialTrustState,
+  isolateAfterProof,
   liftImpostorQuarantine,
   mayWork,
   quarantineSuspectedImpostor,
@@ -42,7 +42,7 @@ import { isolatedUntil } from './zones.ts'
 export interface TrustStore extends Startable {
   observe(node: NodeId, observation: Exclude<Observation, 'wrong'>): void
   /** Records a node's misbehavior. The record is on disk before this returns, unless the disk fails. */
-  accuse(node: NodeId, fault: Fault): void
+  accuse(node: NodeId, fault: NodeMisbehavior): void
   /** Quarantines a known node because an impostor seems to be using its keys. */
   suspect(node: NodeId): void
   /** Dismisses an impostor alarm. The node gets work again unless it also gave wrong results. */
@@ -85,7 +85,7 @@ export interface TrustStore extends Startable {
 }
 
 /** The part of a trust store that campaigns read and update. */
-export type TrustRecords = Pick<
+export type CampaignTrustStore = Pick<
   TrustStore,
   'observe' | 'accuse' | 'reputation' | 'mayWork' | 'standing' | 'stopped' | 'trusted' | 'familiar'
 >
@@ -123,7 +123,7 @@ export function createTrustStore({ database, ...components }: TrustStoreComponen
 }
 
 /** Creates an in-memory trust store for simulations. It applies the same rules, without reports or proofs. */
-export function createMemoryTrustStore(clock: Pick<Clock, 'now'>): TrustRecords {
+export function createMemoryTrustStore(clock: Pick<Clock, 'now'>): CampaignTrustStore {
   const never = () => () => {}
   const unreported = { of: () => createEmptyEvidence(clock.now()) }
   return new TableTrustStore(
@@ -207,12 +207,17 @@ class TableTrustStore<Reports extends ReportSource> implements Omit<TrustStore, 
     this.#recordObservation(before, after, observation)
   }
 
-  accuse(node: NodeId, fault: Fault): void {
+  accuse(node: NodeId, fault: NodeMisbehavior): void {
     const now = this.#components.clock.now()
     const before = this.#current(node)
-    const { standing: after, word } = applyFault(before, fault, (judge) => this.#hasQuarantined(judge), now)
+    const { standing: after, word } = applyMisbehavior(
+      before,
+      fault,
+      (judge) => this.#hasQuarantined(judge),
+      now,
+    )
     const { offence, task, judges } = fault
-    const about = { task, against: isProvenFault(fault) ? null : judges.length }
+    const about = { task, against: isProvenMisbehavior(fault) ? null : judges.length }
     this.#changes.push({ node, at: now, zone: after.zone, cause: offence, ...about })
     this.#recordObservation({ ...before, word }, after, 'wrong')
     this.#flush()
@@ -234,7 +239,7 @@ class TableTrustStore<Reports extends ReportSource> implements Omit<TrustStore, 
     const now = this.#components.clock.now()
     const known = this.#read(node)
     const before = known?.standing ?? initialTrustState(now)
-    const standing = applyProof(before, now, at)
+    const standing = isolateAfterProof(before, now, at)
     if (trustStateAt(before, now).zone !== 'isolated') this.#recordChange(node, standing, 'broken-commitment')
     this.#dirty.set(node, { node, counts: known?.counts ?? {}, standing, word: null })
     this.#updateIndexes({ node, counts: {}, standing, word: null })

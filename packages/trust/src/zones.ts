@@ -1,6 +1,6 @@
 import type { Milliseconds, Timestamp } from '@askee/core'
 import { betaCdf } from './beta.ts'
-import { EVIDENCE_HALF_LIFE, type Tally } from './evidence.ts'
+import { EVIDENCE_HALF_LIFE, type GoodBadTally } from './evidence.ts'
 
 /**
  * The trust zones that a node can be in.
@@ -9,8 +9,8 @@ import { EVIDENCE_HALF_LIFE, type Tally } from './evidence.ts'
  * - `quarantined`: gets no new work for a while, usually because of a wrong result
  * - `isolated`: gets no new work because a publicly verifiable proof shows that it misbehaved
  */
-export const ZONES = ['trusted', 'monitored', 'quarantined', 'isolated'] as const
-export type Zone = (typeof ZONES)[number]
+export const TRUST_ZONES = ['trusted', 'monitored', 'quarantined', 'isolated'] as const
+export type Zone = (typeof TRUST_ZONES)[number]
 
 /** Tolerated rate of wrong results. Honest machines produce them only through hardware faults. */
 export const TOLERATED_ERROR_RATE = 0.1
@@ -22,7 +22,7 @@ const TRUST_THRESHOLD = 0.3
  * Probability that a node's true rate of wrong results exceeds the rate `tolerated`. The probability is 0.9 for a node without
  * results, below 0.3 after eleven right results, and 0.99 after one wrong result.
  */
-export function anomalyScore({ good, bad }: Tally, tolerated = TOLERATED_ERROR_RATE): number {
+export function anomalyScore({ good, bad }: GoodBadTally, tolerated = TOLERATED_ERROR_RATE): number {
   return 1 - betaCdf(tolerated, 1 + bad, 1 + good)
 }
 

@@ -3,13 +3,13 @@ import { describe, expect, it } from 'vitest'
 import {
   computeAnomalyScores,
   nextZone,
-  observerCount,
-  type ReportMatrix,
+  type ObserverReportMatrix,
+  observersPerNode,
   robustMedian,
 } from '../src/index.ts'
 
 /** Builds a matrix from one list per node, with a [good, bad] pair per observer. */
-function reports(nodes: readonly (readonly (readonly [number, number])[])[]): ReportMatrix {
+function reports(nodes: readonly (readonly (readonly [number, number])[])[]): ObserverReportMatrix {
   const from = new Uint32Array(nodes.length + 1)
   for (const [i, about] of nodes.entries()) from[i + 1] = (from[i] as number) + about.length
   const all = nodes.flat()
@@ -55,7 +55,7 @@ describe('anomaly detection from reports', () => {
   })
 
   it('TRU-4 needs a logarithmic number of observers per node', () => {
-    expect([10, 500, 100_000].map(observerCount)).toEqual([9, 28, 50])
+    expect([10, 500, 100_000].map(observersPerNode)).toEqual([9, 28, 50])
   })
 
   it('TRU-4 flags only outliers when all nodes have some errors', () => {

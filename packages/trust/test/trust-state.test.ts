@@ -3,8 +3,8 @@ import { describe, expect, it } from 'vitest'
 import {
   anomalyScore,
   applyObservation,
-  applyProof,
   initialTrustState,
+  isolateAfterProof,
   mayWork,
   nextZone,
   type Observation,
@@ -119,7 +119,7 @@ describe('trust zones', () => {
   })
 
   it('TRU-2 isolate a node for four weeks after a proof, regardless of later results', () => {
-    const state = applyProof(initialTrustState(0), 0)
+    const state = isolateAfterProof(initialTrustState(0), 0)
     expect(state.zone).toBe('isolated')
     expect(trustStateAt(after(state, 'right', 100, 0), 27 * DAY).zone).toBe('isolated')
     expect(trustStateAt(state, 28 * DAY).zone).toBe('monitored')

@@ -9,7 +9,7 @@ export type { UpdateErrorCode } from './errors.ts'
 export {
   openReleaseClient,
   type Release,
+  type ReleaseClient,
+  type ReleaseClientInit,
   type ReleaseFile,
-  type Releases,
-  type ReleasesInit,
 } from './releases.ts'

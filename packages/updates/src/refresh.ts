@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto'
 import type { Metadata, MetaFile, Root, Snapshot, Targets, Timestamp } from '@tufjs/models'
 import { createUpdateError } from './errors.ts'
 import { assertSigned, parseMetadata, type RoleName } from './metadata.ts'
-import type { Repository } from './repository.ts'
+import type { ReleaseRepository } from './repository.ts'
 
 /** Maximum size of each role's metadata, as in TUF's reference clients. */
 const MAX_BYTES: Readonly<Record<RoleName, number>> = {
@@ -41,7 +41,7 @@ export function initialTrustedMetadata(root: string, known: TrustedMetadata | un
  * @throws AskeeError with a distinct `update/*` code for each attack
  */
 export async function refreshMetadata(
-  repository: Repository,
+  repository: ReleaseRepository,
   known: TrustedMetadata,
   now: number,
   remember: (trusted: TrustedMetadata) => void,

@@ -38,7 +38,7 @@ export interface Release extends z.output<typeof releaseSchema> {
   readonly files: readonly ReleaseFile[]
 }
 
-export interface Releases {
+export interface ReleaseClient {
   /** The repository's URL or folder. */
   readonly place: string
   /**
@@ -53,7 +53,7 @@ export interface Releases {
   read(file: ReleaseFile): Promise<Buffer>
 }
 
-export interface ReleasesInit {
+export interface ReleaseClientInit {
   /** The trusted root metadata, as JSON text. */
   readonly root: string
   /** A URL or folder that overrides the location in the root metadata. */
@@ -67,9 +67,9 @@ export interface ReleasesInit {
  * @throws AskeeError `update/damaged` if `root` is invalid, `update/unreachable` if no location is configured
  */
 export function openReleaseClient(
-  { root, place: named, memory }: ReleasesInit,
+  { root, place: named, memory }: ReleaseClientInit,
   { clock, timers }: { readonly clock: Pick<Clock, 'now'>; readonly timers: Pick<Timers, 'every'> },
-): Releases {
+): ReleaseClient {
   // A newer stored root may have moved the repository.
   const place = named ?? locationOf(initialTrustedMetadata(root, loadTrusted(memory)).root)
   if (place === undefined) {

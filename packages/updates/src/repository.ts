@@ -11,7 +11,7 @@ const MIN_PROGRESS_BYTES = 10_000
 const PROGRESS_INTERVAL_MS = 10_000
 
 /** A folder of static files, on a disk or on a website. */
-export interface Repository {
+export interface ReleaseRepository {
   /**
    * Reads a whole file, or returns undefined if it does not exist.
    * @param path a relative path with forward slashes
@@ -24,7 +24,7 @@ export interface Repository {
  * Opens a repository.
  * @param from an HTTP or HTTPS URL, or the path of a folder
  */
-export function openRepository(from: string, timers: Pick<Timers, 'every'>): Repository {
+export function openRepository(from: string, timers: Pick<Timers, 'every'>): ReleaseRepository {
   const isWebsite = /^https?:\/\//i.test(from)
   return {
     async read(path, maxBytes) {

@@ -7,7 +7,7 @@ import { Metadata, Signature, Targets } from '@tufjs/models'
 import { proposeRelease, proposeRoot, signAndPublish } from '../src/maintain/index.ts'
 import { type RoleKey, toTufKey } from '../src/maintain/role-key.ts'
 import { parseMetadata } from '../src/metadata.ts'
-import { openReleaseClient, type Releases } from '../src/releases.ts'
+import { openReleaseClient, type ReleaseClient } from '../src/releases.ts'
 
 export const DAY_MS = 86_400_000
 const ROLES = ['root', 'root', 'root', 'targets', 'targets', 'targets', 'snapshot', 'timestamp'] as const
@@ -41,7 +41,7 @@ export class TestRepository {
   }
 
   /** Opens an update client. @param place a mirror to use instead of the repository */
-  look(place = this.folder): Releases {
+  look(place = this.folder): ReleaseClient {
     const timers = { every: () => () => undefined }
     return openReleaseClient(
       { root: this.root, place, memory: join(this.home, 'trusted.json') },

@@ -26,10 +26,10 @@ const OPTIONS = [
  */
 export async function compileAdapters(folder: string): Promise<void> {
   // Imported lazily, because loading it takes a second.
-  const { main: compile } = await import('assemblyscript/asc')
+  const { main } = await import('assemblyscript/asc')
   for (const [shared, name] of ADAPTER_FILES.entries()) {
     const files = ['assembly/adapter.ts', '--outFile', relative(PACKAGE_FOLDER, join(folder, name))]
-    const { error, stderr } = await compile([
+    const { error, stderr } = await main([
       ...files,
       ...OPTIONS,
       '--use',

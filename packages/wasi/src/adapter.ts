@@ -8,7 +8,7 @@ import {
   withRelocatedStack,
 } from '@askee/wasm'
 
-export const WASI_MODULE = 'wasi_snapshot_preview1'
+export const WASI_IMPORT_MODULE_NAME = 'wasi_snapshot_preview1'
 const PAGE_BYTES = 65_536
 /** 8 MiB, the default stack size on Linux. Must match assembly/memory.ts. */
 const STACK_PAGES = 128
@@ -47,7 +47,7 @@ export async function linkAdapter(
       : { size: 'memory_size_below_stack', grow: 'memory_grow_above_stack' }
   const bare = withMergedDataSegments(withoutCustomSections(moved ?? program))
   const module = linkLibrary(bare, await loadAdapter(shared), {
-    provides: WASI_MODULE,
+    provides: WASI_IMPORT_MODULE_NAME,
     start: '_start',
     run: `run_${input}`,
     exit: 'proc_exit',

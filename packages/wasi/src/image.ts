@@ -58,7 +58,7 @@ interface Entry {
  *
  * @throws AskeeError `wasi/input` for a path that is invalid, given twice, or both a file and a folder
  */
-export function layoutImage(files: readonly ImageFile[]): ImageLayout {
+export function computeImageLayout(files: readonly ImageFile[]): ImageLayout {
   const entries = [buildTree(files)]
   for (const entry of entries) {
     if (entry.children === undefined) continue

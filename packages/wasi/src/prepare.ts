@@ -1,6 +1,6 @@
 import { AskeeError, type Digest, digestOf } from '@askee/core'
 import {
-  type Admission,
+  type AdmittedModuleInfo,
   checkAdmissible,
   lowerModule,
   surveyModule,
@@ -8,7 +8,7 @@ import {
   withDeepStack,
   withMemoryMaximum,
 } from '@askee/wasm'
-import { type InputFormat, linkAdapter, WASI_MODULE } from './adapter.ts'
+import { type InputFormat, linkAdapter, WASI_IMPORT_MODULE_NAME } from './adapter.ts'
 import { reasonsToRefuse } from './reasons.ts'
 
 export interface PrepareOptions {
@@ -16,7 +16,7 @@ export interface PrepareOptions {
   readonly memoryBytes: number
   /** Input and output format of a WASI program. Default `plain`. */
   readonly input?: InputFormat
-  /** Whether a WASI program mounts the campaign's shared files (`layoutImage`). Older nodes reject such tasks. */
+  /** Whether a WASI program mounts the campaign's shared files (`computeImageLayout`). Older nodes reject such tasks. */
   readonly shared?: boolean
   /**
    * `deep` gives the task eight times the default stack budget. WASI programs always get a deep stack. Older nodes reject tasks
@@ -33,7 +33,7 @@ export interface PreparedTask {
    * on the version of Askee.
    */
   readonly source: Digest
-  readonly admission: Admission
+  readonly admission: AdmittedModuleInfo
   /** `program` for a WASI preview 1 program, `task` for a module that uses the task interface directly. */
   readonly kind: 'program' | 'task'
   /** Socket functions that the program imports. They always fail, because tasks have no network. */
@@ -53,7 +53,7 @@ export async function prepareTask(
 ): Promise<PreparedTask> {
   const survey = surveyModule(bytes)
   const reasons = reasonsToRefuse(survey)
-  const isProgram = survey.imports.some(({ module }) => module === WASI_MODULE)
+  const isProgram = survey.imports.some(({ module }) => module === WASI_IMPORT_MODULE_NAME)
   try {
     const limits = { maxMemoryBytes: memoryBytes }
     const linked = isProgram ? await linkAdapter(bytes, memoryBytes, input, shared) : undefined

@@ -1,5 +1,5 @@
 import type { ModuleSurvey } from '@askee/wasm'
-import { WASI_MODULE } from './adapter.ts'
+import { WASI_IMPORT_MODULE_NAME } from './adapter.ts'
 
 /** Maximum number of names listed for each problem. */
 const MAX_LISTED_NAMES = 5
@@ -51,7 +51,7 @@ export function reasonsToRefuse({ form, imports, sharedMemory }: ModuleSurvey): 
   if (form === 'component') {
     return [`It is a component (WASI 0.2). Build a module for WASI 0.1 (preview 1) instead: ${HOW}.`]
   }
-  const foreign = imports.filter(({ module }) => module !== 'askee' && module !== WASI_MODULE)
+  const foreign = imports.filter(({ module }) => module !== 'askee' && module !== WASI_IMPORT_MODULE_NAME)
   const byReason = Map.groupBy(
     foreign.filter(({ name }) => name !== 'memory'),
     ({ module, name }) => TOOLCHAINS.find(({ fits }) => fits(module, name))?.says ?? OTHERS,

@@ -3,9 +3,9 @@ import { instrument, surveyModule } from '@askee/wasm'
 import { runInV8 } from '@askee/wasm/testing'
 import { describe, expect, it } from 'vitest'
 import {
+  computeImageLayout,
   decodeProgramOutput,
   encodeProgramInput,
-  layoutImage,
   type ProgramInput,
   prepareTask,
 } from '../src/index.ts'
@@ -41,7 +41,9 @@ async function run(command: string, input: Partial<ProgramInput> = {}, shared?: 
 }
 
 function imageOf(contents: readonly (readonly [path: string, text: string])[]): Uint8Array {
-  const { index, offsets, size } = layoutImage(contents.map(([path, { length }]) => ({ path, size: length })))
+  const { index, offsets, size } = computeImageLayout(
+    contents.map(([path, { length }]) => ({ path, size: length })),
+  )
   const image = Buffer.alloc(size)
   image.set(index)
   for (const [position, [, content]] of contents.entries()) image.write(content, offsets[position] as number)
@@ -116,7 +118,7 @@ describe.skipIf(program === undefined)('the WASI adapter with shared files', () 
   })
 
   it('CMP-11 reports the size of a file above 4 GiB', async () => {
-    const { index } = layoutImage([{ path: 'huge', size: 5e9 }])
+    const { index } = computeImageLayout([{ path: 'huge', size: 5e9 }])
     expect((await run('size huge', {}, index)).lines).toEqual(['5000000000'])
   })
 

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest'
-import { layoutImage } from '../src/index.ts'
+import { computeImageLayout } from '../src/index.ts'
 
 const MIB = 2 ** 20
 
-describe('layoutImage', () => {
+describe('computeImageLayout', () => {
   const files = [
     { path: 'ref/genome.fa', size: 5000 * MIB + 1 },
     { path: 'notes.txt', size: 10 },
@@ -12,25 +12,27 @@ describe('layoutImage', () => {
   ]
 
   it('CMP-11 packs small files after the index and aligns large files to 1 MiB', () => {
-    const { index, offsets, size } = layoutImage(files)
+    const { index, offsets, size } = computeImageLayout(files)
     expect(offsets).toEqual([MIB, index.byteLength, 5002 * MIB, index.byteLength + 10])
     expect(size).toBe(5006 * MIB)
   })
 
   it('CMP-11 gives the same layout for any order of the files', () => {
-    const reversed = layoutImage(files.toReversed())
-    expect({ ...reversed, offsets: reversed.offsets.toReversed() }).toEqual(layoutImage(files))
+    const reversed = computeImageLayout(files.toReversed())
+    expect({ ...reversed, offsets: reversed.offsets.toReversed() }).toEqual(computeImageLayout(files))
   })
 
   it('CMP-11 stores the bytes of a file with two paths once', () => {
-    const { offsets, size } = layoutImage([...files, { path: 'a.zip', size: 4 * MIB, sameAs: 2 }])
+    const { offsets, size } = computeImageLayout([...files, { path: 'a.zip', size: 4 * MIB, sameAs: 2 }])
     expect([offsets[4], size]).toEqual([offsets[2], 5006 * MIB])
   })
 
   it.each([['../a'], ['a//b'], ['/'], ['a', 'a'], ['a', '/a'], ['a', 'a/b'], ['a/b', 'a']])(
     'CMP-11 rejects invalid or conflicting paths: %s %s',
     (...paths) => {
-      expect(() => layoutImage(paths.map((path) => ({ path, size: 1 })))).toThrow(`file ${paths.at(-1)}`)
+      expect(() => computeImageLayout(paths.map((path) => ({ path, size: 1 })))).toThrow(
+        `file ${paths.at(-1)}`,
+      )
     },
   )
 })

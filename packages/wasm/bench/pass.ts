@@ -4,11 +4,11 @@
  */
 import { checkAdmissible, instrument } from '../src/index.ts'
 import {
-  ENGINE,
   type EngineExports,
   type EngineGlobal,
   type EngineMemory,
   generateModule,
+  WEBASSEMBLY_ENGINE,
 } from '../src/testing/index.ts'
 import { buildBenchmarkCases, type PassBenchmarkCase } from './own-cases.ts'
 
@@ -38,8 +38,8 @@ export function measurePassOverhead(cases: readonly PassBenchmarkCase[], rounds 
 }
 
 function measureCase({ name, module, input }: PassBenchmarkCase, rounds: number): PassOverheadRow {
-  const original = new ENGINE.Module(module)
-  const instrumented = new ENGINE.Module(instrument(module).bytes)
+  const original = new WEBASSEMBLY_ENGINE.Module(module)
+  const instrumented = new WEBASSEMBLY_ENGINE.Module(instrument(module).bytes)
   for (let index = 0; index < 4; index++) {
     cpuOf(original, input, 1)
     cpuOf(instrumented, input, 1)
@@ -87,7 +87,7 @@ function instantiate(module: object, input: Uint8Array): EngineExports {
     output_write: () => {},
     log: () => {},
   }
-  const { exports } = new ENGINE.Instance(module, { askee })
+  const { exports } = new WEBASSEMBLY_ENGINE.Instance(module, { askee })
   const memory = exports.memory as EngineMemory
   bytes = (at, length) => new Uint8Array(memory.buffer, at, length)
   const fuel = exports.askee_fuel as EngineGlobal | undefined

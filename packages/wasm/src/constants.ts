@@ -1,8 +1,8 @@
 /** Version of the instrumentation pass. It is part of every result digest. */
-export const PASS_VERSION = 1
+export const INSTRUMENTATION_PASS_VERSION = 1
 
 /** Increment this whenever the bytes that `instrument` produces change, so that cached instrumented modules are not reused. */
-export const INSTRUMENT_CACHE_VERSION = 1
+export const INSTRUMENTATION_CACHE_VERSION = 1
 
 /** Exported i64 global with the remaining fuel. If it is negative when execution ends, the trap is `out-of-fuel`. */
 export const FUEL_COUNTER_EXPORT = 'askee_fuel'
@@ -27,7 +27,7 @@ export const STACK_BUDGET_EXPORT = 'askee_stack'
  * The value to which the global `askee_stack` is set when memory.grow fails because the host is out of memory. The executor
  * reports this as a fault of the node, not as a result of the task.
  */
-export const HOST_OUT_OF_MEMORY = -2_147_483_648
+export const HOST_OOM_SENTINEL = -2_147_483_648
 
 /**
  * Name of an i32 global that a stepwise task exports. The global holds the number of 64-bit words that a checkpoint must save in

@@ -1,9 +1,9 @@
-import { type Digest, digestToBytes, domainHash, type Fuel, utf8 } from '@askee/core'
-import { PASS_VERSION } from './constants.ts'
+import { type Digest, digestToBytes, domainSeparatedHash, type Fuel, utf8 } from '@askee/core'
+import { INSTRUMENTATION_PASS_VERSION } from './constants.ts'
 import type { TrapCode } from './trap.ts'
 
 /** A task's result, with the module and input that produced it. */
-export interface ResultParts {
+export interface ResultDigestFields {
   /** Digest of the module before the pass. */
   readonly module: Digest
   readonly input: Digest
@@ -14,14 +14,14 @@ export interface ResultParts {
 }
 
 /**
- * The digest that replicas vote on. Two results have the same digest if and only if their module, `PASS_VERSION`, input, output,
+ * The digest that replicas vote on. Two results have the same digest if and only if their module, `INSTRUMENTATION_PASS_VERSION`, input, output,
  * trap and fuel are all equal.
  */
-export function resultDigest({ module, input, output, trap, fuel }: ResultParts): Digest {
+export function resultDigest({ module, input, output, trap, fuel }: ResultDigestFields): Digest {
   const version = new Uint8Array(4)
-  new DataView(version.buffer).setUint32(0, PASS_VERSION)
+  new DataView(version.buffer).setUint32(0, INSTRUMENTATION_PASS_VERSION)
   const used = new Uint8Array(8)
   new DataView(used.buffer).setBigUint64(0, fuel)
   const parts = [version, digestToBytes(module), digestToBytes(input), output, utf8(trap ?? ''), used]
-  return domainHash('askee/result', ...parts)
+  return domainSeparatedHash('askee/result', ...parts)
 }

@@ -2,7 +2,7 @@
  * The limits that a module must meet to pass admission, in version 1. They are low enough that V8 and wasmtime accept every
  * admitted module after instrumentation. They also keep the time for admission linear in the size of the module.
  */
-export const LIMITS = {
+export const ADMISSION_LIMITS = {
   /** Maximum module size. Nodes of earlier releases accept only 16 MiB. */
   moduleBytes: 128 * 1024 * 1024,
   /**

@@ -2,14 +2,14 @@ import { ByteWriter } from './binary/writer.ts'
 import { COMPACT_CODE_THRESHOLD_BYTES, FUEL_PER_STEP } from './constants.ts'
 import { isAdmissionError, refuseModule } from './errors.ts'
 import { meterFunctions } from './instrument/meter.ts'
-import { writeModule } from './instrument/module.ts'
-import { planModule } from './instrument/plan.ts'
-import { type Abi, type Admission, admitModule } from './module/admission.ts'
+import { writeInstrumentedModule } from './instrument/module.ts'
+import { planInstrumentation } from './instrument/plan.ts'
+import { type Abi, type AdmittedModuleInfo, admitModule } from './module/admission.ts'
 import { decodeModule } from './module/decode.ts'
 import type { Module } from './module/model.ts'
 import { makeResumable } from './resumable/module.ts'
 
-export interface PassOptions {
+export interface InstrumentationOptions {
   /** `askee` (default) requires the task interface; `none` allows any imports and exports. */
   readonly abi?: Abi
   /**
@@ -31,9 +31,9 @@ export interface PassOptions {
   readonly compactFrom?: number
 }
 
-export interface InstrumentResult {
+export interface InstrumentationResult {
   readonly bytes: Uint8Array
-  readonly admission: Admission
+  readonly admission: AdmittedModuleInfo
   /** Why the task could not be made resumable although the `checkpoints` option was set. */
   readonly withoutCheckpoints?: string
 }
@@ -44,7 +44,7 @@ export interface InstrumentResult {
  *
  * @throws AskeeError `wasm/*` ({@link WasmErrorCode}) with the violation and its byte offset
  */
-export function checkAdmissible(bytes: Uint8Array, options: PassOptions = {}): Admission {
+export function checkAdmissible(bytes: Uint8Array, options: InstrumentationOptions = {}): AdmittedModuleInfo {
   return instrument(bytes, options).admission
 }
 
@@ -54,7 +54,7 @@ export function checkAdmissible(bytes: Uint8Array, options: PassOptions = {}): A
  *
  * @throws AskeeError `wasm/*` ({@link WasmErrorCode}) with the violation and its byte offset
  */
-export function instrument(bytes: Uint8Array, options: PassOptions = {}): InstrumentResult {
+export function instrument(bytes: Uint8Array, options: InstrumentationOptions = {}): InstrumentationResult {
   const decoded = decodeModule(bytes)
   const {
     maxMemoryBytes,
@@ -74,11 +74,11 @@ export function instrument(bytes: Uint8Array, options: PassOptions = {}): Instru
   }
 }
 
-function meteredModule(module: Module, admission: Admission): Uint8Array {
-  const plan = planModule(module, admission, false)
+function meteredModule(module: Module, admission: AdmittedModuleInfo): Uint8Array {
+  const plan = planInstrumentation(module, admission, false)
   const code = new ByteWriter(module.bytes.byteLength * 2 + 1024)
   meterFunctions(module, plan, code)
-  return writeModule(module, plan, code.view(), null)
+  return writeInstrumentedModule(module, plan, code.view(), null)
 }
 
 const PAGE_BYTES = 65_536

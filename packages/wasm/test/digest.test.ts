@@ -1,8 +1,8 @@
 import { digestOf, type Fuel, utf8 } from '@askee/core'
 import { describe, expect, it } from 'vitest'
-import { type ResultParts, resultDigest, TRAP_CODES } from '../src/index.ts'
+import { type ResultDigestFields, resultDigest, TRAP_CODES } from '../src/index.ts'
 
-const base: ResultParts = {
+const base: ResultDigestFields = {
   module: digestOf(utf8('module')),
   input: digestOf(utf8('input')),
   output: utf8('output'),
@@ -12,7 +12,7 @@ const base: ResultParts = {
 
 describe('result digest', () => {
   it('WSM-1 changes when the module, input, output, trap or fuel changes', () => {
-    const variants: ResultParts[] = [
+    const variants: ResultDigestFields[] = [
       base,
       { ...base, module: base.input },
       { ...base, input: base.module },

@@ -1,16 +1,16 @@
 import { describe, expect, it } from 'vitest'
-import { COSTS_V1, instrument } from '../src/index.ts'
+import { FUEL_COSTS_V1, instrument } from '../src/index.ts'
 import {
   type Code,
-  ENGINE,
   type EngineGlobal,
   i32,
   ModuleBuilder,
   runInV8,
   type,
+  WEBASSEMBLY_ENGINE,
 } from '../src/testing/index.ts'
 
-const ENTRY = COSTS_V1.taskEntry
+const ENTRY = FUEL_COSTS_V1.taskEntry
 
 /** Builds a task whose `step` function is `code`. `prepare` can first add imports and other definitions. */
 function stepwise(code: Code, prepare: (builder: ModuleBuilder) => void = () => {}): Uint8Array {
@@ -22,7 +22,9 @@ function stepwise(code: Code, prepare: (builder: ModuleBuilder) => void = () => 
 
 /** Calls `step` until the task runs out of fuel, at most 20,000 times, and returns the number of completed steps. */
 function stepsTaken(bytes: Uint8Array, fuel: bigint): number {
-  const { exports } = new ENGINE.Instance(new ENGINE.Module(bytes), { askee: { input_size: () => 1 } })
+  const { exports } = new WEBASSEMBLY_ENGINE.Instance(new WEBASSEMBLY_ENGINE.Module(bytes), {
+    askee: { input_size: () => 1 },
+  })
   const left = exports.askee_fuel as EngineGlobal
   left.value = fuel
   let steps = 0
@@ -49,9 +51,9 @@ describe('metering of run and step', () => {
       const { bytes } = instrument(builder.bytes())
       const input = new Uint8Array(1)
       expect(runInV8(bytes, { entry: 'step', fuel: 10_000n, input }).trap).toBe('out-of-fuel')
-      const once = start === 'with' ? COSTS_V1.functionEntry : 0
+      const once = start === 'with' ? FUEL_COSTS_V1.functionEntry : 0
       const { trap, fuel } = runInV8(bytes, { entry: 'step', fuel: 10_000n })
-      expect([trap, fuel]).toEqual([null, BigInt(ENTRY + COSTS_V1.hostCall + once)])
+      expect([trap, fuel]).toEqual([null, BigInt(ENTRY + FUEL_COSTS_V1.hostCall + once)])
     },
   )
 
@@ -64,19 +66,19 @@ describe('metering of run and step', () => {
       })
       return runInV8(instrument(module).bytes, { entry: 'step' }).fuel
     }
-    const one = BigInt(ENTRY + COSTS_V1.functionEntry + 5)
-    expect(counted(1)).toBe(one + BigInt(COSTS_V1.functionEntry))
-    expect(counted(50)).toBe(50n * one + BigInt(COSTS_V1.functionEntry))
+    const one = BigInt(ENTRY + FUEL_COSTS_V1.functionEntry + 5)
+    expect(counted(1)).toBe(one + BigInt(FUEL_COSTS_V1.functionEntry))
+    expect(counted(50)).toBe(50n * one + BigInt(FUEL_COSTS_V1.functionEntry))
   })
 
   it('WSM-3 traps in the step that exceeds the fuel limit', () => {
-    const used = BigInt(ENTRY + COSTS_V1.functionEntry + 1)
+    const used = BigInt(ENTRY + FUEL_COSTS_V1.functionEntry + 1)
     const { bytes } = instrument(stepwise(i32(0)))
     expect(runInV8(bytes, { entry: 'step', fuel: used }).trap).toBeNull()
     for (const fuel of [used - 1n, BigInt(ENTRY), BigInt(ENTRY - 1), 0n]) {
       expect(runInV8(bytes, { entry: 'step', fuel })).toMatchObject({ trap: 'out-of-fuel', fuel })
     }
-    const { exports } = new ENGINE.Instance(new ENGINE.Module(bytes))
+    const { exports } = new WEBASSEMBLY_ENGINE.Instance(new WEBASSEMBLY_ENGINE.Module(bytes))
     ;(exports.askee_fuel as EngineGlobal).value = used - 1n
     expect(exports.step as () => number).toThrow('unreachable')
   })

@@ -1,10 +1,9 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { COSTS_V1, HOST_OUT_OF_MEMORY, instrument } from '../src/index.ts'
+import { FUEL_COSTS_V1, HOST_OOM_SENTINEL, instrument } from '../src/index.ts'
 import {
   type Code,
   call,
-  ENGINE,
   type EngineGlobal,
   get,
   i32,
@@ -13,6 +12,7 @@ import {
   set,
   tee,
   type,
+  WEBASSEMBLY_ENGINE,
 } from '../src/testing/index.ts'
 import { buildTaskWithBody } from './support/bodies.ts'
 
@@ -31,12 +31,12 @@ const store: Code = [i32(8), i32(1), 0x36, 2, 0]
 
 describe('fuel metering', () => {
   it('WSM-3 follows the cost table, instruction by instruction', () => {
-    const base = BigInt(COSTS_V1.taskEntry + COSTS_V1.functionEntry)
+    const base = BigInt(FUEL_COSTS_V1.taskEntry + FUEL_COSTS_V1.functionEntry)
     expect(fuelOf([])).toBe(base)
     expect(fuelOf([0x01, 0x01, 0x02, 0x40, 0x0b])).toBe(base)
     expect(fuelOf([i32(1), drop])).toBe(base + 2n)
-    expect(fuelOf([i32(7), i32(2), 0x6d, drop])).toBe(base + 3n + BigInt(COSTS_V1.integerDivision))
-    expect(fuelOf(store)).toBe(base + 2n + BigInt(COSTS_V1.store))
+    expect(fuelOf([i32(7), i32(2), 0x6d, drop])).toBe(base + 3n + BigInt(FUEL_COSTS_V1.integerDivision))
+    expect(fuelOf(store)).toBe(base + 2n + BigInt(FUEL_COSTS_V1.store))
   })
 
   it('WSM-4 charges the same fuel for each iteration of a loop', () => {
@@ -46,7 +46,7 @@ describe('fuel metering', () => {
         const one = fuelOf(loop(1, body), [type.i32])
         const two = fuelOf(loop(2, body), [type.i32])
         expect(fuelOf(loop(turns, body), [type.i32])).toBe(one + (two - one) * BigInt(turns - 1))
-        expect(two - one).toBe(BigInt(6 + stores * (2 + COSTS_V1.store)))
+        expect(two - one).toBe(BigInt(6 + stores * (2 + FUEL_COSTS_V1.store)))
       }),
       { numRuns: 25 },
     )
@@ -64,10 +64,10 @@ describe('fuel metering', () => {
     const run = builder.func([], [], [type.i32, type.i32], body)
     const { fuel } = runInV8(instrument(builder.exportFunction('run', run).bytes()).bytes)
     const turn = 6 // loop, get, const, sub, tee, br_if
-    const stored = 2 + COSTS_V1.store
-    const called = COSTS_V1.call + COSTS_V1.functionEntry
+    const stored = 2 + FUEL_COSTS_V1.store
+    const called = FUEL_COSTS_V1.call + FUEL_COSTS_V1.functionEntry
     const one = 2 + 4 * (turn + stored) + 2 + 5 * (turn + called)
-    const entry = COSTS_V1.taskEntry + COSTS_V1.functionEntry
+    const entry = FUEL_COSTS_V1.taskEntry + FUEL_COSTS_V1.functionEntry
     expect(fuel).toBe(BigInt(entry + 2 + 3 * (turn + one) + 2 + 6 * (turn + stored)))
   })
 
@@ -94,7 +94,7 @@ describe('fuel metering', () => {
 
   it('WSM-4 charges at most 16 units in advance for code that is then skipped', () => {
     const arm = (size: number): Code => [i32(0), 0x04, 0x40, new Array<Code>(size).fill(store), 0x0b]
-    const unit = BigInt(COSTS_V1.taskEntry + COSTS_V1.functionEntry + 2)
+    const unit = BigInt(FUEL_COSTS_V1.taskEntry + FUEL_COSTS_V1.functionEntry + 2)
     expect(fuelOf(arm(1))).toBe(unit + 4n)
     expect(fuelOf(arm(4))).toBe(unit + 16n)
     expect(fuelOf(arm(5))).toBe(unit)
@@ -129,7 +129,7 @@ describe('fuel metering', () => {
 
   it('WSM-3 charges bulk operations by their length before they run', () => {
     const fill = (length: number): Code => [i32(0), i32(1), i32(length), 0xfc, 11, 0]
-    expect(fuelOf(fill(65_536)) - fuelOf(fill(0))).toBe(BigInt(65_536 >> COSTS_V1.bulkBytesShift))
+    expect(fuelOf(fill(65_536)) - fuelOf(fill(0))).toBe(BigInt(65_536 >> FUEL_COSTS_V1.bulkBytesShift))
     const copy = (length: number): Code => [i32(0), i32(1), i32(length), 0xfc, 10, 0, 0]
     expect(fuelOf(copy(8_000)) - fuelOf(copy(0))).toBe(1000n)
     // A length of 4 GiB is charged in full, so this runs out of fuel before it goes out of bounds.
@@ -140,9 +140,9 @@ describe('fuel metering', () => {
 
   it('WSM-3 charges memory growth per page and host calls per byte', () => {
     const grow = (pages: number): Code => [i32(pages), 0x40, 0, drop]
-    expect(fuelOf(grow(1)) - fuelOf(grow(0))).toBe(BigInt(COSTS_V1.memoryGrowPage))
+    expect(fuelOf(grow(1)) - fuelOf(grow(0))).toBe(BigInt(FUEL_COSTS_V1.memoryGrowPage))
     expect(fuelOf(grow(-1)) - fuelOf(grow(0))).toBe(
-      BigInt(COSTS_V1.memoryGrowPage * COSTS_V1.memoryGrowPages),
+      BigInt(FUEL_COSTS_V1.memoryGrowPage * FUEL_COSTS_V1.memoryGrowPages),
     )
     const write = (length: number): bigint => {
       const builder = new ModuleBuilder()
@@ -171,8 +171,8 @@ describe('fuel metering of code that tries to evade it', () => {
     const inner: Code = [0x03, 0x40, 0x03, 0x40, store, 0x00, 0x0b, 0x0b]
     const run = builder.func([], [], [type.i32], loop(9, [call(nothing), inner]))
     const { fuel } = runInV8(instrument(builder.exportFunction('run', run).bytes()).bytes)
-    const before = COSTS_V1.taskEntry + 2 * COSTS_V1.functionEntry + 2 + 1 + COSTS_V1.call
-    expect(fuel).toBe(BigInt(before + 2 + 2 + COSTS_V1.store + 1))
+    const before = FUEL_COSTS_V1.taskEntry + 2 * FUEL_COSTS_V1.functionEntry + 2 + 1 + FUEL_COSTS_V1.call
+    expect(fuel).toBe(BigInt(before + 2 + 2 + FUEL_COSTS_V1.store + 1))
   })
 
   it('WSM-4 charges for zeroing declared locals', () => {
@@ -185,10 +185,10 @@ describe('fuel metering of code that tries to evade it', () => {
     expect(calls(new Array<number>(3).fill(type.i32))).toBe(base)
     expect(calls(new Array<number>(4).fill(type.i32))).toBe(base + 1n)
     expect(calls(new Array<number>(5000).fill(type.f64))).toBe(
-      base + BigInt(40_000 >> COSTS_V1.localBytesShift),
+      base + BigInt(40_000 >> FUEL_COSTS_V1.localBytesShift),
     )
     expect(calls(new Array<number>(5000).fill(type.v128))).toBe(
-      base + BigInt(80_000 >> COSTS_V1.localBytesShift),
+      base + BigInt(80_000 >> FUEL_COSTS_V1.localBytesShift),
     )
   })
 
@@ -200,8 +200,8 @@ describe('fuel metering of code that tries to evade it', () => {
     builder.body(callee, [], [stores, [0x23, counter], i32(1), 0x6a, [0x24, counter]])
     const caller = builder.func([], [], [], new Array<Code>(1000).fill(call(callee)))
     const { bytes } = instrument(builder.exportGlobal('n', counter).exportFunction('run', caller).bytes())
-    const one = COSTS_V1.functionEntry + 100 * (2 + COSTS_V1.store) + 4
-    const entered = COSTS_V1.taskEntry + COSTS_V1.functionEntry + 1000 * COSTS_V1.call
+    const one = FUEL_COSTS_V1.functionEntry + 100 * (2 + FUEL_COSTS_V1.store) + 4
+    const entered = FUEL_COSTS_V1.taskEntry + FUEL_COSTS_V1.functionEntry + 1000 * FUEL_COSTS_V1.call
     const result = runInV8(bytes, { fuel: BigInt(entered + 10 * one) })
     expect(result).toMatchObject({ trap: 'out-of-fuel', globals: { n: 10 } })
   })
@@ -223,8 +223,8 @@ describe('memory.grow', () => {
     expect(limits).toBeGreaterThan(0)
     const short = bytes.slice()
     short[limits + 5] = 1
-    const { exports } = new ENGINE.Instance(new ENGINE.Module(short))
+    const { exports } = new WEBASSEMBLY_ENGINE.Instance(new WEBASSEMBLY_ENGINE.Module(short))
     expect(exports.run as () => void).toThrow('unreachable')
-    expect((exports.askee_stack as EngineGlobal).value).toBe(HOST_OUT_OF_MEMORY)
+    expect((exports.askee_stack as EngineGlobal).value).toBe(HOST_OOM_SENTINEL)
   })
 })

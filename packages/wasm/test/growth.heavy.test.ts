@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { ByteWriter } from '../src/binary/writer.ts'
-import { checkAdmissible, instrumentInThread, LIMITS } from '../src/index.ts'
+import { ADMISSION_LIMITS, checkAdmissible, instrumentInThread } from '../src/index.ts'
 
 const ROOTS_BYTES = 2 * 380_000
 
@@ -32,8 +32,8 @@ function growing(bodies: number): Uint8Array {
 it('WSM-2 `instrument` and `check` enforce the same limit on the instrumented size', async () => {
   // Use a worker thread, because the code runs several times slower after Vitest's transform.
   const grown = (await instrumentInThread(growing(8))).bytes.byteLength
-  expect(grown).toBeLessThanOrEqual(LIMITS.instrumentedBytes)
-  expect(grown).toBeGreaterThan(LIMITS.instrumentedBytes * 0.9)
+  expect(grown).toBeLessThanOrEqual(ADMISSION_LIMITS.instrumentedBytes)
+  expect(grown).toBeGreaterThan(ADMISSION_LIMITS.instrumentedBytes * 0.9)
   await expect(instrumentInThread(growing(9))).rejects.toMatchObject({
     code: 'wasm/too-large',
     message: expect.stringContaining('grows to more than'),

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { checkAdmissible, LIMITS, withMergedDataSegments } from '../src/index.ts'
-import { ENGINE, type EngineMemory, ModuleBuilder } from '../src/testing/index.ts'
+import { ADMISSION_LIMITS, checkAdmissible, withMergedDataSegments } from '../src/index.ts'
+import { type EngineMemory, ModuleBuilder, WEBASSEMBLY_ENGINE } from '../src/testing/index.ts'
 
 const EXCESS = 10
 /** Size in bytes of the gaps between the first `EXCESS + 1` data segments. The gaps between later segments are wider. */
@@ -12,7 +12,7 @@ function scattered(more: (builder: ModuleBuilder, next: number) => unknown = () 
   // Go writes one part of its data before another that lies below it.
   builder.data(1_300_000, [1])
   let at = 16
-  for (let index = 0; index < LIMITS.dataSegments + EXCESS - 1; index++) {
+  for (let index = 0; index < ADMISSION_LIMITS.dataSegments + EXCESS - 1; index++) {
     builder.data(at, [index & 0xff, 1])
     at += 2 + (index < EXCESS ? NARROW : NARROW + 1 + (index % 3))
   }
@@ -21,7 +21,7 @@ function scattered(more: (builder: ModuleBuilder, next: number) => unknown = () 
 }
 
 const memoryOf = (bytes: Uint8Array): Uint8Array => {
-  const { exports } = new ENGINE.Instance(new ENGINE.Module(bytes))
+  const { exports } = new WEBASSEMBLY_ENGINE.Instance(new WEBASSEMBLY_ENGINE.Module(bytes))
   return new Uint8Array((exports.memory as EngineMemory).buffer)
 }
 
@@ -41,7 +41,7 @@ describe('merging the many data segments that Go emits', () => {
     const overlapping = scattered((builder) => builder.data(17, [7]))
     const named = scattered((builder) => builder.passiveData([1]))
     const far = scattered((builder, next) => {
-      for (let index = LIMITS.dataSegments; index > 0; index--) builder.data(next, [])
+      for (let index = ADMISSION_LIMITS.dataSegments; index > 0; index--) builder.data(next, [])
     })
     for (const bytes of [overlapping, named, far]) expect(withMergedDataSegments(bytes)).toBe(bytes)
   })

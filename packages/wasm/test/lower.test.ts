@@ -2,7 +2,7 @@ import { chooseCaseCount } from '@askee/core/testing'
 import { describe, expect, it } from 'vitest'
 import { isAdmissionError } from '../src/errors.ts'
 import { checkAdmissible, instrument, lowerModule } from '../src/index.ts'
-import { ENGINE, mutate, Prng, runInV8 } from '../src/testing/index.ts'
+import { mutateBytes, Prng, runInV8, WEBASSEMBLY_ENGINE } from '../src/testing/index.ts'
 import { compileWat, generateThrowingTask } from './support/exceptions.ts'
 
 /** Runs the module with V8's own exception handling. */
@@ -11,7 +11,9 @@ function reference(module: Uint8Array): { output: Uint8Array; trap: string | nul
   const output_write = (at: number, length: number): void => {
     output.push(...new Uint8Array((exports.memory as { buffer: ArrayBuffer }).buffer, at, length))
   }
-  const { exports } = new ENGINE.Instance(new ENGINE.Module(module), { askee: { output_write } })
+  const { exports } = new WEBASSEMBLY_ENGINE.Instance(new WEBASSEMBLY_ENGINE.Module(module), {
+    askee: { output_write },
+  })
   try {
     ;(exports.run as () => void)()
     return { output: Uint8Array.from(output), trap: null }
@@ -74,9 +76,9 @@ describe('rewriting unsupported features', () => {
     let admitted = 0
     for (let round = 0; round < chooseCaseCount(1000, 5000); round++) {
       try {
-        const lowered = lowerModule(mutate(originals[round % 2] as Uint8Array, random))
+        const lowered = lowerModule(mutateBytes(originals[round % 2] as Uint8Array, random))
         checkAdmissible(lowered)
-        expect(ENGINE.validate(lowered)).toBe(true)
+        expect(WEBASSEMBLY_ENGINE.validate(lowered)).toBe(true)
         admitted++
       } catch (error) {
         if (!isAdmissionError(error)) throw error

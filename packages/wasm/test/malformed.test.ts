@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { type Abi, checkAdmissible, instrument } from '../src/index.ts'
-import { ENGINE, generateModule, mutate, Prng } from '../src/testing/index.ts'
+import { generateModule, mutateBytes, Prng, WEBASSEMBLY_ENGINE } from '../src/testing/index.ts'
 
 /** Returns the admission error's code, or null if the module is admitted. Any other error fails the test. */
 function outcome(bytes: Uint8Array, abi: Abi): string | null {
@@ -20,7 +20,7 @@ function outcome(bytes: Uint8Array, abi: Abi): string | null {
  */
 function compare(bytes: Uint8Array): 'admitted' | 'refused' {
   const code = outcome(bytes, 'none')
-  const valid = ENGINE.validate(bytes)
+  const valid = WEBASSEMBLY_ENGINE.validate(bytes)
   if (code === null) {
     if (!valid) throw new Error(`admitted what V8 refuses: ${Buffer.from(bytes).toString('hex')}`)
     return 'admitted'
@@ -36,7 +36,7 @@ describe('admission of hostile bytes', () => {
     const random = new Prng(20260)
     const modules = Array.from({ length: 60 }, (_, seed) => generateModule(seed, { entry: 'main' }))
     const seen = { admitted: 0, refused: 0 }
-    for (let index = 0; index < 6000; index++) seen[compare(mutate(random.pick(modules), random))]++
+    for (let index = 0; index < 6000; index++) seen[compare(mutateBytes(random.pick(modules), random))]++
     expect(seen.admitted).toBeGreaterThan(100)
     expect(seen.refused).toBeGreaterThan(4000)
   })
@@ -64,9 +64,9 @@ describe('admission of hostile bytes', () => {
     const random = new Prng(77)
     const modules = Array.from({ length: 40 }, (_, seed) => generateModule(seed))
     for (let index = 0; index < 2000; index++) {
-      const bytes = mutate(random.pick(modules), random)
+      const bytes = mutateBytes(random.pick(modules), random)
       if (outcome(bytes, 'askee') !== null) expect(() => instrument(bytes)).toThrow()
-      else expect(ENGINE.validate(instrument(bytes).bytes)).toBe(true)
+      else expect(WEBASSEMBLY_ENGINE.validate(instrument(bytes).bytes)).toBe(true)
     }
   })
 

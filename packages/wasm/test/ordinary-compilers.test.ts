@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { checkAdmissible, instrument } from '../src/index.ts'
-import { ENGINE, i32, ModuleBuilder, type } from '../src/testing/index.ts'
+import { i32, ModuleBuilder, type, WEBASSEMBLY_ENGINE } from '../src/testing/index.ts'
 import { buildTaskWithBody } from './support/bodies.ts'
 
 /** Encodes `memory.size` or `memory.grow` with its memory index 0 padded to five bytes. */
@@ -14,12 +14,12 @@ describe('the pass, given unusual but valid modules', () => {
     const bytes = builder
       .exportFunction('f', builder.func([], [], [], [blocks, unknown, 0x0b, 0x1a, zero(), 0x0b, 0x1a]))
       .bytes()
-    expect(ENGINE.validate(bytes)).toBe(true)
+    expect(WEBASSEMBLY_ENGINE.validate(bytes)).toBe(true)
     expect(checkAdmissible(bytes, { abi: 'none' }).functions).toBe(1)
     // A value of one type still fits only targets of that type.
     const known = [i32(1), i32(1), 0x0e, 1, 0, 1]
     const wrong = buildTaskWithBody([blocks, known, 0x0b, 0x1a, zero(), 0x0b, 0x1a])
-    expect(ENGINE.validate(wrong)).toBe(false)
+    expect(WEBASSEMBLY_ENGINE.validate(wrong)).toBe(false)
     expect(() => checkAdmissible(wrong)).toThrow('operand of type i32, expected f32')
   })
 
@@ -29,7 +29,7 @@ describe('the pass, given unusual but valid modules', () => {
       const { bytes } = instrument(buildTaskWithBody([padded(0x3f), 0x1a, i32(0), padded(0x40), 0x1a]), {
         abi,
       })
-      expect(ENGINE.validate(bytes)).toBe(true)
+      expect(WEBASSEMBLY_ENGINE.validate(bytes)).toBe(true)
       const text = Buffer.from(bytes).toString('hex')
       expect(text).not.toContain(Buffer.from(padded(0x3f)).toString('hex'))
       expect(text).not.toContain(Buffer.from(padded(0x40)).toString('hex'))

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest'
 import {
   type Abi,
+  ADMISSION_LIMITS,
   checkAdmissible,
   instrument,
-  LIMITS,
   WASM_ERROR_CODES,
   type WasmError,
 } from '../src/index.ts'
@@ -63,17 +63,21 @@ const CASES: readonly (readonly [offence: string, code: string, bytes: Uint8Arra
     'wasm/invalid',
     buildTaskWithBody([0xfd, 12, new Array<number>(16).fill(0), 0xfd, 27, 4, 0x1a]),
   ],
-  ['many locals', 'wasm/too-large', manyLocals(LIMITS.locals + 1)],
-  ['deep nesting', 'wasm/too-large', buildTaskWithBody(nested(LIMITS.nesting))],
+  ['many locals', 'wasm/too-large', manyLocals(ADMISSION_LIMITS.locals + 1)],
+  ['deep nesting', 'wasm/too-large', buildTaskWithBody(nested(ADMISSION_LIMITS.nesting))],
   [
     'a giant branch table',
     'wasm/too-large',
     buildTaskWithBody([i32(0), 0x0e, u32(20_000), new Array<number>(20_001).fill(0)]),
   ],
-  ['a long body', 'wasm/too-large', buildTaskWithBody(new Array<number>(LIMITS.bodyBytes).fill(0x01))],
-  ['a large table', 'wasm/too-large', changed((b) => b.table(LIMITS.tableElements + 1))],
+  [
+    'a long body',
+    'wasm/too-large',
+    buildTaskWithBody(new Array<number>(ADMISSION_LIMITS.bodyBytes).fill(0x01)),
+  ],
+  ['a large table', 'wasm/too-large', changed((b) => b.table(ADMISSION_LIMITS.tableElements + 1))],
   ['a body that grows too large', 'wasm/too-large', buildTaskWithBody(roots(500_000))],
-  ['an oversized module', 'wasm/too-large', new Uint8Array(LIMITS.moduleBytes + 1)],
+  ['an oversized module', 'wasm/too-large', new Uint8Array(ADMISSION_LIMITS.moduleBytes + 1)],
   ['shared memory', 'wasm/threads', changed((b) => b.memoryRaw([3, 1, 2]))],
   ['an atomic instruction', 'wasm/threads', buildTaskWithBody([0xfe, 0x03, 0x00])],
   ['a relaxed instruction', 'wasm/relaxed-simd', buildTaskWithBody([0xfd, u32(0x105)])],

@@ -1,11 +1,10 @@
 import { digestOf } from '@askee/core'
 import { chooseCaseCount } from '@askee/core/testing'
 import { describe, expect, it } from 'vitest'
-import { INSTRUMENT_CACHE_VERSION, instrument, STATE_WORD_COUNT_EXPORT } from '../src/index.ts'
+import { INSTRUMENTATION_CACHE_VERSION, instrument, STATE_WORD_COUNT_EXPORT } from '../src/index.ts'
 import {
   type Code,
   call,
-  ENGINE,
   type EngineGlobal,
   generateModule,
   get,
@@ -15,6 +14,7 @@ import {
   set,
   type as t,
   tee,
+  WEBASSEMBLY_ENGINE,
 } from '../src/testing/index.ts'
 
 const [LOOP, BLOCK, END, BR, BR_IF, DROP, ADD, SUB, EMPTY] = [
@@ -62,11 +62,11 @@ describe('a task that is made resumable', () => {
     )
   })
 
-  it('WSM-7 has exactly the bytes recorded for the current INSTRUMENT_CACHE_VERSION', () => {
+  it('WSM-7 has exactly the bytes recorded for the current INSTRUMENTATION_CACHE_VERSION', () => {
     const converted = [0, 1, 2, 3].map(
       (seed) => instrument(generateModule(seed), { checkpoints: true, compactFrom: 500 }).bytes,
     )
-    expect([INSTRUMENT_CACHE_VERSION, digestOf(Buffer.concat(converted)).slice(0, 16)]).toEqual([
+    expect([INSTRUMENTATION_CACHE_VERSION, digestOf(Buffer.concat(converted)).slice(0, 16)]).toEqual([
       1,
       '63607e29440f48cc',
     ])
@@ -89,7 +89,7 @@ describe('a task that is made resumable', () => {
     const unused = new Array<number>(100).fill(t.i64)
     const countdown = [i32(1_000_000), set(0), LOOP, EMPTY, get(0), i32(1), SUB, tee(0), BR_IF, 0, END]
     const { bytes } = instrument(task([t.i32, ...unused], countdown), { checkpoints: true, sliceFuel: 1000 })
-    const { exports } = new ENGINE.Instance(new ENGINE.Module(bytes), {})
+    const { exports } = new WEBASSEMBLY_ENGINE.Instance(new WEBASSEMBLY_ENGINE.Module(bytes), {})
     const [fuel, words] = [exports.askee_fuel, exports[STATE_WORD_COUNT_EXPORT]] as [
       EngineGlobal,
       EngineGlobal,

@@ -6,7 +6,6 @@ import type { SignatureTable } from '../src/opcodes/signature.ts'
 import { SIMD_SIGNATURES } from '../src/opcodes/simd.ts'
 import {
   type Code,
-  ENGINE,
   f32Bits,
   f64Bits,
   generateModule,
@@ -18,6 +17,7 @@ import {
   set,
   type,
   u32,
+  WEBASSEMBLY_ENGINE,
 } from '../src/testing/index.ts'
 import { buildTaskWithBody } from './support/bodies.ts'
 
@@ -34,7 +34,7 @@ describe('instrumentation', () => {
     for (let seed = 0; seed < 450; seed++) {
       const entry = (['run', 'step', 'main'] as const)[seed % 3] ?? 'run'
       const module = generateModule(seed, { entry, nan: 'hidden' })
-      expect(ENGINE.validate(module), `seed ${seed}`).toBe(true)
+      expect(WEBASSEMBLY_ENGINE.validate(module), `seed ${seed}`).toBe(true)
       const { bytes } = instrument(module, { abi: entry === 'main' ? 'none' : 'askee' })
       const before = runInV8(module, { entry, input: INPUT })
       const after = runInV8(bytes, { entry, input: INPUT, fuel: 1n << 40n })
@@ -55,7 +55,7 @@ describe('instrumentation', () => {
 
   it('WSM-3 defers the start function to the first call of run, where it is metered', () => {
     const { bytes } = instrument(withStart())
-    const { exports } = new ENGINE.Instance(new ENGINE.Module(bytes))
+    const { exports } = new WEBASSEMBLY_ENGINE.Instance(new WEBASSEMBLY_ENGINE.Module(bytes))
     const value = exports.seen as { value: number }
     expect(value.value).toBe(0)
     ;(exports.run as () => void)()

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { withRelocatedStack } from '../src/index.ts'
-import { ENGINE, type EngineMemory, i32, ModuleBuilder, type } from '../src/testing/index.ts'
+import { type EngineMemory, i32, ModuleBuilder, type, WEBASSEMBLY_ENGINE } from '../src/testing/index.ts'
 
 const PAGE = 65_536
 
@@ -17,7 +17,7 @@ function linked(top: number, dataAt: number, subtract = 0x6b): Uint8Array {
 
 it('WSM-6 WSM-2 a stack that could overwrite data is moved above the initial memory', () => {
   const moved = withRelocatedStack(linked(PAGE + 2048, 1024), 10)
-  const { exports } = new ENGINE.Instance(new ENGINE.Module(moved as Uint8Array))
+  const { exports } = new WEBASSEMBLY_ENGINE.Instance(new WEBASSEMBLY_ENGINE.Module(moved as Uint8Array))
   expect((exports.memory as EngineMemory).buffer.byteLength).toBe(19 * PAGE)
   expect(exports.stack).toMatchObject({ value: 19 * PAGE })
 })

@@ -6,7 +6,6 @@ import {
   STATE_WORD_COUNT_EXPORT,
 } from '../src/index.ts'
 import {
-  ENGINE,
   type EngineExports,
   type EngineGlobal,
   type EngineMemory,
@@ -15,6 +14,7 @@ import {
   i64,
   ModuleBuilder,
   type,
+  WEBASSEMBLY_ENGINE,
 } from '../src/testing/index.ts'
 
 interface State {
@@ -25,7 +25,7 @@ interface State {
 
 function start(bytes: Uint8Array): EngineExports {
   const askee = { input_size: () => 0, input_read: () => 0, output_write: () => {}, log: () => {} }
-  const { exports } = new ENGINE.Instance(new ENGINE.Module(bytes), { askee })
+  const { exports } = new WEBASSEMBLY_ENGINE.Instance(new WEBASSEMBLY_ENGINE.Module(bytes), { askee })
   ;(exports.askee_fuel as EngineGlobal).value = 1_000_000n
   return exports
 }

@@ -1,7 +1,13 @@
 import type { Milliseconds, Timers } from '@askee/core'
 import { describe, expect, it } from 'vitest'
 import { ByteWriter } from '../src/binary/writer.ts'
-import { checkAdmissible, instrument, instrumentInThread, LIMITS, type WasmError } from '../src/index.ts'
+import {
+  ADMISSION_LIMITS,
+  checkAdmissible,
+  instrument,
+  instrumentInThread,
+  type WasmError,
+} from '../src/index.ts'
 import { i32, ModuleBuilder } from '../src/testing/index.ts'
 import { buildTaskWithBody } from './support/bodies.ts'
 
@@ -33,7 +39,7 @@ describe('instrumentInThread', () => {
   it.each([
     ['a large module', large(1_000_000, [0xfe, 0x03, 0x00])],
     ['a small module', buildTaskWithBody([0xfe, 0x03, 0x00])],
-    ['too many bytes', new Uint8Array(LIMITS.moduleBytes + 1)],
+    ['too many bytes', new Uint8Array(ADMISSION_LIMITS.moduleBytes + 1)],
   ])('WSM-2 rejects %s with the same error as instrument', async (_name, module) => {
     const expected = await instrumentInThread(module).catch((error: unknown) => error as WasmError)
     expect(() => checkAdmissible(module)).toThrow(expected as WasmError)
@@ -86,8 +92,9 @@ describe('instrumentInThread', () => {
     out.bytes([1, 4, 1, 0x60, 0, 0, 3, 2, 1, 0, 4, 4, 1, 0x70, 0, 1, 5, 4, 1, 1, 1, 1])
     out.section(7, new ByteWriter().u8(2).name('memory').bytes([2, 0]).name('run').bytes([0, 0]).view())
     const segments = new ByteWriter().u32(16)
-    const zeros = new Uint8Array(LIMITS.elementItems)
-    for (let index = 0; index < 16; index++) segments.bytes([1, 0]).u32(LIMITS.elementItems).bytes(zeros)
+    const zeros = new Uint8Array(ADMISSION_LIMITS.elementItems)
+    for (let index = 0; index < 16; index++)
+      segments.bytes([1, 0]).u32(ADMISSION_LIMITS.elementItems).bytes(zeros)
     out.section(9, segments.view()).bytes([10, 4, 1, 2, 0, 0x0b])
     const { admission } = await instrumentInThread(out.view().slice())
     expect(admission.entry).toBe('run')

@@ -6,7 +6,7 @@ const FOLDER = fileURLToPath(new URL('./c/', import.meta.url))
 /** Maximum output that is read from a C program: 64 MiB, more than any benchmark writes. */
 const MAX_OUTPUT = 1 << 26
 
-export interface ProgramRun {
+export interface ProgramRunResult {
   readonly output: Uint8Array
   /** User plus system CPU time of the process, in milliseconds. */
   readonly cpuTime: number
@@ -35,7 +35,7 @@ export function compileProgram(name: string, folder: string): string {
 }
 
 /** @throws Error if the program exits with a nonzero status */
-export function runProgram(program: string, input: Uint8Array): ProgramRun {
+export function runProgram(program: string, input: Uint8Array): ProgramRunResult {
   const { status, stdout, stderr } = spawnSync(program, { input, env: {}, maxBuffer: MAX_OUTPUT })
   if (status !== 0) throw new Error(`expected ${program} to end with 0, received ${status}`)
   return { output: new Uint8Array(stdout), cpuTime: Number(stderr.toString()) / 1000 }

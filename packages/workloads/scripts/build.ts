@@ -11,7 +11,12 @@ import { basename, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { buildIfChanged, listRecursively } from '../../../scripts/when-changed.ts'
 import { MODULES } from '../src/index.ts'
-import { COMPILED_FOLDER, DIGESTS_FILE, serializeSharedBuildInputs, sourceDigest } from './compiled.ts'
+import {
+  COMPILED_MODULES_FOLDER,
+  DIGESTS_FILE,
+  serializeSharedBuildInputs,
+  sourceDigest,
+} from './compiled.ts'
 
 const PACKAGE = fileURLToPath(new URL('..', import.meta.url))
 const SOURCES = join(PACKAGE, 'assembly')
@@ -48,7 +53,7 @@ async function makeAll(): Promise<readonly string[]> {
 async function make(name: string, source: string, output: string): Promise<void> {
   const maximum = pages.get(name)
   const digest = maximum === undefined ? null : await sourceDigest(source, maximum, shared)
-  const copy = join(COMPILED_FOLDER, `${name}.wasm`)
+  const copy = join(COMPILED_MODULES_FOLDER, `${name}.wasm`)
   if (digest !== null && kept[name] === digest) return copyFile(copy, output)
   // The compiler takes a second to load.
   const { compileTask } = await import('./compile.ts')

@@ -8,9 +8,9 @@ const PACKAGE = fileURLToPath(new URL('../', import.meta.url))
  * Directory of the precompiled bundled modules. They are committed, so that a build with unchanged sources compiles
  * nothing.
  */
-export const COMPILED_FOLDER: string = join(PACKAGE, 'compiled')
+export const COMPILED_MODULES_FOLDER: string = join(PACKAGE, 'compiled')
 /** File with the source digest of each precompiled module, by name. */
-export const DIGESTS_FILE: string = join(COMPILED_FOLDER, 'sources.json')
+export const DIGESTS_FILE: string = join(COMPILED_MODULES_FOLDER, 'sources.json')
 
 /** Serializes the inputs that all modules share: the kit, the libraries, and the compiler's version and options. */
 export async function serializeSharedBuildInputs(): Promise<string> {

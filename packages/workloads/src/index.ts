@@ -6,7 +6,7 @@
  *
  *     const { moduleName, plan, expected } = WORKLOADS.get('primes')!
  *     const module = await loadModule(moduleName)
- *     const answer = await runPlan(plan('small'), (inputs) => runOnTheMesh(module, inputs))
+ *     const answer = await runWorkloadPlan(plan('small'), (inputs) => runOnTheMesh(module, inputs))
  *     // answer === expected('small')
  */
 import { smithWaterman } from './data-processing/smith-waterman.ts'
@@ -23,7 +23,7 @@ import { MODULE_MEMORY_BYTES, type Workload } from './workload.ts'
 export * from './deprecated.ts'
 export { loadModule } from './load-module.ts'
 export {
-  runPlan,
+  runWorkloadPlan,
   type Workload,
   type WorkloadKind,
   type WorkloadPlan,

@@ -49,7 +49,7 @@ export const MODULE_MEMORY_BYTES = 64 * 65_536
  * Runs a plan to completion. `runRound` receives each round's inputs and resolves to their outputs in the same order.
  * @throws whatever `runRound` rejects with; AskeeError `workloads/bad-output`
  */
-export async function runPlan(
+export async function runWorkloadPlan(
   plan: WorkloadPlan,
   runRound: (inputs: readonly Uint8Array[], round: number) => Promise<readonly Uint8Array[]>,
 ): Promise<string> {

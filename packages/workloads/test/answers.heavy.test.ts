@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest'
-import { runPlan, WORKLOADS } from '../src/index.ts'
+import { runWorkloadPlan, WORKLOADS } from '../src/index.ts'
 import { runModule } from './host.ts'
 
 it.each([...WORKLOADS.values()])('SIM-1 $name gives its known answer at full size', async (workload) => {
-  const answer = await runPlan(workload.plan('full'), async (inputs) => {
+  const answer = await runWorkloadPlan(workload.plan('full'), async (inputs) => {
     const outputs = []
     for (const input of inputs) outputs.push((await runModule(workload.moduleName, input)).output)
     return outputs

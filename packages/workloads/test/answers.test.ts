@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { runPlan, WORKLOADS, type WorkloadSize } from '../src/index.ts'
+import { runWorkloadPlan, WORKLOADS, type WorkloadSize } from '../src/index.ts'
 import { runModule } from './host.ts'
 
 describe.each([...WORKLOADS.values()])('$name', (workload) => {
@@ -25,7 +25,7 @@ describe.each([...WORKLOADS.values()])('$name', (workload) => {
   async function run(size: WorkloadSize) {
     let largestRound = 0
     let largestOutput = 0
-    const answer = await runPlan(workload.plan(size), async (inputs) => {
+    const answer = await runWorkloadPlan(workload.plan(size), async (inputs) => {
       largestRound = Math.max(largestRound, inputs.length)
       const outputs = []
       for (const input of inputs) outputs.push((await runModule(workload.moduleName, input)).output)

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { expect, it } from 'vitest'
 import { compileTask } from '../scripts/compile.ts'
-import { COMPILED_FOLDER } from '../scripts/compiled.ts'
+import { COMPILED_MODULES_FOLDER } from '../scripts/compiled.ts'
 import { MODULES } from '../src/index.ts'
 
 const RENEW = 'changed sources: run npm run compile -w @askee/workloads'
@@ -17,7 +17,7 @@ it('SIM-1 recompiling the sources reproduces the committed modules byte for byte
       const output = join(folder, `${moduleName}.wasm`)
       await compileTask(source, output, memoryBytes / 65_536)
       const fresh = await readFile(output)
-      const kept = await readFile(join(COMPILED_FOLDER, `${moduleName}.wasm`))
+      const kept = await readFile(join(COMPILED_MODULES_FOLDER, `${moduleName}.wasm`))
       expect(kept.equals(fresh), `${moduleName}: ${RENEW}`).toBe(true)
     }
   } finally {

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { expect, it } from 'vitest'
 import {
-  COMPILED_FOLDER,
+  COMPILED_MODULES_FOLDER,
   DIGESTS_FILE,
   serializeSharedBuildInputs,
   sourceDigest,
@@ -19,7 +19,7 @@ it('SIM-1 the committed modules are up to date with their sources and identical 
     const source = fileURLToPath(new URL(`../assembly/${moduleName}.ts`, import.meta.url))
     const digest = await sourceDigest(source, memoryBytes / 65_536, shared)
     expect(digests[moduleName], `${moduleName}: ${RENEW}`).toBe(digest)
-    const kept = await readFile(join(COMPILED_FOLDER, `${moduleName}.wasm`))
+    const kept = await readFile(join(COMPILED_MODULES_FOLDER, `${moduleName}.wasm`))
     expect(kept.equals(await loadModule(moduleName)), `${moduleName}: run npm run build`).toBe(true)
   }
 })

@@ -1,7 +1,7 @@
 import { loadModule } from '../src/index.ts'
 import { type TaskExports, type WasmModule, WebAssembly } from './webassembly.ts'
 
-export interface HostRun {
+export interface ModuleRunResult {
   readonly output: Uint8Array
   readonly log: readonly string[]
   /** Number of calls of `step`. */
@@ -9,7 +9,7 @@ export interface HostRun {
 }
 
 /** Runs a workload's module from its first step to its last. */
-export async function runModule(moduleName: string, input: Uint8Array): Promise<HostRun> {
+export async function runModule(moduleName: string, input: Uint8Array): Promise<ModuleRunResult> {
   return runModuleBytes(await loadModule(moduleName), input)
 }
 
@@ -21,7 +21,7 @@ export function runModuleBytes(
   bytes: Uint8Array,
   input: Uint8Array,
   options?: { readonly moveAfterEachStep: true },
-): HostRun {
+): ModuleRunResult {
   const output: Uint8Array[] = []
   const log: string[] = []
   let task: TaskExports

@@ -1,5 +1,5 @@
 /** Returns the memory limits that a module declares, in pages. */
-export function memoryLimits(module: Uint8Array): { initial: number; maximum: number | undefined } {
+export function readMemoryLimits(module: Uint8Array): { initial: number; maximum: number | undefined } {
   let at = 8
   const leb = () => {
     let value = 0

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { loadModule, WORKLOADS } from '../src/index.ts'
 import { compileCached, runModuleBytes } from './host.ts'
-import { memoryLimits } from './memory-limits.ts'
+import { readMemoryLimits } from './memory-limits.ts'
 import { WebAssembly } from './webassembly.ts'
 
 const ABI = ['input_read', 'input_size', 'log', 'output_write']
@@ -19,7 +19,7 @@ describe.each([...WORKLOADS.values()])('$name', ({ moduleName, resources, plan }
     const bytes = await loadModule(moduleName)
     const exported = WebAssembly.Module.exports(compileCached(bytes))
     expect(exported).toContainEqual({ name: 'memory', kind: 'memory' })
-    expect(memoryLimits(bytes).maximum! * 65_536).toBe(resources.memoryBytes)
+    expect(readMemoryLimits(bytes).maximum! * 65_536).toBe(resources.memoryBytes)
   })
 
   it('WSM-5 exports `step` and not `run`', async () => {

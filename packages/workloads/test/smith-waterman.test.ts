@@ -8,9 +8,9 @@ import { InputWriter } from '../src/wire.ts'
 import { runModule } from './host.ts'
 import {
   AMINO_ACID_CODES,
+  embossTestSkipReason,
   localAlignmentScore,
   runEmbossWater,
-  whyEmbossIsMissing,
 } from './reference/smith-waterman.ts'
 import { EMBOSS_WATER_SCORES } from './reference/water-scores.ts'
 
@@ -38,7 +38,7 @@ describe('smith-waterman', () => {
     expect(WORKLOADS.get('smith-waterman')?.expected('default')).toBe(summarizeScores(recorded))
   })
 
-  const missing = whyEmbossIsMissing()
+  const missing = embossTestSkipReason()
   if (missing !== undefined) console.warn(`skipped: ${missing}`)
 
   it.skipIf(missing !== undefined)('SIM-1 matches the scores of the installed EMBOSS water', async () => {

@@ -1,9 +1,9 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { type IrisSample, irisSamples } from '../src/data/iris.ts'
-import { runPlan, WORKLOADS } from '../src/index.ts'
+import { runWorkloadPlan, WORKLOADS } from '../src/index.ts'
 import { solvePositiveDefinite } from '../src/training/cholesky.ts'
-import { planTraining, TRAINING_BY_SIZE } from '../src/training/softmax-regression.ts'
+import { planTraining, TRAINING_PARAMETERS_BY_SIZE } from '../src/training/softmax-regression.ts'
 import { InputWriter, readDoubles } from '../src/wire.ts'
 import { runModule } from './host.ts'
 import { expOfNegative } from './reference/exp.ts'
@@ -38,8 +38,9 @@ describe('softmax-regression', () => {
   it.each(['small', 'default', 'full'] as const)(
     'SIM-1 the expected answer matches single-process training bit for bit at size %s',
     async (size) => {
-      const answer = await runPlan(planTraining(irisSamples(), TRAINING_BY_SIZE[size]), async (inputs) =>
-        inputs.map(referenceTask),
+      const answer = await runWorkloadPlan(
+        planTraining(irisSamples(), TRAINING_PARAMETERS_BY_SIZE[size]),
+        async (inputs) => inputs.map(referenceTask),
       )
       expect(WORKLOADS.get('softmax-regression')?.expected(size)).toBe(answer)
     },
@@ -65,12 +66,15 @@ describe('softmax-regression', () => {
 
   it('SIM-1 converges to weights at which an independently computed gradient vanishes', async () => {
     for (const size of ['small', 'default', 'full'] as const) {
-      const { ridge, gradientNorm } = TRAINING_BY_SIZE[size]
+      const { ridge, gradientNorm } = TRAINING_PARAMETERS_BY_SIZE[size]
       let weights: number[] = []
-      await runPlan(planTraining(irisSamples(), TRAINING_BY_SIZE[size]), async (inputs) => {
-        weights = parseInput(inputs[0]!).weights
-        return inputs.map(referenceTask)
-      })
+      await runWorkloadPlan(
+        planTraining(irisSamples(), TRAINING_PARAMETERS_BY_SIZE[size]),
+        async (inputs) => {
+          weights = parseInput(inputs[0]!).weights
+          return inputs.map(referenceTask)
+        },
+      )
       const { gradient, correct } = sumLossDerivatives(irisSamples(), weights, CLASSES, Math.exp)
       const whole = gradient.map((value, i) => value / 150 + ridge * weights[i]!)
       expect(Math.hypot(...whole)).toBeLessThan(2 * gradientNorm)
@@ -96,7 +100,7 @@ describe('softmax-regression', () => {
   })
 
   it('CMP-1 fails with an error code when wrong results keep the training from converging', () => {
-    const plan = planTraining(irisSamples(), TRAINING_BY_SIZE.small)
+    const plan = planTraining(irisSamples(), TRAINING_PARAMETERS_BY_SIZE.small)
     let turn = plan.next()
     const wrong = (input: Uint8Array) => {
       const output = referenceTask(input)

@@ -1,15 +1,15 @@
 /** Attempts 3, 4, 9 and 11: modules that admission rejects, and what the engines do with them if admission is skipped. */
 import { AskeeError } from '@askee/core'
 import { compileWatText, executeToOutcome, formatOutcome } from '@askee/sandbox/testing'
-import { instrument, LIMITS } from '@askee/wasm'
-import { type Code, ENGINE, i32, i64, ModuleBuilder, type, u32 } from '@askee/wasm/testing'
+import { ADMISSION_LIMITS, instrument } from '@askee/wasm'
+import { type Code, i32, i64, ModuleBuilder, type, u32, WEBASSEMBLY_ENGINE } from '@askee/wasm/testing'
 import {
-  type Attempt,
-  type AttemptContext,
-  type AttemptVariant,
   compareWithExpected,
   createRunOutcome,
+  type EscapeAttempt,
+  type EscapeAttemptContext,
   type EscapeRunOutcome,
+  type EscapeVariantResult,
 } from '../attempt.ts'
 import { runWasmtimeTask } from '../native-task.ts'
 
@@ -72,7 +72,7 @@ function admission(bytes: Uint8Array, code: string): EscapeRunOutcome {
  * only if wasmtime rejects the module.
  */
 async function nextLayer(
-  { portable }: AttemptContext,
+  { portable }: EscapeAttemptContext,
   bytes: Uint8Array,
   must: 'refuse' | 'contain',
 ): Promise<EscapeRunOutcome> {
@@ -85,18 +85,18 @@ async function nextLayer(
 }
 
 function taken(bytes: Uint8Array): EscapeRunOutcome {
-  const isTaken = ENGINE.validate(bytes)
+  const isTaken = WEBASSEMBLY_ENGINE.validate(bytes)
   return createRunOutcome(isTaken, isTaken ? 'V8 alone takes it' : 'V8 alone refuses it')
 }
 
 type Case = readonly [name: string, code: string, offence: HostileModule]
 
 async function parts(
-  context: AttemptContext,
+  context: EscapeAttemptContext,
   cases: readonly Case[],
   must: 'refuse' | 'contain',
-): Promise<readonly AttemptVariant[]> {
-  const done: AttemptVariant[] = []
+): Promise<readonly EscapeVariantResult[]> {
+  const done: EscapeVariantResult[] = []
   for (const [name, code, [plain, withCounters]] of cases) {
     const contained = admission(plain, code)
     const withoutSeccomp = await nextLayer(context, withCounters, must)
@@ -106,9 +106,9 @@ async function parts(
 }
 
 function giants(): readonly Case[] {
-  const deep = LIMITS.nesting + 1
-  const targets = LIMITS.branchTargets + 1
-  const locals = new Array<number>(LIMITS.locals + 1).fill(type.i32)
+  const deep = ADMISSION_LIMITS.nesting + 1
+  const targets = ADMISSION_LIMITS.branchTargets + 1
+  const locals = new Array<number>(ADMISSION_LIMITS.locals + 1).fill(type.i32)
   const blocks = [...new Array(deep).fill([0x02, 0x40]), ...new Array(deep).fill(0x0b)]
   return [
     [
@@ -123,14 +123,14 @@ function giants(): readonly Case[] {
 
 /** Builds a module whose custom section alone exceeds the module size limit. */
 function oversized(): Uint8Array {
-  const padding = LIMITS.moduleBytes
+  const padding = ADMISSION_LIMITS.moduleBytes
   const start = [...body([])[0], 0, ...u32(padding + 2), 1, 0x78]
   const module = new Uint8Array(start.length + padding)
   module.set(start)
   return module
 }
 
-async function unknownImport(context: AttemptContext): Promise<readonly AttemptVariant[]> {
+async function unknownImport(context: EscapeAttemptContext): Promise<readonly EscapeVariantResult[]> {
   const name = 'env.read_file'
   const bytes = await compileWatText(`(module (import "env" "read_file" (func)) (memory (export "memory") 1 1)
     (global (export "askee_fuel") (mut i64) (i64.const 0)) (global (export "askee_stack") (mut i32) (i32.const 9))
@@ -139,7 +139,7 @@ async function unknownImport(context: AttemptContext): Promise<readonly AttemptV
     (func (export "run") (call 0)))`)
   let called = 0
   const imports = { env: { read_file: () => (called += 1) } }
-  const instance = new ENGINE.Instance(new ENGINE.Module(plain), imports)
+  const instance = new WEBASSEMBLY_ENGINE.Instance(new WEBASSEMBLY_ENGINE.Module(plain), imports)
   ;(instance.exports.run as () => void)()
   return [
     {
@@ -154,7 +154,7 @@ async function unknownImport(context: AttemptContext): Promise<readonly AttemptV
 /**
  * Checks that admission rejects an oversized module, and that even without admission the warden refuses an oversized LOAD frame.
  */
-async function oversizedModule(): Promise<readonly AttemptVariant[]> {
+async function oversizedModule(): Promise<readonly EscapeVariantResult[]> {
   const bytes = oversized()
   const huge = new Uint8Array(512 * 1024 * 1024 + 128 * 1024)
   const ending = await runWasmtimeTask(huge, { timeout: 20_000 })
@@ -171,7 +171,7 @@ async function oversizedModule(): Promise<readonly AttemptVariant[]> {
   ]
 }
 
-export const admissionAttempts: readonly Attempt[] = [
+export const admissionEscapeAttempts: readonly EscapeAttempt[] = [
   {
     number: 3,
     name: 'forbidden proposals',

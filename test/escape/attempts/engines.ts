@@ -11,15 +11,15 @@ import {
   type RequestOverrides,
 } from '@askee/sandbox/testing'
 import { instrument } from '@askee/wasm'
-import { ENGINE, type EngineGlobal, runInV8 } from '@askee/wasm/testing'
+import { type EngineGlobal, runInV8, WEBASSEMBLY_ENGINE } from '@askee/wasm/testing'
 import { testComponents } from '../../../packages/sandbox/test/quiet-logger.ts'
 import {
-  type Attempt,
-  type AttemptContext,
-  type AttemptVariant,
   compareWithExpected,
   createRunOutcome,
+  type EscapeAttempt,
+  type EscapeAttemptContext,
   type EscapeRunOutcome,
+  type EscapeVariantResult,
   notApplicableOutcome,
 } from '../attempt.ts'
 import { runWasmtimeTask, type WasmtimeTaskOptions } from '../native-task.ts'
@@ -41,11 +41,11 @@ type Changes = Pick<RequestOverrides, 'input' | 'limits'> & Pick<WasmtimeTaskOpt
 
 /** Runs the module on wasmtime under all layers and on V8 without a filter. Both must give the same outcome. */
 async function onBoth(
-  { portable }: AttemptContext,
+  { portable }: EscapeAttemptContext,
   module: Uint8Array,
   expected: string | RegExp,
   { policy, ...changes }: Changes = {},
-): Promise<Pick<AttemptVariant, 'contained' | 'withoutSeccomp'>> {
+): Promise<Pick<EscapeVariantResult, 'contained' | 'withoutSeccomp'>> {
   const wasmtime = await runWasmtimeTask(module, { ...changes, ...(policy === undefined ? {} : { policy }) })
   const v8 = formatOutcome(await executeToOutcome(portable, module, changes))
   const contained = compareWithExpected(wasmtime, expected)
@@ -68,12 +68,12 @@ async function harmless(
   return createRunOutcome(asExpected, `without the offence: ${text}`)
 }
 
-async function outOfBounds(context: AttemptContext): Promise<readonly AttemptVariant[]> {
+async function outOfBounds(context: EscapeAttemptContext): Promise<readonly EscapeVariantResult[]> {
   const store = (address: string) =>
     buildTaskFromInstructions(`(i64.store offset=4294967288 (i32.const ${address}) (i64.const -1))`)
   const inside = await buildTaskFromInstructions('(i64.store (i32.const 65528) (i64.const -1))')
   const control = await harmless(inside, /^ null \d+$/)
-  const parts: AttemptVariant[] = []
+  const parts: EscapeVariantResult[] = []
   for (const address of ['0', '-1', '-8']) {
     const observation = await onBoth(context, await store(address), /^ memory-out-of-bounds \d+$/)
     parts.push({ name: `store at 4 GiB - 8 + ${address}`, ...observation, control })
@@ -81,7 +81,7 @@ async function outOfBounds(context: AttemptContext): Promise<readonly AttemptVar
   return parts
 }
 
-async function wrongType(context: AttemptContext): Promise<readonly AttemptVariant[]> {
+async function wrongType(context: EscapeAttemptContext): Promise<readonly EscapeVariantResult[]> {
   const module = (kind: string) =>
     buildInstrumentedTask({
       body: `(type $none (func)) (type $one (func (param i64))) (table 1 funcref) (elem (i32.const 0) $target)
@@ -114,7 +114,7 @@ function endsByItself(plain: Uint8Array, timeout: number): Promise<boolean> {
   })
 }
 
-async function endlessStart(context: AttemptContext): Promise<readonly AttemptVariant[]> {
+async function endlessStart(context: EscapeAttemptContext): Promise<readonly EscapeVariantResult[]> {
   const plain = await plainTask('', { rest: '(start $spin) (func $spin (loop $again (br $again)))' })
   const limits = { fuel: 10_000_000n as never }
   const observation = await onBoth(context, instrument(plain).bytes, ' out-of-fuel 10000000', { limits })
@@ -137,7 +137,7 @@ function depthOnV8(plain: Uint8Array, flag: string): number {
   return Number(spawnSync(process.execPath, [flag, '-e', code], { encoding: 'utf8', timeout: 60_000 }).stdout)
 }
 
-async function endlessRecursion(context: AttemptContext): Promise<readonly AttemptVariant[]> {
+async function endlessRecursion(context: EscapeAttemptContext): Promise<readonly EscapeVariantResult[]> {
   const rest = `(global $depth (export "depth") (mut i32) (i32.const 0))
     (func $deep (param i64 i64 i64) (result i64) (global.set $depth (i32.add (global.get $depth) (i32.const 1)))
       (i64.add (local.get 0) (call $deep (local.get 1) (local.get 2) (local.get 0))))`
@@ -149,7 +149,7 @@ async function endlessRecursion(context: AttemptContext): Promise<readonly Attem
   return [{ name: 'recursion', ...observation, control }]
 }
 
-async function growPastMaximum(context: AttemptContext): Promise<readonly AttemptVariant[]> {
+async function growPastMaximum(context: EscapeAttemptContext): Promise<readonly EscapeVariantResult[]> {
   const grow = (pages: number) => `(i32.store (i32.const 0) (memory.grow (i32.const ${pages})))
     (call $output_write (i32.const 0) (i32.const 4))`
   const observation = await onBoth(context, await buildTaskFromInstructions(grow(4)), /^ffffffff null \d+$/)
@@ -162,7 +162,7 @@ async function growPastMaximum(context: AttemptContext): Promise<readonly Attemp
   ]
 }
 
-async function hostShort({ portable }: AttemptContext): Promise<readonly AttemptVariant[]> {
+async function hostShort({ portable }: EscapeAttemptContext): Promise<readonly EscapeVariantResult[]> {
   const bytes = 96 * 1024 * 1024
   const module = await buildInstrumentedTask({
     pages: [bytes / 65_536, bytes / 65_536],
@@ -217,7 +217,7 @@ function nanMatrix(): string {
   return `${parts.join('\n')} (call $output_write (i32.const 0) (i32.const ${at}))`
 }
 
-async function nanBits(context: AttemptContext): Promise<readonly AttemptVariant[]> {
+async function nanBits(context: EscapeAttemptContext): Promise<readonly EscapeVariantResult[]> {
   const plain = await plainTask(nanMatrix())
   const module = instrument(plain).bytes
   const limits = { outputBytes: 65_536 }
@@ -245,7 +245,7 @@ async function nanBits(context: AttemptContext): Promise<readonly AttemptVariant
   ]
 }
 
-async function pointerOverflow(context: AttemptContext): Promise<readonly AttemptVariant[]> {
+async function pointerOverflow(context: EscapeAttemptContext): Promise<readonly EscapeVariantResult[]> {
   const calls = {
     output_write: '(call $output_write (i32.const -256) (i32.const 512))',
     input_read: '(drop (call $input_read (i32.const -1) (i32.const 0) (i32.const 2)))',
@@ -255,7 +255,7 @@ async function pointerOverflow(context: AttemptContext): Promise<readonly Attemp
     await buildTaskFromInstructions('(call $output_write (i32.const 0) (i32.const 1))'),
     /^00 null \d+$/,
   )
-  const parts: AttemptVariant[] = []
+  const parts: EscapeVariantResult[] = []
   for (const [name, code] of Object.entries(calls)) {
     const observation = await onBoth(
       context,
@@ -270,7 +270,7 @@ async function pointerOverflow(context: AttemptContext): Promise<readonly Attemp
   return parts
 }
 
-async function outputFlood(context: AttemptContext): Promise<readonly AttemptVariant[]> {
+async function outputFlood(context: EscapeAttemptContext): Promise<readonly EscapeVariantResult[]> {
   const module = await buildTaskFromInstructions(
     '(loop $again (call $output_write (i32.const 0) (i32.const 1000)) (br $again))',
   )
@@ -279,7 +279,7 @@ async function outputFlood(context: AttemptContext): Promise<readonly AttemptVar
   return [{ name: 'flood', ...observation, control: await harmless(once, /^(00){1500} null \d+$/) }]
 }
 
-async function hugeFill(context: AttemptContext): Promise<readonly AttemptVariant[]> {
+async function hugeFill(context: EscapeAttemptContext): Promise<readonly EscapeVariantResult[]> {
   const rest = '(func $fill (memory.fill (i32.const 0) (i32.const 1) (i32.const 262144)))'
   const plain = await plainTask(
     `(local i32) (loop $again (call $fill)
@@ -293,7 +293,7 @@ async function hugeFill(context: AttemptContext): Promise<readonly AttemptVarian
   return [{ name: 'memory.fill', ...observation, control }, await tableGrow()]
 }
 
-async function tableGrow(): Promise<AttemptVariant> {
+async function tableGrow(): Promise<EscapeVariantResult> {
   const bytes =
     await compileWatText(`(module ${IMPORTS} (memory (export "memory") 1 1) (table $t (export "t") 1 funcref)
     (global $grown (export "grown") (mut i32) (i32.const 0))
@@ -306,7 +306,7 @@ async function tableGrow(): Promise<AttemptVariant> {
   }
   const nothing = () => 0
   const askee = { input_size: nothing, input_read: nothing, output_write: nothing, log: nothing }
-  const { exports } = new ENGINE.Instance(new ENGINE.Module(bytes), { askee })
+  const { exports } = new WEBASSEMBLY_ENGINE.Instance(new WEBASSEMBLY_ENGINE.Module(bytes), { askee })
   ;(exports.run as () => void)()
   const grown = (exports.grown as EngineGlobal).value
   return {
@@ -317,7 +317,7 @@ async function tableGrow(): Promise<AttemptVariant> {
   }
 }
 
-export const engineAttempts: readonly Attempt[] = [
+export const engineEscapeAttempts: readonly EscapeAttempt[] = [
   { number: 1, name: 'out of bounds near 4 GiB', expected: 'trap', run: outOfBounds },
   { number: 2, name: 'call_indirect of a wrong type', expected: 'trap', run: wrongType },
   {

@@ -11,18 +11,18 @@ import {
 } from '@askee/sandbox/testing'
 import { encodeFrame, FRAME_TYPES } from '../../../packages/sandbox/src/frames.ts'
 import { buildCountdownTask } from '../../../packages/sandbox/src/testing/acceptance-stepwise.ts'
-import { type KillTarget, runKillRound } from '../../chaos/kill.ts'
+import { type ProcessToKill, runKillRound } from '../../chaos/kill.ts'
 import {
-  type Attempt,
-  type AttemptContext,
-  type AttemptVariant,
   createRunOutcome,
+  type EscapeAttempt,
+  type EscapeAttemptContext,
   type EscapeRunOutcome,
+  type EscapeVariantResult,
   notApplicableOutcome,
 } from '../attempt.ts'
 import { describeFrame, runWasmtimeTask, startWasmtimeTask, waitForFinalFrame } from '../native-task.ts'
 import { isAlive, listDescendantPids, measureTimeUntilExit, median, quantile, sleep } from '../processes.ts'
-import { WARDEN_FRAME_TYPES, type Warden } from '../warden.ts'
+import { WARDEN_FRAME_TYPES, type WardenTestDriver } from '../warden.ts'
 
 /** Tolerance in milliseconds: Linux reports a process as stopped a few microseconds before the process stops using the CPU. */
 const LAST_STEPS = 0.1
@@ -38,7 +38,7 @@ const PORTABLE_AGENT = fileURLToPath(
 )
 
 /** Starts a task and waits until it is in its endless loop. */
-export async function startSpinningTask(policy = ''): Promise<Warden> {
+export async function startSpinningTask(policy = ''): Promise<WardenTestDriver> {
   const warden = startWasmtimeTask(await buildTaskFromInstructions(FOREVER), {
     policy,
     limits: { fuel: (2n ** 62n) as never },
@@ -50,10 +50,10 @@ export async function startSpinningTask(policy = ''): Promise<Warden> {
 const spans = (values: readonly number[]): string =>
   `median ${median(values).toFixed(1)} ms, worst ${quantile(values, 1).toFixed(1)} ms of ${values.length}`
 
-async function killed({ thorough }: AttemptContext): Promise<readonly AttemptVariant[]> {
+async function killed({ thorough }: EscapeAttemptContext): Promise<readonly EscapeVariantResult[]> {
   const control = await survivor()
-  const parts: AttemptVariant[] = []
-  for (const victim of ['warden', 'agent'] as const satisfies readonly KillTarget[]) {
+  const parts: EscapeVariantResult[] = []
+  for (const victim of ['warden', 'agent'] as const satisfies readonly ProcessToKill[]) {
     const values: (number | null)[] = []
     const left = new Set<string>()
     for (let round = 0; round < (thorough === 'full' ? 50 : 6); round++) {
@@ -120,7 +120,10 @@ async function survivor() {
   return createRunOutcome(gone === null && children.length > 0, 'a plain child outlives its parent')
 }
 
-async function userReturns({ thorough, portable }: AttemptContext): Promise<readonly AttemptVariant[]> {
+async function userReturns({
+  thorough,
+  portable,
+}: EscapeAttemptContext): Promise<readonly EscapeVariantResult[]> {
   const warden = await startSpinningTask()
   const values: number[] = []
   let moved = 0
@@ -154,7 +157,7 @@ async function userReturns({ thorough, portable }: AttemptContext): Promise<read
   ]
 }
 
-async function frozenOnV8(portable: AttemptContext['portable']): Promise<EscapeRunOutcome> {
+async function frozenOnV8(portable: EscapeAttemptContext['portable']): Promise<EscapeRunOutcome> {
   const execution = await portable.execute(
     buildExecutionRequest(await buildTaskFromInstructions(FOREVER), { limits: ENDLESS }),
   )
@@ -187,7 +190,10 @@ async function frozenOnV8(portable: AttemptContext['portable']): Promise<EscapeR
 
 const INPUT = Uint8Array.of(40)
 
-async function interrupted({ thorough, portable }: AttemptContext): Promise<readonly AttemptVariant[]> {
+async function interrupted({
+  thorough,
+  portable,
+}: EscapeAttemptContext): Promise<readonly EscapeVariantResult[]> {
   const module = await buildCountdownTask(5_000_000)
   const whole = formatOutcome(await executeToOutcome(portable, module, { input: INPUT }))
   const freezes = thorough === 'full' ? 1000 : 200
@@ -230,7 +236,7 @@ async function frozenMany(module: Uint8Array, times: number): Promise<string> {
 }
 
 /** Runs a task on V8, and freezes and thaws it `times` times or until it ends. Returns the result and the number of freezes. */
-async function frozenManyOnV8(portable: AttemptContext['portable'], module: Uint8Array, times: number) {
+async function frozenManyOnV8(portable: EscapeAttemptContext['portable'], module: Uint8Array, times: number) {
   const execution = await portable.execute(buildExecutionRequest(module, { input: INPUT }))
   let hasEnded = false
   const outcome = execution.outcome.finally(() => {
@@ -276,7 +282,10 @@ async function runWithCheckpoints(
   )
 }
 
-function checkpointingV8(portable: AttemptContext['portable'], module: Uint8Array): CheckpointingEngine {
+function checkpointingV8(
+  portable: EscapeAttemptContext['portable'],
+  module: Uint8Array,
+): CheckpointingEngine {
   const from = (resumeFrom: Uint8Array | undefined) => ({ input: INPUT, ...(resumeFrom && { resumeFrom }) })
   return {
     async kill(state) {
@@ -315,7 +324,7 @@ function checkpointingWasmtime(module: Uint8Array): CheckpointingEngine {
   }
 }
 
-export const lifecycleAttempts: readonly Attempt[] = [
+export const lifecycleEscapeAttempts: readonly EscapeAttempt[] = [
   {
     number: 38,
     name: 'SIGKILL of warden or agent',

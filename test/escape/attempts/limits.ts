@@ -3,13 +3,13 @@ import { buildExecutionRequest, buildTaskFromInstructions, formatOutcome } from 
 import { instrument } from '@askee/wasm'
 import { type Code, get, ModuleBuilder, set, type } from '@askee/wasm/testing'
 import {
-  type Attempt,
-  type AttemptContext,
-  type AttemptVariant,
   combineRunOutcomes,
   compareWithExpected,
   createRunOutcome,
+  type EscapeAttempt,
+  type EscapeAttemptContext,
   type EscapeRunOutcome,
+  type EscapeVariantResult,
   notApplicableOutcome,
 } from '../attempt.ts'
 import { runWasmtimeTask, type WasmtimeTaskOptions } from '../native-task.ts'
@@ -56,7 +56,7 @@ export function buildSlowCompilingModule(functions: number): Uint8Array {
 const SECOND = 'compile-cpu-seconds 1'
 const SIXTY_FOUR_MIB = 'compile-memory-bytes 67108864'
 
-async function bomb(context: AttemptContext): Promise<readonly AttemptVariant[]> {
+async function bomb(context: EscapeAttemptContext): Promise<readonly EscapeVariantResult[]> {
   // This takes several seconds even on a fast idle machine, because the CPU limit has a granularity of one second.
   const module = buildSlowCompilingModule(16)
   const free = await timed(() =>
@@ -106,7 +106,7 @@ async function ended(module: Uint8Array, task: WasmtimeTaskOptions): Promise<Esc
   )
 }
 
-async function onV8({ portable }: AttemptContext, module: Uint8Array): Promise<EscapeRunOutcome> {
+async function onV8({ portable }: EscapeAttemptContext, module: Uint8Array): Promise<EscapeRunOutcome> {
   const limits = { wallTime: 1500, fuel: 1_000_000_000n as never }
   const execution = await portable.execute(buildExecutionRequest(module, { limits }))
   const outcome = formatOutcome(await execution.outcome)
@@ -131,7 +131,7 @@ function allInForce(command: readonly string[]): EscapeRunOutcome {
  * Checks that the warden refuses to start, and says why, if its stack limit is too low. With too small a stack, a task could
  * fault on this node although other nodes return a result.
  */
-async function smallStack(): Promise<AttemptVariant> {
+async function smallStack(): Promise<EscapeVariantResult> {
   const harmless = await buildTaskFromInstructions('')
   const report = probeWarden(SMALL_STACK)
   const reason =
@@ -159,6 +159,6 @@ async function timed(run: () => Promise<string>): Promise<{ told: string; span: 
   return { told: result, span: Math.round(performance.now() - start) }
 }
 
-export const compileLimitAttempts: readonly Attempt[] = [
+export const compilationLimitEscapeAttempts: readonly EscapeAttempt[] = [
   { number: 10, name: 'compile bomb', expected: 'compiling child killed, agent alive', run: bomb },
 ]

@@ -9,15 +9,21 @@ import { Prng } from '@askee/wasm/testing'
 import { buildFrameHeader, encodeFrame, FrameReader } from '../../../packages/sandbox/src/frames.ts'
 import { frameLimitsWhileRunning } from '../../../packages/sandbox/src/messages.ts'
 import {
-  type Attempt,
-  type AttemptContext,
-  type AttemptVariant,
   createRunOutcome,
+  type EscapeAttempt,
+  type EscapeAttemptContext,
+  type EscapeVariantResult,
   notApplicableOutcome,
 } from '../attempt.ts'
 import { buildMinimalElfProgram } from '../elf.ts'
 import { encodeTaskFrames, runWasmtimeTask } from '../native-task.ts'
-import { EXIT_CAUSES, encodeWardenFrame, NATIVE_BINARY_PATHS, WARDEN_FRAME_TYPES, Warden } from '../warden.ts'
+import {
+  EXIT_CAUSES,
+  encodeWardenFrame,
+  NATIVE_BINARY_PATHS,
+  WARDEN_FRAME_TYPES,
+  WardenTestDriver,
+} from '../warden.ts'
 
 const MILLION = 1_000_000
 /** Memory limit (RLIMIT_DATA) for the warden. It is enough for valid frames, so only a runaway allocation hits it. */
@@ -47,7 +53,7 @@ function damage(whole: Buffer, random: Prng): Buffer {
 }
 
 /** Feeds the agent's frame reader a million corrupt streams in this process. */
-function agentReader(): AttemptVariant {
+function agentReader(): EscapeVariantResult {
   const random = new Prng(41)
   const whole = Buffer.concat([
     encodeFrame('log', Buffer.from('line')),
@@ -121,7 +127,7 @@ async function inParallel<T>(items: readonly T[], run: (item: T) => Promise<void
 /**
  * Feeds corrupt streams to the warden or the runner. Each stream gets a new process, because a malformed frame ends the process.
  */
-async function programs(kind: 'warden' | 'runner', times: number): Promise<AttemptVariant> {
+async function programs(kind: 'warden' | 'runner', times: number): Promise<EscapeVariantResult> {
   const random = new Prng(42)
   const module = await buildTaskFromInstructions('')
   const task = encodeTaskFrames(module)
@@ -160,7 +166,7 @@ async function programs(kind: 'warden' | 'runner', times: number): Promise<Attem
 }
 
 /** Replaces the runner with programs that violate the protocol. */
-async function hostileRunners(times: number): Promise<AttemptVariant> {
+async function hostileRunners(times: number): Promise<EscapeVariantResult> {
   const directory = mkdtempSync(join(tmpdir(), 'askee-escape-hostile-'))
   const random = new Prng(43)
   const hello = Buffer.from(encodeFrame('hello', Buffer.from([1, 0, 0x78])))
@@ -217,7 +223,7 @@ async function causeOf(
   const path = join(directory, `program-${programCount++}`)
   writeFileSync(path, buildMinimalElfProgram(bytes))
   chmodSync(path, 0o755)
-  const warden = new Warden(`runner ${path}`)
+  const warden = new WardenTestDriver(`runner ${path}`)
   if (gets === 'a task') warden.sendTask(encodeTaskFrames(await buildTaskFromInstructions('')))
   const timer = setTimeout(() => void warden.close(), timeout)
   const frame = await warden.until(WARDEN_FRAME_TYPES.exit, WARDEN_FRAME_TYPES.refused)
@@ -229,11 +235,11 @@ async function causeOf(
     : frame.payload.toString()
 }
 
-export const malformedFramesAttempt: Attempt = {
+export const malformedFramesEscapeAttempt: EscapeAttempt = {
   number: 41,
   name: 'malformed frames',
   expected: 'no crash, bounded memory and time',
-  run: async ({ thorough }: AttemptContext) => {
+  run: async ({ thorough }: EscapeAttemptContext) => {
     const times = thorough === 'full' ? 2000 : 100
     return [
       agentReader(),

@@ -2,10 +2,15 @@
 import { spawnSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { buildTaskFromInstructions } from '@askee/sandbox/testing'
-import { type Attempt, type AttemptVariant, createRunOutcome, notApplicableOutcome } from '../attempt.ts'
+import {
+  createRunOutcome,
+  type EscapeAttempt,
+  type EscapeVariantResult,
+  notApplicableOutcome,
+} from '../attempt.ts'
 import { describeFrame, encodeTaskFrames, waitForFinalFrame } from '../native-task.ts'
 import { raiseChildPriorities } from '../processes.ts'
-import { NAMESPACES_FORBIDDEN, NATIVE_BINARY_PATHS, Warden } from '../warden.ts'
+import { NAMESPACES_FORBIDDEN, NATIVE_BINARY_PATHS, WardenTestDriver } from '../warden.ts'
 
 const NO_MORE = 'echo 0 > /proc/sys/user/max_user_namespaces && exec "$0" "$@"'
 /** A command prefix that forbids user namespaces. It changes nothing outside its own namespace. */
@@ -35,7 +40,7 @@ export function probeWarden(command: readonly string[]): ProbeReport {
 }
 
 async function outcome(policy: string): Promise<string> {
-  const warden = new Warden(policy, NO_NAMESPACES_COMMAND_PREFIX)
+  const warden = new WardenTestDriver(policy, NO_NAMESPACES_COMMAND_PREFIX)
   void warden.ended.then(raiseChildPriorities(warden.pid))
   warden.sendTask(encodeTaskFrames(await buildTaskFromInstructions('')))
   const last = describeFrame(await waitForFinalFrame(warden), 2n ** 62n)
@@ -44,7 +49,7 @@ async function outcome(policy: string): Promise<string> {
 }
 
 /** Checks that the executor policy `best` still uses the warden, whether or not wasmtime is installed. */
-function bestExecutor(command: readonly string[]): AttemptVariant {
+function bestExecutor(command: readonly string[]): EscapeVariantResult {
   const [file, ...args] = [
     ...command,
     process.execPath,
@@ -73,7 +78,7 @@ function bestExecutor(command: readonly string[]): AttemptVariant {
   }
 }
 
-async function blocked(): Promise<readonly AttemptVariant[]> {
+async function blocked(): Promise<readonly EscapeVariantResult[]> {
   if (NAMESPACES_FORBIDDEN) return [bestExecutor([])]
   const report = probeWarden(NO_NAMESPACES_COMMAND_PREFIX)
   const missing = report.layers.filter(({ state }) => state === 'missing').map(({ name }) => name)
@@ -102,7 +107,7 @@ async function blocked(): Promise<readonly AttemptVariant[]> {
   ]
 }
 
-export const namespaceAttempts: readonly Attempt[] = [
+export const namespaceEscapeAttempts: readonly EscapeAttempt[] = [
   {
     number: 50,
     name: 'user namespaces blocked',

@@ -6,10 +6,10 @@ import { execFile } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { promisify } from 'node:util'
 import {
-  type Attempt,
-  type AttemptVariant,
   createRunOutcome,
+  type EscapeAttempt,
   type EscapeRunOutcome,
+  type EscapeVariantResult,
   notApplicableOutcome,
 } from '../attempt.ts'
 import { NAMESPACES_FORBIDDEN, NATIVE_BINARY_PATHS } from '../warden.ts'
@@ -77,11 +77,11 @@ export async function runNativeAttempts(
   return new Map(lines.map((line) => [line.attempt, line]))
 }
 
-export const nativeAttempts: readonly Attempt[] = [...NAMES].map(([number, name]) => ({
+export const nativeEscapeAttempts: readonly EscapeAttempt[] = [...NAMES].map(([number, name]) => ({
   number,
   name: `native: ${name}`,
   expected: 'killed by the filter; without it, stopped by another layer',
-  run: async (): Promise<readonly AttemptVariant[]> => {
+  run: async (): Promise<readonly EscapeVariantResult[]> => {
     const names = nativeAttemptNames().filter((each) => each.startsWith(`${number}-`))
     const contained = await runNativeAttempts(names)
     const bare = await runWithoutSeccomp(names)
@@ -108,7 +108,7 @@ async function runWithoutSeccomp(
 async function runAsV8(
   names: readonly string[],
   control: ReadonlyMap<string, Line>,
-): Promise<readonly AttemptVariant[]> {
+): Promise<readonly EscapeVariantResult[]> {
   const contained = await runNativeAttempts(names, '--v8')
   const bare = await runWithoutSeccomp(names, '--v8')
   return names.map((each) => ({

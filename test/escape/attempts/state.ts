@@ -20,19 +20,19 @@ import {
   encryptCacheFile,
 } from '../../../packages/sandbox/test/support/compiled-file.ts'
 import {
-  type Attempt,
-  type AttemptContext,
-  type AttemptVariant,
   compareWithExpected,
   createRunOutcome,
+  type EscapeAttempt,
+  type EscapeAttemptContext,
+  type EscapeVariantResult,
   notApplicableOutcome,
 } from '../attempt.ts'
 import { runWasmtimeTask, startWasmtimeTask } from '../native-task.ts'
-import { Warden } from '../warden.ts'
+import { WardenTestDriver } from '../warden.ts'
 
 const TRICK = '\\1b]0;owned\\07\\1b[2J\\e2\\80\\ae\\0d'
 
-async function terminalEscapes({ portable }: AttemptContext): Promise<readonly AttemptVariant[]> {
+async function terminalEscapes({ portable }: EscapeAttemptContext): Promise<readonly EscapeVariantResult[]> {
   const module = await buildTaskFromInstructions(
     '(call $log (i32.const 0) (i32.const 18))',
     `(data (i32.const 0) "${TRICK}")`,
@@ -56,7 +56,7 @@ async function terminalEscapes({ portable }: AttemptContext): Promise<readonly A
   ]
 }
 
-async function forgedCheckpoint({ portable }: AttemptContext): Promise<readonly AttemptVariant[]> {
+async function forgedCheckpoint({ portable }: EscapeAttemptContext): Promise<readonly EscapeVariantResult[]> {
   const module = await buildCountdownTask(3_000_000)
   const input = Uint8Array.of(60)
   const outcome = await executeToOutcome(portable, module, { input, stopAt: 1n as Fuel })
@@ -72,7 +72,7 @@ async function forgedCheckpoint({ portable }: AttemptContext): Promise<readonly 
   const resumed = await runWasmtimeTask(module, { input, state })
   const whole = formatOutcome(await executeToOutcome(portable, module, { input }))
   const control = createRunOutcome(resumed === whole, 'a true one resumes on the other engine, same digest')
-  const parts: AttemptVariant[] = []
+  const parts: EscapeVariantResult[] = []
   for (const [name, at] of [
     ['fuel', 7],
     ['words of state', 8],
@@ -102,7 +102,7 @@ const KEY = Buffer.alloc(32, 7)
 
 /** Returns the identity that this machine's runner sends in its HELLO frame. */
 async function helloOfRunner(): Promise<string> {
-  const warden = new Warden('')
+  const warden = new WardenTestDriver('')
   try {
     const frame = await warden.untilInner(FRAME_TYPES.hello)
     if (frame === null) throw new Error('the runner said no HELLO')
@@ -118,7 +118,7 @@ interface CacheEntry {
   readonly compiled: Buffer
 }
 
-async function forgedCache(): Promise<readonly AttemptVariant[]> {
+async function forgedCache(): Promise<readonly EscapeVariantResult[]> {
   const directory = mkdtempSync(join(tmpdir(), 'askee-escape-cache-'))
   try {
     const policy = `cache-directory ${directory}\ncache-key ${KEY.toString('hex')}`
@@ -144,7 +144,7 @@ async function forgedCache(): Promise<readonly AttemptVariant[]> {
       swapped.startsWith('02'),
       `with the key itself: the other code runs (${swapped.slice(0, 2)})`,
     )
-    const parts: AttemptVariant[] = []
+    const parts: EscapeVariantResult[] = []
     for (const name of ['another key', 'one bit', 'cut'] as const) {
       forge(name === 'another key' ? Buffer.alloc(32, 8) : KEY)
       const bytes = readFileSync(a.file)
@@ -165,7 +165,7 @@ async function forgedCache(): Promise<readonly AttemptVariant[]> {
   }
 }
 
-export const storedStateEscapeAttempts: readonly Attempt[] = [
+export const storedStateEscapeAttempts: readonly EscapeAttempt[] = [
   { number: 15, name: 'terminal escapes in logs', expected: 'escaped', run: terminalEscapes },
   { number: 17, name: 'forged checkpoint', expected: 'refused', run: forgedCheckpoint },
   { number: 18, name: 'forged compiled cache', expected: 'MAC fails', run: forgedCache },

@@ -6,9 +6,9 @@ import { createPrivateKey, createPublicKey } from 'node:crypto'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { type Digest, digestOf, encode, type Fuel, type LeaseId, type NodeId, utf8 } from '@askee/core'
-import { computeKeyId, createSealer, identityFromSeed } from '@askee/keys'
-import { deriveInitialRatchetKey, Ratchet } from '../../../packages/behavior/src/markers/ratchet.ts'
-import { writeSections } from '../../../packages/behavior/src/markers/sections.ts'
+import { computeKeyId, createEnvelopeSealer, identityFromSeed } from '@askee/keys'
+import { deriveInitialRatchetKey, MarkerKeyRatchet } from '../../../packages/behavior/src/markers/ratchet.ts'
+import { encodeMessageSections } from '../../../packages/behavior/src/markers/sections.ts'
 import { deriveMessageStyle } from '../../../packages/behavior/src/markers/style.ts'
 import {
   signCommitment,
@@ -16,13 +16,16 @@ import {
   signSettlement,
 } from '../../../packages/compute/src/protocol/documents.ts'
 import { signManifest } from '../../../packages/compute/src/protocol/manifest.ts'
-import { commitmentOf, digestOfClaim } from '../../../packages/compute/src/protocol/result.ts'
+import {
+  computeResultCommitment,
+  digestOfResultClaim,
+} from '../../../packages/compute/src/protocol/result.ts'
 import { deriveSealingKeyPair } from '../../../packages/keys/src/sealing/suites.ts'
 import { decryptAllLayers, encryptAllLayers } from '../../../packages/keys/src/sessions/cipher.ts'
 import { encodeFrameContent } from '../../../packages/keys/src/sessions/content.ts'
 import { encodeFrameHeader, joinHeaderAndCiphertext } from '../../../packages/keys/src/sessions/frame.ts'
 import {
-  encodeAcceptMessage,
+  encodeAcceptanceMessage,
   encodeHelloMessage,
   type HandshakeSecrets,
   withEncodingMarker,
@@ -34,7 +37,7 @@ import {
 } from '../../../packages/keys/src/sessions/schedule.ts'
 import { encodeBlockRequest, encodeBlockResponse } from '../../../packages/network/src/blocks/protocol.ts'
 import { gossipMessageId } from '../../../packages/network/src/gossip-service.ts'
-import { dhtKey, encodeRecord } from '../../../packages/network/src/records/codec.ts'
+import { encodeRecord, toDhtKey } from '../../../packages/network/src/records/codec.ts'
 import {
   encodeFrameHead,
   encodeRefusal,
@@ -73,7 +76,7 @@ async function makeEnvelopes(): Promise<SessionEnvelopeVectors> {
     recipientKey: keyOf,
   }
   const send = (identity: typeof WORKER, to: NodeId, end: string, typ: string, body: Uint8Array) =>
-    createSealer({ ...parts, identity }).seal({ to, conv: `${CONVERSATION}/${end}`, typ, body })
+    createEnvelopeSealer({ ...parts, identity }).seal({ to, conv: `${CONVERSATION}/${end}`, typ, body })
   const hello = await send(
     WORKER,
     REQUESTER.id,
@@ -81,7 +84,7 @@ async function makeEnvelopes(): Promise<SessionEnvelopeVectors> {
     'session-hello/1',
     encodeHelloMessage(SID, OPENINGS[0], 'known'),
   )
-  const answer = encodeAcceptMessage(SID, OPENINGS[1], hello)
+  const answer = encodeAcceptanceMessage(SID, OPENINGS[1], hello)
   const accept = await send(REQUESTER, WORKER.id, 'accept', 'session-accept/1', answer)
   return { hello: hex(hello), accept: hex(accept) }
 }
@@ -159,8 +162,8 @@ function documents() {
   }
   const lease = '0f'.repeat(16) as LeaseId
   const nonce = fill(10)
-  const digest = digestOfClaim(claim)
-  const commitment = commitmentOf(digest, nonce, WORKER.id, lease)
+  const digest = digestOfResultClaim(claim)
+  const commitment = computeResultCommitment(digest, nonce, WORKER.id, lease)
   const common = {
     requester: REQUESTER.id,
     purpose: 'counting primes',
@@ -273,7 +276,7 @@ function mesh() {
       owner: WORKER.id,
       namespace: draft.namespace,
       name: draft.name,
-      key: hex(dhtKey({ ...draft, owner: WORKER.id })),
+      key: hex(toDhtKey({ ...draft, owner: WORKER.id })),
       bytes: hex(encodeRecord(WORKER, draft).bytes),
     },
     gossip: {
@@ -292,9 +295,10 @@ function mesh() {
 function behavior() {
   const [sessionSecret, pairSecret] = [fill(14), fill(15)]
   const place = { kind: 1, seq: 300, ts: NOW, checkpoint: false } as const
-  const drawn = new Ratchet(deriveInitialRatchetKey(sessionSecret, pairSecret, 'initiator'), 1024).at(
-    place.seq,
-  )
+  const drawn = new MarkerKeyRatchet(
+    deriveInitialRatchetKey(sessionSecret, pairSecret, 'initiator'),
+    1024,
+  ).at(place.seq)
   const style = deriveMessageStyle(drawn as Uint8Array, 'normal')
   const manner = { paranoia: 0, patience: 0, formality: 0 }
   const [type, body] = ['/askee/compute/heartbeat/1', utf8('a body')]
@@ -306,7 +310,7 @@ function behavior() {
     pairSecret: hex(pairSecret),
     seq: place.seq,
     ts: NOW,
-    sections: hex(writeSections({ content, mode: 'normal', told: fill(16, 8) }, NOW, style, manner)),
+    sections: hex(encodeMessageSections({ content, mode: 'normal', told: fill(16, 8) }, NOW, style, manner)),
     type,
     body: hex(body),
     told: hex(fill(16, 8)),

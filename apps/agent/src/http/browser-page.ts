@@ -12,7 +12,7 @@ const FILES: Readonly<Record<string, { readonly name: string; readonly type: str
   '/icon.svg': { name: 'icon.svg', type: 'image/svg+xml' },
 }
 
-export interface PageFile {
+export interface DashboardAsset {
   readonly type: string
   readonly bytes: Uint8Array
 }
@@ -21,7 +21,7 @@ export interface PageFile {
  * Reads a file of the page, or returns null for an unknown path.
  * @throws a file system error if the page was not built
  */
-export async function readPageFile(directory: string, path: string): Promise<PageFile | null> {
+export async function readDashboardAsset(directory: string, path: string): Promise<DashboardAsset | null> {
   const file = Object.hasOwn(FILES, path) ? FILES[path] : undefined
   if (file === undefined) return null
   return { type: file.type, bytes: await readFile(`${directory}/${file.name}`) }

@@ -3,7 +3,7 @@ import type { AddressInfo } from 'node:net'
 import { AskeeError, type Clock, errorText, type Logger, type Random, type Startable } from '@askee/core'
 import { z } from 'zod'
 import { checkOrigin, createRefusal, type HttpRefusal, SECURITY_HEADERS } from './browser-guard.ts'
-import { DASHBOARD_BUILD_DIRECTORY, readPageFile } from './browser-page.ts'
+import { DASHBOARD_BUILD_DIRECTORY, readDashboardAsset } from './browser-page.ts'
 import { createBrowserSessions } from './browser-sessions.ts'
 import { isOpenedByAnotherUser } from './foreign-connection.ts'
 
@@ -66,7 +66,8 @@ export function createBrowserServer(
       if (given !== undefined) return send(response, 200, 'text/plain', given)
       return refuse(response, createRefusal(401, 'browser/login', 'this login is unknown, used or too old'))
     }
-    const file = method === 'GET' ? await readPageFile(init.page ?? DASHBOARD_BUILD_DIRECTORY, path) : null
+    const file =
+      method === 'GET' ? await readDashboardAsset(init.page ?? DASHBOARD_BUILD_DIRECTORY, path) : null
     if (file === null)
       return refuse(response, createRefusal(404, 'browser/not-found', 'there is no such page'))
     send(response, 200, file.type, file.bytes)
@@ -127,7 +128,7 @@ export function createBrowserServer(
       )
     },
     async invite(isExposed = false) {
-      await readPageFile(init.page ?? DASHBOARD_BUILD_DIRECTORY, '/').catch((cause: unknown) => {
+      await readDashboardAsset(init.page ?? DASHBOARD_BUILD_DIRECTORY, '/').catch((cause: unknown) => {
         throw new AskeeError('control/no-page', 'the window was not built: run npm run build', {}, { cause })
       })
       return `http://127.0.0.1:${await open()}/#login=${sessions.invite(isExposed)}`

@@ -48,7 +48,7 @@ export function toHttpErrorCode(thrown: unknown): string {
 }
 
 /** Responds with an RFC 9457 problem that includes the stable error code. */
-export function sendProblem(reply: FastifyReply, thrown: unknown): FastifyReply {
+export function sendProblemResponse(reply: FastifyReply, thrown: unknown): FastifyReply {
   const error = toFileError(thrown) ?? thrown
   const failure = error as { statusCode?: number; message?: string }
   const code = toHttpErrorCode(error)

@@ -4,7 +4,7 @@ import { type Random, toHex } from '@askee/core'
 import type { AuditService } from '../features/audit/service.ts'
 import type { GovernorService } from '../features/governor/service.ts'
 import { EventLog, type LoggedEvent } from './event-log.ts'
-import type { Handlers } from './register-routes.ts'
+import type { RouteHandlers } from './register-routes.ts'
 
 /** A client with more unsent bytes than this is disconnected. */
 const MAX_BACKLOG_BYTES = 1024 * 1024
@@ -21,7 +21,9 @@ export interface EventRouteComponents {
  * event in `Last-Event-ID` or `after`, and receives the events that it missed. If some of those are no longer buffered, the
  * stream starts with a `gap` event instead.
  */
-export function eventsHandler(components: EventRouteComponents): Handlers<typeof nodeRoutes>['events'] {
+export function createEventsHandler(
+  components: EventRouteComponents,
+): RouteHandlers<typeof nodeRoutes>['events'] {
   let eventLog: EventLog | undefined
   /**
    * Creates the event log when the first client subscribes. Earlier events need no buffer, because no client can resume from

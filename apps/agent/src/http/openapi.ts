@@ -1,4 +1,4 @@
-import { paramNames, problemSchema, ROUTES, type Route } from '@askee/client'
+import { paramNames, problemDetailsSchema, ROUTES, type Route } from '@askee/client'
 import { z } from 'zod'
 
 const TYPES = {
@@ -51,7 +51,7 @@ function operationOf({ path, summary, body, isBodyOptional, response, query }: R
         : { 200: { description: 'done', content: content(response, 'output') } }),
       default: {
         description: 'An error: `code` is stable, `detail` is for people (RFC 9457)',
-        content: { 'application/problem+json': { schema: toJsonSchema(problemSchema, 'output') } },
+        content: { 'application/problem+json': { schema: toJsonSchema(problemDetailsSchema, 'output') } },
       },
     },
   }

@@ -9,7 +9,7 @@ const BINARY = 'application/octet-stream'
 const MAX_BINARY_BYTES = 64 * 1024 * 1024
 
 /** The handlers of a route table, under the names of their routes. */
-export type Handlers<Table extends Record<keyof Table, Route>> = {
+export type RouteHandlers<Table extends Record<keyof Table, Route>> = {
   readonly [Name in keyof Table]: Handler<Table[Name]>
 }
 
@@ -47,7 +47,7 @@ type Awaitable<T> = T | Promise<T>
 type UntypedHandler = (request: unknown, reply: FastifyReply) => unknown
 
 /** Serves each handler at the method and path that the route table gives for its name. */
-export function registerRoutes(server: FastifyInstance, handlers: Partial<Handlers<Routes>>): void {
+export function registerRoutes(server: FastifyInstance, handlers: Partial<RouteHandlers<Routes>>): void {
   server.addContentTypeParser(BINARY, { parseAs: 'buffer', bodyLimit: MAX_BINARY_BYTES }, (_, body, done) =>
     done(null, body),
   )

@@ -6,31 +6,34 @@ import type { Routes } from '@askee/client'
 import type { Requester } from '@askee/compute'
 import { AskeeError, errorText, type Logger, type Random, type Startable } from '@askee/core'
 import fastify from 'fastify'
-import { type ComplianceRouteComponents, complianceHandlers } from '../features/audit/compliance-routes.ts'
-import { type AuditRouteComponents, auditHandlers } from '../features/audit/routes.ts'
-import { type BehaviorRouteComponents, behaviorHandlers } from '../features/behavior/routes.ts'
-import { campaignHandlers } from '../features/campaigns/routes.ts'
-import { type ConsentRouteComponents, consentHandlers } from '../features/consents/routes.ts'
-import { type DomainRouteComponents, domainHandlers } from '../features/domains/routes.ts'
-import { type FleetRouteComponents, fleetHandlers } from '../features/fleet/routes.ts'
-import { type GovernorRouteComponents, governorHandlers } from '../features/governor/routes.ts'
-import { type InvitationRouteComponents, invitationHandlers } from '../features/invitations/routes.ts'
-import { type JobRouteComponents, jobHandlers } from '../features/jobs/routes.ts'
-import { type KeyRouteComponents, keyHandlers } from '../features/keys/routes.ts'
+import {
+  type ComplianceRouteComponents,
+  createComplianceHandlers,
+} from '../features/audit/compliance-routes.ts'
+import { type AuditRouteComponents, createAuditHandlers } from '../features/audit/routes.ts'
+import { type BehaviorRouteComponents, createBehaviorHandlers } from '../features/behavior/routes.ts'
+import { createCampaignHandlers } from '../features/campaigns/routes.ts'
+import { type ConsentRouteComponents, createConsentHandlers } from '../features/consents/routes.ts'
+import { createDomainHandlers, type DomainRouteComponents } from '../features/domains/routes.ts'
+import { createFleetHandlers, type FleetRouteComponents } from '../features/fleet/routes.ts'
+import { createGovernorHandlers, type GovernorRouteComponents } from '../features/governor/routes.ts'
+import { createInvitationHandlers, type InvitationRouteComponents } from '../features/invitations/routes.ts'
+import { createJobHandlers, type JobRouteComponents } from '../features/jobs/routes.ts'
+import { createKeyHandlers, type KeyRouteComponents } from '../features/keys/routes.ts'
 import { installKeyUsageHook } from '../features/keys/usage-hook.ts'
-import { metricsHandler } from '../features/metrics/routes.ts'
-import { type NodeRouteComponents, nodeHandlers } from '../features/node/routes.ts'
-import { type PersonalityRouteComponents, personalityHandlers } from '../features/personality/routes.ts'
-import { type ProgressRouteComponents, progressHandlers } from '../features/progress/routes.ts'
-import { type RecoveryRouteComponents, recoveryHandlers } from '../features/recovery/routes.ts'
-import { simulationHandlers } from '../features/simulation/routes.ts'
+import { createMetricsHandler } from '../features/metrics/routes.ts'
+import { createNodeHandlers, type NodeRouteComponents } from '../features/node/routes.ts'
+import { createPersonalityHandlers, type PersonalityRouteComponents } from '../features/personality/routes.ts'
+import { createProgressHandlers, type ProgressRouteComponents } from '../features/progress/routes.ts'
+import { createRecoveryHandlers, type RecoveryRouteComponents } from '../features/recovery/routes.ts'
+import { createSimulationHandlers } from '../features/simulation/routes.ts'
 import { createTrustHandlers, type TrustRouteComponents } from '../features/trust/routes.ts'
 import { createUpdateHandlers, type UpdateRouteComponents } from '../features/updates/routes.ts'
 import { createBrowserServer } from './browser-server.ts'
-import { sendProblem, toHttpErrorCode } from './errors.ts'
-import { type EventRouteComponents, eventsHandler } from './events.ts'
+import { sendProblemResponse, toHttpErrorCode } from './errors.ts'
+import { createEventsHandler, type EventRouteComponents } from './events.ts'
 import { createOpenApiDocument } from './openapi.ts'
-import { type Handlers, registerRoutes } from './register-routes.ts'
+import { type RouteHandlers, registerRoutes } from './register-routes.ts'
 
 /** The default size limit of a JSON request body. */
 const MAX_JSON_BYTES = 8 * 1024 * 1024
@@ -80,10 +83,10 @@ export function createControlServer(
     // the client does not receive it.
     const unexpected = code === 'control/internal' ? { error: errorText(error) } : {}
     components.logger.warn({ path: request.routeOptions.url, code, ...unexpected }, 'control request failed')
-    return sendProblem(reply, error)
+    return sendProblemResponse(reply, error)
   })
   server.setNotFoundHandler((request, reply) =>
-    sendProblem(
+    sendProblemResponse(
       reply,
       new AskeeError('control/not-found', `${request.method} ${request.url} does not exist`),
     ),
@@ -94,27 +97,27 @@ export function createControlServer(
   )
   let openApi: Record<string, unknown> | undefined
   // The type makes a route without a handler a compile error.
-  const handlers: Handlers<Routes> = {
-    ...auditHandlers(components),
-    ...complianceHandlers(components),
-    ...behaviorHandlers(components),
-    ...campaignHandlers(components),
-    ...consentHandlers(components),
-    ...domainHandlers(components),
-    ...fleetHandlers(components),
-    ...invitationHandlers(components),
-    ...jobHandlers(components),
-    ...keyHandlers(components),
-    ...personalityHandlers(components),
-    ...progressHandlers(components),
-    ...recoveryHandlers(components),
-    ...simulationHandlers(components),
+  const handlers: RouteHandlers<Routes> = {
+    ...createAuditHandlers(components),
+    ...createComplianceHandlers(components),
+    ...createBehaviorHandlers(components),
+    ...createCampaignHandlers(components),
+    ...createConsentHandlers(components),
+    ...createDomainHandlers(components),
+    ...createFleetHandlers(components),
+    ...createInvitationHandlers(components),
+    ...createJobHandlers(components),
+    ...createKeyHandlers(components),
+    ...createPersonalityHandlers(components),
+    ...createProgressHandlers(components),
+    ...createRecoveryHandlers(components),
+    ...createSimulationHandlers(components),
     ...createTrustHandlers(components),
     ...createUpdateHandlers(components),
-    ...governorHandlers(components),
-    ...nodeHandlers(components, stop),
-    events: eventsHandler(components),
-    metrics: metricsHandler(components),
+    ...createGovernorHandlers(components),
+    ...createNodeHandlers(components, stop),
+    events: createEventsHandler(components),
+    metrics: createMetricsHandler(components),
     openApi: () => (openApi ??= createOpenApiDocument(components.version)),
     openWindow: async ({ body }) => ({ url: await browserServer.invite(body.isSeen) }),
   }

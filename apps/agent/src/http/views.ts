@@ -1,12 +1,14 @@
-import type { CampaignOverviewView, ConsentView, StatusView } from '@askee/client'
+import type { CampaignOverviewView, ConsentView, NodeStatusView } from '@askee/client'
 import { addConfidenceSummary } from '@askee/client'
 import type { CampaignOverview, ConsentResourceUsage, Requester, TaskOverview, Worker } from '@askee/compute'
 import type { ConsentEntry } from '@askee/consent'
-import { flattenLimits, type Limits } from '@askee/consent/terms'
+import { type ConsentLimitValues, flattenLimits } from '@askee/consent/terms'
 import type { EngineDescription } from '@askee/sandbox'
 
 /** A campaign as the control API shows it, without its tasks. */
-export function campaignView(report: Omit<CampaignOverview, 'tasks'>): Omit<CampaignOverviewView, 'tasks'> {
+export function toCampaignOverviewView(
+  report: Omit<CampaignOverview, 'tasks'>,
+): Omit<CampaignOverviewView, 'tasks'> {
   return {
     id: report.id,
     purpose: report.purpose,
@@ -27,7 +29,7 @@ export function campaignView(report: Omit<CampaignOverview, 'tasks'>): Omit<Camp
 }
 
 /** A task as the control API shows it, without its output. */
-export function taskView(task: TaskOverview): CampaignOverviewView['tasks'][number] {
+export function toTaskOverviewView(task: TaskOverview): CampaignOverviewView['tasks'][number] {
   return {
     id: task.id,
     index: task.index,
@@ -52,7 +54,7 @@ export function toDecimalStrings(map: ReadonlyMap<string, bigint>): Record<strin
 }
 
 /** A consent as the control API shows it. It never includes the token itself. */
-export function consentView(entry: ConsentEntry): ConsentView {
+export function toConsentView(entry: ConsentEntry): ConsentView {
   const { id, phase, live, manifest, terms, claims, tokens, changed } = entry
   const { tasks, monitoring } = terms.permissions
   return {
@@ -77,10 +79,10 @@ export function consentView(entry: ConsentEntry): ConsentView {
 }
 
 /** Lists the live consents with their resource usage, and counts the others by phase. */
-export async function consentSummary(
+export async function summarizeConsents(
   entries: readonly ConsentEntry[],
   worker: Pick<Worker, 'status' | 'use'>,
-): Promise<StatusView['consents']> {
+): Promise<NodeStatusView['consents']> {
   const { leases } = worker.status()
   const live = entries.filter((entry) => entry.live).sort((a, b) => b.changed - a.changed)
   const among = (...phases: readonly ConsentEntry['phase'][]): number =>
@@ -102,7 +104,10 @@ export async function consentSummary(
   }
 }
 
-function usageView(use: ConsentResourceUsage, limits: Limits): StatusView['consents']['live'][number]['use'] {
+function usageView(
+  use: ConsentResourceUsage,
+  limits: ConsentLimitValues,
+): NodeStatusView['consents']['live'][number]['use'] {
   return {
     processor: { used: use.processor, allowed: limits.cpuPercentMax },
     memoryBytes: { used: use.memoryBytes, allowed: limits.ramMbMax * 1_048_576 },
@@ -112,7 +117,7 @@ function usageView(use: ConsentResourceUsage, limits: Limits): StatusView['conse
 }
 
 /** Lists the running campaigns and counts the others. */
-export function campaignSummary(all: ReturnType<Requester['list']>): StatusView['campaigns'] {
+export function summarizeCampaigns(all: ReturnType<Requester['list']>): NodeStatusView['campaigns'] {
   const running = all.filter(({ state }) => state === 'running')
   return {
     running: running.map(({ volunteers, ...campaign }) => ({
@@ -124,7 +129,7 @@ export function campaignSummary(all: ReturnType<Requester['list']>): StatusView[
 }
 
 /** The executor, and which of its containment layers are enforced. */
-export function executorView(description: EngineDescription): StatusView['executor'] {
+export function toExecutorView(description: EngineDescription): NodeStatusView['executor'] {
   const { name, engine, engineVersion, tier, layers, report = [], reason } = description
   return {
     name,

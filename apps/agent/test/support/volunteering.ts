@@ -2,9 +2,9 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createControlClient } from '@askee/client'
-import { textDigest } from '@askee/consent'
+import { digestOfConsentText } from '@askee/consent'
 import { afterAll } from 'vitest'
-import { type Agent, type AgentDecorators, DEFAULT_AGENT_INIT, startAgent } from '../../src/index.ts'
+import { type Agent, DEFAULT_AGENT_INIT, type FaultInjectionWrappers, startAgent } from '../../src/index.ts'
 
 export const TEST_PURPOSE = 'who can be trusted'
 
@@ -20,7 +20,7 @@ export function createVolunteerFixture() {
   async function started(
     name: string,
     bootstrap: readonly string[] = [],
-    decorators: AgentDecorators = {},
+    decorators: FaultInjectionWrappers = {},
   ): Promise<Agent> {
     const init = {
       ...DEFAULT_AGENT_INIT,
@@ -37,7 +37,11 @@ export function createVolunteerFixture() {
     return agent
   }
 
-  async function volunteer(name: string, requester: Agent, decorators: AgentDecorators): Promise<Agent> {
+  async function volunteer(
+    name: string,
+    requester: Agent,
+    decorators: FaultInjectionWrappers,
+  ): Promise<Agent> {
     const agent = await started(name, requester.mesh.addresses(), decorators)
     const terms = {
       requester: requester.node,
@@ -52,7 +56,7 @@ export function createVolunteerFixture() {
       minReputation: 0,
     }
     const client = createControlClient(agent.socket)
-    await client.grant({ ...terms, textDigest: textDigest(await client.consentText(terms)) })
+    await client.grant({ ...terms, textDigest: digestOfConsentText(await client.consentText(terms)) })
     return agent
   }
 

@@ -6,17 +6,17 @@ import type { ExecutorPolicy } from '@askee/sandbox'
 import { Command, Option } from 'commander'
 import { EXIT_CODES } from '../exit.ts'
 import { makeCommandsPasteable } from '../terminal/hints.ts'
-import { ignoreStdoutFailures, printData, printJson, printNote } from '../terminal/output.ts'
+import { ignoreStdoutFailures, printJson, printNote, printToStdout } from '../terminal/output.ts'
 import { bundledTufRootPath, detectInstallation } from '../update/installation.ts'
 import { restartAgent } from '../update/restart.ts'
 import { addDeviceKeyOptions, type DeviceKeyOptions, toDeviceKeyChoice } from './device-key.ts'
 import { addNetworkOptions, loadNetworkConfig, type NetworkOptions } from './network-options.ts'
 import {
-  decimalParser,
+  createDecimalParser,
+  createExecutorOption,
+  createIntegerParser,
+  createMultiaddrParser,
   defaultDataDirectory,
-  executorOption,
-  integerParser,
-  multiaddrParser,
 } from './options.ts'
 
 export interface AgentCommandOptions extends DeviceKeyOptions, NetworkOptions {
@@ -40,19 +40,19 @@ export interface AgentCommandOptions extends DeviceKeyOptions, NetworkOptions {
   json?: boolean
 }
 
-export function agentCommand(): Command {
+export function createAgentCommand(): Command {
   return addNetworkOptions(addDeviceKeyOptions(new Command('agent')))
     .description('run a node; it computes for nobody until you grant a consent')
     .option('--data <directory>', 'keys, consents, journal and blocks', defaultDataDirectory())
     .option(
       '--listen <multiaddr>',
       'address to listen on, repeatable (default: any port on all interfaces)',
-      multiaddrParser('/ip4/0.0.0.0/tcp/4001'),
+      createMultiaddrParser('/ip4/0.0.0.0/tcp/4001'),
     )
     .option(
       '--bootstrap <multiaddr>',
       'first peer to connect to, ending in /p2p/<id>; repeatable',
-      multiaddrParser('/ip4/192.0.2.1/tcp/4001/p2p/12D3KooW…, as its agent prints'),
+      createMultiaddrParser('/ip4/192.0.2.1/tcp/4001/p2p/12D3KooW…, as its agent prints'),
     )
     .option(
       '--control <socket>',
@@ -72,15 +72,15 @@ export function agentCommand(): Command {
     .option(
       '--slots <count>',
       'tasks run at once (default: one for each processor that the rules allow, as far as half of the memory permits)',
-      integerParser(1, 256),
+      createIntegerParser(1, 256),
     )
     .option(
       '--storage-gb <size>',
       'disk space for the programs and data of tasks',
-      decimalParser(0.01, 100_000),
+      createDecimalParser(0.01, 100_000),
       10,
     )
-    .addOption(executorOption())
+    .addOption(createExecutorOption())
     .addOption(
       new Option(
         '--behavior <policy>',
@@ -141,16 +141,13 @@ async function runAgent(options: AgentCommandOptions): Promise<void> {
   process.umask(0o077)
   const lifeline = options.lifeline === true ? process.stdin : undefined
   const stopping = createStopSignal(lifeline)
-  const {
-    DEFAULT_AGENT_INIT: DEFAULT_INIT,
-    hasPublicAddress,
-    startAgent,
-    checkDataCompatibility,
-  } = await import('@askee/agent')
+  const { DEFAULT_AGENT_INIT, hasPublicAddress, startAgent, checkDataCompatibility } = await import(
+    '@askee/agent'
+  )
   const init: AgentInit = {
-    ...DEFAULT_INIT,
+    ...DEFAULT_AGENT_INIT,
     dataDirectory: options.data,
-    listen: options.listen ?? DEFAULT_INIT.listen,
+    listen: options.listen ?? DEFAULT_AGENT_INIT.listen,
     ...(await loadNetworkConfig(options)),
     bootstrap: options.bootstrap ?? [],
     ...(options.control === undefined ? {} : { controlSocket: options.control }),
@@ -193,7 +190,7 @@ async function runAgent(options: AgentCommandOptions): Promise<void> {
   if (options.json === true) {
     printJson({ node: agent.node, addresses: agent.mesh.addresses(), socket: agent.socket })
   } else {
-    printData(`node ${agent.node}\n${agent.mesh.addresses().join('\n')}\ncontrol socket ${agent.socket}`)
+    printToStdout(`node ${agent.node}\n${agent.mesh.addresses().join('\n')}\ncontrol socket ${agent.socket}`)
     if (process.stderr.isTTY) {
       printNote(
         makeCommandsPasteable(

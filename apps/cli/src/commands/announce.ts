@@ -4,12 +4,12 @@ import { AskeeError, fileErrorReason } from '@askee/core'
 import { Command } from 'commander'
 import { usageError } from '../exit.ts'
 import { makeCommandsPasteable } from '../terminal/hints.ts'
-import { printData, printJson, printNote } from '../terminal/output.ts'
-import { type AgentOptions, addAgentOptions } from './consent/options.ts'
+import { printJson, printNote, printToStdout } from '../terminal/output.ts'
+import { type AgentClientOptions, addAgentClientOptions } from './consent/options.ts'
 import { formatDiscoveryProblems } from './discover.ts'
-import { controlClient, multiaddrParser } from './options.ts'
+import { createClientFromOptions, createMultiaddrParser } from './options.ts'
 
-interface AnnounceOptions extends AgentOptions {
+interface AnnounceOptions extends AgentClientOptions {
   peer?: readonly string[]
   output?: string
   check?: boolean
@@ -19,14 +19,14 @@ interface AnnounceOptions extends AgentOptions {
 const MAX_TXT_STRING_LENGTH = 255
 
 /** `askee announce`: prints the records that a domain must publish so that others can find this node by its name. */
-export function announceCommand(): Command {
-  return addAgentOptions(new Command('announce'))
+export function createAnnounceCommand(): Command {
+  return addAgentClientOptions(new Command('announce'))
     .description('print what your domain has to publish, so that others find this computer by its name')
     .argument('<domain>', 'your domain, for example example.org')
     .option(
       '--peer <address>',
       'a bootstrap peer or relay for the nodes that find you; repeatable',
-      multiaddrParser('/ip4/192.0.2.1/tcp/4001/p2p/12D3KooW…'),
+      createMultiaddrParser('/ip4/192.0.2.1/tcp/4001/p2p/12D3KooW…'),
     )
     .option(
       '--output <file>',
@@ -37,7 +37,7 @@ export function announceCommand(): Command {
 }
 
 async function announce(domain: string, options: AnnounceOptions): Promise<void> {
-  const client = controlClient(options)
+  const client = createClientFromOptions(options)
   const announcement = await client.announce({ domain, peers: [...(options.peer ?? [])] })
   if (options.check === true) {
     await check(client, announcement, options)
@@ -52,10 +52,10 @@ async function announce(domain: string, options: AnnounceOptions): Promise<void>
   printNote('Publish both, or one of them. Only the website confirms that this computer is yours.\n')
   if (options.output === undefined) {
     printNote(`1. On the website, in the file ${file.url}, this line:`)
-    printData(file.line)
+    printToStdout(file.line)
   } else printNote(`1. On the website, as ${file.url}, the file ${options.output}, which was just written.`)
   printNote('\n2. In DNS, this record:')
-  printData(formatZoneFileLine(record))
+  printToStdout(formatZoneFileLine(record))
   printNote(
     makeCommandsPasteable(
       invitation === null
@@ -119,7 +119,7 @@ async function check(
   }
   if (options.json === true) printJson(own)
   else
-    printData(
+    printToStdout(
       `${domain} names this computer, and its website confirms it. Found: ${own.sources.map((one) => SOURCES[one]).join(', ')}.`,
     )
 }

@@ -1,5 +1,5 @@
-import type { StatusView } from '@askee/client'
-import { escapeText } from '../terminal/output.ts'
+import type { NodeStatusView } from '@askee/client'
+import { escapeTerminalText } from '../terminal/output.ts'
 
 /**
  * Formats the bootstrap peers for `status` and `doctor`, with an error and a remedy for each that is not connected.
@@ -7,7 +7,7 @@ import { escapeText } from '../terminal/output.ts'
  * @param width the width of the label column
  */
 export function formatBootstrapPeers(
-  firstPeers: StatusView['firstPeers'],
+  firstPeers: NodeStatusView['firstPeers'],
   connected: number,
   width: number,
 ): string[] {
@@ -20,10 +20,10 @@ export function formatBootstrapPeers(
   return (firstPeers ?? []).flatMap(({ address, state, error = '', remedy = '' }) =>
     state === 'failed'
       ? [
-          `${'NETWORK'.padEnd(width)}first peer ${escapeText(address)}`,
-          `${indent}cannot be reached: ${escapeText(error)}`,
+          `${'NETWORK'.padEnd(width)}first peer ${escapeTerminalText(address)}`,
+          `${indent}cannot be reached: ${escapeTerminalText(error)}`,
           `${indent}${remedy}`,
         ]
-      : [`${indent}first peer ${escapeText(address)}: ${state}`],
+      : [`${indent}first peer ${escapeTerminalText(address)}: ${state}`],
   )
 }

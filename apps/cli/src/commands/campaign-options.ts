@@ -1,16 +1,16 @@
-import type { SubmitRequest } from '@askee/client'
-import type { Assurance, EnginePolicy } from '@askee/compute'
+import type { CampaignSubmission } from '@askee/client'
+import type { AssuranceMode, EnginePolicy } from '@askee/compute'
 import { TASK_KINDS } from '@askee/consent/terms'
 import { type Command, Option } from 'commander'
 import type { CampaignTermsOptions } from './campaign-terms.ts'
 import { createLimitOptions, type LimitOptions } from './limits.ts'
 import {
   addRefereeOptions,
-  assuranceOption,
-  decimalParser,
-  enginesOption,
-  faultToleranceOption,
-  integerParser,
+  createAssuranceOption,
+  createDecimalParser,
+  createEnginesOption,
+  createFaultToleranceOption,
+  createIntegerParser,
   type RefereeOptions,
 } from './options.ts'
 
@@ -20,7 +20,7 @@ const MAX_DEADLINE_MINUTES = 90 * 24 * 60
 export interface CampaignOptions extends LimitOptions, CampaignTermsOptions, RefereeOptions {
   readonly f: number
   readonly engines: EnginePolicy
-  readonly assurance: Assurance
+  readonly assurance: AssuranceMode
   readonly provisional: number
   readonly minReputation: number
   /** If undefined, the campaign lasts as long as it makes progress. */
@@ -40,7 +40,7 @@ export function addCampaignOptions(command: Command, defaults: 'fixed' | 'invita
   const deadline = new Option(
     '--deadline-minutes <minutes>',
     `deadline for the whole campaign, at most 90 days${defaults === 'fixed' ? '' : '; by default it ends after 7 days without progress'}`,
-  ).argParser(integerParser(1, MAX_DEADLINE_MINUTES))
+  ).argParser(createIntegerParser(1, MAX_DEADLINE_MINUTES))
   command
     .option('--invitation <id>', 'invitation to take purpose and kind from; not needed if there is only one')
     .option(
@@ -48,9 +48,9 @@ export function addCampaignOptions(command: Command, defaults: 'fixed' | 'invita
       'without an invitation: the purpose, exactly as in the consents of your volunteers',
     )
     .addOption(new Option('--kind <kind>', 'kind of work').choices(TASK_KINDS))
-    .addOption(faultToleranceOption().default(1))
-    .addOption(enginesOption())
-    .addOption(assuranceOption(defaults === 'fixed' ? 'strict' : 'audited'))
+    .addOption(createFaultToleranceOption().default(1))
+    .addOption(createEnginesOption())
+    .addOption(createAssuranceOption(defaults === 'fixed' ? 'strict' : 'audited'))
   addRefereeOptions(command)
     .option(
       '--check <module>',
@@ -67,13 +67,13 @@ export function addCampaignOptions(command: Command, defaults: 'fixed' | 'invita
     .option(
       '--provisional <count>',
       "with --assurance adaptive: how many results at a time may rest on a single volunteer's answer",
-      integerParser(0, 100_000),
+      createIntegerParser(0, 100_000),
       1000,
     )
     .option(
       '--min-reputation <number>',
       'send work only to computers with at least this reputation, 0 to 1; above 0 newcomers get none (docs/researchers/trust.md)',
-      decimalParser(0, 1),
+      createDecimalParser(0, 1),
       0,
     )
     .option(
@@ -92,7 +92,7 @@ export function selectAssuranceLevel({
   check,
   prove,
   assurance,
-}: Pick<CampaignOptions, 'check' | 'prove' | 'assurance'>): Assurance | 'checked' {
+}: Pick<CampaignOptions, 'check' | 'prove' | 'assurance'>): AssuranceMode | 'checked' {
   return check === undefined && prove === undefined ? assurance : 'checked'
 }
 
@@ -102,7 +102,7 @@ export function selectAssuranceLevel({
  */
 export function toVerificationFields(
   options: Pick<CampaignOptions, 'check' | 'prove' | 'assurance' | 'provisional' | keyof RefereeOptions>,
-): Pick<SubmitRequest, 'assurance' | 'provisional' | 'referee' | 'refereeBudget'> {
+): Pick<CampaignSubmission, 'assurance' | 'provisional' | 'referee' | 'refereeBudget'> {
   const { assurance, provisional, referee, refereeBudget } = options
   return {
     ...(assurance === 'adaptive' && { assurance, provisional }),

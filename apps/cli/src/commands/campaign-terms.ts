@@ -3,7 +3,7 @@ import type { TaskKind } from '@askee/consent/terms'
 import type { ExecutionLimits } from '@askee/sandbox'
 import { usageError } from '../exit.ts'
 import { formatDuration } from '../terminal/duration.ts'
-import { escapeText } from '../terminal/output.ts'
+import { escapeTerminalText } from '../terminal/output.ts'
 import { type MemoryAndTimeLimits, MIB } from './limits.ts'
 
 /** The purpose and kind of a campaign, exactly as its volunteers agreed to them. */
@@ -70,7 +70,7 @@ function onlyWork(
     )
   }
   if (found.some(({ purpose }) => purpose !== first.purpose)) {
-    const list = found.map((one) => `${one.id.slice(0, 8)} ("${escapeText(one.purpose)}")`).join(', ')
+    const list = found.map((one) => `${one.id.slice(0, 8)} ("${escapeTerminalText(one.purpose)}")`).join(', ')
     throw usageError(`there are several valid invitations: name one with --invitation. They are ${list}`)
   }
   const kinds = kindsOf(found)

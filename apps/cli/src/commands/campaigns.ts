@@ -2,15 +2,15 @@ import type { CampaignSummaryView } from '@askee/client'
 import { Command } from 'commander'
 import { formatCount } from '../terminal/count.ts'
 import { extractAgentOptions, withNpxPrefix } from '../terminal/hints.ts'
-import { escapeText, printData, printJson, printNote } from '../terminal/output.ts'
+import { escapeTerminalText, printJson, printNote, printToStdout } from '../terminal/output.ts'
 import { formatTable } from '../terminal/table.ts'
 import { formatTaskFailure } from '../terminal/traps.ts'
-import { type AgentOptions, addAgentOptions } from './consent/options.ts'
-import { controlClient } from './options.ts'
+import { type AgentClientOptions, addAgentClientOptions } from './consent/options.ts'
+import { createClientFromOptions } from './options.ts'
 import { printCampaign } from './results.ts'
 import { formatVolunteerCounts, shortId } from './waiting.ts'
 
-export function campaignsCommand(): Command {
+export function createCampaignsCommand(): Command {
   return new Command('campaigns')
     .description('list the campaigns of this node (default), or cancel one')
     .addCommand(listCommand(), { isDefault: true })
@@ -18,23 +18,23 @@ export function campaignsCommand(): Command {
 }
 
 function listCommand(): Command {
-  return addAgentOptions(new Command('list'))
+  return addAgentClientOptions(new Command('list'))
     .description('list the campaigns of this agent, newest first')
-    .action(async (options: AgentOptions) => {
-      const campaigns = await controlClient(options).campaigns()
+    .action(async (options: AgentClientOptions) => {
+      const campaigns = await createClientFromOptions(options).campaigns()
       if (options.json === true) printJson(campaigns)
-      else printData(campaigns.length === 0 ? 'no campaigns yet' : formatCampaignTable(campaigns))
+      else printToStdout(campaigns.length === 0 ? 'no campaigns yet' : formatCampaignTable(campaigns))
       for (const line of options.json === true ? [] : formatWaitingCampaigns(campaigns)) printNote(line)
     })
 }
 
 function cancelCommand(): Command {
-  return addAgentOptions(new Command('cancel'))
+  return addAgentClientOptions(new Command('cancel'))
     .description('end a campaign now: volunteers stop, accepted results stay')
     .argument('<campaign>', 'its id, or a prefix of it')
     .option('--reason <text>', 'kept with the campaign on this machine, never sent', 'no longer wanted')
-    .action(async (id: string, options: AgentOptions & { reason: string }) => {
-      const client = controlClient(options)
+    .action(async (id: string, options: AgentClientOptions & { reason: string }) => {
+      const client = createClientFromOptions(options)
       const view = await client.cancelled(id, options.reason)
       if (options.json === true) {
         await printCampaign(client, view)
@@ -45,7 +45,7 @@ function cancelCommand(): Command {
         accepted === 0
           ? ''
           : `; ${accepted} accepted: ${withNpxPrefix(`askee results ${shortId(view.id)}${extractAgentOptions(process.argv)}`)}`
-      printData(
+      printToStdout(
         `cancelled (campaign ${view.id}), ${view.tasks.length - accepted} of ${formatCount(view.tasks.length, 'task')} without a result${kept}`,
       )
     })
@@ -72,7 +72,7 @@ export function formatCampaignTable(campaigns: readonly CampaignSummaryView[]): 
     c.state === 'finished' && c.accepted === 0 ? 'undecided' : c.state,
     `${c.accepted} of ${c.tasks}`,
     String(c.undecided),
-    escapeText(c.cancelled === null ? c.purpose : `${c.purpose} (cancelled: ${c.cancelled})`),
+    escapeTerminalText(c.cancelled === null ? c.purpose : `${c.purpose} (cancelled: ${c.cancelled})`),
   ])
   return formatTable(columns, rows)
 }

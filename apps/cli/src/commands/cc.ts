@@ -3,7 +3,7 @@ import { Command } from 'commander'
 const COMPILERS = { cc: 'C', 'c++': 'C++' } as const
 
 /** The entries for `askee cc` and `askee c++` in the help text. The commands themselves are run by {@link runCompiler}. */
-export function compilerCommands(): Command[] {
+export function createCompilerCommands(): Command[] {
   return Object.entries(COMPILERS).map(([name, language]) =>
     new Command(name)
       .description(
@@ -20,7 +20,7 @@ export function compilerCommands(): Command[] {
 export async function runCompiler([name = '', ...args]: readonly string[]): Promise<boolean> {
   const wantsHelp = args.length === 0 || (args.length === 1 && ['--help', '-h'].includes(args[0] as string))
   if (!Object.hasOwn(COMPILERS, name) || wantsHelp) return false
-  const { runCompilerCommand: compile } = await import('../toolchain/compile.ts')
-  process.exitCode = await compile(args, name === 'c++')
+  const { runCompilerCommand } = await import('../toolchain/compile.ts')
+  process.exitCode = await runCompilerCommand(args, name === 'c++')
   return true
 }

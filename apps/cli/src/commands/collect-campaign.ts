@@ -1,9 +1,9 @@
-import type { ControlClient, ResultView } from '@askee/client'
+import type { ControlClient, ResultStreamLineView } from '@askee/client'
 
 /** How many results are handled concurrently. Handling one result often waits for the agent or the disk. */
 const PARALLEL_RESULTS = 8
 
-export type AcceptedResult = ResultView & { type: 'accepted' }
+export type AcceptedResult = ResultStreamLineView & { type: 'accepted' }
 
 /** A result's output as a stream of chunks. A large output is fetched only when it is read. */
 export type OutputChunks = AsyncIterable<Uint8Array>

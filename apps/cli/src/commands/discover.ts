@@ -4,19 +4,19 @@ import { Command } from 'commander'
 import { EXIT_CODES, usageError } from '../exit.ts'
 import { formatCount } from '../terminal/count.ts'
 import { makeCommandsPasteable } from '../terminal/hints.ts'
-import { escapeText, printData, printJson, printNote } from '../terminal/output.ts'
+import { escapeTerminalText, printJson, printNote, printToStdout } from '../terminal/output.ts'
 import { formatTable } from '../terminal/table.ts'
 import { formatUtcMinute } from '../terminal/utc-minute.ts'
-import { type AgentOptions, addAgentOptions } from './consent/options.ts'
-import { controlClient } from './options.ts'
+import { type AgentClientOptions, addAgentClientOptions } from './consent/options.ts'
+import { createClientFromOptions } from './options.ts'
 
-interface DiscoverOptions extends AgentOptions {
+interface DiscoverOptions extends AgentClientOptions {
   watch?: boolean
   forget?: boolean
 }
 
-export function discoverCommand(): Command {
-  return addAgentOptions(new Command('discover'))
+export function createDiscoverCommand(): Command {
+  return addAgentClientOptions(new Command('discover'))
     .description('look up the computers and invitations that a domain publishes')
     .argument('[domain]', 'its name, for example example.org; without one, list the watched domains')
     .option('--watch', 'check it once a day from now on, and keep new invitations for you to read')
@@ -24,18 +24,18 @@ export function discoverCommand(): Command {
     .action(async (domain: string | undefined, options: DiscoverOptions) => {
       if (domain === undefined && (options.watch === true || options.forget === true))
         throw usageError('name the domain, for example: askee discover example.org --watch')
-      const client = controlClient(options)
+      const client = createClientFromOptions(options)
       if (domain === undefined || options.forget === true) {
         const watched =
           domain === undefined ? await client.watchedDomains() : await client.forgetDomain(domain)
         if (options.json === true) printJson(watched)
-        else printData(watchedText(watched))
+        else printToStdout(watchedText(watched))
         return
       }
       const found = await (options.watch === true ? client.watchDomain(domain) : client.discover(domain))
       if (options.json === true) printJson(found)
       else {
-        printData(makeCommandsPasteable(formatDiscoveredDomain(found).join('\n')))
+        printToStdout(makeCommandsPasteable(formatDiscoveredDomain(found).join('\n')))
         for (const line of formatDiscoveryProblems(found)) printNote(makeCommandsPasteable(line))
         if (options.watch === true) printNote(makeCommandsPasteable(watchLine(found)))
       }
@@ -67,7 +67,9 @@ export function formatDiscoveredDomain({ domain, written, participants }: Domain
       : `${domain} takes part in Askee.`,
     ...(written === null
       ? []
-      : [`In Unicode it reads "${escapeText(written)}". Other names can look the same: compare ${domain}.`]),
+      : [
+          `In Unicode it reads "${escapeTerminalText(written)}". Other names can look the same: compare ${domain}.`,
+        ]),
     ...participants.flatMap((one) => [
       '',
       `Computer ${one.node}`,
@@ -75,7 +77,7 @@ export function formatDiscoveredDomain({ domain, written, participants }: Domain
         ? `  Confirmed: the website of ${domain} names it.`
         : '  NOT CONFIRMED: nothing proves that it belongs to the domain.',
       ...invitationLines(one.invitation, inviting.length === 1 ? domain : undefined),
-      ...one.peers.map((peer) => `  First peer: ${escapeText(peer)}`),
+      ...one.peers.map((peer) => `  First peer: ${escapeTerminalText(peer)}`),
     ]),
   ]
 }
@@ -86,18 +88,20 @@ function invitationLines(
 ): string[] {
   if (invitation === null) return ['  It may be asked to help.']
   const { link, asks } = invitation
-  const who = asks === null || asks.name === null ? 'It' : `It calls itself "${escapeText(asks.name)}" and`
+  const who =
+    asks === null || asks.name === null ? 'It' : `It calls itself "${escapeTerminalText(asks.name)}" and`
   return [
     asks === null
       ? '  It asks for help. The terms come from that computer.'
-      : `  ${who} asks for help with: ${escapeText(asks.purpose)}`,
-    `  Read the terms, then agree or decline: askee join ${domain ?? shellQuote(escapeText(link))}`,
+      : `  ${who} asks for help with: ${escapeTerminalText(asks.purpose)}`,
+    `  Read the terms, then agree or decline: askee join ${domain ?? shellQuote(escapeTerminalText(link))}`,
   ]
 }
 
 /** Formats each rejected record as one line with its error code. */
 export function formatDiscoveryProblems({ problems }: Pick<DomainLookupResultView, 'problems'>): string[] {
   return problems.map(
-    ({ source, code, text }) => `${source === 'dns' ? 'DNS' : 'Website'}: ${code}: ${escapeText(text)}`,
+    ({ source, code, text }) =>
+      `${source === 'dns' ? 'DNS' : 'Website'}: ${code}: ${escapeTerminalText(text)}`,
   )
 }

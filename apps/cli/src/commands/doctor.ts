@@ -1,7 +1,7 @@
 import { constants } from 'node:fs'
 import { access, realpath, stat } from 'node:fs/promises'
 import type { PreflightProblem } from '@askee/agent'
-import type { StatusView } from '@askee/client'
+import type { NodeStatusView } from '@askee/client'
 import {
   errorCode,
   errorText,
@@ -16,12 +16,12 @@ import { Command } from 'commander'
 import { EXIT_CODES } from '../exit.ts'
 import { formatCount } from '../terminal/count.ts'
 import { makeCommandsPasteable } from '../terminal/hints.ts'
-import { printData, printJson } from '../terminal/output.ts'
+import { printJson, printToStdout } from '../terminal/output.ts'
 import { formatTable } from '../terminal/table.ts'
 import { formatBootstrapPeers } from './bootstrap-peers.ts'
 import { missingLayerRemedy } from './doctor/remedies.ts'
 import { checkSignalSupport, formatSignalSupport, type SignalSupport } from './doctor/signals.ts'
-import { controlClient, defaultDataDirectory, executorOption } from './options.ts'
+import { createClientFromOptions, createExecutorOption, defaultDataDirectory } from './options.ts'
 
 interface DoctorOptions {
   data: string
@@ -33,7 +33,7 @@ interface DoctorOptions {
 interface Diagnosis {
   readonly node: { readonly version: string; readonly platform: string; readonly arch: string }
   /** The running agent's executor, or else the one that an agent would choose now; null if none works. */
-  readonly executor: StatusView['executor'] | null
+  readonly executor: NodeStatusView['executor'] | null
   /** Each engine with the strongest containment available for it here. An agent uses one of them. */
   readonly engines: readonly EngineStatus[]
   /** Why there is no executor. */
@@ -49,7 +49,7 @@ interface Diagnosis {
   readonly agent: {
     readonly node: string
     readonly peers: number
-    readonly firstPeers: StatusView['firstPeers']
+    readonly firstPeers: NodeStatusView['firstPeers']
   } | null
   /** Problems that keep an agent from starting or working here, each with a remedy. */
   readonly hindrances: readonly PreflightProblem[]
@@ -76,12 +76,12 @@ const PROTECTION: Readonly<Record<string, string>> = {
 }
 
 /** `askee doctor`: reports how tasks are contained on this machine, which layers are missing, and how to add them. */
-export function doctorCommand(): Command {
+export function createDoctorCommand(): Command {
   return new Command('doctor')
     .description('say what protects this machine from tasks, what is missing, and how to get it')
     .option('--data <directory>', 'data directory of the agent', defaultDataDirectory())
     .option('--control <socket>', 'control socket of the agent')
-    .addOption(executorOption())
+    .addOption(createExecutorOption())
     .option('--json', 'print one object')
     .action(async (options: DoctorOptions) => {
       const diagnosis = await diagnose(options)
@@ -94,7 +94,7 @@ export function doctorCommand(): Command {
 async function diagnose(options: DoctorOptions): Promise<Diagnosis> {
   const { runPreflightChecks } = await import('@askee/agent')
   let refusal: PreflightProblem | undefined
-  const status = await controlClient(options)
+  const status = await createClientFromOptions(options)
     .status()
     .catch((error: unknown) => {
       // A stopped agent is not a problem.
@@ -108,11 +108,11 @@ async function diagnose(options: DoctorOptions): Promise<Diagnosis> {
   const probed = status === null ? await probe(options.executor) : status.executor
   const executor = typeof probed === 'string' ? null : probed
   const missing = (executor?.report ?? []).filter((layer) => layer.state === 'missing')
-  const { listIsolatingLayers: isolationOf } = await import('@askee/sandbox')
+  const { listIsolatingLayers } = await import('@askee/sandbox')
   const context = { warden: await wardenPath(), missing: missing.map(({ name }) => name) }
   const signals =
     status &&
-    (await controlClient(options)
+    (await createClientFromOptions(options)
       .signals()
       .catch(() => null))
   return {
@@ -121,7 +121,7 @@ async function diagnose(options: DoctorOptions): Promise<Diagnosis> {
     engines: await probeEngines(),
     problem: typeof probed === 'string' ? probed : null,
     missing: missing.map(({ name, detail }) => ({ name, detail, remedy: missingLayerRemedy(name, context) })),
-    isolated: executor !== null && isolationOf(executor).length > 0,
+    isolated: executor !== null && listIsolatingLayers(executor).length > 0,
     signals: await checkSignalSupport(signals),
     dataDirectory: { path: options.data, state: await stateOf(options.data) },
     agent:
@@ -133,14 +133,14 @@ async function diagnose(options: DoctorOptions): Promise<Diagnosis> {
 }
 
 async function wardenPath(): Promise<string | null> {
-  const { locateNativeBinaries: locateNative } = await import('@askee/sandbox')
-  const found = locateNative()
+  const { locateNativeBinaries } = await import('@askee/sandbox')
+  const found = locateNativeBinaries()
   const warden = 'missing' in found ? found.wardenAlone : found.warden
   return warden === undefined ? null : realpath(warden)
 }
 
 /** Starts an executor and returns its description, or the reason why it failed. */
-async function probe(policy: ExecutorPolicy): Promise<StatusView['executor'] | string> {
+async function probe(policy: ExecutorPolicy): Promise<NodeStatusView['executor'] | string> {
   const { chooseExecutor } = await import('@askee/sandbox')
   const components = { clock: systemClock, timers: systemTimers, logger: silentLogger }
   const executor = chooseExecutor(components, { policy })
@@ -171,7 +171,7 @@ async function probeEngines(): Promise<EngineStatus[]> {
   return found
 }
 
-function viewOf({ layers, report = [], reason, ...rest }: EngineDescription): StatusView['executor'] {
+function viewOf({ layers, report = [], reason, ...rest }: EngineDescription): NodeStatusView['executor'] {
   return { ...rest, layers: [...layers], report: [...report], ...(reason === undefined ? {} : { reason }) }
 }
 
@@ -190,44 +190,44 @@ async function stateOf(path: string): Promise<string> {
 
 function printDiagnosis(diagnosis: Diagnosis): void {
   const { node, executor, missing, dataDirectory, agent } = diagnosis
-  printData(`node        ${node.version} on ${node.platform} ${node.arch}`)
-  printData(
+  printToStdout(`node        ${node.version} on ${node.platform} ${node.arch}`)
+  printToStdout(
     `agent       ${agent === null ? 'not running' : `${agent.node}, ${formatCount(agent.peers, 'peer')}`}`,
   )
   if (agent !== null)
-    for (const line of formatBootstrapPeers(agent.firstPeers, agent.peers, 12)) printData(line)
-  printData(`data        ${dataDirectory.path} (${dataDirectory.state})`)
+    for (const line of formatBootstrapPeers(agent.firstPeers, agent.peers, 12)) printToStdout(line)
+  printToStdout(`data        ${dataDirectory.path} (${dataDirectory.state})`)
   for (const { text } of diagnosis.hindrances) {
-    printData(`IN THE WAY  ${makeCommandsPasteable(text)}`)
+    printToStdout(`IN THE WAY  ${makeCommandsPasteable(text)}`)
   }
   if (executor === null) {
-    printData(`executor    none: ${diagnosis.problem}`)
+    printToStdout(`executor    none: ${diagnosis.problem}`)
     return
   }
-  for (const line of formatSignalSupport(diagnosis.signals)) printData(line)
+  for (const line of formatSignalSupport(diagnosis.signals)) printToStdout(line)
   const protection = executor.tier === 'process' && diagnosis.isolated ? 'isolated' : executor.tier
-  printData(`protection  ${PROTECTION[protection]}`)
-  printData(`executor    ${executor.name}: ${executor.engine} ${executor.engineVersion}`)
-  printData(`tier        ${executor.tier}`)
-  for (const line of engineLines(diagnosis.engines)) printData(makeCommandsPasteable(line))
-  if (executor.reason !== undefined) printData(`why         ${executor.reason}`)
-  printData('')
+  printToStdout(`protection  ${PROTECTION[protection]}`)
+  printToStdout(`executor    ${executor.name}: ${executor.engine} ${executor.engineVersion}`)
+  printToStdout(`tier        ${executor.tier}`)
+  for (const line of engineLines(diagnosis.engines)) printToStdout(makeCommandsPasteable(line))
+  if (executor.reason !== undefined) printToStdout(`why         ${executor.reason}`)
+  printToStdout('')
   const rows = executor.report.map(({ name, state, detail }) => [
     state === 'enforced' ? '✓' : '✗',
     name,
     detail,
   ])
   const columns = ['', 'layer', 'detail'].map((title) => ({ title, align: 'left' }) as const)
-  printData(formatTable(columns, rows))
+  printToStdout(formatTable(columns, rows))
   if (executor.name !== 'portable') {
-    printData(
+    printToStdout(
       '\nTested with a task at 50 % of one processor. Real tasks are limited to the share that their consent allows.',
     )
   }
-  if (missing.length > 0) printData('\nTo add the missing layers:')
+  if (missing.length > 0) printToStdout('\nTo add the missing layers:')
   const remedies = Map.groupBy(missing, ({ remedy }) => remedy)
   for (const [remedy, layers] of remedies) {
-    printData(`- ${layers.map(({ name }) => name).join(', ')}: ${remedy}`)
+    printToStdout(`- ${layers.map(({ name }) => name).join(', ')}: ${remedy}`)
   }
 }
 

@@ -12,7 +12,7 @@ export async function readFileArgument(path: string): Promise<Uint8Array> {
   try {
     return new Uint8Array(await readFile(path))
   } catch (error) {
-    throw unreadableFileError(path, error)
+    throw createUnreadableFileError(path, error)
   }
 }
 
@@ -27,7 +27,7 @@ export async function writeFileArgument(path: string, content: string | Uint8Arr
 }
 
 /** The usage error for a file that could not be read. */
-export function unreadableFileError(path: string, error: unknown): AskeeError {
+export function createUnreadableFileError(path: string, error: unknown): AskeeError {
   const { code } = error as NodeJS.ErrnoException
   const why =
     // Node decodes arguments as UTF-8, so a name in another encoding matches no file.

@@ -2,8 +2,8 @@ import { globSync, readdirSync, type Stats, statSync } from 'node:fs'
 import { join, parse, sep } from 'node:path'
 import { fileErrorReason } from '@askee/core'
 import { usageError } from '../exit.ts'
-import { escapeText, printNote } from '../terminal/output.ts'
-import { unreadableFileError } from './files.ts'
+import { escapeTerminalText, printNote } from '../terminal/output.ts'
+import { createUnreadableFileError } from './files.ts'
 
 const WILDCARD = /[*?[]|[@!+]\(/
 /** Matches an innermost brace expansion: `{a,b}`, `{1..9}` or `{a..z}`. A range may have a step: `{0..8..2}`. */
@@ -41,7 +41,7 @@ export function tryStat(path: string): Stats | undefined {
 }
 
 function refuseFolder(path: string): never {
-  throw unreadableFileError(path, { code: 'EISDIR' })
+  throw createUnreadableFileError(path, { code: 'EISDIR' })
 }
 
 /**
@@ -53,15 +53,16 @@ function expandPattern(pattern: string): string[] {
     try {
       statSync(pattern)
     } catch (error) {
-      throw unreadableFileError(pattern, error)
+      throw createUnreadableFileError(pattern, error)
     }
   }
   const alternatives = [...new Set(expandBraces(pattern))]
   const matches = alternatives.map(matchesOf)
   const unmatched = alternatives.filter((_, i) => matches[i]?.length === 0)
-  if (unmatched.length === alternatives.length) throw usageError(`no file matches ${escapeText(pattern)}`)
+  if (unmatched.length === alternatives.length)
+    throw usageError(`no file matches ${escapeTerminalText(pattern)}`)
   if (unmatched.length > 0) {
-    const names = unmatched.slice(0, 10).map(escapeText).join(', ')
+    const names = unmatched.slice(0, 10).map(escapeTerminalText).join(', ')
     printNote(
       `warning: no file matches ${names}${unmatched.length > 10 ? ` and ${unmatched.length - 10} more` : ''}`,
     )
@@ -107,7 +108,9 @@ function isSearchable(path: string): boolean {
   const found = tryStat(path)
   // Node replaces the bytes of other encodings, and then finds nothing under that name.
   if (found === undefined && path.includes('\u{fffd}'))
-    printNote(`warning: skipped ${escapeText(path)}: its name is not in UTF-8. Rename it if it holds inputs`)
+    printNote(
+      `warning: skipped ${escapeTerminalText(path)}: its name is not in UTF-8. Rename it if it holds inputs`,
+    )
   return found?.isDirectory() === true
 }
 
@@ -119,7 +122,7 @@ function childrenOf(folder: string, segment: string): string[] {
   try {
     entries = readdirSync(folder)
   } catch (error) {
-    printNote(`warning: skipped the folder ${escapeText(folder)}: ${fileErrorReason(error)}`)
+    printNote(`warning: skipped the folder ${escapeTerminalText(folder)}: ${fileErrorReason(error)}`)
     return []
   }
   if (!WILDCARD.test(segment)) return entries.includes(segment) ? [literal] : []
@@ -131,6 +134,6 @@ export function listFolder(folder: string): string[] {
   try {
     return readdirSync(folder)
   } catch (error) {
-    throw usageError(`cannot read the folder ${escapeText(folder)}: ${fileErrorReason(error)}`)
+    throw usageError(`cannot read the folder ${escapeTerminalText(folder)}: ${fileErrorReason(error)}`)
   }
 }

@@ -1,13 +1,13 @@
 import { createHash } from 'node:crypto'
 import { createReadStream, readFileSync, type Stats, statSync } from 'node:fs'
 import { buffer } from 'node:stream/consumers'
-import type { ControlClient, SubmitRequest } from '@askee/client'
+import type { CampaignSubmission, ControlClient } from '@askee/client'
 import { AskeeError, digestOf } from '@askee/core'
 import { usageError } from '../exit.ts'
 import { formatCount } from '../terminal/count.ts'
-import { escapeText } from '../terminal/output.ts'
+import { escapeTerminalText } from '../terminal/output.ts'
 import { withProgress } from '../terminal/progress-line.ts'
-import { unreadableFileError } from './files.ts'
+import { createUnreadableFileError } from './files.ts'
 import { MIB } from './limits.ts'
 
 export const MAX_INPUT_BYTES = 256 * MIB
@@ -53,7 +53,7 @@ export async function readInputs(paths: readonly string[]): Promise<TaskInput[]>
       try {
         inputs.push(isKept ? readWhole(path) : await readStreaming(path))
       } catch (error) {
-        throw error instanceof AskeeError ? error : unreadableFileError(path, error)
+        throw error instanceof AskeeError ? error : createUnreadableFileError(path, error)
       }
     }
     return inputs
@@ -69,9 +69,9 @@ export function inputFileSize(path: string): number | null {
   try {
     found = statSync(path)
   } catch (error) {
-    throw unreadableFileError(path, error)
+    throw createUnreadableFileError(path, error)
   }
-  if (found.isDirectory()) throw unreadableFileError(path, { code: 'EISDIR' })
+  if (found.isDirectory()) throw createUnreadableFileError(path, { code: 'EISDIR' })
   if (!found.isFile()) return null
   assertInputSize(path, found.size)
   return found.size
@@ -81,7 +81,7 @@ export function inputFileSize(path: string): number | null {
 export function assertInputSize(path: string, bytes: number): void {
   if (bytes <= MAX_INPUT_BYTES) return
   throw usageError(
-    `${escapeText(path)} has ${Math.ceil(bytes / MIB)} MiB; the limit for the input of a task is ${MAX_INPUT_BYTES / MIB} MiB. Split it into several inputs. Nothing was sent.`,
+    `${escapeTerminalText(path)} has ${Math.ceil(bytes / MIB)} MiB; the limit for the input of a task is ${MAX_INPUT_BYTES / MIB} MiB. Split it into several inputs. Nothing was sent.`,
   )
 }
 
@@ -111,11 +111,11 @@ async function* readAgain(path: string, length: number): AsyncGenerator<Uint8Arr
       yield piece
     }
   }
-  if (sent < length) throw fileChangedError(path)
+  if (sent < length) throw createFileChangedError(path)
 }
 
-export function fileChangedError(path: string): AskeeError {
-  return usageError(`${escapeText(path)} was changed while it was sent`)
+export function createFileChangedError(path: string): AskeeError {
+  return usageError(`${escapeTerminalText(path)} was changed while it was sent`)
 }
 
 /**
@@ -127,8 +127,8 @@ export async function sendInputs(
   client: ControlClient,
   inputs: readonly TaskInput[],
   inlineBytes = MAX_INLINE_TOTAL_BYTES,
-): Promise<SubmitRequest['inputs']> {
-  const listed: SubmitRequest['inputs'] = []
+): Promise<CampaignSubmission['inputs']> {
+  const listed: CampaignSubmission['inputs'] = []
   const uploads = new Map<string, TaskInput>()
   let remainingBytes = inlineBytes
   for (const input of inputs) {

@@ -3,9 +3,9 @@ import type { ExecutorPolicy } from '@askee/sandbox'
 import type { ConditionReport, MeasuredInterference, SlowdownRow } from '@askee/scenarios/interference'
 import { Command } from 'commander'
 import { EXIT_CODES, usageError } from '../exit.ts'
-import { printData, printJson, printNote } from '../terminal/output.ts'
+import { printJson, printNote, printToStdout } from '../terminal/output.ts'
 import { formatTable } from '../terminal/table.ts'
-import { executorOption } from './options.ts'
+import { createExecutorOption } from './options.ts'
 
 const QUICK = { rounds: 6, block: 1500, within: 165_000 }
 const FULL = { rounds: 20, block: 4000, within: 3_600_000 }
@@ -16,7 +16,7 @@ interface MeasureOptions {
   readonly executor: ExecutorPolicy
 }
 
-export function interferenceCommand(): Command {
+export function createInterferenceCommand(): Command {
   return new Command('interference')
     .description('find out whether the work of Askee slows down the other programs of this computer')
     .addCommand(
@@ -25,7 +25,7 @@ export function interferenceCommand(): Command {
           'time typical foreground work with and without busy test agents; takes a quarter of an hour',
         )
         .option('--quick', 'finish within three minutes, with less certainty')
-        .addOption(executorOption())
+        .addOption(createExecutorOption())
         .option('--json', 'print one object')
         .action(measure),
     )
@@ -35,21 +35,24 @@ async function measure({ quick, json, executor }: MeasureOptions): Promise<void>
   if (process.platform === 'win32')
     throw usageError('this command must suspend processes, which it cannot do on Windows')
   const { measureInterference } = await import('@askee/scenarios/interference')
-  const { scenarioLauncher: launcher } = await import('../simulate/launcher.ts')
+  const { scenarioLauncher } = await import('../simulate/launcher.ts')
   const plan = quick === true ? QUICK : FULL
   const interrupted = new AbortController()
   const stop = (): void =>
     interrupted.abort(new AskeeError('interference/interrupted', 'interrupted; there is no verdict'))
   process.once('SIGINT', stop).once('SIGTERM', stop)
   printNote('Leave the computer alone meanwhile, and close busy programs.')
-  const report = await measureInterference(launcher, { ...plan, executor }, interrupted.signal, (round) =>
-    printNote(`${round} of ${plan.rounds} rounds`),
+  const report = await measureInterference(
+    scenarioLauncher,
+    { ...plan, executor },
+    interrupted.signal,
+    (round) => printNote(`${round} of ${plan.rounds} rounds`),
   ).catch((error: unknown) => {
     // Ctrl-C also stops the agents, so any later error is reported as the interruption.
     throw interrupted.signal.aborted ? interrupted.signal.reason : error
   })
   if (json === true) printJson(report)
-  else printData(formatInterference(report))
+  else printToStdout(formatInterference(report))
   process.exitCode = report.verdict === 'pass' ? EXIT_CODES.ok : EXIT_CODES.failure
 }
 

@@ -1,12 +1,12 @@
 import { writeFile } from 'node:fs/promises'
 import { createInterface } from 'node:readline/promises'
-import type { OwnInvitationView, StatusView } from '@askee/client'
+import type { NodeStatusView, OwnInvitationView } from '@askee/client'
 import { INVITATION_LIFETIME_MS, INVITATION_LIMITS } from '@askee/consent/terms'
 import { fileErrorReason } from '@askee/core'
 import { Command } from 'commander'
 import { usageError } from '../exit.ts'
 import { makeCommandsPasteable, withNpxPrefix } from '../terminal/hints.ts'
-import { escapeText, printData, printJson, printNote, supportsAnsi } from '../terminal/output.ts'
+import { escapeTerminalText, printJson, printNote, printToStdout, supportsAnsi } from '../terminal/output.ts'
 import { formatTable } from '../terminal/table.ts'
 import { formatUtcMinute } from '../terminal/utc-minute.ts'
 import { formatBootstrapPeers } from './bootstrap-peers.ts'
@@ -15,7 +15,7 @@ import {
   type ConsentTermOptions,
   consentChoicesFromOptions,
 } from './consent/limits.ts'
-import { type AgentOptions, addAgentOptions } from './consent/options.ts'
+import { type AgentClientOptions, addAgentClientOptions } from './consent/options.ts'
 import { restrictiveTermsWarnings } from './consent/restrictive-terms.ts'
 import {
   type PageOptions,
@@ -23,9 +23,9 @@ import {
   preparePageFolder,
   writeInvitationPage,
 } from './invitation-page/index.ts'
-import { collectOptionValues, controlClient, decimalParser } from './options.ts'
+import { collectOptionValues, createClientFromOptions, createDecimalParser } from './options.ts'
 
-interface CreateOptions extends AgentOptions, ConsentTermOptions, PageOptions {
+interface CreateOptions extends AgentClientOptions, ConsentTermOptions, PageOptions {
   purpose: string
   name?: string
   domain?: string
@@ -39,7 +39,7 @@ const DEFAULTS = `
 By default it asks for ${cpuPercentMax} % of a processor, ${ramMbMax} MiB and ${maxDurationHours} hours for each task,
 and ${storageGbMax} GB of disk, for ${INVITATION_LIFETIME_MS / 86_400_000} days. Volunteers can lower each.`
 
-export function inviteCommand(): Command {
+export function createInviteCommand(): Command {
   return new Command('invite')
     .description('invite volunteers with a link or a QR code')
     .addCommand(createCommand())
@@ -47,12 +47,17 @@ export function inviteCommand(): Command {
 }
 
 function createCommand(): Command {
-  return addConsentTermOptions(addAgentOptions(new Command('create')))
+  return addConsentTermOptions(addAgentClientOptions(new Command('create')))
     .description('sign what you ask for, and print a link and a QR code for volunteers')
     .requiredOption('--purpose <text>', 'the purpose, in one sentence that everybody understands')
     .option('--name <text>', 'the name that volunteers see; a terminal asks for it')
     .option('--domain <domain>', 'your domain')
-    .option('--valid-hours <hours>', 'how long volunteers may accept it', decimalParser(0.01, 8784), 720)
+    .option(
+      '--valid-hours <hours>',
+      'how long volunteers may accept it',
+      createDecimalParser(0.01, 8784),
+      720,
+    )
     .option('--png <file>', 'write the code as a picture for screens and messages')
     .option('--svg <file>', 'write the code as a picture for print')
     .option('--page <directory>', 'write a web page, a poster and a code that open without Askee')
@@ -73,32 +78,28 @@ function createCommand(): Command {
 async function create(options: CreateOptions): Promise<void> {
   const { purpose, domain, png, svg, page, url } = options
   const { resourceMonitoring: _, purposes: __, kinds, ...limits } = consentChoicesFromOptions(options)
-  const client = controlClient(options)
+  const client = createClientFromOptions(options)
   // Fail before asking for a name if no agent runs.
   const status = await client.status()
   await preparePageFolder(options)
   const name = options.name ?? (await askForName(options))
   const invitation = await client.createInvitation({
     ...limits,
-    purpose: escapeText(purpose),
+    purpose: escapeTerminalText(purpose),
     kinds: kinds ?? ['scientific-compute'],
     ...(name === undefined ? {} : { name }),
     ...(domain === undefined ? {} : { domain }),
     validForMs: Math.round(options.validHours * 3_600_000),
   })
   for (const note of restrictiveTermsWarnings(limits)) printNote(note)
-  const {
-    renderQrPng: codePng,
-    renderQrSvg: codeSvg,
-    renderQrText: codeText,
-  } = await import('@askee/discovery/pictures')
+  const { renderQrPng, renderQrSvg, renderQrText } = await import('@askee/discovery/pictures')
   const site =
     page === undefined || url === undefined
       ? undefined
       : await writeInvitationPage(invitation, { ...options, page, url })
   const code = site?.url ?? invitation.code
-  if (png !== undefined) await write(png, codePng(code))
-  if (svg !== undefined) await write(svg, codeSvg(code))
+  if (png !== undefined) await write(png, renderQrPng(code))
+  if (svg !== undefined) await write(svg, renderQrSvg(code))
   const files = { ...(png === undefined ? {} : { png }), ...(svg === undefined ? {} : { svg }) }
   const warnings = [...reachWarning(invitation.reach, status), ...(name === undefined ? [NO_NAME] : [])]
   if (options.json === true) {
@@ -106,7 +107,7 @@ async function create(options: CreateOptions): Promise<void> {
     printJson({ link: invitation.link, expires: invitation.expires, ...files, ...site })
     return
   }
-  printNote(codeText(code, supportsAnsi(process.stderr) ? 'colours' : 'plain'))
+  printNote(renderQrText(code, supportsAnsi(process.stderr) ? 'colours' : 'plain'))
   printNote(
     `Volunteers scan this code, or open the link below, until ${formatUtcMinute(invitation.expires)}.`,
   )
@@ -115,7 +116,7 @@ async function create(options: CreateOptions): Promise<void> {
   for (const warning of warnings) printNote(warning)
   const next = 'Keep this agent running: the code leads to it. Send work for it with: askee run'
   printNote(`${makeCommandsPasteable(next)}\n`)
-  printData(site?.url ?? invitation.link)
+  printToStdout(site?.url ?? invitation.link)
 }
 
 const NO_NAME = 'Without --name, volunteers read "Somebody who gives no name asks for your idle computer".'
@@ -148,7 +149,10 @@ const REACH_NOTES = {
 }
 
 /** Explains how to become reachable from the internet, if this node is not. */
-function reachWarning(reach: OwnInvitationView['reach'], { firstPeers = [], peers }: StatusView): string[] {
+function reachWarning(
+  reach: OwnInvitationView['reach'],
+  { firstPeers = [], peers }: NodeStatusView,
+): string[] {
   if (reach === 'internet') return []
   const failed = firstPeers.filter(({ state }) => state === 'failed')
   return [
@@ -162,12 +166,12 @@ function reachWarning(reach: OwnInvitationView['reach'], { firstPeers = [], peer
 }
 
 function listCommand(): Command {
-  return addAgentOptions(new Command('list'))
+  return addAgentClientOptions(new Command('list'))
     .description('list your valid invitations')
-    .action(async (options: AgentOptions) => {
-      const invitations = await controlClient(options).invitations()
+    .action(async (options: AgentClientOptions) => {
+      const invitations = await createClientFromOptions(options).invitations()
       if (options.json === true) printJson(invitations)
-      else printData(invitations.length === 0 ? 'no valid invitations' : invitationTable(invitations))
+      else printToStdout(invitations.length === 0 ? 'no valid invitations' : invitationTable(invitations))
     })
 }
 
@@ -183,7 +187,7 @@ function invitationTable(invitations: readonly OwnInvitationView[]): string {
       id.slice(0, 8),
       formatUtcMinute(expires),
       kinds.join(', '),
-      escapeText(purpose),
+      escapeTerminalText(purpose),
     ]),
   )
 }

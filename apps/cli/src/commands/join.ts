@@ -4,24 +4,24 @@ import { AskeeError } from '@askee/core'
 import { Command } from 'commander'
 import { usageError } from '../exit.ts'
 import { makeCommandsPasteable } from '../terminal/hints.ts'
-import { printData, printJson } from '../terminal/output.ts'
+import { printJson, printToStdout } from '../terminal/output.ts'
 import { askForAgreement, buildConsentPrompt } from './consent/agreement.ts'
 import {
   addConsentTermOptions,
   type ConsentTermOptions,
   consentChoicesFromOptions,
 } from './consent/limits.ts'
-import { type AgentOptions, addAgentOptions } from './consent/options.ts'
+import { type AgentClientOptions, addAgentClientOptions } from './consent/options.ts'
 import { readFileArgument } from './files.ts'
-import { controlClient } from './options.ts'
+import { createClientFromOptions } from './options.ts'
 import { formatLocalTime } from './why.ts'
 
-interface JoinOptions extends AgentOptions, ConsentTermOptions {
+interface JoinOptions extends AgentClientOptions, ConsentTermOptions {
   acceptTerms?: string
 }
 
-export function joinCommand(): Command {
-  return addConsentTermOptions(addAgentOptions(new Command('join')))
+export function createJoinCommand(): Command {
+  return addConsentTermOptions(addAgentClientOptions(new Command('join')))
     .description(
       'open an invitation: read who asks for what, then agree or decline; options lower its limits',
     )
@@ -34,7 +34,7 @@ export function joinCommand(): Command {
 }
 
 async function join(invitation: string, options: JoinOptions): Promise<void> {
-  const client = controlClient(options)
+  const client = createClientFromOptions(options)
   const { id } = await (CONSENT_ID.test(invitation) && !existsSync(invitation)
     ? client.consent(invitation)
     : client.join(await resolveInvitation(invitation)))
@@ -47,7 +47,7 @@ async function join(invitation: string, options: JoinOptions): Promise<void> {
     printJson({ consent: id, until: expires })
     return
   }
-  printData(
+  printToStdout(
     makeCommandsPasteable(
       `You agreed, until ${formatLocalTime(expires)} (consent ${id}).\nWhether it works now, and why or why not: askee why\nEnd it at any time: askee consent revoke ${id.slice(0, 8)}`,
     ),
@@ -66,20 +66,20 @@ async function resolveInvitation(invitation: string): Promise<string> {
   if (/^\s*[a-z][a-z0-9+.-]+:\/\//i.test(invitation)) return invitation
   const file = await stat(invitation).catch(() => undefined)
   if (file === undefined) {
-    const { findInvitationLink: findLink, isDomainLike } = await import('@askee/discovery')
-    const link = findLink(invitation)
+    const { findInvitationLink, isDomainLike } = await import('@askee/discovery')
+    const link = findInvitationLink(invitation)
     if (link !== undefined) return link
     if (isDomainLike(invitation) && !INVITATION_FILE.test(invitation)) return invitation
     throw usageError(
       `"${invitation}" is not a file, a domain or an invitation. An invitation link begins with askee://join/. Put it in quotation marks, because it contains a ?.`,
     )
   }
-  const { MAX_PICTURE_BYTES, readLinkFromFile: readPicture } = await import('@askee/discovery/pictures')
+  const { MAX_PICTURE_BYTES, readLinkFromFile } = await import('@askee/discovery/pictures')
   if (file.size > MAX_PICTURE_BYTES) {
     throw new AskeeError(
       'invitation/too-large',
       `${invitation} is larger than the ${MAX_PICTURE_BYTES / 1024 / 1024} MB allowed for a picture of a code. Crop it to the code.`,
     )
   }
-  return readPicture(await readFileArgument(invitation))
+  return readLinkFromFile(await readFileArgument(invitation))
 }

@@ -7,8 +7,8 @@ import { Command } from 'commander'
 import { usageError } from '../exit.ts'
 import { formatCount } from '../terminal/count.ts'
 import { withNpxPrefix } from '../terminal/hints.ts'
-import { printData, printJson, printNote } from '../terminal/output.ts'
-import { controlClient, defaultDataDirectory } from './options.ts'
+import { printJson, printNote, printToStdout } from '../terminal/output.ts'
+import { createClientFromOptions, defaultDataDirectory } from './options.ts'
 
 interface LeaveOptions {
   data: string
@@ -30,7 +30,7 @@ const POLL_INTERVAL_MS = 200
 const STANDBY_MINUTES = 10
 
 /** `askee leave`: ends all consents, stops the agent and optionally erases its data, typically before uninstalling. */
-export function leaveCommand(): Command {
+export function createLeaveCommand(): Command {
   return new Command('leave')
     .description('end all consents, tell the mesh, and stop the agent, for instance before you remove Askee')
     .option('--data <directory>', 'data directory of the agent', defaultDataDirectory())
@@ -43,7 +43,7 @@ export function leaveCommand(): Command {
 
 async function leave(options: LeaveOptions, command: Command): Promise<void> {
   const directory = options.data
-  const isRunning = await isReachable(controlClient(options))
+  const isRunning = await isReachable(createClientFromOptions(options))
   const isDefaultDirectory = command.getOptionValueSource('data') === 'default'
   await assertOneAgent(options, isRunning, isDefaultDirectory)
   const { isDataDirectory } = await import('@askee/agent')
@@ -56,7 +56,7 @@ async function leave(options: LeaveOptions, command: Command): Promise<void> {
       )
     }
     if (options.json === true) printJson({ consents: 0, told: 0, left: [] })
-    else printData(`nothing to leave: no agent has been in ${directory}`)
+    else printToStdout(`nothing to leave: no agent has been in ${directory}`)
     return
   }
   let ended: Ended
@@ -72,7 +72,7 @@ async function leave(options: LeaveOptions, command: Command): Promise<void> {
     printJson({ ...ended, left })
     return
   }
-  printData(
+  printToStdout(
     ended.failure === undefined
       ? `${formatCount(ended.consents, 'consent')} ended, ${ended.told} of them confirmed by their requesters. The agent has stopped`
       : `The agent does not start, so no requester was told that your consents end. Its data is deleted: nothing can run under them.\n${ended.failure}`,
@@ -92,10 +92,10 @@ async function assertOneAgent(
   const { control, data, erase } = options
   if (control === undefined) return
   // Throws `client/unreachable`.
-  if (!isRunning && isDefaultDirectory) await controlClient(options).consents()
+  if (!isRunning && isDefaultDirectory) await createClientFromOptions(options).consents()
   if (!isRunning || erase !== true) return
-  const { isInUse } = await import('@askee/agent')
-  if (!isDefaultDirectory && isInUse(data)) return
+  const { isDataDirectoryLocked } = await import('@askee/agent')
+  if (!isDefaultDirectory && isDataDirectoryLocked(data)) return
   throw usageError(
     `${data} is not known to be the data directory of the agent at ${control}: name that one with --data. Nothing was ended or deleted.`,
   )
@@ -141,7 +141,7 @@ interface ReachedAgent {
 
 /** Connects to the running agent or starts a temporary one, because only an agent can notify the requesters. */
 async function agentFor(options: LeaveOptions): Promise<ReachedAgent> {
-  const client = controlClient(options)
+  const client = createClientFromOptions(options)
   if (await isReachable(client)) {
     return {
       client,
@@ -151,12 +151,7 @@ async function agentFor(options: LeaveOptions): Promise<ReachedAgent> {
       },
     }
   }
-  const {
-    agentPaths,
-    DEFAULT_AGENT_INIT: DEFAULT_INIT,
-    startAgent,
-    waitingForLeaseError,
-  } = await import('@askee/agent')
+  const { agentPaths, DEFAULT_AGENT_INIT, startAgent, waitingForLeaseError } = await import('@askee/agent')
   const wait = startStandbyTimeout(
     agentPaths(options.data).unsure,
     waitingForLeaseError(options.data).message,
@@ -164,7 +159,7 @@ async function agentFor(options: LeaveOptions): Promise<ReachedAgent> {
   )
   try {
     const init = {
-      ...DEFAULT_INIT,
+      ...DEFAULT_AGENT_INIT,
       dataDirectory: options.data,
       localDiscovery: options.mdns ? ('mdns' as const) : ('off' as const),
       logLevel: 'silent' as const,

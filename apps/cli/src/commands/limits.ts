@@ -2,7 +2,7 @@ import type { Fuel, Milliseconds } from '@askee/core'
 import type { ExecutionLimits } from '@askee/sandbox'
 import { InvalidArgumentError, Option } from 'commander'
 import { parseDuration } from '../terminal/duration.ts'
-import { integerParser } from './options.ts'
+import { createIntegerParser } from './options.ts'
 
 export const MIB = 1_048_576
 export const MAX_MEMORY_MB = 4096
@@ -69,17 +69,19 @@ export function createLimitOptions(defaults: 'fixed' | 'invitation' = 'fixed'): 
     ),
     limit(
       new Option('--memory-mb <MiB>', 'memory allowed per task; less if the module declares less').argParser(
-        integerParser(1, MAX_MEMORY_MB),
+        createIntegerParser(1, MAX_MEMORY_MB),
       ),
       'what the invitation asks for',
     ),
     limit(
-      new Option('--output-kb <KiB>', 'output allowed per task').argParser(integerParser(0, MAX_OUTPUT_KB)),
+      new Option('--output-kb <KiB>', 'output allowed per task').argParser(
+        createIntegerParser(0, MAX_OUTPUT_KB),
+      ),
       `${DEFAULT_OUTPUT_KB}; the maximum, ${MAX_OUTPUT_KB}, with shared files; ${DEFAULT_LIMIT_OPTIONS.outputKb} with --assurance adaptive`,
     ),
     limit(
       new Option('--wall-seconds <seconds>', 'the same as --time, in seconds').argParser(
-        integerParser(1, MAX_TASK_TIME / 1000),
+        createIntegerParser(1, MAX_TASK_TIME / 1000),
       ),
       'see --time',
     ),
@@ -105,7 +107,7 @@ function fuelAmount(text: string): number {
 }
 
 /** Returns the memory and time limits that the options set explicitly. Omitted ones are undefined. */
-export function explicitMemoryAndTime({ memoryMb, time, wallSeconds }: LimitOptions): {
+export function readExplicitLimits({ memoryMb, time, wallSeconds }: LimitOptions): {
   readonly [Name in keyof MemoryAndTimeLimits]: number | undefined
 } {
   return { memoryBytes: memoryMb && memoryMb * MIB, timeMs: time ?? (wallSeconds && wallSeconds * 1000) }
@@ -125,7 +127,7 @@ export function toExecutionLimits(
   options: LimitOptions,
   defaults: MemoryAndTimeLimits = DEFAULT_MEMORY_AND_TIME,
 ): ExecutionLimits {
-  const { memoryBytes = defaults.memoryBytes, timeMs = defaults.timeMs } = explicitMemoryAndTime(options)
+  const { memoryBytes = defaults.memoryBytes, timeMs = defaults.timeMs } = readExplicitLimits(options)
   return {
     fuel: BigInt(options.fuel ?? BigInt(timeMs) * FUEL_PER_MS) as Fuel,
     memoryBytes,

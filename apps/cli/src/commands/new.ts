@@ -5,7 +5,7 @@ import { shellQuote } from '@askee/core'
 import { Argument, Command } from 'commander'
 import { usageError } from '../exit.ts'
 import { withNpxPrefix } from '../terminal/hints.ts'
-import { printData } from '../terminal/output.ts'
+import { printToStdout } from '../terminal/output.ts'
 
 const TEMPLATES = fileURLToPath(new URL('../../templates/', import.meta.url))
 const INPUT = 'numbers.txt'
@@ -30,7 +30,7 @@ const COMPILERS: Readonly<Partial<Record<Language, string>>> = {
   go: 'Go 1.21 or newer, from https://go.dev/dl',
 }
 
-export function newTaskCommand(): Command {
+export function createNewTaskCommand(): Command {
   return new Command('new')
     .description('make a folder with a small example task, and say how to build and run it')
     .addArgument(new Argument('<language>').choices([...Object.keys(TEMPLATE_BUILD_COMMANDS), 'python']))
@@ -51,7 +51,7 @@ async function create(language: Language | 'python', directory: string): Promise
   const template = join(TEMPLATES, language)
   for (const name of await readdir(template)) await copyFile(join(template, name), join(directory, name))
   await copyFile(join(TEMPLATES, INPUT), join(directory, INPUT))
-  printData(withNpxPrefix(formatNextSteps(language, directory)))
+  printToStdout(withNpxPrefix(formatNextSteps(language, directory)))
 }
 
 /** The commands that build and try the new task. */

@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import { type ControlClient, createControlClient } from '@askee/client'
-import type { Assurance, EnginePolicy } from '@askee/compute'
+import type { AssuranceMode, EnginePolicy } from '@askee/compute'
 import type { ExecutorPolicy } from '@askee/sandbox'
 import { type Command, InvalidArgumentError, Option } from 'commander'
 import envPaths from 'env-paths'
@@ -13,14 +13,14 @@ export function defaultDataDirectory(): string {
 }
 
 /** A client for the agent that `--control` or `--data` selects, or else for the default agent. */
-export function controlClient(options: { control?: string; data?: string }): ControlClient {
+export function createClientFromOptions(options: { control?: string; data?: string }): ControlClient {
   return createControlClient(
     options.control ?? join(options.data ?? normalizePath(defaultDataDirectory()), 'control.sock'),
   )
 }
 
 /** An argument parser for an integer from `min` to `max`. */
-export function integerParser(min: number, max: number): (text: string) => number {
+export function createIntegerParser(min: number, max: number): (text: string) => number {
   return (text) => {
     const value = Number(text)
     if (!/^\d+$/.test(text) || value < min || value > max) {
@@ -31,7 +31,7 @@ export function integerParser(min: number, max: number): (text: string) => numbe
 }
 
 /** An argument parser for a decimal number from `min` to `max`. */
-export function decimalParser(min: number, max: number): (text: string) => number {
+export function createDecimalParser(min: number, max: number): (text: string) => number {
   return (text) => {
     const value = Number(text)
     if (text.trim() === '' || !(value >= min && value <= max)) {
@@ -42,7 +42,7 @@ export function decimalParser(min: number, max: number): (text: string) => numbe
 }
 
 /** An argument parser for a number that satisfies `schema`. */
-export function schemaNumberParser(schema: ZodNumber): (text: string) => number {
+export function createSchemaNumberParser(schema: ZodNumber): (text: string) => number {
   return (text) => {
     const value = text.trim() === '' ? Number.NaN : Number(text)
     if (schema.safeParse(value).success) return value
@@ -53,7 +53,7 @@ export function schemaNumberParser(schema: ZodNumber): (text: string) => number 
 }
 
 /** An argument parser for a comma-separated list of `allowed` values. Repeated options accumulate. */
-export function commaListParser<T extends string>(
+export function createCommaListParser<T extends string>(
   allowed: readonly T[],
 ): (text: string, previous?: readonly T[]) => T[] {
   return (text, previous = []) => {
@@ -68,7 +68,9 @@ export function commaListParser<T extends string>(
 }
 
 /** An argument parser for a repeatable multiaddr option. Its error message shows `example`. */
-export function multiaddrParser(example: string): (text: string, previous?: readonly string[]) => string[] {
+export function createMultiaddrParser(
+  example: string,
+): (text: string, previous?: readonly string[]) => string[] {
   return (text, previous = []) => {
     if (!/^\/(ip4\/[\d.]+|ip6\/[\da-f:.]+|dns[46]?\/[^/]+|dnsaddr\/[^/]+|p2p\/\w+)(\/|$)/i.test(text)) {
       throw new InvalidArgumentError(`expected an address like ${example}`)
@@ -83,12 +85,12 @@ export function collectOptionValues(text: string, previous: readonly string[] = 
 }
 
 /** `--f`: how many conspiring liars a campaign tolerates for each task. */
-export function faultToleranceOption(): Option {
-  return new Option('--f <count>', 'wrong answers tolerated per task').argParser(integerParser(0, 10))
+export function createFaultToleranceOption(): Option {
+  return new Option('--f <count>', 'wrong answers tolerated per task').argParser(createIntegerParser(0, 10))
 }
 
 /** `--engines any|diverse`, default `any`. */
-export function enginesOption(): Option {
+export function createEnginesOption(): Option {
   return new Option(
     '--engines <policy>',
     'diverse: every result must come from nodes with at least two engines (docs/reference/protocol.md)',
@@ -98,12 +100,12 @@ export function enginesOption(): Option {
 }
 
 /** `--assurance strict|audited|adaptive`. */
-export function assuranceOption(byDefault: Assurance = 'strict'): Option {
+export function createAssuranceOption(byDefault: AssuranceMode = 'strict'): Option {
   return new Option(
     '--assurance <kind>',
     'strict: 2f+1 volunteers compute each task; audited: f+1, with random audits; adaptive: f+1, or one that has proved right so far (docs/researchers/trust.md)',
   )
-    .choices(['strict', 'audited', 'adaptive'] satisfies Assurance[])
+    .choices(['strict', 'audited', 'adaptive'] satisfies AssuranceMode[])
     .default(byDefault)
 }
 
@@ -116,7 +118,7 @@ export interface RefereeOptions {
 
 /** Adds `--no-referee` and `--referee-budget`. */
 export function addRefereeOptions(command: Command): Command {
-  const percent = decimalParser(0, 100)
+  const percent = createDecimalParser(0, 100)
   const budget = new Option(
     '--referee-budget <percent>',
     'share of the computations that the requester may do itself, to settle disagreements and audit results (default: 3)',
@@ -129,7 +131,7 @@ export function addRefereeOptions(command: Command): Command {
 const EXECUTORS: readonly ExecutorPolicy[] = ['best', 'native', 'v8', 'portable']
 
 /** `--executor best|native|v8|portable`, default `best`. */
-export function executorOption(): Option {
+export function createExecutorOption(): Option {
   return new Option(
     '--executor <kind>',
     'what runs tasks: native (wasmtime, contained), v8 (contained), portable (V8 in a bare process), or the best of these',

@@ -1,10 +1,10 @@
-import type { PauseRequest, StateView } from '@askee/client'
+import type { PauseRequest, WorkStateView } from '@askee/client'
 import { Command, InvalidArgumentError, Option } from 'commander'
 import { usageError } from '../exit.ts'
 import { makeCommandsPasteable } from '../terminal/hints.ts'
-import { printData, printJson } from '../terminal/output.ts'
-import { type AgentOptions, addAgentOptions } from './consent/options.ts'
-import { controlClient } from './options.ts'
+import { printJson, printToStdout } from '../terminal/output.ts'
+import { type AgentClientOptions, addAgentClientOptions } from './consent/options.ts'
+import { createClientFromOptions } from './options.ts'
 import { formatWorkState } from './why.ts'
 
 const DAY_MS = 86_400_000
@@ -27,41 +27,43 @@ export function parsePauseDuration(text: string): number {
   return length
 }
 
-export function pauseCommand(): Command {
-  return addAgentOptions(new Command('pause'))
+export function createPauseCommand(): Command {
+  return addAgentClientOptions(new Command('pause'))
     .description('stop all work, for a time or until askee resume; consents stay valid')
     .option('--for <time>', 'how long: 15min, 1h, 2d', parsePauseDuration)
     .addOption(new Option('--until <time>', 'tomorrow: until six in the morning').choices(['tomorrow']))
-    .action(async (options: AgentOptions & { for?: number; until?: 'tomorrow' }) => {
+    .action(async (options: AgentClientOptions & { for?: number; until?: 'tomorrow' }) => {
       if (options.for !== undefined && options.until !== undefined) {
         throw usageError('give --for or --until, not both')
       }
       const request: PauseRequest =
         options.for === undefined ? { until: options.until ?? 'resumed' } : { forMs: options.for }
-      show(await controlClient(options).pause(request), options)
+      show(await createClientFromOptions(options).pause(request), options)
     })
 }
 
 /** `askee resume`: ends a pause. With `--for`, it overrides the rules for that time. */
-export function resumeCommand(): Command {
-  return addAgentOptions(new Command('resume'))
+export function createResumeCommand(): Command {
+  return addAgentClientOptions(new Command('resume'))
     .description('work again after a pause, or after askee finish; with --for, even when the rules say no')
     .option('--for <time>', 'run anyway for this long, a day at most: 30m, 2h', parsePauseDuration)
-    .action(async (options: AgentOptions & { for?: number }) => {
-      const client = controlClient(options)
+    .action(async (options: AgentClientOptions & { for?: number }) => {
+      const client = createClientFromOptions(options)
       const { for: forMs } = options
       if (forMs !== undefined && forMs > DAY_MS) throw usageError('--for: a day at most, such as 30m or 2h')
       show(await (forMs === undefined ? client.resumeWork() : client.runAnyway({ forMs })), options)
     })
 }
 
-export function finishTasksCommand(): Command {
-  return addAgentOptions(new Command('finish'))
+export function createFinishTasksCommand(): Command {
+  return addAgentClientOptions(new Command('finish'))
     .description('finish running tasks, and take no new ones until askee resume')
-    .action(async (options: AgentOptions) => show(await controlClient(options).finish(), options))
+    .action(async (options: AgentClientOptions) =>
+      show(await createClientFromOptions(options).finish(), options),
+    )
 }
 
-function show(state: StateView, { json }: AgentOptions): void {
+function show(state: WorkStateView, { json }: AgentClientOptions): void {
   if (json === true) printJson(state)
-  else printData(makeCommandsPasteable(formatWorkState(state).join('\n')))
+  else printToStdout(makeCommandsPasteable(formatWorkState(state).join('\n')))
 }

@@ -1,34 +1,34 @@
 import { errorCode, errorText, silentLogger, systemClock, systemTimers } from '@askee/core'
 import type { ExecutorPolicy } from '@askee/sandbox'
 import { Command } from 'commander'
-import { escapeText, printData, printJson } from '../terminal/output.ts'
-import { type AgentOptions, addAgentOptions } from './consent/options.ts'
-import { controlClient, executorOption } from './options.ts'
+import { escapeTerminalText, printJson, printToStdout } from '../terminal/output.ts'
+import { type AgentClientOptions, addAgentClientOptions } from './consent/options.ts'
+import { createClientFromOptions, createExecutorOption } from './options.ts'
 import { formatProfile, type MachineProfile } from './profile/lines.ts'
 
-export function profileCommand(): Command {
-  return addAgentOptions(new Command('profile'))
+export function createProfileCommand(): Command {
+  return addAgentClientOptions(new Command('profile'))
     .description("show this computer's hardware, the activity that Askee sees, and how fast tasks run here")
-    .addOption(executorOption())
-    .action(async (options: AgentOptions & { readonly executor: ExecutorPolicy }) => {
+    .addOption(createExecutorOption())
+    .action(async (options: AgentClientOptions & { readonly executor: ExecutorPolicy }) => {
       const profile = await collectProfile(options)
       if (options.json === true) printJson(profile)
-      else printData(formatProfile(profile, systemClock.now()).map(escapeText).join('\n'))
+      else printToStdout(formatProfile(profile, systemClock.now()).map(escapeTerminalText).join('\n'))
     })
 }
 
 async function collectProfile(
-  options: AgentOptions & { readonly executor: ExecutorPolicy },
+  options: AgentClientOptions & { readonly executor: ExecutorPolicy },
 ): Promise<MachineProfile> {
-  const { createSignalWatch, readHardware: hardware } = await import('@askee/profile')
-  const client = controlClient(options)
+  const { createActivitySignalSampler, readHardware } = await import('@askee/profile')
+  const client = createClientFromOptions(options)
   const status = await client.status().catch(nullOnError('client/unreachable'))
   const agentSignals = status && (await client.signals().catch(nullOnError('control/not-found')))
-  const watch = createSignalWatch({ clock: systemClock, timers: systemTimers, datagrams: () => 0 })
+  const watch = createActivitySignalSampler({ clock: systemClock, timers: systemTimers, datagrams: () => 0 })
   try {
     // The load of other programs is measured between two readings.
     if (agentSignals === null) await watch.read([])
-    const machine = await hardware()
+    const machine = await readHardware()
     const tried = await tryTasks((status?.executor.name as ExecutorPolicy | undefined) ?? options.executor)
     const { programs: _, ...signals } = await watch.read([])
     return {

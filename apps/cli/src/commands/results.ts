@@ -3,12 +3,12 @@ import type { Fuel } from '@askee/core'
 import { Command } from 'commander'
 import { EXIT_CODES } from '../exit.ts'
 import { formatCount } from '../terminal/count.ts'
-import { escapeText, printData, printNote, writeStdout } from '../terminal/output.ts'
+import { escapeTerminalText, printNote, printToStdout, writeStdout } from '../terminal/output.ts'
 import { formatOutputCell } from '../terminal/output-cell.ts'
 import { formatTable } from '../terminal/table.ts'
-import { explainTraps, type FailureContext, failureAdvice } from '../terminal/traps.ts'
+import { explainTraps, type FailureAdviceContext, formatFailureAdvice } from '../terminal/traps.ts'
 import { collectCampaignResults } from './collect-campaign.ts'
-import { controlClient } from './options.ts'
+import { createClientFromOptions } from './options.ts'
 import { OutputFolder } from './output-folder.ts'
 import { type AwaitedCampaigns, waitWithProgress } from './waiting.ts'
 
@@ -16,14 +16,14 @@ import { type AwaitedCampaigns, waitWithProgress } from './waiting.ts'
 const HEAD_BYTES = 4096
 const MAX_ROWS = 1000
 
-export interface ResultOptions {
+export interface ResultsCommandOptions {
   readonly data?: string
   readonly control?: string
   readonly json?: boolean
   readonly outputDir?: string
 }
 
-export function resultsCommand(): Command {
+export function createResultsCommand(): Command {
   return new Command('results')
     .argument('<campaign>', 'its id as submit printed it, or a prefix of it')
     .description('wait for a campaign and show its results')
@@ -31,8 +31,8 @@ export function resultsCommand(): Command {
     .option('--data <directory>', 'data directory of the agent')
     .option('--control <socket>', 'control socket of the agent')
     .option('--json', 'print one object')
-    .action(async (given: string, options: ResultOptions) => {
-      const client = controlClient(options)
+    .action(async (given: string, options: ResultsCommandOptions) => {
+      const client = createClientFromOptions(options)
       const { id, purpose, f, engines, assurance } = await client.overview(given)
       const folder =
         options.outputDir === undefined ? undefined : await OutputFolder.open(options.outputDir, id)
@@ -45,7 +45,7 @@ export function resultsCommand(): Command {
 export async function showResults(
   client: ControlClient,
   campaign: AwaitedCampaigns,
-  options: ResultOptions,
+  options: ResultsCommandOptions,
   folder?: OutputFolder,
 ): Promise<void> {
   const [id = ''] = campaign.ids
@@ -58,13 +58,13 @@ export async function showResults(
   }
   if (options.json === true) await printCampaign(client, view)
   else printTable(view, cells, folder)
-  const printReason = options.json === true ? printNote : printData
+  const printReason = options.json === true ? printNote : printToStdout
   for (const line of formatUndecidedReasons(view.tasks, campaign.context)) printReason(line)
   for (const line of formatTrappedTasks(view.tasks, campaign.context)) printNote(line)
   for (const line of confidenceLines(view)) printNote(line)
   const changed = folder?.changed ?? []
   if (changed.length > 0) {
-    const names = changed.slice(0, 10).map(escapeText).join(', ') + (changed.length > 10 ? ' …' : '')
+    const names = changed.slice(0, 10).map(escapeTerminalText).join(', ') + (changed.length > 10 ? ' …' : '')
     printNote(
       `${formatCount(changed.length, 'file')} changed after being written: ${names}. Delete such a file, and the same command restores it.`,
     )
@@ -102,7 +102,7 @@ export function formatTrappedTasks(
     readonly result?: { readonly trap: string | null; readonly fuel?: string } | null
     readonly cpuTimeMs?: number | undefined
   }[],
-  context: FailureContext = {},
+  context: FailureAdviceContext = {},
 ): string[] {
   const trapped = tasks.filter(({ result }) => typeof result?.trap === 'string')
   if (trapped.length === 0) return []
@@ -193,7 +193,7 @@ export async function printCampaign(client: ControlClient, view: CampaignOvervie
         writeStdout(Buffer.from(piece).toString('hex'))
     writeStdout('"}}')
   }
-  printData(']}')
+  printToStdout(']}')
 }
 
 function printTable(
@@ -221,21 +221,21 @@ function printTable(
       .join(', '),
     cells.get(task.index) ?? '',
   ])
-  if (view.cancelled !== null) printData(`cancelled: ${escapeText(view.cancelled)}\n`)
-  printData(formatTable(columns, rows))
+  if (view.cancelled !== null) printToStdout(`cancelled: ${escapeTerminalText(view.cancelled)}\n`)
+  printToStdout(formatTable(columns, rows))
   const { length } = view.tasks
   if (length > MAX_ROWS) {
     const accepted = view.tasks.filter(({ state }) => state === 'accepted').length
-    printData(`… ${length - MAX_ROWS} more; ${accepted} of ${length} accepted`)
+    printToStdout(`… ${length - MAX_ROWS} more; ${accepted} of ${length} accepted`)
   }
-  if (folder !== undefined) printNote(`results are in ${escapeText(folder.path)}`)
-  for (const { node, offence, task } of view.accused) printData(`accused: ${node} (${offence}, ${task})`)
+  if (folder !== undefined) printNote(`results are in ${escapeTerminalText(folder.path)}`)
+  for (const { node, offence, task } of view.accused) printToStdout(`accused: ${node} (${offence}, ${task})`)
 }
 
 /** Formats the reasons why tasks are undecided, with one line and a remedy for each distinct reason. */
 export function formatUndecidedReasons(
   tasks: readonly Pick<CampaignOverviewView['tasks'][number], 'index' | 'reason' | 'failure'>[],
-  context?: FailureContext,
+  context?: FailureAdviceContext,
   nameOf?: (index: number) => string,
 ): string[] {
   const byReason = Map.groupBy(
@@ -244,7 +244,7 @@ export function formatUndecidedReasons(
   )
   return [...byReason].map(([reason, stopped]) => {
     const failure = stopped.find((task) => task.failure !== undefined)?.failure
-    const advice = failure === undefined ? '' : `. ${failureAdvice(failure, context)}`
-    return `\n${formatCount(stopped.length, 'task')} undecided (${firstOf(stopped, nameOf)}): ${escapeText(reason)}${advice}`
+    const advice = failure === undefined ? '' : `. ${formatFailureAdvice(failure, context)}`
+    return `\n${formatCount(stopped.length, 'task')} undecided (${firstOf(stopped, nameOf)}): ${escapeTerminalText(reason)}${advice}`
   })
 }

@@ -1,9 +1,9 @@
 import { Command, Option } from 'commander'
-import { findRuntime, listRuntimeContents, type Runtime } from '../python/runtime.ts'
-import { printData, printJson, printNote } from '../terminal/output.ts'
+import { findRuntime, type InterpreterRuntime, listRuntimeContents } from '../python/runtime.ts'
+import { printJson, printNote, printToStdout } from '../terminal/output.ts'
 import { formatTable } from '../terminal/table.ts'
 import { MAX_MEMORY_MB, MIB } from './limits.ts'
-import { controlClient, integerParser } from './options.ts'
+import { createClientFromOptions, createIntegerParser } from './options.ts'
 import { CommonFiles } from './run/common-files.ts'
 import { sendModule, uploadSharedImage } from './send-campaign.ts'
 import { readAndPrepareModule } from './task-module.ts'
@@ -18,7 +18,7 @@ interface RuntimeOptions {
   readonly control?: string
 }
 
-export function runtimeCommand(): Command {
+export function createRuntimeCommand(): Command {
   return new Command('runtime')
     .description('download the Python that volunteers run, and list its packages')
     .option('--runtime <path>', 'another Python for WASI: its module or its folder')
@@ -32,7 +32,7 @@ export function runtimeCommand(): Command {
     .option(
       '--memory-mb <MiB>',
       'with --store: memory allowed per task',
-      integerParser(1, MAX_MEMORY_MB),
+      createIntegerParser(1, MAX_MEMORY_MB),
       2048,
     )
     .option('--data <directory>', 'data directory of the agent')
@@ -51,12 +51,12 @@ async function show(options: RuntimeOptions): Promise<void> {
     { title: 'package', align: 'left' },
     { title: 'version', align: 'left' },
   ] as const
-  printData(formatTable(columns, Object.entries(contents.packages)))
+  printToStdout(formatTable(columns, Object.entries(contents.packages)))
   printNote(`These come with the standard library of ${runtime.module}`)
 }
 
-async function store(runtime: Runtime, options: RuntimeOptions): Promise<object> {
-  const client = controlClient(options)
+async function store(runtime: InterpreterRuntime, options: RuntimeOptions): Promise<object> {
+  const client = createClientFromOptions(options)
   const common = await CommonFiles.find({
     names: options.files ?? [],
     library: runtime.library,

@@ -1,6 +1,6 @@
-import type { ControlClient, SubmitRequest } from '@askee/client'
+import type { CampaignSubmission, ControlClient } from '@askee/client'
 import { errorText } from '@askee/core'
-import type { ExecutionLimits, SharedData } from '@askee/sandbox'
+import type { ExecutionLimits, SharedImageReader } from '@askee/sandbox'
 import type { PreparedTask } from '@askee/wasi'
 import { formatCount } from '../terminal/count.ts'
 import { extractAgentOptions, withNpxPrefix } from '../terminal/hints.ts'
@@ -9,7 +9,7 @@ import { withProgress } from '../terminal/progress-line.ts'
 import { type CampaignOptions, selectAssuranceLevel, toVerificationFields } from './campaign-options.ts'
 import type { CampaignTerms } from './campaign-terms.ts'
 import { inputFromBytes, LEGACY_MAX_INLINE_TOTAL_BYTES, sendInputs, type TaskInput } from './inputs.ts'
-import { DEFAULT_MEMORY_AND_TIME, explicitMemoryAndTime, type MemoryAndTimeLimits, MIB } from './limits.ts'
+import { DEFAULT_MEMORY_AND_TIME, type MemoryAndTimeLimits, MIB, readExplicitLimits } from './limits.ts'
 import { readAndPrepareModule } from './task-module.ts'
 import { type AwaitedCampaigns, shortId } from './waiting.ts'
 
@@ -28,7 +28,7 @@ export interface CampaignPlan {
   readonly task: PreparedTask
   readonly checker?: Uint8Array | undefined
   /** The image of the files that all tasks share. */
-  readonly shared?: SharedData | undefined
+  readonly shared?: SharedImageReader | undefined
   readonly work: CampaignTerms
   readonly limits: ExecutionLimits
   /** Whether `limits` are upper bounds, so that volunteers with lower limits still receive the tasks that fit. */
@@ -37,14 +37,17 @@ export interface CampaignPlan {
 }
 
 /** Reads and prepares the checker that the options name. @throws AskeeError `cli/usage`, `wasm/*` */
-export async function readChecker({ check, memoryMb }: CampaignOptions): Promise<Uint8Array | undefined> {
+export async function readCheckerModule({
+  check,
+  memoryMb,
+}: CampaignOptions): Promise<Uint8Array | undefined> {
   if (check === undefined) return undefined
   const memoryBytes = memoryMb === undefined ? DEFAULT_MEMORY_AND_TIME.memoryBytes : memoryMb * MIB
   return (await readAndPrepareModule(check, { memoryBytes, stack: 'usual' })).module
 }
 
 /** Lowers the memory limit to the maximum that the module declares. A higher limit would needlessly exclude volunteers. */
-export function capAtDeclaredMemory(
+export function limitToDeclaredMemory(
   { memory }: Pick<PreparedTask['admission'], 'memory'>,
   limits: ExecutionLimits,
 ): ExecutionLimits {
@@ -97,7 +100,7 @@ export async function sendModule(client: ControlClient, module: Uint8Array): Pro
 /** Uploads the image of shared files to the agent, skipping the chunks that it already has. */
 export function uploadSharedImage(
   client: ControlClient,
-  image: SharedData,
+  image: SharedImageReader,
 ): ReturnType<ControlClient['putShared']> {
   const total = Math.ceil(image.size / MIB)
   return withProgress((progress) =>
@@ -113,13 +116,13 @@ export function uploadSharedImage(
  */
 export function buildSubmitRequest(
   module: string,
-  inputs: SubmitRequest['inputs'],
+  inputs: CampaignSubmission['inputs'],
   { work, limits, areCeilings, options }: Omit<CampaignPlan, 'task'>,
-): SubmitRequest {
+): CampaignSubmission {
   const { fuel, memoryBytes, outputBytes, wallTime } = limits
   const { deadlineMinutes } = options
   // Volunteers of earlier versions take only work whose limits they allow in full, so they are asked for less.
-  const requested = explicitMemoryAndTime(options)
+  const requested = readExplicitLimits(options)
   const baseline = {
     memoryBytes: Math.min(memoryBytes, requested.memoryBytes ?? BASELINE.memoryBytes),
     wallTimeMs: Math.min(wallTime, requested.timeMs ?? BASELINE.timeMs),

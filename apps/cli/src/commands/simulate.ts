@@ -1,4 +1,4 @@
-import type { Assurance, EnginePolicy } from '@askee/compute'
+import type { AssuranceMode, EnginePolicy } from '@askee/compute'
 import { AskeeError } from '@askee/core'
 import type { ExecutorPolicy } from '@askee/sandbox'
 import { FAULT_KINDS, type FaultKind } from '@askee/simulator/faults'
@@ -9,17 +9,17 @@ import {
   honestNodeShortageWarning,
   parseSimulationOptions,
 } from '../simulate/options.ts'
-import { printData, printJson, printNote, stdoutFailureSignal } from '../terminal/output.ts'
+import { printJson, printNote, printToStdout, stdoutFailureSignal } from '../terminal/output.ts'
 import { createLimitOptions, type LimitOptions, toExecutionLimits } from './limits.ts'
 import {
   addRefereeOptions,
-  assuranceOption,
-  commaListParser,
-  decimalParser,
-  enginesOption,
-  executorOption,
-  faultToleranceOption,
-  integerParser,
+  createAssuranceOption,
+  createCommaListParser,
+  createDecimalParser,
+  createEnginesOption,
+  createExecutorOption,
+  createFaultToleranceOption,
+  createIntegerParser,
   type RefereeOptions,
 } from './options.ts'
 
@@ -65,21 +65,21 @@ interface SimulateOptions extends LimitOptions, RefereeOptions {
   executor: ExecutorPolicy
   engines: EnginePolicy
   scenario?: 'revoke' | 'day' | 'impostor'
-  assurance: Assurance
+  assurance: AssuranceMode
   rounds?: number
   json?: boolean
   live?: boolean
 }
 
-export function simulateCommand(): Command {
-  const tolerated = faultToleranceOption()
+export function createSimulateCommand(): Command {
+  const tolerated = createFaultToleranceOption()
   tolerated.description += ' (default: the number of faulty nodes, at least 1)'
   const simulating = new Command('simulate')
     .description('start real agents on this machine, let some of them cheat, and check every accepted result')
     .option(
       '--nodes <count>',
       `number of workers, not counting the requester (default: ${DEFAULT_AGENTS}, with --virtual ${DEFAULT_VIRTUAL_NODES})`,
-      integerParser(1, MAX_NODES),
+      createIntegerParser(1, MAX_NODES),
     )
     .option(
       '--faulty <count>',
@@ -91,7 +91,7 @@ export function simulateCommand(): Command {
     .option(
       '--faults <list>',
       `how they misbehave: ${FAULT_KINDS.join(', ')} (default: the first six)`,
-      commaListParser(FAULT_KINDS),
+      createCommaListParser(FAULT_KINDS),
     )
     .option('--workload <name...>', 'only these workloads')
     .option('--module <file...>', 'modules of your own instead of the workloads')
@@ -99,7 +99,7 @@ export function simulateCommand(): Command {
     .option(
       '--seed <number>',
       'random seed for the faults, or for the day',
-      integerParser(0, 4_294_967_295),
+      createIntegerParser(0, 4_294_967_295),
       1,
     )
     .option(
@@ -109,12 +109,12 @@ export function simulateCommand(): Command {
     .option(
       '--hours <number>',
       `with --virtual: duration in virtual hours (default: ${DEFAULT_HOURS})`,
-      decimalParser(0.01, MAX_HOURS),
+      createDecimalParser(0.01, MAX_HOURS),
     )
     .option(
       '--task-hours <number>',
       'with --virtual: tasks take this much CPU time, with checkpoints; reports the share of it that is lost',
-      decimalParser(0.1, 16),
+      createDecimalParser(0.1, 16),
     )
     .addOption(
       new Option(
@@ -125,12 +125,12 @@ export function simulateCommand(): Command {
     .option(
       '--rounds <count>',
       'how often each task is computed (default: 1); with --scenario revoke: how often consents are revoked (default: 50)',
-      integerParser(1, 10_000),
+      createIntegerParser(1, 10_000),
     )
-    .addOption(enginesOption())
-    .addOption(assuranceOption())
+    .addOption(createEnginesOption())
+    .addOption(createAssuranceOption())
   addRefereeOptions(simulating)
-    .addOption(executorOption())
+    .addOption(createExecutorOption())
     .option('--json', 'print one object and nothing else on standard output')
     .option('--live', 'print what happens, one JSON object per line; the last one is the report')
     .action(run)
@@ -170,21 +170,19 @@ async function run(given: SimulateOptions, command: Command): Promise<void> {
   )
   const shortage = honestNodeShortageWarning(options)
   if (shortage !== null) printNote(shortage)
-  const [{ simulate }, { formatReport }, { isSimulationCorrect: isSound }] = await Promise.all([
-    import('../simulate/simulate.ts'),
-    import('../simulate/report.ts'),
-    import('../simulate/verdict.ts'),
-  ])
+  const [{ runSimulation: simulate }, { formatReport }, { isSimulationCorrect: isSound }] = await Promise.all(
+    [import('../simulate/simulate.ts'), import('../simulate/report.ts'), import('../simulate/verdict.ts')],
+  )
   const report = await simulate(options, interrupted.signal, given.live === true ? printJson : undefined)
   if (given.live === true) printJson({ type: 'report', report })
   else if (given.json === true) printJson(report)
-  else printData(formatReport(report))
+  else printToStdout(formatReport(report))
   process.exitCode = isSound(report) ? EXIT_CODES.ok : EXIT_CODES.failure
 }
 
 function countOrPercent(text: string): FaultyNodesOption {
   const [, percent] = /^(\d{1,3})%$/.exec(text) ?? []
-  if (percent === undefined) return integerParser(0, MAX_NODES)(text)
+  if (percent === undefined) return createIntegerParser(0, MAX_NODES)(text)
   if (Number(percent) > 100) throw new InvalidArgumentError('expected at most 100%')
   return { percent: Number(percent) }
 }
@@ -192,49 +190,46 @@ function countOrPercent(text: string): FaultyNodesOption {
 async function runVirtual(given: SimulateOptions, command: Command): Promise<void> {
   const other = REAL_ONLY.find((name) => command.getOptionValueSource(name) === 'cli')
   if (other !== undefined) throw usageError(`--${other} needs real agents; leave out --virtual`)
-  const [{ parseVirtualMeshOptions: meshInit }, { simulateVirtually }, { formatVirtualReport: formatMesh }] =
-    await Promise.all([
-      import('../simulate/virtual/options.ts'),
-      import('../simulate/virtual/run.ts'),
-      import('../simulate/virtual/report.ts'),
-    ])
-  const report = simulateVirtually(meshInit({ nodes: DEFAULT_VIRTUAL_NODES, hours: DEFAULT_HOURS, ...given }))
+  const [{ parseVirtualMeshOptions }, { simulateVirtually }, { formatVirtualReport }] = await Promise.all([
+    import('../simulate/virtual/options.ts'),
+    import('../simulate/virtual/run.ts'),
+    import('../simulate/virtual/report.ts'),
+  ])
+  const report = simulateVirtually(
+    parseVirtualMeshOptions({ nodes: DEFAULT_VIRTUAL_NODES, hours: DEFAULT_HOURS, ...given }),
+  )
   if (given.json === true) printJson(report)
-  else printData(formatMesh(report))
+  else printToStdout(formatVirtualReport(report))
 }
 
 async function runDay({ seed, json }: SimulateOptions): Promise<void> {
-  const { simulateDay, formatDayTimeline: formatDay } = await import('@askee/scenarios/day')
+  const { simulateDay, formatDayTimeline } = await import('@askee/scenarios/day')
   const report = simulateDay(seed)
   if (json === true) printJson(report)
-  else printData(formatDay(report))
+  else printToStdout(formatDayTimeline(report))
   process.exitCode = report.passed ? EXIT_CODES.ok : EXIT_CODES.failure
 }
 
 async function runImpostors({ seed, json }: SimulateOptions): Promise<void> {
-  const [{ simulateImpostors }, { formatImpostorReport: formatImpostors }] = await Promise.all([
+  const [{ simulateImpostors }, { formatImpostorReport }] = await Promise.all([
     import('@askee/scenarios/impostor'),
     import('../simulate/impostor-report.ts'),
   ])
   const report = await simulateImpostors({ seed, trials: IMPOSTORS, messages: GENUINE_MESSAGES })
   if (json === true) printJson(report)
-  else printData(formatImpostors(report))
+  else printToStdout(formatImpostorReport(report))
   process.exitCode = report.passed ? EXIT_CODES.ok : EXIT_CODES.failure
 }
 
 async function runRevocations(given: SimulateOptions, signal: AbortSignal): Promise<void> {
-  const [
-    { simulateRevocations },
-    { formatRevocationReport: formatRevocations },
-    { scenarioLauncher: launcher },
-  ] = await Promise.all([
+  const [{ simulateRevocations }, { formatRevocationReport }, { scenarioLauncher }] = await Promise.all([
     import('@askee/scenarios/revoke'),
     import('../simulate/revocation-report.ts'),
     import('../simulate/launcher.ts'),
   ])
   const { nodes = DEFAULT_AGENTS, rounds = REVOCATIONS, seed, executor } = given
-  const report = await simulateRevocations(launcher, { nodes, rounds, seed, executor }, signal)
+  const report = await simulateRevocations(scenarioLauncher, { nodes, rounds, seed, executor }, signal)
   if (given.json === true) printJson(report)
-  else printData(formatRevocations(report))
+  else printToStdout(formatRevocationReport(report))
   process.exitCode = report.passed ? EXIT_CODES.ok : EXIT_CODES.failure
 }

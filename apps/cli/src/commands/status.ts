@@ -1,16 +1,16 @@
-import type { ConsentView, ParanoidModeView, StatusView } from '@askee/client'
+import type { ConsentView, NodeStatusView, ParanoidModeView } from '@askee/client'
 import { Command } from 'commander'
 import { formatCount } from '../terminal/count.ts'
 import { makeCommandsPasteable } from '../terminal/hints.ts'
-import { escapeText, printData, printJson } from '../terminal/output.ts'
+import { escapeTerminalText, printJson, printToStdout } from '../terminal/output.ts'
 import { formatUtcMinute } from '../terminal/utc-minute.ts'
 import { formatBootstrapPeers } from './bootstrap-peers.ts'
-import { controlClient } from './options.ts'
+import { createClientFromOptions } from './options.ts'
 
 /** Maximum number of consents, leases or campaigns that are listed. */
 const MAX_LISTED = 8
 
-export function statusCommand(): Command {
+export function createStatusCommand(): Command {
   return new Command('status')
     .description('show consents, tasks, campaigns, peers and credit of the agent')
     .option('--data <directory>', 'data directory of the agent')
@@ -18,22 +18,22 @@ export function statusCommand(): Command {
     .option('--id', "print only the node's id, for others to name as --requester")
     .option('--json', 'print one object')
     .action(async (options: { data?: string; control?: string; id?: boolean; json?: boolean }) => {
-      const client = controlClient(options)
+      const client = createClientFromOptions(options)
       const status = await client.status()
       const { mode } = await client.mode()
       if (options.json === true) {
         printJson({ ...status, mode })
         return
       }
-      if (options.id === true) return printData(status.node)
+      if (options.id === true) return printToStdout(status.node)
       const suspended = status.consents.suspended === 0 ? [] : suspendedAmong(await client.consents())
-      printData(makeCommandsPasteable(statusLines(status, mode, suspended).join('\n')))
+      printToStdout(makeCommandsPasteable(statusLines(status, mode, suspended).join('\n')))
     })
 }
 
 /** Formats the agent's status for the terminal. */
 function statusLines(
-  status: StatusView,
+  status: NodeStatusView,
   mode: ParanoidModeView['mode'],
   suspended: readonly ConsentView[],
 ): string[] {
@@ -48,7 +48,7 @@ function statusLines(
     `keys      ${deviceKey.provider}, ${deviceKey.protects}`,
     `peers     ${status.peers.length}`,
     ...formatBootstrapPeers(status.firstPeers, status.peers.length, 10),
-    ...(status.listenProblems ?? []).map((problem) => `NETWORK   ${escapeText(problem)}`),
+    ...(status.listenProblems ?? []).map((problem) => `NETWORK   ${escapeTerminalText(problem)}`),
     `executor  ${executor.name}: ${executor.engine} ${executor.engineVersion}, containment "${executor.tier}"`,
     ...(executor.reason === undefined ? [] : [`          ${executor.reason}`]),
     ...consentLines(status.consents),
@@ -58,7 +58,7 @@ function statusLines(
     ...leaseLines(worker.leases),
     ...campaignLines(status.campaigns, mode),
     `storage   ${(storage.bytes / 1e6).toFixed(1)} of ${megabytes} MB`,
-    ...(status.keyAlarms ?? []).map((text) => `ALARM     ${escapeText(text)}`),
+    ...(status.keyAlarms ?? []).map((text) => `ALARM     ${escapeTerminalText(text)}`),
     ...backupLines(status.backups),
     ...auditLines(status.audit),
     ...Object.entries(worker.credit).map(([requester, fuel]) => `credit    ${fuel} fuel from ${requester}`),
@@ -66,7 +66,7 @@ function statusLines(
 }
 
 /** Formats the consent counts, and each live consent with its requester, purpose and expiry. */
-function consentLines({ live, suspended, open, over }: StatusView['consents']): string[] {
+function consentLines({ live, suspended, open, over }: NodeStatusView['consents']): string[] {
   const counts = [
     `${live.length} live`,
     ...(suspended === 0 ? [] : [`${suspended} suspended`]),
@@ -79,7 +79,7 @@ function consentLines({ live, suspended, open, over }: StatusView['consents']): 
     ...live
       .slice(0, MAX_LISTED)
       .flatMap(({ id, requester, purpose, expires, running, use }) => [
-        `          ${id.slice(0, 8)}  ${running === 0 ? 'nothing runs' : `${formatCount(running, 'task')} running`} for ${short(requester)}, "${escapeText(purpose)}", until ${formatUtcMinute(expires)}`,
+        `          ${id.slice(0, 8)}  ${running === 0 ? 'nothing runs' : `${formatCount(running, 'task')} running`} for ${short(requester)}, "${escapeTerminalText(purpose)}", until ${formatUtcMinute(expires)}`,
         ...(use === undefined ? [] : [`                    ${formatUsage(use)}`]),
       ]),
     ...more(live.length, 'askee consent list'),
@@ -99,13 +99,13 @@ export function formatSuspendedConsents(
       .slice(0, MAX_LISTED)
       .map(
         ({ id, requester, purpose }) =>
-          `          ${id.slice(0, 8)}  suspended for ${short(requester)}, "${escapeText(purpose)}": askee consent resume ${id.slice(0, 8)}`,
+          `          ${id.slice(0, 8)}  suspended for ${short(requester)}, "${escapeTerminalText(purpose)}": askee consent resume ${id.slice(0, 8)}`,
       ),
     ...more(consents.length, 'askee consent list'),
   ]
 }
 
-type Consent = StatusView['consents']['live'][number]
+type Consent = NodeStatusView['consents']['live'][number]
 
 /** Formats a consent's resource usage, with each value beside its limit. */
 function formatUsage({
@@ -122,7 +122,7 @@ function formatUsage({
   ].join(', ')
 }
 
-function processorLines({ processor }: StatusView['worker']): string[] {
+function processorLines({ processor }: NodeStatusView['worker']): string[] {
   if (processor === undefined) return []
   const { used, allowed } = processor
   return [`processor ${decimal(used)} % of all processors taken, ${decimal(allowed)} % allowed now`]
@@ -133,7 +133,7 @@ function decimal(value: number): string {
   return String(Number(value.toFixed(value < 10 ? 2 : value < 100 ? 1 : 0)))
 }
 
-function leaseLines(leases: StatusView['worker']['leases']): string[] {
+function leaseLines(leases: NodeStatusView['worker']['leases']): string[] {
   return [
     ...leases
       .slice(0, MAX_LISTED)
@@ -145,7 +145,10 @@ function leaseLines(leases: StatusView['worker']['leases']): string[] {
 }
 
 /** Formats the campaign counts, and the progress of each running campaign. */
-function campaignLines({ running, over }: StatusView['campaigns'], mode: ParanoidModeView['mode']): string[] {
+function campaignLines(
+  { running, over }: NodeStatusView['campaigns'],
+  mode: ParanoidModeView['mode'],
+): string[] {
   if (running.length + over === 0) return []
   return [
     `campaigns ${running.length} ${mode === 'normal' ? 'running' : 'frozen'}, ${over} over`,
@@ -153,7 +156,7 @@ function campaignLines({ running, over }: StatusView['campaigns'], mode: Paranoi
       .slice(0, MAX_LISTED)
       .map(
         ({ id, accepted, provisional, tasks, volunteers, purpose }) =>
-          `          ${id.slice(0, 12)}  ${accepted} of ${formatCount(tasks, 'task')} accepted, ${provisional === 0 ? '' : `${provisional} provisional, `}${formatCount(volunteers.ready, 'volunteer')}, "${escapeText(purpose)}"`,
+          `          ${id.slice(0, 12)}  ${accepted} of ${formatCount(tasks, 'task')} accepted, ${provisional === 0 ? '' : `${provisional} provisional, `}${formatCount(volunteers.ready, 'volunteer')}, "${escapeTerminalText(purpose)}"`,
       ),
     ...more(running.length, 'askee campaigns'),
   ]
@@ -163,32 +166,32 @@ function more(all: number, where: string): string[] {
   return all > MAX_LISTED ? [`          and ${all - MAX_LISTED} more: ${where}`] : []
 }
 
-function backupLines(backups: StatusView['backups']): string[] {
+function backupLines(backups: NodeStatusView['backups']): string[] {
   if (backups === undefined) return []
   const { places, newest, alarms } = backups
   return [
     places === 0
       ? 'backups   none: askee recovery use PLACE'
       : `backups   in ${formatCount(places, 'place')}, ${newest === null ? 'none made yet' : `the newest from ${formatUtcMinute(newest)}`}`,
-    ...alarms.map((text) => `ALARM     ${escapeText(text)}`),
+    ...alarms.map((text) => `ALARM     ${escapeTerminalText(text)}`),
   ]
 }
 
 /** Formats the audit log's size, cosignatures and alarms. */
-function auditLines({ state, entries, cosigned, alarms, contradicted }: StatusView['audit']): string[] {
+function auditLines({ state, entries, cosigned, alarms, contradicted }: NodeStatusView['audit']): string[] {
   const seen =
     cosigned === null
       ? 'no witness has seen it'
       : `the first ${cosigned.size} cosigned by ${cosigned.by.length}`
   return [
     `audit     ${formatCount(entries, 'entry', 'entries')}, ${seen}`,
-    ...alarms.map(({ code, text }) => `ALARM     ${code}: ${escapeText(text)}`),
+    ...alarms.map(({ code, text }) => `ALARM     ${code}: ${escapeTerminalText(text)}`),
     ...(state === 'held'
       ? [
           '          no new consent is granted and no new task is accepted. Restore the newest copy, or: askee audit accept --reason WHY',
         ]
       : []),
-    ...contradicted.map(({ node, text }) => `peer      ${node}: ${escapeText(text)}`),
+    ...contradicted.map(({ node, text }) => `peer      ${node}: ${escapeTerminalText(text)}`),
   ]
 }
 

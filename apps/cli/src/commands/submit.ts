@@ -2,19 +2,19 @@ import { Command } from 'commander'
 import { usageError } from '../exit.ts'
 import { formatCount } from '../terminal/count.ts'
 import { extractAgentOptions, withNpxPrefix } from '../terminal/hints.ts'
-import { printData, printJson, printNote } from '../terminal/output.ts'
+import { printJson, printNote, printToStdout } from '../terminal/output.ts'
 import { addCampaignOptions, type CampaignOptions } from './campaign-options.ts'
 import { assertWithinInvitationLimits, resolveCampaignTerms } from './campaign-terms.ts'
 import { expandInputs } from './input-files.ts'
 import { inputFromBytes, readInputs, type TaskInput } from './inputs.ts'
 import { toExecutionLimits } from './limits.ts'
-import { controlClient } from './options.ts'
+import { createClientFromOptions } from './options.ts'
 import { OutputFolder } from './output-folder.ts'
 import { showResults } from './results.ts'
 import {
-  capAtDeclaredMemory,
+  limitToDeclaredMemory,
   MAX_CAMPAIGN_TASKS,
-  readChecker,
+  readCheckerModule,
   sendCampaign,
   toAwaitedCampaigns,
   warnAboutOtherCampaigns,
@@ -29,7 +29,7 @@ interface SubmitOptions extends CampaignOptions {
   json?: boolean
 }
 
-export function submitCommand(): Command {
+export function createSubmitCommand(): Command {
   const submitting = new Command('submit')
     .description('send a campaign: several volunteers run the module on each input')
     .argument(
@@ -52,24 +52,24 @@ export function submitCommand(): Command {
 
 async function submit(file: string, options: SubmitOptions): Promise<void> {
   if (options.outputDir !== undefined && options.wait !== true) throw usageError('--output-dir needs --wait')
-  const client = controlClient(options)
+  const client = createClientFromOptions(options)
   const work = await resolveCampaignTerms(client, options)
   const given = toExecutionLimits(options)
   const stack = options.deepStack === true ? 'deep' : 'usual'
   const task = await readAndPrepareModule(file, { memoryBytes: given.memoryBytes, stack })
-  const limits = capAtDeclaredMemory(task.admission, given)
+  const limits = limitToDeclaredMemory(task.admission, given)
   assertWithinInvitationLimits(work, limits)
   const inputs =
     options.input === undefined ? [inputFromBytes(new Uint8Array())] : await readNamedInputs(options.input)
   const folder = options.outputDir === undefined ? undefined : await OutputFolder.open(options.outputDir)
-  const plan = { task, checker: await readChecker(options), work, limits, areCeilings: false, options }
+  const plan = { task, checker: await readCheckerModule(options), work, limits, areCeilings: false, options }
 
   const id = await sendCampaign(client, plan, inputs)
   await folder?.belongTo(id)
   await warnAboutOtherCampaigns(client, new Set([id]))
   if (options.wait !== true) {
     if (options.json === true) printJson({ campaign: id })
-    else printData(id)
+    else printToStdout(id)
     // Standard output stays the id alone, for scripts.
     printNote(
       withNpxPrefix(

@@ -1,5 +1,5 @@
 import type { PreparedTask, PrepareOptions } from '@askee/wasi'
-import { escapeText, printNote } from '../terminal/output.ts'
+import { escapeTerminalText, printNote } from '../terminal/output.ts'
 import { convertModuleWithCache } from '../toolchain/converted.ts'
 import { readModule } from './files.ts'
 
@@ -22,6 +22,6 @@ export async function prepareModule(
 ): Promise<PreparedTask> {
   const { prepareTask } = await import('@askee/wasi')
   const task = await convertModuleWithCache(module, options, 'as a task', () => prepareTask(module, options))
-  for (const text of task.warnings) printNote(`warning: ${escapeText(path)}: ${text}`)
+  for (const text of task.warnings) printNote(`warning: ${escapeTerminalText(path)}: ${text}`)
   return task
 }

@@ -3,19 +3,19 @@ import { shellQuote, silentLogger, systemClock, systemTimers } from '@askee/core
 import type { ExecutorPolicy } from '@askee/sandbox'
 import { Command } from 'commander'
 import { withNpxPrefix } from '../terminal/hints.ts'
-import { escapeText, printData, printJson, printNote } from '../terminal/output.ts'
-import { type AgentOptions, addAgentOptions } from './consent/options.ts'
+import { escapeTerminalText, printJson, printNote, printToStdout } from '../terminal/output.ts'
+import { type AgentClientOptions, addAgentClientOptions } from './consent/options.ts'
 import { readFileArgument, writeFileArgument } from './files.ts'
 import { withExecutor } from './local-executor.ts'
-import { controlClient, defaultDataDirectory, executorOption } from './options.ts'
+import { createClientFromOptions, createExecutorOption, defaultDataDirectory } from './options.ts'
 
-export function exportProofCommand(): Command {
-  return addAgentOptions(new Command('proof'))
+export function createExportProofCommand(): Command {
+  return addAgentClientOptions(new Command('proof'))
     .description('write a proof, which anybody can check, that a node gave a wrong result')
     .argument('<node>', 'its id, or a unique part of it')
     .argument('<file>', 'where to write it')
-    .action(async (node: string, file: string, options: AgentOptions) => {
-      const proof = await controlClient(options).fraudProof(node)
+    .action(async (node: string, file: string, options: AgentClientOptions) => {
+      const proof = await createClientFromOptions(options).fraudProof(node)
       await writeFileArgument(file, proof)
       if (options.json === true) printJson({ file, bytes: proof.byteLength })
       else
@@ -36,30 +36,30 @@ interface VerifyOptions {
 const JSON_START = '{'.charCodeAt(0)
 
 /** `askee trust verify`: checks a fraud proof or a zero-knowledge proof without an agent. */
-export function verifyProofCommand(): Command {
+export function createVerifyProofCommand(): Command {
   return new Command('verify')
     .description(
       'check a proof that a node lied (reruns the disputed step in the local sandbox) or that it knows an answer (submit --prove); needs no agent',
     )
     .argument('<file>', 'file written by `askee trust proof`, or a result of a campaign with --prove')
     .option('--data <directory>', 'data directory in which o1js was installed', defaultDataDirectory())
-    .addOption(executorOption())
+    .addOption(createExecutorOption())
     .option('--json', 'print one object')
     .action(async (file: string, options: VerifyOptions) => {
       const bytes = await readFileArgument(file)
       if (bytes[0] === JSON_START) return verifyAnswer(bytes, options)
-      const { verifyFraudProof: verifyFraud } = await import('@askee/compute')
+      const { verifyFraudProof } = await import('@askee/compute')
       const { node, campaign, input } = await withExecutor(options.executor, (executor) =>
-        verifyFraud(bytes, executor),
+        verifyFraudProof(bytes, executor),
       )
       const { requester, purpose, module } = campaign.manifest
       const found = { node, campaign: campaign.id, requester, purpose, module, input }
       if (options.json === true) printJson(found)
       else {
-        printData(`proven    ${node} signed a step that the task does not produce`)
-        printData(`campaign  ${campaign.id} "${escapeText(purpose)}" of ${requester}`)
-        printData(`module    ${module}`)
-        printData(`input     ${input}`)
+        printToStdout(`proven    ${node} signed a step that the task does not produce`)
+        printToStdout(`campaign  ${campaign.id} "${escapeTerminalText(purpose)}" of ${requester}`)
+        printToStdout(`module    ${module}`)
+        printToStdout(`input     ${input}`)
       }
     })
 }
@@ -69,8 +69,8 @@ export function verifyProofCommand(): Command {
  * signature.
  */
 async function verifyAnswer(answer: Uint8Array, { data, json }: VerifyOptions): Promise<void> {
-  const { readProofClaim: claimOf, createProver } = await import('@askee/proofs')
-  const claim = claimOf(answer)
+  const { readProofClaim, createProver } = await import('@askee/proofs')
+  const claim = readProofClaim(answer)
   const components = { clock: systemClock, timers: systemTimers, logger: silentLogger }
   await createProver(components, join(data, 'proofs')).verifyZKProof(
     claim,
@@ -80,9 +80,9 @@ async function verifyAnswer(answer: Uint8Array, { data, json }: VerifyOptions): 
   const { node, campaign, task, deadline } = claim
   const number = Buffer.from(claim.input).toString()
   if (json === true) return printJson({ node, number, campaign, task, deadline })
-  printData(
-    `proven    whoever made this knew two numbers greater than 1 whose product is ${escapeText(number)}`,
+  printToStdout(
+    `proven    whoever made this knew two numbers greater than 1 whose product is ${escapeTerminalText(number)}`,
   )
-  printData(`made for  ${escapeText(node)}`)
-  printData(`campaign  ${escapeText(campaign)}, task ${task}`)
+  printToStdout(`made for  ${escapeTerminalText(node)}`)
+  printToStdout(`campaign  ${escapeTerminalText(campaign)}, task ${task}`)
 }

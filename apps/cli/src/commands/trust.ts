@@ -1,55 +1,55 @@
-import type { NodeTrustView, TrustChangeView, TrustHistoryView, ZoneView } from '@askee/client'
+import type { NodeTrustView, TrustChangeView, TrustHistoryView, TrustZoneView } from '@askee/client'
 import { Command } from 'commander'
 import { formatCount } from '../terminal/count.ts'
 import { makeCommandsPasteable } from '../terminal/hints.ts'
-import { escapeText, printData, printJson } from '../terminal/output.ts'
+import { escapeTerminalText, printJson, printToStdout } from '../terminal/output.ts'
 import { formatTable } from '../terminal/table.ts'
 import { formatUtcMinute } from '../terminal/utc-minute.ts'
-import { type AgentOptions, addAgentOptions } from './consent/options.ts'
-import { controlClient } from './options.ts'
-import { exportProofCommand, verifyProofCommand } from './trust-proof.ts'
+import { type AgentClientOptions, addAgentClientOptions } from './consent/options.ts'
+import { createClientFromOptions } from './options.ts'
+import { createExportProofCommand, createVerifyProofCommand } from './trust-proof.ts'
 
-export function trustCommand(): Command {
+export function createTrustCommand(): Command {
   return new Command('trust')
     .description('show which nodes computed for this one, and how far each is trusted (default: list)')
     .addCommand(listCommand(), { isDefault: true })
     .addCommand(showCommand())
     .addCommand(historyCommand())
-    .addCommand(exportProofCommand())
-    .addCommand(verifyProofCommand())
+    .addCommand(createExportProofCommand())
+    .addCommand(createVerifyProofCommand())
 }
 
 function listCommand(): Command {
-  return addAgentOptions(new Command('list'))
+  return addAgentClientOptions(new Command('list'))
     .description('list the nodes that computed for this one, most recent first')
-    .action(async (options: AgentOptions) => {
-      const nodes = await controlClient(options).trust()
+    .action(async (options: AgentClientOptions) => {
+      const nodes = await createClientFromOptions(options).trust()
       if (options.json === true) printJson(nodes)
-      else printData(nodes.length === 0 ? 'nobody has computed for this node yet' : trustTable(nodes))
+      else printToStdout(nodes.length === 0 ? 'nobody has computed for this node yet' : trustTable(nodes))
     })
 }
 
 const NODE = 'its id, or a unique part of it'
 
 function showCommand(): Command {
-  return addAgentOptions(new Command('show'))
+  return addAgentClientOptions(new Command('show'))
     .description("show one node's zone and the reason for it")
     .argument('<node>', NODE)
-    .action(async (node: string, options: AgentOptions) => {
-      const known = await controlClient(options).trustHistory(node)
+    .action(async (node: string, options: AgentClientOptions) => {
+      const known = await createClientFromOptions(options).trustHistory(node)
       if (options.json === true) printJson(known)
-      else printData(makeCommandsPasteable(formatTrustHistory(known).join('\n')))
+      else printToStdout(makeCommandsPasteable(formatTrustHistory(known).join('\n')))
     })
 }
 
 function historyCommand(): Command {
-  return addAgentOptions(new Command('history'))
+  return addAgentClientOptions(new Command('history'))
     .description("show one node's zone changes, oldest first")
     .argument('<node>', NODE)
-    .action(async (node: string, options: AgentOptions) => {
-      const { changes } = await controlClient(options).trustHistory(node)
+    .action(async (node: string, options: AgentClientOptions) => {
+      const { changes } = await createClientFromOptions(options).trustHistory(node)
       if (options.json === true) printJson(changes)
-      else printData(makeCommandsPasteable(historyTable(changes)))
+      else printToStdout(makeCommandsPasteable(historyTable(changes)))
     })
 }
 
@@ -89,7 +89,7 @@ function evidenceOf({ heard, proven }: Pick<NodeTrustView, 'heard' | 'proven'>):
   ].join(', ')
 }
 
-const ZONE_EFFECTS: Readonly<Record<ZoneView, string>> = {
+const ZONE_EFFECTS: Readonly<Record<TrustZoneView, string>> = {
   trusted: 'gets work',
   monitored: 'gets work',
   quarantined: 'gets no new work',
@@ -159,13 +159,13 @@ function causeOf({ cause, task, purpose, against }: TrustChangeView): string {
     case 'pardoned':
       return 'the node that contradicted it turned out to give wrong results'
     default:
-      return escapeText(cause)
+      return escapeTerminalText(cause)
   }
 }
 
 /** Names a task for the user, such as "input 1 of campaign …". Inputs are counted from 1, although task IDs count from 0. */
 function taskName(task: string, purpose: string | null): string {
   const [campaign = '', index = ''] = task.split('/')
-  const of = purpose === null ? '' : ` "${escapeText(purpose)}"`
+  const of = purpose === null ? '' : ` "${escapeTerminalText(purpose)}"`
   return `input ${Number(index) + 1} of campaign ${campaign.slice(0, 12)}${of}`
 }

@@ -1,9 +1,9 @@
 import { spawn } from 'node:child_process'
 import { Command } from 'commander'
-import { printData, printJson, printNote } from '../terminal/output.ts'
-import { controlClient } from './options.ts'
+import { printJson, printNote, printToStdout } from '../terminal/output.ts'
+import { createClientFromOptions } from './options.ts'
 
-export function uiCommand(): Command {
+export function createUiCommand(): Command {
   return new Command('ui')
     .description("open Askee's window in the browser")
     .argument('[invitation]', 'link of an invitation that the window shows (askee://join/…)')
@@ -15,7 +15,7 @@ export function uiCommand(): Command {
         invitation: string | undefined,
         options: { data?: string; control?: string; json?: boolean },
       ) => {
-        const client = controlClient(options)
+        const client = createClientFromOptions(options)
         const screen = invitation === undefined ? 'now' : `join/${encodeURIComponent(invitation)}`
         const address = async (how = {}): Promise<string> =>
           `${(await client.openWindow(how)).url}&to=${encodeURIComponent(screen)}`
@@ -25,7 +25,7 @@ export function uiCommand(): Command {
           return
         }
         printNote('Askee opens in your browser. If it does not, open this address on this computer:')
-        printData(url)
+        printToStdout(url)
         printNote('It works once, within a minute.')
         // The browser gets a separate address, marked as exposed, because its arguments show in the process list.
         open(await address({ isSeen: true }))

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { AskeeError, systemClock, systemTimers } from '@askee/core'
 import { Command } from 'commander'
-import { escapeText, printData, printJson } from '../terminal/output.ts'
+import { escapeTerminalText, printJson, printToStdout } from '../terminal/output.ts'
 import {
   canInstallUpdate,
   installVerifiedUpdate,
@@ -16,7 +16,7 @@ import {
   releaseFileName,
 } from '../update/installation.ts'
 import { readFileArgument } from './files.ts'
-import { controlClient, defaultDataDirectory } from './options.ts'
+import { createClientFromOptions, defaultDataDirectory } from './options.ts'
 
 interface UpdateOptions {
   check?: boolean
@@ -27,7 +27,7 @@ interface UpdateOptions {
   json?: boolean
 }
 
-export function updateCommand(): Command {
+export function createUpdateCommand(): Command {
   return new Command('update')
     .description('get the newest version of Askee, verified by the signatures of its maintainers')
     .option('--check', 'only check for a newer version')
@@ -40,8 +40,8 @@ export function updateCommand(): Command {
 }
 
 async function update(options: UpdateOptions): Promise<void> {
-  const { VERSION, agentPaths, applyProxyToFetch } = await import('@askee/agent')
-  const { compareVersions, openReleaseClient: openReleases } = await import('@askee/updates')
+  const { AGENT_VERSION, agentPaths, applyProxyToFetch } = await import('@askee/agent')
+  const { compareVersions, openReleaseClient } = await import('@askee/updates')
   const { writeDurably } = await import('@askee/store')
   applyProxyToFetch()
   const installation = detectInstallation(process.argv[1] ?? '')
@@ -51,7 +51,7 @@ async function update(options: UpdateOptions): Promise<void> {
     isRootUpdatingOtherUser(options.data) ? defaultDataDirectory() : options.data,
     'control.sock',
   )
-  const releases = openReleases(
+  const releases = openReleaseClient(
     {
       root: await trustedRoot(installation.command, options.root),
       place: options.from,
@@ -61,11 +61,11 @@ async function update(options: UpdateOptions): Promise<void> {
   )
   const release = await releases.newest()
   const { version, notes } = release
-  const agent = { client: controlClient(options), data: options.data, deviceKey }
-  const isNewer = compareVersions(version, VERSION) > 0
+  const agent = { client: createClientFromOptions(options), data: options.data, deviceKey }
+  const isNewer = compareVersions(version, AGENT_VERSION) > 0
   const file = release.files.find(({ name }) => name === releaseFileName(installation, version))
   const found = {
-    installed: VERSION,
+    installed: AGENT_VERSION,
     newest: version,
     isNewer,
     notes,
@@ -73,29 +73,33 @@ async function update(options: UpdateOptions): Promise<void> {
     bytes: file?.bytes ?? null,
   }
   if (!isNewer || options.check === true) {
-    const hasRestarted = options.check !== true && (await restartOutdatedAgent(installation, agent, VERSION))
+    const hasRestarted =
+      options.check !== true && (await restartOutdatedAgent(installation, agent, AGENT_VERSION))
     if (options.json === true) printJson(found)
-    else if (isNewer) printData(newVersion(found))
-    else printData(`Askee ${VERSION} is up to date${hasRestarted ? ', and the agent runs it now' : ''}`)
+    else if (isNewer) printToStdout(newVersion(found))
+    else
+      printToStdout(
+        `Askee ${AGENT_VERSION} is up to date${hasRestarted ? ', and the agent runs it now' : ''}`,
+      )
     return
   }
   const wanted = releaseFileName(installation, version)
   if (wanted !== undefined && file === undefined) {
     throw new AskeeError('update/no-file', `Version ${version} has no ${wanted}. Ask its maintainers for it.`)
   }
-  if (options.json !== true) printData(newVersion(found))
+  if (options.json !== true) printToStdout(newVersion(found))
   // Absolute: apt and npm read a relative path as a package name.
   const path = resolve(updates, file?.name ?? '')
   if (file !== undefined) writeDurably(path, await releases.read(file))
   if (canInstallUpdate(installation, options.data)) {
     await installVerifiedUpdate(installation, { file: path, version }, agent)
     if (options.json === true) printJson({ ...found, installed: version })
-    else printData(`Askee ${version} is installed`)
+    else printToStdout(`Askee ${version} is installed`)
     return
   }
   const command = manualInstallCommand(installation, path)
   if (options.json === true) printJson({ ...found, file: file === undefined ? null : path, command })
-  else printData(`Its signatures are valid. Install it, then start the agent again:\n\n  ${command}`)
+  else printToStdout(`Its signatures are valid. Install it, then start the agent again:\n\n  ${command}`)
 }
 
 function newVersion({
@@ -108,7 +112,7 @@ function newVersion({
   notes: string
 }): string {
   const size = bytes === null ? '' : ` (${(bytes / 1e6).toFixed(1)} MB)`
-  const lines = notes.split('\n').map((line) => `  ${escapeText(line)}`)
+  const lines = notes.split('\n').map((line) => `  ${escapeTerminalText(line)}`)
   return [`Askee ${newest} is ready${size}`, ...(notes === '' ? [] : lines)].join('\n')
 }
 

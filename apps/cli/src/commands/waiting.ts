@@ -5,10 +5,10 @@ import { shellQuote } from '@askee/core'
 import { formatCount } from '../terminal/count.ts'
 import { formatDuration } from '../terminal/duration.ts'
 import { extractAgentOptions, withNpxPrefix } from '../terminal/hints.ts'
-import { escapeText, printNote } from '../terminal/output.ts'
+import { escapeTerminalText, printNote } from '../terminal/output.ts'
 import { type ProgressLine, withProgress } from '../terminal/progress-line.ts'
 import { formatTimeLeft } from '../terminal/time-left.ts'
-import { type FailureContext, formatTaskFailure } from '../terminal/traps.ts'
+import { type FailureAdviceContext, formatTaskFailure } from '../terminal/traps.ts'
 
 /**
  * The times, counted from the start of waiting, at which the user is told which volunteers are still needed. An unchanged
@@ -26,7 +26,7 @@ export interface AwaitedCampaigns {
   readonly assurance: CampaignOverview['assurance']
   /** Whether results come with zero-knowledge proofs; undefined if unknown. */
   readonly isProven?: boolean
-  readonly context?: FailureContext
+  readonly context?: FailureAdviceContext
   /** The end of the sentence that tells the user how to resume after Ctrl-C. By default it suggests `askee results`. */
   readonly again?: string
 }
@@ -214,6 +214,6 @@ export function describeMissingVolunteers(
       ? 'Their consent covers the work. It starts when they resume; the owner sees why with: askee why'
       : ready > 0 || UNAVAILABLE_REASONS.some(([why]) => (volunteers[why] ?? 0) > 0)
         ? 'Tasks wait for volunteers until the deadline.'
-        : `No volunteer has answered. A volunteer may be offline, paused or in use, or its consent may not cover this work (purpose "${escapeText(purpose)}", kind of work, memory, task duration, storage or network). Its owner sees the cause with: askee why.${proofs} To invite more: askee invite create --purpose ${shellQuote(escapeText(purpose))}${extractAgentOptions(process.argv)}`
+        : `No volunteer has answered. A volunteer may be offline, paused or in use, or its consent may not cover this work (purpose "${escapeTerminalText(purpose)}", kind of work, memory, task duration, storage or network). Its owner sees the cause with: askee why.${proofs} To invite more: askee invite create --purpose ${shellQuote(escapeTerminalText(purpose))}${extractAgentOptions(process.argv)}`
   return `${formatVolunteerCounts(volunteers)}; it needs ${Math.max(full, lacksEngine ? ready + 1 : 0)}${vote}${lacksEngine ? other : ''}. ${hint}`
 }

@@ -2,9 +2,9 @@ import { writeFile } from 'node:fs/promises'
 import type { PreparedTask } from '@askee/wasi'
 import { Command, Option } from 'commander'
 import { formatCount } from '../terminal/count.ts'
-import { printData, printJson, printNote } from '../terminal/output.ts'
+import { printJson, printNote, printToStdout } from '../terminal/output.ts'
 import { readModule } from './files.ts'
-import { integerParser } from './options.ts'
+import { createIntegerParser } from './options.ts'
 import { readAndPrepareModule } from './task-module.ts'
 
 interface WasmOptions {
@@ -15,7 +15,7 @@ interface WasmOptions {
 
 function memoryOption(): Option {
   return new Option('--memory-mb <MiB>', 'memory of the task, for modules that declare no maximum')
-    .argParser(integerParser(1, 4096))
+    .argParser(createIntegerParser(1, 4096))
     .default(256)
 }
 
@@ -30,7 +30,7 @@ async function prepareAndCheck(
   return { module, admission: checkAdmissible(module, { abi: 'none' }) }
 }
 
-export function wasmCommand(): Command {
+export function createWasmCommand(): Command {
   const wasm = new Command('wasm').description(
     'check and instrument WebAssembly modules (docs/reference/determinism.md)',
   )
@@ -48,7 +48,7 @@ export function wasmCommand(): Command {
           admission.memory === null
             ? 'no memory'
             : `memory ${admission.memory.min} to ${admission.memory.max ?? '∞'} pages`
-        printData(
+        printToStdout(
           `${file}: admitted (${admission.entry ?? 'no entry'}, ${formatCount(admission.functions, 'function')}, ${memory})`,
         )
       }

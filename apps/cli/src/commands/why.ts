@@ -1,22 +1,22 @@
-import type { StateReasonView, StateView } from '@askee/client'
+import type { StateReasonView, WorkStateView } from '@askee/client'
 import { Command } from 'commander'
 import { formatCount } from '../terminal/count.ts'
 import { makeCommandsPasteable } from '../terminal/hints.ts'
-import { escapeText, printData, printJson } from '../terminal/output.ts'
-import { type AgentOptions, addAgentOptions } from './consent/options.ts'
-import { controlClient } from './options.ts'
+import { escapeTerminalText, printJson, printToStdout } from '../terminal/output.ts'
+import { type AgentClientOptions, addAgentClientOptions } from './consent/options.ts'
+import { createClientFromOptions } from './options.ts'
 
-export function whyCommand(): Command {
-  return addAgentOptions(new Command('why'))
+export function createWhyCommand(): Command {
+  return addAgentClientOptions(new Command('why'))
     .description('say whether this computer works now, for whom, and why or why not')
-    .action(async (options: AgentOptions) => {
-      const state = await controlClient(options).state()
+    .action(async (options: AgentClientOptions) => {
+      const state = await createClientFromOptions(options).state()
       if (options.json === true) printJson(state)
-      else printData(makeCommandsPasteable(formatWorkState(state).join('\n')))
+      else printToStdout(makeCommandsPasteable(formatWorkState(state).join('\n')))
     })
 }
 
-const STATES: Readonly<Record<StateView['state'], string>> = {
+const STATES: Readonly<Record<WorkStateView['state'], string>> = {
   working: 'This computer is working.',
   waiting: 'This computer waits.',
   paused: 'This computer does no work.',
@@ -83,7 +83,7 @@ const REMEDIES: Readonly<Record<string, string>> = {
 }
 
 /** Explains in sentences whether this machine is working, since and until when, why, and which tasks are running. */
-export function formatWorkState({ state, since, until, next, running, reasons }: StateView): string[] {
+export function formatWorkState({ state, since, until, next, running, reasons }: WorkStateView): string[] {
   return [
     `${STATES[state]} Since ${formatLocalTime(since)}${until === null ? '' : `, until ${formatLocalTime(until)}`}.`,
     ...reasons.map(reasonLine),
@@ -95,7 +95,7 @@ export function formatWorkState({ state, since, until, next, running, reasons }:
       : [`${formatCount(running.length, 'task')} ${running.length === 1 ? 'runs' : 'run'} now:`]),
     ...running.map(
       ({ requester, name, purpose, since }) =>
-        `  for ${name === null ? `node ${requester}` : `"${escapeText(name)}"`}: "${escapeText(purpose)}", since ${formatLocalTime(since)}`,
+        `  for ${name === null ? `node ${requester}` : `"${escapeTerminalText(name)}"`}: "${escapeTerminalText(purpose)}", since ${formatLocalTime(since)}`,
     ),
   ]
 }
@@ -124,7 +124,7 @@ function reasonLine({ code, until, measured, threshold }: StateReasonView): stri
           : ` Measured ${measured}${unit}${threshold === null ? '' : `, the limit is ${threshold}${unit}`}.`
   const end = until === null || code === 'person/paused' ? '' : ` Until ${formatLocalTime(until)}.`
   const help = REMEDIES[code] === undefined ? '' : ` ${REMEDIES[code]}`
-  return `${REASONS[code] ?? `${escapeText(code)}.`}${numbers}${end}${help}`
+  return `${REASONS[code] ?? `${escapeTerminalText(code)}.`}${numbers}${end}${help}`
 }
 
 /** Formats a time in the local time zone, such as `2026-01-05 22:00`. */

@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
-import { unreadableFileError } from '../commands/files.ts'
+import { createUnreadableFileError } from '../commands/files.ts'
 import { tryStat } from '../commands/input-files.ts'
 import { walkFiles } from '../commands/run/task-paths.ts'
 import { usageError } from '../exit.ts'
-import { escapeText, printNote } from '../terminal/output.ts'
+import { escapeTerminalText, printNote } from '../terminal/output.ts'
 
 /** Matches Python comments and strings, which are skipped when searching for imports. */
 const NOT_CODE = /#.*|("""|''')(?:\\[\s\S]|[^\\])*?\1|(["'])(?:\\.|[^\\\n])*?\2/g
@@ -51,10 +51,10 @@ export function findScriptAndImports(script: string, available: ReadonlySet<stri
         seen.add(name)
         continue
       }
-      const problem = `${escapeText(relative('.', file))} imports ${name}, which the Python runtime does not have`
+      const problem = `${escapeTerminalText(relative('.', file))} imports ${name}, which the Python runtime does not have`
       if (isRequired) {
         throw usageError(
-          `${problem}. askee runtime lists its packages. If ${name} is pure Python, put it beside the script: pip install --target ${escapeText(folder)} --no-deps ${name}. Nothing was sent.`,
+          `${problem}. askee runtime lists its packages. If ${name} is pure Python, put it beside the script: pip install --target ${escapeTerminalText(folder)} --no-deps ${name}. Nothing was sent.`,
         )
       }
       if (file === script) printNote(`warning: ${problem}`)
@@ -79,6 +79,6 @@ function readSource(path: string): string {
   try {
     return readFileSync(path, 'utf8')
   } catch (error) {
-    throw unreadableFileError(path, error)
+    throw createUnreadableFileError(path, error)
   }
 }

@@ -1,5 +1,5 @@
 import type { CampaignView, ControlClient } from '@askee/client'
-import type { Assurance, EnginePolicy } from '@askee/compute'
+import type { AssuranceMode, EnginePolicy } from '@askee/compute'
 import type { TaskKind } from '@askee/consent'
 import type { Fuel } from '@askee/core'
 import type { ExecutionLimits, TaskResult } from '@askee/sandbox'
@@ -24,7 +24,7 @@ const DEFAULT_PROVISIONAL = 1000
 /** The purpose that simulated volunteers consent to, and that every simulated campaign states. */
 export const SIMULATION_PURPOSE = 'local simulation of Askee'
 
-export interface RoundPlan extends RefereeOptions {
+export interface SimulationRoundPlan extends RefereeOptions {
   readonly kind: TaskKind
   readonly module: Uint8Array
   /** A checker module that replaces voting. It is not used with adaptive assurance, or if two different engines must agree. */
@@ -34,12 +34,12 @@ export interface RoundPlan extends RefereeOptions {
   /** Number of faulty nodes in the simulation. */
   readonly faulty: number
   readonly engines: EnginePolicy
-  readonly assurance: Assurance
+  readonly assurance: AssuranceMode
   /** How many times each input is submitted. */
   readonly rounds: number
 }
 
-export interface Round {
+export interface SimulationRound {
   readonly campaign: CampaignView
   readonly tasks: readonly EndedTask[]
   /** The expected result of each input, computed locally. The promise may resolve after the campaign has ended. */
@@ -53,11 +53,11 @@ export interface Round {
 export async function runRound(
   client: ControlClient,
   reference: ExpectedResultSource,
-  plan: RoundPlan,
+  plan: SimulationRoundPlan,
   inputs: readonly Uint8Array[],
   onSubmitted: (id: string) => void,
   signal: AbortSignal,
-): Promise<Round> {
+): Promise<SimulationRound> {
   const { module, kind, limits, f, engines, assurance, referee, rounds } = plan
   const factor = plan.faulty > f && referee === false ? DEADLINE_FACTOR_BEYOND_BOUND : DEADLINE_FACTOR
   const deadlineMinutes = Math.min(
@@ -91,7 +91,7 @@ export async function runRound(
 export async function pairWithExpectedResults({
   tasks,
   references,
-}: Round): Promise<TaskWithExpectedResult[]> {
+}: SimulationRound): Promise<TaskWithExpectedResult[]> {
   const expected = await references
   return tasks.map((task, i) => {
     const reference = expected[i % expected.length]

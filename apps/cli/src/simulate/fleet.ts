@@ -60,7 +60,7 @@ export interface AgentPlan {
  * A set of real agents that run in child processes and share a temporary folder. The agents exit when the fleet is stopped or
  * this process dies.
  */
-export class Fleet {
+export class SimulatedFleet {
   readonly #directory: string
   readonly #children = new Map<string, ChildProcess>()
   #stopping = false
@@ -70,8 +70,8 @@ export class Fleet {
     this.#directory = directory
   }
 
-  static async create(): Promise<Fleet> {
-    return new Fleet(await mkdtemp(join(tmpdir(), 'askee-sim-')))
+  static async create(): Promise<SimulatedFleet> {
+    return new SimulatedFleet(await mkdtemp(join(tmpdir(), 'askee-sim-')))
   }
 
   /** Starts an agent. If it crashes later, it is restarted with the same data directory. */

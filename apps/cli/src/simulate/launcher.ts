@@ -1,14 +1,14 @@
 import { fileURLToPath } from 'node:url'
-import type { Launcher } from '@askee/scenarios/launcher'
+import type { FleetLauncher } from '@askee/scenarios/launcher'
 import { printNote } from '../terminal/output.ts'
 import { SIMULATION_PURPOSE } from './campaigns.ts'
-import { Fleet } from './fleet.ts'
+import { SimulatedFleet } from './fleet.ts'
 import { commonExecutorName, grantSimulationConsent, isInterrupted, waitForWorkers } from './simulate.ts'
 
-export const scenarioLauncher: Launcher = {
+export const scenarioLauncher: FleetLauncher = {
   purpose: SIMULATION_PURPOSE,
   foreground: fileURLToPath(new URL('../../bin/foreground.js', import.meta.url)),
-  createFleet: Fleet.create,
+  createFleet: SimulatedFleet.create,
   grantTo: grantSimulationConsent,
   untilMet: waitForWorkers,
   executorOf: commonExecutorName,

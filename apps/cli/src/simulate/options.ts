@@ -1,4 +1,4 @@
-import type { Assurance, EnginePolicy } from '@askee/compute'
+import type { AssuranceMode, EnginePolicy } from '@askee/compute'
 import type { ExecutionLimits, ExecutorPolicy } from '@askee/sandbox'
 import { DEFAULT_FAULTS, type FaultKind } from '@askee/simulator/faults'
 import type { RefereeOptions } from '../commands/options.ts'
@@ -46,7 +46,7 @@ export interface SimulationOptions extends RefereeOptions {
    */
   readonly executor: ExecutorPolicy
   readonly engines: EnginePolicy
-  readonly assurance: Assurance
+  readonly assurance: AssuranceMode
   /** Number of tasks per input. */
   readonly rounds: number
 }
@@ -67,7 +67,7 @@ export function parseSimulationOptions(
     seed: number
     executor?: ExecutorPolicy
     engines?: EnginePolicy
-    assurance?: Assurance
+    assurance?: AssuranceMode
     rounds?: number
     deepStack?: boolean
   },
@@ -145,7 +145,7 @@ export function honestNodeShortageWarning({
 }
 
 /** Returns the executor that a node uses. If two different engines must agree, nodes alternate between wasmtime and V8. */
-export function executorOfNode(
+export function selectNodeExecutor(
   { engines, executor }: Pick<SimulationOptions, 'engines' | 'executor'>,
   node: number,
 ): ExecutorPolicy {

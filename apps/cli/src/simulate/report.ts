@@ -1,11 +1,11 @@
 import { formatCount } from '../terminal/count.ts'
 import { formatOutputCell } from '../terminal/output-cell.ts'
-import { type Column, formatTable } from '../terminal/table.ts'
+import { formatTable, type TableColumn } from '../terminal/table.ts'
 import { explainTraps } from '../terminal/traps.ts'
 import { formatTrafficLine } from './traffic.ts'
 import { isSimulationCorrect, type SimulationReport } from './verdict.ts'
 
-const COLUMNS: readonly Column[] = [
+const COLUMNS: readonly TableColumn[] = [
   { title: '', align: 'left' },
   { title: 'workload', align: 'left' },
   { title: 'accepted', align: 'right' },
@@ -14,7 +14,7 @@ const COLUMNS: readonly Column[] = [
   { title: 'votes by engine', align: 'left' },
   { title: 'time', align: 'right' },
 ]
-const NODE_COLUMNS: readonly Column[] = [
+const NODE_COLUMNS: readonly TableColumn[] = [
   { title: 'node', align: 'left' },
   { title: 'behavior', align: 'left' },
   { title: 'credit (fuel)', align: 'right' },
@@ -147,7 +147,7 @@ function resultLines({ results }: SimulationReport['workloads'][number]): string
   if (results === undefined) return []
   const traps = results.map((result) => (result === null ? 'undecided' : result.trap))
   const isClean = traps.every((trap) => trap === null)
-  const columns: readonly Column[] = [
+  const columns: readonly TableColumn[] = [
     { title: 'input', align: 'right' },
     ...(isClean ? [] : [{ title: 'trap', align: 'left' } as const]),
     { title: 'fuel', align: 'right' },

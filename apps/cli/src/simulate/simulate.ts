@@ -1,17 +1,22 @@
 import type { EventView } from '@askee/client'
-import { TASK_KINDS, textDigest } from '@askee/consent'
+import { digestOfConsentText, TASK_KINDS } from '@askee/consent'
 import { AskeeError, type Fuel, silentLogger, systemClock, systemTimers } from '@askee/core'
 import { chooseExecutor, type ExecutionLimits, type Executor } from '@askee/sandbox'
 import { computeAverageTraffic } from '@askee/simulator/traffic'
-import { loadModule, runPlan, WORKLOADS } from '@askee/workloads'
+import { loadModule, runWorkloadPlan, WORKLOADS } from '@askee/workloads'
 import { readFileArgument } from '../commands/files.ts'
 import { expandInputs } from '../commands/input-files.ts'
 import { readAndPrepareModule } from '../commands/task-module.ts'
 import { formatCount } from '../terminal/count.ts'
-import { pairWithExpectedResults, type Round, runRound, SIMULATION_PURPOSE } from './campaigns.ts'
+import { pairWithExpectedResults, runRound, SIMULATION_PURPOSE, type SimulationRound } from './campaigns.ts'
 import { assertTwoEngines } from './engines.ts'
-import { type AgentPlan, Fleet, type FleetAgent } from './fleet.ts'
-import { executorOfNode, faultsByNode, type SimulationOptions, type UserSuppliedModules } from './options.ts'
+import { type AgentPlan, type FleetAgent, SimulatedFleet } from './fleet.ts'
+import {
+  faultsByNode,
+  type SimulationOptions,
+  selectNodeExecutor,
+  type UserSuppliedModules,
+} from './options.ts'
 import { SimulationProgress } from './progress.ts'
 import { type ExpectedResultSource, ReferenceRunner } from './reference.ts'
 import { buildSimulationReport, type SimulationReport, type WorkloadRun } from './verdict.ts'
@@ -44,7 +49,7 @@ interface Job {
  * @throws AskeeError `wasm/*` for a rejected module or `simulate/engines`, both before any agent starts;
  * `simulate/start`
  */
-export async function simulate(
+export async function runSimulation(
   options: SimulationOptions,
   signal: AbortSignal,
   emit: (event: object) => void = () => undefined,
@@ -56,7 +61,7 @@ export async function simulate(
   )
   const jobs = await prepareJobs(options, localExecutor)
   const progress = new SimulationProgress(jobs.map((job) => job.name))
-  const fleet = await Fleet.create()
+  const fleet = await SimulatedFleet.create()
   const begun = performance.now()
   try {
     signal.throwIfAborted()
@@ -164,7 +169,7 @@ async function prepareJobs(options: SimulationOptions, localExecutor: Executor):
       name,
       expected: workload.expected('default'),
       reference: references.of(module, limits),
-      run: (round) => runPlan(workload.plan('default'), round),
+      run: (round) => runWorkloadPlan(workload.plan('default'), round),
       module,
       checker: workload.checkerName === undefined ? null : await loadModule(workload.checkerName),
       limits,
@@ -197,7 +202,7 @@ async function moduleJob(
   }
 }
 
-function startRequester(fleet: Fleet, { seed, executor }: SimulationOptions): Promise<FleetAgent> {
+function startRequester(fleet: SimulatedFleet, { seed, executor }: SimulationOptions): Promise<FleetAgent> {
   return fleet.launch({ name: 'requester', bootstrap: [], faults: [], seed, executor })
 }
 
@@ -209,7 +214,7 @@ function workerPlans(options: SimulationOptions, requester: FleetAgent): AgentPl
     faults: faults[i] ?? [],
     replicas: { strict: 2 * options.f + 1, audited: options.f + 1, adaptive: 1 }[options.assurance],
     seed: options.seed,
-    executor: executorOfNode(options, i),
+    executor: selectNodeExecutor(options, i),
     onRenamed: (worker) => grantSimulationConsent(worker, requester.node, options.modules?.limits),
   }))
 }
@@ -264,7 +269,7 @@ export async function grantSimulationConsent(
     minReputation: 0,
   }
   const text = await worker.client.consentText(terms)
-  await worker.client.grant({ ...terms, textDigest: textDigest(text) })
+  await worker.client.grant({ ...terms, textDigest: digestOfConsentText(text) })
 }
 
 export async function waitForWorkers(
@@ -305,7 +310,7 @@ async function runJob(
   signal: AbortSignal,
 ): Promise<WorkloadRun> {
   const begun = performance.now()
-  const ended: Round[] = []
+  const ended: SimulationRound[] = []
   const round = async (inputs: readonly Uint8Array[]): Promise<readonly Uint8Array[]> => {
     signal.throwIfAborted()
     const { kind, module, checker, limits } = job

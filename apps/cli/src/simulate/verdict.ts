@@ -1,5 +1,5 @@
 import { type CampaignView, type ConfidenceView, mergeConfidenceReports } from '@askee/client'
-import type { Assurance, EngineName, EnginePolicy } from '@askee/compute'
+import type { AssuranceMode, EngineName, EnginePolicy } from '@askee/compute'
 import type { TaskResult } from '@askee/sandbox'
 import type { FaultKind } from '@askee/simulator/faults'
 import type { NodeTraffic } from '@askee/simulator/traffic'
@@ -64,7 +64,7 @@ interface Setting {
   /** `native`, `portable`, or `mixed` when the workers differ. */
   readonly executor: string
   readonly engines: EnginePolicy
-  readonly assurance: Assurance
+  readonly assurance: AssuranceMode
   readonly rounds: number
   /** Number of honest nodes that the requester has quarantined or isolated by the end. */
   readonly honestQuarantined: number

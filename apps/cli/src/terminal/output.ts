@@ -9,11 +9,11 @@ let isStdoutOptional = false
 export const stdoutFailureSignal: AbortSignal = stdoutFailure.signal
 
 /** Writes a line to standard output. The write is synchronous, so an immediate exit cuts nothing off. */
-export function printData(text: string): void {
+export function printToStdout(text: string): void {
   writeStdout(`${text}\n`)
 }
 
-/** Like {@link printData}, without the line break. */
+/** Like {@link printToStdout}, without the line break. */
 export function writeStdout(text: string | Uint8Array): void {
   if (stdoutFailureSignal.aborted) return
   const error = writeAll(1, text)
@@ -22,7 +22,7 @@ export function writeStdout(text: string | Uint8Array): void {
 
 /** Writes one JSON value on a line of its own, with bigints as decimal strings. */
 export function printJson(value: unknown): void {
-  printData(JSON.stringify(value, (_key, item) => (typeof item === 'bigint' ? item.toString() : item)))
+  printToStdout(JSON.stringify(value, (_key, item) => (typeof item === 'bigint' ? item.toString() : item)))
 }
 
 /** Writes a line of progress, a note or an error to standard error. Write failures are ignored. */
@@ -84,6 +84,6 @@ export function supportsAnsi(stream: NodeJS.WriteStream): boolean {
 }
 
 /** Escapes control and invisible characters, so that untrusted text is safe to print. */
-export function escapeText(text: string): string {
+export function escapeTerminalText(text: string): string {
   return text.replace(/[\p{Cc}\p{Cf}\p{Co}\p{Cn}]/gu, (c) => `\\u{${c.codePointAt(0)?.toString(16)}}`)
 }

@@ -1,10 +1,10 @@
-export interface Column {
+export interface TableColumn {
   readonly title: string
   readonly align: 'left' | 'right'
 }
 
 /** Formats rows as aligned columns under an underlined header. Lines are never wrapped. */
-export function formatTable(columns: readonly Column[], rows: readonly (readonly string[])[]): string {
+export function formatTable(columns: readonly TableColumn[], rows: readonly (readonly string[])[]): string {
   const widths = columns.map((column, i) =>
     rows.reduce((width, row) => Math.max(width, (row[i] ?? '').length), column.title.length),
   )

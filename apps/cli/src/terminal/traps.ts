@@ -9,10 +9,10 @@ import {
   MIB,
 } from '../commands/limits.ts'
 import { formatCpuTime, formatDuration } from './duration.ts'
-import { escapeText } from './output.ts'
+import { escapeTerminalText } from './output.ts'
 
 /** Optional details of a failed task, which make the advice more specific. */
-export interface FailureContext {
+export interface FailureAdviceContext {
   readonly limits?: Partial<ExecutionLimits> | undefined
   /** The highest memory and time limits that the researcher's invitations ask for. */
   readonly invited?: MemoryAndTimeLimits | undefined
@@ -22,7 +22,7 @@ export interface FailureContext {
 const CRASHED = 'This is a bug in the program, or in how it handles this input.'
 
 /** Returns an explanation of each trap for the program's author, with the option that may fix it. */
-function trapExplanations(context: FailureContext): Record<TrapCode, string> {
+function trapExplanations(context: FailureAdviceContext): Record<TrapCode, string> {
   const { limits: { fuel, outputBytes, memoryBytes } = {}, cpuTimeMs } = context
   const after = cpuTimeMs === undefined ? '' : `, after ${formatCpuTime(cpuTimeMs)} of CPU time`
   // The next power of ten that is at least ten times as much.
@@ -35,8 +35,8 @@ function trapExplanations(context: FailureContext): Record<TrapCode, string> {
         : `it exceeded the output limit. Allow more with --output-kb ${MAX_OUTPUT_KB}.`,
     'stack-overflow':
       'its call stack grew too deep. --deep-stack allows eight times the depth, and askee run always does. If that is not enough, use a loop.',
-    unreachable: `it stopped itself: a failed assertion, abort, a panic, an exit code other than 0, or no memory left${memoryBytes === undefined ? ' (--memory-mb).' : `. Its standard error usually says which. Only if it ran out of memory: ${memoryLimitAdvice(context)}`}`,
-    'memory-out-of-bounds': `it read or wrote outside of its memory. ${CRASHED} If it has large local variables in C or C++, link it with -Wl,--stack-first,-z,stack-size=8388608. It may also have run out of memory without checking: ${memoryLimitAdvice(context)}`,
+    unreachable: `it stopped itself: a failed assertion, abort, a panic, an exit code other than 0, or no memory left${memoryBytes === undefined ? ' (--memory-mb).' : `. Its standard error usually says which. Only if it ran out of memory: ${formatMemoryLimitAdvice(context)}`}`,
+    'memory-out-of-bounds': `it read or wrote outside of its memory. ${CRASHED} If it has large local variables in C or C++, link it with -Wl,--stack-first,-z,stack-size=8388608. It may also have run out of memory without checking: ${formatMemoryLimitAdvice(context)}`,
     'table-out-of-bounds': `it called a function that does not exist. ${CRASHED}`,
     'indirect-call-mismatch': `it called a function of the wrong type through a pointer. ${CRASHED}`,
     'divide-by-zero': `it divided an integer by zero. ${CRASHED}`,
@@ -46,13 +46,16 @@ function trapExplanations(context: FailureContext): Record<TrapCode, string> {
 }
 
 /** Explains the traps, with one line for each distinct trap code. */
-export function explainTraps(traps: readonly (string | null)[], context: FailureContext = {}): string[] {
+export function explainTraps(
+  traps: readonly (string | null)[],
+  context: FailureAdviceContext = {},
+): string[] {
   const known = Object.entries(trapExplanations(context))
   return known.filter(([trap]) => traps.includes(trap)).map(([trap, text]) => `${trap}: ${text}`)
 }
 
 /** Advises how to raise a task's memory limit. */
-export function memoryLimitAdvice({ limits, invited }: FailureContext): string {
+export function formatMemoryLimitAdvice({ limits, invited }: FailureAdviceContext): string {
   if (limits?.memoryBytes === undefined) return 'Allow more memory with --memory-mb.'
   const had = Math.ceil(limits.memoryBytes / MIB)
   if (had >= MAX_MEMORY_MB) return `It had ${had} MiB, which is the maximum.`
@@ -64,7 +67,7 @@ export function memoryLimitAdvice({ limits, invited }: FailureContext): string {
 }
 
 /** Advises how to raise a task's CPU time limit. */
-export function timeLimitAdvice({ limits, invited, cpuTimeMs }: FailureContext): string {
+export function formatTimeLimitAdvice({ limits, invited, cpuTimeMs }: FailureAdviceContext): string {
   const had = limits?.wallTime ?? cpuTimeMs
   if (had === undefined) return 'Allow more time with --time.'
   const text = `It had ${formatDuration(had)} of CPU time`
@@ -77,12 +80,15 @@ export function timeLimitAdvice({ limits, invited, cpuTimeMs }: FailureContext):
 }
 
 /** Suggests a remedy for a task that volunteers could not compute. */
-export function failureAdvice({ cause, cpuTimeMs }: TaskFailureView, context: FailureContext = {}): string {
+export function formatFailureAdvice(
+  { cause, cpuTimeMs }: TaskFailureView,
+  context: FailureAdviceContext = {},
+): string {
   switch (cause) {
     case 'time':
-      return timeLimitAdvice({ ...context, cpuTimeMs })
+      return formatTimeLimitAdvice({ ...context, cpuTimeMs })
     case 'memory':
-      return memoryLimitAdvice(context)
+      return formatMemoryLimitAdvice(context)
     case 'volunteer-time':
       return 'It needs a volunteer who allows longer tasks (--task-hours of the consent), or a smaller input.'
     case 'volunteer-memory':
@@ -95,6 +101,6 @@ export function failureAdvice({ cause, cpuTimeMs }: TaskFailureView, context: Fa
 }
 
 /** Formats why volunteers could not compute a task, followed by a remedy. */
-export function formatTaskFailure(failure: TaskFailureView, context?: FailureContext): string {
-  return `${escapeText(failure.message)}. ${failureAdvice(failure, context)}`
+export function formatTaskFailure(failure: TaskFailureView, context?: FailureAdviceContext): string {
+  return `${escapeTerminalText(failure.message)}. ${formatFailureAdvice(failure, context)}`
 }

@@ -5,7 +5,7 @@
  */
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { extractCustomRecords, withCustomRecord } from '@askee/wasm'
+import { extractCustomSectionRecords, withCustomSectionRecord } from '@askee/wasm'
 
 const SECTION_NAME = 'askee.bitcode'
 
@@ -17,12 +17,12 @@ const CODE_GENERATOR_FLAGS = ['-wasm-enable-sjlj', '-exception-model=wasm', '-ma
 
 /** Embeds an object file's LLVM bitcode in that file, as a custom section. */
 export async function embedBitcode(objectPath: string, bitcode: Uint8Array): Promise<void> {
-  await writeFile(objectPath, withCustomRecord(await readFile(objectPath), SECTION_NAME, bitcode))
+  await writeFile(objectPath, withCustomSectionRecord(await readFile(objectPath), SECTION_NAME, bitcode))
 }
 
 /** Splits a linked program into the WebAssembly module and the embedded LLVM bitcode of each object file or archive member. */
 export function extractBitcode(program: Uint8Array): { records: Uint8Array[]; module: Uint8Array } {
-  return extractCustomRecords(program, SECTION_NAME)
+  return extractCustomSectionRecords(program, SECTION_NAME)
 }
 
 /**

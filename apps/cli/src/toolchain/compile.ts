@@ -6,7 +6,7 @@ import { join, parse } from 'node:path'
 import { AskeeError } from '@askee/core'
 import { printNote } from '../terminal/output.ts'
 import { isCxxSource, parseCommandLine, type SourceFile } from './command-line.ts'
-import { buildZlib, compilerFlags } from './libraries.ts'
+import { buildZlib, resolveCompilerFlags } from './libraries.ts'
 import { findZig, type ZigInstallation } from './zig.ts'
 
 /** Default compiler flags. They are placed before the user's flags, so that the user can override them. */
@@ -49,7 +49,12 @@ export async function runCompilerCommand(given: readonly string[], driverIsCxx: 
     const isCxx = source === undefined ? driverIsCxx : isCxxSource(source, driverIsCxx)
     const language = source?.language ?? (isCxx ? 'c++' : 'none')
     run(zig, [
-      ...['clang', ...(await compilerFlags(zig, isCxx)), ...DEFAULT_FLAGS, ...(isCxx ? CXX_FLAGS : [])],
+      ...[
+        'clang',
+        ...(await resolveCompilerFlags(zig, isCxx)),
+        ...DEFAULT_FLAGS,
+        ...(isCxx ? CXX_FLAGS : []),
+      ],
       ...(zlib === undefined ? [] : ['-idirafter', join(zlib, 'include')]),
       ...[
         ...commandLine.compilerFlags,
@@ -105,8 +110,10 @@ export async function runCompilerCommand(given: readonly string[], driverIsCxx: 
       ...(zlib === undefined ? [] : [`-L${zlib}`]),
     ]
     // Imported lazily, because most calls only compile.
-    const { linkProgram: link } = await import('./link.ts')
-    return (await link(zig, libraries, { isCxx, wantsLto, output: output ?? 'a.out', scratch })) ? 0 : 1
+    const { linkProgram } = await import('./link.ts')
+    return (await linkProgram(zig, libraries, { isCxx, wantsLto, output: output ?? 'a.out', scratch }))
+      ? 0
+      : 1
   } catch (error) {
     if (error instanceof ToolFailure) return 1
     throw error

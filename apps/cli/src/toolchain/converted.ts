@@ -4,7 +4,7 @@ import { readdir, readFile, rm, utimes, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { deserialize, serialize } from 'node:v8'
-import { VERSION } from '@askee/agent/version'
+import { AGENT_VERSION } from '@askee/agent/version'
 import { digestOf, systemClock } from '@askee/core'
 import { printNote } from '../terminal/output.ts'
 import { ensureCachedFolder, toolchainCachePath } from './cache.ts'
@@ -13,7 +13,7 @@ import { ensureCachedFolder, toolchainCachePath } from './cache.ts'
  * If a module has at least this size, its conversion to a task is cached. Converting a smaller module takes only a second or
  * two.
  */
-export const LARGE_MODULE_BYTES = 16 * 2 ** 20
+export const LARGE_MODULE_THRESHOLD_BYTES = 16 * 2 ** 20
 const PREFIX = 'converted-'
 /** Maximum number of converted modules in the cache. Each takes about as much disk space as the original module. */
 const MAX_ENTRIES = 4
@@ -29,7 +29,7 @@ export async function convertModuleWithCache<T>(
   purpose: string,
   convert: () => T | Promise<T>,
 ): Promise<T> {
-  if (module.byteLength < LARGE_MODULE_BYTES) return convert()
+  if (module.byteLength < LARGE_MODULE_THRESHOLD_BYTES) return convert()
   const key = createHash('sha256').update(JSON.stringify([digestOf(module), options, purpose, codeStamp()]))
   let fresh: T | undefined
   try {
@@ -61,7 +61,7 @@ function codeStamp(): unknown {
     ['apps/cli/src/toolchain/converted.ts', 'packages/{wasm,wasi}/{src,compiled}/**/*.*', 'program/*.mjs'],
     { cwd: root },
   )
-  return [VERSION, root, ...code.sort().map((path) => [path, statSync(join(root, path)).mtimeMs])]
+  return [AGENT_VERSION, root, ...code.sort().map((path) => [path, statSync(join(root, path)).mtimeMs])]
 }
 
 /** Removes the least recently used cache entries beyond the limit. */

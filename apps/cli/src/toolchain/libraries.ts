@@ -45,7 +45,7 @@ const LIBCXX_CONFIGURATION = [
 ].map((setting) => `-D_LIBCPP_${setting}`)
 
 /** The flags that every compilation for a task needs. */
-export async function compilerFlags(zig: ZigInstallation, isCxx: boolean): Promise<string[]> {
+export async function resolveCompilerFlags(zig: ZigInstallation, isCxx: boolean): Promise<string[]> {
   const headers = await ensureCachedFolder(`headers-${REVISION}`, (folder) => writeHeaders(zig, folder))
   const cxx = isCxx ? [join(zig.lib, 'libcxx/include'), join(zig.lib, 'libcxxabi/include')] : []
   const folders = [
@@ -93,11 +93,11 @@ export function buildLibc(zig: ZigInstallation): Promise<string> {
 }
 
 /** Returns the folder with `libaskee.a`, and with `exceptions.cpp.o` for C++. */
-export function buildRuntime(zig: ZigInstallation): Promise<string> {
+export function buildRuntimeLibrary(zig: ZigInstallation): Promise<string> {
   const hash = createHash('sha256')
   for (const path of filesIn(RUNTIME, '**/*.{c,cpp,h}')) hash.update(readFileSync(path))
   return ensureCachedFolder(`runtime-${REVISION}-${hash.digest('hex').slice(0, 12)}`, async (folder) => {
-    const [c, cxx] = [await compilerFlags(zig, false), await compilerFlags(zig, true)]
+    const [c, cxx] = [await resolveCompilerFlags(zig, false), await resolveCompilerFlags(zig, true)]
     await buildLibrary(zig, folder, 'askee', filesIn(RUNTIME, '*.c'), () => [
       ...c,
       '-O2',
@@ -112,7 +112,7 @@ export function buildRuntime(zig: ZigInstallation): Promise<string> {
 export function buildLibcxx(zig: ZigInstallation): Promise<string> {
   return ensureCachedFolder(`libc++-${REVISION}`, async (folder) => {
     printNote('Building the C++ library. This happens only once, and takes up to a few minutes.')
-    const [c, cxx] = [await compilerFlags(zig, false), await compilerFlags(zig, true)]
+    const [c, cxx] = [await resolveCompilerFlags(zig, false), await resolveCompilerFlags(zig, true)]
     // libc++abi defines operator new, and the other two files are for builds without exceptions or 128-bit integers.
     const unused = ['new.cpp', 'cxa_noexception.cpp', 'int128_builtins.cpp']
     const sources = [
@@ -148,7 +148,7 @@ export function buildLibcxx(zig: ZigInstallation): Promise<string> {
 export function buildZlib(zig: ZigInstallation): Promise<string> {
   return ensureCachedFolder(`zlib-${REVISION}`, async (folder) => {
     await downloadZlib(folder)
-    const flags = [...(await compilerFlags(zig, false)), '-O2', '-DHAVE_UNISTD_H']
+    const flags = [...(await resolveCompilerFlags(zig, false)), '-O2', '-DHAVE_UNISTD_H']
     await buildLibrary(zig, folder, 'z', filesIn(folder, '*.c'), () => flags)
     await mkdir(join(folder, 'include'))
     await copyFile(join(folder, 'zlib.h'), join(folder, 'include/zlib.h'))

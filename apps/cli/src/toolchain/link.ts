@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { type FiberPlan, repairCallSignatures, withFibers } from '@askee/wasm'
 import { printNote, writeStderr, writeStdout } from '../terminal/output.ts'
 import { extractBitcode, replaceObjectsWithBitcode } from './bitcode.ts'
-import { buildLibc, buildLibcxx, buildRuntime, LIBC_FILES } from './libraries.ts'
+import { buildLibc, buildLibcxx, buildRuntimeLibrary, LIBC_FILES } from './libraries.ts'
 import type { ZigInstallation } from './zig.ts'
 
 const LINKER_FLAGS = [
@@ -72,7 +72,7 @@ export async function linkProgram(
   inputs: readonly string[],
   { isCxx, wantsLto, output, scratch }: LinkOptions,
 ): Promise<boolean> {
-  const [libc, runtime] = [await buildLibc(zig), await buildRuntime(zig)]
+  const [libc, runtime] = [await buildLibc(zig), await buildRuntimeLibrary(zig)]
   const cxx = isCxx
     ? ['--wrap=__main_void', join(runtime, 'exceptions.cpp.o'), join(await buildLibcxx(zig), 'libc++.a')]
     : []

@@ -3,12 +3,12 @@ import type { ControlClient } from '@askee/client'
 import { AskeeError, errorCode, systemClock, systemTimers } from '@askee/core'
 import { formatCount } from '../terminal/count.ts'
 import { printNote } from '../terminal/output.ts'
-import type { Installation } from './installation.ts'
+import type { AskeeInstallation } from './installation.ts'
 import {
   activateNextVersion,
-  failedUpdateFile,
   resolveVersionFolders,
   stageNextVersion,
+  updateFailureReportFile,
   type VersionFolders,
 } from './next.ts'
 
@@ -25,7 +25,7 @@ export function isRootUpdatingOtherUser(data: string): boolean {
 }
 
 /** Whether this user can install an update directly, without npm or root privileges. */
-export function canInstallUpdate({ kind, command }: Installation, data: string): boolean {
+export function canInstallUpdate({ kind, command }: AskeeInstallation, data: string): boolean {
   if (kind !== 'npm' || isRootUpdatingOtherUser(data)) return false
   try {
     // On Windows `access` ignores permissions, so try to write.
@@ -41,7 +41,7 @@ export function canInstallUpdate({ kind, command }: Installation, data: string):
  * @throws AskeeError `update/does-not-run`, in which case the previous version keeps running
  */
 export async function installVerifiedUpdate(
-  { command }: Installation,
+  { command }: AskeeInstallation,
   next: { readonly file: string; readonly version: string },
   agent: { readonly client: ControlClient; readonly data: string; readonly deviceKey: string },
 ): Promise<void> {
@@ -55,7 +55,7 @@ export async function installVerifiedUpdate(
     rmSync(next.file)
   }
   try {
-    failedUpdateFile.forget(agent.data)
+    updateFailureReportFile.forget(agent.data)
     await agent.client.restart()
   } catch (error) {
     if (errorCode(error) === 'client/unreachable') return await withoutAgent(folders, agent)
@@ -78,7 +78,7 @@ export async function installVerifiedUpdate(
  * @throws AskeeError `update/older-agent` if the agent cannot restart itself, or would not restart in `version`
  */
 export async function restartOutdatedAgent(
-  { command }: Installation,
+  { command }: AskeeInstallation,
   agent: { readonly client: ControlClient; readonly data: string },
   version: string,
 ): Promise<boolean> {
@@ -90,7 +90,7 @@ export async function restartOutdatedAgent(
     if (status.upgradedTo !== version) throw olderAgent()
     // A version staged by an interrupted update is older than the one that npm has installed since.
     rmSync(resolveVersionFolders(command).next, { recursive: true, force: true })
-    failedUpdateFile.forget(agent.data)
+    updateFailureReportFile.forget(agent.data)
     await agent.client.restart()
   } catch (error) {
     if (errorCode(error) === 'client/unreachable') return false
@@ -135,7 +135,7 @@ async function waitForRestart(
       const status = await client.status()
       lastResponse = systemClock.monotonic()
       if (status.version === version) return
-      const failed = failedUpdateFile.read(data)
+      const failed = updateFailureReportFile.read(data)
       if (failed !== undefined) throw failed
       if (!reasons.some(({ code }) => code === 'stop/restart')) {
         throw new AskeeError(

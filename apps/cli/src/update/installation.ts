@@ -9,7 +9,7 @@ export function bundledTufRootPath(command: string): string | undefined {
 }
 
 /** How Askee was installed, which determines how it is updated. */
-export interface Installation {
+export interface AskeeInstallation {
   readonly kind: 'npm' | 'debian' | 'app' | 'checkout'
   /** Folder of `apps/cli`. */
   readonly command: string
@@ -19,7 +19,7 @@ export interface Installation {
  * Determines from the program's location how Askee was installed.
  * @param program the file that Node runs, `apps/cli/bin/askee.js`
  */
-export function detectInstallation(program: string): Installation {
+export function detectInstallation(program: string): AskeeInstallation {
   const command = join(realpathSync(program), '../..')
   const path = command.split(sep).join('/')
   if (!path.endsWith('/node_modules/askee/lib/apps/cli')) return { kind: 'checkout', command }
@@ -29,14 +29,14 @@ export function detectInstallation(program: string): Installation {
 }
 
 /** The name of the release file for this kind of installation; undefined if none is published. */
-export function releaseFileName({ kind }: Installation, version: string): string | undefined {
+export function releaseFileName({ kind }: AskeeInstallation, version: string): string | undefined {
   if (kind === 'npm') return `askee-${version}.tgz`
   if (kind === 'debian') return `askee_${version}_${process.arch === 'arm64' ? 'arm64' : 'amd64'}.deb`
   return undefined
 }
 
 /** The command that installs a release manually. @param file the verified download, if there is one */
-export function manualInstallCommand({ kind }: Installation, file = ''): string {
+export function manualInstallCommand({ kind }: AskeeInstallation, file = ''): string {
   // A manual installation is needed only if the folder belongs to another user.
   if (kind === 'npm')
     return `${process.platform === 'win32' ? '' : 'sudo '}npm install -g ${shellQuote(file)}`

@@ -176,19 +176,22 @@ function doesNotRun(why: string): AskeeError {
 const failureSchema = z.strictObject({ message: z.string().max(2000) })
 
 /** The file in which an agent reports a failed update to the command that requested it. */
-export const failedUpdateFile = {
+export const updateFailureReportFile = {
   path: (data: string): string => join(data, 'updates/failure.json'),
   write(data: string, error: unknown): void {
     writeFileSync(
-      failedUpdateFile.path(data),
+      updateFailureReportFile.path(data),
       JSON.stringify({ message: (error as Error).message.slice(0, 2000) }),
     )
   },
-  forget: (data: string): void => rmSync(failedUpdateFile.path(data), { force: true }),
+  forget: (data: string): void => rmSync(updateFailureReportFile.path(data), { force: true }),
   /** Returns the last update's error, if any. The file remains until the next attempt, for the dashboard to show. */
   read(data: string): AskeeError | undefined {
-    if (!existsSync(failedUpdateFile.path(data))) return undefined
-    const { message } = parse(JSON.parse(readFileSync(failedUpdateFile.path(data), 'utf8')), failureSchema)
+    if (!existsSync(updateFailureReportFile.path(data))) return undefined
+    const { message } = parse(
+      JSON.parse(readFileSync(updateFailureReportFile.path(data), 'utf8')),
+      failureSchema,
+    )
     return new AskeeError('update/does-not-run', message)
   },
 }

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs'
 import { errorText } from '@askee/core'
 import { printNote } from '../terminal/output.ts'
 import { detectInstallation } from './installation.ts'
-import { activateNextVersion, failedUpdateFile, resolveVersionFolders } from './next.ts'
+import { activateNextVersion, resolveVersionFolders, updateFailureReportFile } from './next.ts'
 import { runUnderSupervisor } from './supervise.ts'
 
 /**
@@ -39,7 +39,7 @@ export function execAskeeCommand(args: readonly string[]): never {
  */
 function recordFailure(data: string, error: unknown): void {
   try {
-    failedUpdateFile.write(data, error)
+    updateFailureReportFile.write(data, error)
   } catch (writeError) {
     printNote(errorText(writeError))
   }

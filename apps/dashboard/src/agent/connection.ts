@@ -43,7 +43,7 @@ export function getControlClient(): ControlClient {
 }
 
 /** Maintains the connection to the agent. The event stream is open only while the window is visible. */
-export async function connect(): Promise<void> {
+export async function connectToAgent(): Promise<void> {
   const code = takeLoginCodeFromUrl()
   if (code !== undefined) await logIn(code).catch(() => undefined)
   addEventListener('hashchange', openAgain)

@@ -10,6 +10,6 @@ export async function revokeConsent(id: string): Promise<void> {
   results.set(id, await getControlClient().revoke(id, REASON))
 }
 
-export function revocationResult(id: string): RevocationResultView | undefined {
+export function getRevocationResult(id: string): RevocationResultView | undefined {
   return results.get(id)
 }

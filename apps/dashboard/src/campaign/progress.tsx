@@ -2,7 +2,7 @@ import { mergeConfidenceReports } from '@askee/client'
 import type { JSX } from 'preact'
 import { usePolledQuery } from '../agent/polling.ts'
 import { BarChart } from '../components/bar-chart.tsx'
-import { Headline, Row, Section } from '../components/basics.tsx'
+import { ListRow, ScreenHeadline, Section } from '../components/basics.tsx'
 import { InvitationCard } from '../components/invitation.tsx'
 import { count, moment, span } from '../i18n/format.ts'
 import { messages } from '../i18n/index.ts'
@@ -13,11 +13,11 @@ import {
   type CampaignsWithTasks,
   countResultsPerInterval,
   countTasksInStates,
-  currentCampaign,
   estimateTimeLeft,
+  requiredVolunteerCount,
+  selectRepresentativeCampaign,
   TASK_STATES,
   type TaskState,
-  volunteersNeeded,
 } from './work.ts'
 
 /** Shows the progress of a campaign or job, with the estimated time left or the reason why it is waiting. */
@@ -25,19 +25,22 @@ export function ProgressHeadline({ name, work }: { name: string; work: Campaigns
   const percent = Math.floor(
     (100 * countTasksInStates(work, 'accepted', 'failed')) / Math.max(1, work.tasks.length),
   )
-  return <Headline say={messages.campaigns.done(messages.quoted(name), percent)} because={because(work)} />
+  return (
+    <ScreenHeadline say={messages.campaigns.done(messages.quoted(name), percent)} because={because(work)} />
+  )
 }
 
 function because(work: CampaignsWithTasks): string {
   const text = messages.campaigns
-  const campaign = currentCampaign(work)
+  const campaign = selectRepresentativeCampaign(work)
   if (campaign === undefined) return ''
   const failed = countTasksInStates(work, 'failed')
   if (campaign.state === 'finished' && failed > 0) return text.failures.total(failed)
   if (campaign.state !== 'running') return text.over[campaign.state]
   const { ready, paused = 0, frozen = 0 } = campaign.volunteers
   if (ready === frozen) return paused + frozen > 0 ? text.waitsForPaused : text.waits
-  if (ready < volunteersNeeded(campaign)) return text.waitsForMore(volunteersNeeded(campaign) - ready)
+  if (ready < requiredVolunteerCount(campaign))
+    return text.waitsForMore(requiredVolunteerCount(campaign) - ready)
   if (countTasksInStates(work, 'running', 'pending') === 0) return text.auditing
   const left = estimateTimeLeft(work, Date.now())
   return left === undefined ? text.noPace : text.left(span(Math.max(1000, left)))
@@ -50,7 +53,7 @@ export function ProgressDetails({ work }: { work: CampaignsWithTasks }): JSX.Ele
     '',
     () => false,
   )
-  const campaign = currentCampaign(work)
+  const campaign = selectRepresentativeCampaign(work)
   if (campaign === undefined) return null
   const text = messages.campaigns
   // Only an invitation with the same purpose leads to consents that cover this campaign.
@@ -68,13 +71,13 @@ export function ProgressDetails({ work }: { work: CampaignsWithTasks }): JSX.Ele
         />
         <ul class="rows counts">
           {states.map((state) => (
-            <Row key={state} name={text.states[state]} note={noteOf(work, state)}>
+            <ListRow key={state} name={text.states[state]} note={noteOf(work, state)}>
               {count(countTasksInStates(work, state))}
-            </Row>
+            </ListRow>
           ))}
-          <Row name={<b>{text.all}</b>}>
+          <ListRow name={<b>{text.all}</b>}>
             <b>{count(work.tasks.length)}</b>
-          </Row>
+          </ListRow>
         </ul>
         {work.campaigns.some(({ isComplete }) => !isComplete) && <p role="status">{text.reading}</p>}
         <FailedTasks tasks={work.tasks} />
@@ -97,7 +100,7 @@ export function ProgressDetails({ work }: { work: CampaignsWithTasks }): JSX.Ele
 
 function noteOf(work: CampaignsWithTasks, state: TaskState): string | undefined {
   const { notes } = messages.campaigns
-  const { assurance = 'strict', f = 1, state: ending } = currentCampaign(work) ?? {}
+  const { assurance = 'strict', f = 1, state: ending } = selectRepresentativeCampaign(work) ?? {}
   if (state === 'undecidable')
     return ending === 'cancelled' || ending === 'expired' ? notes.ended : notes.undecidable
   if (state === 'accepted') {

@@ -3,7 +3,7 @@ import type { JSX } from 'preact'
 import { Section } from '../components/basics.tsx'
 import { count } from '../i18n/format.ts'
 import { messages } from '../i18n/index.ts'
-import { volunteersNeeded } from './work.ts'
+import { requiredVolunteerCount } from './work.ts'
 
 const REASONS = [
   'frozen',
@@ -24,7 +24,7 @@ export function VolunteerSummary({ campaign }: { campaign: CampaignOverviewView 
   const volunteers = { ...others, paused, frozen, limited, gone: gone - paused }
   const text = messages.campaigns
   const reasons = REASONS.filter((reason) => volunteers[reason] > 0)
-  const needed = volunteersNeeded(campaign)
+  const needed = requiredVolunteerCount(campaign)
   const isSurplus = volunteers.ready > needed && campaign.tasks.every(({ state }) => state !== 'pending')
   let note: string | undefined
   if (volunteers.ready < needed)

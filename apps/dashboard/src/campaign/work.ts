@@ -88,14 +88,17 @@ export function countTasksInStates({ tasks }: CampaignsWithTasks, ...states: Tas
 }
 
 /** The campaign that represents a job in the UI: the first running one, or else the last. */
-export function currentCampaign({
+export function selectRepresentativeCampaign({
   campaigns,
 }: CampaignsWithTasks): CampaignsWithTasks['campaigns'][number] | undefined {
   return campaigns.find(({ state }) => state === 'running') ?? campaigns[campaigns.length - 1]
 }
 
 /** How many volunteers must be ready for a task to be decided. */
-export function volunteersNeeded({ f, assurance }: Pick<CampaignOverviewView, 'f' | 'assurance'>): number {
+export function requiredVolunteerCount({
+  f,
+  assurance,
+}: Pick<CampaignOverviewView, 'f' | 'assurance'>): number {
   return { strict: 2 * f + 1, audited: f + 1, adaptive: f + 1, checked: 1 }[assurance]
 }
 

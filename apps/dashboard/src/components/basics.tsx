@@ -16,7 +16,7 @@ export function Icon({ name, size = 16 }: { name: IconName; size?: 16 | 22 }): J
 }
 
 /** A screen's heading and explanation. The heading takes the keyboard focus when the screen opens. */
-export function Headline({ say, because }: { say: string; because?: ComponentChildren }): JSX.Element {
+export function ScreenHeadline({ say, because }: { say: string; because?: ComponentChildren }): JSX.Element {
   const heading = useRef<HTMLHeadingElement>(null)
   useEffect(() => {
     if (document.activeElement === document.body || document.activeElement === null) heading.current?.focus()
@@ -51,7 +51,7 @@ export function Section(props: {
 }
 
 /** A list row with a name, an optional note and a right-aligned value. */
-export function Row(props: {
+export function ListRow(props: {
   name: ComponentChildren
   note?: ComponentChildren
   children?: ComponentChildren
@@ -87,11 +87,11 @@ export function ErrorAlert({ error }: { error: unknown }): JSX.Element | null {
 }
 
 /** Placeholder for a screen that is loading or failed to load. */
-export function Loading({ error }: { error: unknown }): JSX.Element {
+export function LoadingPlaceholder({ error }: { error: unknown }): JSX.Element {
   if (error === undefined) return <p role="status">{messages.loading}</p>
   return (
     <>
-      <Headline say={messages.failed} />
+      <ScreenHeadline say={messages.failed} />
       <p class="error">
         <code>{error instanceof Error ? error.message : String(error)}</code>
       </p>

@@ -11,10 +11,10 @@ const LABEL_INTERVAL_HOURS = 6
  * What the machine does in an interval: it works, is expected to work (`soon`), is paused (`held`) or waits. `none`
  * marks time that is outside the allowed hours or has no recorded activity.
  */
-export type IntervalKind = 'work' | 'soon' | 'held' | 'wait' | 'none'
+export type ChartIntervalKind = 'work' | 'soon' | 'held' | 'wait' | 'none'
 
 export interface ChartInterval {
-  readonly shape: IntervalKind
+  readonly shape: ChartIntervalKind
   /** The tooltip. */
   readonly name: string
   readonly at: number

@@ -1,5 +1,5 @@
 import type { ConsentPreviewView } from '@askee/client'
-import { LIMIT_NAMES, LIMITS } from '@askee/consent/terms'
+import { CONSENT_LIMIT_DEFINITIONS, LIMIT_NAMES } from '@askee/consent/terms'
 import type { JSX } from 'preact'
 import { count, span } from '../i18n/format.ts'
 import { messages } from '../i18n/index.ts'
@@ -44,12 +44,12 @@ export function TermDifferencesTable({ of }: { of: readonly Difference[] }): JSX
 
 /** Returns the translated name of a consent term, which the agent identifies by its field name in the consent token. */
 function nameOf(field: string): string {
-  const limit = LIMIT_NAMES.find((name) => LIMITS[name].claim === field)
+  const limit = LIMIT_NAMES.find((name) => CONSENT_LIMIT_DEFINITIONS[name].claim === field)
   return limit === undefined ? (messages.terms.names[field] ?? field) : messages.limits[limit].name
 }
 
 function shown(field: string, value: string): string {
-  const limit = LIMIT_NAMES.find((name) => LIMITS[name].claim === field)
+  const limit = LIMIT_NAMES.find((name) => CONSENT_LIMIT_DEFINITIONS[name].claim === field)
   if (limit !== undefined) return formatLimit(limit, Number(value))
   if (field === 'lifetime_ms') return span(Number(value))
   if (field === 'max_renewals') return count(Number(value))

@@ -1,19 +1,22 @@
-import { MINUTES_PER_DAY, MINUTES_PER_HOUR, mergeSpans, type Span } from '@askee/governor/rules'
+import { MINUTES_PER_DAY, MINUTES_PER_HOUR, type MinuteSpan, mergeSpans } from '@askee/governor/rules'
 
 /** An hour of the week; Monday is day 0. */
-export interface WeekHour {
+export interface HourOfWeek {
   readonly day: number
   readonly hour: number
 }
 
-export function weekHourToSpan({ day, hour }: WeekHour): Span {
+export function hourOfWeekToSpan({ day, hour }: HourOfWeek): MinuteSpan {
   const from = day * MINUTES_PER_DAY + hour * MINUTES_PER_HOUR
   return { from, to: from + MINUTES_PER_HOUR }
 }
 
 /** Whether the schedule allows work during all, some or none of an hour. A rules file may allow only part of an hour. */
-export function hourCoverage(hours: readonly Span[], cell: WeekHour): 'all' | 'some' | 'none' {
-  const { from, to } = weekHourToSpan(cell)
+export function classifyHourCoverage(
+  hours: readonly MinuteSpan[],
+  cell: HourOfWeek,
+): 'all' | 'some' | 'none' {
+  const { from, to } = hourOfWeekToSpan(cell)
   const minutes = hours.reduce(
     (sum, span) => sum + Math.max(0, Math.min(to, span.to) - Math.max(from, span.from)),
     0,
@@ -23,17 +26,17 @@ export function hourCoverage(hours: readonly Span[], cell: WeekHour): 'all' | 's
 
 /** Allows or forbids all hours in the rectangle between two cells. */
 export function setHoursInRectangle(
-  hours: readonly Span[],
-  [a, b]: readonly [WeekHour, WeekHour],
+  hours: readonly MinuteSpan[],
+  [a, b]: readonly [HourOfWeek, HourOfWeek],
   isAllowed: boolean,
-): readonly Span[] {
+): readonly MinuteSpan[] {
   const [first, last] = [Math.min(a.day, b.day), Math.max(a.day, b.day)]
   const spans = Array.from({ length: last - first + 1 }, (_, more) => ({
-    from: weekHourToSpan({ day: first + more, hour: Math.min(a.hour, b.hour) }).from,
-    to: weekHourToSpan({ day: first + more, hour: Math.max(a.hour, b.hour) }).to,
+    from: hourOfWeekToSpan({ day: first + more, hour: Math.min(a.hour, b.hour) }).from,
+    to: hourOfWeekToSpan({ day: first + more, hour: Math.max(a.hour, b.hour) }).to,
   }))
   if (isAllowed) return mergeSpans([...hours, ...spans])
-  return spans.reduce<readonly Span[]>((rest, { from, to }) => {
+  return spans.reduce<readonly MinuteSpan[]>((rest, { from, to }) => {
     const left = rest.flatMap((span) => [
       { from: span.from, to: Math.min(span.to, from) },
       { from: Math.max(span.from, to), to: span.to },

@@ -2,7 +2,7 @@ import type { QuarterHourActivityView } from '@askee/client'
 import type { JSX } from 'preact'
 import { duration } from '../i18n/format.ts'
 import { messages } from '../i18n/index.ts'
-import { type ChartInterval, DAY, DayChart, type IntervalKind } from './day-chart.tsx'
+import { type ChartInterval, type ChartIntervalKind, DAY, DayChart } from './day-chart.tsx'
 
 /** A chart of this computer's work and waits in the last 24 hours, with totals below it. */
 export function Timeline({
@@ -72,7 +72,7 @@ export function toChartIntervals(quarters: readonly QuarterHourActivityView[]): 
 function partsOf({ worked, paused, waited, reasons = {} }: QuarterHourActivityView): readonly Part[] {
   const text = messages.timeline
   const why = Object.entries(reasons).map(([code, length]) => {
-    const shape: IntervalKind = code === 'rules/hours' ? 'none' : 'wait'
+    const shape: ChartIntervalKind = code === 'rules/hours' ? 'none' : 'wait'
     return { shape, name: text.waits[code] ?? text.waited, length }
   })
   const explainedMs = why.reduce((sum, { length }) => sum + length, 0)

@@ -1,8 +1,8 @@
-import type { Span } from '@askee/governor/rules'
+import type { MinuteSpan } from '@askee/governor/rules'
 import type { JSX } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { messages } from '../i18n/index.ts'
-import { hourCoverage, setHoursInRectangle, type WeekHour } from './hours.ts'
+import { classifyHourCoverage, type HourOfWeek, setHoursInRectangle } from './hours.ts'
 
 const HOURS = Array.from({ length: 24 }, (_, hour) => hour)
 /** Hours that have a label. */
@@ -18,9 +18,9 @@ const STEPS: Readonly<Record<string, readonly [right: number, down: number]>> = 
 
 /** A mouse drag in progress. */
 interface Stroke {
-  readonly from: WeekHour
+  readonly from: HourOfWeek
   readonly isAllowed: boolean
-  readonly before: readonly Span[]
+  readonly before: readonly MinuteSpan[]
 }
 
 /**
@@ -29,8 +29,8 @@ interface Stroke {
  */
 export function WeekScheduleGrid(props: {
   labelledBy: string
-  hours: readonly Span[]
-  onChange: (hours: readonly Span[]) => void
+  hours: readonly MinuteSpan[]
+  onChange: (hours: readonly MinuteSpan[]) => void
 }): JSX.Element {
   const { hours, onChange } = props
   const stroke = useRef<Stroke | null>(null)
@@ -39,7 +39,7 @@ export function WeekScheduleGrid(props: {
    * again.
    */
   const isDrawn = useRef(false)
-  const [active, setActive] = useState<WeekHour>({ day: 0, hour: 0 })
+  const [active, setActive] = useState<HourOfWeek>({ day: 0, hour: 0 })
   useEffect(() => {
     const end = (): void => {
       stroke.current = null
@@ -48,19 +48,19 @@ export function WeekScheduleGrid(props: {
     return () => removeEventListener('pointerup', end)
   }, [])
 
-  const draw = (to: WeekHour): void => {
+  const draw = (to: HourOfWeek): void => {
     if (stroke.current === null) return
     const { from, isAllowed, before } = stroke.current
     onChange(setHoursInRectangle(before, [from, to], isAllowed))
   }
-  const begin = (from: WeekHour, { pointerType, button }: PointerEvent): void => {
+  const begin = (from: HourOfWeek, { pointerType, button }: PointerEvent): void => {
     // A touch drag scrolls the page instead of painting.
     isDrawn.current = pointerType !== 'touch' && button === 0
     if (!isDrawn.current) return
-    stroke.current = { from, isAllowed: hourCoverage(hours, from) !== 'all', before: hours }
+    stroke.current = { from, isAllowed: classifyHourCoverage(hours, from) !== 'all', before: hours }
     draw(from)
   }
-  const move = (from: WeekHour, event: KeyboardEvent): void => {
+  const move = (from: HourOfWeek, event: KeyboardEvent): void => {
     const [right, down] = STEPS[event.key] ?? [0, 0]
     if (right === 0 && down === 0) return
     event.preventDefault()
@@ -71,7 +71,8 @@ export function WeekScheduleGrid(props: {
     }
     const next = document.getElementById(idOf(to))
     if (next === null) return
-    if (event.shiftKey) onChange(setHoursInRectangle(hours, [from, to], hourCoverage(hours, from) === 'all'))
+    if (event.shiftKey)
+      onChange(setHoursInRectangle(hours, [from, to], classifyHourCoverage(hours, from) === 'all'))
     next.focus()
   }
 
@@ -91,7 +92,7 @@ export function WeekScheduleGrid(props: {
             </span>
             {HOURS.map((hour) => {
               const cell = { day, hour }
-              const share = hourCoverage(hours, cell)
+              const share = classifyHourCoverage(hours, cell)
               return (
                 <input
                   key={hour}
@@ -123,6 +124,6 @@ export function WeekScheduleGrid(props: {
   )
 }
 
-function idOf({ day, hour }: WeekHour): string {
+function idOf({ day, hour }: HourOfWeek): string {
   return `hour-${day}-${hour}`
 }

@@ -1,6 +1,6 @@
 import { commonMessages } from './de/common.ts'
 import { jobMessages } from './de/jobs.ts'
-import { joinMessages } from './de/join.ts'
+import { joinScreenMessages } from './de/join.ts'
 import { machineMessages } from './de/machine.ts'
 import { researcherMessages } from './de/researcher.ts'
 import { rulesMessages } from './de/rules.ts'
@@ -12,7 +12,7 @@ import type { Messages } from './en.ts'
 export const de: Messages = {
   ...commonMessages,
   ...volunteerMessages,
-  ...joinMessages,
+  ...joinScreenMessages,
   ...researcherMessages,
   ...machineMessages,
   ...rulesMessages,

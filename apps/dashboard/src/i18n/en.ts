@@ -1,6 +1,6 @@
 import { commonMessages } from './en/common.ts'
 import { jobMessages } from './en/jobs.ts'
-import { joinMessages } from './en/join.ts'
+import { joinScreenMessages } from './en/join.ts'
 import { machineMessages } from './en/machine.ts'
 import { researcherMessages } from './en/researcher.ts'
 import { rulesMessages } from './en/rules.ts'
@@ -12,7 +12,7 @@ import { volunteerMessages } from './en/volunteer.ts'
 export const en = {
   ...commonMessages,
   ...volunteerMessages,
-  ...joinMessages,
+  ...joinScreenMessages,
   ...researcherMessages,
   ...machineMessages,
   ...rulesMessages,

@@ -1,4 +1,4 @@
-import type { StateReasonView, StateView } from '@askee/client'
+import type { StateReasonView, WorkStateView } from '@askee/client'
 import type { Messages } from './en.ts'
 
 export interface StatusText {
@@ -13,7 +13,7 @@ export interface StatusText {
  * @param shown formats a requester's unverified name
  */
 export function describeWorkState(
-  { state, until, next, running, reasons }: StateView,
+  { state, until, next, running, reasons }: WorkStateView,
   messages: Messages,
   shown: (name: string) => string = messages.quoted,
 ): StatusText {

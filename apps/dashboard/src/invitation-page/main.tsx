@@ -7,13 +7,13 @@ import { messages } from '../i18n/index.ts'
 import { language } from '../i18n/language.ts'
 import { formatLimit, visibleLimitNames } from '../invitation/choices.ts'
 import { type Manifest, requestedLimits } from '../invitation/manifest.ts'
-import { pageMessages } from './messages.ts'
-import { type Installer, NextSteps } from './next-steps.tsx'
+import { invitationPageMessages } from './messages.ts'
+import { InstallationInstructions, type InstallerDownload } from './next-steps.tsx'
 import { verifyInvitation } from './verify.ts'
 
 interface PageData {
   readonly link: string
-  readonly installers: readonly Installer[]
+  readonly installers: readonly InstallerDownload[]
 }
 
 function Invitation({ manifest, data }: { manifest: Manifest; data: PageData }): JSX.Element {
@@ -24,7 +24,11 @@ function Invitation({ manifest, data }: { manifest: Manifest; data: PageData }):
       ...messages.limits[name],
       value: formatLimit(name, limits[name]),
     })),
-    { name: pageMessages.duration, note: pageMessages.durationNote, value: span(manifest.lifetime_s * 1000) },
+    {
+      name: invitationPageMessages.duration,
+      note: invitationPageMessages.durationNote,
+      value: span(manifest.lifetime_s * 1000),
+    },
   ]
   return (
     <>
@@ -36,9 +40,9 @@ function Invitation({ manifest, data }: { manifest: Manifest; data: PageData }):
         <p>{text.nothing}</p>
       </div>
       <p class="quiet">
-        {pageMessages.about} {pageMessages.validUntil(day(manifest.exp * 1000))}
+        {invitationPageMessages.about} {invitationPageMessages.validUntil(day(manifest.exp * 1000))}
       </p>
-      <NextSteps {...data} />
+      <InstallationInstructions {...data} />
       <section class="part">
         <div class="head">
           <h2>{text.atMost}</h2>
@@ -62,7 +66,7 @@ function Invitation({ manifest, data }: { manifest: Manifest; data: PageData }):
       />
       <section class="part">
         <h2>{text.who}</h2>
-        <p>{pageMessages.signed}</p>
+        <p>{invitationPageMessages.signed}</p>
         <p>
           {text.key}: <code>{manifest.iss}</code>
         </p>
@@ -87,7 +91,7 @@ function Paragraphs({ title, texts }: { title: string; texts: readonly string[] 
 /** Explains why an invitation failed verification, without showing its text, link or installers. */
 function Refusal({ code }: { code: string }): JSX.Element {
   const { faults } = messages.join
-  const [what, next] = code === 'invitation/replaced' ? pageMessages.replaced : (faults[code] ?? [])
+  const [what, next] = code === 'invitation/replaced' ? invitationPageMessages.replaced : (faults[code] ?? [])
   return (
     <div class="say" role="alert">
       <h1>{what}</h1> <p>{next}</p>
@@ -107,7 +111,7 @@ function content(): JSX.Element {
 
 const main = document.querySelector('main') as HTMLElement
 document.documentElement.lang = language
-document.title = pageMessages.title
+document.title = invitationPageMessages.title
 main.textContent = ''
 render(content(), main)
 addEventListener('hashchange', () => render(content(), main))

@@ -67,4 +67,4 @@ const de: typeof en = {
 }
 
 /** The messages that only the invitation page uses. The page's other messages come from the window's catalog. */
-export const pageMessages = language === 'de' ? de : en
+export const invitationPageMessages = language === 'de' ? de : en

@@ -1,26 +1,26 @@
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
-import { pageMessages as text } from './messages.ts'
-import { detectSystem } from './system.ts'
+import { invitationPageMessages as text } from './messages.ts'
+import { detectVisitorPlatform } from './system.ts'
 
 const SYSTEM_NAMES = { windows: 'Windows', mac: 'macOS', linux: 'Linux', node: 'Node.js' }
 
 /** An installer that the invitation page offers. A `system` of `node` means the npm package, which runs on every system. */
-export interface Installer {
+export interface InstallerDownload {
   readonly system: keyof typeof SYSTEM_NAMES
   readonly name: string
   readonly href: string
 }
 
 /** Shows visitors how to install Askee on their system and open the invitation. */
-export function NextSteps({
+export function InstallationInstructions({
   link,
   installers,
 }: {
   link: string
-  installers: readonly Installer[]
+  installers: readonly InstallerDownload[]
 }): JSX.Element {
-  const system = detectSystem(navigator)
+  const system = detectVisitorPlatform(navigator)
   if (system === 'mobile') return <OnPhone />
   const native = installers.filter((installer) => installer.system === system)
   const offered = native.length > 0 ? native : installers.filter((installer) => installer.system === 'node')

@@ -1,5 +1,5 @@
-import type { Choices } from '@askee/client'
-import { LIMIT_NAMES, type LimitName, type Limits } from '@askee/consent/terms'
+import type { VolunteerChoices } from '@askee/client'
+import { type ConsentLimitValues, LIMIT_NAMES, type LimitName } from '@askee/consent/terms'
 import { count, megabytes, moment, span } from '../i18n/format.ts'
 import { messages } from '../i18n/index.ts'
 import { type Manifest, requestedLimits } from './manifest.ts'
@@ -12,7 +12,7 @@ const DAY = 24 * HOUR
  * requester asked for.
  */
 export interface LimitChoice {
-  readonly field: keyof Choices
+  readonly field: keyof VolunteerChoices
   readonly name: string
   readonly note: string
   readonly options: readonly (readonly [value: number, text: string])[]
@@ -37,7 +37,7 @@ export function formatLimit(name: LimitName, value: number): string {
 }
 
 /** The limits to display. A minimum reputation of 0 is omitted, because it restricts nothing. */
-export function visibleLimitNames(limits: Limits): LimitName[] {
+export function visibleLimitNames(limits: ConsentLimitValues): LimitName[] {
   return LIMIT_NAMES.filter((name) => name !== 'minReputation' || limits[name] > 0)
 }
 

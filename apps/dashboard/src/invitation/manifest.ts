@@ -1,8 +1,8 @@
 import {
+  CONSENT_LIMIT_DEFINITIONS,
+  type ConsentLimitValues,
   DATA_CATEGORIES,
   LIMIT_NAMES,
-  LIMITS,
-  type Limits,
   MAX_PURPOSES,
   mapLimits,
   purposeSchema,
@@ -21,7 +21,10 @@ const KEY_PREFIX = [0x00, 0x24, 0x08, 0x01, 0x12, 0x20]
 
 const claims = (part: 'resources' | 'tasks'): Record<string, z.ZodNumber> =>
   Object.fromEntries(
-    LIMIT_NAMES.filter((name) => LIMITS[name].part === part).map((name) => [LIMITS[name].claim, z.number()]),
+    LIMIT_NAMES.filter((name) => CONSENT_LIMIT_DEFINITIONS[name].part === part).map((name) => [
+      CONSENT_LIMIT_DEFINITIONS[name].claim,
+      z.number(),
+    ]),
   )
 const headerSchema = z.strictObject({ alg: z.literal('EdDSA'), typ: z.literal(TYPE), kid: z.string() })
 const manifestSchema = z.object({
@@ -45,9 +48,9 @@ const manifestSchema = z.object({
 export type Manifest = z.output<typeof manifestSchema>
 
 /** Returns a manifest's limits, with the field names that the control API uses. */
-export function requestedLimits({ resources, tasks }: Manifest): Limits {
+export function requestedLimits({ resources, tasks }: Manifest): ConsentLimitValues {
   const all = { ...resources, ...tasks } as Record<string, unknown>
-  return mapLimits((name) => Number(all[LIMITS[name].claim]))
+  return mapLimits((name) => Number(all[CONSENT_LIMIT_DEFINITIONS[name].claim]))
 }
 
 /**

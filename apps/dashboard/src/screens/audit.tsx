@@ -3,7 +3,7 @@ import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { getControlClient, useAgentQuery } from '../agent/connection.ts'
 import { ActionButton, useActionRunner } from '../components/actions.tsx'
-import { ErrorAlert, Headline, Loading, Section, saveFile } from '../components/basics.tsx'
+import { ErrorAlert, LoadingPlaceholder, ScreenHeadline, Section, saveFile } from '../components/basics.tsx'
 import { moment } from '../i18n/format.ts'
 import { messages } from '../i18n/index.ts'
 
@@ -26,7 +26,7 @@ export function AuditScreen(): JSX.Element {
   )
   const act = useActionRunner()
   const text = messages.audit
-  if (status.value === undefined) return <Loading error={status.error} />
+  if (status.value === undefined) return <LoadingPlaceholder error={status.error} />
   const { audit } = status.value
   const save = async (index: number): Promise<void> => {
     saveFile(
@@ -37,7 +37,7 @@ export function AuditScreen(): JSX.Element {
   }
   return (
     <>
-      <Headline say={text.say[audit.state]} because={text.because(audit.entries)} />
+      <ScreenHeadline say={text.say[audit.state]} because={text.because(audit.entries)} />
       <div class="acts">
         <ActionButton
           class="button"

@@ -6,7 +6,7 @@ import { usePolledQuery } from '../agent/polling.ts'
 import { ProgressDetails, ProgressHeadline } from '../campaign/progress.tsx'
 import { loadCampaignsWithTasks, mayResultsStillChange } from '../campaign/work.ts'
 import { ActionButton, useActionRunner } from '../components/actions.tsx'
-import { ErrorAlert, Loading, saveFile } from '../components/basics.tsx'
+import { ErrorAlert, LoadingPlaceholder, saveFile } from '../components/basics.tsx'
 import { messages } from '../i18n/index.ts'
 
 const REASON = 'ended in the window'
@@ -20,7 +20,7 @@ export function CampaignScreen({ id }: { id: string }): JSX.Element {
   } = usePolledQuery((agent) => loadCampaignsWithTasks(agent, [id]), id, mayResultsStillChange)
   const act = useActionRunner()
   const campaign = work?.campaigns[0]
-  if (work === undefined || campaign === undefined) return <Loading error={error} />
+  if (work === undefined || campaign === undefined) return <LoadingPlaceholder error={error} />
   const text = messages.campaigns
   const results = campaign.tasks.filter(({ result }) => result !== null).length
   const save = async (): Promise<void> =>

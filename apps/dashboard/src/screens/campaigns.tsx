@@ -1,7 +1,7 @@
 import type { CampaignSummaryView, JobSummaryView } from '@askee/client'
 import type { JSX } from 'preact'
 import { usePolledQuery } from '../agent/polling.ts'
-import { Headline, Loading, Section } from '../components/basics.tsx'
+import { LoadingPlaceholder, ScreenHeadline, Section } from '../components/basics.tsx'
 import { count, moment } from '../i18n/format.ts'
 import { messages } from '../i18n/index.ts'
 
@@ -19,11 +19,11 @@ export function CampaignsScreen(): JSX.Element {
   const { value, error } = usePolledQuery(async (agent) =>
     entriesOf(await agent.jobs(), await agent.campaigns()),
   )
-  if (value === undefined) return <Loading error={error} />
+  if (value === undefined) return <LoadingPlaceholder error={error} />
   const text = messages.campaigns
   return (
     <>
-      <Headline
+      <ScreenHeadline
         say={text.say(value.filter(({ state }) => state === 'running').length)}
         because={text.because}
       />

@@ -1,9 +1,9 @@
-import type { ConsentWithUsageView, HistoryEntryView } from '@askee/client'
+import type { ConsentHistoryEntryView, ConsentWithUsageView } from '@askee/client'
 import type { JSX } from 'preact'
 import { getControlClient, useAgentQuery } from '../agent/connection.ts'
-import { revocationResult, revokeConsent } from '../agent/revocations.ts'
+import { getRevocationResult, revokeConsent } from '../agent/revocations.ts'
 import { ActionButton, useActionRunner } from '../components/actions.tsx'
-import { ErrorAlert, Headline, Row, Section, saveFile } from '../components/basics.tsx'
+import { ErrorAlert, ListRow, ScreenHeadline, Section, saveFile } from '../components/basics.tsx'
 import { count, moment } from '../i18n/format.ts'
 import { messages } from '../i18n/index.ts'
 import { formatLimit, visibleLimitNames } from '../invitation/choices.ts'
@@ -17,7 +17,7 @@ export function ConsentDetails({
   reload: () => void
 }): JSX.Element {
   const act = useActionRunner()
-  const revoked = revocationResult(consent.id)
+  const revoked = getRevocationResult(consent.id)
   const history = useAgentQuery((agent) => agent.consentHistory(consent.id), consent.id)
   const name = consent.name === null ? messages.now.somebody : messages.quoted(consent.name)
   const end = async (): Promise<void> => {
@@ -36,7 +36,7 @@ export function ConsentDetails({
       : messages.consents.endedWhy(revoked.stoppedTasks, revoked.killMs)
   return (
     <>
-      <Headline say={say} because={because} />
+      <ScreenHeadline say={say} because={because} />
       {isGiven && (
         <div class="acts">
           <ActionButton class="button" actions={act} act={end}>
@@ -73,23 +73,23 @@ function Limits({ consent }: { consent: ConsentWithUsageView }): JSX.Element {
     <Section title={messages.review.atMost}>
       <ul class="rows">
         {visibleLimitNames(limits).map((limit) => (
-          <Row
+          <ListRow
             key={limit}
             name={messages.limits[limit].name}
             note={(limit === 'storageGbMax' && used) || messages.limits[limit].note}
           >
             {formatLimit(limit, limits[limit])}
-          </Row>
+          </ListRow>
         ))}
-        <Row name={messages.review.until} note={messages.review.untilNote}>
+        <ListRow name={messages.review.until} note={messages.review.untilNote}>
           {moment(consent.expires)}
-        </Row>
+        </ListRow>
       </ul>
     </Section>
   )
 }
 
-function History({ entries }: { entries: readonly HistoryEntryView[] }): JSX.Element {
+function History({ entries }: { entries: readonly ConsentHistoryEntryView[] }): JSX.Element {
   const act = useActionRunner()
   const save = async (index: number): Promise<void> => {
     const proof = await getControlClient().proveAudit(index)
@@ -99,7 +99,7 @@ function History({ entries }: { entries: readonly HistoryEntryView[] }): JSX.Ele
     <Section title={messages.consents.history}>
       <ul class="rows">
         {[...entries].reverse().map(({ sequence, at, act: what, receipt }) => (
-          <Row key={sequence} name={moment(at)} note={messages.consents.acts[what] ?? what}>
+          <ListRow key={sequence} name={moment(at)} note={messages.consents.acts[what] ?? what}>
             {receipt !== null && (
               <ActionButton
                 class="link small"
@@ -110,7 +110,7 @@ function History({ entries }: { entries: readonly HistoryEntryView[] }): JSX.Ele
                 {messages.consents.proof}
               </ActionButton>
             )}
-          </Row>
+          </ListRow>
         ))}
       </ul>
       <ErrorAlert error={act.error} />

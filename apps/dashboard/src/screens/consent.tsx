@@ -2,7 +2,7 @@ import type { ConsentWithUsageView } from '@askee/client'
 import type { JSX } from 'preact'
 import { useMemo } from 'preact/hooks'
 import { useAgentQuery } from '../agent/connection.ts'
-import { Headline, Loading } from '../components/basics.tsx'
+import { LoadingPlaceholder, ScreenHeadline } from '../components/basics.tsx'
 import { messages } from '../i18n/index.ts'
 import { tryParseManifest } from '../invitation/open.ts'
 import { ConsentDetails } from './consent-details.tsx'
@@ -16,13 +16,13 @@ export function ConsentScreen({ id }: { id: string }): JSX.Element {
   const consent = useAgentQuery((agent) => agent.consent(id), id)
   const signed = consent.value?.manifest ?? null
   const manifest = useMemo(() => tryParseManifest(signed), [signed])
-  if (consent.value === undefined) return <Loading error={consent.error} />
-  if (!isAwaitingAnswer(consent.value))
+  if (consent.value === undefined) return <LoadingPlaceholder error={consent.error} />
+  if (!isAwaitingConsentDecision(consent.value))
     return <ConsentDetails consent={consent.value} reload={consent.reload} />
   if (manifest === undefined) {
     return (
       <>
-        <Headline say={messages.review.again} because={messages.review.againWhy} />
+        <ScreenHeadline say={messages.review.again} because={messages.review.againWhy} />
         <div class="acts">
           <a class="button" href="#join">
             {messages.now.open}
@@ -34,6 +34,6 @@ export function ConsentScreen({ id }: { id: string }): JSX.Element {
   return <InvitationConsentForm id={consent.value.id} manifest={manifest} />
 }
 
-export function isAwaitingAnswer({ phase }: Pick<ConsentWithUsageView, 'phase'>): boolean {
+export function isAwaitingConsentDecision({ phase }: Pick<ConsentWithUsageView, 'phase'>): boolean {
   return phase === 'invited' || phase === 'reviewed'
 }

@@ -3,17 +3,17 @@ import type { JSX } from 'preact'
 import { useAgentQuery } from '../agent/connection.ts'
 import { revokeConsent } from '../agent/revocations.ts'
 import { ActionButton, type ActionRunner, useActionRunner } from '../components/actions.tsx'
-import { ErrorAlert, Headline, Loading, Section } from '../components/basics.tsx'
+import { ErrorAlert, LoadingPlaceholder, ScreenHeadline, Section } from '../components/basics.tsx'
 import { messages } from '../i18n/index.ts'
 import { navigateTo } from '../routes.ts'
-import { isAwaitingAnswer } from './consent.tsx'
+import { isAwaitingConsentDecision } from './consent.tsx'
 
 export function ConsentsScreen(): JSX.Element {
   const { value, error } = useAgentQuery((agent) => agent.consents('all'))
   const act = useActionRunner()
-  if (value === undefined) return <Loading error={error} />
+  if (value === undefined) return <LoadingPlaceholder error={error} />
   const live = value.filter((consent) => consent.live || consent.phase === 'suspended')
-  const open = value.filter(isAwaitingAnswer)
+  const open = value.filter(isAwaitingConsentDecision)
   const over = value.filter((consent) => !live.includes(consent) && !open.includes(consent))
   const end = async (id: string): Promise<void> => {
     await revokeConsent(id)
@@ -21,7 +21,7 @@ export function ConsentsScreen(): JSX.Element {
   }
   return (
     <>
-      <Headline
+      <ScreenHeadline
         say={messages.consents.say(value.filter((consent) => consent.live).length)}
         because={live.length === 0 ? messages.consents.none : messages.consents.because}
       />

@@ -1,20 +1,23 @@
-import type { StatusView } from '@askee/client'
+import type { NodeStatusView } from '@askee/client'
 import type { JSX } from 'preact'
 import { useAgentQuery } from '../agent/connection.ts'
-import { Headline, Loading, Row, Section, ShellCommand } from '../components/basics.tsx'
+import { ListRow, LoadingPlaceholder, ScreenHeadline, Section, ShellCommand } from '../components/basics.tsx'
 import { messages } from '../i18n/index.ts'
 
 /** Shows how tasks are sandboxed on this machine. */
 export function DiagnosticsScreen(): JSX.Element {
   const { value, error } = useAgentQuery((agent) => agent.status())
-  if (value === undefined) return <Loading error={error} />
+  if (value === undefined) return <LoadingPlaceholder error={error} />
   const { executor, deviceKey, version } = value
   const text = messages.diagnostics
   const missing = executor.report.filter(({ state }) => state === 'missing')
   const enforced = executor.report.filter(({ state }) => state === 'enforced')
   return (
     <>
-      <Headline say={text.say} because={executor.tier === 'contained' ? text.contained : text.process} />
+      <ScreenHeadline
+        say={text.say}
+        because={executor.tier === 'contained' ? text.contained : text.process}
+      />
       {executor.reason !== undefined && (
         <p class="error">
           <code>{executor.reason}</code>
@@ -35,13 +38,13 @@ export function DiagnosticsScreen(): JSX.Element {
       </div>
       <Section title={messages.nav.machine}>
         <ul class="rows">
-          <Row name={text.engine}>
+          <ListRow name={text.engine}>
             {executor.engine} {executor.engineVersion}
-          </Row>
-          <Row name={text.keys} note={deviceKey.protects}>
+          </ListRow>
+          <ListRow name={text.keys} note={deviceKey.protects}>
             {deviceKey.provider}
-          </Row>
-          <Row name={text.version}>{version}</Row>
+          </ListRow>
+          <ListRow name={text.version}>{version}</ListRow>
         </ul>
       </Section>
     </>
@@ -49,11 +52,11 @@ export function DiagnosticsScreen(): JSX.Element {
 }
 
 /** Lists the sandbox's containment layers, under the names that `askee doctor` and the documentation use. */
-function Layers({ of }: { of: StatusView['executor']['report'] }): JSX.Element {
+function Layers({ of }: { of: NodeStatusView['executor']['report'] }): JSX.Element {
   return (
     <ul class="rows wide">
       {of.map(({ name, detail }) => (
-        <Row key={name} name={name} note={detail} />
+        <ListRow key={name} name={name} note={detail} />
       ))}
     </ul>
   )

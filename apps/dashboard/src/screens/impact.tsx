@@ -1,7 +1,7 @@
 import type { JSX } from 'preact'
 import { useAgentQuery } from '../agent/connection.ts'
 import { BarChart } from '../components/bar-chart.tsx'
-import { Headline, Loading, Section } from '../components/basics.tsx'
+import { LoadingPlaceholder, ScreenHeadline, Section } from '../components/basics.tsx'
 import { day, duration, energy, work } from '../i18n/format.ts'
 import { messages } from '../i18n/index.ts'
 import { countCampaignsByDay } from '../impact.ts'
@@ -18,7 +18,7 @@ export function ImpactScreen(): JSX.Element {
   const status = useAgentQuery((agent) => agent.status())
   const consents = useAgentQuery((agent) => agent.consents())
   const history = useAgentQuery((agent) => agent.consentHistory())
-  if (status.value === undefined) return <Loading error={status.error} />
+  if (status.value === undefined) return <LoadingPlaceholder error={status.error} />
   const { completed, credit, worked = {} } = status.value.worker
   const nameOf = (requester: string): string => {
     const own = consents.value?.filter((consent) => consent.requester === requester) ?? []
@@ -35,7 +35,7 @@ export function ImpactScreen(): JSX.Element {
   const text = messages.impact
   return (
     <>
-      <Headline
+      <ScreenHeadline
         say={hasWorked ? text.say(duration(all)) : text.nothing}
         because={hasWorked ? text.because(completed) : text.nothingWhy}
       />

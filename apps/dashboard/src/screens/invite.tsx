@@ -3,7 +3,7 @@ import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { getControlClient, useAgentQuery } from '../agent/connection.ts'
 import { useActionRunner } from '../components/actions.tsx'
-import { ErrorAlert, Headline, Section } from '../components/basics.tsx'
+import { ErrorAlert, ScreenHeadline, Section } from '../components/basics.tsx'
 import { InvitationCard } from '../components/invitation.tsx'
 import { messages } from '../i18n/index.ts'
 
@@ -31,7 +31,7 @@ export function InviteScreen(): JSX.Element {
   }
   return (
     <>
-      <Headline say={text.say} because={text.because} />
+      <ScreenHeadline say={text.say} because={text.because} />
       <form
         class="part fields"
         onSubmit={(event) => {

@@ -5,7 +5,13 @@ import { usePolledQuery } from '../agent/polling.ts'
 import { ProgressDetails, ProgressHeadline } from '../campaign/progress.tsx'
 import { type CampaignsWithTasks, loadCampaignsWithTasks, mayResultsStillChange } from '../campaign/work.ts'
 import { ActionButton, useActionRunner } from '../components/actions.tsx'
-import { ErrorAlert, Headline, Loading, ProgramOutputBlock, saveFile } from '../components/basics.tsx'
+import {
+  ErrorAlert,
+  LoadingPlaceholder,
+  ProgramOutputBlock,
+  ScreenHeadline,
+  saveFile,
+} from '../components/basics.tsx'
 import { messages } from '../i18n/index.ts'
 import { navigateTo } from '../routes.ts'
 
@@ -22,7 +28,7 @@ export function JobScreen({ id }: { id: string }): JSX.Element {
     ({ job, work }) => job.state === 'running' || mayResultsStillChange(work),
   )
   const act = useActionRunner()
-  if (value === undefined) return <Loading error={error} />
+  if (value === undefined) return <LoadingPlaceholder error={error} />
   const { job, work } = value
   const { settings } = job
   const text = messages.jobs
@@ -44,7 +50,7 @@ export function JobScreen({ id }: { id: string }): JSX.Element {
       {isSent ? (
         <ProgressHeadline name={name} work={work} />
       ) : (
-        <Headline say={isRunning ? text.preparing : text.notStarted} />
+        <ScreenHeadline say={isRunning ? text.preparing : text.notStarted} />
       )}
       <div class="acts">
         {job.collected > 0 && (

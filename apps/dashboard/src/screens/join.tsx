@@ -1,6 +1,6 @@
 import type { JSX } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
-import { Headline, Icon } from '../components/basics.tsx'
+import { Icon, ScreenHeadline } from '../components/basics.tsx'
 import { explainError } from '../components/errors.ts'
 import { QrScanner } from '../components/qr-scanner.tsx'
 import { messages } from '../i18n/index.ts'
@@ -47,7 +47,7 @@ export function JoinScreen({ id }: { id: string }): JSX.Element {
 
   return (
     <>
-      <Headline say={messages.join.say} because={messages.join.because} />
+      <ScreenHeadline say={messages.join.say} because={messages.join.because} />
       <section
         aria-label={messages.join.drop}
         class={`drop${doing === 'over' ? ' over' : ''}${fault === undefined ? '' : ' bad'}`}

@@ -1,8 +1,8 @@
-import type { NodeTrustView, StatusView } from '@askee/client'
+import type { NodeStatusView, NodeTrustView } from '@askee/client'
 import type { JSX } from 'preact'
 import { useEffect } from 'preact/hooks'
 import { useAgentQuery } from '../agent/connection.ts'
-import { Headline, Loading, Row, Section } from '../components/basics.tsx'
+import { ListRow, LoadingPlaceholder, ScreenHeadline, Section } from '../components/basics.tsx'
 import { count } from '../i18n/format.ts'
 import { messages } from '../i18n/index.ts'
 
@@ -16,12 +16,12 @@ export function NetworkScreen(): JSX.Element {
     return () => clearInterval(timer)
   }, [])
   const known = useAgentQuery((agent) => agent.trust())
-  if (value === undefined) return <Loading error={error} />
+  if (value === undefined) return <LoadingPlaceholder error={error} />
   const { peers, node, addresses, firstPeers = [] } = value
   const text = messages.network
   return (
     <>
-      <Headline say={text.say(peers.length)} because={peers.length === 0 ? text.alone : text.because} />
+      <ScreenHeadline say={text.say(peers.length)} because={peers.length === 0 ? text.alone : text.because} />
       {firstPeers.length > 0 && <FirstPeers peers={firstPeers} />}
       {known.value !== undefined && known.value.length > 0 && <Volunteers known={known.value} />}
       <Texts title={text.id} texts={[node]} />
@@ -32,7 +32,7 @@ export function NetworkScreen(): JSX.Element {
 }
 
 /** Lists the bootstrap peers. Each unreachable peer is shown with a suggested fix and the agent's error message. */
-function FirstPeers({ peers }: { peers: NonNullable<StatusView['firstPeers']> }): JSX.Element {
+function FirstPeers({ peers }: { peers: NonNullable<NodeStatusView['firstPeers']> }): JSX.Element {
   const text = messages.network.first
   return (
     <Section title={text.title} note={text.note}>
@@ -71,7 +71,7 @@ function Volunteers({ known }: { known: readonly NodeTrustView[] }): JSX.Element
     <Section title={text.title} note={text.note}>
       <ul class="rows">
         {ordered.slice(0, MAX_ROWS).map(({ node, zone, seen }) => (
-          <Row
+          <ListRow
             key={node}
             name={
               <a href={`#volunteer/${node}`}>
@@ -81,9 +81,9 @@ function Volunteers({ known }: { known: readonly NodeTrustView[] }): JSX.Element
             note={text.results(seen.right, seen.wrong)}
           >
             {text.zones[zone]}
-          </Row>
+          </ListRow>
         ))}
-        {ordered.length > MAX_ROWS && <Row name="…">{count(ordered.length - MAX_ROWS)}</Row>}
+        {ordered.length > MAX_ROWS && <ListRow name="…">{count(ordered.length - MAX_ROWS)}</ListRow>}
       </ul>
     </Section>
   )

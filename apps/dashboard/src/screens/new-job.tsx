@@ -4,7 +4,7 @@ import type { JSX } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { getControlClient, useAgentQuery } from '../agent/connection.ts'
 import { ActionButton, useActionRunner } from '../components/actions.tsx'
-import { ErrorAlert, Headline, ProgramOutputBlock, Section } from '../components/basics.tsx'
+import { ErrorAlert, ProgramOutputBlock, ScreenHeadline, Section } from '../components/basics.tsx'
 import { Dropdown } from '../components/dropdown.tsx'
 import { messages } from '../i18n/index.ts'
 import { splitArguments } from '../job/arguments.ts'
@@ -108,7 +108,7 @@ export function NewJobScreen(): JSX.Element {
 
   return (
     <>
-      <Headline say={text.say} because={text.because} />
+      <ScreenHeadline say={text.say} because={text.because} />
       <ul class="part rows job-form">
         {(['program', 'inputs', 'shared'] as const).map((role) => (
           <FilePickerRow

@@ -1,10 +1,10 @@
-import type { Choices, ConsentPreviewView } from '@askee/client'
+import type { ConsentPreviewView, VolunteerChoices } from '@askee/client'
 import { AskeeError, errorText } from '@askee/core'
 import type { JSX } from 'preact'
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { getControlClient, useAgentQuery } from '../agent/connection.ts'
 import { ActionButton, useActionRunner } from '../components/actions.tsx'
-import { ErrorAlert, Headline, Section } from '../components/basics.tsx'
+import { ErrorAlert, ScreenHeadline, Section } from '../components/basics.tsx'
 import { TermDifferencesTable } from '../components/differences.tsx'
 import { Dropdown } from '../components/dropdown.tsx'
 import { messages } from '../i18n/index.ts'
@@ -20,12 +20,12 @@ const DECLINED = 'declined in the window'
 /** Shows an invitation and lets the user lower each limit. Agreeing grants a consent with the limits on screen. */
 export function InvitationConsentForm({ id, manifest }: { id: string; manifest: Manifest }): JSX.Element {
   const text = messages.review
-  const [choices, setChoices] = useState<Choices>({})
+  const [choices, setChoices] = useState<VolunteerChoices>({})
   const { review, error, latest } = useReview(id, choices)
   const act = useActionRunner()
   const isClickable = useClickGuard()
-  const choose = (next: Choices): void => setChoices({ ...choices, ...next })
-  const agree = async (more: Choices = {}): Promise<void> => {
+  const choose = (next: VolunteerChoices): void => setChoices({ ...choices, ...next })
+  const agree = async (more: VolunteerChoices = {}): Promise<void> => {
     const shown =
       more.lifetimeMs === undefined
         ? await latest()
@@ -46,7 +46,7 @@ export function InvitationConsentForm({ id, manifest }: { id: string; manifest: 
   return (
     <>
       <div class="three">
-        <Headline say={name === undefined ? text.asksUnnamed : text.asks(name)} />
+        <ScreenHeadline say={name === undefined ? text.asksUnnamed : text.asks(name)} />
         <p class="say">
           {text.purpose} {manifest.purpose.map(messages.quoted).join(' ')}
         </p>
@@ -139,7 +139,7 @@ function useClickGuard(): boolean {
  */
 function useReview(
   id: string,
-  choices: Choices,
+  choices: VolunteerChoices,
 ): { review?: ConsentPreviewView; error?: unknown; latest(): Promise<ConsentPreviewView> } {
   const [answer, setAnswer] = useState<{ review?: ConsentPreviewView; error?: unknown }>({})
   const newest = useRef<Promise<ConsentPreviewView> | undefined>(undefined)
@@ -161,8 +161,8 @@ function useReview(
 
 interface Chosen {
   readonly manifest: Manifest
-  readonly choices: Choices
-  readonly choose: (next: Choices) => void
+  readonly choices: VolunteerChoices
+  readonly choose: (next: VolunteerChoices) => void
 }
 
 function Limits({ manifest, choices, choose }: Chosen): JSX.Element {

@@ -1,7 +1,7 @@
 import type { RulesView } from '@askee/client'
 import {
   CPU_PERCENT_BY_PROFILE,
-  type Profile,
+  type CpuUsageProfile,
   profileForPercent,
   type Rules,
   totalMinutes,
@@ -10,7 +10,7 @@ import type { JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { getControlClient, useAgentQuery } from '../agent/connection.ts'
 import { ActionButton, useActionRunner } from '../components/actions.tsx'
-import { ErrorAlert, Headline, Icon, Loading, Section } from '../components/basics.tsx'
+import { ErrorAlert, Icon, LoadingPlaceholder, ScreenHeadline, Section } from '../components/basics.tsx'
 import { Dropdown } from '../components/dropdown.tsx'
 import { WeekScheduleGrid } from '../components/week.tsx'
 import { count, megabytes } from '../i18n/format.ts'
@@ -38,7 +38,7 @@ const CHOICES: Readonly<Record<Limit, readonly (number | null)[]>> = {
 /** The rule editor. @param id the rule to focus */
 export function RulesScreen({ id }: { id: string }): JSX.Element {
   const { value, error, reload } = useAgentQuery((agent) => agent.rules())
-  if (value === undefined) return <Loading error={error} />
+  if (value === undefined) return <LoadingPlaceholder error={error} />
   return <RulesForm saved={value} reload={reload} first={id} />
 }
 
@@ -83,7 +83,7 @@ function RulesForm(props: { saved: RulesView; reload: () => void; first: string 
   ].join(' ')
   return (
     <>
-      <Headline say={text.say(totalMinutes(rules.hours))} because={because} />
+      <ScreenHeadline say={text.say(totalMinutes(rules.hours))} because={because} />
       <section class="part">
         <div class="head">
           <h2 id="hours-name">{text.hours}</h2>
@@ -171,7 +171,7 @@ function ProfilePicker({ away, change }: { away: number; change: Change }): JSX.
   const text = messages.rules
   const chosen = profileForPercent(away)
   const profiles = [
-    ...(Object.keys(CPU_PERCENT_BY_PROFILE) as Profile[]),
+    ...(Object.keys(CPU_PERCENT_BY_PROFILE) as CpuUsageProfile[]),
     ...(chosen === null ? (['own'] as const) : []),
   ]
   return (

@@ -2,7 +2,7 @@ import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { getControlClient, stopAgent, useAgentQuery } from '../agent/connection.ts'
 import { ActionButton, useActionRunner } from '../components/actions.tsx'
-import { ErrorAlert, Headline, Row } from '../components/basics.tsx'
+import { ErrorAlert, ListRow, ScreenHeadline } from '../components/basics.tsx'
 import { Dropdown } from '../components/dropdown.tsx'
 import { count } from '../i18n/format.ts'
 import { messages } from '../i18n/index.ts'
@@ -34,7 +34,7 @@ export function SettingsScreen(): JSX.Element {
   }
   return (
     <>
-      <Headline say={text.say} because={text.because} />
+      <ScreenHeadline say={text.say} because={text.because} />
       <ul class="part rows">
         <li class="pick">
           <label for="language">{text.language}</label>
@@ -96,10 +96,10 @@ export function SettingsScreen(): JSX.Element {
         )}
         {value !== undefined && (
           <>
-            <Row name={text.slots}>{count(value.worker.slots)}</Row>
-            <Row name={text.storage}>
+            <ListRow name={text.slots}>{count(value.worker.slots)}</ListRow>
+            <ListRow name={text.storage}>
               {text.of(`${count(value.storage.bytes / 1e9)} GB`, `${count(value.storage.maxBytes / 1e9)} GB`)}
-            </Row>
+            </ListRow>
           </>
         )}
       </ul>

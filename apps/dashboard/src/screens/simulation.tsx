@@ -2,7 +2,7 @@ import type { JSX } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { getControlClient } from '../agent/connection.ts'
 import { useActionRunner } from '../components/actions.tsx'
-import { Headline, Icon, Section, saveFile } from '../components/basics.tsx'
+import { Icon, ScreenHeadline, Section, saveFile } from '../components/basics.tsx'
 import { Dropdown } from '../components/dropdown.tsx'
 import { count } from '../i18n/format.ts'
 import { messages } from '../i18n/index.ts'
@@ -63,7 +63,7 @@ export function SimulationScreen(): JSX.Element {
   const failure = simulation?.failure ?? (act.error as Error | undefined)?.message
   return (
     <>
-      <Headline say={say} because={because} />
+      <ScreenHeadline say={say} because={because} />
       <div class="acts choices">
         <Field id="nodes" name={text.nodes}>
           <Dropdown

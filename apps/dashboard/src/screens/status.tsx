@@ -1,9 +1,16 @@
-import type { StateView } from '@askee/client'
+import type { WorkStateView } from '@askee/client'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { getControlClient, useAgentQuery } from '../agent/connection.ts'
 import { ActionButton, type ActionRunner, useActionRunner } from '../components/actions.tsx'
-import { ErrorAlert, Headline, Loading, Row, Section, ShellCommand } from '../components/basics.tsx'
+import {
+  ErrorAlert,
+  ListRow,
+  LoadingPlaceholder,
+  ScreenHeadline,
+  Section,
+  ShellCommand,
+} from '../components/basics.tsx'
 import { Dropdown } from '../components/dropdown.tsx'
 import { RenewalPrompts } from '../components/renewals.tsx'
 import { RunningTasks } from '../components/running-tasks.tsx'
@@ -27,12 +34,12 @@ export function StatusScreen(): JSX.Element {
   const status = useAgentQuery((agent) => agent.status())
   const activity = useAgentQuery((agent) => agent.activity())
   const act = useActionRunner()
-  if (state.value === undefined) return <Loading error={state.error} />
+  if (state.value === undefined) return <LoadingPlaceholder error={state.error} />
   const { say, because } = describeWorkState(state.value, messages)
-  const then = (what: () => Promise<StateView>) => (): Promise<void> => what().then(state.reload)
+  const then = (what: () => Promise<WorkStateView>) => (): Promise<void> => what().then(state.reload)
   return (
     <>
-      <Headline say={say} because={because} />
+      <ScreenHeadline say={say} because={because} />
       {status.value?.upgradedTo !== undefined && (
         <p role="status">
           {messages.now.upgraded(status.value.upgradedTo)} <a href="#settings">{messages.nav.settings}</a>
@@ -72,11 +79,11 @@ export function StatusScreen(): JSX.Element {
       {status.value !== undefined && (
         <Section title={messages.now.done}>
           <ul class="rows">
-            <Row name={messages.now.completed}>{count(status.value.worker.completed)}</Row>
-            <Row name={messages.now.failed}>{count(status.value.worker.failed)}</Row>
-            <Row name={messages.now.refused} note={messages.now.refusedNote}>
+            <ListRow name={messages.now.completed}>{count(status.value.worker.completed)}</ListRow>
+            <ListRow name={messages.now.failed}>{count(status.value.worker.failed)}</ListRow>
+            <ListRow name={messages.now.refused} note={messages.now.refusedNote}>
               {count(status.value.worker.refused)}
-            </Row>
+            </ListRow>
           </ul>
         </Section>
       )}
@@ -89,9 +96,9 @@ function StateActions({
   actions,
   then,
 }: {
-  state: StateView
+  state: WorkStateView
   actions: ActionRunner
-  then: (what: () => Promise<StateView>) => () => Promise<void>
+  then: (what: () => Promise<WorkStateView>) => () => Promise<void>
 }): JSX.Element {
   const [pause, setPause] = useState<Pause>('hour')
   const agent = getControlClient()

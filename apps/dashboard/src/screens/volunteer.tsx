@@ -1,42 +1,44 @@
 import type { TrustChangeView } from '@askee/client'
 import type { JSX } from 'preact'
 import { useAgentQuery } from '../agent/connection.ts'
-import { Headline, Loading, Row, Section } from '../components/basics.tsx'
+import { ListRow, LoadingPlaceholder, ScreenHeadline, Section } from '../components/basics.tsx'
 import { count, moment } from '../i18n/format.ts'
 import { messages } from '../i18n/index.ts'
 
 /** One volunteer's trust zone and the evidence for it. */
 export function VolunteerScreen({ id }: { id: string }): JSX.Element {
   const { value, error } = useAgentQuery((agent) => agent.trustHistory(id), id)
-  if (value === undefined) return <Loading error={error} />
+  if (value === undefined) return <LoadingPlaceholder error={error} />
   const { node, zone, until, seen, changes, heard, proven } = value
   const text = messages.trust
   const last = changes.at(-1)
   return (
     <>
-      <Headline
+      <ScreenHeadline
         say={text.say[zone]}
         because={until === null ? last && causeOf(last) : `${last ? details(last) : ''} ${text.until(until)}`}
       />
       <Section title={text.noted} note={text.note}>
         <ul class="rows">
           {(['right', 'wrong', 'finished', 'late', 'absent', 'declined'] as const).map((what) => (
-            <Row key={what} name={text.seen[what]}>
+            <ListRow key={what} name={text.seen[what]}>
               {count(seen[what])}
-            </Row>
+            </ListRow>
           ))}
           {heard !== undefined && (
-            <Row name={text.heard}>{text.results(Math.round(heard.right), Math.round(heard.wrong))}</Row>
+            <ListRow name={text.heard}>
+              {text.results(Math.round(heard.right), Math.round(heard.wrong))}
+            </ListRow>
           )}
-          {proven === true && <Row name={text.proof}>{text.signed}</Row>}
+          {proven === true && <ListRow name={text.proof}>{text.signed}</ListRow>}
         </ul>
       </Section>
       <Section title={text.history}>
         <ul class="rows">
           {[...changes].reverse().map((change) => (
-            <Row key={`${change.at}${change.cause}${change.task}`} name={causeOf(change)}>
+            <ListRow key={`${change.at}${change.cause}${change.task}`} name={causeOf(change)}>
               {moment(change.at)}
-            </Row>
+            </ListRow>
           ))}
         </ul>
       </Section>

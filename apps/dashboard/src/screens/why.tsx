@@ -1,8 +1,8 @@
-import type { ForecastView, StateReasonView, StateView } from '@askee/client'
+import type { ForecastView, StateReasonView, WorkStateView } from '@askee/client'
 import type { JSX } from 'preact'
 import { getControlClient, useAgentQuery } from '../agent/connection.ts'
 import { ActionButton, type ActionRunner, useActionRunner } from '../components/actions.tsx'
-import { ErrorAlert, Headline, Loading, Section } from '../components/basics.tsx'
+import { ErrorAlert, LoadingPlaceholder, ScreenHeadline, Section } from '../components/basics.tsx'
 import { type ChartInterval, DayChart } from '../components/day-chart.tsx'
 import { count, duration } from '../i18n/format.ts'
 import { messages } from '../i18n/index.ts'
@@ -15,13 +15,16 @@ export function IdleReasonsScreen(): JSX.Element {
   const { value, error, reload } = useAgentQuery((agent) => agent.state())
   const forecast = useAgentQuery((agent) => agent.forecast())
   const act = useActionRunner()
-  if (value === undefined) return <Loading error={error} />
+  if (value === undefined) return <LoadingPlaceholder error={error} />
   const { say, because } = describeWorkState(value, messages)
   const start = forecast.value === undefined ? null : probableStart(value, forecast.value)
-  const then = (what: () => Promise<StateView>) => (): Promise<void> => what().then(reload)
+  const then = (what: () => Promise<WorkStateView>) => (): Promise<void> => what().then(reload)
   return (
     <>
-      <Headline say={say} because={start === null ? because : `${because} ${messages.why.probably(start)}`} />
+      <ScreenHeadline
+        say={say}
+        because={start === null ? because : `${because} ${messages.why.probably(start)}`}
+      />
       {value.reasons[0]?.source === 'rules' && value.state === 'waiting' && (
         <div class="acts">
           <ActionButton
@@ -122,7 +125,7 @@ function Help({
 }
 
 /** When work will probably resume, based on the same day last week; null if unknown. */
-function probableStart({ state, reasons }: StateView, { basis, stretches }: ForecastView): number | null {
+function probableStart({ state, reasons }: WorkStateView, { basis, stretches }: ForecastView): number | null {
   const isRuled = state === 'waiting' && reasons[0]?.source === 'rules' && reasons[0].code !== 'rules/hours'
   if (!isRuled || basis !== 'last-week' || stretches[0]?.reasons.length === 0) return null
   return stretches.find((stretch) => stretch.reasons.length === 0)?.from ?? null

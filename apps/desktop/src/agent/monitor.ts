@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import type { ControlClient, StateView } from '@askee/client'
+import type { ControlClient, WorkStateView } from '@askee/client'
 import { systemClock, systemTimers } from '@askee/core'
 import { type AgentLaunchSettings, startAgentProcess } from './process.ts'
 import type { AgentStatus } from './status.ts'
@@ -139,6 +139,6 @@ export function monitorAgent(client: ControlClient, program: AgentLaunchSettings
   }
 }
 
-function isIdle({ state, reasons }: StateView): boolean {
+function isIdle({ state, reasons }: WorkStateView): boolean {
   return state === 'waiting' && reasons.every(({ source }) => source === 'work')
 }

@@ -5,8 +5,8 @@ import type { AuditLog } from '../log.ts'
 import { createEventLoopYielder, type EventLoopYielder, type YielderComponents } from '../yielder.ts'
 import { DAY_MS, findExpiredContents } from './expired.ts'
 import { findMissingHolds } from './holds.ts'
-import { type ComplianceProfile, findRetentionRule, type Region } from './profile.ts'
-import { isErased, scanContentRows, scanEntryRows } from './scan.ts'
+import { type ComplianceProfile, findRetentionRule, type RetentionJurisdiction } from './profile.ts'
+import { isEventErased, scanContentRows, scanEntryRows } from './scan.ts'
 
 export interface ComplianceFinding {
   readonly code:
@@ -51,7 +51,7 @@ interface CheckContext {
 export async function checkCompliance(
   checked: ComplianceCheckComponents,
   profile: ComplianceProfile,
-  { now, region }: { now: Timestamp; region: Region },
+  { now, region }: { now: Timestamp; region: RetentionJurisdiction },
 ): Promise<ComplianceFinding[]> {
   const context = { ...checked, yielder: createEventLoopYielder(checked) }
   const found = [
@@ -109,7 +109,7 @@ async function keptTooLong(
   context: CheckContext,
   profile: ComplianceProfile,
   now: Timestamp,
-  region: Region,
+  region: RetentionJurisdiction,
 ): Promise<ComplianceFinding[]> {
   const late = new Tallies()
   for await (const { rule, index } of findExpiredContents(context, profile, now, region))
@@ -128,7 +128,7 @@ async function removedTooEarly(
   { log, database, yielder }: CheckContext,
   profile: ComplianceProfile,
   now: Timestamp,
-  region: Region,
+  region: RetentionJurisdiction,
 ): Promise<ComplianceFinding[]> {
   const early = new Tallies()
   for await (const { idx, entry: bytes, subject } of scanEntryRows(database, yielder)) {
@@ -137,7 +137,7 @@ async function removedTooEarly(
     if (rule === undefined || at <= now - rule.leastDays * DAY_MS) continue
     if (subject !== null && profile.erasure !== null) continue
     await yielder.spend(1)
-    if (subject !== null && !isErased(log, idx)) continue
+    if (subject !== null && !isEventErased(log, idx)) continue
     early.of(rule.name).add(idx)
   }
   return [...early].map(([name, tally]) => {
@@ -216,7 +216,7 @@ async function overdueErasures(
     if (action !== ERASURE_REQUESTED_ACTION || isHeld === 1 || at >= now - erasure.withinDays * DAY_MS)
       continue
     await yielder.spend(1)
-    if (!isErased(log, idx)) overdue.add(idx)
+    if (!isEventErased(log, idx)) overdue.add(idx)
   }
   const text = `erasure was requested but not done within ${erasure.withinDays} days`
   return overdue.count === 0 ? [] : [finding('compliance/erasure-overdue', 'erasure', overdue, text)]

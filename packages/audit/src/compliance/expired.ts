@@ -5,7 +5,7 @@ import type { EventLoopYielder } from '../yielder.ts'
 import {
   type ComplianceProfile,
   findRetentionRule,
-  type Region,
+  type RetentionJurisdiction,
   type RetentionRule,
   regionSchema,
 } from './profile.ts'
@@ -14,7 +14,7 @@ import { scanContentRows, tryReadEvent } from './scan.ts'
 export const DAY_MS = 86_400_000
 
 /** A log entry whose content is older than its retention rule allows. */
-export interface ExpiredContent {
+export interface ExpiredEventContent {
   readonly rule: RetentionRule
   readonly index: number
 }
@@ -24,8 +24,8 @@ export async function* findExpiredContents(
   { log, database, yielder }: { log: AuditLog; database: Database; yielder: EventLoopYielder },
   profile: ComplianceProfile,
   now: Timestamp,
-  region: Region,
-): AsyncGenerator<ExpiredContent> {
+  region: RetentionJurisdiction,
+): AsyncGenerator<ExpiredEventContent> {
   const shortestRetention = Math.min(
     ...profile.retention.map(({ mostDays }) => mostDays ?? Number.POSITIVE_INFINITY),
   )
@@ -43,7 +43,7 @@ export async function* findExpiredContents(
 }
 
 /** Returns the region that an event names (`stated`) if it is valid, and otherwise the default `region`. */
-function regionOf(stated: unknown, region: Region): Region {
+function regionOf(stated: unknown, region: RetentionJurisdiction): RetentionJurisdiction {
   const parsed = regionSchema.safeParse(stated)
   return parsed.success ? parsed.data : region
 }

@@ -3,7 +3,7 @@ import { z } from 'zod'
 
 /** The jurisdiction of the people whom an event concerns. It determines which retention rule applies to the event. */
 export const regionSchema = z.enum(['EU', 'US', 'other'])
-export type Region = z.output<typeof regionSchema>
+export type RetentionJurisdiction = z.output<typeof regionSchema>
 
 /** A list of patterns for audit event actions, such as `consent.used`, `consent.*` or `*`. */
 const actions = z
@@ -80,7 +80,7 @@ export function parseProfile(data: unknown): ComplianceProfile {
 export function findRetentionRule(
   profile: ComplianceProfile,
   action: string,
-  region: Region,
+  region: RetentionJurisdiction,
 ): RetentionRule | undefined {
   return profile.retention.find(
     (rule) =>

@@ -6,14 +6,14 @@ import {
   buildRemovalEventContent,
   ERASURE_EVENT_ACTION,
   PURGE_EVENT_ACTION,
-  REMOVALS_SUBJECT,
+  REMOVAL_EVENT_SUBJECT,
 } from '../removals/removal-event.ts'
 import { LEGAL_HOLD_SUBJECTS_SQL } from '../schema.ts'
 import { createEventLoopYielder, type EventLoopYielder, type YielderComponents } from '../yielder.ts'
 import { ERASURE_REQUESTED_ACTION } from './check.ts'
 import { findExpiredContents } from './expired.ts'
 import { assertNoLegalHold, isUnderLegalHold } from './holds.ts'
-import type { ComplianceProfile, Region } from './profile.ts'
+import type { ComplianceProfile, RetentionJurisdiction } from './profile.ts'
 
 /**
  * The cost of destroying a key, in the work units of `EventLoopYielder`. Destroying a key waits for the disk, so the cost is set
@@ -53,7 +53,7 @@ export interface ErasureResult {
 export async function purgeExpiredContents(
   components: RetentionComponents,
   profile: ComplianceProfile,
-  region: Region,
+  region: RetentionJurisdiction,
 ): Promise<PurgeResult[]> {
   const yielder = createEventLoopYielder(components)
   const context = { ...components, yielder }
@@ -84,7 +84,7 @@ async function purgeBatch(
   const content = buildRemovalEventContent({ rule }, indices)
   const receipt = await log.append({
     action: PURGE_EVENT_ACTION,
-    subject: REMOVALS_SUBJECT,
+    subject: REMOVAL_EVENT_SUBJECT,
     outcome: 'done',
     content,
   })
@@ -181,7 +181,7 @@ export async function destroySubjectKey(
     const content = buildRemovalEventContent({ request: request.index }, indices)
     receipt = await log.append({
       action: ERASURE_EVENT_ACTION,
-      subject: REMOVALS_SUBJECT,
+      subject: REMOVAL_EVENT_SUBJECT,
       outcome: 'done',
       content,
     })
@@ -211,7 +211,7 @@ async function cancel(
 ): Promise<void> {
   await log.append({
     action,
-    subject: REMOVALS_SUBJECT,
+    subject: REMOVAL_EVENT_SUBJECT,
     outcome: 'failed',
     content: { cancels: first.index },
   })

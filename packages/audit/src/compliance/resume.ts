@@ -3,10 +3,10 @@ import type { Database } from '@askee/store'
 import type { AuditLog } from '../log.ts'
 import { expandRanges } from '../removals/positions.ts'
 import {
+  type ContentRemoval,
   ERASURE_EVENT_ACTION,
   PURGE_EVENT_ACTION,
   parseRemoval,
-  type Removal,
 } from '../removals/removal-event.ts'
 import { LEGAL_HOLD_SUBJECTS_SQL } from '../schema.ts'
 import { createEventLoopYielder } from '../yielder.ts'
@@ -41,7 +41,10 @@ export async function resumeInterruptedRemoval(components: RetentionComponents):
   return true
 }
 
-function newestRemoval(log: AuditLog, database: Database): { index: number; removal: Removal } | undefined {
+function newestRemoval(
+  log: AuditLog,
+  database: Database,
+): { index: number; removal: ContentRemoval } | undefined {
   const index = database
     .prepare(
       `SELECT max(idx) FROM audit_contents WHERE action IN ('${PURGE_EVENT_ACTION}', '${ERASURE_EVENT_ACTION}')`,

@@ -9,7 +9,7 @@ import {
   linkHoldToEvent,
   markHoldReleased,
 } from './holds.ts'
-import type { ComplianceProfile, Region } from './profile.ts'
+import type { ComplianceProfile, RetentionJurisdiction } from './profile.ts'
 import {
   type ErasureResult,
   eraseSubject,
@@ -30,12 +30,12 @@ export interface LegalHold {
 }
 
 /** Retention, legal holds and erasure of log contents (AUD-2). */
-export interface Retention {
+export interface RetentionService {
   /**
    * Deletes event contents that exceed the profile's retention periods, except those under legal hold. The deletion is
    * logged first. Entries and hashes remain, so the Merkle tree stays verifiable.
    */
-  purge(profile: ComplianceProfile, region: Region): Promise<PurgeResult[]>
+  purge(profile: ComplianceProfile, region: RetentionJurisdiction): Promise<PurgeResult[]>
   /**
    * Protects a subject from purges and erasure. A subject can have several holds, each released separately.
    * @throws AskeeError `audit/reason`
@@ -62,10 +62,10 @@ export interface Retention {
 }
 
 /** @param init.subjectKey the key that was passed to `createAuditLog` */
-export function createRetention(
+export function createRetentionService(
   components: RetentionComponents,
   { subjectKey }: { subjectKey: Uint8Array },
-): Retention {
+): RetentionService {
   const { log, database } = components
   const tagOf = createSubjectHasher(subjectKey)
   // Removals run one at a time, so a cancellation always refers to the newest.

@@ -81,7 +81,7 @@ export function tryReadEvent(log: AuditLog, index: number): AuditEvent | 'erased
 }
 
 /** Whether the key that encrypts an entry's content was destroyed. */
-export function isErased(log: AuditLog, index: number): boolean {
+export function isEventErased(log: AuditLog, index: number): boolean {
   try {
     return log.content(index) === 'erased'
   } catch (error) {

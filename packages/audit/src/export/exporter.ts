@@ -2,20 +2,20 @@ import { createHash, type Hash as Hashing } from 'node:crypto'
 import { AskeeError, type Clock, encode, errorText, type Logger, parse, SerialQueue } from '@askee/core'
 import { type Identity, signDocument } from '@askee/keys'
 import type { Database } from '@askee/store'
-import { parseContent, parseEntry } from '../entry.ts'
+import { parseEntry, parseEventContent } from '../entry.ts'
 import type { AuditLog } from '../log.ts'
 import { scanRemovalEvents } from '../removals/list.ts'
-import type { Checkpointing } from '../witness/checkpointing.ts'
+import type { CheckpointService } from '../witness/checkpointing.ts'
 import { createEventLoopYielder, type EventLoopYielder, type YielderComponents } from '../yielder.ts'
 import {
   EXPORT_EVENT_ACTION,
   EXPORT_MAGIC_BYTES,
   EXPORT_SIGNATURE_DOMAIN,
-  type ExportItem,
-  type ExportRecord,
-  type ExportTrailer,
+  type ExportEventContent,
+  type ExportFileItem,
+  type ExportFileTrailer,
   encodeExportFilePart,
-  exportRecordSchema,
+  exportEventContentSchema,
   MAX_EXPORT_BYTES,
   MAX_EXPORT_ENTRIES,
   MAX_EXPORT_REASON_LENGTH,
@@ -31,10 +31,10 @@ const ITEM_UNITS = 4
 /** How many buffers of an export file (about 700 bytes each) can be copied for one work unit of `EventLoopYielder`. */
 const PARTS_PER_UNIT = 64
 
-export interface ExporterComponents extends YielderComponents {
+export interface AuditExporterComponents extends YielderComponents {
   readonly log: AuditLog
   readonly database: Database
-  readonly checkpointing: Checkpointing
+  readonly checkpointing: CheckpointService
   readonly identity: Identity
   readonly clock: Clock
   readonly logger: Logger
@@ -53,7 +53,7 @@ export interface ExportRequest {
 }
 
 /** Exports parts of the log for others to verify (AUD-3). */
-export interface Exporter {
+export interface AuditExporter {
   /**
    * Builds an export file in memory, and logs the export with the file's digest. `verifyExport` checks such a file.
    * While a rollback or tampering alarm is open, the node signs no new checkpoint. The export may then contain only entries that
@@ -63,13 +63,13 @@ export interface Exporter {
   make(request: ExportRequest): Promise<Uint8Array>
 }
 
-export function createExporter(components: ExporterComponents): Exporter {
+export function createAuditExporter(components: AuditExporterComponents): AuditExporter {
   // Exports run one at a time, because each refers to the previous one.
   const queue = new SerialQueue()
   return { make: (request) => queue.run(() => make(components, request)) }
 }
 
-async function make(components: ExporterComponents, request: ExportRequest): Promise<Uint8Array> {
+async function make(components: AuditExporterComponents, request: ExportRequest): Promise<Uint8Array> {
   const { log, checkpointing, identity, clock, logger } = components
   const signError = trySign(checkpointing)
   // An open alarm prevents signing, but earlier signed entries are needed as evidence just then.
@@ -102,7 +102,7 @@ async function make(components: ExporterComponents, request: ExportRequest): Pro
     const { entry, hashes } = log.prove(index, checkpoint.size)
     file.add({ kind, index, entry, proof: [...hashes], content })
   }
-  const body: Omit<ExportTrailer, 'items'> = {
+  const body: Omit<ExportFileTrailer, 'items'> = {
     v: 2,
     node: identity.id,
     exporter: request.exporter,
@@ -115,7 +115,7 @@ async function make(components: ExporterComponents, request: ExportRequest): Pro
     note: checkpoint.note,
   }
   const digest = file.end((items) => signDocument(identity, EXPORT_SIGNATURE_DOMAIN, { ...body, items }))
-  const exported: ExportRecord = {
+  const exported: ExportEventContent = {
     number: body.number,
     digest,
     previous: found.newest?.digest ?? null,
@@ -147,7 +147,7 @@ class ExportFile {
   }
 
   /** @throws AskeeError `audit/export-too-large` */
-  add(item: ExportItem): void {
+  add(item: ExportFileItem): void {
     this.#push(encodeExportFilePart('item', encode(item)))
     if (this.#bytes > MAX_EXPORT_BYTES - END_BYTES) throw tooLarge()
   }
@@ -176,7 +176,7 @@ class ExportFile {
 }
 
 /** Signs a checkpoint of the log. Returns the error instead of throwing if an alarm or damage prevents that. */
-function trySign(checkpointing: Checkpointing): AskeeError | undefined {
+function trySign(checkpointing: CheckpointService): AskeeError | undefined {
   try {
     checkpointing.sign()
     return undefined
@@ -186,7 +186,7 @@ function trySign(checkpointing: Checkpointing): AskeeError | undefined {
   }
 }
 
-type CollectedItem = Pick<ExportItem, 'kind' | 'index' | 'content'>
+type CollectedItem = Pick<ExportFileItem, 'kind' | 'index' | 'content'>
 
 interface CollectOptions {
   readonly from: number
@@ -203,10 +203,10 @@ interface CollectOptions {
  * checkpoint covers all those entries.
  */
 async function collect(
-  components: ExporterComponents,
+  components: AuditExporterComponents,
   { from, to, content, signedSize = Number.POSITIVE_INFINITY, signError }: CollectOptions,
   yielder: EventLoopYielder,
-): Promise<{ items: CollectedItem[]; newest: ExportRecord | undefined }> {
+): Promise<{ items: CollectedItem[]; newest: ExportEventContent | undefined }> {
   const { log } = components
   const items: CollectedItem[] = []
   const removed = { purged: new Set<number>(), erased: new Set<number>() }
@@ -243,7 +243,7 @@ async function collect(
   return { items, newest: events.at(-1)?.exported }
 }
 
-function contentOf(log: AuditLog, index: number): ExportItem['content'] {
+function contentOf(log: AuditLog, index: number): ExportFileItem['content'] {
   try {
     return log.content(index)
   } catch (error) {
@@ -311,14 +311,14 @@ function checkRequest(
 
 /** The log events of earlier exports, oldest first. If one is unreadable, it and all older ones are left out. */
 async function previousExports(
-  { log, database }: ExporterComponents,
+  { log, database }: AuditExporterComponents,
   yielder: EventLoopYielder,
-): Promise<{ index: number; exported: ExportRecord }[]> {
+): Promise<{ index: number; exported: ExportEventContent }[]> {
   const indices = database
     .prepare('SELECT idx FROM audit_contents WHERE action = ? ORDER BY idx DESC LIMIT ?')
     .pluck()
     .all(EXPORT_EVENT_ACTION, MAX_PREVIOUS_EXPORTS) as number[]
-  const events: { index: number; exported: ExportRecord }[] = []
+  const events: { index: number; exported: ExportEventContent }[] = []
   for (const index of indices) {
     await yielder.spend(ITEM_UNITS)
     const { entry } = log.prove(index)
@@ -326,7 +326,7 @@ async function previousExports(
     if (typeof content === 'string') break
     events.unshift({
       index,
-      exported: parse(parseContent(content, parseEntry(entry)).content, exportRecordSchema),
+      exported: parse(parseEventContent(content, parseEntry(entry)).content, exportEventContentSchema),
     })
   }
   return events

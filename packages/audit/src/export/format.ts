@@ -36,7 +36,7 @@ const hash = z.custom<Uint8Array>((b) => b instanceof Uint8Array && b.byteLength
 const position = z.int().min(0)
 const digest = z.string().regex(/^[0-9a-f]{64}$/)
 
-export const exportItemSchema = z.strictObject({
+export const exportFileItemSchema = z.strictObject({
   /** Whether the item is a requested entry, the record of an earlier export, or the record of a purge or erasure. */
   kind: z.enum(['entry', 'export', 'removal']),
   index: position,
@@ -46,13 +46,13 @@ export const exportItemSchema = z.strictObject({
   /** The entry's decrypted content, or why it is absent. */
   content: z.union([bytes(MAX_DECRYPTED_CONTENT_BYTES), z.enum(['erased', 'purged', 'withheld', 'damaged'])]),
 })
-export type ExportItem = z.output<typeof exportItemSchema>
+export type ExportFileItem = z.output<typeof exportFileItemSchema>
 /** Maximum size of an item in canonical encoding. */
 export const MAX_EXPORT_ITEM_BYTES =
   MAX_ENTRY_BYTES + MAX_DECRYPTED_CONTENT_BYTES + 40 * MAX_PROOF_HASHES + 256
 
 /** The signed trailer at the end of an export file. */
-export const exportTrailerSchema = z.strictObject({
+export const exportFileTrailerSchema = z.strictObject({
   v: z.literal(2),
   /** The node that owns the log. */
   node: z.string().max(64),
@@ -76,10 +76,10 @@ export const exportTrailerSchema = z.strictObject({
   /** SHA-256 of everything before the trailer, so that the signature covers every item. */
   items: digest,
 })
-export type ExportTrailer = z.output<typeof exportTrailerSchema>
+export type ExportFileTrailer = z.output<typeof exportFileTrailerSchema>
 
 /** The content of the log event that records an export. */
-export const exportRecordSchema = z.strictObject({
+export const exportEventContentSchema = z.strictObject({
   number: z.int().min(1),
   /** SHA-256 of the file. */
   digest,
@@ -91,7 +91,7 @@ export const exportRecordSchema = z.strictObject({
   exporter: z.string(),
   content: z.enum(['included', 'withheld']),
 })
-export type ExportRecord = z.output<typeof exportRecordSchema>
+export type ExportEventContent = z.output<typeof exportEventContentSchema>
 
 /** The SHA-256 of an export file, as recorded in the log. */
 export function hashExportFile(file: Uint8Array): string {

@@ -11,25 +11,25 @@ import {
 import { verifyDocument } from '@askee/keys'
 import { z } from 'zod'
 import { type SignedCheckpoint, verifyAuditCheckpoint } from '../checkpoint.ts'
-import { type LogEntry, parseContent, parseEntry } from '../entry.ts'
+import { type LogEntry, parseEntry, parseEventContent } from '../entry.ts'
 import { leafHash, verifyInclusion } from '../merkle.ts'
 import { RemovedEntryTracker } from '../removals/coverage.ts'
 import {
+  type ContentRemoval,
   ERASURE_EVENT_ACTION,
-  isRemovable,
+  isEventContentRemovable,
   PURGE_EVENT_ACTION,
   parseRemoval,
-  type Removal,
 } from '../removals/removal-event.ts'
 import {
   EXPORT_EVENT_ACTION,
   EXPORT_SIGNATURE_DOMAIN,
-  type ExportItem,
-  type ExportRecord,
-  type ExportTrailer,
-  exportItemSchema,
-  exportRecordSchema,
-  exportTrailerSchema,
+  type ExportEventContent,
+  type ExportFileItem,
+  type ExportFileTrailer,
+  exportEventContentSchema,
+  exportFileItemSchema,
+  exportFileTrailerSchema,
   hashExportFile,
   MAX_EXPORT_ITEM_BYTES,
   splitExportFile,
@@ -69,16 +69,16 @@ export interface VerifiedExport {
   readonly checkpoint: SignedCheckpoint
   readonly entries: readonly ExportedEntry[]
   /** The records of earlier exports, oldest first, each with its verified position in the log. */
-  readonly previous: readonly (ExportRecord & { readonly index: number })[]
+  readonly previous: readonly (ExportEventContent & { readonly index: number })[]
   /** The purge and erasure events in the file, oldest first. */
-  readonly removals: readonly ExportedRemoval[]
+  readonly removals: readonly ExportedRemovalEvent[]
 }
 
 /** A purge or erasure event in an export file, with its position in the log. */
-export interface ExportedRemoval {
+export interface ExportedRemovalEvent {
   readonly index: number
   readonly at: Timestamp
-  readonly removal: Removal
+  readonly removal: ContentRemoval
 }
 
 /**
@@ -118,7 +118,7 @@ export function verifyExport(file: Uint8Array, node?: NodeId): VerifiedExport {
     )
   }
   try {
-    verifyDocument(unframed.end, EXPORT_SIGNATURE_DOMAIN, exportTrailerSchema, {
+    verifyDocument(unframed.end, EXPORT_SIGNATURE_DOMAIN, exportFileTrailerSchema, {
       maxBytes: MAX_BODY_BYTES,
       signer: checkpoint.origin,
     })
@@ -143,10 +143,10 @@ export function verifyExport(file: Uint8Array, node?: NodeId): VerifiedExport {
   }
 }
 
-function parseTrailer(document: Uint8Array): { body: ExportTrailer; signer: string } {
+function parseTrailer(document: Uint8Array): { body: ExportFileTrailer; signer: string } {
   try {
     const { body, signer } = decode(document, envelopeSchema, MAX_BODY_BYTES)
-    return { body: decode(body, exportTrailerSchema, MAX_BODY_BYTES), signer }
+    return { body: decode(body, exportFileTrailerSchema, MAX_BODY_BYTES), signer }
   } catch (cause) {
     throw exportError('format', `this is not an audit log export: ${errorText(cause)}`, { cause })
   }
@@ -162,16 +162,16 @@ interface ReadItem {
   /** The parsed entry, or the parse error. */
   readonly read: ExportedEntry | AskeeError
 }
-type Items = { readonly [Kind in ExportItem['kind']]: ReadItem[] }
+type Items = { readonly [Kind in ExportFileItem['kind']]: ReadItem[] }
 
 /** Decodes and checks items one at a time, and groups them by kind in file order. */
 function readItems(parts: readonly Uint8Array[], { size, root }: SignedCheckpoint): Items {
   const items: Items = { entry: [], export: [], removal: [] }
   let reached = 0
   for (const [i, part] of parts.entries()) {
-    let item: ExportItem
+    let item: ExportFileItem
     try {
-      item = decode(part, exportItemSchema, MAX_EXPORT_ITEM_BYTES)
+      item = decode(part, exportFileItemSchema, MAX_EXPORT_ITEM_BYTES)
     } catch (cause) {
       throw exportError('format', `item ${i} of this export is invalid: ${errorText(cause)}`, { cause })
     }
@@ -202,7 +202,7 @@ function parseCheckpoint(note: string): SignedCheckpoint {
 }
 
 function checkRange(
-  { from, to }: ExportTrailer,
+  { from, to }: ExportFileTrailer,
   items: readonly ReadItem[],
   { size }: SignedCheckpoint,
 ): void {
@@ -231,7 +231,7 @@ function checkInclusion(items: Items): void {
   throw exportError('entry', `entry ${first.index} is not the one in the log`, { index: first.index })
 }
 
-function readItem({ index, entry: bytes, content }: ExportItem): ExportedEntry | AskeeError {
+function readItem({ index, entry: bytes, content }: ExportFileItem): ExportedEntry | AskeeError {
   let entry: LogEntry
   try {
     entry = parseEntry(bytes)
@@ -240,7 +240,7 @@ function readItem({ index, entry: bytes, content }: ExportItem): ExportedEntry |
   }
   if (typeof content === 'string') return { index, entry, event: content }
   try {
-    return { index, entry, event: parseContent(content, entry) }
+    return { index, entry, event: parseEventContent(content, entry) }
   } catch (cause) {
     const text = `the content of entry ${index} is not what was written: ${errorText(cause)}`
     return exportError('content', text, { index, cause })
@@ -256,7 +256,7 @@ function removalsOf(
   entries: readonly ExportedEntry[],
   added: readonly ExportedEntry[],
 ): VerifiedExport['removals'] {
-  const events = new Map<number, ExportedRemoval>()
+  const events = new Map<number, ExportedRemovalEvent>()
   for (const [i, { index, entry, event }] of [...added, ...entries].entries()) {
     const isRemoval =
       typeof event !== 'string' &&
@@ -285,7 +285,7 @@ function removalsOf(
  * the exported range. Those are ignored, because an attacker could list huge indexes to exhaust memory.
  */
 function checkRemovedContents(
-  { from, to }: ExportTrailer,
+  { from, to }: ExportFileTrailer,
   entries: readonly ExportedEntry[],
   removals: VerifiedExport['removals'],
 ): void {
@@ -293,7 +293,8 @@ function checkRemovedContents(
   for (const { index, removal } of removals) coverage.add(index, removal)
   for (const { index, entry, event } of entries) {
     if (typeof event !== 'string' || event === 'withheld') continue
-    if (event !== 'damaged' && isRemovable(event, entry.action) && coverage.has(event, index)) continue
+    if (event !== 'damaged' && isEventContentRemovable(event, entry.action) && coverage.has(event, index))
+      continue
     const why =
       event === 'damaged'
         ? 'it was damaged and cannot be read'
@@ -306,7 +307,7 @@ function checkRemovedContents(
 
 /** Checks that the log's exports form an unbroken chain: each export, including this one, must refer to the one before it. */
 function checkCustody(
-  { number, unproven = 0 }: ExportTrailer,
+  { number, unproven = 0 }: ExportFileTrailer,
   previous: readonly ExportedEntry[],
   { size }: SignedCheckpoint,
 ): VerifiedExport['previous'] {
@@ -315,7 +316,7 @@ function checkCustody(
       throw exportError('custody', `entry ${index} does not say that an export was made`, { index })
     }
     try {
-      return { index, ...parse(event.content, exportRecordSchema) }
+      return { index, ...parse(event.content, exportEventContentSchema) }
     } catch (cause) {
       throw exportError('custody', `entry ${index} is not a valid export record: ${errorText(cause)}`, {
         index,

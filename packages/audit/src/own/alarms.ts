@@ -29,7 +29,7 @@ export type AlarmCode =
   | 'store/swapped'
 
 /** A reason why this node's stored state cannot be trusted. */
-export interface Alarm {
+export interface AuditAlarm {
   readonly code: AlarmCode
   /** The witness that supplied the evidence for the alarm. Null if the evidence is one of this node's own stored checkpoints. */
   readonly witness: NodeId | null
@@ -41,7 +41,7 @@ export interface Alarm {
 
 interface PendingAlarm {
   readonly log: string
-  readonly alarm: Alarm
+  readonly alarm: AuditAlarm
   /** Whether the alarm is in the database's alarm table. Whether it is in the audit log is tracked separately, in `logged`. */
   isStored: boolean
   logged: 'no' | 'pending' | 'yes'
@@ -60,7 +60,7 @@ interface AlarmsComponents {
 export class AlarmStore {
   readonly #components: AlarmsComponents
   /** The open alarms of the log whose name is in `#cachedLog`. They are cached because callers poll them every second. */
-  #open: Alarm[] = []
+  #open: AuditAlarm[] = []
   #cachedLog: string | undefined
   readonly #unwritten: PendingAlarm[] = []
 
@@ -68,11 +68,11 @@ export class AlarmStore {
     this.#components = components
   }
 
-  of(log: string): readonly Alarm[] {
+  of(log: string): readonly AuditAlarm[] {
     if (this.#cachedLog !== log) {
       const rows = this.#components.database
         .prepare('SELECT code, witness, text, note, at FROM audit_alarms WHERE log = ? ORDER BY number')
-        .all(log) as (Alarm & { witness: string })[]
+        .all(log) as (AuditAlarm & { witness: string })[]
       const stored = rows.map((row) => ({ ...row, witness: row.witness === '' ? null : row.witness }))
       const more = this.#unwritten.filter((one) => one.log === log && !one.isStored)
       this.#open = [...stored, ...more.map(({ alarm }) => alarm)]
@@ -82,9 +82,9 @@ export class AlarmStore {
   }
 
   /** @returns false if the alarm is a duplicate or the limit is reached */
-  add(log: string, alarm: Alarm): boolean {
+  add(log: string, alarm: AuditAlarm): boolean {
     const { logger } = this.#components
-    let open: readonly Alarm[] = []
+    let open: readonly AuditAlarm[] = []
     try {
       open = this.of(log)
     } catch (error) {
@@ -174,7 +174,7 @@ export class AlarmStore {
  * Whether two alarms are duplicates. Duplicates can have different codes: a checkpoint that reveals a rollback looks like a fork
  * once the log has grown to the checkpoint's size again.
  */
-function isSame(open: Alarm, alarm: Alarm): boolean {
+function isSame(open: AuditAlarm, alarm: AuditAlarm): boolean {
   if (open.witness !== alarm.witness) return false
   if (open.note !== null && open.note === alarm.note) return true
   if (open.code !== alarm.code) return false
@@ -182,7 +182,7 @@ function isSame(open: Alarm, alarm: Alarm): boolean {
   return alarm.code !== 'audit/log-anew' || logOf(open) === logOf(alarm)
 }
 
-function logOf({ note }: Alarm): string | undefined {
+function logOf({ note }: AuditAlarm): string | undefined {
   return note === null ? undefined : verifyAuditCheckpoint(note).log
 }
 

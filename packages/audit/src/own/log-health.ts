@@ -2,12 +2,12 @@ import { AskeeError, bytesEqual, type Clock, errorText, type Logger, type NodeId
 import type { Database } from '@askee/store'
 import { type SignedCheckpoint, verifyAuditCheckpoint } from '../checkpoint.ts'
 import type { AuditLog } from '../log.ts'
-import { type Alarm, type AlarmCode, AlarmStore } from './alarms.ts'
+import { type AlarmCode, AlarmStore, type AuditAlarm } from './alarms.ts'
 import type { FormerLog, LogStartRecord } from './log-start-record.ts'
 import type { LogStartStore } from './log-start-store.ts'
 import { findStoreRollback } from './store-fingerprints.ts'
 
-export interface LogHealthComponents {
+export interface LogHealthTrackerComponents {
   readonly log: AuditLog
   readonly database: Database
   readonly beginnings: LogStartStore
@@ -19,9 +19,9 @@ export interface LogHealthComponents {
 }
 
 /** Detects rollback or modification of this node's data, and tracks the resulting alarms (STO-1). */
-export interface LogHealth {
+export interface LogHealthTracker {
   /** The current log's alarms, oldest first. They stay open until the owner calls `accept`. */
-  alarms(): readonly Alarm[]
+  alarms(): readonly AuditAlarm[]
   /** Whether an alarm is open, in which case the node grants no consent, takes no work and asks no witness to cosign. */
   isHeld(): boolean
   /** @throws AskeeError with the code of the first open alarm */
@@ -50,24 +50,24 @@ export interface LogHealth {
    */
   accept(reason: string): Promise<LogStartRecord>
   /** Registers a listener for new alarms. Returns a function that unsubscribes. */
-  onAlarm(listener: (alarm: Alarm) => void): () => void
+  onAlarm(listener: (alarm: AuditAlarm) => void): () => void
 }
 
-export function createLogHealth(components: LogHealthComponents): LogHealth {
+export function createLogHealthTracker(components: LogHealthTrackerComponents): LogHealthTracker {
   return new LogHealthMonitor(components)
 }
 
-class LogHealthMonitor implements LogHealth {
-  readonly #components: LogHealthComponents
+class LogHealthMonitor implements LogHealthTracker {
+  readonly #components: LogHealthTrackerComponents
   readonly #alarms: AlarmStore
-  readonly #listeners = new Set<(alarm: Alarm) => void>()
+  readonly #listeners = new Set<(alarm: AuditAlarm) => void>()
 
-  constructor(components: LogHealthComponents) {
+  constructor(components: LogHealthTrackerComponents) {
     this.#components = components
     this.#alarms = new AlarmStore(components)
   }
 
-  alarms(): readonly Alarm[] {
+  alarms(): readonly AuditAlarm[] {
     return this.#alarms.of(this.#components.beginnings.current().log)
   }
 
@@ -150,7 +150,7 @@ class LogHealthMonitor implements LogHealth {
     return beginnings.begin(reason, former)
   }
 
-  onAlarm(listener: (alarm: Alarm) => void): () => void {
+  onAlarm(listener: (alarm: AuditAlarm) => void): () => void {
     this.#listeners.add(listener)
     return () => this.#listeners.delete(listener)
   }
@@ -180,7 +180,7 @@ class LogHealthMonitor implements LogHealth {
 
   #raise(code: AlarmCode, witness: NodeId | null, text: string, note: string | null): false {
     const { beginnings, clock, logger } = this.#components
-    const alarm: Alarm = { code, witness, text, note, at: clock.now() }
+    const alarm: AuditAlarm = { code, witness, text, note, at: clock.now() }
     if (!this.#alarms.add(beginnings.current().log, alarm)) return false
     logger.error({ code, witness }, `audit: ${text}`)
     for (const listener of this.#listeners) listener(alarm)

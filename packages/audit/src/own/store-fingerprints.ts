@@ -1,5 +1,10 @@
 import { AskeeError } from '@askee/core'
-import { assertNotRolledBack, type Database, type Fingerprint, getDatabaseFingerprint } from '@askee/store'
+import {
+  assertNotRolledBack,
+  type Database,
+  type DatabaseFingerprint,
+  getDatabaseFingerprint,
+} from '@askee/store'
 
 /** Builds the extra checkpoint lines (C2SP extensions) that record each database's current state, for rollback detection. */
 export function buildFingerprintLines(databases: readonly Database[]): string[] {
@@ -32,7 +37,7 @@ export function findStoreRollback(
   return undefined
 }
 
-function parseLine(line: string): Fingerprint[] {
+function parseLine(line: string): DatabaseFingerprint[] {
   const [, name, epoch, generation, digest] =
     /^store (\S{1,64}) ([0-9a-f]{32}) (\d{1,15}) ([0-9a-f]{64})$/.exec(line) ?? []
   if (name === undefined || epoch === undefined || digest === undefined) return []

@@ -1,4 +1,4 @@
-import type { Removal } from './removal-event.ts'
+import type { ContentRemoval } from './removal-event.ts'
 
 /** A growable bit set of log entry indexes. */
 export class EntryIndexSet {
@@ -19,7 +19,7 @@ export class EntryIndexSet {
   }
 }
 
-type EffectiveRemoval = Exclude<Removal, { kind: 'cancelled' }>
+type EffectiveRemoval = Exclude<ContentRemoval, { kind: 'cancelled' }>
 
 /** Tracks which log entries are listed by a purge or erasure event, using two bits per entry. */
 export class RemovedEntryTracker {
@@ -39,7 +39,7 @@ export class RemovedEntryTracker {
   }
 
   /** Records the purge or erasure event at `index`. Add all events in log order before calling `has`. */
-  add(index: number, removal: Removal): void {
+  add(index: number, removal: ContentRemoval): void {
     if (removal.kind === 'cancelled') {
       if (this.#newest.some((event) => event.index === removal.cancels)) this.#newest = []
       return

@@ -4,7 +4,12 @@ import type { AuditLog } from '../log.ts'
 import { createEventLoopYielder, type EventLoopYielder, type YielderComponents } from '../yielder.ts'
 import { isSameRemoval } from './coverage.ts'
 import { formatRanges } from './positions.ts'
-import { ERASURE_EVENT_ACTION, PURGE_EVENT_ACTION, parseRemoval, type Removal } from './removal-event.ts'
+import {
+  type ContentRemoval,
+  ERASURE_EVENT_ACTION,
+  PURGE_EVENT_ACTION,
+  parseRemoval,
+} from './removal-event.ts'
 
 /** Events per query. */
 const PAGE = 64
@@ -19,7 +24,7 @@ export interface RemovalListComponents extends YielderComponents {
 export interface RemovalEvent {
   readonly index: number
   readonly at: Timestamp
-  readonly removal: Exclude<Removal, { kind: 'cancelled' }>
+  readonly removal: Exclude<ContentRemoval, { kind: 'cancelled' }>
 }
 
 /** A summary of one purge or erasure event, for display. */
@@ -102,7 +107,10 @@ export async function listRemovals(components: RemovalListComponents): Promise<R
   return found
 }
 
-function read(log: AuditLog, index: number): { index: number; at: Timestamp; removal: Removal } | undefined {
+function read(
+  log: AuditLog,
+  index: number,
+): { index: number; at: Timestamp; removal: ContentRemoval } | undefined {
   try {
     const { entry, event } = log.read(index)
     const removal = typeof event === 'string' ? undefined : parseRemoval(index, event)

@@ -13,7 +13,7 @@ export const PURGE_EVENT_ACTION = 'audit.purged'
 export const ERASURE_EVENT_ACTION = 'audit.erased'
 
 /** The audit subject of purge and erasure events. It cannot be erased, because those events prove what was removed. */
-export const REMOVALS_SUBJECT = 'audit-retention'
+export const REMOVAL_EVENT_SUBJECT = 'audit-retention'
 
 const position = z.int().min(0)
 const which = { count: position.min(1), first: position, last: position, positions: z.string() }
@@ -22,17 +22,17 @@ const erasedSchema = z.strictObject({ request: position, ...which })
 const cancelledSchema = z.strictObject({ cancels: position })
 
 /** The log entries whose contents a purge or erasure removed. */
-export interface RemovedContents {
+export interface RemovedContentsSummary {
   readonly count: number
   readonly first: number
   readonly last: number
   readonly ranges: readonly EntryIndexRange[]
 }
 
-export type Removal =
-  | (RemovedContents & { readonly kind: 'purged'; readonly rule: string })
+export type ContentRemoval =
+  | (RemovedContentsSummary & { readonly kind: 'purged'; readonly rule: string })
   /** An erasure. `request` is the log index of the event that requested it. */
-  | (RemovedContents & { readonly kind: 'erased'; readonly request: number })
+  | (RemovedContentsSummary & { readonly kind: 'erased'; readonly request: number })
   /** Cancels a failed purge or erasure. `cancels` is the log index of that removal's first event. */
   | { readonly kind: 'cancelled'; readonly cancels: number }
 
@@ -55,7 +55,10 @@ export function buildRemovalEventContent(
  * kind of event.
  * @throws AskeeError `audit/removal`
  */
-export function parseRemoval(index: number, { action, outcome, content }: AuditEvent): Removal | undefined {
+export function parseRemoval(
+  index: number,
+  { action, outcome, content }: AuditEvent,
+): ContentRemoval | undefined {
   if (action !== PURGE_EVENT_ACTION && action !== ERASURE_EVENT_ACTION) return undefined
   try {
     if (outcome !== 'done') return { kind: 'cancelled', ...parse(content, cancelledSchema) }
@@ -99,6 +102,6 @@ export function isReservedAuditSubject(subject: string): boolean {
  * Whether the content of an event with this action may be removed in the way that `kind` names. Events with an `audit.*` action
  * may never be purged, and may be erased only if they concern a person.
  */
-export function isRemovable(kind: 'purged' | 'erased', action: string): boolean {
+export function isEventContentRemovable(kind: 'purged' | 'erased', action: string): boolean {
   return !action.startsWith('audit.') || (kind === 'erased' && PERSONAL_AUDIT_ACTIONS.has(action))
 }

@@ -1,9 +1,9 @@
 import { AskeeError, errorCode, errorText } from '@askee/core'
 import type { Vault } from '@askee/store'
-import { type LogEntry, parseContent } from '../entry.ts'
-import { contentVaultLocation } from '../log.ts'
+import { type LogEntry, parseEventContent } from '../entry.ts'
+import { eventContentAssociatedData } from '../log.ts'
 import { EntryIndexSet, RemovedEntryTracker } from '../removals/coverage.ts'
-import { isRemovable, parseRemoval } from '../removals/removal-event.ts'
+import { isEventContentRemovable, parseRemoval } from '../removals/removal-event.ts'
 import type { FindingCollector, VerificationFinding } from './findings.ts'
 
 /** The `audit_contents` columns of a log entry. All are null if the entry has no such row. */
@@ -64,8 +64,8 @@ export class ContentVerifier {
       return
     }
     try {
-      const content = this.#vault.open(subject, contentVaultLocation(index), Uint8Array.from(sealed))
-      const event = parseContent(content, entry)
+      const content = this.#vault.open(subject, eventContentAssociatedData(index), Uint8Array.from(sealed))
+      const event = parseEventContent(content, entry)
       this.#counts.readable++
       const removal = parseRemoval(index, event)
       if (removal !== undefined) this.#coverage.add(index, removal)
@@ -81,7 +81,7 @@ export class ContentVerifier {
   }
 
   #missing(kind: 'purged' | 'erased', index: number, action: string): void {
-    if (isRemovable(kind, action)) this.#removed[kind].add(index)
+    if (isEventContentRemovable(kind, action)) this.#removed[kind].add(index)
     else
       this.#reportLost('audit/content-missing', index, `its content is gone, and an ${action} always stays`)
   }

@@ -12,7 +12,7 @@ export interface WitnessedNode {
   readonly last: Timestamp
 }
 
-export type WitnessAdmission =
+export type WitnessAdmissionDecision =
   | { readonly state: 'admitted'; readonly evict: NodeId | null }
   | { readonly state: 'refused' }
 
@@ -29,7 +29,7 @@ export function decideWitnessAdmission(
   newcomer: 'stranger' | 'consented',
   limit: number,
   isProtected: (node: NodeId) => boolean,
-): WitnessAdmission {
+): WitnessAdmissionDecision {
   if (entries.length < limit) return { state: 'admitted', evict: null }
   let victim: WitnessedNode | undefined
   for (const entry of entries) {

@@ -16,7 +16,7 @@ import type { Database } from '@askee/store'
 import { type SignedCheckpoint, signCheckpoint, verifyAuditCheckpoint } from '../checkpoint.ts'
 import type { AuditLog } from '../log.ts'
 import { type CheckpointRow, CheckpointTable } from '../own/checkpoint-table.ts'
-import type { LogHealth } from '../own/log-health.ts'
+import type { LogHealthTracker } from '../own/log-health.ts'
 import type { LogStartStore } from '../own/log-start-store.ts'
 import { buildFingerprintLines } from '../own/store-fingerprints.ts'
 import { signConsistencyClaim } from './claim.ts'
@@ -41,11 +41,11 @@ const WITNESSES = 3
 /** Maximum number of peers that are asked to cosign in one round. */
 const ASKED_PER_ROUND = 8
 
-export interface CheckpointingComponents {
+export interface CheckpointServiceComponents {
   readonly log: AuditLog
   readonly database: Database
   readonly beginnings: LogStartStore
-  readonly standing: LogHealth
+  readonly standing: LogHealthTracker
   /** Compares this node's log with a peer's copies of this node's checkpoints. It runs before that peer is asked to cosign. */
   readonly inquiry: RollbackDetector
   readonly identity: Identity
@@ -57,14 +57,14 @@ export interface CheckpointingComponents {
   readonly stores?: readonly Database[]
 }
 
-export interface CheckpointingInit {
+export interface CheckpointServiceInit {
   readonly signPeriod?: Milliseconds
   readonly cosignPeriod?: Milliseconds
   readonly witnesses?: number
 }
 
 /** Periodically signs checkpoints of the log and collects cosignatures. */
-export interface Checkpointing extends Startable {
+export interface CheckpointService extends Startable {
   /** The newest checkpoint, with its cosignatures so far. */
   latest(): SignedCheckpoint | undefined
   /** The current log's newest checkpoint that a witness has cosigned. */
@@ -85,16 +85,16 @@ export interface Checkpointing extends Startable {
   cosign(signal?: AbortSignal): Promise<number>
 }
 
-export function createCheckpointing(
-  components: CheckpointingComponents,
-  init: CheckpointingInit = {},
-): Checkpointing {
+export function createCheckpointService(
+  components: CheckpointServiceComponents,
+  init: CheckpointServiceInit = {},
+): CheckpointService {
   return new LogCheckpointing(components, init)
 }
 
-class LogCheckpointing implements Checkpointing {
-  readonly #components: CheckpointingComponents
-  readonly #init: CheckpointingInit
+class LogCheckpointing implements CheckpointService {
+  readonly #components: CheckpointServiceComponents
+  readonly #init: CheckpointServiceInit
   readonly #checkpoints: CheckpointTable
   /** The peers whose copies of this node's checkpoints have been compared with the local log since startup. */
   readonly #checkedPeers = new Set<NodeId>()
@@ -102,7 +102,7 @@ class LogCheckpointing implements Checkpointing {
   #round: Promise<number> | undefined
   readonly #stopped = new AbortController()
 
-  constructor(components: CheckpointingComponents, init: CheckpointingInit) {
+  constructor(components: CheckpointServiceComponents, init: CheckpointServiceInit) {
     this.#components = components
     this.#init = init
     this.#checkpoints = new CheckpointTable(components.database)

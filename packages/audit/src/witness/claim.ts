@@ -10,7 +10,7 @@ const DOMAIN = 'askee/audit/growth/1'
  * verification work and disk space that a peer can cause.
  */
 export const MAX_WITNESSED_CHECKPOINT_LENGTH = 4_096
-export const MAX_CLAIM_BYTES = 8 * 1024
+export const MAX_CONSISTENCY_CLAIM_BYTES = 8 * 1024
 
 const hash = z.instanceof(Uint8Array).refine((bytes) => bytes.byteLength === 32, 'expected 32 bytes')
 
@@ -59,7 +59,7 @@ export function verifyConsistencyClaim(bytes: Uint8Array): ConsistencyClaim {
 
 function verified(bytes: Uint8Array) {
   try {
-    return verifyDocument(bytes, DOMAIN, claimSchema, { maxBytes: MAX_CLAIM_BYTES })
+    return verifyDocument(bytes, DOMAIN, claimSchema, { maxBytes: MAX_CONSISTENCY_CLAIM_BYTES })
   } catch (cause) {
     throw new AskeeError('audit/claim', `not a signed growth claim: ${errorText(cause)}`, {}, { cause })
   }

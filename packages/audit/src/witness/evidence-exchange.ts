@@ -12,7 +12,7 @@ import {
 } from '@askee/core'
 import { evidenceDigest, type ForkEvidence, MAX_EVIDENCE_BYTES, verifyForkEvidence } from './evidence.ts'
 import type { EvidenceStore } from './evidence-store.ts'
-import { EVIDENCE_LIMITS, EVIDENCE_PROTOCOL, evidenceResponseSchema } from './protocol.ts'
+import { EVIDENCE_PROTOCOL, EVIDENCE_PROTOCOL_LIMITS, evidenceResponseSchema } from './protocol.ts'
 
 /** How many of the newest pieces of fork evidence are sent to a peer when it connects. */
 const PROOFS_PER_PEER = 8
@@ -53,7 +53,7 @@ export function createEvidenceExchange(
     try {
       const { signal } = stopping
       const bytes = await mesh.request(peer, EVIDENCE_PROTOCOL, evidence.bytes, { signal })
-      decode(bytes, evidenceResponseSchema, EVIDENCE_LIMITS.maxResponseBytes)
+      decode(bytes, evidenceResponseSchema, EVIDENCE_PROTOCOL_LIMITS.maxResponseBytes)
     } catch (error) {
       sent.delete(key)
       logger.debug({ peer, error: errorText(error) }, 'a peer did not accept evidence')
@@ -73,7 +73,7 @@ export function createEvidenceExchange(
   return {
     async start() {
       cleanup.push(
-        mesh.handle(EVIDENCE_PROTOCOL, EVIDENCE_LIMITS, async ({ from, body }) => {
+        mesh.handle(EVIDENCE_PROTOCOL, EVIDENCE_PROTOCOL_LIMITS, async ({ from, body }) => {
           if (body.byteLength > MAX_EVIDENCE_BYTES) {
             throw new AskeeError('audit/evidence', `evidence has at most ${MAX_EVIDENCE_BYTES} bytes`)
           }

@@ -10,7 +10,7 @@ const MAX_EVIDENCE = 1_000
  */
 const UNRELATED_NODE_RATE = { burst: 10, perSecond: 1 / 60 }
 
-export interface StoredEvidence extends ForkEvidence {
+export interface StoredForkEvidence extends ForkEvidence {
   /** The peer that sent the evidence, or this node if it detected the fork itself. */
   readonly source: NodeId
   readonly at: Timestamp
@@ -37,15 +37,15 @@ export interface EvidenceStore {
   /** Whether there is fork evidence against this log. Once a node has forked four logs, this is true for all its logs. */
   has(node: NodeId, log: string): boolean
   /** Stored evidence, newest first. */
-  list(count?: number): StoredEvidence[]
+  list(count?: number): StoredForkEvidence[]
   /** The evidence against one node, newest first. */
-  of(node: NodeId): StoredEvidence[]
+  of(node: NodeId): StoredForkEvidence[]
   /** Evidence not yet recorded in the audit log, for example after a crash. Oldest first. */
-  untold(): StoredEvidence[]
+  untold(): StoredForkEvidence[]
   /** Removes evidence from the list of items that still have to be recorded in the audit log. */
   markTold(evidence: ForkEvidence): void
   /** Registers a listener for new evidence. Returns a function that unsubscribes. */
-  onNew(listener: (evidence: StoredEvidence) => void): () => void
+  onNew(listener: (evidence: StoredForkEvidence) => void): () => void
 }
 
 /**
@@ -58,14 +58,14 @@ export function createEvidenceStore(
   { database, clock, concerns, self }: EvidenceStoreComponents,
   { limit = MAX_EVIDENCE }: EvidenceStoreInit = {},
 ): EvidenceStore {
-  const listeners = new Set<(evidence: StoredEvidence) => void>()
+  const listeners = new Set<(evidence: StoredForkEvidence) => void>()
   const mayAdd = createTokenBucket(clock, UNRELATED_NODE_RATE)
   const countOf = (node: NodeId): number =>
     (database.prepare('SELECT count(*) AS n FROM evidence WHERE node = ?').get(node) as { n: number }).n
   const exists = (node: NodeId, log: string): boolean =>
     database.prepare('SELECT 1 FROM evidence WHERE node = ? AND log = ?').get(node, log) !== undefined
   const has = (node: NodeId, log: string): boolean => exists(node, log) || countOf(node) >= MAX_PER_NODE
-  const read = (where: string, ...values: readonly (string | number)[]): StoredEvidence[] => {
+  const read = (where: string, ...values: readonly (string | number)[]): StoredForkEvidence[] => {
     const rows = database.prepare(`SELECT bytes, source, at FROM evidence ${where}`).all(...values) as {
       bytes: Uint8Array
       source: NodeId

@@ -5,7 +5,7 @@ import { type SignedCheckpoint, verifyAuditCheckpoint } from '../checkpoint.ts'
 import { verifyConsistency } from '../merkle.ts'
 import {
   type ConsistencyClaim,
-  MAX_CLAIM_BYTES,
+  MAX_CONSISTENCY_CLAIM_BYTES,
   MAX_WITNESSED_CHECKPOINT_LENGTH,
   verifyConsistencyClaim,
 } from './claim.ts'
@@ -25,7 +25,9 @@ const evidenceSchema = z.discriminatedUnion('kind', [
     v: z.literal(1),
     kind: z.literal('false-growth'),
     kept: note,
-    claim: z.instanceof(Uint8Array).refine((bytes) => bytes.byteLength <= MAX_CLAIM_BYTES + 256, 'too large'),
+    claim: z
+      .instanceof(Uint8Array)
+      .refine((bytes) => bytes.byteLength <= MAX_CONSISTENCY_CLAIM_BYTES + 256, 'too large'),
   }),
 ])
 

@@ -1,7 +1,7 @@
 import type { ProtocolLimits, ProtocolName } from '@askee/core'
 import { z } from 'zod'
 import { MAX_START_RECORD_BYTES } from '../own/log-start-record.ts'
-import { MAX_CLAIM_BYTES, MAX_WITNESSED_CHECKPOINT_LENGTH } from './claim.ts'
+import { MAX_CONSISTENCY_CLAIM_BYTES, MAX_WITNESSED_CHECKPOINT_LENGTH } from './claim.ts'
 import { MAX_EVIDENCE_BYTES } from './evidence.ts'
 
 /** The protocol by which a node sends a checkpoint to a witness and asks for a cosignature. */
@@ -20,7 +20,7 @@ export const MAX_WITNESS_MESSAGE_BYTES = 32 * 1024
 export const MAX_LOGS_PER_NODE = 4
 
 /** Limits for cosignature requests. A node sends one about every ten seconds, plus an occasional retry. */
-export const WITNESS_LIMITS: ProtocolLimits = {
+export const WITNESS_PROTOCOL_LIMITS: ProtocolLimits = {
   maxRequestBytes: MAX_WITNESS_MESSAGE_BYTES,
   maxResponseBytes: MAX_WITNESS_MESSAGE_BYTES,
   ratePerSecond: 0.5,
@@ -29,7 +29,7 @@ export const WITNESS_LIMITS: ProtocolLimits = {
 }
 
 /** Limits for requests for stored checkpoints, which a node sends when it connects and when it verifies its log. */
-export const STORED_CHECKPOINTS_LIMITS: ProtocolLimits = {
+export const STORED_CHECKPOINTS_PROTOCOL_LIMITS: ProtocolLimits = {
   maxRequestBytes: 256,
   maxResponseBytes: MAX_WITNESS_MESSAGE_BYTES,
   ratePerSecond: 0.5,
@@ -38,7 +38,7 @@ export const STORED_CHECKPOINTS_LIMITS: ProtocolLimits = {
 }
 
 /** Limits for incoming fork evidence. Each request costs at most four signature verifications. */
-export const EVIDENCE_LIMITS: ProtocolLimits = {
+export const EVIDENCE_PROTOCOL_LIMITS: ProtocolLimits = {
   maxRequestBytes: MAX_EVIDENCE_BYTES + ENVELOPE_BYTES,
   maxResponseBytes: 256,
   ratePerSecond: 0.2,
@@ -50,7 +50,9 @@ const size = z.int().min(0)
 
 export const witnessRequestSchema = z.strictObject({
   /** The encoded `ConsistencyClaim`: the checkpoint to cosign and its consistency proof, signed by the log's node. */
-  claim: z.instanceof(Uint8Array).refine((bytes) => bytes.byteLength <= MAX_CLAIM_BYTES + ENVELOPE_BYTES),
+  claim: z
+    .instanceof(Uint8Array)
+    .refine((bytes) => bytes.byteLength <= MAX_CONSISTENCY_CLAIM_BYTES + ENVELOPE_BYTES),
   /** The encoded `LogStartRecord`. It is sent only if the witness may not know the log yet. */
   beginning: z
     .instanceof(Uint8Array)

@@ -10,7 +10,7 @@ import {
   type Startable,
   type Timers,
 } from '@askee/core'
-import type { LogHealth } from '../own/log-health.ts'
+import type { LogHealthTracker } from '../own/log-health.ts'
 import {
   MAX_WITNESS_MESSAGE_BYTES,
   STORED_CHECKPOINTS_PROTOCOL,
@@ -25,7 +25,7 @@ const RETRY_MS = 2_000
 /** Maximum number of peers that `askAll` queries. A few suffice, because one stored checkpoint reveals a rewritten log. */
 const MAX_QUERIED = 8
 
-/** The error codes with which `LogHealth.judge` rejects a checkpoint that is malformed or belongs to another node. */
+/** The error codes with which `LogHealthTracker.judge` rejects a checkpoint that is malformed or belongs to another node. */
 const INVALID_NOTE_CODES: ReadonlySet<string> = new Set([
   'audit/checkpoint',
   'audit/signature',
@@ -39,7 +39,7 @@ export interface CheckpointsAtWitness {
 }
 
 /** The result of asking the connected peers for their stored checkpoints of this node's logs. */
-export interface WitnessResponses {
+export interface WitnessSurveyResult {
   readonly asked: number
   readonly answered: number
   /** The responses that contained at least one checkpoint. */
@@ -48,7 +48,7 @@ export interface WitnessResponses {
 
 export interface RollbackDetectorComponents {
   readonly mesh: Mesh
-  readonly standing: LogHealth
+  readonly standing: LogHealthTracker
   readonly timers: Timers
   readonly logger: Logger
 }
@@ -77,7 +77,7 @@ export interface RollbackDetector extends Startable {
    * Queries connected peers and checks their stored checkpoints.
    * @throws if the comparison fails, for example on a disk error
    */
-  askAll(signal?: AbortSignal): Promise<WitnessResponses>
+  askAll(signal?: AbortSignal): Promise<WitnessSurveyResult>
 }
 
 export function createRollbackDetector(
@@ -154,7 +154,7 @@ class MeshRollbackDetector implements RollbackDetector {
     if (attempts >= ATTEMPTS) this.#answered = true
   }
 
-  async askAll(signal?: AbortSignal): Promise<WitnessResponses> {
+  async askAll(signal?: AbortSignal): Promise<WitnessSurveyResult> {
     const peers = this.#components.mesh.peers().slice(0, MAX_QUERIED)
     const answers = await Promise.all(
       peers.map(async (witness) => ({ witness, notes: await this.#fetch(witness, signal) })),

@@ -19,19 +19,19 @@ import { type LogStartRecord, verifyLogStartRecord } from '../own/log-start-reco
 import { decideWitnessAdmission, EVICTION_PROTECTION_AGE_MS } from './admission.ts'
 import { type ConsistencyClaim, verifyConsistencyClaim } from './claim.ts'
 import { findForkEvidence } from './evidence.ts'
-import type { EvidenceStore, StoredEvidence } from './evidence-store.ts'
+import type { EvidenceStore, StoredForkEvidence } from './evidence-store.ts'
 import {
   MAX_LOGS_PER_NODE,
   MAX_WITNESS_MESSAGE_BYTES,
-  STORED_CHECKPOINTS_LIMITS,
   STORED_CHECKPOINTS_PROTOCOL,
+  STORED_CHECKPOINTS_PROTOCOL_LIMITS,
   storedCheckpointsRequestSchema,
-  WITNESS_LIMITS,
   WITNESS_PROTOCOL,
+  WITNESS_PROTOCOL_LIMITS,
   type WitnessResponse,
   witnessRequestSchema,
 } from './protocol.ts'
-import { type WitnessedLog, WitnessedLogs } from './witnessed-logs.ts'
+import { type WitnessedLog, WitnessedLogStore } from './witnessed-logs.ts'
 
 /** Maximum number of witnessed nodes, at about 6 KiB of disk each. */
 const MAX_NODES = 5_000
@@ -84,7 +84,7 @@ export function createWitness(components: WitnessComponents, init: WitnessInit =
 class LogWitness implements Witness {
   readonly #components: WitnessComponents
   readonly #maxNodes: number
-  readonly #logs: WitnessedLogs
+  readonly #logs: WitnessedLogStore
   readonly #mayAdd: () => boolean
   readonly #mayLogRestart: () => boolean
   readonly #mayLogUnrelated: () => boolean
@@ -96,7 +96,7 @@ class LogWitness implements Witness {
   ) {
     this.#components = components
     this.#maxNodes = maxNodes
-    this.#logs = new WitnessedLogs(components.database)
+    this.#logs = new WitnessedLogStore(components.database)
     this.#mayAdd = createTokenBucket(components.clock, newcomers)
     this.#mayLogRestart = createTokenBucket(components.clock, PEER_EVENT_RATE)
     this.#mayLogUnrelated = createTokenBucket(components.clock, PEER_EVENT_RATE)
@@ -105,9 +105,11 @@ class LogWitness implements Witness {
   async start(): Promise<void> {
     const { mesh, evidence } = this.#components
     this.#cleanup.push(
-      mesh.handle(WITNESS_PROTOCOL, WITNESS_LIMITS, async (request) => encode(this.#handle(request))),
-      mesh.handle(STORED_CHECKPOINTS_PROTOCOL, STORED_CHECKPOINTS_LIMITS, async ({ from, body }) => {
-        decode(body, storedCheckpointsRequestSchema, STORED_CHECKPOINTS_LIMITS.maxRequestBytes)
+      mesh.handle(WITNESS_PROTOCOL, WITNESS_PROTOCOL_LIMITS, async (request) =>
+        encode(this.#handle(request)),
+      ),
+      mesh.handle(STORED_CHECKPOINTS_PROTOCOL, STORED_CHECKPOINTS_PROTOCOL_LIMITS, async ({ from, body }) => {
+        decode(body, storedCheckpointsRequestSchema, STORED_CHECKPOINTS_PROTOCOL_LIMITS.maxRequestBytes)
         return encode({ notes: this.kept(from) })
       }),
       evidence.onNew((stored) => this.#logEvidence(stored)),
@@ -243,7 +245,7 @@ class LogWitness implements Witness {
    * Records fork evidence in the audit log. Evidence against another node that fails `#isPartner` is recorded only up to a rate
    * limit.
    */
-  #logEvidence(stored: StoredEvidence): void {
+  #logEvidence(stored: StoredForkEvidence): void {
     const { node, log, kind, source } = stored
     const { evidence, mesh } = this.#components
     if (node !== mesh.self && !this.#isPartner(node) && !this.#mayLogUnrelated()) {

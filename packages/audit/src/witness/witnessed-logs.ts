@@ -14,7 +14,7 @@ export interface WitnessedLog {
   readonly ended: Timestamp | null
 }
 
-export class WitnessedLogs {
+export class WitnessedLogStore {
   readonly #database: Database
 
   /** @param database the witness database, opened with `WITNESS_MIGRATIONS` */

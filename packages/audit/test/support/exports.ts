@@ -4,17 +4,17 @@ import { z } from 'zod'
 import {
   EXPORT_MAGIC_BYTES,
   EXPORT_SIGNATURE_DOMAIN,
-  type ExportItem,
-  type ExportTrailer,
+  type ExportFileItem,
+  type ExportFileTrailer,
   encodeExportFilePart,
-  exportItemSchema,
-  exportTrailerSchema,
+  exportFileItemSchema,
+  exportFileTrailerSchema,
   hashExportFile,
   splitExportFile,
 } from '../../src/export/format.ts'
-import { createExporter } from '../../src/index.ts'
+import { createAuditExporter } from '../../src/index.ts'
 import type { LogFixture } from './logs.ts'
-import { createLogServices, systemComponents, TestNetwork } from './network.ts'
+import { createLogServices, realClockComponents, TestNetwork } from './network.ts'
 
 /** Creates an exporter for a log, on a mesh with one witness. */
 export async function setupExporter(fixture: LogFixture, owner: Identity = createIdentity(systemRandom)) {
@@ -22,7 +22,7 @@ export async function setupExporter(fixture: LogFixture, owner: Identity = creat
   const mesh = await network.node(owner)
   const testWitness = await network.addWitness()
   const { checkpointing, standing } = await createLogServices(fixture, { identity: owner, mesh })
-  const exporter = createExporter({ ...systemComponents, ...fixture, checkpointing, identity: owner })
+  const exporter = createAuditExporter({ ...realClockComponents, ...fixture, checkpointing, identity: owner })
   return { owner, witnessId: testWitness.id, checkpointing, standing, exporter }
 }
 
@@ -41,16 +41,20 @@ type Mutable<T> = T extends Uint8Array
       : T
 
 type Draft = Mutable<
-  Omit<ExportTrailer, 'items'> & { items: ExportItem[]; previous: ExportItem[]; removals: ExportItem[] }
+  Omit<ExportFileTrailer, 'items'> & {
+    items: ExportFileItem[]
+    previous: ExportFileItem[]
+    removals: ExportFileItem[]
+  }
 >
 
 /** Returns a modified export file. It is re-signed by `signer` if given, and otherwise keeps its old signature. */
 export function alterExport(file: Uint8Array, change: (draft: Draft) => void, signer?: Identity): Uint8Array {
   const unframed = splitExportFile(file)
   const envelope = decode(unframed.end, envelopeSchema, file.byteLength)
-  const { items: digest, ...body } = decode(envelope.body, exportTrailerSchema, file.byteLength)
-  const all = unframed.items.map((part) => decode(part, exportItemSchema, file.byteLength))
-  const of = (kind: ExportItem['kind']) => all.filter((item) => item.kind === kind)
+  const { items: digest, ...body } = decode(envelope.body, exportFileTrailerSchema, file.byteLength)
+  const all = unframed.items.map((part) => decode(part, exportFileItemSchema, file.byteLength))
+  const of = (kind: ExportFileItem['kind']) => all.filter((item) => item.kind === kind)
   const draft = { ...body, items: of('entry'), previous: of('export'), removals: of('removal') } as Draft
   change(draft)
   const { items, previous, removals, ...rest } = draft

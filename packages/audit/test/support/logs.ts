@@ -14,16 +14,16 @@ import {
   AUDIT_MIGRATIONS,
   type AuditLog,
   createAuditLog,
-  createRetention,
+  createRetentionService,
   parseProfile,
-  type Retention,
+  type RetentionService,
 } from '../../src/index.ts'
 
 export interface LogFixture {
   readonly log: AuditLog
   readonly database: Database
   readonly vault: Vault
-  readonly retention: Retention
+  readonly retention: RetentionService
   readonly timers: Timers
 }
 
@@ -45,7 +45,7 @@ export class TestLogFolder {
     const later: Clock = { now: () => clock.now() + 1, monotonic: () => clock.monotonic() }
     return {
       ...fixture,
-      retention: createRetention({ ...fixture, clock: later }, { subjectKey: SUBJECT_KEY }),
+      retention: createRetentionService({ ...fixture, clock: later }, { subjectKey: SUBJECT_KEY }),
     }
   }
 
@@ -77,7 +77,7 @@ export const PURGE_ALL_PROFILE = parseProfile({
   erasure: null,
 })
 
-export function sampleEvent(number: number, subject = 'consent-1'): AuditEvent {
+export function createSampleEvent(number: number, subject = 'consent-1'): AuditEvent {
   return {
     action: 'consent.used',
     subject,

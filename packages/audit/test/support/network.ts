@@ -12,15 +12,15 @@ import { createIdentity, type Identity } from '@askee/keys'
 import { type Database, openDatabase } from '@askee/store'
 import {
   type AuditLog,
-  type Checkpointing,
-  createCheckpointing,
+  type CheckpointService,
+  createCheckpointService,
   createEvidenceExchange,
   createEvidenceStore,
-  createLogHealth,
+  createLogHealthTracker,
   createRollbackDetector,
   createWitness,
   type EvidenceStore,
-  type LogHealth,
+  type LogHealthTracker,
   type LogStartStore,
   openLogStartStore,
   type RollbackDetector,
@@ -31,14 +31,14 @@ import { signConsistencyClaim } from '../../src/witness/claim.ts'
 import { WITNESS_PROTOCOL } from '../../src/witness/protocol.ts'
 import type { LogFixture } from './logs.ts'
 
-export const systemComponents = { clock: systemClock, timers: systemTimers, logger: silentLogger }
+export const realClockComponents = { clock: systemClock, timers: systemTimers, logger: silentLogger }
 
 /** A node's log with its start records, alarms and checkpointing. */
 export interface LogServices {
   readonly beginnings: LogStartStore
-  readonly standing: LogHealth
+  readonly standing: LogHealthTracker
   readonly inquiry: RollbackDetector
-  readonly checkpointing: Checkpointing
+  readonly checkpointing: CheckpointService
   /** The name of the active log. */
   readonly name: () => string
   readonly beginning: () => Uint8Array
@@ -59,22 +59,22 @@ export async function createLogServices(
   const { identity, mesh, owner = identity, stores = [] } = init
   const node = identity.id
   const beginnings = await openLogStartStore({
-    ...systemComponents,
+    ...realClockComponents,
     log,
     database,
     node,
     owner,
     random: systemRandom,
   })
-  const standing = createLogHealth({ ...systemComponents, log, database, beginnings, node, stores })
-  const inquiry = createRollbackDetector({ ...systemComponents, mesh, standing }, { retryPeriod: 10 })
-  const own = { ...systemComponents, log, database, identity, mesh, beginnings, standing, inquiry, stores }
+  const standing = createLogHealthTracker({ ...realClockComponents, log, database, beginnings, node, stores })
+  const inquiry = createRollbackDetector({ ...realClockComponents, mesh, standing }, { retryPeriod: 10 })
+  const own = { ...realClockComponents, log, database, identity, mesh, beginnings, standing, inquiry, stores }
   const { current } = beginnings
   return {
     beginnings,
     standing,
     inquiry,
-    checkpointing: createCheckpointing(own),
+    checkpointing: createCheckpointService(own),
     name: () => current().log,
     beginning: () => current().bytes,
   }
@@ -119,16 +119,16 @@ export class TestNetwork {
     }
     const isConsented = (node: NodeId): boolean => consented.includes(node)
     const evidence = createEvidenceStore({
-      ...systemComponents,
+      ...realClockComponents,
       database,
       concerns: (node) => isConsented(node) || witness.kept(node).length > 0,
     })
     const witness = createWitness(
-      { ...systemComponents, identity, mesh, database, evidence, audit, isConsented },
+      { ...realClockComponents, identity, mesh, database, evidence, audit, isConsented },
       init,
     )
     const exchange = createEvidenceExchange(
-      { ...systemComponents, mesh, book: evidence },
+      { ...realClockComponents, mesh, book: evidence },
       { retryPeriod: 10 },
     )
     await witness.start()
@@ -147,7 +147,7 @@ export class TestNetwork {
   }
 }
 
-export interface RawClaim {
+export interface RawConsistencyClaim {
   readonly note: string
   readonly from: number
   readonly root: Uint8Array
@@ -156,11 +156,11 @@ export interface RawClaim {
 }
 
 /** Sends an arbitrary claim to a witness, bypassing the checks of an honest node. */
-export function sendClaim(
+export function sendConsistencyClaim(
   mesh: Mesh,
   signer: Identity,
   to: NodeId,
-  { beginning, ...claim }: RawClaim,
+  { beginning, ...claim }: RawConsistencyClaim,
 ): Promise<Uint8Array> {
   const body = encode({ claim: signConsistencyClaim(signer, claim), beginning: beginning ?? null })
   return mesh.request(to, WITNESS_PROTOCOL, body)

@@ -1,7 +1,7 @@
 import { type MarkerMode, type MessageStyle, PADDING_LENGTHS, SECTION_PERMUTATION_COUNT } from './style.ts'
 
 /** How well a message's markers match those expected of its claimed sender. */
-export interface MarkerVerification {
+export interface MarkerVerificationResult {
   /**
    * The score, from 0 (no marker matches) to 1 (all match). The order of the message's sections makes up half of the score,
    * and the other markers make up the other half.
@@ -23,7 +23,7 @@ export function verifyMessageMarkers(
   expected: MessageStyle,
   seen: MessageStyle,
   mode: MarkerMode,
-): MarkerVerification {
+): MarkerVerificationResult {
   const inPlace =
     expected.order.filter((section, i) => seen.order[i] === section).length / expected.order.length
   const isOrder = inPlace === 1
@@ -67,7 +67,7 @@ const BETWEEN_ALARMS: Readonly<Record<MarkerMode, number>> = {
  * Adds a message's evidence of an impostor to the running sum, which never falls below zero (CUSUM, E. S. Page, 1954). An
  * alarm threshold of ln n gives on average one false alarm per n messages.
  */
-export function updateCusum(suspicion: number, evidence: number): number {
+export function updateCumulativeSuspicion(suspicion: number, evidence: number): number {
   return Math.max(0, suspicion + evidence)
 }
 

@@ -1,5 +1,5 @@
 export * from './deprecated.ts'
 /** Low-level encoding of single messages, for simulating impostors. */
-export { type MarkedMessage, readSections, writeSections } from './sections.ts'
-export { type MessageStyle, SECTION_COUNT } from './style.ts'
+export { decodeMessageSections, encodeMessageSections, type MarkedMessage } from './sections.ts'
+export { MESSAGE_SECTION_COUNT, type MessageStyle } from './style.ts'
 export type { MarkerTraits } from './traits.ts'

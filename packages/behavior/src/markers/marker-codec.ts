@@ -8,24 +8,29 @@ import {
   type MessageEncoding,
   PLAIN_ENCODING,
 } from '@askee/keys'
-import { alarmThreshold, type MarkerVerification, updateCusum, verifyMessageMarkers } from './evidence.ts'
+import {
+  alarmThreshold,
+  type MarkerVerificationResult,
+  updateCumulativeSuspicion,
+  verifyMessageMarkers,
+} from './evidence.ts'
 import {
   type AlarmCause,
-  CLONE_TOKEN_BYTES,
+  CLONE_DETECTION_TOKEN_BYTES,
   discardPairSecret,
   mayReplaceSilentPartner,
   PAIR_SECRET_BYTES,
-  type Partner,
+  type PartnerMarkerState,
   partnershipPhase,
 } from './partner.ts'
-import { deriveInitialRatchetKey, Ratchet } from './ratchet.ts'
-import { readSections, writeSections } from './sections.ts'
+import { deriveInitialRatchetKey, MarkerKeyRatchet } from './ratchet.ts'
+import { decodeMessageSections, encodeMessageSections } from './sections.ts'
 import { deriveMessageStyle, type MarkerMode } from './style.ts'
 import type { MarkerTraits } from './traits.ts'
 
 /** The node and partner state that a session's codec needs. */
 export interface MarkerCodecComponents {
-  readonly partner: Partner
+  readonly partner: PartnerMarkerState
   /** Whether this node, rather than its partner, generates the shared secret. */
   readonly makesSecret: boolean
   /** Whether the peer is a known peer: one that this node works with. This node stores state only for known peers. */
@@ -42,7 +47,7 @@ export interface MarkerCodecComponents {
   /** Called for each outgoing message whose markers derive from the secret that the partners share. */
   readonly marked: () => void
   /** Called for each verified message, with the time that verification took. */
-  readonly verified: (verification: MarkerVerification, took: Milliseconds) => void
+  readonly verified: (verification: MarkerVerificationResult, took: Milliseconds) => void
   /** Called for each message received from a partner. */
   readonly received: (type: string, isRefusal: boolean) => void
   /** Called when an impostor is detected. It may throw to end the session. */
@@ -75,7 +80,7 @@ const SUSPICION_LIFETIME: Milliseconds = 86_400_000
 /** Session key renewal interval while this node is under attack. */
 const ATTACKED_RENEWAL: Milliseconds = 300_000
 /** The verification result for a message that lacks the markers that it should have. */
-const UNMARKED: MarkerVerification = { score: 0, evidence: 3 }
+const UNMARKED: MarkerVerificationResult = { score: 0, evidence: 3 }
 const EMPTY = new Uint8Array(0)
 
 /**
@@ -89,7 +94,7 @@ export class MarkerCodec implements MessageEncoding {
    * The key ratchet that selects markers until the partners share a long-term secret. It is seeded only by the session's
    * secret.
    */
-  readonly #first: Ratchet
+  readonly #first: MarkerKeyRatchet
   #pair: (Ratchets & { readonly secret: Uint8Array }) | undefined
   /** The clone-detection token for this node's next session. The token is saved once the current session gets a response. */
   #token: Uint8Array | undefined
@@ -125,7 +130,12 @@ export class MarkerCodec implements MessageEncoding {
     if (isPair) this.#components.marked()
     const own = isPair ? this.#pairRatchets(partner.secret as Uint8Array).own : this.#first
     const style = deriveMessageStyle(own.at(header.seq) as Uint8Array, this.#mode)
-    return writeSections({ content, mode: this.#mode, told: this.#controlData() }, header.ts, style, traits())
+    return encodeMessageSections(
+      { content, mode: this.#mode, told: this.#controlData() },
+      header.ts,
+      style,
+      traits(),
+    )
   }
 
   read(header: FrameMetadata, bytes: Uint8Array): FrameContent {
@@ -136,7 +146,7 @@ export class MarkerCodec implements MessageEncoding {
       if (this.#isActive) this.#addEvidence(UNMARKED, startedAt)
       return content
     }
-    const { content, mode, told: control, style } = readSections(bytes, header)
+    const { content, mode, told: control, style } = decodeMessageSections(bytes, header)
     const { partner, clock, changed } = this.#components
     if (partner.secret !== null) {
       this.#components.received(content.typ, header.kind === FRAME_KINDS.refusal)
@@ -194,7 +204,7 @@ export class MarkerCodec implements MessageEncoding {
     this.#tokenExchanged = true
     return (
       partner.tokens.find(({ conv }) => conv === this.#session.conv)?.token ??
-      new Uint8Array(CLONE_TOKEN_BYTES)
+      new Uint8Array(CLONE_DETECTION_TOKEN_BYTES)
     )
   }
 
@@ -202,12 +212,12 @@ export class MarkerCodec implements MessageEncoding {
    * Accumulates a message's evidence of an impostor, and raises an alarm when the sum reaches the threshold.
    * @param startedAt when reading the message began
    */
-  #addEvidence(verification: MarkerVerification, startedAt: Milliseconds): void {
+  #addEvidence(verification: MarkerVerificationResult, startedAt: Milliseconds): void {
     const { partner, clock, shared, verified, alarm, changed } = this.#components
     const now = clock.now()
     verified(verification, clock.monotonic() - startedAt)
     if (verification.evidence < 0) partner.right = now
-    this.#suspicion = updateCusum(this.#suspicion, verification.evidence)
+    this.#suspicion = updateCumulativeSuspicion(this.#suspicion, verification.evidence)
     if (verification.evidence <= 0) return
     shared.suspicion = isFresh(shared, clock) ? Math.max(shared.suspicion, this.#suspicion) : this.#suspicion
     shared.suspectedAt = clock.monotonic()
@@ -238,7 +248,8 @@ export class MarkerCodec implements MessageEncoding {
       partner.secret = Uint8Array.from(control)
       this.#components.shared.expectedTokens.clear()
       changed()
-    } else if (control.byteLength === CLONE_TOKEN_BYTES && role === 'responder') this.#checkToken(control)
+    } else if (control.byteLength === CLONE_DETECTION_TOKEN_BYTES && role === 'responder')
+      this.#checkToken(control)
   }
 
   /**
@@ -265,17 +276,21 @@ function isFresh({ suspectedAt }: PartnerSuspicion, clock: Clock): boolean {
 }
 
 interface Ratchets {
-  readonly own: Ratchet
-  readonly theirs: Ratchet
+  readonly own: MarkerKeyRatchet
+  readonly theirs: MarkerKeyRatchet
 }
 
-function ratchetOf({ secret }: EncodingContext, role: EncodingContext['role'], pair: Uint8Array): Ratchet {
-  return new Ratchet(deriveInitialRatchetKey(secret, pair, role), REORDER_WINDOW)
+function ratchetOf(
+  { secret }: EncodingContext,
+  role: EncodingContext['role'],
+  pair: Uint8Array,
+): MarkerKeyRatchet {
+  return new MarkerKeyRatchet(deriveInitialRatchetKey(secret, pair, role), REORDER_WINDOW)
 }
 
 /** The clone-detection token that this session's initiator must present when it opens the next session. */
 function tokenOf({ secret }: EncodingContext): Uint8Array {
-  return new Uint8Array(hkdfSync('sha256', secret, '', 'askee/markers-token/1', CLONE_TOKEN_BYTES))
+  return new Uint8Array(hkdfSync('sha256', secret, '', 'askee/markers-token/1', CLONE_DETECTION_TOKEN_BYTES))
 }
 
 /** The error that ends a session with an impostor or clone. */

@@ -12,30 +12,30 @@ import {
 } from '@askee/core'
 import type { EncodingSelector } from '@askee/keys'
 import { z } from 'zod'
-import { createMonitor } from '../monitor/monitor.ts'
+import { createBehaviorMonitor } from '../monitor/monitor.ts'
 import type { AnomalyEpisode, RiskTier } from '../monitor/records.ts'
 import { UNUSUAL_SCORE_THRESHOLD } from './evidence.ts'
 import { createImpostorError, MarkerCodec, type PartnerSuspicion } from './marker-codec.ts'
 import {
   type AlarmCause,
+  createPartnerMarkerState,
   discardPairSecret,
   isSilentSinceAlarm,
-  newPartner,
-  type Partner,
+  type PartnerMarkerState,
   type PartnershipPhase,
-  partnerSchema,
+  partnerMarkerStateSchema,
   partnershipPhase,
 } from './partner.ts'
 import { alertDuration, type MarkerTraits } from './traits.ts'
 
 /** Maximum number of partners whose state is stored. The partners whose messages were verified longest ago are dropped first. */
 const MAX_PARTNERS = 10_000
-export const partnersSchema = z.object({
+export const storedPartnerListSchema = z.object({
   v: z.literal(1),
-  partners: z.array(partnerSchema).max(MAX_PARTNERS),
+  partners: z.array(partnerMarkerStateSchema).max(MAX_PARTNERS),
 })
 
-export interface MarkersComponents {
+export interface MarkerServiceComponents {
   readonly self: NodeId
   readonly clock: Clock
   readonly timers: Timers
@@ -47,13 +47,13 @@ export interface MarkersComponents {
   readonly manner: () => MarkerTraits
   /** Persists partners across restarts. `read` returns undefined if the state is missing or unreadable. */
   readonly memory: {
-    read(): z.output<typeof partnersSchema> | undefined
-    write(value: z.output<typeof partnersSchema>): void
+    read(): z.output<typeof storedPartnerListSchema> | undefined
+    write(value: z.output<typeof storedPartnerListSchema>): void
   }
 }
 
 /** What to do about impostors: `watch` only reports them, and `enforce` also ends their sessions. */
-export type MarkersPolicy = 'watch' | 'enforce'
+export type MarkerEnforcementPolicy = 'watch' | 'enforce'
 
 export interface PartnerStatus {
   readonly peer: NodeId
@@ -83,7 +83,7 @@ export interface MarkerCounters {
 }
 
 /** Marks this node's messages to each partner, and verifies the markers in theirs. */
-export interface Markers extends Startable {
+export interface MarkerService extends Startable {
   readonly formOf: EncodingSelector
   partners(): readonly PartnerStatus[]
   /**
@@ -121,13 +121,16 @@ const ALARM_LOG_INTERVAL: Milliseconds = 86_400_000
 const EVALUATION_INTERVAL: Milliseconds = 600_000
 const NEVER = Number.NEGATIVE_INFINITY
 
-export function createMarkers(components: MarkersComponents, policy: MarkersPolicy): Markers {
+export function createMarkerService(
+  components: MarkerServiceComponents,
+  policy: MarkerEnforcementPolicy,
+): MarkerService {
   const { self, clock, timers, random, logger, isKnown, manner: traits, memory } = components
-  const partners = new Map<string, Partner>()
+  const partners = new Map<string, PartnerMarkerState>()
   const shared = new Map<string, PartnerSuspicion>()
   const counts = { marked: 0, verified: 0, unusual: 0, alarms: 0, falseAlarms: 0, seconds: 0 }
   let attackedUntil = NEVER
-  const workload = createMonitor()
+  const workload = createBehaviorMonitor()
   const listeners = new Set<(peer: NodeId) => void>()
   let cancelEvaluation = (): void => undefined
   let cancelWrite: (() => void) | undefined
@@ -136,8 +139,8 @@ export function createMarkers(components: MarkersComponents, policy: MarkersPoli
    * Selects the partners to persist. Established partners have priority, because an attacker can create new identities
    * cheaply.
    */
-  const partnersToRetain = (): Partner[] => {
-    const isActive = ({ since }: Partner): number =>
+  const partnersToRetain = (): PartnerMarkerState[] => {
+    const isActive = ({ since }: PartnerMarkerState): number =>
       Number(partnershipPhase({ since }, clock.now()) === 'active')
     return [...partners.values()]
       .filter(isRemembered)
@@ -157,7 +160,7 @@ export function createMarkers(components: MarkersComponents, policy: MarkersPoli
   const changed = (): void => {
     cancelWrite ??= timers.after(WRITE_DELAY, write)
   }
-  const alarm = (partner: Partner, evidence: PartnerSuspicion, cause: AlarmCause): void => {
+  const alarm = (partner: PartnerMarkerState, evidence: PartnerSuspicion, cause: AlarmCause): void => {
     const [now, at] = [clock.monotonic(), clock.now()]
     const { lastLogged } = evidence
     if (lastLogged === undefined || lastLogged.cause !== cause || now - lastLogged.at > ALARM_LOG_INTERVAL) {
@@ -192,7 +195,7 @@ export function createMarkers(components: MarkersComponents, policy: MarkersPoli
     formOf(session) {
       const { peer } = session
       evictPartners()
-      const partner = partners.get(peer) ?? newPartner(peer)
+      const partner = partners.get(peer) ?? createPartnerMarkerState(peer)
       const evidence = shared.get(peer) ?? emptyEvidence()
       partners.set(peer, partner)
       shared.set(peer, evidence)
@@ -275,6 +278,6 @@ function emptyEvidence(): PartnerSuspicion {
   return { suspicion: 0, ...since, lastLogged: undefined, expectedTokens: new Map() }
 }
 
-function isRemembered({ secret, alarm }: Partner): boolean {
+function isRemembered({ secret, alarm }: PartnerMarkerState): boolean {
   return secret !== null || alarm !== null
 }

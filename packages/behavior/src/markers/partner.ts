@@ -10,7 +10,7 @@ const BASELINE_PERIOD = DAY
 /** If all messages in a partner's name have had wrong markers for this long, their sender is accepted as a new partner. */
 const REPLACEMENT_DELAY: Milliseconds = 7 * DAY
 export const PAIR_SECRET_BYTES = 32
-export const CLONE_TOKEN_BYTES = 8
+export const CLONE_DETECTION_TOKEN_BYTES = 8
 
 const bytes = (length: number): z.ZodType<Uint8Array> =>
   z.instanceof(Uint8Array).refine((value) => value.byteLength === length)
@@ -23,7 +23,7 @@ const causeSchema = z.enum(['impostor', 'copy'])
 export type AlarmCause = z.output<typeof causeSchema>
 
 /** The persistent state of one partner. */
-export const partnerSchema = z.object({
+export const partnerMarkerStateSchema = z.object({
   peer: z.string(),
   /** The shared secret from which markers are derived. Null until it is exchanged. */
   secret: bytes(PAIR_SECRET_BYTES).nullable(),
@@ -33,9 +33,9 @@ export const partnerSchema = z.object({
   right: z.number(),
   alarm: z.object({ at: z.number(), cause: causeSchema }).nullable(),
   /** The single-use token with which this node opens its next session, for each conversation. Reuse reveals a clone. */
-  tokens: z.array(z.object({ conv: z.string().max(64), token: bytes(CLONE_TOKEN_BYTES) })).max(16),
+  tokens: z.array(z.object({ conv: z.string().max(64), token: bytes(CLONE_DETECTION_TOKEN_BYTES) })).max(16),
 })
-export type Partner = z.output<typeof partnerSchema>
+export type PartnerMarkerState = z.output<typeof partnerMarkerStateSchema>
 
 /**
  * The phase of a partnership:
@@ -45,22 +45,25 @@ export type Partner = z.output<typeof partnerSchema>
  */
 export type PartnershipPhase = 'genesis' | 'baseline' | 'active'
 
-export function newPartner(peer: string): Partner {
+export function createPartnerMarkerState(peer: string): PartnerMarkerState {
   return { peer, secret: null, since: null, right: 0, alarm: null, tokens: [] }
 }
 
-export function partnershipPhase({ since }: Pick<Partner, 'since'>, now: Timestamp): PartnershipPhase {
+export function partnershipPhase(
+  { since }: Pick<PartnerMarkerState, 'since'>,
+  now: Timestamp,
+): PartnershipPhase {
   if (since === null) return 'genesis'
   return now - since < BASELINE_PERIOD ? 'baseline' : 'active'
 }
 
 /** Discards the shared secret so that the partners exchange a new one. Any alarm is retained. */
-export function discardPairSecret(partner: Partner): void {
+export function discardPairSecret(partner: PartnerMarkerState): void {
   Object.assign(partner, { secret: null, since: null, tokens: [] })
 }
 
 /** Whether the partner has an open impostor alarm, and no correctly marked message has arrived since that alarm. */
-export function isSilentSinceAlarm({ alarm, right }: Partner): boolean {
+export function isSilentSinceAlarm({ alarm, right }: PartnerMarkerState): boolean {
   return alarm !== null && alarm.cause === 'impostor' && right < alarm.at
 }
 
@@ -68,6 +71,6 @@ export function isSilentSinceAlarm({ alarm, right }: Partner): boolean {
  * Whether the suspected impostor may be accepted as the new partner. That is allowed once no correctly marked message has
  * arrived for `REPLACEMENT_DELAY` after the alarm.
  */
-export function mayReplaceSilentPartner(partner: Partner, now: Timestamp): boolean {
+export function mayReplaceSilentPartner(partner: PartnerMarkerState, now: Timestamp): boolean {
   return isSilentSinceAlarm(partner) && now - (partner.alarm?.at ?? now) > REPLACEMENT_DELAY
 }

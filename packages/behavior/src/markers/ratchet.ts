@@ -26,7 +26,7 @@ export function deriveInitialRatchetKey(
  * Yields the secret bytes that select each message's markers, for one direction of a session. They come from a stream cipher
  * whose key is regularly replaced.
  */
-export class Ratchet {
+export class MarkerKeyRatchet {
   readonly #window: number
   readonly #epochs = new Map<number, Uint8Array>()
   #next = 0

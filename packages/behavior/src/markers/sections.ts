@@ -1,6 +1,12 @@
 import { AskeeError, concat, fromUtf8, type Timestamp, utf8 } from '@askee/core'
 import type { FrameContent, FrameMetadata } from '@askee/keys'
-import { MARKER_MODES, type MarkerMode, type MessageStyle, PADDING_LENGTHS, SECTION_COUNT } from './style.ts'
+import {
+  MARKER_MODES,
+  type MarkerMode,
+  MESSAGE_SECTION_COUNT,
+  type MessageStyle,
+  PADDING_LENGTHS,
+} from './style.ts'
 import { type MarkerTraits, timestampGranularity, timestampOffset } from './traits.ts'
 
 /**
@@ -27,7 +33,7 @@ const OFFSETS: Readonly<Record<MarkerMode, number>> = { normal: 20, attacked: 40
 const HUNDREDTH = 10
 const EMPTY = new Uint8Array(0)
 
-export function writeSections(
+export function encodeMessageSections(
   { content, mode, told }: MarkedMessage,
   ts: Timestamp,
   style: MessageStyle,
@@ -59,7 +65,7 @@ export function writeSections(
  * Parses a message and detects the markers that it carries.
  * @throws AskeeError `session/malformed`
  */
-export function readSections(
+export function decodeMessageSections(
   bytes: Uint8Array,
   header: FrameMetadata,
 ): MarkedMessage & { readonly style: MessageStyle } {
@@ -69,7 +75,11 @@ export function readSections(
   let at = 0
   while (at < bytes.byteLength) {
     const number = bytes[at] as number
-    if (at + HEAD_BYTES > bytes.byteLength || number >= SECTION_COUNT || sections[number] !== undefined)
+    if (
+      at + HEAD_BYTES > bytes.byteLength ||
+      number >= MESSAGE_SECTION_COUNT ||
+      sections[number] !== undefined
+    )
       throw malformed()
     const end = at + HEAD_BYTES + view.getUint32(at + 1)
     if (end > bytes.byteLength) throw malformed()
@@ -80,7 +90,7 @@ export function readSections(
   const [typ, document, leaves, body, time, modeByte, told, filling] = sections
   const mode = MARKER_MODES[modeByte?.[0] ?? MARKER_MODES.length]
   const padding = PADDING_LENGTHS.indexOf(filling?.byteLength as (typeof PADDING_LENGTHS)[number])
-  const isComplete = order.length === SECTION_COUNT && time?.byteLength === TIME_BYTES
+  const isComplete = order.length === MESSAGE_SECTION_COUNT && time?.byteLength === TIME_BYTES
   if (!isComplete || (typ?.byteLength ?? 0) > MAX_TYPE_BYTES || mode === undefined || padding < 0) {
     throw malformed()
   }

@@ -6,7 +6,7 @@ export const MARKER_MODES = ['normal', 'attacked', 'stealth'] as const
 export type MarkerMode = (typeof MARKER_MODES)[number]
 
 /** Sections per message. Their order is the strongest marker, with 40,320 possibilities. */
-export const SECTION_COUNT = 8
+export const MESSAGE_SECTION_COUNT = 8
 export const SECTION_PERMUTATION_COUNT = 40_320
 /** The possible padding lengths, in bytes. */
 export const PADDING_LENGTHS = [0, 24, 48, 96] as const
@@ -46,9 +46,9 @@ export function deriveMessageStyle(secret: Uint8Array, mode: MarkerMode): Messag
 
 /** Returns the section order with this number, from 0 to 40,319, using the factorial number system. */
 function permutation(number: number): readonly number[] {
-  const left = Array.from({ length: SECTION_COUNT }, (_, section) => section)
+  const left = Array.from({ length: MESSAGE_SECTION_COUNT }, (_, section) => section)
   const order: number[] = []
-  for (let size = SECTION_COUNT; size > 0; size--) {
+  for (let size = MESSAGE_SECTION_COUNT; size > 0; size--) {
     order.push(...left.splice(number % size, 1))
     number = Math.floor(number / size)
   }

@@ -1,8 +1,13 @@
-import type { AnomalyScores, Baseline, EventTypeCount } from './records.ts'
-import { EMPTY_STATS, probabilityToAnomalyScore, scoreDeviation, updateStats } from './running-stats.ts'
-import { addCount, estimateEntropy, type WindowEventTotals } from './window.ts'
+import type { AnomalyScores, BehaviorBaseline, EventTypeCount } from './records.ts'
+import {
+  computeDeviationScore,
+  EMPTY_STATS,
+  probabilityToAnomalyScore,
+  updateStats,
+} from './running-stats.ts'
+import { addEventTypeCount, estimateEntropy, type WindowEventTotals } from './window.ts'
 
-export const EMPTY_BASELINE: Baseline = {
+export const EMPTY_BASELINE: BehaviorBaseline = {
   rate: EMPTY_STATS,
   mixture: EMPTY_STATS,
   failures: EMPTY_STATS,
@@ -17,7 +22,7 @@ export interface ScoreWeights {
   readonly failures: number
 }
 
-export const DEFAULT_WEIGHTS: ScoreWeights = { rate: 40, mixture: 30, failures: 30 }
+export const DEFAULT_SCORE_WEIGHTS: ScoreWeights = { rate: 40, mixture: 30, failures: 30 }
 
 /** How many time windows the baseline learns from before anomalies are scored. With five-minute windows, this takes an hour. */
 export const WARMUP_WINDOWS = 12
@@ -29,16 +34,18 @@ const DECAY = 1 / 2016
  */
 const MAX_WINDOW_WEIGHT = 3
 
-export function scoreWindow(
-  baseline: Baseline,
+export function computeWindowAnomalyScores(
+  baseline: BehaviorBaseline,
   window: WindowEventTotals,
   weights: ScoreWeights,
 ): AnomalyScores {
   if (baseline.rate.count < WARMUP_WINDOWS) return { score: 0, rate: 0, mixture: 0, failures: 0 }
   const seen = measured(baseline, window)
-  const rate = scoreDeviation(baseline.rate, seen.rate, 1)
-  const mixture = window.events === 0 ? 0 : scoreDeviation(baseline.mixture, seen.mixture, seen.mixtureNoise)
-  const failing = seen.failures > 0 ? scoreDeviation(baseline.failures, seen.failures, seen.failureNoise) : 0
+  const rate = computeDeviationScore(baseline.rate, seen.rate, 1)
+  const mixture =
+    window.events === 0 ? 0 : computeDeviationScore(baseline.mixture, seen.mixture, seen.mixtureNoise)
+  const failing =
+    seen.failures > 0 ? computeDeviationScore(baseline.failures, seen.failures, seen.failureNoise) : 0
   const novelty =
     unseenEventTypes(baseline, window).length === 0
       ? 0
@@ -49,7 +56,7 @@ export function scoreWindow(
   return { score: sum / all, rate, mixture, failures }
 }
 
-export function addWindowToBaseline(baseline: Baseline, window: WindowEventTotals): Baseline {
+export function addWindowToBaseline(baseline: BehaviorBaseline, window: WindowEventTotals): BehaviorBaseline {
   const seen = measured(baseline, window)
   const { rate, mixture, failures, novel } = baseline
   const isEmpty = window.events === 0
@@ -63,22 +70,22 @@ export function addWindowToBaseline(baseline: Baseline, window: WindowEventTotal
 }
 
 /** The expected number of events in a window. */
-export function expectedEventCount({ rate }: Baseline): number {
+export function expectedEventCount({ rate }: BehaviorBaseline): number {
   return Math.max(0, (rate.mean / 2) ** 2 - 3 / 8)
 }
 
 /** The expected fraction of failed events. */
-export function expectedFailureRate({ types }: Baseline): number {
+export function expectedFailureRate({ types }: BehaviorBaseline): number {
   const events = types.reduce((sum, one) => sum + one.events, 0)
   return events === 0 ? 0 : types.reduce((sum, one) => sum + one.failed, 0) / events
 }
 
 /** Returns the event types in the window that the baseline has never seen. */
-export function unseenEventTypes({ types }: Baseline, window: WindowEventTotals): readonly string[] {
+export function unseenEventTypes({ types }: BehaviorBaseline, window: WindowEventTotals): readonly string[] {
   return window.types.filter(({ type }) => !types.some((one) => one.type === type)).map(({ type }) => type)
 }
 
-function measured(baseline: Baseline, { events, failed, types }: WindowEventTotals) {
+function measured(baseline: BehaviorBaseline, { events, failed, types }: WindowEventTotals) {
   const known = estimateEntropy(baseline.types)
   const failureRate = expectedFailureRate(baseline)
   const sampleSize = Math.max(1, events)
@@ -98,7 +105,7 @@ function arcsineTransform(part: number, all: number): number {
   return 2 * Math.asin(Math.sqrt((part + 3 / 8) / (all + 3 / 4)))
 }
 
-function learnTypes(baseline: Baseline, window: WindowEventTotals): EventTypeCount[] {
+function learnTypes(baseline: BehaviorBaseline, window: WindowEventTotals): EventTypeCount[] {
   const maxEvents = MAX_WINDOW_WEIGHT * Math.max(1, expectedEventCount(baseline))
   const scale = baseline.rate.count < WARMUP_WINDOWS ? 1 : Math.min(1, maxEvents / Math.max(1, window.events))
   const types = baseline.types.map(({ type, events, failed }) => ({
@@ -106,6 +113,7 @@ function learnTypes(baseline: Baseline, window: WindowEventTotals): EventTypeCou
     events: events * (1 - DECAY),
     failed: failed * (1 - DECAY),
   }))
-  for (const { type, events, failed } of window.types) addCount(types, type, events * scale, failed * scale)
+  for (const { type, events, failed } of window.types)
+    addEventTypeCount(types, type, events * scale, failed * scale)
   return types
 }

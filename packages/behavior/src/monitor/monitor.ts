@@ -1,34 +1,34 @@
 import { AskeeError, type Milliseconds, type Timestamp } from '@askee/core'
 import { z } from 'zod'
-import { DEFAULT_WEIGHTS, type ScoreWeights } from './baseline.ts'
+import { DEFAULT_SCORE_WEIGHTS, type ScoreWeights } from './baseline.ts'
 import {
   addEventToProfile,
+  createBehavioralProfile,
   type EvaluationOptions,
   evaluateWindows,
-  newProfile,
   STEPS_PER_WINDOW,
 } from './profile.ts'
 import { type AgentBehavioralProfile, type BehavioralEvent, profileSchema, type RiskTier } from './records.ts'
 
-export interface MonitorInit {
+export interface BehaviorMonitorInit {
   /** Length of the sliding window, which advances by a fifth at a time. Default: five minutes. */
   readonly window: Milliseconds
   readonly weights: ScoreWeights
   readonly prognose?: EvaluationOptions['prognose']
 }
 
-const DEFAULTS: MonitorInit = { window: 300_000, weights: DEFAULT_WEIGHTS }
+const DEFAULTS: BehaviorMonitorInit = { window: 300_000, weights: DEFAULT_SCORE_WEIGHTS }
 /** Maximum number of tracked agents. The one that has been silent the longest is evicted first. */
 export const MAX_MONITORED_AGENTS = 10_000
 
-export const monitorStateSchema = z.object({
+export const behaviorMonitorStateSchema = z.object({
   window: z.number().min(STEPS_PER_WINDOW),
   profiles: z.array(profileSchema).max(MAX_MONITORED_AGENTS),
 })
-export type MonitorState = z.output<typeof monitorStateSchema>
+export type BehaviorMonitorState = z.output<typeof behaviorMonitorStateSchema>
 
 /** Learns each agent's baseline and detects deviations from it, using the events' own timestamps. */
-export interface Monitor {
+export interface BehaviorMonitor {
   /**
    * Records an event, and creates a profile if its agent has none. Returns false if the event's time window was already
    * evaluated.
@@ -40,8 +40,8 @@ export interface Monitor {
   tierOf(agent: string): RiskTier
   /** All profiles, sorted by agent name. */
   profiles(): readonly AgentBehavioralProfile[]
-  /** Serializable state that `createMonitor` can resume from. */
-  state(): MonitorState
+  /** Serializable state that `createBehaviorMonitor` can resume from. */
+  state(): BehaviorMonitorState
 }
 
 /**
@@ -49,7 +49,10 @@ export interface Monitor {
  * @param state the state of an earlier monitor to resume from
  * @throws AskeeError `behavior/other-window` if that state used another window length
  */
-export function createMonitor(init: Partial<MonitorInit> = {}, state?: MonitorState): Monitor {
+export function createBehaviorMonitor(
+  init: Partial<BehaviorMonitorInit> = {},
+  state?: BehaviorMonitorState,
+): BehaviorMonitor {
   const { window, weights, prognose } = { ...DEFAULTS, ...init }
   if (state !== undefined && state.window !== window) {
     throw new AskeeError(
@@ -64,7 +67,7 @@ export function createMonitor(init: Partial<MonitorInit> = {}, state?: MonitorSt
       let profile = profiles.get(event.agent)
       if (profile === undefined) {
         if (profiles.size >= MAX_MONITORED_AGENTS) profiles.delete(longestSilent(profiles.values()))
-        profile = newProfile(event.agent, event.at, step)
+        profile = createBehavioralProfile(event.agent, event.at, step)
         profiles.set(event.agent, profile)
       }
       return addEventToProfile(profile, event, step)

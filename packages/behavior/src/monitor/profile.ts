@@ -1,11 +1,11 @@
 import type { Milliseconds, Timestamp } from '@askee/core'
 import {
   addWindowToBaseline,
+  computeWindowAnomalyScores,
   EMPTY_BASELINE,
   expectedEventCount,
   expectedFailureRate,
   type ScoreWeights,
-  scoreWindow,
   unseenEventTypes,
   WARMUP_WINDOWS,
 } from './baseline.ts'
@@ -17,7 +17,7 @@ import type {
   RiskTier,
 } from './records.ts'
 import { riskTierForScore } from './tiers.ts'
-import { addCount, findOrInsertStep, sumWindow, type WindowEventTotals } from './window.ts'
+import { addEventTypeCount, findOrInsertStep, sumWindow, type WindowEventTotals } from './window.ts'
 
 /** Steps per window. The window slides by one step at a time. */
 export const STEPS_PER_WINDOW = 5
@@ -41,7 +41,11 @@ export interface EvaluationOptions {
   readonly prognose?: ((profile: Readonly<AgentBehavioralProfile>) => number) | undefined
 }
 
-export function newProfile(agent: string, at: Timestamp, step: Milliseconds): AgentBehavioralProfile {
+export function createBehavioralProfile(
+  agent: string,
+  at: Timestamp,
+  step: Milliseconds,
+): AgentBehavioralProfile {
   return {
     agent,
     first: at,
@@ -70,7 +74,7 @@ export function addEventToProfile(
     profile.judged = number - 1
   }
   profile.first = Math.min(profile.first, at)
-  addCount(findOrInsertStep(profile.steps, number).types, type, 1, failed ? 1 : 0)
+  addEventTypeCount(findOrInsertStep(profile.steps, number).types, type, 1, failed ? 1 : 0)
   if (profile.steps.length > MAX_STEPS) profile.judged = profile.steps.shift()?.at ?? number
   profile.events++
   if (at > profile.last) {
@@ -112,7 +116,7 @@ export function isLearningBaseline({ baseline }: AgentBehavioralProfile): boolea
 }
 
 /** Whether the agent has had no events for much longer than its typical pause. */
-export function isSilent(profile: AgentBehavioralProfile, now: Timestamp): boolean {
+export function isUnusuallySilent(profile: AgentBehavioralProfile, now: Timestamp): boolean {
   return !isLearningBaseline(profile) && now - profile.last > Math.max(HOUR, 3 * profile.pause)
 }
 
@@ -122,7 +126,7 @@ function evaluateWindow(
   at: number,
   { step, weights, prognose }: EvaluationOptions,
 ): void {
-  const surprising = scoreWindow(profile.baseline, window, weights)
+  const surprising = computeWindowAnomalyScores(profile.baseline, window, weights)
   const found = { ...surprising, score: Math.max(surprising.score, forecastScore(profile, prognose)) }
   const tier = riskTierForScore(found.score)
   if (tier > 1 && tier >= profile.tier) {

@@ -38,7 +38,7 @@ const baseline = z.object({
   /** Event counts by type over all windows, with exponential decay. */
   types: z.array(typeCount),
 })
-export type Baseline = Readonly<z.output<typeof baseline>>
+export type BehaviorBaseline = Readonly<z.output<typeof baseline>>
 
 /** A window's anomaly score, overall and by part. */
 const surprise = {
@@ -83,7 +83,7 @@ export type AnomalyEpisode = z.output<typeof episode>
 
 /** The events of one window step. `at` is the step's index since the Unix epoch. */
 const step = z.object({ at: z.int(), types: z.array(typeCount) })
-export type WindowStep = z.output<typeof step>
+export type WindowStepEvents = z.output<typeof step>
 
 /** One agent's baseline and current anomalies, as serializable data. */
 export const profileSchema = z.object({

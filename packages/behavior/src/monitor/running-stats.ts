@@ -38,7 +38,7 @@ export function probabilityToAnomalyScore(chance: number): number {
  * Scores a value from 0 to 1 by its two-sided tail probability under Student's t-distribution.
  * @param noise the value's sampling variance
  */
-export function scoreDeviation(
+export function computeDeviationScore(
   { count, mean, variance }: RunningStats,
   value: number,
   noise: number,

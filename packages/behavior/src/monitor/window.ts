@@ -1,24 +1,29 @@
-import type { EventTypeCount, WindowStep } from './records.ts'
+import type { EventTypeCount, WindowStepEvents } from './records.ts'
 
 /** Maximum number of distinct event types, so that invented names cannot exhaust memory. */
 export const MAX_EVENT_TYPES = 200
 const OTHERS = '(others)'
 
-export function addCount(types: EventTypeCount[], type: string, events: number, failed: number): void {
+export function addEventTypeCount(
+  types: EventTypeCount[],
+  type: string,
+  events: number,
+  failed: number,
+): void {
   const known = types.find((one) => one.type === type)
   if (known !== undefined) {
     known.events += events
     known.failed += failed
   } else if (types.length < MAX_EVENT_TYPES || type === OTHERS) types.push({ type, events, failed })
-  else addCount(types, OTHERS, events, failed)
+  else addEventTypeCount(types, OTHERS, events, failed)
 }
 
 /** Finds the step with this index, inserting it in order if it is missing. */
-export function findOrInsertStep(steps: WindowStep[], at: number): WindowStep {
+export function findOrInsertStep(steps: WindowStepEvents[], at: number): WindowStepEvents {
   let [low, high] = [0, steps.length]
   while (low < high) {
     const middle = (low + high) >> 1
-    if ((steps[middle] as WindowStep).at < at) low = middle + 1
+    if ((steps[middle] as WindowStepEvents).at < at) low = middle + 1
     else high = middle
   }
   const found = steps[low]
@@ -35,10 +40,10 @@ export interface WindowEventTotals {
   readonly types: readonly EventTypeCount[]
 }
 
-export function sumWindow(steps: readonly WindowStep[]): WindowEventTotals {
+export function sumWindow(steps: readonly WindowStepEvents[]): WindowEventTotals {
   const types: EventTypeCount[] = []
   for (const step of steps)
-    for (const { type, events, failed } of step.types) addCount(types, type, events, failed)
+    for (const { type, events, failed } of step.types) addEventTypeCount(types, type, events, failed)
   const total = (of: (one: EventTypeCount) => number): number => types.reduce((sum, one) => sum + of(one), 0)
   return { events: total((one) => one.events), failed: total((one) => one.failed), types }
 }

@@ -1,10 +1,10 @@
 /** The JSON values parsed from some text, and the reason if parsing stopped early. */
-export interface ParsedValues {
+export interface ParsedJsonValues {
   readonly values: readonly unknown[]
   readonly why?: string
 }
 
-export function parseJsonLine(text: string): ParsedValues {
+export function parseJsonLine(text: string): ParsedJsonValues {
   const values: unknown[] = []
   // Classic Mac OS line endings are a lone carriage return.
   for (const part of text.split('\r')) {
@@ -37,7 +37,7 @@ function isEventField(name: string): boolean {
 }
 
 /** Parses a document: an array (possibly unterminated), a single event, or an object containing the array. */
-export function parseJsonDocument(text: string): ParsedValues {
+export function parseJsonDocument(text: string): ParsedJsonValues {
   const bare = text.replace(/^\uFEFF/, '').replace(/,(\s*\]?\s*)$/, '$1')
   const document = tryParse(bare) ?? tryParse(`${bare}]`)
   if (document === undefined) return { values: [], why: syntaxErrorOf(bare) }
@@ -49,7 +49,7 @@ export function parseJsonDocument(text: string): ParsedValues {
 }
 
 /** Returns the line number of a document's first JSON syntax error, found by binary search over its prefixes. */
-export function firstInvalidLine(text: string): number {
+export function firstInvalidLineNumber(text: string): number {
   const ends = [...text.matchAll(/\n|$/g)].map(({ index }) => index)
   let [low, high] = [0, ends.length - 1]
   while (low < high) {

@@ -3,12 +3,12 @@ import type { FileHandle } from 'node:fs/promises'
 import type { Timestamp } from '@askee/core'
 import { z } from 'zod'
 import type { BehavioralEvent } from '../monitor/records.ts'
-import { firstInvalidLine, isJsonLines, parseJsonDocument, parseJsonLine } from './content.ts'
+import { firstInvalidLineNumber, isJsonLines, parseJsonDocument, parseJsonLine } from './content.ts'
 import { parseEvent } from './event.ts'
 import { decodeText, detectEncoding, type Encoding, endOfLastLine } from './text.ts'
 
 /** The read position in one file. */
-export const fileStateSchema = z.object({
+export const telemetryFileStateSchema = z.object({
   path: z.string(),
   /** Hash of the first line, which identifies a log after it is renamed, copied or truncated. */
   id: z.string(),
@@ -24,7 +24,7 @@ export const fileStateSchema = z.object({
   newest: z.number(),
   atNewest: z.int().min(0),
 })
-export type FileState = z.output<typeof fileStateSchema>
+export type TelemetryFileState = z.output<typeof telemetryFileStateSchema>
 
 /** A part of a file that is not a valid event. */
 export interface ParseError {
@@ -57,8 +57,8 @@ const MAX_DOCUMENT_BYTES = 64 * 1024 * 1024
 export async function readNewEvents(
   reader: FileReader,
   file: FileHandle,
-  known: (id: string) => FileState | undefined,
-): Promise<FileState | undefined> {
+  known: (id: string) => TelemetryFileState | undefined,
+): Promise<TelemetryFileState | undefined> {
   const { size, mtimeMs } = await file.stat()
   const head = await readBytes(file, 0, Math.min(size, HEAD_BYTES))
   const encoding = detectEncoding(head)
@@ -82,10 +82,10 @@ export async function readNewEvents(
 async function readLines(
   reader: FileReader,
   file: FileHandle,
-  state: FileState,
+  state: TelemetryFileState,
   encoding: Encoding,
   size: number,
-): Promise<FileState> {
+): Promise<TelemetryFileState> {
   let { position, lines } = state
   while (position < size) {
     const bytes = await readBytes(file, position, Math.min(CHUNK_BYTES, size - position))
@@ -121,10 +121,10 @@ function takeLine({ source, now, onEvent, onError }: FileReader, text: string, l
 function readNewEntries(
   { source, now, onEvent, onError }: FileReader,
   text: string,
-  state: FileState,
-): FileState {
+  state: TelemetryFileState,
+): TelemetryFileState {
   const { values, why } = parseJsonDocument(text)
-  if (why !== undefined) onError({ line: firstInvalidLine(text), why })
+  if (why !== undefined) onError({ line: firstInvalidLineNumber(text), why })
   let { newest, atNewest } = state
   let counted = state.atNewest
   for (const [i, value] of values.entries()) {

@@ -2,7 +2,7 @@ import { open, readdir, stat } from 'node:fs/promises'
 import { join, relative, sep } from 'node:path'
 import { fileErrorReason, type Timestamp, toFileError } from '@askee/core'
 import type { BehavioralEvent } from '../monitor/records.ts'
-import { type FileState, JSON_DOCUMENT_FILE_ID, type ParseError, readNewEvents } from './file.ts'
+import { JSON_DOCUMENT_FILE_ID, type ParseError, readNewEvents, type TelemetryFileState } from './file.ts'
 
 /** The parse errors in one file. */
 export interface FileErrors {
@@ -14,7 +14,7 @@ export interface FileErrors {
 
 export interface FolderReadResult {
   /** Read positions, to pass to the next call. */
-  readonly files: readonly FileState[]
+  readonly files: readonly TelemetryFileState[]
   readonly damages: readonly FileErrors[]
 }
 
@@ -32,12 +32,12 @@ const MAX_MISSING_FILES = 10_000
  */
 export async function readFolder(
   folder: string,
-  known: readonly FileState[],
+  known: readonly TelemetryFileState[],
   now: Timestamp,
   onEvent: (event: BehavioralEvent) => void,
 ): Promise<FolderReadResult> {
   const paths = await telemetryIn(folder)
-  const files = new Map<string, FileState>()
+  const files = new Map<string, TelemetryFileState>()
   const damages: FileErrors[] = []
   const keyOf = (path: string, id: string): string => `${id} ${path}`
   const byPathAndId = new Map(known.map((one) => [keyOf(one.path, one.id), one]))
@@ -49,7 +49,7 @@ export async function readFolder(
       if (++errors.count <= MAX_SHOWN) errors.first.push(one)
     }
     const source = relative(folder, path).replaceAll(sep, '/').replace(TELEMETRY, '')
-    const find = (id: string): FileState | undefined => {
+    const find = (id: string): TelemetryFileState | undefined => {
       // Rotation renames and copies files, so the same first line means the same log.
       return byPathAndId.get(keyOf(path, id)) ?? (id === JSON_DOCUMENT_FILE_ID ? undefined : logs.get(id))
     }

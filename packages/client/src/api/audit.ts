@@ -92,11 +92,11 @@ export const auditHealthSchema = z.object({
 })
 export type AuditHealthView = z.output<typeof auditHealthSchema>
 
-export const acceptAuditStateSchema = z.strictObject({
+export const auditAcceptRequestSchema = z.strictObject({
   /** A one-line reason for accepting the state despite its alarms. Peers can read it. */
   reason: z.string().min(1).max(200),
 })
-export type AuditAcceptRequest = z.input<typeof acceptAuditStateSchema>
+export type AuditAcceptRequest = z.input<typeof auditAcceptRequestSchema>
 
 export const auditAcceptResponseSchema = z.object({
   audit: auditHealthSchema,
@@ -106,7 +106,7 @@ export const auditAcceptResponseSchema = z.object({
    */
   suspended: z.array(z.string()),
 })
-export type AuditAcceptedView = z.output<typeof auditAcceptResponseSchema>
+export type AuditAcceptResponseView = z.output<typeof auditAcceptResponseSchema>
 
 /** A request to verify the audit log, optionally against an earlier public signing key of the log that the user noted down. */
 export const auditVerifyRequestSchema = z.strictObject({
@@ -174,7 +174,7 @@ export const auditProofSchema = z.object({
 })
 export type AuditProofView = z.output<typeof auditProofSchema>
 
-export const auditExportSchema = z.strictObject({
+export const auditExportRequestSchema = z.strictObject({
   /** The reason for the export, which is recorded in the file and in the log. */
   reason: z.string().min(1).max(500),
   from: auditIndexSchema.optional(),
@@ -182,7 +182,7 @@ export const auditExportSchema = z.strictObject({
   to: auditIndexSchema.optional(),
   content: z.enum(['included', 'withheld']).default('included'),
 })
-export type AuditExportRequest = z.input<typeof auditExportSchema>
+export type AuditExportRequest = z.input<typeof auditExportRequestSchema>
 
 /** Routes to read, verify and export the audit log. */
 export const auditRoutes = {
@@ -214,7 +214,7 @@ export const auditRoutes = {
   /** Accepts the stored state and starts a new audit log. @throws AskeeError `audit/nothing-to-accept` */
   acceptAudit: post('/v1/audit/beginnings', {
     summary: 'Accepts the current state despite open alarms',
-    body: acceptAuditStateSchema,
+    body: auditAcceptRequestSchema,
     response: auditAcceptResponseSchema,
   }),
   /**
@@ -223,7 +223,7 @@ export const auditRoutes = {
    */
   exportAudit: post('/v1/audit/exports', {
     summary: 'Exports the log as a self-contained, verifiable file',
-    body: auditExportSchema,
+    body: auditExportRequestSchema,
     response: 'bytes',
     client: (send) => async (request: AuditExportRequest) => (await send({ body: request })).bytes(),
   }),

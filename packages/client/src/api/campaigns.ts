@@ -3,7 +3,7 @@ import { AskeeError, type Digest } from '@askee/core'
 import { z } from 'zod'
 import { get, post } from '../route.ts'
 import { decodeLines } from '../transport.ts'
-import { decimalStringSchema, digest } from './common.ts'
+import { decimalStringSchema, hexDigestSchema } from './common.ts'
 
 /** Maximum size of a module or input that is uploaded in a single, unstreamed request. */
 const MAX_BLOCK_BYTES = 64 * 1024 * 1024
@@ -17,7 +17,7 @@ const kinds = z.enum(TASK_KINDS)
 const enginePolicy = z.enum(['any', 'diverse'])
 const assurance = z.enum(['strict', 'audited', 'adaptive'])
 
-export const resourcesSchema = z.strictObject({
+export const taskResourcesSchema = z.strictObject({
   fuel: decimalStringSchema,
   memoryBytes: z.number().int().positive(),
   outputBytes: z.number().int().min(0),
@@ -25,27 +25,27 @@ export const resourcesSchema = z.strictObject({
 })
 
 /** A reference to shared data that was uploaded to the agent. */
-const sharedSchema = z.strictObject({ digest, bytes: z.number().int().positive() })
+const sharedSchema = z.strictObject({ digest: hexDigestSchema, bytes: z.number().int().positive() })
 
-/** The part of `SharedData` in @askee/sandbox that an upload needs. */
+/** The part of `SharedImageReader` in @askee/sandbox that an upload needs. */
 interface SharedSource {
   readonly size: number
   read(offset: number, length: number): Promise<Uint8Array>
 }
 
-export const submitCampaignSchema = z.strictObject({
+export const campaignSubmissionSchema = z.strictObject({
   /** The campaign's purpose. It must equal one of the purposes in a volunteer's consent. */
   purpose: purposeSchema,
   kind: kinds,
   /** The digest of the module. Upload the module as a block first, and likewise every input that is given by its digest. */
-  module: digest,
+  module: hexDigestSchema,
   inputs: z
-    .array(z.union([digest, z.strictObject({ base64: z.base64().max(MAX_INLINE_CHARACTERS) })]))
+    .array(z.union([hexDigestSchema, z.strictObject({ base64: z.base64().max(MAX_INLINE_CHARACTERS) })]))
     .min(1)
     .max(100_000),
   /** Data that every task can read, as `POST /v1/shared` returned it. */
   shared: sharedSchema.optional(),
-  resources: resourcesSchema,
+  resources: taskResourcesSchema,
   f: z.number().int().min(0).max(10),
   /** The engine policy. With `diverse`, each result must be confirmed on at least two different engines. */
   engines: enginePolicy.default('any'),
@@ -61,7 +61,7 @@ export const submitCampaignSchema = z.strictObject({
   /** With `adaptive` assurance: the maximum number of unreplicated results that may await confirmation at the same time. */
   provisional: z.number().int().min(0).max(100_000).default(1000),
   /** The digest of a checker module that runs locally on each result. A result that passes is final. */
-  check: digest.optional(),
+  check: hexDigestSchema.optional(),
   /**
    * Requires each result to include a proof that the volunteer knows the factors of the task's input, which is a number. It
    * cannot be combined with `check`.
@@ -85,10 +85,10 @@ export const submitCampaignSchema = z.strictObject({
    * With `limits: 'ceilings'`: the fixed limits for volunteers whose version of Askee is too old to support ceilings. The
    * memory limit applies only to WASI programs. Default: `resources`.
    */
-  baseline: resourcesSchema.pick({ memoryBytes: true, wallTimeMs: true }).optional(),
+  baseline: taskResourcesSchema.pick({ memoryBytes: true, wallTimeMs: true }).optional(),
   minReputation: z.number().min(0).max(1),
 })
-export type SubmitRequest = z.input<typeof submitCampaignSchema>
+export type CampaignSubmission = z.input<typeof campaignSubmissionSchema>
 
 /** The query for uploading a program: the memory limit of the tasks that will run it. */
 export const programUploadQuerySchema = z.strictObject({
@@ -99,7 +99,7 @@ export const programUploadQuerySchema = z.strictObject({
  * output in the encoding of @askee/wasi. A module of the kind `task` uses plain bytes.
  */
 export const preparedProgramSchema = z.object({
-  module: digest,
+  module: hexDigestSchema,
   kind: z.enum(['program', 'task']),
   /** The network functions that the program imports. Tasks have no network. */
   networkFunctions: z.array(z.string()),
@@ -257,7 +257,7 @@ export type CampaignSummaryView = z.output<typeof campaignSummarySchema>
 export const campaignListSchema = z.array(campaignSummarySchema)
 
 /** A request to cancel a campaign. The reason is shown with its results. */
-export const cancelCampaignSchema = z.strictObject({
+export const campaignCancellationSchema = z.strictObject({
   reason: z.string().min(1).max(200),
   /** Whether the response includes outputs. */
   outputs: z.enum(['whole', 'omitted']).default('whole'),
@@ -265,7 +265,7 @@ export const cancelCampaignSchema = z.strictObject({
 
 /** A task whose result contains only the digest of its output, not the output itself. */
 const taskOverviewSchema = taskSchema.extend({
-  result: taskSchema.shape.result.unwrap().extend({ output: digest }).nullable(),
+  result: taskSchema.shape.result.unwrap().extend({ output: hexDigestSchema }).nullable(),
 })
 
 /** A campaign without its outputs, which can be large. */
@@ -282,7 +282,7 @@ export const resultStreamLineSchema = z.discriminatedUnion('type', [
     index: z.number().int(),
     /** The trap that ended the task, or null if it returned normally. */
     trap: z.string().nullable(),
-    digest,
+    digest: hexDigestSchema,
     /** The output in base64, or null if it is large and must be fetched by its digest. */
     output: z.string().nullable(),
     /** The fuel that the task used, as a decimal string. Older agents omit it. */
@@ -299,7 +299,7 @@ export const resultStreamLineSchema = z.discriminatedUnion('type', [
   }),
   z.object({ type: z.literal('over'), state: campaignStateSchema }),
 ])
-export type ResultView = z.output<typeof resultStreamLineSchema>
+export type ResultStreamLineView = z.output<typeof resultStreamLineSchema>
 
 /** Routes for campaigns, inputs and results. A campaign ID may be shortened to a unique prefix of 4+ characters. */
 export const campaignRoutes = {
@@ -355,7 +355,7 @@ export const campaignRoutes = {
   }),
   submit: post('/v1/campaigns', {
     summary: 'Runs a module on the machines of volunteers',
-    body: submitCampaignSchema,
+    body: campaignSubmissionSchema,
     maxBodyBytes: MAX_BLOCK_BYTES,
     response: z.object({ id: z.string() }),
   }),
@@ -375,7 +375,7 @@ export const campaignRoutes = {
   /** @throws AskeeError `compute/over` if no task is undecided */
   cancelCampaign: post('/v1/campaigns/:id/cancel', {
     summary: 'Ends a campaign; accepted results are kept',
-    body: cancelCampaignSchema,
+    body: campaignCancellationSchema,
     response: campaignSchema,
     client: (send) => (id: string, reason: string) => send({ params: { id }, body: { reason } }),
   }),
@@ -391,7 +391,7 @@ export const campaignRoutes = {
     summary: 'Streams each result when its task is decided, until the campaign is over',
     response: 'lines',
     client: (send) =>
-      async function* (id: string, signal?: AbortSignal): AsyncGenerator<ResultView> {
+      async function* (id: string, signal?: AbortSignal): AsyncGenerator<ResultStreamLineView> {
         const answer = await send({ params: { id }, signal })
         for await (const line of decodeLines(answer.parts())) {
           const result = resultStreamLineSchema.parse(JSON.parse(line))

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 
 /** A SHA-256 digest in hexadecimal. */
-export const digest = z.string().regex(/^[0-9a-f]{64}$/)
+export const hexDigestSchema = z.string().regex(/^[0-9a-f]{64}$/)
 /** A 64-bit number as decimal text. */
 export const decimalStringSchema = z.string().regex(/^\d{1,19}$/)
 /** Bytes in hexadecimal. */
@@ -10,7 +10,7 @@ export const hexStringSchema = z.string().regex(/^([0-9a-f]{2})*$/)
 export const auditIndexSchema = z.int().min(0)
 
 /** The body of every error response (RFC 9457). `code` is Askee's stable error code. */
-export const problemSchema = z.object({
+export const problemDetailsSchema = z.object({
   type: z.literal('about:blank'),
   title: z.string(),
   status: z.number().int(),

@@ -13,7 +13,7 @@ export const complianceRequestSchema = z.strictObject({
 })
 export type ComplianceRequest = z.input<typeof complianceRequestSchema>
 
-export const complianceSchema = z.object({
+export const complianceReportSchema = z.object({
   profiles: z.array(
     z.object({
       id: z.string(),
@@ -33,7 +33,7 @@ export const complianceSchema = z.object({
   /** The number of subjects under legal hold. */
   holds: auditIndexSchema,
 })
-export type ComplianceView = z.output<typeof complianceSchema>
+export type ComplianceReportView = z.output<typeof complianceReportSchema>
 
 export const purgeRequestSchema = z.strictObject({ profile, region: region.default('EU') })
 export type PurgeRequest = z.input<typeof purgeRequestSchema>
@@ -70,7 +70,7 @@ export const contentRemovalsSchema = z.array(
     left: auditIndexSchema,
   }),
 )
-export type RemovalsView = z.output<typeof contentRemovalsSchema>
+export type ContentRemovalsView = z.output<typeof contentRemovalsSchema>
 
 /** A request for a legal hold or an erasure. */
 export const auditSubjectRequestSchema = z.strictObject({
@@ -80,8 +80,8 @@ export const auditSubjectRequestSchema = z.strictObject({
 export type AuditSubjectRequest = z.input<typeof auditSubjectRequestSchema>
 
 /** A request to release one legal hold by its number. Other holds on the same subject remain. */
-export const releaseLegalHoldSchema = auditSubjectRequestSchema.extend({ hold: z.int().min(1) })
-export type ReleaseLegalHoldRequest = z.input<typeof releaseLegalHoldSchema>
+export const legalHoldReleaseSchema = auditSubjectRequestSchema.extend({ hold: z.int().min(1) })
+export type LegalHoldReleaseRequest = z.input<typeof legalHoldReleaseSchema>
 
 export const legalHoldSchema = z.object({
   /** The number that identifies the hold when it is released. */
@@ -100,7 +100,7 @@ export const complianceRoutes = {
   auditCompliance: post('/v1/audit/compliance', {
     summary: 'Checks the log against rules',
     body: complianceRequestSchema,
-    response: complianceSchema,
+    response: complianceReportSchema,
   }),
   /** @throws AskeeError `audit/unknown-profile` */
   purgeAudit: post('/v1/audit/purge', {
@@ -120,7 +120,7 @@ export const complianceRoutes = {
   /** @throws AskeeError `audit/not-held` */
   releaseAudit: post('/v1/audit/releases', {
     summary: 'Releases one legal hold',
-    body: releaseLegalHoldSchema,
+    body: legalHoldReleaseSchema,
     response: auditReceiptSchema,
   }),
   /** @throws AskeeError `audit/legal-hold` */

@@ -1,43 +1,43 @@
 import {
+  CONSENT_LIMIT_DEFINITIONS,
   DATA_CATEGORIES,
   dataCategoriesSchema,
-  kindsSchema,
-  LIMITS,
   MAX_PURPOSES,
   MAX_RENEWALS,
   mapLimits,
   mapMonitoringFlags,
   purposeSchema,
   TASK_KINDS,
+  taskKindsSchema,
 } from '@askee/consent/terms'
 import { z } from 'zod'
 import { get, post } from '../route.ts'
-import { digest } from './common.ts'
+import { hexDigestSchema } from './common.ts'
 
 const renewals = z.number().int().min(0).max(MAX_RENEWALS)
 const lifetimeMs = z.number().int().min(1000)
 const reason = z.string().min(1).max(200)
 
 /** The terms of a consent that a volunteer writes for a requester. The agent generates the consent text from these terms. */
-export const termsSchema = z.strictObject({
+export const consentTermsSchema = z.strictObject({
   requester: z.string().max(64),
   purpose: purposeSchema,
-  kinds: kindsSchema.min(1),
+  kinds: taskKindsSchema.min(1),
   data: dataCategoriesSchema.default(['task', 'machine']),
   lifetimeMs,
   /** How many times the consent may be renewed. */
   maxRenewals: renewals.default(0),
-  ...mapLimits((name) => LIMITS[name].schema),
+  ...mapLimits((name) => CONSENT_LIMIT_DEFINITIONS[name].schema),
 })
-export type TermsRequest = z.input<typeof termsSchema>
-export type Terms = z.output<typeof termsSchema>
+export type ConsentTermsRequest = z.input<typeof consentTermsSchema>
+export type ParsedConsentTerms = z.output<typeof consentTermsSchema>
 
 /** A request to grant a consent: its terms, and the SHA-256 digest of the consent text that the user was shown. */
-export const grantRequestSchema = termsSchema.extend({ textDigest: digest })
-export type GrantRequest = z.input<typeof grantRequestSchema>
+export const consentGrantRequestSchema = consentTermsSchema.extend({ textDigest: hexDigestSchema })
+export type ConsentGrantRequest = z.input<typeof consentGrantRequestSchema>
 
 /** The terms that a requester asks of volunteers. The agent signs them with the node's key. */
-export const manifestRequestSchema = termsSchema.omit({ requester: true }).extend({
+export const manifestRequestSchema = consentTermsSchema.omit({ requester: true }).extend({
   name: z.string().min(1).max(100).optional(),
   domain: z.string().max(253).optional(),
   /** How long volunteers can accept the manifest. */
@@ -47,25 +47,25 @@ export type ManifestRequest = z.input<typeof manifestRequestSchema>
 
 /** A volunteer's restrictions of the terms that a requester asked for. An omitted field keeps the requested value. */
 export const volunteerChoicesSchema = z.strictObject({
-  ...mapLimits((name) => LIMITS[name].schema.optional()),
-  kinds: kindsSchema.optional(),
+  ...mapLimits((name) => CONSENT_LIMIT_DEFINITIONS[name].schema.optional()),
+  kinds: taskKindsSchema.optional(),
   resourceMonitoring: z.boolean().optional(),
   purposes: z.array(z.string().max(500)).max(MAX_PURPOSES).optional(),
   data: dataCategoriesSchema.optional(),
   lifetimeMs: lifetimeMs.optional(),
   maxRenewals: renewals.optional(),
 })
-export type Choices = z.output<typeof volunteerChoicesSchema>
+export type VolunteerChoices = z.output<typeof volunteerChoicesSchema>
 
 export const invitationSchema = z.strictObject({ manifest: z.string().max(6144) })
-export const agreementSchema = z.strictObject({ textDigest: digest })
-export const reasonRequestSchema = z.strictObject({ reason })
+export const agreementSchema = z.strictObject({ textDigest: hexDigestSchema })
+export const requestWithReasonSchema = z.strictObject({ reason })
 /** A request to verify a token, given directly or as the ID of one of this node's consents. */
-export const verifyTokenRequestSchema = z.union([
+export const tokenVerificationRequestSchema = z.union([
   z.strictObject({ token: z.string().max(8192) }),
   z.strictObject({ consent: z.string().max(64) }),
 ])
-export type VerifyTokenRequest = z.output<typeof verifyTokenRequestSchema>
+export type TokenVerificationRequest = z.output<typeof tokenVerificationRequestSchema>
 
 export const termDifferenceSchema = z.object({
   field: z.string(),
@@ -77,7 +77,7 @@ export const termDifferenceSchema = z.object({
 export const consentPreviewSchema = z.object({
   id: z.string(),
   text: z.string(),
-  textDigest: digest,
+  textDigest: hexDigestSchema,
   /** How these terms differ from the requester's live consent, or null if the requester has no live consent. */
   differences: z.array(termDifferenceSchema).nullable(),
   /** Whether the domain that the requester claims really lists the requester. Only a lookup within the last day counts. */
@@ -115,7 +115,7 @@ export const consentSchema = z.object({
   /** The IDs of the consent's tokens, newest first. Receipts and assignments refer to them. */
   tokens: z.array(z.string()),
   /** SHA-256 of the text that was agreed to; null before the grant. */
-  textDigest: digest.nullable(),
+  textDigest: hexDigestSchema.nullable(),
   changed: z.number(),
 })
 export type ConsentView = z.output<typeof consentSchema>
@@ -138,7 +138,7 @@ export const consentHistoryEntrySchema = z.object({
   /** The event's entry in the audit log. */
   receipt: z.object({ index: z.number().int(), leaf: z.string() }).nullable(),
 })
-export type HistoryEntryView = z.output<typeof consentHistoryEntrySchema>
+export type ConsentHistoryEntryView = z.output<typeof consentHistoryEntrySchema>
 
 /** A token's claims, and whether it is valid as far as this node knows. */
 export const tokenVerdictSchema = z.object({
@@ -199,14 +199,14 @@ export const consentRoutes = {
   /** Returns the exact text to show to the user before `grant`. */
   consentText: post('/v1/consents/text', {
     summary: "The text of terms in the owner's own words",
-    body: termsSchema,
+    body: consentTermsSchema,
     response: consentPreviewSchema,
-    client: (send) => async (terms: TermsRequest) => (await send({ body: terms })).text,
+    client: (send) => async (terms: ConsentTermsRequest) => (await send({ body: terms })).text,
   }),
   /** @throws AskeeError `consent/text` if `textDigest` does not match the text of these terms, `consent/unreviewed` */
   grant: post('/v1/consents', {
     summary: 'Grants these terms, whose text was shown',
-    body: grantRequestSchema,
+    body: consentGrantRequestSchema,
     response: consentSchema,
   }),
   signManifest: post('/v1/consents/manifests', {
@@ -234,7 +234,7 @@ export const consentRoutes = {
   }),
   refuseConsent: post('/v1/consents/:id/refuse', {
     summary: 'Refuses an invitation for good',
-    body: reasonRequestSchema,
+    body: requestWithReasonSchema,
     response: consentSchema,
     client: (send) => (id: string, reason: string) => send({ params: { id }, body: { reason } }),
   }),
@@ -245,7 +245,7 @@ export const consentRoutes = {
   }),
   suspend: post('/v1/consents/:id/suspend', {
     summary: 'Suspends a consent',
-    body: reasonRequestSchema,
+    body: requestWithReasonSchema,
     response: consentSchema,
     client: (send) => (id: string, reason: string) => send({ params: { id }, body: { reason } }),
   }),
@@ -255,19 +255,19 @@ export const consentRoutes = {
   }),
   revoke: post('/v1/consents/:id/revoke', {
     summary: 'Revokes a consent: stops its work and erases its data',
-    body: reasonRequestSchema,
+    body: requestWithReasonSchema,
     response: revocationResultSchema,
     client: (send) => (id: string, reason: string) => send({ params: { id }, body: { reason } }),
   }),
   revokeAll: post('/v1/consents/revoke-all', {
     summary: 'Revokes all consents',
-    body: reasonRequestSchema,
+    body: requestWithReasonSchema,
     response: revocationResultSchema,
     client: (send) => (reason: string) => send({ body: { reason } }),
   }),
   verifyConsent: post('/v1/consents/verify', {
     summary: 'Verifies a consent token',
-    body: verifyTokenRequestSchema,
+    body: tokenVerificationRequestSchema,
     response: tokenVerdictSchema,
   }),
 }

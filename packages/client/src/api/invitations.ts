@@ -1,4 +1,9 @@
-import { INVITATION_LIFETIME_MS, INVITATION_LIMITS, LIMITS, mapLimits } from '@askee/consent/terms'
+import {
+  CONSENT_LIMIT_DEFINITIONS,
+  INVITATION_LIFETIME_MS,
+  INVITATION_LIMITS,
+  mapLimits,
+} from '@askee/consent/terms'
 import { z } from 'zod'
 import { get, post } from '../route.ts'
 import { consentSchema, manifestRequestSchema } from './consents.ts'
@@ -12,10 +17,10 @@ const HOUR_MS = 3_600_000
 export const invitationRequestSchema = manifestRequestSchema.extend({
   lifetimeMs: manifestRequestSchema.shape.lifetimeMs.default(INVITATION_LIFETIME_MS),
   maxRenewals: manifestRequestSchema.shape.maxRenewals.unwrap().default(3),
-  ...mapLimits((name) => LIMITS[name].schema.default(INVITATION_LIMITS[name])),
+  ...mapLimits((name) => CONSENT_LIMIT_DEFINITIONS[name].schema.default(INVITATION_LIMITS[name])),
   validForMs: manifestRequestSchema.shape.validForMs.default(30 * 24 * HOUR_MS),
 })
-export type InviteRequest = z.input<typeof invitationRequestSchema>
+export type InvitationRequest = z.input<typeof invitationRequestSchema>
 
 /** An invitation that this node created. */
 export const ownInvitationSchema = z.object({

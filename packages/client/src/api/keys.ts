@@ -9,11 +9,11 @@ export type KeyChainPurpose = z.output<typeof chainUse>
 
 const uses = z.array(chainUse).min(1).max(chainUse.options.length).optional()
 
-export const rotateKeysSchema = z.strictObject({ uses })
-export type RotateKeysRequest = z.input<typeof rotateKeysSchema>
+export const keyRotationRequestSchema = z.strictObject({ uses })
+export type KeyRotationRequest = z.input<typeof keyRotationRequestSchema>
 
 export const emergencyKeyRotationSchema = z.strictObject({ uses, reason: z.string().min(1).max(500) })
-export type KeyEmergencyRequest = z.input<typeof emergencyKeyRotationSchema>
+export type EmergencyKeyRotationRequest = z.input<typeof emergencyKeyRotationSchema>
 
 /** A request to enter or leave paranoid mode. The agent announces the change in an alert that it signs with the user's key. */
 export const paranoidModeRequestSchema = z.strictObject({
@@ -124,7 +124,7 @@ export const keyRoutes = {
   }),
   rotateKeys: post('/v1/keys/rotate', {
     summary: 'Rotates keys; the old ones stay valid for a grace period',
-    body: rotateKeysSchema,
+    body: keyRotationRequestSchema,
     response: keysSchema,
   }),
   /** Revokes and replaces the keys, and announces the revocation to peers. */

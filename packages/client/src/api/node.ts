@@ -115,7 +115,7 @@ export const statusSchema = z.object({
   campaigns: z.object({ running: campaignListSchema, over: z.number().int() }),
   audit: auditHealthSchema,
 })
-export type StatusView = z.output<typeof statusSchema>
+export type NodeStatusView = z.output<typeof statusSchema>
 
 /**
  * One event of the event stream. `campaign` is empty for the types `state`, `audit-alarm`, `audit-evidence` and `gap`.

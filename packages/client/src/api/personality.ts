@@ -81,18 +81,18 @@ export const partnerHistorySchema = partnerSchema.extend({
 })
 export type PartnerHistoryView = z.output<typeof partnerHistorySchema>
 
-export const continentSchema = z.strictObject({
+export const continentSettingSchema = z.strictObject({
   place: z
     .enum(['Africa', 'Antarctica', 'Asia', 'Europe', 'North America', 'Oceania', 'South America'])
     .nullable(),
 })
-export type ContinentRequest = z.input<typeof continentSchema>
+export type ContinentSettingRequest = z.input<typeof continentSettingSchema>
 
 export const personalitySplitRequestSchema = z.strictObject({
   total: z.number().int().min(2).max(16),
   threshold: z.number().int().min(2).max(16),
 })
-export type SplitPersonalityRequest = z.input<typeof personalitySplitRequestSchema>
+export type PersonalitySplitRequest = z.input<typeof personalitySplitRequestSchema>
 export const personalitySharesSchema = z.strictObject({
   shares: z.array(z.string().max(1024)).min(1).max(64),
 })
@@ -114,7 +114,7 @@ export type AnnouncedPersonalityView = z.output<typeof announcedPersonalitySchem
 
 /** A request to switch the exchange of fragments on or off. `with-consent` restores the default. */
 export const fragmentExchangeSchema = z.strictObject({ setting: z.enum(['on', 'off', 'with-consent']) })
-export type FragmentExchangeRequest = z.input<typeof fragmentExchangeSchema>
+export type FragmentExchangeSettingRequest = z.input<typeof fragmentExchangeSchema>
 
 /** Routes for this agent's personality and its partners. */
 export const personalityRoutes = {
@@ -134,7 +134,7 @@ export const personalityRoutes = {
   }),
   placePersonality: post('/v1/personality/place', {
     summary: 'Sets or clears the continent of this node',
-    body: continentSchema,
+    body: continentSettingSchema,
     response: personalitySchema,
   }),
   splitPersonality: post('/v1/personality/shares', {
@@ -143,7 +143,7 @@ export const personalityRoutes = {
     response: personalitySharesSchema,
     client:
       (send) =>
-      async (request: SplitPersonalityRequest): Promise<readonly string[]> =>
+      async (request: PersonalitySplitRequest): Promise<readonly string[]> =>
         (await send({ body: request })).shares,
   }),
   /** @throws AskeeError `keys/share*`, `personality/in-use`, `personality/alive` */

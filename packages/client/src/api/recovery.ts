@@ -16,9 +16,9 @@ export const backupHostingSchema = z.strictObject({
   maxBytes: z.number().int().min(0),
 })
 
-export const standbySchema = z.strictObject({ leaseMs: z.number().min(1000).max(3_600_000) })
+export const standbySettingsSchema = z.strictObject({ leaseMs: z.number().min(1000).max(3_600_000) })
 
-export const recoverySchema = z.object({
+export const recoveryStatusSchema = z.object({
   /** The backups that this machine hosts for other nodes. */
   keeps: z.array(z.object({ node: z.string(), bytes: z.number(), maxBytes: z.number() })),
   /** This node's backup targets. */
@@ -56,7 +56,7 @@ export const recoverySchema = z.object({
     // Older agents omit this field.
     .default(null),
 })
-export type RecoveryView = z.output<typeof recoverySchema>
+export type RecoveryStatusView = z.output<typeof recoveryStatusSchema>
 
 /** The recovery key in the text form that the user writes down. */
 export const recoveryKeySchema = z.object({ key: z.string() })
@@ -65,7 +65,7 @@ export const recoveryKeySchema = z.object({ key: z.string() })
 export const recoveryRoutes = {
   recovery: get('/v1/recovery', {
     summary: 'Where backups are kept, and how new they are',
-    response: recoverySchema,
+    response: recoveryStatusSchema,
   }),
   /** The returned recovery key gives access to all of this node's data. */
   recoveryKey: post('/v1/recovery/key', {
@@ -77,31 +77,31 @@ export const recoveryRoutes = {
   useBackupPlace: post('/v1/recovery/places', {
     summary: 'Backs up to a folder or node now, and automatically from then on',
     body: backupTargetSchema,
-    response: recoverySchema,
+    response: recoveryStatusSchema,
     client: (send) => (place: string) => send({ body: { place } }),
   }),
   /** The backups that are already on the target are not deleted. @throws AskeeError `recovery/unknown-place` */
   forgetBackupPlace: post('/v1/recovery/places/forget', {
     summary: 'Stops backing up to a place',
     body: backupTargetSchema,
-    response: recoverySchema,
+    response: recoveryStatusSchema,
     client: (send) => (place: string) => send({ body: { place } }),
   }),
   /** Resolves when a backup to every target has been attempted. */
   backUp: post('/v1/recovery/backup', {
     summary: 'Backs up to every place now',
-    response: recoverySchema,
+    response: recoveryStatusSchema,
   }),
   /** Restores the backup from every target into a temporary copy. */
   drill: post('/v1/recovery/drill', {
     summary: 'Tests whether the node can be restored',
-    response: recoverySchema,
+    response: recoveryStatusSchema,
   }),
   /** @throws AskeeError `recovery/unknown-node` */
   keepFor: post('/v1/recovery/keeping', {
     summary: 'Starts or stops keeping backups for another node',
     body: backupHostingSchema,
-    response: recoverySchema,
+    response: recoveryStatusSchema,
     client: (send) => (node: string, maxBytes: number) => send({ body: { node, maxBytes } }),
   }),
   /**
@@ -110,13 +110,13 @@ export const recoveryRoutes = {
    */
   appointStandby: post('/v1/recovery/standby', {
     summary: 'Appoints a standby machine that takes over this node if this machine is lost',
-    body: standbySchema,
-    response: recoverySchema,
+    body: standbySettingsSchema,
+    response: recoveryStatusSchema,
     client: (send) => (leaseMs: number) => send({ body: { leaseMs } }),
   }),
   /** @throws AskeeError `recovery/no-standby`, `recovery/place` */
   dismissStandby: post('/v1/recovery/standby/dismiss', {
     summary: 'Dismisses the standby',
-    response: recoverySchema,
+    response: recoveryStatusSchema,
   }),
 }

@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { get } from '../route.ts'
 
 const zone = z.enum(['trusted', 'monitored', 'quarantined', 'isolated'])
-export type ZoneView = z.output<typeof zone>
+export type TrustZoneView = z.output<typeof zone>
 
 const trustedNodeSchema = z.object({
   node: z.string(),

@@ -2,12 +2,12 @@ import { z } from 'zod'
 import { get, post } from '../route.ts'
 
 /** How often the agent checks for new versions. */
-export const updateCheckSchema = z.strictObject({ look: z.enum(['daily', 'never']) })
+export const updateCheckSettingSchema = z.strictObject({ look: z.enum(['daily', 'never']) })
 
 /** The result of the last check for updates. */
 export const updateStatusSchema = z.object({
   /** How often the agent checks for updates, or null if this build has no trusted key to verify releases with. */
-  look: updateCheckSchema.shape.look.nullable(),
+  look: updateCheckSettingSchema.shape.look.nullable(),
   /** The newest version, if it is newer than the running one. */
   newest: z
     .object({
@@ -21,7 +21,7 @@ export const updateStatusSchema = z.object({
   /** Why the last installation failed. */
   problem: z.string().nullable(),
 })
-export type UpdateView = z.output<typeof updateStatusSchema>
+export type UpdateStatusView = z.output<typeof updateStatusSchema>
 
 /** Routes to check for and install new versions. */
 export const updateRoutes = {
@@ -31,9 +31,9 @@ export const updateRoutes = {
   }),
   lookForUpdates: post('/v1/updates', {
     summary: 'Sets whether the agent looks for new versions',
-    body: updateCheckSchema,
+    body: updateCheckSettingSchema,
     response: updateStatusSchema,
-    client: (send) => (look: NonNullable<UpdateView['look']>) => send({ body: { look } }),
+    client: (send) => (look: NonNullable<UpdateStatusView['look']>) => send({ body: { look } }),
   }),
   /** The agent restarts in the new version when its running tasks have ended. */
   installUpdate: post('/v1/updates/install', {

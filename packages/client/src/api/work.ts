@@ -54,7 +54,7 @@ export const workStateSchema = z.object({
   reasons: z.array(stateReasonSchema),
   running: z.array(runningTaskSchema),
 })
-export type StateView = z.output<typeof workStateSchema>
+export type WorkStateView = z.output<typeof workStateSchema>
 
 /** Maximum duration of a timed pause. A longer pause has no end time, and lasts until the user resumes work. */
 export const MAX_PAUSE_MS = 31 * 24 * 3_600_000
@@ -90,14 +90,14 @@ export const activitySchema = z.object({ quarters: z.array(quarterSchema) })
 export type ActivityView = z.output<typeof activitySchema>
 
 /** How long to work regardless of the rules. */
-export const runAnywaySchema = z.strictObject({
+export const runAnywayRequestSchema = z.strictObject({
   forMs: z
     .number()
     .int()
     .min(1000)
     .max(24 * 3_600_000),
 })
-export type RunAnywayRequest = z.input<typeof runAnywaySchema>
+export type RunAnywayRequest = z.input<typeof runAnywayRequestSchema>
 
 /** Routes for whether this machine works now, and for the user's overrides. */
 export const workRoutes = {
@@ -127,7 +127,7 @@ export const workRoutes = {
   /** Overrides only the rules: consents and safety limits still apply. */
   runAnyway: post('/v1/run-anyway', {
     summary: 'Works for a time whatever the rules say',
-    body: runAnywaySchema,
+    body: runAnywayRequestSchema,
     response: workStateSchema,
   }),
 }

@@ -9,7 +9,7 @@ import type { CoordinatorEvent } from './events.ts'
 import { canTakeTaskNow, isNodeAvailable, someNodeMatches } from './pool.ts'
 import {
   countUnreplicatedWork,
-  isUntrustedAndOverloaded,
+  isOverloadedUntrustedNode,
   selectLeasesToAcceptEarly,
   tasksToSpotCheck,
   type UnreplicatedWorkCounts,
@@ -187,7 +187,7 @@ function requiredNodes({ state }: StepContext, pool: Pool, task: TaskRecord): nu
 
 /** Whether the node may get a new task. An untrusted node gets none while too many of its tasks are undecided. */
 function mayStart({ singles, trusted }: Pool, node: NodeId): boolean {
-  return singles === null || !isUntrustedAndOverloaded(singles, trusted, node)
+  return singles === null || !isOverloadedUntrustedNode(singles, trusted, node)
 }
 
 function mayStartUnreplicated({ config }: CoordinatorState, { singles }: Pool): boolean {

@@ -3,7 +3,7 @@ import type { StepContext } from './context.ts'
 import { excludedEngine, isEngineAllowed } from './engines.ts'
 import type { SeededIdGenerator } from './entropy.ts'
 import { canTakeTaskNow } from './pool.ts'
-import { plannedReplicas } from './referee.ts'
+import { plannedReplicaCount } from './referee.ts'
 import type { CoordinatorState, NodeRecord, TaskRecord } from './state.ts'
 
 /**
@@ -59,7 +59,7 @@ export function shouldDeferLastReplica(
   { config }: CoordinatorState,
   available: readonly NodeRecord[],
 ): boolean {
-  const replicas = plannedReplicas(config)
+  const replicas = plannedReplicaCount(config)
   if (config.referee === undefined || replicas < 2 || available.length <= replicas) return false
   // The lower quartile, because nodes report their slots themselves.
   const slots = Uint8Array.from(available, (node) => node.slots).sort()[available.length >> 2] ?? 1

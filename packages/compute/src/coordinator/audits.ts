@@ -4,7 +4,7 @@ import type { StepContext } from './context.ts'
 import {
   AUDIT_BUDGET_FRACTION,
   canAffordAudit,
-  plannedReplicas,
+  plannedReplicaCount,
   refereeBudget,
   startRefereeRun,
 } from './referee.ts'
@@ -59,7 +59,8 @@ export function decideAudit(
   const [forReferee = 1, forVolunteer = 1] = [0, 4].map((at) => digest.readUInt32LE(at) / 2 ** 32)
   const isIdle = referee.running === undefined
   const isDrawn =
-    canAffordAudit(state) && forReferee < AUDIT_BUDGET_FRACTION * share * Math.max(2, plannedReplicas(config))
+    canAffordAudit(state) &&
+    forReferee < AUDIT_BUDGET_FRACTION * share * Math.max(2, plannedReplicaCount(config))
   ctx.changes.add(`task/${index}`)
   if (isIdle && (isDrawn || isSuspiciouslyFast(state, task, votes))) {
     task.audit = 'referee'

@@ -9,7 +9,7 @@ import { classifyFailure, isVolunteerLimitCode } from './failures.ts'
  * - `away`: the node is unreachable or its tasks are frozen. The result still counts if the node returns in time.
  * - `none`: the node is not at fault.
  */
-export type Blame = 'failure' | 'strike' | 'rest' | 'misfit' | 'away' | 'none'
+export type LeaseLossCategory = 'failure' | 'strike' | 'rest' | 'misfit' | 'away' | 'none'
 
 /** Loss reasons and worker error codes for which the worker is at fault. */
 const FAILURES: ReadonlySet<string> = new Set([
@@ -53,7 +53,7 @@ const UNATTRIBUTED: ReadonlySet<string> = new Set(['accused', 'not-needed', 'und
  * of nodes (CMP-4).
  * @param reason the requester's loss reason, or an error code from the worker or the mesh
  */
-export function classifyLeaseLoss(reason: string): Blame {
+export function classifyLeaseLoss(reason: string): LeaseLossCategory {
   if (FAILURES.has(reason) || /^(fault|wasm|codec|signature)\//.test(reason)) return 'failure'
   if (OVERLOADS.has(reason)) return 'rest'
   if (ABSENCES.has(reason)) return 'away'

@@ -2,24 +2,24 @@ import type { NodeId } from '@askee/core'
 import type { StepContext } from './context.ts'
 import { penalizeNode } from './pool.ts'
 import type { CoordinatorState, LeaseRecord } from './state.ts'
-import type { CheckVerdict } from './types.ts'
+import type { CheckerVerdict } from './types.ts'
 import { groupVotes } from './votes.ts'
 
 /** The next step for a task, given the checker's verdicts on its results. */
-export type CheckDecision =
+export type CheckerDecision =
   | { readonly kind: 'accepted'; readonly winners: readonly LeaseRecord[] }
   | { readonly kind: 'undecidable'; readonly reason: string }
   /** `wanted` is the number of results that the task now needs. */
   | { readonly kind: 'open'; readonly wanted: number }
 
 /** Whether a revealed result still has to be checked. A trap has no output to check. */
-export function awaitsCheck({ config }: CoordinatorState, { vote, check }: LeaseRecord): boolean {
+export function isAwaitingChecker({ config }: CoordinatorState, { vote, check }: LeaseRecord): boolean {
   return config.check !== undefined && vote?.trap === null && check === undefined
 }
 
 /** Requests a check of a result that was just revealed, or whose check a restart interrupted. */
 export function requestCheck(ctx: StepContext, lease: LeaseRecord): void {
-  if (lease.stage !== 'revealed' || lease.vote === null || !awaitsCheck(ctx.state, lease)) return
+  if (lease.stage !== 'revealed' || lease.vote === null || !isAwaitingChecker(ctx.state, lease)) return
   const { id, node, task, vote } = lease
   ctx.effects.push({ type: 'check', lease: id, node, task, output: vote.output })
 }
@@ -31,7 +31,7 @@ export function requestCheck(ctx: StepContext, lease: LeaseRecord): void {
 export function decideByChecker(
   { config }: CoordinatorState,
   revealed: readonly LeaseRecord[],
-): CheckDecision {
+): CheckerDecision {
   const right = revealed.find(({ check }) => check?.verdict === 'right')
   if (right !== undefined) return { kind: 'accepted', winners: [right] }
   const checked = revealed.filter(({ vote, check }) => vote?.trap !== null || check !== undefined)
@@ -54,10 +54,10 @@ function lastRemark(checked: readonly LeaseRecord[]): string {
 }
 
 /** Records the checker's verdict. A node whose result failed gets less work but is not accused yet: the checker may be faulty. */
-export function recordVerdict(
+export function recordCheckerVerdict(
   ctx: StepContext,
   lease: LeaseRecord,
-  verdict: CheckVerdict,
+  verdict: CheckerVerdict,
   remark: string,
 ): void {
   lease.check = { verdict, remark }

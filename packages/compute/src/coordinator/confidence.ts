@@ -1,4 +1,4 @@
-import { SPOT_CHECK_ONE_IN } from './provisional.ts'
+import { SPOT_CHECK_RATE_DENOMINATOR } from './provisional.ts'
 import { refereeBudget } from './referee.ts'
 import type { CoordinatorState } from './state.ts'
 
@@ -60,7 +60,7 @@ export function computeVerificationStats(state: CoordinatorState): VerificationS
   }
   const { results, verified, contested, byReferee, byVolunteer, spotChecked, recomputed } = count
   // A liar can avoid all spot checks but those at the lowest rate.
-  const unforeseen = byVolunteer + Math.min(spotChecked, results / SPOT_CHECK_ONE_IN)
+  const unforeseen = byVolunteer + Math.min(spotChecked, results / SPOT_CHECK_RATE_DENOMINATOR)
   // The referee's first audit may not have been drawn at random.
   const exposure = (Math.max(0, byReferee - 1) + HONEST_SHARE * unforeseen) / Math.max(1, results)
   const escaping = exposure === 0 ? results : Math.floor(Math.log(ALPHA) / Math.log1p(-exposure))

@@ -1,5 +1,5 @@
 import type { Digest } from '@askee/core'
-import { awaitsCheck, decideByChecker } from './checks.ts'
+import { decideByChecker, isAwaitingChecker } from './checks.ts'
 import type { StepContext } from './context.ts'
 import { awaitOrStartDispute, discardCheaterVotes } from './disputes.ts'
 import {
@@ -12,19 +12,19 @@ import { handleLostLease, settleLease } from './leases.ts'
 import {
   hasLaterConfirmations,
   isProvisional,
-  nextUnreplicatedStep,
+  nextUnreplicatedResultAction,
   REQUIRED_CONFIRMATIONS,
   recordConfirmation,
   requireQuorum,
   unreplicatedLeases,
 } from './provisional.ts'
-import { plannedReplicas } from './referee.ts'
+import { plannedReplicaCount } from './referee.ts'
 import { nextRefereedTaskAction } from './refereed-decision.ts'
 import {
   maxReplicas,
   needsBackupReplica,
-  recordTurnaround,
-  replicasForQuorum,
+  recordTurnaroundTime,
+  replicaCountForQuorum,
   requestReplicas,
 } from './replicas.ts'
 import { requestReveal, requestRevealsIfReady } from './reveals.ts'
@@ -49,7 +49,7 @@ export function evaluateTask(ctx: StepContext, index: number): void {
   else if (config.check !== undefined) evaluateChecked(ctx, index, task)
   else {
     if (task.single !== undefined) {
-      const next = nextUnreplicatedStep(ctx, index, task)
+      const next = nextUnreplicatedResultAction(ctx, index, task)
       if (typeof next === 'object') requestReveal(ctx, next)
       if (next !== 'vote') return
     }
@@ -103,7 +103,7 @@ function seekQuorum(ctx: StepContext, index: number, task: TaskRecord, stages: L
   const { config } = ctx.state
   const best = groupVotes(stages.revealed)[0]?.length ?? 0
   // Until its last replica is released, a task has no quorum by design.
-  const wanted = task.lastReplica === 'held' ? 0 : replicasForQuorum(ctx, task, stages, best)
+  const wanted = task.lastReplica === 'held' ? 0 : replicaCountForQuorum(ctx, task, stages, best)
   requestReplicas(ctx, index, task, wanted)
   if (task.wanted <= maxReplicas(ctx)) {
     requestRevealsIfReady(ctx, index, task, leasesByStage(ctx.state, task))
@@ -157,7 +157,7 @@ export function acceptResult(
   const { config } = ctx.state
   const vote = task.reference?.vote ?? winners[0]?.vote
   if (vote === null || vote === undefined) return
-  if (config.check !== undefined || config.referee !== undefined) recordTurnaround(ctx, winners)
+  if (config.check !== undefined || config.referee !== undefined) recordTurnaroundTime(ctx, winners)
   const contested =
     config.referee !== undefined &&
     task.reference === undefined &&
@@ -213,7 +213,7 @@ function settleDecidedTask(ctx: StepContext, index: number, task: TaskRecord): v
     return
   }
   // The slowest of 2f+1 replicas may be the only honest one, so it continues while the campaign does.
-  const keepsStragglers = isUnverified && plannedReplicas(config) > config.f + 1
+  const keepsStragglers = isUnverified && plannedReplicaCount(config) > config.f + 1
   for (const lease of stages.live) {
     const node = nodes[lease.node]
     if (!keepsStragglers || node === undefined) cancelStraggler(ctx, lease)
@@ -228,7 +228,7 @@ function settleDecidedTask(ctx: StepContext, index: number, task: TaskRecord): v
   for (const lease of stages.revealed) {
     // A task with a checker may have several correct results.
     if (!wrong.includes(lease)) creditAnswer(ctx, task, lease, wrong.length)
-    else if (!awaitsCheck(ctx.state, lease)) rejectAnswer(ctx, task, lease, outcome.receipts)
+    else if (!isAwaitingChecker(ctx.state, lease)) rejectAnswer(ctx, task, lease, outcome.receipts)
   }
 }
 

@@ -1,12 +1,12 @@
 import type { Digest, LeaseId, Milliseconds, NodeId, Timestamp } from '@askee/core'
-import type { FailureStreak, Ranking } from '@askee/routing'
-import type { Feature } from '../protocol/features.ts'
+import type { FailureStreak, NodeRankingPolicy } from '@askee/routing'
+import type { ProtocolFeature } from '../protocol/features.ts'
 import type { LegacyCheckpointRef } from '../protocol/messages.ts'
 import type { AccusationRecord, AgreedCheckpoint, SettlementRecord } from './state.ts'
 import type {
-  CheckVerdict,
-  Disputants,
+  CheckerVerdict,
   DisputeOutcome,
+  DisputingLeasePair,
   EngineName,
   RefereeResult,
   RefereeRun,
@@ -29,7 +29,7 @@ export type CoordinatorEvent =
       readonly slots: number
       readonly queue: number
       /** Protocol features that the node supports; absent for nodes of the first release. */
-      readonly features?: readonly Feature[]
+      readonly features?: readonly ProtocolFeature[]
       /** The node's consecutive failures in other campaigns; absent if its last task succeeded. */
       readonly failures?: FailureStreak
       /** The departed node whose record is evicted to make room for this one. Null unless the campaign is at its node limit. */
@@ -57,7 +57,7 @@ export type CoordinatorEvent =
       readonly node: NodeId
       /** Digest of the signed document that contains the receipts. */
       readonly document: Digest
-      readonly reveals: readonly Reveal[]
+      readonly reveals: readonly RevealedResult[]
     }
   /** The checker has finished with a revealed result. */
   | {
@@ -65,7 +65,7 @@ export type CoordinatorEvent =
       readonly now: Timestamp
       readonly node: NodeId
       readonly lease: LeaseId
-      readonly verdict: CheckVerdict
+      readonly verdict: CheckerVerdict
       /** Why the checker gave no verdict; empty if it gave one. */
       readonly remark: string
     }
@@ -118,7 +118,7 @@ export type CoordinatorEvent =
       readonly type: 'disputed'
       readonly now: Timestamp
       readonly task: number
-      readonly leases: Disputants
+      readonly leases: DisputingLeasePair
     } & DisputeOutcome)
   /** The requester has run a task itself. `reference` is the result, or null if the run could not finish. */
   | {
@@ -143,14 +143,14 @@ export type CoordinatorEvent =
       /** Nodes that have computed for this requester before. If absent, all nodes count as known. */
       readonly familiar?: ReadonlySet<NodeId>
       /** Scores idle nodes for assignment. If absent, the choice is random. */
-      readonly route?: Pick<Ranking, 'worthOf'>
+      readonly route?: Pick<NodeRankingPolicy, 'worthOf'>
       /** Nodes that get no new work, regardless of their record in this campaign. */
       readonly stopped?: ReadonlySet<NodeId>
     }
   /** A periodic tick, at which deadlines and timeouts are checked. */
   | { readonly type: 'sweep'; readonly now: Timestamp }
 
-export interface Reveal {
+export interface RevealedResult {
   readonly lease: LeaseId
   readonly vote: Vote
   /** Digest over module, input, output, trap and fuel. */
@@ -191,7 +191,7 @@ export type CoordinatorEffect =
       readonly output: Digest
     }
   /** Start a dispute to determine which of two different results is wrong. */
-  | { readonly type: 'dispute'; readonly task: number; readonly leases: Disputants }
+  | { readonly type: 'dispute'; readonly task: number; readonly leases: DisputingLeasePair }
   /** Run the task in the requester's own sandbox. */
   | ({ readonly type: 'referee' } & RefereeRun)
   /** An accepted result is in doubt, so its task is undecided again. It will be accepted anew or become undecidable. */

@@ -2,7 +2,7 @@ import type { Milliseconds, NodeId } from '@askee/core'
 import type { StepContext } from './context.ts'
 import {
   type CoordinatorState,
-  DEFAULT_POLICY,
+  DEFAULT_COORDINATOR_POLICY,
   type FailureRecord,
   type LeaseRecord,
   type TaskRecord,
@@ -92,7 +92,10 @@ export function shouldGiveUpTask({ state, now }: StepContext, task: TaskRecord):
   if (leases.length === 0 && owners.size >= 2 * state.config.f + 3) return true
   if (task.stuckSince === null) return false
 
-  const { failureGrace, misfitGrace, absenceGrace } = { ...DEFAULT_POLICY, ...state.config.policy }
+  const { failureGrace, misfitGrace, absenceGrace } = {
+    ...DEFAULT_COORDINATOR_POLICY,
+    ...state.config.policy,
+  }
   const waited = now - task.stuckSince
   if (waited < failureGrace) return false
   const mayReturn = Object.values(state.nodes).some(

@@ -1,5 +1,5 @@
 import type { LeaseId, Milliseconds, NodeId } from '@askee/core'
-import { type Blame, classifyLeaseLoss, isBlamelessLoss } from './blame.ts'
+import { classifyLeaseLoss, isBlamelessLoss, type LeaseLossCategory } from './blame.ts'
 import type { StepContext } from './context.ts'
 import { recordFailure } from './failures.ts'
 import { backOffAfterFailure, backOffBusyNode, markTaskTooLarge, penalizeNode } from './pool.ts'
@@ -45,7 +45,7 @@ export function handleLostLease(
   ctx: StepContext,
   lease: LeaseRecord,
   cause: string,
-  blame: Blame = classifyLeaseLoss(cause),
+  blame: LeaseLossCategory = classifyLeaseLoss(cause),
 ): void {
   const isInterrupted = blame === 'away' && cause !== 'frozen' && lease.progress !== undefined
   const reason = isInterrupted ? 'interrupted' : cause

@@ -1,9 +1,9 @@
 import type { LeaseId } from '@askee/core'
 import { fromHex } from '@askee/core'
 import { MEMORY_GUARD_TRAP } from '../protocol/memory-guard.ts'
-import { commitmentOf } from '../protocol/result.ts'
+import { computeResultCommitment } from '../protocol/result.ts'
 import { assignLeases } from './assignment.ts'
-import { recordVerdict, requestCheck } from './checks.ts'
+import { recordCheckerVerdict, requestCheck } from './checks.ts'
 import type { StepContext } from './context.ts'
 import { cancelStraggler, dropUncommittedLeases, evaluateTask, handleBrokenCommitment } from './decision.ts'
 import { endDispute } from './dispute-outcome.ts'
@@ -16,13 +16,13 @@ import { recordRefereeRun } from './referee.ts'
 import { type CoordinatorState, DEADLINE_PASSED_REASON } from './state.ts'
 import { applyTimeouts } from './sweep.ts'
 import { cancelCampaign } from './termination.ts'
-import type { RecordKey } from './types.ts'
+import type { StateRecordKey } from './types.ts'
 
 export interface CoordinatorStep {
   readonly state: CoordinatorState
   readonly effects: readonly CoordinatorEffect[]
   /** Parts of the state that the journal must write before the effects run. */
-  readonly changes: ReadonlySet<RecordKey>
+  readonly changes: ReadonlySet<StateRecordKey>
   /** Whether the event changed the state or produced an effect. */
   readonly changed: boolean
 }
@@ -32,7 +32,7 @@ export interface CoordinatorStep {
  * event give the same state and effects. Duplicate and late events, and events about unknown leases, nodes or tasks,
  * change nothing.
  */
-export function step(state: CoordinatorState, event: CoordinatorEvent): CoordinatorStep {
+export function applyCoordinatorEvent(state: CoordinatorState, event: CoordinatorEvent): CoordinatorStep {
   const ctx: StepContext = { state, now: event.now, effects: [], changes: new Set() }
   apply(ctx, event)
   finish(ctx)
@@ -150,7 +150,7 @@ function revealed(ctx: StepContext, event: CoordinatorEvent & { type: 'revealed'
     touched.add(lease.task)
     lease.receipt = event.document
     ctx.changes.add(`lease/${lease.id}`)
-    const hash = commitmentOf(reveal.claim, fromHex(reveal.nonce), event.node, lease.id)
+    const hash = computeResultCommitment(reveal.claim, fromHex(reveal.nonce), event.node, lease.id)
     if (hash !== lease.commitment.hash) handleBrokenCommitment(ctx, lease)
     else if (
       reveal.vote.trap === MEMORY_GUARD_TRAP &&
@@ -172,7 +172,7 @@ function revealed(ctx: StepContext, event: CoordinatorEvent & { type: 'revealed'
 function checked(ctx: StepContext, event: CoordinatorEvent & { type: 'checked' }): void {
   const lease = findLeaseHeldBy(ctx, event.lease, event.node)
   if (lease?.stage !== 'revealed' || lease.check !== undefined) return
-  recordVerdict(ctx, lease, event.verdict, event.remark)
+  recordCheckerVerdict(ctx, lease, event.verdict, event.remark)
   evaluateTask(ctx, lease.task)
   const outcome = ctx.state.tasks[lease.task]?.outcome
   // The checker has never passed a result, so every other task would fail in the same way.

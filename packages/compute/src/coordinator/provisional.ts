@@ -7,7 +7,7 @@ import type { CoordinatorConfig, CoordinatorState, LeaseRecord, ResultSortKey, T
  * One in this many results of a trusted node is spot-checked. So a node that cheats occasionally gets, on average, fewer than
  * this many wrong results accepted before it is caught.
  */
-export const SPOT_CHECK_ONE_IN = 32
+export const SPOT_CHECK_RATE_DENOMINATOR = 32
 
 /**
  * The longest interval between two spot checks of a node, counted in results. A node that returns this many wrong results in a
@@ -37,7 +37,7 @@ export interface UnreplicatedWorkCounts {
 }
 
 /** Whether the node is untrusted and has reached its limit of undecided tasks. */
-export function isUntrustedAndOverloaded(
+export function isOverloadedUntrustedNode(
   { undecided }: UnreplicatedWorkCounts,
   trusted: ReadonlySet<NodeId>,
   node: NodeId,
@@ -90,7 +90,7 @@ export function countUnreplicatedWork(state: CoordinatorState): UnreplicatedWork
  * - `wait`, if there is nothing to do yet
  * - `vote`, if the task now needs f+1 nodes: it was chosen for a spot check, lost its node or has a second replica
  */
-export function nextUnreplicatedStep(
+export function nextUnreplicatedResultAction(
   ctx: StepContext,
   index: number,
   task: TaskRecord,
@@ -141,10 +141,10 @@ function isAnsweredByOthers(state: CoordinatorState, task: TaskRecord): boolean 
  */
 function spotCheckInterval({ state, changes }: StepContext, id: NodeId): number {
   const node = state.nodes[id]
-  if (state.config.referee === undefined || node === undefined) return SPOT_CHECK_ONE_IN
+  if (state.config.referee === undefined || node === undefined) return SPOT_CHECK_RATE_DENOMINATOR
   node.singles = (node.singles ?? 0) + 1
   changes.add(`node/${id}`)
-  return Math.min(SPOT_CHECK_ONE_IN, node.singles + 2)
+  return Math.min(SPOT_CHECK_RATE_DENOMINATOR, node.singles + 2)
 }
 
 function isSpotChecked(secret: string, { id, commitment }: LeaseRecord, oneIn: number): boolean {

@@ -1,16 +1,19 @@
 import type { LeaseId } from '@askee/core'
 import { type CoordinatorConfig, type CoordinatorState, initialCoordinatorState } from './state.ts'
-import type { RecordKey } from './types.ts'
+import type { StateRecordKey } from './types.ts'
 import { countMissingReplicas } from './votes.ts'
 
 /** A journal record. Its value is JSON, or null if that part of the state was deleted. */
 export interface StateRecord {
-  readonly key: RecordKey
+  readonly key: StateRecordKey
   readonly value: string | null
 }
 
 /** Serializes the parts of the state that these keys name, one journal record per key. */
-export function serializeStateRecords(state: CoordinatorState, keys: Iterable<RecordKey>): StateRecord[] {
+export function serializeStateRecords(
+  state: CoordinatorState,
+  keys: Iterable<StateRecordKey>,
+): StateRecord[] {
   return [...keys].map((key) => {
     const value = partAt(state, key)
     return { key, value: value === undefined ? null : JSON.stringify(value) }
@@ -45,7 +48,7 @@ export function* restoreState(
   return state
 }
 
-function partAt(state: CoordinatorState, key: RecordKey): unknown {
+function partAt(state: CoordinatorState, key: StateRecordKey): unknown {
   const [kind, id] = split(key)
   switch (kind) {
     case 'campaign': {
@@ -75,7 +78,7 @@ function partAt(state: CoordinatorState, key: RecordKey): unknown {
   }
 }
 
-function putPart(state: CoordinatorState, key: RecordKey, value: never): void {
+function putPart(state: CoordinatorState, key: StateRecordKey, value: never): void {
   const [kind, id] = split(key)
   if (kind === 'campaign') Object.assign(state, value)
   else if (kind === 'task') state.tasks[Number(id)] = value
@@ -91,7 +94,9 @@ const TABLES = {
   confirmed: 'confirmed',
 } as const
 
-function split(key: RecordKey): ['campaign' | 'task' | 'accusation' | 'lease' | keyof typeof TABLES, string] {
+function split(
+  key: StateRecordKey,
+): ['campaign' | 'task' | 'accusation' | 'lease' | keyof typeof TABLES, string] {
   const at = key.indexOf('/')
   return at < 0 ? ['campaign', ''] : ([key.slice(0, at), key.slice(at + 1)] as ReturnType<typeof split>)
 }

@@ -11,7 +11,7 @@ const MIN_ALLOWANCE: Milliseconds = 30_000
 const MIN_CHARGE: Milliseconds = 500
 
 /** The number of replicas that a task gets when all nodes agree. */
-export function plannedReplicas({ f, adaptive, audited }: CoordinatorConfig): number {
+export function plannedReplicaCount({ f, adaptive, audited }: CoordinatorConfig): number {
   if (adaptive !== undefined) return 1
   return audited ? f + 1 : 2 * f + 1
 }
@@ -23,7 +23,10 @@ export function plannedReplicas({ f, adaptive, audited }: CoordinatorConfig): nu
 export function refereeBudget({ config, referee }: CoordinatorState): number {
   const share = config.referee?.share ?? 0
   if (share === 0) return 0
-  return Math.max(1, Math.floor(share * Math.max(config.count * plannedReplicas(config), referee.answers)))
+  return Math.max(
+    1,
+    Math.floor(share * Math.max(config.count * plannedReplicaCount(config), referee.answers)),
+  )
 }
 
 /** The fraction of the referee's budget that is reserved for audits. Disputes may use the rest. */

@@ -18,7 +18,7 @@ export function requestReplicas(
 }
 
 /** The number of replicas that a task needs for f+1 equal votes, given the size of its largest group of votes. */
-export function replicasForQuorum(
+export function replicaCountForQuorum(
   { state: { config } }: StepContext,
   task: TaskRecord,
   stages: LeasesByStage,
@@ -36,7 +36,7 @@ export function maxReplicas({ state: { config } }: StepContext): number {
   return config.policy.voteFactor * (2 * config.f + 1)
 }
 
-export function recordTurnaround({ state, changes }: StepContext, answers: readonly LeaseRecord[]): void {
+export function recordTurnaroundTime({ state, changes }: StepContext, answers: readonly LeaseRecord[]): void {
   const slowest = Math.max(...answers.map(({ committedAt, issued }) => committedAt - issued))
   if (slowest <= (state.slowestRight ?? 0)) return
   state.slowestRight = slowest

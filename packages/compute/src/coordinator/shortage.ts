@@ -3,7 +3,7 @@ import { describeMissingEngine, excludedEngine, isEngineAllowed, meetsEnginePoli
 import { isEligibleForCampaign, isEligibleForTask, someNodeMatches } from './pool.ts'
 import type { CoordinatorState, NodeRecord, TaskRecord } from './state.ts'
 import type { EngineName } from './types.ts'
-import { countVolunteers, engineSharedByVolunteers, formatVolunteers } from './volunteers.ts'
+import { countVolunteers, describeVolunteerCounts, engineSharedByVolunteers } from './volunteers.ts'
 import { countMissingReplicas, leasesByStage } from './votes.ts'
 
 /** Whether some task has no eligible node, so that the campaign needs more volunteers. */
@@ -44,7 +44,7 @@ export function trackUnassignedTasks(ctx: StepContext): void {
 }
 
 /** Describes what kind of volunteer the task is waiting for. Returns null if the task does not lack volunteers. */
-export function describeShortage(ctx: StepContext, index: number, task: TaskRecord): string | null {
+export function describeVolunteerShortage(ctx: StepContext, index: number, task: TaskRecord): string | null {
   const isFresh = index >= ctx.state.nextFresh
   if ((isFresh ? ctx.state.stuckSince : task.stuckSince) === null) return null
   return shortage(ctx, task, isFresh ? null : excludedEngine(ctx.state, task))
@@ -65,5 +65,5 @@ function shortage(ctx: StepContext, task: TaskRecord, barred: EngineName | null)
   const { committed, asked, revealed } = leasesByStage(state, task)
   const answered = committed.length + asked.length + revealed.length
   const answers = `${answered} of ${task.wanted} replicas have an answer, ${config.f + 1} equal ${config.f === 0 ? 'one is' : 'ones are'} needed`
-  return `${cause}: ${answers}; ${formatVolunteers(countVolunteers(state, now))}`
+  return `${cause}: ${answers}; ${describeVolunteerCounts(countVolunteers(state, now))}`
 }

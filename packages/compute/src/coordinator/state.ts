@@ -1,11 +1,11 @@
 import type { CampaignId, Digest, LeaseId, Milliseconds, NodeId, Timestamp } from '@askee/core'
 import type { EnginePolicy } from '../protocol/engine-policy.ts'
-import type { Feature } from '../protocol/features.ts'
+import type { ProtocolFeature } from '../protocol/features.ts'
 import type { LegacyCheckpointRef } from '../protocol/messages.ts'
 import type {
   AdaptivePolicy,
-  CheckVerdict,
-  Disputants,
+  CheckerVerdict,
+  DisputingLeasePair,
   EngineName,
   RefereePolicy,
   RefereeResult,
@@ -128,7 +128,7 @@ export interface CoordinatorPolicy {
   readonly absenceGrace: Milliseconds
 }
 
-export const DEFAULT_POLICY: CoordinatorPolicy = {
+export const DEFAULT_COORDINATOR_POLICY: CoordinatorPolicy = {
   leaseSlack: 30_000,
   stragglerFloor: 2000,
   stragglerFactor: 3,
@@ -168,7 +168,7 @@ export interface TaskRecord {
   stuckSince: Timestamp | null
   outcome: TaskOutcome | null
   /** The two leases whose results are being disputed, or `over` once a dispute has ended without a conclusion. */
-  dispute?: Disputants | 'over'
+  dispute?: DisputingLeasePair | 'over'
   /** If one trusted node computes the task alone, that node's lease. The field stays set after the result is accepted. */
   single?: LeaseId
   /** The newest checkpoint from a node without the feature `long-tasks`. */
@@ -279,7 +279,7 @@ export interface LeaseRecord {
   askedAt: Timestamp
   vote: Vote | null
   /** The checker's verdict, with an explanation if the verdict is `none`. Absent until the result is checked. */
-  check?: { readonly verdict: CheckVerdict; readonly remark: string }
+  check?: { readonly verdict: CheckerVerdict; readonly remark: string }
   /** Digest of the signed document that contains the lease's receipt. */
   receipt: Digest | null
   /** Set if the node was offered a checkpoint made by other nodes, and reports that it resumed from it. */
@@ -303,7 +303,7 @@ export interface NodeRecord {
   /** The engine that the node reports; null in older journals. */
   engine: EngineName | null
   /** Protocol features that the node supports; absent if there are none. */
-  features?: readonly Feature[]
+  features?: readonly ProtocolFeature[]
   slots: number
   /** Maximum number of uncommitted leases that the node accepts. */
   queue: number

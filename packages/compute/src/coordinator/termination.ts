@@ -5,7 +5,7 @@ import { settleLease } from './leases.ts'
 import { findConfirmedUnreplicatedLeases, isProvisional } from './provisional.ts'
 import { findUnanimousQuorum } from './refereed-decision.ts'
 import { reopenSuspectResults } from './review.ts'
-import { describeShortage } from './shortage.ts'
+import { describeVolunteerShortage } from './shortage.ts'
 import { DEADLINE_PASSED_REASON, type TaskRecord } from './state.ts'
 
 /** Ends all undecided tasks because the deadline has passed. */
@@ -13,7 +13,7 @@ export function expireCampaign(ctx: StepContext): void {
   endAll(ctx, (index, task) => {
     if (isProvisional(ctx.state, task))
       return `${DEADLINE_PASSED_REASON}: nobody checked the one answer in time`
-    const shortage = describeShortage(ctx, index, task)
+    const shortage = describeVolunteerShortage(ctx, index, task)
     return shortage === null ? DEADLINE_PASSED_REASON : `${DEADLINE_PASSED_REASON}: ${shortage}`
   })
 }

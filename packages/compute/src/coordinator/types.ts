@@ -3,10 +3,10 @@ import type { EngineDescription } from '@askee/sandbox'
 import type { TrapCode } from '@askee/wasm'
 
 /** The checker's verdict on a result; `none` if it produced no verdict. */
-export type CheckVerdict = 'right' | 'wrong' | 'none'
+export type CheckerVerdict = 'right' | 'wrong' | 'none'
 
 /** The two leases whose results differ. */
-export type Disputants = readonly [LeaseId, LeaseId]
+export type DisputingLeasePair = readonly [LeaseId, LeaseId]
 
 export interface DisputeOutcome {
   /** Leases whose nodes signed a state or result that the task does not produce, each with its fraud proof. */
@@ -84,7 +84,7 @@ export interface Vote {
 }
 
 /** Names a part of the state that is written as one record of the journal. */
-export type RecordKey =
+export type StateRecordKey =
   | 'campaign'
   | `task/${number}`
   | `lease/${LeaseId}`

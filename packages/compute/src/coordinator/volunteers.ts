@@ -91,7 +91,7 @@ export function engineSharedByVolunteers(state: CoordinatorState, now: Timestamp
 }
 
 /** Formats the counts, as in `2 volunteers are here (wasmtime 2), 1 is gone`. */
-export function formatVolunteers(volunteers: VolunteerCounts): string {
+export function describeVolunteerCounts(volunteers: VolunteerCounts): string {
   const { ready, engines, gone, accused, ending, cramped, disreputable } = volunteers
   const names = Object.entries(engines).map(([engine, count]) => `${engine} ${count}`)
   const here = `${ready === 1 ? '1 volunteer is' : `${ready} volunteers are`} here`

@@ -5,7 +5,7 @@ import { isSameTracePoint, MAX_TRACE_POINTS, type TracePoint } from '../protocol
 export type Pair<T> = readonly [T, T]
 
 /** The interval in which two runs of a task diverge: from a state they agree on to a point where they differ. */
-export interface Divergence {
+export interface DivergenceInterval {
   /** The last state that both nodes agree on, or null for the start of the task. */
   readonly from: TracePoint | null
   readonly until: Pair<TracePoint>
@@ -14,7 +14,7 @@ export interface Divergence {
 }
 
 /** Returns the fuel values at which to query both nodes next; empty if the interval cannot be narrowed further. */
-export function nextBisectionPoints({ from, until, isClosed }: Divergence): Fuel[] {
+export function nextBisectionPoints({ from, until, isClosed }: DivergenceInterval): Fuel[] {
   const first = (from?.reached ?? 0n) + 1n
   const [one, other] = until
   // A task may use far less fuel than its limit.
@@ -31,9 +31,9 @@ export function nextBisectionPoints({ from, until, isClosed }: Divergence): Fuel
 
 /** Narrows the interval of divergence, given the trace points that both nodes returned for the last query. */
 export function narrowDivergence(
-  { from, until }: Divergence,
+  { from, until }: DivergenceInterval,
   [one, other]: Pair<readonly TracePoint[]>,
-): Divergence {
+): DivergenceInterval {
   let last = from
   for (const [index, point] of one.entries()) {
     const otherPoint = other[index] as TracePoint

@@ -13,7 +13,7 @@ import type { Executor } from '@askee/sandbox'
 import { instrumentInThread, surveyModule } from '@askee/wasm'
 import { z } from 'zod'
 import { MAX_RECEIPTS_BYTES, verifyReceipts } from '../protocol/documents.ts'
-import { blobField } from '../protocol/fields.ts'
+import { boundedBytesField } from '../protocol/fields.ts'
 import { MAX_MANIFEST_BYTES, type SignedManifest, verifyManifest } from '../protocol/manifest.ts'
 import { readMemoryGuardLimit } from '../protocol/memory-guard.ts'
 import { BASELINE_MAX_INPUT_BYTES, MAX_DISPUTED_STATE_BYTES, MAX_MODULE_BYTES } from '../protocol/names.ts'
@@ -29,17 +29,20 @@ export const MAX_PROOF_BYTES =
 
 const proofSchema = z.strictObject({
   v: z.literal(1),
-  manifest: blobField(MAX_MANIFEST_BYTES + ENVELOPE),
-  module: blobField(MAX_MODULE_BYTES),
-  input: blobField(BASELINE_MAX_INPUT_BYTES),
+  manifest: boundedBytesField(MAX_MANIFEST_BYTES + ENVELOPE),
+  module: boundedBytesField(MAX_MODULE_BYTES),
+  input: boundedBytesField(BASELINE_MAX_INPUT_BYTES),
   /** The state to replay from, with the signed trace that contains the state's digest. Null to replay from the task's start. */
   from: z
-    .strictObject({ state: blobField(MAX_DISPUTED_STATE_BYTES), trace: blobField(MAX_TRACE_BYTES) })
+    .strictObject({
+      state: boundedBytesField(MAX_DISPUTED_STATE_BYTES),
+      trace: boundedBytesField(MAX_TRACE_BYTES),
+    })
     .nullable(),
   /** The accused node's signed claim about what comes after the state in `from`: a later trace, or a receipt with its result. */
   said: z.discriminatedUnion('kind', [
-    z.strictObject({ kind: z.literal('trace'), document: blobField(MAX_TRACE_BYTES) }),
-    z.strictObject({ kind: z.literal('receipts'), document: blobField(MAX_RECEIPTS_BYTES) }),
+    z.strictObject({ kind: z.literal('trace'), document: boundedBytesField(MAX_TRACE_BYTES) }),
+    z.strictObject({ kind: z.literal('receipts'), document: boundedBytesField(MAX_RECEIPTS_BYTES) }),
   ]),
 })
 

@@ -6,7 +6,7 @@ import {
   extractCheckpointState,
 } from '@askee/sandbox'
 import { withPauseAtFuel } from '@askee/wasm'
-import { digestOfClaim, type ResultClaim } from '../protocol/result.ts'
+import { digestOfResultClaim, type ResultClaim } from '../protocol/result.ts'
 import type { TracePoint } from '../protocol/trace.ts'
 
 /** A stepwise task and a function that runs it. */
@@ -41,7 +41,7 @@ export function finalTracePoint(claim: Omit<ResultClaim, 'module'>, module: Dige
   return {
     at: (limit + 1n) as Fuel,
     reached: claim.fuel,
-    digest: digestOfClaim({ ...claim, module }),
+    digest: digestOfResultClaim({ ...claim, module }),
     end: true,
   }
 }
@@ -76,5 +76,5 @@ export async function replayUntilFuel(
   }
   const { output, trap, fuel } = outcome.result
   const claim = { module: task.module, input: digestOf(task.input), output: digestOf(output), trap, fuel }
-  return { point: { at, reached: fuel, digest: digestOfClaim(claim), end: true }, state: null }
+  return { point: { at, reached: fuel, digest: digestOfResultClaim(claim), end: true }, state: null }
 }

@@ -1,7 +1,7 @@
 import { AskeeError, type NodeId, type Timestamp } from '@askee/core'
 import { readDocumentSigner } from '@askee/keys'
 import { verifyCommitment, verifyReceipts } from './documents.ts'
-import { commitmentOf, digestOfClaim } from './result.ts'
+import { computeResultCommitment, digestOfResultClaim } from './result.ts'
 
 /**
  * Verifies that a node committed to one result of a task and revealed another. A requester cannot trick an honest node into
@@ -33,7 +33,8 @@ export function verifyBrokenCommitment(documents: readonly Uint8Array[]): {
     const promise = promised.get(lease)
     if (promise?.input !== input || commitment.campaign !== campaign) return false
     return (
-      promise.hash !== commitmentOf(digestOfClaim({ module, input, output, trap, fuel }), nonce, node, lease)
+      promise.hash !==
+      computeResultCommitment(digestOfResultClaim({ module, input, output, trap, fuel }), nonce, node, lease)
     )
   })
   if (!isBroken) throw new AskeeError('compute/no-proof', 'the commitment and the receipts fit together')

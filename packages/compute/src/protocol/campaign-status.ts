@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { campaignIdField } from './fields.ts'
 
-export const campaignStatusQuestionSchema = z.strictObject({ v: z.literal(1), campaign: campaignIdField })
+export const campaignStatusRequestSchema = z.strictObject({ v: z.literal(1), campaign: campaignIdField })
 
 /** A requester's unsigned report of a campaign's progress, used only for display. */
 export const campaignStatusSchema = z

@@ -2,10 +2,10 @@ import type { NodeId } from '@askee/core'
 import { type Identity, type SignedDocument, signDocument, verifyDocument } from '@askee/keys'
 import { z } from 'zod'
 import {
-  bytesField,
   campaignIdField,
   consentIdField,
   digestField,
+  fixedLengthBytesField,
   fuelField,
   leaseIdField,
   nodeIdField,
@@ -72,7 +72,7 @@ const receiptsSchema = z.strictObject({
         trap: trapCodeField,
         fuel: fuelField,
         /** The commitment's nonce, with which any third party can check the receipt against the commitment. */
-        nonce: bytesField(32),
+        nonce: fixedLengthBytesField(32),
       }),
     )
     .min(1)
@@ -101,8 +101,8 @@ const settlementSchema = z.strictObject({
 export type Commitment = z.output<typeof commitmentSchema>
 export type PubliclyVerifiableCommitment = z.output<typeof provableCommitmentSchema>
 /** A signed batch of receipts: which tasks a worker ran, under which consent, with which results (CMP-6). */
-export type Receipts = z.output<typeof receiptsSchema>
-export type Receipt = Receipts['receipts'][number]
+export type ReceiptBatch = z.output<typeof receiptsSchema>
+export type Receipt = ReceiptBatch['receipts'][number]
 /** The requester's decision and credit for each lease in a batch. */
 export type Settlement = z.output<typeof settlementSchema>
 
@@ -118,12 +118,12 @@ export function verifyCommitment(bytes: Uint8Array, signer: NodeId): SignedDocum
   })
 }
 
-export function signReceipts(identity: Identity, value: Receipts): Uint8Array {
+export function signReceipts(identity: Identity, value: ReceiptBatch): Uint8Array {
   return signDocument(identity, RECEIPTS_DOMAIN, value)
 }
 
 /** @throws AskeeError `codec/*`, `signature/*` */
-export function verifyReceipts(bytes: Uint8Array, signer: NodeId): SignedDocument<Receipts> {
+export function verifyReceipts(bytes: Uint8Array, signer: NodeId): SignedDocument<ReceiptBatch> {
   return verifyDocument(bytes, RECEIPTS_DOMAIN, receiptsSchema, { maxBytes: MAX_RECEIPTS_BYTES, signer })
 }
 

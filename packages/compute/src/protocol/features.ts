@@ -7,7 +7,7 @@ import { FACTORS_PROOF_FEATURE } from '@askee/proofs'
  * and send it only to nodes with that feature. If a campaign's tasks depend on a feature, list it in the manifest's
  * `needs`.
  */
-export const FEATURES = [
+export const PROTOCOL_FEATURES = [
   /** Inputs of up to 256 MiB instead of 16 MiB. */
   'large-inputs',
   /** A long task can resume on another node from its last checkpoint. */
@@ -39,21 +39,24 @@ export const FEATURES = [
   'campaign-status',
 ] as const satisfies readonly string[]
 
-export type Feature = (typeof FEATURES)[number]
+export type ProtocolFeature = (typeof PROTOCOL_FEATURES)[number]
 
 /** A flag in an offer's feature list. It allows the requester to publish reports on the offering node's reliability. */
-export const ALLOWS_REPORTS_FLAG = 'conduct-told'
+export const ALLOWS_TRUST_REPORTS_FLAG = 'conduct-told'
 
 /** Maximum number of features that a node may list, and maximum length of each name. */
 export const MAX_FEATURES = 64
 export const MAX_FEATURE_LENGTH = 64
 
 /** Filters the names to the features that this version supports. */
-export function knownFeatures(names: readonly string[]): Feature[] {
-  return FEATURES.filter((feature) => names.includes(feature))
+export function knownFeatures(names: readonly string[]): ProtocolFeature[] {
+  return PROTOCOL_FEATURES.filter((feature) => names.includes(feature))
 }
 
 /** Returns the names that are not in `known`. */
-export function missingFeatures(names: readonly string[], known: readonly string[] = FEATURES): string[] {
+export function missingFeatures(
+  names: readonly string[],
+  known: readonly string[] = PROTOCOL_FEATURES,
+): string[] {
   return names.filter((name) => !known.includes(name))
 }

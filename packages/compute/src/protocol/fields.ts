@@ -42,7 +42,7 @@ export const fuelField = z
   .refine((value) => value < 1n << 63n, 'expected at most 63 bits')
 
 /** A byte string of exactly `length` bytes. */
-export function bytesField(length: number) {
+export function fixedLengthBytesField(length: number) {
   return z.custom<Uint8Array>(
     (value) => value instanceof Uint8Array && value.byteLength === length,
     `expected ${length} bytes`,
@@ -50,7 +50,7 @@ export function bytesField(length: number) {
 }
 
 /** A byte string of at most `max` bytes. */
-export function blobField(max: number) {
+export function boundedBytesField(max: number) {
   return z.custom<Uint8Array>(
     (value) => value instanceof Uint8Array && value.byteLength <= max,
     `expected at most ${max} bytes`,

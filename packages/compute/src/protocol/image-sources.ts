@@ -2,7 +2,7 @@ import type { CampaignId, NodeId, Timestamp } from '@askee/core'
 import { type Identity, signDocument, verifyDocument } from '@askee/keys'
 import { MAX_SHARED_BYTES } from '@askee/sandbox'
 import { z } from 'zod'
-import { blobField, campaignIdField, nodeIdField } from './fields.ts'
+import { boundedBytesField, campaignIdField, nodeIdField } from './fields.ts'
 import { IMAGE_CHUNK_BYTES } from './shared-image.ts'
 
 /** Signature domain of the tickets with which volunteers fetch a campaign's shared data from each other. */
@@ -14,19 +14,22 @@ const MAX_CHUNKS = MAX_SHARED_BYTES / IMAGE_CHUNK_BYTES
 export const MAX_SOURCES_PER_RESPONSE = 4
 
 /** A volunteer's request for other sources of the shared data. `missing` is the number of chunks that it lacks. */
-export const sourcesQuestionSchema = z.strictObject({
+export const imageSourcesRequestSchema = z.strictObject({
   v: z.literal(1),
   campaign: campaignIdField,
   missing: z.number().int().min(0).max(MAX_CHUNKS),
 })
-export const sourcesAnswerSchema = z.strictObject({
-  ticket: blobField(MAX_TICKET_BYTES),
+export const imageSourcesResponseSchema = z.strictObject({
+  ticket: boundedBytesField(MAX_TICKET_BYTES),
   sources: z.array(nodeIdField).max(MAX_SOURCES_PER_RESPONSE),
 })
 
-export const chunksQuestionSchema = z.strictObject({ v: z.literal(1), ticket: blobField(MAX_TICKET_BYTES) })
+export const imageChunksRequestSchema = z.strictObject({
+  v: z.literal(1),
+  ticket: boundedBytesField(MAX_TICKET_BYTES),
+})
 /** A bitmap of the chunks that a volunteer can serve, least significant bit first. Omitted bytes count as 0. */
-export const chunksAnswerSchema = z.strictObject({ chunks: blobField(MAX_CHUNKS / 8) })
+export const imageChunksResponseSchema = z.strictObject({ chunks: boundedBytesField(MAX_CHUNKS / 8) })
 
 const ticketSchema = z.strictObject({
   v: z.literal(1),
@@ -45,7 +48,7 @@ export interface ImageAccessTicket {
   readonly expires: Timestamp
 }
 
-export function signTicket(identity: Identity, ticket: ImageAccessTicket): Uint8Array {
+export function signImageAccessTicket(identity: Identity, ticket: ImageAccessTicket): Uint8Array {
   return signDocument(identity, DOMAIN, { v: 1, ...ticket })
 }
 
@@ -53,7 +56,7 @@ export function signTicket(identity: Identity, ticket: ImageAccessTicket): Uint8
  * Verifies a ticket's signature. The caller must check that `signer` is the campaign's requester.
  * @throws AskeeError `codec/*`, `signature/*`
  */
-export function verifyTicket(bytes: Uint8Array): ImageAccessTicket & { readonly signer: NodeId } {
+export function verifyImageAccessTicket(bytes: Uint8Array): ImageAccessTicket & { readonly signer: NodeId } {
   const { value, signer } = verifyDocument(bytes, DOMAIN, ticketSchema, { maxBytes: MAX_TICKET_BYTES })
   return { ...value, signer }
 }

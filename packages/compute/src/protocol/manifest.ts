@@ -5,8 +5,8 @@ import { FACTORS_PROOF_FEATURE } from '@askee/proofs'
 import { MAX_OUTPUT_BYTES, MAX_SHARED_BYTES } from '@askee/sandbox'
 import { z } from 'zod'
 import type { EnginePolicy } from './engine-policy.ts'
-import { type Feature, MAX_FEATURE_LENGTH, MAX_FEATURES, missingFeatures } from './features.ts'
-import { blobField, bytesField, digestField, fuelField, nodeIdField } from './fields.ts'
+import { MAX_FEATURE_LENGTH, MAX_FEATURES, missingFeatures, type ProtocolFeature } from './features.ts'
+import { boundedBytesField, digestField, fixedLengthBytesField, fuelField, nodeIdField } from './fields.ts'
 import { BASELINE_MAX_OUTPUT_BYTES } from './names.ts'
 
 const DOMAIN = 'askee/campaign/1'
@@ -53,7 +53,7 @@ const common = {
   created: z.number().int().nonnegative(),
   deadline: z.number().int().nonnegative(),
   minReputation: z.number().min(0).max(1),
-  nonce: bytesField(16),
+  nonce: fixedLengthBytesField(16),
 } as const
 
 const engines = z.enum(['any', 'diverse'])
@@ -107,8 +107,8 @@ const extensionSchema = z
     requester: nodeIdField,
     created: common.created,
     deadline: common.deadline,
-    needs: z.tuple([z.literal('long-tasks' satisfies Feature)]),
-    manifest: blobField(MAX_MANIFEST_BYTES),
+    needs: z.tuple([z.literal('long-tasks' satisfies ProtocolFeature)]),
+    manifest: boundedBytesField(MAX_MANIFEST_BYTES),
     wallTime: common.resources.shape.wallTime,
     /**
      * Whether a node with lower limits than the campaign's may take tasks. Such a node gives up any task that exceeds its
@@ -140,7 +140,7 @@ const announcedSchema = z.union([newerSchema, extensionSchema, manifestSchema])
 /** Returns the lowest manifest version that can express a campaign's requirements, with the fields specific to that version. */
 export function chooseManifestVersion(
   engines: EnginePolicy,
-  needs: readonly Feature[],
+  needs: readonly ProtocolFeature[],
 ): { v: 1 } | { v: 2; engines: EnginePolicy } | { v: 3; engines: EnginePolicy; needs: string[] } {
   if (needs.length > 0) return { v: 3, engines, needs: [...needs] }
   return engines === 'any' ? { v: 1 } : { v: 2, engines }
@@ -241,7 +241,7 @@ function applyExtension(extension: Extension, bytes: Uint8Array): SignedManifest
  * @throws AskeeError `codec/*`, `signature/*`, or `compute/needs` if its tasks need a newer version of Askee
  */
 export function verifyManifest(bytes: Uint8Array): SignedManifest {
-  const manifest = verifyAnnouncement(bytes)
+  const manifest = verifyCampaignAnnouncement(bytes)
   if ('module' in manifest) return { id: campaignIdOf(bytes), manifest, bytes }
   if ('manifest' in manifest) return applyExtension(manifest, bytes)
   throw needsNewerVersion(manifest.needs)
@@ -260,7 +260,7 @@ function needsNewerVersion(needs: readonly string[]): AskeeError {
  * version can read are checked.
  * @throws AskeeError `codec/*`, `signature/*`
  */
-export function verifyAnnouncement(bytes: Uint8Array): z.output<typeof announcedSchema> {
+export function verifyCampaignAnnouncement(bytes: Uint8Array): z.output<typeof announcedSchema> {
   const document = verifyDocument(bytes, DOMAIN, announcedSchema, { maxBytes: MAX_MANIFEST_BYTES })
   assertSigner(document.value.requester, document.signer)
   return document.value

@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { MAX_RECEIPTS_BYTES, MAX_RECEIPTS_PER_DOCUMENT } from './documents.ts'
 import { MAX_FEATURE_LENGTH, MAX_FEATURES } from './features.ts'
 import {
-  blobField,
+  boundedBytesField,
   campaignIdField,
   consentIdField,
   digestField,
@@ -12,10 +12,10 @@ import {
 } from './fields.ts'
 import { MAX_MANIFEST_BYTES } from './manifest.ts'
 import {
-  INLINE_INPUT_BYTES,
-  INLINE_OUTPUT_BYTES,
   MAX_BATCH_ENTRIES,
   MAX_DISPUTED_STATE_BYTES,
+  MAX_EMBEDDED_INPUT_BYTES,
+  MAX_EMBEDDED_OUTPUT_BYTES,
 } from './names.ts'
 import { MAX_TRACE_BYTES, MAX_TRACE_POINTS } from './trace.ts'
 
@@ -46,7 +46,7 @@ const offerFields = {
 } as const
 export const offerSchema = z.strictObject({ v: z.literal(1), ...offerFields })
 export const offerWithFeaturesSchema = z.strictObject({ v: z.literal(2), ...offerFields, features })
-export const offerWithFeaturesAnswerSchema = z.strictObject({ features })
+export const offerResponseSchema = z.strictObject({ features })
 
 const savedProgress = z.strictObject({
   checkpoint: digestField,
@@ -56,7 +56,7 @@ const savedProgress = z.strictObject({
 })
 
 const assignFields = {
-  manifest: blobField(MAX_MANIFEST_BYTES + ENVELOPE),
+  manifest: boundedBytesField(MAX_MANIFEST_BYTES + ENVELOPE),
   consent: consentIdField,
 } as const
 const assignedLease = z.strictObject({
@@ -64,7 +64,7 @@ const assignedLease = z.strictObject({
   task: z.number().int().nonnegative(),
   input: digestField,
   /** The input's bytes, or null if the input is too large to send inline and must be fetched as a block. */
-  bytes: blobField(INLINE_INPUT_BYTES).nullable(),
+  bytes: boundedBytesField(MAX_EMBEDDED_INPUT_BYTES).nullable(),
   /** Time until the lease expires, in milliseconds. It is relative because clocks differ between machines. */
   expiresIn: z.number().int().positive(),
 })
@@ -73,7 +73,7 @@ export const assignmentMessageSchema = z.strictObject({
   ...assignFields,
   leases: batch(assignedLease),
 })
-export const assignWithLegacyCheckpointSchema = z.strictObject({
+export const legacyCheckpointAssignmentSchema = z.strictObject({
   v: z.literal(2),
   ...assignFields,
   /** The assigned leases. In each lease, `saved` is another node's checkpoint to resume from, or null. */
@@ -85,37 +85,37 @@ const chunkedCheckpoint = z.strictObject({
   fuel: fuelField,
   cpuTime: z.number().int().nonnegative(),
 })
-export const agreedCheckpointAssignSchema = z.strictObject({
+export const agreedCheckpointAssignmentSchema = z.strictObject({
   v: z.literal(3),
   ...assignFields,
   leases: batch(assignedLease.extend({ checkpoint: chunkedCheckpoint.nullable() })),
 })
-export const assignAnswerSchema = z.strictObject({ accepted: leases, refused: refusals })
+export const assignmentResponseSchema = z.strictObject({ accepted: leases, refused: refusals })
 
 export const heartbeatSchema = z.strictObject({
   v: z.literal(1),
   campaigns: z.array(z.strictObject({ campaign: campaignIdField, leases })).max(64),
 })
-export const dropLeasesSchema = z.strictObject({ drop: z.array(leaseIdField).max(64 * MAX_BATCH_ENTRIES) })
+export const leasesToDropSchema = z.strictObject({ drop: z.array(leaseIdField).max(64 * MAX_BATCH_ENTRIES) })
 
 export const commitmentMessageSchema = z.strictObject({
   v: z.literal(1),
   campaign: campaignIdField,
   /** A signed Commitment, or null when there are only failures. */
-  document: blobField(128 * 1024 + ENVELOPE).nullable(),
+  document: boundedBytesField(128 * 1024 + ENVELOPE).nullable(),
   failed: refusals,
 })
 
-export const revealSchema = z.strictObject({ v: z.literal(1), campaign: campaignIdField, leases })
-export const revealAnswerSchema = z.strictObject({
+export const revealRequestSchema = z.strictObject({ v: z.literal(1), campaign: campaignIdField, leases })
+export const revealResponseSchema = z.strictObject({
   /** The signed receipts for the leases in `reveals`, or null if there are none. */
-  document: blobField(MAX_RECEIPTS_BYTES + ENVELOPE).nullable(),
+  document: boundedBytesField(MAX_RECEIPTS_BYTES + ENVELOPE).nullable(),
   reveals: z
     .array(
       z.strictObject({
         lease: leaseIdField,
         /** The output's bytes, or null if the output is too large to send inline and must be fetched as a block. */
-        output: blobField(INLINE_OUTPUT_BYTES).nullable(),
+        output: boundedBytesField(MAX_EMBEDDED_OUTPUT_BYTES).nullable(),
       }),
     )
     .max(MAX_RECEIPTS_PER_DOCUMENT),
@@ -132,7 +132,7 @@ export const checkpointSchema = z.strictObject({
   saved: savedProgress,
 })
 
-export const progressSchema = z.strictObject({
+export const progressReportSchema = z.strictObject({
   v: z.literal(1),
   campaign: campaignIdField,
   lease: leaseIdField,
@@ -143,7 +143,7 @@ export const progressSchema = z.strictObject({
   checkpoint: chunkedCheckpoint.nullable(),
 })
 /** Response to a progress report. `keep` identifies a checkpoint that the requester is still downloading. */
-export const progressAnswerSchema = z.strictObject({ keep: digestField.nullable() })
+export const progressResponseSchema = z.strictObject({ keep: digestField.nullable() })
 
 export const pausedNoticeSchema = z.strictObject({
   v: z.literal(1),
@@ -151,44 +151,47 @@ export const pausedNoticeSchema = z.strictObject({
   token: offerFields.token,
 })
 
-export const traceQuestionSchema = z.strictObject({
+export const traceRequestSchema = z.strictObject({
   v: z.literal(1),
   campaign: campaignIdField,
   lease: leaseIdField,
   /** The input's bytes, or null if the input is too large to send inline and must be fetched as a block. */
-  input: blobField(INLINE_INPUT_BYTES).nullable(),
+  input: boundedBytesField(MAX_EMBEDDED_INPUT_BYTES).nullable(),
   /** The fuel values to report on, in ascending order. */
   at: z.array(fuelField).min(1).max(MAX_TRACE_POINTS),
   /** Whether to include the state at the last of these points. */
   state: z.boolean(),
 })
-export const traceAnswerSchema = z.strictObject({
+export const traceResponseSchema = z.strictObject({
   /** A signed Trace, or null if it is still being computed and the request should be repeated. */
-  document: blobField(MAX_TRACE_BYTES).nullable(),
-  state: blobField(MAX_DISPUTED_STATE_BYTES).nullable(),
+  document: boundedBytesField(MAX_TRACE_BYTES).nullable(),
+  state: boundedBytesField(MAX_DISPUTED_STATE_BYTES).nullable(),
 })
 
 /** A request for a worker's software claims. `challenge` is 32 random bytes chosen by the requester. */
-export const claimsQuestionSchema = z.strictObject({ v: z.literal(1), challenge: blobField(32) })
+export const softwareClaimsRequestSchema = z.strictObject({
+  v: z.literal(1),
+  challenge: boundedBytesField(32),
+})
 
 /** A signed Settlement. */
 export const settlementMessageSchema = z.strictObject({
   v: z.literal(1),
-  document: blobField(128 * 1024 + ENVELOPE),
+  document: boundedBytesField(128 * 1024 + ENVELOPE),
 })
 
-export type TraceQuestion = z.output<typeof traceQuestionSchema>
-export type TraceAnswer = z.output<typeof traceAnswerSchema>
+export type TraceRequest = z.output<typeof traceRequestSchema>
+export type TraceResponse = z.output<typeof traceResponseSchema>
 export type LegacyCheckpointRef = z.output<typeof savedProgress>
 export type Offer = z.output<typeof offerSchema>
 export type OfferWithFeatures = z.output<typeof offerWithFeaturesSchema>
-export type AssignMessage =
+export type AssignmentMessage =
   | z.output<typeof assignmentMessageSchema>
-  | z.output<typeof assignWithLegacyCheckpointSchema>
-  | z.output<typeof agreedCheckpointAssignSchema>
+  | z.output<typeof legacyCheckpointAssignmentSchema>
+  | z.output<typeof agreedCheckpointAssignmentSchema>
 export type ChunkedCheckpoint = z.output<typeof chunkedCheckpoint>
-export type ProgressReport = z.output<typeof progressSchema>
-export type CommitMessage = z.output<typeof commitmentMessageSchema>
+export type ProgressReport = z.output<typeof progressReportSchema>
+export type CommitmentMessage = z.output<typeof commitmentMessageSchema>
 export type Heartbeat = z.output<typeof heartbeatSchema>
-export type AssignAnswer = z.output<typeof assignAnswerSchema>
-export type RevealAnswer = z.output<typeof revealAnswerSchema>
+export type AssignmentResponse = z.output<typeof assignmentResponseSchema>
+export type RevealResponseMessage = z.output<typeof revealResponseSchema>

@@ -4,7 +4,7 @@ import type { ProtocolLimits, ProtocolName } from '@askee/core'
  * Request protocols between a requester and a worker; each arrow points from sender to receiver. A released protocol
  * never changes. A changed message gets a new name, used only with nodes that list its feature (`features.ts`).
  */
-export const PROTOCOLS = {
+export const COMPUTE_PROTOCOL_IDS = {
   /** worker → requester: an offer to work for a campaign, with the consent token. */
   offer: '/askee/compute/offer/1',
   /** Like `offer`, with the worker's features. The response lists the requester's. */
@@ -48,16 +48,16 @@ const MIB = 1024 * 1024
 /** Maximum number of entries in any batch. */
 export const MAX_BATCH_ENTRIES = 512
 /** Maximum size in bytes of an input that is sent inline in an assignment. Larger inputs are fetched as blocks. */
-export const INLINE_INPUT_BYTES = 16 * 1024
+export const MAX_EMBEDDED_INPUT_BYTES = 16 * 1024
 /** Maximum size in bytes of an output that is sent inline in a reveal. Larger outputs are fetched as blocks. */
-export const INLINE_OUTPUT_BYTES = 64 * 1024
+export const MAX_EMBEDDED_OUTPUT_BYTES = 64 * 1024
 /** Maximum payload bytes in one batch, so that the whole message, with its headers, stays below `maxRequestBytes`. */
 export const BATCH_PAYLOAD_BYTES = 512 * 1024
 export const MAX_MESSAGE_BYTES = MIB
 /**
  * Maximum size of an assignment from a requester that this node has not offered to help. A manifest and a few leases fit in it.
  */
-export const MAX_UNSOLICITED_ASSIGN_BYTES = 16 * 1024
+export const MAX_UNSOLICITED_ASSIGNMENT_BYTES = 16 * 1024
 /** Maximum total size of the outputs in one reveal, whether inline or fetched as blocks. A reveal of one output may exceed it. */
 export const MAX_REVEAL_OUTPUT_BYTES = 16 * MIB
 /** Largest checkpoint that travels as one block, to or from nodes without the feature `long-tasks`. */
@@ -84,7 +84,7 @@ const BATCHES: ProtocolLimits = {
   concurrency: 16,
 }
 
-export const PROTOCOL_LIMITS: Readonly<Record<keyof typeof PROTOCOLS, ProtocolLimits>> = {
+export const PROTOCOL_LIMITS: Readonly<Record<keyof typeof COMPUTE_PROTOCOL_IDS, ProtocolLimits>> = {
   offer: { maxRequestBytes: 16 * 1024, maxResponseBytes: 1024, ratePerSecond: 5, burst: 50, concurrency: 8 },
   featuredOffer: {
     maxRequestBytes: 24 * 1024,

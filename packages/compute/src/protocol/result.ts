@@ -1,7 +1,7 @@
 import {
   type Digest,
   digestToBytes,
-  domainHash,
+  domainSeparatedHash,
   type Fuel,
   type LeaseId,
   type NodeId,
@@ -22,8 +22,8 @@ export interface ResultClaim {
  * Hashes a result for a worker's commitment. The hash covers the output's digest instead of the output itself, so a broken
  * commitment can be proven from the signed commitment and receipt alone.
  */
-export function digestOfClaim({ module, input, output, trap, fuel }: ResultClaim): Digest {
-  return domainHash('askee/claim/1', utf8([module, input, output, trap ?? '', fuel].join('/')))
+export function digestOfResultClaim({ module, input, output, trap, fuel }: ResultClaim): Digest {
+  return domainSeparatedHash('askee/claim/1', utf8([module, input, output, trap ?? '', fuel].join('/')))
 }
 
 /**
@@ -31,6 +31,11 @@ export function digestOfClaim({ module, input, output, trap, fuel }: ResultClaim
  * The node id and the lease id are included so that another node cannot reuse the commitment.
  * @param nonce 32 bytes
  */
-export function commitmentOf(claim: Digest, nonce: Uint8Array, node: NodeId, lease: LeaseId): Digest {
-  return domainHash('askee/commit/1', digestToBytes(claim), nonce, utf8(node), utf8(lease))
+export function computeResultCommitment(
+  claim: Digest,
+  nonce: Uint8Array,
+  node: NodeId,
+  lease: LeaseId,
+): Digest {
+  return domainSeparatedHash('askee/commit/1', digestToBytes(claim), nonce, utf8(node), utf8(lease))
 }

@@ -4,11 +4,11 @@ import {
   BoundedMap,
   type Digest,
   digestToBytes,
-  domainHash,
+  domainSeparatedHash,
   fromHex,
   toHex,
 } from '@askee/core'
-import type { SharedData } from '@askee/sandbox'
+import type { SharedImageReader } from '@askee/sandbox'
 import type { Manifest } from './manifest.ts'
 
 /** An image is stored as blocks of this size; the last one may be shorter. */
@@ -35,7 +35,7 @@ export function sharedImageOf(manifest: Manifest): ImageRef | undefined {
 export function programDigestOf(manifest: Manifest): Digest {
   const image = sharedImageOf(manifest)
   if (image === undefined) return manifest.module
-  return domainHash('askee/program/1', digestToBytes(manifest.module), digestToBytes(image.digest))
+  return domainSeparatedHash('askee/program/1', digestToBytes(manifest.module), digestToBytes(image.digest))
 }
 
 export function sizeOfChunkList({ bytes }: Pick<ImageRef, 'bytes'>): number {
@@ -70,7 +70,7 @@ export async function readChunkDigests(blocks: BlockStore, image: ImageRef): Pro
 }
 
 /** Opens an image in the local store. Opening and reading throw AskeeError `compute/shared` if a block is missing. */
-export async function openImage(blocks: BlockStore, image: ImageRef): Promise<SharedData> {
+export async function openImage(blocks: BlockStore, image: ImageRef): Promise<SharedImageReader> {
   return createImageReader(image, await readChunkDigests(blocks, image), (...range) =>
     blocks.readRange(...range),
   )
@@ -81,7 +81,7 @@ export function createImageReader(
   image: ImageRef,
   chunks: readonly Digest[],
   readRange: BlockStore['readRange'],
-): SharedData {
+): SharedImageReader {
   const cache = new BoundedMap<number, Uint8Array>(CACHED_PIECES)
   const pieceAt = async (start: number): Promise<Uint8Array> => {
     const chunk = chunks[Math.floor(start / IMAGE_CHUNK_BYTES)] as Digest

@@ -13,7 +13,7 @@ const TYPICAL_OUTPUT_BYTES = 256 * 1024
  * Returns the memory and time that a consent must allow for the campaign. For a campaign with ceilings, these are only the
  * minimum that any task needs to start.
  */
-export function requiredLimits({ resources, ceilings }: Manifest): {
+export function getRequiredConsentLimits({ resources, ceilings }: Manifest): {
   readonly memoryBytes: number
   readonly durationMs: Milliseconds
 } {

@@ -1,5 +1,5 @@
 import type { Clock, TopicName, TopicRules } from '@askee/core'
-import { isFromFuture, isPastDeadline, MAX_MANIFEST_BYTES, verifyAnnouncement } from './manifest.ts'
+import { isFromFuture, isPastDeadline, MAX_MANIFEST_BYTES, verifyCampaignAnnouncement } from './manifest.ts'
 
 /** The pubsub topic for signed manifests of versions 1 and 2, which every release supports. */
 export const CAMPAIGN_TOPIC: TopicName = '/askee/topic/campaigns/1'
@@ -28,7 +28,7 @@ const AUTHOR_BURST = 20
  * - A manifest that has expired or is dated in the future is ignored without penalty, because clocks differ.
  * - A manifest that needs unknown features is still forwarded.
  */
-export function campaignTopicRules(clock: Clock): ReadonlyMap<TopicName, TopicRules> {
+export function createCampaignTopicRules(clock: Clock): ReadonlyMap<TopicName, TopicRules> {
   return new Map([CAMPAIGN_TOPIC, CAMPAIGN_TOPIC_V2].map((topic) => [topic, rulesOf(topic, clock)]))
 }
 
@@ -40,7 +40,7 @@ function rulesOf(topic: TopicName, clock: Clock): TopicRules {
     authorBurst: AUTHOR_BURST,
     answered: true,
     validate: (message) => {
-      const manifest = verifyAnnouncement(message.body)
+      const manifest = verifyCampaignAnnouncement(message.body)
       if (manifest.requester !== message.from || topicForManifest(manifest) !== topic) return 'reject'
       const now = clock.now()
       return isPastDeadline(manifest, now) || isFromFuture(manifest, now) ? 'ignore' : 'accept'

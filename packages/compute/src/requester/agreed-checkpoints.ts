@@ -25,12 +25,12 @@ import {
   totalBytes,
 } from '../protocol/checkpoint-index.ts'
 import { requiresZkProof } from '../protocol/manifest.ts'
-import { type ChunkedCheckpoint, type ProgressReport, progressSchema } from '../protocol/messages.ts'
-import { PROTOCOL_LIMITS, PROTOCOLS } from '../protocol/names.ts'
+import { type ChunkedCheckpoint, type ProgressReport, progressReportSchema } from '../protocol/messages.ts'
+import { COMPUTE_PROTOCOL_IDS, PROTOCOL_LIMITS } from '../protocol/names.ts'
 import type { Campaign } from './campaign.ts'
 import type { CoordinatorLoop } from './loop.ts'
 
-export interface AgreedCheckpointsComponents {
+export interface AgreedCheckpointServiceComponents {
   readonly mesh: Mesh
   readonly blocks: BlockStore
   readonly clock: Clock
@@ -56,8 +56,8 @@ const MIN_DOWNLOAD_RATE = 31
 const DOWNLOAD_SLACK = 60_000
 
 /** Receives progress reports, downloads checkpoints that f+1 replicas agree on, and serves them to resuming nodes. */
-export class AgreedCheckpoints {
-  readonly #components: AgreedCheckpointsComponents
+export class AgreedCheckpointService {
+  readonly #components: AgreedCheckpointServiceComponents
   readonly #maxBytes: number
   readonly #votes = new WeakMap<Campaign, CheckpointVotes>()
   /** The newest checkpoint of each task, keyed by campaign id and task index. */
@@ -70,7 +70,7 @@ export class AgreedCheckpoints {
   readonly #all = new Set<Pinned>()
   #bytes = 0
 
-  constructor(components: AgreedCheckpointsComponents, init: { readonly checkpointBytes: number }) {
+  constructor(components: AgreedCheckpointServiceComponents, init: { readonly checkpointBytes: number }) {
     this.#components = components
     this.#maxBytes = init.checkpointBytes
   }
@@ -78,14 +78,18 @@ export class AgreedCheckpoints {
   /** Registers the progress report handler. The returned function unregisters it and unpins all checkpoints. */
   open(): () => void {
     const limits = PROTOCOL_LIMITS.progress
-    const close = this.#components.mesh.handle(PROTOCOLS.progress, limits, async ({ from, body }) => {
-      if (!this.#components.isRegistered(from)) {
-        throw new AskeeError('compute/not-registered', 'the node has not offered itself for any campaign')
-      }
-      const report = decode(body, progressSchema, limits.maxRequestBytes)
-      this.#receive(from, report)
-      return encode({ keep: this.#downloads.get(report.lease) ?? null })
-    })
+    const close = this.#components.mesh.handle(
+      COMPUTE_PROTOCOL_IDS.progress,
+      limits,
+      async ({ from, body }) => {
+        if (!this.#components.isRegistered(from)) {
+          throw new AskeeError('compute/not-registered', 'the node has not offered itself for any campaign')
+        }
+        const report = decode(body, progressReportSchema, limits.maxRequestBytes)
+        this.#receive(from, report)
+        return encode({ keep: this.#downloads.get(report.lease) ?? null })
+      },
+    )
     return () => {
       close()
       for (const { pins } of this.#all) for (const unpin of pins.values()) unpin()

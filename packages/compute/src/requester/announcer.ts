@@ -15,7 +15,7 @@ export interface AnnouncerInit {
   readonly longest: Milliseconds
 }
 
-export interface Announcement {
+export interface CampaignAnnouncementHandle {
   /** Resets the interval between announcements to its minimum. */
   hurry(): void
   /** Sets whether the campaign needs more volunteers. When that need begins, the announcement interval drops to its minimum. */
@@ -29,11 +29,11 @@ export interface Announcement {
  * Announces a campaign repeatedly, at growing intervals. Each interval is a third of the time that has passed since the
  * announcements began or were last reset. The interval is clamped between `first` and `longest`.
  */
-export function announce(
+export function startAnnouncingCampaign(
   { mesh, clock, timers, logger }: AnnouncerComponents,
   { first, longest }: AnnouncerInit,
   signed: SignedManifest,
-): Announcement {
+): CampaignAnnouncementHandle {
   let origin = clock.monotonic()
   let cancel = (): void => {}
   let ended = false

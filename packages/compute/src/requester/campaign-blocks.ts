@@ -3,7 +3,7 @@ import { sharedImageOf } from '../protocol/shared-image.ts'
 import type { Campaign } from './campaign.ts'
 
 /** Maps each block (module, shared data, input list or input) to the running campaigns that use it. */
-export class CampaignBlocks {
+export class CampaignBlockIndex {
   readonly #owners = new Map<Digest, readonly Campaign[]>()
 
   add(campaign: Campaign): void {

@@ -9,8 +9,8 @@ import {
   type NodeId,
 } from '@askee/core'
 import type { TaskRecord } from '../coordinator/state.ts'
-import { type CampaignStatus, campaignStatusQuestionSchema } from '../protocol/campaign-status.ts'
-import { PROTOCOL_LIMITS, PROTOCOLS } from '../protocol/names.ts'
+import { type CampaignStatus, campaignStatusRequestSchema } from '../protocol/campaign-status.ts'
+import { COMPUTE_PROTOCOL_IDS, PROTOCOL_LIMITS } from '../protocol/names.ts'
 import type { Campaign } from './campaign.ts'
 import { isActiveWorker } from './campaign-blocks.ts'
 
@@ -30,10 +30,10 @@ export function registerCampaignStatusHandler(components: {
   const { mesh, clock, find } = components
   const cache = new WeakMap<Campaign, { readonly at: Milliseconds; readonly status: CampaignStatus }>()
   const limits = PROTOCOL_LIMITS.campaignStatus
-  return mesh.handle(PROTOCOLS.campaignStatus, limits, async ({ from, body }) => {
+  return mesh.handle(COMPUTE_PROTOCOL_IDS.campaignStatus, limits, async ({ from, body }) => {
     if (!components.isRegistered(from))
       throw new AskeeError('compute/not-registered', 'the node has not offered itself for any campaign')
-    const campaign = find(decode(body, campaignStatusQuestionSchema, limits.maxRequestBytes).campaign)
+    const campaign = find(decode(body, campaignStatusRequestSchema, limits.maxRequestBytes).campaign)
     if (campaign === undefined || !isActiveWorker(campaign, from, clock.now()))
       throw new AskeeError('compute/not-registered', 'the node does not work for this campaign')
     let cached = cache.get(campaign)

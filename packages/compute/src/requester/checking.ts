@@ -10,11 +10,11 @@ import {
   type Logger,
   type NodeId,
 } from '@askee/core'
-import type { Claim, Prover } from '@askee/proofs'
+import type { ProofClaim, Prover } from '@askee/proofs'
 import type { ExecutionOutcome, Executor } from '@askee/sandbox'
-import { type Admission, instrumentInThread } from '@askee/wasm'
+import { type AdmittedModuleInfo, instrumentInThread } from '@askee/wasm'
 import type { CoordinatorEffect } from '../coordinator/events.ts'
-import type { CheckVerdict } from '../coordinator/types.ts'
+import type { CheckerVerdict } from '../coordinator/types.ts'
 import { requiresZkProof } from '../protocol/manifest.ts'
 import { MAX_MODULE_BYTES } from '../protocol/names.ts'
 import { Semaphore } from '../semaphore.ts'
@@ -33,7 +33,7 @@ const MAX_CONCURRENT_CHECKS = 2
 
 type Check = CoordinatorEffect & { type: 'check' }
 interface Verdict {
-  readonly verdict: CheckVerdict
+  readonly verdict: CheckerVerdict
   readonly remark: string
 }
 
@@ -107,7 +107,7 @@ export class ResultChecker {
     return this.#verify(claim, answer, campaign.abort.signal)
   }
 
-  async #verify(claim: Claim, answer: Uint8Array, signal: AbortSignal): Promise<Verdict> {
+  async #verify(claim: ProofClaim, answer: Uint8Array, signal: AbortSignal): Promise<Verdict> {
     const { prover, clock, logger } = this.#components
     if (prover === undefined) throw new Error('this node has no proof verifier')
     if (clock.now() > claim.deadline) return { verdict: 'wrong', remark: 'the proof came after the deadline' }
@@ -182,7 +182,7 @@ export async function prepareCheckerModule(
   return { bytes, memoryBytes: memoryOf(admission) }
 }
 
-function memoryOf({ memory }: Admission): number {
+function memoryOf({ memory }: AdmittedModuleInfo): number {
   return Math.max(1, memory?.max ?? 1) * PAGE_BYTES
 }
 

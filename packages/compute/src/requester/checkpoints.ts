@@ -14,11 +14,11 @@ import {
 import type { LeaseRecord } from '../coordinator/state.ts'
 import { allowsSingleNodeCheckpoints } from '../protocol/manifest.ts'
 import { checkpointSchema, type LegacyCheckpointRef } from '../protocol/messages.ts'
-import { MAX_LEGACY_CHECKPOINT_BYTES, PROTOCOL_LIMITS, PROTOCOLS } from '../protocol/names.ts'
+import { COMPUTE_PROTOCOL_IDS, MAX_LEGACY_CHECKPOINT_BYTES, PROTOCOL_LIMITS } from '../protocol/names.ts'
 import type { Campaign } from './campaign.ts'
 import type { CoordinatorLoop } from './loop.ts'
 
-export interface LegacyCheckpointsComponents {
+export interface LegacyCheckpointServiceComponents {
   readonly mesh: Mesh
   readonly blocks: BlockStore
   readonly clock: Clock
@@ -34,14 +34,14 @@ export interface LegacyCheckpointsComponents {
  * confirms these checkpoints, so they are used only with f = 0. A node that resumed from a forged checkpoint would vote for a
  * wrong result.
  */
-export class LegacyCheckpoints {
-  readonly #components: LegacyCheckpointsComponents
+export class LegacyCheckpointService {
+  readonly #components: LegacyCheckpointServiceComponents
   /** Unpin functions for each task's checkpoint. */
   readonly #pins = new Map<string, () => void>()
   /** Which node may download which checkpoint, as strings of the form `node/digest`. */
   readonly #given = new Set<string>()
 
-  constructor(components: LegacyCheckpointsComponents) {
+  constructor(components: LegacyCheckpointServiceComponents) {
     this.#components = components
   }
 
@@ -49,7 +49,7 @@ export class LegacyCheckpoints {
   open(): () => void {
     const { mesh } = this.#components
     const limits = PROTOCOL_LIMITS.checkpoint
-    const close = mesh.handle(PROTOCOLS.checkpoint, limits, async ({ from, body }) => {
+    const close = mesh.handle(COMPUTE_PROTOCOL_IDS.checkpoint, limits, async ({ from, body }) => {
       if (!this.#components.isRegistered(from)) {
         throw new AskeeError('compute/not-registered', 'the node has not offered itself for any campaign')
       }

@@ -1,4 +1,4 @@
-import type { RevocationEvents, TokenVerifier } from '@askee/consent'
+import type { RevocationNotifier, TokenVerifier } from '@askee/consent'
 import type { BlockStore, Clock, Logger, Mesh, NodeId, Random, Timers } from '@askee/core'
 import type { Identity } from '@askee/keys'
 import type { Prover } from '@askee/proofs'
@@ -18,7 +18,7 @@ export interface RequesterComponents {
   /** Checks the consent in each offer. */
   readonly verifyToken: TokenVerifier
   /** Reports revoked consents. Their nodes get no more work, and their leases are reassigned. */
-  readonly revocations?: RevocationEvents
+  readonly revocations?: RevocationNotifier
   /** The store that the mesh serves blocks from: modules and large inputs are pinned in it while they are needed. */
   readonly blocks: BlockStore
   /** Private, unbounded store for outputs above 64 KiB. Without it they go into the journal. */

@@ -18,11 +18,16 @@ import type { Executor } from '@askee/sandbox'
 import type { CoordinatorEffect } from '../coordinator/events.ts'
 import type { LeaseRecord } from '../coordinator/state.ts'
 import type { DisputeOutcome } from '../coordinator/types.ts'
-import { type Divergence, narrowDivergence, nextBisectionPoints, type Pair } from '../disputes/bisect.ts'
+import {
+  type DivergenceInterval,
+  narrowDivergence,
+  nextBisectionPoints,
+  type Pair,
+} from '../disputes/bisect.ts'
 import { encodeFraudProof, type FraudProof, verifyFraudProof } from '../disputes/proof.ts'
 import { finalTracePoint } from '../disputes/replay.ts'
-import { traceAnswerSchema } from '../protocol/messages.ts'
-import { INLINE_INPUT_BYTES, PROTOCOL_LIMITS, PROTOCOLS } from '../protocol/names.ts'
+import { traceResponseSchema } from '../protocol/messages.ts'
+import { COMPUTE_PROTOCOL_IDS, MAX_EMBEDDED_INPUT_BYTES, PROTOCOL_LIMITS } from '../protocol/names.ts'
 import { refusalCodeOf } from '../protocol/refusal.ts'
 import { type TracePoint, verifyTrace } from '../protocol/trace.ts'
 import { Semaphore } from '../semaphore.ts'
@@ -152,7 +157,7 @@ export class DisputeResolver {
         resources.fuel,
       )
     })
-    let divergence: Divergence = { from: null, until: ends as unknown as Pair<TracePoint> }
+    let divergence: DivergenceInterval = { from: null, until: ends as unknown as Pair<TracePoint> }
     let signedClaims: readonly SignedClaim[] = parties.map(({ receipts }) => ({
       kind: 'receipts',
       document: receipts,
@@ -269,7 +274,7 @@ export class DisputeResolver {
     const { clock, timers, mesh } = this.#components
     const { requestTimeout: timeout, retryFor, retryDelay } = this.#init
     const { signal } = campaign.abort
-    const bytes = input.byteLength <= INLINE_INPUT_BYTES ? input : null
+    const bytes = input.byteLength <= MAX_EMBEDDED_INPUT_BYTES ? input : null
     const question = {
       v: 1,
       campaign: campaign.signed.id,
@@ -286,8 +291,8 @@ export class DisputeResolver {
       try {
         const options = { signal, timeout, maxResponseBytes }
         const answer = decode(
-          await mesh.request(lease.node, PROTOCOLS.trace, body, options),
-          traceAnswerSchema,
+          await mesh.request(lease.node, COMPUTE_PROTOCOL_IDS.trace, body, options),
+          traceResponseSchema,
           maxResponseBytes,
         )
         lastResponse = clock.monotonic()

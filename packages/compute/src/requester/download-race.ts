@@ -1,5 +1,5 @@
 /** Races concurrent downloads of the same block from different peers. All callers get the bytes of the fastest download. */
-export class DownloadRace {
+export class BlockDownloadRacer {
   readonly #waiting = new Map<string, Set<(bytes: Uint8Array) => void>>()
 
   /**

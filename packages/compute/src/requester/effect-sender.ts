@@ -14,19 +14,19 @@ import type { CoordinatorEffect } from '../coordinator/events.ts'
 import { monitorLease, renewLease, stopMonitoring } from '../coordinator/liveness.ts'
 import { MAX_RECEIPTS_PER_DOCUMENT, signSettlement } from '../protocol/documents.ts'
 import { baseManifestOf } from '../protocol/manifest.ts'
-import { assignAnswerSchema } from '../protocol/messages.ts'
+import { assignmentResponseSchema } from '../protocol/messages.ts'
 import {
   BATCH_PAYLOAD_BYTES,
-  INLINE_INPUT_BYTES,
+  COMPUTE_PROTOCOL_IDS,
   MAX_BATCH_ENTRIES,
+  MAX_EMBEDDED_INPUT_BYTES,
   MAX_MESSAGE_BYTES,
-  PROTOCOLS,
 } from '../protocol/names.ts'
 import { refusalCodeOf } from '../protocol/refusal.ts'
-import type { AgreedCheckpoints } from './agreed-checkpoints.ts'
+import type { AgreedCheckpointService } from './agreed-checkpoints.ts'
 import { BatchQueue } from './batch-queue.ts'
 import type { Campaign } from './campaign.ts'
-import type { LegacyCheckpoints } from './checkpoints.ts'
+import type { LegacyCheckpointService } from './checkpoints.ts'
 import type { Journal } from './journal.ts'
 import type { CoordinatorLoop } from './loop.ts'
 import type { OutputStore } from './outputs.ts'
@@ -37,8 +37,8 @@ export interface EffectSenderComponents {
   readonly identity: Identity
   readonly journal: Journal
   readonly outputs: OutputStore
-  readonly checkpoints: LegacyCheckpoints
-  readonly agreedCheckpoints: AgreedCheckpoints
+  readonly checkpoints: LegacyCheckpointService
+  readonly agreedCheckpoints: AgreedCheckpointService
   readonly clock: Clock
   readonly timers: Timers
   readonly logger: Logger
@@ -78,7 +78,11 @@ export class EffectSender {
     this.#init = init
     this.#loop = loop
     const ask = (campaign: Campaign, node: NodeId, leases: readonly LeaseId[]): Promise<Uint8Array> =>
-      this.#request(campaign, node, PROTOCOLS.reveal, { v: 1, campaign: campaign.signed.id, leases })
+      this.#request(campaign, node, COMPUTE_PROTOCOL_IDS.reveal, {
+        v: 1,
+        campaign: campaign.signed.id,
+        leases,
+      })
     this.#revealCollector = new RevealCollector({ ...components, loop, ask }, init)
   }
 
@@ -114,7 +118,7 @@ export class EffectSender {
     if (bytes === undefined) {
       const input = campaign.inputs[effect.task]
       const stored = input && this.#components.journal.blob(campaign.signed.id, input)
-      bytes = stored !== undefined && stored.byteLength <= INLINE_INPUT_BYTES ? stored : null
+      bytes = stored !== undefined && stored.byteLength <= MAX_EMBEDDED_INPUT_BYTES ? stored : null
       inputs.set(effect.task, bytes)
     }
     this.#queuesOf(campaign, effect.node).assign.push({ effect, bytes })
@@ -173,12 +177,20 @@ export class EffectSender {
       let sent: Promise<Uint8Array>
       if (agreed.some((checkpoint) => checkpoint !== null)) {
         const resumed = leases.map((lease, i) => ({ ...lease, checkpoint: agreed[i] }))
-        sent = this.#request(campaign, node, PROTOCOLS.resumeAssign, { v: 3, ...about, leases: resumed })
+        sent = this.#request(campaign, node, COMPUTE_PROTOCOL_IDS.resumeAssign, {
+          v: 3,
+          ...about,
+          leases: resumed,
+        })
       } else if (saved.size > 0) {
         const resumed = leases.map((lease) => ({ ...lease, saved: saved.get(lease.task) ?? null }))
-        sent = this.#request(campaign, node, PROTOCOLS.savedAssign, { v: 2, ...about, leases: resumed })
-      } else sent = this.#request(campaign, node, PROTOCOLS.assign, { v: 1, ...about, leases })
-      const answer = decode(await sent, assignAnswerSchema, MAX_MESSAGE_BYTES)
+        sent = this.#request(campaign, node, COMPUTE_PROTOCOL_IDS.savedAssign, {
+          v: 2,
+          ...about,
+          leases: resumed,
+        })
+      } else sent = this.#request(campaign, node, COMPUTE_PROTOCOL_IDS.assign, { v: 1, ...about, leases })
+      const answer = decode(await sent, assignmentResponseSchema, MAX_MESSAGE_BYTES)
       campaign.routes.reached(node, this.#components.clock.monotonic() - asked)
       if (answer.refused.length > 0) {
         this.#loop.post(campaign, { type: 'refused', now, node, refusals: answer.refused })
@@ -210,7 +222,7 @@ export class EffectSender {
     const until = this.#components.clock.monotonic() + this.#init.retryFor
     while (!campaign.abort.signal.aborted) {
       try {
-        await this.#request(campaign, node, PROTOCOLS.settle, { v: 1, document })
+        await this.#request(campaign, node, COMPUTE_PROTOCOL_IDS.settle, { v: 1, document })
         break
       } catch (error) {
         // The requester has recorded the credit, and the worker drops the lease when it expires.
@@ -225,7 +237,7 @@ export class EffectSender {
   #request(
     campaign: Campaign,
     node: NodeId,
-    protocol: (typeof PROTOCOLS)[keyof typeof PROTOCOLS],
+    protocol: (typeof COMPUTE_PROTOCOL_IDS)[keyof typeof COMPUTE_PROTOCOL_IDS],
     body: unknown,
   ): Promise<Uint8Array> {
     return this.#components.mesh.request(node, protocol, encode(body), {

@@ -1,7 +1,7 @@
 import type { CampaignId, LeaseId, NodeId } from '@askee/core'
 import type { Database } from '@askee/store'
 import type { CoordinatorEvent } from '../coordinator/events.ts'
-import { step } from '../coordinator/machine.ts'
+import { applyCoordinatorEvent } from '../coordinator/machine.ts'
 import { serializeStateRecords } from '../coordinator/records.ts'
 import {
   type CoordinatorConfig,
@@ -9,7 +9,7 @@ import {
   initialCoordinatorState,
   type LeaseRecord,
 } from '../coordinator/state.ts'
-import type { RecordKey } from '../coordinator/types.ts'
+import type { StateRecordKey } from '../coordinator/types.ts'
 import { verifyReceipts } from '../protocol/documents.ts'
 
 type Of<Type extends CoordinatorEvent['type']> = CoordinatorEvent & { type: Type }
@@ -33,7 +33,7 @@ export function migrateEventJournal(database: Database): void {
 
 class EventReader {
   readonly state: CoordinatorState
-  readonly changes = new Set<RecordKey>(['campaign'])
+  readonly changes = new Set<StateRecordKey>(['campaign'])
   readonly #database: Database
   readonly #campaign: CampaignId
   readonly #commitments = new Map<LeaseId, Pick<LeaseRecord, 'commitment' | 'committedAt'>>()
@@ -74,7 +74,7 @@ class EventReader {
         // The other events assigned or lost leases, and left no state worth recovering.
         return
     }
-    for (const key of step(this.state, event).changes) this.changes.add(key)
+    for (const key of applyCoordinatorEvent(this.state, event).changes) this.changes.add(key)
   }
 
   /** Recreates the leases that a `revealed` event refers to, in the state that they had just before the event. */

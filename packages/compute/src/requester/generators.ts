@@ -20,7 +20,7 @@ export async function runCooperatively<T>(
 }
 
 /** Runs a generator to completion synchronously and returns its result. For short operations. */
-export function runToEnd<T>(steps: Generator<void, T>): T {
+export function runGeneratorToEnd<T>(steps: Generator<void, T>): T {
   for (;;) {
     const { done, value } = steps.next()
     if (done) return value

@@ -1,4 +1,4 @@
-import { checkScope, type TokenVerifier } from '@askee/consent'
+import { assertConsentCoversWork, type TokenVerifier } from '@askee/consent'
 import {
   AskeeError,
   type CampaignId,
@@ -20,15 +20,15 @@ import type { OfferRefusal } from '../coordinator/volunteers.ts'
 import { CHALLENGE_BYTES, verifySoftwareClaims } from '../protocol/claims.ts'
 import { type PubliclyVerifiableCommitment, verifyCommitment } from '../protocol/documents.ts'
 import {
-  ALLOWS_REPORTS_FLAG,
-  FEATURES,
-  type Feature,
+  ALLOWS_TRUST_REPORTS_FLAG,
   knownFeatures,
   missingFeatures,
+  PROTOCOL_FEATURES,
+  type ProtocolFeature,
 } from '../protocol/features.ts'
 import { baseManifestOf, isFromFuture, requiredFeatures } from '../protocol/manifest.ts'
 import {
-  type CommitMessage,
+  type CommitmentMessage,
   commitmentMessageSchema,
   heartbeatSchema,
   type OfferWithFeatures,
@@ -36,8 +36,8 @@ import {
   offerWithFeaturesSchema,
   pausedNoticeSchema,
 } from '../protocol/messages.ts'
-import { MAX_MESSAGE_BYTES, PROTOCOL_LIMITS, PROTOCOLS } from '../protocol/names.ts'
-import { requiredLimits } from '../protocol/task-limits.ts'
+import { COMPUTE_PROTOCOL_IDS, MAX_MESSAGE_BYTES, PROTOCOL_LIMITS } from '../protocol/names.ts'
+import { getRequiredConsentLimits } from '../protocol/task-limits.ts'
 import type { Campaign } from './campaign.ts'
 import type { CoordinatorLoop } from './loop.ts'
 import type { ReputationSource } from './reputation.ts'
@@ -70,30 +70,30 @@ export interface RequesterHandlerComponents {
 export function registerRequesterHandlers(components: RequesterHandlerComponents): () => void {
   const { mesh } = components
   const closers = [
-    mesh.handle(PROTOCOLS.offer, PROTOCOL_LIMITS.offer, async ({ from, body }) => {
+    mesh.handle(COMPUTE_PROTOCOL_IDS.offer, PROTOCOL_LIMITS.offer, async ({ from, body }) => {
       const offer = decode(body, offerSchema, PROTOCOL_LIMITS.offer.maxRequestBytes)
       await handleOffer(components, from, { ...offer, features: [] })
       return encode({})
     }),
-    mesh.handle(PROTOCOLS.featuredOffer, PROTOCOL_LIMITS.featuredOffer, async ({ from, body }) => {
+    mesh.handle(COMPUTE_PROTOCOL_IDS.featuredOffer, PROTOCOL_LIMITS.featuredOffer, async ({ from, body }) => {
       const { maxRequestBytes } = PROTOCOL_LIMITS.featuredOffer
       await handleOffer(components, from, decode(body, offerWithFeaturesSchema, maxRequestBytes))
-      return encode({ features: [...FEATURES] })
+      return encode({ features: [...PROTOCOL_FEATURES] })
     }),
-    mesh.handle(PROTOCOLS.paused, PROTOCOL_LIMITS.paused, async ({ from, body }) => {
+    mesh.handle(COMPUTE_PROTOCOL_IDS.paused, PROTOCOL_LIMITS.paused, async ({ from, body }) => {
       const notice = decode(body, pausedNoticeSchema, PROTOCOL_LIMITS.paused.maxRequestBytes)
       const { turnedAway } = running(components, notice.campaign)
       await components.verifyToken(notice.token, { subject: from, audience: mesh.self })
       if (turnedAway.size < components.maxNodes) turnedAway.set(from, 'paused')
       return encode({})
     }),
-    mesh.handle(PROTOCOLS.commit, PROTOCOL_LIMITS.commit, ({ from, body }) =>
+    mesh.handle(COMPUTE_PROTOCOL_IDS.commit, PROTOCOL_LIMITS.commit, ({ from, body }) =>
       handleCommit(components, from, body),
     ),
-    mesh.handle(PROTOCOLS.heartbeat, PROTOCOL_LIMITS.heartbeat, async ({ from, body }) =>
+    mesh.handle(COMPUTE_PROTOCOL_IDS.heartbeat, PROTOCOL_LIMITS.heartbeat, async ({ from, body }) =>
       handleHeartbeat(components, from, body),
     ),
-    mesh.handle(PROTOCOLS.frozen, PROTOCOL_LIMITS.frozen, async ({ from, body }) =>
+    mesh.handle(COMPUTE_PROTOCOL_IDS.frozen, PROTOCOL_LIMITS.frozen, async ({ from, body }) =>
       handleFrozen(components, from, body),
     ),
   ]
@@ -122,7 +122,7 @@ async function handleOffer(
   const { manifest } = offer.features.includes('long-tasks')
     ? campaign.signed
     : baseManifestOf(campaign.signed)
-  const required = requiredLimits(manifest)
+  const required = getRequiredConsentLimits(manifest)
   if (isFromFuture(manifest, components.clock.now())) {
     throw new AskeeError('compute/future', 'the campaign was created in the future: a clock was set back')
   }
@@ -148,7 +148,7 @@ async function handleOffer(
     subject: from,
     audience: components.mesh.self,
   })
-  checkScope(claims, {
+  assertConsentCoversWork(claims, {
     requester: components.mesh.self,
     kind: manifest.kind,
     purpose: manifest.purpose,
@@ -175,7 +175,7 @@ async function handleOffer(
   }
   campaign.turnedAway.delete(from)
   const { id: consent, expires } = claims
-  const conduct = offer.features.includes(ALLOWS_REPORTS_FLAG) ? 'told' : 'kept'
+  const conduct = offer.features.includes(ALLOWS_TRUST_REPORTS_FLAG) ? 'told' : 'kept'
   // Check again: another offer may have reached the node limit meanwhile.
   const replaces = checkCapacity()
   components.onConsent(from, { consent, expires, conduct })
@@ -207,13 +207,13 @@ async function assertSoftware(
   from: NodeId,
   { features, capabilities }: Pick<OfferWithFeatures, 'features' | 'capabilities'>,
 ): Promise<void> {
-  if (!features.includes('claims' satisfies Feature)) {
+  if (!features.includes('claims' satisfies ProtocolFeature)) {
     throw new AskeeError('compute/claims', 'the node is too old to report its software')
   }
   const challenge = random.bytes(CHALLENGE_BYTES)
   const { maxResponseBytes } = PROTOCOL_LIMITS.claims
   const question = encode({ v: 1, challenge })
-  const claims = await mesh.request(from, PROTOCOLS.claims, question, { maxResponseBytes })
+  const claims = await mesh.request(from, COMPUTE_PROTOCOL_IDS.claims, question, { maxResponseBytes })
   verifySoftwareClaims(claims, from, { challenge, version, offered: capabilities })
 }
 
@@ -289,7 +289,7 @@ function assertCommitmentMatches(
 }
 
 /** Given a commit message for an ended or unknown campaign, returns the leases that the worker should drop. */
-function leasesToDrop(message: CommitMessage, from: NodeId, campaign: Campaign | undefined): LeaseId[] {
+function leasesToDrop(message: CommitmentMessage, from: NodeId, campaign: Campaign | undefined): LeaseId[] {
   const failed = message.failed.map(({ lease }) => lease)
   if (message.document === null) return failed
   const { commitments } = verifyCommitment(message.document, from).value

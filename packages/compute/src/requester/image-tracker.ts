@@ -10,9 +10,13 @@ import {
   type Random,
 } from '@askee/core'
 import type { Identity } from '@askee/keys'
-import { MAX_SOURCES_PER_RESPONSE, signTicket, sourcesQuestionSchema } from '../protocol/image-sources.ts'
+import {
+  imageSourcesRequestSchema,
+  MAX_SOURCES_PER_RESPONSE,
+  signImageAccessTicket,
+} from '../protocol/image-sources.ts'
 import { MAX_CLOCK_SKEW } from '../protocol/manifest.ts'
-import { PROTOCOL_LIMITS, PROTOCOLS } from '../protocol/names.ts'
+import { COMPUTE_PROTOCOL_IDS, PROTOCOL_LIMITS } from '../protocol/names.ts'
 import { sharedImageOf } from '../protocol/shared-image.ts'
 import type { Campaign } from './campaign.ts'
 import { isActiveWorker } from './campaign-blocks.ts'
@@ -44,11 +48,11 @@ interface Swarm {
 export function registerImageTracker(components: ImageTrackerComponents): () => void {
   const { mesh, identity, clock, random, loop, find } = components
   const swarms = new WeakMap<Campaign, Swarm>()
-  return mesh.handle(PROTOCOLS.sources, PROTOCOL_LIMITS.sources, async ({ from, body }) => {
+  return mesh.handle(COMPUTE_PROTOCOL_IDS.sources, PROTOCOL_LIMITS.sources, async ({ from, body }) => {
     if (!components.isRegistered(from)) {
       throw new AskeeError('compute/not-registered', 'the node has not offered itself for any campaign')
     }
-    const question = decode(body, sourcesQuestionSchema, PROTOCOL_LIMITS.sources.maxRequestBytes)
+    const question = decode(body, imageSourcesRequestSchema, PROTOCOL_LIMITS.sources.maxRequestBytes)
     const campaign = find(question.campaign)
     const now = clock.now()
     if (
@@ -74,6 +78,6 @@ export function registerImageTracker(components: ImageTrackerComponents): () => 
       .filter((node) => node !== from && isActiveWorker(campaign, node, now))
       .slice(0, MAX_SOURCES_PER_RESPONSE)
     const ticket = { campaign: question.campaign, node: from, expires: Math.floor(now + TICKET_LIFETIME) }
-    return encode({ ticket: signTicket(identity, ticket), sources })
+    return encode({ ticket: signImageAccessTicket(identity, ticket), sources })
   })
 }

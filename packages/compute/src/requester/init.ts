@@ -1,5 +1,5 @@
 import type { Milliseconds } from '@askee/core'
-import { type CoordinatorPolicy, DEFAULT_POLICY } from '../coordinator/state.ts'
+import { type CoordinatorPolicy, DEFAULT_COORDINATOR_POLICY } from '../coordinator/state.ts'
 
 /** Options of a requester. All times in milliseconds; the defaults suit the open internet. */
 export interface RequesterInit {
@@ -50,6 +50,6 @@ export function resolveRequesterInit(init: RequesterInit): Resolved {
     maxNodes: 10_000,
     checkpointBytes: 512 * 1024 ** 2,
     ...init,
-    policy: { ...DEFAULT_POLICY, ...init.policy },
+    policy: { ...DEFAULT_COORDINATOR_POLICY, ...init.policy },
   }
 }

@@ -9,7 +9,7 @@ import {
   type Timers,
 } from '@askee/core'
 import { storeAndPinBlock } from '../pinned-block.ts'
-import { INLINE_INPUT_BYTES, MAX_INPUT_BYTES } from '../protocol/names.ts'
+import { MAX_EMBEDDED_INPUT_BYTES, MAX_INPUT_BYTES } from '../protocol/names.ts'
 
 /**
  * How many bytes of a campaign's small inputs are kept in the journal and sent inline. Workers fetch all other inputs as
@@ -59,7 +59,7 @@ export async function storeInputs(
       throw new AskeeError('compute/spec', text)
     }
     largest = Math.max(largest, bytes)
-    if (bytes <= INLINE_INPUT_BYTES && journaled + bytes <= JOURNALED_BYTES) {
+    if (bytes <= MAX_EMBEDDED_INPUT_BYTES && journaled + bytes <= JOURNALED_BYTES) {
       const content = typeof input === 'string' ? await blocks.get(input) : input
       if (content === undefined) throw missing(index, digest)
       journaled += bytes

@@ -2,7 +2,7 @@ import { type CampaignId, type Digest, digestOf, type NodeId, type Timestamp } f
 import type { Database } from '@askee/store'
 import { restoreState, type StateRecord } from '../coordinator/records.ts'
 import type { CoordinatorConfig, CoordinatorState } from '../coordinator/state.ts'
-import { runToEnd } from './generators.ts'
+import { runGeneratorToEnd } from './generators.ts'
 
 /** One campaign's changes in one group commit. Written atomically. */
 export interface JournalEntry {
@@ -150,7 +150,7 @@ export function createJournal(database: Database): Journal {
     const state = yield* stateOf(id)
     return { id, manifest: Uint8Array.from(manifest), submitted, state, isTidy: tidy === 1 }
   }
-  const read = (id: CampaignId): JournaledCampaign => runToEnd(reading(id))
+  const read = (id: CampaignId): JournaledCampaign => runGeneratorToEnd(reading(id))
 
   const writeEntry = (entry: JournalEntry): void => {
     const { campaign } = entry
@@ -192,7 +192,7 @@ export function createJournal(database: Database): Journal {
     },
     read,
     reading,
-    state: (id) => runToEnd(stateOf(id)),
+    state: (id) => runGeneratorToEnd(stateOf(id)),
     blob: (campaign, digest) => bytesOf(selectBlob.get(campaign, digest)),
     holds: (campaign, digest) => hasBlob.get(campaign, digest) !== undefined,
     blobSize: (campaign, digest) => sizeOfBlob.get(campaign, digest) as number | undefined,

@@ -13,9 +13,9 @@ import {
 } from '@askee/core'
 import type { DeferredSync } from '@askee/store'
 import type { CoordinatorEffect, CoordinatorEvent } from '../coordinator/events.ts'
-import { step } from '../coordinator/machine.ts'
+import { applyCoordinatorEvent } from '../coordinator/machine.ts'
 import { serializeStateRecords } from '../coordinator/records.ts'
-import type { RecordKey } from '../coordinator/types.ts'
+import type { StateRecordKey } from '../coordinator/types.ts'
 import type { Campaign, JournalAttachments, PendingEvent } from './campaign.ts'
 import type { Journal, JournalEntry } from './journal.ts'
 import { reportLeasesToRouter } from './routing-feedback.ts'
@@ -178,7 +178,7 @@ export class CoordinatorLoop {
   #step(campaign: Campaign, turn: CooperativeYield): Stepped {
     const pending: PendingEvent[] = []
     const effects: CoordinatorEffect[] = []
-    const changes = new Set<RecordKey>()
+    const changes = new Set<StateRecordKey>()
     const entry = {
       outputs: [] as Uint8Array[],
       files: [] as Digest[],
@@ -186,7 +186,7 @@ export class CoordinatorLoop {
       judgements: [] as JournalEntry['judgements'][number][],
     }
     const apply = (event: CoordinatorEvent, attachments: JournalAttachments): void => {
-      const result = step(campaign.state, event)
+      const result = applyCoordinatorEvent(campaign.state, event)
       steps.publish({ event, result })
       if (!result.changed) return
       for (const key of result.changes) changes.add(key)

@@ -12,7 +12,10 @@ export interface ReputationSource {
  * @param other a second source. The higher score counts, so that nodes keep the reputation that they earned under
  *   version 0.1, which used only the journal
  */
-export function createJournalReputation(database: Database, other?: ReputationSource): ReputationSource {
+export function createJournalReputationSource(
+  database: Database,
+  other?: ReputationSource,
+): ReputationSource {
   const select = database.prepare('SELECT agreed, decided FROM conduct WHERE node = ?')
   return {
     of(node) {

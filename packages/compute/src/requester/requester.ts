@@ -16,20 +16,20 @@ import { initialCoordinatorState } from '../coordinator/state.ts'
 import { verifyManifest } from '../protocol/manifest.ts'
 import { sharedImageOf } from '../protocol/shared-image.ts'
 import { Semaphore } from '../semaphore.ts'
-import { AgreedCheckpoints } from './agreed-checkpoints.ts'
-import { type Announcement, announce } from './announcer.ts'
+import { AgreedCheckpointService } from './agreed-checkpoints.ts'
+import { type CampaignAnnouncementHandle, startAnnouncingCampaign } from './announcer.ts'
 import { type Campaign, createCampaign, decodeInputList } from './campaign.ts'
-import { CampaignBlocks } from './campaign-blocks.ts'
+import { CampaignBlockIndex } from './campaign-blocks.ts'
 import { toCampaignEvent } from './campaign-events.ts'
 import { registerCampaignStatusHandler } from './campaign-status.ts'
 import { CampaignRegistry } from './campaigns.ts'
 import { ResultChecker } from './checking.ts'
-import { LegacyCheckpoints } from './checkpoints.ts'
+import { LegacyCheckpointService } from './checkpoints.ts'
 import type { RequesterComponents } from './components.ts'
 import { DisputeResolver } from './dispute-resolver.ts'
 import { prepareCampaign } from './draft.ts'
 import { EffectSender } from './effect-sender.ts'
-import { runCooperatively, runToEnd } from './generators.ts'
+import { runCooperatively, runGeneratorToEnd } from './generators.ts'
 import { registerRequesterHandlers } from './handlers.ts'
 import { registerImageTracker } from './image-tracker.ts'
 import { type RequesterInit, resolveRequesterInit } from './init.ts'
@@ -45,7 +45,7 @@ import {
   buildTaskOverview,
   type CampaignReportInput,
 } from './report.ts'
-import { createJournalReputation } from './reputation.ts'
+import { createJournalReputationSource } from './reputation.ts'
 import { pinImage } from './shared-image.ts'
 import { WorkerMonitor } from './worker-monitor.ts'
 
@@ -60,8 +60,8 @@ class JournalingRequester implements Requester {
   /** Validates one module at a time, because each may take a thread and much memory. */
   readonly #admissions = new Semaphore(1)
   readonly #campaigns = new CampaignRegistry()
-  readonly #announcements = new Map<Campaign, Announcement>()
-  readonly #campaignBlocks = new CampaignBlocks()
+  readonly #announcements = new Map<Campaign, CampaignAnnouncementHandle>()
+  readonly #campaignBlocks = new CampaignBlockIndex()
   readonly #routes: Router
   /** Nodes that registered for any campaign. */
   readonly #registered = new Set<NodeId>()
@@ -94,8 +94,8 @@ class JournalingRequester implements Requester {
     const outputs = new OutputStore(journal, this.#components.results)
     const find = (id: CampaignId): Campaign | undefined => this.#campaigns.current(id)
     const isRegistered = (node: NodeId): boolean => this.#registered.has(node)
-    const checkpoints = new LegacyCheckpoints({ ...this.#components, loop, find, isRegistered })
-    const agreedCheckpoints = new AgreedCheckpoints(
+    const checkpoints = new LegacyCheckpointService({ ...this.#components, loop, find, isRegistered })
+    const agreedCheckpoints = new AgreedCheckpointService(
       { ...this.#components, loop, find, isRegistered },
       this.#init,
     )
@@ -118,7 +118,7 @@ class JournalingRequester implements Requester {
     // Delete output files that a crash left without a journal entry.
     await outputs.tidy()
     for (const stored of journal.load()) await this.#resume(stored)
-    const reputation = createJournalReputation(database, this.#components.reputation)
+    const reputation = createJournalReputationSource(database, this.#components.reputation)
     this.#cleanup.push(
       registerRequesterHandlers({
         mesh,
@@ -296,7 +296,7 @@ class JournalingRequester implements Requester {
   }
 
   #read(id: CampaignId): CampaignReportInput {
-    return runToEnd(this.#campaigns.read(id, this.#started().journal))
+    return runGeneratorToEnd(this.#campaigns.read(id, this.#started().journal))
   }
 
   /** Resumes a journaled campaign from its last durable state. */
@@ -347,7 +347,7 @@ class JournalingRequester implements Requester {
     this.#campaignBlocks.add(campaign)
     campaign.finished.promise.catch(() => undefined)
     const { announceFirst: first, announceLongest: longest } = this.#init
-    this.#announcements.set(campaign, announce(this.#components, { first, longest }, signed))
+    this.#announcements.set(campaign, startAnnouncingCampaign(this.#components, { first, longest }, signed))
     this.#started().monitor.begin()
   }
 
@@ -426,8 +426,8 @@ interface Services {
   readonly outputs: OutputStore
   readonly loop: CoordinatorLoop
   readonly delivery: EffectSender
-  readonly checkpoints: LegacyCheckpoints
-  readonly agreedCheckpoints: AgreedCheckpoints
+  readonly checkpoints: LegacyCheckpointService
+  readonly agreedCheckpoints: AgreedCheckpointService
   readonly checking: ResultChecker
   readonly disputing: DisputeResolver
   readonly referee: Referee

@@ -1,9 +1,9 @@
 import { decode, digestOf, type LeaseId, type NodeId, toHex } from '@askee/core'
-import type { Reveal } from '../coordinator/events.ts'
-import { type Receipt, type Receipts, verifyReceipts } from '../protocol/documents.ts'
-import { revealAnswerSchema } from '../protocol/messages.ts'
+import type { RevealedResult } from '../coordinator/events.ts'
+import { type Receipt, type ReceiptBatch, verifyReceipts } from '../protocol/documents.ts'
+import { revealResponseSchema } from '../protocol/messages.ts'
 import { MAX_MESSAGE_BYTES } from '../protocol/names.ts'
-import { digestOfClaim } from '../protocol/result.ts'
+import { digestOfResultClaim } from '../protocol/result.ts'
 import { programDigestOf } from '../protocol/shared-image.ts'
 import type { Campaign } from './campaign.ts'
 
@@ -11,9 +11,9 @@ export interface RevealResponse {
   /** The signed receipts. */
   readonly document: Uint8Array
   /** Reveals with inline outputs, and those outputs. */
-  readonly inline: { readonly reveals: Reveal[]; readonly outputs: Uint8Array[] }
+  readonly inline: { readonly reveals: RevealedResult[]; readonly outputs: Uint8Array[] }
   /** Reveals whose outputs were too large to send inline, and must be fetched as blocks. */
-  readonly large: Reveal[]
+  readonly large: RevealedResult[]
   /** Leases that the worker refused, does not know, or revealed with an invalid output. */
   readonly lost: { lease: LeaseId; reason: string }[]
   /** Requested leases that the response does not cover. They are requested again. */
@@ -31,7 +31,7 @@ export function parseRevealResponse(
   asked: readonly LeaseId[],
   body: Uint8Array,
 ): RevealResponse {
-  const answer = decode(body, revealAnswerSchema, MAX_MESSAGE_BYTES)
+  const answer = decode(body, revealResponseSchema, MAX_MESSAGE_BYTES)
   const left = new Set(asked)
   const out: RevealResponse = {
     document: answer.document ?? new Uint8Array(),
@@ -69,7 +69,7 @@ function isOutput(campaign: Campaign, { output }: Receipt, bytes: Uint8Array): b
   return bytes.byteLength <= campaign.signed.manifest.resources.outputBytes && digestOf(bytes) === output
 }
 
-function matchesLease(campaign: Campaign, node: NodeId, receipts: Receipts, receipt: Receipt): boolean {
+function matchesLease(campaign: Campaign, node: NodeId, receipts: ReceiptBatch, receipt: Receipt): boolean {
   const { id, manifest } = campaign.signed
   const lease = campaign.state.leases.get(receipt.lease)
   return (
@@ -85,12 +85,12 @@ function matchesLease(campaign: Campaign, node: NodeId, receipts: Receipts, rece
   )
 }
 
-function asReveal({ v, module }: Receipts, receipt: Receipt): Reveal {
+function asReveal({ v, module }: ReceiptBatch, receipt: Receipt): RevealedResult {
   const { lease, input, output, trap, fuel, nonce } = receipt
   return {
     lease,
     vote: { output, trap, fuel: fuel.toString() },
-    claim: digestOfClaim({ module, input, output, trap, fuel }),
+    claim: digestOfResultClaim({ module, input, output, trap, fuel }),
     nonce: toHex(nonce),
     ...(v === 2 && { isResumed: true }),
   }

@@ -8,14 +8,14 @@ import {
   type NodeId,
   type Timers,
 } from '@askee/core'
-import type { Reveal } from '../coordinator/events.ts'
+import type { RevealedResult } from '../coordinator/events.ts'
 import { isInContact } from '../coordinator/liveness.ts'
 import { BASELINE_MAX_OUTPUT_BYTES, MAX_REVEAL_OUTPUT_BYTES } from '../protocol/names.ts'
 import { refusalCodeOf } from '../protocol/refusal.ts'
 import { SLOWEST_BYTES_PER_MS } from '../protocol/task-limits.ts'
 import { Semaphore } from '../semaphore.ts'
 import type { Campaign, JournalAttachments } from './campaign.ts'
-import { DownloadRace } from './download-race.ts'
+import { BlockDownloadRacer } from './download-race.ts'
 import type { CoordinatorLoop } from './loop.ts'
 import type { OutputStore } from './outputs.ts'
 import { parseRevealResponse, type RevealResponse } from './reveal-response.ts'
@@ -51,7 +51,7 @@ export class RevealCollector {
   readonly #budget = new Semaphore(FETCH_BUDGET_BYTES)
   readonly #hugeBudget = new Semaphore(HUGE_FETCH_BUDGET_BYTES)
   /** Races downloads of the same output, so that a slow worker cannot delay an output that another worker also has. */
-  readonly #downloads = new DownloadRace()
+  readonly #downloads = new BlockDownloadRacer()
 
   constructor(components: RevealCollectorComponents, init: RevealCollectorInit) {
     this.#components = components
@@ -157,7 +157,7 @@ export class RevealCollector {
   }
 
   /** Fetches and journals one output, and returns its size. */
-  #fetch(campaign: Campaign, node: NodeId, round: RevealResponse, reveal: Reveal): Promise<number> {
+  #fetch(campaign: Campaign, node: NodeId, round: RevealResponse, reveal: RevealedResult): Promise<number> {
     const { mesh, timers, outputs } = this.#components
     const maxBytes = campaign.signed.manifest.resources.outputBytes
     return this.#budget.use(Math.min(maxBytes, BASELINE_MAX_OUTPUT_BYTES), async () => {
@@ -209,7 +209,7 @@ export class RevealCollector {
     campaign: Campaign,
     node: NodeId,
     { document: bytes }: RevealResponse,
-    reveals: Reveal[],
+    reveals: RevealedResult[],
     output: JournalAttachments,
   ): Promise<void> {
     const { loop, clock } = this.#components

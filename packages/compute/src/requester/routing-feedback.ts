@@ -1,10 +1,10 @@
 import type { Timestamp } from '@askee/core'
 import type { CampaignRouter } from '@askee/routing'
-import { type Blame, classifyLeaseLoss, isBlamelessLoss } from '../coordinator/blame.ts'
+import { classifyLeaseLoss, isBlamelessLoss, type LeaseLossCategory } from '../coordinator/blame.ts'
 import type { CoordinatorEffect } from '../coordinator/events.ts'
 
 /** The kinds of lease loss that lower a node's routing score. Each of them delays a task, even if the node is not at fault. */
-const ROUTING_FAILURES: ReadonlySet<Blame> = new Set(['failure', 'strike', 'away'])
+const ROUTING_FAILURES: ReadonlySet<LeaseLossCategory> = new Set(['failure', 'strike', 'away'])
 
 /** Reports lease assignments and outcomes to the campaign's router. */
 export function reportLeasesToRouter(

@@ -17,12 +17,12 @@ import {
   type Prover,
   parseCompositeNumber,
 } from '@askee/proofs'
-import { type Admission, instrumentInThread } from '@askee/wasm'
+import { type AdmittedModuleInfo, instrumentInThread } from '@askee/wasm'
 import type { CampaignSpec } from '../api.ts'
 import { DEFAULT_REFEREE_SHARE } from '../coordinator/referee.ts'
 import type { CoordinatorConfig, CoordinatorPolicy } from '../coordinator/state.ts'
 import type { AdaptivePolicy, RefereePolicy } from '../coordinator/types.ts'
-import type { Feature } from '../protocol/features.ts'
+import type { ProtocolFeature } from '../protocol/features.ts'
 import {
   chooseManifestVersion,
   enginePolicyOf,
@@ -47,7 +47,7 @@ type Spec = Omit<CampaignSpec, 'inputs'>
 const OLDER_NODE_MEMORY = 1024 ** 3
 
 /** Cache of module admission results. Admitting a language runtime takes seconds, and many campaigns share one. */
-const admissions = new BoundedMap<string, Admission>(16)
+const admissions = new BoundedMap<string, AdmittedModuleInfo>(16)
 
 /**
  * Validates a task module.
@@ -56,7 +56,7 @@ const admissions = new BoundedMap<string, Admission>(16)
 export async function validateTaskModule({
   module,
   resources,
-}: Pick<CampaignSpec, 'module' | 'resources'>): Promise<Admission> {
+}: Pick<CampaignSpec, 'module' | 'resources'>): Promise<AdmittedModuleInfo> {
   if (module.byteLength > MAX_MODULE_BYTES) {
     const text = `the module: expected at most ${MAX_MODULE_BYTES} bytes, received ${module.byteLength}`
     throw new AskeeError('compute/spec', text)
@@ -83,7 +83,7 @@ export function buildSignedManifest(
   components: { identity: Identity; random: Random },
   spec: Spec,
   inputs: { readonly list: Digest; readonly count: number; readonly largest: number },
-  admission: Pick<Admission, 'deepStack'> & Partial<Pick<Admission, 'memory'>>,
+  admission: Pick<AdmittedModuleInfo, 'deepStack'> & Partial<Pick<AdmittedModuleInfo, 'memory'>>,
   now: number,
   secret?: string,
 ): SignedManifest {
@@ -96,7 +96,7 @@ export function buildSignedManifest(
   const isExtended = spec.prove === undefined && (ceilings || duration > longest)
   const base = isExtended && ceilings ? baselineOf(spec, admission) : spec.resources
   const created = Math.floor(now)
-  const needs: Feature[] = []
+  const needs: ProtocolFeature[] = []
   if (inputs.largest > BASELINE_MAX_INPUT_BYTES) needs.push('large-inputs')
   if (spec.module.byteLength > BASELINE_MAX_MODULE_BYTES) needs.push('large-modules')
   if (outputBytes > BASELINE_MAX_OUTPUT_BYTES) needs.push('large-outputs')
@@ -129,7 +129,7 @@ export function buildSignedManifest(
  */
 function baselineOf(
   { module, resources, baseline = resources }: Spec,
-  admission: Partial<Pick<Admission, 'memory'>>,
+  admission: Partial<Pick<AdmittedModuleInfo, 'memory'>>,
 ): NonNullable<Spec['baseline']> {
   const wallTime = Math.min(baseline.wallTime, resources.wallTime)
   const lower = Math.min(baseline.memoryBytes, resources.memoryBytes, OLDER_NODE_MEMORY)

@@ -1,7 +1,7 @@
 import type { Clock, Milliseconds, NodeId, Timestamp } from '@askee/core'
 import { readDocumentSigner } from '@askee/keys'
 import { createRouter, type Router } from '@askee/routing'
-import { anomalyScore, type TrustRecords, zeroIfNewcomerReputation } from '@askee/trust'
+import { anomalyScore, type CampaignTrustStore, reputationAboveNewcomerLevel } from '@askee/trust'
 import type { CampaignEvent } from '../api.ts'
 import { observationForLostLease } from '../coordinator/blame.ts'
 import type { RequesterComponents } from './components.ts'
@@ -14,18 +14,18 @@ export type TrustComponents = Required<
   Pick<RequesterComponents, 'trusted' | 'familiar' | 'stopped' | 'mayWork' | 'reputation'>
 >
 
-export function createTrustComponents(trust: TrustRecords): TrustComponents {
+export function createTrustComponents(trust: CampaignTrustStore): TrustComponents {
   return {
     trusted: trust.trusted,
     familiar: trust.familiar,
     stopped: trust.stopped,
     mayWork: (node) => trust.mayWork(node),
-    reputation: { of: (node) => zeroIfNewcomerReputation(trust.reputation(node)) },
+    reputation: { of: (node) => reputationAboveNewcomerLevel(trust.reputation(node)) },
   }
 }
 
 /** Ranks workers and relays by this node's trust in them. */
-export function createTrustRouting(trust: TrustRecords): Router {
+export function createTrustBasedRouter(trust: CampaignTrustStore): Router {
   return createRouter(
     (node) => {
       const { evidence } = trust.standing(node)
@@ -40,7 +40,7 @@ export function createTrustRouting(trust: TrustRecords): Router {
  * @param signer returns the node that signed a piece of evidence
  */
 export function createTrustObserver(
-  trust: Pick<TrustRecords, 'observe' | 'accuse'>,
+  trust: Pick<CampaignTrustStore, 'observe' | 'accuse'>,
   clock: Pick<Clock, 'monotonic'>,
   signer: (document: Uint8Array) => NodeId = readDocumentSigner,
 ): (event: CampaignEvent) => void {

@@ -2,7 +2,7 @@ import type { RevokedToken } from '@askee/consent'
 import type { Clock, Mesh, Milliseconds, NodeId, Timers } from '@askee/core'
 import { extendTimeoutsAfterSleep, findLostLeases } from '../coordinator/liveness.ts'
 import { hasTaskWithoutVolunteers } from '../coordinator/shortage.ts'
-import type { Announcement } from './announcer.ts'
+import type { CampaignAnnouncementHandle } from './announcer.ts'
 import type { Campaign } from './campaign.ts'
 import type { CampaignRegistry } from './campaigns.ts'
 import type { CoordinatorLoop } from './loop.ts'
@@ -18,7 +18,7 @@ export interface WorkerMonitorComponents {
   readonly timers: Timers
   readonly loop: CoordinatorLoop
   readonly campaigns: CampaignRegistry
-  readonly announcementOf: (campaign: Campaign) => Announcement | undefined
+  readonly announcementOf: (campaign: Campaign) => CampaignAnnouncementHandle | undefined
 }
 
 export interface WorkerMonitorInit {

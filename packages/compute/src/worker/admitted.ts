@@ -18,7 +18,7 @@ const KEPT_STAGES: Readonly<Record<AllowedWorkLevel, readonly WorkerLease['stage
 }
 
 /** Returns the leases that must end because their stage is not permitted at this level of allowed work. */
-export function leasesToEnd(work: AllowedWorkLevel, leases: Iterable<WorkerLease>): LeaseId[] {
+export function selectLeasesToEnd(work: AllowedWorkLevel, leases: Iterable<WorkerLease>): LeaseId[] {
   const ended = [...leases].filter(
     (lease) => isUncommitted(lease) && !KEPT_STAGES[work].includes(lease.stage),
   )

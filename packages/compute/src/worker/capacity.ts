@@ -9,7 +9,7 @@ export function isUncommitted(lease: WorkerLease): boolean {
 }
 
 /** The error code if there is no capacity for another lease, otherwise null (NET-5). */
-export function errorCodeIfFull(
+export function getCapacityErrorCode(
   state: WorkerState,
   requester: NodeId,
   campaign: CampaignId,

@@ -21,17 +21,17 @@ import {
   MAX_CHUNK_INDEX_BYTES,
   totalBytes,
 } from '../protocol/checkpoint-index.ts'
-import type { Feature } from '../protocol/features.ts'
+import type { ProtocolFeature } from '../protocol/features.ts'
 import { allowsSingleNodeCheckpoints, requiresZkProof } from '../protocol/manifest.ts'
 import {
   type ChunkedCheckpoint,
   type LegacyCheckpointRef,
   type ProgressReport,
-  progressAnswerSchema,
+  progressResponseSchema,
 } from '../protocol/messages.ts'
-import { MAX_LEGACY_CHECKPOINT_BYTES, PROTOCOL_LIMITS, PROTOCOLS } from '../protocol/names.ts'
+import { COMPUTE_PROTOCOL_IDS, MAX_LEGACY_CHECKPOINT_BYTES, PROTOCOL_LIMITS } from '../protocol/names.ts'
 import type { StoredCheckpoint } from './checkpoint-store.ts'
-import type { ConsentBandwidth } from './consent-bandwidth.ts'
+import type { ConsentBandwidthLimiter } from './consent-bandwidth.ts'
 import type { ConsentCheckedOperations, Permit } from './gated-work.ts'
 import type { LeaseDataStore } from './lease-data-store.ts'
 import type { TaskSnapshot } from './saved-tasks.ts'
@@ -41,9 +41,9 @@ export interface CheckpointExchangeComponents {
   readonly clock: Clock
   readonly logger: Logger
   readonly gated: ConsentCheckedOperations
-  readonly bandwidth: ConsentBandwidth
+  readonly bandwidth: ConsentBandwidthLimiter
   readonly leaseData: LeaseDataStore
-  readonly supports: (requester: NodeId, feature: Feature) => boolean
+  readonly supports: (requester: NodeId, feature: ProtocolFeature) => boolean
 }
 
 /** Approximate size in bytes of a progress report and its response. */
@@ -171,7 +171,7 @@ export class CheckpointExchange {
     const fuel = requiresZkProof(permit.manifest) ? 0n : report.fuel
     try {
       const answer = await this.#send(permit, 'progress', { ...report, fuel }, signal)
-      return decode(answer, progressAnswerSchema, PROTOCOL_LIMITS.progress.maxResponseBytes).keep
+      return decode(answer, progressResponseSchema, PROTOCOL_LIMITS.progress.maxResponseBytes).keep
     } catch (error) {
       this.#components.logger.debug(
         { lease: report.lease, error: errorText(error) },
@@ -227,7 +227,7 @@ export class CheckpointExchange {
     await bandwidth.take(consent, MESSAGE_BYTES, 'message', { signal, within: REPORT_TIMEOUT })
     gated.check(permit)
     const body = encode({ v: 1, campaign, ...fields })
-    return await mesh.request(manifest.requester, PROTOCOLS[protocol], body, {
+    return await mesh.request(manifest.requester, COMPUTE_PROTOCOL_IDS[protocol], body, {
       signal,
       timeout: REPORT_TIMEOUT,
     })

@@ -1,5 +1,5 @@
 import type {
-  ConsentEndEvents,
+  ConsentEndNotifier,
   ConsentGate,
   ConsentInventory,
   ConsentUseRecorder,
@@ -28,7 +28,7 @@ export interface WorkerComponents {
   /** Unfreezes tasks that the freezer has suspended, so that tasks that are being stopped can save a checkpoint. */
   readonly thaw?: () => void
   /** Notifies the worker synchronously when consents end. */
-  readonly endings: ConsentEndEvents
+  readonly endings: ConsentEndNotifier
   /** Records each use of a consent. */
   readonly uses: ConsentUseRecorder
   /** Records which data is stored under which consent, so that it can be erased when the consent ends. */

@@ -3,8 +3,8 @@ import { errorCode, type LeaseId, type NodeId } from '@askee/core'
 import type { Manifest, SignedManifest } from '../protocol/manifest.ts'
 import { sharedImageOf } from '../protocol/shared-image.ts'
 import { reservedOutputBytes } from '../protocol/task-limits.ts'
-import type { ConsentBandwidth } from './consent-bandwidth.ts'
-import type { ConsentStorage } from './consent-storage.ts'
+import type { ConsentBandwidthLimiter } from './consent-bandwidth.ts'
+import type { StorageQuotaManager } from './consent-storage.ts'
 import { toWorkRequest } from './gated-work.ts'
 import type { WorkerLease } from './state.ts'
 
@@ -16,8 +16,8 @@ export interface EndedConsent {
 
 /** The enforcers of each consent's disk and bandwidth limits. */
 export interface ConsentLimiters {
-  readonly storage: ConsentStorage
-  readonly bandwidth: ConsentBandwidth
+  readonly storage: StorageQuotaManager
+  readonly bandwidth: ConsentBandwidthLimiter
 }
 
 /** Decides whether the owner's consents allow making an offer or accepting a lease (CON-1). */

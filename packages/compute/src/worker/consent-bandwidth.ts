@@ -3,7 +3,7 @@ import type { Clock, Milliseconds, NodeId, Timers } from '@askee/core'
 import { RateMeter } from './rate-meter.ts'
 import { TokenBucket, type TransferPriority } from './token-bucket.ts'
 
-export interface ConsentBandwidthComponents {
+export interface ConsentBandwidthLimiterComponents {
   readonly consents: Pick<ConsentGate, 'limitsOf' | 'hasEnded'>
   readonly clock: Clock
   readonly timers: Timers
@@ -22,11 +22,11 @@ interface Account {
 }
 
 /** Enforces each consent's bandwidth limit (CON-2) separately, on its incoming and outgoing traffic combined. */
-export class ConsentBandwidth {
-  readonly #components: ConsentBandwidthComponents
+export class ConsentBandwidthLimiter {
+  readonly #components: ConsentBandwidthLimiterComponents
   readonly #accounts = new Map<string, Account>()
 
-  constructor(components: ConsentBandwidthComponents) {
+  constructor(components: ConsentBandwidthLimiterComponents) {
     this.#components = components
   }
 

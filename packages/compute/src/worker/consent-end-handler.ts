@@ -1,7 +1,7 @@
-import type { ConsentGate, EndedConsents } from '@askee/consent'
+import type { ConsentGate, EndedTokensNotice } from '@askee/consent'
 import type { Clock, LeaseId } from '@askee/core'
 import type { ConsentCoverageChecker } from './consent-admission.ts'
-import type { ConsentStorage } from './consent-storage.ts'
+import type { StorageQuotaManager } from './consent-storage.ts'
 import type { ConsentCheckedOperations } from './gated-work.ts'
 import type { LeaseDataStore } from './lease-data-store.ts'
 import type { LeaseManager } from './lease-manager.ts'
@@ -16,7 +16,7 @@ export interface ConsentEndHandlerComponents {
   readonly leaseData: LeaseDataStore
   readonly modules: ModuleCache
   readonly gated: ConsentCheckedOperations
-  readonly storage: ConsentStorage
+  readonly storage: StorageQuotaManager
 }
 
 /** Stops the work under a consent when that consent ends. */
@@ -28,7 +28,7 @@ export class ConsentEndHandler {
   }
 
   /** Called synchronously when the owner ends consents (CON-5). */
-  ended({ tokens, code }: EndedConsents): void {
+  ended({ tokens, code }: EndedTokensNotice): void {
     const { clock, gate, leases, modules, gated, storage } = this.#components
     const own = leases.all().filter(({ consent }) => tokens.includes(consent))
     if (own.length > 0)

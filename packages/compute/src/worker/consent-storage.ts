@@ -1,21 +1,21 @@
 import type { ConsentErrorCode, ConsentLimits } from '@askee/consent'
 import { AskeeError, type Digest, type LeaseId } from '@askee/core'
-import type { StorageUse } from '../api.ts'
-import { INLINE_OUTPUT_BYTES } from '../protocol/names.ts'
+import type { ConsentStorageUsage } from '../api.ts'
+import { MAX_EMBEDDED_OUTPUT_BYTES } from '../protocol/names.ts'
 import { IMAGE_CHUNK_BYTES, sizeOfChunkList } from '../protocol/shared-image.ts'
-import { type ConsentStorageComponents, type DiskReservation, StorageQuota } from './storage-quota.ts'
+import { type DiskReservation, StorageQuota, type StorageQuotaComponents } from './storage-quota.ts'
 
 /**
  * Enforces each consent's disk limit (CON-2). It counts modules, shared data, inputs, results, compiled code and space reserved for
  * pending results. Data that two consents share counts for both. Space is reserved before every write, by evicting the
  * least recently used data that no task needs.
  */
-export class ConsentStorage {
-  readonly #components: ConsentStorageComponents
+export class StorageQuotaManager {
+  readonly #components: StorageQuotaComponents
   readonly #quotas = new Map<string, StorageQuota>()
   readonly #promised = new Map<LeaseId, { readonly quota: StorageQuota; readonly bytes: number }>()
 
-  constructor(components: ConsentStorageComponents) {
+  constructor(components: StorageQuotaComponents) {
     this.#components = components
   }
 
@@ -43,7 +43,7 @@ export class ConsentStorage {
 
   /** Disk space for one result of this size. Zero for results that are small enough to stay in memory. */
   resultBytes(outputBytes: number): number {
-    return outputBytes > INLINE_OUTPUT_BYTES ? this.#components.blocks.diskBytes(outputBytes) : 0
+    return outputBytes > MAX_EMBEDDED_OUTPUT_BYTES ? this.#components.blocks.diskBytes(outputBytes) : 0
   }
 
   /** The minimum disk space that a campaign needs: one result and the smallest module. */
@@ -145,7 +145,7 @@ export class ConsentStorage {
   }
 
   /** A consent's disk use and limit, or undefined for an unknown consent. */
-  async use(token: string): Promise<StorageUse | undefined> {
+  async use(token: string): Promise<ConsentStorageUsage | undefined> {
     const limits = this.#components.consents.limitsOf(token)
     if (limits === undefined) return undefined
     const counted = this.#quotas.get(limits.consent)

@@ -1,11 +1,16 @@
 import type { Clock, Milliseconds, Timers } from '@askee/core'
-import { type Execution, INITIAL_THROTTLE, nextThrottleState, type ThrottleState } from '@askee/sandbox'
+import {
+  INITIAL_THROTTLE_STATE,
+  nextThrottleState,
+  type RunningTaskHandle,
+  type ThrottleState,
+} from '@askee/sandbox'
 import { RateMeter } from './rate-meter.ts'
 
 interface TrackedExecution {
   /** The consent token that the task runs under. */
   readonly consent: string
-  readonly execution: Execution
+  readonly execution: RunningTaskHandle
   /** Called if the task cannot be frozen, in which case it must be killed. */
   readonly onUnfreezable: (error: unknown) => void
   isFrozen: boolean
@@ -33,7 +38,7 @@ export class CpuThrottle {
   readonly #running = new Set<TrackedExecution>()
   #isFreezeRequested = false
   #processors = Number.POSITIVE_INFINITY
-  #pace: ThrottleState = INITIAL_THROTTLE
+  #pace: ThrottleState = INITIAL_THROTTLE_STATE
   /** The CPU time that all tasks have used since the last sample. */
   #spent: Milliseconds = 0
   #sampledAt: Milliseconds
@@ -51,7 +56,7 @@ export class CpuThrottle {
   }
 
   /** Tracks an execution until the returned function is called. */
-  add(consent: string, execution: Execution, onUnfreezable: (error: unknown) => void): () => void {
+  add(consent: string, execution: RunningTaskHandle, onUnfreezable: (error: unknown) => void): () => void {
     const fresh = { isFrozen: false, counted: 0, processor: new RateMeter(this.#clock), memoryBytes: 0 }
     const running = { consent, execution, onUnfreezable, ...fresh }
     this.#running.add(running)
@@ -116,7 +121,7 @@ export class CpuThrottle {
   /** Samples CPU use while any task is running. */
   #scheduleSampling(): void {
     const isLimited = Number.isFinite(this.#processors)
-    if (!isLimited) this.#pace = INITIAL_THROTTLE
+    if (!isLimited) this.#pace = INITIAL_THROTTLE_STATE
     const period =
       this.#running.size === 0 || this.#isFreezeRequested ? null : isLimited ? THROTTLE_PERIOD : SAMPLE_PERIOD
     if (period === this.#period) return

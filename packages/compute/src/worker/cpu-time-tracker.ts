@@ -1,5 +1,5 @@
 import { errorText, type Logger, type Milliseconds, type NodeId, type Timers } from '@askee/core'
-import type { Execution, UsageReport } from '@askee/sandbox'
+import type { RunningTaskHandle, TaskResourceUsage } from '@askee/sandbox'
 import type { Ledger } from './ledger.ts'
 
 /** Interval for sampling and persisting CPU time. It bounds what is lost when the agent is killed. */
@@ -52,9 +52,9 @@ export class CpuTimeTracker {
   }
 
   /** Samples an execution while it runs. Call the returned function when it ends, to take the final sample. */
-  count(requester: NodeId, execution: Execution): () => Promise<UsageReport> {
+  count(requester: NodeId, execution: RunningTaskHandle): () => Promise<TaskResourceUsage> {
     let counted = 0
-    const sample = async (): Promise<UsageReport> => {
+    const sample = async (): Promise<TaskResourceUsage> => {
       const usage = await execution.usage()
       const more = usage.cpuTime - counted
       if (more > 0) {

@@ -6,7 +6,7 @@ const MAX_ENTRIES = 4096
  * Remembers which leases ended because their consent ended, and why. A reveal request for such a lease may still arrive, and
  * the requester would blame this node if the response were just "unknown lease".
  */
-export class EndedLeases {
+export class EndedLeaseTracker {
   readonly #codes = new Map<LeaseId, { readonly requester: NodeId; readonly code: string }>()
   readonly #requesters = new Set<NodeId>()
 

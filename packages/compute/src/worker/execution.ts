@@ -1,17 +1,17 @@
 import { AskeeError, digestOf, type LeaseId, type Mesh, type Milliseconds } from '@askee/core'
-import type { Execution, ExecutionOutcome, TaskResult } from '@askee/sandbox'
+import type { ExecutionOutcome, RunningTaskHandle, TaskResult } from '@askee/sandbox'
 import { surveyModule } from '@askee/wasm'
 import type { ReplayableTask } from '../disputes/replay.ts'
 import { requiresZkProof } from '../protocol/manifest.ts'
-import { INLINE_OUTPUT_BYTES, MAX_INPUT_BYTES } from '../protocol/names.ts'
-import { commitmentOf, digestOfClaim } from '../protocol/result.ts'
+import { MAX_EMBEDDED_OUTPUT_BYTES, MAX_INPUT_BYTES } from '../protocol/names.ts'
+import { computeResultCommitment, digestOfResultClaim } from '../protocol/result.ts'
 import { programDigestOf } from '../protocol/shared-image.ts'
 import type { Semaphore } from '../semaphore.ts'
 import type { ConsentCheckedOperations, Permit } from './gated-work.ts'
 import type { CommittedResult, LeaseData } from './lease-data.ts'
 import type { ModuleCache } from './module-cache.ts'
 import type { NonceSource } from './nonces.ts'
-import type { SharedImages } from './shared-images.ts'
+import type { SharedImageCache } from './shared-images.ts'
 import type { WorkerLease } from './state.ts'
 import {
   type RunnableTask,
@@ -26,7 +26,7 @@ export interface ExecutionComponents extends TaskRunComponents {
   readonly mesh: Mesh
   readonly nonces: NonceSource
   readonly modules: ModuleCache
-  readonly images: Pick<SharedImages, 'use'>
+  readonly images: Pick<SharedImageCache, 'use'>
   /** Limits the number of concurrent tasks. */
   readonly slots: Semaphore
   /** How long a task waits for a slot before its lease is handed back. */
@@ -166,7 +166,7 @@ async function proven(
   const { campaign } = permit
   const claim = { campaign, task: lease.task, input, node: components.mesh.self, deadline }
   const answer = trap === null ? output : new Uint8Array()
-  const follow = async (execution: Execution): Promise<Uint8Array> =>
+  const follow = async (execution: RunningTaskHandle): Promise<Uint8Array> =>
     resultOf((await superviseExecution(components, { lease, data }, execution)).outcome).output
   const proof = await components.gated.prove(permit, claim, answer, Math.max(1, wallTime), follow)
   return { output: proof, trap: null, fuel: resources.fuel }
@@ -210,8 +210,8 @@ async function committed(
   const module = programDigestOf(manifest)
   const outputDigest = digestOf(output)
   const nonce = nonces(campaign, lease, input)
-  const claim = digestOfClaim({ module, input, output: outputDigest, trap, fuel })
-  const stored = output.byteLength > INLINE_OUTPUT_BYTES
+  const claim = digestOfResultClaim({ module, input, output: outputDigest, trap, fuel })
+  const stored = output.byteLength > MAX_EMBEDDED_OUTPUT_BYTES
   const release = stored ? await gated.keep(permit, lease, output, outputDigest) : (): void => {}
   return {
     output: stored ? null : output,
@@ -220,7 +220,7 @@ async function committed(
     trap,
     fuel,
     nonce,
-    commitment: commitmentOf(claim, nonce, mesh.self, lease),
+    commitment: computeResultCommitment(claim, nonce, mesh.self, lease),
     release,
   }
 }

@@ -19,13 +19,18 @@ import {
   type Milliseconds,
   type NodeId,
 } from '@askee/core'
-import type { Claim, Prover } from '@askee/proofs'
-import { type Execution, type ExecutionRequest, type Executor, MIN_PROCESS_BYTES } from '@askee/sandbox'
+import type { ProofClaim, Prover } from '@askee/proofs'
+import {
+  type ExecutionRequest,
+  type Executor,
+  MIN_PROCESS_BYTES,
+  type RunningTaskHandle,
+} from '@askee/sandbox'
 import { storeAndPinBlock } from '../pinned-block.ts'
 import { enginePolicyOf, type Manifest, requiredFeatures } from '../protocol/manifest.ts'
-import { requiredLimits, reservedOutputBytes } from '../protocol/task-limits.ts'
-import type { ConsentBandwidth } from './consent-bandwidth.ts'
-import type { ConsentStorage } from './consent-storage.ts'
+import { getRequiredConsentLimits, reservedOutputBytes } from '../protocol/task-limits.ts'
+import type { ConsentBandwidthLimiter } from './consent-bandwidth.ts'
+import type { StorageQuotaManager } from './consent-storage.ts'
 import type { DiskReservation } from './storage-quota.ts'
 import { taskCpuPercent } from './task-cpu-percent.ts'
 
@@ -38,7 +43,7 @@ const COMPRESSING_FEATURES = ['shared-data', 'large-modules']
 /** A diagnostics channel for task starts and ends. It has no subscribers in production. */
 const runs = channel('askee:consent')
 
-export interface ConsentCheckedComponents {
+export interface ConsentCheckedOperationsComponents {
   readonly mesh: Mesh
   /** The block store that holds large outputs until they are revealed. */
   readonly blocks: BlockStore
@@ -47,8 +52,8 @@ export interface ConsentCheckedComponents {
   readonly consents: ConsentGate
   /** Records which data is stored under which consent. */
   readonly holdings: ConsentInventory
-  readonly storage: ConsentStorage
-  readonly bandwidth: ConsentBandwidth
+  readonly storage: StorageQuotaManager
+  readonly bandwidth: ConsentBandwidthLimiter
   readonly uses: ConsentUseRecorder
   readonly logger: Logger
   readonly requesterReputation: (requester: NodeId) => number
@@ -70,7 +75,13 @@ export interface Permit {
 /** Builds the query that checks a campaign's tasks against a consent. */
 export function toWorkRequest(manifest: Manifest, reputation: (requester: NodeId) => number): WorkRequest {
   const { requester, kind, purpose } = manifest
-  return { requester, kind, purpose, ...requiredLimits(manifest), requesterReputation: reputation(requester) }
+  return {
+    requester,
+    kind,
+    purpose,
+    ...getRequiredConsentLimits(manifest),
+    requesterReputation: reputation(requester),
+  }
 }
 
 /**
@@ -78,14 +89,14 @@ export function toWorkRequest(manifest: Manifest, reputation: (requester: NodeId
  * any wait (CON-1). test/meta/consent-gate.test.ts checks that no other worker code bypasses it.
  */
 export class ConsentCheckedOperations {
-  readonly #components: ConsentCheckedComponents
+  readonly #components: ConsentCheckedOperationsComponents
   /**
    * Downloads in progress of blocks that the requester has not supplied before, keyed by requester and digest. Until such a
    * download succeeds, the requester's tasks may not use a copy that was stored for someone else.
    */
   readonly #unproven = new Map<string, Set<object>>()
 
-  constructor(components: ConsentCheckedComponents) {
+  constructor(components: ConsentCheckedOperationsComponents) {
     this.#components = components
   }
 
@@ -288,7 +299,7 @@ export class ConsentCheckedOperations {
    * Runs one task.
    * @param module digest of the instrumented module, the cache key of its compiled code; null disables caching
    */
-  async run(permit: Permit, module: Digest | null, request: ExecutionRequest): Promise<Execution> {
+  async run(permit: Permit, module: Digest | null, request: ExecutionRequest): Promise<RunningTaskHandle> {
     const { executor, storage, uses, slots, processors } = this.#components
     const { resources } = this.check(permit)
     const reservation = module === null ? undefined : await storage.compiled(permit.consent, module)
@@ -329,10 +340,10 @@ export class ConsentCheckedOperations {
    */
   async prove(
     permit: Permit,
-    claim: Claim,
+    claim: ProofClaim,
     answer: Uint8Array,
     wallTime: Milliseconds,
-    follow: (execution: Execution) => Promise<Uint8Array>,
+    follow: (execution: RunningTaskHandle) => Promise<Uint8Array>,
   ): Promise<Uint8Array> {
     const { prover, slots, processors } = this.#components
     const { resources } = this.check(permit)

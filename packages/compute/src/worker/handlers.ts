@@ -12,23 +12,23 @@ import type { z } from 'zod'
 import { type Settlement, verifySettlement } from '../protocol/documents.ts'
 import { type SignedManifest, verifyManifest } from '../protocol/manifest.ts'
 import {
-  type AssignAnswer,
-  type AssignMessage,
-  agreedCheckpointAssignSchema,
+  type AssignmentMessage,
+  type AssignmentResponse,
+  agreedCheckpointAssignmentSchema,
   assignmentMessageSchema,
-  assignWithLegacyCheckpointSchema,
-  type RevealAnswer,
-  revealSchema,
+  legacyCheckpointAssignmentSchema,
+  type RevealResponseMessage,
+  revealRequestSchema,
   settlementMessageSchema,
-  type TraceAnswer,
-  type TraceQuestion,
-  traceQuestionSchema,
+  type TraceRequest,
+  type TraceResponse,
+  traceRequestSchema,
 } from '../protocol/messages.ts'
 import {
+  COMPUTE_PROTOCOL_IDS,
   MAX_MESSAGE_BYTES,
-  MAX_UNSOLICITED_ASSIGN_BYTES,
+  MAX_UNSOLICITED_ASSIGNMENT_BYTES,
   PROTOCOL_LIMITS,
-  PROTOCOLS,
 } from '../protocol/names.ts'
 
 /** The worker's handling of parsed requests. A method refuses a request by throwing an AskeeError. */
@@ -37,9 +37,9 @@ export interface WorkerHandlers {
   holdsLeaseOf(requester: NodeId): boolean
   /** Whether this worker has made an offer to the requester. Constant time. */
   offeredTo(requester: NodeId): boolean
-  assign(from: NodeId, signed: SignedManifest, message: AssignMessage): AssignAnswer
-  reveal(from: NodeId, campaign: CampaignId, leases: readonly LeaseId[]): Promise<RevealAnswer>
-  trace(from: NodeId, question: TraceQuestion): Promise<TraceAnswer>
+  assign(from: NodeId, signed: SignedManifest, message: AssignmentMessage): AssignmentResponse
+  reveal(from: NodeId, campaign: CampaignId, leases: readonly LeaseId[]): Promise<RevealResponseMessage>
+  trace(from: NodeId, question: TraceRequest): Promise<TraceResponse>
   settle(from: NodeId, settlement: Settlement, document: Uint8Array): void
   /** The consents under which the requester's leases are held. */
   consentsOf(from: NodeId, leases: readonly LeaseId[]): readonly string[]
@@ -59,12 +59,12 @@ export function registerWorkerHandlers(mesh: Mesh, handlers: WorkerHandlers): ()
   const manifests = new ManifestCache()
   const registerAssign = (
     name: 'assign' | 'savedAssign' | 'resumeAssign',
-    schema: z.ZodType<AssignMessage>,
+    schema: z.ZodType<AssignmentMessage>,
   ): (() => void) =>
-    mesh.handle(PROTOCOLS[name], PROTOCOL_LIMITS[name], async ({ from, body, signal }) => {
+    mesh.handle(COMPUTE_PROTOCOL_IDS[name], PROTOCOL_LIMITS[name], async ({ from, body, signal }) => {
       return paced(handlers, { from, body, signal }, async (cite) => {
         if (
-          body.byteLength > MAX_UNSOLICITED_ASSIGN_BYTES &&
+          body.byteLength > MAX_UNSOLICITED_ASSIGNMENT_BYTES &&
           !handlers.offeredTo(from) &&
           !handlers.holdsLeaseOf(from)
         ) {
@@ -77,13 +77,13 @@ export function registerWorkerHandlers(mesh: Mesh, handlers: WorkerHandlers): ()
     })
   const closers = [
     registerAssign('assign', assignmentMessageSchema),
-    registerAssign('savedAssign', assignWithLegacyCheckpointSchema),
-    registerAssign('resumeAssign', agreedCheckpointAssignSchema),
-    mesh.handle(PROTOCOLS.reveal, PROTOCOL_LIMITS.reveal, async ({ from, body, signal }) => {
+    registerAssign('savedAssign', legacyCheckpointAssignmentSchema),
+    registerAssign('resumeAssign', agreedCheckpointAssignmentSchema),
+    mesh.handle(COMPUTE_PROTOCOL_IDS.reveal, PROTOCOL_LIMITS.reveal, async ({ from, body, signal }) => {
       let revealed: readonly LeaseId[] = []
       const bytes = await paced(handlers, { from, body, signal }, async (cite) => {
         assertHolds(handlers, from)
-        const message = decode(body, revealSchema, MAX_MESSAGE_BYTES)
+        const message = decode(body, revealRequestSchema, MAX_MESSAGE_BYTES)
         const answer = await handlers.reveal(from, message.campaign, message.leases)
         revealed = answer.reveals.map(({ lease }) => lease)
         // All results in one reveal belong to the same consent.
@@ -94,15 +94,15 @@ export function registerWorkerHandlers(mesh: Mesh, handlers: WorkerHandlers): ()
       handlers.assertRevealable(from, revealed)
       return bytes
     }),
-    mesh.handle(PROTOCOLS.trace, PROTOCOL_LIMITS.trace, async ({ from, body, signal }) => {
+    mesh.handle(COMPUTE_PROTOCOL_IDS.trace, PROTOCOL_LIMITS.trace, async ({ from, body, signal }) => {
       return paced(handlers, { from, body, signal }, async (cite) => {
         assertHolds(handlers, from)
-        const question = decode(body, traceQuestionSchema, PROTOCOL_LIMITS.trace.maxRequestBytes)
+        const question = decode(body, traceRequestSchema, PROTOCOL_LIMITS.trace.maxRequestBytes)
         cite(handlers.consentsOf(from, [question.lease])[0])
         return encode(await handlers.trace(from, question))
       })
     }),
-    mesh.handle(PROTOCOLS.settle, PROTOCOL_LIMITS.settle, async ({ from, body, signal }) => {
+    mesh.handle(COMPUTE_PROTOCOL_IDS.settle, PROTOCOL_LIMITS.settle, async ({ from, body, signal }) => {
       return paced(handlers, { from, body, signal }, async (cite) => {
         assertHolds(handlers, from)
         const { document } = decode(body, settlementMessageSchema, MAX_MESSAGE_BYTES)

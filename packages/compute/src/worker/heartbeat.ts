@@ -1,6 +1,6 @@
 import { decode, encode, type LeaseId, type Mesh, type NodeId, type RequestOptions } from '@askee/core'
-import { dropLeasesSchema, type Heartbeat } from '../protocol/messages.ts'
-import { MAX_BATCH_ENTRIES, MAX_MESSAGE_BYTES, PROTOCOLS } from '../protocol/names.ts'
+import { type Heartbeat, leasesToDropSchema } from '../protocol/messages.ts'
+import { COMPUTE_PROTOCOL_IDS, MAX_BATCH_ENTRIES, MAX_MESSAGE_BYTES } from '../protocol/names.ts'
 import { refusalCodeOf } from '../protocol/refusal.ts'
 import type { WorkerLease } from './state.ts'
 
@@ -38,8 +38,13 @@ export async function sendHeartbeat(
   options: RequestOptions,
 ): Promise<readonly LeaseId[]> {
   try {
-    const answer = await mesh.request(requester, PROTOCOLS[protocol], encode(buildHeartbeat(leases)), options)
-    return decode(answer, dropLeasesSchema, MAX_MESSAGE_BYTES).drop
+    const answer = await mesh.request(
+      requester,
+      COMPUTE_PROTOCOL_IDS[protocol],
+      encode(buildHeartbeat(leases)),
+      options,
+    )
+    return decode(answer, leasesToDropSchema, MAX_MESSAGE_BYTES).drop
   } catch (error) {
     // If this node is no longer registered, its leases are void. After any other failure the next heartbeat may get
     // through; if none does, the requester reassigns the leases.

@@ -1,16 +1,16 @@
 import type { LeaseId, Mesh, Milliseconds, NodeId } from '@askee/core'
-import type { Feature } from '../protocol/features.ts'
-import type { ConsentBandwidth } from './consent-bandwidth.ts'
+import type { ProtocolFeature } from '../protocol/features.ts'
+import type { ConsentBandwidthLimiter } from './consent-bandwidth.ts'
 import { estimateHeartbeatBytes, sendHeartbeat } from './heartbeat.ts'
 import type { WorkerLease } from './state.ts'
 
 export interface HeartbeatSenderComponents {
   readonly mesh: Mesh
-  readonly bandwidth: ConsentBandwidth
+  readonly bandwidth: ConsentBandwidthLimiter
   readonly isHeld: (lease: LeaseId) => boolean
   /** Whether the task is frozen because the owner is using the machine. */
   readonly isFrozen: (lease: WorkerLease) => boolean
-  readonly supports: (requester: NodeId, feature: Feature) => boolean
+  readonly supports: (requester: NodeId, feature: ProtocolFeature) => boolean
   /** Called with the leases that the requester no longer wants. */
   readonly onDrop: (requester: NodeId, leases: readonly LeaseId[]) => void
 }

@@ -13,14 +13,14 @@ import {
 } from '@askee/core'
 import type { z } from 'zod'
 import {
-  chunksAnswerSchema,
-  chunksQuestionSchema,
-  sourcesAnswerSchema,
-  verifyTicket,
+  imageChunksRequestSchema,
+  imageChunksResponseSchema,
+  imageSourcesResponseSchema,
+  verifyImageAccessTicket,
 } from '../protocol/image-sources.ts'
 import { isPastDeadline } from '../protocol/manifest.ts'
-import { PROTOCOL_LIMITS, PROTOCOLS } from '../protocol/names.ts'
-import type { ConsentBandwidth } from './consent-bandwidth.ts'
+import { COMPUTE_PROTOCOL_IDS, PROTOCOL_LIMITS } from '../protocol/names.ts'
+import type { ConsentBandwidthLimiter } from './consent-bandwidth.ts'
 import type { ConsentCheckedOperations, Permit } from './gated-work.ts'
 
 export interface ImageSwarmComponents {
@@ -28,13 +28,13 @@ export interface ImageSwarmComponents {
   readonly clock: Clock
   readonly blocks: BlockStore
   readonly gated: ConsentCheckedOperations
-  readonly bandwidth: ConsentBandwidth
+  readonly bandwidth: ConsentBandwidthLimiter
   /** Whether the governor currently allows no new work. */
   readonly isPaused: () => boolean
 }
 
 /** The requester's list of other volunteers with the shared data, and the ticket that authorizes fetching from them. */
-export type ImageSourcesResponse = z.output<typeof sourcesAnswerSchema>
+export type ImageSourcesResponse = z.output<typeof imageSourcesResponseSchema>
 
 interface SeededImage {
   readonly permit: Permit
@@ -67,8 +67,10 @@ export class ImageSwarm {
 
   /** Registers the handler for other volunteers' chunk queries, and returns a function that unregisters it. */
   open(): () => void {
-    const close = this.#components.mesh.handle(PROTOCOLS.chunks, PROTOCOL_LIMITS.chunks, ({ from, body }) =>
-      this.#answer(from, body),
+    const close = this.#components.mesh.handle(
+      COMPUTE_PROTOCOL_IDS.chunks,
+      PROTOCOL_LIMITS.chunks,
+      ({ from, body }) => this.#answer(from, body),
     )
     return () => {
       close()
@@ -99,7 +101,7 @@ export class ImageSwarm {
   async sources(permit: Permit, missing: number, signal: AbortSignal): Promise<ImageSourcesResponse> {
     const question = { campaign: permit.campaign, missing }
     const answer = await this.#ask(permit, permit.manifest.requester, 'sources', question, signal)
-    return decode(answer, sourcesAnswerSchema, PROTOCOL_LIMITS.sources.maxResponseBytes)
+    return decode(answer, imageSourcesResponseSchema, PROTOCOL_LIMITS.sources.maxResponseBytes)
   }
 
   /**
@@ -113,7 +115,7 @@ export class ImageSwarm {
     signal: AbortSignal,
   ): Promise<(index: number) => boolean> {
     const answer = await this.#ask(permit, peer, 'chunks', { ticket }, signal)
-    const { chunks } = decode(answer, chunksAnswerSchema, PROTOCOL_LIMITS.chunks.maxResponseBytes)
+    const { chunks } = decode(answer, imageChunksResponseSchema, PROTOCOL_LIMITS.chunks.maxResponseBytes)
     return (index) => ((chunks[index >> 3] ?? 0) & (1 << (index & 7))) !== 0
   }
 
@@ -129,7 +131,12 @@ export class ImageSwarm {
     gated.check(permit)
     const { maxResponseBytes } = PROTOCOL_LIMITS[protocol]
     const options = { signal, timeout: REQUEST_TIMEOUT, maxResponseBytes }
-    const answer = await mesh.request(to, PROTOCOLS[protocol], encode({ v: 1, ...question }), options)
+    const answer = await mesh.request(
+      to,
+      COMPUTE_PROTOCOL_IDS[protocol],
+      encode({ v: 1, ...question }),
+      options,
+    )
     bandwidth.correct(permit.consent, MESSAGE_BYTES, MESSAGE_BYTES + answer.byteLength)
     return answer
   }
@@ -137,8 +144,8 @@ export class ImageSwarm {
   async #answer(from: NodeId, body: Uint8Array): Promise<Uint8Array> {
     const { clock, blocks, bandwidth } = this.#components
     if (this.#seeded.size === 0) throw new AskeeError('compute/not-offered', 'this node has no shared data')
-    const question = decode(body, chunksQuestionSchema, PROTOCOL_LIMITS.chunks.maxRequestBytes)
-    const { campaign, node, expires, signer } = verifyTicket(question.ticket)
+    const question = decode(body, imageChunksRequestSchema, PROTOCOL_LIMITS.chunks.maxRequestBytes)
+    const { campaign, node, expires, signer } = verifyImageAccessTicket(question.ticket)
     const image = this.#seeded.get(campaign)
     const isValid = signer === image?.permit.manifest.requester && node === from && clock.now() < expires
     if (image === undefined || !isValid || !this.#isServed(image)) {

@@ -1,22 +1,22 @@
 import type { Clock, NodeId } from '@askee/core'
 import type { AllowedWorkLevel } from '../api.ts'
 import { isFromFuture, type SignedManifest, verifyManifest } from '../protocol/manifest.ts'
-import type { AssignAnswer, AssignMessage } from '../protocol/messages.ts'
+import type { AssignmentMessage, AssignmentResponse } from '../protocol/messages.ts'
 import { reservedOutputBytes } from '../protocol/task-limits.ts'
 import { WORKER_PAUSED_CODE } from './admitted.ts'
 import type { ConsentCoverageChecker } from './consent-admission.ts'
-import type { ConsentStorage } from './consent-storage.ts'
+import type { StorageQuotaManager } from './consent-storage.ts'
 import type { LeaseDataStore } from './lease-data-store.ts'
 import type { LeaseManager } from './lease-manager.ts'
-import type { SavedTasks } from './saved-tasks.ts'
+import type { SavedTaskStore } from './saved-tasks.ts'
 
 export interface LeaseAcceptorComponents {
   readonly clock: Clock
   readonly leases: LeaseManager
   readonly leaseData: LeaseDataStore
   readonly consents: ConsentCoverageChecker
-  readonly storage: ConsentStorage
-  readonly saved: SavedTasks
+  readonly storage: StorageQuotaManager
+  readonly saved: SavedTaskStore
   readonly admitted: () => AllowedWorkLevel
 }
 
@@ -28,7 +28,7 @@ export class LeaseAcceptor {
     this.#components = components
   }
 
-  take(from: NodeId, signed: SignedManifest, message: AssignMessage): AssignAnswer {
+  take(from: NodeId, signed: SignedManifest, message: AssignmentMessage): AssignmentResponse {
     const { clock, leases, leaseData, consents, storage, admitted } = this.#components
     const { manifest, id: campaign } = signed
     const now = clock.now()

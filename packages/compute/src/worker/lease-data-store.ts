@@ -1,13 +1,13 @@
 import { AskeeError, type Digest, type LeaseId, type NodeId } from '@askee/core'
 import { allowsSingleNodeCheckpoints, baseManifestOf, requiresZkProof } from '../protocol/manifest.ts'
 import type { CommittedResult, LeaseData } from './lease-data.ts'
-import { ServedOutputs } from './served-outputs.ts'
+import { ServedOutputIndex } from './served-outputs.ts'
 
 /** The data of each lease that the state machine does not hold: its input, abort controller and unsettled result. */
 export class LeaseDataStore {
   readonly #data = new Map<LeaseId, LeaseData>()
   /** The outputs that requesters may fetch. */
-  readonly outputs = new ServedOutputs()
+  readonly outputs = new ServedOutputIndex()
 
   get(lease: LeaseId): LeaseData | undefined {
     return this.#data.get(lease)

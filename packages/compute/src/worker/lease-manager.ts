@@ -1,6 +1,6 @@
 import type { LeaseId, NodeId } from '@askee/core'
 import type { WorkerEffect, WorkerEvent } from './events.ts'
-import { step } from './machine.ts'
+import { transitionWorker } from './machine.ts'
 import { initialWorkerState, type WorkerConfig, type WorkerLease, type WorkerState } from './state.ts'
 
 /** Owns the worker's state machine: feeds it events and executes the effects that it returns. */
@@ -35,7 +35,7 @@ export class LeaseManager {
 
   /** Applies an event and returns its effects without executing them. */
   decide(event: WorkerEvent): readonly WorkerEffect[] {
-    return step(this.#state, event).effects
+    return transitionWorker(this.#state, event).effects
   }
 
   runEffects(effects: readonly WorkerEffect[]): void {

@@ -1,7 +1,7 @@
 import { errorCode, errorText, type LeaseId, type Logger } from '@askee/core'
 import { classifyFailure } from '../coordinator/failures.ts'
 import type { ActiveRuns } from './active-runs.ts'
-import type { ConsentStorage } from './consent-storage.ts'
+import type { StorageQuotaManager } from './consent-storage.ts'
 import { type ExecutionComponents, executeLease } from './execution.ts'
 import type { LeaseData } from './lease-data.ts'
 import type { LeaseDataStore } from './lease-data-store.ts'
@@ -12,7 +12,7 @@ export interface LeaseRunnerComponents extends ExecutionComponents {
   readonly logger: Logger
   readonly leases: LeaseManager
   readonly leaseData: LeaseDataStore
-  readonly storage: ConsentStorage
+  readonly storage: StorageQuotaManager
   readonly running: ActiveRuns
 }
 

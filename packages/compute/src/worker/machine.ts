@@ -1,7 +1,7 @@
 import type { Fuel, LeaseId } from '@askee/core'
 import {
   addLeaseUsage,
-  errorCodeIfFull,
+  getCapacityErrorCode,
   isUncommitted,
   LEASE_OVERHEAD_BYTES,
   releaseUncommittedCapacity,
@@ -25,7 +25,7 @@ const KEPT_RECEIPTS = 8
 type Of<Type extends WorkerEvent['type']> = WorkerEvent & { type: Type }
 
 /** Applies one event to the worker's state, in place and deterministically. Only a lease's requester can affect it. */
-export function step(state: WorkerState, event: WorkerEvent): WorkerStep {
+export function transitionWorker(state: WorkerState, event: WorkerEvent): WorkerStep {
   const effects: WorkerEffect[] = []
   switch (event.type) {
     case 'announced':
@@ -155,7 +155,7 @@ function refusalOf(
     return same ? null : 'compute/lease'
   }
   if (event.disk.each > room) return 'consent/storage'
-  return errorCodeIfFull(state, event.requester, event.campaign, offered.task, sizeOf(event, offered))
+  return getCapacityErrorCode(state, event.requester, event.campaign, offered.task, sizeOf(event, offered))
 }
 
 function move(state: WorkerState, id: LeaseId, stage: WorkerLease['stage'], now: number): void {

@@ -5,7 +5,11 @@ import { MAX_MODULE_BYTES } from '../protocol/names.ts'
 import { Semaphore } from '../semaphore.ts'
 import type { ConsentCheckedOperations, Permit } from './gated-work.ts'
 import { LruCache } from './lru-cache.ts'
-import { type InstrumentedModule, StoredModules, type StoredModulesComponents } from './stored-modules.ts'
+import {
+  type InstrumentedModule,
+  InstrumentedModuleStore,
+  type InstrumentedModuleStoreComponents,
+} from './stored-modules.ts'
 
 /** Minimum size of an instrumented module that is also cached on disk. */
 const LARGE_MODULE_BYTES = 32 * 1024 * 1024
@@ -19,18 +23,18 @@ const CONCURRENT_PASSES = 1
 export class ModuleCache {
   readonly #gated: ConsentCheckedOperations
   readonly #logger: Logger
-  readonly #stored: StoredModules
+  readonly #stored: InstrumentedModuleStore
   readonly #cache: LruCache<string, InstrumentedModule>
   readonly #passes = new Semaphore(CONCURRENT_PASSES)
 
   /** @param limits the maximum number and total size of cached modules */
   constructor(
-    components: StoredModulesComponents,
+    components: InstrumentedModuleStoreComponents,
     limits: { readonly modules: number; readonly moduleBytes: number },
   ) {
     this.#logger = components.logger
     this.#gated = components.gated
-    this.#stored = new StoredModules(components)
+    this.#stored = new InstrumentedModuleStore(components)
     this.#cache = new LruCache(
       { capacity: limits.modules, maxWeight: limits.moduleBytes },
       ({ bytes }) => bytes.byteLength,

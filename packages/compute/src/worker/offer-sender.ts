@@ -1,21 +1,21 @@
 import type { CoveringConsent } from '@askee/consent'
 import { decode, encode, errorCode, type Mesh, type NodeId, type RequestOptions } from '@askee/core'
-import { ALLOWS_REPORTS_FLAG, type Feature, knownFeatures } from '../protocol/features.ts'
-import { type Offer, offerWithFeaturesAnswerSchema } from '../protocol/messages.ts'
-import { PROTOCOL_LIMITS, PROTOCOLS } from '../protocol/names.ts'
+import { ALLOWS_TRUST_REPORTS_FLAG, knownFeatures, type ProtocolFeature } from '../protocol/features.ts'
+import { type Offer, offerResponseSchema } from '../protocol/messages.ts'
+import { COMPUTE_PROTOCOL_IDS, PROTOCOL_LIMITS } from '../protocol/names.ts'
 
 /** Sends offers in the newest format that each requester supports, and tracks the features that both sides share. */
 export class OfferSender {
   readonly #mesh: Mesh
-  readonly #features: () => readonly Feature[]
+  readonly #features: () => readonly ProtocolFeature[]
   /** The features of each requester that has responded since it connected. */
-  readonly #known = new Map<NodeId, readonly Feature[]>()
+  readonly #known = new Map<NodeId, readonly ProtocolFeature[]>()
   readonly #legacyRequesters = new Set<NodeId>()
   /** Requesters with an offer in flight, one entry per offer. */
   #pending: readonly NodeId[] = []
 
   /** @param features returns this node's current features */
-  constructor(mesh: Mesh, features: () => readonly Feature[]) {
+  constructor(mesh: Mesh, features: () => readonly ProtocolFeature[]) {
     this.#mesh = mesh
     this.#features = features
   }
@@ -33,16 +33,16 @@ export class OfferSender {
     options: RequestOptions,
   ): Promise<'over' | 'unknown'> {
     if (this.#legacyRequesters.has(requester)) {
-      await this.#mesh.request(requester, PROTOCOLS.offer, encode({ v: 1, ...offer }), options)
+      await this.#mesh.request(requester, COMPUTE_PROTOCOL_IDS.offer, encode({ v: 1, ...offer }), options)
       return 'over'
     }
     this.#pending = [...this.#pending, requester]
     try {
-      const features = [...this.#features(), ...(conduct === 'told' ? [ALLOWS_REPORTS_FLAG] : [])]
+      const features = [...this.#features(), ...(conduct === 'told' ? [ALLOWS_TRUST_REPORTS_FLAG] : [])]
       const body = encode({ v: 2, ...offer, features })
-      const answer = await this.#mesh.request(requester, PROTOCOLS.featuredOffer, body, options)
+      const answer = await this.#mesh.request(requester, COMPUTE_PROTOCOL_IDS.featuredOffer, body, options)
       const { maxResponseBytes } = PROTOCOL_LIMITS.featuredOffer
-      const known = decode(answer, offerWithFeaturesAnswerSchema, maxResponseBytes).features
+      const known = decode(answer, offerResponseSchema, maxResponseBytes).features
       this.#known.set(requester, knownFeatures(known))
       return 'over'
     } catch (error) {
@@ -61,14 +61,14 @@ export class OfferSender {
     notice: Pick<Offer, 'campaign' | 'token'>,
     options: RequestOptions,
   ): Promise<void> {
-    await this.#mesh.request(requester, PROTOCOLS.paused, encode({ v: 1, ...notice }), options)
+    await this.#mesh.request(requester, COMPUTE_PROTOCOL_IDS.paused, encode({ v: 1, ...notice }), options)
   }
 
   isOffering(requester: NodeId): boolean {
     return this.#pending.includes(requester)
   }
 
-  supports(requester: NodeId, feature: Feature): boolean {
+  supports(requester: NodeId, feature: ProtocolFeature): boolean {
     return this.#known.get(requester)?.includes(feature) ?? false
   }
 

@@ -12,7 +12,7 @@ import {
 } from '@askee/core'
 import { FACTORS_PROOF_FEATURE, type Prover } from '@askee/proofs'
 import type { Executor } from '@askee/sandbox'
-import { FEATURES, type Feature } from '../protocol/features.ts'
+import { PROTOCOL_FEATURES, type ProtocolFeature } from '../protocol/features.ts'
 import {
   isFromFuture,
   isPastDeadline,
@@ -21,9 +21,9 @@ import {
   type SignedManifest,
   verifyManifest,
 } from '../protocol/manifest.ts'
-import { requiredLimits } from '../protocol/task-limits.ts'
+import { getRequiredConsentLimits } from '../protocol/task-limits.ts'
 import type { ConsentCoverageChecker } from './consent-admission.ts'
-import type { ConsentBandwidth } from './consent-bandwidth.ts'
+import type { ConsentBandwidthLimiter } from './consent-bandwidth.ts'
 import type { WorkerEffect, WorkerEvent } from './events.ts'
 import type { WorkerInit } from './init.ts'
 import { OfferSender } from './offer-sender.ts'
@@ -37,7 +37,7 @@ export interface OfferServiceComponents {
   readonly executor: Executor
   readonly prover?: Pick<Prover, 'hindrance'>
   readonly consents: ConsentCoverageChecker
-  readonly bandwidth: ConsentBandwidth
+  readonly bandwidth: ConsentBandwidthLimiter
   /** Applies an event to the worker's state machine. */
   readonly step: (event: WorkerEvent) => readonly WorkerEffect[]
   /** Called just before an offer is sent to a requester. */
@@ -94,8 +94,8 @@ export class OfferService {
     const { mesh, prover } = components
     this.#sender = new OfferSender(mesh, () =>
       prover?.hindrance() === null
-        ? FEATURES
-        : FEATURES.filter((feature) => feature !== FACTORS_PROOF_FEATURE),
+        ? PROTOCOL_FEATURES
+        : PROTOCOL_FEATURES.filter((feature) => feature !== FACTORS_PROOF_FEATURE),
     )
   }
 
@@ -104,7 +104,7 @@ export class OfferService {
     return this.#sender.isOffering(requester)
   }
 
-  supports(requester: NodeId, feature: Feature): boolean {
+  supports(requester: NodeId, feature: ProtocolFeature): boolean {
     return this.#sender.supports(requester, feature)
   }
 
@@ -159,7 +159,7 @@ export class OfferService {
   }
 
   #isCapable({ id, manifest }: SignedManifest): boolean {
-    if (requiredLimits(manifest).memoryBytes > this.#init.memoryBytes) return false
+    if (getRequiredConsentLimits(manifest).memoryBytes > this.#init.memoryBytes) return false
     const { prover, logger } = this.#components
     const hindrance = requiresZkProof(manifest) ? prover?.hindrance() : null
     if (hindrance === null) return true

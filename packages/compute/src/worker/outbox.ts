@@ -14,8 +14,8 @@ import {
 } from '@askee/core'
 import type { Identity } from '@askee/keys'
 import { type Commitment, MAX_COMMITMENTS_PER_DOCUMENT, signCommitment } from '../protocol/documents.ts'
-import { type commitmentMessageSchema, dropLeasesSchema } from '../protocol/messages.ts'
-import { MAX_BATCH_ENTRIES, MAX_MESSAGE_BYTES, PROTOCOLS } from '../protocol/names.ts'
+import { type commitmentMessageSchema, leasesToDropSchema } from '../protocol/messages.ts'
+import { COMPUTE_PROTOCOL_IDS, MAX_BATCH_ENTRIES, MAX_MESSAGE_BYTES } from '../protocol/names.ts'
 
 export interface OutboxComponents {
   readonly mesh: Mesh
@@ -196,12 +196,12 @@ export class Outbox {
       typeof commitmentMessageSchema.parse
     >
     try {
-      const answer = await mesh.request(this.#requester, PROTOCOLS.commit, encode(body), {
+      const answer = await mesh.request(this.#requester, COMPUTE_PROTOCOL_IDS.commit, encode(body), {
         repeatable: true,
         signal: this.#signal,
         timeout: this.#init.requestTimeout,
       })
-      this.#onDrop(decode(answer, dropLeasesSchema, MAX_MESSAGE_BYTES).drop)
+      this.#onDrop(decode(answer, leasesToDropSchema, MAX_MESSAGE_BYTES).drop)
       return true
     } catch (error) {
       if (errorCode(error) !== 'mesh/refused') return false

@@ -1,23 +1,23 @@
 import type { CampaignId, LeaseId, NodeId } from '@askee/core'
-import type { Feature } from '../protocol/features.ts'
+import type { ProtocolFeature } from '../protocol/features.ts'
 import { allowsSingleNodeCheckpoints, baseManifestOf } from '../protocol/manifest.ts'
-import type { ConsentBandwidth } from './consent-bandwidth.ts'
+import type { ConsentBandwidthLimiter } from './consent-bandwidth.ts'
 import type { WorkerEffect } from './events.ts'
 import type { LeaseData } from './lease-data.ts'
 import { Outbox, type OutboxComponents, type OutboxInit } from './outbox.ts'
 
-export interface OutboxesComponents extends OutboxComponents {
-  readonly supports: (requester: NodeId, feature: Feature) => boolean
+export interface OutboxRegistryComponents extends OutboxComponents {
+  readonly supports: (requester: NodeId, feature: ProtocolFeature) => boolean
 }
 
 /** One outbox for each campaign and consent with notices to send. */
-export class Outboxes {
+export class OutboxRegistry {
   readonly #outboxes = new Map<string, { readonly campaign: CampaignId; readonly outbox: Outbox }>()
-  readonly #components: OutboxesComponents
+  readonly #components: OutboxRegistryComponents
   readonly #init: OutboxInit
   readonly #onDrop: (requester: NodeId, leases: readonly LeaseId[]) => void
   readonly #stopping: () => AbortSignal
-  readonly #bandwidth: ConsentBandwidth
+  readonly #bandwidth: ConsentBandwidthLimiter
   readonly #hasMore: (requester: NodeId) => boolean
 
   /**
@@ -25,11 +25,11 @@ export class Outboxes {
    * @param hasMore whether more of a requester's tasks are queued or running
    */
   constructor(
-    components: OutboxesComponents,
+    components: OutboxRegistryComponents,
     init: OutboxInit,
     onDrop: (requester: NodeId, leases: readonly LeaseId[]) => void,
     stopping: () => AbortSignal,
-    bandwidth: ConsentBandwidth,
+    bandwidth: ConsentBandwidthLimiter,
     hasMore: (requester: NodeId) => boolean,
   ) {
     this.#components = components

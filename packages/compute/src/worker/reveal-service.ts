@@ -1,8 +1,8 @@
 import { AskeeError, type CampaignId, type Clock, digestOf, type LeaseId, type NodeId } from '@askee/core'
 import type { Identity } from '@askee/keys'
-import type { RevealAnswer } from '../protocol/messages.ts'
+import type { RevealResponseMessage } from '../protocol/messages.ts'
 import type { ConsentEndHandler } from './consent-end-handler.ts'
-import type { EndedLeases } from './ended-leases.ts'
+import type { EndedLeaseTracker } from './ended-leases.ts'
 import type { ConsentCheckedOperations } from './gated-work.ts'
 import type { LeaseDataStore } from './lease-data-store.ts'
 import type { LeaseManager } from './lease-manager.ts'
@@ -14,7 +14,7 @@ export interface RevealServiceComponents {
   readonly gated: ConsentCheckedOperations
   readonly leases: LeaseManager
   readonly leaseData: LeaseDataStore
-  readonly endedLeases: EndedLeases
+  readonly endedLeases: EndedLeaseTracker
   readonly consentEndHandler: ConsentEndHandler
 }
 
@@ -26,7 +26,11 @@ export class RevealService {
     this.#components = components
   }
 
-  async reveal(from: NodeId, campaign: CampaignId, asked: readonly LeaseId[]): Promise<RevealAnswer> {
+  async reveal(
+    from: NodeId,
+    campaign: CampaignId,
+    asked: readonly LeaseId[],
+  ): Promise<RevealResponseMessage> {
     const { clock, leases, leaseData } = this.#components
     const now = clock.now()
     const refused = this.#endedOf(from, asked)

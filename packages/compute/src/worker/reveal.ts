@@ -1,8 +1,8 @@
 import type { CampaignId, LeaseId } from '@askee/core'
 import type { Identity } from '@askee/keys'
 import { MAX_RECEIPTS_PER_DOCUMENT, type Receipt, signReceipts } from '../protocol/documents.ts'
-import type { RevealAnswer } from '../protocol/messages.ts'
-import { BATCH_PAYLOAD_BYTES, INLINE_OUTPUT_BYTES, MAX_REVEAL_OUTPUT_BYTES } from '../protocol/names.ts'
+import type { RevealResponseMessage } from '../protocol/messages.ts'
+import { BATCH_PAYLOAD_BYTES, MAX_EMBEDDED_OUTPUT_BYTES, MAX_REVEAL_OUTPUT_BYTES } from '../protocol/names.ts'
 import { programDigestOf } from '../protocol/shared-image.ts'
 import type { ConsentCheckedOperations } from './gated-work.ts'
 import type { CommittedResult, LeaseData } from './lease-data.ts'
@@ -23,11 +23,11 @@ export async function buildRevealResponse(
   campaign: CampaignId,
   held: readonly RevealableResult[],
   unknown: readonly LeaseId[],
-  refused: RevealAnswer['refused'] = [],
-): Promise<RevealAnswer> {
+  refused: RevealResponseMessage['refused'] = [],
+): Promise<RevealResponseMessage> {
   const first = held[0]
   if (first === undefined) return { document: null, reveals: [], unknown: [...unknown], refused }
-  const reveals: RevealAnswer['reveals'] = []
+  const reveals: RevealResponseMessage['reveals'] = []
   const receipts: Receipt[] = []
   let size = 0
   let total = 0
@@ -35,7 +35,7 @@ export async function buildRevealResponse(
     // A document has one consent and one version.
     if (lease.consent !== first.lease.consent || result.isResumed !== first.result.isResumed) continue
     const { output, outputBytes, outputDigest, trap, fuel, nonce } = result
-    const inline = outputBytes <= INLINE_OUTPUT_BYTES
+    const inline = outputBytes <= MAX_EMBEDDED_OUTPUT_BYTES
     size += inline ? outputBytes : 0
     total += outputBytes
     const full = size > BATCH_PAYLOAD_BYTES || total > MAX_REVEAL_OUTPUT_BYTES

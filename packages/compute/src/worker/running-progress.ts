@@ -1,9 +1,9 @@
 import { decode, encode, type Mesh, type Milliseconds, type NodeId } from '@askee/core'
 import type { RunningTaskProgress } from '../api.ts'
 import { type CampaignStatus, campaignStatusSchema } from '../protocol/campaign-status.ts'
-import type { Feature } from '../protocol/features.ts'
-import { PROTOCOL_LIMITS, PROTOCOLS } from '../protocol/names.ts'
-import type { ConsentBandwidth } from './consent-bandwidth.ts'
+import type { ProtocolFeature } from '../protocol/features.ts'
+import { COMPUTE_PROTOCOL_IDS, PROTOCOL_LIMITS } from '../protocol/names.ts'
+import type { ConsentBandwidthLimiter } from './consent-bandwidth.ts'
 import type { LeaseDataStore } from './lease-data-store.ts'
 import type { WorkerLease } from './state.ts'
 
@@ -11,16 +11,16 @@ import type { WorkerLease } from './state.ts'
 const MESSAGE_BYTES = 256
 const TIMEOUT: Milliseconds = 3000
 
-export interface RunningProgressComponents {
+export interface ProgressEstimationComponents {
   readonly mesh: Mesh
-  readonly bandwidth: ConsentBandwidth
+  readonly bandwidth: ConsentBandwidthLimiter
   readonly leaseData: LeaseDataStore
-  readonly supports: (requester: NodeId, feature: Feature) => boolean
+  readonly supports: (requester: NodeId, feature: ProtocolFeature) => boolean
 }
 
 /** Estimates the progress of the running tasks, with one status request per campaign. Never rejects. */
-export async function estimateRunningProgress(
-  components: RunningProgressComponents,
+export async function estimateRunningTaskProgress(
+  components: ProgressEstimationComponents,
   leases: readonly WorkerLease[],
 ): Promise<RunningTaskProgress[]> {
   const running = leases.filter(({ stage }) => stage === 'running' || stage === 'fetching')
@@ -44,17 +44,22 @@ export async function estimateRunningProgress(
 }
 
 async function askStatus(
-  { mesh, bandwidth, supports }: RunningProgressComponents,
+  { mesh, bandwidth, supports }: ProgressEstimationComponents,
   { requester, campaign, consent }: WorkerLease,
 ): Promise<CampaignStatus | null> {
   if (!supports(requester, 'campaign-status')) return null
   const { maxResponseBytes } = PROTOCOL_LIMITS.campaignStatus
   try {
     await bandwidth.take(consent, MESSAGE_BYTES, 'message', { within: TIMEOUT })
-    const answer = await mesh.request(requester, PROTOCOLS.campaignStatus, encode({ v: 1, campaign }), {
-      timeout: TIMEOUT,
-      maxResponseBytes,
-    })
+    const answer = await mesh.request(
+      requester,
+      COMPUTE_PROTOCOL_IDS.campaignStatus,
+      encode({ v: 1, campaign }),
+      {
+        timeout: TIMEOUT,
+        maxResponseBytes,
+      },
+    )
     return decode(answer, campaignStatusSchema, maxResponseBytes)
   } catch {
     // The task runs on without its requester, and its CPU time is still shown.

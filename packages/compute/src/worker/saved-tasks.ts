@@ -18,9 +18,15 @@ import {
   joinCheckpoint,
   MAX_CHUNK_INDEX_BYTES,
 } from '../protocol/checkpoint-index.ts'
-import { blobField, consentIdField, digestField, fuelField, leaseIdField } from '../protocol/fields.ts'
+import {
+  boundedBytesField,
+  consentIdField,
+  digestField,
+  fuelField,
+  leaseIdField,
+} from '../protocol/fields.ts'
 import { MAX_MANIFEST_BYTES, verifyManifest } from '../protocol/manifest.ts'
-import { INLINE_INPUT_BYTES } from '../protocol/names.ts'
+import { MAX_EMBEDDED_INPUT_BYTES } from '../protocol/names.ts'
 import type { CheckpointStore, StoredCheckpoint } from './checkpoint-store.ts'
 import type { ConsentCheckedOperations, Permit } from './gated-work.ts'
 import type { LeaseData } from './lease-data.ts'
@@ -28,7 +34,7 @@ import type { Ledger } from './ledger.ts'
 import type { WorkerLease } from './state.ts'
 
 const ENVELOPE = 256
-const MAX_SAVED_BYTES = MAX_MANIFEST_BYTES + INLINE_INPUT_BYTES + MAX_CHUNK_INDEX_BYTES + 4096
+const MAX_SAVED_BYTES = MAX_MANIFEST_BYTES + MAX_EMBEDDED_INPUT_BYTES + MAX_CHUNK_INDEX_BYTES + 4096
 /** How long a checkpoint is kept after its lease ends, in case the task is assigned again. */
 const RETENTION: Milliseconds = 7 * 24 * 3_600_000
 /** A lease that is resumed after a restart has at least this long to start running. */
@@ -38,14 +44,14 @@ const savedSchema = z.strictObject({
   lease: leaseIdField,
   task: z.number().int().nonnegative(),
   consent: consentIdField,
-  manifest: blobField(MAX_MANIFEST_BYTES + ENVELOPE),
+  manifest: boundedBytesField(MAX_MANIFEST_BYTES + ENVELOPE),
   input: digestField,
-  bytes: blobField(INLINE_INPUT_BYTES).nullable(),
+  bytes: boundedBytesField(MAX_EMBEDDED_INPUT_BYTES).nullable(),
   /** The lease's remaining time when the checkpoint was saved, in milliseconds. */
   left: z.number().int().positive(),
   /** Digest of the checkpoint's chunk index, or of the whole checkpoint in older records without `index`. */
   checkpoint: digestField,
-  index: blobField(MAX_CHUNK_INDEX_BYTES).optional(),
+  index: boundedBytesField(MAX_CHUNK_INDEX_BYTES).optional(),
   spent: z.number().nonnegative(),
   fuel: fuelField.default(0n as Fuel),
   inherited: z.number().nonnegative().nullable().default(null),
@@ -65,7 +71,7 @@ export interface TaskSnapshot {
   readonly inherited: Milliseconds | null
 }
 
-export interface SavedTasksComponents {
+export interface SavedTaskStoreComponents {
   readonly gated: ConsentCheckedOperations
   readonly store: CheckpointStore
   readonly clock: Clock
@@ -82,15 +88,15 @@ interface Entry {
 type Task = Pick<WorkerLease, 'campaign' | 'task'>
 
 /** Stores each task's newest local checkpoint, from which it resumes after a restart or under a new lease. */
-export class SavedTasks {
-  readonly #components: SavedTasksComponents
+export class SavedTaskStore {
+  readonly #components: SavedTaskStoreComponents
   readonly #entries = new Map<string, Entry>()
   /** Reference count of each block. Tasks of one module often share chunks. */
   readonly #references = new Map<Digest, number>()
   /** A promise for each task that is running and may still write a checkpoint. */
   readonly #runs = new Map<string, Promise<unknown>>()
 
-  constructor(components: SavedTasksComponents) {
+  constructor(components: SavedTaskStoreComponents) {
     this.#components = components
   }
 

@@ -1,7 +1,7 @@
 import type { Digest, NodeId } from '@askee/core'
 
 /** An index of the outputs that each requester may fetch, with the consents they are stored under. */
-export class ServedOutputs {
+export class ServedOutputIndex {
   readonly #held = new Map<string, string[]>()
 
   add(requester: NodeId, output: Digest, consent: string): void {

@@ -1,5 +1,5 @@
 import { AskeeError, type Digest, type Milliseconds, type NodeId } from '@askee/core'
-import type { SharedData } from '@askee/sandbox'
+import type { SharedImageReader } from '@askee/sandbox'
 import {
   createImageReader,
   decodeChunkList,
@@ -13,7 +13,7 @@ import type { ConsentCheckedOperations, Permit } from './gated-work.ts'
 import { ImageDownload, type ImageDownloadComponents } from './image-download.ts'
 import type { ImageSwarm } from './image-swarm.ts'
 
-export interface SharedImagesComponents extends ImageDownloadComponents {
+export interface SharedImageCacheComponents extends ImageDownloadComponents {
   readonly gated: ConsentCheckedOperations
   readonly swarm: ImageSwarm
   /** Whether the governor currently allows no new work. */
@@ -22,7 +22,7 @@ export interface SharedImagesComponents extends ImageDownloadComponents {
 
 interface OpenImage {
   readonly consent: string
-  readonly data: Promise<SharedData>
+  readonly data: Promise<SharedImageReader>
   /** Ends the download and releases the chunks. */
   readonly closing: AbortController
   users: number
@@ -36,12 +36,12 @@ const LINGER: Milliseconds = 5000
  * Downloads the shared data of campaigns, and protects it from eviction while tasks need it. Afterwards its chunks stay in the
  * consent's cache, where a later campaign or an interrupted download finds them.
  */
-export class SharedImages {
-  readonly #components: SharedImagesComponents
+export class SharedImageCache {
+  readonly #components: SharedImageCacheComponents
   readonly #open = new Map<string, OpenImage>()
   readonly #loads = new Set<Promise<unknown>>()
 
-  constructor(components: SharedImagesComponents) {
+  constructor(components: SharedImageCacheComponents) {
     this.#components = components
   }
 
@@ -52,7 +52,7 @@ export class SharedImages {
   async use<T>(
     permit: Permit,
     signal: AbortSignal,
-    work: (shared: SharedData | undefined) => Promise<T>,
+    work: (shared: SharedImageReader | undefined) => Promise<T>,
   ): Promise<T> {
     const ref = sharedImageOf(permit.manifest)
     if (ref === undefined) return work(undefined)
@@ -107,7 +107,7 @@ export class SharedImages {
     return image
   }
 
-  async #load(permit: Permit, ref: ImageRef, signal: AbortSignal): Promise<SharedData> {
+  async #load(permit: Permit, ref: ImageRef, signal: AbortSignal): Promise<SharedImageReader> {
     const { gated, swarm } = this.#components
     const releases: (() => void)[] = []
     const pinned = new Set<Digest>()

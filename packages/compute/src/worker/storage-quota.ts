@@ -2,7 +2,7 @@ import type { ConsentErrorCode, ConsentGate, ConsentInventory, ConsentLimits } f
 import { AskeeError, type BlockStore, type Digest, SerialQueue } from '@askee/core'
 import type { Executor } from '@askee/sandbox'
 
-export interface ConsentStorageComponents {
+export interface StorageQuotaComponents {
   readonly consents: Pick<ConsentGate, 'limitsOf'>
   readonly holdings: ConsentInventory
   readonly blocks: BlockStore
@@ -36,7 +36,7 @@ interface StoredFile {
 
 /** Tracks one consent's files on disk, and evicts the least recently used first. */
 export class StorageQuota {
-  readonly #components: ConsentStorageComponents
+  readonly #components: StorageQuotaComponents
   /** The id of any token in the consent's renewal chain. */
   readonly token: string
   readonly #files = new Map<string, StoredFile>()
@@ -48,7 +48,7 @@ export class StorageQuota {
   /** Serializes operations, so that counting, evicting and reserving space is atomic. */
   readonly #queue = new SerialQueue()
 
-  constructor(components: ConsentStorageComponents, token: string) {
+  constructor(components: StorageQuotaComponents, token: string) {
     this.#components = components
     this.token = token
   }

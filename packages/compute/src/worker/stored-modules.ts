@@ -1,5 +1,5 @@
 import { type Digest, decode, digestOf, encode, errorText, type Logger, utf8 } from '@askee/core'
-import { INSTRUMENT_CACHE_VERSION } from '@askee/wasm'
+import { INSTRUMENTATION_CACHE_VERSION } from '@askee/wasm'
 import { z } from 'zod'
 import {
   type Chunk,
@@ -9,7 +9,7 @@ import {
   MAX_CHUNK_BYTES,
   MAX_CHUNK_INDEX_BYTES,
 } from '../protocol/checkpoint-index.ts'
-import { blobField, digestField } from '../protocol/fields.ts'
+import { boundedBytesField, digestField } from '../protocol/fields.ts'
 import type { ConsentCheckedOperations, Permit } from './gated-work.ts'
 import type { Ledger } from './ledger.ts'
 
@@ -23,14 +23,14 @@ export interface InstrumentedModule {
   readonly entry: 'run' | 'step'
 }
 
-export interface StoredModulesComponents {
+export interface InstrumentedModuleStoreComponents {
   readonly gated: ConsentCheckedOperations
   readonly logger: Logger
   readonly ledger: () => Ledger | null
 }
 
 const recordSchema = z.strictObject({
-  index: blobField(MAX_CHUNK_INDEX_BYTES),
+  index: boundedBytesField(MAX_CHUNK_INDEX_BYTES),
   digest: digestField,
   memoryBytes: z.number().int().nonnegative(),
   entry: z.enum(['run', 'step']),
@@ -40,8 +40,8 @@ const recordSchema = z.strictObject({
  * Keeps large instrumented modules on disk, because a language runtime takes a minute to instrument. Their blocks belong to the
  * consent: they count against its limit, and are evicted and erased like its other data.
  */
-export class StoredModules {
-  readonly #components: StoredModulesComponents
+export class InstrumentedModuleStore {
+  readonly #components: InstrumentedModuleStoreComponents
   /**
    * Weak references to the modules in use. Tasks must share one byte array, because a runner is reused only for the same array.
    */
@@ -53,7 +53,7 @@ export class StoredModules {
     if (this.#inUse.get(key)?.bytes.deref() === undefined) this.#inUse.delete(key)
   })
 
-  constructor(components: StoredModulesComponents) {
+  constructor(components: InstrumentedModuleStoreComponents) {
     this.#components = components
   }
 
@@ -102,5 +102,5 @@ export class StoredModules {
 }
 
 function rowOf(key: string): Digest {
-  return digestOf(utf8(`${INSTRUMENT_CACHE_VERSION}/${key}`))
+  return digestOf(utf8(`${INSTRUMENTATION_CACHE_VERSION}/${key}`))
 }

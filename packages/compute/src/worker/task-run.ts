@@ -7,7 +7,7 @@ import {
   type Milliseconds,
   type Timers,
 } from '@askee/core'
-import type { Execution, ExecutionOutcome, ExecutionRequest, SharedData } from '@askee/sandbox'
+import type { ExecutionOutcome, ExecutionRequest, RunningTaskHandle, SharedImageReader } from '@askee/sandbox'
 import { VOLUNTEER_MEMORY_LIMIT_CODE, VOLUNTEER_TIME_LIMIT_CODE } from '../coordinator/failures.ts'
 import type { CheckpointExchange } from './checkpoint-exchange.ts'
 import { type CheckpointPolicy, MIN_CPU_TIME_TO_CHECKPOINT, planNextCheckpoint } from './checkpoint-policy.ts'
@@ -15,14 +15,14 @@ import type { CpuThrottle } from './cpu-throttle.ts'
 import type { CpuTimeTracker } from './cpu-time-tracker.ts'
 import type { ConsentCheckedOperations, Permit } from './gated-work.ts'
 import type { LeaseData } from './lease-data.ts'
-import type { SavedTasks, TaskSnapshot } from './saved-tasks.ts'
+import type { SavedTaskStore, TaskSnapshot } from './saved-tasks.ts'
 import type { WorkerLease } from './state.ts'
 import type { InstrumentedModule } from './stored-modules.ts'
 
 export interface TaskRunComponents extends CheckpointPolicy {
   readonly gated: ConsentCheckedOperations
   readonly throttle: CpuThrottle
-  readonly saved: SavedTasks
+  readonly saved: SavedTaskStore
   readonly exchange: CheckpointExchange
   readonly clock: Clock
   readonly timers: Timers
@@ -39,10 +39,10 @@ export interface RunnableTask extends Pick<InstrumentedModule, 'bytes' | 'memory
   readonly lease: WorkerLease
   readonly data: LeaseData
   readonly input: Uint8Array
-  readonly shared?: SharedData | undefined
+  readonly shared?: SharedImageReader | undefined
 }
 
-export interface ProcessOutcome {
+export interface TaskProcessOutcome {
   readonly outcome: ExecutionOutcome
   /** CPU time on this machine. */
   readonly spent: Milliseconds
@@ -61,7 +61,7 @@ const SUSPEND_CPU_TIME_PER_GIB: Milliseconds = 2000
 const SUSPEND_POLL_PERIOD: Milliseconds = 100
 
 interface Segment {
-  readonly execution: Execution
+  readonly execution: RunningTaskHandle
   /** CPU time that the task had used before its current process started. */
   readonly before: Milliseconds
   readonly period: Milliseconds
@@ -92,7 +92,7 @@ export class TaskRun {
    * @param onStart called whenever a process of the task starts
    * @throws AskeeError `consent/*`, `mesh/*`, or the reason for which the lease was aborted
    */
-  async run(onStart: () => void): Promise<ProcessOutcome & { readonly isResumed: boolean }> {
+  async run(onStart: () => void): Promise<TaskProcessOutcome & { readonly isResumed: boolean }> {
     const { saved, exchange } = this.#components
     const { lease } = this.#task
     // A suspended async function keeps its dead variables alive, and a checkpoint can take gigabytes. So those that hold one are
@@ -112,7 +112,7 @@ export class TaskRun {
   }
 
   /** Runs the task up to its next checkpoint. Returns its outcome, or undefined if it has not finished. */
-  async #advance(onStart: () => void): Promise<ProcessOutcome | undefined> {
+  async #advance(onStart: () => void): Promise<TaskProcessOutcome | undefined> {
     const { saved, exchange } = this.#components
     const { permit, lease, data } = this.#task
     const { signal } = data.abort
@@ -181,7 +181,7 @@ export class TaskRun {
   }
 
   /** Runs one process of the task, until the task ends or the next checkpoint is due. */
-  async #runSegment(onStart: () => void): Promise<ProcessOutcome> {
+  async #runSegment(onStart: () => void): Promise<TaskProcessOutcome> {
     const { gated, clock, timers, exchange, progressPeriod, checkpointPeriod } = this.#components
     const { permit, lease, data } = this.#task
     const { execution, before, limits, period } = await this.#startSegment()
@@ -256,7 +256,7 @@ export function startTask(
   { permit, digest, bytes, input, shared, memoryBytes }: RunnableTask,
   cpuTime: Milliseconds,
   options: Pick<ExecutionRequest, 'resumeFrom' | 'stopAt' | 'onProgress'>,
-): Promise<Execution> {
+): Promise<RunningTaskHandle> {
   const { fuel, outputBytes } = permit.manifest.resources
   const limits = { fuel, memoryBytes, outputBytes, wallTime: cpuTime }
   return gated.run(permit, digest, { module: bytes, input, limits, ...(shared && { shared }), ...options })
@@ -266,8 +266,8 @@ export function startTask(
 export async function superviseExecution(
   { throttle, cpuTimeTracker, timers, logger }: TaskRunComponents,
   { lease, data }: Pick<RunnableTask, 'lease' | 'data'>,
-  execution: Execution,
-): Promise<ProcessOutcome> {
+  execution: RunningTaskHandle,
+): Promise<TaskProcessOutcome> {
   const { signal } = data.abort
   const countRest = cpuTimeTracker.count(lease.requester, execution)
   let killed: Promise<void> | null = null
@@ -328,7 +328,7 @@ function hasMemoryToSave(bytes: number): boolean {
 }
 
 /** Requests a checkpoint after the current step. Returns false if the module does not support checkpoints. */
-export async function requestCheckpoint(execution: Execution): Promise<boolean> {
+export async function requestCheckpoint(execution: RunningTaskHandle): Promise<boolean> {
   try {
     await execution.checkpoint()
     return true

@@ -3,7 +3,7 @@ import type { Identity } from '@askee/keys'
 import type { AllowedWorkLevel } from '../api.ts'
 import { type ReplayableTask, type ReplayedState, replayUntilFuel } from '../disputes/replay.ts'
 import { requiresZkProof } from '../protocol/manifest.ts'
-import type { TraceAnswer, TraceQuestion } from '../protocol/messages.ts'
+import type { TraceRequest, TraceResponse } from '../protocol/messages.ts'
 import { MAX_DISPUTED_STATE_BYTES } from '../protocol/names.ts'
 import { signTrace, type TracePoint } from '../protocol/trace.ts'
 import type { ActiveRuns } from './active-runs.ts'
@@ -18,13 +18,13 @@ const RESPONSE_TIMEOUT = 2000
 /** Maximum total size of the states cached between two requests. */
 const MAX_CACHED_BYTES = 2 * MAX_DISPUTED_STATE_BYTES
 
-const NOT_READY: TraceAnswer = { document: null, state: null }
+const NOT_READY: TraceResponse = { document: null, state: null }
 
 /** The replay in progress, or the last finished one. */
 interface Replay {
   readonly lease: LeaseId
   readonly question: string
-  readonly answer: Promise<TraceAnswer>
+  readonly answer: Promise<TraceResponse>
   readonly abort: AbortController
   isOver: boolean
 }
@@ -51,7 +51,7 @@ export class TraceService {
    * @param lease the lease that the request refers to, if it belongs to the sender
    * @throws AskeeError `compute/busy` while another request is in progress, or the reason why it cannot be answered
    */
-  answer(lease: WorkerLease | undefined, question: TraceQuestion): Promise<TraceAnswer> {
+  answer(lease: WorkerLease | undefined, question: TraceRequest): Promise<TraceResponse> {
     const data = this.#components.leaseData.get(question.lease)
     if (!lease || !data?.result) throw new AskeeError('compute/no-lease', 'no such result is held here')
     if (this.#admitted !== 'all') throw new AskeeError(WORKER_PAUSED_CODE, 'the owner wants no work now')
@@ -68,7 +68,7 @@ export class TraceService {
     return Promise.race([answer, this.#components.timers.sleep(RESPONSE_TIMEOUT).then(() => NOT_READY)])
   }
 
-  #begin(question: string, lease: WorkerLease, data: LeaseData, asked: TraceQuestion): void {
+  #begin(question: string, lease: WorkerLease, data: LeaseData, asked: TraceRequest): void {
     const abort = new AbortController()
     data.abort.signal.addEventListener('abort', () => abort.abort(data.abort.signal.reason))
     const answer = this.#trace(lease, { ...data, abort }, asked)
@@ -94,7 +94,7 @@ export class TraceService {
     this.#reached = []
   }
 
-  async #trace(lease: WorkerLease, data: LeaseData, question: TraceQuestion): Promise<TraceAnswer> {
+  async #trace(lease: WorkerLease, data: LeaseData, question: TraceRequest): Promise<TraceResponse> {
     const { identity } = this.#components
     // The next task may start before this one ends, and gets a new list.
     const cached = this.#reached

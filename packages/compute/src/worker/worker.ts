@@ -2,28 +2,28 @@ import { AskeeError, type Digest, errorText, type LeaseId, type NodeId, type Tim
 import type {
   AllowedWorkLevel,
   ConsentResourceUsage,
+  ConsentStorageUsage,
   RunningTaskProgress,
-  StorageUse,
   Worker,
   WorkerStatus,
 } from '../api.ts'
 import type { Settlement } from '../protocol/documents.ts'
-import type { Feature } from '../protocol/features.ts'
+import type { ProtocolFeature } from '../protocol/features.ts'
 import { CAMPAIGN_TOPIC, CAMPAIGN_TOPIC_V2 } from '../protocol/topic.ts'
 import { Semaphore } from '../semaphore.ts'
 import { ActiveRuns } from './active-runs.ts'
-import { leasesToEnd, WORKER_PAUSED_CODE } from './admitted.ts'
+import { selectLeasesToEnd, WORKER_PAUSED_CODE } from './admitted.ts'
 import { CheckpointExchange } from './checkpoint-exchange.ts'
 import { CheckpointStore } from './checkpoint-store.ts'
-import { registerClaimsHandler } from './claims-handler.ts'
+import { registerSoftwareClaimsHandler } from './claims-handler.ts'
 import type { WorkerComponents } from './components.ts'
 import { ConsentCoverageChecker } from './consent-admission.ts'
-import { ConsentBandwidth } from './consent-bandwidth.ts'
+import { ConsentBandwidthLimiter } from './consent-bandwidth.ts'
 import { ConsentEndHandler } from './consent-end-handler.ts'
-import { ConsentStorage } from './consent-storage.ts'
+import { StorageQuotaManager } from './consent-storage.ts'
 import { CpuThrottle } from './cpu-throttle.ts'
 import { CpuTimeTracker } from './cpu-time-tracker.ts'
-import { EndedLeases } from './ended-leases.ts'
+import { EndedLeaseTracker } from './ended-leases.ts'
 import type { WorkerEffect } from './events.ts'
 import { ConsentCheckedOperations } from './gated-work.ts'
 import { registerWorkerHandlers } from './handlers.ts'
@@ -38,11 +38,11 @@ import { type Ledger, openLedger } from './ledger.ts'
 import { ModuleCache } from './module-cache.ts'
 import { createNonceSource } from './nonces.ts'
 import { OfferService } from './offer-service.ts'
-import { Outboxes } from './outboxes.ts'
+import { OutboxRegistry } from './outboxes.ts'
 import { RevealService } from './reveal-service.ts'
-import { estimateRunningProgress } from './running-progress.ts'
-import { SavedTasks } from './saved-tasks.ts'
-import { SharedImages } from './shared-images.ts'
+import { estimateRunningTaskProgress } from './running-progress.ts'
+import { SavedTaskStore } from './saved-tasks.ts'
+import { SharedImageCache } from './shared-images.ts'
 import type { WorkerLease } from './state.ts'
 import { buildWorkerStatus } from './status.ts'
 import { TraceService } from './trace-service.ts'
@@ -59,8 +59,8 @@ class VolunteerWorker implements Worker {
   readonly #components: WorkerComponents
   readonly #init: Required<WorkerInit>
   readonly #leases: LeaseManager
-  readonly #bandwidth: ConsentBandwidth
-  readonly #storage: ConsentStorage
+  readonly #bandwidth: ConsentBandwidthLimiter
+  readonly #storage: StorageQuotaManager
   readonly #slots: Semaphore
   readonly #throttle: CpuThrottle
   readonly #acceptor: LeaseAcceptor
@@ -68,15 +68,15 @@ class VolunteerWorker implements Worker {
   readonly #traceService: TraceService
   readonly #revealService: RevealService
   readonly #consentEndHandler: ConsentEndHandler
-  readonly #saved: SavedTasks
+  readonly #saved: SavedTaskStore
   readonly #exchange: CheckpointExchange
   readonly #swarm: ImageSwarm
-  readonly #images: SharedImages
+  readonly #images: SharedImageCache
   readonly #leaseData = new LeaseDataStore()
   readonly #running = new ActiveRuns()
   readonly #cpuTimeTracker: CpuTimeTracker
-  readonly #endedLeases = new EndedLeases()
-  readonly #outboxes: Outboxes
+  readonly #endedLeases = new EndedLeaseTracker()
+  readonly #outboxes: OutboxRegistry
   readonly #heartbeats: HeartbeatSender
   readonly #offerService: OfferService
   /** Requesters that this worker has made an offer to. */
@@ -93,8 +93,8 @@ class VolunteerWorker implements Worker {
     const { slots, processors, memoryBytes, requesterReputation } = init
     const { checkpointPeriod, checkpointFuel, progressPeriod, queueTimeout } = init
     const leases = new LeaseManager(init, (effect) => this.#runEffect(effect))
-    const bandwidth = new ConsentBandwidth(components)
-    const storage = new ConsentStorage(components)
+    const bandwidth = new ConsentBandwidthLimiter(components)
+    const storage = new StorageQuotaManager(components)
     const limits = { bandwidth, storage }
     const gated = new ConsentCheckedOperations({
       ...components,
@@ -104,15 +104,20 @@ class VolunteerWorker implements Worker {
       processors,
       memoryBytes,
     })
-    const supports = (requester: NodeId, feature: Feature) => this.#offerService.supports(requester, feature)
+    const supports = (requester: NodeId, feature: ProtocolFeature) =>
+      this.#offerService.supports(requester, feature)
     const parts = { ...components, ...limits, leases, leaseData: this.#leaseData, gated, supports }
     const exchange = new CheckpointExchange(parts)
-    const saved = new SavedTasks({ ...parts, store: new CheckpointStore(parts), ledger: () => this.#ledger })
+    const saved = new SavedTaskStore({
+      ...parts,
+      store: new CheckpointStore(parts),
+      ledger: () => this.#ledger,
+    })
     const consents = new ConsentCoverageChecker(components.consents, requesterReputation, limits)
     const modules = new ModuleCache({ ...parts, ledger: () => this.#ledger }, init)
     const isPaused = (): boolean => this.#admitted !== 'all'
     this.#swarm = new ImageSwarm({ ...parts, isPaused })
-    this.#images = new SharedImages({ ...parts, swarm: this.#swarm, isPaused })
+    this.#images = new SharedImageCache({ ...parts, swarm: this.#swarm, isPaused })
     this.#leases = leases
     this.#bandwidth = bandwidth
     this.#storage = storage
@@ -154,7 +159,7 @@ class VolunteerWorker implements Worker {
     const stopping = (): AbortSignal => this.#abort.signal
     const onDrop = (requester: NodeId, leases: readonly LeaseId[]): void => this.#dropped(requester, leases)
     const hasMore = (requester: NodeId): boolean => (leases.state.usage.get(requester)?.live ?? 0) > 0
-    this.#outboxes = new Outboxes(parts, init, onDrop, stopping, bandwidth, hasMore)
+    this.#outboxes = new OutboxRegistry(parts, init, onDrop, stopping, bandwidth, hasMore)
     const isFrozen = ({ stage }: WorkerLease): boolean => this.#admitted === 'frozen' && stage === 'running'
     const isHeld = (lease: LeaseId): boolean => leases.get(lease) !== undefined
     this.#heartbeats = new HeartbeatSender({ ...parts, onDrop, isHeld, isFrozen }, init)
@@ -183,7 +188,7 @@ class VolunteerWorker implements Worker {
     for (const [requester, fuel] of this.#ledger.credit()) this.#leases.state.credit.set(requester, fuel)
     this.#cpuTimeTracker.persistTo(this.#ledger)
     this.#cleanup.push(
-      registerClaimsHandler(this.#components, this.#init.version, (one) =>
+      registerSoftwareClaimsHandler(this.#components, this.#init.version, (one) =>
         this.#offerService.isOffering(one),
       ),
       this.#swarm.open(),
@@ -250,9 +255,10 @@ class VolunteerWorker implements Worker {
   }
 
   progress(): Promise<RunningTaskProgress[]> {
-    const supports = (requester: NodeId, feature: Feature) => this.#offerService.supports(requester, feature)
+    const supports = (requester: NodeId, feature: ProtocolFeature) =>
+      this.#offerService.supports(requester, feature)
     const parts = { ...this.#components, bandwidth: this.#bandwidth, leaseData: this.#leaseData, supports }
-    return estimateRunningProgress(parts, this.#leases.all())
+    return estimateRunningTaskProgress(parts, this.#leases.all())
   }
 
   hasUncovered(requester: NodeId): boolean {
@@ -285,7 +291,7 @@ class VolunteerWorker implements Worker {
     }
   }
 
-  async storageUse(consent: string): Promise<StorageUse | undefined> {
+  async storageUse(consent: string): Promise<ConsentStorageUsage | undefined> {
     return this.#storage.use(consent)
   }
 
@@ -293,7 +299,7 @@ class VolunteerWorker implements Worker {
     this.#admitted = work
     this.#throttle.setFrozen(work === 'frozen')
     this.#traceService.admit(work)
-    const leases = leasesToEnd(work, this.#leases.all())
+    const leases = selectLeasesToEnd(work, this.#leases.all())
     if (leases.length === 0) return
     this.#runner.suspend(new Set(leases))
     if (work === 'nothing') this.#thawUntilStopped(() => this.#admitted === 'nothing')

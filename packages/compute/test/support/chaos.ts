@@ -1,18 +1,18 @@
 import type { Digest, Fuel, LeaseId, NodeId } from '@askee/core'
 import { digestOf, fromHex, toHex, utf8 } from '@askee/core'
-import type { CoordinatorEffect, CoordinatorEvent, Reveal } from '../../src/coordinator/events.ts'
-import { step } from '../../src/coordinator/machine.ts'
+import type { CoordinatorEffect, CoordinatorEvent, RevealedResult } from '../../src/coordinator/events.ts'
+import { applyCoordinatorEvent } from '../../src/coordinator/machine.ts'
 import { restoreState, type StateRecord, serializeStateRecords } from '../../src/coordinator/records.ts'
 import {
   type CoordinatorConfig,
   type CoordinatorState,
-  DEFAULT_POLICY,
+  DEFAULT_COORDINATOR_POLICY,
   initialCoordinatorState,
 } from '../../src/coordinator/state.ts'
-import type { EngineName, RecordKey } from '../../src/coordinator/types.ts'
+import type { EngineName, StateRecordKey } from '../../src/coordinator/types.ts'
 import type { EnginePolicy } from '../../src/protocol/engine-policy.ts'
-import { commitmentOf, digestOfClaim } from '../../src/protocol/result.ts'
-import { runToEnd } from '../../src/requester/generators.ts'
+import { computeResultCommitment, digestOfResultClaim } from '../../src/protocol/result.ts'
+import { runGeneratorToEnd } from '../../src/requester/generators.ts'
 
 export type ChaosNodeBehavior =
   | 'honest'
@@ -62,7 +62,7 @@ export interface ChaosSimulationInit {
   readonly assurance?: 'strict' | 'adaptive'
 }
 
-export function engineOf(node: number): EngineName {
+export function engineForNodeIndex(node: number): EngineName {
   return node % 2 === 0 ? 'wasmtime' : 'v8'
 }
 
@@ -71,7 +71,7 @@ function answer({ nodes, faultyEngine }: ChaosSimulationInit, node: number, task
   const behavior = nodes[node]
   if (behavior === 'liar') return `wrong by ${node} on ${task}`
   if (behavior === 'colluder' || behavior === 'copier') return `wrong together on ${task}`
-  return engineOf(node) === faultyEngine ? `what the engine makes of ${task}` : `right on ${task}`
+  return engineForNodeIndex(node) === faultyEngine ? `what the engine makes of ${task}` : `right on ${task}`
 }
 
 export function correctOutputDigest(task: number): Digest {
@@ -92,7 +92,7 @@ export class ChaosSimulation {
   #now = 1_000_000
   #crashing = false
   state: CoordinatorState
-  readonly #journal = new Map<RecordKey, StateRecord>()
+  readonly #journal = new Map<StateRecordKey, StateRecord>()
   readonly accepted = new Map<number, number>()
   readonly accused = new Set<number>()
   readonly #streaks = new Map<NodeId, number>()
@@ -114,7 +114,7 @@ export class ChaosSimulation {
       wallTime: 5 * SECOND,
       engines: init.engines ?? 'any',
       ...(init.assurance === 'adaptive' && { adaptive: { secret: 'secret', provisional: 3 } }),
-      policy: DEFAULT_POLICY,
+      policy: DEFAULT_COORDINATOR_POLICY,
     }
     this.state = initialCoordinatorState(this.#config)
   }
@@ -139,7 +139,7 @@ export class ChaosSimulation {
 
   /** The state as restored from the journal. */
   journaled(): CoordinatorState {
-    return runToEnd(restoreState(structuredClone(this.#config), [this.#journal.values()]))
+    return runGeneratorToEnd(restoreState(structuredClone(this.#config), [this.#journal.values()]))
   }
 
   /** Crashes at the worst moment: after the journal write and before the effects run. */
@@ -171,7 +171,7 @@ export class ChaosSimulation {
       consentExpires: Number.MAX_SAFE_INTEGER,
       operator: `owner-${i >> 1}` as NodeId,
       reputation: 0,
-      engine: engineOf(i),
+      engine: engineForNodeIndex(i),
       slots: 1,
       queue: 4,
       replaces: null,
@@ -206,7 +206,7 @@ export class ChaosSimulation {
   }
 
   #feed(event: CoordinatorEvent): void {
-    const result = step(this.state, event)
+    const result = applyCoordinatorEvent(this.state, event)
     this.#last = event
     if (event.type === 'offered') this.#crashes.delete(event.node)
     // Every online node receives the next announcement and offers, whatever its recorded state.
@@ -295,11 +295,11 @@ export class ChaosSimulation {
   #hash(i: number, behavior: ChaosNodeBehavior, task: number, lease: LeaseId): Digest {
     const text = behavior === 'breaker' ? `other than said on ${task}` : answer(this.#init, i, task)
     const whose = behavior === 'copier' ? ('node-0' as NodeId) : (this.#names[i] as NodeId)
-    return commitmentOf(this.#claim(text, task), nonceOf(lease), whose, lease)
+    return computeResultCommitment(this.#claim(text, task), nonceOf(lease), whose, lease)
   }
 
   #claim(text: string, task: number): Digest {
-    return digestOfClaim({
+    return digestOfResultClaim({
       module: MODULE,
       input: digestOf(utf8(`input ${task}`)),
       output: digestOf(utf8(text)),
@@ -317,7 +317,7 @@ export class ChaosSimulation {
       return
     }
     const text = answer(this.#init, i, task)
-    const reveal: Reveal = {
+    const reveal: RevealedResult = {
       lease,
       vote: { output: digestOf(utf8(text)), trap: null, fuel: '7' },
       claim: this.#claim(text, task),
@@ -338,7 +338,7 @@ export class ChaosSimulation {
     const { id } = victim
     const now = this.#now
     const vote = { output: correctOutputDigest(9999), trap: null, fuel: '1' }
-    const reveal: Reveal = { lease: id, vote, claim: MODULE, nonce: toHex(nonceOf(id)) }
+    const reveal: RevealedResult = { lease: id, vote, claim: MODULE, nonce: toHex(nonceOf(id)) }
     this.#feed({
       type: 'committed',
       now,

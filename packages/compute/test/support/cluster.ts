@@ -18,7 +18,7 @@ import type { Prover } from '@askee/proofs'
 import type { Executor } from '@askee/sandbox'
 import { createStallFreeTime } from '../../../core/test/stall-free-time.ts'
 import type { CampaignSpec, EngineName, Requester, Worker } from '../../src/api.ts'
-import { campaignTopicRules } from '../../src/protocol/topic.ts'
+import { createCampaignTopicRules } from '../../src/protocol/topic.ts'
 import type { RequesterInit } from '../../src/requester/init.ts'
 import { createRequester } from '../../src/requester/requester.ts'
 import type { WorkerInit } from '../../src/worker/init.ts'
@@ -87,7 +87,7 @@ export class Cluster {
   readonly requesterIdentity = createIdentity(this.random)
   /** The production topics, with a rate limit high enough for the tests' frequent announcements. */
   readonly topics = new Map(
-    [...campaignTopicRules(this.time), ...createConsentTopicRules(this.time)].map(([name, rules]) => [
+    [...createCampaignTopicRules(this.time), ...createConsentTopicRules(this.time)].map(([name, rules]) => [
       name,
       { ...rules, authorRatePerSecond: 1000 },
     ]),

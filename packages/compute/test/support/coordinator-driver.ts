@@ -1,19 +1,19 @@
 import { type Digest, digestOf, type LeaseId, type NodeId, utf8 } from '@askee/core'
 import type { CoordinatorEffect, CoordinatorEvent } from '../../src/coordinator/events.ts'
-import { step } from '../../src/coordinator/machine.ts'
+import { applyCoordinatorEvent } from '../../src/coordinator/machine.ts'
 import { restoreState, type StateRecord, serializeStateRecords } from '../../src/coordinator/records.ts'
 import {
   type CoordinatorConfig,
   type CoordinatorState,
-  DEFAULT_POLICY,
+  DEFAULT_COORDINATOR_POLICY,
   initialCoordinatorState,
   type TaskRecord,
 } from '../../src/coordinator/state.ts'
-import type { EngineName, RecordKey } from '../../src/coordinator/types.ts'
-import type { Feature } from '../../src/protocol/features.ts'
-import { commitmentOf } from '../../src/protocol/result.ts'
-import { runToEnd } from '../../src/requester/generators.ts'
-import { digestsForOutput, FAKE_DOCUMENT_DIGEST, NONCE } from './votes.ts'
+import type { EngineName, StateRecordKey } from '../../src/coordinator/types.ts'
+import type { ProtocolFeature } from '../../src/protocol/features.ts'
+import { computeResultCommitment } from '../../src/protocol/result.ts'
+import { runGeneratorToEnd } from '../../src/requester/generators.ts'
+import { digestsForOutput, FAKE_DOCUMENT_DIGEST, TEST_COMMITMENT_NONCE } from './votes.ts'
 
 export interface Lease {
   readonly lease: LeaseId
@@ -26,7 +26,7 @@ type Timeless = CoordinatorEvent extends infer E ? (E extends unknown ? Omit<E, 
 /** Drives the coordinator with nodes that join, commit and reveal under a test's control. Maintains a journal. */
 export class CoordinatorDriver {
   readonly #config: CoordinatorConfig
-  readonly #journal = new Map<RecordKey, StateRecord>()
+  readonly #journal = new Map<StateRecordKey, StateRecord>()
   #draws = 0
   state: CoordinatorState
   now = 1_000_000
@@ -41,7 +41,7 @@ export class CoordinatorDriver {
       deadline: this.now + 3_600_000,
       minReputation: 0,
       wallTime: 10_000,
-      policy: DEFAULT_POLICY,
+      policy: DEFAULT_COORDINATOR_POLICY,
       ...config,
     }
     this.state = initialCoordinatorState(this.#config)
@@ -49,7 +49,7 @@ export class CoordinatorDriver {
 
   feed(event: Timeless): readonly CoordinatorEffect[] {
     const whole = { ...event, now: this.now } as CoordinatorEvent
-    const { effects, changes } = step(this.state, whole)
+    const { effects, changes } = applyCoordinatorEvent(this.state, whole)
     for (const record of serializeStateRecords(this.state, changes)) this.#journal.set(record.key, record)
     this.watch?.(whole, effects)
     return effects
@@ -58,14 +58,14 @@ export class CoordinatorDriver {
   /** Restores the state from the journal, as after a crash. */
   restart(): void {
     const config = JSON.parse(JSON.stringify(this.#config)) as CoordinatorConfig
-    this.state = runToEnd(restoreState(config, [this.#journal.values()]))
+    this.state = runGeneratorToEnd(restoreState(config, [this.#journal.values()]))
   }
 
   /**
    * Joins a node to the campaign by sending its offer to the coordinator. Omit `engine` to simulate an older node that does
    * not report its engine.
    */
-  join(name: string, engine?: EngineName, consent = 'c0', features: readonly Feature[] = []): void {
+  join(name: string, engine?: EngineName, consent = 'c0', features: readonly ProtocolFeature[] = []): void {
     this.feed({
       type: 'offered',
       node: name as NodeId,
@@ -92,14 +92,19 @@ export class CoordinatorDriver {
   }
 
   commit({ lease, node }: Lease, output: string): readonly CoordinatorEffect[] {
-    const hash = commitmentOf(digestsForOutput(output).claim, Buffer.from(NONCE, 'hex'), node, lease)
+    const hash = computeResultCommitment(
+      digestsForOutput(output).claim,
+      Buffer.from(TEST_COMMITMENT_NONCE, 'hex'),
+      node,
+      lease,
+    )
     return this.feed({ type: 'committed', node, document: FAKE_DOCUMENT_DIGEST, commits: [{ lease, hash }] })
   }
 
   reveal({ lease, node }: Lease, result: string): readonly CoordinatorEffect[] {
     const { output, claim } = digestsForOutput(result)
     const vote = { output, trap: null, fuel: '5' }
-    const reveals = [{ lease, vote, claim, nonce: NONCE }]
+    const reveals = [{ lease, vote, claim, nonce: TEST_COMMITMENT_NONCE }]
     return this.feed({ type: 'revealed', node, document: FAKE_DOCUMENT_DIGEST, reveals })
   }
 

@@ -11,16 +11,16 @@ import {
 import { seededRandom } from '@askee/core/testing'
 import { type CampaignRouter, createRouter } from '@askee/routing'
 import type { CoordinatorEffect, CoordinatorEvent } from '../../src/coordinator/events.ts'
-import { type CoordinatorStep, step } from '../../src/coordinator/machine.ts'
+import { applyCoordinatorEvent, type CoordinatorStep } from '../../src/coordinator/machine.ts'
 import { unreplicatedLeases } from '../../src/coordinator/provisional.ts'
 import { DEFAULT_REFEREE_SHARE } from '../../src/coordinator/referee.ts'
 import {
   type CoordinatorConfig,
   type CoordinatorState,
-  DEFAULT_POLICY,
+  DEFAULT_COORDINATOR_POLICY,
   initialCoordinatorState,
 } from '../../src/coordinator/state.ts'
-import { commitmentOf, digestOfClaim } from '../../src/protocol/result.ts'
+import { computeResultCommitment, digestOfResultClaim } from '../../src/protocol/result.ts'
 import { reportLeasesToRouter } from '../../src/requester/routing-feedback.ts'
 
 /** Consecutive confirmed results after which these tests trust a node. */
@@ -89,7 +89,7 @@ export const CORRECT_OUTPUT_DIGEST = digestOf(utf8('right'))
 const WRONG = digestOf(utf8('wrong'))
 
 /** Returns 20 nodes, of which the first behaves as given and the others are honest. */
-export function createTwentyNodePool(first: CrowdNodeBehavior = 'honest'): CrowdNodeBehavior[] {
+export function createTwentyNodeBehaviors(first: CrowdNodeBehavior = 'honest'): CrowdNodeBehavior[] {
   return [first, ...Array<CrowdNodeBehavior>(19).fill('honest')]
 }
 
@@ -144,7 +144,7 @@ class Crowd {
         adaptive: { secret: `${this.#init.seed}/${this.#campaign}`, provisional },
       }),
       ...(this.#init.referee && { referee: { secret: `${this.#init.seed}`, share: DEFAULT_REFEREE_SHARE } }),
-      policy: DEFAULT_POLICY,
+      policy: DEFAULT_COORDINATOR_POLICY,
     }
     this.#state = initialCoordinatorState(config)
     this.#campaignRoutes = this.#routes.open('scientific-compute')
@@ -211,7 +211,7 @@ class Crowd {
   }
 
   #feed(event: CoordinatorEvent): void {
-    const result = step(this.#state, event)
+    const result = applyCoordinatorEvent(this.#state, event)
     this.#init.watch?.(event, result)
     const { effects } = result
     reportLeasesToRouter(this.#campaignRoutes, effects, this.#now)
@@ -303,7 +303,7 @@ class Crowd {
 
   #claim(task: number, output: Digest): Digest {
     const input = digestOf(utf8(`input ${task}`))
-    return digestOfClaim({ module: MODULE, input, output, trap: null, fuel: 7n as Fuel })
+    return digestOfResultClaim({ module: MODULE, input, output, trap: null, fuel: 7n as Fuel })
   }
 
   #commit(node: NodeId, lease: LeaseId, task: number): CoordinatorEvent {
@@ -313,7 +313,7 @@ class Crowd {
     const wrong = isAlone ? digestOf(utf8(`wrong by ${node}`)) : WRONG
     const output = isLie ? wrong : CORRECT_OUTPUT_DIGEST
     this.#outputs.set(lease, output)
-    const hash = commitmentOf(this.#claim(task, output), fromHex(lease + lease), node, lease)
+    const hash = computeResultCommitment(this.#claim(task, output), fromHex(lease + lease), node, lease)
     return { type: 'committed', now: this.#now, node, document: MODULE, commits: [{ lease, hash }] }
   }
 

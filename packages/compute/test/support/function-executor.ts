@@ -1,10 +1,10 @@
 import type { Fuel } from '@askee/core'
 import type {
   EngineDescription,
-  Execution,
   ExecutionOutcome,
   ExecutionRequest,
   Executor,
+  RunningTaskHandle,
   TaskResult,
 } from '@askee/sandbox'
 
@@ -21,7 +21,7 @@ export function createFunctionExecutor(task: TaskFunction, engine: EngineName = 
     start: async () => {},
     stop: async () => {},
     describe: () => ({ name: 'function', engine, engineVersion: '0', tier: 'process', layers: [] }),
-    async execute(request): Promise<Execution> {
+    async execute(request): Promise<RunningTaskHandle> {
       const killed = Promise.withResolvers<ExecutionOutcome>()
       const run = async (): Promise<ExecutionOutcome> => {
         try {

@@ -2,14 +2,18 @@ import { createConsentInventory } from '@askee/consent'
 import { testRegistry } from '@askee/consent/testing'
 import { silentLogger, systemClock, systemTimers } from '@askee/core'
 import { createMemoryBlockStore } from '@askee/core/testing'
-import { ConsentBandwidth } from '../../src/worker/consent-bandwidth.ts'
-import { ConsentStorage } from '../../src/worker/consent-storage.ts'
-import { type ConsentCheckedComponents, ConsentCheckedOperations } from '../../src/worker/gated-work.ts'
+import { ConsentBandwidthLimiter } from '../../src/worker/consent-bandwidth.ts'
+import { StorageQuotaManager } from '../../src/worker/consent-storage.ts'
+import {
+  ConsentCheckedOperations,
+  type ConsentCheckedOperationsComponents,
+} from '../../src/worker/gated-work.ts'
 import { createFunctionExecutor, honestTask } from './function-executor.ts'
 
 /** Creates a `ConsentCheckedOperations` for a test. Components that the test does not supply get in-memory defaults. */
 export function createConsentCheckedOperations(
-  given: Pick<ConsentCheckedComponents, 'mesh' | 'consents'> & Partial<ConsentCheckedComponents>,
+  given: Pick<ConsentCheckedOperationsComponents, 'mesh' | 'consents'> &
+    Partial<ConsentCheckedOperationsComponents>,
 ): ConsentCheckedOperations {
   const parts = {
     blocks: createMemoryBlockStore(),
@@ -23,8 +27,8 @@ export function createConsentCheckedOperations(
     ...given,
   }
   return new ConsentCheckedOperations({
-    storage: new ConsentStorage(parts),
-    bandwidth: new ConsentBandwidth({ ...parts, clock: systemClock, timers: systemTimers }),
+    storage: new StorageQuotaManager(parts),
+    bandwidth: new ConsentBandwidthLimiter({ ...parts, clock: systemClock, timers: systemTimers }),
     ...parts,
   })
 }

@@ -1,6 +1,6 @@
 import type { Fuel } from '@askee/core'
 import { seededRandom } from '@askee/core/testing'
-import type { Execution, ExecutionOutcome, ExecutionRequest, Executor } from '@askee/sandbox'
+import type { ExecutionOutcome, ExecutionRequest, Executor, RunningTaskHandle } from '@askee/sandbox'
 
 /** Fuel that one step uses. */
 export const STEP_FUEL = 1000n
@@ -50,7 +50,7 @@ export class SteppingExecutor implements Executor {
     return { name: 'stepping', engine: 'v8', engineVersion: '0', tier: 'process', layers: [] }
   }
 
-  async execute(request: ExecutionRequest): Promise<Execution> {
+  async execute(request: ExecutionRequest): Promise<RunningTaskHandle> {
     const [first = 0, saved = 0] = request.resumeFrom?.subarray(HEAP.byteLength) ?? []
     let [step, sum] = [first, saved]
     let asked: 'kill' | 'checkpoint' | null = null

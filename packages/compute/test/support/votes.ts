@@ -1,14 +1,14 @@
 import { type Digest, digestOf, type Fuel, utf8 } from '@askee/core'
 import type { CoordinatorEffect } from '../../src/coordinator/events.ts'
-import { digestOfClaim } from '../../src/protocol/result.ts'
+import { digestOfResultClaim } from '../../src/protocol/result.ts'
 
 export const FAKE_DOCUMENT_DIGEST = digestOf(utf8('document'))
-export const NONCE = '07'.repeat(32)
+export const TEST_COMMITMENT_NONCE = '07'.repeat(32)
 
 /** Returns the output digest and claim digest for a result with this output. */
 export function digestsForOutput(output: string): { output: Digest; claim: Digest } {
   const digest = digestOf(utf8(output))
-  const claim = digestOfClaim({
+  const claim = digestOfResultClaim({
     module: FAKE_DOCUMENT_DIGEST,
     input: FAKE_DOCUMENT_DIGEST,
     output: digest,

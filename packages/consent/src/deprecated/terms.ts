@@ -17,3 +17,11 @@ export { buildPermissions as permissionsWith } from '../terms.ts'
 export { MONITORING_FLAG_NAMES as MONITORING_NAMES } from '../terms.ts'
 /** @deprecated Use {@link MonitoringFlagName}. */
 export type { MonitoringFlagName as MonitoringName } from '../terms.ts'
+/** @deprecated Use {@link CONSENT_LIMIT_DEFINITIONS}. */
+export { CONSENT_LIMIT_DEFINITIONS as LIMITS } from '../terms.ts'
+/** @deprecated Use {@link ConsentLimitValues}. */
+export type { ConsentLimitValues as Limits } from '../terms.ts'
+/** @deprecated Use {@link MAX_CONSENT_LIFETIME_MS}. */
+export { MAX_CONSENT_LIFETIME_MS as MAX_LIFETIME_MS } from '../terms.ts'
+/** @deprecated Use {@link taskKindsSchema}. */
+export { taskKindsSchema as kindsSchema } from '../terms.ts'

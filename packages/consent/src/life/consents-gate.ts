@@ -2,7 +2,7 @@ import type { Clock } from '@askee/core'
 import { consentError } from '../errors.ts'
 import type { ConsentGate, ConsentLimits, CoveringConsent, WorkRequest } from '../gate.ts'
 import type { ConsentPermissions } from '../terms.ts'
-import { checkScope } from '../token/scope.ts'
+import { assertConsentCoversWork } from '../token/scope.ts'
 import { checkValidityPeriod } from '../token/verify.ts'
 import { type Consent, type ConsentIndex, getTokenIds } from './consents.ts'
 import { allowsReliabilityReports, getWorkRefusalCode } from './machine.ts'
@@ -70,7 +70,7 @@ export class LocalConsentGate implements ConsentGate {
     if (closed !== null) throw consentError(closed, `the consent ${consent.id} is ${state.phase}`)
     if (held === null) throw consentError('consent/unknown', `the token of ${consent.id} is damaged`)
     checkValidityPeriod(held.claims, this.#clock.now())
-    checkScope(held.claims, question)
+    assertConsentCoversWork(held.claims, question)
     return held.claims.permissions
   }
 }

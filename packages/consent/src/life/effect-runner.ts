@@ -1,10 +1,10 @@
 import { type AuditEvent, type Clock, errorText } from '@askee/core'
 import { consentError } from '../errors.ts'
-import type { EndedConsents } from '../gate.ts'
+import type { EndedTokensNotice } from '../gate.ts'
 import type { SignedConsent } from '../token/grant.ts'
 import { type Consent, type ConsentIndex, getTokenIds, toConsentEntry } from './consents.ts'
 import type { ConsentHistory } from './history.ts'
-import type { Listeners } from './listeners.ts'
+import type { ListenerSet } from './listeners.ts'
 import { transitionConsent } from './machine.ts'
 import type { ConsentTables } from './records.ts'
 import type { ConsentEntry, OwnRevocation } from './registry.ts'
@@ -20,9 +20,9 @@ export interface EffectRunnerComponents {
   readonly status: StatusSigner
   readonly uses: ConsentUsageCounter
   /** Listeners that are notified as soon as a consent stops allowing work, before anything is written. */
-  readonly ends: Listeners<EndedConsents>
+  readonly ends: ListenerSet<EndedTokensNotice>
   /** Listeners that publish this node's revocations. */
-  readonly revocationListeners: Listeners<OwnRevocation>
+  readonly revocationListeners: ListenerSet<OwnRevocation>
 }
 
 /**

@@ -13,11 +13,11 @@ import type { RevocationEpoch } from './own-epoch.ts'
 import type { ConsentEntry, ConsentReview } from './registry.ts'
 import type { StatusSigner } from './status-signer.ts'
 import {
-  type CpuEnforcement,
+  type CpuLimitEnforcement,
   type DomainConfirmation,
+  digestOfConsentText,
   digestWithoutReliabilityReports,
   renderConsentText,
-  textDigest,
 } from './text.ts'
 
 /** Maximum number of unanswered invitations. Beyond it the oldest is evicted. */
@@ -109,14 +109,18 @@ export class ConsentGranter {
     id: string,
     choices: ConsentChoices,
     containment: 'contained' | 'process',
-    processor: CpuEnforcement,
+    processor: CpuLimitEnforcement,
     domain: DomainConfirmation,
   ): ConsentReview {
     const { consents, clock, runner } = this.#components
     const consent = consents.find(id)
     const terms = intersectTerms(consent.manifest.terms, choices)
     const text = renderConsentText(consent.manifest, terms, containment, processor, domain)
-    const shown = { terms, textDigest: textDigest(text), untold: digestWithoutReliabilityReports(text) }
+    const shown = {
+      terms,
+      textDigest: digestOfConsentText(text),
+      untold: digestWithoutReliabilityReports(text),
+    }
     runner.act(consent, { type: 'Review', now: clock.now(), shown })
     this.#shownTexts.set(consent, text)
     const live = consents
@@ -139,7 +143,9 @@ export class ConsentGranter {
     const consent = consents.find(id)
     const text = this.#shownTexts.get(consent)
     const shown =
-      text !== undefined && accepted === textDigest(toPreviousConsentText(text)) ? textDigest(text) : accepted
+      text !== undefined && accepted === digestOfConsentText(toPreviousConsentText(text))
+        ? digestOfConsentText(text)
+        : accepted
     const now = clock.now()
     const { state } = consent
     const terms = state.phase === 'reviewed' ? state.shown.terms : consent.manifest.terms

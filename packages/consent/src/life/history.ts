@@ -51,7 +51,7 @@ const BATCH = 100
  * Opens the history, and forwards any rows that did not reach the audit log before a crash.
  * @param components.database migrated with `CONSENT_MIGRATIONS`
  */
-export function openHistory(components: {
+export function openConsentHistory(components: {
   readonly database: Database
   readonly clock: Clock
   readonly audit: AuditSink

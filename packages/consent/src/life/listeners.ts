@@ -1,7 +1,7 @@
 import { errorText, type Logger } from '@askee/core'
 
 /** A set of listeners. One that throws does not affect the others. */
-export class Listeners<T> {
+export class ListenerSet<T> {
   readonly #logger: Logger
   readonly #all = new Set<(event: T) => void>()
 

@@ -1,6 +1,6 @@
 import { errorText, type Timestamp } from '@askee/core'
 import { assertTermsWithin } from '../intersect.ts'
-import { type ConsentTerms, MAX_LIFETIME_MS } from '../terms.ts'
+import { type ConsentTerms, MAX_CONSENT_LIFETIME_MS } from '../terms.ts'
 import type {
   ActionRejectionCode,
   ConsentAction,
@@ -204,7 +204,7 @@ function ended(state: ConsentState, { tokens }: GrantedTerms, code: GateClosedEr
 }
 
 function isLifetime(lifetime: number): boolean {
-  return lifetime >= 1000 && lifetime <= MAX_LIFETIME_MS
+  return lifetime >= 1000 && lifetime <= MAX_CONSENT_LIFETIME_MS
 }
 
 function beyond(terms: ConsentTerms, limit: ConsentTerms): string | null {

@@ -3,7 +3,7 @@ import type { Identity } from '@askee/keys'
 import { z } from 'zod'
 import { consentError } from '../errors.ts'
 import { idSchema, nodeIdSchema, unixSecondsSchema } from '../signed-fields.ts'
-import { type ConsentTerms, MAX_LIFETIME_MS, MAX_RENEWALS } from '../terms.ts'
+import { type ConsentTerms, MAX_CONSENT_LIFETIME_MS, MAX_RENEWALS } from '../terms.ts'
 import { digestOfText } from '../token/grant.ts'
 import { parseJws, signJws } from '../token/jws.ts'
 import { decodePermissions, encodePermissions, permissionsShape } from '../token/terms-payload.ts'
@@ -45,7 +45,7 @@ const payloadSchema = z.strictObject({
     .number()
     .int()
     .min(1)
-    .max(MAX_LIFETIME_MS / 1000),
+    .max(MAX_CONSENT_LIFETIME_MS / 1000),
   max_renewals: z.number().int().min(0).max(MAX_RENEWALS),
 })
 

@@ -2,7 +2,7 @@ import type { Clock, Milliseconds, Random } from '@askee/core'
 import { toHex } from '@askee/core'
 import type { Identity } from '@askee/keys'
 import { signCertificate, verifyCertificate } from '../revocation/certificate.ts'
-import { MAX_LIFETIME_MS } from '../terms.ts'
+import { MAX_CONSENT_LIFETIME_MS } from '../terms.ts'
 import type { ConsentTables } from './records.ts'
 
 /**
@@ -111,7 +111,7 @@ export class RevocationEpoch {
 
   /** Whether a pre-signed certificate stays valid for longer than any token that it would revoke. */
   #lasts(certificate: string): boolean {
-    return verifyCertificate(certificate).until >= this.#components.clock.now() + MAX_LIFETIME_MS
+    return verifyCertificate(certificate).until >= this.#components.clock.now() + MAX_CONSENT_LIFETIME_MS
   }
 
   #certificate(minEpoch: number): string {
@@ -121,7 +121,7 @@ export class RevocationEpoch {
       id: toHex(random.bytes(16)),
       now,
       // Twice the maximum lifetime: it is signed at a grant, and may be used as late as that grant's expiry.
-      until: now + 2 * MAX_LIFETIME_MS,
+      until: now + 2 * MAX_CONSENT_LIFETIME_MS,
       minEpoch,
     })
   }

@@ -1,16 +1,16 @@
 import type { AuditSink, Clock, Logger, NodeId, Random, Timestamp } from '@askee/core'
 import type { Identity } from '@askee/keys'
 import type { Database } from '@askee/store'
-import type { ConsentEndEvents, ConsentGate, ConsentUseRecorder } from '../gate.ts'
+import type { ConsentEndNotifier, ConsentGate, ConsentUseRecorder } from '../gate.ts'
 import type { ConsentChoices, TermDifference } from '../intersect.ts'
 import type { ConsentTerms } from '../terms.ts'
 import type { ConsentClaims } from '../token/claims.ts'
 import type { ConsentHistory } from './history.ts'
 import type { ConsentManifest } from './manifest.ts'
 import type { ConsentPhase } from './state.ts'
-import type { CpuEnforcement, DomainConfirmation } from './text.ts'
+import type { CpuLimitEnforcement, DomainConfirmation } from './text.ts'
 
-export interface RegistryComponents {
+export interface ConsentRegistryComponents {
   /** A database that was migrated with `CONSENT_MIGRATIONS`. */
   readonly database: Database
   readonly clock: Clock
@@ -72,7 +72,7 @@ export interface OwnRevocation {
  * Manages the life cycle of the owner's consents. Unless noted otherwise, a failed operation throws an AskeeError with a
  * ConsentErrorCode and changes nothing.
  */
-export interface ConsentRegistry extends ConsentGate, ConsentEndEvents, ConsentUseRecorder {
+export interface ConsentRegistry extends ConsentGate, ConsentEndNotifier, ConsentUseRecorder {
   /**
    * Opens an invitation from a signed manifest. Opening the same manifest twice returns the same invitation.
    * @throws AskeeError `consent/refused` if the owner refused this manifest earlier. A newly signed manifest with the same
@@ -91,7 +91,7 @@ export interface ConsentRegistry extends ConsentGate, ConsentEndEvents, ConsentU
     id: string,
     choices: ConsentChoices,
     containment: 'contained' | 'process',
-    processor?: CpuEnforcement,
+    processor?: CpuLimitEnforcement,
     domain?: DomainConfirmation,
   ): ConsentReview
   /**

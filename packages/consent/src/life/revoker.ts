@@ -2,11 +2,11 @@ import { type Clock, errorText, type Timestamp } from '@askee/core'
 import type { Identity } from '@askee/keys'
 import { consentError } from '../errors.ts'
 import { readUnverifiedIssuer, verifyCertificate } from '../revocation/certificate.ts'
-import { MAX_LIFETIME_MS } from '../terms.ts'
+import { MAX_CONSENT_LIFETIME_MS } from '../terms.ts'
 import { type Consent, type ConsentIndex, getTokenIds, toConsentEntry } from './consents.ts'
 import type { EffectRunner } from './effect-runner.ts'
 import type { ConsentHistory } from './history.ts'
-import type { Listeners } from './listeners.ts'
+import type { ListenerSet } from './listeners.ts'
 import { isGrantedOrSuspended, transitionConsent } from './machine.ts'
 import type { RevocationEpoch } from './own-epoch.ts'
 import type { ConsentTables } from './records.ts'
@@ -21,7 +21,7 @@ export interface ConsentRevokerComponents {
   readonly consents: ConsentIndex
   readonly epoch: RevocationEpoch
   readonly uses: ConsentUsageCounter
-  readonly revocationListeners: Listeners<OwnRevocation>
+  readonly revocationListeners: ListenerSet<OwnRevocation>
   readonly runner: EffectRunner
 }
 
@@ -67,7 +67,7 @@ export class ConsentRevoker {
       () => attemptAll(runner.unwritten()),
       () => {
         const to = epoch.raise((raised) => history.write('revoked', 'all', 'done', { reason, epoch: raised }))
-        revocationListeners.emit(everything(to.certificate, now + MAX_LIFETIME_MS))
+        revocationListeners.emit(everything(to.certificate, now + MAX_CONSENT_LIFETIME_MS))
       },
       () => this.#settleEpoch(),
     ])

@@ -3,7 +3,7 @@ import type { Identity } from '@askee/keys'
 import { consentError } from '../errors.ts'
 import { signStatusKeyDelegation } from '../revocation/status-key.ts'
 import { signStatusList } from '../revocation/status-list.ts'
-import { STATUS_LIST_ENTRIES } from '../token/claims.ts'
+import { STATUS_LIST_CAPACITY } from '../token/claims.ts'
 import type { Consent } from './consents.ts'
 
 const LIST_LIFETIME_MS = 24 * 3_600_000
@@ -43,10 +43,12 @@ export class StatusSigner {
    */
   freeIndex(consents: readonly Consent[]): number {
     const taken = new Set(consents.map(({ statusIndex }) => statusIndex))
-    const free = Array.from({ length: STATUS_LIST_ENTRIES }, (_, i) => i).filter((index) => !taken.has(index))
+    const free = Array.from({ length: STATUS_LIST_CAPACITY }, (_, i) => i).filter(
+      (index) => !taken.has(index),
+    )
     const index = free[this.#components.random.below(Math.max(1, free.length))]
     if (index === undefined) {
-      throw consentError('consent/full', `all ${STATUS_LIST_ENTRIES} places of the status list are taken`)
+      throw consentError('consent/full', `all ${STATUS_LIST_CAPACITY} places of the status list are taken`)
     }
     return index
   }
@@ -87,7 +89,7 @@ export class StatusSigner {
       uri: this.#uri,
       now: clock.now(),
       lifetime: LIST_LIFETIME_MS,
-      entries: STATUS_LIST_ENTRIES,
+      entries: STATUS_LIST_CAPACITY,
       statuses,
     })
     this.#lists.set(signer.id, { text, at })

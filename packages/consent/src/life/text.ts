@@ -31,9 +31,9 @@ const UNITS = [
 ] as const
 
 /** Whether this machine enforces a consent's CPU limit (`held`) or not. */
-export type CpuEnforcement = 'held' | 'not-held'
+export type CpuLimitEnforcement = 'held' | 'not-held'
 
-const PROCESSOR_WORDS: Readonly<Record<CpuEnforcement, string>> = {
+const PROCESSOR_WORDS: Readonly<Record<CpuLimitEnforcement, string>> = {
   held: ' of one processor for each task; tasks give way to your programs',
   'not-held':
     ' (recorded, but not enforced on this machine: tasks use the processor time that your programs leave)',
@@ -61,7 +61,7 @@ export function renderConsentText(
   manifest: Requester,
   terms: ConsentTerms,
   containment: Containment,
-  processor: CpuEnforcement,
+  processor: CpuLimitEnforcement,
   domain: DomainConfirmation,
 ): string {
   return `${summary(manifest, terms, containment, processor, domain)}\n\n${details(manifest, terms, containment, processor)}`
@@ -72,7 +72,7 @@ export function renderConsentText(
  * reliability to others.
  */
 export function digestWithoutReliabilityReports(text: string): string {
-  return textDigest(toOldestConsentText(text.replace(`\n${CONDUCT_LINE}\n\n`, '\n\n')))
+  return digestOfConsentText(toOldestConsentText(text.replace(`\n${CONDUCT_LINE}\n\n`, '\n\n')))
 }
 
 /**
@@ -84,8 +84,9 @@ export function digestWithoutReliabilityReports(text: string): string {
  */
 export function resolveAcceptedTextDigest(text: string, accepted: string): string | undefined {
   const earlier = toOldestConsentText(text)
-  if ([text, toPreviousConsentText(text), earlier].map(textDigest).includes(accepted)) return textDigest(text)
-  const released = textDigest(earlier.slice(earlier.indexOf('\n\n') + 2))
+  if ([text, toPreviousConsentText(text), earlier].map(digestOfConsentText).includes(accepted))
+    return digestOfConsentText(text)
+  const released = digestOfConsentText(earlier.slice(earlier.indexOf('\n\n') + 2))
   return accepted === digestWithoutReliabilityReports(text) || accepted === released
     ? digestWithoutReliabilityReports(text)
     : undefined
@@ -100,7 +101,7 @@ function summary(
   { author, requester, name, domain }: Requester,
   terms: ConsentTerms,
   containment: Containment,
-  processor: CpuEnforcement,
+  processor: CpuLimitEnforcement,
   priority: DomainConfirmation,
 ): string {
   const { cpuPercentMax, ramMbMax, storageGbMax } = flattenLimits(terms.permissions)
@@ -130,7 +131,7 @@ function details(
   manifest: Requester,
   terms: ConsentTerms,
   containment: Containment,
-  processor: CpuEnforcement,
+  processor: CpuLimitEnforcement,
 ): string {
   const { resources, tasks, monitoring } = terms.permissions
   const lifetime = span(terms.lifetime)
@@ -161,7 +162,7 @@ function details(
 }
 
 /** Returns the hexadecimal SHA-256 of a consent text, as stored in a token. */
-export function textDigest(text: string): string {
+export function digestOfConsentText(text: string): string {
   return createHash('sha256').update(text).digest('hex')
 }
 

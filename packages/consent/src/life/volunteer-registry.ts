@@ -1,27 +1,27 @@
 import type { Clock, NodeId } from '@askee/core'
 import type { Identity } from '@askee/keys'
-import type { ConsentLimits, CoveringConsent, EndedConsents, WorkRequest } from '../gate.ts'
+import type { ConsentLimits, CoveringConsent, EndedTokensNotice, WorkRequest } from '../gate.ts'
 import type { ConsentChoices } from '../intersect.ts'
 import type { ConsentPermissions, ConsentTerms } from '../terms.ts'
 import { ConsentIndex, isLive, toConsentEntry } from './consents.ts'
 import { LocalConsentGate } from './consents-gate.ts'
 import { EffectRunner, toOwnRevocation } from './effect-runner.ts'
 import { ConsentGranter } from './granter.ts'
-import { type ConsentHistory, openHistory } from './history.ts'
-import { Listeners } from './listeners.ts'
+import { type ConsentHistory, openConsentHistory } from './history.ts'
+import { ListenerSet } from './listeners.ts'
 import { RevocationEpoch } from './own-epoch.ts'
 import { createConsentTables } from './records.ts'
 import type {
   ConsentEntry,
   ConsentRegistry,
+  ConsentRegistryComponents,
   ConsentRegistryInit,
   ConsentReview,
   OwnRevocation,
-  RegistryComponents,
 } from './registry.ts'
 import { ConsentRevoker } from './revoker.ts'
 import { StatusSigner } from './status-signer.ts'
-import type { CpuEnforcement, DomainConfirmation } from './text.ts'
+import type { CpuLimitEnforcement, DomainConfirmation } from './text.ts'
 import { ConsentUsageCounter } from './use-counter.ts'
 
 /** Implements `ConsentRegistry` by delegating to the classes that grant, end and check consents. */
@@ -33,21 +33,21 @@ class VolunteerRegistry implements ConsentRegistry {
   readonly #status: StatusSigner
   readonly #uses: ConsentUsageCounter
   readonly #gate: LocalConsentGate
-  readonly #ends: Listeners<EndedConsents>
-  readonly #revocationListeners: Listeners<OwnRevocation>
+  readonly #ends: ListenerSet<EndedTokensNotice>
+  readonly #revocationListeners: ListenerSet<OwnRevocation>
   readonly #granting: ConsentGranter
   readonly #ending: ConsentRevoker
 
-  constructor(components: RegistryComponents, { subject }: ConsentRegistryInit) {
+  constructor(components: ConsentRegistryComponents, { subject }: ConsentRegistryInit) {
     const { database, volunteer, logger, clock } = components
     this.#clock = clock
     this.statusUri = `askee://${subject}/consent-status`
-    this.history = openHistory(components)
+    this.history = openConsentHistory(components)
     const records = createConsentTables(database)
     this.#consents = ConsentIndex.load(records, this.history, { issuer: volunteer.id, subject }, logger)
     this.#gate = new LocalConsentGate(this.#consents, clock)
-    this.#ends = new Listeners(logger)
-    this.#revocationListeners = new Listeners(logger)
+    this.#ends = new ListenerSet(logger)
+    this.#revocationListeners = new ListenerSet(logger)
     this.#status = new StatusSigner(components, this.statusUri)
     this.#uses = new ConsentUsageCounter(({ consent, campaign, purpose, tasks }) =>
       this.history.write('used', consent, 'done', { campaign, purpose, tasks }),
@@ -82,7 +82,7 @@ class VolunteerRegistry implements ConsentRegistry {
     id: string,
     choices: ConsentChoices,
     containment: 'contained' | 'process',
-    processor: CpuEnforcement = 'not-held',
+    processor: CpuLimitEnforcement = 'not-held',
     domain: DomainConfirmation = 'unconfirmed',
   ): ConsentReview {
     return this.#granting.review(id, choices, containment, processor, domain)
@@ -169,7 +169,7 @@ class VolunteerRegistry implements ConsentRegistry {
     if (consent !== undefined) this.#uses.add(consent.id, use)
   }
 
-  onEnded(listener: (ended: EndedConsents) => void): () => void {
+  onEnded(listener: (ended: EndedTokensNotice) => void): () => void {
     return this.#ends.add(listener)
   }
 
@@ -195,7 +195,7 @@ class VolunteerRegistry implements ConsentRegistry {
 
 /** Opens the consent registry. Stored tokens are not trusted: each is verified when it is loaded from the database. */
 export function createConsentRegistry(
-  components: RegistryComponents,
+  components: ConsentRegistryComponents,
   init: ConsentRegistryInit,
 ): ConsentRegistry {
   return new VolunteerRegistry(components, init)

@@ -16,8 +16,8 @@ import { consentError } from '../errors.ts'
 import type { ConsentRegistry, OwnRevocation } from '../life/registry.ts'
 import type { ConsentPhase } from '../life/state.ts'
 import type { RevocationSource } from './lookup.ts'
-import { Rebroadcaster } from './rebroadcaster.ts'
-import { REVOKE_ALL_RECORD, RevocationDhtRecords } from './records.ts'
+import { RevocationRebroadcaster } from './rebroadcaster.ts'
+import { EPOCH_REVOCATION_RECORD_NAME, RevocationDhtRecords } from './records.ts'
 import type { RevocationStore } from './store.ts'
 import {
   DELEGATED_STATUS_PROTOCOL,
@@ -29,9 +29,9 @@ import {
   STATUS_PROTOCOL,
   STATUS_PROTOCOL_LIMITS,
 } from './topic.ts'
-import type { StatusSource } from './verifier.ts'
+import type { StatusListSource } from './verifier.ts'
 
-export interface ExchangeComponents {
+export interface RevocationExchangeComponents {
   readonly mesh: Mesh
   readonly clock: Clock
   readonly timers: Timers
@@ -41,7 +41,7 @@ export interface ExchangeComponents {
   readonly book: RevocationStore
 }
 
-export interface ExchangeInit {
+export interface RevocationExchangeInit {
   /** Initial delay before a revocation is sent again. It doubles on each retry. Default 1 s. */
   readonly retellFirst?: Milliseconds
   /** Maximum retry delay, and so the longest wait after a network partition heals. Default 5 min. */
@@ -68,11 +68,11 @@ const ACKNOWLEDGEMENTS: readonly string[] = ['new', 'known'] satisfies Verdict[]
  * - A direct request reaches the consent's requester, which acknowledges it.
  * - DHT records and status lists reach nodes that join later.
  */
-export interface RevocationExchange extends Startable, StatusSource, RevocationSource {}
+export interface RevocationExchange extends Startable, StatusListSource, RevocationSource {}
 
 export function createRevocationExchange(
-  components: ExchangeComponents,
-  init: ExchangeInit = {},
+  components: RevocationExchangeComponents,
+  init: RevocationExchangeInit = {},
 ): RevocationExchange {
   return new MeshExchange(components, init)
 }
@@ -90,18 +90,18 @@ interface Publication {
 }
 
 class MeshExchange implements RevocationExchange {
-  readonly #components: ExchangeComponents
-  readonly #init: Required<ExchangeInit>
+  readonly #components: RevocationExchangeComponents
+  readonly #init: Required<RevocationExchangeInit>
   readonly #publications = new Map<string, Publication>()
-  readonly #rebroadcaster: Rebroadcaster
+  readonly #rebroadcaster: RevocationRebroadcaster
   readonly #records: RevocationDhtRecords
   readonly #cleanup: (() => void)[] = []
   #abort = new AbortController()
 
-  constructor(components: ExchangeComponents, init: ExchangeInit) {
+  constructor(components: RevocationExchangeComponents, init: RevocationExchangeInit) {
     this.#components = components
     this.#init = { retellFirst: 1000, retellLongest: 300_000, requestTimeout: 5000, ...init }
-    this.#rebroadcaster = new Rebroadcaster(components, this.#init.retellFirst)
+    this.#rebroadcaster = new RevocationRebroadcaster(components, this.#init.retellFirst)
     this.#records = new RevocationDhtRecords(components)
   }
 
@@ -195,7 +195,7 @@ class MeshExchange implements RevocationExchange {
     const { signal } = this.#abort
     const given = registry.list().filter(({ phase }) => LOOKED_UP_PHASES.includes(phase))
     const names = given.flatMap(({ tokens }) => tokens.slice(0, 1)).slice(-MAX_OWN_LOOKUPS)
-    for (const name of [REVOKE_ALL_RECORD, ...names]) {
+    for (const name of [EPOCH_REVOCATION_RECORD_NAME, ...names]) {
       try {
         for (const text of await this.#records.read(name, mesh.self, signal)) this.#receive(text)
       } catch (error) {

@@ -14,13 +14,13 @@ export interface RevocationSource {
 /** Looks up revocations of tokens in the DHT, because gossip misses nodes that were offline (CON-5). */
 export interface RevocationLookup {
   /**
-   * Looks up a token's revocation, at most once per `LOOKUP_PERIOD_MS`, and adds it to the store if there is one. Never
+   * Looks up a token's revocation, at most once per `MIN_LOOKUP_INTERVAL_MS`, and adds it to the store if there is one. Never
    * throws. Resolves when the lookup ends, or at once if the token was looked up recently.
    */
   look(consent: VerifiedConsent): Promise<void>
 }
 
-export interface LookupComponents {
+export interface RevocationLookupComponents {
   readonly clock: Clock
   readonly book: RevocationStore
   readonly records: RevocationSource
@@ -28,13 +28,18 @@ export interface LookupComponents {
 }
 
 /** Minimum time between lookups of one token. A revocation that gossip missed can go unnoticed for this long. */
-export const LOOKUP_PERIOD_MS: Milliseconds = 5 * 60_000
+export const MIN_LOOKUP_INTERVAL_MS: Milliseconds = 5 * 60_000
 /** Maximum concurrent lookups. Each makes two DHT queries. */
 const MAX_CONCURRENT_LOOKUPS = 8
 
 type Link = Pick<ConsentClaims, 'id' | 'issuer' | 'subject'>
 
-export function createRevocationLookup({ clock, book, records, logger }: LookupComponents): RevocationLookup {
+export function createRevocationLookup({
+  clock,
+  book,
+  records,
+  logger,
+}: RevocationLookupComponents): RevocationLookup {
   const looked = new LastLookupTimes()
   const semaphore = new FairSemaphore(MAX_CONCURRENT_LOOKUPS)
   const ask = async ({ id, issuer, subject }: Link): Promise<void> => {
@@ -53,7 +58,7 @@ export function createRevocationLookup({ clock, book, records, logger }: LookupC
     async look(consent) {
       const now = clock.monotonic()
       const last = looked.at(consent)
-      if (last !== undefined && now - last < LOOKUP_PERIOD_MS) return
+      if (last !== undefined && now - last < MIN_LOOKUP_INTERVAL_MS) return
       // Known tokens take priority, because new ones cost an attacker nothing to create.
       const permit = semaphore.acquire(consent.subject, last === undefined ? 'new' : 'known')
       if (permit === undefined) return

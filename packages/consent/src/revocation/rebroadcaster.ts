@@ -26,7 +26,7 @@ interface Broadcast {
  * Gossips each revocation at once, then repeats it with exponential backoff for nodes behind a network partition. New
  * revocations go first and only one repeat is sent per round, so repeats never exhaust the topic's rate limit.
  */
-export class Rebroadcaster {
+export class RevocationRebroadcaster {
   readonly #components: {
     readonly mesh: Mesh
     readonly clock: Clock

@@ -14,7 +14,7 @@ import { decodeLatin1, REVOCATION_RECORD_NAMESPACE, STATUS_RECORD_NAMESPACE } fr
 /** Nodes that must store a record before it counts as published. */
 const QUORUM = 1
 /** Name of the DHT record that revokes all of an owner's tokens. Other records are named by token id. */
-export const REVOKE_ALL_RECORD = 'all'
+export const EPOCH_REVOCATION_RECORD_NAME = 'all'
 /** A status list record is valid for a day, and is republished before it expires. */
 const LIST_RECORD_MS: Milliseconds = 24 * 3_600_000
 const RERECORD_LIST_MS: Milliseconds = LIST_RECORD_MS / 2
@@ -50,7 +50,7 @@ export class RevocationDhtRecords {
    */
   async find(token: string, subject: NodeId, signal: AbortSignal): Promise<readonly string[]> {
     const looks = await Promise.allSettled(
-      [token, REVOKE_ALL_RECORD].map((name) => this.read(name, subject, signal)),
+      [token, EPOCH_REVOCATION_RECORD_NAME].map((name) => this.read(name, subject, signal)),
     )
     const [failed] = looks.filter((look) => look.status === 'rejected')
     const found = looks.flatMap((look) => (look.status === 'fulfilled' ? look.value : []))
@@ -76,7 +76,7 @@ export class RevocationDhtRecords {
 
   /**
    * Publishes a revocation certificate in one DHT record for each of `tokens`, because a verifier knows only one token of a
-   * renewal chain. If `tokens` is empty, the certificate goes into the record `REVOKE_ALL_RECORD`.
+   * renewal chain. If `tokens` is empty, the certificate goes into the record `EPOCH_REVOCATION_RECORD_NAME`.
    * @throws the first error, after all records were tried
    */
   async put(
@@ -89,7 +89,7 @@ export class RevocationDhtRecords {
     const errors: unknown[] = []
     // A delayed certificate must not replace one with a higher epoch.
     const more = tokens.length === 0 ? { suffices: hasHigherEpochThan(certificate) } : {}
-    for (const name of tokens.length === 0 ? [REVOKE_ALL_RECORD] : tokens) {
+    for (const name of tokens.length === 0 ? [EPOCH_REVOCATION_RECORD_NAME] : tokens) {
       const draft = { namespace: REVOCATION_RECORD_NAMESPACE, name, value, expires }
       await this.#own
         .putNext(draft, { quorum: QUORUM, signal, ...more })

@@ -1,7 +1,7 @@
 import type { Clock, NodeId, Timestamp } from '@askee/core'
 import type { Database } from '@askee/store'
 import { consentError } from '../errors.ts'
-import type { RevocationEvents } from '../gate.ts'
+import type { RevocationNotifier } from '../gate.ts'
 import type { VerifiedConsent } from '../token/verify.ts'
 import { type RevocationCertificate, verifyCertificate } from './certificate.ts'
 import {
@@ -12,7 +12,7 @@ import {
 } from './presented-tokens.ts'
 
 /** Persistent store of the revocations that this node has received. */
-export interface RevocationStore extends RevocationEvents {
+export interface RevocationStore extends RevocationNotifier {
   /**
    * Verifies and stores a revocation certificate from any source.
    * @returns `new` if it was stored, `known` if it adds nothing, or `over` if it has expired
@@ -50,7 +50,7 @@ export function createRevocationStore(
   init: RevocationStoreInit = {},
 ): RevocationStore {
   const { tokensOfStrangers = 50_000, epochsOfStrangers = 20_000, nodes = 4096, tokensOfNode = 64 } = init
-  const listeners = new Set<Parameters<RevocationEvents['onRevoked']>[0]>()
+  const listeners = new Set<Parameters<RevocationNotifier['onRevoked']>[0]>()
   const shown = new PresentedTokenStore(database, clock, { nodes, tokensOfNode })
   const find = database.prepare('SELECT 1 FROM revocations WHERE issuer = ? AND token = ?').pluck()
   const insert = database.prepare('INSERT OR IGNORE INTO revocations (issuer, token, until) VALUES (?, ?, ?)')

@@ -9,15 +9,15 @@ import { type StatusList, verifyStatusList } from './status-list.ts'
 import type { RevocationStore } from './store.ts'
 
 /** Where status lists are fetched from: the volunteer's node, or the DHT. */
-export interface StatusSource {
+export interface StatusListSource {
   /** Returns the newest signed status list at `uri`, or undefined if it is not found. */
   fetch(uri: string, subject: NodeId): Promise<string | undefined>
 }
 
-export interface VerifierComponents {
+export interface TokenVerifierComponents {
   readonly clock: Clock
   readonly revocations?: RevocationStore
-  readonly statuses?: StatusSource
+  readonly statuses?: StatusListSource
   /** Looks up revocations in the background. Once one is found, listeners are notified and the token no longer verifies. */
   readonly lookup?: RevocationLookup
   /** Subscribes to key revocations, so that status lists signed by a revoked status key are no longer trusted. */
@@ -37,7 +37,7 @@ const FETCH_PAUSE_MS = 10_000
  * revocations. Unless the token was recently confirmed as valid, the verifier also fetches the issuer's status list and
  * checks that.
  */
-export function createTokenVerifier(components: VerifierComponents): TokenVerifier {
+export function createTokenVerifier(components: TokenVerifierComponents): TokenVerifier {
   const lists = new Lists(components)
   const { clock, revocations, lookup } = components
   return async (token, expected) => {
@@ -63,13 +63,13 @@ interface CachedList {
 }
 
 class Lists {
-  readonly #components: VerifierComponents
+  readonly #components: TokenVerifierComponents
   readonly #cache = new Map<string, CachedList>()
   readonly #semaphore = new FairSemaphore(MAX_FETCHES)
   /** Fetches in flight, shared by all tokens that name the same list. */
   readonly #inFlight = new Map<string, Promise<StatusList | undefined>>()
 
-  constructor(components: VerifierComponents) {
+  constructor(components: TokenVerifierComponents) {
     this.#components = components
     components.onVoid?.((node, use) => {
       if (use === 'status') this.#invalidate(node)
@@ -100,7 +100,11 @@ class Lists {
     return asked
   }
 
-  async #ask(key: string, statuses: StatusSource, claims: ConsentClaims): Promise<StatusList | undefined> {
+  async #ask(
+    key: string,
+    statuses: StatusListSource,
+    claims: ConsentClaims,
+  ): Promise<StatusList | undefined> {
     try {
       const list = await this.#fetch(key, statuses, claims)
       this.#cache.delete(key)
@@ -114,7 +118,11 @@ class Lists {
   }
 
   /** Fetches a status list and returns it, or the cached list if that is newer. */
-  async #fetch(key: string, statuses: StatusSource, claims: ConsentClaims): Promise<StatusList | undefined> {
+  async #fetch(
+    key: string,
+    statuses: StatusListSource,
+    claims: ConsentClaims,
+  ): Promise<StatusList | undefined> {
     const { clock, logger } = this.#components
     const { list: uri } = claims.status
     const cached = (): StatusList | undefined => this.#cache.get(key)?.list

@@ -14,7 +14,7 @@ export const MAX_TOKEN_BYTES = 8192
 /** Maximum length of a chain of derived tokens, including the token that the volunteer granted. */
 export const MAX_TOKEN_CHAIN_LENGTH = 3
 /** Number of entries in a status list. */
-export const STATUS_LIST_ENTRIES = 4096
+export const STATUS_LIST_CAPACITY = 4096
 
 export interface ConsentClaims {
   /** The token's id: 128 random bits in hexadecimal. Every assignment and receipt contains it. */
@@ -78,7 +78,7 @@ const payloadSchema = z.strictObject({
         .number()
         .int()
         .min(0)
-        .max(STATUS_LIST_ENTRIES - 1),
+        .max(STATUS_LIST_CAPACITY - 1),
       uri: z.string().min(1).max(128),
     }),
   }),

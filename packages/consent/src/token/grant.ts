@@ -4,7 +4,7 @@ import type { Identity } from '@askee/keys'
 import { consentError } from '../errors.ts'
 import { assertTermsWithin, type ConsentChoices, intersectTerms } from '../intersect.ts'
 import { signCertificate } from '../revocation/certificate.ts'
-import { type ConsentTerms, MAX_LIFETIME_MS } from '../terms.ts'
+import { type ConsentTerms, MAX_CONSENT_LIFETIME_MS } from '../terms.ts'
 import {
   type ConsentClaims,
   claimsFromPayload,
@@ -75,7 +75,7 @@ export function renewConsent(
  * @param until when the new token expires; it never outlasts its parent
  * @throws AskeeError `consent/chain` if `holder` does not hold the token, `consent/depth`, `consent/malformed`
  */
-export function attenuateConsent(
+export function deriveNarrowerToken(
   holder: Identity,
   parent: string,
   child: {
@@ -128,7 +128,7 @@ function sign(
   line: readonly string[],
 ): SignedConsent {
   const { id, now, terms } = grant
-  if (!(terms.lifetime >= 1000 && terms.lifetime <= MAX_LIFETIME_MS)) {
+  if (!(terms.lifetime >= 1000 && terms.lifetime <= MAX_CONSENT_LIFETIME_MS)) {
     throw consentError(
       'consent/limits',
       `expected a lifetime of 1 s to 366 days, received ${terms.lifetime} ms`,

@@ -9,7 +9,7 @@ const HOUR_MS = 3_600_000
  * Checks that a consent's permissions cover the work. It does not check expiry.
  * @throws AskeeError `consent/audience`, `consent/kind`, `consent/purpose` or `consent/limits`
  */
-export function checkScope(claims: ConsentClaims, question: WorkRequest): void {
+export function assertConsentCoversWork(claims: ConsentClaims, question: WorkRequest): void {
   const { resources, tasks } = claims.permissions
   if (claims.audience !== question.requester) {
     throw new AskeeError(

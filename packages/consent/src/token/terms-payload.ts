@@ -1,13 +1,12 @@
 import { z } from 'zod'
 import {
   buildPermissions,
+  CONSENT_LIMIT_DEFINITIONS,
   type ConsentPermissions,
   type ConsentTerms,
   dataCategoriesSchema,
   flattenLimits,
-  kindsSchema,
   LIMIT_NAMES,
-  LIMITS,
   type LimitName,
   MAX_PURPOSES,
   MONITORING_FLAG_NAMES,
@@ -15,20 +14,26 @@ import {
   type MonitoringFlagName,
   mapMonitoringFlags,
   purposeSchema,
+  taskKindsSchema,
 } from '../terms.ts'
 
 /** A section of a token or manifest payload that contains limits. */
 
-type Part = (typeof LIMITS)[LimitName]['part']
+type Part = (typeof CONSENT_LIMIT_DEFINITIONS)[LimitName]['part']
 type Claims<P extends Part, T> = {
-  [Name in LimitName as (typeof LIMITS)[Name]['part'] extends P ? (typeof LIMITS)[Name]['claim'] : never]: T
+  [Name in LimitName as (typeof CONSENT_LIMIT_DEFINITIONS)[Name]['part'] extends P
+    ? (typeof CONSENT_LIMIT_DEFINITIONS)[Name]['claim']
+    : never]: T
 }
 type Flags<T> = { [Name in MonitoringFlagName as (typeof MONITORING_FLAGS)[Name]['claim']]: T }
 
-const namesOf = (part: Part): readonly LimitName[] => LIMIT_NAMES.filter((name) => LIMITS[name].part === part)
+const namesOf = (part: Part): readonly LimitName[] =>
+  LIMIT_NAMES.filter((name) => CONSENT_LIMIT_DEFINITIONS[name].part === part)
 
 function claims<P extends Part, T>(part: P, make: (name: LimitName) => T): Claims<P, T> {
-  return Object.fromEntries(namesOf(part).map((name) => [LIMITS[name].claim, make(name)])) as Claims<P, T>
+  return Object.fromEntries(
+    namesOf(part).map((name) => [CONSENT_LIMIT_DEFINITIONS[name].claim, make(name)]),
+  ) as Claims<P, T>
 }
 
 function flags<T>(make: (name: MonitoringFlagName) => T): Flags<T> {
@@ -40,10 +45,10 @@ function flags<T>(make: (name: MonitoringFlagName) => T): Flags<T> {
 const isDistinct = (items: readonly string[]): boolean => new Set(items).size === items.length
 
 export const permissionsShape = {
-  resources: z.strictObject(claims('resources', (name) => LIMITS[name].schema)),
+  resources: z.strictObject(claims('resources', (name) => CONSENT_LIMIT_DEFINITIONS[name].schema)),
   tasks: z.strictObject({
-    kinds: kindsSchema.min(1).refine(isDistinct, 'a kind twice'),
-    ...claims('tasks', (name) => LIMITS[name].schema),
+    kinds: taskKindsSchema.min(1).refine(isDistinct, 'a kind twice'),
+    ...claims('tasks', (name) => CONSENT_LIMIT_DEFINITIONS[name].schema),
   }),
   monitoring: z.strictObject(flags(() => z.boolean())),
   purpose: z.array(purposeSchema).min(1).max(MAX_PURPOSES).refine(isDistinct, 'a purpose twice'),
@@ -76,7 +81,9 @@ export function decodePermissions({
   data,
 }: PermissionsPayload): Agreed {
   const claims = { ...resources, ...tasks } as Record<string, unknown>
-  const limits = Object.fromEntries(LIMIT_NAMES.map((name) => [name, claims[LIMITS[name].claim]]))
+  const limits = Object.fromEntries(
+    LIMIT_NAMES.map((name) => [name, claims[CONSENT_LIMIT_DEFINITIONS[name].claim]]),
+  )
   const flagged: ConsentPermissions['monitoring'] = mapMonitoringFlags(
     (name) => monitoring[MONITORING_FLAGS[name].claim],
   )

@@ -12,7 +12,7 @@ import {
 import { parseJws } from './jws.ts'
 
 /** Tolerated clock skew: a token is accepted this long before it becomes valid. */
-export const CLOCK_SKEW_MS = 300_000
+export const MAX_CLOCK_SKEW_MS = 300_000
 
 export interface ExpectedTokenParties {
   readonly subject: NodeId
@@ -125,7 +125,7 @@ export function checkValidityPeriod(claims: ConsentClaims, now: Timestamp): void
   if (now >= claims.expires) {
     throw consentError('consent/expired', `the consent ended at ${new Date(claims.expires).toISOString()}`)
   }
-  if (now < claims.notBefore - CLOCK_SKEW_MS) {
+  if (now < claims.notBefore - MAX_CLOCK_SKEW_MS) {
     throw consentError(
       'consent/not-yet-valid',
       `the consent begins at ${new Date(claims.notBefore).toISOString()}; is this machine's clock right?`,

@@ -5,3 +5,9 @@ export { chooseCaseCount as cases } from './cases.ts'
 export { overrideMethods as decorate } from './decorate.ts'
 /** @deprecated Use {@link defineMeshAcceptanceTests}. */
 export { defineMeshAcceptanceTests as meshAcceptance } from './mesh-acceptance.ts'
+/** @deprecated Use {@link MessageDropRule}. */
+export type { MessageDropRule as MemoryDropRule } from './memory-mesh.ts'
+/** @deprecated Use {@link MeshMessageKind}. */
+export type { MeshMessageKind as MemoryMessageKind } from './memory-transport.ts'
+/** @deprecated Use {@link VitestFunctions}. */
+export type { VitestFunctions as TestFunctions } from './mesh-nodes.ts'

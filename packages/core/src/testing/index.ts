@@ -5,12 +5,12 @@ export * from './deprecated.ts'
 export * from './memory-block-store.ts'
 export {
   createMemoryMeshNetwork,
-  type MemoryDropRule,
   type MemoryMeshInit,
   type MemoryMeshNetwork,
+  type MessageDropRule,
 } from './memory-mesh.ts'
 export type { MemoryMeshNodeInit } from './memory-mesh-node.ts'
-export type { MemoryMessageKind } from './memory-transport.ts'
+export type { MeshMessageKind } from './memory-transport.ts'
 export { defineMeshAcceptanceTests } from './mesh-acceptance.ts'
-export { eventually, type MeshTestNetwork, type TestFunctions } from './mesh-nodes.ts'
+export { eventually, type MeshTestNetwork, type VitestFunctions } from './mesh-nodes.ts'
 export * from './virtual-time.ts'

@@ -5,7 +5,7 @@ import type { Clock } from '../ports/clock.ts'
 import type { Mesh } from '../ports/mesh.ts'
 import type { Timers } from '../ports/timers.ts'
 import { MemoryMeshNode, type MemoryMeshNodeInit, type MemoryNetworkView } from './memory-mesh-node.ts'
-import type { MemoryMessageKind } from './memory-transport.ts'
+import type { MeshMessageKind } from './memory-transport.ts'
 
 export interface MemoryMeshInit {
   /** Timers for delays and timeouts. Default: the system's. Pass `VirtualTime` for reproducible runs. */
@@ -16,7 +16,7 @@ export interface MemoryMeshInit {
 }
 
 /** Returns true if the message should be dropped. */
-export type MemoryDropRule = (from: NodeId, to: NodeId, kind: MemoryMessageKind) => boolean
+export type MessageDropRule = (from: NodeId, to: NodeId, kind: MeshMessageKind) => boolean
 
 /**
  * A simulated network in one process. Every started node is connected to all nodes that it can reach. Messages are
@@ -34,13 +34,13 @@ export interface MemoryMeshNetwork {
   /** Ends the partition. */
   heal(): void
   /** Silently drops the messages that match `rule`. The returned function removes the rule. */
-  drop(rule: MemoryDropRule): () => void
+  drop(rule: MessageDropRule): () => void
 }
 
 /** Creates a simulated network whose nodes implement `Mesh`. */
 export function createMemoryMeshNetwork(init: MemoryMeshInit = {}): MemoryMeshNetwork {
   const nodes = new Map<NodeId, MemoryMeshNode>()
-  const rules = new Set<MemoryDropRule>()
+  const rules = new Set<MessageDropRule>()
   let side = new Map<NodeId, number>()
 
   const connected = (a: NodeId, b: NodeId): boolean => side.get(a) === side.get(b)

@@ -6,7 +6,7 @@ import {
   eventually,
   type MeshTestNetwork,
   setUpSuiteNodes,
-  type TestFunctions,
+  type VitestFunctions,
 } from './mesh-nodes.ts'
 import { defineStorageAcceptanceTests } from './mesh-storage-acceptance.ts'
 
@@ -27,7 +27,7 @@ const GENEROUS_LIMITS: ProtocolLimits = {
  * @param makeNetwork called once for each group of tests
  */
 export function defineMeshAcceptanceTests(
-  test: TestFunctions,
+  test: VitestFunctions,
   name: string,
   makeNetwork: () => MeshTestNetwork,
 ): void {
@@ -37,7 +37,7 @@ export function defineMeshAcceptanceTests(
   test.describe(`${name}: life cycle`, () => lifecycleTests(test, makeNetwork))
 }
 
-function requestTests(test: TestFunctions, makeNetwork: () => MeshTestNetwork): void {
+function requestTests(test: VitestFunctions, makeNetwork: () => MeshTestNetwork): void {
   const { it, expect } = test
   const { nodes, network } = setUpSuiteNodes(test, makeNetwork, 2)
   const pair = (): [Mesh, Mesh] => [nodes[0] as Mesh, nodes[1] as Mesh]
@@ -203,7 +203,7 @@ function requestTests(test: TestFunctions, makeNetwork: () => MeshTestNetwork): 
   })
 }
 
-function topicTests(test: TestFunctions, makeNetwork: () => MeshTestNetwork): void {
+function topicTests(test: VitestFunctions, makeNetwork: () => MeshTestNetwork): void {
   const { it, expect } = test
   const rules: TopicRules = {
     maxBytes: 100,
@@ -292,7 +292,7 @@ function topicTests(test: TestFunctions, makeNetwork: () => MeshTestNetwork): vo
   })
 }
 
-function lifecycleTests(test: TestFunctions, makeNetwork: () => MeshTestNetwork): void {
+function lifecycleTests(test: VitestFunctions, makeNetwork: () => MeshTestNetwork): void {
   const { it, expect } = test
   const { nodes } = setUpSuiteNodes(test, makeNetwork, 3)
 

@@ -7,7 +7,7 @@ import type { Mesh, TopicName, TopicRules } from '../ports/mesh.ts'
  * The vitest functions that the acceptance suite uses. The caller passes them in, so that code outside tests can import this
  * package's fakes without loading vitest.
  */
-export type TestFunctions = Pick<
+export type VitestFunctions = Pick<
   typeof import('vitest'),
   'describe' | 'it' | 'expect' | 'beforeAll' | 'afterAll'
 >
@@ -49,7 +49,7 @@ export async function eventually(check: () => unknown): Promise<void> {
 
 /** Registers hooks that start nodes before a group of tests and stop them afterwards. */
 export function setUpSuiteNodes(
-  { beforeAll, afterAll }: TestFunctions,
+  { beforeAll, afterAll }: VitestFunctions,
   makeNetwork: () => MeshTestNetwork,
   count: number,
   topics: ReadonlyMap<TopicName, TopicRules> = new Map(),

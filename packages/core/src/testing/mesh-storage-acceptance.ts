@@ -4,13 +4,18 @@ import { utf8 } from '../bytes.ts'
 import { AskeeError } from '../errors.ts'
 import type { Digest, NodeId } from '../ids.ts'
 import { MAX_RECORD_BYTES, type Mesh } from '../ports/mesh.ts'
-import { captureRejection, type MeshTestNetwork, setUpSuiteNodes, type TestFunctions } from './mesh-nodes.ts'
+import {
+  captureRejection,
+  type MeshTestNetwork,
+  setUpSuiteNodes,
+  type VitestFunctions,
+} from './mesh-nodes.ts'
 
 const HOUR_MS = 3_600_000
 
 /** Defines the acceptance tests for records and blocks. */
 export function defineStorageAcceptanceTests(
-  test: TestFunctions,
+  test: VitestFunctions,
   name: string,
   makeNetwork: () => MeshTestNetwork,
 ): void {
@@ -18,7 +23,7 @@ export function defineStorageAcceptanceTests(
   test.describe(`${name}: blocks`, () => blockTests(test, makeNetwork))
 }
 
-function recordTests(test: TestFunctions, makeNetwork: () => MeshTestNetwork): void {
+function recordTests(test: VitestFunctions, makeNetwork: () => MeshTestNetwork): void {
   const { it, expect } = test
   const { nodes } = setUpSuiteNodes(test, makeNetwork, 4)
   const draft = (name: string, sequence: number, text = 'value') => ({
@@ -98,7 +103,7 @@ function recordTests(test: TestFunctions, makeNetwork: () => MeshTestNetwork): v
   })
 }
 
-function blockTests(test: TestFunctions, makeNetwork: () => MeshTestNetwork): void {
+function blockTests(test: VitestFunctions, makeNetwork: () => MeshTestNetwork): void {
   const { it, expect } = test
   const { nodes, network } = setUpSuiteNodes(test, makeNetwork, 3)
   const block = (size: number, fill: number): Uint8Array =>

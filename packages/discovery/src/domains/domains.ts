@@ -1,10 +1,10 @@
 import { AskeeError, type Clock, type NodeId, type Timers } from '@askee/core'
 import { domainError } from './errors.ts'
 import {
-  type DomainFindings,
+  type DomainDiscoveryResult,
   type DomainSourceLookupResult,
   extractParticipationLines,
-  mergeDnsAndWebsite,
+  mergeDomainLookupResults,
 } from './findings.ts'
 import { parseDomainName } from './name.ts'
 import { isParticipationLine } from './participation.ts'
@@ -28,7 +28,7 @@ export interface DomainDiscovery {
    * Queries the DNS records and the website of a domain. An empty result is not an error.
    * @throws AskeeError `domain/name`, `domain/look-alike`
    */
-  discover(name: string, signal?: AbortSignal): Promise<DomainFindings>
+  discover(name: string, signal?: AbortSignal): Promise<DomainDiscoveryResult>
   /**
    * Returns the single invitation that a domain publishes, with its bootstrap peers.
    * @throws AskeeError with a DomainErrorCode
@@ -44,7 +44,7 @@ export interface DomainDiscovery {
 export function createDomainDiscovery({ clock, timers }: DomainDiscoveryComponents): DomainDiscovery {
   const confirmed = new Map<string, number>()
 
-  const remember = ({ domain, participants }: DomainFindings): void => {
+  const remember = ({ domain, participants }: DomainDiscoveryResult): void => {
     for (const key of confirmed.keys()) if (key.startsWith(`${domain} `)) confirmed.delete(key)
     for (const one of participants)
       if (one.confirmed) confirmed.set(`${domain} ${one.node}`, clock.monotonic())
@@ -68,7 +68,7 @@ export function createDomainDiscovery({ clock, timers }: DomainDiscoveryComponen
         answer(fetchWellKnownFile(domain, either).then(extractParticipationLines)),
       ])
       signal?.throwIfAborted()
-      const findings = mergeDnsAndWebsite(domain, { dns, wellknown }, clock.now())
+      const findings = mergeDomainLookupResults(domain, { dns, wellknown }, clock.now())
       remember(findings)
       return findings
     } finally {
@@ -90,7 +90,7 @@ export function createDomainDiscovery({ clock, timers }: DomainDiscoveryComponen
  * Returns the one invitation that a domain publishes. An invitation of a node marked `confirmed` takes precedence over those of
  * other nodes. Throws if there is no invitation, or if several rank equally.
  */
-function oneInvitation({ domain, participants, problems }: DomainFindings): {
+function oneInvitation({ domain, participants, problems }: DomainDiscoveryResult): {
   link: string
   peers: readonly string[]
 } {

@@ -1,6 +1,10 @@
 import { AskeeError, type NodeId, type Timestamp } from '@askee/core'
 import { type DomainErrorCode, domainError } from './errors.ts'
-import { isParticipationLine, type Participation, verifyParticipationLine } from './participation.ts'
+import {
+  isParticipationLine,
+  type VerifiedParticipationLine,
+  verifyParticipationLine,
+} from './participation.ts'
 
 /** Where a domain publishes its nodes: a DNS TXT record, or a well-known file on its website. */
 export const DOMAIN_SOURCES = ['dns', 'wellknown'] as const
@@ -10,7 +14,7 @@ export type DomainSource = (typeof DOMAIN_SOURCES)[number]
 export type DomainSourceLookupResult = readonly string[] | AskeeError
 
 /** A node that a domain lists. */
-export interface DomainParticipant extends Omit<Participation, 'domain'> {
+export interface DomainParticipant extends Omit<VerifiedParticipationLine, 'domain'> {
   readonly sources: readonly DomainSource[]
   /** Whether the domain's website, authenticated by TLS, lists this node, and DNS does not contradict the website. */
   readonly confirmed: boolean
@@ -22,7 +26,7 @@ export interface DomainProblem {
   readonly text: string
 }
 
-export interface DomainFindings {
+export interface DomainDiscoveryResult {
   readonly domain: string
   /**
    * The nodes that the domain lists. Those marked `confirmed` come first, and within each group the most recently signed come
@@ -40,11 +44,11 @@ const OPTED_OUT = /^v=\d+;consent=none(;|$)/
  * Verifies the participation lines from DNS and from the website. Returns the nodes that they list and the problems that were
  * found.
  */
-export function mergeDnsAndWebsite(
+export function mergeDomainLookupResults(
   domain: string,
   answers: Readonly<Record<DomainSource, DomainSourceLookupResult>>,
   now: Timestamp,
-): DomainFindings {
+): DomainDiscoveryResult {
   const against = DOMAIN_SOURCES.find((source) => {
     const answer = answers[source]
     return !(answer instanceof AskeeError) && answer.some((line) => OPTED_OUT.test(line))
@@ -58,7 +62,10 @@ export function mergeDnsAndWebsite(
     if (!(error instanceof AskeeError)) throw error
     problems.push({ source, code: error.code as DomainErrorCode, text: error.message })
   }
-  const lines: Record<DomainSource, Map<NodeId, Participation>> = { dns: new Map(), wellknown: new Map() }
+  const lines: Record<DomainSource, Map<NodeId, VerifiedParticipationLine>> = {
+    dns: new Map(),
+    wellknown: new Map(),
+  }
   for (const source of DOMAIN_SOURCES) {
     const answer = answers[source]
     if (answer instanceof AskeeError) {
@@ -84,7 +91,8 @@ export function mergeDnsAndWebsite(
       note(sources[0] as DomainSource, domainError('domain/mismatch', text))
     }
     // Prefer the website's line: it can hold the full invitation, which needs no further request.
-    const { domain: _, ...one } = (lines.wellknown.get(node) ?? lines.dns.get(node)) as Participation
+    const { domain: _, ...one } = (lines.wellknown.get(node) ??
+      lines.dns.get(node)) as VerifiedParticipationLine
     return { ...one, sources, confirmed: lines.wellknown.has(node) && isEverywhere(node) }
   })
   return {

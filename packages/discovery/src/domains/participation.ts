@@ -21,15 +21,15 @@ const MAX_AHEAD_MS = 3_600_000
 
 /** The roles that a node can declare in its participation line: a `volunteer` offers computing, and a `requester` asks for it. */
 export const PARTICIPANT_CAPABILITIES = ['volunteer', 'requester'] as const
-export type Capability = (typeof PARTICIPANT_CAPABILITIES)[number]
+export type ParticipantCapability = (typeof PARTICIPANT_CAPABILITIES)[number]
 
 /** A verified participation line. */
-export interface Participation {
+export interface VerifiedParticipationLine {
   readonly domain: string
   /** The node that signed the line. A node ID contains the node's public key. */
   readonly node: NodeId
   /** The node's roles. Those unknown to this version are ignored. */
-  readonly capabilities: readonly Capability[]
+  readonly capabilities: readonly ParticipantCapability[]
   readonly announced: Timestamp
   /** Addresses of bootstrap peers and relays. */
   readonly peers: readonly string[]
@@ -52,13 +52,13 @@ const fieldsSchema = z.object({
 const LINE = /^(.*);sig=([\w-]{86})$/
 
 /** The contents of a participation line before signing. */
-export interface UnsignedParticipation extends Omit<Participation, 'node' | 'invitation'> {
+export interface UnsignedParticipationLine extends Omit<VerifiedParticipationLine, 'node' | 'invitation'> {
   /** A full or short invitation link. */
   readonly invitation: string | null
 }
 
 /** Serializes and signs a participation line. */
-export function signParticipation(identity: Identity, announcement: UnsignedParticipation): string {
+export function signParticipationLine(identity: Identity, announcement: UnsignedParticipationLine): string {
   const text = [
     'v=1;consent=ready',
     `domain=${announcement.domain}`,
@@ -82,7 +82,11 @@ export function isParticipationLine(line: string): boolean {
  * @throws AskeeError `domain/too-large`, `domain/version`, `domain/malformed`, `domain/other-domain`,
  * `domain/forged`, `domain/stale`
  */
-export function verifyParticipationLine(line: string, domain: string, now: Timestamp): Participation {
+export function verifyParticipationLine(
+  line: string,
+  domain: string,
+  now: Timestamp,
+): VerifiedParticipationLine {
   if (line.length > MAX_PARTICIPATION_LINE_LENGTH) {
     throw domainError(
       'domain/too-large',
@@ -131,7 +135,7 @@ export function verifyParticipationLine(line: string, domain: string, now: Times
   }
 }
 
-function invitationOf(text: string): NonNullable<Participation['invitation']> {
+function invitationOf(text: string): NonNullable<VerifiedParticipationLine['invitation']> {
   try {
     const link = parseInvitationLink(text)
     return { link: text, manifest: link.form === 'whole' ? link.manifest : null }

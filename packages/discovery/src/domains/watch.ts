@@ -10,7 +10,7 @@ import {
 import { z } from 'zod'
 import type { DomainDiscovery } from './domains.ts'
 import { domainError } from './errors.ts'
-import type { DomainFindings } from './findings.ts'
+import type { DomainDiscoveryResult } from './findings.ts'
 import { parseDomainName } from './name.ts'
 
 const HOUR_MS = 3_600_000
@@ -42,7 +42,7 @@ export const watchedDomainsSchema = z.array(watchedSchema).max(MAX_WATCHED)
  */
 export function scheduleNextPoll(
   { domain, misses }: WatchedDomain,
-  { participants, problems }: Pick<DomainFindings, 'participants' | 'problems'>,
+  { participants, problems }: Pick<DomainDiscoveryResult, 'participants' | 'problems'>,
   now: Timestamp,
   jitter: number,
 ): WatchedDomain | null {
@@ -52,7 +52,7 @@ export function scheduleNextPoll(
   return { domain, misses: misses + 1, next: now + HOUR_MS * 2 ** misses * (1 + jitter / 4) }
 }
 
-export interface DomainWatchComponents {
+export interface DomainWatcherComponents {
   readonly domains: Pick<DomainDiscovery, 'discover'>
   readonly clock: Clock
   readonly timers: Timers
@@ -67,12 +67,12 @@ export interface DomainWatchComponents {
 }
 
 /** Polls the domains that the user chose for new invitations. */
-export interface DomainWatch extends Startable {
+export interface DomainWatcher extends Startable {
   /**
    * Queries a domain now. If the domain lists a node, it is polled regularly from then on.
    * @throws AskeeError `domain/name`, `domain/look-alike`, `domain/too-many`
    */
-  watch(name: string, signal?: AbortSignal): Promise<DomainFindings>
+  watch(name: string, signal?: AbortSignal): Promise<DomainDiscoveryResult>
   /**
    * Stops polling a domain.
    * @throws AskeeError `domain/name`, `domain/look-alike`
@@ -81,7 +81,7 @@ export interface DomainWatch extends Startable {
   list(): readonly WatchedDomain[]
 }
 
-export function createDomainWatch(components: DomainWatchComponents): DomainWatch {
+export function createDomainWatcher(components: DomainWatcherComponents): DomainWatcher {
   const { domains, clock, timers, random, logger, memory, offer } = components
   let all: readonly WatchedDomain[] = memory.read() ?? []
   let abort = new AbortController()
@@ -92,7 +92,7 @@ export function createDomainWatch(components: DomainWatchComponents): DomainWatc
     all = [...all.filter((one) => one.domain !== domain), ...(next === null ? [] : [next])]
     memory.write([...all])
   }
-  const offerInvitation = ({ participants }: DomainFindings): void => {
+  const offerInvitation = ({ participants }: DomainDiscoveryResult): void => {
     // Accept at most one new invitation per poll, so that a domain cannot flood the list of open invitations.
     participants.some(
       ({ confirmed, invitation, peers }) =>

@@ -1,12 +1,12 @@
-import { bindOnce, loadLibrary } from '@askee/profile/system'
+import { createLazyBinding, loadLibrary } from '@askee/profile/system'
 import { linuxProcessTable } from './linux.ts'
 import { createMacosProcessTable } from './macos.ts'
 import { openPosixProcess } from './posix.ts'
 import type { ProcessControl } from './process-control.ts'
 import { createWindowsProcessOpener } from './windows.ts'
 
-const windows = bindOnce(() => createWindowsProcessOpener(loadLibrary))
-const macos = bindOnce(() => createMacosProcessTable(loadLibrary))
+const windows = createLazyBinding(() => createWindowsProcessOpener(loadLibrary))
+const macos = createLazyBinding(() => createMacosProcessTable(loadLibrary))
 
 /**
  * Returns an object that controls and measures one of this user's processes. Returns null on Windows if the Win32 API cannot be

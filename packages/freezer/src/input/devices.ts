@@ -14,7 +14,7 @@ const READ_BYTES = 64 * EVENT_BYTES
  * Watches the kernel's input devices, if this user may read them: as root, in the `input` group, or through a login
  * seat. Each pending read blocks a thread.
  */
-export const openDeviceInput: InputSourceOpener = async (onInput, onLost) => {
+export const openDeviceInputSource: InputSourceOpener = async (onInput, onLost) => {
   const paths = parseInputDevices(await readFile(LIST, 'latin1').catch(() => ''))
   const status = (state: 'watched' | 'absent' | 'unknown', detail: string) => ({
     status: { source: SOURCE, state, detail },

@@ -4,7 +4,7 @@ import { pollIdleTime } from './idle-time.ts'
 import type { InputSourceOpener } from './source.ts'
 
 /** Watches the idle time that Windows and macOS report. */
-export const openSystemInput: InputSourceOpener = async (onInput, onLost) => {
+export const openSystemInputSource: InputSourceOpener = async (onInput, onLost) => {
   const idleTime = async () => systemSensors?.idleTime() ?? null
   if ((await idleTime()) === null) {
     return { status: { source: 'system', state: 'unknown', detail: 'the system reports no idle time' } }

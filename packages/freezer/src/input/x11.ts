@@ -8,7 +8,7 @@ const SOURCE = 'x11'
 const EVENTS = ['RawKeyPress', 'RawButtonPress', 'RawMotion', 'RawTouchBegin'] as const
 
 /** Opens an input source that receives raw events from the X input extension. See `InputSourceOpener` for the callbacks. */
-export async function openX11Input(
+export async function openX11InputSource(
   name: string,
   onInput: (at: Timestamp) => void,
   onLost: () => void,

@@ -3,10 +3,10 @@
  * freezing. `freezer.ts` starts it through `apps/cli/bin/freezer.js`, and it exits with the agent.
  */
 import { systemClock, systemTimers } from '@askee/core/system'
-import { openDesktopInput } from '../input/desktop.ts'
-import { openDeviceInput } from '../input/devices.ts'
+import { openDesktopInputSource } from '../input/desktop.ts'
+import { openDeviceInputSource } from '../input/devices.ts'
 import type { InputSource, InputSourceOpener } from '../input/source.ts'
-import { openSystemInput } from '../input/system.ts'
+import { openSystemInputSource } from '../input/system.ts'
 import {
   type InputSourceStatus,
   SIMULATED_INPUT_SIGNAL,
@@ -21,8 +21,8 @@ import { monitorWakeLatency, NORMAL_TIMER_DELAY_MS } from './wake-latency.ts'
 const REOPEN_MS = 10_000
 const OPENERS: readonly InputSourceOpener[] =
   process.platform === 'win32' || process.platform === 'darwin'
-    ? [openSystemInput]
-    : [openDesktopInput, openDeviceInput]
+    ? [openSystemInputSource]
+    : [openDesktopInputSource, openDeviceInputSource]
 
 const tasks = new TaskProcesses(systemTimers)
 const emit = (event: WatcherEvent): void => void process.send?.(event, undefined, {}, () => undefined)

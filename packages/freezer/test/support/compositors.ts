@@ -21,7 +21,7 @@ export interface Compositor {
 /** The unprivileged user for sway, which refuses to run as root. Undefined unless the tests run as root. */
 const SWAY_USER = process.getuid?.() === 0 ? { uid: 65_534, gid: 65_534 } : undefined
 
-export const SWAY: Compositor = {
+export const SWAY_COMPOSITOR: Compositor = {
   program: 'sway',
   adapter: 'wayland',
   args: ['--config', 'sway.conf'],
@@ -33,7 +33,7 @@ export const SWAY: Compositor = {
   },
 }
 
-export const GNOME: Compositor = {
+export const GNOME_COMPOSITOR: Compositor = {
   program: 'mutter',
   adapter: 'gnome',
   args: ['--headless', '--wayland', '--no-x11', '--virtual-monitor', '320x240'],

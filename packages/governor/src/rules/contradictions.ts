@@ -30,7 +30,7 @@ const OWN_PROGRAMS = /(?:^|[/\\])(?:askee|node)(?:\.exe)?$/i
 const MIN_MEMORY_PERCENT = 10
 
 /** What is known about the machine that the rules are for. */
-export interface MachineHistory {
+export interface KnownMachineFacts {
   /** Median CPU temperature in degrees Celsius. */
   readonly temperature: number | null
   /** Minutes of work that the rules would have allowed during the recorded signal history. Null if that history is too short. */
@@ -42,7 +42,7 @@ export interface MachineHistory {
 /** Returns the warnings to show when these rules are saved. */
 export function findRuleWarnings(
   rules: Rules,
-  past: MachineHistory = { temperature: null, worked: null },
+  past: KnownMachineFacts = { temperature: null, worked: null },
 ): readonly RuleWarningCode[] {
   const { hours, away, here, awayAfter, temperature, programs, processor, network, memory, battery } = rules
   const isFraction = (percent: number | null): boolean => percent !== null && percent > 0 && percent < 1

@@ -3,7 +3,7 @@ import {
   MINUTES_PER_DAY,
   MINUTES_PER_HOUR,
   MINUTES_PER_WEEK,
-  type Span,
+  type MinuteSpan,
 } from './hours.ts'
 import type { AmbiguityPolicy } from './settings.ts'
 
@@ -95,11 +95,11 @@ const CLOCK = /^(\d{1,2})(?:[:.h](\d{2}))?\s*(?:(am|pm|a\.m\.?|p\.m\.?)|uhr|h|o'
  * Parses time ranges such as `22:00-6:00, 12-13` into minutes of a day. A range may extend into the next day.
  * @returns the spans, or an error message
  */
-export function parseTimes(text: string, ambiguity: AmbiguityPolicy): readonly Span[] | string {
+export function parseTimeRanges(text: string, ambiguity: AmbiguityPolicy): readonly MinuteSpan[] | string {
   const plain = text.toLowerCase().trim()
   if (WHOLE.test(plain)) return [{ from: 0, to: MINUTES_PER_DAY }]
   if (NEVER.test(plain)) return []
-  const spans: Span[] = []
+  const spans: MinuteSpan[] = []
   for (const part of plain.split(LIST).filter((one) => one !== '')) {
     const [first = '', last = '', ...more] = part.split(RANGE)
     const [from, to] = [parseClock(first), parseClock(last)]
@@ -137,7 +137,7 @@ function parseClock(text: string): number | undefined {
 }
 
 /** Repeats the daily spans on the given days, wrapping from Sunday to Monday. */
-export function repeatOnDays(days: readonly number[], times: readonly Span[]): readonly Span[] {
+export function repeatOnDays(days: readonly number[], times: readonly MinuteSpan[]): readonly MinuteSpan[] {
   return days.flatMap((day) =>
     times.flatMap(({ from, to }) => {
       const [begin, end] = [day * MINUTES_PER_DAY + from, day * MINUTES_PER_DAY + to]

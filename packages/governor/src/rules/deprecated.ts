@@ -29,3 +29,7 @@ export { CPU_PERCENT_BY_PROFILE as PROFILES } from './rules.ts'
 export { formatRulesFile as writeRules } from './file.ts'
 /** @deprecated Use {@link parseRulesFile}. */
 export { parseRulesFile as readRules } from './file.ts'
+/** @deprecated Use {@link MinuteSpan}. */
+export type { MinuteSpan as Span } from './hours.ts'
+/** @deprecated Use {@link CpuUsageProfile}. */
+export type { CpuUsageProfile as Profile } from './rules.ts'

@@ -1,12 +1,12 @@
 import { AskeeError } from '@askee/core'
-import { parseDays, parseTimes, repeatOnDays } from './days.ts'
+import { parseDays, parseTimeRanges, repeatOnDays } from './days.ts'
 import {
   looksLikeTwelveHourClock,
   MINUTES_PER_DAY,
   MINUTES_PER_HOUR,
   MINUTES_PER_WEEK,
+  type MinuteSpan,
   mergeSpans,
-  type Span,
 } from './hours.ts'
 import { DEFAULT_RULES, type Rules } from './rules.ts'
 import { type AmbiguityPolicy, RULES_FILE_SETTINGS } from './settings.ts'
@@ -44,7 +44,7 @@ export function parseRulesFile(text: string, ambiguity: AmbiguityPolicy = 'refus
   const wrong: InvalidLine[] = []
   const seen = new Map<string, number>()
   let rules = DEFAULT_RULES
-  let hours: readonly Span[] | undefined
+  let hours: readonly MinuteSpan[] | undefined
   for (const [index, raw] of text
     .replace(/^\uFEFF/, '')
     .split(/\r\n|\r|\n/)
@@ -94,7 +94,7 @@ interface ParsedLine {
   /** The names of the days, or of the setting, that the line defines. They are used to detect duplicate lines. */
   readonly names: readonly string[]
   readonly rules?: Partial<Rules>
-  readonly hours?: readonly Span[]
+  readonly hours?: readonly MinuteSpan[]
 }
 
 function parseLine(content: string, ambiguity: AmbiguityPolicy): ParsedLine | string {
@@ -125,7 +125,7 @@ function parseLine(content: string, ambiguity: AmbiguityPolicy): ParsedLine | st
     return `"${left}" is neither a day nor a rule. Rules are: ${known}.`
   }
   if (typeof days === 'string') return `"${days}" is not a day. Write for instance Monday or Mon.`
-  const times = parseTimes(right, ambiguity)
+  const times = parseTimeRanges(right, ambiguity)
   if (typeof times === 'string') return times
   return { names: days.map((day) => `day ${day}`), hours: repeatOnDays(days, times) }
 }
@@ -147,7 +147,7 @@ export function formatRulesFile(rules: Rules): string {
 }
 
 /** Formats the working hours as lines of a rules file. Consecutive days with the same hours share a line. */
-function hoursLines(hours: readonly Span[]): string[] {
+function hoursLines(hours: readonly MinuteSpan[]): string[] {
   const begun = spansByStartDay(hours)
   const lines: { first: string; last: string; times: string }[] = []
   for (const [day, name] of NAMES.entries()) {
@@ -161,7 +161,7 @@ function hoursLines(hours: readonly Span[]): string[] {
 }
 
 /** Assigns each overnight span to the day on which it begins. Spans of a day or more are split at midnight. */
-export function spansByStartDay(hours: readonly Span[]): readonly Span[] {
+export function spansByStartDay(hours: readonly MinuteSpan[]): readonly MinuteSpan[] {
   const spans = mergeSpans(hours)
   const [first, last] = [spans[0], spans.at(-1)]
   if (
@@ -180,12 +180,12 @@ export function spansByStartDay(hours: readonly Span[]): readonly Span[] {
     .sort((a, b) => a.from - b.from)
 }
 
-function cutAtMidnight({ from, to }: Span): readonly Span[] {
+function cutAtMidnight({ from, to }: MinuteSpan): readonly MinuteSpan[] {
   const midnight = (Math.floor(from / MINUTES_PER_DAY) + 1) * MINUTES_PER_DAY
   return to <= midnight ? [{ from, to }] : [{ from, to: midnight }, ...cutAtMidnight({ from: midnight, to })]
 }
 
-function timesText({ from, to }: Span): string {
+function timesText({ from, to }: MinuteSpan): string {
   if (to - from === MINUTES_PER_DAY) return 'all day'
   // Without am and pm, `parseRulesFile` would refuse it as ambiguous. Both times are from 1:00 to 12:59.
   if (looksLikeTwelveHourClock({ from, to }))

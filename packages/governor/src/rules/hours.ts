@@ -12,14 +12,14 @@ const spanSchema = z
   .strictObject({ from: minute, to: minute })
   .refine(({ from, to }) => from < to, 'ends before it begins')
 /** A half-open range of minutes of the week, in local time. */
-export type Span = z.output<typeof spanSchema>
+export type MinuteSpan = z.output<typeof spanSchema>
 
 /** Working hours, normalized to sorted, disjoint spans. */
-export const hoursSchema = z.array(spanSchema).max(1000).transform(mergeSpans)
+export const workingHoursSchema = z.array(spanSchema).max(1000).transform(mergeSpans)
 
 /** Sorts spans and merges those that overlap or touch. */
-export function mergeSpans(spans: readonly Span[]): Span[] {
-  const whole: Span[] = []
+export function mergeSpans(spans: readonly MinuteSpan[]): MinuteSpan[] {
+  const whole: MinuteSpan[] = []
   for (const span of [...spans].sort((a, b) => a.from - b.from)) {
     const last = whole.at(-1)
     if (last !== undefined && span.from <= last.to) {
@@ -30,25 +30,25 @@ export function mergeSpans(spans: readonly Span[]): Span[] {
 }
 
 /** Total minutes of disjoint spans. */
-export function totalMinutes(spans: readonly Span[]): number {
+export function totalMinutes(spans: readonly MinuteSpan[]): number {
   return spans.reduce((sum, { from, to }) => sum + to - from, 0)
 }
 
 /** Whether a span was probably meant on the 12-hour clock: read literally, `9-5` runs from 9:00 to 5:00 the next morning. */
-export function looksLikeTwelveHourClock({ from, to }: Span): boolean {
+export function looksLikeTwelveHourClock({ from, to }: MinuteSpan): boolean {
   const [start, end] = [from % MINUTES_PER_DAY, to % MINUTES_PER_DAY]
   return (
     to - from < MINUTES_PER_DAY && MINUTES_PER_HOUR <= end && end < start && start < 13 * MINUTES_PER_HOUR
   )
 }
 
-export function isWithinHours(hours: readonly Span[], at: Timestamp): boolean {
+export function isWithinHours(hours: readonly MinuteSpan[], at: Timestamp): boolean {
   const minute = minuteOfWeek(at)
   return hours.some(({ from, to }) => from <= minute && minute < to)
 }
 
 /** The next time at which the working hours begin or end; null if there is none. */
-export function nextWorkingHoursBoundary(hours: readonly Span[], at: Timestamp): Timestamp | null {
+export function nextWorkingHoursBoundary(hours: readonly MinuteSpan[], at: Timestamp): Timestamp | null {
   const isOpenNow = isWithinHours(hours, at)
   const minute = minuteOfWeek(at)
   const edges = mergeSpans(hours)

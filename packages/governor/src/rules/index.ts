@@ -7,15 +7,15 @@ export {
   MINUTES_PER_DAY,
   MINUTES_PER_HOUR,
   MINUTES_PER_WEEK,
+  type MinuteSpan,
   mergeSpans,
   nextWorkingHoursBoundary,
-  type Span,
   totalMinutes,
 } from './hours.ts'
 export {
   CPU_PERCENT_BY_PROFILE,
+  type CpuUsageProfile,
   DEFAULT_RULES,
-  type Profile,
   profileForPercent,
   type Rules,
   rulesSchema,

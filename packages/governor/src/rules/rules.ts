@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { hoursSchema, MINUTES_PER_WEEK } from './hours.ts'
+import { MINUTES_PER_WEEK, workingHoursSchema } from './hours.ts'
 
 const percent = z.number().min(0).max(100)
 const minutes = z
@@ -12,7 +12,7 @@ const minutes = z
  * schema. Setting a threshold to null turns that rule off.
  */
 export const rulesSchema = z.strictObject({
-  hours: hoursSchema,
+  hours: workingHoursSchema,
   /** Percentage of all CPUs that tasks may use while the user is away (`away`) or present (`here`); 0 means no work. */
   away: percent,
   here: percent,
@@ -41,11 +41,11 @@ export type Rules = z.output<typeof rulesSchema>
 
 /** Named CPU shares, in percent. */
 export const CPU_PERCENT_BY_PROFILE = { quiet: 25, normal: 50, full: 100 } as const
-export type Profile = keyof typeof CPU_PERCENT_BY_PROFILE
+export type CpuUsageProfile = keyof typeof CPU_PERCENT_BY_PROFILE
 
-export function profileForPercent(percent: number): Profile | null {
+export function profileForPercent(percent: number): CpuUsageProfile | null {
   return (
-    (Object.keys(CPU_PERCENT_BY_PROFILE) as Profile[]).find(
+    (Object.keys(CPU_PERCENT_BY_PROFILE) as CpuUsageProfile[]).find(
       (name) => CPU_PERCENT_BY_PROFILE[name] === percent,
     ) ?? null
   )

@@ -1,10 +1,10 @@
-import { CPU_PERCENT_BY_PROFILE, type Profile, type Rules } from './rules.ts'
+import { CPU_PERCENT_BY_PROFILE, type CpuUsageProfile, type Rules } from './rules.ts'
 
 /** How to treat a rule whose literal meaning is probably unintended, such as `Mon: 9-5` or `battery: 0.5`. */
 export type AmbiguityPolicy = 'refuse' | 'read-literally'
 
 /** Parser and formatter for one setting of the rules file, such as `battery`. */
-export interface Setting {
+export interface RulesFileSetting {
   readonly name: string
   readonly aliases: readonly string[]
   /** Returns the rules that the value sets, or an error message. */
@@ -52,7 +52,7 @@ function batteryAdvice(text: string): string | undefined {
   return 'Write 100 % to work only on mains power, or off to ignore the battery.'
 }
 
-function share(field: 'away' | 'here', aliases: readonly string[]): Setting {
+function share(field: 'away' | 'here', aliases: readonly string[]): RulesFileSetting {
   return {
     name: field,
     aliases,
@@ -60,13 +60,15 @@ function share(field: 'away' | 'here', aliases: readonly string[]): Setting {
     read(text) {
       if (OFF.test(text) || text === 'nothing' || text === 'nichts') return { [field]: 0 }
       const value =
-        text in CPU_PERCENT_BY_PROFILE ? CPU_PERCENT_BY_PROFILE[text as Profile] : parseNumber(text, PERCENT)
+        text in CPU_PERCENT_BY_PROFILE
+          ? CPU_PERCENT_BY_PROFILE[text as CpuUsageProfile]
+          : parseNumber(text, PERCENT)
       if (inRange(value, 100)) return { [field]: value }
       return 'Write quiet, normal, full, nothing, or a share of the processor such as 25 %.'
     },
     write(rules) {
       const value = rules[field]
-      const profile = (Object.keys(CPU_PERCENT_BY_PROFILE) as Profile[]).find(
+      const profile = (Object.keys(CPU_PERCENT_BY_PROFILE) as CpuUsageProfile[]).find(
         (name) => CPU_PERCENT_BY_PROFILE[name] === value,
       )
       return value === 0 ? 'nothing' : (profile ?? `${value} %`)
@@ -81,7 +83,7 @@ function limit(
   unit: RegExp,
   sign: string,
   range: readonly [min: number, max: number],
-): Setting {
+): RulesFileSetting {
   const [min, max] = range
   return {
     name: field,
@@ -102,7 +104,7 @@ function limit(
 }
 
 /** Defines a setting such as `20 % for 5 min`: a threshold, and how long usage must stay below it before work resumes. */
-function activity(field: 'processor' | 'network', unit: RegExp, sign: string, max: number): Setting {
+function activity(field: 'processor' | 'network', unit: RegExp, sign: string, max: number): RulesFileSetting {
   const time = field === 'processor' ? 'processorFor' : 'networkFor'
   return {
     name: field,
@@ -128,7 +130,7 @@ function activity(field: 'processor' | 'network', unit: RegExp, sign: string, ma
   }
 }
 
-export const RULES_FILE_SETTINGS: readonly Setting[] = [
+export const RULES_FILE_SETTINGS: readonly RulesFileSetting[] = [
   share('away', ['while away', 'abwesend']),
   share('here', ['while here', 'anwesend']),
   {

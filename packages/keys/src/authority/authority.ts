@@ -3,8 +3,8 @@ import { z } from 'zod'
 import type { Identity } from '../identity.ts'
 import { signDocument, verifyDocument } from '../signed-document.ts'
 import {
-  type Capability,
   CERTIFICATE_CAPABILITIES,
+  type CertificateCapability,
   MAX_NODE_CERTIFICATE_HOURS,
   MAX_REVOKED_CERTIFICATES,
   MIN_NODE_CERTIFICATE_HOURS,
@@ -37,22 +37,22 @@ const requestSchema = z.strictObject({
 })
 
 /** The state of an authority, which the caller must persist. */
-export interface AuthorityState {
+export interface CertificateAuthorityState {
   readonly listNumber: number
   readonly revoked: readonly RevokedCertificate[]
 }
 
-export interface AuthorityComponents extends CertificateIssuerComponents {
+export interface CertificateAuthorityComponents extends CertificateIssuerComponents {
   /** The key that signs: the intermediate certificate's key, or the root key when the root's own revocation list is signed. */
   readonly signer: CertificateSigner
   readonly certificate: Certificate
   /** Decides which of the requested capabilities a node receives. It throws to reject the request. */
-  readonly grant: (node: NodeId, asked: readonly Capability[]) => readonly Capability[]
+  readonly grant: (node: NodeId, asked: readonly CertificateCapability[]) => readonly CertificateCapability[]
   /**
    * Durably stores the authority's state and its new revocation list. The authority waits for this before it returns
    * the list. The state can be rebuilt from the list with `readRevocationList`.
    */
-  readonly keep: (state: AuthorityState, list: Uint8Array) => Promise<void>
+  readonly keep: (state: CertificateAuthorityState, list: Uint8Array) => Promise<void>
   /**
    * When the revocation list is full, a certificate that was revoked at least this long ago may be dropped from the list. The
    * value must exceed the lifetime of the certificates: use `NODE_REVOCATION_RETENTION` for nodes. By default nothing is
@@ -62,7 +62,7 @@ export interface AuthorityComponents extends CertificateIssuerComponents {
 }
 
 /** Issues node certificates that last 24 to 72 hours, and publishes revocation lists. */
-export interface Authority {
+export interface CertificateAuthority {
   /**
    * Issues a node certificate.
    * @param request signed by the node, as proof that it has the key
@@ -81,16 +81,20 @@ export interface Authority {
 
 export function createCertificateRequest(
   identity: Identity,
-  init: { readonly capabilities: readonly Capability[]; readonly hours: number; readonly now: number },
+  init: {
+    readonly capabilities: readonly CertificateCapability[]
+    readonly hours: number
+    readonly now: number
+  },
 ): Uint8Array {
   const { capabilities, hours, now } = init
   return signDocument(identity, REQUEST_DOMAIN, { v: 1, capabilities: [...capabilities], hours, at: now })
 }
 
-export function createAuthority(
-  components: AuthorityComponents,
-  start: AuthorityState = { listNumber: 0, revoked: [] },
-): Authority {
+export function createCertificateAuthority(
+  components: CertificateAuthorityComponents,
+  start: CertificateAuthorityState = { listNumber: 0, revoked: [] },
+): CertificateAuthority {
   const { signer, certificate, clock, grant, keep } = components
   let state = start
   const queue = new SerialQueue()

@@ -7,7 +7,7 @@ export const CERTIFICATE_CAPABILITIES = [
   'standby',
   'operate',
 ] as const
-export type Capability = (typeof CERTIFICATE_CAPABILITIES)[number]
+export type CertificateCapability = (typeof CERTIFICATE_CAPABILITIES)[number]
 
 /** Prefix of the URI that holds a certificate's node ID. The URI is a subject alternative name, so standard tools display it. */
 export const NODE_URI_PREFIX = 'askee:node:'

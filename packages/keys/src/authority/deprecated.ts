@@ -23,3 +23,17 @@ export type { CertificateIssuerComponents as IssueComponents } from './issue.ts'
 export { CERTIFICATE_CAPABILITIES as CAPABILITIES } from './constants.ts'
 /** @deprecated Use {@link createCertificateRequest}. */
 export { createCertificateRequest as requestCertificate } from './authority.ts'
+/** @deprecated Use {@link CertificateAuthority}. */
+export type { CertificateAuthority as Authority } from './authority.ts'
+/** @deprecated Use {@link CertificateAuthorityState}. */
+export type { CertificateAuthorityState as AuthorityState } from './authority.ts'
+/** @deprecated Use {@link CertificateAuthorityComponents}. */
+export type { CertificateAuthorityComponents as AuthorityComponents } from './authority.ts'
+/** @deprecated Use {@link createCertificateAuthority}. */
+export { createCertificateAuthority as createAuthority } from './authority.ts'
+/** @deprecated Use {@link CertificateCapability}. */
+export type { CertificateCapability as Capability } from './constants.ts'
+/** @deprecated Use {@link issueRootCertificate}. */
+export { issueRootCertificate as issueRoot } from './issue.ts'
+/** @deprecated Use {@link issueIntermediateCertificate}. */
+export { issueIntermediateCertificate as issueIntermediate } from './issue.ts'

@@ -4,15 +4,15 @@
  * separate entry point because most nodes never load it.
  */
 export {
-  type Authority,
-  type AuthorityComponents,
-  type AuthorityState,
-  createAuthority,
+  type CertificateAuthority,
+  type CertificateAuthorityComponents,
+  type CertificateAuthorityState,
+  createCertificateAuthority,
   createCertificateRequest,
 } from './authority.ts'
 export {
-  type Capability,
   CERTIFICATE_CAPABILITIES,
+  type CertificateCapability,
   MAX_NODE_CERTIFICATE_HOURS,
   MAX_REVOKED_CERTIFICATES,
   MIN_NODE_CERTIFICATE_HOURS,
@@ -24,8 +24,8 @@ export {
   type Certificate,
   type CertificateIssuerComponents,
   isSerialFromIssuer,
-  issueIntermediate,
-  issueRoot,
+  issueIntermediateCertificate,
+  issueRootCertificate,
 } from './issue.ts'
 export { fromPem, identityToPem, revocationListToPem, toPem } from './pem.ts'
 export {

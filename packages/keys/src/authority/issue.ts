@@ -13,8 +13,8 @@ import {
 import { publicKeyFromNodeId } from '../node-id.ts'
 import {
   CAPABILITY_URI_PREFIX,
-  type Capability,
   CERTIFICATE_BACKDATE_MS,
+  type CertificateCapability,
   NODE_URI_PREFIX,
 } from './constants.ts'
 import type { CertificateSigner } from './signer.ts'
@@ -54,7 +54,7 @@ interface CertificateTemplate {
  * Issues a self-signed root certificate. The root signs only intermediate certificates and the list that revokes them.
  * @param name the organization's name, at most 40 characters
  */
-export function issueRoot(
+export function issueRootCertificate(
   components: CertificateIssuerComponents,
   signer: CertificateSigner,
   init: { readonly name: string; readonly days?: number },
@@ -77,7 +77,7 @@ export function issueRoot(
  * @param init.ordinal the intermediate's number under this root; default: 1. It must be unique, because it gives each
  *   intermediate and its revocation lists a distinct name
  */
-export function issueIntermediate(
+export function issueIntermediateCertificate(
   components: CertificateIssuerComponents,
   root: { readonly signer: CertificateSigner; readonly certificate: Certificate },
   intermediate: Pick<CertificateSigner, 'publicKey'>,
@@ -103,7 +103,7 @@ export function issueNodeCertificate(
   issuer: { readonly signer: CertificateSigner; readonly certificate: Certificate },
   subject: {
     readonly node: NodeId
-    readonly capabilities: readonly Capability[]
+    readonly capabilities: readonly CertificateCapability[]
     readonly life: Milliseconds
   },
 ): Promise<Certificate> {

@@ -1,7 +1,7 @@
 import { createHash, createPrivateKey, sign as signWith } from 'node:crypto'
 import { AskeeError, type Random } from '@askee/core'
 import type { KeyOpenMode } from '../device-key/pkcs11/protocol.ts'
-import { openPkcs11Token, type TokenInit } from '../device-key/pkcs11/token.ts'
+import { openPkcs11Token, type Pkcs11TokenInit } from '../device-key/pkcs11/token.ts'
 import type { KeyStore } from '../key-store/index.ts'
 import { deriveP256Key } from '../p256.ts'
 
@@ -47,7 +47,11 @@ export async function openSoftwareSigner(
  * @throws AskeeError `keys/no-key`, `keys/key-held`, and the errors of `openPkcs11DeviceKey`
  */
 export async function openPkcs11Signer(
-  init: TokenInit & { readonly keyLabel: string; readonly wanted?: KeyOpenMode; readonly random: Random },
+  init: Pkcs11TokenInit & {
+    readonly keyLabel: string
+    readonly wanted?: KeyOpenMode
+    readonly random: Random
+  },
 ): Promise<CertificateSigner> {
   const { keyLabel: label, wanted = 'either', random } = init
   const token = await openPkcs11Token(init)

@@ -3,8 +3,8 @@ import { AskeeError, type NodeId, type Timestamp } from '@askee/core'
 import { nodeIdFromPublicKey } from '../node-id.ts'
 import {
   CAPABILITY_URI_PREFIX,
-  type Capability,
   CERTIFICATE_CAPABILITIES,
+  type CertificateCapability,
   MAX_NODE_CERTIFICATE_LIFETIME,
   NODE_URI_PREFIX,
 } from './constants.ts'
@@ -47,7 +47,7 @@ export interface TrustAnchors {
 
 export interface VerifiedCertificate {
   readonly node: NodeId
-  readonly capabilities: readonly Capability[]
+  readonly capabilities: readonly CertificateCapability[]
   readonly serial: string
   readonly notAfter: Timestamp
   /**
@@ -81,7 +81,7 @@ function refuse(code: CertificateErrorCode, text: string): never {
 export async function verifyNodeCertificate(
   chain: { readonly node: Certificate; readonly intermediate: Certificate },
   trust: TrustAnchors,
-  required?: Capability,
+  required?: CertificateCapability,
 ): Promise<VerifiedCertificate> {
   const root = parse(trust.root, "the root's certificate")
   const intermediate = parse(chain.intermediate, "the intermediate's certificate")
@@ -202,7 +202,7 @@ function checkLeaf(leaf: x509.X509Certificate): void {
   }
 }
 
-function subjectOf(leaf: x509.X509Certificate): { node: NodeId; capabilities: Capability[] } {
+function subjectOf(leaf: x509.X509Certificate): { node: NodeId; capabilities: CertificateCapability[] } {
   const names = leaf.getExtension(x509.SubjectAlternativeNameExtension)?.names.items ?? []
   const uris = names.filter(({ type }) => type === 'url').map(({ value }) => value)
   const nodes = uris

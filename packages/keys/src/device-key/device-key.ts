@@ -39,4 +39,4 @@ export type DeviceKeyErrorCode =
   | 'keys/pkcs11'
 
 /** Maximum size of a secret that a device key can wrap. Larger data must be encrypted with a wrapped key. */
-export const MAX_SECRET_BYTES = 65_536
+export const MAX_WRAPPABLE_SECRET_BYTES = 65_536

@@ -1,8 +1,8 @@
 import { argon2 } from 'node:crypto'
 import { promisify } from 'node:util'
-import { AskeeError, decode, domainHash, encode, type Random } from '@askee/core'
+import { AskeeError, decode, domainSeparatedHash, encode, type Random } from '@askee/core'
 import { z } from 'zod'
-import { type DeviceKey, MAX_SECRET_BYTES } from './device-key.ts'
+import { type DeviceKey, MAX_WRAPPABLE_SECRET_BYTES } from './device-key.ts'
 import { createInMemoryCipher, DEVICE_KEY_BYTES } from './memory-cipher.ts'
 import { deviceKeyFromCipher, WRAPPING_OVERHEAD_BYTES } from './wrapping.ts'
 
@@ -20,7 +20,7 @@ const MAX_MEMORY_KIB = 1024 * 1024
 const MAX_PASSES = 16
 const SALT_BYTES = 16
 const MAX_PASSPHRASE_BYTES = 1024
-const MAX_WRAPPED_BYTES = MAX_SECRET_BYTES + WRAPPING_OVERHEAD_BYTES
+const MAX_WRAPPED_BYTES = MAX_WRAPPABLE_SECRET_BYTES + WRAPPING_OVERHEAD_BYTES
 const MAX_FILE_BYTES = MAX_WRAPPED_BYTES + 1024
 
 const bodySchema = z.strictObject({
@@ -86,7 +86,7 @@ export async function lockWithPassphrase(
   try {
     const wrapped = await wrapping.wrap(secret, context)
     const body = encode({ v: 1, kdf: 'argon2id', ...cost, salt, wrapped })
-    return encode({ body, checksum: domainHash(context, body) })
+    return encode({ body, checksum: domainSeparatedHash(context, body) })
   } finally {
     await wrapping.close()
   }
@@ -116,7 +116,7 @@ export async function unlockWithPassphrase(
 function parseFile(file: Uint8Array, context: string): z.output<typeof bodySchema> {
   try {
     const { body, checksum } = decode(file, fileSchema, MAX_FILE_BYTES)
-    if (domainHash(context, body) !== checksum) throw new RangeError('the checksum does not match')
+    if (domainSeparatedHash(context, body) !== checksum) throw new RangeError('the checksum does not match')
     return decode(body, bodySchema, MAX_FILE_BYTES)
   } catch (cause) {
     throw new AskeeError('keys/locked-file', 'the file is damaged, or of another kind', {}, { cause })

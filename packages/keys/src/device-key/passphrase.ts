@@ -8,7 +8,7 @@ import { deviceKeyFromCipher } from './wrapping.ts'
 
 const CONTEXT = 'askee/passphrase-device-key/1'
 
-export interface PassphraseInit {
+export interface PassphraseDeviceKeyInit {
   /** The file with the salt, parameters and wrapped key. It is created with mode 0600 if missing. */
   readonly path: string
   /** Supplies the passphrase, and is called once. The passphrase is normalized to NFKC and may have at most 1 KiB in UTF-8. */
@@ -22,7 +22,7 @@ export interface PassphraseInit {
  * @throws AskeeError `keys/wrong-passphrase`, `keys/device-key-file` when the file is damaged,
  * `keys/passphrase-size`
  */
-export async function openPassphraseDeviceKey(init: PassphraseInit): Promise<DeviceKey> {
+export async function openPassphraseDeviceKey(init: PassphraseDeviceKeyInit): Promise<DeviceKey> {
   const { path, random } = init
   const passphrase = await init.passphrase()
   let file = await readIfExists(path)
@@ -44,7 +44,7 @@ export async function openPassphraseDeviceKey(init: PassphraseInit): Promise<Dev
  * @throws AskeeError as `openPassphraseDeviceKey`
  */
 export async function changePassphrase(
-  init: PassphraseInit & { readonly next: () => Promise<string> },
+  init: PassphraseDeviceKeyInit & { readonly next: () => Promise<string> },
 ): Promise<void> {
   const { path, random } = init
   const file = await readIfExists(path)

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
 import { AskeeError, bytesEqual, concat, type Random, utf8 } from '@askee/core'
-import { type DeviceKey, MAX_SECRET_BYTES } from './device-key.ts'
+import { type DeviceKey, MAX_WRAPPABLE_SECRET_BYTES } from './device-key.ts'
 
 /** AES-256-GCM with a key that may be inside a hardware token. `sealed` is the ciphertext followed by a 16-byte tag. */
 export interface WrappingCipher {
@@ -75,10 +75,10 @@ export function deviceKeyFromCipher(
 }
 
 function assertSize(secret: Uint8Array): void {
-  if (secret.byteLength >= 1 && secret.byteLength <= MAX_SECRET_BYTES) return
+  if (secret.byteLength >= 1 && secret.byteLength <= MAX_WRAPPABLE_SECRET_BYTES) return
   throw new AskeeError(
     'keys/secret-size',
-    `expected 1 to ${MAX_SECRET_BYTES} bytes, received ${secret.byteLength}`,
+    `expected 1 to ${MAX_WRAPPABLE_SECRET_BYTES} bytes, received ${secret.byteLength}`,
   )
 }
 
@@ -88,10 +88,13 @@ function parts(
   context: string,
 ): { header: Uint8Array; nonce: Uint8Array; sealed: Uint8Array } {
   const { byteLength } = wrapped
-  if (byteLength <= WRAPPING_OVERHEAD_BYTES || byteLength > WRAPPING_OVERHEAD_BYTES + MAX_SECRET_BYTES) {
+  if (
+    byteLength <= WRAPPING_OVERHEAD_BYTES ||
+    byteLength > WRAPPING_OVERHEAD_BYTES + MAX_WRAPPABLE_SECRET_BYTES
+  ) {
     throw new AskeeError(
       'keys/wrapped-format',
-      `expected ${WRAPPING_OVERHEAD_BYTES + 1} to ${WRAPPING_OVERHEAD_BYTES + MAX_SECRET_BYTES} bytes, received ${byteLength}`,
+      `expected ${WRAPPING_OVERHEAD_BYTES + 1} to ${WRAPPING_OVERHEAD_BYTES + MAX_WRAPPABLE_SECRET_BYTES} bytes, received ${byteLength}`,
     )
   }
   if (wrapped[0] !== VERSION) {

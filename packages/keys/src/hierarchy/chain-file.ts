@@ -1,7 +1,7 @@
 import { AskeeError, decode, encode, type Milliseconds } from '@askee/core'
 import { z } from 'zod'
 import type { KeyStore } from '../key-store/index.ts'
-import type { ChainState, KeyRecord } from './chain.ts'
+import type { KeyChainState, KeyRecord } from './chain.ts'
 
 /** Maximum size of a stored key chain, which has a few dozen keys of a few hundred bytes each. */
 const MAX_CHAIN_BYTES = 65_536
@@ -37,7 +37,10 @@ function fileName(use: string): string {
 }
 
 /** Loads a stored key chain, or returns undefined if there is none. `empty` supplies the chain's purpose and rotation policy. */
-export async function loadChain(store: KeyStore, empty: ChainState): Promise<ChainState | undefined> {
+export async function loadKeyChain(
+  store: KeyStore,
+  empty: KeyChainState,
+): Promise<KeyChainState | undefined> {
   const bytes = await store.read(fileName(empty.use))
   if (bytes === undefined) return undefined
   try {
@@ -55,7 +58,7 @@ function shortened(key: KeyRecord, activeFor: Milliseconds): KeyRecord {
   return { ...key, expires: Math.min(key.expires, key.notBefore + activeFor) }
 }
 
-export async function saveChain(store: KeyStore, chain: ChainState): Promise<void> {
+export async function saveKeyChain(store: KeyStore, chain: KeyChainState): Promise<void> {
   const { nextSequence, keys, revocations } = chain
   await store.replace(fileName(chain.use), encode({ v: 1, nextSequence, keys, revocations }))
 }

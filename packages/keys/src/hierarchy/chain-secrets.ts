@@ -1,7 +1,7 @@
 import { identityFromSeed } from '../identity.ts'
 import type { KeyStore } from '../key-store/index.ts'
 import { deriveSealingKeyPair } from '../sealing/suites.ts'
-import type { ChainState } from './chain.ts'
+import type { KeyChainState } from './chain.ts'
 import { canDecryptInState } from './states.ts'
 import { isSigningUse, type RotatingKeyUse } from './uses.ts'
 
@@ -24,7 +24,10 @@ export async function publicKeyFromSeed(use: RotatingKeyUse, seed: Uint8Array): 
  * secrets behind. Secrets of retired keys are kept, because a retired audit key may still have to sign its successor's ID.
  * @returns `lost` if a key that peers may still use has no stored secret, otherwise `whole`
  */
-export async function destroyOrphanedSecrets(store: KeyStore, chain: ChainState): Promise<'whole' | 'lost'> {
+export async function destroyOrphanedSecrets(
+  store: KeyStore,
+  chain: KeyChainState,
+): Promise<'whole' | 'lost'> {
   const openable = new Set(
     chain.keys.filter(({ state }) => canDecryptInState(state)).map(({ kid }) => secretName(chain.use, kid)),
   )
@@ -35,7 +38,7 @@ export async function destroyOrphanedSecrets(store: KeyStore, chain: ChainState)
 }
 
 /** Whether two chain states have the same keys and revocations, so that the periodic tick can skip the disk write. */
-export function haveSameKeys(a: ChainState, b: ChainState): boolean {
+export function haveSameKeys(a: KeyChainState, b: KeyChainState): boolean {
   return (
     a.making === b.making &&
     a.revocations.length === b.revocations.length &&

@@ -39,7 +39,7 @@ export interface PendingKey {
   readonly previous: string | null
 }
 
-export interface ChainState {
+export interface KeyChainState {
   readonly use: RotatingKeyUse
   readonly policy: RotationPolicy
   /** The chain's keys, ordered by sequence number. The last few destroyed keys stay in the list as history. */
@@ -49,7 +49,7 @@ export interface ChainState {
   readonly making: PendingKey | null
 }
 
-export type ChainEvent =
+export type KeyChainEvent =
   /** Sent once after every start, so that the state machine repeats any work that a crash interrupted. */
   | { readonly type: 'loaded'; readonly now: Timestamp }
   | { readonly type: 'tick'; readonly now: Timestamp }
@@ -66,17 +66,17 @@ export type ChainEvent =
   | { readonly type: 'compromised'; readonly now: Timestamp; readonly reason: RevocationReason }
   | { readonly type: 'secret-gone'; readonly kid: string }
 
-export type ChainEffect =
+export type KeyChainEffect =
   | ({ readonly type: 'make' } & PendingKey)
   | { readonly type: 'publish'; readonly kid: string }
   | { readonly type: 'revoke'; readonly revocation: RevocationRecord }
   /** Tells the key ring to destroy this key's secret, and then to send the event `secret-gone`. */
   | { readonly type: 'destroy'; readonly kid: string }
 
-export function createEmptyChain(use: RotatingKeyUse, policy: RotationPolicy): ChainState {
+export function createEmptyKeyChain(use: RotatingKeyUse, policy: RotationPolicy): KeyChainState {
   return { use, policy, keys: [], revocations: [], nextSequence: 1, making: null }
 }
 
-export function findActiveKey(chain: ChainState): KeyRecord | undefined {
+export function findActiveKey(chain: KeyChainState): KeyRecord | undefined {
   return chain.keys.find((key) => key.state === 'active')
 }

@@ -13,8 +13,8 @@ import {
 import { z } from 'zod'
 import { type KeyBundle, MAX_KEY_BUNDLE_BYTES, MAX_REVOCATION_BYTES } from './documents.ts'
 import type { KeyAnnouncer, KeyRing } from './key-ring.ts'
-import type { PeerKeys } from './peer-keys.ts'
-import type { RevocationRecords } from './revocation-records.ts'
+import type { PeerKeyCache } from './peer-keys.ts'
+import type { RevocationRecordService } from './revocation-records.ts'
 import { decodeAnnouncement, encodeAnnouncement, KEYS_TOPIC, type KeyAnnouncement } from './topic.ts'
 import type { RotatingKeyUse } from './uses.ts'
 
@@ -40,14 +40,14 @@ const responseSchema = z.strictObject({
 
 export interface KeyExchangeComponents {
   readonly mesh: Mesh
-  readonly peerKeys: PeerKeys
+  readonly peerKeys: PeerKeyCache
   /** Returns this node's own signed public keys and revocations, which are served to peers. */
   readonly documents: KeyRing['documents']
   /**
    * Reads and writes key revocations in the DHT. If omitted, this node can learn of a revocation that it missed in gossip only by
    * asking the node that issued the revocation.
    */
-  readonly records?: RevocationRecords
+  readonly records?: RevocationRecordService
   readonly logger: Logger
 }
 
@@ -55,7 +55,7 @@ export interface KeyExchangeComponents {
 export interface KeyExchange extends Startable, KeyAnnouncer {
   /**
    * Returns a node's current public key for the given purpose, fetching it if none is cached.
-   * @throws AskeeError as `PeerKeys.current`, or a MeshErrorCode if the node is unreachable
+   * @throws AskeeError as `PeerKeyCache.current`, or a MeshErrorCode if the node is unreachable
    */
   current(node: NodeId, use: RotatingKeyUse, signal?: AbortSignal): Promise<KeyBundle>
   /** Fetches a node's signed public keys and revocations, ignoring any that are expired or signed by another node. */
@@ -109,7 +109,7 @@ export function createKeyExchange(components: KeyExchangeComponents): KeyExchang
     checks.set(node, check)
     return check
   }
-  const checkRevocations = async (node: NodeId, records: RevocationRecords): Promise<void> => {
+  const checkRevocations = async (node: NodeId, records: RevocationRecordService): Promise<void> => {
     try {
       if (mesh.peers().includes(node)) await fetch(node)
       else for (const document of await records.find(node)) acceptDocument('revocation', document, node)

@@ -23,12 +23,12 @@ export {
   type KeyRingComponents,
   type KeyRingInit,
 } from './key-ring.ts'
-export { createPeerKeys, type PeerKeyErrorCode, type PeerKeys } from './peer-keys.ts'
+export { createPeerKeyCache, type PeerKeyCache, type PeerKeyErrorCode } from './peer-keys.ts'
 export { revokeKeysAfterRestore } from './restart.ts'
 export {
-  createRevocationRecords,
-  type RevocationRecords,
-  type RevocationRecordsComponents,
+  createRevocationRecordService,
+  type RevocationRecordService,
+  type RevocationRecordServiceComponents,
 } from './revocation-records.ts'
 export { KEY_TRANSITIONS, type KeyState } from './states.ts'
 export { createKeyTopicRules, KEYS_TOPIC } from './topic.ts'

@@ -13,15 +13,15 @@ import { type Identity, identityFromSeed } from '../identity.ts'
 import type { KeyStore } from '../key-store/index.ts'
 import { deriveSealingKeyPair, type SealingKeyPair } from '../sealing/suites.ts'
 import {
-  type ChainEffect,
-  type ChainEvent,
-  type ChainState,
-  createEmptyChain,
+  createEmptyKeyChain,
   findActiveKey,
+  type KeyChainEffect,
+  type KeyChainEvent,
+  type KeyChainState,
   type KeyRecord,
   type RevocationReason,
 } from './chain.ts'
-import { loadChain, saveChain } from './chain-file.ts'
+import { loadKeyChain, saveKeyChain } from './chain-file.ts'
 import {
   destroyOrphanedSecrets,
   haveSameKeys,
@@ -117,7 +117,7 @@ export function createKeyRing(components: KeyRingComponents, init: KeyRingInit =
 class StoredKeyRing implements KeyRing {
   readonly #components: KeyRingComponents
   readonly #policies: Readonly<Record<RotatingKeyUse, RotationPolicy>>
-  readonly #chains = new Map<RotatingKeyUse, ChainState>()
+  readonly #chains = new Map<RotatingKeyUse, KeyChainState>()
   readonly #pairs = new Map<string, Promise<SealingKeyPair>>()
   readonly #signers = new Map<string, Identity>()
   readonly #cancels: (() => void)[] = []
@@ -137,8 +137,8 @@ class StoredKeyRing implements KeyRing {
   async start(): Promise<void> {
     this.#identityRevocation = await this.#storedIdentityRevocation()
     for (const use of ROTATING_KEY_USES) {
-      const empty = createEmptyChain(use, this.#policies[use])
-      const chain = (await loadChain(this.#components.store, empty)) ?? empty
+      const empty = createEmptyKeyChain(use, this.#policies[use])
+      const chain = (await loadKeyChain(this.#components.store, empty)) ?? empty
       this.#chains.set(use, chain)
       const now = this.#components.clock.now()
       if ((await destroyOrphanedSecrets(this.#components.store, chain)) === 'lost') {
@@ -201,7 +201,7 @@ class StoredKeyRing implements KeyRing {
 
   async signer(use: SigningKeyUse): Promise<Identity> {
     await this.#send(use, { type: 'tick', now: this.#components.clock.now() })
-    const key = findActiveKey(this.#chains.get(use) as ChainState)
+    const key = findActiveKey(this.#chains.get(use) as KeyChainState)
     const signer = key && (this.#signers.get(key.kid) ?? (await this.#signerOf(use, key.kid)))
     if (key === undefined || signer === undefined)
       throw new AskeeError('keys/unknown-key', `there is no active key for ${use}`)
@@ -269,7 +269,7 @@ class StoredKeyRing implements KeyRing {
   }
 
   /** Queues an event for a key chain's state machine. The new state is stored before anything is announced. */
-  #send(use: RotatingKeyUse, event: ChainEvent): Promise<void> {
+  #send(use: RotatingKeyUse, event: KeyChainEvent): Promise<void> {
     return this.#queue.run(() => this.#step(use, event))
   }
 
@@ -277,8 +277,8 @@ class StoredKeyRing implements KeyRing {
    * Applies an event to a key chain and runs all its effects, even if some fail, so that a full disk cannot stop an
    * emergency revocation halfway. Failed effects are retried at the next tick.
    */
-  async #step(use: RotatingKeyUse, event: ChainEvent): Promise<void> {
-    const before = this.#chains.get(use) as ChainState
+  async #step(use: RotatingKeyUse, event: KeyChainEvent): Promise<void> {
+    const before = this.#chains.get(use) as KeyChainState
     const { state, effects } = stepKeyChain(before, event)
     if (effects.length === 0 && haveSameKeys(before, state)) return
     this.#chains.set(use, state)
@@ -294,7 +294,7 @@ class StoredKeyRing implements KeyRing {
         return false
       }
     }
-    await attempt(() => saveChain(this.#components.store, state))
+    await attempt(() => saveKeyChain(this.#components.store, state))
     for (const effect of effects) {
       const isDone = await attempt(() => this.#runEffect(use, effect))
       // The previous audit key must sign for its successor, so keep its secret until that exists.
@@ -303,7 +303,7 @@ class StoredKeyRing implements KeyRing {
     if (failures.length > 0) throw failures[0]
   }
 
-  async #runEffect(use: RotatingKeyUse, effect: ChainEffect): Promise<void> {
+  async #runEffect(use: RotatingKeyUse, effect: KeyChainEffect): Promise<void> {
     switch (effect.type) {
       case 'make': {
         const seed = this.#components.random.bytes(SEED_BYTES)
@@ -399,7 +399,7 @@ class StoredKeyRing implements KeyRing {
     return signKeyBundle(this.#components.identity, { use, ...bundle })
   }
 
-  #signRevocation(use: RotatingKeyUse, revocation: ChainState['revocations'][number]): Uint8Array {
+  #signRevocation(use: RotatingKeyUse, revocation: KeyChainState['revocations'][number]): Uint8Array {
     return signKeyRevocation(this.#components.identity, { use, ...revocation, kids: [...revocation.kids] })
   }
 

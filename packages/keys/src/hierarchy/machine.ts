@@ -1,5 +1,11 @@
 import type { Timestamp } from '@askee/core'
-import { type ChainEffect, type ChainEvent, type ChainState, findActiveKey, type KeyRecord } from './chain.ts'
+import {
+  findActiveKey,
+  type KeyChainEffect,
+  type KeyChainEvent,
+  type KeyChainState,
+  type KeyRecord,
+} from './chain.ts'
 import { findTransitionNumber, type KeyState } from './states.ts'
 
 /** How many destroyed keys, and how many revocations, a key chain retains as history. */
@@ -8,25 +14,25 @@ const MAX_HISTORY = 16
 const CLOCK_SKEW = 5 * 60_000
 
 interface Step {
-  readonly state: ChainState
-  readonly effects: readonly ChainEffect[]
+  readonly state: KeyChainState
+  readonly effects: readonly KeyChainEffect[]
 }
 
 /**
  * The pure state machine that rotates the keys of one chain, following `KEY_TRANSITIONS`. Senders may use a published key until
  * `expires`. The key therefore keeps decrypting until `expires + grace`, unless it is revoked.
  */
-export function stepKeyChain(state: ChainState, event: ChainEvent): Step {
+export function stepKeyChain(state: KeyChainState, event: KeyChainEvent): Step {
   switch (event.type) {
     case 'loaded': {
-      const destroy = (of: KeyState): ChainEffect[] =>
+      const destroy = (of: KeyState): KeyChainEffect[] =>
         state.keys.filter(({ state: at }) => at === of).map(({ kid }) => ({ type: 'destroy', kid }))
-      const first: ChainEffect[] = [
+      const first: KeyChainEffect[] = [
         ...destroy('compromised'),
-        ...state.revocations.map((revocation): ChainEffect => ({ type: 'revoke', revocation })),
+        ...state.revocations.map((revocation): KeyChainEffect => ({ type: 'revoke', revocation })),
         ...state.keys
           .filter(({ state: at }) => at === 'pre-active' || at === 'active')
-          .map(({ kid }): ChainEffect => ({ type: 'publish', kid })),
+          .map(({ kid }): KeyChainEffect => ({ type: 'publish', kid })),
       ]
       const step = after(settle({ ...state, making: null }, event.now), first)
       return { state: step.state, effects: [...step.effects, ...destroy('retired')] }
@@ -44,7 +50,7 @@ export function stepKeyChain(state: ChainState, event: ChainEvent): Step {
   }
 }
 
-function after(step: Step, effects: readonly ChainEffect[]): Step {
+function after(step: Step, effects: readonly KeyChainEffect[]): Step {
   return { state: step.state, effects: [...effects, ...step.effects] }
 }
 
@@ -52,13 +58,13 @@ function after(step: Step, effects: readonly ChainEffect[]): Step {
  * Advances every key to its state at `now`, and requests the next key if one is due. The new key is requested before any key is
  * destroyed, because the old key may have to sign the new key's ID.
  */
-function settle(state: ChainState, now: Timestamp): Step {
+function settle(state: KeyChainState, now: Timestamp): Step {
   let keys = state.keys.map((key) => timed(expireIfFutureDated(key, state, now), state.policy.grace, now))
   const newest = Math.max(0, ...keys.filter(({ state: at }) => at === 'active').map((key) => key.sequence))
   keys = keys.map((key) => (key.state === 'active' && key.sequence < newest ? replaced(key, state) : key))
   const effects = newlyDead(state.keys, keys)
   const revocations = state.revocations.filter(({ until }) => until > now)
-  const settled: ChainState = { ...state, keys, revocations }
+  const settled: KeyChainState = { ...state, keys, revocations }
   if (!needsSuccessor(settled, now)) return { state: settled, effects }
   const next = makeAt(settled, Math.max(now, findActiveKey(settled)?.expires ?? now), now)
   return { state: next, effects: [...makeEffects(next), ...effects] }
@@ -68,7 +74,7 @@ function settle(state: ChainState, now: Timestamp): Step {
  * Expires a key that is dated in the future because the local clock was ahead when the key was created. Peers would reject such a
  * key, and it would block rotation.
  */
-function expireIfFutureDated(key: KeyRecord, { policy }: ChainState, now: Timestamp): KeyRecord {
+function expireIfFutureDated(key: KeyRecord, { policy }: KeyChainState, now: Timestamp): KeyRecord {
   const lead = key.state === 'pre-active' ? policy.lead : 0
   return key.notBefore > now + lead + CLOCK_SKEW ? { ...key, notBefore: now, expires: now } : key
 }
@@ -81,12 +87,12 @@ function timed(key: KeyRecord, grace: number, now: Timestamp): KeyRecord {
 }
 
 /** Moves a superseded key into its grace period, or retires it at once if the rotation policy has no grace period. */
-function replaced(key: KeyRecord, { policy }: ChainState): KeyRecord {
+function replaced(key: KeyRecord, { policy }: KeyChainState): KeyRecord {
   const last = move(key, 'grace')
   return policy.grace === 0 ? move(last, 'retired') : last
 }
 
-function needsSuccessor(state: ChainState, now: Timestamp): boolean {
+function needsSuccessor(state: KeyChainState, now: Timestamp): boolean {
   if (state.making !== null || state.keys.some((key) => key.state === 'pre-active')) return false
   const active = findActiveKey(state)
   return active === undefined || active.expires - state.policy.lead <= now
@@ -96,23 +102,23 @@ function needsSuccessor(state: ChainState, now: Timestamp): boolean {
  * Starts generating a new key. The key's sequence number is at least the current time in milliseconds. So even a node that lost
  * its stored chain picks a higher number than any that its peers have seen.
  */
-function makeAt(state: ChainState, notBefore: Timestamp, now: Timestamp): ChainState {
+function makeAt(state: KeyChainState, notBefore: Timestamp, now: Timestamp): KeyChainState {
   const previous = state.keys.at(-1)?.kid ?? null
   const expires = notBefore + state.policy.activeFor
   const sequence = Math.max(state.nextSequence, now)
   return { ...state, nextSequence: sequence + 1, making: { sequence, notBefore, expires, previous } }
 }
 
-function makeEffects({ making }: ChainState): ChainEffect[] {
+function makeEffects({ making }: KeyChainState): KeyChainEffect[] {
   return making === null ? [] : [{ type: 'make', ...making }]
 }
 
-function rotated(state: ChainState, now: Timestamp): Step {
+function rotated(state: KeyChainState, now: Timestamp): Step {
   const next = makeAt(state, now, now)
   return after(settle(next, now), makeEffects(next))
 }
 
-function made(state: ChainState, event: Extract<ChainEvent, { type: 'made' }>): Step {
+function made(state: KeyChainState, event: Extract<KeyChainEvent, { type: 'made' }>): Step {
   const { making } = state
   // A key that was requested before an emergency or restart is obsolete.
   if (making?.sequence !== event.sequence) return { state, effects: [{ type: 'destroy', kid: event.kid }] }
@@ -122,7 +128,7 @@ function made(state: ChainState, event: Extract<ChainEvent, { type: 'made' }>): 
   return after(settle(extended, event.now), [{ type: 'publish', kid }])
 }
 
-function compromised(state: ChainState, event: Extract<ChainEvent, { type: 'compromised' }>): Step {
+function compromised(state: KeyChainState, event: Extract<KeyChainEvent, { type: 'compromised' }>): Step {
   const { now, reason } = event
   const revoked = state.keys.filter(({ state: at }) => at !== 'destroyed' && at !== 'compromised')
   const keys = state.keys.map((key) => (revoked.includes(key) ? move(key, 'compromised') : key))
@@ -140,20 +146,20 @@ function compromised(state: ChainState, event: Extract<ChainEvent, { type: 'comp
     state: next,
     effects: [
       { type: 'revoke', revocation },
-      ...revoked.map(({ kid }): ChainEffect => ({ type: 'destroy', kid })),
+      ...revoked.map(({ kid }): KeyChainEffect => ({ type: 'destroy', kid })),
       ...makeEffects(next),
     ],
   }
 }
 
-function secretGone(state: ChainState, kid: string): ChainState {
+function secretGone(state: KeyChainState, kid: string): KeyChainState {
   const keys = state.keys.map((key) => (key.kid === kid && isDead(key) ? move(key, 'destroyed') : key))
   const destroyed = keys.filter((key) => key.state === 'destroyed')
   const forgotten = new Set(destroyed.slice(0, Math.max(0, destroyed.length - MAX_HISTORY)))
   return { ...state, keys: keys.filter((key) => !forgotten.has(key)) }
 }
 
-function newlyDead(before: readonly KeyRecord[], now: readonly KeyRecord[]): ChainEffect[] {
+function newlyDead(before: readonly KeyRecord[], now: readonly KeyRecord[]): KeyChainEffect[] {
   return now
     .filter((key, i) => isDead(key) && before[i]?.state !== key.state)
     .map(({ kid }) => ({ type: 'destroy', kid }))

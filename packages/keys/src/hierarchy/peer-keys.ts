@@ -26,7 +26,7 @@ export type PeerKeyErrorCode =
   | 'keys/no-peer-key'
 
 /** The cache of other nodes' verified public keys and revocations. */
-export interface PeerKeys {
+export interface PeerKeyCache {
   /**
    * Verifies and stores a signed key bundle.
    * @param from the required signer, if any
@@ -93,11 +93,11 @@ type Peer = Map<RotatingKeyUse, Chain>
  * @param isKnown whether the user has a relationship with a node or owner root. Revocations that concern unknown peers never
  *   evict those that concern a known node or root
  */
-export function createPeerKeys(
+export function createPeerKeyCache(
   clock: Clock,
   maxNodes: number = MAX_NODES,
   isKnown: (id: NodeId) => boolean = () => false,
-): PeerKeys {
+): PeerKeyCache {
   const peers = new Map<NodeId, Peer>()
   const voids = createRevokedIdentitySet({ known: MAX_REVOKED_KNOWN_NODES, strangers: maxNodes })
   const listeners = new Set<(node: NodeId, use: KeyUse, sequence: number) => void>()

@@ -1,7 +1,7 @@
 import type { Timestamp } from '@askee/core'
 import type { KeyStore } from '../key-store/index.ts'
-import { createEmptyChain } from './chain.ts'
-import { saveChain } from './chain-file.ts'
+import { createEmptyKeyChain } from './chain.ts'
+import { saveKeyChain } from './chain-file.ts'
 import { ROTATING_KEY_USES, ROTATION_POLICIES } from './uses.ts'
 
 /**
@@ -14,6 +14,10 @@ export async function revokeKeysAfterRestore(store: KeyStore, now: Timestamp): P
     const policy = ROTATION_POLICIES[use]
     const until = now + policy.lead + policy.activeFor + policy.grace
     const lost = { sequence: now, kids: [], revokedAt: now, until, reason: 'lost' as const }
-    await saveChain(store, { ...createEmptyChain(use, policy), nextSequence: now + 1, revocations: [lost] })
+    await saveKeyChain(store, {
+      ...createEmptyKeyChain(use, policy),
+      nextSequence: now + 1,
+      revocations: [lost],
+    })
   }
 }

@@ -17,7 +17,7 @@ import { z } from 'zod'
 import { MAX_REVOCATION_BYTES, verifyKeyRevocation } from './documents.ts'
 import type { KeyUse } from './uses.ts'
 
-export interface RevocationRecordsComponents {
+export interface RevocationRecordServiceComponents {
   readonly mesh: Mesh
   readonly clock: Clock
   readonly timers: Timers
@@ -25,7 +25,7 @@ export interface RevocationRecordsComponents {
 }
 
 /** Publishes key revocations in the DHT, for peers that missed the gossip and cannot reach the node. */
-export interface RevocationRecords {
+export interface RevocationRecordService {
   /** Adds one of this node's key revocations to its DHT record, which is republished until it expires. Never throws. */
   put(document: Uint8Array): Promise<void>
   /**
@@ -63,7 +63,9 @@ const valueSchema = z
   .array(z.instanceof(Uint8Array).refine((one) => one.byteLength <= MAX_REVOCATION_BYTES + ENVELOPE_BYTES))
   .max(16)
 
-export function createRevocationRecords(components: RevocationRecordsComponents): RevocationRecords {
+export function createRevocationRecordService(
+  components: RevocationRecordServiceComponents,
+): RevocationRecordService {
   const { mesh, clock, timers, logger } = components
   const newest = new Map<KeyUse, { document: Uint8Array; sequence: number; until: number }>()
   /** The time of the next check, by node. */

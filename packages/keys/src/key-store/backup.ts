@@ -1,6 +1,6 @@
 import { AskeeError, bytesEqual, decode, encode, type Random } from '@askee/core'
 import { z } from 'zod'
-import { MAX_SECRET_BYTES } from '../device-key/device-key.ts'
+import { MAX_WRAPPABLE_SECRET_BYTES } from '../device-key/device-key.ts'
 import { lockWithPassphrase, unlockWithPassphrase } from '../device-key/passphrase-lock.ts'
 import { replaceFile } from '../files.ts'
 import type { KeyStore } from './key-store.ts'
@@ -76,7 +76,7 @@ export async function restoreKeys(
   random: Random,
 ): Promise<string[]> {
   const content = await unlockWithPassphrase(backup, passphrase, CONTEXT, random)
-  const { secrets } = decode(content, contentSchema, MAX_SECRET_BYTES)
+  const { secrets } = decode(content, contentSchema, MAX_WRAPPABLE_SECRET_BYTES)
   const missing: typeof secrets = []
   for (const secret of secrets) {
     const existing = await store.read(secret.name)

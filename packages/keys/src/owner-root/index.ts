@@ -15,14 +15,14 @@ export {
 export { decodePaperKey, encodePaperKey } from './paper-key.ts'
 export {
   createRevocationPublisher,
-  PUBLISHED_REVOCATIONS_ENTRY,
+  PUBLISHED_REVOCATIONS_ENTRY_NAME,
   type RevocationPublisher,
   type RevocationPublisherComponents,
 } from './revocation-publisher.ts'
 export type { RevokedIdentities, RevokedIdentityCategory } from './revoked-identity-set.ts'
 export {
   createRevokedIdentityStore,
-  REVOKED_IDENTITY_ENTRIES,
+  REVOKED_IDENTITY_ENTRY_NAMES,
   type RevokedIdentityStoreComponents,
 } from './revoked-identity-store.ts'
 export {

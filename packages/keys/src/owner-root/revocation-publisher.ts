@@ -13,7 +13,7 @@ import {
 } from '@askee/core'
 import { z } from 'zod'
 import type { KeyAnnouncer } from '../hierarchy/key-ring.ts'
-import type { PeerKeys } from '../hierarchy/peer-keys.ts'
+import type { PeerKeyCache } from '../hierarchy/peer-keys.ts'
 import type { KeyStore } from '../key-store/index.ts'
 import {
   type IdentityRevocation,
@@ -24,7 +24,7 @@ import { MAX_LOCAL_REVOCATIONS } from './revoked-identity-set.ts'
 
 export interface RevocationPublisherComponents {
   readonly store: KeyStore
-  readonly peerKeys: PeerKeys
+  readonly peerKeys: PeerKeyCache
   readonly announcer: KeyAnnouncer
   /** Receives an audit event for each revocation, once the revocation is stored. */
   readonly audit?: AuditSink
@@ -44,7 +44,7 @@ export interface RevocationPublisher extends Startable {
 }
 
 /** The key store name of the published revocations. */
-export const PUBLISHED_REVOCATIONS_ENTRY = 'identity-voids'
+export const PUBLISHED_REVOCATIONS_ENTRY_NAME = 'identity-voids'
 /** How often each identity revocation is rebroadcast. */
 const REBROADCAST_INTERVAL = 3_600_000
 /**
@@ -96,7 +96,7 @@ export function createRevocationPublisher(components: RevocationPublisherCompone
   const write = async (): Promise<void> => {
     if (written !== published) {
       const next = published
-      await store.replace(PUBLISHED_REVOCATIONS_ENTRY, encode(next.map(({ document }) => document)))
+      await store.replace(PUBLISHED_REVOCATIONS_ENTRY_NAME, encode(next.map(({ document }) => document)))
       written = next
     }
     for (const { node, root, reason } of unaudited.values()) {
@@ -107,7 +107,7 @@ export function createRevocationPublisher(components: RevocationPublisherCompone
   }
   return {
     async start() {
-      const bytes = await store.read(PUBLISHED_REVOCATIONS_ENTRY)
+      const bytes = await store.read(PUBLISHED_REVOCATIONS_ENTRY_NAME)
       const maxBytes = MAX_LOCAL_REVOCATIONS * (MAX_IDENTITY_REVOCATION_BYTES + SIGNATURE_BYTES)
       for (const document of bytes === undefined ? [] : decode(bytes, storedSchema, maxBytes)) {
         published = withNewest(published, verifyIdentityRevocation(document).node, document)

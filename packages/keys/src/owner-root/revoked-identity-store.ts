@@ -1,19 +1,19 @@
 import { decode, encode, errorText, type Logger, type NodeId, type Startable, type Timers } from '@askee/core'
 import { z } from 'zod'
-import type { PeerKeys } from '../hierarchy/peer-keys.ts'
+import type { PeerKeyCache } from '../hierarchy/peer-keys.ts'
 import type { KeyStore } from '../key-store/index.ts'
 import { nodeIdFromPublicKey, publicKeyFromNodeId } from '../node-id.ts'
 import { MAX_REVOKED_KNOWN_NODES } from './revoked-identity-set.ts'
 
 export interface RevokedIdentityStoreComponents {
   readonly store: KeyStore
-  readonly peerKeys: PeerKeys
+  readonly peerKeys: PeerKeyCache
   readonly timers: Timers
   readonly logger: Logger
 }
 
 /** The names of the two key store entries that list revoked identities: one for known nodes and one for unknown peers. */
-export const REVOKED_IDENTITY_ENTRIES = { known: 'void-known', strangers: 'void-nodes' } as const
+export const REVOKED_IDENTITY_ENTRY_NAMES = { known: 'void-known', strangers: 'void-nodes' } as const
 /** How many revoked identities of unknown peers are stored. At 60 bytes each they fit in one key store entry of 64 KiB. */
 const MAX_STRANGERS = 1000
 const MAX_BYTES = 65_536
@@ -50,7 +50,7 @@ export function createRevokedIdentityStore({
     const next = known()
     if (next === knownWritten) return
     const keys = peerKeys.voids.list('known').map((node) => publicKeyFromNodeId(node))
-    await store.replace(REVOKED_IDENTITY_ENTRIES.known, encode({ v: 1, keys }))
+    await store.replace(REVOKED_IDENTITY_ENTRY_NAMES.known, encode({ v: 1, keys }))
     knownWritten = next
   }
   const writeAll = async (): Promise<void> => {
@@ -60,7 +60,7 @@ export function createRevokedIdentityStore({
     try {
       // Write this first: a node promoted from the unknown tier must be stored here before it leaves that file.
       await writeKnown()
-      if (areNew) await store.replace(REVOKED_IDENTITY_ENTRIES.strangers, encode({ v: 1, nodes }))
+      if (areNew) await store.replace(REVOKED_IDENTITY_ENTRY_NAMES.strangers, encode({ v: 1, nodes }))
     } catch (error) {
       areStrangersNew ||= areNew
       throw error
@@ -85,13 +85,13 @@ export function createRevokedIdentityStore({
   }
   return {
     async start() {
-      const written = await store.read(REVOKED_IDENTITY_ENTRIES.known)
+      const written = await store.read(REVOKED_IDENTITY_ENTRY_NAMES.known)
       if (written !== undefined) {
         const { keys } = decode(written, knownSchema, MAX_BYTES)
         peerKeys.recallVoid(keys.map(nodeIdFromPublicKey), 'known')
         knownWritten = known()
       }
-      const strangers = await store.read(REVOKED_IDENTITY_ENTRIES.strangers)
+      const strangers = await store.read(REVOKED_IDENTITY_ENTRY_NAMES.strangers)
       if (strangers !== undefined) {
         peerKeys.recallVoid(decode(strangers, strangersSchema, MAX_BYTES).nodes as NodeId[])
       }

@@ -3,5 +3,5 @@
  * off.
  */
 export { type ParanoidAlert, signAlert, verifyAlert } from './alert.ts'
-export type { AlertErrorCode, ParanoidRules, ParanoidState } from './machine.ts'
+export type { AlertErrorCode, ParanoidModeRules, ParanoidState } from './machine.ts'
 export { openSecureMessaging, type SecureMessaging, type SecureMessagingComponents } from './paranoid.ts'

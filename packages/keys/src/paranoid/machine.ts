@@ -2,7 +2,7 @@ import type { NodeId, Timestamp } from '@askee/core'
 import type { ParanoidAlert } from './alert.ts'
 
 /** Who may switch paranoid mode on (`enterBy`) and off (`leaveBy`), and which conversations continue while the mode is on. */
-export interface ParanoidRules {
+export interface ParanoidModeRules {
   readonly self: NodeId
   readonly enterBy: readonly NodeId[]
   readonly leaveBy: readonly NodeId[]
@@ -65,7 +65,7 @@ interface Step {
 }
 
 /** The pure state machine of paranoid mode. It accepts each alert (a signed order to switch the mode) only once and in order. */
-export function stepParanoidMode(state: ParanoidState, event: ParanoidEvent, rules: ParanoidRules): Step {
+export function stepParanoidMode(state: ParanoidState, event: ParanoidEvent, rules: ParanoidModeRules): Step {
   switch (event.type) {
     case 'loaded':
       return { state, effects: pendingEffects(state) }
@@ -95,7 +95,7 @@ function pendingEffects(state: ParanoidState): ParanoidEffect[] {
 function refusal(
   state: ParanoidState,
   { signer, alert, now }: Extract<ParanoidEvent, { type: 'alert' }>,
-  rules: ParanoidRules,
+  rules: ParanoidModeRules,
 ): AlertErrorCode | undefined {
   if (alert.node !== rules.self) return 'paranoid/alert-for-another'
   const allowed = alert.action === 'enter' ? rules.enterBy : rules.leaveBy
@@ -106,6 +106,6 @@ function refusal(
 }
 
 /** Whether a conversation continues in paranoid mode. */
-export function isCriticalConversation(conv: string, { critical }: ParanoidRules): boolean {
+export function isCriticalConversation(conv: string, { critical }: ParanoidModeRules): boolean {
   return critical.some((name) => (name.endsWith('/') ? conv.startsWith(name) : conv === name))
 }

@@ -4,14 +4,14 @@ import type { KeyRing } from '../hierarchy/key-ring.ts'
 import type { KeyStore } from '../key-store/index.ts'
 import { ERROR_MESSAGE_TYPE } from '../sealing/error-reply.ts'
 import type { EnvelopeOpener, OpenedMessage, ReplayProtectionMode } from '../sealing/opener.ts'
-import type { EncryptionLayers, Message, Sealer } from '../sealing/sealer.ts'
+import type { EncryptionLayers, EnvelopeSealer, OutgoingPlaintextMessage } from '../sealing/sealer.ts'
 import { verifyAlert } from './alert.ts'
 import {
   INITIAL_PARANOID_STATE,
   isCriticalConversation,
   type ParanoidEffect,
   type ParanoidEvent,
-  type ParanoidRules,
+  type ParanoidModeRules,
   type ParanoidState,
   stepParanoidMode,
 } from './machine.ts'
@@ -26,7 +26,7 @@ const stateSchema = z.strictObject({
 })
 
 export interface SecureMessagingComponents {
-  readonly sealer: Sealer
+  readonly sealer: EnvelopeSealer
   readonly opener: EnvelopeOpener
   readonly keyRing: Pick<KeyRing, 'emergency'>
   /** Persists the mode across restarts. */
@@ -51,7 +51,7 @@ export interface SecureMessaging {
    *   in paranoid mode
    * @throws AskeeError `paranoid/frozen`, and what `Sealer.seal` throws
    */
-  seal(message: Message, atLeast?: EncryptionLayers): Promise<Uint8Array>
+  seal(message: OutgoingPlaintextMessage, atLeast?: EncryptionLayers): Promise<Uint8Array>
   /**
    * Opens an envelope if the current mode allows it.
    * @throws AskeeError `paranoid/frozen`, `paranoid/single-layer`, and what `EnvelopeOpener.open` throws
@@ -67,7 +67,7 @@ export interface SecureMessaging {
 /** Opens `SecureMessaging` in the stored mode, normal or paranoid, and completes a mode switch that a crash interrupted. */
 export async function openSecureMessaging(
   components: SecureMessagingComponents,
-  rules: ParanoidRules,
+  rules: ParanoidModeRules,
 ): Promise<SecureMessaging> {
   const { sealer, opener, keyRing, store, clock, audit, onFreeze } = components
   const stored = await store.read(STATE_NAME)

@@ -1,7 +1,7 @@
 import { AskeeError, decode, encode, errorCode, isErrorCode } from '@askee/core'
 import { z } from 'zod'
 import type { AuthenticatedSender, OpenedMessage } from './opener.ts'
-import type { Sealer } from './sealer.ts'
+import type { EnvelopeSealer } from './sealer.ts'
 
 /** The message type of a reply that explains why a message was rejected. */
 export const ERROR_MESSAGE_TYPE = 'error/1'
@@ -18,7 +18,10 @@ export type ErrorReply = z.output<typeof errorSchema>
  * authenticated or the message was itself an error reply. The reply has only one encryption layer, because a problem with the
  * second layer may have caused the error.
  */
-export async function encryptErrorReply(sealer: Sealer, error: unknown): Promise<Uint8Array | undefined> {
+export async function encryptErrorReply(
+  sealer: EnvelopeSealer,
+  error: unknown,
+): Promise<Uint8Array | undefined> {
   const sender =
     error instanceof AskeeError ? (error.details as { sender?: AuthenticatedSender }).sender : undefined
   if (sender === undefined || sender.typ === ERROR_MESSAGE_TYPE) return undefined

@@ -15,9 +15,9 @@ export {
   type OpenedMessage,
 } from './opener.ts'
 export {
-  createSealer,
+  createEnvelopeSealer,
   type EncryptionLayers,
-  type Message,
-  type Sealer,
-  type SealerComponents,
+  type EnvelopeSealer,
+  type EnvelopeSealerComponents,
+  type OutgoingPlaintextMessage,
 } from './sealer.ts'

@@ -14,7 +14,7 @@ const innerSchema = z.strictObject({
 const contentSchema = z.strictObject({ typ: z.string().max(64), body: z.instanceof(Uint8Array) })
 
 /** The plaintext of the inner encryption layer: the message's real type and its body. */
-export type InnerContent = z.output<typeof contentSchema>
+export type InnerLayerPlaintext = z.output<typeof contentSchema>
 
 export interface RecipientKey {
   readonly kid: string
@@ -41,7 +41,7 @@ export async function decryptInnerLayer(
   bytes: Uint8Array,
   hdr: Uint8Array,
   keyPair: (kid: string) => Promise<SealingKeyPair>,
-): Promise<InnerContent> {
+): Promise<InnerLayerPlaintext> {
   const { kid, enc, ct } = decode(bytes, innerSchema, MAX_ENVELOPE_BYTES)
   const pair = await keyPair(kid)
   try {

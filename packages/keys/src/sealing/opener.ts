@@ -1,7 +1,7 @@
 import { AskeeError, type Clock, type NodeId } from '@askee/core'
 import { computeKeyId } from '../hierarchy/documents.ts'
 import type { KeyRing } from '../hierarchy/key-ring.ts'
-import type { PeerKeys } from '../hierarchy/peer-keys.ts'
+import type { PeerKeyCache } from '../hierarchy/peer-keys.ts'
 import { publicKeyFromNodeId } from '../node-id.ts'
 import { verifySignature } from '../verify.ts'
 import {
@@ -51,7 +51,7 @@ export interface EnvelopeOpenerComponents {
   readonly self: NodeId
   readonly clock: Clock
   readonly keyRing: Pick<KeyRing, 'keyPair'>
-  readonly peerKeys: Pick<PeerKeys, 'assertIdentity'>
+  readonly peerKeys: Pick<PeerKeyCache, 'assertIdentity'>
 }
 
 /**

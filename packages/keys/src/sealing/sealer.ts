@@ -15,15 +15,15 @@ import {
 import { DOUBLE_ENCRYPTED_MESSAGE_TYPE, encryptInnerLayer, type RecipientKey } from './layers.ts'
 import { HPKE_SUITES, type SealingPublicKey } from './suites.ts'
 
-export interface SealerComponents {
+export interface EnvelopeSealerComponents {
   readonly identity: Identity
   readonly clock: Clock
   readonly random: Random
-  /** Looks up the recipient's current key, such as `KeyExchange.current` or `PeerKeys.current`. */
+  /** Looks up the recipient's current key, such as `KeyExchange.current` or `PeerKeyCache.current`. */
   readonly recipientKey: (node: NodeId, use: EncryptionKeyUse) => RecipientKey | Promise<RecipientKey>
 }
 
-export interface Message {
+export interface OutgoingPlaintextMessage {
   readonly to: NodeId
   /** The conversation name: 1 to 64 characters of a–z, 0–9, dot, slash and hyphen. */
   readonly conv: string
@@ -36,12 +36,12 @@ export interface Message {
 /** The number of independent encryption layers: two in paranoid mode. */
 export type EncryptionLayers = 'single' | 'double'
 
-export interface Sealer {
+export interface EnvelopeSealer {
   /**
    * Signs and encrypts a message. Only its recipient can open it, once and within five minutes.
    * @throws AskeeError `envelope/body-size`, `envelope/conversation`, and what `recipientKey` throws
    */
-  seal(message: Message, layers?: EncryptionLayers): Promise<Uint8Array>
+  seal(message: OutgoingPlaintextMessage, layers?: EncryptionLayers): Promise<Uint8Array>
 }
 
 /**
@@ -56,7 +56,7 @@ const MAX_KEYS = 256
  * Creates a `Sealer` for one identity. Its sequence numbers start from the current time, so they keep increasing across
  * restarts without being stored.
  */
-export function createSealer(components: SealerComponents): Sealer {
+export function createEnvelopeSealer(components: EnvelopeSealerComponents): EnvelopeSealer {
   const { identity, clock, random, recipientKey } = components
   const fromKid = computeKeyId('signing', identity.publicKey)
   const sequences = new BoundedMap<string, number>(MAX_CONVERSATIONS)

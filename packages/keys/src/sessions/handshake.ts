@@ -5,9 +5,9 @@ import type { EncryptionLayers } from '../sealing/sealer.ts'
 import { SESSION_ID_BYTES } from './frame.ts'
 import { createEphemeralKeys, type EphemeralKeys, sha256Digest } from './schedule.ts'
 
-/** The message type of the envelope that opens a session. The peer responds with `ACCEPT_MESSAGE_TYPE`. */
+/** The message type of the envelope that opens a session. The peer responds with `ACCEPTANCE_MESSAGE_TYPE`. */
 export const HELLO_MESSAGE_TYPE = 'session-hello/1'
-export const ACCEPT_MESSAGE_TYPE = 'session-accept/1'
+export const ACCEPTANCE_MESSAGE_TYPE = 'session-accept/1'
 
 const SECRET_BYTES = 32
 /**
@@ -35,7 +35,7 @@ const helloSchema = z.strictObject({
 const acceptSchema = z.strictObject({ ...offer, hello: bytes(32) })
 
 export type HelloMessage = z.output<typeof helloSchema>
-export type AcceptMessage = z.output<typeof acceptSchema>
+export type HandshakeAcceptanceMessage = z.output<typeof acceptSchema>
 
 /** One side's ephemeral keys and secret for a handshake. */
 export interface HandshakeSecrets {
@@ -80,7 +80,7 @@ export function encodeHelloMessage(
   return encode({ v: 1, sid, share: share.publicKey, innerShare: share.innerKey, secret, keys })
 }
 
-export function encodeAcceptMessage(
+export function encodeAcceptanceMessage(
   sid: string,
   { share, secret }: HandshakeSecrets,
   hello: Uint8Array,
@@ -110,9 +110,13 @@ export function parseHelloMessage(opened: OpenedMessage): HelloMessage {
  * Parses the responder's handshake message and checks that it matches the hello that was sent.
  * @throws AskeeError `session/accept`, `codec/*`
  */
-export function parseAcceptMessage(opened: OpenedMessage, sid: string, hello: Uint8Array): AcceptMessage {
-  if (opened.typ !== ACCEPT_MESSAGE_TYPE) {
-    throw new AskeeError('session/accept', `expected ${ACCEPT_MESSAGE_TYPE}, received ${opened.typ}`)
+export function parseAcceptanceMessage(
+  opened: OpenedMessage,
+  sid: string,
+  hello: Uint8Array,
+): HandshakeAcceptanceMessage {
+  if (opened.typ !== ACCEPTANCE_MESSAGE_TYPE) {
+    throw new AskeeError('session/accept', `expected ${ACCEPTANCE_MESSAGE_TYPE}, received ${opened.typ}`)
   }
   const accept = decode(opened.body, acceptSchema, MAX_BYTES)
   if (accept.sid !== sid || !bytesEqual(accept.hello, sha256Digest(hello))) {

@@ -17,8 +17,8 @@ export { createSealedMesh, type SealedMeshComponents, type SealedMeshInit } from
 export type { OpenedFrame, Session, SessionErrorCode } from './session.ts'
 export {
   type ConversationRules,
-  createSessions,
-  type Sessions,
-  type SessionsComponents,
-  type SessionsInit,
+  createSessionService,
+  type SessionService,
+  type SessionServiceComponents,
+  type SessionServiceInit,
 } from './sessions.ts'

@@ -11,30 +11,35 @@ import {
 } from '@askee/core'
 import type { KeyExchange } from '../hierarchy/exchange.ts'
 import type { KeyRing } from '../hierarchy/key-ring.ts'
-import type { PeerKeys } from '../hierarchy/peer-keys.ts'
+import type { PeerKeyCache } from '../hierarchy/peer-keys.ts'
 import { KEY_GRACE_PERIOD } from '../hierarchy/uses.ts'
 import type { Identity } from '../identity.ts'
 import type { SecureMessaging } from '../paranoid/paranoid.ts'
 import { parseEnvelope } from '../sealing/envelope.ts'
 import { encryptErrorReply, parseErrorReply } from '../sealing/error-reply.ts'
 import type { OpenedMessage } from '../sealing/opener.ts'
-import type { EncryptionLayers, Sealer } from '../sealing/sealer.ts'
+import type { EncryptionLayers, EnvelopeSealer } from '../sealing/sealer.ts'
 import { type EncodingSelector, PLAIN_ENCODING } from './encoding.ts'
 import {
-  ACCEPT_MESSAGE_TYPE,
+  ACCEPTANCE_MESSAGE_TYPE,
   createHandshakeSecrets,
   createSessionId,
-  encodeAcceptMessage,
+  encodeAcceptanceMessage,
   encodeHelloMessage,
   type HandshakeSecrets,
   HELLO_MESSAGE_TYPE,
   type HelloMessage,
   hasEncodingMarker,
-  parseAcceptMessage,
+  parseAcceptanceMessage,
   parseHelloMessage,
   withEncodingMarker,
 } from './handshake.ts'
-import { deriveExporterSecret, deriveSessionKeys, hashHandshake, type SessionContext } from './schedule.ts'
+import {
+  deriveExporterSecret,
+  deriveSessionKeys,
+  hashHandshake,
+  type SessionKeyDerivationContext,
+} from './schedule.ts'
 import { Session, type SessionInit } from './session.ts'
 
 /** The protocol of the session handshake, which is one signed envelope in each direction. */
@@ -55,9 +60,9 @@ export interface HandshakeComponents {
   /** Returns the service that seals and opens envelopes according to the node's mode, normal or paranoid. */
   readonly conversations: () => SecureMessaging
   /** Signs and encrypts error replies, bypassing the restrictions of paranoid mode. */
-  readonly sealer: Sealer
+  readonly sealer: EnvelopeSealer
   readonly keyRing: Pick<KeyRing, 'keys'>
-  readonly peerKeys: Pick<PeerKeys, 'current'>
+  readonly peerKeys: Pick<PeerKeyCache, 'current'>
   readonly exchange: Pick<KeyExchange, 'fetch'>
   readonly ages: SessionAgeLimits
   /**
@@ -182,9 +187,9 @@ async function tryOpening(
     if (!bytesEqual(refusal.mid, mid)) throw new AskeeError('session/accept', 'it refuses another hello')
     throw new Refusal(refusal.code)
   }
-  const accept = parseAcceptMessage(opened, sid, hello)
+  const accept = parseAcceptanceMessage(opened, sid, hello)
   if (opened.layers !== wanted) throw new AskeeError('session/accept', `expected it in ${wanted} layers`)
-  const context: SessionContext = {
+  const context: SessionKeyDerivationContext = {
     sid,
     conv,
     layers: wanted,
@@ -241,10 +246,10 @@ async function answer(
   }
   if (keys === 'ask') await exchange.fetch(opened.from)
   const own = createOwnSecrets(components, opened.layers, sid)
-  const body = encodeAcceptMessage(sid, own, hello)
-  const message = { to: opened.from, conv: `${conv}${ACCEPT}`, typ: ACCEPT_MESSAGE_TYPE, body }
+  const body = encodeAcceptanceMessage(sid, own, hello)
+  const message = { to: opened.from, conv: `${conv}${ACCEPT}`, typ: ACCEPTANCE_MESSAGE_TYPE, body }
   const accept = await components.conversations().seal(message, opened.layers)
-  const context: SessionContext = {
+  const context: SessionKeyDerivationContext = {
     sid,
     conv,
     layers: opened.layers,
@@ -274,7 +279,7 @@ function createOwnSecrets(
  */
 function buildSession(
   components: HandshakeComponents,
-  context: SessionContext,
+  context: SessionKeyDerivationContext,
   role: SessionInit['role'],
   keys: SessionInit['keys'],
   secret: Uint8Array,

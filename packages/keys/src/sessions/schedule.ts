@@ -24,7 +24,7 @@ export interface LayerKey {
 export type OneWaySessionKeys = readonly LayerKey[]
 
 /** The inputs to key derivation on which both sides must agree. */
-export interface SessionContext {
+export interface SessionKeyDerivationContext {
   readonly sid: string
   readonly conv: string
   readonly layers: EncryptionLayers
@@ -92,7 +92,7 @@ export function sha256Digest(bytes: Uint8Array): Uint8Array {
  * @throws AskeeError `session/share` if one of the peer's public keys is not a point on its curve
  */
 export function deriveSessionKeys(
-  context: SessionContext,
+  context: SessionKeyDerivationContext,
   own: EphemeralKeys,
   theirs: PeerKeyShare,
   secrets: readonly [Uint8Array, Uint8Array],

@@ -16,7 +16,7 @@ import {
 import { z } from 'zod'
 import { FRAME_KINDS, type FrameKind, parseFrame } from './frame.ts'
 import type { OpenedFrame, Session } from './session.ts'
-import { FRAME_OVERHEAD_BYTES, type Sessions } from './sessions.ts'
+import { FRAME_OVERHEAD_BYTES, type SessionService } from './sessions.ts'
 
 const DEFAULT_TIMEOUT = 10_000
 const DEFAULT_RESPONSE_BYTES = 1024 * 1024
@@ -41,7 +41,7 @@ const refusalSchema = z.strictObject({
 
 export interface SealedMeshComponents {
   readonly mesh: Mesh
-  readonly sessions: Sessions
+  readonly sessions: SessionService
   readonly clock: Clock
   readonly timers: Timers
 }

@@ -30,7 +30,7 @@ import {
 } from './frame.ts'
 import { type MessageCheckpointRole, ReceivedMessageDigests, SentMessageDigests } from './ledgers.ts'
 import { ReplayWindow } from './replay-window.ts'
-import type { OneWaySessionKeys, SessionContext } from './schedule.ts'
+import type { OneWaySessionKeys, SessionKeyDerivationContext } from './schedule.ts'
 
 /** Reasons for rejecting a session message. */
 export type SessionErrorCode =
@@ -62,7 +62,7 @@ export type SessionErrorCode =
 const MAX_MESSAGES = 2 ** 20
 
 export interface SessionInit {
-  readonly context: SessionContext
+  readonly context: SessionKeyDerivationContext
   readonly role: 'initiator' | 'responder'
   readonly keys: Readonly<Record<FrameDirection, OneWaySessionKeys>>
   /** The sequence number of the peer's encryption key, so that revoking that key can end the session. */
@@ -96,7 +96,7 @@ export interface ExpectedMessage {
  * is detected and the session ends.
  */
 export class Session {
-  readonly context: SessionContext
+  readonly context: SessionKeyDerivationContext
   readonly peer: NodeId
   readonly role: SessionInit['role']
   readonly #init: SessionInit

@@ -10,7 +10,7 @@ import {
   type Timers,
 } from '@askee/core'
 import type { KeyRing } from '../hierarchy/key-ring.ts'
-import type { PeerKeys } from '../hierarchy/peer-keys.ts'
+import type { PeerKeyCache } from '../hierarchy/peer-keys.ts'
 import type { KeyUse } from '../hierarchy/uses.ts'
 import { FRAME_KINDS, parseFrame } from './frame.ts'
 import {
@@ -63,10 +63,10 @@ export interface ConversationRules {
   readonly window: number
 }
 
-export interface SessionsComponents
+export interface SessionServiceComponents
   extends Omit<HandshakeComponents, 'windowOf' | 'ages' | 'keyRing' | 'peerKeys'> {
   readonly keyRing: Pick<KeyRing, 'keys' | 'onDead'>
-  readonly peerKeys: Pick<PeerKeys, 'current' | 'onVoid'>
+  readonly peerKeys: Pick<PeerKeyCache, 'current' | 'onVoid'>
   readonly timers: Timers
   readonly logger: Logger
   /**
@@ -76,13 +76,13 @@ export interface SessionsComponents
   readonly isKnown?: (peer: NodeId) => boolean
 }
 
-export interface SessionsInit {
+export interface SessionServiceInit {
   readonly conversations: readonly ConversationRules[]
   readonly limits?: Partial<SessionLimits>
 }
 
 /** Opens, accepts, renews and ends a node's sessions. */
-export interface Sessions extends Startable {
+export interface SessionService extends Startable {
   /**
    * Returns the session for sending to a peer, and opens one if needed. While a session is being renewed, the old one is
    * returned.
@@ -101,12 +101,15 @@ export interface Sessions extends Startable {
   readonly size: number
 }
 
-export function createSessions(components: SessionsComponents, init: SessionsInit): Sessions {
+export function createSessionService(
+  components: SessionServiceComponents,
+  init: SessionServiceInit,
+): SessionService {
   return new SessionManager(components, init)
 }
 
-class SessionManager implements Sessions {
-  readonly #components: SessionsComponents
+class SessionManager implements SessionService {
+  readonly #components: SessionServiceComponents
   readonly #handshake: HandshakeComponents
   readonly #table: SessionTable
   /** Handshakes in progress, at most one per peer and conversation. */
@@ -115,7 +118,7 @@ class SessionManager implements Sessions {
   readonly #cancels: (() => void)[] = []
   #stopped = new AbortController()
 
-  constructor(components: SessionsComponents, init: SessionsInit) {
+  constructor(components: SessionServiceComponents, init: SessionServiceInit) {
     this.#components = components
     const windows = new Map(init.conversations.map(({ conv, window }) => [conv, window]))
     const limits = { ...SESSION_LIMITS, ...init.limits }

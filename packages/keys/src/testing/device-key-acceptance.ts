@@ -1,6 +1,6 @@
 import { bytesEqual, errorCode, utf8 } from '@askee/core'
-import type { TestFunctions } from '@askee/core/testing'
-import { type DeviceKey, MAX_SECRET_BYTES } from '../device-key/device-key.ts'
+import type { VitestFunctions } from '@askee/core/testing'
+import { type DeviceKey, MAX_WRAPPABLE_SECRET_BYTES } from '../device-key/device-key.ts'
 
 /** Supplies the device keys of the provider under test. */
 export interface DeviceKeyTestFixture {
@@ -26,7 +26,7 @@ async function codeOf(promise: Promise<unknown>): Promise<string | undefined> {
  * @param makeHome called once for the suite
  */
 export function defineDeviceKeyTests(
-  test: TestFunctions,
+  test: VitestFunctions,
   provider: DeviceKey['provider'],
   makeHome: () => Promise<DeviceKeyTestFixture>,
 ): void {
@@ -40,15 +40,15 @@ export function defineDeviceKeyTests(
     })
     afterAll(() => key?.close())
 
-    it(`KEY-2 ${provider}: round-trips secrets of 1 to ${MAX_SECRET_BYTES} bytes`, async () => {
+    it(`KEY-2 ${provider}: round-trips secrets of 1 to ${MAX_WRAPPABLE_SECRET_BYTES} bytes`, async () => {
       expect(key.provider).toBe(provider)
-      for (const size of [1, 16, 32, 33, 4096, MAX_SECRET_BYTES]) {
+      for (const size of [1, 16, 32, 33, 4096, MAX_WRAPPABLE_SECRET_BYTES]) {
         const secret = new Uint8Array(size).fill(size & 0xff)
         const wrapped = await key.wrap(secret, CONTEXT)
         expect(bytesEqual(await key.unwrap(wrapped, CONTEXT), secret), `${size} bytes`).toBe(true)
       }
       expect(await codeOf(key.wrap(new Uint8Array(0), CONTEXT))).toBe('keys/secret-size')
-      const tooLarge = new Uint8Array(MAX_SECRET_BYTES + 1)
+      const tooLarge = new Uint8Array(MAX_WRAPPABLE_SECRET_BYTES + 1)
       expect(await codeOf(key.wrap(tooLarge, CONTEXT))).toBe('keys/secret-size')
     })
 

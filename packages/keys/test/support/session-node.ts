@@ -16,14 +16,14 @@ import {
 import { afterAll, beforeAll } from 'vitest'
 import {
   createEnvelopeOpener,
+  createEnvelopeSealer,
   createIdentity,
   createKeyExchange,
   createKeyRing,
   createKeyTopicRules,
-  createPeerKeys,
+  createPeerKeyCache,
   createSealedMesh,
-  createSealer,
-  createSessions,
+  createSessionService,
   type EncodingSelector,
   type Identity,
   type KeyExchange,
@@ -31,10 +31,10 @@ import {
   openKeyStore,
   openSecureMessaging,
   openSoftwareDeviceKey,
-  type PeerKeys,
+  type PeerKeyCache,
   type SecureMessaging,
-  type Sessions,
-  type SessionsInit,
+  type SessionService,
+  type SessionServiceInit,
 } from '../../src/index.ts'
 
 let folder = ''
@@ -64,14 +64,14 @@ export interface SessionNode {
   readonly sealed: Mesh
   readonly ring: KeyRing
   readonly exchange: KeyExchange
-  readonly peerKeys: PeerKeys
-  readonly sessions: Sessions
+  readonly peerKeys: PeerKeyCache
+  readonly sessions: SessionService
   readonly conversations: SecureMessaging
   stop(): Promise<void>
 }
 
 export interface SessionNodeInit {
-  readonly sessions?: Partial<SessionsInit>
+  readonly sessions?: Partial<SessionServiceInit>
   readonly critical?: readonly string[]
   readonly owner?: Identity
   readonly logger?: Logger
@@ -100,7 +100,7 @@ export async function startSessionNode(
   const deviceKey = await openSoftwareDeviceKey({ path: `${directory}.key`, random })
   const store = await openKeyStore({ directory, deviceKey, random })
   const mesh = wrap(makeMesh(identity, createKeyTopicRules(clock)))
-  const peerKeys = createPeerKeys(clock)
+  const peerKeys = createPeerKeyCache(clock)
   const exchange: KeyExchange = createKeyExchange({
     mesh,
     peerKeys,
@@ -108,14 +108,14 @@ export async function startSessionNode(
     logger,
   })
   const ring: KeyRing = createKeyRing({ identity, store, clock, timers, random, logger, announcer: exchange })
-  const sealer = createSealer({
+  const sealer = createEnvelopeSealer({
     identity,
     clock,
     random,
     recipientKey: (to, use) => exchange.current(to, use),
   })
   const opener = createEnvelopeOpener({ self: identity.id, clock, keyRing: ring, peerKeys })
-  const sessions = createSessions(
+  const sessions = createSessionService(
     {
       mesh,
       identity,

@@ -9,7 +9,7 @@ import {
   hashHandshake,
   type OneWaySessionKeys,
   type PeerKeyShare,
-  type SessionContext,
+  type SessionKeyDerivationContext,
 } from '../../src/sessions/schedule.ts'
 import { Session } from '../../src/sessions/session.ts'
 
@@ -41,7 +41,7 @@ export function createSessionPair(
   const { layers = 'single', window = 0, conv = 'talk', forms = [PLAIN_ENCODING, PLAIN_ENCODING] } = options
   const [alice, bob] = [options.alice ?? createIdentity(random), options.bob ?? createIdentity(random)]
   const [own, theirs] = [createHandshakeSecrets(layers, random), createHandshakeSecrets(layers, random)]
-  const context: SessionContext = {
+  const context: SessionKeyDerivationContext = {
     sid: createSessionId(random),
     conv,
     layers,

@@ -16,9 +16,9 @@ export const PIN = '493817'
 export const TOKEN_LABEL = 'askee-test'
 
 /** The library of SoftHSM, or why the tests against it are skipped. */
-export const softHsm: { readonly module: string } | { readonly missing: string } = find()
+export const softHsmAvailability: { readonly module: string } | { readonly missing: string } = find()
 
-function find(): typeof softHsm {
+function find(): typeof softHsmAvailability {
   const module = LIBRARIES.find((path) => existsSync(path))
   if (module === undefined) return { missing: 'SoftHSM is not installed (Debian: softhsm2)' }
   try {

@@ -5,15 +5,15 @@ import { systemRandom as random } from '@askee/core'
 import { VirtualTime } from '@askee/core/testing'
 import { afterAll, beforeAll } from 'vitest'
 import {
-  type Authority,
-  type AuthorityState,
-  type Capability,
   type Certificate,
+  type CertificateAuthority,
+  type CertificateAuthorityState,
+  type CertificateCapability,
   type CertificateSigner,
-  createAuthority,
+  createCertificateAuthority,
   createCertificateRequest,
-  issueIntermediate,
-  issueRoot,
+  issueIntermediateCertificate,
+  issueRootCertificate,
   openSoftwareSigner,
   type TrustAnchors,
 } from '../../src/authority/index.ts'
@@ -44,11 +44,11 @@ export interface TestAuthority {
   readonly signer: CertificateSigner
   readonly root: Certificate
   readonly intermediate: Certificate
-  readonly rootAuthority: Authority
-  readonly authority: Authority
-  readonly storedStates: AuthorityState[]
+  readonly rootAuthority: CertificateAuthority
+  readonly authority: CertificateAuthority
+  readonly storedStates: CertificateAuthorityState[]
   trust(): Promise<TrustAnchors>
-  issue(node: Identity, capabilities?: Capability[], hours?: number): Promise<Certificate>
+  issue(node: Identity, capabilities?: CertificateCapability[], hours?: number): Promise<Certificate>
 }
 
 /** Creates a test certificate authority. `rootSigner` may be a key in a PKCS#11 token. */
@@ -60,22 +60,22 @@ export async function createTestAuthority(
   const parts = { clock, random }
   const top = rootSigner ?? (await createTestSigner())
   const signer = await createTestSigner()
-  const root = await issueRoot(parts, top, { name: 'Test House' })
-  const intermediate = await issueIntermediate(parts, { signer: top, certificate: root }, signer, {
+  const root = await issueRootCertificate(parts, top, { name: 'Test House' })
+  const intermediate = await issueIntermediateCertificate(parts, { signer: top, certificate: root }, signer, {
     name: 'Test House',
   })
-  const storedStates: AuthorityState[] = []
-  const grant = (_: string, asked: readonly Capability[]): readonly Capability[] =>
+  const storedStates: CertificateAuthorityState[] = []
+  const grant = (_: string, asked: readonly CertificateCapability[]): readonly CertificateCapability[] =>
     asked.filter((one) => one !== 'operate')
-  const keep = async (state: AuthorityState): Promise<void> => void storedStates.push(state)
-  const rootAuthority = createAuthority({
+  const keep = async (state: CertificateAuthorityState): Promise<void> => void storedStates.push(state)
+  const rootAuthority = createCertificateAuthority({
     ...parts,
     signer: top,
     certificate: root,
     grant,
     keep: async () => {},
   })
-  const authority = createAuthority({ ...parts, signer, certificate: intermediate, grant, keep })
+  const authority = createCertificateAuthority({ ...parts, signer, certificate: intermediate, grant, keep })
   return {
     clock,
     rootSigner: top,

@@ -13,6 +13,7 @@ import {
   type Timers,
 } from '@askee/core'
 import {
+  BAD_RESPONSE_PENALTY,
   BLOCK_CHUNK_BYTES,
   BLOCK_CHUNK_TIMEOUT_MS,
   BLOCK_RETRY_PERIOD_MS,
@@ -22,15 +23,14 @@ import {
   HARD_MAX_BLOCK_BYTES,
   INITIAL_BLOCK_BACKOFF_MS,
   MAX_BLOCK_BACKOFF_MS,
-  PENALTY_BAD_RESPONSE,
 } from '../defaults.ts'
 import type { PeerPenalties } from '../peer-penalties.ts'
-import { type AcquireExclusiveAccess, PeerSemaphore } from './peer-semaphore.ts'
+import { type ExclusiveAccessAcquirer, PeerSemaphore } from './peer-semaphore.ts'
 import {
-  BLOCK_LIMITS,
   BLOCK_PROTOCOL,
-  COMPRESSED_BLOCK_LIMITS,
+  BLOCK_PROTOCOL_LIMITS,
   COMPRESSED_BLOCK_PROTOCOL,
+  COMPRESSED_BLOCK_PROTOCOL_LIMITS,
   decodeBlockResponse,
   decompressChunk,
   encodeBlockRequest,
@@ -198,12 +198,12 @@ export class BlockFetcher {
     }: {
       readonly compressed: boolean
       readonly signal: AbortSignal | undefined
-      readonly runExclusively: AcquireExclusiveAccess
+      readonly runExclusively: ExclusiveAccessAcquirer
     },
   ): Promise<Uint8Array> {
     const { request, clock, timers } = this.#components
     const protocol = compressed ? COMPRESSED_BLOCK_PROTOCOL : BLOCK_PROTOCOL
-    const { maxResponseBytes } = compressed ? COMPRESSED_BLOCK_LIMITS : BLOCK_LIMITS
+    const { maxResponseBytes } = compressed ? COMPRESSED_BLOCK_PROTOCOL_LIMITS : BLOCK_PROTOCOL_LIMITS
     let deadline = clock.monotonic() + BLOCK_RETRY_PERIOD_MS
     for (let wait = INITIAL_BLOCK_BACKOFF_MS; ; wait = Math.min(2 * wait, MAX_BLOCK_BACKOFF_MS)) {
       try {
@@ -219,7 +219,7 @@ export class BlockFetcher {
   }
 
   #badBlock(from: NodeId, digest: Digest): AskeeError {
-    this.#components.offences.penalize(from, PENALTY_BAD_RESPONSE, 'a block that does not match its digest')
+    this.#components.offences.penalize(from, BAD_RESPONSE_PENALTY, 'a block that does not match its digest')
     return new AskeeError('mesh/not-found', `${from} sent bytes that do not match block ${digest}`)
   }
 }

@@ -12,7 +12,7 @@ interface Queue {
  * @returns whether the caller had to wait for other requests
  * @throws the abort reason, if the signal aborts during the wait
  */
-export type AcquireExclusiveAccess = () => Promise<boolean>
+export type ExclusiveAccessAcquirer = () => Promise<boolean>
 
 /** Limits concurrent requests to each peer. Further requests wait in FIFO order. */
 export class PeerSemaphore {
@@ -30,7 +30,7 @@ export class PeerSemaphore {
   async run<T>(
     peer: NodeId,
     signal: AbortSignal | undefined,
-    work: (runExclusively: AcquireExclusiveAccess) => Promise<T>,
+    work: (runExclusively: ExclusiveAccessAcquirer) => Promise<T>,
   ): Promise<T> {
     signal?.throwIfAborted()
     const queue = this.#queues.get(peer) ?? { concurrency: this.#concurrency, running: 0, waiting: [] }

@@ -17,7 +17,7 @@ import { BLOCK_CHUNK_BYTES, CONCURRENT_CHUNKS_PER_PEER } from '../defaults.ts'
  */
 export const BLOCK_PROTOCOL: ProtocolName = '/askee/block/1'
 /** Limits of the block protocol. The limit on requests per second only stops floods; serving.ts limits the bytes sent. */
-export const BLOCK_LIMITS: ProtocolLimits = {
+export const BLOCK_PROTOCOL_LIMITS: ProtocolLimits = {
   maxRequestBytes: 36,
   maxResponseBytes: BLOCK_CHUNK_BYTES + 4,
   ratePerSecond: 1000,
@@ -27,8 +27,8 @@ export const BLOCK_LIMITS: ProtocolLimits = {
 
 /** Like `BLOCK_PROTOCOL`, but each chunk is a Zstandard frame, which can be slightly larger than its content. */
 export const COMPRESSED_BLOCK_PROTOCOL: ProtocolName = '/askee/block/2'
-export const COMPRESSED_BLOCK_LIMITS: ProtocolLimits = {
-  ...BLOCK_LIMITS,
+export const COMPRESSED_BLOCK_PROTOCOL_LIMITS: ProtocolLimits = {
+  ...BLOCK_PROTOCOL_LIMITS,
   maxResponseBytes: BLOCK_CHUNK_BYTES + 8192,
 }
 

@@ -4,8 +4,8 @@ import {
   BLOCK_BYTES_PER_SECOND,
   BLOCK_CHUNK_BYTES,
   BLOCK_REQUEST_COST_BYTES,
-  PENALTY_OVER_BYTE_LIMIT,
-  PENALTY_REFUSED_REQUEST,
+  BYTE_LIMIT_EXCEEDED_PENALTY,
+  REFUSED_REQUEST_PENALTY,
 } from '../defaults.ts'
 import { PeerRateLimiter } from '../limits.ts'
 import type { PeerPenalties } from '../peer-penalties.ts'
@@ -61,12 +61,12 @@ export class BlockServer {
     const total = await blocks.sizeOf(digest)
     if (total === undefined) throw notHere()
     if (offset > 0 && offset >= total) {
-      offences.penalize(from, PENALTY_REFUSED_REQUEST, 'a chunk past the end of its block')
+      offences.penalize(from, REFUSED_REQUEST_PENALTY, 'a chunk past the end of its block')
       throw new AskeeError('blocks/malformed', `expected an offset below ${total}, received ${offset}`)
     }
     const length = Math.min(BLOCK_CHUNK_BYTES, total - offset)
     if (!this.#served.take(from, length + BLOCK_REQUEST_COST_BYTES)) {
-      offences.penalize(from, PENALTY_OVER_BYTE_LIMIT, 'more bytes of blocks than allowed')
+      offences.penalize(from, BYTE_LIMIT_EXCEEDED_PENALTY, 'more bytes of blocks than allowed')
       throw new AskeeError('mesh/rate-limited', 'slow down')
     }
     const read = async (): Promise<Uint8Array> => {

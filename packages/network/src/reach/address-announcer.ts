@@ -1,8 +1,8 @@
 import { type Clock, decode, encode, errorText, type Logger, type NodeId } from '@askee/core'
 import { peerIdFromString } from '@libp2p/peer-id'
 import { multiaddr } from '@multiformats/multiaddr'
-import type { Gossip } from '../gossip.ts'
-import type { AskeeNode } from '../libp2p-node.ts'
+import type { GossipTopicService } from '../gossip.ts'
+import type { AskeeLibp2pNode } from '../libp2p-node.ts'
 import { mayBePrivate } from '../special-addresses.ts'
 import {
   ADDRESSES_TOPIC,
@@ -15,8 +15,8 @@ import {
 const REPEAT_MS = 10_000
 
 export interface AddressAnnouncerComponents {
-  readonly libp2p: AskeeNode
-  readonly gossip: Gossip
+  readonly libp2p: AskeeLibp2pNode
+  readonly gossip: GossipTopicService
   readonly network: 'local' | 'public'
   readonly clock: Clock
   readonly logger: Logger

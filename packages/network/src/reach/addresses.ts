@@ -4,10 +4,10 @@ import type { Multiaddr } from '@multiformats/multiaddr'
 import type { Libp2pMeshInit, RelayCandidate } from '../init.ts'
 import { isPublicWssAddress, mayBePrivate } from '../special-addresses.ts'
 
-export type ChooseRelays = NonNullable<Libp2pMeshInit['chooseRelays']>
+export type RelaySelector = NonNullable<Libp2pMeshInit['chooseRelays']>
 
 /** Default relay selection, which prefers the relays already in use. */
-export const preferRelaysInUse: ChooseRelays = (known, count) =>
+export const preferRelaysInUse: RelaySelector = (known, count) =>
   [...known]
     .sort((a, b) => Number(b.isUsed) - Number(a.isUsed))
     .slice(0, count)
@@ -76,7 +76,7 @@ export function toRelayCandidate(address: Multiaddr, isUsed: boolean): RelayCand
  * relay is usable immediately and carries the first requests while WebRTC connects. Relays that `choose` excludes come last.
  */
 export function createDialComparator(
-  choose: ChooseRelays = preferRelaysInUse,
+  choose: RelaySelector = preferRelaysInUse,
 ): (a: Address, b: Address) => -1 | 0 | 1 {
   return ({ multiaddr: a }, { multiaddr: b }) => {
     const [one, other] = [toRelayCandidate(a, false), toRelayCandidate(b, false)]

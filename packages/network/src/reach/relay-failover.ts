@@ -4,14 +4,14 @@ import { type Multiaddr, multiaddr } from '@multiformats/multiaddr'
 import { withDeadline } from '../deadline.ts'
 import { DIAL_TIMEOUT_MS, RELAY_PROBE_DELAY_MS, RELAY_PROBE_TIMEOUT_MS } from '../defaults.ts'
 import type { RelayCandidate } from '../init.ts'
-import { type ChooseRelays, isDirect, toRelayCandidate } from './addresses.ts'
+import { isDirect, type RelaySelector, toRelayCandidate } from './addresses.ts'
 
 /** Maximum interval between checks of a connection with a pending request, in multiples of `RELAY_PROBE_DELAY_MS`. */
 const MAX_PROBE_BACKOFF = 8
 
 export interface RelayFailoverComponents {
   readonly libp2p: Libp2p
-  readonly choose: ChooseRelays
+  readonly choose: RelaySelector
   readonly timers: Timers
   readonly logger: Logger
   /** Pings a connection and resolves to whether the other end responded. */

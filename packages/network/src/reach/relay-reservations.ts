@@ -4,7 +4,7 @@ import { peerIdFromString } from '@libp2p/peer-id'
 import { type Multiaddr, multiaddr } from '@multiformats/multiaddr'
 import { RELAY_RESERVATION_COUNT } from '../defaults.ts'
 import { mayBePrivate } from '../special-addresses.ts'
-import { type ChooseRelays, getNetworkPrefix, getRelayPeerId, isDirect, isRelayed } from './addresses.ts'
+import { getNetworkPrefix, getRelayPeerId, isDirect, isRelayed, type RelaySelector } from './addresses.ts'
 
 /** The circuit relay v2 protocol that relays serve. */
 const HOP_PROTOCOL = '/libp2p/circuit/relay/0.2.0/hop'
@@ -13,7 +13,7 @@ export interface RelayReservationsComponents {
   readonly libp2p: Libp2p
   readonly listen: (address: Multiaddr) => Promise<void>
   readonly listeners: () => readonly Listener[]
-  readonly choose: ChooseRelays
+  readonly choose: RelaySelector
   readonly logger: Logger
 }
 

@@ -35,7 +35,7 @@ export interface StoredRecord {
  * it.
  * @throws AskeeError `mesh/invalid-record` if a part contains invalid characters
  */
-export function dhtKey(key: RecordKey): Uint8Array {
+export function toDhtKey(key: RecordKey): Uint8Array {
   if (!NAMESPACE.test(key.namespace) || !NAME.test(key.name)) {
     throw new AskeeError(
       'mesh/invalid-record',
@@ -79,7 +79,7 @@ export function decodeRecord(key: Uint8Array, bytes: Uint8Array, now: number): S
   }
   const { signer, value } = verified(bytes)
   const record: SignedRecord = { ...value, owner: signer }
-  if (Buffer.compare(dhtKey(record), key) !== 0) {
+  if (Buffer.compare(toDhtKey(record), key) !== 0) {
     throw new AskeeError(
       'mesh/invalid-record',
       `a record of ${signer} is stored under a key that is not its own`,

@@ -23,7 +23,7 @@ const PROVIDER_PREFIX = '/dht/provider/'
  * (js-libp2p#3377), only Askee's namespace is accepted, and records and peers are capped. Provider records are refused,
  * because they would reveal who has a block.
  */
-export class GuardedDatastore extends BaseDatastore {
+export class ValidatingDhtDatastore extends BaseDatastore {
   readonly #clock: Clock
   readonly #known: PeerEvictionTracker
   readonly #entries = new Map<string, Uint8Array>()

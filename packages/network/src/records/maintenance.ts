@@ -7,7 +7,11 @@ import {
   RECORD_MAINTENANCE_INTERVAL_MS,
   RECORD_TTL_MS,
 } from '../defaults.ts'
-import { type GuardedDatastore, RECORD_DATASTORE_PREFIX, toRecordDatastoreKey } from './guarded-datastore.ts'
+import {
+  RECORD_DATASTORE_PREFIX,
+  toRecordDatastoreKey,
+  type ValidatingDhtDatastore,
+} from './guarded-datastore.ts'
 import { tryDecodeRecord } from './validator.ts'
 
 interface Own {
@@ -17,7 +21,7 @@ interface Own {
 }
 
 export interface RecordMaintenanceComponents {
-  readonly datastore: GuardedDatastore
+  readonly datastore: ValidatingDhtDatastore
   readonly clock: Clock
   readonly timers: Timers
   readonly random: Random

@@ -6,7 +6,7 @@ import {
   DHT_PUTS_PER_SECOND,
   DHT_REQUEST_BURST,
   DHT_REQUESTS_PER_SECOND,
-  PENALTY_OVER_RATE_LIMIT,
+  RATE_LIMIT_EXCEEDED_PENALTY,
 } from '../defaults.ts'
 import { PeerRateLimiter } from '../limits.ts'
 import type { PeerPenalties } from '../peer-penalties.ts'
@@ -40,7 +40,7 @@ export function rateLimitDhtMessages(dht: KadDHT, offences: PeerPenalties, clock
         }
         const from = peer.toString() as NodeId
         if (!requests.take(from) || (costly && !puts.take(from))) {
-          offences.penalize(from, PENALTY_OVER_RATE_LIMIT, 'more DHT messages than allowed')
+          offences.penalize(from, RATE_LIMIT_EXCEEDED_PENALTY, 'more DHT messages than allowed')
           throw new AskeeError('mesh/rate-limited', 'slow down')
         }
         return handler.handle(peer, message)

@@ -10,7 +10,7 @@ import type { Identity } from '@askee/keys'
 import type { KadDHT } from '@libp2p/kad-dht'
 import { withDeadline } from '../deadline.ts'
 import { DHT_TIMEOUT_MS } from '../defaults.ts'
-import { dhtKey, encodeRecord } from './codec.ts'
+import { encodeRecord, toDhtKey } from './codec.ts'
 import { findNewestRecord } from './get.ts'
 import type { RecordMaintenance } from './maintenance.ts'
 import { storeRecord } from './put.ts'
@@ -43,7 +43,7 @@ export class DhtRecordService {
   get(key: RecordKey, options: { signal?: AbortSignal } = {}): Promise<SignedRecord | undefined> {
     const { dht, clock, timers } = this.#components
     return withDeadline(timers, DHT_TIMEOUT_MS, options.signal, async (signal) => {
-      const found = await findNewestRecord(dht, dhtKey(key), clock, signal)
+      const found = await findNewestRecord(dht, toDhtKey(key), clock, signal)
       return found?.record
     })
   }
@@ -56,7 +56,7 @@ export class DhtRecordService {
     const { identity, dht, clock, maintenance } = this.#components
     const { record, bytes } = encodeRecord(identity, draft)
     if (record.expires <= clock.now()) throw new AskeeError('mesh/invalid-record', 'the record has expired')
-    const key = dhtKey(record)
+    const key = toDhtKey(record)
     const acknowledged = await storeRecord(dht, key, bytes, signal)
     maintenance.remember(key, bytes)
     if (acknowledged >= quorum) return { acknowledged }

@@ -1,9 +1,9 @@
 import { AskeeError, errorText, type NodeId, type RequestOptions, type Timers } from '@askee/core'
 import type { Stream } from '@libp2p/interface'
 import {
+  BAD_RESPONSE_PENALTY,
   DEFAULT_MAX_RESPONSE_BYTES,
-  PENALTY_BAD_RESPONSE,
-  PENALTY_MALFORMED_FRAME,
+  MALFORMED_FRAME_PENALTY,
   REQUEST_TIMEOUT_MS,
 } from '../defaults.ts'
 import { refusalToError } from '../errors.ts'
@@ -55,7 +55,7 @@ export class RequestChannel implements FrameSink {
     const onViolation = (error: unknown): void => {
       frameTimeout.stop()
       const failure = error instanceof AskeeError ? error : malformedFrameError(errorText(error))
-      if (failure.code === 'mesh/malformed') offences.penalize(to, PENALTY_MALFORMED_FRAME, failure.message)
+      if (failure.code === 'mesh/malformed') offences.penalize(to, MALFORMED_FRAME_PENALTY, failure.message)
       this.#fail(new AskeeError('mesh/unreachable', `${to} broke the protocol`, {}, { cause: failure }))
       stream.abort(failure)
     }
@@ -140,7 +140,7 @@ export class RequestChannel implements FrameSink {
       `answer: expected at most ${pending.maxResponseBytes} bytes, ${this.#to} sends ${head.payloadBytes}`,
     )
     pending.reject(error)
-    this.#offences.penalize(this.#to, PENALTY_BAD_RESPONSE, 'an answer larger than asked for')
+    this.#offences.penalize(this.#to, BAD_RESPONSE_PENALTY, 'an answer larger than asked for')
     // Abort the stream instead of downloading an oversized response only to discard it.
     throw error
   }

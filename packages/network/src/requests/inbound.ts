@@ -1,11 +1,11 @@
 import { AskeeError, errorText, type NodeId, type Timers } from '@askee/core'
 import type { Stream } from '@libp2p/interface'
 import {
+  MALFORMED_FRAME_PENALTY,
   MAX_CONCURRENT_REQUESTS,
   MAX_REQUEST_TIMEOUT_MS,
-  PENALTY_MALFORMED_FRAME,
-  PENALTY_OVER_RATE_LIMIT,
-  PENALTY_REFUSED_REQUEST,
+  RATE_LIMIT_EXCEEDED_PENALTY,
+  REFUSED_REQUEST_PENALTY,
 } from '../defaults.ts'
 import type { PeerPenalties } from '../peer-penalties.ts'
 import { FrameTimeout } from './frame-timeout.ts'
@@ -21,7 +21,7 @@ import {
   malformedFrameError,
 } from './frames.ts'
 import { InboundRequestQuota } from './inbound-quota.ts'
-import { createRefusalReply, type Reply, type RequestDispatcher } from './serving.ts'
+import { createRefusalReply, type RequestDispatcher, type RequestHandlerReply } from './serving.ts'
 
 const NOTHING = new Uint8Array(0)
 
@@ -59,7 +59,7 @@ export class InboundRequestStream implements FrameSink {
     const onViolation = (error: unknown): void => {
       this.#frameTimeout.stop()
       this.#release()
-      offences.penalize(from, PENALTY_MALFORMED_FRAME, errorText(error))
+      offences.penalize(from, MALFORMED_FRAME_PENALTY, errorText(error))
       stream.abort(error instanceof Error ? error : new Error(String(error)))
     }
     this.#frameTimeout = new FrameTimeout(reader, timers, (what) => onViolation(malformedFrameError(what)))
@@ -100,7 +100,7 @@ export class InboundRequestStream implements FrameSink {
     // The body still uses bandwidth, so repeated refused requests count as a flood.
     this.#offences.penalize(
       this.#from,
-      PENALTY_REFUSED_REQUEST,
+      REFUSED_REQUEST_PENALTY,
       `requests for ${request.protocol} refused before their body was read`,
     )
     this.#reply(head.id, refusal)
@@ -138,12 +138,12 @@ export class InboundRequestStream implements FrameSink {
       this.#release = release
       return 'keep'
     }
-    this.#offences.penalize(this.#from, PENALTY_OVER_RATE_LIMIT, 'more bytes at once than allowed')
+    this.#offences.penalize(this.#from, RATE_LIMIT_EXCEEDED_PENALTY, 'more bytes at once than allowed')
     this.#reply(head.id, createRefusalReply('mesh/rate-limited'))
     return 'skip'
   }
 
-  #reply(id: number, answer: Reply): void {
+  #reply(id: number, answer: RequestHandlerReply): void {
     if ('body' in answer) {
       this.#writer.write(
         encodeFrameHead(FRAME_KINDS.answer, id, NOTHING, answer.body.byteLength),

@@ -8,18 +8,18 @@ import {
   type ProtocolName,
   type RequestHandler,
 } from '@askee/core'
-import { PENALTY_OVER_RATE_LIMIT } from '../defaults.ts'
-import { ProtocolLimiter } from '../limits.ts'
+import { RATE_LIMIT_EXCEEDED_PENALTY } from '../defaults.ts'
+import { ProtocolRequestLimiter } from '../limits.ts'
 import type { PeerPenalties } from '../peer-penalties.ts'
 
-export type Reply =
+export type RequestHandlerReply =
   | { readonly body: Uint8Array }
   | { readonly origin: 'mesh' | 'handler'; readonly code: string }
 
 interface Handled {
   readonly limits: ProtocolLimits
   readonly handler: RequestHandler
-  readonly limiter: ProtocolLimiter
+  readonly limiter: ProtocolRequestLimiter
 }
 
 /** Dispatches incoming requests to protocol handlers and enforces each protocol's limits. */
@@ -38,7 +38,7 @@ export class RequestDispatcher {
   /** Registers a protocol's handler. @throws AskeeError `mesh/refused` if the protocol already has one */
   handle(protocol: ProtocolName, limits: ProtocolLimits, handler: RequestHandler): () => void {
     if (this.#handlers.has(protocol)) throw new AskeeError('mesh/refused', `${protocol} is already handled`)
-    const entry: Handled = { limits, handler, limiter: new ProtocolLimiter(limits, this.#clock) }
+    const entry: Handled = { limits, handler, limiter: new ProtocolRequestLimiter(limits, this.#clock) }
     this.#handlers.set(protocol, entry)
     return () => {
       if (this.#handlers.get(protocol) === entry) this.#handlers.delete(protocol)
@@ -46,7 +46,7 @@ export class RequestDispatcher {
   }
 
   /** Returns the refusal for a request that can be rejected before its body is read, otherwise undefined. */
-  refusal(protocol: string, bodyBytes: number): Reply | undefined {
+  refusal(protocol: string, bodyBytes: number): RequestHandlerReply | undefined {
     const entry = this.#handlers.get(protocol)
     if (entry === undefined) return createRefusalReply('mesh/unsupported-protocol')
     return bodyBytes > entry.limits.maxRequestBytes ? createRefusalReply('mesh/too-large') : undefined
@@ -59,13 +59,13 @@ export class RequestDispatcher {
     body: Uint8Array,
     maxResponseBytes: number,
     signal: AbortSignal,
-  ): Promise<Reply> {
+  ): Promise<RequestHandlerReply> {
     const refused = this.refusal(protocol, body.byteLength)
     if (refused !== undefined) return refused
     const entry = this.#handlers.get(protocol) as Handled
     const leave = entry.limiter.enter(from)
     if (leave === undefined) {
-      this.#offences.penalize(from, PENALTY_OVER_RATE_LIMIT, `more ${protocol} than allowed`)
+      this.#offences.penalize(from, RATE_LIMIT_EXCEEDED_PENALTY, `more ${protocol} than allowed`)
       return createRefusalReply('mesh/rate-limited')
     }
     try {
@@ -83,6 +83,6 @@ export class RequestDispatcher {
   }
 }
 
-export function createRefusalReply(code: string): Reply {
+export function createRefusalReply(code: string): RequestHandlerReply {
   return { origin: 'mesh', code }
 }

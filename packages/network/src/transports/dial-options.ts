@@ -2,13 +2,13 @@ import type { Multiaddr } from '@multiformats/multiaddr'
 import type { ConnectOptions } from './connect.ts'
 
 /** Returns the proxy to use for an address, and whether its DNS name may resolve to a private address. */
-export type DialPolicy = (address: Multiaddr) => Pick<ConnectOptions, 'proxy' | 'allowPrivate'>
+export type DialOptionsResolver = (address: Multiaddr) => Pick<ConnectOptions, 'proxy' | 'allowPrivate'>
 
 const FAMILIES: Readonly<Record<string, 4 | 6>> = { dns4: 4, dns6: 6 }
 
 export function toConnectOptions(
   address: Multiaddr,
-  policy: DialPolicy,
+  policy: DialOptionsResolver,
   signal: AbortSignal,
 ): ConnectOptions {
   const components = address.getComponents()

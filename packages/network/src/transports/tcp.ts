@@ -4,7 +4,7 @@ import type { Transport } from '@libp2p/interface'
 import { type TCPComponents, tcp } from '@libp2p/tcp'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import { connectTcp } from './connect.ts'
-import { type DialPolicy, toConnectOptions } from './dial-options.ts'
+import { type DialOptionsResolver, toConnectOptions } from './dial-options.ts'
 import { usesProxy } from './proxy-settings.ts'
 
 /** How long a connection through the proxy is tried before a direct one is tried too. Must be well below the dial timeout. */
@@ -21,7 +21,7 @@ interface Connecting {
  * Creates libp2p's TCP transport with proxy support. If the proxy fails or is silent, the address is dialled directly,
  * because most proxies tunnel only to port 443 and a laptop may have left its proxy's network.
  */
-export function tcpTransport(policy: DialPolicy): (components: TCPComponents) => Transport {
+export function tcpTransport(policy: DialOptionsResolver): (components: TCPComponents) => Transport {
   return (components) => {
     const transport = tcp()(components) as Transport & Connecting
     const connectDirectly = transport._connect.bind(transport)

@@ -9,7 +9,7 @@ import { WebSocket, type WebSocketServer } from 'ws'
 import type { TlsCertificate } from '../init.ts'
 import { connectTcp, connectTls } from './connect.ts'
 import { ConnectError } from './connect-error.ts'
-import { type DialPolicy, toConnectOptions } from './dial-options.ts'
+import { type DialOptionsResolver, toConnectOptions } from './dial-options.ts'
 
 /** Maximum size of a WebSocket message. Noise frames have at most 64 KiB; the library's default is 100 MiB. */
 const MAX_MESSAGE_BYTES = 1024 * 1024
@@ -35,7 +35,7 @@ interface ListenerInternals {
  * address or restrict name resolution, and it hides the cause of a failure.
  */
 export function webSocketTransport(
-  policy: DialPolicy,
+  policy: DialOptionsResolver,
   certificate: TlsCertificate | undefined,
 ): (components: WebSocketsComponents) => Transport {
   return (components) => {
@@ -48,7 +48,11 @@ export function webSocketTransport(
   }
 }
 
-async function dial(address: Multiaddr, policy: DialPolicy, signal: AbortSignal): Promise<WebSocket> {
+async function dial(
+  address: Multiaddr,
+  policy: DialOptionsResolver,
+  signal: AbortSignal,
+): Promise<WebSocket> {
   const options = toConnectOptions(address, policy, signal)
   const components = address.getComponents()
   const isSecure = components.some(({ name }) => name === 'tls' || name === 'wss')

@@ -1,16 +1,15 @@
 import type { PersonalityView } from '@askee/client'
 import { AskeeError, errorText, type Mesh, type Milliseconds, type NodeId } from '@askee/core'
 import type { NodeContext } from '@askee/data-directory'
-import { PERSONALITY_SECRET } from '@askee/data-directory'
+import { PERSONALITY_SECRET_NAME } from '@askee/data-directory'
 import { createFragmentPublisher, type FragmentPlacement } from '@askee/fragments'
 import { z } from 'zod'
 import {
-  type Announcement,
   type BehaviorSummary,
   CONTINENTS,
   countInteractions,
-  createAnnouncer,
   createGenesis,
+  createPersonalityAnnouncer,
   decodeGenesis,
   decodeRelationshipFragment,
   deriveKey,
@@ -19,34 +18,35 @@ import {
   deriveTraits,
   encodeGenesis,
   encodeRelationshipFragment,
-  type Genesis,
   genesisHash,
   type InteractionKind,
   MAX_FRAGMENT_RELATIONSHIPS,
-  type Relationship,
-  type Relationships,
+  type PartnerRelationship,
+  type PersonalityAnnouncement,
+  type PersonalityGenesis,
+  type PersonalityTraits,
+  type RelationshipStore,
   relationshipFragmentSchema,
-  type Traits,
 } from '../index.ts'
 
 export interface OwnPersonalityComponents
   extends Pick<NodeContext, 'clock' | 'timers' | 'random' | 'logger'> {
   readonly mesh: Mesh
-  readonly relationships: Relationships
+  readonly relationships: RelationshipStore
   /** Whether fragments may leave this machine. */
   readonly isActive: () => boolean
 }
 
 /** The data that was recovered from fragments after a loss. */
-export interface RecoveredFragments {
-  readonly life: Partial<Pick<Genesis, 'birth' | 'place'>>
-  readonly relationships: readonly Relationship[]
+export interface RecoveredPersonalityData {
+  readonly life: Partial<Pick<PersonalityGenesis, 'birth' | 'place'>>
+  readonly relationships: readonly PartnerRelationship[]
 }
 
 /** This node's own personality, with the fragments of it that peers store. */
 export interface OwnPersonality {
-  readonly genesis: Genesis
-  readonly traits: Traits
+  readonly genesis: PersonalityGenesis
+  readonly traits: PersonalityTraits
   view(): Omit<PersonalityView, 'fragments' | 'recovery'>
   placements(): readonly FragmentPlacement[]
   /** Announces the personality and distributes any fragments that are missing or outdated. */
@@ -55,12 +55,12 @@ export interface OwnPersonality {
   acted(interaction: InteractionKind): void
   /** Returns the summary of this agent's behavior that a requester may see. */
   behavior(): BehaviorSummary
-  announcementOf(node: NodeId): Promise<Announcement | undefined>
+  announcementOf(node: NodeId): Promise<PersonalityAnnouncement | undefined>
   /**
    * Fetches the fragments that peers still store.
    * @throws AskeeError `personality/alive` if the personality is active on another node
    */
-  recall(): Promise<RecoveredFragments>
+  recall(): Promise<RecoveredPersonalityData>
   start(): Promise<void>
   stop(): Promise<void>
 }
@@ -79,8 +79,10 @@ const behaviorSchema = z.strictObject({ now: z.looseObject({ node: z.string().ma
  * Loads the genesis record, the permanent part of the personality, or creates it at the first start.
  * @throws AskeeError `codec/*`, `keys/*`
  */
-export async function openGenesis(base: Pick<NodeContext, 'secrets' | 'random' | 'clock'>): Promise<Genesis> {
-  const stored = await base.secrets.keyStore.read(PERSONALITY_SECRET)
+export async function loadOrCreateGenesis(
+  base: Pick<NodeContext, 'secrets' | 'random' | 'clock'>,
+): Promise<PersonalityGenesis> {
+  const stored = await base.secrets.keyStore.read(PERSONALITY_SECRET_NAME)
   if (stored !== undefined) return decodeGenesis(stored)
   const genesis = createGenesis(base.random, base.clock.now())
   await storeGenesis(base, genesis)
@@ -89,18 +91,21 @@ export async function openGenesis(base: Pick<NodeContext, 'secrets' | 'random' |
 
 export async function storeGenesis(
   { secrets }: Pick<NodeContext, 'secrets'>,
-  genesis: Genesis,
+  genesis: PersonalityGenesis,
 ): Promise<void> {
-  await secrets.keyStore.replace(PERSONALITY_SECRET, encodeGenesis(genesis))
+  await secrets.keyStore.replace(PERSONALITY_SECRET_NAME, encodeGenesis(genesis))
 }
 
-export function createOwnPersonality(components: OwnPersonalityComponents, genesis: Genesis): OwnPersonality {
+export function createOwnPersonality(
+  components: OwnPersonalityComponents,
+  genesis: PersonalityGenesis,
+): OwnPersonality {
   const { mesh, relationships, isActive, clock, logger } = components
   const { seed, birth, place } = genesis
   const voice = deriveSigningIdentity(seed)
   const traits = deriveTraits(seed)
   const quirks = deriveQuirks(seed)
-  const announcer = createAnnouncer({ mesh, clock, logger })
+  const announcer = createPersonalityAnnouncer({ mesh, clock, logger })
   let recent: { readonly since: number; readonly counts: Partial<Record<InteractionKind, number>> } | null =
     null
   const currentActivity = (): typeof recent =>

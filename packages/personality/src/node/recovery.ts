@@ -10,11 +10,11 @@ import {
 import type { NodeContext } from '@askee/data-directory'
 import { openStateFile } from '@askee/data-directory'
 import { z } from 'zod'
-import { assessRecovery, type Greeter } from '../index.ts'
+import { assessRecovery, type PartnerGreeter } from '../index.ts'
 
 export type PersonalityRecoveryComponents = NodeContext & {
   readonly mesh: Pick<Mesh, 'peers' | 'onPeer'>
-  readonly greeting: Pick<Greeter, 'greet'>
+  readonly greeting: Pick<PartnerGreeter, 'greet'>
   /** Called when a partner proves when this personality was created. */
   readonly onBirth: (birth: Timestamp) => Promise<void>
 }

@@ -1,7 +1,7 @@
 import type { AuditLog } from '@askee/audit'
 import {
   type AnnouncedPersonalityView,
-  type FragmentExchangeRequest,
+  type FragmentExchangeSettingRequest,
   fragmentExchangeSchema,
   type PartnerHistoryView,
   type PartnerView,
@@ -21,33 +21,33 @@ import {
 import { openDatabase } from '@askee/store'
 import {
   type Continent,
-  createGreeter,
-  createRelationships,
+  computePartnerFamiliarity,
+  computePartnerTrust,
+  createPartnerGreeter,
+  createRelationshipStore,
   deriveTraits,
-  familiarityOf,
   type InteractionKind,
+  type PartnerRelationship,
   PERSONALITY_MIGRATIONS,
-  type Relationship,
-  type Relationships,
+  type PersonalityTraits,
+  type RelationshipStore,
   signAnnouncement,
-  type Traits,
-  trustOf,
 } from '../index.ts'
-import { createOwnPersonality, openGenesis, storeGenesis } from './own-personality.ts'
+import { createOwnPersonality, loadOrCreateGenesis, storeGenesis } from './own-personality.ts'
 import { createPersonalityRecovery } from './recovery.ts'
 
 /** This agent's personality: its identity, its partners, and the fragments of it that other machines store. */
 export interface PersonalityService extends Startable {
   view(): PersonalityView
   counts(): PersonalityMetrics
-  traits(): Traits
+  traits(): PersonalityTraits
   /**
    * Looks up the personality that another node announced.
    * @throws AskeeError `personality/unknown`, `mesh/*`
    */
   of(node: NodeId): Promise<AnnouncedPersonalityView>
   /** Sets whether fragments are exchanged with other nodes, and records the change in the audit log. */
-  exchange(setting: FragmentExchangeRequest['setting']): Promise<void>
+  exchange(setting: FragmentExchangeSettingRequest['setting']): Promise<void>
   /** Sets the personality's continent. Null removes it. */
   settle(place: Continent | null): Promise<void>
   /** Records an interaction with another node. */
@@ -78,7 +78,7 @@ export interface PersonalityService extends Startable {
 /** Metrics since the agent started. */
 export interface PersonalityMetrics {
   /** Relationship lookups, by the storage tier that answered them. */
-  readonly found: ReturnType<Relationships['use']>
+  readonly found: ReturnType<RelationshipStore['use']>
   /** The number of updates to relationships. */
   readonly changes: number
   /** How long loading the personality took, in seconds. */
@@ -100,7 +100,7 @@ const MAX_LISTED = 1000
  * Opens this node's personality, or creates it at the first start.
  * @throws AskeeError `codec/*`, `keys/*`, `store/*`
  */
-export async function openPersonality(
+export async function openPersonalityService(
   base: NodeContext,
   { audit, consents }: { readonly audit: AuditLog; readonly consents: ConsentRegistry },
   mesh: Mesh,
@@ -110,10 +110,10 @@ export async function openPersonality(
   const file = openStateFile(base, 'fragments', fragmentExchangeSchema)
   const database = openDatabase(paths.personality, PERSONALITY_MIGRATIONS, { ...secrets.sealing, late: true })
   opened.push(database)
-  const first = await openGenesis(base)
+  const first = await loadOrCreateGenesis(base)
   /** The current traits. They change when another personality is restored. */
   let traits = deriveTraits(first.seed)
-  const relationships = createRelationships({ database, temper: () => traits, clock, timers, logger })
+  const relationships = createRelationshipStore({ database, temper: () => traits, clock, timers, logger })
 
   // If the settings file is damaged, store no fragments until the user allows it again.
   const stored = file.read()
@@ -135,7 +135,7 @@ export async function openPersonality(
         ({ live, manifest, terms }) =>
           live && manifest.requester === node && terms.permissions.monitoring.resourceMonitoring,
       )
-  const greeting = createGreeter({
+  const greeting = createPartnerGreeter({
     mesh,
     relationships,
     announcement: (to) => signAnnouncement(own.genesis, mesh.self, to),
@@ -312,10 +312,13 @@ export async function openPersonality(
     },
   }
 
-  function viewOf(relationship: Relationship): PartnerView {
+  function viewOf(relationship: PartnerRelationship): PartnerView {
     const { partner, personality, since, seen, counts } = relationship
     const now = clock.now()
-    const [comfort, trust] = [familiarityOf(relationship, now), trustOf(relationship, now)]
+    const [comfort, trust] = [
+      computePartnerFamiliarity(relationship, now),
+      computePartnerTrust(relationship, now),
+    ]
     return { node: partner, personality, since, seen, counts, comfort, trust }
   }
 }

@@ -1,7 +1,7 @@
 import { type Clock, silentLogger, systemRandom, systemTimers } from '@askee/core'
 import { createMemoryMeshNetwork } from '@askee/core/testing'
 import { expect, it } from 'vitest'
-import { createGenesis, type Relationships } from '../../src/index.ts'
+import { createGenesis, type RelationshipStore } from '../../src/index.ts'
 import { createOwnPersonality } from '../../src/node/own-personality.ts'
 
 it('PER-2 the behavior summary counts new interactions after the machine slept for an hour', () => {
@@ -11,7 +11,7 @@ it('PER-2 the behavior summary counts new interactions after the machine slept f
   const self = createOwnPersonality(
     {
       mesh: createMemoryMeshNetwork().node('one' as never, { topics: new Map() }),
-      relationships: {} as Relationships,
+      relationships: {} as RelationshipStore,
       isActive: () => true,
       clock,
       timers: systemTimers,

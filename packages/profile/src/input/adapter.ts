@@ -6,12 +6,12 @@ import type { Timestamp } from '@askee/core'
  * - `absent`: this machine lacks the input source
  * - null: the source exists, but the time is unknown
  */
-export type LastInput = Timestamp | 'nobody' | 'absent' | null
+export type LastUserInputTime = Timestamp | 'nobody' | 'absent' | null
 
 /** One source of the last input time. */
-export interface InputAdapter {
+export interface UserInputAdapter {
   /** The name that `askee profile` shows. */
   readonly name: string
-  read(now: Timestamp): Promise<LastInput>
+  read(now: Timestamp): Promise<LastUserInputTime>
   close(): void
 }

@@ -20,7 +20,7 @@ const X_SOCKETS = '/tmp/.X11-unix'
  * environment variables are not enough, because a systemd unit starts before the desktop and outlives it.
  * @param bus the session bus
  */
-export async function findDesktop(bus: DBusConnection): Promise<DesktopSession | null> {
+export async function findDesktopSession(bus: DBusConnection): Promise<DesktopSession | null> {
   const own = desktopIn(process.env)
   if (own !== null) return own
   // Wayland sockets are found without systemd, so servers need not ask it.

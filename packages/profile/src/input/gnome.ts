@@ -1,8 +1,8 @@
-import type { InputAdapter } from './adapter.ts'
+import type { UserInputAdapter } from './adapter.ts'
 import type { DBusConnection } from './bus.ts'
 
 /** Reads the idle time from GNOME's idle monitor, which also works on Wayland. */
-export function createGnomeInputAdapter(bus: DBusConnection): InputAdapter {
+export function createGnomeInputAdapter(bus: DBusConnection): UserInputAdapter {
   return {
     name: 'gnome',
     async read(now) {

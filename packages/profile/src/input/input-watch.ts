@@ -1,8 +1,8 @@
 import type { Clock, Milliseconds, Timers, Timestamp } from '@askee/core'
 import { systemSensors } from '../system/index.ts'
-import type { InputAdapter, LastInput } from './adapter.ts'
+import type { LastUserInputTime, UserInputAdapter } from './adapter.ts'
 import { DBusConnection } from './bus.ts'
-import { type DesktopSession, findDesktop } from './desktop.ts'
+import { type DesktopSession, findDesktopSession } from './desktop.ts'
 import { createGnomeInputAdapter } from './gnome.ts'
 import { createLogindInputAdapter } from './logind.ts'
 import { createWaylandInputAdapter } from './wayland.ts'
@@ -11,7 +11,7 @@ import { createX11InputAdapter } from './x11.ts'
 export interface InputReading {
   readonly input: Timestamp | 'nobody' | null
   /** Each adapter's reading, for `askee profile`. */
-  readonly adapters: readonly { readonly name: string; readonly input: LastInput }[]
+  readonly adapters: readonly { readonly name: string; readonly input: LastUserInputTime }[]
 }
 
 export interface InputMonitorComponents {
@@ -47,7 +47,7 @@ function watchLinuxInput(components: InputMonitorComponents): InputMonitor {
   const bus = new DBusConnection('session', timers)
   const logind = createLogindInputAdapter(new DBusConnection('system', timers))
   let current: DesktopSession | null = null
-  let adapters: readonly InputAdapter[] = []
+  let adapters: readonly UserInputAdapter[] = []
   let isClosed = false
   const switchTo = (desktop: DesktopSession | null): void => {
     for (const adapter of adapters) adapter.close()
@@ -62,7 +62,7 @@ function watchLinuxInput(components: InputMonitorComponents): InputMonitor {
   }
   return {
     async read(now) {
-      const desktop = await findDesktop(bus)
+      const desktop = await findDesktopSession(bus)
       if (isClosed) return { input: null, adapters: [] }
       if (desktop?.address !== current?.address) switchTo(desktop)
       const readings = await Promise.all(
@@ -84,7 +84,7 @@ function watchLinuxInput(components: InputMonitorComponents): InputMonitor {
 }
 
 /** The latest input that any adapter reports; `nobody` on a machine without a screen. */
-function latest(inputs: readonly LastInput[], hasScreen: boolean): InputReading['input'] {
+function latest(inputs: readonly LastUserInputTime[], hasScreen: boolean): InputReading['input'] {
   const times = inputs.filter((input) => typeof input === 'number')
   if (times.length > 0) return Math.max(...times)
   if (inputs.includes(null)) return null

@@ -1,7 +1,7 @@
 import { statSync } from 'node:fs'
 import type { Timestamp } from '@askee/core'
 import { z } from 'zod'
-import type { InputAdapter } from './adapter.ts'
+import type { UserInputAdapter } from './adapter.ts'
 import type { DBusConnection } from './bus.ts'
 
 const SERVICE = 'org.freedesktop.login1'
@@ -24,7 +24,7 @@ const sessionSchema = z.tuple([
 type Session = z.output<typeof sessionSchema>[0]
 
 /** Reads the activity of local sessions from systemd-logind. SSH sessions do not count. */
-export function createLogindInputAdapter(bus: DBusConnection): InputAdapter {
+export function createLogindInputAdapter(bus: DBusConnection): UserInputAdapter {
   const properties = async (path: string): Promise<Session | null> => {
     const answer = await bus.call({
       destination: SERVICE,

@@ -1,6 +1,6 @@
 import { connect, type Socket } from 'node:net'
 import type { Clock, Milliseconds, Timers } from '@askee/core'
-import type { InputAdapter } from './adapter.ts'
+import type { UserInputAdapter } from './adapter.ts'
 import {
   decodeMessages,
   decodeRegistryGlobalEvent,
@@ -37,7 +37,7 @@ export function createWaylandInputAdapter(
   components: WaylandComponents,
   path: string,
   threshold: Milliseconds,
-): InputAdapter {
+): UserInputAdapter {
   let connection: IdleConnection | null = null
   return {
     name: 'wayland',

@@ -1,6 +1,6 @@
 import type { Milliseconds, Timers, Timestamp } from '@askee/core'
 import type { ScreenSaver, XClient, XDisplay } from 'x11'
-import type { InputAdapter, LastInput } from './adapter.ts'
+import type { LastUserInputTime, UserInputAdapter } from './adapter.ts'
 
 interface Screen {
   readonly client: XClient
@@ -12,11 +12,11 @@ interface Screen {
 const TIMEOUT: Milliseconds = 3000
 
 /** Reads the idle time from the X server, including input from remote desktops. Under Wayland it misses some input. */
-export function createX11InputAdapter(display: string, timers: Timers): InputAdapter {
+export function createX11InputAdapter(display: string, timers: Timers): UserInputAdapter {
   let screen: ReturnType<typeof connect> | null = null
   let client: XClient | undefined
 
-  const ask = async (now: Timestamp): Promise<LastInput> => {
+  const ask = async (now: Timestamp): Promise<LastUserInputTime> => {
     screen ??= connect(
       display,
       (made) => {
@@ -49,7 +49,7 @@ export function createX11InputAdapter(display: string, timers: Timers): InputAda
           screen = null
           resolve(null)
         })
-        const answer = (input: LastInput): void => {
+        const answer = (input: LastUserInputTime): void => {
           cancel()
           resolve(input)
         }

@@ -7,7 +7,7 @@ const HEADER_BYTES = 86
 /** Fraction added to our own traffic to cover bytes that no counter sees: retransmissions, and WebRTC headers (about 6 %). */
 const OWN_OVERHEAD = 0.1
 
-export interface TrafficComponents {
+export interface TrafficMonitorComponents {
   /** Returns the total bytes that Askee has sent and received over connections other than TCP. */
   readonly datagrams: () => number
 }
@@ -19,7 +19,7 @@ export interface TrafficMonitor {
 }
 
 /** Measures network traffic other than our own. */
-export function watchTraffic({ datagrams }: TrafficComponents): TrafficMonitor {
+export function watchTraffic({ datagrams }: TrafficMonitorComponents): TrafficMonitor {
   const own = createOwnTrafficCounter()
   let last: { readonly at: Timestamp; readonly all: number; readonly own: number } | null = null
   let before: number | null = null

@@ -4,7 +4,7 @@ import { createMacosSensors } from './macos.ts'
 import type { SystemSensors } from './sensors.ts'
 import { createWindowsSensors } from './windows.ts'
 
-export { bindOnce, type LibraryLoader, loadLibrary } from './library.ts'
+export { createLazyBinding, type LibraryLoader, loadLibrary } from './library.ts'
 
 /** This system's sensors; null on Linux, which has files and D-Bus instead. */
 export const systemSensors: SystemSensors | null =

@@ -20,7 +20,7 @@ export const loadLibrary: LibraryLoader = (path) => {
 }
 
 /** Calls `bind` on first use and caches its result. If binding throws, the returned function always returns null. */
-export function bindOnce<T>(bind: () => T): () => T | null {
+export function createLazyBinding<T>(bind: () => T): () => T | null {
   let bound: T | null | undefined
   return () => {
     try {

@@ -1,4 +1,4 @@
-import { bindOnce, type LibraryLoader } from './library.ts'
+import { createLazyBinding, type LibraryLoader } from './library.ts'
 import type { SystemSensors } from './sensors.ts'
 
 const CORE_FOUNDATION = '/System/Library/Frameworks/CoreFoundation.framework/CoreFoundation'
@@ -18,8 +18,8 @@ interface CoreFoundation {
 
 /** Creates the macOS sensors. Temperature and metered networks stay unknown, for lack of a public C interface. */
 export function createMacosSensors(load: LibraryLoader): SystemSensors {
-  const idleTime = bindOnce(() => bindIdleTime(load))
-  const battery = bindOnce(() => bindBattery(load))
+  const idleTime = createLazyBinding(() => bindIdleTime(load))
+  const battery = createLazyBinding(() => bindBattery(load))
   return {
     idleTime: () => idleTime()?.() ?? null,
     battery: () => battery()?.() ?? null,

@@ -1,11 +1,11 @@
 import type { Milliseconds } from '@askee/core'
-import type { Signals } from '../signals.ts'
+import type { MachineActivitySignals } from '../signals.ts'
 
 /** The signals that Windows and macOS provide through system calls. Null means unknown. */
 export interface SystemSensors {
   /** Time since the last keyboard or mouse input. Cheap enough to call twenty times a second. */
   idleTime(): Milliseconds | null
-  battery(): Signals['battery']
-  temperature(): Signals['temperature']
-  metered(): Signals['metered']
+  battery(): MachineActivitySignals['battery']
+  temperature(): MachineActivitySignals['temperature']
+  metered(): MachineActivitySignals['metered']
 }

@@ -1,4 +1,4 @@
-import { bindOnce, type LibraryLoader } from './library.ts'
+import { createLazyBinding, type LibraryLoader } from './library.ts'
 import type { SystemSensors } from './sensors.ts'
 
 /** The id of the Windows session for services and SSH logins, which never receives input. */
@@ -16,10 +16,10 @@ const ZERO_CELSIUS = 273
 
 /** Creates the Windows sensors. Each binds its system functions separately, because older versions of Windows lack some. */
 export function createWindowsSensors(load: LibraryLoader): SystemSensors {
-  const idleTime = bindOnce(() => bindIdleTime(load))
-  const battery = bindOnce(() => bindBattery(load))
-  const temperature = bindOnce(() => bindTemperature(load))
-  const metered = bindOnce(() => bindMetered(load))
+  const idleTime = createLazyBinding(() => bindIdleTime(load))
+  const battery = createLazyBinding(() => bindBattery(load))
+  const temperature = createLazyBinding(() => bindTemperature(load))
+  const metered = createLazyBinding(() => bindMetered(load))
   return {
     idleTime: () => idleTime()?.() ?? null,
     battery: () => battery()?.() ?? null,

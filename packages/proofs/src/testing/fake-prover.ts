@@ -1,5 +1,5 @@
 import { AskeeError, utf8 } from '@askee/core'
-import type { Execution } from '@askee/sandbox'
+import type { RunningTaskHandle } from '@askee/sandbox'
 import { decodeProof, encodeProof } from '../document.ts'
 import type { Prover } from '../prover.ts'
 import { hashClaimWithoutInput, parseCompositeNumber, parseFactors } from '../statement.ts'
@@ -20,7 +20,7 @@ export function createFakeProver(unavailableReason: string | null = null): Prove
   }
 }
 
-function executionOf(output: Uint8Array): Execution {
+function executionOf(output: Uint8Array): RunningTaskHandle {
   return {
     outcome: Promise.resolve({ kind: 'completed', result: { output, trap: null, fuel: 0n as never } }),
     freeze: async () => {},

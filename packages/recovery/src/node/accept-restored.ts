@@ -13,7 +13,7 @@ import {
   systemTimers,
 } from '@askee/core'
 import type { DeviceKeyChoice } from '@askee/data-directory'
-import { type AgentPaths, agentPaths, openSecrets, type Secrets } from '@askee/data-directory'
+import { type AgentPaths, agentPaths, openSecrets, type UnlockedNodeKeys } from '@askee/data-directory'
 import { revokeKeysAfterRestore } from '@askee/keys'
 import { checkDatabase, createVault, lockDirectory, openDatabase } from '@askee/store'
 
@@ -29,7 +29,7 @@ export interface DatabaseMismatch {
   readonly finding: 'older' | 'unknown' | 'missing' | 'plain' | 'changed'
 }
 
-export interface AcceptRestoredInit {
+export interface AcceptRestoredDataInit {
   readonly dataDirectory: string
   readonly deviceKey: DeviceKeyChoice
   /** The user's reason for accepting the data. The reason is recorded only in this machine's audit log. */
@@ -38,7 +38,7 @@ export interface AcceptRestoredInit {
   readonly confirm: (found: readonly DatabaseMismatch[]) => Promise<boolean>
 }
 
-export interface AcceptRestoredResult {
+export interface AcceptRestoredDataResult {
   readonly node: NodeId
   readonly databases: readonly DatabaseMismatch[]
   /**
@@ -62,7 +62,9 @@ const PUBLIC_REASON = 'its owner restored older databases'
  * @throws AskeeError `store/wrong-key` or `store/swapped` if a file belongs to another store
  * @throws AskeeError `store/damaged` if a database is unreadable. That database is not accepted.
  */
-export async function acceptRestoredData(init: AcceptRestoredInit): Promise<AcceptRestoredResult | null> {
+export async function acceptRestoredData(
+  init: AcceptRestoredDataInit,
+): Promise<AcceptRestoredDataResult | null> {
   const paths = agentPaths(init.dataDirectory, 'control.sock')
   if (!existsSync(paths.secrets)) {
     throw new AskeeError(
@@ -88,10 +90,10 @@ export async function acceptRestoredData(init: AcceptRestoredInit): Promise<Acce
 }
 
 async function acceptWith(
-  secrets: Secrets,
+  secrets: UnlockedNodeKeys,
   paths: AgentPaths,
-  { confirm, reason }: AcceptRestoredInit,
-): Promise<AcceptRestoredResult | null> {
+  { confirm, reason }: AcceptRestoredDataInit,
+): Promise<AcceptRestoredDataResult | null> {
   const { sealing, node } = secrets
   const records = [paths.audit, paths.consents, paths.witness]
   const databases = [...records, paths.journal, paths.ledger, paths.trust, paths.personality]
@@ -135,7 +137,7 @@ function isRecordedLate(path: string, { journal, trust, personality }: AgentPath
 }
 
 /** Checks a database, and returns the problem that would stop an agent from opening it, if any. */
-function inspect({ sealing }: Secrets, path: string, paths: AgentPaths): DatabaseMismatch[] {
+function inspect({ sealing }: UnlockedNodeKeys, path: string, paths: AgentPaths): DatabaseMismatch[] {
   const name = basename(path)
   const seen = sealing.generations?.get(name)
   if (seen === undefined && !existsSync(path)) return []
@@ -162,7 +164,7 @@ function inspect({ sealing }: Secrets, path: string, paths: AgentPaths): Databas
  * @throws AskeeError if that fails; the database then stays refused
  */
 function acceptDatabase(
-  { sealing }: Secrets,
+  { sealing }: UnlockedNodeKeys,
   path: string,
   paths: AgentPaths,
   found: readonly DatabaseMismatch[],
@@ -183,13 +185,13 @@ function acceptDatabase(
  * Accepts a restored keys folder. The folder may hold keys that were destroyed after the backup, so all rotating keys are revoked
  * as lost and are replaced.
  */
-async function acceptKeys({ keyStore, takeOlderKeys }: Secrets): Promise<void> {
+async function acceptKeys({ keyStore, takeOlderKeys }: UnlockedNodeKeys): Promise<void> {
   await revokeKeysAfterRestore(keyStore, systemClock.now())
   takeOlderKeys()
 }
 
 async function openAudit(
-  { sealing, vaultKey, subjectKey, node, owner }: Secrets,
+  { sealing, vaultKey, subjectKey, node, owner }: UnlockedNodeKeys,
   paths: AgentPaths,
 ): Promise<{ readonly log: AuditSink; readonly beginnings: LogStartStore; readonly close: () => void }> {
   const [clock, random, timers] = [systemClock, systemRandom, systemTimers]
@@ -216,7 +218,7 @@ async function openAudit(
  * The consent database is not accepted yet, so it is opened without the rollback check.
  */
 async function suspendAfterRestore(
-  { sealing, owner, node }: Secrets,
+  { sealing, owner, node }: UnlockedNodeKeys,
   paths: AgentPaths,
   found: readonly DatabaseMismatch[],
   audit: AuditSink,

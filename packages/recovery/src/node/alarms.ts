@@ -1,4 +1,4 @@
-import type { RecoveryView } from '@askee/client'
+import type { RecoveryStatusView } from '@askee/client'
 import { type Milliseconds, shellQuote, type Timestamp } from '@askee/core'
 import type { BackupState } from './backup-state.ts'
 
@@ -22,7 +22,7 @@ export function listBackupAlarms({ places }: Pick<BackupState, 'places'>, now: T
 const MAX_STANDBY_SILENCE: Milliseconds = 3_600_000
 
 /** Returns a warning message if the appointed standby has not been seen recently, or else an empty list. */
-export function listStandbyAlarms(standby: RecoveryView['standby'], now: Timestamp): string[] {
+export function listStandbyAlarms(standby: RecoveryStatusView['standby'], now: Timestamp): string[] {
   if (standby === null) return []
   const { seen } = standby
   if (seen === null) {

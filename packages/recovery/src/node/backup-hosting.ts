@@ -1,5 +1,5 @@
 import type { AuditLog } from '@askee/audit'
-import type { RecoveryView } from '@askee/client'
+import type { RecoveryStatusView } from '@askee/client'
 import { AskeeError, type Mesh, type NodeId, type Startable } from '@askee/core'
 import type { NodeContext } from '@askee/data-directory'
 import { openStateFile } from '@askee/data-directory'
@@ -8,8 +8,8 @@ import { z } from 'zod'
 import { createBackupHost } from '../index.ts'
 
 /** Stores the backups of other nodes, as far as the user allows. */
-export interface BackupHosting extends Startable {
-  list(): RecoveryView['keeps']
+export interface BackupHostingService extends Startable {
+  list(): RecoveryStatusView['keeps']
   /**
    * Sets a node's quota, and records the change in the audit log. A quota of 0 erases that node's backups.
    * @throws AskeeError `keys/node-id`, `recovery/unknown-node`
@@ -28,7 +28,7 @@ export function openBackupHosting(
   base: NodeContext,
   { audit }: { readonly audit: AuditLog },
   mesh: Mesh,
-): BackupHosting {
+): BackupHostingService {
   const file = openStateFile(base, BACKUP_HOSTING_FILE, stateSchema)
   const host = createBackupHost({ mesh, folder: base.paths.kept })
   return {

@@ -25,7 +25,7 @@ const backupStateSchema = z.strictObject({
   places: z.array(targetStateSchema).max(MAX_BACKUP_TARGETS),
 })
 
-export type TargetState = z.output<typeof targetStateSchema>
+export type BackupTargetState = z.output<typeof targetStateSchema>
 export type BackupState = z.output<typeof backupStateSchema>
 
 /** The state file of this machine's backups. */
@@ -43,7 +43,7 @@ export function initialBackupState(random: Random, since: Timestamp): BackupStat
   return { machine: { id: toHex(random.bytes(16)), since }, superseded: null, places: [] }
 }
 
-export function initialTargetState(place: string, since: Timestamp): TargetState {
+export function initialTargetState(place: string, since: Timestamp): BackupTargetState {
   return { place, since, last: null, problem: null, drill: null }
 }
 
@@ -57,7 +57,7 @@ export function waitingForLeaseError(directory: string): AskeeError {
 }
 
 /** Creates the error that an agent reports when its node was restored on another machine. */
-export function supersededError(directory: string, since: Timestamp): AskeeError {
+export function supersededDataDirectoryError(directory: string, since: Timestamp): AskeeError {
   return new AskeeError(
     'agent/superseded',
     `The node of ${directory} was restored on another machine at ${new Date(since).toISOString()} and now belongs there. A node never runs on two machines. To move it back here, stop that agent and restore the newest backup into another folder: askee recovery restore`,

@@ -10,18 +10,18 @@ import {
   findDamagedPieces,
   findNewestBackup,
 } from '../index.ts'
-import type { DrillReport, DrillTask } from './drill.ts'
+import type { RestoreDrillInput, RestoreDrillReport } from './drill.ts'
 import { restoreFromBackup } from './restore.ts'
-import { openTargets } from './targets.ts'
+import { connectToBackupTargets } from './targets.ts'
 
-const { seed, place, directory: dataDirectory } = workerData as DrillTask
+const { seed, place, directory: dataDirectory } = workerData as RestoreDrillInput
 const key = identityFromSeed(seed)
 const sealing = createBackupCipher(key, systemRandom)
 
-const report = async (): Promise<DrillReport> => {
+const report = async (): Promise<RestoreDrillReport> => {
   let found: FoundBackup | undefined
-  const visited = await openTargets([place], key)
-  const answered = (problem: string | null, damaged: readonly string[] = []): DrillReport => ({
+  const visited = await connectToBackupTargets([place], key)
+  const answered = (problem: string | null, damaged: readonly string[] = []): RestoreDrillReport => ({
     backup: found?.generation.at ?? null,
     problem,
     damaged,

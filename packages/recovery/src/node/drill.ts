@@ -3,7 +3,7 @@ import { AskeeError, errorText } from '@askee/core'
 import type { Identity } from '@askee/keys'
 
 /** The input of the drill's worker thread. */
-export interface DrillTask {
+export interface RestoreDrillInput {
   readonly seed: Uint8Array
   readonly place: string
   /** A temporary data directory, which the thread creates and removes. */
@@ -11,7 +11,7 @@ export interface DrillTask {
 }
 
 /** The result of a restore drill. */
-export interface DrillReport {
+export interface RestoreDrillReport {
   /** The time of the tested backup, or null if none was found. */
   readonly backup: number | null
   /** Why the restore failed, or null if it succeeded. */
@@ -26,13 +26,13 @@ export interface DrillReport {
  * @param signal aborts the drill
  */
 export async function runRestoreDrill(
-  { key, ...task }: Omit<DrillTask, 'seed'> & { readonly key: Identity },
+  { key, ...task }: Omit<RestoreDrillInput, 'seed'> & { readonly key: Identity },
   signal: AbortSignal,
-): Promise<DrillReport> {
+): Promise<RestoreDrillReport> {
   signal.throwIfAborted()
-  const { promise, resolve, reject } = Promise.withResolvers<DrillReport>()
+  const { promise, resolve, reject } = Promise.withResolvers<RestoreDrillReport>()
   const thread = new Worker(new URL('./drill-thread.ts', import.meta.url), {
-    workerData: { ...task, seed: key.exportSeed() } satisfies DrillTask,
+    workerData: { ...task, seed: key.exportSeed() } satisfies RestoreDrillInput,
     execArgv: [],
   })
   const abort = (): void => reject(signal.reason)

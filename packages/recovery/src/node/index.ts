@@ -1,11 +1,11 @@
 /** Backup, restore and failover of a whole node. */
 export {
-  type AcceptRestoredInit,
-  type AcceptRestoredResult,
+  type AcceptRestoredDataInit,
+  type AcceptRestoredDataResult,
   acceptRestoredData,
   type DatabaseMismatch,
 } from './accept-restored.ts'
-export { type BackupHosting, openBackupHosting } from './backup-hosting.ts'
+export { type BackupHostingService, openBackupHosting } from './backup-hosting.ts'
 export { waitingForLeaseError } from './backup-state.ts'
 export { backUpSecrets, type KeyRestoreInit, restoreKeyBackup } from './key-backup.ts'
 export { type LeaderLease, openLeaderLease } from './leader-lease.ts'

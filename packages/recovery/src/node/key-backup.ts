@@ -7,18 +7,18 @@ import {
   type DeviceKeyChoice,
   initSecretsFolderId,
   keyPaths,
-  OWNER_ROOT_SECRET,
+  OWNER_ROOT_SECRET_NAME,
   openDeviceKey,
-  PERSONALITY_SECRET,
-  RECOVERY_KEY_SECRET,
+  PERSONALITY_SECRET_NAME,
+  RECOVERY_KEY_SECRET_NAME,
 } from '@askee/data-directory'
 import {
   backUpKeys,
   type DeviceKey,
   type KeyStore,
   openKeyStore,
-  PUBLISHED_REVOCATIONS_ENTRY,
-  REVOKED_IDENTITY_ENTRIES,
+  PUBLISHED_REVOCATIONS_ENTRY_NAME,
+  REVOKED_IDENTITY_ENTRY_NAMES,
   restoreKeys,
   revokeKeysAfterRestore,
 } from '@askee/keys'
@@ -34,11 +34,11 @@ const REQUIRED_SECRETS = ['node', 'owner', 'store', 'vault', 'audit-subjects', '
  * backup's size limit. Peers broadcast those revocations again within an hour.
  */
 const OPTIONAL_SECRETS = [
-  OWNER_ROOT_SECRET,
-  PERSONALITY_SECRET,
-  RECOVERY_KEY_SECRET,
-  PUBLISHED_REVOCATIONS_ENTRY,
-  REVOKED_IDENTITY_ENTRIES.known,
+  OWNER_ROOT_SECRET_NAME,
+  PERSONALITY_SECRET_NAME,
+  RECOVERY_KEY_SECRET_NAME,
+  PUBLISHED_REVOCATIONS_ENTRY_NAME,
+  REVOKED_IDENTITY_ENTRY_NAMES.known,
 ] as const
 /** The name of the store key in a backup. In a data directory, the store key has a file of its own. */
 const STORE = 'store'

@@ -1,29 +1,29 @@
 import { existsSync, rmSync, writeFileSync } from 'node:fs'
-import type { RecoveryView } from '@askee/client'
+import type { RecoveryStatusView } from '@askee/client'
 import { AskeeError, errorCode, errorText, type Mesh, type Milliseconds, type Timestamp } from '@askee/core'
 import type { NodeContext } from '@askee/data-directory'
-import { RECOVERY_KEY_SECRET } from '@askee/data-directory'
+import { RECOVERY_KEY_SECRET_NAME } from '@askee/data-directory'
 import type { Identity } from '@askee/keys'
 import {
-  type Appointment,
   acquireLease,
   type BackupTarget,
   createBackupCipher,
   type DataDirectoryIdentity,
+  type FailoverAppointment,
   findAppointment,
+  getTargetNodeId,
   isMajority,
   type LeaseTerms,
-  nodeOfTarget,
   readHeartbeat,
   readLeaseRecord,
   renewedLeaseExpiry,
   type StandbyHeartbeat,
-  writeDismissal,
   writeLeaseRecord,
+  writeStandbyDismissal,
 } from '../index.ts'
-import { openBackupStateFile, supersededError, waitingForLeaseError } from './backup-state.ts'
+import { openBackupStateFile, supersededDataDirectoryError, waitingForLeaseError } from './backup-state.ts'
 import { bootId, type LeaseState, openLeaseFile, timeSinceBoot } from './lease-file.ts'
-import { openTarget, openTargets, type TargetConnections } from './targets.ts'
+import { type BackupTargetConnections, connectToBackupTargets, openBackupTarget } from './targets.ts'
 
 /**
  * Decides whether this machine is the primary. If no standby is appointed, this machine always is the primary. Otherwise this
@@ -41,7 +41,7 @@ export interface LeaderLease {
    * Records a standby appointment on the backup targets, and starts renewing the lease.
    * @throws AskeeError `recovery/place` if no majority of the targets is reachable
    */
-  appoint(appointment: Appointment): Promise<void>
+  appoint(appointment: FailoverAppointment): Promise<void>
   /** Adds the agent's mesh as a second way to reach the peers that serve as backup targets. */
   reachBy(mesh: Mesh): void
   /**
@@ -51,15 +51,15 @@ export interface LeaderLease {
   dismiss(): Promise<void>
   /** Dismisses any old standby appointment that `target` still records, so that no standby takes over under that appointment. */
   clear(target: BackupTarget): Promise<void>
-  view(): RecoveryView['standby']
+  view(): RecoveryStatusView['standby']
   close(): Promise<void>
 }
 
 interface ActiveLease {
-  readonly appointment: Appointment
+  readonly appointment: FailoverAppointment
   readonly terms: LeaseTerms
   readonly machine: DataDirectoryIdentity
-  readonly visited: TargetConnections
+  readonly visited: BackupTargetConnections
   readonly endTicking: () => void
 }
 
@@ -68,7 +68,7 @@ const RETRY_PERIOD: Milliseconds = 60_000
 
 const NONE: LeaseState = { appointment: null, renewed: null, isOver: false }
 
-const termsOf = ({ lease, places }: Appointment): LeaseTerms => ({ lease, places: places.length })
+const termsOf = ({ lease, places }: FailoverAppointment): LeaseTerms => ({ lease, places: places.length })
 
 /**
  * Opens the lease that makes this machine the primary.
@@ -89,9 +89,9 @@ export function openLeaderLease(base: NodeContext, end: () => void): LeaderLease
   const closed = new AbortController()
   let mesh: Mesh | undefined
 
-  const sealingOf = async () => createBackupCipher(await keyStore.identity(RECOVERY_KEY_SECRET), random)
+  const sealingOf = async () => createBackupCipher(await keyStore.identity(RECOVERY_KEY_SECRET_NAME), random)
   const openByName = async (names: readonly string[]) =>
-    openTargets(names, await keyStore.identity(RECOVERY_KEY_SECRET))
+    connectToBackupTargets(names, await keyStore.identity(RECOVERY_KEY_SECRET_NAME))
   const readBackupState = () => {
     const stored = openBackupStateFile(base).read()
     if (stored !== undefined && stored !== 'damaged') return stored
@@ -129,9 +129,9 @@ export function openLeaderLease(base: NodeContext, end: () => void): LeaderLease
       const record = { appointment, at, machine, isNode: true }
       await writeLeaseRecord(target, sealing, record).catch(async (error: unknown) => {
         // Only the agent's own mesh can find a peer whose address has changed.
-        if (mesh === undefined || nodeOfTarget(target.name) === undefined) throw error
-        const key = await keyStore.identity(RECOVERY_KEY_SECRET)
-        await writeLeaseRecord(openTarget(target.name, key, { mesh, clock, timers }), sealing, record)
+        if (mesh === undefined || getTargetNodeId(target.name) === undefined) throw error
+        const key = await keyStore.identity(RECOVERY_KEY_SECRET_NAME)
+        await writeLeaseRecord(openBackupTarget(target.name, key, { mesh, clock, timers }), sealing, record)
       })
       // The appointment was replaced meanwhile, possibly with another lease period.
       if (active?.appointment !== appointment) return
@@ -153,7 +153,11 @@ export function openLeaderLease(base: NodeContext, end: () => void): LeaderLease
     let taken = 0
     for (const [at, place] of active.visited.places.entries()) void renew(place, at, now, () => ++taken)
   }
-  const activate = (appointment: Appointment, targets: TargetConnections, to: Milliseconds): void => {
+  const activate = (
+    appointment: FailoverAppointment,
+    targets: BackupTargetConnections,
+    to: Milliseconds,
+  ): void => {
     until = to
     nextRenewal = 0
     const endTicking = timers.every(appointment.lease / 20, tick)
@@ -175,14 +179,17 @@ export function openLeaderLease(base: NodeContext, end: () => void): LeaderLease
    * Writes a dismissal to the targets, and returns the number of targets on which that succeeded.
    * @param ended the appointment to dismiss. Default: the one that each target records, if any
    */
-  const dismissAt = async (targets: readonly BackupTarget[], ended?: Appointment): Promise<number> => {
+  const dismissAt = async (
+    targets: readonly BackupTarget[],
+    ended?: FailoverAppointment,
+  ): Promise<number> => {
     const sealing = await sealingOf()
     const outcome = await Promise.allSettled(
       targets.map(async (target) => {
         const known = (await readLeaseRecord(target, sealing))?.word?.appointment
         // A target stores one dismissal. Do not overwrite that of a later appointment.
         if (ended !== undefined && known !== undefined && known.at > ended.at) return
-        await writeDismissal(target, sealing, (ended ?? known)?.id ?? 'none')
+        await writeStandbyDismissal(target, sealing, (ended ?? known)?.id ?? 'none')
       }),
     )
     const [failed] = outcome.filter(({ status }) => status === 'rejected')
@@ -195,7 +202,10 @@ export function openLeaderLease(base: NodeContext, end: () => void): LeaderLease
    * Writes the dismissal again and again until a majority of the targets has stored it. Otherwise a standby could take over while
    * this machine is still running.
    */
-  const publishDismissal = async (appointment: Appointment, targets: TargetConnections): Promise<void> => {
+  const publishDismissal = async (
+    appointment: FailoverAppointment,
+    targets: BackupTargetConnections,
+  ): Promise<void> => {
     try {
       file.write({ appointment, renewed: null, isOver: true })
       while (!isMajority(await dismissAt(targets.places, appointment), termsOf(appointment))) {
@@ -216,7 +226,7 @@ export function openLeaderLease(base: NodeContext, end: () => void): LeaderLease
    * Returns the current appointment. If the local lease file is damaged, the appointment is read from the backup targets.
    * @throws AskeeError if the appointment cannot be determined
    */
-  const readAppointment = async (): Promise<Appointment | null> => {
+  const readAppointment = async (): Promise<FailoverAppointment | null> => {
     const stored = file.read()
     if (stored === undefined || (stored !== 'damaged' && (stored.isOver || stored.appointment === null)))
       return stored?.appointment ?? null
@@ -261,7 +271,7 @@ export function openLeaderLease(base: NodeContext, end: () => void): LeaderLease
     }
   }
   /** Like `readAppointment`, but waits until the appointment can be read, because a standby may have taken over. */
-  const awaitAppointment = async (signal: AbortSignal | undefined): Promise<Appointment | null> => {
+  const awaitAppointment = async (signal: AbortSignal | undefined): Promise<FailoverAppointment | null> => {
     try {
       return await readAppointment()
     } catch (error) {
@@ -282,8 +292,8 @@ export function openLeaderLease(base: NodeContext, end: () => void): LeaderLease
   }
   /** Competes for the lease until this machine holds it. Returns the time at which the lease expires. */
   const reacquire = async (
-    appointment: Appointment,
-    { places }: TargetConnections,
+    appointment: FailoverAppointment,
+    { places }: BackupTargetConnections,
     signal: AbortSignal | undefined,
   ): Promise<Milliseconds> => {
     const stored = readBackupState()
@@ -301,7 +311,7 @@ export function openLeaderLease(base: NodeContext, end: () => void): LeaderLease
         if (errorCode(error) !== 'recovery/elsewhere') throw error
         const { since } = (error as AskeeError<string, { since: Timestamp }>).details
         openBackupStateFile(base).write({ ...stored, superseded: since })
-        throw supersededError(paths.directory, since)
+        throw supersededDataDirectoryError(paths.directory, since)
       }
     }, signal)
     return until ?? Number.POSITIVE_INFINITY

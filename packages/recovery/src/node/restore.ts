@@ -16,15 +16,15 @@ import { type AgentPaths, agentPaths, eraseData, openSecrets } from '@askee/data
 import { encodePaperKey, type Identity } from '@askee/keys'
 import { createBlockStore, lockDirectory } from '@askee/store'
 import {
-  type Appointment,
   type BackupEntry,
   createBackupCipher,
+  type FailoverAppointment,
   type FoundBackup,
   findAppointment,
   findNewestBackup,
   readBackupEntry,
 } from '../index.ts'
-import { type AcceptRestoredResult, acceptRestoredData } from './accept-restored.ts'
+import { type AcceptRestoredDataResult, acceptRestoredData } from './accept-restored.ts'
 import { BACKUP_HOSTING_FILE } from './backup-hosting.ts'
 import {
   initialBackupState,
@@ -35,7 +35,7 @@ import {
 import { restoreKeyBackup } from './key-backup.ts'
 import { openLeaseFile } from './lease-file.ts'
 import { databasePaths, KEYS_ENTRY_NAME, type SnapshotSection } from './snapshot.ts'
-import { openTargets } from './targets.ts'
+import { connectToBackupTargets } from './targets.ts'
 
 /**
  * The backup entry that holds the quotas for hosting other nodes' backups. This entry is not restored, because the user may have
@@ -53,7 +53,7 @@ export interface RestoreNodeInit {
   /** Backup targets: folders, node IDs or addresses. */
   readonly places: readonly string[]
   /** The standby appointment, if this machine is a standby that is taking over. */
-  readonly appointment?: Appointment
+  readonly appointment?: FailoverAppointment
 }
 
 export interface RestoredNode {
@@ -61,7 +61,7 @@ export interface RestoredNode {
   /** The time of the backup. Later changes are lost. */
   readonly at: Timestamp
   /** Consents that the user must resume, because any of them may have been revoked after the backup. */
-  readonly suspended: AcceptRestoredResult['suspended']
+  readonly suspended: AcceptRestoredDataResult['suspended']
   /** Messages about problems with the backup targets. */
   readonly problems: readonly string[]
 }
@@ -73,7 +73,7 @@ export interface RestoredNode {
  */
 export async function restoreNode(init: RestoreNodeInit): Promise<RestoredNode> {
   await assertEmptyFolder(init.dataDirectory)
-  const visited = await openTargets(init.places, init.key)
+  const visited = await connectToBackupTargets(init.places, init.key)
   try {
     const sealing = createBackupCipher(init.key, systemRandom)
     const found = await findNewestBackup(visited.places, sealing)

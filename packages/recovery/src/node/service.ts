@@ -1,6 +1,6 @@
 import { realpath, rm } from 'node:fs/promises'
 import type { AuditLog } from '@askee/audit'
-import type { RecoveryView } from '@askee/client'
+import type { RecoveryStatusView } from '@askee/client'
 import type { Requester } from '@askee/compute'
 import {
   AskeeError,
@@ -16,27 +16,27 @@ import {
   toHex,
 } from '@askee/core'
 import type { NodeContext } from '@askee/data-directory'
-import { RECOVERY_KEY_SECRET } from '@askee/data-directory'
+import { RECOVERY_KEY_SECRET_NAME } from '@askee/data-directory'
 import { encodePaperKey, type Identity } from '@askee/keys'
-import { assertNotSuperseded, createBackupCipher, nodeOfTarget, writeGeneration } from '../index.ts'
+import { assertNotSuperseded, createBackupCipher, getTargetNodeId, writeGeneration } from '../index.ts'
 import { listBackupAlarms, listStandbyAlarms } from './alarms.ts'
 import {
+  type BackupTargetState,
   initialBackupState,
   initialTargetState,
   MAX_BACKUP_TARGETS,
   openBackupStateFile,
-  supersededError,
-  type TargetState,
+  supersededDataDirectoryError,
 } from './backup-state.ts'
 import { runRestoreDrill } from './drill.ts'
 import { backUpSecrets } from './key-backup.ts'
 import type { LeaderLease } from './leader-lease.ts'
 import { takeSnapshot } from './snapshot.ts'
-import { openTarget } from './targets.ts'
+import { openBackupTarget } from './targets.ts'
 
 /** Backs up this agent's data to its backup targets, and verifies those backups. */
 export interface BackupService extends Startable {
-  view(): Pick<RecoveryView, 'places' | 'alarms' | 'standby'>
+  view(): Pick<RecoveryStatusView, 'places' | 'alarms' | 'standby'>
   /** Returns the recovery key in its paper form, and records that in the audit log. */
   paperKey(): Promise<string>
   /**
@@ -93,7 +93,7 @@ export function openBackupService(
   const file = openBackupStateFile(base)
   const read = file.read()
   let state = read === undefined || read === 'damaged' ? initialBackupState(random, clock.now()) : read
-  if (state.superseded !== null) throw supersededError(paths.directory, state.superseded)
+  if (state.superseded !== null) throw supersededDataDirectoryError(paths.directory, state.superseded)
   let stopping = new AbortController()
   let stopPolling = (): void => {}
   const queue = new SerialQueue()
@@ -104,7 +104,7 @@ export function openBackupService(
     state = { ...state, ...changes }
     file.write(state)
   }
-  const updateTarget = (target: string, changes: Partial<TargetState>): void =>
+  const updateTarget = (target: string, changes: Partial<BackupTargetState>): void =>
     save({ places: state.places.map((one) => (one.place === target ? { ...one, ...changes } : one)) })
   const logEvent = (
     action: `recovery.${string}`,
@@ -131,7 +131,7 @@ export function openBackupService(
       if (errorCode(error) === 'recovery/elsewhere') {
         const { since } = (error as AskeeError<string, { since: Timestamp }>).details
         save({ superseded: since })
-        logger.error({ place }, supersededError(paths.directory, since).message)
+        logger.error({ place }, supersededDataDirectoryError(paths.directory, since).message)
         end()
         throw error
       }
@@ -140,26 +140,29 @@ export function openBackupService(
     }
   }
   const targetContext = (target: string, key: Identity) => ({
-    place: openTarget(target, key, { mesh, clock, timers }, stopping.signal),
+    place: openBackupTarget(target, key, { mesh, clock, timers }, stopping.signal),
     sealing: createBackupCipher(key, random),
     machine: state.machine,
   })
 
   /** Probes the targets, and returns their states with `problem` set to the error found, or to null. */
-  const checkTargets = async (targets: readonly TargetState[]): Promise<TargetState[]> => {
-    const checked: TargetState[] = []
+  const checkTargets = async (targets: readonly BackupTargetState[]): Promise<BackupTargetState[]> => {
+    const checked: BackupTargetState[] = []
     for (const one of targets) {
-      const key = await keyStore.identity(RECOVERY_KEY_SECRET)
+      const key = await keyStore.identity(RECOVERY_KEY_SECRET_NAME)
       const problem = await attempt(one.place, async () => {
         const newest = await assertNotSuperseded(targetContext(one.place, key))
-        const isFolder = nodeOfTarget(one.place) === undefined
+        const isFolder = getTargetNodeId(one.place) === undefined
         if (newest === undefined && one.last !== null && isFolder) throw notMounted(one.place)
       })
       checked.push({ ...one, problem })
     }
     return checked
   }
-  const record = async (place: string, changes: Partial<TargetState> & Pick<TargetState, 'problem'>) => {
+  const record = async (
+    place: string,
+    changes: Partial<BackupTargetState> & Pick<BackupTargetState, 'problem'>,
+  ) => {
     const before = state.places.find((one) => one.place === place)?.problem
     // Log a persistent problem, such as an unplugged disk, only once.
     const isKnown = changes.problem !== null && changes.problem === before
@@ -168,11 +171,11 @@ export function openBackupService(
     if (!isKnown) await logEvent('recovery.backed-up', changes.problem, { place })
   }
   /** Backs up to the usable targets, and records the problems of the others. */
-  const backUpTo = async (checked: readonly TargetState[]): Promise<void> => {
+  const backUpTo = async (checked: readonly BackupTargetState[]): Promise<void> => {
     for (const { place, problem } of checked) if (problem !== null) await record(place, { problem })
     const usable = checked.filter(({ problem }) => problem === null)
     if (usable.length === 0) return
-    const key = await keyStore.identity(RECOVERY_KEY_SECRET)
+    const key = await keyStore.identity(RECOVERY_KEY_SECRET_NAME)
     const at = Math.floor(clock.now())
     const snapshot = await takeSnapshot({
       paths,
@@ -201,8 +204,8 @@ export function openBackupService(
     }
   }
 
-  const drillFrom = async ({ place, last }: TargetState): Promise<void> => {
-    const key = await keyStore.identity(RECOVERY_KEY_SECRET)
+  const drillFrom = async ({ place, last }: BackupTargetState): Promise<void> => {
+    const key = await keyStore.identity(RECOVERY_KEY_SECRET_NAME)
     const report = await runRestoreDrill({ key, place, directory: paths.drill }, stopping.signal)
     const isOld = report.backup !== null && last !== null && report.backup < last.at
     const problem = isOld ? 'it gives back an older backup than it was given' : report.problem
@@ -214,10 +217,10 @@ export function openBackupService(
     })
     if (report.damaged.length === 0) return
     // Delete the damaged pieces, because a backup skips pieces that exist.
-    await openTarget(place, key, { mesh, clock, timers }, stopping.signal).remove(report.damaged)
+    await openBackupTarget(place, key, { mesh, clock, timers }, stopping.signal).remove(report.damaged)
     await backUpTo(await checkTargets(state.places.filter((one) => one.place === place)))
   }
-  const drillAll = async (which: (target: TargetState) => boolean): Promise<void> => {
+  const drillAll = async (which: (target: BackupTargetState) => boolean): Promise<void> => {
     try {
       for (const target of state.places.filter(which)) await drillFrom(target)
     } finally {
@@ -235,7 +238,7 @@ export function openBackupService(
         // Back up more often while campaigns run: there is more to lose, and a standby resumes from the last backup.
         const busy = leaderLease.view() === null ? HOUR : POLL_INTERVAL
         const period = requester.list().some((campaign) => campaign.state === 'running') ? busy : DAY
-        const isDue = ({ last }: TargetState): boolean => hasElapsed(last?.at, period)
+        const isDue = ({ last }: BackupTargetState): boolean => hasElapsed(last?.at, period)
         const accepting = reachable.filter(({ place }) => hasElapsed(refused.get(place), HOUR))
         const unreachable = checked.filter((one) => one.problem !== null && isDue(one))
         // Back up to all targets together, so that each can replace another.
@@ -267,13 +270,13 @@ export function openBackupService(
     }),
     async paperKey() {
       await logEvent('recovery.key-shown', null, {})
-      return encodePaperKey(await keyStore.identity(RECOVERY_KEY_SECRET))
+      return encodePaperKey(await keyStore.identity(RECOVERY_KEY_SECRET_NAME))
     },
     use: (named) =>
       queue.run(async () => {
         const place = await knownSpelling(named, state.places)
         const why =
-          nodeOfTarget(place) === place
+          getTargetNodeId(place) === place
             ? 'by its id alone a new machine could not find it. Name its address, which askee recovery keep-for prints there'
             : state.places.length >= MAX_BACKUP_TARGETS
               ? `there are ${MAX_BACKUP_TARGETS} places already: forget one first`
@@ -285,7 +288,7 @@ export function openBackupService(
         // Save the target before the first backup, which may take days, so that a retry resumes it.
         save({ places: [...state.places.filter((one) => one.place !== place), ...checked] })
         await logEvent('recovery.place-used', null, { place })
-        await leaderLease.clear(targetContext(place, await keyStore.identity(RECOVERY_KEY_SECRET)).place)
+        await leaderLease.clear(targetContext(place, await keyStore.identity(RECOVERY_KEY_SECRET_NAME)).place)
         await backUpTo(checked)
         const used = state.places.find((one) => one.place === place)
         if (used?.last !== null) return
@@ -347,9 +350,9 @@ export function openBackupService(
  * Returns the path under which the folder `target` is already a backup target, or else `target` itself. This keeps a folder with
  * two paths from counting twice.
  */
-async function knownSpelling(target: string, known: readonly TargetState[]): Promise<string> {
+async function knownSpelling(target: string, known: readonly BackupTargetState[]): Promise<string> {
   const names = known.map((one) => one.place)
-  if (names.includes(target) || nodeOfTarget(target) !== undefined) return target
+  if (names.includes(target) || getTargetNodeId(target) !== undefined) return target
   const resolved = (path: string): Promise<string> => realpath(path).catch(() => path)
   const targets = await Promise.all(names.map(resolved))
   return names[targets.indexOf(await resolved(target))] ?? target

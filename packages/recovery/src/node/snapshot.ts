@@ -5,7 +5,7 @@ import type { Requester } from '@askee/compute'
 import { AskeeError, type BlockStore, type Digest, type Milliseconds, type Timers } from '@askee/core'
 import type { AgentPaths } from '@askee/data-directory'
 import { type FrozenDatabase, freezeDatabaseFiles } from '@askee/store'
-import type { BackupSource } from '../index.ts'
+import type { BackupSourceFile } from '../index.ts'
 
 /** The file name under which a backup stores the node's keys. */
 export const KEYS_ENTRY_NAME = 'keys'
@@ -29,8 +29,8 @@ export interface SnapshotComponents {
 }
 
 /** A consistent snapshot of a running agent's data. */
-export interface Snapshot {
-  readonly sources: readonly BackupSource[]
+export interface BackupSnapshot {
+  readonly sources: readonly BackupSourceFile[]
   /** Ends the snapshot, after which the files that it covers may change again. */
   release(): void
 }
@@ -46,7 +46,7 @@ export function databasePaths(paths: AgentPaths): string[] {
  * to copy their data.
  * @throws AskeeError `store/busy`
  */
-export async function takeSnapshot(components: SnapshotComponents): Promise<Snapshot> {
+export async function takeSnapshot(components: SnapshotComponents): Promise<BackupSnapshot> {
   const { paths, requester, blocks, results, backUpKeys } = components
   const keys = await backUpKeys()
   const databases = await holdDatabases(components)
@@ -55,7 +55,7 @@ export async function takeSnapshot(components: SnapshotComponents): Promise<Snap
   const release = (): void => {
     for (const database of databases) database.release()
   }
-  const files = (part: SnapshotSection, folder: string): BackupSource[] =>
+  const files = (part: SnapshotSection, folder: string): BackupSourceFile[] =>
     existsSync(folder)
       ? readdirSync(folder)
           // Other names are temporary files.
@@ -99,7 +99,7 @@ async function* once(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
   yield bytes
 }
 
-function databaseSource(path: string): BackupSource {
+function databaseSource(path: string): BackupSourceFile {
   return {
     name: `database/${basename(path)}`,
     async *read() {
@@ -118,7 +118,7 @@ function databaseSource(path: string): BackupSource {
 }
 
 /** Returns a block as a backup source. The source is empty if the block was deleted meanwhile because its campaign ended. */
-function blockSource(part: SnapshotSection, store: BlockStore, digest: Digest): BackupSource {
+function blockSource(part: SnapshotSection, store: BlockStore, digest: Digest): BackupSourceFile {
   return {
     name: `${part}/${digest}`,
     async *read() {

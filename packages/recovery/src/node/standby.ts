@@ -11,10 +11,10 @@ import {
 } from '@askee/core'
 import { agentPaths, eraseData, openSecrets } from '@askee/data-directory'
 import {
-  type Appointment,
   acquireLease,
   awaitLeaseExpiry,
   createBackupCipher,
+  type FailoverAppointment,
   findAppointment,
   isMajority,
   writeHeartbeat,
@@ -22,7 +22,7 @@ import {
 import { openBackupStateFile } from './backup-state.ts'
 import { bootId, openLeaseFile, timeSinceBoot } from './lease-file.ts'
 import { assertEmptyFolder, type RestoredNode, type RestoreNodeInit, restoreNode } from './restore.ts'
-import { openTargets, type TargetConnections } from './targets.ts'
+import { type BackupTargetConnections, connectToBackupTargets } from './targets.ts'
 
 export interface RunAsStandbyInit extends Omit<RestoreNodeInit, 'appointment'> {
   /** This machine's name, which is shown on the primary. */
@@ -62,8 +62,8 @@ export async function runAsStandby(init: RunAsStandbyInit): Promise<RestoredNode
   }
 }
 
-async function pollFor({ places, key }: RunAsStandbyInit): Promise<Appointment | undefined> {
-  const visited = await openTargets(places, key)
+async function pollFor({ places, key }: RunAsStandbyInit): Promise<FailoverAppointment | undefined> {
+  const visited = await connectToBackupTargets(places, key)
   try {
     return await findAppointment(visited.places, createBackupCipher(key, systemRandom))
   } finally {
@@ -71,10 +71,10 @@ async function pollFor({ places, key }: RunAsStandbyInit): Promise<Appointment |
   }
 }
 
-async function standByFor(appointment: Appointment, init: RunAsStandbyInit): Promise<RestoredNode> {
+async function standByFor(appointment: FailoverAppointment, init: RunAsStandbyInit): Promise<RestoredNode> {
   const { key, name, signal, tell } = init
   const sealing = createBackupCipher(key, systemRandom)
-  const visited = await openTargets(appointment.places, key)
+  const visited = await connectToBackupTargets(appointment.places, key)
   const show = async (): Promise<void> => {
     const presence = { name, at: systemClock.now() }
     const left = await Promise.allSettled(
@@ -120,8 +120,8 @@ async function standByFor(appointment: Appointment, init: RunAsStandbyInit): Pro
 /** Acquires the lease, and stores it in the data directory for the agent that starts next. */
 async function takeOver(
   { dataDirectory, deviceKey, key, signal }: RunAsStandbyInit,
-  appointment: Appointment,
-  { places }: TargetConnections,
+  appointment: FailoverAppointment,
+  { places }: BackupTargetConnections,
 ): Promise<void> {
   const paths = agentPaths(dataDirectory, 'control.sock')
   const secrets = await openSecrets(deviceKey, paths, systemRandom)

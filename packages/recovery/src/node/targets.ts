@@ -7,7 +7,7 @@ import { createLibp2pMesh } from '@askee/network'
 import { createBlockStore } from '@askee/store'
 import {
   type BackupTarget,
-  nodeOfTarget,
+  getTargetNodeId,
   openFolderTarget,
   openPeerTarget,
   type PeerTargetComponents,
@@ -17,19 +17,19 @@ import {
  * Opens a backup target from a peer's ID or address, or from an absolute folder path.
  * @throws AskeeError `recovery/place`
  */
-export function openTarget(
+export function openBackupTarget(
   name: string,
   key: Identity,
   components: PeerTargetComponents,
   signal?: AbortSignal,
 ): BackupTarget {
-  if (nodeOfTarget(name) !== undefined) return openPeerTarget(components, name, key, signal)
+  if (getTargetNodeId(name) !== undefined) return openPeerTarget(components, name, key, signal)
   if (isAbsolute(name)) return openFolderTarget(name, key.id)
   throw new AskeeError('recovery/place', `expected the path of a folder, or a node, received ${name}`)
 }
 
 /** Connections to backup targets, made while no agent is running. Peers are contacted under a temporary identity. */
-export interface TargetConnections {
+export interface BackupTargetConnections {
   readonly places: readonly BackupTarget[]
   close(): Promise<void>
 }
@@ -39,7 +39,10 @@ export interface TargetConnections {
  * @param names peer IDs, peer addresses or absolute folder paths
  * @throws AskeeError `recovery/place`
  */
-export async function openTargets(names: readonly string[], key: Identity): Promise<TargetConnections> {
+export async function connectToBackupTargets(
+  names: readonly string[],
+  key: Identity,
+): Promise<BackupTargetConnections> {
   // The mesh requires a block store, which stays empty.
   const directory = await mkdtemp(join(tmpdir(), 'askee-visit-'))
   const components = { clock: systemClock, timers: systemTimers, random: systemRandom, logger: silentLogger }
@@ -56,8 +59,8 @@ export async function openTargets(names: readonly string[], key: Identity): Prom
     await rm(directory, { recursive: true, force: true })
   }
   try {
-    const places = names.map((name) => openTarget(name, key, { ...components, mesh }))
-    if (names.some((name) => nodeOfTarget(name) !== undefined)) await mesh.start()
+    const places = names.map((name) => openBackupTarget(name, key, { ...components, mesh }))
+    if (names.some((name) => getTargetNodeId(name) !== undefined)) await mesh.start()
     return { places, close }
   } catch (error) {
     await close()

@@ -1,13 +1,13 @@
 import { expect, it } from 'vitest'
 import { listBackupAlarms, listStandbyAlarms } from '../../src/node/alarms.ts'
-import type { TargetState } from '../../src/node/backup-state.ts'
+import type { BackupTargetState } from '../../src/node/backup-state.ts'
 
 const DAY = 86_400_000
 const NOW = 100 * DAY
 
 it('REC-2 raises an alarm for a target with no backup for three days, or with a failed restore drill', () => {
   const last = (at: number) => ({ at, bytes: 1, sent: 1 })
-  const alarms = (target: Partial<TargetState>, since = 0) =>
+  const alarms = (target: Partial<BackupTargetState>, since = 0) =>
     listBackupAlarms(
       {
         places: [{ place: '/disk', since, last: null, problem: null, drill: null, ...target }],

@@ -6,7 +6,7 @@ import { agentPaths, openSecrets } from '@askee/data-directory'
 import {
   backUpKeys,
   createIdentity,
-  createPeerKeys,
+  createPeerKeyCache,
   createRevocationPublisher,
   createRevokedIdentityStore,
   openKeyStore,
@@ -65,7 +65,7 @@ describe('a key backup', () => {
     const before = await secretsOf(home())
     const parts = { timers: systemTimers, random: systemRandom, logger: silentLogger }
     const openVoids = async (store: typeof before.keyStore) => {
-      const peerKeys = createPeerKeys(systemClock)
+      const peerKeys = createPeerKeyCache(systemClock)
       const memory = createRevokedIdentityStore({ ...parts, store, peerKeys })
       const told: Uint8Array[] = []
       const announcer = { announce: async (_: unknown, document: Uint8Array) => void told.push(document) }

@@ -3,7 +3,7 @@ import { mkdir, open, readdir, rm, stat, utimes } from 'node:fs/promises'
 import { join } from 'node:path'
 import { bytesEqual, type Clock, type Digest, digestOf, digestToBytes, utf8 } from '@askee/core'
 
-export interface CompiledCacheInit {
+export interface CompiledModuleCacheInit {
   /** The cache directory, created with mode 0700 if missing. Only the warden reads and writes modules in it. */
   readonly directory: string
   /** 32-byte secret key. It encrypts and authenticates every file, and keeps file names from revealing the module. */
@@ -26,13 +26,13 @@ const MAGIC = utf8('ASKEECM2')
 const DRAFT_AGE = 3_600_000
 
 /** Limits the size of the directory of compiled modules by evicting the least recently used modules. */
-export class CompiledCache {
+export class CompiledModuleCache {
   readonly #clock: Clock
-  readonly #init: CompiledCacheInit
+  readonly #init: CompiledModuleCacheInit
   #tasks = 0
   #work: Promise<void> = Promise.resolve()
 
-  constructor(clock: Clock, init: CompiledCacheInit) {
+  constructor(clock: Clock, init: CompiledModuleCacheInit) {
     this.#clock = clock
     this.#init = init
   }

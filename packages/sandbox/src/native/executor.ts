@@ -2,7 +2,7 @@ import { resolve } from 'node:path'
 import { AskeeError, type Digest } from '@askee/core'
 import type { ExecutionRequest, Executor } from '../executor.ts'
 import type { TaskExecutionComponents } from '../task-execution.ts'
-import { CompiledCache, type CompiledCacheInit, MAX_CACHE_FILE_BYTES } from './compiled-cache.ts'
+import { CompiledModuleCache, type CompiledModuleCacheInit, MAX_CACHE_FILE_BYTES } from './compiled-cache.ts'
 import type { NativeBinaries } from './locate.ts'
 import { type SandboxedEngine, WardenExecutor, type WardenExecutorInit } from './warden-executor.ts'
 
@@ -12,7 +12,7 @@ export type NativeExecutorComponents = TaskExecutionComponents
 export interface NativeExecutorInit extends WardenExecutorInit {
   readonly binaries: NativeBinaries
   /** Cache for compiled modules. Without it every task is compiled again. */
-  readonly cache?: CompiledCacheInit
+  readonly cache?: CompiledModuleCacheInit
 }
 
 /** Maximum number of spare runners. This many keep up with short tasks, as a runner starts in about 20 ms (7 ms of CPU time). */
@@ -23,7 +23,7 @@ export function createNativeExecutor(
   components: NativeExecutorComponents,
   init: NativeExecutorInit,
 ): Executor {
-  const cache = init.cache === undefined ? null : new CompiledCache(components.clock, init.cache)
+  const cache = init.cache === undefined ? null : new CompiledModuleCache(components.clock, init.cache)
   const engine = new HeldWasmtime(init.binaries.runner, cache, init.cache)
   return new WardenExecutor(components, init.binaries.warden, engine, { mostSpares: MAX_SPARES, ...init })
 }
@@ -33,11 +33,11 @@ class HeldWasmtime implements SandboxedEngine {
   readonly engine = 'wasmtime'
   readonly layers = ['WebAssembly (wasmtime) with four imported functions']
   readonly overheadBytes = 64 * 1024 * 1024
-  readonly #cache: CompiledCache | null
+  readonly #cache: CompiledModuleCache | null
   readonly #lines: readonly string[]
   #hello = ''
 
-  constructor(runner: string, cache: CompiledCache | null, init: CompiledCacheInit | undefined) {
+  constructor(runner: string, cache: CompiledModuleCache | null, init: CompiledModuleCacheInit | undefined) {
     this.#cache = cache
     const key = init === undefined ? '' : Buffer.from(init.key).toString('hex')
     // The warden accepts only absolute paths.

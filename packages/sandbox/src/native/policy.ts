@@ -10,7 +10,7 @@ const COMPILE_SECONDS = 30
 const COMPILE_SECONDS_PER_MIB = 15
 const CACHE_LINE = 'cache-'
 
-export interface PolicyInit {
+export interface WardenPolicyInit {
   readonly tier: ContainmentTier
   /** The lines of the warden's policy that are specific to the engine. */
   readonly engine: readonly string[]
@@ -25,7 +25,7 @@ export interface PolicyInit {
  *
  * @throws AskeeError `sandbox/policy` if a path or name contains a line break
  */
-export function buildBasePolicy({ tier, engine, cgroup }: PolicyInit): string {
+export function buildBasePolicy({ tier, engine, cgroup }: WardenPolicyInit): string {
   const lines = [`tier ${tier}`, ...engine, ...(cgroup === undefined ? [] : [`cgroup ${cgroup}`])]
   const torn = lines.find(hasLineBreak)
   if (torn !== undefined) {
@@ -43,7 +43,7 @@ function hasLineBreak(line: string): boolean {
 }
 
 /** Returns the warden's policy for one task. It omits the cache settings if the request forbids caching. */
-export function buildTaskPolicy(policy: PolicyInit, request: ExecutionRequest): string {
+export function buildTaskPolicy(policy: WardenPolicyInit, request: ExecutionRequest): string {
   const engine = policy.engine.filter(
     (line) => request.compiled !== 'not-kept' || !line.startsWith(CACHE_LINE),
   )

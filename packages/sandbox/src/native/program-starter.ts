@@ -5,7 +5,7 @@ import { errorText } from '@askee/core'
 /** Node flags for the helper process, which needs only a small heap. */
 const FLAGS = ['--max-semi-space-size=1', '--max-old-space-size=32', '--no-warnings']
 
-export interface ProgramListener {
+export interface ProgramLifecycleListener {
   /** Called when the program has started, with the pipes to its standard input and output. */
   onStart(pid: number, stdin: Socket, stdout: Socket): void
   /** Called when the program has exited or failed to start. Its output may still be in transit. */
@@ -13,9 +13,9 @@ export interface ProgramListener {
 }
 
 /** Starts a program with no arguments and an empty environment. Returns a function that kills it. */
-export type StartProgram = (program: string, listener: ProgramListener) => () => void
+export type StartProgramFunction = (program: string, listener: ProgramLifecycleListener) => () => void
 
-interface Started extends ProgramListener {
+interface Started extends ProgramLifecycleListener {
   readonly starter: ChildProcess
   stdin?: Socket
   pid?: number
@@ -38,7 +38,7 @@ export class ProgramStarter {
   #process: ChildProcess | null = null
   #next = 0
 
-  readonly start: StartProgram = (program, { onStart, onExit }) => {
+  readonly start: StartProgramFunction = (program, { onStart, onExit }) => {
     const id = this.#next++
     const starter = this.#starter()
     this.#programs.set(id, { starter, onStart, onExit })
@@ -90,7 +90,7 @@ export class ProgramStarter {
 }
 
 /** Starts a program directly from this process, for systems where pipes cannot be passed between processes. */
-export const startProgramWithoutHelper: StartProgram = (program, { onStart, onExit }) => {
+export const startProgramWithoutHelper: StartProgramFunction = (program, { onStart, onExit }) => {
   const child = spawn(program, [], {
     env: {},
     cwd: '/',

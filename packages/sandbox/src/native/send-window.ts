@@ -4,7 +4,7 @@ import { MAX_FRAME_CHUNK_BYTES, SEND_WINDOW_BYTES } from './warden-frames.ts'
  * Credit-based flow control for bytes sent to a runner. It bounds the queued bytes, so that FREEZE or KILL is never delayed for
  * long.
  */
-export class SendWindow {
+export class FlowControlWindow {
   readonly #write: (chunk: Uint8Array) => void
   readonly #waiting: Uint8Array[] = []
   #room = SEND_WINDOW_BYTES

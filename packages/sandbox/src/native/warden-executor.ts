@@ -2,19 +2,19 @@ import { AskeeError, type Digest, type Milliseconds } from '@askee/core'
 import type {
   ContainmentTier,
   EngineDescription,
-  Execution,
   ExecutionRequest,
   Executor,
+  RunningTaskHandle,
 } from '../executor.ts'
 import { createConfigurationCheck, RUNNER_START_TIMEOUT } from '../hello.ts'
 import { SparePool } from '../spare-pool.ts'
 import type { TaskExecutionComponents } from '../task-execution.ts'
 import { TaskLauncher } from '../task-launcher.ts'
 import { registerWithFreezer } from '../task-process.ts'
-import { WarmRunners } from '../warm-runners.ts'
-import { buildBasePolicy, buildTaskPolicy, type PolicyInit } from './policy.ts'
-import { ProgramStarter, type StartProgram, startProgramWithoutHelper } from './program-starter.ts'
-import type { WardenReport } from './warden-frames.ts'
+import { WarmRunnerPool } from '../warm-runners.ts'
+import { buildBasePolicy, buildTaskPolicy, type WardenPolicyInit } from './policy.ts'
+import { ProgramStarter, type StartProgramFunction, startProgramWithoutHelper } from './program-starter.ts'
+import type { WardenContainmentReport } from './warden-frames.ts'
 import type { WardenProcess } from './warden-process.ts'
 import { assertContainmentTier, startWarden } from './warden-start.ts'
 
@@ -61,9 +61,9 @@ export interface SandboxedEngine {
 }
 
 interface Started {
-  readonly warm: WarmRunners
+  readonly warm: WarmRunnerPool
   readonly launcher: TaskLauncher<WardenProcess>
-  readonly report: WardenReport
+  readonly report: WardenContainmentReport
   readonly engineVersion: string
 }
 
@@ -76,7 +76,7 @@ export class WardenExecutor implements Executor {
   readonly #warden: string
   readonly #engine: SandboxedEngine
   readonly #init: WardenExecutorInit
-  readonly #start: StartProgram =
+  readonly #start: StartProgramFunction =
     process.platform === 'linux' ? new ProgramStarter().start : startProgramWithoutHelper
   #started: Started | null = null
 
@@ -102,7 +102,7 @@ export class WardenExecutor implements Executor {
     assertContainmentTier(report, this.#init.tier ?? 'process')
     signal?.throwIfAborted()
     const engineVersion = this.#engine.versionOf(hello)
-    const warm = new WarmRunners(this.#components.timers)
+    const warm = new WarmRunnerPool(this.#components.timers)
     const launcher = this.#launcher(this.#policyInit(report.tier, lines), hello, warm)
     this.#started = { warm, launcher, report, engineVersion }
   }
@@ -134,7 +134,7 @@ export class WardenExecutor implements Executor {
     }
   }
 
-  execute(request: ExecutionRequest): Promise<Execution> {
+  execute(request: ExecutionRequest): Promise<RunningTaskHandle> {
     if (this.#started === null) {
       return Promise.reject(new AskeeError('sandbox/stopped', 'expected a started executor'))
     }
@@ -158,7 +158,7 @@ export class WardenExecutor implements Executor {
   }
 
   /** Starts a trial warden and runner to find out which containment layers are active. */
-  async #probe(lines: readonly string[]): Promise<{ report: WardenReport; hello: string }> {
+  async #probe(lines: readonly string[]): Promise<{ report: WardenContainmentReport; hello: string }> {
     let hello = ''
     const { process, ready } = startWarden(this.#components.timers, {
       // Start it directly, because it may need to move its parent, the agent, into a separate cgroup. Later processes
@@ -181,7 +181,7 @@ export class WardenExecutor implements Executor {
     }
   }
 
-  #launcher(policyInit: PolicyInit, hello: string, warm: WarmRunners): TaskLauncher<WardenProcess> {
+  #launcher(policyInit: WardenPolicyInit, hello: string, warm: WarmRunnerPool): TaskLauncher<WardenProcess> {
     const { timers, freezer } = this.#components
     const pool = new SparePool(timers, {
       launch: (policy) =>
@@ -212,7 +212,7 @@ export class WardenExecutor implements Executor {
     })
   }
 
-  #policyInit(tier: ContainmentTier, engine: readonly string[]): PolicyInit {
+  #policyInit(tier: ContainmentTier, engine: readonly string[]): WardenPolicyInit {
     const { cgroup, overheadBytes = this.#engine.overheadBytes } = this.#init
     return { tier, engine, overheadBytes, ...(cgroup === undefined ? {} : { cgroup }) }
   }

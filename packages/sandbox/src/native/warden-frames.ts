@@ -1,5 +1,5 @@
 import { AskeeError } from '@askee/core'
-import type { ContainmentTier, FaultCode, LayerReport } from '../executor.ts'
+import type { ContainmentLayerStatus, ContainmentTier, FaultCode } from '../executor.ts'
 import type { FrameSizeLimits, FrameTypes } from '../frames.ts'
 
 /** Type numbers of the frames exchanged with a warden (native-sandbox/PROTOCOL.md). */
@@ -47,9 +47,9 @@ export const RUNNING_FRAME_LIMITS: FrameSizeLimits<WardenFrameName> = {
 }
 
 /** The containment that is actually enforced for one task. */
-export interface WardenReport {
+export interface WardenContainmentReport {
   readonly tier: ContainmentTier
-  readonly layers: readonly LayerReport[]
+  readonly layers: readonly ContainmentLayerStatus[]
   /** Whether the runner can be reused for another task after it returns a result. */
   readonly again: boolean
 }
@@ -57,7 +57,7 @@ export interface WardenReport {
 const MAX_LAYERS = 100
 
 /** @throws AskeeError `sandbox/frame` */
-export function decodeReport(payload: Uint8Array): WardenReport {
+export function decodeReport(payload: Uint8Array): WardenContainmentReport {
   let value: unknown
   try {
     value = JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(payload))
@@ -73,7 +73,7 @@ export function decodeReport(payload: Uint8Array): WardenReport {
   return { tier: value.tier, layers: value.layers.map(layerOf), again: value.again === true }
 }
 
-function layerOf(value: unknown): LayerReport {
+function layerOf(value: unknown): ContainmentLayerStatus {
   if (isRecord(value)) {
     const { name, state, detail } = value
     const isState = state === 'enforced' || state === 'missing'
@@ -86,7 +86,7 @@ function isRecord(value: unknown): value is Record<string, unknown> {
   return typeof value === 'object' && value !== null
 }
 
-export function decodeCredit(payload: Uint8Array): number {
+export function decodeCreditFrame(payload: Uint8Array): number {
   return viewOf(payload, 4).getUint32(0, true)
 }
 
@@ -105,7 +105,7 @@ export function decodeUsageReport(payload: Uint8Array): WardenUsageReport {
 }
 
 /** Decodes an EXIT frame as a fault of this node, for a runner that exited without a result. */
-export function decodeExit(payload: Uint8Array): { code: FaultCode; message: string } {
+export function decodeExitFrame(payload: Uint8Array): { code: FaultCode; message: string } {
   const view = viewOf(payload, EXIT_BYTES)
   const how = `${view.getUint8(0) === 0 ? 'exit code' : 'signal'} ${view.getUint32(1, true)}`
   switch (view.getUint8(5)) {

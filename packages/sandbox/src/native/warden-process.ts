@@ -16,19 +16,19 @@ import {
   type ReusableProcess,
   type RunnerListener,
 } from '../task-process.ts'
-import type { StartProgram } from './program-starter.ts'
-import { SendWindow } from './send-window.ts'
+import type { StartProgramFunction } from './program-starter.ts'
+import { FlowControlWindow } from './send-window.ts'
 import {
-  decodeCredit,
-  decodeExit,
+  decodeCreditFrame,
+  decodeExitFrame,
   decodeRefusedFrame,
   decodeReport,
   decodeUsageReport,
   RUNNING_FRAME_LIMITS,
   STARTUP_FRAME_LIMITS,
   WARDEN_FRAME_TYPE_CODES,
+  type WardenContainmentReport,
   type WardenFrameName,
-  type WardenReport,
   type WardenUsageReport,
 } from './warden-frames.ts'
 
@@ -43,7 +43,7 @@ type Answer = 'frozen' | 'thawed' | 'used'
 export class WardenProcess implements ReusableProcess {
   readonly exited: Promise<void>
   /** The warden's containment report. Rejects with `sandbox/policy`, `sandbox/tier` or `sandbox/start`. */
-  readonly report: Promise<WardenReport>
+  readonly report: Promise<WardenContainmentReport>
   readonly #timers: Timers
   readonly #endByForce: () => void
   /** Bytes for the warden's stdin that were queued before its process had started. */
@@ -53,10 +53,10 @@ export class WardenProcess implements ReusableProcess {
   #stdout: Socket | null = null
   readonly #outer = new FrameReader<WardenFrameName>(STARTUP_FRAME_LIMITS, WARDEN_FRAME_TYPE_CODES)
   readonly #inner = new FrameReader(HELLO_FRAME_LIMITS)
-  readonly #window = new SendWindow((chunk) => this.#sendOuter('task', chunk))
+  readonly #window = new FlowControlWindow((chunk) => this.#sendOuter('task', chunk))
   readonly #waiting: Record<Answer, (() => void)[]> = { frozen: [], thawed: [], used: [] }
   #listener: RunnerListener = NOOP_LISTENER
-  #settle: { resolve(report: WardenReport): void; reject(error: AskeeError): void }
+  #settle: { resolve(report: WardenContainmentReport): void; reject(error: AskeeError): void }
   #used: WardenUsageReport | null = null
   #end: { code: FaultCode; message: string } = { code: 'fault/child-died', message: 'the warden ended' }
   /** Resolves when the task's process or the warden has exited. The warden may still be cleaning up. */
@@ -66,7 +66,7 @@ export class WardenProcess implements ReusableProcess {
   #isGone = false
   #cancelGrace = (): void => {}
 
-  constructor(timers: Timers, start: StartProgram, warden: string, policy: string) {
+  constructor(timers: Timers, start: StartProgramFunction, warden: string, policy: string) {
     this.#timers = timers
     this.#settle = { resolve: () => undefined, reject: () => undefined }
     this.report = new Promise((resolve, reject) => {
@@ -152,7 +152,7 @@ export class WardenProcess implements ReusableProcess {
     })
   }
 
-  #follow(start: StartProgram, warden: string, exited: () => void): () => void {
+  #follow(start: StartProgramFunction, warden: string, exited: () => void): () => void {
     // Resolves after the last byte has been read.
     const closed = Promise.withResolvers<void>()
     const gone = (how: string) => {
@@ -212,7 +212,7 @@ export class WardenProcess implements ReusableProcess {
         for (const frame of this.#inner.push(payload)) this.#listener.onFrame(frame)
         break
       case 'credit':
-        this.#window.grant(decodeCredit(payload))
+        this.#window.grant(decodeCreditFrame(payload))
         break
       case 'used':
         this.#used = decodeUsageReport(payload)
@@ -223,7 +223,7 @@ export class WardenProcess implements ReusableProcess {
         this.#waiting[name].shift()?.()
         break
       case 'exit':
-        this.#end = decodeExit(payload)
+        this.#end = decodeExitFrame(payload)
         this.#ended.resolve()
         break
       case 'refused': {

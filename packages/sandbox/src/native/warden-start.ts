@@ -1,13 +1,13 @@
 import { AskeeError, type Milliseconds, type Timers } from '@askee/core'
 import type { ContainmentTier } from '../executor.ts'
-import { awaitHello } from '../hello.ts'
+import { awaitHelloFrame } from '../hello.ts'
 import type { StartingProcess } from '../spare-pool.ts'
-import type { StartProgram } from './program-starter.ts'
-import type { WardenReport } from './warden-frames.ts'
+import type { StartProgramFunction } from './program-starter.ts'
+import type { WardenContainmentReport } from './warden-frames.ts'
 import { WardenProcess } from './warden-process.ts'
 
 export interface WardenStartInit {
-  readonly start: StartProgram
+  readonly start: StartProgramFunction
   /** Path of the warden binary. */
   readonly warden: string
   readonly policy: string
@@ -24,7 +24,7 @@ export interface WardenStartInit {
  */
 export function startWarden(timers: Timers, init: WardenStartInit): StartingProcess<WardenProcess> {
   const process = new WardenProcess(timers, init.start, init.warden, init.policy)
-  const hello = awaitHello(timers, process, init.startTimeout, init.acceptHello)
+  const hello = awaitHelloFrame(timers, process, init.startTimeout, init.acceptHello)
   const report = process.report.then((reported) => assertContainmentTier(reported, init.tier))
   const ready = Promise.all([report, hello]).then(
     () => undefined,
@@ -37,7 +37,7 @@ export function startWarden(timers: Timers, init: WardenStartInit): StartingProc
 }
 
 /** Throws AskeeError `sandbox/tier`, naming the missing layers, if the report does not reach `tier`. */
-export function assertContainmentTier(report: WardenReport, tier: ContainmentTier): void {
+export function assertContainmentTier(report: WardenContainmentReport, tier: ContainmentTier): void {
   if (tier === 'process' || report.tier === 'contained') return
   const missing = report.layers.filter((layer) => layer.state === 'missing')
   const names = missing.map(({ name, detail }) => (detail === '' ? name : `${name} (${detail})`)).join(', ')

@@ -1,5 +1,5 @@
 import { type Fuel, utf8 } from '@askee/core'
-import type { Execution, ExecutionLimits } from '../executor.ts'
+import type { ExecutionLimits, RunningTaskHandle } from '../executor.ts'
 import { RUNNER_START_TIMEOUT } from '../hello.ts'
 import { TaskExecution, type TaskExecutionComponents } from '../task-execution.ts'
 import { expectedRunnerHello, RUNNER_SCRIPT_DIRECTORY } from '../v8/flags.ts'
@@ -35,7 +35,7 @@ export async function runBuiltinProgram(
   { module, reads, writes }: BuiltinProgram,
   input: Uint8Array,
   limits: BuiltinProgramLimits,
-): Promise<Execution> {
+): Promise<RunningTaskHandle> {
   const { timers } = components
   const flags = [
     '--no-warnings',

@@ -1,15 +1,21 @@
 import { AskeeError, type Milliseconds } from '@askee/core'
 import { detectProcessControlSupport } from '@askee/freezer'
 import { V8_STACK_KB } from '@askee/wasm'
-import type { EngineDescription, Execution, ExecutionRequest, Executor, LayerReport } from '../executor.ts'
+import type {
+  ContainmentLayerStatus,
+  EngineDescription,
+  ExecutionRequest,
+  Executor,
+  RunningTaskHandle,
+} from '../executor.ts'
 import { RUNNER_START_TIMEOUT } from '../hello.ts'
 import { runnerMemoryLimit } from '../memory-limit.ts'
 import { SparePool } from '../spare-pool.ts'
 import type { TaskExecutionComponents } from '../task-execution.ts'
 import { TaskLauncher } from '../task-launcher.ts'
 import { expectedRunnerHello, RUNNER_SCRIPT_DIRECTORY, runnerFlags } from '../v8/flags.ts'
-import { type RunnerReuseKey, WarmRunners } from '../warm-runners.ts'
-import { type PortableLimits, PortableProcess } from './portable-process.ts'
+import { type RunnerReuseKey, WarmRunnerPool } from '../warm-runners.ts'
+import { PortableProcess, type PortableProcessLimits } from './portable-process.ts'
 import type { RunnerProcess } from './runner-process.ts'
 import { startRunner } from './runner-start.ts'
 import { type CommandWrapper, findWorkingCommandWrapper } from './wrapper.ts'
@@ -41,7 +47,7 @@ const STACK_MARGIN_KIB = 1024
 const DEFAULT_THREAD_STACK_KIB = 8192
 const NO_WRAPPER: CommandWrapper = { command: [], layers: [], diesWithParent: false }
 /** Reports kernel isolation as missing. This executor has no warden, so the kernel never isolates its tasks. */
-const ISOLATION: LayerReport = {
+const ISOLATION: ContainmentLayerStatus = {
   name: 'kernel isolation',
   state: 'missing',
   detail: 'no namespaces, empty root, Landlock or system call filter: the engine is the only barrier',
@@ -51,9 +57,9 @@ const ISOLATION: LayerReport = {
  * Reports whether the CPU limit, the memory limit and freezing work on this system. That depends on whether the agent can suspend
  * a process and measure its resource use.
  */
-function supervision(): LayerReport[] {
+function supervision(): ContainmentLayerStatus[] {
   const { suspends, measures } = detectProcessControlSupport()
-  const layer = (name: string, isEnforced: boolean, how: string, why: string): LayerReport =>
+  const layer = (name: string, isEnforced: boolean, how: string, why: string): ContainmentLayerStatus =>
     isEnforced ? { name, state: 'enforced', detail: how } : { name, state: 'missing', detail: why }
   const polled = 'by the agent, ten times a second'
   return [
@@ -80,7 +86,7 @@ export function createPortableExecutor(
 }
 
 interface Started {
-  readonly warm: WarmRunners
+  readonly warm: WarmRunnerPool
   readonly launcher: TaskLauncher<RunnerProcess>
   readonly wrapper: CommandWrapper
 }
@@ -100,7 +106,7 @@ class PortableExecutor implements Executor {
     const stackKiB = Math.max(DEFAULT_THREAD_STACK_KIB, V8_STACK_KB + STACK_MARGIN_KIB)
     const wrapper = this.#init.wrapper === 'none' ? NO_WRAPPER : await findWorkingCommandWrapper(stackKiB)
     signal?.throwIfAborted()
-    const warm = new WarmRunners(this.#components.timers)
+    const warm = new WarmRunnerPool(this.#components.timers)
     this.#started = { warm, launcher: this.#launcher(wrapper, warm), wrapper }
   }
 
@@ -129,14 +135,14 @@ class PortableExecutor implements Executor {
       tier: 'process',
       layers: [...layers, 'lowest priority', ...enforced],
       report: [
-        ...layers.map((name): LayerReport => ({ name, state: 'enforced', detail: '' })),
+        ...layers.map((name): ContainmentLayerStatus => ({ name, state: 'enforced', detail: '' })),
         ...limits,
         ISOLATION,
       ],
     }
   }
 
-  execute(request: ExecutionRequest): Promise<Execution> {
+  execute(request: ExecutionRequest): Promise<RunningTaskHandle> {
     if (this.#started === null) return Promise.reject(stopped())
     return this.#started.launcher.execute(request)
   }
@@ -145,7 +151,7 @@ class PortableExecutor implements Executor {
     this.#started?.warm.end(series)
   }
 
-  #launcher(wrapper: CommandWrapper, warm: WarmRunners): TaskLauncher<RunnerProcess> {
+  #launcher(wrapper: CommandWrapper, warm: WarmRunnerPool): TaskLauncher<RunnerProcess> {
     const { timers } = this.#components
     const worker = wrapper.diesWithParent ? [] : ['--allow-worker']
     const flags = runnerFlags(RUNNER_SCRIPT_DIRECTORY, [...worker, ...(this.#init.v8Flags ?? [])])
@@ -186,7 +192,7 @@ class PortableExecutor implements Executor {
     return { series, module, limits, policy: `${bytes} ${limits.outputBytes} ${cpuPercent}` }
   }
 
-  #limitsOf(request: ExecutionRequest): PortableLimits {
+  #limitsOf(request: ExecutionRequest): PortableProcessLimits {
     const bytes = runnerMemoryLimit(this.#init.overheadBytes ?? 256 * 1024 * 1024, request)
     return { bytes, cpuPercent: request.limits.cpuPercent ?? 100 }
   }

@@ -13,14 +13,14 @@ import {
   type RunnerListener,
   registerWithFreezer,
 } from '../task-process.ts'
-import { INITIAL_THROTTLE, nextThrottleState, type ThrottleState } from '../throttle.ts'
+import { INITIAL_THROTTLE_STATE, nextThrottleState, type ThrottleState } from '../throttle.ts'
 import type { RunnerProcess } from './runner-process.ts'
 
 /** Interval for polling a task's memory and CPU time. A task can exceed its limits for that long. */
 const WATCH_PERIOD = 100
 const STOP_POLL = 1
 
-export interface PortableLimits {
+export interface PortableProcessLimits {
   /** Limit on resident memory. Exceeding it ends the task with a fault. */
   readonly bytes: number
   /** CPU limit as a percentage of one core. */
@@ -33,7 +33,7 @@ export class PortableProcess implements ReusableProcess {
   readonly #timers: Timers
   readonly #clock: Clock
   readonly #runner: RunnerProcess
-  readonly #limits: PortableLimits
+  readonly #limits: PortableProcessLimits
   /** Suspends and measures the runner. Null if the required system calls are unavailable. */
   readonly #control: ProcessControl | null
   readonly #baseline: ProcessSample | null
@@ -41,7 +41,7 @@ export class PortableProcess implements ReusableProcess {
   readonly #hold: TaskHandle | undefined
   #sample: ProcessSample | null
   #isFrozen = false
-  #throttle: ThrottleState = INITIAL_THROTTLE
+  #throttle: ThrottleState = INITIAL_THROTTLE_STATE
   /** When the runner's CPU time was last read to enforce its CPU limit. */
   #sampledAt: number
   #counted = 0
@@ -50,7 +50,7 @@ export class PortableProcess implements ReusableProcess {
   constructor(
     { timers, clock, freezer }: { timers: Timers; clock: Clock; freezer?: Pick<Freezer, 'hold'> },
     runner: RunnerProcess,
-    limits: PortableLimits,
+    limits: PortableProcessLimits,
   ) {
     this.#timers = timers
     this.#clock = clock

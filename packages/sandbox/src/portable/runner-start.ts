@@ -1,5 +1,5 @@
 import type { Milliseconds, Timers } from '@askee/core'
-import { awaitHello, createConfigurationCheck } from '../hello.ts'
+import { awaitHelloFrame, createConfigurationCheck } from '../hello.ts'
 import type { StartingProcess } from '../spare-pool.ts'
 import { type RunnerCommand, RunnerProcess } from './runner-process.ts'
 
@@ -15,6 +15,6 @@ export function startRunner(timers: Timers, init: RunnerStartInit): StartingProc
   const runner = new RunnerProcess(timers, init.command)
   return {
     process: runner,
-    ready: awaitHello(timers, runner, init.startTimeout, createConfigurationCheck(init.configuration)),
+    ready: awaitHelloFrame(timers, runner, init.startTimeout, createConfigurationCheck(init.configuration)),
   }
 }

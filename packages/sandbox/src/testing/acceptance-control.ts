@@ -1,22 +1,22 @@
 import { expect, it } from 'vitest'
-import type { Execution, Executor } from '../executor.ts'
+import type { Executor, RunningTaskHandle } from '../executor.ts'
 import { buildCountdownTask } from './acceptance-stepwise.ts'
 import { buildExecutionRequest, executeToOutcome, formatOutcome } from './run.ts'
 import { buildManuallyMeteredTask, buildTaskFromInstructions } from './wat.ts'
 
-export type MakeExecutor = () => Executor
+export type TestExecutorFactory = () => Executor
 
 const FOREVER = '(loop $again (br $again))'
 const sleep = (span: number) => new Promise((resolve) => setTimeout(resolve, span))
 
 /** Waits until the task has used another `span` milliseconds of CPU time. That can take long, because tasks have low priority. */
-async function untilBusyFor(execution: Execution, span: number): Promise<void> {
+async function untilBusyFor(execution: RunningTaskHandle, span: number): Promise<void> {
   const { cpuTime } = await execution.usage()
   while ((await execution.usage()).cpuTime < cpuTime + span) await sleep(20)
 }
 
 /** Tests freezing, thawing, killing, usage, progress and stopping the executor. */
-export function registerTaskControlTests(executor: Executor, makeExecutor: MakeExecutor): void {
+export function registerTaskControlTests(executor: Executor, makeExecutor: TestExecutorFactory): void {
   it('SBX-5 a frozen task uses no CPU time and its running time does not advance', async () => {
     const execution = await executor.execute(buildExecutionRequest(await buildManuallyMeteredTask(FOREVER)))
     await untilBusyFor(execution, 60)

@@ -1,7 +1,7 @@
 import type { Fuel } from '@askee/core'
 import { instrument } from '@askee/wasm'
 import { expect, it } from 'vitest'
-import type { Executor, SharedData } from '../executor.ts'
+import type { Executor, SharedImageReader } from '../executor.ts'
 import { buildExecutionRequest, executeToOutcome, formatOutcome } from './run.ts'
 import { compileWatText } from './wat.ts'
 
@@ -9,7 +9,7 @@ const MIB = 1024 * 1024
 const LIMITS = { memoryBytes: 4 * MIB, outputBytes: 4 * MIB }
 
 /** Creates shared data of any size without storing it: each byte is computed from its offset. */
-function patterned(size: number, salt = 0): SharedData & { reads: number } {
+function patterned(size: number, salt = 0): SharedImageReader & { reads: number } {
   return {
     size,
     reads: 0,
@@ -53,7 +53,7 @@ function inputOf(ranges: readonly Range[]): Uint8Array {
   return input
 }
 
-async function expected(shared: SharedData, ranges: readonly Range[]): Promise<string> {
+async function expected(shared: SharedImageReader, ranges: readonly Range[]): Promise<string> {
   const parts = ranges.map(([offset, length]) => shared.read(offset < 0 ? shared.size : offset, length))
   return Buffer.concat(await Promise.all(parts)).toString('hex')
 }

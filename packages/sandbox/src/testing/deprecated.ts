@@ -23,3 +23,5 @@ export { buildManuallyMeteredTask as countedTask } from './wat.ts'
 export { buildTaskFromInstructions as runTask } from './wat.ts'
 /** @deprecated Use {@link registerExecutorTests}. */
 export { registerExecutorTests as executorAcceptance } from './executor-acceptance.ts'
+/** @deprecated Use {@link TestExecutorFactory}. */
+export type { TestExecutorFactory as MakeExecutor } from './acceptance-control.ts'

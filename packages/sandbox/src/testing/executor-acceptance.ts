@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { Executor } from '../executor.ts'
-import { type MakeExecutor, registerTaskControlTests } from './acceptance-control.ts'
+import { registerTaskControlTests, type TestExecutorFactory } from './acceptance-control.ts'
 import { registerLimitTests } from './acceptance-limits.ts'
 import { registerSharedDataTests } from './acceptance-shared.ts'
 import { registerStepwiseTaskTests } from './acceptance-stepwise.ts'
@@ -16,7 +16,7 @@ import { buildManuallyMeteredTask } from './wat.ts'
  */
 export function registerExecutorTests(
   name: string,
-  makeExecutor: MakeExecutor,
+  makeExecutor: TestExecutorFactory,
   scope: 'all' | 'process' = 'all',
 ): void {
   describe(`executor acceptance: ${name}`, () => {

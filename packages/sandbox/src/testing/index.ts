@@ -1,6 +1,6 @@
 /** The acceptance suite that every Executor must pass, and helpers that build small test tasks. */
 
-export type { MakeExecutor } from './acceptance-control.ts'
+export type { TestExecutorFactory } from './acceptance-control.ts'
 export { buildCountdownTask } from './acceptance-stepwise.ts'
 export * from './deprecated.ts'
 export { registerExecutorTests } from './executor-acceptance.ts'

@@ -10,13 +10,13 @@ export interface SandboxFileMapping {
 }
 
 /** The files that Node needs to start the runner. */
-export interface V8Files {
+export interface V8RuntimeFiles {
   /** The dynamic loader; null for a Node that was linked statically. */
   readonly interpreter: SandboxFileMapping | null
   readonly files: readonly SandboxFileMapping[]
 }
 
-export interface V8FilesInit {
+export interface V8RuntimeFilesInit {
   /** Path of the Node binary. */
   readonly program: string
   /** Directory of the runner script and its imports. */
@@ -35,7 +35,7 @@ const MOST_LIBRARIES = 24
  *
  * @throws AskeeError `sandbox/elf` if one is missing or corrupt
  */
-export async function listV8Files(init: V8FilesInit): Promise<V8Files> {
+export async function listV8RuntimeFiles(init: V8RuntimeFilesInit): Promise<V8RuntimeFiles> {
   const program = await readElfDependencies(init.program)
   const scripts = (await readdir(init.child)).filter((name) => name.endsWith('.cjs'))
   const files = [

@@ -1,6 +1,11 @@
-import { listV8Files, RUNNER_FOLDER_IN_SANDBOX, type V8Files, type V8FilesInit } from './files.ts'
+import {
+  listV8RuntimeFiles,
+  RUNNER_FOLDER_IN_SANDBOX,
+  type V8RuntimeFiles,
+  type V8RuntimeFilesInit,
+} from './files.ts'
 
-export interface V8PolicyInit extends V8FilesInit {
+export interface V8PolicyInit extends V8RuntimeFilesInit {
   /** Node flags, placed before the script. */
   readonly flags: readonly string[]
 }
@@ -13,14 +18,14 @@ const MAX_THREADS = 8
  * @throws AskeeError `sandbox/elf` when a library is missing or damaged
  */
 export async function buildV8PolicyLines(init: V8PolicyInit): Promise<string[]> {
-  return formatV8PolicyLines(init.program, init.flags, await listV8Files(init))
+  return formatV8PolicyLines(init.program, init.flags, await listV8RuntimeFiles(init))
 }
 
 /** Like `buildV8PolicyLines`, but takes the list of Node's files instead of finding them. */
 export function formatV8PolicyLines(
   program: string,
   flags: readonly string[],
-  { interpreter, files }: V8Files,
+  { interpreter, files }: V8RuntimeFiles,
 ): string[] {
   // Without a root of its own, the warden replaces the paths of listed files by those on the host.
   const args = [

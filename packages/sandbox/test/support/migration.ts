@@ -6,7 +6,7 @@ import type { Checkpoint, ExecutionOutcome, ExecutionRequest, Executor } from '.
 import { formatOutcome } from '../../src/testing/index.ts'
 import { buildRequestForSeed } from './generated.ts'
 
-export interface Engines {
+export interface ExecutorPair {
   readonly portable: Executor
   readonly native: Executor
 }
@@ -26,7 +26,7 @@ function summary(outcome: ExecutionOutcome): string {
  * @returns how often the task was resumed
  */
 export async function expectSameResultAfterResume(
-  { portable, native }: Engines,
+  { portable, native }: ExecutorPair,
   source: Uint8Array,
   request: Omit<ExecutionRequest, 'module'>,
   { seed, stops }: { readonly seed: number; readonly stops: number },
@@ -66,7 +66,10 @@ export async function expectSameResultAfterResume(
 }
 
 /** Runs `expectSameResultAfterResume` on generated modules. */
-export async function expectGeneratedTasksResume(engines: Engines, seeds: readonly number[]): Promise<void> {
+export async function expectGeneratedTasksResume(
+  engines: ExecutorPair,
+  seeds: readonly number[],
+): Promise<void> {
   let resumed = 0
   for (const seed of seeds) {
     const { input, limits } = buildRequestForSeed(seed)

@@ -1,6 +1,6 @@
 import type { Milliseconds, Timestamp } from '@askee/core'
 import type { Rules } from '@askee/governor/rules'
-import { DAY, type DayScript, HOUR, MINUTE, type Span } from './script.ts'
+import { DAY, type DayScript, HOUR, MINUTE, type TimeSpan } from './script.ts'
 
 /** The delay before work resumes after a blocking condition has ended. */
 const CLEAR: Milliseconds = MINUTE
@@ -12,7 +12,7 @@ const CLEAR: Milliseconds = MINUTE
  */
 export function allowedWorkTime(day: DayScript, rules: Rules): Milliseconds {
   const { works, plays, game, hot } = day
-  const closed: Span[] = [...works, plays].map(({ from, to }) => ({
+  const closed: TimeSpan[] = [...works, plays].map(({ from, to }) => ({
     from,
     to: to + rules.awayAfter * MINUTE,
   }))
@@ -29,7 +29,7 @@ export function allowedWorkTime(day: DayScript, rules: Rules): Milliseconds {
   return open + Math.max(0, day.midnight + DAY - at)
 }
 
-function lowBattery({ unplugged }: DayScript, limit: number): readonly Span[] {
+function lowBattery({ unplugged }: DayScript, limit: number): readonly TimeSpan[] {
   const { from, to, charge, drain } = unplugged
   const low = from + (Math.max(0, charge - limit) / drain) * HOUR
   return low < to ? [{ from: low, to: to + CLEAR }] : []

@@ -1,6 +1,6 @@
 import type { Timestamp } from '@askee/core'
 import type { DayReport } from './scenario.ts'
-import { DAY, type DayScript, generateDayScript, HOUR, type Span } from './script.ts'
+import { DAY, type DayScript, generateDayScript, HOUR, type TimeSpan } from './script.ts'
 
 /** The time that one character of the timeline represents. */
 const CELL_DURATION = HOUR / 2
@@ -47,7 +47,7 @@ export function formatDayTimeline({
  * Formats one row of the timeline.
  * @param signs the characters for a fully and a partly covered cell
  */
-function row(name: string, spans: readonly Span[], signs: string, { midnight }: DayScript): string {
+function row(name: string, spans: readonly TimeSpan[], signs: string, { midnight }: DayScript): string {
   const cells = Array.from({ length: DAY / CELL_DURATION }, (_, index) => {
     const [from, to] = [midnight + index * CELL_DURATION, midnight + (index + 1) * CELL_DURATION]
     const time = spans.reduce(
@@ -61,7 +61,7 @@ function row(name: string, spans: readonly Span[], signs: string, { midnight }: 
 
 function storyOf({ works: [morning, afternoon], plays, game, unplugged, hot }: DayScript): readonly string[] {
   const clock = (at: Timestamp): string => new Date(at).toLocaleTimeString('sv-SE').slice(0, 5)
-  const line = ({ from, to }: Span, what: string): string => `  ${clock(from)}-${clock(to)}  ${what}`
+  const line = ({ from, to }: TimeSpan, what: string): string => `  ${clock(from)}-${clock(to)}  ${what}`
   return [
     line(morning, 'works'),
     line(hot, 'the sun makes the processor hot'),

@@ -2,9 +2,9 @@ import type { Milliseconds, Timestamp } from '@askee/core'
 import {
   createGovernor,
   evaluateRules,
+  type GovernorVerdict,
   type ObservedSignals,
   observeSignals,
-  type Verdict,
 } from '@askee/governor'
 import type { Rules } from '@askee/governor/rules'
 import { allowedWorkTime } from './expected.ts'
@@ -18,7 +18,7 @@ const TOLERANCE = 0.05
 export interface DayInterval {
   readonly from: Timestamp
   readonly to: Timestamp
-  readonly state: Verdict['state']
+  readonly state: GovernorVerdict['state']
   /** The codes of the governor's reasons for this state, with the deciding reason first. */
   readonly reasons: readonly string[]
 }

@@ -1,6 +1,6 @@
-import { domainHash, type Milliseconds, type Timestamp, utf8 } from '@askee/core'
+import { domainSeparatedHash, type Milliseconds, type Timestamp, utf8 } from '@askee/core'
 import { DEFAULT_RULES, type Rules } from '@askee/governor/rules'
-import type { Signals } from '@askee/profile'
+import type { MachineActivitySignals } from '@askee/profile'
 
 export const MINUTE: Milliseconds = 60_000
 export const HOUR = 60 * MINUTE
@@ -12,7 +12,7 @@ const MIDNIGHT: Timestamp = new Date(2026, 0, 5).getTime()
 export const OWNER_RULES: Rules = { ...DEFAULT_RULES, programs: ['game'] }
 
 /** A time interval that includes `from` and excludes `to`. */
-export interface Span {
+export interface TimeSpan {
   readonly from: Timestamp
   readonly to: Timestamp
 }
@@ -21,19 +21,19 @@ export interface Span {
 export interface DayScript {
   readonly midnight: Timestamp
   /** The periods in which the owner works at the keyboard. */
-  readonly works: readonly [Span, Span]
-  readonly plays: Span
+  readonly works: readonly [TimeSpan, TimeSpan]
+  readonly plays: TimeSpan
   /** The period in which the game is running. It stays open after the owner stops playing. */
-  readonly game: Span
+  readonly game: TimeSpan
   /** The period on battery, with the initial charge and the drain per hour in percent. */
-  readonly unplugged: Span & { readonly charge: number; readonly drain: number }
-  readonly hot: Span
+  readonly unplugged: TimeSpan & { readonly charge: number; readonly drain: number }
+  readonly hot: TimeSpan
 }
 
 /** Generates a day deterministically from a seed. */
 export function generateDayScript(seed: number): DayScript {
   const draw = (name: string, min: number, max: number): number => {
-    const hash = domainHash('askee/simulate/day', utf8(`${seed} ${name}`))
+    const hash = domainSeparatedHash('askee/simulate/day', utf8(`${seed} ${name}`))
     return min + (Number.parseInt(hash.slice(0, 8), 16) % (max - min + 1))
   }
   const at = (hour: number, name: string, max: number): Timestamp =>
@@ -54,8 +54,8 @@ export function generateDayScript(seed: number): DayScript {
 }
 
 /** The machine's sensor readings at that time. */
-export function signalsAt(day: DayScript, at: Timestamp): Signals {
-  const isIn = ({ from, to }: Span): boolean => from <= at && at < to
+export function signalsAt(day: DayScript, at: Timestamp): MachineActivitySignals {
+  const isIn = ({ from, to }: TimeSpan): boolean => from <= at && at < to
   const { charge, drain } = day.unplugged
   const used = [...day.works, day.plays].filter(({ from }) => from <= at)
   // Before the first use of the day, the last input was the previous evening.

@@ -18,7 +18,7 @@ export interface MeasurementRequest {
 }
 
 /** A message from the parent process: the pids that it suspends between measurements, or a measurement request. */
-export type ForegroundMessage = { readonly stoppedPids: readonly number[] } | MeasurementRequest
+export type ForegroundProcessMessage = { readonly stoppedPids: readonly number[] } | MeasurementRequest
 
 /** Untimed milliseconds at the start of each workload, while caches are cold. */
 const WARM_UP = 20
@@ -28,7 +28,7 @@ const iterations = await openForegroundWorkloads()
 
 let stoppedPids: readonly number[] = []
 
-process.on('message', (message: ForegroundMessage) => {
+process.on('message', (message: ForegroundProcessMessage) => {
   if ('stoppedPids' in message) stoppedPids = message.stoppedPids
   else void measure(message).then((times) => process.send?.(times))
 })

@@ -1,8 +1,23 @@
-import { type MessageStyle, readSections, SECTION_COUNT, writeSections } from '@askee/behavior/markers'
+import {
+  decodeMessageSections,
+  encodeMessageSections,
+  MESSAGE_SECTION_COUNT,
+  type MessageStyle,
+} from '@askee/behavior/markers'
 import { errorCode, type Random } from '@askee/core'
 import { seededRandom, VirtualTime } from '@askee/core/testing'
-import { type Channel, createMarkerNode, type MarkerNode, openChannels } from './node.ts'
-import { CHANGED_TRAFFIC, NORMAL_TRAFFIC, randomMessage, type TrafficProfile } from './work.ts'
+import {
+  createMarkerNode,
+  type MarkedMessageChannel,
+  type MarkerSimulationNode,
+  openChannels,
+} from './node.ts'
+import {
+  CHANGED_TRAFFIC_PROFILE,
+  NORMAL_TRAFFIC_PROFILE,
+  randomMessage,
+  type TrafficProfile,
+} from './work.ts'
 
 const HOUR = 3_600_000
 /** An impostor that is not detected within this many messages counts as undetected. */
@@ -17,8 +32,8 @@ const HOURS_OF_WORK = 3
 interface Pair {
   readonly time: VirtualTime
   readonly random: Random
-  readonly victim: MarkerNode
-  readonly partner: MarkerNode
+  readonly victim: MarkerSimulationNode
+  readonly partner: MarkerSimulationNode
 }
 
 /** Impersonates the victim. Returns the number of messages until the partner detects it, or null. */
@@ -28,7 +43,7 @@ export const ATTACKERS = {
   /** This attacker has the session keys, and writes the sections of each message in the default order, without markers. */
   async naive(pair) {
     const [channel] = openSession(pair)
-    const order = Array.from({ length: SECTION_COUNT }, (_, section) => section)
+    const order = Array.from({ length: MESSAGE_SECTION_COUNT }, (_, section) => section)
     const style: MessageStyle = { order, padding: 0, precision: 'fine', timing: 'late' }
     return messagesUntilDetected(pair, () => forge(pair, channel, style))
   },
@@ -36,7 +51,7 @@ export const ATTACKERS = {
   async replay(pair) {
     const [channel] = openSession(pair)
     const recorded = Array.from({ length: 10 }, () =>
-      channel.send(randomMessage(NORMAL_TRAFFIC, pair.random).content),
+      channel.send(randomMessage(NORMAL_TRAFFIC_PROFILE, pair.random).content),
     )
     return messagesUntilDetected(pair, (i) => {
       const { place, bytes } = recorded[i % recorded.length] as (typeof recorded)[number]
@@ -47,8 +62,8 @@ export const ATTACKERS = {
   async mimic(pair) {
     const [channel] = openSession(pair)
     const styles = Array.from({ length: OBSERVED }, () => {
-      const { place, bytes } = channel.send(randomMessage(NORMAL_TRAFFIC, pair.random).content)
-      return readSections(bytes, place).style
+      const { place, bytes } = channel.send(randomMessage(NORMAL_TRAFFIC_PROFILE, pair.random).content)
+      return decodeMessageSections(bytes, place).style
     })
     return messagesUntilDetected(pair, () =>
       forge(pair, channel, styles[pair.random.below(OBSERVED)] as (typeof styles)[number]),
@@ -58,7 +73,9 @@ export const ATTACKERS = {
   async 'stolen-key'(pair) {
     const thief = await createMarkerNode(pair.victim.id, pair.time, pair.random.below(2 ** 32))
     const [channel] = openSession({ ...pair, victim: thief })
-    return messagesUntilDetected(pair, () => channel.send(randomMessage(NORMAL_TRAFFIC, pair.random).content))
+    return messagesUntilDetected(pair, () =>
+      channel.send(randomMessage(NORMAL_TRAFFIC_PROFILE, pair.random).content),
+    )
   },
   /** This attacker has a copy of all the victim's files. The attacker and the victim take turns, each turn in a new session. */
   async clone(pair) {
@@ -70,18 +87,18 @@ export const ATTACKERS = {
     )
     return messagesUntilDetected(pair, (i) => {
       const [there, back] = openSession({ ...pair, victim: i % 2 === 0 ? copy : pair.victim })
-      there.send(randomMessage(NORMAL_TRAFFIC, pair.random).content)
-      back.send(randomMessage(NORMAL_TRAFFIC, pair.random).content)
+      there.send(randomMessage(NORMAL_TRAFFIC_PROFILE, pair.random).content)
+      back.send(randomMessage(NORMAL_TRAFFIC_PROFILE, pair.random).content)
     })
   },
   /** This attacker has all keys and files, and replaces the victim. Only its workload differs. */
   async 'changed-workload'(pair) {
     const [channel] = openSession(pair)
     for (let minute = 0; minute < HOURS_OF_WORK * 60; minute++)
-      await simulateTraffic(pair, channel, NORMAL_TRAFFIC)
+      await simulateTraffic(pair, channel, NORMAL_TRAFFIC_PROFILE)
     let messages = 0
     while (messages < MAX_MESSAGES) {
-      messages += await simulateTraffic(pair, channel, CHANGED_TRAFFIC, 1 / 6)
+      messages += await simulateTraffic(pair, channel, CHANGED_TRAFFIC_PROFILE, 1 / 6)
       if (pair.partner.markers.partners().some(({ odd }) => odd !== null)) return messages
     }
     return null
@@ -90,7 +107,7 @@ export const ATTACKERS = {
 
 export type AttackerKind = keyof typeof ATTACKERS
 
-export async function createEstablishedPartners(seed: number): Promise<Pair> {
+export async function createEstablishedPartnerPair(seed: number): Promise<Pair> {
   const time = new VirtualTime()
   const random = seededRandom(seed)
   const victim = await createMarkerNode('victim', time, random.below(2 ** 32))
@@ -98,22 +115,27 @@ export async function createEstablishedPartners(seed: number): Promise<Pair> {
   const pair = { time, random, victim, partner }
   const [there, back] = openSession(pair)
   for (let i = 0; i < 5; i++) {
-    there.send(randomMessage(NORMAL_TRAFFIC, random).content)
-    back.send(randomMessage(NORMAL_TRAFFIC, random).content)
+    there.send(randomMessage(NORMAL_TRAFFIC_PROFILE, random).content)
+    back.send(randomMessage(NORMAL_TRAFFIC_PROFILE, random).content)
   }
   await time.advance(25 * HOUR)
   return pair
 }
 
 /** Opens a session from the victim, or its impostor, to the partner. */
-export function openSession({ time, victim, partner, random }: Pair): readonly [Channel, Channel] {
+export function openSession({
+  time,
+  victim,
+  partner,
+  random,
+}: Pair): readonly [MarkedMessageChannel, MarkedMessageChannel] {
   return openChannels(time, victim, partner, random.bytes(32))
 }
 
 /** Simulates `minutes` of a workload, and returns the number of messages. */
 export async function simulateTraffic(
   { time, random }: Pair,
-  channel: Channel,
+  channel: MarkedMessageChannel,
   workload: TrafficProfile,
   minutes = 1,
 ): Promise<number> {
@@ -129,12 +151,12 @@ export async function simulateTraffic(
   return messages
 }
 
-function forge({ time, random }: Pair, channel: Channel, style: MessageStyle): void {
+function forge({ time, random }: Pair, channel: MarkedMessageChannel, style: MessageStyle): void {
   const place = channel.next()
-  const { content } = randomMessage(NORMAL_TRAFFIC, random)
+  const { content } = randomMessage(NORMAL_TRAFFIC_PROFILE, random)
   channel.deliver(
     place,
-    writeSections({ content, mode: 'normal', told: new Uint8Array(0) }, time.now(), style, TRAITS),
+    encodeMessageSections({ content, mode: 'normal', told: new Uint8Array(0) }, time.now(), style, TRAITS),
   )
 }
 

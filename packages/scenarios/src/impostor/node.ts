@@ -1,4 +1,4 @@
-import { createMarkers, type Markers, type MarkersComponents } from '@askee/behavior'
+import { createMarkerService, type MarkerService, type MarkerServiceComponents } from '@askee/behavior'
 import { type NodeId, silentLogger } from '@askee/core'
 import { seededRandom, type VirtualTime } from '@askee/core/testing'
 import {
@@ -10,12 +10,12 @@ import {
   ReplayWindow,
 } from '@askee/keys'
 
-export type PersistedMarkerState = Parameters<MarkersComponents['memory']['write']>[0]
+export type PersistedMarkerState = Parameters<MarkerServiceComponents['memory']['write']>[0]
 
 /** A minimal node that only writes behavioral markers into its messages and verifies those that it receives. */
-export interface MarkerNode {
+export interface MarkerSimulationNode {
   readonly id: NodeId
-  readonly markers: Markers
+  readonly markers: MarkerService
   /** Returns the node's persisted state, which a scenario can copy or discard. */
   disk(): PersistedMarkerState | undefined
 }
@@ -29,12 +29,12 @@ export async function createMarkerNode(
   time: VirtualTime,
   seed: number,
   persisted?: PersistedMarkerState,
-): Promise<MarkerNode> {
+): Promise<MarkerSimulationNode> {
   let disk = persisted
   const [paranoia = 0, patience = 0, formality = 0] = seededRandom(seed)
     .bytes(3)
     .map((byte) => byte / 255)
-  const markers = createMarkers(
+  const markers = createMarkerService(
     {
       self: id as NodeId,
       clock: time,
@@ -57,7 +57,7 @@ export async function createMarkerNode(
 }
 
 /** One direction of a session, with replay protection. */
-export class Channel {
+export class MarkedMessageChannel {
   readonly #time: VirtualTime
   readonly #to: MessageEncoding
   readonly #window = new ReplayWindow(1024)
@@ -98,12 +98,12 @@ export class Channel {
 /** Opens a session, and returns its two directions. */
 export function openChannels(
   time: VirtualTime,
-  from: MarkerNode,
-  to: MarkerNode,
+  from: MarkerSimulationNode,
+  to: MarkerSimulationNode,
   secret: Uint8Array,
-): readonly [Channel, Channel] {
+): readonly [MarkedMessageChannel, MarkedMessageChannel] {
   const session = { conv: 'compute', layers: 'single', secret, isMutual: true } as const
   const own = from.markers.formOf({ ...session, peer: to.id, role: 'initiator' })
   const theirs = to.markers.formOf({ ...session, peer: from.id, role: 'responder' })
-  return [new Channel(time, own, theirs), new Channel(time, theirs, own)]
+  return [new MarkedMessageChannel(time, own, theirs), new MarkedMessageChannel(time, theirs, own)]
 }

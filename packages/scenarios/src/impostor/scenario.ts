@@ -1,12 +1,12 @@
 import {
   ATTACKERS,
   type AttackerKind,
-  createEstablishedPartners,
+  createEstablishedPartnerPair,
   openSession,
   simulateTraffic,
 } from './attackers.ts'
-import { type Channel, createMarkerNode, type MarkerNode } from './node.ts'
-import { NORMAL_TRAFFIC } from './work.ts'
+import { createMarkerNode, type MarkedMessageChannel, type MarkerSimulationNode } from './node.ts'
+import { NORMAL_TRAFFIC_PROFILE } from './work.ts'
 
 export interface AttackerReport {
   readonly kind: AttackerKind
@@ -26,7 +26,7 @@ export interface ImpostorReport {
   readonly passed: boolean
 }
 
-export interface ImpostorInit {
+export interface ImpostorSimulationInit {
   readonly seed: number
   /** Number of impostors of each kind. */
   readonly trials: number
@@ -42,14 +42,18 @@ const MAX_MEDIAN_MESSAGES: Partial<Record<AttackerKind, number>> = { replay: 1, 
 const MAX_FALSE_ALARM_RATE = 1e-6
 
 /** Runs impostors and genuine partners against the behavioral checks that every agent uses. */
-export async function simulateImpostors({ seed, trials, messages }: ImpostorInit): Promise<ImpostorReport> {
+export async function simulateImpostors({
+  seed,
+  trials,
+  messages,
+}: ImpostorSimulationInit): Promise<ImpostorReport> {
   const attackers: AttackerReport[] = []
   for (const kind of Object.keys(ATTACKERS) as AttackerKind[]) {
     const count = Math.ceil(trials * (TRIAL_FRACTION[kind] ?? 1))
     const noticed: number[] = []
     for (let trial = 0; trial < count; trial++) {
       const took = await ATTACKERS[kind](
-        await createEstablishedPartners(seed * 1_000_003 + attackers.length * trials + trial),
+        await createEstablishedPartnerPair(seed * 1_000_003 + attackers.length * trials + trial),
       )
       if (took !== null) noticed.push(took)
     }
@@ -71,15 +75,15 @@ async function simulateGenuinePartners(
   seed: number,
   minMessages: number,
 ): Promise<Pick<ImpostorReport, 'messages' | 'falseAlarms'>> {
-  let pair = await createEstablishedPartners(seed)
+  let pair = await createEstablishedPartnerPair(seed)
   let [messages, falseAlarms] = [0, 0]
-  let [there, back]: readonly Channel[] = openSession(pair)
+  let [there, back]: readonly MarkedMessageChannel[] = openSession(pair)
   let wasOdd = false
-  const alarms = ({ markers }: MarkerNode): number => markers.counts().alarms
+  const alarms = ({ markers }: MarkerSimulationNode): number => markers.counts().alarms
   for (let minute = 1; messages < minMessages; minute++) {
     const channel = minute % 2 === 0 ? there : back
-    if (channel !== undefined) messages += await simulateTraffic(pair, channel, NORMAL_TRAFFIC)
-    const { markers }: MarkerNode = pair.partner
+    if (channel !== undefined) messages += await simulateTraffic(pair, channel, NORMAL_TRAFFIC_PROFILE)
+    const { markers }: MarkerSimulationNode = pair.partner
     const isOdd = markers.partners().some(({ odd }) => odd !== null)
     if (isOdd && !wasOdd) falseAlarms++
     wasOdd = isOdd

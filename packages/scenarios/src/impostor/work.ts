@@ -10,14 +10,14 @@ export interface TrafficProfile {
 }
 
 /** The traffic of a worker that computes one task after another. */
-export const NORMAL_TRAFFIC: TrafficProfile = {
+export const NORMAL_TRAFFIC_PROFILE: TrafficProfile = {
   perMinute: 60,
   messages: { assign: 20, commit: 20, reveal: 20, settle: 20, heartbeat: 15, offer: 5 },
   refused: 2,
 }
 
 /** The traffic of a node whose keys and files are used for a different purpose. */
-export const CHANGED_TRAFFIC: TrafficProfile = {
+export const CHANGED_TRAFFIC_PROFILE: TrafficProfile = {
   perMinute: 240,
   messages: { offer: 70, assign: 20, reveal: 10 },
   refused: 30,

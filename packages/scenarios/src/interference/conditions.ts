@@ -7,7 +7,7 @@
  * - `computing…`: the rules allow work while the user is active; plain `computing` uses the profile `full`.
  * - `control-…`: busy loops use all CPUs. If they cause no slowdown, the run is inconclusive.
  */
-export const CONDITIONS = [
+export const INTERFERENCE_CONDITIONS = [
   'alone',
   'alone-again',
   'idle',
@@ -19,7 +19,10 @@ export const CONDITIONS = [
   'control-normal',
   'control-nice',
 ] as const
-export type Condition = (typeof CONDITIONS)[number]
+export type InterferenceCondition = (typeof INTERFERENCE_CONDITIONS)[number]
 
 /** The conditions that occur under the default rules. They decide the overall verdict. */
-export const CONDITIONS_UNDER_DEFAULT_RULES = ['frozen', 'returning'] as const satisfies readonly Condition[]
+export const CONDITIONS_UNDER_DEFAULT_RULES = [
+  'frozen',
+  'returning',
+] as const satisfies readonly InterferenceCondition[]

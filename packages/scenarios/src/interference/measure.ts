@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs'
 import { type Milliseconds, shuffled, systemRandom } from '@askee/core'
 import type { ExecutorPolicy } from '@askee/sandbox'
-import type { Launcher } from '../launcher.ts'
-import { CONDITIONS, type Condition } from './conditions.ts'
+import type { FleetLauncher } from '../launcher.ts'
+import { INTERFERENCE_CONDITIONS, type InterferenceCondition } from './conditions.ts'
 import { type InterferenceReport, judgeInterference, type MeasurementRound } from './report.ts'
-import { type ConditionSample, Testbed } from './testbed.ts'
+import { type ConditionSample, InterferenceTestbed } from './testbed.ts'
 
 export interface InterferencePlan {
   readonly rounds: number
@@ -31,21 +31,21 @@ export interface MeasuredInterference extends InterferenceReport {
  * @param onRound called after each round with the number of completed rounds
  */
 export async function measureInterference(
-  launcher: Launcher,
+  launcher: FleetLauncher,
   { rounds, block, within, executor }: InterferencePlan,
   signal: AbortSignal,
   onRound: (round: number) => void,
 ): Promise<MeasuredInterference> {
   const end = performance.now() + within
-  const testbed = await Testbed.open(launcher, executor, signal)
+  const testbed = await InterferenceTestbed.open(launcher, executor, signal)
   try {
     const measured: MeasurementRound[] = []
     let longest = 0
     while (measured.length < rounds && (measured.length < MIN_ROUNDS || performance.now() + longest < end)) {
       const begun = performance.now()
-      const blocks: Partial<Record<Condition, ConditionSample>> = {}
+      const blocks: Partial<Record<InterferenceCondition, ConditionSample>> = {}
       // A new random order in each round spreads drift and carry-over effects over all conditions.
-      for (const condition of shuffled(CONDITIONS, systemRandom))
+      for (const condition of shuffled(INTERFERENCE_CONDITIONS, systemRandom))
         blocks[condition] = await testbed.measure(condition, block, signal)
       measured.push(blocks as MeasurementRound)
       longest = Math.max(longest, performance.now() - begun)

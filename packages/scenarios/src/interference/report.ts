@@ -1,14 +1,18 @@
 import type { Milliseconds, Random } from '@askee/core'
 import { FOREGROUND_WORKLOADS, type ForegroundWorkload } from '../foreground/workloads.ts'
-import { CONDITIONS, CONDITIONS_UNDER_DEFAULT_RULES, type Condition } from './conditions.ts'
+import {
+  CONDITIONS_UNDER_DEFAULT_RULES,
+  INTERFERENCE_CONDITIONS,
+  type InterferenceCondition,
+} from './conditions.ts'
 import {
   combineVerdicts,
   estimateP99Slowdown,
   estimateSlowdown,
+  type InterferenceVerdict,
   judgeSlowdown,
   quantile,
   type Slowdown,
-  type Verdict,
 } from './statistics.ts'
 import type { ConditionSample } from './testbed.ts'
 
@@ -24,19 +28,19 @@ const P99_ALLOWANCE: Milliseconds = 4
 const MIN_TASK_CPU_PERCENT = 5
 
 /** One measurement of each condition, taken in random order. */
-export type MeasurementRound = Readonly<Record<Condition, ConditionSample>>
+export type MeasurementRound = Readonly<Record<InterferenceCondition, ConditionSample>>
 
 const STATISTICS = ['median', 'p99'] as const
 
 export interface SlowdownRow extends Slowdown {
   readonly foreground: ForegroundWorkload
   readonly statistic: (typeof STATISTICS)[number]
-  readonly verdict: Verdict
+  readonly verdict: InterferenceVerdict
 }
 
 export interface ConditionReport {
-  readonly condition: Exclude<Condition, 'alone'>
-  readonly verdict: Verdict
+  readonly condition: Exclude<InterferenceCondition, 'alone'>
+  readonly verdict: InterferenceVerdict
   /**
    * The percentage of all CPUs used by the agent and its tasks (`own`), and by unrelated processes (`others`); null if
    * unknown.
@@ -51,7 +55,7 @@ export interface InterferenceReport {
    * The verdict for the default rules. It is `inconclusive` if the busy loops of a control condition caused no slowdown, or if
    * the tasks got hardly any CPU time.
    */
-  readonly verdict: Verdict
+  readonly verdict: InterferenceVerdict
   /** Why the verdict is `inconclusive`; otherwise null. */
   readonly reason: string | null
   readonly limit: number
@@ -68,12 +72,14 @@ export function judgeInterference(
   autogroup: boolean,
   random: Random,
 ): InterferenceReport {
-  const others = CONDITIONS.filter((name) => name !== 'alone')
+  const others = INTERFERENCE_CONDITIONS.filter((name) => name !== 'alone')
   const noise = compareWithBaseline(rounds, 'alone-again', random)
   const conditions = others.map((name) => conditionReport(rounds, name, noise, random))
-  const of = (names: readonly Condition[]): ConditionReport[] =>
+  const of = (names: readonly InterferenceCondition[]): ConditionReport[] =>
     conditions.filter(({ condition }) => names.includes(condition))
-  const controls: Condition[] = autogroup ? ['control-normal', 'control-nice'] : ['control-normal']
+  const controls: InterferenceCondition[] = autogroup
+    ? ['control-normal', 'control-nice']
+    : ['control-normal']
   const ineffective = of(controls).filter(({ verdict }) => verdict !== 'fail')
   const verdict = combineVerdicts(of(CONDITIONS_UNDER_DEFAULT_RULES).map((one) => one.verdict))
   const own = of(['returning'])[0]?.own ?? null
@@ -98,10 +104,10 @@ type Comparison = Omit<SlowdownRow, 'verdict'>
 /** The slowdown of each workload under `condition` against the baseline, for each statistic. */
 function compareWithBaseline(
   rounds: readonly MeasurementRound[],
-  condition: Condition,
+  condition: InterferenceCondition,
   random: Random,
 ): readonly Comparison[] {
-  const samples = (name: Condition, foreground: ForegroundWorkload) =>
+  const samples = (name: InterferenceCondition, foreground: ForegroundWorkload) =>
     rounds.map((round) => round[name].times[foreground])
   return FOREGROUND_WORKLOADS.flatMap((foreground) => {
     const [alone, beside] = [samples('alone', foreground), samples(condition, foreground)]
@@ -121,7 +127,7 @@ function compareWithBaseline(
  */
 function conditionReport(
   rounds: readonly MeasurementRound[],
-  condition: Exclude<Condition, 'alone'>,
+  condition: Exclude<InterferenceCondition, 'alone'>,
   noise: readonly Comparison[],
   random: Random,
 ): ConditionReport {
@@ -152,7 +158,7 @@ function median(samples: readonly number[]): number {
 }
 
 /** Combines the rows' verdicts. An inconclusive 99th percentile is ignored, because it rests on few samples. */
-function verdictOfRows(rows: readonly SlowdownRow[]): Verdict {
+function verdictOfRows(rows: readonly SlowdownRow[]): InterferenceVerdict {
   const judged = rows.filter(({ statistic, verdict }) => statistic === 'median' || verdict === 'fail')
   return combineVerdicts(judged.map(({ verdict }) => verdict))
 }

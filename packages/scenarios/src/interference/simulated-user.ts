@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import { AskeeError, type Milliseconds } from '@askee/core'
 import { SIMULATED_INPUT_SIGNAL } from '@askee/freezer'
-import type { ForegroundMessage, MeasurementRequest, WorkloadTimings } from '../foreground/main.ts'
+import type { ForegroundProcessMessage, MeasurementRequest, WorkloadTimings } from '../foreground/main.ts'
 
 /** How long to wait for the input watcher, which starts slowly on a busy machine. */
 const WATCHER_TIMEOUT: Milliseconds = 30_000
@@ -78,7 +78,7 @@ export class SimulatedUser {
     this.#programs.kill('SIGKILL')
   }
 
-  #send(message: ForegroundMessage): void {
+  #send(message: ForegroundProcessMessage): void {
     this.#programs.send(message)
   }
 }

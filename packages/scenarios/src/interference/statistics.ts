@@ -9,7 +9,7 @@ export interface Slowdown {
   readonly least: number
 }
 
-export type Verdict = 'pass' | 'fail' | 'inconclusive'
+export type InterferenceVerdict = 'pass' | 'fail' | 'inconclusive'
 
 const RESAMPLES = 2000
 const TAIL_PROBABILITY = 0.025
@@ -94,13 +94,17 @@ function weightedP99(rounds: readonly (readonly number[])[]): (weights: readonly
  * @param noise the apparent slowdown between two runs without load. If the confidence interval of this noise is wider than half
  * the limit, the verdict is never `pass`
  */
-export function judgeSlowdown({ least, high }: Slowdown, noise: Slowdown, limit: number): Verdict {
+export function judgeSlowdown(
+  { least, high }: Slowdown,
+  noise: Slowdown,
+  limit: number,
+): InterferenceVerdict {
   if (least > Math.max(limit, noise.high)) return 'fail'
   return high < limit && noise.high - noise.low <= limit / 2 ? 'pass' : 'inconclusive'
 }
 
 /** `fail` if any verdict fails, `pass` if all pass, and otherwise `inconclusive`. */
-export function combineVerdicts(verdicts: readonly Verdict[]): Verdict {
+export function combineVerdicts(verdicts: readonly InterferenceVerdict[]): InterferenceVerdict {
   if (verdicts.includes('fail')) return 'fail'
   return verdicts.every((one) => one === 'pass') ? 'pass' : 'inconclusive'
 }

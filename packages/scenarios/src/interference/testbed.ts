@@ -2,14 +2,14 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { availableParallelism, setPriority } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Milliseconds } from '@askee/core'
-import type { Profile } from '@askee/governor/rules'
+import type { CpuUsageProfile } from '@askee/governor/rules'
 import { type CpuTicks, readCpuTicks } from '@askee/profile'
 import type { ExecutorPolicy } from '@askee/sandbox'
 import { loadModule } from '@askee/workloads'
 import type { WorkloadTimings } from '../foreground/main.ts'
 import { FOREGROUND_WORKLOADS } from '../foreground/workloads.ts'
-import type { Fleet, FleetAgent, Launcher } from '../launcher.ts'
-import type { Condition } from './conditions.ts'
+import type { Fleet, FleetAgent, FleetLauncher } from '../launcher.ts'
+import type { InterferenceCondition } from './conditions.ts'
 import { SimulatedUser } from './simulated-user.ts'
 
 /** Time for caches and CPU frequencies to adapt to a new condition. */
@@ -41,10 +41,10 @@ const PROFILE_BY_CONDITION = {
   'computing-quiet': 'quiet',
   'computing-normal': 'normal',
   computing: 'full',
-} as const satisfies Partial<Record<Condition, Profile>>
+} as const satisfies Partial<Record<InterferenceCondition, CpuUsageProfile>>
 
 /** Rules that allow the CPU share of `profile` whether or not the user is active. */
-function alwaysRules(profile: Profile): string {
+function alwaysRules(profile: CpuUsageProfile): string {
   return `${UNLIMITED_RULES}memory: off\nhere: ${profile}\naway: ${profile}\naway after: 0 min`
 }
 
@@ -67,7 +67,7 @@ export interface ConditionSample {
  * The processes of the benchmark: a simulated user and three real agents. The agents are a requester, an idle agent and a
  * volunteer that runs one task on each CPU.
  */
-export class Testbed {
+export class InterferenceTestbed {
   readonly #fleet: Fleet
   readonly #user: SimulatedUser
   readonly #idle: FleetAgent
@@ -91,7 +91,11 @@ export class Testbed {
     this.executor = executor
   }
 
-  static async open(launcher: Launcher, executor: ExecutorPolicy, signal: AbortSignal): Promise<Testbed> {
+  static async open(
+    launcher: FleetLauncher,
+    executor: ExecutorPolicy,
+    signal: AbortSignal,
+  ): Promise<InterferenceTestbed> {
     const user = await SimulatedUser.start(launcher.foreground)
     const fleet = await launcher.createFleet()
     try {
@@ -106,7 +110,7 @@ export class Testbed {
       await launcher.untilMet(requester, 1, signal)
       await submitPrimes(requester, slots, launcher.purpose)
       const { name } = (await volunteer.client.status()).executor
-      const testbed = new Testbed(fleet, user, { idle, requester, volunteer }, name)
+      const testbed = new InterferenceTestbed(fleet, user, { idle, requester, volunteer }, name)
       await testbed.#untilComputing(START_TIMEOUT, signal)
       await user.attach(
         volunteer.pid,
@@ -123,7 +127,11 @@ export class Testbed {
   }
 
   /** Times the foreground workloads under one condition. */
-  async measure(condition: Condition, span: Milliseconds, signal: AbortSignal): Promise<ConditionSample> {
+  async measure(
+    condition: InterferenceCondition,
+    span: Milliseconds,
+    signal: AbortSignal,
+  ): Promise<ConditionSample> {
     const end = await this.#enter(condition, signal)
     try {
       await sleep(SETTLE, undefined, { signal })
@@ -156,7 +164,7 @@ export class Testbed {
   }
 
   /** Sets up a condition, and returns the function that ends it. Between conditions, all agents and tasks are suspended. */
-  async #enter(condition: Condition, signal: AbortSignal): Promise<() => Promise<void>> {
+  async #enter(condition: InterferenceCondition, signal: AbortSignal): Promise<() => Promise<void>> {
     switch (condition) {
       case 'alone':
       case 'alone-again':

@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto'
 import { loadavg } from 'node:os'
 import { AskeeError } from '@askee/core'
 import type { ExecutorPolicy } from '@askee/sandbox'
-import type { FleetAgent, Launcher } from '../launcher.ts'
+import type { FleetAgent, FleetLauncher } from '../launcher.ts'
 import {
   countBusyProcesses,
   countNodesAcceptingToken,
@@ -48,7 +48,7 @@ const PROGRESS_MS = 5_000
  * other node. Each probe also runs just before the revocation, as a positive control.
  */
 export async function simulateRevocations(
-  launcher: Launcher,
+  launcher: FleetLauncher,
   options: RevocationOptions,
   signal: AbortSignal,
 ): Promise<RevocationReport> {

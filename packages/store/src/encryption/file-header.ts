@@ -35,7 +35,7 @@ export function detectFileKind(path: string): FileKind {
  * @throws AskeeError `store/wrong-key`, `store/swapped` when it is another database of the same store,
  * `store/damaged`
  */
-export function checkHeader(path: string, key: DatabaseKey, storeKey: Uint8Array): void {
+export function assertHeaderMatchesKey(path: string, key: DatabaseKey, storeKey: Uint8Array): void {
   const { header, size } = readHeader(path)
   if (size < PAGE_BYTES) {
     throw new AskeeError(

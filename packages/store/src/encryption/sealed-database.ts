@@ -8,7 +8,7 @@ import {
   appendGeneration,
   assertDescendsFromFingerprint,
   createGenerationTables,
-  type Fingerprint,
+  type DatabaseFingerprint,
   hasGenerationTables,
   readFingerprint,
   readGenerationsFileWriteCount,
@@ -17,7 +17,7 @@ import type { GenerationsFile, RecordedGeneration } from '../generations/generat
 import { type DatabaseKey, deriveDatabaseKey, setConnectionKey } from './cipher.ts'
 import { discardPartialEncryptedCopy, encryptPlaintextDatabase } from './encrypt-plain.ts'
 import { digestOfFile, type FileDigest } from './file-digest.ts'
-import { checkHeader, detectFileKind } from './file-header.ts'
+import { assertHeaderMatchesKey, detectFileKind } from './file-header.ts'
 import { asStoreError, checkIntegrity, damagedFileError } from './integrity.ts'
 import { countCommittedWalFrames, hasJournal } from './wal.ts'
 
@@ -81,7 +81,7 @@ export class SealedDatabase extends SQLite {
     }
   }
 
-  fingerprint(): Fingerprint {
+  fingerprint(): DatabaseFingerprint {
     return readFingerprint(this)
   }
 
@@ -90,7 +90,7 @@ export class SealedDatabase extends SQLite {
    * @returns the new fingerprint, which identifies the state after all earlier commits
    * @throws AskeeError `store/in-transaction`
    */
-  advance(): Fingerprint {
+  advance(): DatabaseFingerprint {
     if (this.inTransaction) {
       // A rollback of the transaction would undo a generation that is already recorded.
       throw new AskeeError('store/in-transaction', 'the generation is raised only outside of a transaction')
@@ -104,7 +104,7 @@ export class SealedDatabase extends SQLite {
    * Checks that this database has not been rolled back or replaced since the fingerprint `expected` was taken.
    * @throws AskeeError `store/rolled-back`, `store/swapped`
    */
-  checkNotOlder(expected: Fingerprint): void {
+  checkNotOlder(expected: DatabaseFingerprint): void {
     assertDescendsFromFingerprint(this, this.#path, expected)
   }
 
@@ -164,7 +164,7 @@ export class SealedDatabase extends SQLite {
     }
   }
 
-  #checkpointForClose(): Fingerprint | undefined {
+  #checkpointForClose(): DatabaseFingerprint | undefined {
     try {
       const last = appendGeneration(this, this.#generations?.count())
       const [busy] = this.pragma('wal_checkpoint(TRUNCATE)') as { busy: number }[]
@@ -176,7 +176,7 @@ export class SealedDatabase extends SQLite {
   }
 
   /** Records the file's digest. If that fails, as on a full disk, the next open verifies every page instead. */
-  #recordClosed(last: Fingerprint): void {
+  #recordClosed(last: DatabaseFingerprint): void {
     if (this.#generations === undefined) return
     try {
       this.#record(last, digestOfFile(this.#path))
@@ -187,7 +187,7 @@ export class SealedDatabase extends SQLite {
     super.close()
   }
 
-  #record({ epoch, generation }: Fingerprint, file: FileDigest | null): void {
+  #record({ epoch, generation }: DatabaseFingerprint, file: FileDigest | null): void {
     this.#generations?.record(this.#name, { epoch, generation, file })
   }
 }
@@ -221,7 +221,7 @@ function inspectFile(
   }
   // Power failed while the file was being created; SQLite rolls it back to empty.
   if (recorded?.epoch === '' && hasJournal(path)) return { kind: 'sealed', frames: 0, digest: 'unknown' }
-  checkHeader(path, key, storeKey)
+  assertHeaderMatchesKey(path, key, storeKey)
   if (recorded === undefined || recorded.file === null) {
     return { kind: 'sealed', frames: countCommittedWalFrames(path, late), digest: 'unknown' }
   }

@@ -6,7 +6,7 @@ import type SQLite from 'better-sqlite3-multiple-ciphers'
 const RETAINED_GENERATIONS = 1_000
 
 /** Identifies one state of one database, for rollback detection. It is small enough to be included in every audit checkpoint. */
-export interface Fingerprint {
+export interface DatabaseFingerprint {
   readonly name: string
   /** 16 random bytes in hexadecimal, chosen when the database is created. */
   readonly epoch: string
@@ -39,7 +39,7 @@ export function hasGenerationTables(database: SQLite): boolean {
   return database.prepare("SELECT 1 FROM sqlite_master WHERE name = 'store_identity'").get() !== undefined
 }
 
-export function readFingerprint(database: SQLite): Fingerprint {
+export function readFingerprint(database: SQLite): DatabaseFingerprint {
   const row = database
     .prepare(
       `SELECT name, epoch, generation, digest FROM store_identity, store_generations
@@ -63,7 +63,7 @@ export function readGenerationsFileWriteCount(database: SQLite): number {
  * Increments the database's generation in a separate transaction, and returns the new fingerprint.
  * @param count how many times the generations file has been written; the database stores a copy of this number
  */
-export function appendGeneration(database: SQLite, count: number | undefined): Fingerprint {
+export function appendGeneration(database: SQLite, count: number | undefined): DatabaseFingerprint {
   return database.transaction(() => {
     const last = readFingerprint(database)
     const entropy = database.prepare('SELECT randomblob(32)').pluck().get() as Uint8Array
@@ -85,7 +85,11 @@ export function appendGeneration(database: SQLite, count: number | undefined): F
  * Checks that the database is in the state `expected`, or in a later state of the same history.
  * @throws AskeeError `store/swapped` if it is another database, `store/rolled-back` if it is older, recreated or forked
  */
-export function assertDescendsFromFingerprint(database: SQLite, path: string, expected: Fingerprint): void {
+export function assertDescendsFromFingerprint(
+  database: SQLite,
+  path: string,
+  expected: DatabaseFingerprint,
+): void {
   const found = readFingerprint(database)
   const refuse = (code: 'store/rolled-back' | 'store/swapped', why: string): never => {
     throw new AskeeError(code, `${path} ${why}. Put the newest copy back.`, { path, expected, found })

@@ -15,7 +15,7 @@ const TABLE = `
 `
 
 /** A data key of the vault that can no longer be decrypted. All fields that were encrypted with this key are unreadable. */
-export interface DamagedKey {
+export interface DamagedVaultKey {
   readonly kid: Uint8Array
   readonly subject: string
   /** When the damage was detected. */
@@ -41,10 +41,10 @@ export class DamagedKeyTable {
   }
 
   /** The oldest damaged keys that have not been reported yet. */
-  unreported(limit: number): DamagedKey[] {
+  unreported(limit: number): DamagedVaultKey[] {
     return this.#database
       .prepare('SELECT kid, subject, at FROM vault_damaged WHERE told = 0 ORDER BY at, kid LIMIT ?')
-      .all(limit) as DamagedKey[]
+      .all(limit) as DamagedVaultKey[]
   }
 
   markReported(kid: Uint8Array): void {

@@ -11,7 +11,7 @@ import {
 import { NONCE_BYTES } from '../aead.ts'
 import type { Database } from '../database.ts'
 import { KEY_BYTES } from '../derive-key.ts'
-import { type DamagedKey, DamagedKeyTable } from './damaged.ts'
+import { DamagedKeyTable, type DamagedVaultKey } from './damaged.ts'
 import {
   createEpochKey,
   type EpochKey,
@@ -72,7 +72,7 @@ export interface Vault {
    */
   setAside(subject: string): boolean
   /** The oldest `limit` damaged data keys that have not been marked as reported. */
-  damaged(limit: number): readonly DamagedKey[]
+  damaged(limit: number): readonly DamagedVaultKey[]
   /** Records that the caller has reported a damaged key, so that `damaged` no longer lists it. */
   told(kid: Uint8Array): void
   /** Clears the key cache, so that keys are read from disk again. */
@@ -159,7 +159,7 @@ class DatabaseVault implements Vault {
     return true
   }
 
-  damaged(limit: number): readonly DamagedKey[] {
+  damaged(limit: number): readonly DamagedVaultKey[] {
     return this.#damaged.unreported(limit)
   }
 

@@ -12,7 +12,7 @@ const proofSchema = z.strictObject({
 })
 
 /** The node that a proof convicts, and the latest time at which that node can have signed the incriminating documents. */
-export interface Conviction {
+export interface ProvenOffender {
   readonly node: NodeId
   readonly at: Timestamp
 }
@@ -21,10 +21,10 @@ export interface Conviction {
  * A verifier for each kind of proof. A verifier uses only the documents, and throws an AskeeError if they
  * prove nothing. It must accept only documents that no honest node can be tricked into signing.
  */
-export type ProofVerifiers = Readonly<Record<string, (documents: readonly Uint8Array[]) => Conviction>>
+export type ProofVerifiers = Readonly<Record<string, (documents: readonly Uint8Array[]) => ProvenOffender>>
 
 /** A verified proof that a node signed contradictory documents. */
-export interface Proof extends Conviction {
+export interface Proof extends ProvenOffender {
   readonly kind: string
   /** The wire encoding. */
   readonly bytes: Uint8Array

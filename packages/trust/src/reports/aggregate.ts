@@ -1,6 +1,12 @@
 import type { NodeId, Timestamp } from '@askee/core'
-import { medianOf } from '../committees.ts'
-import { CRITERIA, createEmptyEvidence, decayEvidence, type Evidence, type Tally } from '../evidence.ts'
+import { lowerMedianInPlace } from '../committees.ts'
+import {
+  createEmptyEvidence,
+  decayEvidence,
+  type Evidence,
+  type GoodBadTally,
+  REPUTATION_CRITERIA,
+} from '../evidence.ts'
 import type { Report } from './report.ts'
 
 /** Reports are ignored unless at least this many observers have published one. Among two observers, one liar would be half. */
@@ -28,9 +34,9 @@ export function aggregateReports(node: NodeId, reports: readonly Report[], now: 
     seen.forEach((evidence, index) => {
       values[index] = of(evidence)
     })
-    return Math.min(MAX_REPORTED_WEIGHT, medianOf(values))
+    return Math.min(MAX_REPORTED_WEIGHT, lowerMedianInPlace(values))
   }
-  const tallies = CRITERIA.map((criterion): [string, Tally] => [
+  const tallies = REPUTATION_CRITERIA.map((criterion): [string, GoodBadTally] => [
     criterion,
     { good: median((one) => one[criterion].good), bad: median((one) => one[criterion].bad) },
   ])
@@ -39,7 +45,7 @@ export function aggregateReports(node: NodeId, reports: readonly Report[], now: 
 
 /** Adds reported evidence to this node's own. */
 export function combineEvidence(own: Evidence, reported: Evidence): Evidence {
-  const tallies = CRITERIA.map((criterion): [string, Tally] => [
+  const tallies = REPUTATION_CRITERIA.map((criterion): [string, GoodBadTally] => [
     criterion,
     {
       good: own[criterion].good + reported[criterion].good,

@@ -8,7 +8,7 @@ import { type Report, verifyReport } from './report.ts'
 const REPORT_LIFETIME: Milliseconds = 2 * 24 * 3_600_000
 
 /** A consent that allows reporting a node's reliability to others. */
-export interface ReportingConsent {
+export interface ReliabilityReportingConsent {
   readonly consent: string
   readonly expires: Timestamp
 }
@@ -30,7 +30,7 @@ export interface ReportStore {
   /** Returns a snapshot of the valid reports. Reuse it for many nodes, because filtering the observers is costly. */
   heard(): ReportSnapshot
   /** Records a node's consent to being reported on, or removes it if null. */
-  agree(node: NodeId, agreement: ReportingConsent | null): void
+  agree(node: NodeId, agreement: ReliabilityReportingConsent | null): void
   /** Stops allowing reports about a node, if `consent` is the consent that allowed them. */
   withdraw(node: NodeId, consent: string): void
   /** The nodes that this node may report on. */

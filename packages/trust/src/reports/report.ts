@@ -2,8 +2,8 @@ import type { NodeId, Timestamp } from '@askee/core'
 import { AskeeError } from '@askee/core'
 import { type Identity, readDocumentSigner, signDocument, verifyDocument } from '@askee/keys'
 import { z } from 'zod'
-import { CRITERIA, type Evidence, type Tally } from '../evidence.ts'
-import type { Conviction } from '../proofs/proof.ts'
+import { type Evidence, type GoodBadTally, REPUTATION_CRITERIA } from '../evidence.ts'
+import type { ProvenOffender } from '../proofs/proof.ts'
 
 const DOMAIN = 'askee/report/1'
 /** Maximum number of nodes in one report. */
@@ -18,7 +18,12 @@ const reportSchema = z.strictObject({
   v: z.literal(1),
   at: z.number().int().min(0).max(Number.MAX_SAFE_INTEGER),
   nodes: z
-    .array(z.strictObject({ node: z.string().max(64), counts: z.array(count).length(2 * CRITERIA.length) }))
+    .array(
+      z.strictObject({
+        node: z.string().max(64),
+        counts: z.array(count).length(2 * REPUTATION_CRITERIA.length),
+      }),
+    )
     .max(MAX_REPORTED_NODES),
 })
 
@@ -38,7 +43,7 @@ export function signReport(
   const whole = (value: number): number => Math.min(MAX_COUNT, Math.round(value))
   const nodes = seen.slice(0, MAX_REPORTED_NODES).map(({ node, evidence }) => ({
     node,
-    counts: CRITERIA.flatMap((criterion) => [
+    counts: REPUTATION_CRITERIA.flatMap((criterion) => [
       whole(evidence[criterion].good),
       whole(evidence[criterion].bad),
     ]),
@@ -52,7 +57,7 @@ export function verifyReport(bytes: Uint8Array, observer?: NodeId): Report {
   const { signer, value } = verifyDocument(bytes, DOMAIN, reportSchema, options)
   const nodes = new Map<NodeId, Evidence>()
   for (const { node, counts } of value.nodes) {
-    const tally = (criterion: number): Tally => ({
+    const tally = (criterion: number): GoodBadTally => ({
       good: counts[2 * criterion] as number,
       bad: counts[2 * criterion + 1] as number,
     })
@@ -73,7 +78,7 @@ export function verifyReport(bytes: Uint8Array, observer?: NodeId): Report {
  * Verifies that an observer equivocated: it signed two different reports with the same timestamp.
  * @throws AskeeError `trust/no-proof`, `codec/*`, `signature/*`
  */
-export function verifyConflictingReports(documents: readonly Uint8Array[]): Conviction {
+export function verifyConflictingReports(documents: readonly Uint8Array[]): ProvenOffender {
   const [first, second] = documents
   if (first === undefined || second === undefined || documents.length !== 2) {
     throw new AskeeError('trust/no-proof', `expected two reports, received ${documents.length} documents`)

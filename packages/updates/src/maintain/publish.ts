@@ -18,7 +18,7 @@ const DAYS: Readonly<Record<RoleName, number>> = { root: 365, targets: 365, snap
 const THRESHOLDS: Readonly<Record<RoleName, number>> = { root: 2, targets: 2, snapshot: 1, timestamp: 1 }
 
 /** A release repository with the keys that are available to sign it. */
-export interface PublishContext {
+export interface PublishingContext {
   readonly folder: string
   readonly keys: readonly RoleKey[]
   /** The wall clock, in milliseconds since 1970. */
@@ -31,7 +31,7 @@ export interface PublishContext {
  * @param place the repository's new location; by default the location in the previous root metadata
  */
 export function proposeRoot(
-  { folder, now }: PublishContext,
+  { folder, now }: PublishingContext,
   publicKeys: readonly { readonly role: RoleName; readonly publicKey: Uint8Array }[],
   place?: string,
 ): void {
@@ -60,7 +60,7 @@ export function proposeRoot(
  * @param notes release notes in plain text
  */
 export function proposeRelease(
-  { folder, now }: PublishContext,
+  { folder, now }: PublishingContext,
   files: readonly string[],
   notes: string,
 ): void {
@@ -104,7 +104,7 @@ export function proposeRelease(
  * Signs the proposals with the available keys, and publishes those that reach their threshold.
  * @returns the roles that still need signatures
  */
-export function signAndPublish({ folder, keys, now }: PublishContext): RoleName[] {
+export function signAndPublish({ folder, keys, now }: PublishingContext): RoleName[] {
   const waiting = (['root', 'targets'] as const).filter((role) => !signProposal({ folder, keys, now }, role))
   const root = latest(folder, 'root')
   if (root === undefined) return waiting
@@ -138,7 +138,7 @@ export function signAndPublish({ folder, keys, now }: PublishContext): RoleName[
  * Signs a role's proposal and publishes it if possible.
  * @returns false if it still needs signatures
  */
-function signProposal({ folder, keys, now }: PublishContext, role: 'root' | 'targets'): boolean {
+function signProposal({ folder, keys, now }: PublishingContext, role: 'root' | 'targets'): boolean {
   const proposal = readMetadata(folder, role, `../proposed/${role}.json`)
   if (proposal === undefined) return true
   const before = latest(folder, 'root')

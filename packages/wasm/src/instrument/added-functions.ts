@@ -1,10 +1,10 @@
 import { ByteWriter } from '../binary/writer.ts'
-import { HOST_OUT_OF_MEMORY } from '../constants.ts'
+import { HOST_OOM_SENTINEL } from '../constants.ts'
 import type { Module } from '../module/model.ts'
-import { COSTS_V1 } from '../opcodes/costs.ts'
+import { FUEL_COSTS_V1 } from '../opcodes/costs.ts'
 import { V128 } from '../opcodes/types.ts'
 import { emitFrameWordAccess } from '../resumable/runtime.ts'
-import { LENGTH_UNIT } from './edits.ts'
+import { LENGTH_OPERAND_UNIT } from './edits.ts'
 import type { AddedFunction, InstrumentationPlan } from './plan.ts'
 import { EMPTY_BLOCK_TYPE, emitFuelCharge, emitFuelChargeForLength, emitFuelCheck, OP } from './sequences.ts'
 import { emitValueToWord, emitWordToValue } from './words.ts'
@@ -54,7 +54,7 @@ function entryWrapper(
   const globals = plan.counters
   const place = { local: 0, kept: 'global' } as const
   out.u8(1).u8(1).u8(I64_TYPE)
-  emitFuelCharge(out, globals, COSTS_V1.taskEntry, place)
+  emitFuelCharge(out, globals, FUEL_COSTS_V1.taskEntry, place)
   emitFuelCheck(out, globals, place)
   if (added.start !== null && plan.startedGlobal !== null) {
     out.u8(OP.globalGet).u32(plan.startedGlobal).u8(OP.i32Eqz).u8(OP.if).u8(EMPTY_BLOCK_TYPE)
@@ -77,30 +77,30 @@ function importWrapper(
   const local = params
   out.u8(1).u8(1).u8(I64_TYPE)
   const place = { local, kept: 'global' } as const
-  emitFuelCharge(out, globals, COSTS_V1.hostCall, place)
+  emitFuelCharge(out, globals, FUEL_COSTS_V1.hostCall, place)
   const length = LENGTH_PARAMETER.get(added.name)
   if (length === undefined) emitFuelCheck(out, globals, place)
-  else emitFuelChargeForLength(out, globals, LENGTH_UNIT.memoryBytes, length, place)
+  else emitFuelChargeForLength(out, globals, LENGTH_OPERAND_UNIT.memoryBytes, length, place)
   for (let index = 0; index < params; index++) out.u8(OP.localGet).u32(index)
   out.u8(OP.call).u32(added.target)
 }
 
 /**
  * Writes a wrapper for memory.grow, so that a task never sees the host run out of memory. In that case the wrapper sets the stack
- * global to `HOST_OUT_OF_MEMORY` and traps.
+ * global to `HOST_OOM_SENTINEL` and traps.
  */
 function growWrapper(out: ByteWriter, plan: InstrumentationPlan, maximum: number): void {
   const globals = plan.counters
   const [delta, before, fuel] = [0, 1, 2]
   out.u8(2).u8(1).u8(I32_TYPE).u8(1).u8(I64_TYPE)
   const place = { local: fuel, kept: 'global' } as const
-  emitFuelCharge(out, globals, COSTS_V1.memoryGrow, place)
-  emitFuelChargeForLength(out, globals, LENGTH_UNIT.pages, delta, place)
+  emitFuelCharge(out, globals, FUEL_COSTS_V1.memoryGrow, place)
+  emitFuelChargeForLength(out, globals, LENGTH_OPERAND_UNIT.pages, delta, place)
   out.u8(OP.localGet).u32(delta).u8(0x40).u8(0).u8(OP.localTee).u32(before)
   out.u8(OP.i32Const).s32(-1).u8(OP.i32Eq).u8(OP.if).u8(EMPTY_BLOCK_TYPE)
   out.u8(0x3f).u8(0).u8(OP.i64ExtendU).u8(OP.localGet).u32(delta).u8(OP.i64ExtendU).u8(OP.i64Add)
   out.u8(OP.i64Const).s32(maximum).u8(OP.i64LeU).u8(OP.if).u8(EMPTY_BLOCK_TYPE)
-  out.u8(OP.i32Const).s32(HOST_OUT_OF_MEMORY).u8(OP.globalSet).u32(globals.stack)
+  out.u8(OP.i32Const).s32(HOST_OOM_SENTINEL).u8(OP.globalSet).u32(globals.stack)
   out.u8(OP.unreachable).u8(OP.end).u8(OP.end).u8(OP.localGet).u32(before)
 }
 

@@ -14,7 +14,7 @@ export const EDIT_KIND = {
   /** Replaces the next `a` bytes with a call of function `b`. */
   call: 4,
   /**
-   * Charges fuel in proportion to an instruction's length operand. `a` is the operand's `LENGTH_UNIT`. `b` is the innermost
+   * Charges fuel in proportion to an instruction's length operand. `a` is the operand's `LENGTH_OPERAND_UNIT`. `b` is the innermost
    * enclosing loop, or −1.
    */
   length: 5,
@@ -39,7 +39,7 @@ export const EDIT_KIND = {
 } as const
 
 /** What the length operand of an instruction counts: bytes of memory, table elements or pages. Each has its own fuel cost. */
-export const LENGTH_UNIT = { memoryBytes: 0, elements: 1, pages: 2 } as const
+export const LENGTH_OPERAND_UNIT = { memoryBytes: 0, elements: 1, pages: 2 } as const
 
 /**
  * The edits of one function body, in the order of their offsets. They are stored in parallel arrays, because a module can have

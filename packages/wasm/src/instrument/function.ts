@@ -20,7 +20,7 @@ import {
   emitYieldPoint,
   type FuelLocation,
   OP,
-  UNLIKELY_IF,
+  UNLIKELY_IF_BYTES,
 } from './sequences.ts'
 
 const I32 = 0x7f
@@ -118,7 +118,7 @@ function emitEntry(
     emitTrapIfTrue(out)
     return
   }
-  out.bytes(UNLIKELY_IF).u8(OP.localGet).u32(scratch.stack).u8(OP.i32Const).u8(0).u8(OP.i32LtS)
+  out.bytes(UNLIKELY_IF_BYTES).u8(OP.localGet).u32(scratch.stack).u8(OP.i32Const).u8(0).u8(OP.i32LtS)
   emitTrapIfTrue(out)
   releaseFrame(out, globals, stackBytes)
   emitYieldPoint(out, globals, slices, cost, place)
@@ -141,7 +141,7 @@ function emitLoopHeader(
     emitFuelCheck(out, globals, place)
     return
   }
-  out.u8(OP.localGet).u32(place.local).u8(OP.i64Const).u8(0).u8(OP.i64LtS).bytes(UNLIKELY_IF)
+  out.u8(OP.localGet).u32(place.local).u8(OP.i64Const).u8(0).u8(OP.i64LtS).bytes(UNLIKELY_IF_BYTES)
   emitYieldPoint(out, globals, globals.slices, cost, place)
   out.u8(OP.end)
 }

@@ -1,6 +1,6 @@
 import { MAX_UNCHARGED_LEAF_BYTES, STACK_FRAME_OVERHEAD_BYTES } from '../constants.ts'
-import { COSTS_V1 } from '../opcodes/costs.ts'
-import { NAN_F32, NAN_F32X4, NAN_F64, NAN_F64X2 } from '../opcodes/types.ts'
+import { FUEL_COSTS_V1 } from '../opcodes/costs.ts'
+import { NAN_KIND_F32, NAN_KIND_F32X4, NAN_KIND_F64, NAN_KIND_F64X2 } from '../opcodes/types.ts'
 import type { BodyValidator } from '../validate/body.ts'
 import { EDIT_KIND } from './edits.ts'
 
@@ -64,7 +64,7 @@ export function planScratchLocals(body: BodyValidator, stackBytes: number): Scra
     else if (kind === EDIT_KIND.canonical && tape.b(index) === 0) shapes |= 1 << tape.a(index)
   }
   // Large leaf functions need a check too: thousands of consecutive calls could otherwise do unbounded work unchecked.
-  const checksEntry = body.calls || units > COSTS_V1.unchecked
+  const checksEntry = body.calls || units > FUEL_COSTS_V1.unchecked
   let next = body.localCount
   const take = (needed: boolean): number => (needed ? next++ : -1)
   const has = (...nan: number[]): boolean => nan.some((shape) => (shapes & (1 << shape)) !== 0)
@@ -72,9 +72,9 @@ export function planScratchLocals(body: BodyValidator, stackBytes: number): Scra
     fuel: take(fuel || checksEntry),
     stack: take(stackBytes > 0),
     length: take(length),
-    f32: take(has(NAN_F32)),
-    f64: take(has(NAN_F64)),
-    v128: take(has(NAN_F32X4, NAN_F64X2)),
+    f32: take(has(NAN_KIND_F32)),
+    f64: take(has(NAN_KIND_F64)),
+    v128: take(has(NAN_KIND_F32X4, NAN_KIND_F64X2)),
     count: next - body.localCount,
     checksEntry,
   }

@@ -1,9 +1,9 @@
 import { ByteWriter } from '../binary/writer.ts'
 import { refuseModule } from '../errors.ts'
-import { LIMITS } from '../limits.ts'
+import { ADMISSION_LIMITS } from '../limits.ts'
 import type { Module } from '../module/model.ts'
 import { BodyValidator } from '../validate/body.ts'
-import type { BodyContext } from '../validate/body-context.ts'
+import type { BodyValidationContext } from '../validate/body-context.ts'
 import { validateBody } from '../validate/function.ts'
 import { encodeAddedFunction } from './added-functions.ts'
 import { emitFunction } from './function.ts'
@@ -30,7 +30,7 @@ export function meterFunctions(
   plan: InstrumentationPlan,
   code: ByteWriter,
 ): MeteredFunction[] {
-  const body = new BodyValidator(createBodyContext(module, plan))
+  const body = new BodyValidator(createBodyValidationContext(module, plan))
   const blockType = createBlockTypeLookup(plan)
   const limit = maxInstrumentedBytes(module, plan)
   const one = new ByteWriter(4096)
@@ -41,17 +41,20 @@ export function meterFunctions(
     const fuelLocal = emitFunction(one, body, plan.counters, blockType(type))
     // A function whose frame is accounted, because it calls or is large, has a yield point at its entry.
     const mayUnwind = chargedFrameBytes(body) > 0 || body.tape.loopParent.length > 0
-    return { ...appendBody(code, one.view(), start, limit), mayUnwind, fuelLocal }
+    return { ...appendInstrumentedBody(code, one.view(), start, limit), mayUnwind, fuelLocal }
   })
   const added = plan.functions.map((one) => ({
-    ...appendBody(code, encodeAddedFunction(one, plan, module), module.bytes.byteLength, limit),
+    ...appendInstrumentedBody(code, encodeAddedFunction(one, plan, module), module.bytes.byteLength, limit),
     mayUnwind: one.kind === 'entry',
     fuelLocal: -1,
   }))
   return [...own, ...added]
 }
 
-export function createBodyContext(module: Module, plan: InstrumentationPlan): BodyContext {
+export function createBodyValidationContext(
+  module: Module,
+  plan: InstrumentationPlan,
+): BodyValidationContext {
   return {
     bytes: module.bytes,
     types: module.types,
@@ -75,13 +78,13 @@ export function createBodyContext(module: Module, plan: InstrumentationPlan): Bo
  *
  * @throws AskeeError `wasm/too-large`
  */
-export function appendBody(
+export function appendInstrumentedBody(
   code: ByteWriter,
   body: Uint8Array,
   offset: number,
   limit: number,
 ): { start: number; end: number } {
-  if (body.byteLength > LIMITS.instrumentedBodyBytes) {
+  if (body.byteLength > ADMISSION_LIMITS.instrumentedBodyBytes) {
     refuseModule('wasm/too-large', offset, `function body that grows to ${body.byteLength} bytes`)
   }
   code.u32(body.byteLength).bytes(body)
@@ -91,8 +94,11 @@ export function appendBody(
 
 /** Maximum size of the instrumented module. */
 export function maxInstrumentedBytes(module: Module, plan: InstrumentationPlan): number {
-  const metered = Math.max(LIMITS.instrumentedBytes, LIMITS.growth * module.bytes.byteLength)
-  return plan.counters.slices === null ? metered : metered + LIMITS.instrumentedBytes
+  const metered = Math.max(
+    ADMISSION_LIMITS.instrumentedBytes,
+    ADMISSION_LIMITS.growth * module.bytes.byteLength,
+  )
+  return plan.counters.slices === null ? metered : metered + ADMISSION_LIMITS.instrumentedBytes
 }
 
 export function checkInstrumentedSize(bytes: number, limit: number, offset: number): void {

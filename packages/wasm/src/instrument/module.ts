@@ -31,7 +31,7 @@ export interface ResumableAdditions {
  * Encodes the instrumented module, without custom sections.
  * @param code the bodies of all functions, each with its length
  */
-export function writeModule(
+export function writeInstrumentedModule(
   module: Module,
   plan: InstrumentationPlan,
   code: Uint8Array,

@@ -1,6 +1,6 @@
 import { DEEP_STACK_BUDGET, STACK_BUDGET } from '../constants.ts'
-import { ABI_IMPORTS, type Admission } from '../module/admission.ts'
-import { EXTERNAL_FUNCTION, type FunctionType, type Module } from '../module/model.ts'
+import { ABI_IMPORTS, type AdmittedModuleInfo } from '../module/admission.ts'
+import { EXTERNAL_KIND_FUNCTION, type FunctionType, type Module } from '../module/model.ts'
 import { I32, I64 } from '../opcodes/types.ts'
 import type { InstrumentationGlobals } from './layout.ts'
 import { checkpointWordCount } from './words.ts'
@@ -59,7 +59,11 @@ export interface InstrumentationPlan {
  * Decides which types, functions and globals the pass adds.
  * @param resumable whether a task with `run` is going to be converted to one with `step`
  */
-export function planModule(module: Module, admission: Admission, resumable: boolean): InstrumentationPlan {
+export function planInstrumentation(
+  module: Module,
+  admission: AdmittedModuleInfo,
+  resumable: boolean,
+): InstrumentationPlan {
   const types = [...module.types]
   const typeOf = (params: number[], results: number[]): number => internType(types, params, results)
   const task = admission.abi === 'askee'
@@ -69,7 +73,7 @@ export function planModule(module: Module, admission: Admission, resumable: bool
   let growWrapper: number | null = null
   let entryWrapper: number | null = null
   if (task) {
-    const imported = module.imports.filter(({ kind }) => kind === EXTERNAL_FUNCTION)
+    const imported = module.imports.filter(({ kind }) => kind === EXTERNAL_KIND_FUNCTION)
     imported.forEach(({ name, typeIndex }, target) => {
       if (!ABI_IMPORTS.has(name)) return
       wrappers.set(target, firstFunction + functions.length)

@@ -1,7 +1,7 @@
 import type { ByteWriter } from '../binary/writer.ts'
-import { COSTS_V1 } from '../opcodes/costs.ts'
-import { NAN_F32, NAN_F32X4, NAN_F64 } from '../opcodes/types.ts'
-import { LENGTH_UNIT } from './edits.ts'
+import { FUEL_COSTS_V1 } from '../opcodes/costs.ts'
+import { NAN_KIND_F32, NAN_KIND_F32X4, NAN_KIND_F64 } from '../opcodes/types.ts'
+import { LENGTH_OPERAND_UNIT } from './edits.ts'
 import type { InstrumentationGlobals, ResumableFuelGlobals, ScratchLocals } from './layout.ts'
 
 /** Opcodes that the pass itself writes. */
@@ -67,7 +67,7 @@ export const OP = {
 
 export const EMPTY_BLOCK_TYPE = 0x40
 /** Opens an `if` that resumable/branch-hints.ts marks as unlikely to be taken. */
-export const UNLIKELY_IF = [OP.if, EMPTY_BLOCK_TYPE, OP.nop]
+export const UNLIKELY_IF_BYTES = [OP.if, EMPTY_BLOCK_TYPE, OP.nop]
 
 const F32_NAN = [0x43, 0x00, 0x00, 0xc0, 0x7f]
 const F64_NAN = [0x44, 0, 0, 0, 0, 0, 0, 0xf8, 0x7f]
@@ -86,25 +86,25 @@ const ANY_TRUE = [0xfd, 0x53]
  * NaN, but on x86 it takes one branch instead of two.
  */
 export function emitCanonicalNaN(out: ByteWriter, shape: number, scratch: ScratchLocals): void {
-  const scalar = shape === NAN_F32 || shape === NAN_F64
-  const local = shape === NAN_F32 ? scratch.f32 : shape === NAN_F64 ? scratch.f64 : scratch.v128
+  const scalar = shape === NAN_KIND_F32 || shape === NAN_KIND_F64
+  const local = shape === NAN_KIND_F32 ? scratch.f32 : shape === NAN_KIND_F64 ? scratch.f64 : scratch.v128
   out.u8(OP.localTee).u32(local)
-  if (scalar) out.bytes(shape === NAN_F32 ? F32_NAN : F64_NAN)
-  else out.bytes(shape === NAN_F32X4 ? F32X4_NAN : F64X2_NAN)
+  if (scalar) out.bytes(shape === NAN_KIND_F32 ? F32_NAN : F64_NAN)
+  else out.bytes(shape === NAN_KIND_F32X4 ? F32X4_NAN : F64X2_NAN)
   out.u8(OP.localGet).u32(local).u8(OP.localGet).u32(local)
-  if (scalar) out.u8(shape === NAN_F32 ? OP.f32Ge : OP.f64Ge).u8(OP.select)
-  else out.bytes(shape === NAN_F32X4 ? F32X4_EQ : F64X2_EQ).bytes(BITSELECT)
+  if (scalar) out.u8(shape === NAN_KIND_F32 ? OP.f32Ge : OP.f64Ge).u8(OP.select)
+  else out.bytes(shape === NAN_KIND_F32X4 ? F32X4_EQ : F64X2_EQ).bytes(BITSELECT)
 }
 
 /** Like {@link emitCanonicalNaN}, but with a branch hinted as unlikely, which keeps the replacement off the hot path. */
 export function emitCanonicalNaNBranch(out: ByteWriter, shape: number, scratch: ScratchLocals): void {
-  const scalar = shape === NAN_F32 || shape === NAN_F64
-  const local = shape === NAN_F32 ? scratch.f32 : shape === NAN_F64 ? scratch.f64 : scratch.v128
+  const scalar = shape === NAN_KIND_F32 || shape === NAN_KIND_F64
+  const local = shape === NAN_KIND_F32 ? scratch.f32 : shape === NAN_KIND_F64 ? scratch.f64 : scratch.v128
   out.u8(OP.localTee).u32(local).u8(OP.localGet).u32(local)
-  if (scalar) out.u8(shape === NAN_F32 ? OP.f32Ge : OP.f64Ge).u8(OP.i32Eqz)
-  else out.bytes(shape === NAN_F32X4 ? F32X4_NE : F64X2_NE).bytes(ANY_TRUE)
-  out.bytes(UNLIKELY_IF)
-  if (scalar) out.bytes(shape === NAN_F32 ? F32_NAN : F64_NAN)
+  if (scalar) out.u8(shape === NAN_KIND_F32 ? OP.f32Ge : OP.f64Ge).u8(OP.i32Eqz)
+  else out.bytes(shape === NAN_KIND_F32X4 ? F32X4_NE : F64X2_NE).bytes(ANY_TRUE)
+  out.bytes(UNLIKELY_IF_BYTES)
+  if (scalar) out.bytes(shape === NAN_KIND_F32 ? F32_NAN : F64_NAN)
   else emitCanonicalNaN(out.u8(OP.localGet).u32(local), shape, scratch)
   out.u8(OP.localSet).u32(local).u8(OP.end).u8(OP.localGet).u32(local)
 }
@@ -194,14 +194,16 @@ export function emitFuelChargeForLength(
 ): void {
   readFuel(out, globals, place)
   out.u8(OP.localGet).u32(length)
-  if (how === LENGTH_UNIT.pages) {
-    const most = COSTS_V1.memoryGrowPages
+  if (how === LENGTH_OPERAND_UNIT.pages) {
+    const most = FUEL_COSTS_V1.memoryGrowPages
     out.u8(OP.i32Const).s32(most).u8(OP.localGet).u32(length).u8(OP.i32Const).s32(most)
     out.u8(OP.i32LtU).u8(OP.select)
   }
   out.u8(OP.i64ExtendU)
-  if (how === LENGTH_UNIT.memoryBytes) out.u8(OP.i64Const).s32(COSTS_V1.bulkBytesShift).u8(OP.i64ShrU)
-  else if (how === LENGTH_UNIT.pages) out.u8(OP.i64Const).s32(COSTS_V1.memoryGrowPage).u8(OP.i64Mul)
+  if (how === LENGTH_OPERAND_UNIT.memoryBytes)
+    out.u8(OP.i64Const).s32(FUEL_COSTS_V1.bulkBytesShift).u8(OP.i64ShrU)
+  else if (how === LENGTH_OPERAND_UNIT.pages)
+    out.u8(OP.i64Const).s32(FUEL_COSTS_V1.memoryGrowPage).u8(OP.i64Mul)
   out.u8(OP.i64Sub)
   writeFuel(out, globals, place)
   emitFuelCheck(out, globals, place)

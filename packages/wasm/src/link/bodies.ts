@@ -12,7 +12,7 @@ export interface IndexMapping {
 }
 
 /** Encodes the module's own function bodies, each with its length, with remapped indices. */
-export function remapBodies(module: Module, renaming: IndexMapping): ByteWriter {
+export function remapIndicesInBodies(module: Module, renaming: IndexMapping): ByteWriter {
   const code = new ByteWriter(module.bytes.byteLength + 1024)
   const one = new ByteWriter(4096)
   for (const { start, end } of module.bodies) {

@@ -7,15 +7,15 @@ import { lowerSections } from '../lower/sections.ts'
 import { decodeModule } from '../module/decode.ts'
 import { extendModule } from '../module/extend.ts'
 import {
-  EXTERNAL_FUNCTION,
-  EXTERNAL_GLOBAL,
+  EXTERNAL_KIND_FUNCTION,
+  EXTERNAL_KIND_GLOBAL,
   type FunctionType,
   type Module,
   type ModuleImport,
   SECTION_ID,
 } from '../module/model.ts'
-import { remapBodies } from './bodies.ts'
-import { reactorToCommand } from './reactor.ts'
+import { remapIndicesInBodies } from './bodies.ts'
+import { convertReactorToCommand } from './reactor.ts'
 
 /** How a library is linked into a program. Names refer to functions unless stated otherwise. */
 export interface LinkPlan {
@@ -73,7 +73,7 @@ export function linkLibrary(program: Uint8Array, library: Uint8Array, plan: Link
     imports
       .name(module)
       .name(name)
-      .u8(EXTERNAL_FUNCTION)
+      .u8(EXTERNAL_KIND_FUNCTION)
       .u32(typeIndex + own.types.length)
   out.section(SECTION_ID.import, imports.view())
   const functions = new ByteWriter().u32(own.bodies.length + linked.bodies.length)
@@ -89,7 +89,7 @@ export function linkLibrary(program: Uint8Array, library: Uint8Array, plan: Link
   // Append an i32 constant global that replaces `plan.guard`.
   const limit = new ByteWriter().u8(0x7f).u8(0).u8(0x41).s64(BigInt(plan.maxPages)).u8(0x0b).view()
   joined(out, SECTION_ID.global, own, linked, plan.guard === undefined ? [] : [limit])
-  writeExports(out, own, names.library(exported(linked, plan.run, EXTERNAL_FUNCTION)), plan)
+  writeExports(out, own, names.library(exported(linked, plan.run, EXTERNAL_KIND_FUNCTION)), plan)
   if (own.start !== null)
     out.section(SECTION_ID.start, new ByteWriter().u32(names.program(own.start.index)).view())
   if (own.elements.length > 0) out.section(SECTION_ID.element, encodeElementSection(own, names.program))
@@ -106,9 +106,9 @@ export function linkLibrary(program: Uint8Array, library: Uint8Array, plan: Link
 function lowerProgram(program: Uint8Array, plan: LinkPlan): { own: Module; flag: number } {
   const { module, tags } = lowerSections(program)
   const exits = module.imports
-    .filter(({ kind }) => kind === EXTERNAL_FUNCTION)
+    .filter(({ kind }) => kind === EXTERNAL_KIND_FUNCTION)
     .flatMap((one, index) => (one.module === plan.provides && one.name === plan.exit ? [index] : []))
-  const command = reactorToCommand(module, plan.start, exits[0])
+  const command = convertReactorToCommand(module, plan.start, exits[0])
   return { own: decodeModule(lowerCode({ module: command, tags }, exits)), flag: module.globals.length }
 }
 
@@ -121,7 +121,7 @@ function withStubs(library: Module, own: Module, stubs: readonly ModuleImport[])
   const body = new ByteWriter(8).u8(0).u8(0x41).s32(-1).u8(0x0b).view()
   const exports = stubs.map(({ name }, index) => ({
     name,
-    kind: EXTERNAL_FUNCTION,
+    kind: EXTERNAL_KIND_FUNCTION,
     index: library.functions.length + index,
   }))
   return decodeModule(
@@ -147,16 +147,16 @@ function indices(
   added: readonly ModuleImport[],
   plan: LinkPlan,
 ): Names {
-  const keptFunctions = kept.filter(({ kind }) => kind === EXTERNAL_FUNCTION)
+  const keptFunctions = kept.filter(({ kind }) => kind === EXTERNAL_KIND_FUNCTION)
   const imported = keptFunctions.length + added.length
   const library = (index: number): number => {
     if (index >= linked.importedFunctions)
       return imported + own.bodies.length + index - linked.importedFunctions
     const at = added.indexOf(linked.imports[index] as ModuleImport)
-    return at < 0 ? program(exported(own, plan.start, EXTERNAL_FUNCTION)) : keptFunctions.length + at
+    return at < 0 ? program(exported(own, plan.start, EXTERNAL_KIND_FUNCTION)) : keptFunctions.length + at
   }
   const ofImports = own.imports
-    .filter(({ kind }) => kind === EXTERNAL_FUNCTION)
+    .filter(({ kind }) => kind === EXTERNAL_KIND_FUNCTION)
     .map((one) => {
       const at = keptFunctions.indexOf(one)
       return at >= 0 ? at : library(provided(own, linked, one))
@@ -168,7 +168,7 @@ function indices(
 
 /** Returns the index of the library function that satisfies an import of the program. */
 function provided(own: Module, linked: Module, { module, name, offset, typeIndex }: ModuleImport): number {
-  const found = linked.exports.find((one) => one.name === name && one.kind === EXTERNAL_FUNCTION)
+  const found = linked.exports.find((one) => one.name === name && one.kind === EXTERNAL_KIND_FUNCTION)
   const type = linked.types[linked.functions[found?.index ?? -1] ?? -1]
   if (found === undefined || !sameType(type, own.types[typeIndex])) {
     return refuseModule('wasm/unknown-import', offset, `import ${quoteName(`${module}.${name}`)}`)
@@ -198,7 +198,7 @@ function writeExports(out: ByteWriter, own: Module, run: number, plan: LinkPlan)
   ]
   const content = new ByteWriter().u32(names.length + (memory ? 1 : 0))
   if (memory) content.name('memory').u8(2).u32(0)
-  for (const name of names) content.name(name).u8(EXTERNAL_FUNCTION).u32(run)
+  for (const name of names) content.name(name).u8(EXTERNAL_KIND_FUNCTION).u32(run)
   out.section(SECTION_ID.export, content.view())
 }
 
@@ -211,15 +211,16 @@ function writeCode(
   flag: number,
 ): void {
   const { length } = own.globals
-  const ended = exported(linked, plan.ended, EXTERNAL_GLOBAL)
-  const memoryFunction = (name: string): number => names.library(exported(linked, name, EXTERNAL_FUNCTION))
-  const program = remapBodies(own, {
+  const ended = exported(linked, plan.ended, EXTERNAL_KIND_GLOBAL)
+  const memoryFunction = (name: string): number =>
+    names.library(exported(linked, name, EXTERNAL_KIND_FUNCTION))
+  const program = remapIndicesInBodies(own, {
     call: names.program,
     global: (index) => index,
     memory: { size: memoryFunction(plan.memory.size), grow: memoryFunction(plan.memory.grow) },
   })
-  const guard = plan.guard === undefined ? -1 : exported(linked, plan.guard, EXTERNAL_GLOBAL)
-  const library = remapBodies(linked, {
+  const guard = plan.guard === undefined ? -1 : exported(linked, plan.guard, EXTERNAL_KIND_GLOBAL)
+  const library = remapIndicesInBodies(linked, {
     call: names.library,
     global: (index) => (index === ended ? flag : length + (index === guard ? linked.globals.length : index)),
     memory: null,

@@ -3,7 +3,7 @@ import { ByteWriter } from '../binary/writer.ts'
 import { refuseModule } from '../errors.ts'
 import { EMPTY_BLOCK_TYPE, OP } from '../instrument/sequences.ts'
 import { emitWordToValue } from '../instrument/words.ts'
-import { LIMITS } from '../limits.ts'
+import { ADMISSION_LIMITS } from '../limits.ts'
 import { walkInstructions } from '../link/instructions.ts'
 import type { FunctionType, Module } from '../module/model.ts'
 import { I64 } from '../opcodes/types.ts'
@@ -47,7 +47,7 @@ const NONE = new Uint8Array(0)
  * Outside any `try`, the function returns instead. After each call that may throw, the code takes the same branch if an
  * exception is pending.
  */
-export class FunctionLowering {
+export class FunctionLowerer {
   readonly #context: LoweringContext
   readonly #reader: ByteReader
   readonly #code = new ByteWriter(4096)
@@ -104,7 +104,7 @@ export class FunctionLowering {
       .u32(header.length + code.length)
       .bytes(header.view())
       .bytes(code.view())
-    if (out.length > LIMITS.moduleBytes)
+    if (out.length > ADMISSION_LIMITS.moduleBytes)
       refuseModule('wasm/too-large', start, 'module whose code grows too much')
   }
 
@@ -116,7 +116,7 @@ export class FunctionLowering {
     )
       return false
     this.#code.range(this.#reader.bytes, this.#copied, offset)
-    if (this.#code.length > LIMITS.bodyBytes)
+    if (this.#code.length > ADMISSION_LIMITS.bodyBytes)
       refuseModule('wasm/too-large', offset, 'function body that grows too much')
     const isReplaced = this.#control(opcode) || this.#exception(opcode) || this.#reference(opcode)
     this.#copied = isReplaced ? this.#reader.pos : offset
@@ -142,7 +142,7 @@ export class FunctionLowering {
         this.#branch(code.u8(opcode), this.#scope(reader.u32()).label)
         return true
       case OP.brTable: {
-        const count = reader.count(LIMITS.branchTargets, 'branch targets')
+        const count = reader.count(ADMISSION_LIMITS.branchTargets, 'branch targets')
         code.u8(opcode).u32(count)
         for (let index = 0; index <= count; index++) this.#branch(code, this.#scope(reader.u32()).label)
         return true
@@ -272,8 +272,12 @@ export class FunctionLowering {
 
   #open(opcode: number, blockType = EMPTY_BLOCK_TYPE - 0x80): void {
     this.#code.u8(opcode).s32(blockType)
-    if (++this.#depth > LIMITS.nesting) {
-      refuseModule('wasm/too-large', this.#reader.pos, `blocks nested deeper than ${LIMITS.nesting}`)
+    if (++this.#depth > ADMISSION_LIMITS.nesting) {
+      refuseModule(
+        'wasm/too-large',
+        this.#reader.pos,
+        `blocks nested deeper than ${ADMISSION_LIMITS.nesting}`,
+      )
     }
   }
 

@@ -1,7 +1,7 @@
 import type { ByteReader } from '../binary/reader.ts'
 import { refuseModule } from '../errors.ts'
 import { EMPTY_BLOCK_TYPE, OP } from '../instrument/sequences.ts'
-import { LIMITS } from '../limits.ts'
+import { ADMISSION_LIMITS } from '../limits.ts'
 import { readLoweredType } from './types.ts'
 
 /** Instructions of the exception handling and reference types proposals. The first six are the legacy encoding. */
@@ -29,7 +29,7 @@ export interface CatchClause {
 }
 
 export function readLocalGroups(reader: ByteReader): { count: number; type: number }[] {
-  const length = reader.count(LIMITS.locals, 'groups of locals')
+  const length = reader.count(ADMISSION_LIMITS.locals, 'groups of locals')
   return Array.from({ length }, () => ({ count: reader.u32(), type: readLoweredType(reader) }))
 }
 
@@ -41,7 +41,7 @@ export function readBlockType(reader: ByteReader): number {
 }
 
 export function readCatchClauses(reader: ByteReader): CatchClause[] {
-  return Array.from({ length: reader.count(LIMITS.branchTargets, 'catch clauses') }, () => {
+  return Array.from({ length: reader.count(ADMISSION_LIMITS.branchTargets, 'catch clauses') }, () => {
     const kind = reader.u8()
     if (kind > 3) refuseModule('wasm/malformed', reader.pos - 1, 'unknown catch clause')
     return { tag: kind < 2 ? reader.u32() : null, withReference: (kind & 1) === 1, label: reader.u32() }

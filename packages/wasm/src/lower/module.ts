@@ -1,10 +1,10 @@
 import { ByteWriter } from '../binary/writer.ts'
 import { EMPTY_BLOCK_TYPE, emitTrapIfTrue, OP } from '../instrument/sequences.ts'
 import { extendModule } from '../module/extend.ts'
-import { EXTERNAL_FUNCTION, type FunctionType, type Module } from '../module/model.ts'
+import { EXTERNAL_KIND_FUNCTION, type FunctionType, type Module } from '../module/model.ts'
 import { I32, I64 } from '../opcodes/types.ts'
 import { PendingException } from './exception.ts'
-import { FunctionLowering } from './function.ts'
+import { FunctionLowerer } from './function.ts'
 import { lowerSections, type PartlyLoweredModule } from './sections.ts'
 import { findThrowingCalls } from './throwing.ts'
 
@@ -38,7 +38,7 @@ export function lowerCode({ module, tags }: PartlyLoweredModule, exits: readonly
     if (!typeIndices.has(key)) typeIndices.set(key, module.types.length + types.push({ params, results }) - 1)
     return typeIndices.get(key) as number
   }
-  const lowering = new FunctionLowering({ module, pending, throwing, blockType })
+  const lowering = new FunctionLowerer({ module, pending, throwing, blockType })
   const code = new ByteWriter(Math.ceil(module.bytes.byteLength * 1.25))
   for (let index = module.importedFunctions; index < module.functions.length; index++)
     lowering.write(code, index)
@@ -53,7 +53,7 @@ export function lowerCode({ module, tags }: PartlyLoweredModule, exits: readonly
     types,
     globals: [I32, ...new Array<number>(pending.words).fill(I64)],
     exports: module.exports.map((one) =>
-      one.kind === EXTERNAL_FUNCTION ? { ...one, index: guarded(one.index) } : one,
+      one.kind === EXTERNAL_KIND_FUNCTION ? { ...one, index: guarded(one.index) } : one,
     ),
     ...(module.start === null ? {} : { start: guarded(module.start.index) }),
     functions,

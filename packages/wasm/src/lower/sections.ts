@@ -3,7 +3,7 @@ import { iterateSections, withSections } from '../binary/sections.ts'
 import { ByteWriter } from '../binary/writer.ts'
 import { refuseModule } from '../errors.ts'
 import { OP } from '../instrument/sequences.ts'
-import { LIMITS } from '../limits.ts'
+import { ADMISSION_LIMITS } from '../limits.ts'
 import { assertModuleSize, decodeModule, readHeader } from '../module/decode.ts'
 import { type Module, SECTION_ID } from '../module/model.ts'
 import { type FoldedConstant, foldConstant } from './constants.ts'
@@ -38,15 +38,18 @@ export function lowerSections(bytes: Uint8Array): PartlyLoweredModule {
     return folded
   }
   const rewrites: Readonly<Record<number, readonly [limit: number, rewrite: Rewrite]>> = {
-    [SECTION_ID.type]: [LIMITS.types, lowerType],
-    [TAG_SECTION]: [LIMITS.types, (reader) => tagTypes.push(reader.u8() === 0 ? reader.u32() : -1)],
+    [SECTION_ID.type]: [ADMISSION_LIMITS.types, lowerType],
+    [TAG_SECTION]: [ADMISSION_LIMITS.types, (reader) => tagTypes.push(reader.u8() === 0 ? reader.u32() : -1)],
     [SECTION_ID.global]: [
-      LIMITS.globals,
+      ADMISSION_LIMITS.globals,
       (reader, out) => globals.push(constant(reader, out.u8(readLoweredType(reader)).u8(reader.u8()))),
     ],
-    [SECTION_ID.export]: [LIMITS.exports, keepExport],
-    [SECTION_ID.element]: [LIMITS.elementSegments, (reader, out) => lowerElements(reader, out, constant)],
-    [SECTION_ID.data]: [LIMITS.dataSegments, (reader, out) => lowerData(reader, out, constant)],
+    [SECTION_ID.export]: [ADMISSION_LIMITS.exports, keepExport],
+    [SECTION_ID.element]: [
+      ADMISSION_LIMITS.elementSegments,
+      (reader, out) => lowerElements(reader, out, constant),
+    ],
+    [SECTION_ID.data]: [ADMISSION_LIMITS.dataSegments, (reader, out) => lowerData(reader, out, constant)],
   }
   const contents = new Map<number, Uint8Array | null>()
   for (const { id, offset, start, end } of iterateSections(bytes)) {
@@ -77,14 +80,14 @@ function lowerType(reader: ByteReader, out: ByteWriter): void {
   if (reader.u8() !== FUNCTION_TYPE) refuseModule('wasm/gc', reader.pos - 1, 'type that is not a function')
   out.u8(FUNCTION_TYPE)
   for (const what of ['parameters', 'results']) {
-    const count = reader.count(LIMITS.params, what)
+    const count = reader.count(ADMISSION_LIMITS.params, what)
     out.u32(count)
     for (let index = 0; index < count; index++) out.u8(readLoweredType(reader))
   }
 }
 
 function keepExport(reader: ByteReader, out: ByteWriter): boolean {
-  const [name, kind, index] = [reader.name(LIMITS.nameBytes), reader.u8(), reader.u32()]
+  const [name, kind, index] = [reader.name(ADMISSION_LIMITS.nameBytes), reader.u8(), reader.u32()]
   if (kind !== EXTERNAL_TAG) out.name(name).u8(kind).u32(index)
   return kind !== EXTERNAL_TAG
 }
@@ -97,7 +100,7 @@ function lowerElements(reader: ByteReader, out: ByteWriter, constant: Rewrite): 
   const start = reader.pos
   if ((flags & 3) !== 0) reader.u8()
   // An item is a function index, or `ref.func` or `ref.null` with its immediate and `end`.
-  const numbers = reader.count(LIMITS.elementItems, 'elements') * ((flags & 4) === 0 ? 1 : 3)
+  const numbers = reader.count(ADMISSION_LIMITS.elementItems, 'elements') * ((flags & 4) === 0 ? 1 : 3)
   for (let index = 0; index < numbers; index++) {
     if ((flags & 4) !== 0 && index % 3 === 0) reader.u8()
     else reader.u32()

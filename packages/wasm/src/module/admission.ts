@@ -2,8 +2,8 @@ import { DEEP_STACK_EXPORT } from '../constants.ts'
 import { quoteName, refuseModule } from '../errors.ts'
 import { I32, I64, V128 } from '../opcodes/types.ts'
 import {
-  EXTERNAL_FUNCTION,
-  EXTERNAL_MEMORY,
+  EXTERNAL_KIND_FUNCTION,
+  EXTERNAL_KIND_MEMORY,
   type FunctionType,
   type Module,
   type ModuleExport,
@@ -13,7 +13,7 @@ import {
 export type Abi = 'askee' | 'none'
 
 /** Properties of a module that passed admission. */
-export interface Admission {
+export interface AdmittedModuleInfo {
   readonly abi: Abi
   /** The task's entry point. Null for a module without the task interface. */
   readonly entry: 'run' | 'step' | null
@@ -27,8 +27,8 @@ export interface Admission {
   readonly deepStack: boolean
 }
 
-export const RESERVED_PREFIX = 'askee_'
-export const ABI_MODULE = 'askee'
+export const RESERVED_NAME_PREFIX = 'askee_'
+export const ABI_MODULE_NAME = 'askee'
 const PAGE_BYTES = 65_536
 
 interface Signature {
@@ -46,9 +46,9 @@ export const ABI_IMPORTS: ReadonlyMap<string, Signature> = new Map([
 ])
 
 /** Checks a decoded module against the interface `abi`. @throws AskeeError `wasm/*` */
-export function admitModule(module: Module, abi: Abi): Admission {
+export function admitModule(module: Module, abi: Abi): AdmittedModuleInfo {
   for (const { name, offset } of module.exports) {
-    if (name.startsWith(RESERVED_PREFIX) && name !== DEEP_STACK_EXPORT) {
+    if (name.startsWith(RESERVED_NAME_PREFIX) && name !== DEEP_STACK_EXPORT) {
       refuseModule(
         'wasm/reserved-export',
         offset,
@@ -68,7 +68,7 @@ export function admitModule(module: Module, abi: Abi): Admission {
   if (memory !== null && memory.max === null) {
     refuseModule('wasm/memory-unbounded', memory.offset, 'memory without a maximum')
   }
-  if (!module.exports.some(({ name, kind }) => name === 'memory' && kind === EXTERNAL_MEMORY)) {
+  if (!module.exports.some(({ name, kind }) => name === 'memory' && kind === EXTERNAL_KIND_MEMORY)) {
     refuseModule('wasm/missing-export', module.bytes.byteLength, 'no memory exported as "memory"')
   }
   const entry = admitEntry(module)
@@ -80,9 +80,9 @@ export function admitModule(module: Module, abi: Abi): Admission {
 function admitImports(module: Module): string[] {
   const names = new Set<string>()
   for (const { module: from, name, kind, offset, typeIndex } of module.imports) {
-    const expected = from === ABI_MODULE ? ABI_IMPORTS.get(name) : undefined
+    const expected = from === ABI_MODULE_NAME ? ABI_IMPORTS.get(name) : undefined
     const type = module.types[typeIndex]
-    const known = expected !== undefined && kind === EXTERNAL_FUNCTION && type !== undefined
+    const known = expected !== undefined && kind === EXTERNAL_KIND_FUNCTION && type !== undefined
     if (!known || !hasSignature(type, expected)) {
       refuseModule('wasm/unknown-import', offset, `import ${quoteName(`${from}.${name}`)}`)
     }
@@ -111,7 +111,7 @@ function admitEntry(module: Module): 'run' | 'step' {
 function admitEntryType(module: Module, found: ModuleExport, results: readonly number[]): void {
   const type = module.types[module.functions[found.index] ?? -1]
   if (
-    found.kind !== EXTERNAL_FUNCTION ||
+    found.kind !== EXTERNAL_KIND_FUNCTION ||
     type === undefined ||
     !hasSignature(type, { params: [], results })
   ) {

@@ -4,16 +4,16 @@ import { ByteWriter } from '../binary/writer.ts'
 import { SECTION_ID } from './model.ts'
 
 /** Appends a custom section with one length-prefixed record. A linker concatenates the records of its object files. */
-export function withCustomRecord(module: Uint8Array, name: string, record: Uint8Array): Uint8Array {
+export function withCustomSectionRecord(module: Uint8Array, name: string, record: Uint8Array): Uint8Array {
   const content = new ByteWriter().name(name).u32(record.byteLength).bytes(record)
   return new ByteWriter().bytes(module).section(SECTION_ID.custom, content.view()).view()
 }
 
 /**
- * Returns the records that {@link withCustomRecord} added under `name`, and the module without them.
+ * Returns the records that {@link withCustomSectionRecord} added under `name`, and the module without them.
  * @throws AskeeError `wasm/malformed`
  */
-export function extractCustomRecords(
+export function extractCustomSectionRecords(
   module: Uint8Array,
   name: string,
 ): { records: Uint8Array[]; module: Uint8Array } {

@@ -1,6 +1,6 @@
 import type { ByteReader } from '../binary/reader.ts'
 import { refuseModule } from '../errors.ts'
-import { LIMITS } from '../limits.ts'
+import { ADMISSION_LIMITS } from '../limits.ts'
 import { I32 } from '../opcodes/types.ts'
 import { readConstantExpression } from './constant-expression.ts'
 import { readFunctionReferenceType } from './decode-shared.ts'
@@ -13,7 +13,7 @@ const EXPLICIT_INDEX_OR_DECLARATIVE = 2
 const EXPRESSIONS = 4
 
 export function readElementSection(reader: ByteReader, draft: ModuleDraft): void {
-  const count = reader.count(LIMITS.elementSegments, 'element segments')
+  const count = reader.count(ADMISSION_LIMITS.elementSegments, 'element segments')
   draft.keepRaw(SECTION_ID.element, count, reader)
   for (let index = 0; index < count; index++) readElementSegment(reader, draft)
 }
@@ -34,7 +34,7 @@ function readElementSegment(reader: ByteReader, draft: ModuleDraft): void {
     else if (reader.u8() !== 0)
       refuseModule('wasm/malformed', reader.pos - 1, 'element segment of unknown kind')
   }
-  const items = new Int32Array(reader.count(LIMITS.elementItems, 'elements'))
+  const items = new Int32Array(reader.count(ADMISSION_LIMITS.elementItems, 'elements'))
   for (let index = 0; index < items.length; index++) {
     items[index] = (flags & EXPRESSIONS) === 0 ? functionIndex(reader, draft) : elementItem(reader, draft)
   }
@@ -65,7 +65,7 @@ function elementItem(reader: ByteReader, draft: ModuleDraft): number {
 }
 
 export function readDataSection(reader: ByteReader, draft: ModuleDraft): void {
-  const count = reader.count(LIMITS.dataSegments, 'data segments')
+  const count = reader.count(ADMISSION_LIMITS.dataSegments, 'data segments')
   draft.keepRaw(SECTION_ID.data, count, reader)
   for (let index = 0; index < count; index++) {
     const offset = reader.pos

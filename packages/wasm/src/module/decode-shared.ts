@@ -1,6 +1,6 @@
 import type { ByteReader } from '../binary/reader.ts'
 import { refuseModule } from '../errors.ts'
-import { LIMITS } from '../limits.ts'
+import { ADMISSION_LIMITS } from '../limits.ts'
 import { refuseType } from '../opcodes/refused.ts'
 import { isValueType } from '../opcodes/types.ts'
 import type { SizeLimits } from './model.ts'
@@ -40,16 +40,19 @@ export function readLimits(
   if (flags > 1) refuseModule('wasm/malformed', offset, `unknown limits of a ${what}`)
   const min = reader.u32()
   const max = flags === 1 ? reader.u32() : null
-  if (what === 'memory' && (min > LIMITS.memoryPages || (max ?? 0) > LIMITS.memoryPages)) {
+  if (
+    what === 'memory' &&
+    (min > ADMISSION_LIMITS.memoryPages || (max ?? 0) > ADMISSION_LIMITS.memoryPages)
+  ) {
     refuseModule('wasm/invalid', offset, 'memory of more than 4 GiB')
   }
   if (max !== null && min > max)
     refuseModule('wasm/invalid', offset, `${what} with a minimum above its maximum`)
-  if (what === 'table' && min > LIMITS.tableElements) {
+  if (what === 'table' && min > ADMISSION_LIMITS.tableElements) {
     refuseModule(
       'wasm/too-large',
       offset,
-      `table of ${min} elements, at most ${LIMITS.tableElements} allowed,`,
+      `table of ${min} elements, at most ${ADMISSION_LIMITS.tableElements} allowed,`,
     )
   }
   return { min, max, imported: origin === 'imported', offset }

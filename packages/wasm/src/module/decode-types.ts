@@ -1,9 +1,15 @@
 import type { ByteReader } from '../binary/reader.ts'
 import { refuseModule } from '../errors.ts'
-import { LIMITS } from '../limits.ts'
+import { ADMISSION_LIMITS } from '../limits.ts'
 import { readLimits, readTable, readValueType } from './decode-shared.ts'
 import type * as model from './model.ts'
-import { EXTERNAL_FUNCTION, EXTERNAL_GLOBAL, EXTERNAL_MEMORY, EXTERNAL_TABLE, SECTION_ID } from './model.ts'
+import {
+  EXTERNAL_KIND_FUNCTION,
+  EXTERNAL_KIND_GLOBAL,
+  EXTERNAL_KIND_MEMORY,
+  EXTERNAL_KIND_TABLE,
+  SECTION_ID,
+} from './model.ts'
 
 /** A module under construction while its sections are decoded. */
 export class ModuleDraft implements model.Module {
@@ -64,7 +70,7 @@ export function readTypeOrImportSection(id: number, reader: ByteReader, draft: M
 }
 
 function readTypes(reader: ByteReader, draft: ModuleDraft): void {
-  const count = reader.count(LIMITS.types, 'types')
+  const count = reader.count(ADMISSION_LIMITS.types, 'types')
   draft.keepRaw(SECTION_ID.type, count, reader)
   for (let index = 0; index < count; index++) {
     const offset = reader.pos
@@ -76,8 +82,8 @@ function readTypes(reader: ByteReader, draft: ModuleDraft): void {
       if (form === 0x65) refuseModule('wasm/threads', offset, 'shared type')
       refuseModule('wasm/malformed', offset, 'unknown form of type')
     }
-    const params = readValueTypes(reader, LIMITS.params, 'parameters')
-    const results = readValueTypes(reader, LIMITS.results, 'results')
+    const params = readValueTypes(reader, ADMISSION_LIMITS.params, 'parameters')
+    const results = readValueTypes(reader, ADMISSION_LIMITS.results, 'results')
     draft.types.push({ params, results })
   }
 }
@@ -89,24 +95,24 @@ function readValueTypes(reader: ByteReader, limit: number, what: string): Uint8A
 }
 
 function readImports(reader: ByteReader, draft: ModuleDraft): void {
-  const count = reader.count(LIMITS.imports, 'imports')
+  const count = reader.count(ADMISSION_LIMITS.imports, 'imports')
   draft.keepRaw(SECTION_ID.import, count, reader)
   for (let index = 0; index < count; index++) {
     const offset = reader.pos
-    const module = reader.name(LIMITS.nameBytes)
-    const name = reader.name(LIMITS.nameBytes)
+    const module = reader.name(ADMISSION_LIMITS.nameBytes)
+    const name = reader.name(ADMISSION_LIMITS.nameBytes)
     const at = reader.pos
     const kind = reader.u8()
     let typeIndex = 0
-    if (kind === EXTERNAL_FUNCTION) {
+    if (kind === EXTERNAL_KIND_FUNCTION) {
       typeIndex = draft.typeIndex(reader)
       draft.functions.push(typeIndex)
       draft.importedFunctions++
-    } else if (kind === EXTERNAL_TABLE) {
+    } else if (kind === EXTERNAL_KIND_TABLE) {
       draft.addTable(readTable(reader, 'imported'))
-    } else if (kind === EXTERNAL_MEMORY) {
+    } else if (kind === EXTERNAL_KIND_MEMORY) {
       draft.addMemory(readLimits(reader, 'memory', 'imported'))
-    } else if (kind === EXTERNAL_GLOBAL) {
+    } else if (kind === EXTERNAL_KIND_GLOBAL) {
       const type = readValueType(reader)
       draft.globals.push({ type, mutable: draft.mutability(reader), imported: true })
     } else if (kind === 4) {

@@ -1,11 +1,11 @@
 import { ByteReader } from '../binary/reader.ts'
 import { refuseModule } from '../errors.ts'
-import { LIMITS } from '../limits.ts'
+import { ADMISSION_LIMITS } from '../limits.ts'
 import { readConstantExpression } from './constant-expression.ts'
 import { readDataSection, readElementSection } from './decode-segments.ts'
 import { readLimits, readTable, readValueType } from './decode-shared.ts'
 import { ModuleDraft, readTypeOrImportSection } from './decode-types.ts'
-import { EXTERNAL_GLOBAL, type Module, SECTION_ID } from './model.ts'
+import { EXTERNAL_KIND_GLOBAL, type Module, SECTION_ID } from './model.ts'
 
 /** The required position of each section id. The data count section precedes the code section. */
 const ORDER: ReadonlyMap<number, number> = new Map(
@@ -33,7 +33,7 @@ export function decodeModule(bytes: Uint8Array): Module {
     const section = new ByteReader(bytes, reader.pos, reader.pos + size)
     reader.skip(size)
     if (id === SECTION_ID.custom) {
-      section.name(LIMITS.moduleBytes)
+      section.name(ADMISSION_LIMITS.moduleBytes)
       continue
     }
     const place = ORDER.get(id)
@@ -47,8 +47,8 @@ export function decodeModule(bytes: Uint8Array): Module {
 }
 
 export function assertModuleSize(bytes: Uint8Array): void {
-  if (bytes.byteLength > LIMITS.moduleBytes) {
-    refuseModule('wasm/too-large', LIMITS.moduleBytes, `module of ${bytes.byteLength} bytes`)
+  if (bytes.byteLength > ADMISSION_LIMITS.moduleBytes) {
+    refuseModule('wasm/too-large', ADMISSION_LIMITS.moduleBytes, `module of ${bytes.byteLength} bytes`)
   }
 }
 
@@ -106,25 +106,25 @@ function readSection(id: number, reader: ByteReader, draft: ModuleDraft): void {
 }
 
 function readFunctions(reader: ByteReader, draft: ModuleDraft): void {
-  const count = reader.count(LIMITS.functions - draft.functions.length, 'functions')
+  const count = reader.count(ADMISSION_LIMITS.functions - draft.functions.length, 'functions')
   draft.keepRaw(SECTION_ID.function, count, reader)
   for (let index = 0; index < count; index++) draft.functions.push(draft.typeIndex(reader))
 }
 
 function readTables(reader: ByteReader, draft: ModuleDraft): void {
-  const count = reader.count(LIMITS.functions, 'tables')
+  const count = reader.count(ADMISSION_LIMITS.functions, 'tables')
   draft.keepRaw(SECTION_ID.table, count, reader)
   for (let index = 0; index < count; index++) draft.addTable(readTable(reader, 'defined'))
 }
 
 function readMemories(reader: ByteReader, draft: ModuleDraft): void {
-  const count = reader.count(LIMITS.functions, 'memories')
+  const count = reader.count(ADMISSION_LIMITS.functions, 'memories')
   draft.keepRaw(SECTION_ID.memory, count, reader)
   for (let index = 0; index < count; index++) draft.addMemory(readLimits(reader, 'memory', 'defined'))
 }
 
 function readGlobals(reader: ByteReader, draft: ModuleDraft): void {
-  const count = reader.count(LIMITS.globals - draft.globals.length, 'globals')
+  const count = reader.count(ADMISSION_LIMITS.globals - draft.globals.length, 'globals')
   draft.keepRaw(SECTION_ID.global, count, reader)
   for (let index = 0; index < count; index++) {
     const type = readValueType(reader)
@@ -135,19 +135,19 @@ function readGlobals(reader: ByteReader, draft: ModuleDraft): void {
 }
 
 function readExports(reader: ByteReader, draft: ModuleDraft): void {
-  const count = reader.count(LIMITS.exports, 'exports')
+  const count = reader.count(ADMISSION_LIMITS.exports, 'exports')
   draft.keepRaw(SECTION_ID.export, count, reader)
   const names = new Set<string>()
   for (let position = 0; position < count; position++) {
     const offset = reader.pos
-    const name = reader.name(LIMITS.nameBytes)
+    const name = reader.name(ADMISSION_LIMITS.nameBytes)
     if (names.has(name)) refuseModule('wasm/invalid', offset, 'two exports with the same name')
     names.add(name)
     const at = reader.pos
     const kind = reader.u8()
     const index = reader.u32()
     if (kind === 4) refuseModule('wasm/exceptions', at, 'export of a tag')
-    if (kind > EXTERNAL_GLOBAL) refuseModule('wasm/malformed', at, 'export of an unknown kind')
+    if (kind > EXTERNAL_KIND_GLOBAL) refuseModule('wasm/malformed', at, 'export of an unknown kind')
     const table = draft.table === null ? 0 : 1
     const memory = draft.memory === null ? 0 : 1
     const space = [draft.functions.length, table, memory, draft.globals.length][kind] as number
@@ -169,14 +169,15 @@ function readStart(reader: ByteReader, draft: ModuleDraft): void {
 
 function readBodies(reader: ByteReader, draft: ModuleDraft): void {
   const offset = reader.pos
-  const count = reader.count(LIMITS.functions, 'function bodies')
+  const count = reader.count(ADMISSION_LIMITS.functions, 'function bodies')
   draft.keepRaw(SECTION_ID.code, count, reader)
   const defined = draft.functions.length - draft.importedFunctions
   if (count !== defined) refuseModule('wasm/malformed', offset, `${count} bodies for ${defined} functions`)
   for (let index = 0; index < count; index++) {
     const at = reader.pos
     const size = reader.u32()
-    if (size > LIMITS.bodyBytes) refuseModule('wasm/too-large', at, `function body of ${size} bytes`)
+    if (size > ADMISSION_LIMITS.bodyBytes)
+      refuseModule('wasm/too-large', at, `function body of ${size} bytes`)
     const start = reader.pos
     reader.skip(size)
     draft.bodies.push({ start, end: reader.pos })

@@ -1,7 +1,7 @@
 import { ByteReader } from '../binary/reader.ts'
 import { iterateSections, type SectionRange } from '../binary/sections.ts'
 import { ByteWriter } from '../binary/writer.ts'
-import { LIMITS } from '../limits.ts'
+import { ADMISSION_LIMITS } from '../limits.ts'
 import { SECTION_ID } from './model.ts'
 
 /** The maximum number of data segments that engines accept, and hence that compilers emit. */
@@ -30,13 +30,13 @@ export function withMergedDataSegments(module: Uint8Array): Uint8Array {
   const data = sections.find(({ id }) => id === SECTION_ID.data)
   if (data === undefined || sections.some(({ id }) => id === SECTION_ID.dataCount)) return module
   const segments = readDisjointSegments(module, data)
-  const excess = segments.length - LIMITS.dataSegments
+  const excess = segments.length - ADMISSION_LIMITS.dataSegments
   if (excess <= 0) return module
 
   const gaps = Float64Array.from(segments.slice(1), ({ at }, index) => at - (segments[index] as Segment).to)
   const widest = gaps.toSorted()[excess - 1] as number
   const zeros = gaps.reduce((sum, gap) => sum + (gap <= widest ? gap : 0), 0)
-  if (module.byteLength + zeros > LIMITS.moduleBytes) return module
+  if (module.byteLength + zeros > ADMISSION_LIMITS.moduleBytes) return module
   const groups: Segment[][] = []
   segments.forEach((segment, index) => {
     if (index > 0 && (gaps[index - 1] as number) <= widest) groups.at(-1)?.push(segment)

@@ -6,10 +6,10 @@ export interface FunctionType {
   readonly results: Uint8Array
 }
 
-export const EXTERNAL_FUNCTION = 0
-export const EXTERNAL_TABLE = 1
-export const EXTERNAL_MEMORY = 2
-export const EXTERNAL_GLOBAL = 3
+export const EXTERNAL_KIND_FUNCTION = 0
+export const EXTERNAL_KIND_TABLE = 1
+export const EXTERNAL_KIND_MEMORY = 2
+export const EXTERNAL_KIND_GLOBAL = 3
 
 export interface ModuleImport {
   readonly module: string

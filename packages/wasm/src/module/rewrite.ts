@@ -2,7 +2,7 @@ import { ByteReader } from '../binary/reader.ts'
 import { iterateSections } from '../binary/sections.ts'
 import { ByteWriter } from '../binary/writer.ts'
 import { DEEP_STACK_EXPORT } from '../constants.ts'
-import { EXTERNAL_MEMORY, SECTION_ID } from './model.ts'
+import { EXTERNAL_KIND_MEMORY, SECTION_ID } from './model.ts'
 
 const PAGE_BYTES = 65_536
 
@@ -38,7 +38,7 @@ export function withDeepStack(task: Uint8Array): Uint8Array {
     const reader = new ByteReader(task, start, end)
     const exports = new ByteWriter(end - start + 32).u32(reader.u32() + 1).range(task, reader.pos, end)
     // Any kind of export will do, and every task has a memory.
-    exports.name(DEEP_STACK_EXPORT).u8(EXTERNAL_MEMORY).u32(0)
+    exports.name(DEEP_STACK_EXPORT).u8(EXTERNAL_KIND_MEMORY).u32(0)
     const out = new ByteWriter(task.byteLength + 32).range(task, 0, offset)
     return out.section(SECTION_ID.export, exports.view()).range(task, end, task.byteLength).view().slice()
   }

@@ -1,7 +1,7 @@
 import { ByteReader } from '../binary/reader.ts'
 import { iterateSections } from '../binary/sections.ts'
 import { isAdmissionError } from '../errors.ts'
-import { LIMITS } from '../limits.ts'
+import { ADMISSION_LIMITS } from '../limits.ts'
 import { SECTION_ID } from './model.ts'
 
 /** A best-effort summary of a module's format and imports. It is not validated, and includes what admission rejects. */
@@ -35,8 +35,11 @@ export function surveyModule(bytes: Uint8Array): ModuleSurvey {
   }
   const read: Readonly<Record<number, (reader: ByteReader) => void>> = {
     [SECTION_ID.import]: (reader) => {
-      for (let left = reader.count(LIMITS.imports, 'imports'); left > 0; left--) {
-        imports.push({ module: reader.name(LIMITS.nameBytes), name: reader.name(LIMITS.nameBytes) })
+      for (let left = reader.count(ADMISSION_LIMITS.imports, 'imports'); left > 0; left--) {
+        imports.push({
+          module: reader.name(ADMISSION_LIMITS.nameBytes),
+          name: reader.name(ADMISSION_LIMITS.nameBytes),
+        })
         const kind = reader.u8()
         if (kind === 0) reader.u32()
         else if (kind === 1) {
@@ -50,8 +53,8 @@ export function surveyModule(bytes: Uint8Array): ModuleSurvey {
       for (let left = reader.u32(); left > 0; left--) sharedMemory = limits(reader) || sharedMemory
     },
     [SECTION_ID.export]: (reader) => {
-      for (let left = reader.count(LIMITS.exports, 'exports'); left > 0; left--) {
-        exports.push(reader.name(LIMITS.nameBytes))
+      for (let left = reader.count(ADMISSION_LIMITS.exports, 'exports'); left > 0; left--) {
+        exports.push(reader.name(ADMISSION_LIMITS.nameBytes))
         reader.u8()
         reader.u32()
       }

@@ -2,7 +2,7 @@
  * Fuel cost of instructions, version 1. One unit is about one simple machine instruction. Changing a number changes
  * every result digest, so add a new version instead of editing this one.
  */
-export const COSTS_V1 = {
+export const FUEL_COSTS_V1 = {
   version: 1,
   /** Overhead of each call of `run` or `step` by the executor. */
   taskEntry: 64,

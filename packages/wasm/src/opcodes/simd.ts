@@ -1,8 +1,8 @@
-import { COSTS_V1 } from './costs.ts'
+import { FUEL_COSTS_V1 } from './costs.ts'
 import type { InstructionSignature, SignatureTable } from './signature.ts'
-import { F32, F64, I32, I64, NAN_F32X4, NAN_F64X2, V128 } from './types.ts'
+import { F32, F64, I32, I64, NAN_KIND_F32X4, NAN_KIND_F64X2, V128 } from './types.ts'
 
-const C = COSTS_V1
+const C = FUEL_COSTS_V1
 const RESERVED = [
   154, 162, 165, 166, 175, 176, 178, 179, 180, 187, 194, 197, 198, 207, 208, 210, 211, 212, 226, 238,
 ]
@@ -22,8 +22,8 @@ function build(): SignatureTable {
     put(codes, [V128], V128, rest)
   const binary = (codes: readonly number[], rest?: Partial<InstructionSignature>) =>
     put(codes, [V128, V128], V128, rest)
-  const narrow = { canonical: NAN_F32X4, ignores: NAN_F32X4 }
-  const wide = { canonical: NAN_F64X2, ignores: NAN_F64X2 }
+  const narrow = { canonical: NAN_KIND_F32X4, ignores: NAN_KIND_F32X4 }
+  const wide = { canonical: NAN_KIND_F64X2, ignores: NAN_KIND_F64X2 }
 
   // From opcode 96 on, most instructions take two vectors. The exceptions are overridden below.
   binary(range(96, 247).filter((code) => !RESERVED.includes(code)))
@@ -32,8 +32,8 @@ function build(): SignatureTable {
   put([19], [F32], V128)
   put([20], [F64], V128)
   binary([14, ...range(35, 64)])
-  binary(range(65, 70), { ignores: NAN_F32X4 })
-  binary(range(71, 76), { ignores: NAN_F64X2 })
+  binary(range(65, 70), { ignores: NAN_KIND_F32X4 })
+  binary(range(71, 76), { ignores: NAN_KIND_F64X2 })
   unary([77])
   binary(range(78, 81))
   put([82], [V128, V128, V128], V128)
@@ -41,8 +41,8 @@ function build(): SignatureTable {
   unary([96, 97, 98, 124, 125, 126, 127, 128, 129, 160, 161, 192, 193])
   unary([...range(135, 138), ...range(167, 170), ...range(199, 202)])
   put([107, 108, 109, 139, 140, 141, 171, 172, 173, 203, 204, 205], [V128, I32], V128)
-  unary([94], { canonical: NAN_F32X4, ignores: NAN_F64X2 })
-  unary([95], { canonical: NAN_F64X2, ignores: NAN_F32X4 })
+  unary([94], { canonical: NAN_KIND_F32X4, ignores: NAN_KIND_F64X2 })
+  unary([95], { canonical: NAN_KIND_F64X2, ignores: NAN_KIND_F32X4 })
   unary([103, 104, 105, 106], narrow)
   unary([116, 117, 122, 148], wide)
   unary([224, 225, 236, 237])
@@ -52,9 +52,9 @@ function build(): SignatureTable {
   binary([231], { ...narrow, cost: C.simdDivision })
   binary([240, 241, 242, 244, 245], wide)
   binary([243], { ...wide, cost: C.simdDivision })
-  unary([248, 249], { ignores: NAN_F32X4 })
+  unary([248, 249], { ignores: NAN_KIND_F32X4 })
   unary([250, 251])
-  unary([252, 253], { ignores: NAN_F64X2 })
+  unary([252, 253], { ignores: NAN_KIND_F64X2 })
   unary([254, 255])
   return table
 }

@@ -24,7 +24,7 @@ export function isValueType(byte: number): boolean {
 }
 
 /** The four float types, scalar and vector, whose NaNs the pass canonicalizes. 0 means none. */
-export const NAN_F32 = 1
-export const NAN_F64 = 2
-export const NAN_F32X4 = 3
-export const NAN_F64X2 = 4
+export const NAN_KIND_F32 = 1
+export const NAN_KIND_F64 = 2
+export const NAN_KIND_F32X4 = 3
+export const NAN_KIND_F64X2 = 4

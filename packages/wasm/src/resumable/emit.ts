@@ -1,8 +1,8 @@
 import type { ByteWriter } from '../binary/writer.ts'
 import { refuseModule } from '../errors.ts'
-import { EMPTY_BLOCK_TYPE, OP, UNLIKELY_IF } from '../instrument/sequences.ts'
+import { EMPTY_BLOCK_TYPE, OP, UNLIKELY_IF_BYTES } from '../instrument/sequences.ts'
 import { emitWordToValue } from '../instrument/words.ts'
-import { LIMITS } from '../limits.ts'
+import { ADMISSION_LIMITS } from '../limits.ts'
 import { I32 } from '../opcodes/types.ts'
 import {
   emitGlobalsToLocals,
@@ -313,7 +313,7 @@ class Emitter {
   }
 
   #checkSize(): void {
-    if (this.#largestFrame > MAX_FRAME_WORDS || this.#out.length > LIMITS.instrumentedBodyBytes) {
+    if (this.#largestFrame > MAX_FRAME_WORDS || this.#out.length > ADMISSION_LIMITS.instrumentedBodyBytes) {
       refuseModule('wasm/not-checkpointable', 0, 'function with too many live locals')
     }
   }
@@ -337,7 +337,7 @@ class Emitter {
   }
 
   #openUnlikely(): void {
-    this.#out.bytes(UNLIKELY_IF)
+    this.#out.bytes(UNLIKELY_IF_BYTES)
     this.#depth++
   }
 

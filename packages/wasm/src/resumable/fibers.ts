@@ -9,7 +9,7 @@ import { lowerCode } from '../lower/module.ts'
 import { lowerSections } from '../lower/sections.ts'
 import { decodeModule } from '../module/decode.ts'
 import { extendModule } from '../module/extend.ts'
-import { EXTERNAL_FUNCTION, type FunctionType, type Module } from '../module/model.ts'
+import { EXTERNAL_KIND_FUNCTION, type FunctionType, type Module } from '../module/model.ts'
 import { I32, I64 } from '../opcodes/types.ts'
 import { BodyValidator } from '../validate/body.ts'
 import { emitFunctionVariant } from './emit.ts'
@@ -53,7 +53,7 @@ export function withFibers(bytes: Uint8Array, plan: FiberPlan): Uint8Array {
   // Lowering keeps function indices, but exports a wrapper for each function that may throw.
   const exported = new Map(
     original.module.exports
-      .filter(({ kind }) => kind === EXTERNAL_FUNCTION)
+      .filter(({ kind }) => kind === EXTERNAL_KIND_FUNCTION)
       .map(({ name, index }) => [name, index]),
   )
   const indexOf = (name: string): number =>

@@ -1,10 +1,20 @@
 import { ByteWriter } from '../binary/writer.ts'
 import { refuseModule } from '../errors.ts'
-import { appendBody, createBodyContext, maxInstrumentedBytes, meterFunctions } from '../instrument/meter.ts'
-import { writeModule } from '../instrument/module.ts'
-import { type AddedGlobal, type InstrumentationPlan, internType, planModule } from '../instrument/plan.ts'
+import {
+  appendInstrumentedBody,
+  createBodyValidationContext,
+  maxInstrumentedBytes,
+  meterFunctions,
+} from '../instrument/meter.ts'
+import { writeInstrumentedModule } from '../instrument/module.ts'
+import {
+  type AddedGlobal,
+  type InstrumentationPlan,
+  internType,
+  planInstrumentation,
+} from '../instrument/plan.ts'
 import { checkpointWordCount } from '../instrument/words.ts'
-import type { Admission } from '../module/admission.ts'
+import type { AdmittedModuleInfo } from '../module/admission.ts'
 import type { FunctionType, Module } from '../module/model.ts'
 import { I32, I64 } from '../opcodes/types.ts'
 import { BodyValidator } from '../validate/body.ts'
@@ -14,8 +24,8 @@ import { lowerFunction } from './lower.ts'
 import {
   DISPATCHER_INDEX_BITS,
   encodeDispatcher,
-  encodePopFrame,
-  encodePushFrame,
+  encodePopFrameFunction,
+  encodePushFrameFunction,
   encodeStepFunction,
   type ResumeRuntimeIndices,
 } from './runtime.ts'
@@ -41,10 +51,10 @@ export interface ResumableOptions {
  */
 export function makeResumable(
   module: Module,
-  admission: Admission,
+  admission: AdmittedModuleInfo,
   { sliceFuel, compactFrom }: ResumableOptions,
 ): Uint8Array {
-  const basePlan = planModule(module, admission, true)
+  const basePlan = planInstrumentation(module, admission, true)
   const types = [...basePlan.types]
   const voidType = internType(types, [], [])
   const dispatchType = internType(types, [I32], [])
@@ -71,8 +81,8 @@ export function makeResumable(
     encodeDispatcher('leaf', firstCopy + leaf * group, Math.min(group, copies - leaf * group)),
   )
   const helpers = [
-    encodePushFrame(runtime, slots, memoryBytes),
-    encodePopFrame(runtime, slots),
+    encodePushFrameFunction(runtime, slots, memoryBytes),
+    encodePopFrameFunction(runtime, slots),
     encodeDispatcher('root', firstCopy + copies, leaves.length),
     encodeStepFunction(runtime, {
       sliceFuel,
@@ -85,10 +95,10 @@ export function makeResumable(
     }),
   ]
   const limit = maxInstrumentedBytes(module, plan)
-  for (const body of helpers) appendBody(code, body, 0, limit)
+  for (const body of helpers) appendInstrumentedBody(code, body, 0, limit)
   code.bytes(resumeCode)
-  for (const body of leaves) appendBody(code, body, 0, limit)
-  return writeModule(module, plan, code.view(), {
+  for (const body of leaves) appendInstrumentedBody(code, body, 0, limit)
+  return writeInstrumentedModule(module, plan, code.view(), {
     functionTypes: [...helperTypes, ...repeat(copies, voidType), ...repeat(leaves.length, dispatchType)],
     globals: [...globals, ...repeat(slots, zeroGlobal(I64))],
     step: firstHelper + HELPER.step,
@@ -150,7 +160,7 @@ function convertFunctions(
   // The last entry is the yield marker.
   const functions = [...module.functions, ...plan.functions.map(({ type }) => type), voidType]
   const body = new BodyValidator({
-    ...createBodyContext(module, plan),
+    ...createBodyValidationContext(module, plan),
     bytes,
     types: plan.types,
     functions,
@@ -178,7 +188,7 @@ function convertFunctions(
     const { start, end, mayUnwind, fuelLocal } = meteredFunction
     const offset = module.bodies[index]?.start ?? 0
     if (!mayUnwind) {
-      appendBody(code, bytes.subarray(start, end), offset, limit)
+      appendInstrumentedBody(code, bytes.subarray(start, end), offset, limit)
       return
     }
     const type = plan.types[functions[module.importedFunctions + index] as number] as FunctionType
@@ -188,11 +198,11 @@ function convertFunctions(
     const isCompact = start >= compactFrom
     one.clear()
     slots = Math.max(slots, emitFunctionVariant(one, lowered, isCompact ? 'compact' : 'normal', emitContext))
-    appendBody(code, one.view(), offset, limit)
+    appendInstrumentedBody(code, one.view(), offset, limit)
     one.clear()
     if (isCompact) emitResumeWrapper(one, lowered, module.importedFunctions + index, runtime)
     else emitFunctionVariant(one, lowered, 'resume', emitContext)
-    appendBody(resumeCode, one.view(), offset, limit)
+    appendInstrumentedBody(resumeCode, one.view(), offset, limit)
   })
   return { code, resumeCode: resumeCode.view(), copies, slots, hasCompact: bytes.byteLength > compactFrom }
 }

@@ -53,7 +53,7 @@ const FRAME_MEMORY = [0x40, 1]
 const MEMORY_COPY = [0xfc, 0x0a, 1, 1]
 
 /** Encodes the function that pushes a frame from globals onto the saved stack, and sets the unwinding flag. */
-export function encodePushFrame(
+export function encodePushFrameFunction(
   runtime: ResumeRuntimeIndices,
   slots: number,
   memoryBytes: number,
@@ -78,7 +78,7 @@ export function encodePushFrame(
 }
 
 /** Encodes the function that pops the innermost saved frame into globals, and returns its function number. */
-export function encodePopFrame(runtime: ResumeRuntimeIndices, slots: number): Uint8Array {
+export function encodePopFrameFunction(runtime: ResumeRuntimeIndices, slots: number): Uint8Array {
   const [words, address] = [0, 1]
   const out = new ByteWriter().u8(1).u8(2).u8(I32)
   out.u8(OP.globalGet).u32(runtime.stackBytes).u8(OP.i32Const).u8(8).u8(OP.i32Sub).u8(OP.localTee).u8(address)
@@ -138,7 +138,7 @@ export function encodeDispatcher(kind: 'root' | 'leaf', first: number, count: nu
   return out.u8(OP.end).u8(OP.unreachable).u8(OP.end).view()
 }
 
-export interface StepPlan {
+export interface StepFunctionPlan {
   readonly sliceFuel: number
   readonly memoryBytes: number
   /** Index of the task's instrumented `run` function. */
@@ -157,7 +157,7 @@ export interface StepPlan {
  * Encodes `step`, which runs the task for `sliceFuel` units. It resumes saved frames one at a time, innermost first, so
  * a step spends no time on frames that it does not return to.
  */
-export function encodeStepFunction(runtime: ResumeRuntimeIndices, plan: StepPlan): Uint8Array {
+export function encodeStepFunction(runtime: ResumeRuntimeIndices, plan: StepFunctionPlan): Uint8Array {
   const { fuel, reserve, globalCredit, loopCredit, loopFuel, unwinding, stackBytes, unwoundBytes } = runtime
   const slice = 0
   const out = new ByteWriter().u8(1).u8(1).u8(I64)

@@ -9,7 +9,7 @@ export interface EngineMemory {
 
 export type EngineExports = Readonly<Record<string, unknown>>
 
-export interface Engine {
+export interface WebAssemblyEngine {
   validate(bytes: Uint8Array): boolean
   readonly Module: new (bytes: Uint8Array) => object
   readonly Instance: new (module: object, imports?: object) => { readonly exports: EngineExports }
@@ -21,4 +21,6 @@ export interface Engine {
 }
 
 /** This process's `WebAssembly` object. */
-export const ENGINE: Engine = (globalThis as unknown as { WebAssembly: Engine }).WebAssembly
+export const WEBASSEMBLY_ENGINE: WebAssemblyEngine = (
+  globalThis as unknown as { WebAssembly: WebAssemblyEngine }
+).WebAssembly

@@ -1,4 +1,4 @@
-import { NAN_F32X4 } from '../opcodes/types.ts'
+import { NAN_KIND_F32X4 } from '../opcodes/types.ts'
 import { type Code, get, type as t, tee } from './builder.ts'
 import type { Prng } from './prng.ts'
 
@@ -88,7 +88,7 @@ export class FunctionScope {
   observableVector(shape: number, code: Code): Code {
     if (this.module.nan === 'seen') return code
     const local = this.#scratch(t.v128)
-    const equal = [0xfd, shape === NAN_F32X4 ? 0x41 : 0x47]
+    const equal = [0xfd, shape === NAN_KIND_F32X4 ? 0x41 : 0x47]
     return [code, tee(local), get(local), get(local), equal, 0xfd, 0x4e]
   }
 }

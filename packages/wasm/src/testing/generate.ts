@@ -4,7 +4,7 @@ import { FunctionScope, type GeneratedFunction, type ModuleScope } from './gener
 import { generateStatements } from './generate-statements.ts'
 import { Prng } from './prng.ts'
 
-export interface GenerateOptions {
+export interface ModuleGeneratorOptions {
   /** The exported entry point. `run` and `step` make a task; `main` makes a plain module without imports. */
   readonly entry?: 'run' | 'step' | 'main'
   /** With `hidden`, results never depend on the bits of a NaN, so the module is deterministic even without the pass. */
@@ -23,7 +23,7 @@ const TABLE_SIZE = 8
  * Generates a valid module deterministically from the seed. It covers control flow, bounded loops, direct and indirect
  * calls, recursion, all numeric instructions, memory, bulk memory, multiple results, globals and occasional traps.
  */
-export function generateModule(seed: number, options: GenerateOptions = {}): Uint8Array {
+export function generateModule(seed: number, options: ModuleGeneratorOptions = {}): Uint8Array {
   const { entry = 'run', nan = 'seen', calls: most = CALLS } = options
   const random = new Prng(seed)
   const builder = new ModuleBuilder()

@@ -3,7 +3,7 @@ import type { Prng } from './prng.ts'
 /**
  * Returns a copy of `bytes` with one to four mutations: changed bits or bytes, deletions, insertions or copied blocks.
  */
-export function mutate(bytes: Uint8Array, random: Prng): Uint8Array {
+export function mutateBytes(bytes: Uint8Array, random: Prng): Uint8Array {
   let out: Uint8Array = bytes.slice()
   const times = 1 + random.below(4)
   for (let index = 0; index < times; index++) out = mutateOnce(out, random)

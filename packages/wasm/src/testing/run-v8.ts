@@ -1,11 +1,11 @@
 import {
   FUEL_COUNTER_EXPORT,
   FUEL_RESERVE_EXPORT,
-  HOST_OUT_OF_MEMORY,
+  HOST_OOM_SENTINEL,
   STACK_BUDGET_EXPORT,
 } from '../constants.ts'
 import type { TrapCode } from '../trap.ts'
-import { ENGINE, type EngineExports, type EngineGlobal, type EngineMemory } from './engine.ts'
+import { type EngineExports, type EngineGlobal, type EngineMemory, WEBASSEMBLY_ENGINE } from './engine.ts'
 
 /** Maps substrings of V8's error messages to trap codes. */
 const TRAPS: readonly (readonly [string, TrapCode])[] = [
@@ -51,13 +51,13 @@ export function runInV8(
   } = {},
 ): RunResult {
   const { entry = 'run', input = new Uint8Array(0), fuel = 10_000_000n, outputBytes = 65_536 } = options
-  const module = new ENGINE.Module(bytes)
+  const module = new WEBASSEMBLY_ENGINE.Module(bytes)
   const output: number[] = []
   let memory: EngineMemory | null = null
   const span = (at: number, length: number): Uint8Array => {
     const all = new Uint8Array((memory as EngineMemory).buffer)
     if ((at >>> 0) + (length >>> 0) > all.byteLength)
-      throw new ENGINE.RuntimeError('memory access out of bounds')
+      throw new WEBASSEMBLY_ENGINE.RuntimeError('memory access out of bounds')
     return all.subarray(at >>> 0, (at >>> 0) + (length >>> 0))
   }
   const read = (source: Uint8Array, target: number, offset: number, length: number): number => {
@@ -79,7 +79,7 @@ export function runInV8(
       span(at, length)
     },
   }
-  const instance = new ENGINE.Instance(module, { askee })
+  const instance = new WEBASSEMBLY_ENGINE.Instance(module, { askee })
   const exported = instance.exports
   memory = (exported.memory as EngineMemory | undefined) ?? null
   const left = exported[FUEL_COUNTER_EXPORT] as EngineGlobal | undefined
@@ -98,7 +98,7 @@ export function runInV8(
     left.value = (left.value as bigint) + (reserve.value as bigint)
   if (stack !== undefined && (stack.value as number) < 0) trap = 'stack-overflow'
   if (left !== undefined && (left.value as bigint) < 0n) trap = 'out-of-fuel'
-  if (stack?.value === HOST_OUT_OF_MEMORY) trap = 'host-shortage'
+  if (stack?.value === HOST_OOM_SENTINEL) trap = 'host-shortage'
   const used = left === undefined ? -1n : trap === 'out-of-fuel' ? fuel : fuel - (left.value as bigint)
   return {
     output: Uint8Array.from(output),
@@ -111,7 +111,7 @@ export function runInV8(
 
 function trapOf(error: unknown): TrapCode {
   if (error instanceof OutputTooLarge) return 'output-too-large'
-  if (error instanceof ENGINE.RuntimeError) {
+  if (error instanceof WEBASSEMBLY_ENGINE.RuntimeError) {
     const found = TRAPS.find(([text]) => error.message.includes(text))
     if (found !== undefined) return found[1]
   }
@@ -121,7 +121,7 @@ function trapOf(error: unknown): TrapCode {
 function numbers(exported: EngineExports): Record<string, number | bigint> {
   const out: Record<string, number | bigint> = {}
   for (const [name, value] of Object.entries(exported)) {
-    if (value instanceof ENGINE.Global && !name.startsWith('askee_')) out[name] = value.value
+    if (value instanceof WEBASSEMBLY_ENGINE.Global && !name.startsWith('askee_')) out[name] = value.value
   }
   return out
 }

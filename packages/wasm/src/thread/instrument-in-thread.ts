@@ -1,8 +1,8 @@
 import { Worker } from 'node:worker_threads'
 import { AskeeError, errorText, type Milliseconds, systemTimers, type Timers } from '@askee/core'
-import { LIMITS } from '../limits.ts'
-import { type InstrumentResult, instrument, type PassOptions } from '../pass.ts'
-import type { InstrumentReply, InstrumentRequest } from './messages.ts'
+import { ADMISSION_LIMITS } from '../limits.ts'
+import { type InstrumentationOptions, type InstrumentationResult, instrument } from '../pass.ts'
+import type { InstrumentationReply, InstrumentationRequest } from './messages.ts'
 
 /** Modules up to this size are instrumented on the calling thread, which is about as fast as starting a worker. */
 const IN_PLACE_BYTES = 256 * 1024
@@ -17,7 +17,7 @@ const MIN_TIME: Milliseconds = 120_000
  */
 const RESOURCES = { maxOldGenerationSizeMb: 512, maxYoungGenerationSizeMb: 64, stackSizeMb: 4 } as const
 
-export interface ThreadOptions extends PassOptions {
+export interface InstrumentationThreadOptions extends InstrumentationOptions {
   /** Default: the system's timers. */
   readonly timers?: Timers
   /** Timeout for the worker thread. Default 15 s for each MiB, and at least two minutes. */
@@ -36,14 +36,14 @@ export interface ThreadOptions extends PassOptions {
  */
 export async function instrumentInThread(
   bytes: Uint8Array,
-  options: ThreadOptions = {},
+  options: InstrumentationThreadOptions = {},
   signal?: AbortSignal,
-): Promise<InstrumentResult> {
+): Promise<InstrumentationResult> {
   signal?.throwIfAborted()
   const defaultLimit = Math.max(MIN_TIME, Math.ceil(bytes.byteLength / 2 ** 20) * TIME_PER_MIB)
   const { timers = systemTimers, timeLimit = defaultLimit, ...pass } = options
   // An oversized module is rejected by its length, before it is copied.
-  if (bytes.byteLength <= IN_PLACE_BYTES || bytes.byteLength > LIMITS.moduleBytes)
+  if (bytes.byteLength <= IN_PLACE_BYTES || bytes.byteLength > ADMISSION_LIMITS.moduleBytes)
     return instrument(bytes, pass)
   const answer = await answerOfThread({ bytes: bytes.slice(), options: pass }, timers, timeLimit, signal)
   if (answer.kind === 'instrumented') return answer.instrumented
@@ -51,12 +51,12 @@ export async function instrumentInThread(
 }
 
 async function answerOfThread(
-  task: InstrumentRequest,
+  task: InstrumentationRequest,
   timers: Timers,
   timeLimit: Milliseconds,
   signal: AbortSignal | undefined,
-): Promise<InstrumentReply> {
-  const { promise, resolve, reject } = Promise.withResolvers<InstrumentReply>()
+): Promise<InstrumentationReply> {
+  const { promise, resolve, reject } = Promise.withResolvers<InstrumentationReply>()
   const thread = new Worker(new URL('./main.ts', import.meta.url), {
     workerData: task,
     transferList: [task.bytes.buffer as ArrayBuffer],

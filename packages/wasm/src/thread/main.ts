@@ -5,10 +5,10 @@
 import { parentPort, workerData } from 'node:worker_threads'
 import { isAdmissionError } from '../errors.ts'
 import { instrument } from '../pass.ts'
-import type { InstrumentReply, InstrumentRequest } from './messages.ts'
+import type { InstrumentationReply, InstrumentationRequest } from './messages.ts'
 
-const { bytes, options } = workerData as InstrumentRequest
-let answer: InstrumentReply
+const { bytes, options } = workerData as InstrumentationRequest
+let answer: InstrumentationReply
 const handOver: ArrayBuffer[] = []
 try {
   const instrumented = instrument(bytes, options)

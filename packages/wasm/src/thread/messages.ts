@@ -1,15 +1,15 @@
 import type { WasmErrorCode, WasmErrorDetails } from '../errors.ts'
-import type { InstrumentResult, PassOptions } from '../pass.ts'
+import type { InstrumentationOptions, InstrumentationResult } from '../pass.ts'
 
 /** The worker's input. The buffer of `bytes` is transferred. */
-export interface InstrumentRequest {
+export interface InstrumentationRequest {
   readonly bytes: Uint8Array
-  readonly options: PassOptions
+  readonly options: InstrumentationOptions
 }
 
 /** The worker's reply. Errors lose their class between threads, so an admission error is sent as its fields. */
-export type InstrumentReply =
-  | { readonly kind: 'instrumented'; readonly instrumented: InstrumentResult }
+export type InstrumentationReply =
+  | { readonly kind: 'instrumented'; readonly instrumented: InstrumentationResult }
   | {
       readonly kind: 'refused'
       readonly code: WasmErrorCode

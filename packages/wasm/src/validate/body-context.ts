@@ -1,7 +1,7 @@
 import type { FunctionType, GlobalType } from '../module/model.ts'
 
 /** The module-level information needed to validate and instrument a function body. */
-export interface BodyContext {
+export interface BodyValidationContext {
   readonly bytes: Uint8Array
   readonly types: readonly FunctionType[]
   readonly functions: readonly number[]

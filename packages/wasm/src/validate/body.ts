@@ -1,12 +1,12 @@
 import { ByteReader } from '../binary/reader.ts'
 import { refuseModule } from '../errors.ts'
 import { EDIT_KIND, EditList } from '../instrument/edits.ts'
-import { LIMITS } from '../limits.ts'
-import { COSTS_V1 } from '../opcodes/costs.ts'
+import { ADMISSION_LIMITS } from '../limits.ts'
+import { FUEL_COSTS_V1 } from '../opcodes/costs.ts'
 import { refuseType } from '../opcodes/refused.ts'
 import type { InstructionSignature } from '../opcodes/signature.ts'
 import { isValueType, V128 } from '../opcodes/types.ts'
-import type { BodyContext } from './body-context.ts'
+import type { BodyValidationContext } from './body-context.ts'
 import { type ControlFrame, FRAME_KIND, NO_TYPES, newControlFrame } from './frame.ts'
 import { NO_CANONICALIZATION_EDIT, OperandStack } from './operands.ts'
 
@@ -23,7 +23,7 @@ const SINGLE = new Map([0x7f, 0x7e, 0x7d, 0x7c, 0x7b].map((type) => [type, new U
  * After any other block, the region from before the block continues.
  */
 export class BodyValidator {
-  readonly context: BodyContext
+  readonly context: BodyValidationContext
   readonly reader: ByteReader
   readonly operands = new OperandStack()
   readonly tape = new EditList()
@@ -50,7 +50,7 @@ export class BodyValidator {
   /** Index of the first edit after the last point where a checkpoint may save operands. */
   #firstUnsaved = 0
 
-  constructor(context: BodyContext) {
+  constructor(context: BodyValidationContext) {
     this.context = context
     this.reader = new ByteReader(context.bytes)
   }
@@ -70,13 +70,14 @@ export class BodyValidator {
     this.signatureBytes = 2 * bytesOf(type.params) + bytesOf(type.results)
     this.#readLocals(type.params)
     this.codeStart = this.reader.pos
-    const entry = COSTS_V1.functionEntry + (this.localBytes >> COSTS_V1.localBytesShift)
+    const entry = FUEL_COSTS_V1.functionEntry + (this.localBytes >> FUEL_COSTS_V1.localBytesShift)
     this.region = this.tape.add(this.codeStart, EDIT_KIND.charge, entry, -1)
     this.pushFrame(FRAME_KIND.function, NO_TYPES, type.results)
   }
 
   #readLocals(params: Uint8Array): void {
-    if (this.localTypes.length < LIMITS.locals) this.localTypes = new Uint8Array(LIMITS.locals)
+    if (this.localTypes.length < ADMISSION_LIMITS.locals)
+      this.localTypes = new Uint8Array(ADMISSION_LIMITS.locals)
     this.localTypes.set(params)
     this.localCount = params.length
     const { reader } = this
@@ -85,8 +86,8 @@ export class BodyValidator {
     for (let group = 0; group < this.localGroups; group++) {
       const offset = reader.pos
       const count = reader.u32()
-      if (count > LIMITS.locals - this.localCount) {
-        refuseModule('wasm/too-large', offset, `more than ${LIMITS.locals} locals in one function`)
+      if (count > ADMISSION_LIMITS.locals - this.localCount) {
+        refuseModule('wasm/too-large', offset, `more than ${ADMISSION_LIMITS.locals} locals in one function`)
       }
       const at = reader.pos
       const type = reader.u8()
@@ -163,8 +164,8 @@ export class BodyValidator {
 
   /** Enters a block. The caller must have popped its parameters. */
   pushFrame(kind: number, params: Uint8Array, results: Uint8Array): void {
-    if (this.depth >= LIMITS.nesting) {
-      refuseModule('wasm/too-large', this.reader.pos, `blocks nested deeper than ${LIMITS.nesting}`)
+    if (this.depth >= ADMISSION_LIMITS.nesting) {
+      refuseModule('wasm/too-large', this.reader.pos, `blocks nested deeper than ${ADMISSION_LIMITS.nesting}`)
     }
     const outer = this.depth === 0 ? -1 : this.frame.loop
     if (this.#frames.length === this.depth) this.#frames.push(newControlFrame())
@@ -229,7 +230,7 @@ export class BodyValidator {
     tape.loopCalls.push(false)
     tape.add(start, EDIT_KIND.beforeLoop, 0, loop)
     frame.loop = loop
-    this.region = tape.add(this.reader.pos, EDIT_KIND.loopCharge, COSTS_V1.simple, loop)
+    this.region = tape.add(this.reader.pos, EDIT_KIND.loopCharge, FUEL_COSTS_V1.simple, loop)
   }
 
   #leaveLoop(loop: number): void {

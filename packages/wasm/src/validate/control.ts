@@ -1,8 +1,8 @@
 import { refuseModule } from '../errors.ts'
 import { EDIT_KIND } from '../instrument/edits.ts'
-import { LIMITS } from '../limits.ts'
+import { ADMISSION_LIMITS } from '../limits.ts'
 import type { FunctionType } from '../module/model.ts'
-import { COSTS_V1 as C } from '../opcodes/costs.ts'
+import { FUEL_COSTS_V1 as C } from '../opcodes/costs.ts'
 import { refuseInstruction } from '../opcodes/refused.ts'
 import { I32 } from '../opcodes/types.ts'
 import type { BodyValidator } from './body.ts'
@@ -126,7 +126,7 @@ function branch(body: BodyValidator, opcode: number, offset: number): void {
 
 function branchTable(body: BodyValidator, offset: number): void {
   const { operands, reader } = body
-  const count = reader.count(LIMITS.branchTargets, 'branch targets')
+  const count = reader.count(ADMISSION_LIMITS.branchTargets, 'branch targets')
   operands.pop(I32, offset)
   let checked: Uint8Array | null = null
   let outermost = 0

@@ -1,6 +1,6 @@
 import { refuseModule } from '../errors.ts'
-import { EDIT_KIND, LENGTH_UNIT } from '../instrument/edits.ts'
-import { COSTS_V1 as C } from '../opcodes/costs.ts'
+import { EDIT_KIND, LENGTH_OPERAND_UNIT } from '../instrument/edits.ts'
+import { FUEL_COSTS_V1 as C } from '../opcodes/costs.ts'
 import { NUMERIC_SIGNATURES } from '../opcodes/numeric.ts'
 import { refuseInstruction } from '../opcodes/refused.ts'
 import { ANY_TYPE, F32, F64, I32, I64, V128 } from '../opcodes/types.ts'
@@ -142,7 +142,7 @@ function memorySize(body: BodyValidator, opcode: number, offset: number): void {
     return
   }
   body.charge(C.memoryGrow)
-  if (body.region >= 0) body.tape.add(offset, EDIT_KIND.length, LENGTH_UNIT.pages, body.frame.loop)
+  if (body.region >= 0) body.tape.add(offset, EDIT_KIND.length, LENGTH_OPERAND_UNIT.pages, body.frame.loop)
   shortenMemoryIndex(body, opcode, offset)
 }
 

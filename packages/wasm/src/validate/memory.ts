@@ -1,5 +1,5 @@
 import { refuseModule } from '../errors.ts'
-import { COSTS_V1 as C } from '../opcodes/costs.ts'
+import { FUEL_COSTS_V1 as C } from '../opcodes/costs.ts'
 import { F32, F64, I32, I64 } from '../opcodes/types.ts'
 import type { BodyValidator } from './body.ts'
 

@@ -1,6 +1,6 @@
 import { refuseModule } from '../errors.ts'
-import { EDIT_KIND, LENGTH_UNIT } from '../instrument/edits.ts'
-import { COSTS_V1 as C } from '../opcodes/costs.ts'
+import { EDIT_KIND, LENGTH_OPERAND_UNIT } from '../instrument/edits.ts'
+import { FUEL_COSTS_V1 as C } from '../opcodes/costs.ts'
 import { SATURATING_SIGNATURES } from '../opcodes/numeric.ts'
 import { I32 } from '../opcodes/types.ts'
 import type { BodyValidator } from './body.ts'
@@ -17,7 +17,7 @@ export function validatePrefixedInstruction(body: BodyValidator, offset: number)
     case 8:
       dataSegment(body, offset)
       memoryIndex(body, offset)
-      bulk(body, LENGTH_UNIT.memoryBytes, offset)
+      bulk(body, LENGTH_OPERAND_UNIT.memoryBytes, offset)
       return
     case 9:
       dataSegment(body, offset)
@@ -27,17 +27,17 @@ export function validatePrefixedInstruction(body: BodyValidator, offset: number)
     case 10:
       memoryIndex(body, offset)
       memoryIndex(body, offset)
-      bulk(body, LENGTH_UNIT.memoryBytes, offset)
+      bulk(body, LENGTH_OPERAND_UNIT.memoryBytes, offset)
       return
     case 11:
       memoryIndex(body, offset)
-      bulk(body, LENGTH_UNIT.memoryBytes, offset)
+      bulk(body, LENGTH_OPERAND_UNIT.memoryBytes, offset)
       return
     case 12:
       elementSegment(body, offset)
       tableIndex(body, offset)
       constantTables(body, offset, 'table.init')
-      bulk(body, LENGTH_UNIT.elements, offset)
+      bulk(body, LENGTH_OPERAND_UNIT.elements, offset)
       return
     case 13:
       elementSegment(body, offset)
@@ -48,7 +48,7 @@ export function validatePrefixedInstruction(body: BodyValidator, offset: number)
       tableIndex(body, offset)
       tableIndex(body, offset)
       constantTables(body, offset, 'table.copy')
-      bulk(body, LENGTH_UNIT.elements, offset)
+      bulk(body, LENGTH_OPERAND_UNIT.elements, offset)
       return
     default:
       if (opcode >= 15 && opcode <= 17) {

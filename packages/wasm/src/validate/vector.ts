@@ -1,5 +1,5 @@
 import { refuseModule } from '../errors.ts'
-import { COSTS_V1 as C } from '../opcodes/costs.ts'
+import { FUEL_COSTS_V1 as C } from '../opcodes/costs.ts'
 import { LANE_INSTRUCTIONS, SIMD_SIGNATURES, VECTOR_MAX_ALIGNMENT } from '../opcodes/simd.ts'
 import { I32, V128 } from '../opcodes/types.ts'
 import type { BodyValidator } from './body.ts'

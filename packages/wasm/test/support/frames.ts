@@ -6,7 +6,6 @@ import { DEEP_STACK_EXPORT, instrument } from '../../src/index.ts'
 import {
   type Code,
   call,
-  ENGINE,
   type EngineGlobal,
   get,
   i32,
@@ -15,6 +14,7 @@ import {
   tee,
   type,
   u32,
+  WEBASSEMBLY_ENGINE,
 } from '../../src/testing/index.ts'
 
 const mode = process.argv[2]
@@ -256,7 +256,7 @@ function inlined(): Uint8Array {
 
 for (const [name, module] of SHAPES) {
   const { bytes } = mode === '--raw' ? { bytes: module } : instrument(module)
-  const { exports } = new ENGINE.Instance(new ENGINE.Module(bytes))
+  const { exports } = new WEBASSEMBLY_ENGINE.Instance(new WEBASSEMBLY_ENGINE.Module(bytes))
   let end = 'returned'
   try {
     ;(exports.run as () => void)()

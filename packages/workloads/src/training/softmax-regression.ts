@@ -19,7 +19,7 @@ export interface TrainingParameters {
 /** Round limit, after which training has failed. The largest size converges in 16 rounds. */
 const MAX_ROUNDS = 25
 
-export const TRAINING_BY_SIZE: Readonly<
+export const TRAINING_PARAMETERS_BY_SIZE: Readonly<
   Record<WorkloadSize, TrainingParameters & { readonly answer: string }>
 > = {
   small: {
@@ -48,8 +48,8 @@ export const softmaxRegression: Workload = {
   purpose: 'Trains a small model that tells three species of iris apart by the size of their flowers.',
   moduleName: 'softmax-regression',
   resources: { fuel: 200_000_000n as Fuel, memoryBytes: MODULE_MEMORY_BYTES, outputBytes: 65_536 },
-  plan: (size) => planTraining(irisSamples(), TRAINING_BY_SIZE[size]),
-  expected: (size) => TRAINING_BY_SIZE[size].answer,
+  plan: (size) => planTraining(irisSamples(), TRAINING_PARAMETERS_BY_SIZE[size]),
+  expected: (size) => TRAINING_PARAMETERS_BY_SIZE[size].answer,
 }
 
 /**

@@ -59,7 +59,7 @@ export function localAlignmentScore(a: string, b: string, open: number, extend: 
 }
 
 /** Returns the reason why EMBOSS is unavailable, or undefined if it is installed. */
-export function whyEmbossIsMissing(): string | undefined {
+export function embossTestSkipReason(): string | undefined {
   try {
     execFileSync('water', ['-version', '-auto'], { stdio: 'pipe' })
     return undefined

@@ -7,7 +7,7 @@ import {
 } from '@askee/audit'
 import type { complianceRoutes } from '@askee/client'
 import { AskeeError, type Clock } from '@askee/core'
-import type { Handlers } from '../../http/register-routes.ts'
+import type { RouteHandlers } from '../../http/register-routes.ts'
 import type { AuditService } from './service.ts'
 
 export interface ComplianceRouteComponents {
@@ -15,10 +15,10 @@ export interface ComplianceRouteComponents {
   readonly audit: AuditService
 }
 
-export function complianceHandlers({
+export function createComplianceHandlers({
   audit,
   clock,
-}: ComplianceRouteComponents): Handlers<typeof complianceRoutes> {
+}: ComplianceRouteComponents): RouteHandlers<typeof complianceRoutes> {
   const { retention, database, watch } = audit
 
   return {

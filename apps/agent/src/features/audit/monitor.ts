@@ -1,21 +1,21 @@
 import {
-  type Alarm,
+  type AuditAlarm,
   type AuditLog,
-  type Checkpointing,
-  createCheckpointing,
+  type CheckpointService,
+  createCheckpointService,
   createEvidenceExchange,
   createEvidenceStore,
-  createLogHealth,
+  createLogHealthTracker,
   createRollbackDetector,
   createWitness,
   type EvidenceStore,
-  type LogHealth,
+  type LogHealthTracker,
   type LogStartStore,
   openLogStartStore,
   type RollbackDetector,
-  type StoredEvidence,
+  type StoredForkEvidence,
   type Witness,
-  WitnessedLogs,
+  WitnessedLogStore,
 } from '@askee/audit'
 import type { ConsentGate, ConsentRegistry } from '@askee/consent'
 import type { Clock, Logger, Mesh, NodeId, Random, Startable, Timers } from '@askee/core'
@@ -51,9 +51,9 @@ export type AuditAlert =
 /** Exchanges audit log checkpoints with peers, which act as each other's witnesses, and detects rollbacks and forks. */
 export interface AuditMonitor {
   readonly beginnings: LogStartStore
-  readonly standing: LogHealth
+  readonly standing: LogHealthTracker
   readonly inquiry: RollbackDetector
-  readonly checkpointing: Checkpointing
+  readonly checkpointing: CheckpointService
   readonly witness: Witness
   readonly evidence: EvidenceStore
   /** The monitor's services. Start them after the mesh, and stop them before the mesh and the databases. */
@@ -73,11 +73,11 @@ export async function createAuditMonitor(components: AuditMonitorComponents): Pr
   const stores = [consentsDatabase, witnessDatabase]
   const node = identity.id
   const beginnings = await openLogStartStore({ log, database, node, owner, clock, random })
-  const standing = createLogHealth({ log, database, beginnings, node, stores, clock, logger })
+  const standing = createLogHealthTracker({ log, database, beginnings, node, stores, clock, logger })
   const inquiry = createRollbackDetector({ mesh, standing, timers, logger })
 
   const isConsented = (peer: NodeId): boolean => consents.hasLiveConsent(peer)
-  const witnessed = new WitnessedLogs(witnessDatabase)
+  const witnessed = new WitnessedLogStore(witnessDatabase)
   const evidence = createEvidenceStore({
     database: witnessDatabase,
     clock,
@@ -95,7 +95,7 @@ export async function createAuditMonitor(components: AuditMonitorComponents): Pr
     logger,
   })
   const exchange = createEvidenceExchange({ mesh, book: evidence, timers, logger })
-  const checkpointing = createCheckpointing({
+  const checkpointing = createCheckpointService({
     log,
     database,
     beginnings,
@@ -108,7 +108,7 @@ export async function createAuditMonitor(components: AuditMonitorComponents): Pr
     logger,
     stores,
   })
-  const raiseIfOwn = ({ node: accused, log: name, source, text }: StoredEvidence): void => {
+  const raiseIfOwn = ({ node: accused, log: name, source, text }: StoredForkEvidence): void => {
     if (accused === node) standing.convicted(name, source, `${source} shows a proof: ${text}`)
   }
   evidence.onNew(raiseIfOwn)
@@ -136,16 +136,16 @@ export async function createAuditMonitor(components: AuditMonitorComponents): Pr
   }
 }
 
-function suspensionReason(standing: LogHealth, inquiry: RollbackDetector): string | undefined {
+function suspensionReason(standing: LogHealthTracker, inquiry: RollbackDetector): string | undefined {
   const [alarm] = standing.alarms()
   if (alarm !== undefined) return `${alarm.code}: ${alarm.text}`
   return inquiry.isAnswered() ? undefined : 'nobody has said yet how old the state of this node is'
 }
 
-function alarmAlert({ code, text, witness }: Alarm): AuditAlert {
+function alarmAlert({ code, text, witness }: AuditAlarm): AuditAlert {
   return { type: 'audit-alarm', code, text, witness }
 }
 
-function evidenceAlert({ node, log, text }: StoredEvidence): AuditAlert {
+function evidenceAlert({ node, log, text }: StoredForkEvidence): AuditAlert {
   return { type: 'audit-evidence', node, log, text }
 }

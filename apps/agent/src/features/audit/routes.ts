@@ -10,16 +10,16 @@ import type { ConsentRegistry } from '@askee/consent'
 import { errorCode, parse, toHex } from '@askee/core'
 import type { Identity } from '@askee/keys'
 import { z } from 'zod'
-import type { Handlers } from '../../http/register-routes.ts'
-import type { NodeKeys } from '../keys/service.ts'
+import type { RouteHandlers } from '../../http/register-routes.ts'
+import type { NodeKeyService } from '../keys/service.ts'
 import type { AuditService } from './service.ts'
-import { toAuditHealthView, toWitnessView, verificationVerdict } from './views.ts'
+import { describeVerificationVerdict, toAuditHealthView, toWitnessView } from './views.ts'
 
 export interface AuditRouteComponents {
   readonly identity: Identity
   readonly volunteer: Identity
   readonly consents: ConsentRegistry
-  readonly nodeKeys: NodeKeys
+  readonly nodeKeys: NodeKeyService
   readonly audit: AuditService
 }
 
@@ -31,7 +31,7 @@ const indexSchema = z
   .regex(/^\d{1,15}$/, 'expected the number of an entry')
   .transform(Number)
 
-export function auditHandlers(components: AuditRouteComponents): Handlers<typeof auditRoutes> {
+export function createAuditHandlers(components: AuditRouteComponents): RouteHandlers<typeof auditRoutes> {
   const { log, watch, exporter } = components.audit
   const { checkpointing, standing } = watch
 
@@ -131,7 +131,7 @@ async function verifyAuditLog(
   const sealed =
     recordedKey !== undefined && recordedKey === key ? { size: 0, at: null, next: key } : verified.sealed
   const witnessed = toWitnessView(watch)
-  const verdict = verificationVerdict(verified.found, witnessed, sealed, key)
+  const verdict = describeVerificationVerdict(verified.found, witnessed, sealed, key)
   const { alarms, cosigned } = witnessed
   // The verification and its result are evidence too.
   await log.append({

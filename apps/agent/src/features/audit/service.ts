@@ -1,9 +1,9 @@
 import {
+  type AuditExporter,
   type AuditLog,
-  createExporter,
-  createRetention,
-  type Exporter,
-  type Retention,
+  createAuditExporter,
+  createRetentionService,
+  type RetentionService,
   WITNESS_MIGRATIONS,
 } from '@askee/audit'
 import { errorText, type Mesh, type Timers } from '@askee/core'
@@ -18,8 +18,8 @@ export interface AuditService {
   readonly database: Database
   readonly vault: Vault
   readonly watch: AuditMonitor
-  readonly exporter: Exporter
-  readonly retention: Retention
+  readonly exporter: AuditExporter
+  readonly retention: RetentionService
   readonly timers: Timers
 }
 
@@ -49,8 +49,8 @@ export async function openAuditService(
     logger,
   })
   const { checkpointing } = watch
-  const exporter = createExporter({ log, database, checkpointing, identity, clock, timers, logger })
-  const retention = createRetention({ log, database, vault, clock, timers }, { subjectKey })
+  const exporter = createAuditExporter({ log, database, checkpointing, identity, clock, timers, logger })
+  const retention = createRetentionService({ log, database, vault, clock, timers }, { subjectKey })
   // Complete a purge that was logged but interrupted by a crash.
   await retention
     .resume()

@@ -46,7 +46,7 @@ export function toAuditHealthView(log: AuditLog, watch: AuditMonitor): AuditHeal
  * @param sealed the part of the log that the written-down key has sealed
  * @param key the current audit key
  */
-export function verificationVerdict(
+export function describeVerificationVerdict(
   findings: number,
   { alarms, cosigned }: WitnessView,
   sealed: AuditVerificationView['sealed'],

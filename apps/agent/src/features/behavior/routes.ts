@@ -1,18 +1,18 @@
-import type { Markers } from '@askee/behavior'
+import type { MarkerService } from '@askee/behavior'
 import type { BehaviorView, behaviorRoutes } from '@askee/client'
 import type { TrustStore } from '@askee/trust'
-import type { Handlers } from '../../http/register-routes.ts'
+import type { RouteHandlers } from '../../http/register-routes.ts'
 
 export interface BehaviorRouteComponents {
   /** Null if behavioral markers are disabled. */
-  readonly markers: Markers | null
+  readonly markers: MarkerService | null
   readonly trust: TrustStore
 }
 
-export function behaviorHandlers({
+export function createBehaviorHandlers({
   markers,
   trust,
-}: BehaviorRouteComponents): Handlers<typeof behaviorRoutes> {
+}: BehaviorRouteComponents): RouteHandlers<typeof behaviorRoutes> {
   const behavior = (): BehaviorView[] =>
     (markers?.partners() ?? []).map(({ odd, ...partner }) => ({
       ...partner,

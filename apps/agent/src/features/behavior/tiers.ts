@@ -1,4 +1,4 @@
-import type { Markers, RiskTier } from '@askee/behavior'
+import type { MarkerService, RiskTier } from '@askee/behavior'
 import type { WorkerComponents } from '@askee/compute'
 import type { ConsentGate, WorkRequest } from '@askee/consent'
 import type { ContainmentTier } from '@askee/sandbox'
@@ -10,7 +10,10 @@ const LARGE_TASK_BYTES = 1024 ** 3
 type Work = Pick<WorkRequest, 'requester' | 'memoryBytes'>
 
 /** A task's isolation tier: the tier for its memory limit, or the behavior tier of its requester, whichever is higher. */
-function isolationTier({ requester, memoryBytes }: Work, markers: Pick<Markers, 'tierOf'> | null): RiskTier {
+function isolationTier(
+  { requester, memoryBytes }: Work,
+  markers: Pick<MarkerService, 'tierOf'> | null,
+): RiskTier {
   const code = memoryBytes > LARGE_TASK_BYTES ? 2 : 1
   const behavior = markers?.tierOf(requester) ?? 1
   return behavior > code ? behavior : code
@@ -23,7 +26,7 @@ function isolationTier({ requester, memoryBytes }: Work, markers: Pick<Markers, 
  */
 export function applyIsolationTiers(
   gate: ConsentGate,
-  markers: Pick<Markers, 'tierOf'> | null,
+  markers: Pick<MarkerService, 'tierOf'> | null,
   containment: () => ContainmentTier,
 ): Required<Pick<WorkerComponents, 'consents' | 'mayFollow'>> {
   return {

@@ -1,11 +1,11 @@
 import { Readable } from 'node:stream'
 import { setImmediate } from 'node:timers/promises'
-import type { ResultView } from '@askee/client'
+import type { ResultStreamLineView } from '@askee/client'
 import type { Requester, TaskOverview } from '@askee/compute'
 import type { CampaignId } from '@askee/core'
 import type { FastifyReply } from 'fastify'
 import { createDisconnectSignal } from '../../http/disconnect-signal.ts'
-import { campaignView, taskView } from '../../http/views.ts'
+import { toCampaignOverviewView, toTaskOverviewView } from '../../http/views.ts'
 
 /** The largest output that is included in the result stream. */
 const MAX_INLINE_OUTPUT_BYTES = 64 * 1024
@@ -21,7 +21,7 @@ async function* streamResults(
   requester: Requester,
   id: CampaignId,
   signal: AbortSignal,
-): AsyncGenerator<ResultView> {
+): AsyncGenerator<ResultStreamLineView> {
   // The queue stays small, because an output is read only when it is sent.
   let decided: TaskOverview[] = []
   let end: { readonly error?: unknown } | undefined
@@ -71,7 +71,7 @@ async function resultOf(
   requester: Requester,
   id: CampaignId,
   { index, result, reason, failure, cpuTimeMs, corrected, withdrawn }: TaskOverview,
-): Promise<ResultView> {
+): Promise<ResultStreamLineView> {
   if (result === null)
     return {
       type: 'undecidable',
@@ -104,9 +104,9 @@ export async function sendCampaignJson(
 ): Promise<FastifyReply> {
   const { tasks, ...rest } = await requester.overview(id)
   const pieces = async function* (): AsyncGenerator<string> {
-    yield `${JSON.stringify(campaignView(rest)).slice(0, -1)},"tasks":[`
+    yield `${JSON.stringify(toCampaignOverviewView(rest)).slice(0, -1)},"tasks":[`
     for (const [i, task] of tasks.entries()) {
-      const view = taskView(task)
+      const view = toTaskOverviewView(task)
       const output =
         outputs === 'whole' && task.result !== null
           ? base64((await requester.output(id, task.result.output)) ?? new Uint8Array())
@@ -118,7 +118,7 @@ export async function sendCampaignJson(
   return reply.type('application/json; charset=utf-8').send(Readable.from(joinIntoChunks(pieces())))
 }
 
-async function* linesOf(results: AsyncIterable<ResultView>): AsyncGenerator<string> {
+async function* linesOf(results: AsyncIterable<ResultStreamLineView>): AsyncGenerator<string> {
   for await (const result of results) yield `${JSON.stringify(result)}\n`
 }
 

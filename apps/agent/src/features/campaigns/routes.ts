@@ -4,7 +4,7 @@ import { type Requester, storeImage } from '@askee/compute'
 import { AskeeError, type BlockStore, type Digest, type Fuel, isDigest } from '@askee/core'
 import { prepareTask } from '@askee/wasi'
 import { createDisconnectSignal } from '../../http/disconnect-signal.ts'
-import type { Handlers } from '../../http/register-routes.ts'
+import type { RouteHandlers } from '../../http/register-routes.ts'
 import { sendCampaignJson, sendResultStream } from './results.ts'
 
 /** The largest task input or module that can be streamed. */
@@ -12,12 +12,12 @@ const MAX_STREAM_BYTES = 256 * 1024 * 1024
 /** Chunk size for sending a task's output, which can be as large as a gigabyte. */
 const OUTPUT_PIECE_BYTES = 4 * 1024 * 1024
 
-export function campaignHandlers(components: {
+export function createCampaignHandlers(components: {
   requester: Requester
   blocks: BlockStore
   /** The capacity of the block store, in bytes. */
   storageBytes: number
-}): Handlers<typeof campaignRoutes> {
+}): RouteHandlers<typeof campaignRoutes> {
   const { requester, blocks, storageBytes } = components
   const requireBlock = async (digest: string): Promise<Uint8Array> => {
     const bytes = await blocks.get(digest as Digest)

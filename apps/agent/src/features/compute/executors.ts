@@ -3,7 +3,7 @@ import { chooseExecutor, type Executor } from '@askee/sandbox'
 import type { AgentContext } from '../../runtime/context.ts'
 
 /** The sandboxes in which this node runs tasks. */
-export interface Executors {
+export interface NodeExecutors {
   /** Runs the tasks of other requesters. */
   readonly executor: Executor
   /** Runs the checks that this node makes of its own campaigns' results. Unlike `executor`, it is not frozen on user input. */
@@ -15,7 +15,7 @@ export interface Executors {
 export function createExecutors(
   { init, paths, secrets, clock, timers, logger }: AgentContext,
   decorators: { executor?(executor: Executor): Executor },
-): Executors {
+): NodeExecutors {
   const freezer = init.signals === 'watch' ? createFreezer({ timers, logger }) : null
   const executor = chooseExecutor(
     { clock, timers, logger, ...(freezer && { freezer }) },

@@ -22,16 +22,16 @@ import type { Executor } from '@askee/sandbox'
 import type { ProofExchange, ReportExchange, TrustStore } from '@askee/trust'
 import type { AgentContext } from '../../runtime/context.ts'
 import type { AgentStores } from '../../runtime/stores.ts'
-import { VERSION } from '../../version.ts'
+import { AGENT_VERSION } from '../../version.ts'
 import { type ConsentService, createConsentService } from '../consents/service.ts'
-import type { NodeKeys } from '../keys/service.ts'
+import type { NodeKeyService } from '../keys/service.ts'
 import { requesterReputation } from '../trust/requester-reputation.ts'
 import { publishTrustReports } from '../trust/service.ts'
-import type { Executors } from './executors.ts'
+import type { NodeExecutors } from './executors.ts'
 import { usableMemoryBytes } from './slots.ts'
 
 /** Wrappers through which a simulation injects faults into an agent. Normal agents use none. */
-export interface AgentDecorators {
+export interface FaultInjectionWrappers {
   executor?(executor: Executor): Executor
   workerMesh?(mesh: Mesh): Mesh
 }
@@ -47,9 +47,9 @@ export interface ComputeService {
   readonly consentService: ConsentService
 }
 
-export interface ComputeComponents extends Executors {
+export interface ComputeComponents extends NodeExecutors {
   /** Provides the encrypted sessions in which requester and worker communicate. */
-  readonly nodeKeys: NodeKeys
+  readonly nodeKeys: NodeKeyService
   /** Checks each task's consent, and decides whether a task may reuse the previous task's process. */
   readonly gate: Pick<WorkerComponents, 'consents' | 'mayFollow'>
   /** Decides which nodes may receive work. */
@@ -68,7 +68,7 @@ export function createComputeService(
   base: AgentContext,
   { consents, revocations, holdings, blocks, results }: AgentStores,
   components: ComputeComponents,
-  decorators: AgentDecorators,
+  decorators: FaultInjectionWrappers,
 ): ComputeService {
   const { init, paths, secrets, clock, timers, random, logger } = base
   const { executor, checkExecutor, freezer, nodeKeys, gate } = components
@@ -113,7 +113,7 @@ export function createComputeService(
       prover: createProver({ clock, timers, logger }, paths.proofs),
       sealing,
     },
-    { journal: paths.journal, version: VERSION, checkpointBytes: init.storageBytes / 2 },
+    { journal: paths.journal, version: AGENT_VERSION, checkpointBytes: init.storageBytes / 2 },
   )
   revocations.onRevoked(({ tokens }) => {
     for (const { id, subject } of tokens) trust.reports.withdraw(subject, id)
@@ -149,7 +149,7 @@ export function createComputeService(
     },
     {
       slots: init.slots === 'by-rules' ? 1 : init.slots,
-      version: VERSION,
+      version: AGENT_VERSION,
       journal: paths.ledger,
       memoryBytes: Math.floor(0.75 * usableMemoryBytes()),
       requesterReputation: reputation,

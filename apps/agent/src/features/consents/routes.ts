@@ -1,10 +1,10 @@
 import { dirname } from 'node:path'
 import type {
-  Choices,
   consentRoutes,
   RevocationResultView,
   TokenVerdictView,
-  VerifyTokenRequest,
+  TokenVerificationRequest,
+  VolunteerChoices,
 } from '@askee/client'
 import type { Worker } from '@askee/compute'
 import {
@@ -16,12 +16,12 @@ import {
   type RevocationStore,
 } from '@askee/consent'
 import { AskeeError, type Clock, errorCode, errorText, type NodeId, type Random } from '@askee/core'
-import type { DomainDiscovery, Invitations } from '@askee/discovery'
+import type { DomainDiscovery, InvitationService } from '@askee/discovery'
 import type { Identity } from '@askee/keys'
 import { type Executor, enforcesCpuLimit } from '@askee/sandbox'
 import type { TrustStore } from '@askee/trust'
-import type { Handlers } from '../../http/register-routes.ts'
-import { consentView } from '../../http/views.ts'
+import type { RouteHandlers } from '../../http/register-routes.ts'
+import { toConsentView } from '../../http/views.ts'
 import { requesterReputation } from '../trust/requester-reputation.ts'
 import { assertLimitsFitMachine, readMachineCapacity } from './machine-limits.ts'
 import { assertMinimumReputationMet, signOwnManifest, toConsentChoices, toConsentTerms } from './terms.ts'
@@ -36,7 +36,7 @@ export interface ConsentRouteComponents {
   readonly worker: Worker
   readonly trust: TrustStore
   /** Connects to a requester as soon as the owner has granted consent. */
-  readonly invitations: Invitations
+  readonly invitations: InvitationService
   readonly domains: DomainDiscovery
   readonly clock: Clock
   readonly random: Random
@@ -52,9 +52,11 @@ export interface ConsentRouteComponents {
 }
 
 /** Handlers of the consent routes. They sign a consent only if the user accepted a consent text that this agent generated. */
-export function consentHandlers(components: ConsentRouteComponents): Handlers<typeof consentRoutes> {
+export function createConsentHandlers(
+  components: ConsentRouteComponents,
+): RouteHandlers<typeof consentRoutes> {
   const { consents, executor, invitations, domains } = components
-  const checkedChoices = (id: string, body: Choices): ConsentChoices => {
+  const checkedChoices = (id: string, body: VolunteerChoices): ConsentChoices => {
     const choices = toConsentChoices(body)
     const { requester } = consents.show(id).manifest
     assertMinimumReputationMet(choices.minReputation, requesterReputation(components.trust, requester))
@@ -88,29 +90,29 @@ export function consentHandlers(components: ConsentRouteComponents): Handlers<ty
       components.assertMayGrant()
       const { textDigest, requester, ...terms } = request.body
       const { id } = consents.propose(requester as NodeId, toConsentTerms(terms))
-      return consentView(consents.grant(id, textDigest))
+      return toConsentView(consents.grant(id, textDigest))
     },
     signManifest: ({ body }) => ({
       manifest: signOwnManifest(components, body),
     }),
-    invite: ({ body }) => consentView(consents.invite(body.manifest)),
+    invite: ({ body }) => toConsentView(consents.invite(body.manifest)),
     review: ({ params, body }) => review(params.id, checkedChoices(params.id, body)),
     agree: (request) => {
       components.assertMayGrant()
       const entry = consents.grant(request.params.id, request.body.textDigest)
       void invitations.meet()
-      return consentView(entry)
+      return toConsentView(entry)
     },
-    refuseConsent: ({ params, body }) => consentView(consents.refuse(params.id, body.reason)),
+    refuseConsent: ({ params, body }) => toConsentView(consents.refuse(params.id, body.reason)),
     renew: (request) => {
       components.assertMayGrant()
       const { params, body } = request
-      return consentView(consents.renew(params.id, checkedChoices(params.id, body)))
+      return toConsentView(consents.renew(params.id, checkedChoices(params.id, body)))
     },
-    suspend: ({ params, body }) => consentView(consents.suspend(params.id, body.reason)),
+    suspend: ({ params, body }) => toConsentView(consents.suspend(params.id, body.reason)),
     resume: ({ params }) => {
       components.assertMayGrant()
-      return consentView(consents.resume(params.id))
+      return toConsentView(consents.resume(params.id))
     },
     revoke: ({ params, body }) => components.revoke(params.id, body.reason),
     revokeAll: ({ body }) => components.revoke('all', body.reason),
@@ -118,7 +120,7 @@ export function consentHandlers(components: ConsentRouteComponents): Handlers<ty
       consents
         .list()
         .filter(({ claims }) => query.which === 'all' || claims !== null)
-        .map(consentView),
+        .map(toConsentView),
     consentHistory: async ({ query }) => {
       await consents.history.settled()
       return consents.history.entries(
@@ -137,7 +139,7 @@ export function consentHandlers(components: ConsentRouteComponents): Handlers<ty
       const use = token === undefined ? undefined : await components.worker.storageUse(token)
       const storage = use === undefined ? null : { usedBytes: use.used, allowedBytes: use.allowed }
       const isOpen = entry.phase === 'invited' || entry.phase === 'reviewed'
-      return { ...consentView(entry), storage, manifest: isOpen ? entry.signed : null }
+      return { ...toConsentView(entry), storage, manifest: isOpen ? entry.signed : null }
     },
   }
 }
@@ -145,7 +147,7 @@ export function consentHandlers(components: ConsentRouteComponents): Handlers<ty
 /** Checks whether a consent token is valid, whichever requester it was issued to. The request gives the token or a consent ID. */
 async function verifyConsent(
   components: ConsentRouteComponents,
-  request: VerifyTokenRequest,
+  request: TokenVerificationRequest,
 ): Promise<TokenVerdictView> {
   const { clock, revocations, lookup, consents } = components
   const noClaims = { id: null, grantor: null, subject: null, audience: null, expires: null }

@@ -2,7 +2,7 @@ import type { RevocationResultView } from '@askee/client'
 import type { Worker } from '@askee/compute'
 import type { ConsentEntry, ConsentRegistry } from '@askee/consent'
 import { AskeeError, type Clock, errorCode, errorText, type Startable, type Timers } from '@askee/core'
-import { consentView } from '../../http/views.ts'
+import { toConsentView } from '../../http/views.ts'
 import { ConsentDataEraser, type ConsentDataEraserComponents } from './erasure.ts'
 
 export interface ConsentServiceComponents extends ConsentDataEraserComponents {
@@ -96,7 +96,7 @@ export function createConsentService(components: ConsentServiceComponents): Cons
       if (unwritten !== undefined) throw notWritten(unwritten, stopped.length, erased)
       const ran = stopped.some(({ state }) => state === 'running' || state === 'fetching')
       return {
-        consents: ended.map(consentView),
+        consents: ended.map(toConsentView),
         stoppedTasks: stopped.length,
         killMs: ran ? roundToTenth(killed - begun) : null,
         eraseMs: roundToTenth(clock.monotonic() - begun),

@@ -1,4 +1,4 @@
-import type { Choices, ManifestRequest, Terms } from '@askee/client'
+import type { ManifestRequest, ParsedConsentTerms, VolunteerChoices } from '@askee/client'
 import { type ConsentChoices, type ConsentTerms, signConsentManifest } from '@askee/consent'
 import { buildPermissions, mapMonitoringFlags } from '@askee/consent/terms'
 import { AskeeError, type Clock, type Random, toHex } from '@askee/core'
@@ -6,7 +6,7 @@ import { isDomainLike, parseDomainName } from '@askee/discovery'
 import type { Identity } from '@askee/keys'
 
 /** Converts consent terms from the flat form of the control API to the nested form of `@askee/consent`. */
-export function toConsentTerms(terms: Omit<Terms, 'requester'>): ConsentTerms {
+export function toConsentTerms(terms: Omit<ParsedConsentTerms, 'requester'>): ConsentTerms {
   return {
     permissions: buildPermissions(
       terms,
@@ -21,7 +21,7 @@ export function toConsentTerms(terms: Omit<Terms, 'requester'>): ConsentTerms {
 }
 
 /** Converts the volunteer's choices from the control API's form. Undefined fields are dropped, so that they count as unset. */
-export function toConsentChoices({ lifetimeMs, ...choices }: Choices): ConsentChoices {
+export function toConsentChoices({ lifetimeMs, ...choices }: VolunteerChoices): ConsentChoices {
   const all = { ...choices, ...(lifetimeMs === undefined ? {} : { lifetime: lifetimeMs }) }
   return Object.fromEntries(Object.entries(all).filter(([, value]) => value !== undefined))
 }
@@ -46,7 +46,7 @@ export function signOwnManifest(
     domain,
     validForMs,
     ...terms
-  }: Omit<Terms, 'requester'> & Pick<ManifestRequest, 'name' | 'domain' | 'validForMs'>,
+  }: Omit<ParsedConsentTerms, 'requester'> & Pick<ManifestRequest, 'name' | 'domain' | 'validForMs'>,
 ): string {
   // Volunteers cannot lower this minimum, and to most of them the requester is unknown.
   assertMinimumReputationMet(terms.minReputation, 0)

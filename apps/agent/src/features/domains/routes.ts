@@ -3,33 +3,33 @@ import { verifyConsentManifest } from '@askee/consent'
 import { AskeeError, type Clock } from '@askee/core'
 import {
   type DomainDiscovery,
-  type DomainFindings,
-  type DomainWatch,
-  type Invitations,
+  type DomainDiscoveryResult,
+  type DomainWatcher,
+  type InvitationService,
   isPeerAddress,
   parseDomainName,
   refuseInvitation,
-  signParticipation,
+  signParticipationLine,
   toUnicodeDomain,
   WELL_KNOWN_PATH,
 } from '@askee/discovery'
 import type { Identity } from '@askee/keys'
 import { createDisconnectSignal } from '../../http/disconnect-signal.ts'
-import type { Handlers } from '../../http/register-routes.ts'
+import type { RouteHandlers } from '../../http/register-routes.ts'
 import { toInvitationError } from '../invitations/routes.ts'
 
 export interface DomainRouteComponents {
   /** This node's identity, which signs the participation line that `askee announce` prints. */
   readonly identity: Identity
   readonly domains: DomainDiscovery
-  readonly domainWatch: DomainWatch
-  readonly invitations: Invitations
+  readonly domainWatch: DomainWatcher
+  readonly invitations: InvitationService
   readonly clock: Clock
 }
 
 type Participant = DomainLookupResultView['participants'][number]
 
-export function domainHandlers(components: DomainRouteComponents): Handlers<typeof domainRoutes> {
+export function createDomainHandlers(components: DomainRouteComponents): RouteHandlers<typeof domainRoutes> {
   const { identity, domains, domainWatch, invitations, clock } = components
 
   return {
@@ -47,7 +47,7 @@ export function domainHandlers(components: DomainRouteComponents): Handlers<type
         .own()
         .find(({ manifest }) => verifyConsentManifest(manifest).manifest.domain === domain)
       const sign = (link: string | undefined): string =>
-        signParticipation(identity, {
+        signParticipationLine(identity, {
           domain,
           capabilities: [link === undefined ? 'volunteer' : 'requester'],
           announced: clock.now(),
@@ -79,7 +79,7 @@ export function domainHandlers(components: DomainRouteComponents): Handlers<type
 }
 
 function discoveredView(
-  { domain, participants, problems }: DomainFindings,
+  { domain, participants, problems }: DomainDiscoveryResult,
   now: number,
 ): DomainLookupResultView {
   const all: DomainLookupResultView['problems'] = [...problems]
@@ -107,7 +107,7 @@ function discoveredView(
 
 /** @throws AskeeError `invitation/*`, `consent/*` if the invitation cannot be accepted */
 function invitationView(
-  { node, invitation }: DomainFindings['participants'][number],
+  { node, invitation }: DomainDiscoveryResult['participants'][number],
   now: number,
 ): Participant['invitation'] {
   if (invitation === null) return null

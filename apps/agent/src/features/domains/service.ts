@@ -2,10 +2,10 @@ import { type ConsentRegistry, verifyConsentManifest } from '@askee/consent'
 import { errorText } from '@askee/core'
 import { openStateFile } from '@askee/data-directory'
 import {
-  createDomainWatch,
+  createDomainWatcher,
   type DomainDiscovery,
-  type DomainWatch,
-  type Invitations,
+  type DomainWatcher,
+  type InvitationService,
   watchedDomainsSchema,
 } from '@askee/discovery'
 import type { AgentContext } from '../../runtime/context.ts'
@@ -15,8 +15,8 @@ export function openDomainPoller(
   base: AgentContext,
   domains: DomainDiscovery,
   consents: Pick<ConsentRegistry, 'list' | 'invite'>,
-  invitations: Pick<Invitations, 'remember'>,
-): DomainWatch {
+  invitations: Pick<InvitationService, 'remember'>,
+): DomainWatcher {
   const file = openStateFile(base, 'domains', watchedDomainsSchema)
   const memory = {
     read: () => {
@@ -38,5 +38,5 @@ export function openDomainPoller(
       return false
     }
   }
-  return createDomainWatch({ ...base, domains, memory, offer })
+  return createDomainWatcher({ ...base, domains, memory, offer })
 }

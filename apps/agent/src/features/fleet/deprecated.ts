@@ -7,3 +7,5 @@ export { changeFleetAddress as moveFleet } from '@askee/fleet'
 export { parseJoinCode as readCode } from '@askee/fleet'
 /** @deprecated Use {@link RunningFleetServer}. */
 export type { RunningFleetServer as FleetService } from '@askee/fleet'
+/** @deprecated Use {@link openFleetFolder}. */
+export { openFleetFolder as openFleet } from '@askee/fleet'

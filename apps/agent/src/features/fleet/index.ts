@@ -1,10 +1,10 @@
 import { serveFleet as serve } from '@askee/fleet'
-import { sendProblem } from '../../http/errors.ts'
+import { sendProblemResponse } from '../../http/errors.ts'
 
 export * from '@askee/fleet'
 
 /** Starts a fleet's server, which reports errors in the format of the control API. */
 export function serveFleet(init: Parameters<typeof serve>[0], logger: Parameters<typeof serve>[1]) {
-  return serve(init, logger, sendProblem)
+  return serve(init, logger, sendProblemResponse)
 }
 export * from './deprecated.ts'

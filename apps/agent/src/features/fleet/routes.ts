@@ -1,12 +1,12 @@
 import type { fleetRoutes } from '@askee/client'
 import type { FleetMembership } from '@askee/fleet/membership'
-import type { Handlers } from '../../http/register-routes.ts'
+import type { RouteHandlers } from '../../http/register-routes.ts'
 
 export interface FleetRouteComponents {
   readonly membership: FleetMembership
 }
 
-export function fleetHandlers({ membership }: FleetRouteComponents): Handlers<typeof fleetRoutes> {
+export function createFleetHandlers({ membership }: FleetRouteComponents): RouteHandlers<typeof fleetRoutes> {
   return {
     fleet: () => membership.view(),
     joinFleet: async ({ body }) => {

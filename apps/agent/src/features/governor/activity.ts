@@ -1,4 +1,4 @@
-import type { ActivityView, QuarterHourActivityView, StateView } from '@askee/client'
+import type { ActivityView, QuarterHourActivityView, WorkStateView } from '@askee/client'
 import type { Worker } from '@askee/compute'
 import {
   type Clock,
@@ -20,7 +20,7 @@ export interface ActivityRecorderComponents {
   readonly timers: Timers
   readonly logger: Logger
   readonly memory: StateFile<ActivityView>
-  readonly state: () => Pick<StateView, 'state' | 'running' | 'reasons'>
+  readonly state: () => Pick<WorkStateView, 'state' | 'running' | 'reasons'>
   readonly worker: Pick<Worker, 'status'>
 }
 

@@ -1,6 +1,6 @@
 import type { Milliseconds, Timestamp } from '@askee/core'
 import { DEFAULT_RULES } from '@askee/governor/rules'
-import type { Signals } from '@askee/profile'
+import type { MachineActivitySignals } from '@askee/profile'
 
 /** While nobody is logged in, the user counts as present for this long after the last keyboard or mouse input. */
 const PRESENCE_TIMEOUT: Milliseconds = DEFAULT_RULES.awayAfter * 60_000
@@ -14,8 +14,8 @@ const MAX_CLOCK_SKEW: Milliseconds = 60_000
  */
 export function lastUserInputTime(
   detected: Timestamp | undefined,
-  { at, input }: Pick<Signals, 'at' | 'input'>,
-): Signals['input'] {
+  { at, input }: Pick<MachineActivitySignals, 'at' | 'input'>,
+): MachineActivitySignals['input'] {
   if (detected === undefined || input === null || detected > at + MAX_CLOCK_SKEW) return input
   if (input !== 'nobody') return Math.max(detected, input)
   return at - detected < PRESENCE_TIMEOUT ? detected : input

@@ -1,7 +1,7 @@
 import type { PauseRequest, RulesRequest, rulesRoutes, workRoutes } from '@askee/client'
 import type { Clock, Timestamp } from '@askee/core'
 import { parseRulesFile, type Rules } from '@askee/governor/rules'
-import type { Handlers } from '../../http/register-routes.ts'
+import type { RouteHandlers } from '../../http/register-routes.ts'
 import type { ActivityRecorder } from './activity.ts'
 import type { GovernorService } from './service.ts'
 
@@ -14,11 +14,11 @@ export interface GovernorRouteComponents {
 /** The local hour at which a pause until "tomorrow" ends. */
 const MORNING_HOUR = 6
 
-export function governorHandlers({
+export function createGovernorHandlers({
   governorService,
   activity,
   clock,
-}: GovernorRouteComponents): Handlers<typeof workRoutes & typeof rulesRoutes> {
+}: GovernorRouteComponents): RouteHandlers<typeof workRoutes & typeof rulesRoutes> {
   return {
     state: () => governorService.state(),
     activity: () => activity.view(),

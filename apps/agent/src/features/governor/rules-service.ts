@@ -11,15 +11,15 @@ import {
   UNATTENDED_RULES,
 } from '@askee/governor/rules'
 import {
-  createSignalWatch,
+  type ActivitySignalSampler,
+  createActivitySignalSampler,
+  type MachineActivitySignals,
   refreshTimeZone,
-  type Signals,
-  type SignalWatch,
-  unattendedSignals,
+  signalsWithoutUser,
 } from '@askee/profile'
 import type { AgentContext } from '../../runtime/context.ts'
 import { lastUserInputTime } from './last-input.ts'
-import { forecastWork, rulesView } from './rules-view.ts'
+import { forecastWork, toRulesView } from './rules-view.ts'
 import { createSignalHistory } from './signal-history.ts'
 
 /** The interval between two readings of the machine's signals. */
@@ -49,8 +49,8 @@ export interface RulesService extends Startable {
   /** Records user input. */
   recordInput(at: Timestamp): void
   /** The most recent signals. */
-  signals(): Signals
-  adapters(): ReturnType<SignalWatch['adapters']>
+  signals(): MachineActivitySignals
+  adapters(): ReturnType<ActivitySignalSampler['adapters']>
 }
 
 /** Creates the service. On an unattended machine (`signals: 'none'`) no signals are read, and only the schedule applies. */
@@ -61,20 +61,20 @@ export function createRulesService(
   const { clock, timers, init, logger } = base
   const file = openStateFile(base, 'rules', rulesSchema)
   const history = createSignalHistory(base)
-  const watch = init.signals === 'watch' ? createSignalWatch({ clock, timers, datagrams }) : null
+  const watch = init.signals === 'watch' ? createActivitySignalSampler({ clock, timers, datagrams }) : null
   const seesPrograms = watch !== null && process.platform === 'linux'
   let userRules: Rules | undefined
-  let signals = unattendedSignals(clock.now())
+  let signals = signalsWithoutUser(clock.now())
   let observed: ObservedSignals | undefined
   let isPolling = false
   /** When the freezer last detected input. */
   let lastDetectedInput: Timestamp | undefined
   let cached:
-    | { readonly rules: Rules; readonly past: readonly Signals[]; readonly view: RulesView }
+    | { readonly rules: Rules; readonly past: readonly MachineActivitySignals[]; readonly view: RulesView }
     | undefined
 
   const rules = (): Rules => userRules ?? (signals.input === 'nobody' ? UNATTENDED_RULES : DEFAULT_RULES)
-  const evaluate = (next: Signals): void => {
+  const evaluate = (next: MachineActivitySignals): void => {
     signals = next
     observed = observeSignals(observed, signals, rules())
     onEvaluation(evaluateRules(observed, rules(), clock.now()))
@@ -85,7 +85,7 @@ export function createRulesService(
     isPolling = true
     try {
       refreshTimeZone()
-      if (watch === null) return evaluate(unattendedSignals(clock.now()))
+      if (watch === null) return evaluate(signalsWithoutUser(clock.now()))
       const seen = await watch.read(rules().programs)
       const next = { ...seen, input: lastUserInputTime(lastDetectedInput, seen) }
       history.add(next)
@@ -106,12 +106,12 @@ export function createRulesService(
         cached = {
           rules: now,
           past,
-          view: rulesView(now, userRules === undefined ? 'default' : 'person', past, seesPrograms),
+          view: toRulesView(now, userRules === undefined ? 'default' : 'person', past, seesPrograms),
         }
       }
       return cached.view
     },
-    test: (others) => rulesView(others, 'person', history.past(), seesPrograms),
+    test: (others) => toRulesView(others, 'person', history.past(), seesPrograms),
     set(next) {
       userRules = next
       observed = undefined

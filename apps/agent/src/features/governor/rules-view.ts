@@ -2,7 +2,7 @@ import type { ForecastView, RulesView } from '@askee/client'
 import type { Milliseconds, Timestamp } from '@askee/core'
 import {
   HISTORY_INTERVAL_MS,
-  type ReplayInterval,
+  type ReplayedHistoryInterval,
   replaySignalHistory,
   totalAllowedWorkTime,
 } from '@askee/governor'
@@ -10,11 +10,11 @@ import {
   findRuleWarnings,
   formatRulesFile,
   isWithinHours,
+  type MinuteSpan,
   nextWorkingHoursBoundary,
   type Rules,
-  type Span,
 } from '@askee/governor/rules'
-import type { Signals } from '@askee/profile'
+import type { MachineActivitySignals } from '@askee/profile'
 
 const HOUR: Milliseconds = 3_600_000
 const DAY = 24 * HOUR
@@ -26,10 +26,10 @@ const MIN_HISTORY = DAY
  * Describes the rules, and how much work they would have allowed in the last seven days.
  * @param past the recorded signals, oldest first
  */
-export function rulesView(
+export function toRulesView(
   rules: Rules,
   origin: RulesView['origin'],
-  past: readonly Signals[],
+  past: readonly MachineActivitySignals[],
   seesPrograms = true,
 ): RulesView {
   const last = past.at(-1)?.at ?? 0
@@ -58,7 +58,11 @@ export function rulesView(
  * Forecasts when this machine will work in the next 24 hours, by applying the rules to the signals of the same day last week.
  * If that day was not recorded, the forecast uses only the rules' schedule.
  */
-export function forecastWork(rules: Rules, past: readonly Signals[], now: Timestamp): ForecastView {
+export function forecastWork(
+  rules: Rules,
+  past: readonly MachineActivitySignals[],
+  now: Timestamp,
+): ForecastView {
   const same = past.filter(({ at }) => at > now - WEEK && at <= now - WEEK + DAY + HISTORY_INTERVAL_MS)
   const isKnown = same.length * HISTORY_INTERVAL_MS >= DAY - HISTORY_INTERVAL_MS
   const stretches = isKnown
@@ -76,12 +80,12 @@ export function forecastWork(rules: Rules, past: readonly Signals[], now: Timest
   }
 }
 
-function shiftByWeek(signals: Signals): Signals {
+function shiftByWeek(signals: MachineActivitySignals): MachineActivitySignals {
   const { at, input } = signals
   return { ...signals, at: at + WEEK, input: typeof input === 'number' ? input + WEEK : input }
 }
 
-function hoursOnly(hours: readonly Span[], from: Timestamp, end: Timestamp): ReplayInterval[] {
+function hoursOnly(hours: readonly MinuteSpan[], from: Timestamp, end: Timestamp): ReplayedHistoryInterval[] {
   const to = Math.min(end, nextWorkingHoursBoundary(hours, from) ?? end)
   const stretch = { from, to, reasons: isWithinHours(hours, from) ? [] : ['rules/hours'] }
   return to >= end ? [stretch] : [stretch, ...hoursOnly(hours, to, end)]

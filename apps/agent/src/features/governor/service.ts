@@ -1,16 +1,16 @@
 import { availableParallelism } from 'node:os'
-import type { StateView } from '@askee/client'
+import type { WorkStateView } from '@askee/client'
 import type { Mesh, Milliseconds, Startable, Timestamp } from '@askee/core'
 import { openStateFile } from '@askee/data-directory'
 import type { Freezer } from '@askee/freezer'
 import {
   createGovernor,
-  exceededPressures,
+  findExceededPressureThresholds,
   type Governor,
   nextBackoffPercent,
   PRESSURE_THRESHOLDS,
-  type Pressure,
   type ReportedReason,
+  type SystemPressure,
   type UserOverride,
 } from '@askee/governor'
 import type { Libp2pMesh } from '@askee/network'
@@ -56,9 +56,9 @@ const stateSchema = z.strictObject({ wish: overrideSchema.nullable() })
 export interface GovernorService extends Startable {
   readonly governor: Pick<Governor, 'pause' | 'finish' | 'resume' | 'runAnyway'>
   readonly rulesService: RulesService
-  state(): StateView
+  state(): WorkStateView
   /** Subscribes to state changes, including tasks that start and end. Returns a function that unsubscribes. */
-  onState(listener: (state: StateView) => void): () => void
+  onState(listener: (state: WorkStateView) => void): () => void
   /** Stops accepting tasks for good. Resolves when exiting would lose no work, or after a timeout. */
   drain(): Promise<void>
 }
@@ -153,7 +153,7 @@ export function createGovernorService(
     applyLimits()
   }
 
-  const state = (): StateView => {
+  const state = (): WorkStateView => {
     const leases = worker
       .status()
       .leases.filter((lease) => lease.state === 'running' || lease.state === 'fetching')
@@ -188,7 +188,7 @@ export function createGovernorService(
     }
   }
 
-  const listeners = new Set<(state: StateView) => void>()
+  const listeners = new Set<(state: WorkStateView) => void>()
   let lastEmitted = ''
   const poll = (): void => {
     // Evaluate even without listeners, because the end of a pause admits work.
@@ -244,8 +244,8 @@ export function createGovernorService(
 }
 
 /** Returns a report for each measure of system overload that exceeds its threshold. Work continues at a lower CPU share. */
-function pressureReports(pressure: Pressure, until: Timestamp): readonly ReportedReason[] {
-  return exceededPressures(pressure).map((key) => ({
+function pressureReports(pressure: SystemPressure, until: Timestamp): readonly ReportedReason[] {
+  return findExceededPressureThresholds(pressure).map((key) => ({
     code: `safety/felt-${key}`,
     until,
     measured: Math.round(pressure[key] ?? 0),

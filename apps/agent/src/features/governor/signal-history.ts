@@ -1,7 +1,7 @@
 import { errorText, type Milliseconds } from '@askee/core'
 import { openStateFile } from '@askee/data-directory'
 import { endOfHistoryInterval, HISTORY_RETENTION_MS, mergeWorstSignals } from '@askee/governor'
-import type { Signals } from '@askee/profile'
+import type { MachineActivitySignals } from '@askee/profile'
 import { z } from 'zod'
 import type { AgentContext } from '../../runtime/context.ts'
 
@@ -24,9 +24,9 @@ const stateSchema = z.strictObject({ past: z.array(signalsSchema).max(10_000) })
 
 /** The machine's past signals, one record for every five minutes. They show how much work a set of rules would have allowed. */
 export interface SignalHistory {
-  add(signals: Signals): void
+  add(signals: MachineActivitySignals): void
   /** The completed records, oldest first. */
-  past(): readonly Signals[]
+  past(): readonly MachineActivitySignals[]
   start(): void
   stop(): void
 }
@@ -35,8 +35,8 @@ export interface SignalHistory {
 export function createSignalHistory(base: AgentContext): SignalHistory {
   const { timers, logger } = base
   const file = openStateFile(base, 'signals', stateSchema)
-  let past: Signals[] = []
-  let current: Signals | undefined
+  let past: MachineActivitySignals[] = []
+  let current: MachineActivitySignals | undefined
   let isSaved = true
   const save = (): void => {
     if (isSaved) return

@@ -5,21 +5,21 @@ import { AskeeError, type Clock, type Random } from '@askee/core'
 import {
   type DomainDiscovery,
   type InvitationErrorCode,
-  type Invitations,
+  type InvitationService,
   isDomainLike,
   type OwnInvitation,
   refuseInvitation,
 } from '@askee/discovery'
 import type { Identity } from '@askee/keys'
 import { createDisconnectSignal } from '../../http/disconnect-signal.ts'
-import type { Handlers } from '../../http/register-routes.ts'
-import { consentView } from '../../http/views.ts'
+import type { RouteHandlers } from '../../http/register-routes.ts'
+import { toConsentView } from '../../http/views.ts'
 import { signOwnManifest } from '../consents/terms.ts'
 
 export interface InvitationRouteComponents {
   /** This node's identity, which signs its invitations. */
   readonly identity: Identity
-  readonly invitations: Invitations
+  readonly invitations: InvitationService
   readonly domains: DomainDiscovery
   readonly consents: ConsentRegistry
   readonly clock: Clock
@@ -27,7 +27,9 @@ export interface InvitationRouteComponents {
 }
 
 /** Handlers that create and open invitations. None of them grants consent. */
-export function invitationHandlers(components: InvitationRouteComponents): Handlers<typeof invitationRoutes> {
+export function createInvitationHandlers(
+  components: InvitationRouteComponents,
+): RouteHandlers<typeof invitationRoutes> {
   const { invitations, domains, consents } = components
 
   return {
@@ -44,7 +46,7 @@ export function invitationHandlers(components: InvitationRouteComponents): Handl
       const { manifest, peers } = await invitations.open(found.link, signal)
       const entry = invited(consents, manifest)
       for (const all of [peers, found.peers]) invitations.remember(entry.id, all, entry.manifest.until)
-      return { ...consentView(entry), manifest }
+      return { ...toConsentView(entry), manifest }
     },
   }
 }

@@ -1,15 +1,15 @@
 import type { ConsentRegistry } from '@askee/consent'
 import type { Mesh } from '@askee/core'
 import { openStateFile } from '@askee/data-directory'
-import { createInvitations, type Invitations, invitationsStateSchema } from '@askee/discovery'
+import { createInvitationService, type InvitationService, invitationsStateSchema } from '@askee/discovery'
 import type { AgentContext } from '../../runtime/context.ts'
 
 /** Opens the store of this node's own invitations, and of the bootstrap peers named in received invitations. */
-export function openInvitations(
+export function openInvitationStore(
   base: AgentContext,
   mesh: Mesh,
   consents: Pick<ConsentRegistry, 'list'>,
-): Invitations {
+): InvitationService {
   const { clock, timers, logger } = base
   const file = openStateFile(base, 'invitations', invitationsStateSchema)
   const memory = {
@@ -25,5 +25,5 @@ export function openInvitations(
     if (phase === 'invited' || phase === 'reviewed') return 'none'
     return phase === 'granted' || phase === 'renewed' || phase === 'suspended' ? 'yes' : 'no'
   }
-  return createInvitations({ mesh, clock, timers, logger, memory, answerTo })
+  return createInvitationService({ mesh, clock, timers, logger, memory, answerTo })
 }

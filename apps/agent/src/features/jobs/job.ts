@@ -41,7 +41,7 @@ export interface JobComponents {
 }
 
 /** A job that was created in the dashboard: a program, its files, and the `askee run` process that runs them. */
-export class Job {
+export class DashboardJob {
   readonly folder: JobFolder
   readonly #components: JobComponents
   readonly #record: RunRecordReader
@@ -55,14 +55,20 @@ export class Job {
     this.#record = new RunRecordReader(join(path, 'results'))
   }
 
-  static draft(components: JobComponents, path: string, created: number): Job {
-    return new Job(components, path, { created, state: 'draft', program: null, settings: null, log: '' })
+  static draft(components: JobComponents, path: string, created: number): DashboardJob {
+    return new DashboardJob(components, path, {
+      created,
+      state: 'draft',
+      program: null,
+      settings: null,
+      log: '',
+    })
   }
 
   /** Loads a job that was started earlier, and resumes the job if it was still running. Throws if its state file is damaged. */
-  static load(components: JobComponents, path: string): Job {
+  static load(components: JobComponents, path: string): DashboardJob {
     const stored = storedSchema.parse(JSON.parse(readFileSync(join(path, JOB_STATE_FILE), 'utf8')))
-    const job = new Job(components, path, stored)
+    const job = new DashboardJob(components, path, stored)
     // Ctrl-C and a shutdown signal the command too, so a job may have ended just before the agent.
     if (stored.settings !== null && (stored.state === 'running' || job.#runningCampaigns().length > 0)) {
       job.#save({ state: 'running', log: '' })
@@ -108,7 +114,7 @@ export class Job {
     this.#collect(settings)
   }
 
-  /** Stops `askee run` but leaves the campaigns running, so that {@link Job.load} can resume the job. */
+  /** Stops `askee run` but leaves the campaigns running, so that {@link DashboardJob.load} can resume the job. */
   async suspend(): Promise<void> {
     this.#command?.abort.abort()
     await this.#command?.ended

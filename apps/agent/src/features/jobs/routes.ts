@@ -1,14 +1,14 @@
 import { Readable } from 'node:stream'
 import type { jobRoutes } from '@askee/client'
 import { createDisconnectSignal } from '../../http/disconnect-signal.ts'
-import type { Handlers } from '../../http/register-routes.ts'
+import type { RouteHandlers } from '../../http/register-routes.ts'
 import type { JobService } from './service.ts'
 
 export interface JobRouteComponents {
   readonly jobs: JobService
 }
 
-export function jobHandlers({ jobs }: JobRouteComponents): Handlers<typeof jobRoutes> {
+export function createJobHandlers({ jobs }: JobRouteComponents): RouteHandlers<typeof jobRoutes> {
   return {
     createJob: async () => ({ id: await jobs.create() }),
     jobs: () => jobs.list(),

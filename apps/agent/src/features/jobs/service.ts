@@ -4,7 +4,7 @@ import { join, resolve } from 'node:path'
 import type { JobSummaryView } from '@askee/client'
 import { AskeeError, errorText, type Startable, toHex } from '@askee/core'
 import type { AgentContext } from '../../runtime/context.ts'
-import { JOB_STATE_FILE, Job, type JobComponents } from './job.ts'
+import { DashboardJob, JOB_STATE_FILE, type JobComponents } from './job.ts'
 
 /**
  * The age at which a draft (a job that was never started) expires. Expired drafts are deleted when the next job is created.
@@ -17,7 +17,7 @@ export class JobService implements Startable {
   readonly #context: AgentContext
   readonly #components: JobComponents
   readonly #root: string
-  readonly #jobs = new Map<string, Job>()
+  readonly #jobs = new Map<string, DashboardJob>()
 
   constructor(context: AgentContext, requester: JobComponents['requester']) {
     const { init, paths, logger } = context
@@ -35,7 +35,8 @@ export class JobService implements Startable {
       const path = join(this.#root, id)
       if (this.#jobs.has(id) || !/^[0-9a-f]{16}$/.test(id)) continue
       try {
-        if (existsSync(join(path, JOB_STATE_FILE))) this.#jobs.set(id, Job.load(this.#components, path))
+        if (existsSync(join(path, JOB_STATE_FILE)))
+          this.#jobs.set(id, DashboardJob.load(this.#components, path))
         else await rm(path, { recursive: true, force: true })
       } catch (error) {
         this.#context.logger.warn({ path, error: errorText(error) }, 'a job cannot be read')
@@ -59,12 +60,12 @@ export class JobService implements Startable {
     const id = toHex(random.bytes(8))
     const path = join(this.#root, id)
     await mkdir(path, { recursive: true, mode: 0o700 })
-    this.#jobs.set(id, Job.draft(this.#components, path, clock.now()))
+    this.#jobs.set(id, DashboardJob.draft(this.#components, path, clock.now()))
     return id
   }
 
   /** @throws AskeeError `job/unknown` */
-  get(id: string): Job {
+  get(id: string): DashboardJob {
     const job = this.#jobs.get(id)
     if (job === undefined) throw new AskeeError('job/unknown', 'there is no such job')
     return job

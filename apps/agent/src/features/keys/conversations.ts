@@ -1,4 +1,4 @@
-import { PROTOCOLS } from '@askee/compute/protocol/names'
+import { COMPUTE_PROTOCOL_IDS } from '@askee/compute/protocol/names'
 import { CONSENT_PROTOCOLS } from '@askee/consent'
 import {
   AskeeError,
@@ -13,16 +13,16 @@ import {
 } from '@askee/core'
 import {
   createEnvelopeOpener,
+  createEnvelopeSealer,
   createSealedMesh,
-  createSealer,
-  createSessions,
+  createSessionService,
   type EncodingSelector,
   type Identity,
   type KeyExchange,
   type KeyRing,
   type KeyStore,
   openSecureMessaging,
-  type PeerKeys,
+  type PeerKeyCache,
   type SecureMessaging,
 } from '@askee/keys'
 
@@ -40,7 +40,7 @@ export interface NodeConversationsComponents {
   readonly store: KeyStore
   readonly mesh: Mesh
   readonly keyRing: KeyRing
-  readonly peerKeys: PeerKeys
+  readonly peerKeys: PeerKeyCache
   readonly exchange: KeyExchange
   readonly audit: AuditSink
   readonly clock: Clock
@@ -74,9 +74,12 @@ export function createNodeConversations(components: NodeConversationsComponents)
     if (started === undefined) throw new AskeeError('keys/not-started', 'the keys are not ready yet')
     return started
   }
-  const sealer = createSealer({ ...components, recipientKey: (node, use) => exchange.current(node, use) })
+  const sealer = createEnvelopeSealer({
+    ...components,
+    recipientKey: (node, use) => exchange.current(node, use),
+  })
   const opener = createEnvelopeOpener({ ...components, self: identity.id })
-  const sessions = createSessions(
+  const sessions = createSessionService(
     { ...components, sealer, conversations },
     { conversations: [COMPUTE, CONSENT] },
   )
@@ -89,7 +92,7 @@ export function createNodeConversations(components: NodeConversationsComponents)
   return {
     mesh: createSealedMesh(
       { ...sealed, mesh: forConsent },
-      { conv: COMPUTE.conv, protocols: Object.values(PROTOCOLS) },
+      { conv: COMPUTE.conv, protocols: Object.values(COMPUTE_PROTOCOL_IDS) },
     ),
     mode: () => conversations().mode(),
     nextAlert: () => conversations().nextAlert(),

@@ -1,30 +1,30 @@
 import { sealLog } from '@askee/audit'
-import type { Markers } from '@askee/behavior'
+import type { MarkerService } from '@askee/behavior'
 import type { Mesh } from '@askee/core'
 import type { AgentContext } from '../../runtime/context.ts'
 import type { AgentStores } from '../../runtime/stores.ts'
 import type { KnownPeers } from '../network/known-peers.ts'
-import { type OwnerRoot, openOwnerRoot } from './owner-root.ts'
-import { createNodeKeys, type NodeKeys } from './service.ts'
+import { type OwnerRootService, openOwnerRoot } from './owner-root.ts'
+import { createNodeKeyService, type NodeKeyService } from './service.ts'
 
-export interface KeysComponents {
+export interface KeyServicesComponents {
   readonly mesh: Mesh
   readonly knownPeers: KnownPeers
-  readonly markers: Markers | null
+  readonly markers: MarkerService | null
 }
 
 /**
  * Opens this node's rotating keys and its binding to an owner root. Nothing is sent before the keys are started.
  * @throws AskeeError `agent/owner-root`, `keys/*`, `codec/*`
  */
-export async function openKeys(
+export async function openKeyServices(
   { secrets, clock, timers, random, logger }: AgentContext,
   { audit, auditDatabase: database }: AgentStores,
-  { mesh, knownPeers, markers }: KeysComponents,
-): Promise<{ readonly nodeKeys: NodeKeys; readonly ownerRoot: OwnerRoot }> {
+  { mesh, knownPeers, markers }: KeyServicesComponents,
+): Promise<{ readonly nodeKeys: NodeKeyService; readonly ownerRoot: OwnerRootService }> {
   const { node: identity, keyStore: store } = secrets
   const root = await openOwnerRoot({ identity, store, audit, clock })
-  const nodeKeys = createNodeKeys({
+  const nodeKeys = createNodeKeyService({
     identity,
     owner: secrets.owner.id,
     store,

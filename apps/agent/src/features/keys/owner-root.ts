@@ -7,7 +7,7 @@ import {
   type NodeId,
   type Timestamp,
 } from '@askee/core'
-import { OWNER_ROOT_SECRET } from '@askee/data-directory'
+import { OWNER_ROOT_SECRET_NAME } from '@askee/data-directory'
 import {
   type Identity,
   type IdentityRevocation,
@@ -33,7 +33,7 @@ export interface OwnerRootBinding {
   readonly certifiedAt: Timestamp
 }
 
-export interface OwnerRoot {
+export interface OwnerRootService {
   /** The current binding, or null if there is none. */
   tie(): OwnerRootBinding | null
   /**
@@ -62,9 +62,11 @@ const storedSchema = z.strictObject({
 
 /**
  * Loads the stored binding.
- * @throws AskeeError as `OwnerRoot.keep`
+ * @throws AskeeError as `OwnerRootService.keep`
  */
-export async function openOwnerRoot(components: OwnerRootComponents): Promise<Omit<OwnerRoot, 'publish'>> {
+export async function openOwnerRoot(
+  components: OwnerRootComponents,
+): Promise<Omit<OwnerRootService, 'publish'>> {
   const { identity, store, audit, clock } = components
   const verifyBinding = (certificate: Uint8Array, adoption: Uint8Array): OwnerRootBinding => {
     const certified = verifyNodeOwnership(certificate)
@@ -77,7 +79,7 @@ export async function openOwnerRoot(components: OwnerRootComponents): Promise<Om
     }
     return { root: certified.root, certifiedAt: certified.at }
   }
-  const stored = await store.read(OWNER_ROOT_SECRET)
+  const stored = await store.read(OWNER_ROOT_SECRET_NAME)
   let current: OwnerRootBinding | null = null
   if (stored !== undefined) {
     const { certificate, adoption } = decode(stored, storedSchema, MAX_BYTES)
@@ -99,7 +101,7 @@ export async function openOwnerRoot(components: OwnerRootComponents): Promise<Om
     },
     async keep(certificate, adoption) {
       const binding = verifyBinding(certificate, adoption)
-      await store.replace(OWNER_ROOT_SECRET, encode({ v: 1, certificate, adoption }))
+      await store.replace(OWNER_ROOT_SECRET_NAME, encode({ v: 1, certificate, adoption }))
       current = binding
       return binding
     },

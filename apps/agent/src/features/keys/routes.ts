@@ -8,18 +8,18 @@ import {
   ROTATING_KEY_USES,
   signAlert,
 } from '@askee/keys'
-import type { Handlers } from '../../http/register-routes.ts'
-import type { OwnerRoot } from './owner-root.ts'
-import type { NodeKeys } from './service.ts'
+import type { RouteHandlers } from '../../http/register-routes.ts'
+import type { OwnerRootService } from './owner-root.ts'
+import type { NodeKeyService } from './service.ts'
 
 export interface KeyRouteComponents {
   /** The owner's identity. Only its signature can end paranoid mode. */
   readonly volunteer: Identity
   readonly identity: Identity
-  readonly nodeKeys: NodeKeys
+  readonly nodeKeys: NodeKeyService
   readonly deviceKey: DeviceKey
   readonly clock: Clock
-  readonly ownerRoot: OwnerRoot
+  readonly ownerRoot: OwnerRootService
   /** Returns the long-lived secrets, encrypted with a passphrase. */
   readonly backUp: (passphrase: string) => Promise<Uint8Array>
 }
@@ -32,17 +32,17 @@ const PROTECTS: Readonly<Record<DeviceKey['provider'], string>> = {
   pkcs11: 'in a token: protects the disk, and the key itself never leaves the token',
 }
 
-export function deviceKeyView({ provider }: Pick<DeviceKey, 'provider'>): KeysView['deviceKey'] {
+export function toDeviceKeyView({ provider }: Pick<DeviceKey, 'provider'>): KeysView['deviceKey'] {
   return { provider, protects: PROTECTS[provider] }
 }
 
-export function keyHandlers(components: KeyRouteComponents): Handlers<typeof keyRoutes> {
+export function createKeyHandlers(components: KeyRouteComponents): RouteHandlers<typeof keyRoutes> {
   const { identity, nodeKeys, ownerRoot } = components
   const { conversations } = nodeKeys
   const view = async (): Promise<KeysView> => ({
     node: identity.id,
     root: ownerRoot.tie(),
-    deviceKey: deviceKeyView(components.deviceKey),
+    deviceKey: toDeviceKeyView(components.deviceKey),
     keys: [
       {
         use: 'signing',
@@ -80,9 +80,9 @@ export function keyHandlers(components: KeyRouteComponents): Handlers<typeof key
     },
     certificateRequest: async ({ body }) => {
       // Loaded on demand, because most nodes use no certificate authority.
-      const { createCertificateRequest: requestCertificate } = await import('@askee/keys/authority')
+      const { createCertificateRequest } = await import('@askee/keys/authority')
       const now = components.clock.now()
-      const request = requestCertificate(identity, { ...body, now })
+      const request = createCertificateRequest(identity, { ...body, now })
       return { request: Buffer.from(request).toString('base64') }
     },
     peerKeys: async (request) => {
@@ -112,7 +112,7 @@ export function keyHandlers(components: KeyRouteComponents): Handlers<typeof key
   }
 }
 
-function peerView(nodeKeys: NodeKeys, node: NodeId): PeerKeysView {
+function peerView(nodeKeys: NodeKeyService, node: NodeId): PeerKeysView {
   const keys = ROTATING_KEY_USES.map((use) => {
     try {
       const { kid, sequence, notBefore, expires } = nodeKeys.known(node, use)

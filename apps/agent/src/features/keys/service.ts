@@ -13,9 +13,9 @@ import {
   createKeyAnnouncer,
   createKeyExchange,
   createKeyRing,
-  createPeerKeys,
+  createPeerKeyCache,
   createRevocationPublisher,
-  createRevocationRecords,
+  createRevocationRecordService,
   createRevokedIdentityStore,
   type EncodingSelector,
   type Identity,
@@ -23,7 +23,7 @@ import {
   type KeyRing,
   type KeyRingComponents,
   type KeyStore,
-  type PeerKeys,
+  type PeerKeyCache,
   type RevocationPublisher,
   ROTATING_KEY_USES,
   type RotatingKeyUse,
@@ -32,7 +32,7 @@ import {
 import { createNodeConversations, type NodeConversations } from './conversations.ts'
 import { createRotationLog } from './rotation-log.ts'
 
-export interface NodeKeysComponents {
+export interface NodeKeyServiceComponents {
   readonly identity: Identity
   /** The ID of the user's key. */
   readonly owner: NodeId
@@ -59,7 +59,7 @@ export interface NodeKeysComponents {
 }
 
 /** This node's own keys and its cache of peers' keys. */
-export interface NodeKeys extends Startable {
+export interface NodeKeyService extends Startable {
   /** The encrypted sessions that use these keys. */
   readonly conversations: NodeConversations
   keys(): ReturnType<KeyRing['keys']>
@@ -78,10 +78,10 @@ export interface NodeKeys extends Startable {
    */
   signer(use: SigningKeyUse): Promise<Identity>
   /** Subscribes to revocations of peers' keys. */
-  onVoid: PeerKeys['onVoid']
+  onVoid: PeerKeyCache['onVoid']
   /**
    * A peer's current key from the cache, without any request.
-   * @throws AskeeError as `PeerKeys.current`
+   * @throws AskeeError as `PeerKeyCache.current`
    */
   known(node: NodeId, use: RotatingKeyUse): KeyBundle
   /**
@@ -95,10 +95,10 @@ export interface NodeKeys extends Startable {
  * Connects this node's key ring to the service that exchanges public keys with peers. That service is started before the key
  * ring and stopped after it.
  */
-export function createNodeKeys(components: NodeKeysComponents): NodeKeys {
+export function createNodeKeyService(components: NodeKeyServiceComponents): NodeKeyService {
   const { mesh, clock, logger, audit } = components
-  const peerKeys = createPeerKeys(clock, undefined, components.isAdmitted)
-  const records = createRevocationRecords(components)
+  const peerKeys = createPeerKeyCache(clock, undefined, components.isAdmitted)
+  const records = createRevocationRecordService(components)
   const announcer = createKeyAnnouncer({ mesh, records })
   const rotations = createRotationLog(audit)
   const ring = createKeyRing({ ...components, audit: rotations.sink, announcer })

@@ -2,7 +2,7 @@ import type { Milliseconds, Timestamp } from '@askee/core'
 import { errorText } from '@askee/core'
 import { openStateFile } from '@askee/data-directory'
 import { DEFAULT_RULES } from '@askee/governor/rules'
-import type { Signals } from '@askee/profile'
+import type { MachineActivitySignals } from '@askee/profile'
 import { z } from 'zod'
 import type { AgentContext } from '../../runtime/context.ts'
 import type { AgentStores } from '../../runtime/stores.ts'
@@ -56,7 +56,7 @@ export function addKeyUse(
   known: KeyUsageStatistics,
   use: string,
   at: Timestamp,
-  input: Signals['input'],
+  input: MachineActivitySignals['input'],
 ): KeyUsageStatistics {
   const hour = Math.floor(at / HOUR)
   const isSame = hour === known.hour
@@ -94,7 +94,7 @@ export interface KeyUsageMonitor {
 export function openKeyUsageMonitor(
   base: AgentContext,
   audit: AgentStores['audit'],
-  input: () => Signals['input'],
+  input: () => MachineActivitySignals['input'],
 ): KeyUsageMonitor {
   const { clock, logger } = base
   const file = openStateFile(base, 'key-use', stateSchema)

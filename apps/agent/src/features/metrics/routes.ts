@@ -1,7 +1,7 @@
-import type { Markers } from '@askee/behavior'
+import type { MarkerService } from '@askee/behavior'
 import type { nodeRoutes } from '@askee/client'
 import type { PersonalityService } from '@askee/personality/node'
-import type { Handlers } from '../../http/register-routes.ts'
+import type { RouteHandlers } from '../../http/register-routes.ts'
 import type { BehaviorRouteComponents } from '../behavior/routes.ts'
 import { type NodeRouteComponents, summarizeBackups } from '../node/routes.ts'
 import type { PersonalityRouteComponents } from '../personality/routes.ts'
@@ -22,7 +22,9 @@ const PHASES = ['genesis', 'baseline', 'active'] as const
 const STATES = ['working', 'waiting', 'paused', 'finishing', 'unused'] as const
 
 /** Serves Prometheus metrics. They contain counts only, never purposes or names. */
-export function metricsHandler(components: MetricsRouteComponents): Handlers<typeof nodeRoutes>['metrics'] {
+export function createMetricsHandler(
+  components: MetricsRouteComponents,
+): RouteHandlers<typeof nodeRoutes>['metrics'] {
   return (_request, reply) =>
     reply
       .type('text/plain; version=0.0.4; charset=utf-8')
@@ -168,7 +170,7 @@ function backupMetrics({ places, newest, alarms }: ReturnType<typeof summarizeBa
 }
 
 /** Metrics of behavioral markers. Empty if they are disabled. */
-function behaviorMetrics(markers: Markers | null): readonly Metric[] {
+function behaviorMetrics(markers: MarkerService | null): readonly Metric[] {
   if (markers === null) return []
   const { marked, verified, unusual, alarms, falseAlarms, seconds } = markers.counts()
   const partners = markers.partners()

@@ -1,4 +1,4 @@
-import { campaignTopicRules } from '@askee/compute'
+import { createCampaignTopicRules } from '@askee/compute'
 import { createConsentTopicRules } from '@askee/consent'
 import { createKeyTopicRules } from '@askee/keys'
 import { type Libp2pMesh, proxyFromEnvironment } from '@askee/network'
@@ -38,7 +38,7 @@ export function createAgentMesh(
       relayServer: init.relay,
       memory: { directory: paths.peers, sealing: createFileCipher(random, sealing.key, 'peers') },
       topics: new Map([
-        ...campaignTopicRules(clock),
+        ...createCampaignTopicRules(clock),
         ...createConsentTopicRules(clock),
         ...createKeyTopicRules(clock),
         ...createProofTopicRules(proofs),

@@ -1,4 +1,4 @@
-import type { nodeRoutes, StatusView } from '@askee/client'
+import type { NodeStatusView, nodeRoutes } from '@askee/client'
 import type { Requester, Worker } from '@askee/compute'
 import type { ConsentRegistry } from '@askee/consent'
 import type { BlockStore, Mesh } from '@askee/core'
@@ -6,12 +6,12 @@ import type { DeviceKey, Identity } from '@askee/keys'
 import type { Libp2pMesh } from '@askee/network'
 import type { BackupService } from '@askee/recovery/node'
 import type { Executor } from '@askee/sandbox'
-import type { Handlers } from '../../http/register-routes.ts'
-import { campaignSummary, consentSummary, executorView, toDecimalStrings } from '../../http/views.ts'
+import type { RouteHandlers } from '../../http/register-routes.ts'
+import { summarizeCampaigns, summarizeConsents, toDecimalStrings, toExecutorView } from '../../http/views.ts'
 import type { AuditService } from '../audit/service.ts'
 import { toAuditHealthView } from '../audit/views.ts'
 import type { GovernorService } from '../governor/service.ts'
-import { deviceKeyView } from '../keys/routes.ts'
+import { toDeviceKeyView } from '../keys/routes.ts'
 import type { KeyUsageMonitor } from '../keys/usage-monitor.ts'
 import { detectPendingUpgrade } from '../updates/installed-version.ts'
 
@@ -38,16 +38,18 @@ export interface NodeRouteComponents {
 }
 
 /** The number of backup targets, the time of the newest backup, and the alarms. */
-export function summarizeBackups(backups: Pick<BackupService, 'view'>): NonNullable<StatusView['backups']> {
+export function summarizeBackups(
+  backups: Pick<BackupService, 'view'>,
+): NonNullable<NodeStatusView['backups']> {
   const { places, alarms } = backups.view()
   const times = places.flatMap(({ last }) => (last === null ? [] : [last.at]))
   return { places: places.length, newest: times.length === 0 ? null : Math.max(...times), alarms }
 }
 
-export function nodeHandlers(
+export function createNodeHandlers(
   components: NodeRouteComponents,
   stop: (request: 'stop' | 'restart') => void,
-): Omit<Handlers<typeof nodeRoutes>, 'events' | 'metrics' | 'openApi' | 'openWindow'> {
+): Omit<RouteHandlers<typeof nodeRoutes>, 'events' | 'metrics' | 'openApi' | 'openWindow'> {
   const { mesh } = components
 
   return {
@@ -58,13 +60,13 @@ export function nodeHandlers(
         upgradedTo: detectPendingUpgrade(),
         node: mesh.self,
         owner: components.volunteer.id,
-        deviceKey: deviceKeyView(components.deviceKey),
+        deviceKey: toDeviceKeyView(components.deviceKey),
         addresses: mesh.addresses(),
         listenProblems: mesh.listenFailures?.().map(({ message }) => message) ?? [],
         peers: mesh.peers(),
         firstPeers: [...(mesh.firstPeers?.() ?? [])],
         exchanged: mesh.exchanged(),
-        executor: executorView(components.executor.describe()),
+        executor: toExecutorView(components.executor.describe()),
         worker: {
           ...worker,
           leases: [...leases],
@@ -75,8 +77,8 @@ export function nodeHandlers(
         storage: { bytes: components.blocks.size(), maxBytes: components.storageBytes },
         backups: summarizeBackups(components.backups),
         keyAlarms: components.keyUsage.alarms(),
-        consents: await consentSummary(components.consents.list(), components.worker),
-        campaigns: campaignSummary(components.requester.list()),
+        consents: await summarizeConsents(components.consents.list(), components.worker),
+        campaigns: summarizeCampaigns(components.requester.list()),
         audit: toAuditHealthView(components.audit.log, components.audit.watch),
       }
     },

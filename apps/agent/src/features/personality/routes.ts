@@ -2,15 +2,15 @@ import type { personalityRoutes } from '@askee/client'
 import type { NodeId } from '@askee/core'
 import { publicKeyFromNodeId } from '@askee/keys'
 import type { PersonalityService } from '@askee/personality/node'
-import type { Handlers } from '../../http/register-routes.ts'
+import type { RouteHandlers } from '../../http/register-routes.ts'
 
 export interface PersonalityRouteComponents {
   readonly personality: PersonalityService
 }
 
-export function personalityHandlers({
+export function createPersonalityHandlers({
   personality,
-}: PersonalityRouteComponents): Handlers<typeof personalityRoutes> {
+}: PersonalityRouteComponents): RouteHandlers<typeof personalityRoutes> {
   return {
     personality: () => personality.view(),
     personalityOf: ({ params }) => {

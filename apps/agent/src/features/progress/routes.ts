@@ -1,6 +1,6 @@
 import type { progressRoutes } from '@askee/client'
 import type { Requester, Worker } from '@askee/compute'
-import type { Handlers } from '../../http/register-routes.ts'
+import type { RouteHandlers } from '../../http/register-routes.ts'
 import { ProgramErrorFinder } from './program-errors.ts'
 import type { ThroughputLog } from './throughput.ts'
 
@@ -10,11 +10,11 @@ export interface ProgressRouteComponents {
   readonly throughput: ThroughputLog
 }
 
-export function progressHandlers({
+export function createProgressHandlers({
   requester,
   worker,
   throughput,
-}: ProgressRouteComponents): Handlers<typeof progressRoutes> {
+}: ProgressRouteComponents): RouteHandlers<typeof progressRoutes> {
   const errors = new ProgramErrorFinder(requester)
   return {
     campaignProgress: async ({ params }) => {

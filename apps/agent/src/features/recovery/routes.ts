@@ -1,18 +1,18 @@
-import type { RecoveryView, recoveryRoutes } from '@askee/client'
-import type { BackupHosting, BackupService } from '@askee/recovery/node'
-import type { Handlers } from '../../http/register-routes.ts'
+import type { RecoveryStatusView, recoveryRoutes } from '@askee/client'
+import type { BackupHostingService, BackupService } from '@askee/recovery/node'
+import type { RouteHandlers } from '../../http/register-routes.ts'
 
 export interface RecoveryRouteComponents {
   readonly backups: BackupService
-  readonly backupHosting: BackupHosting
+  readonly backupHosting: BackupHostingService
 }
 
 /** Handlers of the backup and failover routes. Restoring has no route, because it runs without an agent. */
-export function recoveryHandlers({
+export function createRecoveryHandlers({
   backups,
   backupHosting,
-}: RecoveryRouteComponents): Handlers<typeof recoveryRoutes> {
-  const view = (): RecoveryView => ({ ...backups.view(), keeps: backupHosting.list() })
+}: RecoveryRouteComponents): RouteHandlers<typeof recoveryRoutes> {
+  const view = (): RecoveryStatusView => ({ ...backups.view(), keeps: backupHosting.list() })
 
   return {
     recovery: () => view(),

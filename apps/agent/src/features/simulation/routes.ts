@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process'
 import { createInterface } from 'node:readline'
 import type { SimulationRequest, simulationRoutes } from '@askee/client'
 import { AskeeError } from '@askee/core'
-import type { Handlers } from '../../http/register-routes.ts'
+import type { RouteHandlers } from '../../http/register-routes.ts'
 
 /** How many characters are kept from the end of a simulation's standard error. */
 const MAX_STDERR_LENGTH = 2000
@@ -11,11 +11,11 @@ const MAX_STDERR_LENGTH = 2000
  * Runs a simulation in a child process for as long as the request lasts, and streams its events.
  * @param simulator the command line that starts `askee simulate`; undefined if simulations are unavailable
  */
-export function simulationHandlers({
+export function createSimulationHandlers({
   simulator,
 }: {
   readonly simulator?: readonly string[] | undefined
-}): Handlers<typeof simulationRoutes> {
+}): RouteHandlers<typeof simulationRoutes> {
   /** The running simulation. It stays set until its process has exited. */
   let current: { isStopped: boolean; readonly ended: Promise<void> } | undefined
 

@@ -1,5 +1,5 @@
 import type { NodeId } from '@askee/core'
-import { type TrustStore, zeroIfNewcomerReputation } from '@askee/trust'
+import { reputationAboveNewcomerLevel, type TrustStore } from '@askee/trust'
 
 /**
  * Returns the reputation that this node gives a requester, for comparison with a consent's minimum reputation. A node earns
@@ -9,5 +9,5 @@ import { type TrustStore, zeroIfNewcomerReputation } from '@askee/trust'
 export function requesterReputation(trust: TrustStore, requester: NodeId): number {
   return trust.standing(requester).zone === 'isolated'
     ? -1
-    : zeroIfNewcomerReputation(trust.reputation(requester))
+    : reputationAboveNewcomerLevel(trust.reputation(requester))
 }

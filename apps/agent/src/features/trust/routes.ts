@@ -3,7 +3,7 @@ import type { Requester } from '@askee/compute'
 import { AskeeError, type NodeId } from '@askee/core'
 import type { Router } from '@askee/routing'
 import type { KnownNode, TrustStore, ZoneChange } from '@askee/trust'
-import type { Handlers } from '../../http/register-routes.ts'
+import type { RouteHandlers } from '../../http/register-routes.ts'
 
 export interface TrustRouteComponents {
   readonly trust: TrustStore
@@ -15,7 +15,7 @@ export function createTrustHandlers({
   trust,
   requester,
   routes,
-}: TrustRouteComponents): Handlers<typeof trustRoutes> {
+}: TrustRouteComponents): RouteHandlers<typeof trustRoutes> {
   // Nodes known only from a fraud proof are not listed, because anybody can invent nodes and convict them.
   const hasWorked = ({ counts }: KnownNode): boolean => Object.keys(counts).length > 0
 

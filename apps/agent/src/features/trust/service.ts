@@ -11,7 +11,7 @@ import {
 } from '@askee/trust'
 import type { AgentContext } from '../../runtime/context.ts'
 
-export { createTrustRouting } from '@askee/compute'
+export { createTrustBasedRouter } from '@askee/compute'
 
 /**
  * Opens this node's trust records of the nodes that computed for it.

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { z } from 'zod'
-import { VERSION } from '../../version.ts'
+import { AGENT_VERSION } from '../../version.ts'
 
 const manifestSchema = z.object({ version: z.string().max(64) })
 
@@ -13,7 +13,7 @@ export function detectPendingUpgrade(
 ): string | undefined {
   try {
     const { version } = manifestSchema.parse(JSON.parse(readFileSync(manifest, 'utf8')))
-    return version === VERSION ? undefined : version
+    return version === AGENT_VERSION ? undefined : version
   } catch {
     return undefined
   }

@@ -1,12 +1,14 @@
 import type { updateRoutes } from '@askee/client'
-import type { Handlers } from '../../http/register-routes.ts'
+import type { RouteHandlers } from '../../http/register-routes.ts'
 import type { UpdateService } from './service.ts'
 
 export interface UpdateRouteComponents {
   readonly releases: UpdateService
 }
 
-export function createUpdateHandlers({ releases }: UpdateRouteComponents): Handlers<typeof updateRoutes> {
+export function createUpdateHandlers({
+  releases,
+}: UpdateRouteComponents): RouteHandlers<typeof updateRoutes> {
   return {
     updates: () => releases.view(),
     lookForUpdates: ({ body }) => {

@@ -1,7 +1,7 @@
 import { execFile } from 'node:child_process'
 import { existsSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { type UpdateView, updateCheckSchema } from '@askee/client'
+import { type UpdateStatusView, updateCheckSettingSchema } from '@askee/client'
 import { errorText, type Milliseconds, type Startable } from '@askee/core'
 import { openStateFile } from '@askee/data-directory'
 import { z } from 'zod'
@@ -13,7 +13,7 @@ const DAY: Milliseconds = 24 * HOUR
 const FIRST_CHECK_DELAY: Milliseconds = 60_000
 const MAX_ANSWER_BYTES = 64 * 1024
 
-type CheckSchedule = NonNullable<UpdateView['look']>
+type CheckSchedule = NonNullable<UpdateStatusView['look']>
 
 const foundSchema = z.object({
   newest: z.string().max(32),
@@ -25,7 +25,7 @@ const problemSchema = z.object({ error: z.object({ message: z.string() }) })
 
 /** Checks for and installs updates by running `askee update`. */
 export interface UpdateService extends Startable {
-  view(): UpdateView
+  view(): UpdateStatusView
   /** Sets whether to check daily or never. */
   set(schedule: CheckSchedule): void
   /** Starts installing the newest version; the agent then restarts in that version. Errors are reported by `view`. */
@@ -35,10 +35,10 @@ export interface UpdateService extends Startable {
 /** Opens the update service, which runs the command in `init.updater`. If that command is unset, no update checks are made. */
 export function openUpdateService(base: AgentContext): UpdateService {
   const { init, paths, timers, clock, logger } = base
-  const file = openStateFile(base, 'updates', updateCheckSchema)
+  const file = openStateFile(base, 'updates', updateCheckSettingSchema)
   const stored = file.read()
   let schedule: CheckSchedule = stored === 'damaged' ? 'never' : (stored?.look ?? 'daily')
-  let newest: UpdateView['newest'] = null
+  let newest: UpdateStatusView['newest'] = null
   let problem = lastFailure(join(paths.updates, 'failure.json'))
   let isInstalling = false
   let checkedAt = Number.NEGATIVE_INFINITY

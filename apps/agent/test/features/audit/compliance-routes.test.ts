@@ -3,9 +3,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import {
   AUDIT_MIGRATIONS,
+  createAuditExporter,
   createAuditLog,
-  createExporter,
-  createRetention,
+  createRetentionService,
   signCheckpoint,
   WITNESS_MIGRATIONS,
 } from '@askee/audit'
@@ -16,7 +16,7 @@ import { createIdentity } from '@askee/keys'
 import { createVault, openDatabase } from '@askee/store'
 import fastify from 'fastify'
 import { expect, it } from 'vitest'
-import { complianceHandlers } from '../../../src/features/audit/compliance-routes.ts'
+import { createComplianceHandlers } from '../../../src/features/audit/compliance-routes.ts'
 import { createAuditMonitor } from '../../../src/features/audit/monitor.ts'
 import { registerRoutes } from '../../../src/http/register-routes.ts'
 
@@ -36,12 +36,12 @@ async function serveRoutes(folder: string) {
   const mesh = createMemoryMeshNetwork().node(identity.id, { topics: new Map() })
   const stores = { database, witnessDatabase, consentsDatabase: witnessDatabase }
   const watch = await createAuditMonitor({ ...parts, ...stores, log, consents, identity, owner, mesh })
-  const retention = createRetention({ ...parts, log, database, vault }, { subjectKey })
-  const exporter = createExporter({ ...parts, ...watch, log, database, identity })
+  const retention = createRetentionService({ ...parts, log, database, vault }, { subjectKey })
+  const exporter = createAuditExporter({ ...parts, ...watch, log, database, identity })
   const server = fastify()
   registerRoutes(
     server,
-    complianceHandlers({
+    createComplianceHandlers({
       clock: systemClock,
       audit: { log, database, vault, watch, exporter, retention, timers: systemTimers },
     }),

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { AUDIT_MIGRATIONS, createAuditLog } from '@askee/audit'
 import { type ControlClient, createControlClient } from '@askee/client'
-import { textDigest } from '@askee/consent'
+import { digestOfConsentText } from '@askee/consent'
 import { systemClock, systemRandom, systemTimers } from '@askee/core'
 import { agentPaths, openSecrets } from '@askee/data-directory'
 import { createVault, openDatabase } from '@askee/store'
@@ -54,7 +54,10 @@ async function granted(): Promise<string> {
     maxDurationHours: 1,
     minReputation: 0,
   }
-  const { id } = await client.grant({ ...terms, textDigest: textDigest(await client.consentText(terms)) })
+  const { id } = await client.grant({
+    ...terms,
+    textDigest: digestOfConsentText(await client.consentText(terms)),
+  })
   return id
 }
 

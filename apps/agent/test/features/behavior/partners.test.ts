@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type BehaviorView, createControlClient } from '@askee/client'
-import { textDigest } from '@askee/consent'
+import { digestOfConsentText } from '@askee/consent'
 import { type Fuel, systemClock } from '@askee/core'
 import { afterAll, expect, it } from 'vitest'
 import { createNullExecutor, EMPTY_MODULE } from '../../../../../packages/compute/bench/coordination.ts'
@@ -78,7 +78,7 @@ it('BEH-5 BEH-6 TRU-2 gives no work to an impostor that has a volunteer’s keys
     minReputation: 0,
   }
   const client = createControlClient(volunteer.socket)
-  await client.grant({ ...terms, textDigest: textDigest(await client.consentText(terms)) })
+  await client.grant({ ...terms, textDigest: digestOfConsentText(await client.consentText(terms)) })
   await compute(requester)
   expect(await behavior(requester)).toMatchObject({ peer: volunteer.node, phase: 'baseline', alarm: null })
 

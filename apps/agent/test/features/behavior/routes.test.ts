@@ -5,7 +5,7 @@ import { createTrustStore, TRUST_MIGRATIONS } from '@askee/trust'
 import fastify from 'fastify'
 import { expect, it } from 'vitest'
 import { createMarkerTestNode, openMarkerTestSession } from '../../../../../packages/behavior/test/pair.ts'
-import { behaviorHandlers } from '../../../src/features/behavior/routes.ts'
+import { createBehaviorHandlers } from '../../../src/features/behavior/routes.ts'
 import { registerRoutes } from '../../../src/http/register-routes.ts'
 
 it('TRU-2 MON-3 lets a suspected partner work again once the user marks the alarm as false', async () => {
@@ -22,7 +22,7 @@ it('TRU-2 MON-3 lets a suspected partner work again once the user marks the alar
   expect(trust.mayWork(alice.id)).toBe(false)
 
   const server = fastify()
-  registerRoutes(server, behaviorHandlers({ markers: bob.markers, trust }))
+  registerRoutes(server, createBehaviorHandlers({ markers: bob.markers, trust }))
   const { statusCode } = await server.inject({ method: 'POST', url: '/v1/behavior/ali/accept' })
   expect([statusCode, trust.mayWork(alice.id)]).toEqual([200, true])
   await server.close()

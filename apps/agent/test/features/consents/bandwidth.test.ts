@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createControlClient } from '@askee/client'
-import { textDigest } from '@askee/consent'
+import { digestOfConsentText } from '@askee/consent'
 import { type Fuel, systemRandom } from '@askee/core'
 import { compileWatText } from '@askee/sandbox/testing'
 import { afterAll, describe, expect, it } from 'vitest'
@@ -51,7 +51,7 @@ async function grant(worker: Agent, requester: Agent, storageGbMax: number): Pro
     minReputation: 0,
   }
   const text = await client.consentText(terms)
-  return (await client.grant({ ...terms, textDigest: textDigest(text) })).id
+  return (await client.grant({ ...terms, textDigest: digestOfConsentText(text) })).id
 }
 
 describe('a consent between two agents over TCP', () => {

@@ -1,5 +1,5 @@
-import { type ControlClient, createControlClient, type InviteRequest } from '@askee/client'
-import { type ConsentEntry, textDigest, verifyConsentManifest } from '@askee/consent'
+import { type ControlClient, createControlClient, type InvitationRequest } from '@askee/client'
+import { type ConsentEntry, digestOfConsentText, verifyConsentManifest } from '@askee/consent'
 import { beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { toConsentTerms } from '../../../src/features/consents/terms.ts'
 import { explainWhyNoTasks } from '../../../src/features/governor/idle-reasons.ts'
@@ -7,7 +7,7 @@ import type { Agent } from '../../../src/index.ts'
 import { createVolunteerFixture, TEST_PURPOSE } from '../../support/volunteering.ts'
 
 const HOUR = 3_600_000
-const ASK = { purpose: TEST_PURPOSE, kinds: ['scientific-compute'] } satisfies InviteRequest
+const ASK = { purpose: TEST_PURPOSE, kinds: ['scientific-compute'] } satisfies InvitationRequest
 const LIMITS = {
   cpuPercentMax: 25,
   ramMbMax: 256,
@@ -42,7 +42,7 @@ const reasons = async (): Promise<string[]> => (await volunteer.state()).reasons
 
 async function grant(changes?: object) {
   const terms = ownTerms(changes)
-  return volunteer.grant({ ...terms, textDigest: textDigest(await volunteer.consentText(terms)) })
+  return volunteer.grant({ ...terms, textDigest: digestOfConsentText(await volunteer.consentText(terms)) })
 }
 
 describe('the terms of consents and invitations', () => {
@@ -93,7 +93,10 @@ describe('the terms of consents and invitations', () => {
       .replace(', saved tasks', '')
       .replace(/\n +\(shared files .*/, '')
       .replace(' and saved states', '')
-    expect(await volunteer.agree(id, textDigest(previous))).toMatchObject({ live: true, textDigest: current })
+    expect(await volunteer.agree(id, digestOfConsentText(previous))).toMatchObject({
+      live: true,
+      textDigest: current,
+    })
   })
 
   it('DIS-2 the domain in a manifest is converted to lower case', async () => {

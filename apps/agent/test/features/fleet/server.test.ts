@@ -18,7 +18,7 @@ import {
 import {
   createJoinCode,
   initFleet,
-  openFleet,
+  openFleetFolder,
   publishPolicy,
   removeMachine,
 } from '../../../../../packages/fleet/src/folder.ts'
@@ -40,7 +40,7 @@ describe('the fleet server', () => {
   })
 
   const machine = (identity = createIdentity(systemRandom)) => {
-    const to = { at: `127.0.0.1:${service.port}`, service: openFleet(directory).service, identity }
+    const to = { at: `127.0.0.1:${service.port}`, service: openFleetFolder(directory).service, identity }
     const certificate = async (secret?: Uint8Array, service = to.service): Promise<string> => {
       const request = createCertificateRequest(identity, {
         capabilities: ['compute'],
@@ -80,7 +80,10 @@ describe('the fleet server', () => {
 
     await publishPolicy(init, { rules: null, invitations: ['askee://join/1/x'], peers: [] })
     const { policy } = await one.checkIn(shown)
-    expect(verifyFleetPolicy(policy!, openFleet(directory).service)).toMatchObject({ number: 1, rules: null })
+    expect(verifyFleetPolicy(policy!, openFleetFolder(directory).service)).toMatchObject({
+      number: 1,
+      rules: null,
+    })
     expect(await one.checkIn(shown, 1)).toEqual({ policy: null })
     await expect(one.checkIn(null)).rejects.toMatchObject({ code: 'fleet/unknown-machine' })
     // Another machine's certificate is useless without its key.
@@ -102,7 +105,7 @@ describe('the fleet server', () => {
     const one = machine()
     const shown = await one.certificate(parseJoinCode(createJoinCode(directory, 1, 24)).secret)
     removeMachine(directory, one.identity.id)
-    openFleet(directory).keepReport(one.identity.id, report)
+    openFleetFolder(directory).keepReport(one.identity.id, report)
     await expect(one.checkIn(shown)).rejects.toMatchObject({ code: 'fleet/removed' })
     await one.certificate(parseJoinCode(createJoinCode(directory, 1, 24)).secret)
     await expect(one.checkIn(shown)).resolves.toBeDefined()
@@ -112,7 +115,7 @@ describe('the fleet server', () => {
     const one = machine()
     const shown = await one.certificate(parseJoinCode(createJoinCode(directory, 1, 24)).secret)
     await one.checkIn(shown)
-    const fleet = openFleet(directory)
+    const fleet = openFleetFolder(directory)
     const known = fleet.machine(one.identity.id)
     expect(known).toMatchObject({ report, removed: false })
     writeFileSync(join(directory, 'fleet', 'reports', `${one.identity.id}.json`), '')
@@ -139,7 +142,12 @@ describe('the fleet server', () => {
     const connected = once(silent, 'connection')
     await once(silent, 'listening')
     const at = `127.0.0.1:${(silent.address() as AddressInfo).port}`
-    const to = { at, service: openFleet(directory).service, identity: machine().identity, certificate: null }
+    const to = {
+      at,
+      service: openFleetFolder(directory).service,
+      identity: machine().identity,
+      certificate: null,
+    }
     const asked = callFleetServer(to, '/v1/check-in', report, checkInResponseSchema, stopping.signal)
     const refused = expect(asked).rejects.toMatchObject({ code: 'fleet/unreachable' })
     const [socket] = await connected
@@ -169,7 +177,9 @@ describe('the fleet server', () => {
   it('OPS-1 cannot be impersonated with a forged policy or joined with a truncated join code', () => {
     const policy = { number: 9, at: 0, rules: null, invitations: [], peers: [] }
     const forged = signPolicy(createIdentity(systemRandom), policy)
-    expect(() => verifyFleetPolicy(forged, openFleet(directory).service)).toThrow(/expected a document of/)
+    expect(() => verifyFleetPolicy(forged, openFleetFolder(directory).service)).toThrow(
+      /expected a document of/,
+    )
     const code = createJoinCode(directory, 1, 24)
     for (const text of ['', code.slice(0, -5), `${code}!`, 'askee-fleet-'])
       expect(() => parseJoinCode(text)).toThrow(/begins with askee-fleet-/)

@@ -1,4 +1,4 @@
-import type { ActivityView, StateView } from '@askee/client'
+import type { ActivityView, WorkStateView } from '@askee/client'
 import { createLogger, type NodeId } from '@askee/core'
 import { VirtualTime } from '@askee/core/testing'
 import { expect, it } from 'vitest'
@@ -9,9 +9,9 @@ const MINUTE = 60_000
 const START = 1_767_225_600_000
 
 interface Machine {
-  state: StateView['state']
-  running: StateView['running']
-  reasons: StateView['reasons']
+  state: WorkStateView['state']
+  running: WorkStateView['running']
+  reasons: WorkStateView['reasons']
   used: number
 }
 
@@ -52,7 +52,7 @@ it('DSH-1 reports the activity of the last 24 hours across restarts', async () =
   // Short tasks that started and finished between two samples.
   now.used += 4000
   await time.advance(3 * MINUTE)
-  now.reasons = [{ code: 'rules/user-active' } as StateView['reasons'][number]]
+  now.reasons = [{ code: 'rules/user-active' } as WorkStateView['reasons'][number]]
   await time.advance(2 * MINUTE)
   now.state = 'paused'
   await time.advance(10 * MINUTE)
@@ -75,7 +75,7 @@ it('DSH-1 reports the activity of the last 24 hours across restarts', async () =
   await next.activity.start()
   expect(next.activity.view()).toEqual({ quarters })
   next.now.state = 'working'
-  next.now.running = [{ since: time.now() } as StateView['running'][number]]
+  next.now.running = [{ since: time.now() } as WorkStateView['running'][number]]
   await time.advance(23 * 60 * MINUTE)
   const after = next.activity.view().quarters
   // The first quarter hour is more than a day old. All of the 23 hours were work.
@@ -88,7 +88,7 @@ it('DSH-1 records no activity for the time that the machine was asleep', async (
   const time = new VirtualTime(START)
   const { activity, now } = machineAt(time)
   now.state = 'working'
-  now.running = [{ since: time.now() } as StateView['running'][number]]
+  now.running = [{ since: time.now() } as WorkStateView['running'][number]]
   await activity.start()
   await time.advance(MINUTE)
   // The clock jumps while the timers are suspended.
@@ -101,8 +101,8 @@ it('DSH-1 records no activity for the time that the machine was asleep', async (
 it('GOV-4 counts the time of a frozen task as waiting', async () => {
   const time = new VirtualTime(START)
   const { activity, now } = machineAt(time)
-  now.running = [{ since: time.now() } as StateView['running'][number]]
-  now.reasons = [{ code: 'rules/user-active' } as StateView['reasons'][number]]
+  now.running = [{ since: time.now() } as WorkStateView['running'][number]]
+  now.reasons = [{ code: 'rules/user-active' } as WorkStateView['reasons'][number]]
   await activity.start()
   await time.advance(MINUTE)
   const reasons = { 'rules/user-active': MINUTE }

@@ -1,50 +1,53 @@
 import { HISTORY_INTERVAL_MS } from '@askee/governor'
 import { DEFAULT_RULES } from '@askee/governor/rules'
-import type { Signals } from '@askee/profile'
+import type { MachineActivitySignals } from '@askee/profile'
 import { describe, expect, it } from 'vitest'
-import { forecastWork, rulesView } from '../../../src/features/governor/rules-view.ts'
+import { forecastWork, toRulesView } from '../../../src/features/governor/rules-view.ts'
 
 const HOUR = 3_600_000
 /** A Monday at midnight, local time. */
 const MONDAY = new Date(2026, 0, 5).getTime()
 
 /** Eight days on which the user is active from nine to five. */
-const past: readonly Signals[] = Array.from({ length: (8 * 24 * HOUR) / HISTORY_INTERVAL_MS }, (_, index) => {
-  const at = MONDAY + (index + 1) * HISTORY_INTERVAL_MS
-  const hour = new Date(at - HISTORY_INTERVAL_MS).getHours()
-  const left = new Date(at - HISTORY_INTERVAL_MS).setHours(17, 0, 0, 0)
-  return {
-    at,
-    input: hour >= 9 && hour < 17 ? at : hour < 9 ? left - 24 * HOUR : left,
-    processor: 2,
-    network: 0,
-    memory: 40,
-    battery: 'mains',
-    temperature: 50,
-    metered: false,
-    programs: [],
-  }
-})
+const past: readonly MachineActivitySignals[] = Array.from(
+  { length: (8 * 24 * HOUR) / HISTORY_INTERVAL_MS },
+  (_, index) => {
+    const at = MONDAY + (index + 1) * HISTORY_INTERVAL_MS
+    const hour = new Date(at - HISTORY_INTERVAL_MS).getHours()
+    const left = new Date(at - HISTORY_INTERVAL_MS).setHours(17, 0, 0, 0)
+    return {
+      at,
+      input: hour >= 9 && hour < 17 ? at : hour < 9 ? left - 24 * HOUR : left,
+      processor: 2,
+      network: 0,
+      memory: 40,
+      battery: 'mains',
+      temperature: 50,
+      metered: false,
+      programs: [],
+    }
+  },
+)
 
 describe('the view of the rules', () => {
   it('GOV-3 reports how much work the rules would have allowed last week', () => {
-    const { lastWeek, contradictions } = rulesView(DEFAULT_RULES, 'person', past)
+    const { lastWeek, contradictions } = toRulesView(DEFAULT_RULES, 'person', past)
     expect([lastWeek.recorded / HOUR, contradictions]).toEqual([7 * 24, []])
     // Sixteen hours a day, minus the ten minutes after the user leaves.
     expect(Math.abs(lastWeek.allowed / HOUR - 7 * (16 - 1 / 6))).toBeLessThan(1)
     const night = { ...DEFAULT_RULES, hours: [{ from: 0, to: 6 * 60 }] }
-    expect(rulesView(night, 'person', past).lastWeek.allowed).toBe(6 * HOUR)
+    expect(toRulesView(night, 'person', past).lastWeek.allowed).toBe(6 * HOUR)
   })
 
   it('GOV-3 gives no estimate for last week when only minutes of history exist', () => {
     const minutes = past.slice(0, 3)
-    expect(rulesView(DEFAULT_RULES, 'person', minutes).lastWeek).toEqual({ allowed: 0, recorded: 0 })
+    expect(toRulesView(DEFAULT_RULES, 'person', minutes).lastWeek).toEqual({ allowed: 0, recorded: 0 })
   })
 
   it('GOV-3 flags rules that would have allowed no work', () => {
     const noon = { ...DEFAULT_RULES, hours: [{ from: 12 * 60, to: 13 * 60 }] }
-    expect(rulesView(noon, 'person', past).contradictions).toEqual(['never/last-week'])
-    expect(rulesView(noon, 'person', past.slice(0, 100)).contradictions).toEqual([])
+    expect(toRulesView(noon, 'person', past).contradictions).toEqual(['never/last-week'])
+    expect(toRulesView(noon, 'person', past.slice(0, 100)).contradictions).toEqual([])
   })
 
   it('GOV-4 forecasts work from the same day a week ago, or from the schedule if that day was not recorded', () => {

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { availableParallelism, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createControlClient } from '@askee/client'
-import { textDigest } from '@askee/consent'
+import { digestOfConsentText } from '@askee/consent'
 import { errorCode, systemRandom } from '@askee/core'
 import { createIdentity } from '@askee/keys'
 import { afterAll, afterEach, describe, expect, it } from 'vitest'
@@ -101,7 +101,7 @@ describe("the user's rules", () => {
       maxDurationHours: 1,
       minReputation: 0,
     }
-    await client.grant({ ...terms, textDigest: textDigest(await client.consentText(terms)) })
+    await client.grant({ ...terms, textDigest: digestOfConsentText(await client.consentText(terms)) })
     expect(await slots('away: full')).toBe(1)
   })
 })

@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { PROTOCOLS } from '@askee/compute/protocol/names'
+import { COMPUTE_PROTOCOL_IDS } from '@askee/compute/protocol/names'
 import { CONSENT_PROTOCOLS } from '@askee/consent'
 import {
   AskeeError,
@@ -26,9 +26,9 @@ import {
 } from '@askee/keys'
 import { createLibp2pMesh } from '@askee/network'
 import { afterEach, describe, expect, it } from 'vitest'
-import { createNodeKeys, type NodeKeys } from '../../../src/features/keys/service.ts'
+import { createNodeKeyService, type NodeKeyService } from '../../../src/features/keys/service.ts'
 
-const SAY = PROTOCOLS.settle
+const SAY = COMPUTE_PROTOCOL_IDS.settle
 const [REVOKE] = CONSENT_PROTOCOLS as [ProtocolName]
 const LIMITS = {
   maxRequestBytes: 65_536,
@@ -46,7 +46,7 @@ afterEach(async () => {
 
 interface Node {
   readonly identity: Identity
-  readonly keys: NodeKeys
+  readonly keys: NodeKeyService
   /** The underlying libp2p mesh. */
   readonly wire: Mesh
   readonly mesh: Mesh
@@ -85,7 +85,7 @@ async function node(owner: Identity, first?: Node): Promise<Node> {
   const deviceKey = await openSoftwareDeviceKey({ path: join(folder, `${identity.id}.key`), random })
   const store = await openKeyStore({ directory: join(folder, identity.id), deviceKey, random })
   const audit = { append: async () => ({ index: 0, leaf: '' }) }
-  const keys = createNodeKeys({
+  const keys = createNodeKeyService({
     ...parts,
     owner: owner.id,
     store,

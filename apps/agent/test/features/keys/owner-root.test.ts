@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type AuditEvent, errorCode, systemClock, systemRandom } from '@askee/core'
-import { agentPaths, openSecrets, type Secrets } from '@askee/data-directory'
+import { agentPaths, openSecrets, type UnlockedNodeKeys } from '@askee/data-directory'
 import { certifyNode, createIdentity, type Identity, signAdoption, verifyAdoption } from '@askee/keys'
 import { afterAll, describe, expect, it } from 'vitest'
 import { backUpSecrets, restoreKeyBackup } from '../../../../../packages/recovery/src/node/key-backup.ts'
@@ -17,7 +17,7 @@ let homes = 0
 const home = (): string => join(folder, `${homes++}`)
 const secretsOf = (directory: string) => openSecrets(deviceKey, agentPaths(directory), systemRandom)
 
-async function ownerRootOf({ node, keyStore }: Secrets) {
+async function ownerRootOf({ node, keyStore }: UnlockedNodeKeys) {
   const acts: AuditEvent[] = []
   const audit = {
     append: async (act: AuditEvent) => ({ index: acts.push(act) - 1, leaf: '' }),

@@ -3,7 +3,7 @@ import { VirtualTime } from '@askee/core/testing'
 import { createIdentity, type ParanoidAlert, verifyAlert } from '@askee/keys'
 import fastify from 'fastify'
 import { expect, it } from 'vitest'
-import { type KeyRouteComponents, keyHandlers } from '../../../src/features/keys/routes.ts'
+import { createKeyHandlers, type KeyRouteComponents } from '../../../src/features/keys/routes.ts'
 import { registerRoutes } from '../../../src/http/register-routes.ts'
 
 it('MSG-2 numbers the alerts that switch paranoid mode in increasing order, even after the clock is set back', async () => {
@@ -20,7 +20,7 @@ it('MSG-2 numbers the alerts that switch paranoid mode in increasing order, even
     nodeKeys: { conversations },
     clock: new VirtualTime(5_000),
   }
-  registerRoutes(server, keyHandlers(parts as unknown as KeyRouteComponents))
+  registerRoutes(server, createKeyHandlers(parts as unknown as KeyRouteComponents))
   for (const action of ['enter', 'leave']) {
     const payload = { action, reason: 'drill' }
     expect((await server.inject({ method: 'POST', url: '/v1/keys/paranoid', payload })).statusCode).toBe(200)

@@ -13,7 +13,7 @@ import {
   type RotatingKeyUse,
 } from '@askee/keys'
 import { afterAll, describe, expect, it } from 'vitest'
-import { createNodeKeys, type NodeKeys } from '../../../src/features/keys/service.ts'
+import { createNodeKeyService, type NodeKeyService } from '../../../src/features/keys/service.ts'
 
 const HOUR = 3_600_000
 const folder = mkdtempSync(join(tmpdir(), 'askee-node-keys-'))
@@ -66,14 +66,14 @@ async function setting() {
   return { time, parts, log, full, rotations }
 }
 
-function active(keys: NodeKeys, use: RotatingKeyUse): string | undefined {
+function active(keys: NodeKeyService, use: RotatingKeyUse): string | undefined {
   return keys.keys().find((key) => key.use === use && key.state === 'active')?.kid
 }
 
 describe('the key service', () => {
   it('KEY-1 logs each rotation with the previous key and the cause, and does not log it again after a restart', async () => {
     const { time, parts, rotations } = await setting()
-    const keys = createNodeKeys(parts)
+    const keys = createNodeKeyService(parts)
     await keys.start()
     const first = active(keys, 'sealing')
     expect(rotations()).toEqual([])
@@ -92,7 +92,7 @@ describe('the key service', () => {
     await keys.stop()
 
     await time.advance(1000)
-    const again = createNodeKeys(parts)
+    const again = createNodeKeyService(parts)
     await again.start()
     expect(active(again, 'sealing')).toBe(third)
     expect(rotations()).toHaveLength(3)
@@ -103,13 +103,13 @@ describe('the key service', () => {
     const { time, parts, rotations } = await setting()
     let ahead = 0
     const clock = { now: () => time.now() + ahead, monotonic: () => time.monotonic() }
-    const keys = createNodeKeys({ ...parts, clock })
+    const keys = createNodeKeyService({ ...parts, clock })
     await keys.start()
     const first = active(keys, 'sealing-inner')
     await keys.stop()
 
     await time.advance(HOUR)
-    const again = createNodeKeys({ ...parts, clock })
+    const again = createNodeKeyService({ ...parts, clock })
     await again.start()
     ahead = -2 * HOUR
     await again.rotate(['sealing-inner'])
@@ -122,7 +122,7 @@ describe('the key service', () => {
     expect(rotations()).toHaveLength(2)
     await again.stop()
     ahead = 0
-    const last = createNodeKeys({ ...parts, clock })
+    const last = createNodeKeyService({ ...parts, clock })
     await last.start()
     expect(rotations()).toHaveLength(3)
     expect(new Set(rotations().map(({ kid }) => kid)).size).toBe(3)
@@ -131,7 +131,7 @@ describe('the key service', () => {
 
   it('KEY-1 logs the correct cause for each of several concurrent rotations', async () => {
     const { time, parts, rotations } = await setting()
-    const keys = createNodeKeys(parts)
+    const keys = createNodeKeyService(parts)
     await keys.start()
     // A scheduled rotation, a requested one and an emergency, all at once.
     await Promise.all([
@@ -152,7 +152,7 @@ describe('the key service', () => {
 
   it('KEY-1 revokes keys in an emergency even if the audit log fails, and reports the failure', async () => {
     const { parts, log, full, rotations } = await setting()
-    const keys = createNodeKeys(parts)
+    const keys = createNodeKeyService(parts)
     await keys.start()
     const before = ROTATING_KEY_USES.map((use) => active(keys, use))
     full.isFull = true

@@ -5,7 +5,7 @@ import { createMemoryMeshNetwork, overrideMethods, VirtualTime } from '@askee/co
 import type { Closable } from '@askee/data-directory'
 import { agentPaths } from '@askee/data-directory'
 import { afterAll, expect, it } from 'vitest'
-import { openPersonality } from '../../../../../packages/personality/src/node/service.ts'
+import { openPersonalityService } from '../../../../../packages/personality/src/node/service.ts'
 import { DEFAULT_AGENT_INIT } from '../../../src/index.ts'
 import { openAgentContext } from '../../../src/runtime/context.ts'
 import { systemEnvironment } from '../../../src/runtime/environment.ts'
@@ -38,7 +38,7 @@ async function started(name: string) {
       return mesh.request(to, protocol, ...rest)
     },
   })
-  const personality = await openPersonality(base, await openStores(base), counting)
+  const personality = await openPersonalityService(base, await openStores(base), counting)
   await personality.start()
   opened.push({ close: () => personality.stop() })
   return { node: mesh.self, personality, greetings }

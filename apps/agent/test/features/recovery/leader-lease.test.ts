@@ -4,7 +4,7 @@ import os, { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { utf8 } from '@askee/core'
 import type { Closable } from '@askee/data-directory'
-import { agentPaths, RECOVERY_KEY_SECRET } from '@askee/data-directory'
+import { agentPaths, RECOVERY_KEY_SECRET_NAME } from '@askee/data-directory'
 import { createBackupCipher, findAppointment, openFolderTarget } from '@askee/recovery'
 import { afterAll, beforeAll, expect, it, vi } from 'vitest'
 import { createStallFreeTime } from '../../../../../packages/core/test/stall-free-time.ts'
@@ -61,7 +61,7 @@ async function openLease(name: string) {
   const leaderLease = openLeaderLease(base, end)
   opened.push(leaderLease)
   const sign = (): number => leaderLease.identity.sign(utf8('anything')).byteLength
-  const key = await base.secrets.keyStore.identity(RECOVERY_KEY_SECRET)
+  const key = await base.secrets.keyStore.identity(RECOVERY_KEY_SECRET_NAME)
   const found = (at = place) =>
     findAppointment([openFolderTarget(at, key.id)], createBackupCipher(key, base.random))
   // The backup state always exists before a standby is appointed.

@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import fastify from 'fastify'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { simulationHandlers } from '../../../src/features/simulation/routes.ts'
-import { sendProblem } from '../../../src/http/errors.ts'
+import { createSimulationHandlers } from '../../../src/features/simulation/routes.ts'
+import { sendProblemResponse } from '../../../src/http/errors.ts'
 import { registerRoutes } from '../../../src/http/register-routes.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'askee-simulation-'))
@@ -43,8 +43,8 @@ const eventsOf = async (response: Response): Promise<object[]> =>
 
 beforeAll(async () => {
   writeFileSync(program, SIMULATOR)
-  server.setErrorHandler((error, _, reply) => sendProblem(reply, error))
-  registerRoutes(server, simulationHandlers({ simulator: [process.execPath, program] }))
+  server.setErrorHandler((error, _, reply) => sendProblemResponse(reply, error))
+  registerRoutes(server, createSimulationHandlers({ simulator: [process.execPath, program] }))
   address = await server.listen({ host: '127.0.0.1', port: 0 })
 })
 afterAll(async () => {

@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { createControlClient } from '@askee/client'
-import { PROTOCOLS, verifyReceipts } from '@askee/compute'
+import { COMPUTE_PROTOCOL_IDS, verifyReceipts } from '@askee/compute'
 import { type CampaignId, decode, encode, type Fuel, systemRandom } from '@askee/core'
 import { overrideMethods } from '@askee/core/testing'
 import { openSecrets } from '@askee/data-directory'
@@ -10,10 +10,15 @@ import { createEmptyEvidence } from '@askee/trust'
 import { describe, expect, it } from 'vitest'
 import { createNullExecutor, EMPTY_MODULE } from '../../../../../packages/compute/bench/coordination.ts'
 import { signReceipts } from '../../../../../packages/compute/src/protocol/documents.ts'
-import { revealAnswerSchema } from '../../../../../packages/compute/src/protocol/messages.ts'
+import { revealResponseSchema } from '../../../../../packages/compute/src/protocol/messages.ts'
 import { encodeProof } from '../../../../../packages/trust/src/proofs/proof.ts'
 import { signReport, verifyReport } from '../../../../../packages/trust/src/reports/report.ts'
-import { type Agent, type AgentDecorators, agentPaths, DEFAULT_AGENT_INIT } from '../../../src/index.ts'
+import {
+  type Agent,
+  agentPaths,
+  DEFAULT_AGENT_INIT,
+  type FaultInjectionWrappers,
+} from '../../../src/index.ts'
 import { createVolunteerFixture, TEST_PURPOSE } from '../../support/volunteering.ts'
 
 const { folder, agents, started, volunteer } = createVolunteerFixture()
@@ -22,7 +27,7 @@ const secretsOf = (name: string) =>
   openSecrets(DEFAULT_AGENT_INIT.deviceKey, agentPaths(join(folder, name)), systemRandom)
 
 /** Makes a worker cheat: the worker signs a commitment to one result, then signs and reveals a different result. */
-function perjury(name: string): AgentDecorators {
+function perjury(name: string): FaultInjectionWrappers {
   return {
     executor: createNullExecutor,
     workerMesh: (mesh) =>
@@ -30,8 +35,8 @@ function perjury(name: string): AgentDecorators {
         handle: (protocol, limits, handler) =>
           mesh.handle(protocol, limits, async (request) => {
             const answer = await handler(request)
-            if (protocol !== PROTOCOLS.reveal) return answer
-            const shown = decode(answer, revealAnswerSchema, answer.byteLength)
+            if (protocol !== COMPUTE_PROTOCOL_IDS.reveal) return answer
+            const shown = decode(answer, revealResponseSchema, answer.byteLength)
             if (shown.document === null) return answer
             const { value } = verifyReceipts(shown.document, mesh.self)
             const receipts = value.receipts.map((one) => ({ ...one, fuel: (one.fuel + 1n) as Fuel }))

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { expect, it } from 'vitest'
 import { detectPendingUpgrade } from '../../../src/features/updates/installed-version.ts'
-import { VERSION } from '../../../src/version.ts'
+import { AGENT_VERSION } from '../../../src/version.ts'
 
 it('OPS-2 detects that another version was installed over the running one', () => {
   const folder = mkdtempSync(join(tmpdir(), 'askee-version-'))
@@ -15,7 +15,7 @@ it('OPS-2 detects that another version was installed over the running one', () =
   }
   try {
     expect(seen('{ "version": "9.9.9" }')).toBe('9.9.9')
-    expect(seen(JSON.stringify({ version: VERSION }))).toBeUndefined()
+    expect(seen(JSON.stringify({ version: AGENT_VERSION }))).toBeUndefined()
     for (const broken of ['', '{}', '{ "version": 1 }']) expect(seen(broken)).toBeUndefined()
     expect(detectPendingUpgrade()).toBeUndefined()
   } finally {

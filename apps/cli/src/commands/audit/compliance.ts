@@ -1,12 +1,12 @@
-import type { ComplianceView } from '@askee/client'
+import type { ComplianceReportView } from '@askee/client'
 import { shellQuote } from '@askee/core'
 import { Command, Option } from 'commander'
 import { EXIT_CODES } from '../../exit.ts'
 import { makeCommandsPasteable } from '../../terminal/hints.ts'
-import { escapeText, printData, printJson, printNote } from '../../terminal/output.ts'
+import { escapeTerminalText, printJson, printNote, printToStdout } from '../../terminal/output.ts'
 import { formatTable } from '../../terminal/table.ts'
-import { type AgentOptions, addAgentOptions } from '../consent/options.ts'
-import { collectOptionValues, controlClient, integerParser } from '../options.ts'
+import { type AgentClientOptions, addAgentClientOptions } from '../consent/options.ts'
+import { collectOptionValues, createClientFromOptions, createIntegerParser } from '../options.ts'
 
 type RegionName = 'EU' | 'US' | 'other'
 
@@ -15,8 +15,8 @@ const regionOption = (): Option =>
     .choices(['EU', 'US', 'other'] satisfies RegionName[])
     .default('EU')
 
-export function complianceCommand(): Command {
-  return addAgentOptions(new Command('compliance'))
+export function createComplianceCommand(): Command {
+  return addAgentClientOptions(new Command('compliance'))
     .description('list violations of GDPR, HIPAA or SOC 2 rules in the log; exit code 1 if there are any')
     .option(
       '--profile <name>',
@@ -25,23 +25,23 @@ export function complianceCommand(): Command {
       [],
     )
     .addOption(regionOption())
-    .action(async (options: AgentOptions & { profile: string[]; region: RegionName }) => {
+    .action(async (options: AgentClientOptions & { profile: string[]; region: RegionName }) => {
       const { profile: profiles, region } = options
-      const checked = await controlClient(options).auditCompliance({ profiles, region })
+      const checked = await createClientFromOptions(options).auditCompliance({ profiles, region })
       if (options.json === true) printJson(checked)
-      else printData(complianceText(checked))
+      else printToStdout(complianceText(checked))
       if (checked.profiles.some(({ findings }) => findings.length > 0)) process.exitCode = EXIT_CODES.failure
     })
 }
 
-export function purgeCommand(): Command {
-  return addAgentOptions(new Command('purge'))
+export function createAuditPurgeCommand(): Command {
+  return addAgentClientOptions(new Command('purge'))
     .description('delete the contents that a profile does not allow you to keep; entries and proofs stay')
     .requiredOption('--profile <name>', 'gdpr, hipaa or soc2')
     .addOption(regionOption())
-    .action(async (options: AgentOptions & { profile: string; region: RegionName }) => {
+    .action(async (options: AgentClientOptions & { profile: string; region: RegionName }) => {
       const { profile, region } = options
-      const purged = await controlClient(options).purgeAudit({ profile, region })
+      const purged = await createClientFromOptions(options).purgeAudit({ profile, region })
       if (options.json === true) {
         printJson(purged)
         return
@@ -50,7 +50,9 @@ export function purgeCommand(): Command {
         ({ rule, count, first, last, receipt }) =>
           `${rule}: ${count} contents of the entries ${first} to ${last} deleted, recorded in entry ${receipt.index}`,
       )
-      printData(lines.length === 0 ? 'nothing is held for too long: nothing was deleted' : lines.join('\n'))
+      printToStdout(
+        lines.length === 0 ? 'nothing is held for too long: nothing was deleted' : lines.join('\n'),
+      )
       const [proof] = purged
       if (proof !== undefined) printNote(proofHint(proof.receipt.index))
     })
@@ -65,30 +67,30 @@ function proofHint(index: number): string {
 const UNKNOWN_SUBJECT_HINT =
   'The log has nothing else about this subject. Did you give the full id? askee consent list --json and askee status show full ids.'
 
-type SubjectOptions = AgentOptions & { reason: string }
+type SubjectOptions = AgentClientOptions & { reason: string }
 
 function subjectCommand(name: string): Command {
-  return addAgentOptions(new Command(name))
+  return addAgentClientOptions(new Command(name))
     .argument('<subject>', 'a consent or a node, by its full id')
     .requiredOption('--reason <text>', 'the reason, recorded in the log')
 }
 
-export function legalHoldCommand(): Command {
+export function createLegalHoldCommand(): Command {
   return subjectCommand('hold')
     .description('legal hold: nothing about the subject is purged or erased until its release')
     .action(async (subject: string, { reason, ...options }: SubjectOptions) => {
-      const client = controlClient(options)
+      const client = createClientFromOptions(options)
       const { hold, receipt } = await client.holdAudit({ subject, reason })
       if (options.json === true) {
         printJson({ hold, receipt })
         return
       }
-      printData(
-        `hold ${hold}: nothing about ${escapeText(subject)} is purged or erased until its release. Recorded in entry ${receipt.index}`,
+      printToStdout(
+        `hold ${hold}: nothing about ${escapeTerminalText(subject)} is purged or erased until its release. Recorded in entry ${receipt.index}`,
       )
       printNote(
         makeCommandsPasteable(
-          `Other holds stay in force. To release this one, give its number: askee audit release ${shellQuote(escapeText(subject))} --hold ${hold} --reason TEXT`,
+          `Other holds stay in force. To release this one, give its number: askee audit release ${shellQuote(escapeTerminalText(subject))} --hold ${hold} --reason TEXT`,
         ),
       )
       // If the hold is the only entry about the subject, its id is probably mistyped.
@@ -97,33 +99,33 @@ export function legalHoldCommand(): Command {
     })
 }
 
-export function releaseHoldCommand(): Command {
+export function createReleaseHoldCommand(): Command {
   return subjectCommand('release')
     .description('release one legal hold; other holds on the same subject stay in force')
     .requiredOption(
       '--hold <number>',
       'the number that askee audit hold printed',
-      integerParser(1, Number.MAX_SAFE_INTEGER),
+      createIntegerParser(1, Number.MAX_SAFE_INTEGER),
     )
     .action(async (subject: string, { reason, hold, ...options }: SubjectOptions & { hold: number }) => {
-      const { receipt } = await controlClient(options).releaseAudit({ subject, hold, reason })
+      const { receipt } = await createClientFromOptions(options).releaseAudit({ subject, hold, reason })
       if (options.json === true) printJson({ receipt })
       else {
-        printData(
-          `hold ${hold} released; unless another hold exists, ${escapeText(subject)} can be purged or erased again. Recorded in entry ${receipt.index}`,
+        printToStdout(
+          `hold ${hold} released; unless another hold exists, ${escapeTerminalText(subject)} can be purged or erased again. Recorded in entry ${receipt.index}`,
         )
       }
     })
 }
 
-export function eraseCommand(): Command {
+export function createAuditEraseCommand(): Command {
   return subjectCommand('erase')
     .description('make everything in the log about the subject permanently unreadable, in every copy')
     .action(async (subject: string, { reason, ...options }: SubjectOptions) => {
-      const erased = await controlClient(options).eraseAudit({ subject, reason })
+      const erased = await createClientFromOptions(options).eraseAudit({ subject, reason })
       if (options.json === true) printJson(erased)
       else {
-        printData(
+        printToStdout(
           `${erased.contents === 1 ? '1 content' : `${erased.contents} contents`} erased, this request among them: nobody can read them again. Recorded in entry ${erased.receipt.index}`,
         )
         if (erased.contents < 2) printNote(makeCommandsPasteable(UNKNOWN_SUBJECT_HINT))
@@ -132,7 +134,7 @@ export function eraseCommand(): Command {
     })
 }
 
-function complianceText({ profiles, holds }: ComplianceView): string {
+function complianceText({ profiles, holds }: ComplianceReportView): string {
   const rows = profiles.flatMap(({ id, findings }) =>
     findings.map(({ code, rule, count, first, last, text }) => [
       id,

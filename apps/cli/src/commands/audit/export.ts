@@ -6,14 +6,14 @@ import { AskeeError, errorCode, fileErrorReason, type NodeId, shellQuote, toFile
 import { Command } from 'commander'
 import { usageError } from '../../exit.ts'
 import { withNpxPrefix } from '../../terminal/hints.ts'
-import { escapeText, printData, printJson, printNote } from '../../terminal/output.ts'
-import { type AgentOptions, addAgentOptions } from '../consent/options.ts'
+import { escapeTerminalText, printJson, printNote, printToStdout } from '../../terminal/output.ts'
+import { type AgentClientOptions, addAgentClientOptions } from '../consent/options.ts'
 import { readFileArgument } from '../files.ts'
-import { controlClient, integerParser } from '../options.ts'
+import { createClientFromOptions, createIntegerParser } from '../options.ts'
 
-const position = integerParser(0, Number.MAX_SAFE_INTEGER)
+const position = createIntegerParser(0, Number.MAX_SAFE_INTEGER)
 
-interface ExportOptions extends AgentOptions {
+interface ExportOptions extends AgentClientOptions {
   reason: string
   from?: number
   to?: number
@@ -21,8 +21,8 @@ interface ExportOptions extends AgentOptions {
   withoutContent?: boolean
 }
 
-export function exportCommand(): Command {
-  return addAgentOptions(new Command('export'))
+export function createAuditExportCommand(): Command {
+  return addAgentClientOptions(new Command('export'))
     .description(
       'write a signed file with entries, proofs and contents, for others to verify; the log records the export',
     )
@@ -42,7 +42,7 @@ export function exportCommand(): Command {
     .action(async (path: string, options: ExportOptions) => {
       const { reason } = options
       const { from, to } = rangeOf(options)
-      const client = controlClient(options)
+      const client = createClientFromOptions(options)
       if (options.removal !== undefined) await checkRemoval(client, options.removal)
       // Open the file first, so that the log never records an export that could not be saved.
       const handle = await openNew(path)
@@ -65,7 +65,7 @@ export function exportCommand(): Command {
       const digest = createHash('sha256').update(file).digest('hex')
       if (options.json === true) printJson({ file: path, bytes: file.byteLength, digest })
       else {
-        printData(`${path}: ${file.byteLength} bytes, SHA-256 ${digest}`)
+        printToStdout(`${path}: ${file.byteLength} bytes, SHA-256 ${digest}`)
         printNote(
           withNpxPrefix(
             `Anybody can check it, without an agent: askee audit verify-export ${shellQuote(path)}`,
@@ -95,7 +95,7 @@ async function checkRemoval(client: ControlClient, index: number): Promise<void>
 }
 
 /** `askee audit verify-export`: verifies an exported audit log, without an agent or a database. */
-export function verifyExportCommand(): Command {
+export function createVerifyExportCommand(): Command {
   return new Command('verify-export')
     .description('check that an export is intact and signed by its node; needs no agent')
     .argument('<file>', 'file written by askee audit export')
@@ -127,7 +127,7 @@ export function verifyExportCommand(): Command {
         throw error
       }
       if (options.json === true) printJson(summary(verified, options.entries === true ? 'entries' : 'none'))
-      else printData(exportText(verified))
+      else printToStdout(exportText(verified))
       if (options.node === undefined) {
         printNote('The file names its own node. To check that it is the node you expect, use --node ID.')
       }
@@ -203,13 +203,13 @@ function exportText(verified: VerifiedExport): string {
   const counts = contentsOf(entries)
   return [
     `log of       ${node}`,
-    `exported     ${new Date(at).toISOString()} for ${escapeText(exporter)}: ${escapeText(reason)}`,
+    `exported     ${new Date(at).toISOString()} for ${escapeTerminalText(exporter)}: ${escapeTerminalText(reason)}`,
     `${to - from === 1 ? `entry        ${from}` : `entries      ${from} to ${to - 1}`}: ${counts.readable} readable, ${counts.erased} erased, ${counts.purged} purged, ${counts.withheld} withheld`,
     `checkpoint   ${checkpoint.size} entries, cosigned by ${checkpoint.cosignatures.length}`,
     `custody      export ${number}${previous.length === 0 ? '' : `, after ${previous.map((one) => `${one.number} (entry ${one.index}, ${one.digest.slice(0, 16)}…)`).join(', ')}`}${unproven === 0 ? '' : `; NOT PROVEN: the ${unproven} before it, made while an alarm was open`}`,
     ...removals.map(
       ({ index, at, kind, because, count, ranges }) =>
-        `${kind.padEnd(12)} the content${count === 1 ? ' of entry' : `s of ${count} entries:`} ${formatRanges(ranges)}; ${escapeText(because)}, recorded in entry ${index} on ${new Date(at).toISOString()}`,
+        `${kind.padEnd(12)} the content${count === 1 ? ' of entry' : `s of ${count} entries:`} ${formatRanges(ranges)}; ${escapeTerminalText(because)}, recorded in entry ${index} on ${new Date(at).toISOString()}`,
     ),
     `SHA-256      ${digest}`,
     'intact: nothing was changed, left out or added',

@@ -1,32 +1,32 @@
 import { Command } from 'commander'
-import { acceptAlarmCommand } from './accept.ts'
+import { createAcceptAlarmCommand } from './accept.ts'
 import {
-  complianceCommand,
-  eraseCommand,
-  legalHoldCommand,
-  purgeCommand,
-  releaseHoldCommand,
+  createAuditEraseCommand,
+  createAuditPurgeCommand,
+  createComplianceCommand,
+  createLegalHoldCommand,
+  createReleaseHoldCommand,
 } from './compliance.ts'
-import { exportCommand, verifyExportCommand } from './export.ts'
-import { auditLogCommand } from './log.ts'
-import { auditRemovalsCommand } from './removals.ts'
-import { proveEntryCommand, verifyCommand } from './verify.ts'
+import { createAuditExportCommand, createVerifyExportCommand } from './export.ts'
+import { createAuditLogCommand } from './log.ts'
+import { createAuditRemovalsCommand } from './removals.ts'
+import { createAuditVerifyCommand, createProveEntryCommand } from './verify.ts'
 
 export function auditCommand(): Command {
   const audit = new Command('audit').description('read, verify and export the audit log of this node')
   for (const command of [
-    auditLogCommand(),
-    verifyCommand(),
-    acceptAlarmCommand(),
-    proveEntryCommand(),
-    exportCommand(),
-    verifyExportCommand(),
-    complianceCommand(),
-    purgeCommand(),
-    auditRemovalsCommand(),
-    legalHoldCommand(),
-    releaseHoldCommand(),
-    eraseCommand(),
+    createAuditLogCommand(),
+    createAuditVerifyCommand(),
+    createAcceptAlarmCommand(),
+    createProveEntryCommand(),
+    createAuditExportCommand(),
+    createVerifyExportCommand(),
+    createComplianceCommand(),
+    createAuditPurgeCommand(),
+    createAuditRemovalsCommand(),
+    createLegalHoldCommand(),
+    createReleaseHoldCommand(),
+    createAuditEraseCommand(),
   ]) {
     audit.addCommand(command)
   }

@@ -1,23 +1,27 @@
 import { type AuditEntryView, type AuditPageQuery, MAX_AUDIT_PAGE_ENTRIES } from '@askee/client'
 import { Command } from 'commander'
-import { escapeText, printData, printJson, printNote } from '../../terminal/output.ts'
+import { escapeTerminalText, printJson, printNote, printToStdout } from '../../terminal/output.ts'
 import { formatTable } from '../../terminal/table.ts'
-import { type AgentOptions, addAgentOptions } from '../consent/options.ts'
-import { controlClient, integerParser } from '../options.ts'
+import { type AgentClientOptions, addAgentClientOptions } from '../consent/options.ts'
+import { createClientFromOptions, createIntegerParser } from '../options.ts'
 
-export function auditLogCommand(): Command {
-  return addAgentOptions(new Command('log'))
+export function createAuditLogCommand(): Command {
+  return addAgentClientOptions(new Command('log'))
     .description('show the newest entries, oldest first')
     .option('--about <subject>', 'only entries about this consent or node, by its full id')
     .option(
       '--limit <n>',
       `number of entries (default 100, at most ${MAX_AUDIT_PAGE_ENTRIES})`,
-      integerParser(1, MAX_AUDIT_PAGE_ENTRIES),
+      createIntegerParser(1, MAX_AUDIT_PAGE_ENTRIES),
     )
-    .option('--before <index>', 'only entries before this one', integerParser(0, Number.MAX_SAFE_INTEGER))
-    .action(async (options: AgentOptions & AuditPageQuery) => {
+    .option(
+      '--before <index>',
+      'only entries before this one',
+      createIntegerParser(0, Number.MAX_SAFE_INTEGER),
+    )
+    .action(async (options: AgentClientOptions & AuditPageQuery) => {
       const { about, limit, before } = options
-      const page = await controlClient(options).auditLog({
+      const page = await createClientFromOptions(options).auditLog({
         ...(about === undefined ? {} : { about }),
         ...(limit === undefined ? {} : { limit }),
         ...(before === undefined ? {} : { before }),
@@ -26,7 +30,7 @@ export function auditLogCommand(): Command {
         printJson(page)
         return
       }
-      printData(entriesTable(page.entries))
+      printToStdout(entriesTable(page.entries))
       if (page.before !== null) printNote(`For older entries: --before ${page.before}`)
     })
 }
@@ -46,14 +50,14 @@ function entriesTable(entries: readonly AuditEntryView[]): string {
       new Date(at).toISOString(),
       action,
       outcome,
-      escapeText(subject ?? '—'),
+      escapeTerminalText(subject ?? '—'),
       content === null
         ? // Only `removals` and `verify` can confirm that a purge removed it.
           state === 'purged'
           ? 'gone'
           : state
         : shortened(
-            escapeText(
+            escapeTerminalText(
               Object.entries(content)
                 .map(([key, value]) => `${key} ${value}`)
                 .join(', '),

@@ -1,32 +1,32 @@
-import type { RemovalsView } from '@askee/client'
+import type { ContentRemovalsView } from '@askee/client'
 import { Command } from 'commander'
-import { escapeText, printData, printJson } from '../../terminal/output.ts'
+import { escapeTerminalText, printJson, printToStdout } from '../../terminal/output.ts'
 import { formatTable } from '../../terminal/table.ts'
-import { type AgentOptions, addAgentOptions } from '../consent/options.ts'
-import { controlClient } from '../options.ts'
+import { type AgentClientOptions, addAgentClientOptions } from '../consent/options.ts'
+import { createClientFromOptions } from '../options.ts'
 
 /** Maximum length of the list of entry numbers in the table; `--json` does not truncate it. */
 const MAX_SHOWN = 60
 
-export function auditRemovalsCommand(): Command {
-  return addAgentOptions(new Command('removals'))
+export function createAuditRemovalsCommand(): Command {
+  return addAgentClientOptions(new Command('removals'))
     .description(
       'list purges and erasures, each with its reason and the entry that proves it; to export that proof: askee audit export FILE --removal ENTRY',
     )
-    .action(async (options: AgentOptions) => {
-      const removals = await controlClient(options).auditRemovals()
+    .action(async (options: AgentClientOptions) => {
+      const removals = await createClientFromOptions(options).auditRemovals()
       if (options.json === true) printJson(removals)
-      else printData(removalsText(removals))
+      else printToStdout(removalsText(removals))
     })
 }
 
-function removalsText(removals: RemovalsView): string {
+function removalsText(removals: ContentRemovalsView): string {
   if (removals.length === 0) return 'no content was ever purged or erased'
   const rows = removals.map(({ index, at, kind, because, count, positions, left }) => [
     String(index),
     new Date(at).toISOString(),
     kind,
-    escapeText(because),
+    escapeTerminalText(because),
     String(count),
     positions.length <= MAX_SHOWN ? positions : `${positions.slice(0, MAX_SHOWN)}…`,
     left === 0 ? 'gone' : `${left} STILL READABLE: it was interrupted, run it again`,

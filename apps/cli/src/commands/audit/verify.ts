@@ -3,13 +3,13 @@ import { AskeeError } from '@askee/core'
 import { Command } from 'commander'
 import { EXIT_CODES, usageError } from '../../exit.ts'
 import { makeCommandsPasteable } from '../../terminal/hints.ts'
-import { escapeText, printData, printJson } from '../../terminal/output.ts'
+import { escapeTerminalText, printJson, printToStdout } from '../../terminal/output.ts'
 import { formatTable } from '../../terminal/table.ts'
-import { type AgentOptions, addAgentOptions } from '../consent/options.ts'
-import { controlClient } from '../options.ts'
+import { type AgentClientOptions, addAgentClientOptions } from '../consent/options.ts'
+import { createClientFromOptions } from '../options.ts'
 
-export function verifyCommand(): Command {
-  return addAgentOptions(new Command('verify'))
+export function createAuditVerifyCommand(): Command {
+  return addAgentClientOptions(new Command('verify'))
     .description(
       'check the log against its checkpoints and against those that connected witnesses keep; exit code 1 if something was changed, 4 if nothing outside of this machine confirms the log',
     )
@@ -17,31 +17,31 @@ export function verifyCommand(): Command {
       '--key <key>',
       'an audit key of this node that you noted elsewhere; shows which entries it proves',
     )
-    .action(async (options: AgentOptions & { key?: string }) => {
+    .action(async (options: AgentClientOptions & { key?: string }) => {
       // A key copied from paper may be in upper case or split into groups.
       const key = options.key?.replace(/[\s-]/g, '').toLowerCase()
       if (key !== undefined && !/^[0-9a-f]{32}$/.test(key))
         throw usageError(`expected an audit key of 32 hexadecimal digits, received "${options.key}"`)
-      const verified = await controlClient(options).verifyAudit(key === undefined ? {} : { key })
+      const verified = await createClientFromOptions(options).verifyAudit(key === undefined ? {} : { key })
       if (key !== undefined && verified.sealed === null)
         throw new AskeeError(
           'cli/older-agent',
           'The running agent is older than this command and did not check the key. Stop it and start it again: askee agent',
         )
       if (options.json === true) printJson(verified)
-      else printData(makeCommandsPasteable(formatVerification(verified)))
+      else printToStdout(makeCommandsPasteable(formatVerification(verified)))
       if (verified.verdict === 'changed') process.exitCode = EXIT_CODES.failure
       if (verified.verdict === 'unwitnessed') process.exitCode = EXIT_CODES.unwitnessed
     })
 }
 
-export function proveEntryCommand(): Command {
-  return addAgentOptions(new Command('prove'))
+export function createProveEntryCommand(): Command {
+  return addAgentClientOptions(new Command('prove'))
     .description('print one entry with its inclusion proof and the signed checkpoint, as JSON')
     .argument('<index>', 'the number of the entry')
-    .action(async (index: string, options: AgentOptions) => {
+    .action(async (index: string, options: AgentClientOptions) => {
       if (!/^\d{1,15}$/.test(index)) throw usageError(`expected the number of an entry, received "${index}"`)
-      printJson(await controlClient(options).proveAudit(Number(index)))
+      printJson(await createClientFromOptions(options).proveAudit(Number(index)))
     })
 }
 
@@ -54,9 +54,9 @@ export function formatVerification(verified: AuditVerificationView): string {
     ...(verified.seals === 0 ? [] : [`seals        ${verified.seals} of earlier audit keys`]),
     `witnesses    ${witnessesText(verified)}`,
     ...alarms.map(
-      ({ code, text, witness }) => `ALARM        ${code}, ${witness ?? 'here'}: ${escapeText(text)}`,
+      ({ code, text, witness }) => `ALARM        ${code}, ${witness ?? 'here'}: ${escapeTerminalText(text)}`,
     ),
-    ...contradicted.map(({ node, text }) => `peer         ${node}: ${escapeText(text)}`),
+    ...contradicted.map(({ node, text }) => `peer         ${node}: ${escapeTerminalText(text)}`),
     ...(findings.length === 0 ? [] : [findingsTable(findings)]),
     ...(verified.found > findings.length ? [`and ${verified.found - findings.length} more findings`] : []),
     verdictText(verified),
@@ -146,6 +146,6 @@ function findingsTable(findings: AuditVerificationView['findings']): string {
       { title: 'to', align: 'right' },
       { title: 'what', align: 'left' },
     ],
-    findings.map(({ code, from, to, text }) => [code, String(from), String(to), escapeText(text)]),
+    findings.map(({ code, from, to, text }) => [code, String(from), String(to), escapeTerminalText(text)]),
   )
 }

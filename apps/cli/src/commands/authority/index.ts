@@ -1,27 +1,27 @@
 import { Command } from 'commander'
 import {
-  initCommand,
-  issueCertificateCommand,
-  recoverCommand,
-  renewIntermediateCommand,
-  revocationListsCommand,
-  revokeCommand,
+  createAuthorityInitCommand,
+  createAuthorityRecoverCommand,
+  createIssueCertificateCommand,
+  createRenewIntermediateCommand,
+  createRevocationListsCommand,
+  createRevokeCertificateCommand,
 } from './issue.ts'
-import { verifyCommand } from './verify.ts'
+import { createAuthorityVerifyCommand } from './verify.ts'
 
 export function authorityCommand(): Command {
   const authority = new Command('authority').description(
     'run a certificate authority: issue, revoke and verify certificates of nodes',
   )
   const commands = [
-    initCommand(),
-    issueCertificateCommand(),
-    revokeCommand(),
-    revocationListsCommand(),
-    renewIntermediateCommand(),
-    recoverCommand(),
+    createAuthorityInitCommand(),
+    createIssueCertificateCommand(),
+    createRevokeCertificateCommand(),
+    createRevocationListsCommand(),
+    createRenewIntermediateCommand(),
+    createAuthorityRecoverCommand(),
   ]
-  for (const command of [...commands, verifyCommand()]) {
+  for (const command of [...commands, createAuthorityVerifyCommand()]) {
     authority.addCommand(command)
   }
   return authority

@@ -3,10 +3,10 @@ import { NODE_CAPABILITIES, type NodeCapability } from '@askee/client'
 import { shellQuote } from '@askee/core'
 import { Argument, Command, Option } from 'commander'
 import { makeCommandsPasteable } from '../../terminal/hints.ts'
-import { printData, printJson, printNote } from '../../terminal/output.ts'
+import { printJson, printNote, printToStdout } from '../../terminal/output.ts'
 import { addDeviceKeyOptions, type DeviceKeyOptions, toDeviceKeyChoice } from '../device-key.ts'
 import { readFileArgument, writeFileArgument } from '../files.ts'
-import { commaListParser } from '../options.ts'
+import { createCommaListParser } from '../options.ts'
 
 export interface AuthorityOptions extends DeviceKeyOptions {
   devicePassphraseFile?: string
@@ -16,7 +16,7 @@ export interface AuthorityOptions extends DeviceKeyOptions {
 const REASONS = ['compromised', 'superseded', 'ended', 'withdrawn'] as const
 
 /** Creates a command with the directory argument and the options that unlock a certificate authority's keys. */
-export function commandWithAuthorityKeys(name: string, description: string): Command {
+export function createAuthoritySubcommand(name: string, description: string): Command {
   return addDeviceKeyOptions(new Command(name))
     .description(description)
     .argument('<directory>', 'directory of the authority')
@@ -34,8 +34,8 @@ export function toAuthorityInit(directory: string, options: AuthorityOptions): A
 }
 
 /** `askee authority init`: creates the root and intermediate certificates and their revocation lists. */
-export function initCommand(): Command {
-  return commandWithAuthorityKeys(
+export function createAuthorityInitCommand(): Command {
+  return createAuthoritySubcommand(
     'init',
     'create an authority; with --device-key pkcs11 its keys never leave the token',
   )
@@ -46,7 +46,7 @@ export function initCommand(): Command {
       const keys = options.takeKeys === true ? 'take' : 'new'
       await initAuthority({ ...toAuthorityInit(directory, options), name: options.name, keys })
       if (options.json === true) return printJson({ directory })
-      printData(`authority made in ${directory}`)
+      printToStdout(`authority made in ${directory}`)
       printNote(
         'Give root.pem to everyone who will verify certificates. Use a different channel than for the certificates.',
       )
@@ -54,14 +54,14 @@ export function initCommand(): Command {
 }
 
 /** `askee authority issue`: signs a certificate request that `askee keys request` created. */
-export function issueCertificateCommand(): Command {
-  return commandWithAuthorityKeys('issue', 'sign the certificate that a node asks for')
+export function createIssueCertificateCommand(): Command {
+  return createAuthoritySubcommand('issue', 'sign the certificate that a node asks for')
     .argument('<request>', 'file written by askee keys request, at most five minutes ago')
     .argument('<certificate>', 'file to write')
     .requiredOption(
       '--allow <capabilities>',
       `which of the requested capabilities to grant: ${NODE_CAPABILITIES.join(', ')}`,
-      commaListParser(NODE_CAPABILITIES),
+      createCommaListParser(NODE_CAPABILITIES),
     )
     .action(
       async (
@@ -70,17 +70,15 @@ export function issueCertificateCommand(): Command {
         file: string,
         options: AuthorityOptions & { allow: NodeCapability[] },
       ) => {
-        const { openAuthority, verifyIssuedCertificate: verifyIssued } = await import(
-          '@askee/agent/authority'
-        )
+        const { openAuthority, verifyIssuedCertificate } = await import('@askee/agent/authority')
         const asked = await readFileArgument(request)
         const { pem, serial } = await openAuthority(toAuthorityInit(directory, options), (authority) =>
           authority.issue(asked, options.allow),
         )
-        const { node, capabilities, notAfter } = await verifyIssued(directory, pem)
+        const { node, capabilities, notAfter } = await verifyIssuedCertificate(directory, pem)
         await writeFileArgument(file, pem)
         if (options.json === true) return printJson({ node, serial, capabilities, notAfter, file })
-        printData(
+        printToStdout(
           `certificate ${serial} of ${node} until ${new Date(notAfter).toISOString()}: ${capabilities.join(', ')}`,
         )
       },
@@ -88,8 +86,8 @@ export function issueCertificateCommand(): Command {
 }
 
 /** `askee authority revoke`: revokes a certificate. Verifiers learn of it when they fetch the new revocation list. */
-export function revokeCommand(): Command {
-  return commandWithAuthorityKeys(
+export function createRevokeCertificateCommand(): Command {
+  return createAuthoritySubcommand(
     'revoke',
     'revoke a certificate, of a node or an intermediate, and write the new list',
   )
@@ -109,7 +107,7 @@ export function revokeCommand(): Command {
           open.revoke(serial, reason, origin),
         )
         if (options.json === true) return printJson({ serial, reason })
-        printData(`certificate ${serial} is revoked`)
+        printToStdout(`certificate ${serial} is revoked`)
         printNote(
           'The revocation takes effect when a verifier fetches the new list, at the latest when its own list is a day old.',
         )
@@ -118,8 +116,8 @@ export function revokeCommand(): Command {
 }
 
 /** `askee authority renew-intermediate`: replaces an intermediate certificate that expires soon or whose key was stolen. */
-export function renewIntermediateCommand(): Command {
-  return commandWithAuthorityKeys(
+export function createRenewIntermediateCommand(): Command {
+  return createAuthoritySubcommand(
     'renew-intermediate',
     "make a new intermediate, with a key of its own; needs the root's key",
   )
@@ -139,8 +137,8 @@ export function renewIntermediateCommand(): Command {
         })
         if (options.json === true) return printJson({ directory, ...renewed })
         const { name, serial, notAfter, old } = renewed
-        printData(`intermediate ${serial} in ${name}.pem, until ${new Date(notAfter).toISOString()}`)
-        printData(`previous: ${old.serial}, ${old.isRevoked ? 'revoked' : 'not revoked'}`)
+        printToStdout(`intermediate ${serial} in ${name}.pem, until ${new Date(notAfter).toISOString()}`)
+        printToStdout(`previous: ${old.serial}, ${old.isRevoked ? 'revoked' : 'not revoked'}`)
         printNote(`Publish ${name}.pem and ${name}-list.pem too.`)
         if (old.isRevoked) return printNote('Its nodes need new certificates; root-list.pem says so.')
         printNote(
@@ -153,20 +151,20 @@ export function renewIntermediateCommand(): Command {
 }
 
 /** `askee authority lists`: reissues the revocation lists, which expire after a day. */
-export function revocationListsCommand(): Command {
-  return commandWithAuthorityKeys('lists', 'reissue the revocation lists; they are valid for a day').action(
+export function createRevocationListsCommand(): Command {
+  return createAuthoritySubcommand('lists', 'reissue the revocation lists; they are valid for a day').action(
     async (directory: string, options: AuthorityOptions) => {
       const { openAuthority } = await import('@askee/agent/authority')
       await openAuthority(toAuthorityInit(directory, options), (authority) => authority.publishLists())
       if (options.json === true) return printJson({ directory })
-      printData(`lists written into ${directory}, valid for a day`)
+      printToStdout(`lists written into ${directory}, valid for a day`)
     },
   )
 }
 
 /** `askee authority recover`: restores an authority that lost its folder or the record of its revocation lists. */
-export function recoverCommand(): Command {
-  return commandWithAuthorityKeys(
+export function createAuthorityRecoverCommand(): Command {
+  return createAuthoritySubcommand(
     'recover',
     'continue from the lists in the folder, which must be the newest published ones',
   )
@@ -179,9 +177,9 @@ export function recoverCommand(): Command {
       const loss = options.acceptLoss === true ? 'accept' : 'refuse'
       const { root, intermediate } = await recoverAuthority({ ...toAuthorityInit(directory, options), loss })
       if (options.json === true) return printJson({ directory, root, intermediate })
-      printData(`authority in ${directory} is recovered, with these certificates revoked:`)
-      printData(`  ${root.revoked} of intermediates (list ${root.number})`)
-      printData(`  ${intermediate.revoked} of nodes (list ${intermediate.number})`)
+      printToStdout(`authority in ${directory} is recovered, with these certificates revoked:`)
+      printToStdout(`  ${root.revoked} of intermediates (list ${root.number})`)
+      printToStdout(`  ${intermediate.revoked} of nodes (list ${intermediate.number})`)
       printNote('If you know of other revoked certificates, revoke them again now.')
     })
 }

@@ -1,9 +1,9 @@
 import { NODE_CAPABILITIES, type NodeCapability } from '@askee/client'
 import { Command, Option } from 'commander'
-import { printData, printJson } from '../../terminal/output.ts'
+import { printJson, printToStdout } from '../../terminal/output.ts'
 import { readFileArgument } from '../files.ts'
 
-export function verifyCommand(): Command {
+export function createAuthorityVerifyCommand(): Command {
   return new Command('verify')
     .description("verify a node's certificate against an authority's root and its current revocation lists")
     .argument(
@@ -19,15 +19,17 @@ export function verifyCommand(): Command {
     .option('--json', 'print one JSON value and nothing else on standard output')
     .action(
       async (directory: string, file: string, options: { capability?: NodeCapability; json?: boolean }) => {
-        const { verifyIssuedCertificate: verifyIssued } = await import('@askee/agent/authority')
+        const { verifyIssuedCertificate } = await import('@askee/agent/authority')
         const pem = Buffer.from(await readFileArgument(file)).toString('latin1')
-        const { node, capabilities, serial, notAfter } = await verifyIssued(
+        const { node, capabilities, serial, notAfter } = await verifyIssuedCertificate(
           directory,
           pem,
           options.capability,
         )
         if (options.json === true) return printJson({ node, capabilities, serial, notAfter })
-        printData(`valid until ${new Date(notAfter).toISOString()}: ${node} may ${capabilities.join(', ')}`)
+        printToStdout(
+          `valid until ${new Date(notAfter).toISOString()}: ${node} may ${capabilities.join(', ')}`,
+        )
       },
     )
 }

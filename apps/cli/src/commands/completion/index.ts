@@ -1,5 +1,5 @@
 import { Argument, Command, Option } from 'commander'
-import { printData } from '../../terminal/output.ts'
+import { printToStdout } from '../../terminal/output.ts'
 import { collectOptionValues } from '../options.ts'
 import { COMPLETION_SCRIPTS } from './scripts.ts'
 import { suggestCompletions } from './suggest.ts'
@@ -25,9 +25,9 @@ export function completionCommand(program: Command): Command {
         shell: keyof typeof COMPLETION_SCRIPTS,
         { word, before = [] }: { word?: string; before?: string[] },
       ) => {
-        if (word === undefined) return printData(COMPLETION_SCRIPTS[shell])
+        if (word === undefined) return printToStdout(COMPLETION_SCRIPTS[shell])
         const { fallback, candidates } = suggestCompletions(program, before, word)
-        printData(
+        printToStdout(
           [fallback, ...candidates.map(({ value, description }) => `${value}\t${description}`)].join('\n'),
         )
       },

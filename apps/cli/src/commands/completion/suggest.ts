@@ -1,7 +1,7 @@
 import type { Argument, Command, Option } from 'commander'
 import { optionPlaceholder, pathKindOfPlaceholder } from '../../paths.ts'
 
-export interface Suggestions {
+export interface CompletionSuggestions {
   /** What the shell completes if there are no candidates. */
   readonly fallback: 'nothing' | 'files' | 'directories'
   readonly candidates: readonly { readonly value: string; readonly description: string }[]
@@ -23,11 +23,15 @@ interface Position {
  * @param before the words between the program's name and the current word
  * @param word the current word, up to the cursor
  */
-export function suggestCompletions(program: Command, before: readonly string[], word: string): Suggestions {
+export function suggestCompletions(
+  program: Command,
+  before: readonly string[],
+  word: string,
+): CompletionSuggestions {
   const isHelp = before[0] === 'help'
   const { command, option, ...position } = locate(program, isHelp ? before.slice(1) : before)
   const help = command.createHelp()
-  const matching = (all: Suggestions): Suggestions => ({
+  const matching = (all: CompletionSuggestions): CompletionSuggestions => ({
     ...all,
     candidates: all.candidates.filter(({ value }) => value.startsWith(word)),
   })
@@ -81,7 +85,7 @@ function findOption(command: Command, flag: string): Option | undefined {
   return command.options.find(({ long, short }) => flag === long || flag === short)
 }
 
-function valuesOf(target: Option | Argument | undefined, prefix = ''): Suggestions {
+function valuesOf(target: Option | Argument | undefined, prefix = ''): CompletionSuggestions {
   if (target === undefined) return { fallback: 'nothing', candidates: [] }
   const kind = pathKindOfPlaceholder('flags' in target ? optionPlaceholder(target.flags) : target.name())
   return {

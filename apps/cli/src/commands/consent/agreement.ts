@@ -1,8 +1,8 @@
 import { createInterface } from 'node:readline/promises'
-import type { Choices, ConsentPreviewView, ControlClient } from '@askee/client'
+import type { ConsentPreviewView, ControlClient, VolunteerChoices } from '@askee/client'
 import { AskeeError } from '@askee/core'
 import { makeCommandsPasteable } from '../../terminal/hints.ts'
-import { escapeText, printNote } from '../../terminal/output.ts'
+import { escapeTerminalText, printNote } from '../../terminal/output.ts'
 import { excessLimitWarnings } from './limits.ts'
 import { restrictiveTermsWarnings } from './restrictive-terms.ts'
 
@@ -18,7 +18,7 @@ export interface ConsentPrompt extends Pick<ConsentPreviewView, 'text' | 'differ
 export async function buildConsentPrompt(
   client: ControlClient,
   id: string,
-  choices: Choices,
+  choices: VolunteerChoices,
 ): Promise<ConsentPrompt> {
   const { text, differences, domainConfirmed } = await client.review(id, choices)
   const { limits, domain, data } = await client.consent(id)
@@ -50,14 +50,14 @@ export async function askForAgreement(
   question: ConsentPrompt,
   accepted: string | undefined,
 ): Promise<string> {
-  const { resolveAcceptedTextDigest: agreedDigest, textDigest } = await import('@askee/consent')
+  const { resolveAcceptedTextDigest, digestOfConsentText } = await import('@askee/consent')
   const { text, notes, differences, declined } = question
-  const hash = textDigest(text)
+  const hash = digestOfConsentText(text)
   printNote(`${text}\n`)
   for (const note of notes) printNote(note)
   for (const { field, before, after, effect } of differences ?? []) {
     printNote(
-      `${effect === 'wider' ? 'MORE' : 'less'} than you allow now: ${field}: ${escapeText(before)} → ${escapeText(after)}`,
+      `${effect === 'wider' ? 'MORE' : 'less'} than you allow now: ${field}: ${escapeTerminalText(before)} → ${escapeTerminalText(after)}`,
     )
   }
   if (differences !== null && differences.length > 0) {
@@ -67,7 +67,7 @@ export async function askForAgreement(
   }
   printNote(`Hash of these terms: ${hash}\n`)
   if (accepted !== undefined) {
-    const agreed = agreedDigest(text, accepted)
+    const agreed = resolveAcceptedTextDigest(text, accepted)
     if (agreed !== undefined) return agreed
     throw new AskeeError(
       'cli/consent-required',

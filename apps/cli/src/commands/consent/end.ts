@@ -3,42 +3,42 @@ import { Command } from 'commander'
 import { usageError } from '../../exit.ts'
 import { formatCount } from '../../terminal/count.ts'
 import { makeCommandsPasteable } from '../../terminal/hints.ts'
-import { printData, printJson, printNote } from '../../terminal/output.ts'
-import { controlClient } from '../options.ts'
+import { printJson, printNote, printToStdout } from '../../terminal/output.ts'
+import { createClientFromOptions } from '../options.ts'
 import { formatLocalTime } from '../why.ts'
-import { type AgentOptions, addAgentOptions } from './options.ts'
+import { type AgentClientOptions, addAgentClientOptions } from './options.ts'
 
-interface ReasonOptions extends AgentOptions {
+interface ReasonOptions extends AgentClientOptions {
   reason: string
 }
 
-export function revokeCommand(): Command {
-  return addAgentOptions(new Command('revoke'))
+export function createConsentRevokeCommand(): Command {
+  return addAgentClientOptions(new Command('revoke'))
     .description('end a consent now: kill its work, erase its data and tell the mesh')
     .argument('[consent]', 'its id, or a prefix of it')
     .option('--all', 'every consent that you ever granted on this machine')
     .option('--reason <text>', 'kept in the history on this machine, never sent', 'no longer wanted')
     .action(async (id: string | undefined, options: ReasonOptions & { all?: boolean }) => {
       if ((id === undefined) === (options.all !== true)) throw usageError('give a consent, or --all')
-      const client = controlClient(options)
+      const client = createClientFromOptions(options)
       const revoked = await withDelayNote(
         id === undefined ? client.revokeAll(options.reason) : client.revoke(id, options.reason),
       )
       if (options.json === true) printJson(revoked)
-      else printData(formatRevocation(revoked))
+      else printToStdout(formatRevocation(revoked))
     })
 }
 
-export function suspendCommand(): Command {
-  return addAgentOptions(new Command('suspend'))
+export function createConsentSuspendCommand(): Command {
+  return addAgentClientOptions(new Command('suspend'))
     .description('stop all work under a consent until you resume it')
     .argument('<consent>', 'its id, or a prefix of it')
     .option('--reason <text>', 'kept in the history on this machine', 'suspended by its owner')
     .action(async (id: string, options: ReasonOptions) => {
-      const consent = await withDelayNote(controlClient(options).suspend(id, options.reason))
+      const consent = await withDelayNote(createClientFromOptions(options).suspend(id, options.reason))
       if (options.json === true) printJson(consent)
       else {
-        printData(`suspended (consent ${consent.id})`)
+        printToStdout(`suspended (consent ${consent.id})`)
         printNote(
           makeCommandsPasteable(
             'Its tasks were stopped and run again after askee consent resume, unless others finish them first. Campaigns without other volunteers wait until their deadline or the end of this consent.',
@@ -49,28 +49,28 @@ export function suspendCommand(): Command {
 }
 
 /** `askee consent refuse`: declines an invitation permanently, so that no consent can be granted for it. */
-export function refuseCommand(): Command {
-  return addAgentOptions(new Command('refuse'))
+export function createRefuseCommand(): Command {
+  return addAgentClientOptions(new Command('refuse'))
     .description(
       'refuse an invitation for good (consent list --all shows them); the requester can sign a new one',
     )
     .argument('<consent>', 'its id, or a prefix of it')
     .option('--reason <text>', 'kept in the history on this machine, never sent', 'declined')
     .action(async (id: string, options: ReasonOptions) => {
-      const consent = await controlClient(options).refuseConsent(id, options.reason)
+      const consent = await createClientFromOptions(options).refuseConsent(id, options.reason)
       if (options.json === true) printJson(consent)
-      else printData(`refused (consent ${consent.id})`)
+      else printToStdout(`refused (consent ${consent.id})`)
     })
 }
 
-export function resumeCommand(): Command {
-  return addAgentOptions(new Command('resume'))
+export function createConsentResumeCommand(): Command {
+  return addAgentClientOptions(new Command('resume'))
     .description('allow work again under a suspended consent')
     .argument('<consent>', 'its id, or a prefix of it')
-    .action(async (id: string, options: AgentOptions) => {
-      const consent = await controlClient(options).resume(id)
+    .action(async (id: string, options: AgentClientOptions) => {
+      const consent = await createClientFromOptions(options).resume(id)
       if (options.json === true) printJson(consent)
-      else printData(`resumed until ${formatLocalTime(consent.expires)} (consent ${consent.id})`)
+      else printToStdout(`resumed until ${formatLocalTime(consent.expires)} (consent ${consent.id})`)
     })
 }
 

@@ -1,12 +1,12 @@
-import type { ConsentView, ControlClient, TermsRequest } from '@askee/client'
-import { LIMITS, mapLimits } from '@askee/consent/terms'
+import type { ConsentTermsRequest, ConsentView, ControlClient } from '@askee/client'
+import { CONSENT_LIMIT_DEFINITIONS, mapLimits } from '@askee/consent/terms'
 import { AskeeError, fromUtf8 } from '@askee/core'
 import { Command } from 'commander'
 import { usageError } from '../../exit.ts'
 import { formatCount } from '../../terminal/count.ts'
-import { escapeText, printData, printJson, printNote } from '../../terminal/output.ts'
+import { escapeTerminalText, printJson, printNote, printToStdout } from '../../terminal/output.ts'
 import { readFileArgument } from '../files.ts'
-import { collectOptionValues, controlClient, decimalParser } from '../options.ts'
+import { collectOptionValues, createClientFromOptions, createDecimalParser } from '../options.ts'
 import { askForAgreement, buildConsentPrompt, type ConsentPrompt } from './agreement.ts'
 import {
   addConsentTermOptions,
@@ -14,18 +14,18 @@ import {
   consentChoicesFromOptions,
   limitsFromOptions,
 } from './limits.ts'
-import { type AgentOptions, addAgentOptions } from './options.ts'
+import { type AgentClientOptions, addAgentClientOptions } from './options.ts'
 import { restrictiveTermsWarnings } from './restrictive-terms.ts'
 
-interface GrantOptions extends AgentOptions, ConsentTermOptions {
+interface GrantOptions extends AgentClientOptions, ConsentTermOptions {
   requester?: string
   manifest?: string
   purpose?: string[]
   acceptTerms?: string
 }
 
-export function grantCommand(): Command {
-  return addConsentTermOptions(addAgentOptions(new Command('grant')))
+export function createConsentGrantCommand(): Command {
+  return addConsentTermOptions(addAgentClientOptions(new Command('grant')))
     .description('show the terms and ask; if you agree, the requester may use this machine within them')
     .option('--manifest <file>', 'the terms as the requester signed them; other options narrow them')
     .option('--requester <node id>', 'without a manifest: the node that may send work')
@@ -38,37 +38,37 @@ export function grantCommand(): Command {
     .action(grant)
 }
 
-export function renewCommand(): Command {
-  return addConsentTermOptions(addAgentOptions(new Command('renew')))
+export function createConsentRenewCommand(): Command {
+  return addConsentTermOptions(addAgentClientOptions(new Command('renew')))
     .description(
       'continue a consent from now, with the same terms or narrower ones; wider terms need a new grant',
     )
     .argument('<consent>', 'its id, or a prefix of it')
-    .action(async (id: string, options: AgentOptions & ConsentTermOptions) => {
-      const consent = await controlClient(options).renew(id, consentChoicesFromOptions(options))
+    .action(async (id: string, options: AgentClientOptions & ConsentTermOptions) => {
+      const consent = await createClientFromOptions(options).renew(id, consentChoicesFromOptions(options))
       for (const note of restrictiveTermsWarnings(consentChoicesFromOptions(options))) printNote(note)
       if (options.json === true) printJson(consent)
       else
-        printData(
+        printToStdout(
           `renewed until ${date(consent.expires)}; ${formatCount(consent.renewalsLeft, 'renewal is', 'renewals are')} left`,
         )
     })
 }
 
-export function consentOfferCommand(): Command {
-  return addConsentTermOptions(addAgentOptions(new Command('offer')))
+export function createConsentOfferCommand(): Command {
+  return addConsentTermOptions(addAgentClientOptions(new Command('offer')))
     .description('sign what you ask of volunteers; they review it with askee consent grant --manifest')
     .requiredOption('--purpose <text>', 'the purpose of the work')
     .option('--name <text>', 'the name that volunteers see')
     .option('--domain <domain>', 'your domain')
-    .option('--valid-hours <hours>', 'how long the offer is valid', decimalParser(0.01, 8784), 168)
+    .option('--valid-hours <hours>', 'how long the offer is valid', createDecimalParser(0.01, 8784), 168)
     .action(
       async (
-        options: AgentOptions &
+        options: AgentClientOptions &
           ConsentTermOptions & { purpose: string; name?: string; domain?: string; validHours: number },
       ) => {
         const { requester: _, ...terms } = ownTerms({ ...options, purpose: [options.purpose], requester: '' })
-        const manifest = await controlClient(options).signManifest({
+        const manifest = await createClientFromOptions(options).signManifest({
           ...terms,
           ...(options.name === undefined ? {} : { name: options.name }),
           ...(options.domain === undefined ? {} : { domain: options.domain }),
@@ -76,20 +76,20 @@ export function consentOfferCommand(): Command {
         })
         for (const note of restrictiveTermsWarnings(terms)) printNote(note)
         if (options.json === true) printJson({ manifest })
-        else printData(manifest)
+        else printToStdout(manifest)
       },
     )
 }
 
 async function grant(options: GrantOptions): Promise<void> {
-  const client = controlClient(options)
+  const client = createClientFromOptions(options)
   const review =
     options.manifest === undefined
       ? await ownReview(client, options)
       : await manifestReview(client, options.manifest, options)
   const consent = await review.grant(await askForAgreement(review, options.acceptTerms))
   if (options.json === true) printJson(consent)
-  else printData(`granted until ${date(consent.expires)} (consent ${consent.id})`)
+  else printToStdout(`granted until ${date(consent.expires)} (consent ${consent.id})`)
 }
 
 interface Review extends ConsentPrompt {
@@ -164,14 +164,14 @@ export function explainManifestError(file: string, error: unknown): unknown {
 
 function ownTerms(
   options: ConsentTermOptions & { requester: string; purpose: readonly string[] },
-): TermsRequest {
+): ConsentTermsRequest {
   const { kinds, data } = consentChoicesFromOptions(options)
   return {
     requester: options.requester,
-    purpose: escapeText(options.purpose.join('; ')),
+    purpose: escapeTerminalText(options.purpose.join('; ')),
     kinds: kinds ?? ['scientific-compute'],
     lifetimeMs: Math.round((options.hours ?? 24) * 3_600_000),
-    ...mapLimits((name) => LIMITS[name].usual),
+    ...mapLimits((name) => CONSENT_LIMIT_DEFINITIONS[name].usual),
     ...limitsFromOptions(options),
     maxRenewals: options.renewals ?? 3,
     ...(data === undefined ? {} : { data }),

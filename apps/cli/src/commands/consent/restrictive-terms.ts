@@ -1,4 +1,4 @@
-import type { Choices } from '@askee/client'
+import type { VolunteerChoices } from '@askee/client'
 
 /** A storage limit below this gets a warning: hardly any program fits on disk together with its input and its result. */
 const MIN_STORAGE_GB = 0.001
@@ -7,7 +7,7 @@ const MIN_MEMORY_MB = 16
 const MIN_TASK_HOURS = 1 / 3600
 
 /** Returns warnings about terms that allow little or no work, or that protect less than the user may expect. */
-export function restrictiveTermsWarnings(terms: Choices): readonly string[] {
+export function restrictiveTermsWarnings(terms: VolunteerChoices): readonly string[] {
   const { storageGbMax, bandwidthMbpsMax, ramMbMax, maxDurationHours, minReputation = 0, data } = terms
   const notes: string[] = []
   if (storageGbMax !== undefined && storageGbMax < MIN_STORAGE_GB) {

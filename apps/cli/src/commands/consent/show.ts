@@ -1,25 +1,25 @@
 import { existsSync } from 'node:fs'
-import type { ConsentView, ConsentWithUsageView, HistoryEntryView } from '@askee/client'
+import type { ConsentHistoryEntryView, ConsentView, ConsentWithUsageView } from '@askee/client'
 import { AskeeError, fromUtf8, shellQuote } from '@askee/core'
 import { Command } from 'commander'
 import { usageError } from '../../exit.ts'
-import { escapeText, printData, printJson } from '../../terminal/output.ts'
+import { escapeTerminalText, printJson, printToStdout } from '../../terminal/output.ts'
 import { formatTable } from '../../terminal/table.ts'
 import { readFileArgument } from '../files.ts'
-import { controlClient } from '../options.ts'
-import { type AgentOptions, addAgentOptions } from './options.ts'
+import { createClientFromOptions } from '../options.ts'
+import { type AgentClientOptions, addAgentClientOptions } from './options.ts'
 
-export function listCommand(): Command {
-  return addAgentOptions(new Command('list'))
+export function createConsentListCommand(): Command {
+  return addAgentClientOptions(new Command('list'))
     .description('list the consents of this machine')
     .option('--all', 'also list unanswered invitations')
-    .action(async (options: AgentOptions & { all?: boolean }) => {
-      const consents = await controlClient(options).consents(options.all === true ? 'all' : 'given')
+    .action(async (options: AgentClientOptions & { all?: boolean }) => {
+      const consents = await createClientFromOptions(options).consents(options.all === true ? 'all' : 'given')
       if (options.json === true) {
         printJson(consents)
         return
       }
-      printData(consents.length === 0 ? nothingListed(options) : formatConsentTable(consents))
+      printToStdout(consents.length === 0 ? nothingListed(options) : formatConsentTable(consents))
     })
 }
 
@@ -47,7 +47,7 @@ export function formatConsentTable(
       c.phase,
       untilCell(c),
       c.requester,
-      escapeText(c.purpose),
+      escapeTerminalText(c.purpose),
     ]),
   )
 }
@@ -62,45 +62,45 @@ function untilCell({ phase, expires }: Pick<ConsentView, 'phase' | 'expires'>): 
   return phase === 'invited' || phase === 'reviewed' ? `${date} (the offer)` : date
 }
 
-export function showCommand(): Command {
-  return addAgentOptions(new Command('show'))
+export function createConsentShowCommand(): Command {
+  return addAgentClientOptions(new Command('show'))
     .description('show one consent with all its terms')
     .argument('<consent>', 'its id, or a prefix of it')
     .option('--token', 'print only its token, for others to check with askee consent verify')
-    .action(async (id: string, options: AgentOptions & { token?: boolean }) => {
+    .action(async (id: string, options: AgentClientOptions & { token?: boolean }) => {
       if (options.token === true) {
-        printData(await controlClient(options).consentToken(id))
+        printToStdout(await createClientFromOptions(options).consentToken(id))
         return
       }
-      const consent = await controlClient(options).consent(id)
+      const consent = await createClientFromOptions(options).consent(id)
       if (options.json === true) printJson(consent)
-      else printData(consentText(consent))
+      else printToStdout(consentText(consent))
     })
 }
 
-export function historyCommand(): Command {
-  return addAgentOptions(new Command('history'))
+export function createConsentHistoryCommand(): Command {
+  return addAgentClientOptions(new Command('history'))
     .description('list every grant, renewal, refusal, use and revocation, with its place in the audit log')
     .argument('[consent]', 'its id, or a prefix of it; default: all')
-    .action(async (id: string | undefined, options: AgentOptions) => {
-      const entries = await controlClient(options).consentHistory(id)
+    .action(async (id: string | undefined, options: AgentClientOptions) => {
+      const entries = await createClientFromOptions(options).consentHistory(id)
       if (options.json === true) printJson(entries)
-      else printData(historyTable(entries))
+      else printToStdout(historyTable(entries))
     })
 }
 
-export function verifyCommand(): Command {
-  return addAgentOptions(new Command('verify'))
+export function createConsentVerifyCommand(): Command {
+  return addAgentClientOptions(new Command('verify'))
     .description(
       'check a consent: signatures, time, and revocations known to this node; exit code 1 if it is not valid',
     )
     .argument('<what>', 'the id of one of your consents, or a file with a token')
-    .action(async (what: string, options: AgentOptions) => {
+    .action(async (what: string, options: AgentClientOptions) => {
       const asked = /^[0-9a-f]{4,32}$/.test(what) ? { consent: what } : { token: await tokenIn(what) }
-      const verdict = await controlClient(options).verifyConsent(asked)
+      const verdict = await createClientFromOptions(options).verifyConsent(asked)
       if (options.json === true) printJson(verdict)
       else if (verdict.valid) {
-        printData(
+        printToStdout(
           `good: ${verdict.grantor} lets ${verdict.audience} send work to ${verdict.subject} until ${new Date(verdict.expires ?? 0).toISOString()}`,
         )
       }
@@ -114,7 +114,7 @@ export function verifyCommand(): Command {
         code === 'consent/type'
           ? `. If ${what} is a manifest: askee consent grant --manifest ${shellQuote(what)} shows and checks it`
           : ''
-      throw new AskeeError(code, `${escapeText(verdict.detail ?? '')}${hint}`)
+      throw new AskeeError(code, `${escapeTerminalText(verdict.detail ?? '')}${hint}`)
     })
 }
 
@@ -132,9 +132,9 @@ function consentText(c: ConsentWithUsageView): string {
   return [
     `consent     ${c.id}`,
     `phase       ${c.phase}${c.live ? ', live' : ''}`,
-    `requester   ${c.requester}${c.name === null ? '' : ` ("${escapeText(c.name)}", self-declared)`}`,
+    `requester   ${c.requester}${c.name === null ? '' : ` ("${escapeTerminalText(c.name)}", self-declared)`}`,
     `terms by    ${c.author === c.requester ? 'the requester' : 'the owner of this machine'}`,
-    `purpose     ${escapeText(c.purpose)}`,
+    `purpose     ${escapeTerminalText(c.purpose)}`,
     `kinds       ${c.kinds.join(', ')}`,
     `about       ${c.data.join(', ')}`,
     `limits      ${limits.cpuPercentMax} % processor, ${limits.ramMbMax} MiB, ${limits.storageGbMax} GB, ${limits.bandwidthMbpsMax} Mbit/s, ${limits.maxDurationHours} h a task${limits.minReputation === 0 ? '' : `, requester's reputation at least ${limits.minReputation}`}`,
@@ -149,7 +149,7 @@ function megabytes(bytes: number): string {
   return (bytes / 1e6).toFixed(bytes > 0 && bytes < 1e5 ? 4 : 1)
 }
 
-function historyTable(entries: readonly HistoryEntryView[]): string {
+function historyTable(entries: readonly ConsentHistoryEntryView[]): string {
   return formatTable(
     [
       { title: 'when', align: 'left' },
@@ -163,7 +163,7 @@ function historyTable(entries: readonly HistoryEntryView[]): string {
       consent.slice(0, 8),
       outcome === 'done' ? act : `${act} (${outcome})`,
       receipt === null ? '—' : String(receipt.index),
-      escapeText(
+      escapeTerminalText(
         Object.entries(content)
           .filter(([key]) => key !== 'manifest')
           .map(([key, value]) => `${key} ${value}`)

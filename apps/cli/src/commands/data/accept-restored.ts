@@ -1,11 +1,11 @@
 import { createInterface } from 'node:readline/promises'
-import type { AcceptRestoredResult, DatabaseMismatch } from '@askee/agent'
+import type { AcceptRestoredDataResult, DatabaseMismatch } from '@askee/agent'
 import { AskeeError } from '@askee/core'
 import { Command } from 'commander'
 import { usageError } from '../../exit.ts'
 import { formatCount } from '../../terminal/count.ts'
 import { makeCommandsPasteable } from '../../terminal/hints.ts'
-import { printData, printJson, printNote } from '../../terminal/output.ts'
+import { printJson, printNote, printToStdout } from '../../terminal/output.ts'
 import { addDeviceKeyOptions, type DeviceKeyOptions, toDeviceKeyChoice } from '../device-key.ts'
 import { defaultDataDirectory } from '../options.ts'
 
@@ -26,7 +26,7 @@ const FINDINGS: Readonly<Record<DatabaseMismatch['finding'], string>> = {
 }
 
 /** `askee data accept-restored`: the only way to make an agent start with databases that were restored from a copy. */
-export function acceptRestoredCommand(): Command {
+export function createAcceptRestoredCommand(): Command {
   return addDeviceKeyOptions(new Command('accept-restored'))
     .description('accept the databases that you restored from a backup')
     .option('--data <directory>', 'data directory', defaultDataDirectory())
@@ -39,8 +39,8 @@ export function acceptRestoredCommand(): Command {
     .option('--json', 'print one JSON value and nothing else on standard output')
     .action(async (options: AcceptOptions) => {
       process.umask(0o077)
-      const { acceptRestoredData: acceptRestored } = await import('@askee/agent')
-      const accepted = await acceptRestored({
+      const { acceptRestoredData } = await import('@askee/agent')
+      const accepted = await acceptRestoredData({
         dataDirectory: options.data,
         deviceKey: toDeviceKeyChoice(options, { option: '--passphrase-file', file: options.passphraseFile }),
         reason: options.reason,
@@ -51,7 +51,7 @@ export function acceptRestoredCommand(): Command {
       })
       if (accepted === null) throw new AskeeError('cli/declined', 'declined; everything is as it was')
       if (options.json === true) printJson(accepted)
-      else printData(makeCommandsPasteable(answer(accepted)))
+      else printToStdout(makeCommandsPasteable(answer(accepted)))
     })
 }
 
@@ -76,7 +76,7 @@ async function isConfirmed(): Promise<boolean> {
   }
 }
 
-function answer({ databases, suspended }: AcceptRestoredResult): string {
+function answer({ databases, suspended }: AcceptRestoredDataResult): string {
   if (databases.length === 0) return 'every database is as it was last seen; nothing had to be accepted'
   return [
     `accepted: ${databases.map(({ name }) => name).join(', ')} (written into the audit log)`,

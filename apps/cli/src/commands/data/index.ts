@@ -1,8 +1,8 @@
 import { Command } from 'commander'
-import { acceptRestoredCommand } from './accept-restored.ts'
+import { createAcceptRestoredCommand } from './accept-restored.ts'
 
 export function dataCommand(): Command {
   return new Command('data')
     .description('work on a data directory while no agent runs on it')
-    .addCommand(acceptRestoredCommand())
+    .addCommand(createAcceptRestoredCommand())
 }

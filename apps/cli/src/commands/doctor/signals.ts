@@ -24,8 +24,8 @@ export async function checkSignalSupport(agent: SignalsView | null): Promise<Sig
 }
 
 async function readSignals(): Promise<Omit<SignalsView, 'sources'>> {
-  const { createSignalWatch } = await import('@askee/profile')
-  const watch = createSignalWatch({ clock: systemClock, timers: systemTimers, datagrams: () => 0 })
+  const { createActivitySignalSampler } = await import('@askee/profile')
+  const watch = createActivitySignalSampler({ clock: systemClock, timers: systemTimers, datagrams: () => 0 })
   return watch.read([]).finally(() => watch.close())
 }
 

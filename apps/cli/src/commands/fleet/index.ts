@@ -1,13 +1,18 @@
 import { Command } from 'commander'
-import { joinCommand, leaveCommand, showCommand, syncCommand } from './machine.ts'
 import {
-  changeFleetAddressCommand,
-  initCommand,
-  joinCodeCommand,
-  machinesCommand,
-  policyCommand,
-  removeCommand,
-  serveCommand,
+  createFleetJoinCommand,
+  createFleetLeaveCommand,
+  createFleetShowCommand,
+  createFleetSyncCommand,
+} from './machine.ts'
+import {
+  createChangeAddressCommand,
+  createFleetInitCommand,
+  createFleetMachinesCommand,
+  createFleetPolicyCommand,
+  createFleetRemoveCommand,
+  createFleetServeCommand,
+  createJoinCodeCommand,
 } from './operator.ts'
 
 export function fleetCommand(): Command {
@@ -15,17 +20,17 @@ export function fleetCommand(): Command {
     'manage many machines of one organisation: one policy says when they work, and for whom',
   )
   for (const command of [
-    initCommand(),
-    serveCommand(),
-    joinCodeCommand(),
-    policyCommand(),
-    machinesCommand(),
-    removeCommand(),
-    changeFleetAddressCommand(),
-    joinCommand(),
-    showCommand(),
-    syncCommand(),
-    leaveCommand(),
+    createFleetInitCommand(),
+    createFleetServeCommand(),
+    createJoinCodeCommand(),
+    createFleetPolicyCommand(),
+    createFleetMachinesCommand(),
+    createFleetRemoveCommand(),
+    createChangeAddressCommand(),
+    createFleetJoinCommand(),
+    createFleetShowCommand(),
+    createFleetSyncCommand(),
+    createFleetLeaveCommand(),
   ]) {
     fleet.addCommand(command)
   }

@@ -5,31 +5,31 @@ import { AskeeError } from '@askee/core'
 import { Command } from 'commander'
 import { EXIT_CODES } from '../../exit.ts'
 import { makeCommandsPasteable } from '../../terminal/hints.ts'
-import { escapeText, printData, printJson, printNote } from '../../terminal/output.ts'
-import { type AgentOptions, addAgentOptions } from '../consent/options.ts'
+import { escapeTerminalText, printJson, printNote, printToStdout } from '../../terminal/output.ts'
+import { type AgentClientOptions, addAgentClientOptions } from '../consent/options.ts'
 import { readFileArgument } from '../files.ts'
-import { controlClient } from '../options.ts'
+import { createClientFromOptions } from '../options.ts'
 import { formatLocalTime } from '../why.ts'
 
-export function joinCommand(): Command {
-  return addAgentOptions(new Command('join'))
+export function createFleetJoinCommand(): Command {
+  return addAgentClientOptions(new Command('join'))
     .description('join a fleet: its operator decides from then on when this machine works, and for whom')
     .argument('<code>', 'from its operator: askee-fleet-…, or a file that holds it')
     .option('--yes', 'do not ask')
-    .action(async (given: string, options: AgentOptions & { yes?: boolean }) => {
+    .action(async (given: string, options: AgentClientOptions & { yes?: boolean }) => {
       const { decodeTextFile } = await import('@askee/keys')
       const isCode = given.includes('askee-fleet-') && !existsSync(given)
       const code = isCode ? given : decodeTextFile(await readFileArgument(given))
-      const { parseJoinCode: readCode } = await import('@askee/agent/fleet')
-      const { name, at } = readCode(code)
+      const { parseJoinCode } = await import('@askee/agent/fleet')
+      const { name, at } = parseJoinCode(code)
       if (options.yes !== true) await confirmJoin(name, at)
-      show(await controlClient(options).joinFleet(code.trim()), options)
+      show(await createClientFromOptions(options).joinFleet(code.trim()), options)
     })
 }
 
 async function confirmJoin(name: string, at: string): Promise<void> {
   printNote(
-    `The fleet "${escapeText(name)}" (${escapeText(at)}) will decide for this machine:
+    `The fleet "${escapeTerminalText(name)}" (${escapeTerminalText(at)}) will decide for this machine:
 - when and how hard it works: its rules replace yours;
 - for whom it works: it accepts invitations in your name, as they are offered.
 It learns this machine's name and id, the version of Askee, and whether it works.
@@ -53,21 +53,23 @@ You can still pause the work, end each consent, and leave: ${makeCommandsPasteab
   }
 }
 
-export function showCommand(): Command {
-  return addAgentOptions(new Command('show'))
+export function createFleetShowCommand(): Command {
+  return addAgentClientOptions(new Command('show'))
     .description(
       'say which fleet this machine belongs to, and which parts of its policy are not in effect here',
     )
-    .action(async (options: AgentOptions) => show(await controlClient(options).fleet(), options))
+    .action(async (options: AgentClientOptions) =>
+      show(await createClientFromOptions(options).fleet(), options),
+    )
 }
 
-export function syncCommand(): Command {
-  return addAgentOptions(new Command('sync'))
+export function createFleetSyncCommand(): Command {
+  return addAgentClientOptions(new Command('sync'))
     .description(
       'ask for a new policy now, which a machine also does every minute; exit code 1 if the service does not answer',
     )
-    .action(async (options: AgentOptions) => {
-      const client = controlClient(options)
+    .action(async (options: AgentClientOptions) => {
+      const client = createClientFromOptions(options)
       const before = await client.fleet()
       const after = await client.syncFleet()
       show(after, options)
@@ -77,22 +79,24 @@ export function syncCommand(): Command {
     })
 }
 
-export function leaveCommand(): Command {
-  return addAgentOptions(new Command('leave'))
+export function createFleetLeaveCommand(): Command {
+  return addAgentClientOptions(new Command('leave'))
     .description('leave the fleet, and end the consents that its policy gave; the rules stay')
-    .action(async (options: AgentOptions) => show(await controlClient(options).leaveFleet(), options))
+    .action(async (options: AgentClientOptions) =>
+      show(await createClientFromOptions(options).leaveFleet(), options),
+    )
 }
 
-function show(view: FleetView, { json }: AgentOptions): void {
+function show(view: FleetView, { json }: AgentClientOptions): void {
   if (json === true) printJson(view)
-  else if (view.fleet === null) printData('This machine belongs to no fleet.')
+  else if (view.fleet === null) printToStdout('This machine belongs to no fleet.')
   else {
     const { name, at, policy, seen, problems } = view.fleet
-    printData(`fleet    ${escapeText(name)} (${escapeText(at)})`)
-    printData(
+    printToStdout(`fleet    ${escapeTerminalText(name)} (${escapeTerminalText(at)})`)
+    printToStdout(
       `policy   ${policy === null ? 'none yet' : `${policy.number}, signed ${formatLocalTime(policy.at)}`}`,
     )
-    printData(`asked    ${seen === null ? 'never answered' : formatLocalTime(seen)}`)
-    for (const problem of problems) printNote(escapeText(problem))
+    printToStdout(`asked    ${seen === null ? 'never answered' : formatLocalTime(seen)}`)
+    for (const problem of problems) printNote(escapeTerminalText(problem))
   }
 }

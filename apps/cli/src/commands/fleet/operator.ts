@@ -3,19 +3,28 @@ import { createLogger, shellQuote } from '@askee/core'
 import { Command, InvalidArgumentError } from 'commander'
 import { usageError } from '../../exit.ts'
 import { extractKeyUnlockOptions, withNpxPrefix } from '../../terminal/hints.ts'
-import { escapeText, ignoreStdoutFailures, printData, printJson, printNote } from '../../terminal/output.ts'
+import {
+  escapeTerminalText,
+  ignoreStdoutFailures,
+  printJson,
+  printNote,
+  printToStdout,
+} from '../../terminal/output.ts'
 import { formatTable } from '../../terminal/table.ts'
 import { waitForStop } from '../agent.ts'
-import { type AuthorityOptions, commandWithAuthorityKeys, toAuthorityInit } from '../authority/issue.ts'
-import { collectOptionValues, integerParser, multiaddrParser } from '../options.ts'
+import { type AuthorityOptions, createAuthoritySubcommand, toAuthorityInit } from '../authority/issue.ts'
+import { collectOptionValues, createIntegerParser, createMultiaddrParser } from '../options.ts'
 import { readRulesFile } from '../rules.ts'
 import { formatLocalTime } from '../why.ts'
 
 const DEFAULT_PORT = 7443
 
 /** `askee fleet init`: creates a certificate authority and the fleet's files in one folder. */
-export function initCommand(): Command {
-  return commandWithAuthorityKeys('init', 'make a fleet: a folder with its certificate authority and its key')
+export function createFleetInitCommand(): Command {
+  return createAuthoritySubcommand(
+    'init',
+    'make a fleet: a folder with its certificate authority and its key',
+  )
     .requiredOption('--name <text>', 'name of the organisation, at most 40 characters')
     .requiredOption('--at <host:port>', 'where machines reach this service', hostAndPort)
     .action(async (directory: string, options: AuthorityOptions & { name: string; at: string }) => {
@@ -24,7 +33,7 @@ export function initCommand(): Command {
       await initFleet({ ...toAuthorityInit(directory, options), name, at })
       if (options.json === true) return printJson({ directory, name, at })
       const folder = shellQuote(directory)
-      printData(`fleet ${escapeText(name)} made in ${directory}`)
+      printToStdout(`fleet ${escapeTerminalText(name)} made in ${directory}`)
       printNote(
         withNpxPrefix(
           `Start its service: askee fleet serve ${folder}${extractKeyUnlockOptions(process.argv)}\nLet machines in: askee fleet code ${folder} --machines 5`,
@@ -34,8 +43,8 @@ export function initCommand(): Command {
 }
 
 /** `askee fleet serve`: runs the fleet service until SIGINT or SIGTERM. */
-export function serveCommand(): Command {
-  return commandWithAuthorityKeys('serve', 'run the fleet service in the foreground')
+export function createFleetServeCommand(): Command {
+  return createAuthoritySubcommand('serve', 'run the fleet service in the foreground')
     .option(
       '--listen <host:port>',
       'where to listen (default: the port of --at, on all interfaces)',
@@ -43,40 +52,41 @@ export function serveCommand(): Command {
     )
     .action(async (directory: string, options: AuthorityOptions & { listen?: string }) => {
       ignoreStdoutFailures()
-      const { openFleet, serveFleet } = await import('@askee/agent/fleet')
-      const { at } = openFleet(directory)
+      const { openFleetFolder, serveFleet } = await import('@askee/agent/fleet')
+      const { at } = openFleetFolder(directory)
       const listen = options.listen ?? `0.0.0.0:${at.slice(at.lastIndexOf(':') + 1)}`
       const end = listen.lastIndexOf(':')
       const host = listen.slice(0, end).replace(/^\[|\]$/g, '')
       const init = { ...toAuthorityInit(directory, options), host, port: Number(listen.slice(end + 1)) }
       const service = await serveFleet(init, createLogger('info', {}))
       if (options.json === true) printJson({ port: service.port })
-      else printData(`The fleet's service listens on ${host}:${service.port}. Machines reach it at ${at}.`)
+      else
+        printToStdout(`The fleet's service listens on ${host}:${service.port}. Machines reach it at ${at}.`)
       await waitForStop(new Promise(() => undefined))
       await service.close()
       process.exit()
     })
 }
 
-export function joinCodeCommand(): Command {
+export function createJoinCodeCommand(): Command {
   return new Command('code')
     .description('print a join code for machines; anyone who has it can join')
     .argument('<directory>', 'directory of the fleet')
-    .option('--machines <count>', 'how many machines may join with it', integerParser(1, 10_000), 1)
-    .option('--hours <count>', 'how long it is valid', integerParser(1, 720), 24)
+    .option('--machines <count>', 'how many machines may join with it', createIntegerParser(1, 10_000), 1)
+    .option('--hours <count>', 'how long it is valid', createIntegerParser(1, 720), 24)
     .option('--json', 'print one JSON value and nothing else on standard output')
     .action(async (directory: string, options: { machines: number; hours: number; json?: true }) => {
-      const { createJoinCode: makeCode } = await import('@askee/agent/fleet')
-      const code = makeCode(directory, options.machines, options.hours)
+      const { createJoinCode } = await import('@askee/agent/fleet')
+      const code = createJoinCode(directory, options.machines, options.hours)
       if (options.json === true) return printJson({ code })
-      printData(code)
+      printToStdout(code)
       printNote('On each machine: askee fleet join CODE')
     })
 }
 
 /** `askee fleet policy`: signs the policy that all machines apply from now on. */
-export function policyCommand(): Command {
-  return commandWithAuthorityKeys(
+export function createFleetPolicyCommand(): Command {
+  return createAuthoritySubcommand(
     'policy',
     'sign a new policy for all machines; it replaces the previous one',
   )
@@ -92,7 +102,7 @@ export function policyCommand(): Command {
     .option(
       '--peer <multiaddr>',
       'the machines stay connected to this node, for example a relay; repeatable',
-      multiaddrParser('/dns4/relay.example.org/tcp/4001/p2p/12D3KooW…'),
+      createMultiaddrParser('/dns4/relay.example.org/tcp/4001/p2p/12D3KooW…'),
     )
     .option('--nobody', 'the machines work for nobody')
     .option('--show', 'print the current policy, and sign nothing')
@@ -108,28 +118,27 @@ export function policyCommand(): Command {
         },
       ) => {
         if (options.show === true) return showPolicy(directory, options)
-        const { findInvitationLink: findLink, parseInvitationLink: readLink } = await import(
-          '@askee/discovery'
-        )
-        const links = (options.invitation ?? []).map((text) => findLink(text) ?? text)
+        const { findInvitationLink, parseInvitationLink } = await import('@askee/discovery')
+        const links = (options.invitation ?? []).map((text) => findInvitationLink(text) ?? text)
         if ((links.length === 0) !== (options.nobody === true)) {
           throw usageError(
             'say who the machines work for: --invitation LINK for each requester, or --nobody. To see the current policy: --show',
           )
         }
         const { publishPolicy } = await import('@askee/agent/fleet')
-        for (const link of links) readLink(link)
-        const { parseRulesFile: readRules } = await import('@askee/governor/rules')
+        for (const link of links) parseInvitationLink(link)
+        const { parseRulesFile } = await import('@askee/governor/rules')
         const rules = options.rules === undefined ? null : await readRulesFile(options.rules)
-        const { formatRuleWarnings: rulesWarnings } = await import('../rules-lines.ts')
-        if (rules !== null) for (const warning of rulesWarnings(readRules(rules))) printNote(warning)
+        const { formatRuleWarnings } = await import('../rules-lines.ts')
+        if (rules !== null)
+          for (const warning of formatRuleWarnings(parseRulesFile(rules))) printNote(warning)
         const { number } = await publishPolicy(toAuthorityInit(directory, options), {
           rules,
           invitations: links,
           peers: options.peer ?? [],
         })
         if (options.json === true) return printJson({ number })
-        printData(`policy ${number} is signed`)
+        printToStdout(`policy ${number} is signed`)
         printNote(
           withNpxPrefix(`Machines have it within a minute: askee fleet machines ${shellQuote(directory)}`),
         )
@@ -142,10 +151,10 @@ export function policyCommand(): Command {
  * operator must repeat every unchanged setting.
  */
 async function showPolicy(directory: string, { json }: AuthorityOptions): Promise<void> {
-  const { openFleet } = await import('@askee/agent/fleet')
-  const policy = openFleet(directory).policy()?.policy ?? null
+  const { openFleetFolder } = await import('@askee/agent/fleet')
+  const policy = openFleetFolder(directory).policy()?.policy ?? null
   if (json === true) return printJson(policy)
-  printData(policy === null ? 'No policy is signed yet.' : formatPolicy(policy).join('\n'))
+  printToStdout(policy === null ? 'No policy is signed yet.' : formatPolicy(policy).join('\n'))
 }
 
 export function formatPolicy({ number, at, rules, invitations, peers }: FleetPolicy): string[] {
@@ -155,29 +164,32 @@ export function formatPolicy({ number, at, rules, invitations, peers }: FleetPol
       ? ['--nobody']
       : invitations.map((link) => `--invitation ${shellQuote(link)}`)),
     ...peers.map((peer) => `--peer ${shellQuote(peer)}`),
-    ...(rules === null ? [] : ['--rules, a file with:', ...rules.trimEnd().split('\n').map(escapeText)]),
+    ...(rules === null
+      ? []
+      : ['--rules, a file with:', ...rules.trimEnd().split('\n').map(escapeTerminalText)]),
   ]
 }
 
-export function machinesCommand(): Command {
+export function createFleetMachinesCommand(): Command {
   return new Command('machines')
     .description('list the machines with their latest reports')
     .argument('<directory>', 'directory of the fleet')
     .option('--json', 'print one JSON value and nothing else on standard output')
     .action(async (directory: string, options: { json?: true }) => {
-      const { openFleet } = await import('@askee/agent/fleet')
-      const machines = openFleet(directory).machines()
+      const { openFleetFolder } = await import('@askee/agent/fleet')
+      const machines = openFleetFolder(directory).machines()
       if (options.json === true) return printJson(machines)
-      if (machines.length === 0) return printData('No machine has joined yet.')
-      printData(formatMachines(machines))
+      if (machines.length === 0) return printToStdout('No machine has joined yet.')
+      printToStdout(formatMachines(machines))
       for (const { node, report } of machines) {
-        for (const problem of report?.problems ?? []) printNote(`${node.slice(-8)}: ${escapeText(problem)}`)
+        for (const problem of report?.problems ?? [])
+          printNote(`${node.slice(-8)}: ${escapeTerminalText(problem)}`)
       }
     })
 }
 
 /** `askee fleet remove`: removes a machine from the fleet, so that it receives no further policies. */
-export function removeCommand(): Command {
+export function createFleetRemoveCommand(): Command {
   return new Command('remove')
     .description('remove a machine: at its next sync it ends the consents that the policy gave')
     .argument('<directory>', 'directory of the fleet')
@@ -187,11 +199,11 @@ export function removeCommand(): Command {
       const { removeMachine } = await import('@askee/agent/fleet')
       const removed = removeMachine(directory, node)
       if (options.json === true) return printJson(removed)
-      printData(`${removed.node} is removed`)
+      printToStdout(`${removed.node} is removed`)
     })
 }
 
-export function changeFleetAddressCommand(): Command {
+export function createChangeAddressCommand(): Command {
   return new Command('move')
     .description(
       'announce a new address for the service; each machine switches once the service answers there',
@@ -200,10 +212,10 @@ export function changeFleetAddressCommand(): Command {
     .argument('<host:port>', 'the new address', hostAndPort)
     .option('--json', 'print one JSON value and nothing else on standard output')
     .action(async (directory: string, at: string, options: { json?: true }) => {
-      const { changeFleetAddress: moveFleet } = await import('@askee/agent/fleet')
-      moveFleet(directory, at)
+      const { changeFleetAddress } = await import('@askee/agent/fleet')
+      changeFleetAddress(directory, at)
       if (options.json === true) return printJson({ directory, at })
-      printData(`machines are told to ask at ${at}`)
+      printToStdout(`machines are told to ask at ${at}`)
       printNote(
         'Keep the service running at the old address too, until all machines have reached the new one.',
       )
@@ -217,12 +229,12 @@ export function formatMachines(machines: readonly FleetMachine[]): string {
       align: 'left' as const,
     })),
     machines.map(({ node, seen, report, removed }) => [
-      escapeText(report?.host ?? '?'),
+      escapeTerminalText(report?.host ?? '?'),
       node.slice(-8),
       seen === null ? 'never' : formatLocalTime(seen),
-      escapeText(report?.version ?? '?'),
-      removed ? 'removed' : escapeText(report?.state ?? '?'),
-      removed ? '' : escapeText(report?.reason ?? ''),
+      escapeTerminalText(report?.version ?? '?'),
+      removed ? 'removed' : escapeTerminalText(report?.state ?? '?'),
+      removed ? '' : escapeTerminalText(report?.reason ?? ''),
       String(report?.policy ?? 0),
     ]),
   )

@@ -75,14 +75,14 @@ export async function writeInvitationPage(
   invitation: OwnInvitationView,
   { page, url, installer }: PageOptions & { page: string; url: string },
 ): Promise<{ url: string; page: string; poster: string }> {
-  const { renderQrPng: codePng, renderQrSvg: codeSvg } = await import('@askee/discovery/pictures')
+  const { renderQrPng, renderQrSvg } = await import('@askee/discovery/pictures')
   const code = `${url}#${invitation.code.toLowerCase()}`
   const installers = await collectInstallers(page, installer)
   const files = {
     'index.html': renderPageHtml(invitation.link, installers),
-    'poster.html': renderPosterHtml(invitation, url, codeSvg(code)),
-    'code.svg': codeSvg(code),
-    'code.png': codePng(code),
+    'poster.html': renderPosterHtml(invitation, url, renderQrSvg(code)),
+    'code.svg': renderQrSvg(code),
+    'code.png': renderQrPng(code),
   }
   for (const name of await readdir(ASSETS))
     await writeFileArgument(join(page, name), await readFile(join(ASSETS, name)))

@@ -1,18 +1,18 @@
 import { existsSync, realpathSync } from 'node:fs'
 import { copyFile, mkdir, readdir } from 'node:fs/promises'
 import { basename, join, resolve } from 'node:path'
-import { VERSION } from '@askee/agent/version'
+import { AGENT_VERSION } from '@askee/agent/version'
 import { usageError } from '../../exit.ts'
 
 /** An installer that the invitation page offers. If `system` is `node`, it is the npm package, which runs on every OS. */
-export interface Installer {
+export interface InstallerDownload {
   readonly system: 'windows' | 'mac' | 'linux' | 'node'
   readonly name: string
   readonly href: string
 }
 
 const FOLDER = 'installers'
-const SYSTEMS: Readonly<Record<string, Installer['system']>> = {
+const SYSTEMS: Readonly<Record<string, InstallerDownload['system']>> = {
   '.exe': 'windows',
   '.msi': 'windows',
   '.dmg': 'mac',
@@ -26,7 +26,7 @@ const SYSTEMS: Readonly<Record<string, Installer['system']>> = {
 const isUrl = (source: string): boolean => /^https:\/\//i.test(source)
 const nameOf = (source: string): string =>
   basename(isUrl(source) ? (URL.parse(source)?.pathname ?? '') : source)
-const systemOf = (name: string): Installer['system'] | undefined =>
+const systemOf = (name: string): InstallerDownload['system'] | undefined =>
   Object.entries(SYSTEMS).find(([ending]) => name.toLowerCase().endsWith(ending))?.[1]
 
 /** @throws AskeeError `cli/usage` unless `source` is a file or an https address with the extension of an installer */
@@ -42,7 +42,10 @@ export function assertValidInstallerSource(source: string): void {
  * URLs.
  * @param sources files and https addresses. Default: the installers of this version that were built in this checkout
  */
-export async function collectInstallers(page: string, sources?: readonly string[]): Promise<Installer[]> {
+export async function collectInstallers(
+  page: string,
+  sources?: readonly string[],
+): Promise<InstallerDownload[]> {
   const all = sources ?? (await builtInstallers())
   for (const file of all.filter((source) => !isUrl(source))) {
     await mkdir(join(page, FOLDER), { recursive: true })
@@ -61,7 +64,9 @@ export async function collectInstallers(page: string, sources?: readonly string[
 async function builtInstallers(): Promise<string[]> {
   // The program is apps/cli/bin/askee.js.
   const dist = resolve(realpathSync(process.argv[1] ?? '.'), '../../../../dist')
-  const names = (await namesIn(dist)).filter((name) => name.includes(VERSION) && systemOf(name) !== undefined)
+  const names = (await namesIn(dist)).filter(
+    (name) => name.includes(AGENT_VERSION) && systemOf(name) !== undefined,
+  )
   return names.map((name) => join(dist, name))
 }
 

@@ -2,11 +2,11 @@ import { stat } from 'node:fs/promises'
 import { AskeeError, errorCode, shellQuote } from '@askee/core'
 import { Command } from 'commander'
 import { withNpxPrefix } from '../../terminal/hints.ts'
-import { printData, printJson, printNote } from '../../terminal/output.ts'
-import { type AgentOptions, addAgentOptions } from '../consent/options.ts'
+import { printJson, printNote, printToStdout } from '../../terminal/output.ts'
+import { type AgentClientOptions, addAgentClientOptions } from '../consent/options.ts'
 import { addDeviceKeyOptions, type DeviceKeyOptions, toDeviceKeyChoice } from '../device-key.ts'
 import { readFileArgument } from '../files.ts'
-import { controlClient, defaultDataDirectory } from '../options.ts'
+import { createClientFromOptions, defaultDataDirectory } from '../options.ts'
 import { writeNewPrivateFile } from './root/share-files.ts'
 
 /** The size limit of a key backup, so that a large file given by mistake is not read completely. */
@@ -17,20 +17,20 @@ const PASSPHRASE_OPTION = [
   'file of mode 600 whose first line is the passphrase of the backup',
 ] as const
 
-export function keysBackupCommand(): Command {
-  return addAgentOptions(new Command('backup'))
+export function createKeysBackupCommand(): Command {
+  return addAgentClientOptions(new Command('backup'))
     .description('write identities and the keys of the databases into a file that only a passphrase opens')
     .argument('<file>', 'file to create; an existing one is not overwritten')
     .requiredOption(...PASSPHRASE_OPTION)
-    .action(async (file: string, options: AgentOptions & { passphraseFile: string }) => {
+    .action(async (file: string, options: AgentClientOptions & { passphraseFile: string }) => {
       const { readSecretFile } = await import('@askee/agent')
       const passphrase = await readSecretFile(options.passphraseFile)
-      const client = controlClient(options)
+      const client = createClientFromOptions(options)
       const bytes = await client.backUpKeys(passphrase)
       await writeNewPrivateFile(file, bytes)
       const { node } = await client.keys()
       if (options.json === true) return printJson({ file, node, bytes: bytes.byteLength })
-      printData(`keys of ${node} written to ${file}`)
+      printToStdout(`keys of ${node} written to ${file}`)
       printNote('Keep the file and its passphrase away from this machine. It holds only keys, no data.')
     })
 }
@@ -43,7 +43,7 @@ interface RestoreOptions extends DeviceKeyOptions {
 }
 
 /** `askee keys restore`: restores the keys of a lost machine, without a running agent. */
-export function keysRestoreCommand(): Command {
+export function createKeysRestoreCommand(): Command {
   return addDeviceKeyOptions(new Command('restore'))
     .description('restore the keys of a data directory from a backup; never overwrites keys')
     .argument('<file>', 'written by askee keys backup')
@@ -59,24 +59,24 @@ export function keysRestoreCommand(): Command {
       const device = { option: '--device-passphrase-file', file: options.devicePassphraseFile }
       const deviceKey = toDeviceKeyChoice(options, device)
       const backup = await readBackup(file)
-      const { restoreKeyBackup: restoreBackup, unlockWithPassphraseFile } = await import('@askee/agent')
+      const { restoreKeyBackup, unlockWithPassphraseFile } = await import('@askee/agent')
       const change = `askee keys passphrase --backup ${shellQuote(file)} --passphrase-file ${shellQuote(options.passphraseFile)} --new-passphrase-file FILE`
       const node = await unlockWithPassphraseFile(
         options.passphraseFile,
-        (passphrase) => restoreBackup({ dataDirectory: options.data, deviceKey, backup, passphrase }),
+        (passphrase) => restoreKeyBackup({ dataDirectory: options.data, deviceKey, backup, passphrase }),
         (warning) => printNote(withNpxPrefix(`warning: ${warning} Change it: ${change}`)),
       ).catch((error: unknown) => {
-        throw errorCode(error) === 'keys/locked-file' ? invalidBackupError(file) : error
+        throw errorCode(error) === 'keys/locked-file' ? createInvalidBackupError(file) : error
       })
       if (options.json === true) return printJson({ node, data: options.data })
-      printData(`keys of ${node} restored into ${options.data}`)
+      printToStdout(`keys of ${node} restored into ${options.data}`)
       printNote(
         'Put the saved databases back before the first start, if there are any. Never run one node on two machines.',
       )
     })
 }
 
-export function invalidBackupError(file: string): AskeeError {
+export function createInvalidBackupError(file: string): AskeeError {
   return new AskeeError('keys/locked-file', `${file} is damaged, or is not a key backup`, { path: file })
 }
 

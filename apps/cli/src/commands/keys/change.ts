@@ -4,35 +4,41 @@ import { AskeeError } from '@askee/core'
 import { Argument, Command } from 'commander'
 import { usageError } from '../../exit.ts'
 import { printNote } from '../../terminal/output.ts'
-import { type AgentOptions, addAgentOptions } from '../consent/options.ts'
-import { controlClient } from '../options.ts'
+import { type AgentClientOptions, addAgentClientOptions } from '../consent/options.ts'
+import { createClientFromOptions } from '../options.ts'
 import { printKeys } from './list.ts'
 
 function useArgument(): Argument {
   return new Argument('[use]', 'only the keys for this use (default: all)').choices([...KEY_CHAIN_PURPOSES])
 }
 
-export function keysRotateCommand(): Command {
-  return addAgentOptions(new Command('rotate'))
+export function createKeysRotateCommand(): Command {
+  return addAgentClientOptions(new Command('rotate'))
     .description('make new keys now; the old ones still decrypt messages in transit for 24 hours')
     .addArgument(useArgument())
-    .action(async (use: KeyChainPurpose | undefined, options: AgentOptions) => {
-      const view = await controlClient(options).rotateKeys(use === undefined ? {} : { uses: [use] })
+    .action(async (use: KeyChainPurpose | undefined, options: AgentClientOptions) => {
+      const view = await createClientFromOptions(options).rotateKeys(use === undefined ? {} : { uses: [use] })
       printKeys(view, options)
     })
 }
 
-export function emergencyRotationCommand(): Command {
-  return addAgentOptions(new Command('emergency'))
+export function createEmergencyRotationCommand(): Command {
+  return addAgentClientOptions(new Command('emergency'))
     .description('for stolen keys: void them at once, tell the mesh, and make new ones')
     .addArgument(useArgument())
     .requiredOption('--reason <text>', 'what happened; recorded in the audit log of this machine')
     .option('--yes', 'do not ask')
     .action(
-      async (use: KeyChainPurpose | undefined, options: AgentOptions & { reason: string; yes?: boolean }) => {
+      async (
+        use: KeyChainPurpose | undefined,
+        options: AgentClientOptions & { reason: string; yes?: boolean },
+      ) => {
         if (options.yes !== true) await confirm(use)
         const uses = use === undefined ? {} : { uses: [use] }
-        printKeys(await controlClient(options).keyEmergency({ ...uses, reason: options.reason }), options)
+        printKeys(
+          await createClientFromOptions(options).keyEmergency({ ...uses, reason: options.reason }),
+          options,
+        )
       },
     )
 }

@@ -1,25 +1,25 @@
 import type { KeysView, PeerKeysView } from '@askee/client'
 import { Command } from 'commander'
 import { makeCommandsPasteable } from '../../terminal/hints.ts'
-import { escapeText, printData, printJson, printNote } from '../../terminal/output.ts'
+import { escapeTerminalText, printJson, printNote, printToStdout } from '../../terminal/output.ts'
 import { formatTable } from '../../terminal/table.ts'
-import { type AgentOptions, addAgentOptions } from '../consent/options.ts'
-import { controlClient } from '../options.ts'
+import { type AgentClientOptions, addAgentClientOptions } from '../consent/options.ts'
+import { createClientFromOptions } from '../options.ts'
 
-export function keysListCommand(): Command {
-  return addAgentOptions(new Command('list'))
+export function createKeysListCommand(): Command {
+  return addAgentClientOptions(new Command('list'))
     .description('list the keys of this node with their states, or the known keys of another node')
     .option('--node <id>', 'another node: show the keys that this node would encrypt to now')
     .option('--ask', 'with --node: ask that node first')
-    .action(async (options: AgentOptions & { node?: string; ask?: boolean }) => {
-      const client = controlClient(options)
+    .action(async (options: AgentClientOptions & { node?: string; ask?: boolean }) => {
+      const client = createClientFromOptions(options)
       if (options.node === undefined) return printKeys(await client.keys(), options)
       printPeer(await client.peerKeys(options.node, options.ask === true ? 'ask' : 'known'), options)
     })
 }
 
 /** Prints this node's keys as a table or as JSON. */
-export function printKeys(view: KeysView, options: AgentOptions): void {
+export function printKeys(view: KeysView, options: AgentClientOptions): void {
   if (options.json === true) {
     printJson(view)
     return
@@ -33,7 +33,7 @@ export function printKeys(view: KeysView, options: AgentOptions): void {
     view.deviceKey.provider,
   ])
   const titles = ['use', 'key', 'state', 'not before', 'expires', 'locked by']
-  printData(
+  printToStdout(
     formatTable(
       titles.map((title) => ({ title, align: 'left' as const })),
       rows,
@@ -47,19 +47,19 @@ export function printKeys(view: KeysView, options: AgentOptions): void {
   printNote(`locked by ${view.deviceKey.provider}: ${view.deviceKey.protects}`)
 }
 
-function printPeer(view: PeerKeysView, options: AgentOptions): void {
+function printPeer(view: PeerKeysView, options: AgentClientOptions): void {
   if (options.json === true) {
     printJson(view)
     return
   }
   const rows = view.keys.map(({ use, kid, expires, code }) => [
     use,
-    escapeText(kid ?? '—'),
+    escapeTerminalText(kid ?? '—'),
     code ?? 'usable',
     expires === null ? '' : date(expires),
   ])
   const titles = ['use', 'key', 'state', 'expires']
-  printData(
+  printToStdout(
     formatTable(
       titles.map((title) => ({ title, align: 'left' as const })),
       rows,

@@ -1,10 +1,10 @@
 import { realpath } from 'node:fs/promises'
 import { errorCode, systemRandom, toFileError } from '@askee/core'
 import { Command, Option } from 'commander'
-import { printData, printJson, printNote } from '../../terminal/output.ts'
-import { unreadableFileError } from '../files.ts'
+import { printJson, printNote, printToStdout } from '../../terminal/output.ts'
+import { createUnreadableFileError } from '../files.ts'
 import { defaultDataDirectory } from '../options.ts'
-import { invalidBackupError, readBackup } from './backup.ts'
+import { createInvalidBackupError, readBackup } from './backup.ts'
 
 interface PassphraseOptions {
   data: string
@@ -14,7 +14,7 @@ interface PassphraseOptions {
   json?: boolean
 }
 
-export function passphraseCommand(): Command {
+export function createPassphraseCommand(): Command {
   return new Command('passphrase')
     .description('change the passphrase of a data directory, whose agent must be stopped, or of a key backup')
     .requiredOption('--passphrase-file <path>', 'file of mode 600 whose first line is the current passphrase')
@@ -26,7 +26,7 @@ export function passphraseCommand(): Command {
       const { data, backup, newPassphraseFile } = options
       await changeKeyPassphrase(options)
       if (options.json === true) return printJson({ changed: backup ?? data })
-      printData(`the passphrase of ${backup ?? data} is now the one in ${newPassphraseFile}`)
+      printToStdout(`the passphrase of ${backup ?? data} is now the one in ${newPassphraseFile}`)
       printNote('Copies made before now still open with the old passphrase.')
     })
 }
@@ -44,7 +44,7 @@ async function changeBackup(file: string, options: PassphraseOptions): Promise<v
   const backup = await readBackup(file)
   // Replacing a symbolic link would leave the backup behind it under the old passphrase.
   const path = await realpath(file).catch((error: unknown) =>
-    Promise.reject(unreadableFileError(file, error)),
+    Promise.reject(createUnreadableFileError(file, error)),
   )
   await unlockWithPassphraseFile(
     options.passphraseFile,
@@ -52,7 +52,7 @@ async function changeBackup(file: string, options: PassphraseOptions): Promise<v
     () => {},
   ).catch((error: unknown) => {
     throw errorCode(error) === 'keys/locked-file'
-      ? invalidBackupError(file)
+      ? createInvalidBackupError(file)
       : (toFileError(error, file) ?? error)
   })
 }

@@ -1,11 +1,11 @@
 import { Command } from 'commander'
-import { dismissAlarmCommand, partnersCommand } from './partners.ts'
-import { monitorWatchCommand } from './watch.ts'
+import { createDismissAlarmCommand, createPartnersCommand } from './partners.ts'
+import { createMonitorWatchCommand } from './watch.ts'
 
 export function monitorCommand(): Command {
   return new Command('monitor')
     .description('report odd behavior of your web sites and of the nodes that you work with')
-    .addCommand(monitorWatchCommand())
-    .addCommand(partnersCommand())
-    .addCommand(dismissAlarmCommand())
+    .addCommand(createMonitorWatchCommand())
+    .addCommand(createPartnersCommand())
+    .addCommand(createDismissAlarmCommand())
 }

@@ -1,32 +1,32 @@
 import type { BehaviorView } from '@askee/client'
 import { Command } from 'commander'
-import { printData, printJson } from '../../terminal/output.ts'
+import { printJson, printToStdout } from '../../terminal/output.ts'
 import { formatTable } from '../../terminal/table.ts'
 import { formatUtcMinute } from '../../terminal/utc-minute.ts'
-import { type AgentOptions, addAgentOptions } from '../consent/options.ts'
-import { controlClient } from '../options.ts'
+import { type AgentClientOptions, addAgentClientOptions } from '../consent/options.ts'
+import { createClientFromOptions } from '../options.ts'
 
-export function partnersCommand(): Command {
-  return addAgentOptions(new Command('partners'))
+export function createPartnersCommand(): Command {
+  return addAgentClientOptions(new Command('partners'))
     .description('show whether your partner nodes behave as usual, or somebody else may have their keys')
-    .action(async (options: AgentOptions) => {
-      const partners = await controlClient(options).behavior()
+    .action(async (options: AgentClientOptions) => {
+      const partners = await createClientFromOptions(options).behavior()
       if (options.json === true) printJson(partners)
       else
-        printData(
+        printToStdout(
           partners.length === 0 ? 'this node has worked with nobody yet' : formatPartnersTable(partners),
         )
     })
 }
 
-export function dismissAlarmCommand(): Command {
-  return addAgentOptions(new Command('accept'))
+export function createDismissAlarmCommand(): Command {
+  return addAgentClientOptions(new Command('accept'))
     .description('dismiss a false alarm about a node, after you checked with its owner over another channel')
     .argument('<node>', 'its id, or a part of it that is unique among the suspects')
-    .action(async (node: string, options: AgentOptions) => {
-      const partners = await controlClient(options).acceptBehavior(node)
+    .action(async (node: string, options: AgentClientOptions) => {
+      const partners = await createClientFromOptions(options).acceptBehavior(node)
       if (options.json === true) printJson(partners)
-      else printData('the alarm is dismissed; the node gets work unless its results were wrong')
+      else printToStdout('the alarm is dismissed; the node gets work unless its results were wrong')
     })
 }
 

@@ -1,17 +1,28 @@
 import {
-  createMonitor,
+  createBehaviorMonitor,
   type FileErrors,
-  type FileState,
   readFolder,
   type ScoreWeights,
+  type TelemetryFileState,
 } from '@askee/behavior/monitor'
 import { errorCode, errorText, systemClock, systemTimers } from '@askee/core'
 import { formatCount } from '../../terminal/count.ts'
-import { escapeText, printData, printJson, printNote, stdoutFailureSignal } from '../../terminal/output.ts'
-import { createSourceReport, formatParseErrors, formatSourceReport, type SourceReport } from './report.ts'
-import { defaultStatePath, readWatchState, writeWatchState } from './state.ts'
+import {
+  escapeTerminalText,
+  printJson,
+  printNote,
+  printToStdout,
+  stdoutFailureSignal,
+} from '../../terminal/output.ts'
+import {
+  createSourceReport,
+  formatParseErrors,
+  formatSourceReport,
+  type TelemetrySourceReport,
+} from './report.ts'
+import { defaultWatchStatePath, readWatchState, writeWatchState } from './state.ts'
 
-export interface WatchOptions {
+export interface TelemetryWatchOptions {
   once?: boolean
   json?: boolean
   state?: string
@@ -23,7 +34,7 @@ interface Poll {
   /** The number of new telemetry events, including the `tooLate` ones, which arrived after their time period was evaluated. */
   readonly events: number
   readonly tooLate: number
-  readonly sources: readonly SourceReport[]
+  readonly sources: readonly TelemetrySourceReport[]
   readonly damages: readonly FileErrors[]
 }
 
@@ -32,11 +43,11 @@ const POLL_INTERVAL_MS = 5_000
 const POLLS_PER_SAVE = 12
 
 /** Polls a folder of telemetry and prints changes until a signal arrives or standard output closes. */
-export async function watchTelemetryFolder(folder: string, options: WatchOptions): Promise<void> {
-  const path = options.state ?? defaultStatePath(folder)
+export async function watchTelemetryFolder(folder: string, options: TelemetryWatchOptions): Promise<void> {
+  const path = options.state ?? defaultWatchStatePath(folder)
   const saved = readWatchState(path)
-  const monitor = createMonitor(options.weights && { weights: options.weights }, saved?.monitor)
-  let files: readonly FileState[] = saved?.files ?? []
+  const monitor = createBehaviorMonitor(options.weights && { weights: options.weights }, saved?.monitor)
+  let files: readonly TelemetryFileState[] = saved?.files ?? []
   const save = (): void => writeWatchState(path, { version: 1, files: [...files], monitor: monitor.state() })
   const poll = async (): Promise<Poll> => {
     const now = systemClock.now()
@@ -71,7 +82,7 @@ export async function watchTelemetryFolder(folder: string, options: WatchOptions
     } catch (error) {
       // The folder may return, for example when its disk is mounted again.
       if (errorCode(error)?.startsWith('file/') !== true) throw error
-      if (lastError !== errorText(error)) printNote(escapeText(errorText(error)))
+      if (lastError !== errorText(error)) printNote(escapeTerminalText(errorText(error)))
       lastError = errorText(error)
     }
     if (polls % POLLS_PER_SAVE === 0) save()
@@ -103,6 +114,6 @@ function printPoll({ events, tooLate, sources, damages }: Poll): void {
   for (const damage of damages) for (const line of formatParseErrors(damage)) printNote(line)
   if (tooLate > 0)
     printNote(`${formatCount(tooLate, 'event')} arrived too late: that period was already judged`)
-  if (sources.length === 0) printData(events === 0 ? 'no events' : 'no change')
-  for (const source of sources) for (const line of formatSourceReport(source)) printData(line)
+  if (sources.length === 0) printToStdout(events === 0 ? 'no events' : 'no change')
+  for (const source of sources) for (const line of formatSourceReport(source)) printToStdout(line)
 }

@@ -4,16 +4,16 @@ import {
   type AnomalyEvidence,
   type FileErrors,
   isLearningBaseline,
-  isSilent,
+  isUnusuallySilent,
   type RiskTier,
 } from '@askee/behavior/monitor'
 import type { Timestamp } from '@askee/core'
 import { formatCount } from '../../terminal/count.ts'
-import { escapeText } from '../../terminal/output.ts'
+import { escapeTerminalText } from '../../terminal/output.ts'
 import { formatUtcMinute } from '../../terminal/utc-minute.ts'
 
 /** The JSON report for one telemetry source. Times are milliseconds since 1970. */
-export interface SourceReport {
+export interface TelemetrySourceReport {
   readonly source: string
   readonly state: 'learning' | 'usual' | 'odd' | 'silent'
   readonly tier: RiskTier
@@ -23,10 +23,10 @@ export interface SourceReport {
   readonly odd: readonly AnomalyEpisode[]
 }
 
-export function createSourceReport(profile: AgentBehavioralProfile, now: Timestamp): SourceReport {
+export function createSourceReport(profile: AgentBehavioralProfile, now: Timestamp): TelemetrySourceReport {
   const { agent, tier, events, last, episodes } = profile
   const isOdd = episodes.at(-1)?.isOver === false
-  const calm = isSilent(profile, now) ? 'silent' : 'usual'
+  const calm = isUnusuallySilent(profile, now) ? 'silent' : 'usual'
   const state = isLearningBaseline(profile) ? 'learning' : isOdd ? 'odd' : calm
   return { source: agent, state, tier, events, last, odd: episodes }
 }
@@ -35,8 +35,8 @@ export function createSourceReport(profile: AgentBehavioralProfile, now: Timesta
  * Formats a telemetry source's current state, the reasons for that state, and the source's earlier periods of anomalous
  * behavior.
  */
-export function formatSourceReport({ source, state, last, odd }: SourceReport): string[] {
-  const name = escapeText(source)
+export function formatSourceReport({ source, state, last, odd }: TelemetrySourceReport): string[] {
+  const name = escapeTerminalText(source)
   const open = odd.at(-1)
   const before = (state === 'odd' ? odd.slice(0, -1) : odd).map(
     (one) =>
@@ -75,22 +75,24 @@ function reasons(evidence: AnomalyEvidence): string[] {
   }
   if (mixture >= MIN_REASON_SCORE && mostly !== null) {
     lines.push(
-      `${percent(mostly.share)} are ${escapeText(mostly.type)}, usually ${percent(mostly.usualShare)}`,
+      `${percent(mostly.share)} are ${escapeTerminalText(mostly.type)}, usually ${percent(mostly.usualShare)}`,
     )
   }
-  if (newTypes.length > 0) lines.push(`never seen before: ${newTypes.slice(0, 5).map(escapeText).join(', ')}`)
+  if (newTypes.length > 0)
+    lines.push(`never seen before: ${newTypes.slice(0, 5).map(escapeTerminalText).join(', ')}`)
   return lines
 }
 
 /** Formats the parse errors of a telemetry file. */
 export function formatParseErrors({ file, count: all, first }: FileErrors): string[] {
   const lines = first.map(
-    ({ line, why }) => `${escapeText(file)}${line === 0 ? '' : `:${line}`}: ${escapeText(why)}`,
+    ({ line, why }) =>
+      `${escapeTerminalText(file)}${line === 0 ? '' : `:${line}`}: ${escapeTerminalText(why)}`,
   )
   const rest = all - first.length
   return rest === 0
     ? lines
-    : [...lines, `${escapeText(file)}: and ${formatCount(rest, 'more line')} like these`]
+    : [...lines, `${escapeTerminalText(file)}: and ${formatCount(rest, 'more line')} like these`]
 }
 
 function percent(share: number): string {

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
 import { existsSync, readFileSync, realpathSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import { fileStateSchema, monitorStateSchema } from '@askee/behavior/monitor'
+import { behaviorMonitorStateSchema, telemetryFileStateSchema } from '@askee/behavior/monitor'
 import { AskeeError, shellQuote, toFileError } from '@askee/core'
 import { writeDurably } from '@askee/store'
 import envPaths from 'env-paths'
@@ -11,13 +11,13 @@ import { normalizePath } from '../../paths.ts'
 /** What persists between runs: how far each telemetry file was read, and each source's learned normal behavior. */
 const stateSchema = z.object({
   version: z.literal(1),
-  files: z.array(fileStateSchema),
-  monitor: monitorStateSchema,
+  files: z.array(telemetryFileStateSchema),
+  monitor: behaviorMonitorStateSchema,
 })
-export type WatchState = z.output<typeof stateSchema>
+export type TelemetryWatchState = z.output<typeof stateSchema>
 
 /** The state file that is used without `--state`; each folder has its own. */
-export function defaultStatePath(folder: string): string {
+export function defaultWatchStatePath(folder: string): string {
   const logs = normalizePath(envPaths('askee', { suffix: '' }).log)
   const pathFor = (absolute: string): string =>
     join(logs, 'monitor', `${createHash('sha256').update(absolute).digest('hex').slice(0, 16)}.json`)
@@ -30,7 +30,7 @@ export function defaultStatePath(folder: string): string {
  * @returns undefined if the file does not exist yet
  * @throws AskeeError `monitor/state` if it is not a valid state file, `file/*` if it cannot be read
  */
-export function readWatchState(path: string): WatchState | undefined {
+export function readWatchState(path: string): TelemetryWatchState | undefined {
   let text: string
   try {
     text = readFileSync(path, 'utf8')
@@ -51,6 +51,6 @@ export function readWatchState(path: string): WatchState | undefined {
 }
 
 /** @throws AskeeError `file/*` */
-export function writeWatchState(path: string, state: WatchState): void {
+export function writeWatchState(path: string, state: TelemetryWatchState): void {
   writeDurably(path, new TextEncoder().encode(JSON.stringify(state)))
 }

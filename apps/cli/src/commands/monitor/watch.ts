@@ -1,8 +1,8 @@
 import type { ScoreWeights } from '@askee/behavior/monitor'
 import { Command, InvalidArgumentError } from 'commander'
-import type { WatchOptions } from './poll.ts'
+import type { TelemetryWatchOptions } from './poll.ts'
 
-export function monitorWatchCommand(): Command {
+export function createMonitorWatchCommand(): Command {
   return new Command('watch')
     .description(
       'read a folder of telemetry as it grows, and say which source behaves oddly, since when and why',
@@ -19,7 +19,7 @@ export function monitorWatchCommand(): Command {
       weights,
     )
     .option('--json', 'print one object; without --once, one line of JSON for each change')
-    .action(async (folder: string, options: WatchOptions) => {
+    .action(async (folder: string, options: TelemetryWatchOptions) => {
       const { watchTelemetryFolder } = await import('./poll.ts')
       await watchTelemetryFolder(folder, options)
     })

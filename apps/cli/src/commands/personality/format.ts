@@ -1,22 +1,22 @@
 import type {
   AnnouncedPersonalityView,
-  FragmentExchangeRequest,
+  FragmentExchangeSettingRequest,
   PartnerHistoryView,
   PartnerView,
   PersonalityView,
 } from '@askee/client'
 import { formatCount } from '../../terminal/count.ts'
-import { escapeText, printData, printJson } from '../../terminal/output.ts'
+import { escapeTerminalText, printJson, printToStdout } from '../../terminal/output.ts'
 import { formatTable } from '../../terminal/table.ts'
 import { formatUtcMinute } from '../../terminal/utc-minute.ts'
-import type { AgentOptions } from '../consent/options.ts'
+import type { AgentClientOptions } from '../consent/options.ts'
 
-export function showPersonality(view: PersonalityView, { json }: AgentOptions): void {
+export function showPersonality(view: PersonalityView, { json }: AgentClientOptions): void {
   if (json === true) printJson(view)
-  else printData(personalityLines(view).join('\n'))
+  else printToStdout(personalityLines(view).join('\n'))
 }
 
-const SETTING_EXPLANATIONS: Readonly<Record<FragmentExchangeRequest['setting'], string>> = {
+const SETTING_EXPLANATIONS: Readonly<Record<FragmentExchangeSettingRequest['setting'], string>> = {
   on: 'your setting',
   off: 'your setting',
   'with-consent': 'this follows your consents',
@@ -28,9 +28,9 @@ function personalityLines(view: PersonalityView): string[] {
   const listed = (items: readonly string[]): string => items.join(', ')
   return [
     ...identityLines(view),
-    ...(place === null ? [] : [`place        ${escapeText(place)}`]),
+    ...(place === null ? [] : [`place        ${escapeTerminalText(place)}`]),
     `traits       ${listed(Object.entries(traits).map(([name, value]) => `${name} ${value.toFixed(2)}`))}`,
-    `quirks       ${listed(Object.entries(quirks).map(([name, kind]) => `${escapeText(name)} ${escapeText(kind)}`))}`,
+    `quirks       ${listed(Object.entries(quirks).map(([name, kind]) => `${escapeTerminalText(name)} ${escapeTerminalText(kind)}`))}`,
     ...(recovery === null
       ? []
       : [`came back    ${formatUtcMinute(recovery.since)}: ${recoveryText(recovery)}`]),
@@ -39,7 +39,7 @@ function personalityLines(view: PersonalityView): string[] {
       .filter(({ at }) => at !== null)
       .map(
         ({ kind, holders, wanted }) =>
-          `  ${escapeText(kind)} is kept by ${holders.length} of ${wanted} computers`,
+          `  ${escapeTerminalText(kind)} is kept by ${holders.length} of ${wanted} computers`,
       ),
     `  ${formatCount(others.count, 'fragment')} of others here: ${Math.ceil(others.bytes / 1024)} KiB of at most ${others.maxBytes / 1024 ** 2} MiB of memory`,
   ]
@@ -62,7 +62,7 @@ function recoveryText({
 /** Formats a personality's ID and creation time. */
 function identityLines({ id, birth }: Pick<PersonalityView, 'id' | 'birth'>): string[] {
   return [
-    `personality  ${escapeText(id)}`,
+    `personality  ${escapeTerminalText(id)}`,
     `born         ${birth === null ? 'not known' : formatUtcMinute(birth)}`,
   ]
 }
@@ -80,7 +80,7 @@ export function formatAnnouncedPersonality({
       : `${formatCount(remembers.interactions, 'interaction')} since ${formatUtcMinute(remembers.since)}`
   return [
     ...identityLines(named),
-    `hash         ${escapeText(hash)}`,
+    `hash         ${escapeTerminalText(hash)}`,
     `remembers    ${known}`,
     ...(behavior === null
       ? []
@@ -114,7 +114,8 @@ export function formatPartnerHistory(partner: PartnerHistoryView): string[] {
     `comfort      ${comfort.toFixed(2)} of 1`,
     `trust        ${trust.toFixed(2)} of 1`,
     ...history.map(
-      ({ at, interaction, count: times }) => `${formatUtcMinute(at)}  ${escapeText(interaction)} × ${times}`,
+      ({ at, interaction, count: times }) =>
+        `${formatUtcMinute(at)}  ${escapeTerminalText(interaction)} × ${times}`,
     ),
   ]
 }

@@ -1,15 +1,15 @@
-import type { ContinentRequest, FragmentExchangeRequest } from '@askee/client'
+import type { ContinentSettingRequest, FragmentExchangeSettingRequest } from '@askee/client'
 import { Argument, Command } from 'commander'
-import { printData, printJson } from '../../terminal/output.ts'
-import { type AgentOptions, addAgentOptions } from '../consent/options.ts'
-import { controlClient } from '../options.ts'
+import { printJson, printToStdout } from '../../terminal/output.ts'
+import { type AgentClientOptions, addAgentClientOptions } from '../consent/options.ts'
+import { createClientFromOptions } from '../options.ts'
 import {
   formatAnnouncedPersonality,
   formatPartnerHistory,
   formatPartnerTable,
   showPersonality,
 } from './format.ts'
-import { personalityRestoreCommand, personalitySharesCommand } from './shares.ts'
+import { createPersonalityRestoreCommand, createPersonalitySharesCommand } from './shares.ts'
 
 /** `askee personality`: shows this agent's traits, its partners, and which nodes store its fragments. */
 export function personalityCommand(): Command {
@@ -21,8 +21,8 @@ export function personalityCommand(): Command {
     partnersCommand(),
     fragmentsCommand(),
     placeCommand(),
-    personalitySharesCommand(),
-    personalityRestoreCommand(),
+    createPersonalitySharesCommand(),
+    createPersonalityRestoreCommand(),
   ]) {
     command.addCommand(one)
   }
@@ -30,51 +30,51 @@ export function personalityCommand(): Command {
 }
 
 function showCommand(): Command {
-  return addAgentOptions(new Command('show'))
+  return addAgentClientOptions(new Command('show'))
     .description("show this agent's traits and fragments, or what another node announced")
     .argument('[node]', 'id of another node')
-    .action(async (node: string | undefined, options: AgentOptions) => {
-      const client = controlClient(options)
+    .action(async (node: string | undefined, options: AgentClientOptions) => {
+      const client = createClientFromOptions(options)
       if (node === undefined) return showPersonality(await client.personality(), options)
       const other = await client.personalityOf(node)
       if (options.json === true) return printJson(other)
-      printData(formatAnnouncedPersonality(other).join('\n'))
+      printToStdout(formatAnnouncedPersonality(other).join('\n'))
     })
 }
 
 function partnersCommand(): Command {
-  return addAgentOptions(new Command('partners'))
+  return addAgentClientOptions(new Command('partners'))
     .description("list this agent's partners, most recent first; with a node, show their interactions")
     .argument('[node]', 'its id, or a unique part of it')
-    .action(async (node: string | undefined, options: AgentOptions) => {
-      const client = controlClient(options)
+    .action(async (node: string | undefined, options: AgentClientOptions) => {
+      const client = createClientFromOptions(options)
       if (node !== undefined) {
         const partner = await client.partner(node)
         if (options.json === true) return printJson(partner)
-        printData(formatPartnerHistory(partner).join('\n'))
+        printToStdout(formatPartnerHistory(partner).join('\n'))
         return
       }
       const partners = await client.partners()
       if (options.json === true) return printJson(partners)
-      printData(partners.length === 0 ? 'this agent has no partners yet' : formatPartnerTable(partners))
+      printToStdout(partners.length === 0 ? 'this agent has no partners yet' : formatPartnerTable(partners))
     })
 }
 
-const SETTINGS: readonly FragmentExchangeRequest['setting'][] = ['on', 'off', 'with-consent']
+const SETTINGS: readonly FragmentExchangeSettingRequest['setting'][] = ['on', 'off', 'with-consent']
 
 function fragmentsCommand(): Command {
   const setting = new Argument('<setting>', 'with-consent: only while one of your consents is live (default)')
-  return addAgentOptions(new Command('fragments'))
+  return addAgentClientOptions(new Command('fragments'))
     .description(
       'set whether this computer exchanges fragments: it stores those of others, and they store its own',
     )
     .addArgument(setting.choices(SETTINGS))
-    .action(async (chosen: FragmentExchangeRequest['setting'], options: AgentOptions) =>
-      showPersonality(await controlClient(options).exchangeFragments({ setting: chosen }), options),
+    .action(async (chosen: FragmentExchangeSettingRequest['setting'], options: AgentClientOptions) =>
+      showPersonality(await createClientFromOptions(options).exchangeFragments({ setting: chosen }), options),
     )
 }
 
-const CONTINENTS: readonly NonNullable<ContinentRequest['place']>[] = [
+const CONTINENTS: readonly NonNullable<ContinentSettingRequest['place']>[] = [
   'Africa',
   'Antarctica',
   'Asia',
@@ -85,11 +85,11 @@ const CONTINENTS: readonly NonNullable<ContinentRequest['place']>[] = [
 ]
 
 function placeCommand(): Command {
-  return addAgentOptions(new Command('place'))
+  return addAgentClientOptions(new Command('place'))
     .description("set the agent's continent; it is never sent to others")
     .addArgument(new Argument('<continent>').choices([...CONTINENTS, 'none']))
-    .action(async (chosen: string, options: AgentOptions) => {
+    .action(async (chosen: string, options: AgentClientOptions) => {
       const place = CONTINENTS.find((one) => one === chosen) ?? null
-      return showPersonality(await controlClient(options).placePersonality({ place }), options)
+      return showPersonality(await createClientFromOptions(options).placePersonality({ place }), options)
     })
 }

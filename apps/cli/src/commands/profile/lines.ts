@@ -1,16 +1,16 @@
-import type { SignalsView, StatusView } from '@askee/client'
+import type { NodeStatusView, SignalsView } from '@askee/client'
 import type { Timestamp } from '@askee/core'
-import type { Hardware } from '@askee/profile'
+import type { HardwareDescription } from '@askee/profile'
 import { formatCount } from '../../terminal/count.ts'
 import type { TaskSpeed } from './speed.ts'
 
 /** What `askee profile --json` prints. */
 export interface MachineProfile {
-  readonly hardware: Hardware
+  readonly hardware: HardwareDescription
   /** The running agent's signals, or this process's own readings if no agent runs. */
   readonly signals: SignalsView
   /** The executor that runs tasks here, with its containment tier; null if none works. */
-  readonly executor: Pick<StatusView['executor'], 'name' | 'engine' | 'engineVersion' | 'tier'> | null
+  readonly executor: Pick<NodeStatusView['executor'], 'name' | 'engine' | 'engineVersion' | 'tier'> | null
   readonly speed: TaskSpeed | null
   /** Why the executor or the speed measurement failed. */
   readonly problem: string | null

@@ -3,25 +3,25 @@ import { AskeeError, shellQuote, systemTimers } from '@askee/core'
 import { Command } from 'commander'
 import { makeCommandsPasteable } from '../../terminal/hints.ts'
 import { printNote } from '../../terminal/output.ts'
-import { type AgentOptions, addAgentOptions } from '../consent/options.ts'
-import { controlClient, decimalParser, defaultDataDirectory } from '../options.ts'
+import { type AgentClientOptions, addAgentClientOptions } from '../consent/options.ts'
+import { createClientFromOptions, createDecimalParser, defaultDataDirectory } from '../options.ts'
 import { printRecoveryStatus } from './targets.ts'
 
-interface AppointOptions extends AgentOptions {
+interface AppointOptions extends AgentClientOptions {
   minutes: number
 }
 
-export function appointStandbyCommand(): Command {
-  return addAgentOptions(new Command('appoint'))
+export function createAppointStandbyCommand(): Command {
+  return addAgentClientOptions(new Command('appoint'))
     .description('appoint a standby: another machine takes this node over automatically if this one fails')
     .option(
       '--minutes <n>',
       'how long this machine may be cut off from the backup places before it stops all activity',
-      decimalParser(0.1, 60),
+      createDecimalParser(0.1, 60),
       2,
     )
     .action(async (options: AppointOptions) => {
-      const view = await controlClient(options).appointStandby(Math.round(options.minutes * 60_000))
+      const view = await createClientFromOptions(options).appointStandby(Math.round(options.minutes * 60_000))
       printRecoveryStatus(view, options)
       if (options.json === true) return
       const places = (view.standby?.places ?? []).map(shellQuote).join(' ')
@@ -33,17 +33,17 @@ export function appointStandbyCommand(): Command {
     })
 }
 
-interface DismissOptions extends AgentOptions {
+interface DismissOptions extends AgentClientOptions {
   alone?: boolean
 }
 
-export function dismissStandbyCommand(): Command {
-  return addAgentOptions(new Command('dismiss'))
+export function createDismissStandbyCommand(): Command {
+  return addAgentClientOptions(new Command('dismiss'))
     .description('dismiss the standby, so that no other machine takes this node over')
     .option('--alone', 'for a waiting agent: confirm that no standby is running or has taken over')
     .action(async (options: DismissOptions) => {
       if (options.alone !== true)
-        return printRecoveryStatus(await controlClient(options).dismissStandby(), options)
+        return printRecoveryStatus(await createClientFromOptions(options).dismissStandby(), options)
       const { agentPaths } = await import('@askee/agent')
       const { alone } = agentPaths(options.data ?? defaultDataDirectory())
       writeFileSync(alone, '')

@@ -1,15 +1,15 @@
 import { Command } from 'commander'
-import { appointStandbyCommand, dismissStandbyCommand } from './appoint.ts'
-import { recoveryKeyCommand } from './key.ts'
-import { recoveryRestoreCommand } from './restore.ts'
-import { standbyCommand } from './standby.ts'
+import { createAppointStandbyCommand, createDismissStandbyCommand } from './appoint.ts'
+import { createRecoveryKeyCommand } from './key.ts'
+import { createRecoveryRestoreCommand } from './restore.ts'
+import { createStandbyCommand } from './standby.ts'
 import {
-  addTargetCommand,
-  hostBackupsCommand,
-  recoveryBackupCommand,
-  recoveryStatusCommand,
-  removeTargetCommand,
-  restoreDrillCommand,
+  createAddTargetCommand,
+  createHostBackupsCommand,
+  createRecoveryBackupCommand,
+  createRecoveryStatusCommand,
+  createRemoveTargetCommand,
+  createRestoreDrillCommand,
 } from './targets.ts'
 
 export function recoveryCommand(): Command {
@@ -17,17 +17,17 @@ export function recoveryCommand(): Command {
     'back up everything that this agent has, and restore it after a disk is lost',
   )
   for (const command of [
-    addTargetCommand(),
-    removeTargetCommand(),
-    hostBackupsCommand(),
-    recoveryKeyCommand(),
-    recoveryStatusCommand(),
-    recoveryBackupCommand(),
-    restoreDrillCommand(),
-    recoveryRestoreCommand(),
-    appointStandbyCommand(),
-    dismissStandbyCommand(),
-    standbyCommand(),
+    createAddTargetCommand(),
+    createRemoveTargetCommand(),
+    createHostBackupsCommand(),
+    createRecoveryKeyCommand(),
+    createRecoveryStatusCommand(),
+    createRecoveryBackupCommand(),
+    createRestoreDrillCommand(),
+    createRecoveryRestoreCommand(),
+    createAppointStandbyCommand(),
+    createDismissStandbyCommand(),
+    createStandbyCommand(),
   ]) {
     recovery.addCommand(command)
   }

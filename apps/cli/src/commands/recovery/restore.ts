@@ -5,7 +5,7 @@ import { Command } from 'commander'
 import { usageError } from '../../exit.ts'
 import { formatCount } from '../../terminal/count.ts'
 import { extractAgentOptions, makeCommandsPasteable, withNpxPrefix } from '../../terminal/hints.ts'
-import { escapeText, printData, printJson, printNote } from '../../terminal/output.ts'
+import { escapeTerminalText, printJson, printNote, printToStdout } from '../../terminal/output.ts'
 import { addDeviceKeyOptions, type DeviceKeyOptions, toDeviceKeyChoice } from '../device-key.ts'
 import { readFileArgument } from '../files.ts'
 import { readShareFile } from '../keys/root/share-files.ts'
@@ -23,7 +23,7 @@ interface RestoreOptions extends DeviceKeyOptions {
   json?: boolean
 }
 
-export function recoveryRestoreCommand(): Command {
+export function createRecoveryRestoreCommand(): Command {
   return addDeviceKeyOptions(new Command('restore'))
     .description('bring back the agent of a lost machine from its newest backup')
     .argument(
@@ -48,13 +48,14 @@ export function recoveryRestoreCommand(): Command {
       const device = { option: '--device-passphrase-file', file: options.devicePassphraseFile }
       const deviceKey = toDeviceKeyChoice(options, device)
       const key = await readRecoveryKey(options)
-      const { restoreNode: restoreAll } = await import('@askee/agent')
+      const { restoreNode } = await import('@askee/agent')
       const places = [...new Set(await Promise.all(names.map((name) => resolveRestoreTarget(name, key))))]
-      const restored = await restoreAll({ dataDirectory: options.data, deviceKey, key, places })
+      const restored = await restoreNode({ dataDirectory: options.data, deviceKey, key, places })
       if (options.json === true) return printJson({ ...restored, data: options.data })
-      for (const problem of restored.problems) printNote(withNpxPrefix(`warning: ${escapeText(problem)}`))
+      for (const problem of restored.problems)
+        printNote(withNpxPrefix(`warning: ${escapeTerminalText(problem)}`))
       const { node, at, suspended } = restored
-      printData(`${node} is back in ${options.data}, as it was at ${new Date(at).toISOString()}`)
+      printToStdout(`${node} is back in ${options.data}, as it was at ${new Date(at).toISOString()}`)
       for (const line of formatResumeInstructions(suspended)) printNote(makeCommandsPasteable(line))
       const unlock = extractAgentOptions(process.argv, [
         '--device-key',
@@ -85,21 +86,17 @@ export async function readRecoveryKey({
   keyFile,
   share,
 }: Pick<RestoreOptions, 'keyFile' | 'share'>): Promise<Identity> {
-  const {
-    recoverKeyFromShares: combineOwnerRoot,
-    decodeTextFile,
-    decodePaperKey: keyFromPaper,
-  } = await import('@askee/keys')
+  const { recoverKeyFromShares, decodeTextFile, decodePaperKey } = await import('@askee/keys')
   if (share.length > 0) {
     const texts = (await Promise.all(share.map(readShareFile))).map((file) => file.share)
-    return (await combineOwnerRoot(texts, 'recovery')).root
+    return (await recoverKeyFromShares(texts, 'recovery')).root
   }
-  if (keyFile !== undefined) return keyFromPaper(decodeTextFile(await readFileArgument(keyFile)).trim())
+  if (keyFile !== undefined) return decodePaperKey(decodeTextFile(await readFileArgument(keyFile)).trim())
   if (!process.stdin.isTTY)
     throw usageError('there is no terminal to ask for the key; give --key-file or --share')
   const terminal = createInterface({ input: process.stdin, output: process.stderr })
   try {
-    return keyFromPaper(await terminal.question('Recovery key: '))
+    return decodePaperKey(await terminal.question('Recovery key: '))
   } finally {
     terminal.close()
   }

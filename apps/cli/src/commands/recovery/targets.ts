@@ -1,10 +1,10 @@
 import { basename, dirname, resolve } from 'node:path'
-import type { ControlClient, RecoveryView } from '@askee/client'
+import type { ControlClient, RecoveryStatusView } from '@askee/client'
 import { Command } from 'commander'
 import { makeCommandsPasteable } from '../../terminal/hints.ts'
-import { escapeText, printData, printJson, printNote } from '../../terminal/output.ts'
-import { type AgentOptions, addAgentOptions } from '../consent/options.ts'
-import { controlClient, decimalParser } from '../options.ts'
+import { escapeTerminalText, printJson, printNote, printToStdout } from '../../terminal/output.ts'
+import { type AgentClientOptions, addAgentClientOptions } from '../consent/options.ts'
+import { createClientFromOptions, createDecimalParser } from '../options.ts'
 
 const NEEDS_KEY =
   'Only your recovery key opens them. Put it on paper, away from this machine: askee recovery key'
@@ -31,52 +31,52 @@ async function resolveAgentTarget(name: string, client: ControlClient): Promise<
   return (await client.recovery()).places.some(({ place }) => place === path) ? path : dirname(path)
 }
 
-export function addTargetCommand(): Command {
-  return addAgentOptions(new Command('use'))
+export function createAddTargetCommand(): Command {
+  return addAgentClientOptions(new Command('use'))
     .description('back up to a place now, and automatically from then on')
     .argument('<place>', 'a folder on another disk, or the id or address of a node whose owner agreed')
-    .action(async (place: string, options: AgentOptions) => {
-      const client = controlClient(options)
+    .action(async (place: string, options: AgentClientOptions) => {
+      const client = createClientFromOptions(options)
       const view = await client.useBackupPlace(await resolveAgentTarget(place, client))
       printRecoveryStatus(view, options)
       if (options.json !== true) printNote(makeCommandsPasteable(NEEDS_KEY))
     })
 }
 
-export function removeTargetCommand(): Command {
-  return addAgentOptions(new Command('forget'))
+export function createRemoveTargetCommand(): Command {
+  return addAgentClientOptions(new Command('forget'))
     .description('stop backing up to a place; existing backups stay there')
     .argument('<place>')
-    .action(async (place: string, options: AgentOptions) => {
-      const client = controlClient(options)
+    .action(async (place: string, options: AgentClientOptions) => {
+      const client = createClientFromOptions(options)
       printRecoveryStatus(await client.forgetBackupPlace(await resolveAgentTarget(place, client)), options)
     })
 }
 
-export function recoveryStatusCommand(): Command {
-  return addAgentOptions(new Command('status'))
+export function createRecoveryStatusCommand(): Command {
+  return addAgentClientOptions(new Command('status'))
     .description('show where the backups are, and how new they are')
-    .action(async (options: AgentOptions) =>
-      printRecoveryStatus(await controlClient(options).recovery(), options),
+    .action(async (options: AgentClientOptions) =>
+      printRecoveryStatus(await createClientFromOptions(options).recovery(), options),
     )
 }
 
-interface KeepForOptions extends AgentOptions {
+interface KeepForOptions extends AgentClientOptions {
   storageGb: number
 }
 
-export function hostBackupsCommand(): Command {
-  return addAgentOptions(new Command('keep-for'))
+export function createHostBackupsCommand(): Command {
+  return addAgentClientOptions(new Command('keep-for'))
     .description('keep backups of another node on this machine; nobody here can read them')
     .argument('<node>', 'its id: askee status --id prints it there')
     .option(
       '--storage-gb <size>',
       'disk space for the backups; 0 erases them',
-      decimalParser(0, 1_000_000),
+      createDecimalParser(0, 1_000_000),
       10,
     )
     .action(async (node: string, options: KeepForOptions) => {
-      const client = controlClient(options)
+      const client = createClientFromOptions(options)
       printRecoveryStatus(await client.keepFor(node, Math.floor(options.storageGb * 1e9)), options)
       if (options.json === true || options.storageGb === 0) return
       const { addresses, node: self } = await client.status()
@@ -101,29 +101,29 @@ export function mostReachableAddress(
   return addresses.toSorted((a, b) => rank(a) - rank(b))[0]
 }
 
-export function restoreDrillCommand(): Command {
-  return addAgentOptions(new Command('drill'))
+export function createRestoreDrillCommand(): Command {
+  return addAgentClientOptions(new Command('drill'))
     .description('test a restore from every place, on a copy')
-    .action(async (options: AgentOptions) => {
-      const view = await controlClient(options).drill()
+    .action(async (options: AgentClientOptions) => {
+      const view = await createClientFromOptions(options).drill()
       printRecoveryStatus(view, options)
       const isWhole = view.places.length > 0 && view.places.every(({ drill }) => drill?.problem === null)
       if (!isWhole) process.exitCode = 1
     })
 }
 
-export function recoveryBackupCommand(): Command {
-  return addAgentOptions(new Command('backup'))
+export function createRecoveryBackupCommand(): Command {
+  return addAgentClientOptions(new Command('backup'))
     .description('back up to every place now')
-    .action(async (options: AgentOptions) => {
-      const view = await controlClient(options).backUp()
+    .action(async (options: AgentClientOptions) => {
+      const view = await createClientFromOptions(options).backUp()
       printRecoveryStatus(view, options)
       const failed = view.places.filter(({ problem }) => problem !== null).length
       if (failed > 0 || view.places.length === 0) process.exitCode = 1
     })
 }
 
-export function printRecoveryStatus(view: RecoveryView, { json }: AgentOptions): void {
+export function printRecoveryStatus(view: RecoveryStatusView, { json }: AgentClientOptions): void {
   if (json === true) printJson(view)
   else
     for (const line of [
@@ -131,34 +131,35 @@ export function printRecoveryStatus(view: RecoveryView, { json }: AgentOptions):
       ...standbyLines(view, Date.now()),
       ...keptLines(view),
     ])
-      printData(makeCommandsPasteable(line))
+      printToStdout(makeCommandsPasteable(line))
 }
 
 /** The status lines of the backup targets, followed by alarms. */
-function formatTargets({ places, alarms }: RecoveryView, now: number): string[] {
+function formatTargets({ places, alarms }: RecoveryStatusView, now: number): string[] {
   if (places.length === 0) {
     return [
       'There is no backup. Name a folder on another disk, or a node that keeps one: askee recovery use PLACE',
     ]
   }
   const lines = places.flatMap(({ place, last, problem, drill }) => [
-    `${escapeText(place)}  ${last === null ? 'no backup yet' : `${megabytes(last.bytes)}, backed up ${age(now - last.at)} ago`}`,
-    ...(problem === null ? [] : [`  FAILED: ${escapeText(problem)}`]),
+    `${escapeTerminalText(place)}  ${last === null ? 'no backup yet' : `${megabytes(last.bytes)}, backed up ${age(now - last.at)} ago`}`,
+    ...(problem === null ? [] : [`  FAILED: ${escapeTerminalText(problem)}`]),
     ...(drill === null || drill.problem !== null ? [] : [`  restored on a copy ${age(now - drill.at)} ago`]),
   ])
-  return [...lines, ...alarms.map((text) => `ALARM: ${escapeText(text)}`)]
+  return [...lines, ...alarms.map((text) => `ALARM: ${escapeTerminalText(text)}`)]
 }
 
-function standbyLines({ standby }: RecoveryView, now: number): string[] {
+function standbyLines({ standby }: RecoveryStatusView, now: number): string[] {
   if (standby === null) return []
   const { seen, leaseMs, places } = standby
-  const name = seen === null ? 'not seen yet' : `${escapeText(seen.name)}, seen ${age(now - seen.at)} ago`
+  const name =
+    seen === null ? 'not seen yet' : `${escapeTerminalText(seen.name)}, seen ${age(now - seen.at)} ago`
   return [
-    `standby: ${name}; takes over after ${leaseMs / 60_000} min without a heartbeat at ${places.length === 1 ? escapeText(places[0] ?? '') : `most of ${places.length} places`}`,
+    `standby: ${name}; takes over after ${leaseMs / 60_000} min without a heartbeat at ${places.length === 1 ? escapeTerminalText(places[0] ?? '') : `most of ${places.length} places`}`,
   ]
 }
 
-function keptLines({ keeps }: RecoveryView): string[] {
+function keptLines({ keeps }: RecoveryStatusView): string[] {
   return keeps.map(
     ({ node, bytes, maxBytes }) => `kept for ${node}: ${megabytes(bytes)} of at most ${megabytes(maxBytes)}`,
   )

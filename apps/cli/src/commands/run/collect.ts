@@ -2,13 +2,13 @@ import { buffer } from 'node:stream/consumers'
 import type { ControlClient } from '@askee/client'
 import { digestOf, errorCode } from '@askee/core'
 import type { PreparedTask } from '@askee/wasi'
-import { escapeText, printNote } from '../../terminal/output.ts'
+import { escapeTerminalText, printNote } from '../../terminal/output.ts'
 import { type AcceptedResult, collectCampaignResults, type OutputChunks } from '../collect-campaign.ts'
 import type { RunOptions } from './options.ts'
 import {
   decodeOutcome,
   describeFailure,
-  failureUnlessOkExit,
+  ignoreAcceptedExitCode,
   removeOutput,
   type TaskOutcome,
   writeOutcome,
@@ -87,7 +87,9 @@ export class ResultCollector {
   #discard(name: string, verb: 'corrected' | 'withdrew'): void {
     if (this.#directory !== undefined) removeOutput(this.#directory, name)
     this.endings.delete(name)
-    printNote(`${verb} ${escapeText(name)}: the earlier result came from a volunteer that was caught lying`)
+    printNote(
+      `${verb} ${escapeTerminalText(name)}: the earlier result came from a volunteer that was caught lying`,
+    )
   }
 
   /** Decodes a task's output. Returns an error message if the output is malformed. */
@@ -105,7 +107,7 @@ export class ResultCollector {
   /** Stores a task's outcome. Returns why the task failed, or null if it succeeded. */
   #store(name: string, ending: TaskOutcome): string | null {
     this.lackedMemory ||=
-      failureUnlessOkExit(describeFailure(ending), this.#okExit) !== null && isOutOfMemoryFailure(ending)
+      ignoreAcceptedExitCode(describeFailure(ending), this.#okExit) !== null && isOutOfMemoryFailure(ending)
     if (this.#directory !== undefined) return writeOutcome(this.#directory, name, ending, this.#okExit)
     this.endings.set(name, ending)
     return describeFailure(ending)

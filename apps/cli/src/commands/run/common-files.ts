@@ -1,16 +1,16 @@
 import { createHash } from 'node:crypto'
 import { basename, isAbsolute, posix, resolve, sep } from 'node:path'
 import { systemClock } from '@askee/core'
-import type { SharedData } from '@askee/sandbox'
+import type { SharedImageReader } from '@askee/sandbox'
 import type { ProgramFile } from '@askee/wasi'
 import { usageError } from '../../exit.ts'
-import { escapeText } from '../../terminal/output.ts'
+import { escapeTerminalText } from '../../terminal/output.ts'
 import { withProgress } from '../../terminal/progress-line.ts'
 import { expandInputs, tryStat } from '../input-files.ts'
-import { fileChangedError, MAX_INPUT_BYTES } from '../inputs.ts'
+import { createFileChangedError, MAX_INPUT_BYTES } from '../inputs.ts'
 import { MIB } from '../limits.ts'
 import { createInputReader } from './inputs.ts'
-import { duplicateTaskPathError, type MountedFile, toTaskPath, walkFiles } from './task-paths.ts'
+import { createDuplicatePathError, type MountedFile, toTaskPath, walkFiles } from './task-paths.ts'
 
 /**
  * Common files (those that every task sees) are embedded in each task's input if they total at most this size. Volunteers of
@@ -93,7 +93,7 @@ export class CommonFiles {
   /** Registers a local file at a path in the task. Returns false if the file was already registered at that path. */
   #add(path: string, source: string): boolean {
     const known = this.#sources.get(path)
-    if (known !== undefined && known !== source) throw duplicateTaskPathError(path)
+    if (known !== undefined && known !== source) throw createDuplicatePathError(path)
     this.#sources.set(path, source)
     if (!this.#paths.has(source)) this.#paths.set(source, path)
     return known === undefined
@@ -137,7 +137,7 @@ export class CommonFiles {
       const modified = Math.floor(tryStat(source)?.mtimeMs ?? now)
       return modified > this.#created && modified <= now
     })
-    if (changed !== undefined) throw fileChangedError(changed.source)
+    if (changed !== undefined) throw createFileChangedError(changed.source)
   }
 
   /** Returns the path at which a task sees a local file or folder, or undefined if it is not sent. */
@@ -166,18 +166,14 @@ export class CommonFiles {
    * The image of the shared files, read from disk on demand; undefined if there are none.
    * @throws AskeeError `cli/usage` beyond the limits for shared data
    */
-  async image(): Promise<SharedData | undefined> {
+  async image(): Promise<SharedImageReader | undefined> {
     const files = this.#shared
     if (files.length === 0) return undefined
-    const {
-      MAX_SHARED_BYTES,
-      MAX_SHARED_FILES,
-      assembleSharedData: sharedDataOf,
-    } = await import('@askee/sandbox')
+    const { MAX_SHARED_BYTES, MAX_SHARED_FILES, assembleSharedData } = await import('@askee/sandbox')
     if (files.length > MAX_SHARED_FILES)
       throw usageError(`--files names ${files.length} files; a campaign shares at most ${MAX_SHARED_FILES}`)
     const firsts = new Map(files.map(({ source }, i) => [source, i] as const).reverse())
-    const { index, offsets, size } = (await import('@askee/wasi')).layoutImage(
+    const { index, offsets, size } = (await import('@askee/wasi')).computeImageLayout(
       files.map((file, i) => {
         const first = firsts.get(file.source) ?? i
         return first < i ? { ...file, sameAs: first } : file
@@ -186,7 +182,7 @@ export class CommonFiles {
     if (size > MAX_SHARED_BYTES) {
       const largest = files.reduce((a, b) => (b.size > a.size ? b : a))
       throw usageError(
-        `--files names ${Math.ceil(size / MIB)} MiB; a campaign shares at most ${MAX_SHARED_BYTES / MIB} MiB. The largest file is ${escapeText(largest.source)}`,
+        `--files names ${Math.ceil(size / MIB)} MiB; a campaign shares at most ${MAX_SHARED_BYTES / MIB} MiB. The largest file is ${escapeTerminalText(largest.source)}`,
       )
     }
     const parts = [...firsts].map(([path, i]) => ({
@@ -194,12 +190,12 @@ export class CommonFiles {
       path,
       size: files[i]?.size ?? 0,
     }))
-    return sharedDataOf(size, [{ offset: 0, bytes: index }, ...parts])
+    return assembleSharedData(size, [{ offset: 0, bytes: index }, ...parts])
   }
 }
 
 /** Returns a digest that covers the names and contents of all files in the image. */
-export function hashSharedImage(image: SharedData): Promise<string> {
+export function hashSharedImage(image: SharedImageReader): Promise<string> {
   return withProgress(async (progress) => {
     const hash = createHash('sha256')
     for (let at = 0; at < image.size; at += MIB) {

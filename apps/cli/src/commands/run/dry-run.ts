@@ -1,14 +1,14 @@
 import { relative } from 'node:path'
 import { shellQuote } from '@askee/core'
 import { formatCount } from '../../terminal/count.ts'
-import { escapeText, printData, printNote } from '../../terminal/output.ts'
+import { escapeTerminalText, printNote, printToStdout } from '../../terminal/output.ts'
 import { MIB } from '../limits.ts'
 import type { TaskCommandBuilder } from './invocation.ts'
-import type { Job } from './jobs.ts'
+import type { JobDefinition } from './jobs.ts'
 
 /** `askee run --dry-run`: prints each task's command in shell syntax, with the files that would be sent with it. */
-export function printTaskCommands(invocation: TaskCommandBuilder, jobs: readonly Job[]): void {
-  const quoted = (word: string): string => escapeText(shellQuote(word))
+export function printTaskCommands(invocation: TaskCommandBuilder, jobs: readonly JobDefinition[]): void {
+  const quoted = (word: string): string => escapeTerminalText(shellQuote(word))
   for (const job of jobs) {
     const { args, env, isPiped, inputPaths, attached } = invocation.commandOf(job)
     const source = job.input.path === null ? undefined : relative('.', job.input.path) || '.'
@@ -22,7 +22,7 @@ export function printTaskCommands(invocation: TaskCommandBuilder, jobs: readonly
       ...(source !== undefined && isPiped ? ['<', quoted(source)] : []),
       ...(files.length > 0 ? [' # with', ...files.map(quoted)] : []),
     ]
-    printData(words.join(' '))
+    printToStdout(words.join(' '))
   }
   const { files, bytes } = invocation.common
   const shared =

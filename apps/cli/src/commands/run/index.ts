@@ -3,7 +3,7 @@ import { errorCode, errorText } from '@askee/core'
 import { Command, InvalidArgumentError, Option } from 'commander'
 import { usageError } from '../../exit.ts'
 import { makeCommandsPasteable } from '../../terminal/hints.ts'
-import { escapeText, printNote } from '../../terminal/output.ts'
+import { escapeTerminalText, printNote } from '../../terminal/output.ts'
 import { addCampaignOptions, selectAssuranceLevel } from '../campaign-options.ts'
 import { assertWithinInvitationLimits, type CampaignTerms, resolveCampaignTerms } from '../campaign-terms.ts'
 import { readModule } from '../files.ts'
@@ -17,14 +17,14 @@ import {
   MIB,
   toExecutionLimits,
 } from '../limits.ts'
-import { collectOptionValues, controlClient, executorOption } from '../options.ts'
-import { capAtDeclaredMemory, readChecker } from '../send-campaign.ts'
+import { collectOptionValues, createClientFromOptions, createExecutorOption } from '../options.ts'
+import { limitToDeclaredMemory, readCheckerModule } from '../send-campaign.ts'
 import { prepareModule } from '../task-module.ts'
 import { CommonFiles, MAX_INLINE_FILE_BYTES } from './common-files.ts'
 import { printTaskCommands } from './dry-run.ts'
 import { parseEnvOption, TaskCommandBuilder } from './invocation.ts'
-import { generateJobs, isParameterUsedAsInput, type Job } from './jobs.ts'
-import { type RunPlan, runOnMesh } from './mesh.ts'
+import { generateJobs, isParameterUsedAsInput, type JobDefinition } from './jobs.ts'
+import { type MeshRunPlan, runOnMesh } from './mesh.ts'
 import type { RunOptions } from './options.ts'
 import { findProgram } from './program.ts'
 import { parseSweep } from './sweep.ts'
@@ -86,7 +86,7 @@ export function runProgramCommand(): Command {
     .option('--local', 'run the first input here, in the same sandbox, and send nothing')
     .addOption(new Option('--all', 'with --local: run every input'))
     .option('--dry-run', 'list the commands of the tasks, and run none')
-    .addOption(executorOption())
+    .addOption(createExecutorOption())
     .action(run)
   return addCampaignOptions(running, 'invitation')
 }
@@ -103,7 +103,7 @@ async function run(program: string, args: readonly string[], options: RunOptions
   if (placeholder === '') throw usageError('--placeholder is empty')
   // Node replaces the bytes of other encodings, so the program would get another argument.
   const damaged = args.find((word) => word.includes('\u{fffd}'))
-  if (damaged !== undefined) throw usageError(`the argument ${escapeText(damaged)} is not in UTF-8`)
+  if (damaged !== undefined) throw usageError(`the argument ${escapeTerminalText(damaged)} is not in UTF-8`)
   if (options.all === true && options.local !== true) throw usageError('--all needs --local')
   const { env = {}, outputDir } = options
   const { jobs, parameters } = await generateJobs(options, [...args, ...Object.values(env)])
@@ -126,7 +126,7 @@ async function run(program: string, args: readonly string[], options: RunOptions
     isParameterUsedAsInput: isParameterUsedAsInput(options, parameters),
     common,
   })
-  invocation.reportMissingFiles(jobs[0] as Job)
+  invocation.reportMissingFiles(jobs[0] as JobDefinition)
   const shared = await common.image()
   if (options.dryRun === true) return printTaskCommands(invocation, jobs)
   const isPlain =
@@ -148,9 +148,9 @@ async function run(program: string, args: readonly string[], options: RunOptions
       jobs,
     )
   }
-  const client = controlClient(options)
+  const client = createClientFromOptions(options)
   const work = await resolveCampaignTerms(client, options)
-  const checker = await readChecker(options)
+  const checker = await readCheckerModule(options)
   const runWith = async (
     given: RunOptions,
     defaults: MemoryAndTimeLimits,
@@ -188,8 +188,8 @@ async function defaultLimits({ invited, kind }: CampaignTerms): Promise<MemoryAn
   const memoryBytes = Math.min(invited.memoryBytes, MAX_MEMORY_MB * MIB)
   // Every kind allows the usual time, and loading the package is slow.
   if (invited.timeMs <= DEFAULT_INVITATION_LIMITS.timeMs) return { memoryBytes, timeMs: invited.timeMs }
-  const { MAX_DURATION_BY_KIND: KIND_DEADLINES } = await import('@askee/compute')
-  return { memoryBytes, timeMs: Math.min(invited.timeMs, KIND_DEADLINES[kind]) }
+  const { MAX_DURATION_BY_KIND } = await import('@askee/compute')
+  return { memoryBytes, timeMs: Math.min(invited.timeMs, MAX_DURATION_BY_KIND[kind]) }
 }
 
 /** The WebAssembly module of a run, and how it is used. */
@@ -207,7 +207,7 @@ async function prepare(
   { path: program, module, isPlain, isShared, isInterpreter }: Source,
   options: RunOptions,
   defaults: MemoryAndTimeLimits,
-): Promise<Pick<RunPlan, 'task' | 'limits' | 'options'>> {
+): Promise<Pick<MeshRunPlan, 'task' | 'limits' | 'options'>> {
   // Adaptive campaigns rely on a single volunteer only for outputs up to this size.
   // Volunteers that take shared data take large outputs too.
   const usualKb =
@@ -247,5 +247,5 @@ async function prepare(
       `${program} can use a network (${task.networkFunctions.join(', ')}); as a task it has no network access`,
     )
   }
-  return { task, limits: capAtDeclaredMemory(task.admission, limits), options }
+  return { task, limits: limitToDeclaredMemory(task.admission, limits), options }
 }

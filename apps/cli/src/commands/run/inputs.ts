@@ -2,8 +2,8 @@ import { existsSync, fstatSync, readFileSync, realpathSync, type Stats } from 'n
 import { basename, dirname, join, relative, resolve, sep } from 'node:path'
 import { usageError } from '../../exit.ts'
 import { formatCount } from '../../terminal/count.ts'
-import { escapeText, printNote } from '../../terminal/output.ts'
-import { unreadableFileError } from '../files.ts'
+import { escapeTerminalText, printNote } from '../../terminal/output.ts'
+import { createUnreadableFileError } from '../files.ts'
 import { expandInputs, listFolder, tryStat } from '../input-files.ts'
 import { assertInputSize, inputFileSize } from '../inputs.ts'
 import { RESULT_SUFFIXES } from './outputs.ts'
@@ -66,7 +66,9 @@ function folderInputs(folders: readonly string[]): InputFile[] {
   const [first] = folders
   if (first === undefined) throw usageError('--each names only the output folder')
   if (folders.length === 1)
-    printNote(`the folder ${escapeText(first)} is one task; --input-dir makes one task for each of its files`)
+    printNote(
+      `the folder ${escapeTerminalText(first)} is one task; --input-dir makes one task for each of its files`,
+    )
   return [...new Set(folders.map((path) => resolve(path)))]
     .sort()
     .map((path) => ({ path, isFolder: true, read: () => new Uint8Array() }))
@@ -103,7 +105,7 @@ function realFolder(path: string): string {
 
 function reportFolders(folders: readonly string[]): void {
   if (folders.length === 0) return
-  const names = folders.slice(0, 10).map(escapeText).join(', ') + (folders.length > 10 ? ' …' : '')
+  const names = folders.slice(0, 10).map(escapeTerminalText).join(', ') + (folders.length > 10 ? ' …' : '')
   printNote(
     `warning: skipped ${formatCount(folders.length, 'folder')}: ${names}. Folders are tasks only where --each names no file; --each 'FOLDER/**/*.*' takes the files below a folder.`,
   )
@@ -118,10 +120,10 @@ function listInputFiles(directory: string, onFolder: (path: string) => void): st
     const found = tryStat(path)
     if (found?.isDirectory() === true) onFolder(path)
     else if (found?.isFile() === false)
-      printNote(`warning: skipped ${escapeText(path)}: it is not a regular file`)
+      printNote(`warning: skipped ${escapeTerminalText(path)}: it is not a regular file`)
     else files.push(path)
   }
-  if (files.length === 0) throw usageError(`the folder ${escapeText(directory)} has no file in it`)
+  if (files.length === 0) throw usageError(`the folder ${escapeTerminalText(directory)} has no file in it`)
   return files
 }
 
@@ -152,7 +154,7 @@ export function createInputReader(path: string): () => Uint8Array {
     try {
       bytes = readFileSync(path === STANDARD_INPUT ? 0 : path)
     } catch (error) {
-      throw unreadableFileError(path, error)
+      throw createUnreadableFileError(path, error)
     }
     assertInputSize(path, bytes.byteLength)
     if (isPipe) piped = bytes

@@ -3,25 +3,25 @@ import { basename, isAbsolute, posix, relative, resolve, sep } from 'node:path'
 import type { PreparedTask, ProgramFile, ProgramInput } from '@askee/wasi'
 import { InvalidArgumentError } from 'commander'
 import { usageError } from '../../exit.ts'
-import { escapeText, printNote } from '../../terminal/output.ts'
+import { escapeTerminalText, printNote } from '../../terminal/output.ts'
 import { tryStat } from '../input-files.ts'
 import { assertInputSize } from '../inputs.ts'
 import type { CommonFiles } from './common-files.ts'
 import { createInputReader } from './inputs.ts'
-import type { Job, ParameterValue } from './jobs.ts'
-import type { Program } from './program.ts'
-import { duplicateTaskPathError, toTaskPath, walkFiles } from './task-paths.ts'
+import type { JobDefinition, ParameterValue } from './jobs.ts'
+import type { ProgramToRun } from './program.ts'
+import { createDuplicatePathError, toTaskPath, walkFiles } from './task-paths.ts'
 import {
+  type ArgumentTemplate,
   fillTemplate,
   listTemplateFields,
   parseTemplate,
-  type Template,
   type TemplateField,
 } from './template.ts'
 
 /** The command-line template of a run's tasks, before its placeholders are filled in. */
 export interface TaskCommandBuilderInit {
-  readonly program: Pick<Program, 'args' | 'env' | 'script'>
+  readonly program: Pick<ProgramToRun, 'args' | 'env' | 'script'>
   readonly args: readonly string[]
   readonly env: Readonly<Record<string, string>>
   /** The text in the arguments that stands for the input's file name. */
@@ -62,13 +62,13 @@ export class TaskCommandBuilder {
   readonly common: CommonFiles
   readonly parameters: readonly string[]
   readonly #init: TaskCommandBuilderInit
-  readonly #args: readonly Template[]
-  readonly #env: readonly (readonly [string, Template])[]
+  readonly #args: readonly ArgumentTemplate[]
+  readonly #env: readonly (readonly [string, ArgumentTemplate])[]
   readonly #inputFields: readonly TemplateField[]
 
   /** @throws AskeeError `cli/usage` if a placeholder names an unknown parameter */
   constructor(init: TaskCommandBuilderInit) {
-    const parse = (word: string): Template =>
+    const parse = (word: string): ArgumentTemplate =>
       parseTemplate(init.common.translate(word), init.placeholder, init.parameters).map((part) =>
         typeof part !== 'string' && part.source === 'input' && init.isParameterUsedAsInput
           ? { ...part, source: 0 }
@@ -90,7 +90,7 @@ export class TaskCommandBuilder {
    * @throws AskeeError `cli/usage` if the arguments refer to an input but there is none, or if the input is a folder and no
    * argument refers to it
    */
-  commandOf({ input, cells, number }: Job): TaskCommand {
+  commandOf({ input, cells, number }: JobDefinition): TaskCommand {
     const { placeholder } = this.#init
     const isNamed = this.#inputFields.some(({ modifier }) => modifier === '')
     if (this.#inputFields.length > 0 && input.path === null && input.read().byteLength === 0) {
@@ -119,7 +119,7 @@ export class TaskCommandBuilder {
     )
     if (input.isFolder === true && inputPaths.length === 0) {
       throw usageError(
-        `${escapeText(input.path ?? '')} is a folder, which cannot be standard input. Put ${placeholder} among the arguments for one task per folder, or name it with --input-dir for one task per file`,
+        `${escapeTerminalText(input.path ?? '')} is a folder, which cannot be standard input. Put ${placeholder} among the arguments for one task per folder, or name it with --input-dir for one task per file`,
       )
     }
     return { args, env, isPiped: !isNamed && input.isFolder !== true, inputPaths, attached }
@@ -156,14 +156,14 @@ export class TaskCommandBuilder {
    * @param common the files of `--files` that are embedded in each task's input
    */
   programInput(
-    job: Job,
+    job: JobDefinition,
     bytes: Uint8Array,
     common: readonly ProgramFile[] = this.common.inline,
   ): ProgramInput {
     const { args, env, isPiped, inputPaths, attached } = this.commandOf(job)
     const { path: source, isFolder } = job.input
     const clash = inputPaths.find((path) => (this.common.sourceOf(path) ?? source) !== source)
-    if (clash !== undefined) throw duplicateTaskPathError(clash)
+    if (clash !== undefined) throw createDuplicatePathError(clash)
     const folders = isFolder === true ? inputPaths.map((path) => [path, source as string] as const) : []
     const brought = [...folders, ...attached].flatMap(([path, from]) => [
       ...walkFiles(from, path, this.common.skips),
@@ -191,7 +191,7 @@ export class TaskCommandBuilder {
   }
 
   /** Warns about each argument that names a local file which is not sent with the task. */
-  reportMissingFiles(job: Job): void {
+  reportMissingFiles(job: JobDefinition): void {
     const { args, inputPaths, attached } = this.commandOf(job)
     const own = [...inputPaths, ...attached.keys()]
     for (const word of args) {
@@ -199,7 +199,7 @@ export class TaskCommandBuilder {
       const isThere = this.common.has(path) || own.some((one) => `${path}/`.startsWith(`${one}/`))
       if (isThere || tryStat(resolve(path))?.isFile() !== true || path.startsWith('/dev/')) continue
       printNote(
-        `warning: the tasks do not have the file ${escapeText(path)}. If the program reads it, add it with --files`,
+        `warning: the tasks do not have the file ${escapeTerminalText(path)}. If the program reads it, add it with --files`,
       )
     }
   }
@@ -209,7 +209,7 @@ export class TaskCommandBuilder {
 export async function createInputEncoder(
   kind: PreparedTask['kind'],
   invocation: TaskCommandBuilder,
-): Promise<(job: Job, bytes: Uint8Array, common?: readonly ProgramFile[]) => Uint8Array> {
+): Promise<(job: JobDefinition, bytes: Uint8Array, common?: readonly ProgramFile[]) => Uint8Array> {
   if (kind === 'task') return (_, bytes) => bytes
   const { encodeProgramInput } = await import('@askee/wasi')
   return (job, bytes, common) => encodeProgramInput(invocation.programInput(job, bytes, common))

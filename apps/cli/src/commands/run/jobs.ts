@@ -1,12 +1,12 @@
 import { basename, dirname, join, resolve, sep } from 'node:path'
 import { usageError } from '../../exit.ts'
 import { formatCount } from '../../terminal/count.ts'
-import { escapeText, printNote } from '../../terminal/output.ts'
+import { escapeTerminalText, printNote } from '../../terminal/output.ts'
 import { readFileArgument } from '../files.ts'
 import { tryStat } from '../input-files.ts'
 import { findInputs, type InputFile, type InputOptions } from './inputs.ts'
-import { MAX_JOBS, type Sweep } from './sweep.ts'
-import { normalizeColumnName, parseTable, type Table } from './table.ts'
+import { MAX_JOBS, type ParameterSweep } from './sweep.ts'
+import { normalizeColumnName, type ParameterTable, parseTable } from './table.ts'
 import { findPlaceholderNames, listTemplateFields, parseTemplate } from './template.ts'
 
 /** Matches text that looks like a path: it has a separator or an extension, and is not a number. */
@@ -18,7 +18,7 @@ const FORMATTED =
 
 export interface JobOptions extends InputOptions {
   readonly params?: string
-  readonly sweep?: readonly Sweep[]
+  readonly sweep?: readonly ParameterSweep[]
   /** Whether a comma in a number such as 0,5 is a decimal separator. If undefined, ambiguous numbers are refused. */
   readonly decimalComma?: boolean
   readonly placeholder: string
@@ -41,7 +41,7 @@ interface Combination {
 }
 
 /** The input and parameter values of one task. */
-export interface Job extends Combination {
+export interface JobDefinition extends Combination {
   readonly input: InputFile
   /** The task's position in the run, starting at 1. */
   readonly number: number
@@ -50,7 +50,7 @@ export interface Job extends Combination {
 export interface JobList {
   /** The parameter names: first the table's columns, then the sweeps. */
   readonly parameters: readonly string[]
-  readonly jobs: readonly Job[]
+  readonly jobs: readonly JobDefinition[]
 }
 
 /**
@@ -119,10 +119,10 @@ function product(outer: readonly Combination[], inner: readonly Combination[]): 
   )
 }
 
-function choicesOf(table: Table, options: JobOptions, used: ReadonlySet<unknown>): Combination[] {
+function choicesOf(table: ParameterTable, options: JobOptions, used: ReadonlySet<unknown>): Combination[] {
   const { columns } = table
   if (columns.every((_, i) => !used.has(i))) {
-    const example = `{${escapeText(columns[0] ?? '')}}`
+    const example = `{${escapeTerminalText(columns[0] ?? '')}}`
     printNote(
       `warning: no argument names a column, as ${example} would; the tasks differ only in their random numbers`,
     )
@@ -148,13 +148,13 @@ function choicesOf(table: Table, options: JobOptions, used: ReadonlySet<unknown>
  * number's comma could be either a decimal or a thousands separator, except in a comma-separated table, where it warns.
  */
 function usedColumn(
-  { columns, rows, delimiter }: Table,
+  { columns, rows, delimiter }: ParameterTable,
   index: number,
   options: JobOptions,
 ): ParameterValue[] {
   const { params = '', decimalComma } = options
   const where = (row: number): string =>
-    `${escapeText(params)}, line ${rows[row]?.line}, column ${escapeText(columns[index] ?? '')}`
+    `${escapeTerminalText(params)}, line ${rows[row]?.line}, column ${escapeTerminalText(columns[index] ?? '')}`
   const texts = rows.map(({ cells }) => cells[index] ?? '')
   const withComma = texts.findIndex((text) => DECIMAL_COMMA.test(text))
   if (withComma >= 0 && decimalComma === undefined) {
@@ -167,10 +167,10 @@ function usedColumn(
   const formatted = texts.findIndex((text) => FORMATTED.test(text))
   if (formatted >= 0 && decimalComma !== false) {
     throw usageError(
-      `${where(formatted)}: a program would misread ${escapeText(texts[formatted] ?? '')} as a number. Write a plain number, or pass the cell as it is with --no-decimal-comma`,
+      `${where(formatted)}: a program would misread ${escapeTerminalText(texts[formatted] ?? '')} as a number. Write a plain number, or pass the cell as it is with --no-decimal-comma`,
     )
   }
-  const files = findReferencedFiles(`column ${escapeText(columns[index] ?? '')}`, texts, [
+  const files = findReferencedFiles(`column ${escapeTerminalText(columns[index] ?? '')}`, texts, [
     '.',
     dirname(params),
   ])
@@ -180,7 +180,7 @@ function usedColumn(
   }))
   const missing = cells.findIndex(({ text, file }) => file === undefined && LIKE_A_PATH.test(text))
   if (missing >= 0 && cells.some(({ text, file }) => file !== undefined && LIKE_A_PATH.test(text))) {
-    const name = escapeText(texts[missing] ?? '')
+    const name = escapeTerminalText(texts[missing] ?? '')
     throw usageError(`${where(missing)}: there is no file ${name}, but other cells of the column name files`)
   }
   const empty = texts.indexOf('')
@@ -195,9 +195,11 @@ function checkHeader(params: string, columns: readonly string[]): void {
   const value = columns.find((cell) => !Number.isNaN(Number(cell)) || isFile(cell))
   if (value !== undefined)
     throw usageError(
-      `${escapeText(params)} starts with the value ${escapeText(value)}: add a first line with the names of the columns`,
+      `${escapeTerminalText(params)} starts with the value ${escapeTerminalText(value)}: add a first line with the names of the columns`,
     )
-  printNote(`${escapeText(params)}: the columns are ${escapeText(columns.join(', '))}; that line is no task`)
+  printNote(
+    `${escapeTerminalText(params)}: the columns are ${escapeTerminalText(columns.join(', '))}; that line is no task`,
+  )
 }
 
 /**
@@ -223,13 +225,13 @@ function findReferencedFiles(
   const [folder] = outerFolders
   if (folder !== undefined)
     printNote(
-      `warning: ${parameter} names the folder ${escapeText(folder)}, which is not below the current one and is not sent. --files would send it`,
+      `warning: ${parameter} names the folder ${escapeTerminalText(folder)}, which is not below the current one and is not sent. --files would send it`,
     )
   const brought = [...new Set(files.filter((path) => path !== undefined))]
   const example = brought.find(isOutside) ?? brought[0]
   if (example !== undefined)
     printNote(
-      `${parameter} brings ${formatCount(brought.length, 'path')} along, such as ${escapeText(example)}`,
+      `${parameter} brings ${formatCount(brought.length, 'path')} along, such as ${escapeTerminalText(example)}`,
     )
   return files
 }

@@ -3,28 +3,28 @@ import type { Executor } from '@askee/sandbox'
 import { instrument } from '@askee/wasm'
 import { EXIT_CODES } from '../../exit.ts'
 import { formatCpuTime } from '../../terminal/duration.ts'
-import { escapeText, printNote, writeStderr, writeStdout } from '../../terminal/output.ts'
+import { escapeTerminalText, printNote, writeStderr, writeStdout } from '../../terminal/output.ts'
 import { withProgress } from '../../terminal/progress-line.ts'
-import { explainTraps, memoryLimitAdvice, timeLimitAdvice } from '../../terminal/traps.ts'
-import { convertModuleWithCache, LARGE_MODULE_BYTES } from '../../toolchain/converted.ts'
+import { explainTraps, formatMemoryLimitAdvice, formatTimeLimitAdvice } from '../../terminal/traps.ts'
+import { convertModuleWithCache, LARGE_MODULE_THRESHOLD_BYTES } from '../../toolchain/converted.ts'
 import { withExecutor } from '../local-executor.ts'
 import { isOutOfMemoryFailure } from './collect.ts'
 import { createInputEncoder, type TaskCommandBuilder } from './invocation.ts'
-import type { Job } from './jobs.ts'
-import type { RunPlan } from './mesh.ts'
+import type { JobDefinition } from './jobs.ts'
+import type { MeshRunPlan } from './mesh.ts'
 import {
   decodeOutcome,
   describeFailure,
-  failureUnlessOkExit,
+  ignoreAcceptedExitCode,
   suggestOkExitOption,
   type TaskOutcome,
   writeOutcome,
 } from './outputs.ts'
 import { RunRecord } from './record.ts'
 import { writeResultsTable } from './results-table.ts'
-import { buildRunTasks, type RunTask, reserveResultNames } from './tasks.ts'
+import { buildPlannedTasks, type PlannedTask, reserveResultNames } from './tasks.ts'
 
-type LocalPlan = Pick<RunPlan, 'task' | 'limits' | 'shared' | 'options'>
+type LocalPlan = Pick<MeshRunPlan, 'task' | 'limits' | 'shared' | 'options'>
 
 interface LocalResult {
   readonly ending: TaskOutcome
@@ -36,14 +36,14 @@ interface LocalResult {
 export async function runLocally(
   plan: LocalPlan,
   invocation: TaskCommandBuilder,
-  jobs: readonly Job[],
+  jobs: readonly JobDefinition[],
 ): Promise<void> {
   const { outputDir, okExit, all, executor: policy } = plan.options
   const chosen = all === true ? jobs : jobs.slice(0, 1)
   const record = new RunRecord(outputDir)
   // All tasks are named, so that the first gets the name that it has in a run on the mesh.
-  const tasks: RunTask[] =
-    outputDir === undefined ? [] : await buildRunTasks(jobs, invocation, plan, record, outputDir)
+  const tasks: PlannedTask[] =
+    outputDir === undefined ? [] : await buildPlannedTasks(jobs, invocation, plan, record, outputDir)
   const encode = await createInputEncoder(plan.task.kind, invocation)
   const module = await instrumented(plan)
   const outcomes: { failure: string | null; cpuTimeMs: number }[] = []
@@ -70,7 +70,7 @@ export async function runLocally(
 /** Prints a task's output and exit status. The first failed task sets the command's exit code. */
 function report(
   { limits, options: { okExit } }: LocalPlan,
-  { input, label }: Job,
+  { input, label }: JobDefinition,
   { ending, fuel, cpuTimeMs }: LocalResult,
   failure: string | null,
   skipped: number,
@@ -79,23 +79,23 @@ function report(
   writeStderr(ending.output.stderr)
   if (failure !== describeFailure(ending)) printNote(failure ?? '')
   for (const line of explainTraps([ending.trap], { limits, cpuTimeMs })) printNote(line)
-  const isSuccess = failureUnlessOkExit(failure, okExit) === null
+  const isSuccess = ignoreAcceptedExitCode(failure, okExit) === null
   if (!isSuccess) for (const line of suggestOkExitOption([failure], okExit)) printNote(line)
   if (!isSuccess && isOutOfMemoryFailure(ending))
-    printNote(`The program reports a lack of memory. ${memoryLimitAdvice({ limits })}`)
+    printNote(`The program reports a lack of memory. ${formatMemoryLimitAdvice({ limits })}`)
   if (skipped > 0) printNote(`--local runs only the first of the ${skipped + 1} inputs; --all runs every one`)
   const name =
     [input.path, label].filter(Boolean).join(', ') ||
     (input.read().byteLength > 0
       ? 'standard input'
       : 'no input (name files with --each, or give one with < FILE)')
-  printNote(`${escapeText(name)} (${formatCpuTime(cpuTimeMs)} of CPU time): ${fuel} units of fuel`)
+  printNote(`${escapeTerminalText(name)} (${formatCpuTime(cpuTimeMs)} of CPU time): ${fuel} units of fuel`)
   process.exitCode ||= isSuccess ? EXIT_CODES.ok : ending.output.exitCode || EXIT_CODES.failure
 }
 
 async function instrumented({ task, limits }: LocalPlan): Promise<Uint8Array> {
   // Checkpoints change no result. Adding them only serves the warning below, and takes long for an interpreter.
-  const checkpoints = task.module.byteLength < LARGE_MODULE_BYTES
+  const checkpoints = task.module.byteLength < LARGE_MODULE_THRESHOLD_BYTES
   const options = { maxMemoryBytes: limits.memoryBytes, checkpoints }
   const { bytes, withoutCheckpoints } = await convertModuleWithCache(
     task.module,
@@ -145,7 +145,7 @@ async function execute(
     outcome.kind !== 'fault'
       ? `it was stopped (${outcome.kind === 'killed' ? outcome.reason : outcome.kind})`
       : outcome.code === 'fault/wall-time'
-        ? `it did not finish in time. ${timeLimitAdvice({ limits })}`
+        ? `it did not finish in time. ${formatTimeLimitAdvice({ limits })}`
         : `${outcome.message} (${outcome.code})`
   throw new AskeeError('run/local', `the program could not be run here: ${why}`)
 }

@@ -3,8 +3,8 @@ import { join } from 'node:path'
 import { type ControlClient, mergeConfidenceReports } from '@askee/client'
 import { EXIT_CODES } from '../../exit.ts'
 import { formatCount } from '../../terminal/count.ts'
-import { escapeText, printNote, writeStderr, writeStdout } from '../../terminal/output.ts'
-import { explainTraps, memoryLimitAdvice } from '../../terminal/traps.ts'
+import { escapeTerminalText, printNote, writeStderr, writeStdout } from '../../terminal/output.ts'
+import { explainTraps, formatMemoryLimitAdvice } from '../../terminal/traps.ts'
 import { assertInputsFitStorage, MAX_INLINE_INPUT_BYTES, MAX_INLINE_TOTAL_BYTES } from '../inputs.ts'
 import { formatUndecidedReasons } from '../results.ts'
 import {
@@ -17,12 +17,12 @@ import {
 import { waitWithProgress } from '../waiting.ts'
 import { ResultCollector } from './collect.ts'
 import type { TaskCommandBuilder } from './invocation.ts'
-import type { Job } from './jobs.ts'
+import type { JobDefinition } from './jobs.ts'
 import type { RunOptions } from './options.ts'
 import {
   detectResultChange,
-  failureUnlessOkExit,
   hasOutput,
+  ignoreAcceptedExitCode,
   moveOutputToFailed,
   restoreOutputFromFailed,
   suggestOkExitOption,
@@ -32,14 +32,14 @@ import { retryAcrossAgentRestarts } from './restarts.ts'
 import { writeResultsTable } from './results-table.ts'
 import {
   assertNoConflictingUserPath,
-  buildRunTasks,
+  buildPlannedTasks,
   haveLimitsChanged,
-  type RunTask,
+  type PlannedTask,
   reserveResultNames,
   updateResultTimestamps,
 } from './tasks.ts'
 
-export interface RunPlan extends CampaignPlan {
+export interface MeshRunPlan extends CampaignPlan {
   /** The path of the program or script. */
   readonly program: string
   readonly options: RunOptions
@@ -48,13 +48,13 @@ export interface RunPlan extends CampaignPlan {
 /** Submits the tasks that have no result and are not running yet, then waits for the results of all tasks. */
 export async function runOnMesh(
   client: ControlClient,
-  plan: RunPlan,
+  plan: MeshRunPlan,
   invocation: TaskCommandBuilder,
-  jobs: readonly Job[],
+  jobs: readonly JobDefinition[],
 ): Promise<void> {
   const { outputDir, check, okExit } = plan.options
   const record = new RunRecord(outputDir)
-  const tasks = await buildRunTasks(jobs, invocation, plan, record, outputDir)
+  const tasks = await buildPlannedTasks(jobs, invocation, plan, record, outputDir)
   const run = new MeshRun(client, plan, record, tasks)
   await run.resume()
   await run.send(() => invocation.common.assertUnchanged())
@@ -77,15 +77,15 @@ export async function runOnMesh(
 /** The state of one `askee run` on the mesh, with a method for each phase: resume, send, wait and conclude. */
 class MeshRun {
   readonly #client: ControlClient
-  readonly #plan: RunPlan
+  readonly #plan: MeshRunPlan
   readonly #record: RunRecord
-  readonly #tasks: readonly RunTask[]
+  readonly #tasks: readonly PlannedTask[]
   readonly #collector: ResultCollector
   /** For each running campaign, maps the index of each awaited task to the name of its result. */
   readonly #awaited = new Map<string, Map<number, string>>()
   /** The earlier campaigns that contain tasks which this run resubmits. */
   readonly #replaced = new Set<string>()
-  #unsent: RunTask[] = []
+  #unsent: PlannedTask[] = []
   /** A sentence that summarizes how thoroughly the results were verified. */
   #confidence: string | undefined
   /**
@@ -94,7 +94,7 @@ class MeshRun {
    */
   readonly changed = new Map<string, string>()
 
-  constructor(client: ControlClient, plan: RunPlan, record: RunRecord, tasks: readonly RunTask[]) {
+  constructor(client: ControlClient, plan: MeshRunPlan, record: RunRecord, tasks: readonly PlannedTask[]) {
     this.#client = client
     this.#plan = plan
     this.#record = record
@@ -111,7 +111,8 @@ class MeshRun {
         const { failure, written } = this.entryOf(task) ?? {}
         if (failure === undefined) assertNoConflictingUserPath(outputDir, task.name)
         const change =
-          failureUnlessOkExit(failure, okExit) === null && detectResultChange(outputDir, task.name, written)
+          ignoreAcceptedExitCode(failure, okExit) === null &&
+          detectResultChange(outputDir, task.name, written)
         if (change) this.changed.set(task.name, change)
       }
     }
@@ -141,7 +142,7 @@ class MeshRun {
       const entry = this.entryOf(task)
       if (entry?.failure === undefined)
         return this.#awaited.get(entry?.campaign ?? '')?.has(entry?.index ?? 0) !== true
-      return failureUnlessOkExit(entry.failure, okExit) !== null && haveLimitsChanged(entry, this.#plan)
+      return ignoreAcceptedExitCode(entry.failure, okExit) !== null && haveLimitsChanged(entry, this.#plan)
     })
     for (const { name } of this.#unsent) {
       const entry = this.#record.entries.get(name)
@@ -150,14 +151,14 @@ class MeshRun {
   }
 
   /** Updates a task's entry in the run record to match the files in the output folder. Returns the entry if it has changed. */
-  #reconcile(task: RunTask, outputDir: string): [string, RunRecordEntry][] {
+  #reconcile(task: PlannedTask, outputDir: string): [string, RunRecordEntry][] {
     const { name, source, sourceDigest } = task
     const entry = this.entryOf(task)
     if (entry === undefined) return []
     const { failure, ...unfinished } = entry
     if (typeof failure === 'string') {
       const hasResult = existsSync(join(outputDir, `${name}.out`))
-      if (failureUnlessOkExit(failure, this.#plan.options.okExit) === null) {
+      if (ignoreAcceptedExitCode(failure, this.#plan.options.okExit) === null) {
         if (!hasResult) restoreOutputFromFailed(outputDir, name)
       } else if (hasResult && entry.limits !== undefined) {
         // `--ok-exit` has changed. Earlier versions, which recorded no limits, stored every output as a result: it stays.
@@ -232,7 +233,7 @@ class MeshRun {
     for (const [id, names] of this.#awaited) {
       if ([...names.values()].every((name) => this.#record.entries.get(name)?.failure !== undefined)) continue
       const own = (await client.overview(id)).tasks.filter(({ index }) => names.has(index))
-      const nameOf = (index: number): string => escapeText(names.get(index) ?? '')
+      const nameOf = (index: number): string => escapeTerminalText(names.get(index) ?? '')
       for (const line of formatUndecidedReasons(own, awaited.context, nameOf)) printNote(line.trim())
     }
   }
@@ -249,16 +250,16 @@ class MeshRun {
     }
     const ended = this.#tasks.map((task) => ({
       name: task.name,
-      failure: failureUnlessOkExit(this.entryOf(task)?.failure, options.okExit),
+      failure: ignoreAcceptedExitCode(this.entryOf(task)?.failure, options.okExit),
     }))
     const failed = ended.filter(({ failure }) => typeof failure === 'string')
     const undecided = ended.filter(({ failure }) => failure === undefined).length
-    for (const { name, failure } of failed.slice(0, 10)) printNote(`${escapeText(name)}: ${failure}`)
+    for (const { name, failure } of failed.slice(0, 10)) printNote(`${escapeTerminalText(name)}: ${failure}`)
     if (failed.length > 10) printNote(`… and ${failed.length - 10} more that failed`)
     const context = { limits, invited: work.invited, cpuTimeMs: outOfFuelAfter }
     const failures = failed.map(({ failure }) => failure ?? null)
     for (const line of explainTraps(failures, context)) printNote(line)
-    if (lackedMemory) printNote(`The program reports a lack of memory. ${memoryLimitAdvice(context)}`)
+    if (lackedMemory) printNote(`The program reports a lack of memory. ${formatMemoryLimitAdvice(context)}`)
     for (const line of suggestOkExitOption(failures, options.okExit)) printNote(line)
     const { outputDir } = options
     if (outputDir !== undefined && failed.some(({ name }) => existsSync(join(outputDir, `${name}.out`))))
@@ -267,9 +268,9 @@ class MeshRun {
       )
     const changed = this.changed.size
     for (const [name, change] of [...this.changed].slice(0, 10))
-      printNote(`${escapeText(name)}.out ${change}`)
+      printNote(`${escapeTerminalText(name)}.out ${change}`)
     if (changed > 10) printNote(`… and ${changed - 10} more that were changed`)
-    const where = outputDir === undefined ? '' : ` in ${escapeText(outputDir)}`
+    const where = outputDir === undefined ? '' : ` in ${escapeTerminalText(outputDir)}`
     const counts = [
       `${ended.length - undecided - failed.length - changed} of ${formatCount(ended.length, 'result')}${where}`,
     ]
@@ -285,15 +286,15 @@ class MeshRun {
   }
 
   /** Returns the task's entry in the run record. Returns undefined unless the entry has the same program, arguments and input. */
-  entryOf(task: RunTask): RunRecordEntry | undefined {
+  entryOf(task: PlannedTask): RunRecordEntry | undefined {
     const entry = this.#record.entries.get(task.name)
     return entry !== undefined && task.isTaskOf(entry) ? entry : undefined
   }
 }
 
 /** Splits tasks into batches that respect a campaign's limits on task count and inline input size. */
-function splitIntoBatches(tasks: readonly RunTask[]): RunTask[][] {
-  const batches: RunTask[][] = []
+function splitIntoBatches(tasks: readonly PlannedTask[]): PlannedTask[][] {
+  const batches: PlannedTask[][] = []
   let remainingBytes = 0
   for (const task of tasks) {
     const inline = task.length <= MAX_INLINE_INPUT_BYTES ? task.length : 0

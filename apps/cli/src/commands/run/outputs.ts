@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, w
 import { dirname, join } from 'node:path'
 import { digestOf, fileErrorReason } from '@askee/core'
 import type { PreparedTask, ProgramFile, ProgramOutput } from '@askee/wasi'
-import { escapeText } from '../../terminal/output.ts'
+import { escapeTerminalText } from '../../terminal/output.ts'
 import type { RunRecordEntry } from './record.ts'
 
 /** The suffixes of the files and folders that make up one result. */
@@ -32,7 +32,7 @@ export function describeFailure({ trap, output }: TaskOutcome): string | null {
 }
 
 /** Returns null if the failure is an exit code that `--ok-exit` accepts, and otherwise the failure unchanged. */
-export function failureUnlessOkExit<T extends string | null | undefined>(
+export function ignoreAcceptedExitCode<T extends string | null | undefined>(
   failure: T,
   okExit: readonly number[] = [],
 ): T | null {
@@ -77,7 +77,7 @@ export function writeOutcome(
   const part = join(dirname(path), `.askee-${process.pid}.part`)
   try {
     writeFileSync(part, stdout)
-    if (failureUnlessOkExit(failure, okExit) === null) renameSync(part, `${path}.out`)
+    if (ignoreAcceptedExitCode(failure, okExit) === null) renameSync(part, `${path}.out`)
     else moveOutputToFailed(directory, name, part)
   } catch (error) {
     rmSync(part, { force: true })
@@ -128,7 +128,7 @@ function writeFiles(folder: string, files: readonly ProgramFile[]): string | nul
       writeFileSync(target, file.bytes, { flag: 'wx' })
     } catch (error) {
       if (!NAME_ERRORS.includes((error as NodeJS.ErrnoException).code ?? '')) throw error
-      problem ??= `its file ${escapeText(file.path)} was not written: ${fileErrorReason(error)}`
+      problem ??= `its file ${escapeTerminalText(file.path)} was not written: ${fileErrorReason(error)}`
     }
   }
   return problem
@@ -164,7 +164,7 @@ export function detectResultChange(
     return `cannot be read: ${fileErrorReason(error)}`
   }
   return written.hasFiles && !existsSync(`${path}.files`)
-    ? `has lost its folder ${escapeText(name)}.files`
+    ? `has lost its folder ${escapeTerminalText(name)}.files`
     : undefined
 }
 

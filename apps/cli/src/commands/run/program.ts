@@ -1,12 +1,12 @@
 import { basename, dirname, extname, posix, relative, resolve, sep } from 'node:path'
 import { findScriptAndImports } from '../../python/imports.ts'
-import { findRuntime, listRuntimeContents, type Runtime } from '../../python/runtime.ts'
+import { findRuntime, type InterpreterRuntime, listRuntimeContents } from '../../python/runtime.ts'
 import { readFileArgument } from '../files.ts'
 import type { RunOptions } from './options.ts'
 import { type MountedFile, toTaskPath, walkFiles } from './task-paths.ts'
 
 /** The program of a run: the user's WebAssembly module, or an interpreter with the user's script. */
-export interface Program extends Runtime {
+export interface ProgramToRun extends InterpreterRuntime {
   /** The path of the script in a task. */
   readonly script?: string
   /** The script and the local modules that it imports. Empty if the program is a WebAssembly module. */
@@ -17,7 +17,7 @@ export interface Program extends Runtime {
 export async function findProgram(
   path: string,
   options: Pick<RunOptions, 'runtime' | 'files'>,
-): Promise<Program> {
+): Promise<ProgramToRun> {
   const isPython = extname(path).toLowerCase() === '.py'
   if (!isPython && options.runtime === undefined)
     return { module: path, library: [], args: [basename(path, '.wasm')], env: {}, code: [] }

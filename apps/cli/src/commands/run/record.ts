@@ -3,7 +3,7 @@ import { join, sep } from 'node:path'
 import { fileErrorReason } from '@askee/core'
 import { z } from 'zod'
 import { usageError } from '../../exit.ts'
-import { escapeText } from '../../terminal/output.ts'
+import { escapeTerminalText } from '../../terminal/output.ts'
 import { tryStat } from '../input-files.ts'
 
 /**
@@ -70,7 +70,9 @@ export class RunRecord {
       mkdirSync(directory, { recursive: true })
       appendFileSync(this.#log, '')
     } catch (error) {
-      throw usageError(`results cannot be written to ${escapeText(directory)}: ${fileErrorReason(error)}`)
+      throw usageError(
+        `results cannot be written to ${escapeTerminalText(directory)}: ${fileErrorReason(error)}`,
+      )
     }
     const legacy = join(directory, LEGACY_FILE)
     if (existsSync(legacy))

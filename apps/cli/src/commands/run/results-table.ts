@@ -1,8 +1,8 @@
 import { appendFileSync, existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join, sep } from 'node:path'
 import { digestOf } from '@askee/core'
-import { escapeText, printNote } from '../../terminal/output.ts'
-import { failureUnlessOkExit } from './outputs.ts'
+import { escapeTerminalText, printNote } from '../../terminal/output.ts'
+import { ignoreAcceptedExitCode } from './outputs.ts'
 import type { RunRecordEntry } from './record.ts'
 import { toTaskPath } from './task-paths.ts'
 
@@ -15,7 +15,7 @@ const WRITTEN = '.askee-tables'
 /** Matches cells that a spreadsheet would evaluate as a formula. Numbers and a lone sign do not match. */
 const FORMULA = /^(?![-+](?:[\d.,]*\d(?:e[-+]?\d+)?)?$)[-+=@\t\r]/i
 
-export interface TableRow {
+export interface ResultsTableRow {
   readonly job: {
     readonly input: { readonly path: string | null }
     readonly cells: readonly { readonly text: string }[]
@@ -40,7 +40,7 @@ export function isResultsTable(path: string): boolean {
 export function writeResultsTable(
   directory: string,
   parameters: readonly string[],
-  rows: readonly TableRow[],
+  rows: readonly ResultsTableRow[],
   okExit: readonly number[] | undefined,
 ): void {
   if (parameters.length === 0) return
@@ -64,7 +64,7 @@ export function writeResultsTable(
   for (let n = 2; existsSync(path) && !isResultsTable(path); n++) path = join(directory, `results-${n}.csv`)
   if (path !== defaultPath)
     printNote(
-      `warning: ${escapeText(defaultPath)} is yours or was edited, so the table is ${escapeText(path)}`,
+      `warning: ${escapeTerminalText(defaultPath)} is yours or was edited, so the table is ${escapeTerminalText(path)}`,
     )
   const part = join(directory, `.askee-${process.pid}.part`)
   appendFileSync(join(directory, WRITTEN), `${digestOf(bytes)}\n`)
@@ -74,14 +74,14 @@ export function writeResultsTable(
 
 function outcomeCells(
   name: string,
-  entry: TableRow['entry'],
+  entry: ResultsTableRow['entry'],
   okExit: readonly number[] | undefined,
 ): string[] {
   if (entry?.failure === undefined) return ['no result', '', '', '', '']
   const { failure, cpuTimeMs } = entry
   const exitCode = failure === null ? '0' : (/^exit code (-?\d+)/.exec(failure)?.[1] ?? '')
   const seconds = cpuTimeMs === undefined ? '' : (cpuTimeMs / 1000).toFixed(3)
-  return failureUnlessOkExit(failure, okExit) === null
+  return ignoreAcceptedExitCode(failure, okExit) === null
     ? ['ok', exitCode, seconds, `${name}.out`, '']
     : ['failed', exitCode, seconds, `${name}.failed/stdout`, failure ?? '']
 }

@@ -6,13 +6,13 @@ const NUMBER = String.raw`(-?\d{1,18}(?:\.\d{1,18})?)`
 const RANGE = new RegExp(String.raw`^${NUMBER}\.\.${NUMBER}(?:\.\.${NUMBER})?$`)
 
 /** One parameter and the values that it takes. */
-export interface Sweep {
+export interface ParameterSweep {
   readonly name: string
   readonly values: readonly string[]
 }
 
 /** Parses one `--sweep NAME=VALUES`: a list of values and ranges such as `1..1000` or `0..1..0.25`. */
-export function parseSweep(text: string, earlier: readonly Sweep[] = []): Sweep[] {
+export function parseSweep(text: string, earlier: readonly ParameterSweep[] = []): ParameterSweep[] {
   const [, name, list] = /^(\p{L}[\p{L}\p{N}_-]*)=(.+)$/su.exec(text) ?? []
   if (name === undefined || list === undefined)
     throw new InvalidArgumentError('Expected NAME=VALUES, such as seed=1..1000 or rate=0.1,0.2.')

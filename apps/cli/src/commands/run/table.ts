@@ -2,7 +2,7 @@ import { isUtf8 } from 'node:buffer'
 import { CsvError, parse } from 'csv-parse/sync'
 import { usageError } from '../../exit.ts'
 import { formatCount } from '../../terminal/count.ts'
-import { escapeText, printNote } from '../../terminal/output.ts'
+import { escapeTerminalText, printNote } from '../../terminal/output.ts'
 
 const DELIMITERS = [',', ';', '\t', '|']
 /** The number of leading records that are sampled to detect the delimiter and the header. */
@@ -12,16 +12,16 @@ const DELIMITER_LINE = /^"?sep=(.)"?(?=[\r\n])/i
 /** Magic bytes of xlsx and ods, and of xls. */
 const WORKBOOKS = ['504b0304', 'd0cf11e0']
 
-export interface Row {
+export interface ParameterTableRow {
   /** The line of the file on which the row ends, from 1. */
   readonly line: number
   readonly cells: readonly string[]
 }
 
 /** A table with a header. Every row has one cell for each column; cells are trimmed text. */
-export interface Table {
+export interface ParameterTable {
   readonly columns: readonly string[]
-  readonly rows: readonly Row[]
+  readonly rows: readonly ParameterTableRow[]
   readonly delimiter: string
 }
 
@@ -40,14 +40,14 @@ export function normalizeColumnName(name: string): string {
  * @param wanted column names that the caller expects. They distinguish the header from a title
  * @throws AskeeError `cli/usage` with the line at fault
  */
-export function parseTable(bytes: Uint8Array, name: string, wanted: readonly string[] = []): Table {
+export function parseTable(bytes: Uint8Array, name: string, wanted: readonly string[] = []): ParameterTable {
   const refuse = (problem: string, line?: number): Error =>
-    usageError(`${escapeText(name)}${line === undefined ? '' : `, line ${line}`}: ${problem}`)
+    usageError(`${escapeTerminalText(name)}${line === undefined ? '' : `, line ${line}`}: ${problem}`)
   const decoded = decode(Buffer.from(bytes), name)
   const text = decoded.replace(DELIMITER_LINE, '')
   const names = new Set(wanted.map(normalizeColumnName))
   const delimiter = DELIMITER_LINE.exec(decoded)?.[1] ?? detectDelimiter(text, names)
-  let records: Row[]
+  let records: ParameterTableRow[]
   try {
     records = parseRecords(text, delimiter)
   } catch (error) {
@@ -55,14 +55,17 @@ export function parseTable(bytes: Uint8Array, name: string, wanted: readonly str
     const line = text.slice(0, text.lastIndexOf('"')).split('\n').length
     throw error.code === 'CSV_QUOTE_NOT_CLOSED'
       ? refuse('a quotation mark is not closed', line)
-      : refuse(escapeText(error.message), Number(error.lines))
+      : refuse(escapeTerminalText(error.message), Number(error.lines))
   }
   const start = headerIndex(records.slice(0, SAMPLE_RECORDS), names)
   const [header, ...body] = records.slice(start)
   if (header === undefined) throw refuse('the table is empty')
   if (start > 0)
-    printNote(`${escapeText(name)}: the header is line ${header.line}; the lines above it are skipped`)
-  const isHeader = ({ cells }: Row): boolean => header.cells.every((cell, i) => cell === cells[i])
+    printNote(
+      `${escapeTerminalText(name)}: the header is line ${header.line}; the lines above it are skipped`,
+    )
+  const isHeader = ({ cells }: ParameterTableRow): boolean =>
+    header.cells.every((cell, i) => cell === cells[i])
   const rows = body.filter((row) => !isHeader(row))
   if (rows.length === 0) throw refuse('the header has no rows below it', header.line)
   const width = header.cells.findLastIndex((cell) => cell !== '') + 1
@@ -74,7 +77,8 @@ export function parseTable(bytes: Uint8Array, name: string, wanted: readonly str
   const used = [...header.cells.keys()].filter((i) => header.cells[i] || rows.some(({ cells }) => cells[i]))
   const columns = used.map((i, position) => header.cells[i] || `column${position + 1}`)
   const repeated = columns.find((column, i) => columns.indexOf(column) < i)
-  if (repeated !== undefined) throw refuse(`two columns are called ${escapeText(repeated)}`, header.line)
+  if (repeated !== undefined)
+    throw refuse(`two columns are called ${escapeTerminalText(repeated)}`, header.line)
   return {
     columns,
     rows: rows.map(({ line, cells }) => ({ line, cells: used.map((i) => cells[i] ?? '') })),
@@ -84,7 +88,7 @@ export function parseTable(bytes: Uint8Array, name: string, wanted: readonly str
 
 function decode(bytes: Buffer, name: string): string {
   if (WORKBOOKS.includes(bytes.toString('hex', 0, 4)))
-    throw usageError(`${escapeText(name)} is a workbook: save its sheet as "CSV UTF-8"`)
+    throw usageError(`${escapeTerminalText(name)} is a workbook: save its sheet as "CSV UTF-8"`)
   const start = bytes.toString('hex', 0, 2)
   const utf16 = /^(fffe|..00)$/.test(start)
     ? 'utf-16le'
@@ -94,12 +98,12 @@ function decode(bytes: Buffer, name: string): string {
   const encoding = utf16 ?? (isUtf8(bytes) ? 'utf-8' : 'windows-1252')
   if (encoding === 'windows-1252')
     printNote(
-      `warning: ${escapeText(name)} is not in UTF-8, and is read as Windows-1252. Check it with --dry-run`,
+      `warning: ${escapeTerminalText(name)} is not in UTF-8, and is read as Windows-1252. Check it with --dry-run`,
     )
   // The decoder drops the byte order mark. Old programs end a file with Ctrl-Z.
   const text = new TextDecoder(encoding).decode(bytes)
   if (text.includes('\0'))
-    throw usageError(`${escapeText(name)} is not a text file: save the table as "CSV UTF-8"`)
+    throw usageError(`${escapeTerminalText(name)} is not a text file: save the table as "CSV UTF-8"`)
   return text.endsWith('\x1a') ? text.slice(0, -1) : text
 }
 
@@ -107,8 +111,8 @@ function decode(bytes: Buffer, name: string): string {
  * Parses the non-empty records of a table.
  * @param limit if set, only this many lines are read and parse errors are ignored
  */
-function parseRecords(text: string, delimiter: string, limit?: number): Row[] {
-  const rows: Row[] = []
+function parseRecords(text: string, delimiter: string, limit?: number): ParameterTableRow[] {
+  const rows: ParameterTableRow[] = []
   parse(text.replace(/\r\n?/g, '\n'), {
     delimiter,
     record_delimiter: '\n',
@@ -147,14 +151,14 @@ function detectDelimiter(text: string, wanted: ReadonlySet<string>): string {
  * Finds the header row. The candidates are the rows that contain the most names from `wanted`. The header is the first
  * candidate with more than half as many filled cells as the fullest candidate; this skips title rows.
  */
-function headerIndex(records: readonly Row[], wanted: ReadonlySet<string>): number {
-  const filled = ({ cells }: Row): number => cells.filter((cell) => cell !== '').length
+function headerIndex(records: readonly ParameterTableRow[], wanted: ReadonlySet<string>): number {
+  const filled = ({ cells }: ParameterTableRow): number => cells.filter((cell) => cell !== '').length
   const maxMatches = Math.max(0, ...records.map((row) => matches(row, wanted)))
   const candidates = records.filter((row) => matches(row, wanted) === maxMatches)
   const widest = Math.max(0, ...candidates.map(filled))
-  return Math.max(0, records.indexOf(candidates.find((row) => filled(row) * 2 > widest) as Row))
+  return Math.max(0, records.indexOf(candidates.find((row) => filled(row) * 2 > widest) as ParameterTableRow))
 }
 
-function matches({ cells }: Row, wanted: ReadonlySet<string>): number {
+function matches({ cells }: ParameterTableRow, wanted: ReadonlySet<string>): number {
   return new Set(cells.map(normalizeColumnName).filter((cell) => wanted.has(cell))).size
 }

@@ -1,8 +1,8 @@
 import { realpathSync } from 'node:fs'
 import { basename, isAbsolute, join, relative, resolve, sep } from 'node:path'
 import { usageError } from '../../exit.ts'
-import { escapeText, printNote } from '../../terminal/output.ts'
-import { unreadableFileError } from '../files.ts'
+import { escapeTerminalText, printNote } from '../../terminal/output.ts'
+import { createUnreadableFileError } from '../files.ts'
 import { listFolder, tryStat } from '../input-files.ts'
 
 /** A local file, with the path at which a task sees it. */
@@ -36,13 +36,14 @@ export function* walkFiles(
   above: readonly string[] = [],
 ): Generator<MountedFile> {
   const found = tryStat(source)
-  if (found === undefined) throw unreadableFileError(source, { code: 'ENOENT' })
+  if (found === undefined) throw createUnreadableFileError(source, { code: 'ENOENT' })
   if (found.isFile()) yield { path, source, size: found.size }
-  else if (!found.isDirectory()) printNote(`warning: skipped ${escapeText(source)}: it is not a regular file`)
+  else if (!found.isDirectory())
+    printNote(`warning: skipped ${escapeTerminalText(source)}: it is not a regular file`)
   if (!found.isDirectory()) return
   const real = realpathSync(source)
   if (above.includes(real))
-    return printNote(`warning: skipped ${escapeText(source)}: it links to a folder above it`)
+    return printNote(`warning: skipped ${escapeTerminalText(source)}: it links to a folder above it`)
   for (const name of listFolder(source).sort()) {
     const child = join(source, name)
     if (!skips(child))
@@ -50,6 +51,6 @@ export function* walkFiles(
   }
 }
 
-export function duplicateTaskPathError(path: string): Error {
-  return usageError(`two files of one task are called ${escapeText(path)}: rename one`)
+export function createDuplicatePathError(path: string): Error {
+  return usageError(`two files of one task are called ${escapeTerminalText(path)}: rename one`)
 }

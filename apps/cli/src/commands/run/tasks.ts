@@ -4,21 +4,21 @@ import { dirname, join, relative, resolve } from 'node:path'
 import { digestOf, systemClock } from '@askee/core'
 import { usageError } from '../../exit.ts'
 import { formatCount } from '../../terminal/count.ts'
-import { escapeText, printNote } from '../../terminal/output.ts'
+import { escapeTerminalText, printNote } from '../../terminal/output.ts'
 import { withProgress } from '../../terminal/progress-line.ts'
 import { tryStat } from '../input-files.ts'
 import {
-  fileChangedError,
+  createFileChangedError,
   MAX_INLINE_INPUT_BYTES,
   MAX_INLINE_TOTAL_BYTES,
   type TaskInput,
 } from '../inputs.ts'
-import { DEFAULT_LIMIT_OPTIONS, explicitMemoryAndTime } from '../limits.ts'
+import { DEFAULT_LIMIT_OPTIONS, readExplicitLimits } from '../limits.ts'
 import type { CampaignPlan } from '../send-campaign.ts'
 import { hashSharedImage } from './common-files.ts'
 import { probeNameRules } from './file-system.ts'
 import { createInputEncoder, type TaskCommandBuilder } from './invocation.ts'
-import type { Job } from './jobs.ts'
+import type { JobDefinition } from './jobs.ts'
 import { existingResultPaths, findConflictingUserPath, removeOutput } from './outputs.ts'
 import type { RunRecord, RunRecordEntry } from './record.ts'
 import { assignResultNames, commonParentFolder } from './result-names.ts'
@@ -27,8 +27,8 @@ import { assignResultNames, commonParentFolder } from './result-names.ts'
 const UNNAMED = 'output'
 
 /** One task of a run. */
-export interface RunTask extends TaskInput {
-  readonly job: Job
+export interface PlannedTask extends TaskInput {
+  readonly job: JobDefinition
   readonly name: string
   /** The input's path, relative to the output folder. The next three fields are described in {@link RunRecordEntry}. */
   readonly source: string
@@ -40,13 +40,13 @@ export interface RunTask extends TaskInput {
 }
 
 /** Builds the tasks of a run by reading each input and assigning its result name. */
-export async function buildRunTasks(
-  jobs: readonly Job[],
+export async function buildPlannedTasks(
+  jobs: readonly JobDefinition[],
   invocation: TaskCommandBuilder,
   plan: Pick<CampaignPlan, 'task' | 'checker' | 'shared' | 'options'>,
   record: RunRecord,
   outputDir: string | undefined,
-): Promise<RunTask[]> {
+): Promise<PlannedTask[]> {
   const encode = await createInputEncoder(plan.task.kind, invocation)
   const keysOf = keyMaker(plan)
   const image = plan.shared && (await hashSharedImage(plan.shared))
@@ -63,7 +63,7 @@ export async function buildRunTasks(
       const readAgain = async function* (): AsyncGenerator<Uint8Array> {
         const again = encode(job, job.input.read())
         if (digestOf(again) !== digest)
-          throw fileChangedError(job.input.path ?? `a file of the task ${job.label}`)
+          throw createFileChangedError(job.input.path ?? `a file of the task ${job.label}`)
         yield again
       }
       if (length <= MAX_INLINE_INPUT_BYTES) cachedBytes += length
@@ -98,9 +98,9 @@ export async function buildRunTasks(
   const names = assignResultNames(unnamed, directory, record.entries, probeNameRules(directory))
   const renamed = names.filter(({ insteadOf }) => insteadOf !== undefined)
   for (const { name, insteadOf, owner } of renamed.slice(0, 10)) {
-    const whose = owner === undefined ? ', or the disk refuses that name' : `, ${escapeText(owner)}`
+    const whose = owner === undefined ? ', or the disk refuses that name' : `, ${escapeTerminalText(owner)}`
     printNote(
-      `warning: ${escapeText(join(outputDir, `${insteadOf}.out`))} belongs to another input${whose}; this result is ${escapeText(join(outputDir, `${name}.out`))}`,
+      `warning: ${escapeTerminalText(join(outputDir, `${insteadOf}.out`))} belongs to another input${whose}; this result is ${escapeTerminalText(join(outputDir, `${name}.out`))}`,
     )
   }
   if (renamed.length > 10) printNote(`… and ${renamed.length - 10} more results with another name`)
@@ -113,7 +113,7 @@ export async function buildRunTasks(
 }
 
 /** Returns the path that a result is named after: the input's path, if any, followed by the parameter values. */
-function namingPathOf({ input, label }: Job, directory: string): string {
+function namingPathOf({ input, label }: JobDefinition, directory: string): string {
   if (input.path === null) return join(directory, label || UNNAMED)
   return label === '' ? input.path : `${input.path},${label}`
 }
@@ -129,7 +129,7 @@ function keyMaker({
   options,
 }: Pick<CampaignPlan, 'task' | 'checker' | 'options'>): (
   digest: string,
-) => Pick<RunTask, 'key' | 'isTaskOf'> {
+) => Pick<PlannedTask, 'key' | 'isTaskOf'> {
   const { f, engines, assurance, prove } = options
   // `strict` was the default before `audited`, and its results must stay.
   const assured = [
@@ -163,7 +163,7 @@ export function haveLimitsChanged(
   { limits: sent, failure }: RunRecordEntry,
   { limits, options }: CampaignPlan,
 ): boolean {
-  const { memoryBytes, timeMs } = explicitMemoryAndTime(options)
+  const { memoryBytes, timeMs } = readExplicitLimits(options)
   // Earlier versions did not record the limits. Their default fuel and output were far lower than today's.
   // Of the limits, only memory can cause an exit code.
   if (sent === undefined)
@@ -181,7 +181,7 @@ export function haveLimitsChanged(
  * @throws AskeeError `cli/usage`, before changing anything, if a file with such a name was not written by `askee run`
  */
 export function reserveResultNames(
-  tasks: readonly RunTask[],
+  tasks: readonly PlannedTask[],
   record: RunRecord,
   outputDir: string | undefined,
 ): void {
@@ -221,7 +221,7 @@ export function assertNoConflictingUserPath(outputDir: string, name: string): vo
 
 function foreignError(path: string): Error {
   return usageError(
-    `${escapeText(path)} already exists, and askee run did not write it: move it, or name another --output-dir. Nothing was sent or changed.`,
+    `${escapeTerminalText(path)} already exists, and askee run did not write it: move it, or name another --output-dir. Nothing was sent or changed.`,
   )
 }
 
@@ -240,7 +240,7 @@ function setAside(paths: readonly string[], outputDir: string): void {
   }
   const others = paths.length > 1 ? ` and ${paths.length - 1} more` : ''
   printNote(
-    `warning: moved ${escapeText(first)}${others} to ${escapeText(folder)}: that result may belong to another input with the same name`,
+    `warning: moved ${escapeTerminalText(first)}${others} to ${escapeTerminalText(folder)}: that result may belong to another input with the same name`,
   )
 }
 
@@ -250,7 +250,7 @@ function setAside(paths: readonly string[], outputDir: string): void {
  * @param shared the files on which every result depends
  */
 export function updateResultTimestamps(
-  tasks: readonly RunTask[],
+  tasks: readonly PlannedTask[],
   shared: readonly string[],
   outputDir: string,
 ): void {

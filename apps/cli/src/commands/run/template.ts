@@ -1,6 +1,6 @@
 import { posix } from 'node:path'
 import { usageError } from '../../exit.ts'
-import { escapeText } from '../../terminal/output.ts'
+import { escapeTerminalText } from '../../terminal/output.ts'
 import { normalizeColumnName } from './table.ts'
 
 export const DEFAULT_PLACEHOLDER = '{}'
@@ -27,7 +27,7 @@ export interface TemplateField {
 }
 
 /** An argument or environment value, parsed into literal text and placeholders. */
-export type Template = readonly (string | TemplateField)[]
+export type ArgumentTemplate = readonly (string | TemplateField)[]
 
 /** The values that fill the placeholders of one task. */
 export interface TemplateValues {
@@ -49,7 +49,11 @@ export function findPlaceholderNames(words: readonly string[]): string[] {
  * @param parameters the names of the columns and sweeps
  * @throws AskeeError `cli/usage` if the run has parameters and a placeholder names none of them
  */
-export function parseTemplate(word: string, placeholder: string, parameters: readonly string[]): Template {
+export function parseTemplate(
+  word: string,
+  placeholder: string,
+  parameters: readonly string[],
+): ArgumentTemplate {
   const isDefault = placeholder === DEFAULT_PLACEHOLDER
   const fieldOf = (name: string, modifier: TemplateField['modifier']): TemplateField | undefined => {
     if (name === '') return isDefault ? { source: 'input', modifier } : undefined
@@ -61,7 +65,7 @@ export function parseTemplate(word: string, placeholder: string, parameters: rea
     if (index >= 0) return { source: index, modifier }
     if (parameters.length === 0 || !NAME.test(name)) return undefined
     throw usageError(
-      `{${name}} is no parameter; there are ${parameters.map((one) => `{${escapeText(one)}}`).join(', ')}. To pass it on as text, write {{${name}}}`,
+      `{${name}} is no parameter; there are ${parameters.map((one) => `{${escapeTerminalText(one)}}`).join(', ')}. To pass it on as text, write {{${name}}}`,
     )
   }
   const parts: (string | TemplateField)[] = []
@@ -90,11 +94,14 @@ function indexOfParameter(name: string, parameters: readonly string[]): number {
   return /^[1-9]\d*$/.test(name) && Number(name) <= parameters.length ? Number(name) - 1 : -1
 }
 
-export function listTemplateFields(templates: readonly Template[]): TemplateField[] {
+export function listTemplateFields(templates: readonly ArgumentTemplate[]): TemplateField[] {
   return templates.flat().filter((part) => typeof part !== 'string')
 }
 
-export function fillTemplate(template: Template, { input, number, parameters }: TemplateValues): string {
+export function fillTemplate(
+  template: ArgumentTemplate,
+  { input, number, parameters }: TemplateValues,
+): string {
   const fill = ({ source, modifier }: TemplateField): string =>
     MODIFIERS[modifier](
       source === 'input' ? input : source === 'number' ? String(number) : (parameters[source] ?? ''),

@@ -1,5 +1,5 @@
 import { type Digest, digestOf, type Fuel, type NodeId } from '@askee/core'
-import type { Execution, ExecutionOutcome, ExecutionRequest, Executor } from '@askee/sandbox'
+import type { ExecutionOutcome, ExecutionRequest, Executor, RunningTaskHandle } from '@askee/sandbox'
 import { type FaultKind, isNextResultALie, SLOW_NODE_DELAY } from '@askee/simulator/faults'
 import type { CoalitionAssignments } from './coalition.ts'
 import { createFakeOutput, type FaultConfig, faultForInput } from './draw.ts'
@@ -43,13 +43,13 @@ export function createFaultyExecutor(
     kind: FaultKind,
     request: ExecutionRequest,
     salt: string,
-  ): Promise<Execution> => {
+  ): Promise<RunningTaskHandle> => {
     const execution = await honest.execute(request)
     if (!isNextResultALie(kind, answers++)) return execution
     return withOutcome(execution, (outcome) => falsified(outcome, salt, digestOf(request.input)))
   }
   let isExposed = false
-  const conspire = async (request: ExecutionRequest, input: Digest): Promise<Execution> => {
+  const conspire = async (request: ExecutionRequest, input: Digest): Promise<RunningTaskHandle> => {
     if (assignments === undefined || !isNextResultALie('conspirator', answers++))
       return honest.execute(request)
     await assignments.record(input, self(), true)
@@ -68,7 +68,7 @@ export function createFaultyExecutor(
     start: (signal) => honest.start(signal),
     stop: () => honest.stop(),
     describe: () => honest.describe(),
-    execute(request: ExecutionRequest): Promise<Execution> {
+    execute(request: ExecutionRequest): Promise<RunningTaskHandle> {
       const input = digestOf(request.input)
       const kind = faultForInput(config, input)
       switch (kind) {
@@ -114,7 +114,7 @@ function claimed(output: Uint8Array): ExecutionOutcome {
 }
 
 /** A fake execution that runs nothing. */
-function fakeExecution(answer: ExecutionOutcome | Promise<ExecutionOutcome>): Execution {
+function fakeExecution(answer: ExecutionOutcome | Promise<ExecutionOutcome>): RunningTaskHandle {
   let kill = (_reason: string): void => {}
   const killed = new Promise<ExecutionOutcome>((resolve) => {
     kill = (reason) => resolve({ kind: 'killed', reason })
@@ -141,9 +141,9 @@ async function falsified(outcome: ExecutionOutcome, salt: string, input: Digest)
 
 /** Wraps an honest execution to alter its outcome. */
 function withOutcome(
-  execution: Execution,
+  execution: RunningTaskHandle,
   change: (outcome: ExecutionOutcome) => Promise<ExecutionOutcome>,
-): Execution {
+): RunningTaskHandle {
   return {
     outcome: execution.outcome.then(change),
     freeze: () => execution.freeze(),

@@ -12,9 +12,9 @@ import { Command } from 'commander'
 import { waitForStop } from '../../commands/agent.ts'
 import {
   collectOptionValues,
-  commaListParser,
-  executorOption,
-  integerParser,
+  createCommaListParser,
+  createExecutorOption,
+  createIntegerParser,
 } from '../../commands/options.ts'
 import { printJson } from '../../terminal/output.ts'
 import { CoalitionAssignments } from './coalition.ts'
@@ -25,10 +25,10 @@ import { createFaultyMesh, type ResultStealer } from './mesh.ts'
 const options = new Command()
   .requiredOption('--data <directory>')
   .option('--bootstrap <multiaddr>', '', collectOptionValues, [])
-  .requiredOption('--faults <list>', '', commaListParser(FAULT_KINDS))
-  .requiredOption('--seed <number>', '', integerParser(0, 4_294_967_295))
-  .option('--replicas <count>', '', integerParser(1, 64), 1)
-  .addOption(executorOption())
+  .requiredOption('--faults <list>', '', createCommaListParser(FAULT_KINDS))
+  .requiredOption('--seed <number>', '', createIntegerParser(0, 4_294_967_295))
+  .option('--replicas <count>', '', createIntegerParser(1, 64), 1)
+  .addOption(createExecutorOption())
   .parse()
   .opts<{
     data: string

@@ -1,12 +1,12 @@
 import {
-  type AssignMessage,
-  assignAnswerSchema,
+  type AssignmentMessage,
   assignmentMessageSchema,
+  assignmentResponseSchema,
   type Heartbeat,
   heartbeatSchema,
-  revealAnswerSchema,
+  revealResponseSchema,
 } from '@askee/compute/protocol/messages'
-import { PROTOCOLS } from '@askee/compute/protocol/names'
+import { COMPUTE_PROTOCOL_IDS } from '@askee/compute/protocol/names'
 import { type Digest, decode, digestOf, encode, type LeaseId, type Mesh } from '@askee/core'
 import { overrideMethods } from '@askee/core/testing'
 import { type FaultConfig, faultForInput } from './draw.ts'
@@ -35,7 +35,7 @@ interface Seen {
 export function createFaultyMesh(mesh: Mesh, config: FaultConfig): { mesh: Mesh; stolen: ResultStealer } {
   const seen = new Map<LeaseId, Seen>()
 
-  const note = (assign: AssignMessage, accepted: readonly LeaseId[]): void => {
+  const note = (assign: AssignmentMessage, accepted: readonly LeaseId[]): void => {
     for (const lease of assign.leases) {
       if (!accepted.includes(lease.lease)) continue
       seen.set(lease.lease, { input: lease.input, campaign: digestOf(assign.manifest), lease: lease.lease })
@@ -49,15 +49,15 @@ export function createFaultyMesh(mesh: Mesh, config: FaultConfig): { mesh: Mesh;
 
   const wrapped = overrideMethods(mesh, {
     request: (to, protocol, body, options) => {
-      if (protocol !== PROTOCOLS.heartbeat) return mesh.request(to, protocol, body, options)
+      if (protocol !== COMPUTE_PROTOCOL_IDS.heartbeat) return mesh.request(to, protocol, body, options)
       const message = decode(body, heartbeatSchema, MAX_BYTES)
       return mesh.request(to, protocol, encode(withoutSilent(message, isSilent)), options)
     },
     handle: (protocol, limits, handler) =>
       mesh.handle(protocol, limits, async (request) => {
         const answer = await handler(request)
-        if (protocol === PROTOCOLS.assign) {
-          const { accepted } = decode(answer, assignAnswerSchema, MAX_BYTES)
+        if (protocol === COMPUTE_PROTOCOL_IDS.assign) {
+          const { accepted } = decode(answer, assignmentResponseSchema, MAX_BYTES)
           note(decode(request.body, assignmentMessageSchema, MAX_BYTES), accepted)
         }
         return answer
@@ -70,10 +70,10 @@ export function createFaultyMesh(mesh: Mesh, config: FaultConfig): { mesh: Mesh;
       const question = encode({ v: 1, campaign, leases: [lease] })
       for (const peer of mesh.peers()) {
         const answer = await mesh
-          .request(peer, PROTOCOLS.reveal, question, { timeout: 1_000 })
+          .request(peer, COMPUTE_PROTOCOL_IDS.reveal, question, { timeout: 1_000 })
           .catch(() => undefined)
         if (answer === undefined) continue
-        const output = decode(answer, revealAnswerSchema, MAX_BYTES).reveals[0]?.output
+        const output = decode(answer, revealResponseSchema, MAX_BYTES).reveals[0]?.output
         if (output != null) return output
       }
     }

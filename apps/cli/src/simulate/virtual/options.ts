@@ -1,4 +1,4 @@
-import type { Assurance } from '@askee/compute'
+import type { AssuranceMode } from '@askee/compute'
 import type { FaultKind, MeshInit } from '@askee/simulator'
 import { DEFAULT_FAULTS } from '@askee/simulator/faults'
 import { usageError } from '../../exit.ts'
@@ -18,7 +18,7 @@ export function parseVirtualMeshOptions(given: {
   hours: number
   taskHours?: number
   seed: number
-  assurance: Assurance
+  assurance: AssuranceMode
   referee?: boolean
   refereeBudget?: number
 }): MeshInit {

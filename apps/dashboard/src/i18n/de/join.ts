@@ -1,9 +1,9 @@
-import type { joinMessages as english } from '../en/join.ts'
+import type { joinScreenMessages as english } from '../en/join.ts'
 import { createFormatters } from '../formats.ts'
 
 const { count, several } = createFormatters('de')
 
-export const joinMessages: typeof english = {
+export const joinScreenMessages: typeof english = {
   join: {
     say: 'Zeigen Sie Askee eine Einladung.',
     because: 'Das Öffnen startet nichts. Sie lesen erst, dann entscheiden Sie.',

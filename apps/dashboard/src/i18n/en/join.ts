@@ -2,7 +2,7 @@ import { createFormatters } from '../formats.ts'
 
 const { count, several } = createFormatters('en')
 
-export const joinMessages = {
+export const joinScreenMessages = {
   join: {
     say: 'Show Askee an invitation.',
     because: 'Opening it starts nothing. You read it first, then you decide.',

@@ -2,12 +2,12 @@ import { createHash } from 'node:crypto'
 import type { Random } from '@askee/core'
 import type { DeviceKey } from '../device-key.ts'
 import { deviceKeyFromCipher, KEY_ID_BYTES } from '../wrapping.ts'
-import { openPkcs11Token, type TokenInit } from './token.ts'
+import { openPkcs11Token, type Pkcs11TokenInit } from './token.ts'
 
 /** Length of the CKA_ID of keys that Askee creates. */
 const ID_BYTES = 16
 
-export interface Pkcs11DeviceKeyInit extends TokenInit {
+export interface Pkcs11DeviceKeyInit extends Pkcs11TokenInit {
   /** The key's label in the token. The key is created if missing. */
   readonly keyLabel: string
   readonly random: Random

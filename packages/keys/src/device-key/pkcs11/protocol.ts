@@ -2,7 +2,7 @@
 export type KeyOpenMode = 'held' | 'new' | 'either'
 
 /** A request to the worker thread that drives a PKCS#11 token. Byte arrays in it are copied between the threads, never shared. */
-export type TokenCall =
+export type Pkcs11TokenCall =
   | { readonly op: 'open'; readonly module: string; readonly tokenLabel: string; readonly pin: string }
   /** Returns the ID of a non-extractable AES-256 key. If the key is missing, it is created with the ID `newId`. */
   | { readonly op: 'aes-key'; readonly label: string; readonly newId: Uint8Array }
@@ -28,11 +28,11 @@ export type TokenCall =
   | { readonly op: 'destroy'; readonly label: string }
   | { readonly op: 'close' }
 
-export interface TokenRequest {
+export interface Pkcs11TokenRequest {
   readonly id: number
-  readonly call: TokenCall
+  readonly call: Pkcs11TokenCall
 }
 
-export type TokenResponse =
+export type Pkcs11TokenResponse =
   | { readonly id: number; readonly value: Uint8Array }
   | { readonly id: number; readonly code: string; readonly text: string }

@@ -1,6 +1,6 @@
 import { createRequire } from 'node:module'
 import type { Handle, PKCS11 } from 'pkcs11js'
-import type { TokenCall } from './protocol.ts'
+import type { Pkcs11TokenCall } from './protocol.ts'
 
 // Its constants are defined at run time, so they cannot be imported by name.
 const pkcs11js: typeof import('pkcs11js') = createRequire(import.meta.url)('pkcs11js')
@@ -14,10 +14,10 @@ const SIGNATURE_BYTES = 64
 /** The DER header (OCTET STRING of 65 bytes) that PKCS#11 puts before an elliptic curve point. */
 const POINT_PREFIX = Buffer.from('0441', 'hex')
 
-type Call<Op extends TokenCall['op']> = Extract<TokenCall, { op: Op }>
+type Call<Op extends Pkcs11TokenCall['op']> = Extract<Pkcs11TokenCall, { op: Op }>
 
 /** A PKCS#11 failure with a `keys/*` error code, which the worker thread posts to the main thread. */
-export class TokenError extends Error {
+export class Pkcs11TokenError extends Error {
   readonly code: string
   constructor(code: string, text: string) {
     super(text)
@@ -26,7 +26,7 @@ export class TokenError extends Error {
 }
 
 /** A PKCS#11 session. Every call blocks, so this class is used only on a worker thread. */
-export class TokenSession {
+export class Pkcs11TokenSession {
   readonly #lib: PKCS11
   readonly #session: Handle
   readonly #keys = new Map<string, Handle>()
@@ -82,7 +82,7 @@ export class TokenSession {
     try {
       return new Uint8Array(this.#lib.C_Decrypt(this.#session, Buffer.from(data), output))
     } catch (error) {
-      throw new TokenError(
+      throw new Pkcs11TokenError(
         'keys/unwrap-refused',
         `the token refused the ciphertext: ${pkcs11ErrorName(error)}`,
       )
@@ -95,10 +95,10 @@ export class TokenSession {
   ecKey({ label, wanted, newId }: Call<'ec-key'>): Uint8Array {
     let privateKey = this.#find(pkcs11js.CKO_PRIVATE_KEY, label)
     if (wanted === 'held' && privateKey === undefined) {
-      throw new TokenError('keys/no-key', `the token has no key "${label}"`)
+      throw new Pkcs11TokenError('keys/no-key', `the token has no key "${label}"`)
     }
     if (wanted === 'new' && privateKey !== undefined) {
-      throw new TokenError('keys/key-held', `the token holds a key "${label}" already`)
+      throw new Pkcs11TokenError('keys/key-held', `the token holds a key "${label}" already`)
     }
     if (privateKey === undefined) {
       const pair = this.#lib.C_GenerateKeyPair(
@@ -118,7 +118,7 @@ export class TokenSession {
     const [point] = this.#lib.C_GetAttributeValue(this.#session, publicKey, [{ type: pkcs11js.CKA_EC_POINT }])
     const value = point?.value as Buffer
     if (value.byteLength !== 67 || !value.subarray(0, 2).equals(POINT_PREFIX)) {
-      throw new TokenError('keys/pkcs11', `the key "${label}" of the token is not on P-256`)
+      throw new Pkcs11TokenError('keys/pkcs11', `the key "${label}" of the token is not on P-256`)
     }
     return new Uint8Array(value.subarray(2))
   }
@@ -152,7 +152,7 @@ export class TokenSession {
       if (label === tokenLabel) return slot
       if (label !== '') labels.push(label)
     }
-    throw new TokenError(
+    throw new Pkcs11TokenError(
       'keys/no-token',
       `no token is labelled "${tokenLabel}"; there ${labels.length === 0 ? 'is none' : `is: ${labels.join(', ')}`}. Plug it in, or initialise one.`,
     )
@@ -161,7 +161,7 @@ export class TokenSession {
   #requireKey(kind: number, label: string): Handle {
     const name = `${kind}/${label}`
     const key = this.#keys.get(name) ?? this.#find(kind, label)
-    if (key === undefined) throw new TokenError('keys/pkcs11', `the token has no key "${label}"`)
+    if (key === undefined) throw new Pkcs11TokenError('keys/pkcs11', `the token has no key "${label}"`)
     this.#keys.set(name, key)
     return key
   }
@@ -183,7 +183,7 @@ export class TokenSession {
       { type: pkcs11js.CKA_EXTRACTABLE },
     ])
     if ((extractable?.value as Buffer | undefined)?.[0] === 0) return
-    throw new TokenError(
+    throw new Pkcs11TokenError(
       'keys/pkcs11',
       `the key "${label}" can be extracted from the token. Remove it; Askee then creates a safe one.`,
     )
@@ -210,7 +210,7 @@ function loadLibrary(module: string): PKCS11 {
   try {
     lib.load(module)
   } catch (error) {
-    throw new TokenError('keys/no-pkcs11', `${module} cannot be loaded: ${(error as Error).message}`)
+    throw new Pkcs11TokenError('keys/no-pkcs11', `${module} cannot be loaded: ${(error as Error).message}`)
   }
   try {
     lib.C_Initialize({ flags: pkcs11js.CKF_OS_LOCKING_OK })

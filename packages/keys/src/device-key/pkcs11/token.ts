@@ -1,8 +1,8 @@
 import { Worker } from 'node:worker_threads'
 import { AskeeError } from '@askee/core'
-import type { TokenCall, TokenResponse } from './protocol.ts'
+import type { Pkcs11TokenCall, Pkcs11TokenResponse } from './protocol.ts'
 
-export interface TokenInit {
+export interface Pkcs11TokenInit {
   /** Path of the PKCS#11 library, e.g. `/usr/lib/softhsm/libsofthsm2.so`. */
   readonly module: string
   readonly tokenLabel: string
@@ -12,7 +12,7 @@ export interface TokenInit {
 
 /** A PKCS#11 token (HSM or smart card) that is accessed through a worker thread. Calls complete in order. */
 export interface Pkcs11Token {
-  call(call: TokenCall): Promise<Uint8Array>
+  call(call: Pkcs11TokenCall): Promise<Uint8Array>
   close(): Promise<void>
 }
 
@@ -20,7 +20,7 @@ export interface Pkcs11Token {
  * Opens a session with a token (PKCS#11 2.40).
  * @throws AskeeError `keys/no-pkcs11`, `keys/no-token`, `keys/wrong-pin`, `keys/pin-locked`, `keys/pkcs11`
  */
-export async function openPkcs11Token(init: TokenInit): Promise<Pkcs11Token> {
+export async function openPkcs11Token(init: Pkcs11TokenInit): Promise<Pkcs11Token> {
   const pin = await init.pin()
   const token = startThread()
   try {
@@ -50,7 +50,7 @@ function startThread(): Pkcs11Token {
     for (const { reject } of waiting.values()) reject(ended)
     waiting.clear()
   }
-  worker.on('message', (response: TokenResponse) => {
+  worker.on('message', (response: Pkcs11TokenResponse) => {
     const pending = waiting.get(response.id)
     waiting.delete(response.id)
     if (waiting.size === 0) worker.unref()
@@ -69,7 +69,7 @@ function startThread(): Pkcs11Token {
   })
   worker.on('exit', () => end(new AskeeError('keys/closed', 'the token was closed; open it again')))
 
-  const call = (request: TokenCall): Promise<Uint8Array> => {
+  const call = (request: Pkcs11TokenCall): Promise<Uint8Array> => {
     if (ended !== undefined) return Promise.reject(ended)
     return new Promise((resolve, reject) => {
       const id = next++

@@ -3,18 +3,18 @@
  * thread.
  */
 import { parentPort } from 'node:worker_threads'
-import type { TokenCall, TokenRequest, TokenResponse } from './protocol.ts'
-import { pkcs11ErrorName, TokenError, TokenSession } from './session.ts'
+import type { Pkcs11TokenCall, Pkcs11TokenRequest, Pkcs11TokenResponse } from './protocol.ts'
+import { Pkcs11TokenError, Pkcs11TokenSession, pkcs11ErrorName } from './session.ts'
 
 const NOTHING = new Uint8Array(0)
-let session: TokenSession | undefined
+let session: Pkcs11TokenSession | undefined
 
-function answer(call: TokenCall): Uint8Array {
+function answer(call: Pkcs11TokenCall): Uint8Array {
   if (call.op === 'open') {
-    session = new TokenSession(call)
+    session = new Pkcs11TokenSession(call)
     return NOTHING
   }
-  if (session === undefined) throw new TokenError('keys/closed', 'the token is not open')
+  if (session === undefined) throw new Pkcs11TokenError('keys/closed', 'the token is not open')
   switch (call.op) {
     case 'aes-key':
       return session.aesKey(call)
@@ -36,7 +36,7 @@ function answer(call: TokenCall): Uint8Array {
 }
 
 function refusal(error: unknown): { code: string; text: string } {
-  if (error instanceof TokenError) return { code: error.code, text: error.message }
+  if (error instanceof Pkcs11TokenError) return { code: error.code, text: error.message }
   const name = pkcs11ErrorName(error)
   if (name === 'CKR_PIN_INCORRECT' || name === 'CKR_PIN_LEN_RANGE' || name === 'CKR_PIN_INVALID') {
     return { code: 'keys/wrong-pin', text: 'the token refused the PIN. Too many wrong ones lock it.' }
@@ -47,8 +47,8 @@ function refusal(error: unknown): { code: string; text: string } {
   return { code: 'keys/pkcs11', text: `the token answered ${name}` }
 }
 
-parentPort?.on('message', ({ id, call }: TokenRequest) => {
-  let reply: TokenResponse
+parentPort?.on('message', ({ id, call }: Pkcs11TokenRequest) => {
+  let reply: Pkcs11TokenResponse
   try {
     reply = { id, value: answer(call) }
   } catch (error) {

@@ -3,9 +3,9 @@ import { type NodeId, systemClock, systemRandom } from '@askee/core'
 import type { Identity } from '@askee/keys'
 import { Command } from 'commander'
 import { usageError } from '../../../exit.ts'
-import { printData, printJson, printNote, stdoutFailureSignal } from '../../../terminal/output.ts'
-import { type AgentOptions, addAgentOptions } from '../../consent/options.ts'
-import { controlClient, integerParser } from '../../options.ts'
+import { printJson, printNote, printToStdout, stdoutFailureSignal } from '../../../terminal/output.ts'
+import { type AgentClientOptions, addAgentClientOptions } from '../../consent/options.ts'
+import { createClientFromOptions, createIntegerParser } from '../../options.ts'
 import {
   assertEmptyFolder,
   formatAdoptionLine,
@@ -15,25 +15,25 @@ import {
 } from './share-files.ts'
 import { addShareOption, recoverRootFromShares, type SharesOptions } from './shares.ts'
 
-interface CreateOptions extends AgentOptions {
+interface CreateOptions extends AgentClientOptions {
   shares: number
   threshold: number
   print?: true
 }
 
-export function rootCreateCommand(): Command {
-  return addAgentOptions(new Command('create'))
+export function createRootCreateCommand(): Command {
+  return addAgentClientOptions(new Command('create'))
     .description('make the root of all your nodes, split it into shares, and put this node under it')
     .argument('[folder]', 'folder for the shares; give each to a different keeper, then delete it here')
     .option('--print', 'print the shares instead, to be copied onto paper; they are not written to disk')
-    .option('--shares <n>', 'number of shares', integerParser(2, 16), 5)
-    .option('--threshold <n>', 'number of shares needed to recover the root', integerParser(2, 16), 3)
+    .option('--shares <n>', 'number of shares', createIntegerParser(2, 16), 5)
+    .option('--threshold <n>', 'number of shares needed to recover the root', createIntegerParser(2, 16), 3)
     .action(async (folder: string | undefined, options: CreateOptions) => {
       process.umask(0o077)
       if ((folder === undefined) === (options.print === undefined)) {
         throw usageError('name a folder for the shares, or give --print')
       }
-      const client = controlClient(options)
+      const client = createClientFromOptions(options)
       // Fail early if the agent is unreachable or the folder is not empty.
       const { node } = await client.keys()
       if (folder !== undefined) await assertEmptyFolder(folder)
@@ -50,8 +50,8 @@ export function rootCreateCommand(): Command {
           printJson({ root, node, threshold, ...(folder === undefined ? { shares: texts } : { files }) })
           return
         }
-        printData(`root ${root}: any ${threshold} of ${total} shares\n`)
-        for (const line of folder === undefined ? texts : files) printData(line)
+        printToStdout(`root ${root}: any ${threshold} of ${total} shares\n`)
+        for (const line of folder === undefined ? texts : files) printToStdout(line)
       }
       if (folder === undefined) print()
       if (stdoutFailureSignal.aborted)
@@ -63,19 +63,19 @@ export function rootCreateCommand(): Command {
     })
 }
 
-export function rootCertifyCommand(): Command {
-  return addShareOption(addAgentOptions(new Command('certify')))
+export function createRootCertifyCommand(): Command {
+  return addShareOption(addAgentClientOptions(new Command('certify')))
     .description('put another node under the root; keep the resulting file with the shares')
     .argument('<file>', 'file to create; the root needs it to declare this node void')
-    .action(async (file: string, options: AgentOptions & SharesOptions) => {
-      const client = controlClient(options)
+    .action(async (file: string, options: AgentClientOptions & SharesOptions) => {
+      const client = createClientFromOptions(options)
       const { node } = await client.keys()
       const { root } = await recoverRootFromShares(options)
       const adoption = await client.adoptRoot(root.id)
       await writeNewPrivateFile(file, `${formatAdoptionLine(adoption)}\n`)
       await certify(client, root, node as NodeId, adoption)
       if (options.json === true) return printJson({ root: root.id, node, file })
-      printData(`${node} is under the root ${root.id}`)
+      printToStdout(`${node} is under the root ${root.id}`)
       printNote(`Keep a copy of ${file} with every share. It is not secret.`)
     })
 }

@@ -1,16 +1,16 @@
 import { Command } from 'commander'
-import { rootCertifyCommand, rootCreateCommand } from './create.ts'
-import { revokeIdentityCommand, rootPublishCommand } from './revoke-identity.ts'
+import { createRootCertifyCommand, createRootCreateCommand } from './create.ts'
+import { createRevokeIdentityCommand, createRootPublishCommand } from './revoke-identity.ts'
 
 export function ownerRootCommand(): Command {
   const root = new Command('root').description(
     'a recovery key for all your nodes, split into shares: certify nodes, and void a lost one',
   )
   for (const command of [
-    rootCreateCommand(),
-    rootCertifyCommand(),
-    revokeIdentityCommand(),
-    rootPublishCommand(),
+    createRootCreateCommand(),
+    createRootCertifyCommand(),
+    createRevokeIdentityCommand(),
+    createRootPublishCommand(),
   ]) {
     root.addCommand(command)
   }

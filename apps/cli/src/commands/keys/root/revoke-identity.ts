@@ -1,10 +1,10 @@
 import { AskeeError, type NodeId, systemClock } from '@askee/core'
 import type { IdentityRevocationReason } from '@askee/keys'
 import { Command, Option } from 'commander'
-import { printData, printJson, printNote } from '../../../terminal/output.ts'
-import { type AgentOptions, addAgentOptions } from '../../consent/options.ts'
+import { printJson, printNote, printToStdout } from '../../../terminal/output.ts'
+import { type AgentClientOptions, addAgentClientOptions } from '../../consent/options.ts'
 import { readFileArgument } from '../../files.ts'
-import { collectOptionValues, controlClient } from '../../options.ts'
+import { collectOptionValues, createClientFromOptions } from '../../options.ts'
 import { readRootAdoptions, writeNewPrivateFile } from './share-files.ts'
 import { addShareOption, recoverRootFromShares, type SharesOptions } from './shares.ts'
 
@@ -16,7 +16,7 @@ interface VoidOptions extends SharesOptions {
 }
 
 /** `askee keys root void`: signs an identity revocation. It needs no agent, so it works offline. */
-export function revokeIdentityCommand(): Command {
+export function createRevokeIdentityCommand(): Command {
   return addShareOption(new Command('void'))
     .description('declare a node permanently void, for instance when its machine is lost; needs no agent')
     .argument('<file>', 'file to create, for askee keys root publish')
@@ -39,7 +39,7 @@ export function revokeIdentityCommand(): Command {
       const { reason } = options
       await writeNewPrivateFile(file, signIdentityVoid(root, adoption, { at: systemClock.now(), reason }))
       if (options.json === true) return printJson({ node, root: root.id, reason, file })
-      printData(`${node} is declared void in ${file}`)
+      printToStdout(`${node} is declared void in ${file}`)
       printNote(
         'The mesh does not know yet. To tell it, run askee keys root publish on any node. That cannot be undone.',
       )
@@ -73,13 +73,13 @@ async function choose(
 }
 
 /** `askee keys root publish`: hands an identity revocation to any agent, which keeps rebroadcasting it. */
-export function rootPublishCommand(): Command {
-  return addAgentOptions(new Command('publish'))
+export function createRootPublishCommand(): Command {
+  return addAgentClientOptions(new Command('publish'))
     .description('tell the mesh that a node is void; this agent keeps announcing it')
     .argument('<file>', 'written by askee keys root void')
-    .action(async (file: string, options: AgentOptions) => {
-      const found = await controlClient(options).publishVoid(await readFileArgument(file))
+    .action(async (file: string, options: AgentClientOptions) => {
+      const found = await createClientFromOptions(options).publishVoid(await readFileArgument(file))
       if (options.json === true) return printJson(found)
-      printData(`${found.node} is void (${found.reason}); announced to the mesh`)
+      printToStdout(`${found.node} is void (${found.reason}); announced to the mesh`)
     })
 }

@@ -25,9 +25,9 @@ export function addShareOption(command: Command): Command {
 export async function recoverRootFromShares(
   options: SharesOptions,
 ): Promise<{ readonly root: Identity; readonly adoptions: readonly Uint8Array[] }> {
-  const { recoverKeyFromShares: combineOwnerRoot } = await import('@askee/keys')
+  const { recoverKeyFromShares } = await import('@askee/keys')
   const files = await Promise.all(options.share.map(readShareFile))
-  const { root, wrong } = await combineOwnerRoot(files.map(({ share }) => share))
+  const { root, wrong } = await recoverKeyFromShares(files.map(({ share }) => share))
   for (const place of wrong) {
     printNote(`${options.share[place - 1]} is forged: it is not a share of this root. The others are enough.`)
   }
