@@ -17,5 +17,3 @@ export { digestToBytes as digestBytes } from './ids.ts'
 export { toFileError as fileError } from './file-errors.ts'
 /** @deprecated Use {@link GetBlockOptions}. */
 export type { GetBlockOptions as BlockOptions } from './ports/mesh.ts'
-/** @deprecated Use {@link domainSeparatedHash}. */
-export { domainSeparatedHash as domainHash } from './adapters/hash.ts'

@@ -1,5 +1,5 @@
 import { checkPrimeSync } from 'node:crypto'
-import { AskeeError, domainSeparatedHash, utf8 } from '@askee/core'
+import { AskeeError, domainHash, utf8 } from '@askee/core'
 
 /** Maximum size of the number to factor. */
 const MAX_BITS = 120n
@@ -53,7 +53,7 @@ export function parseFactors(number: bigint, answer: Uint8Array): readonly [bigi
 
 /** Hashes the claim's fields other than the input to 248 bits, which fit in a field element of the proof system. */
 export function hashClaimWithoutInput({ campaign, task, node, deadline }: Omit<ProofClaim, 'input'>): bigint {
-  const digest = domainSeparatedHash('askee/proof/1', utf8([campaign, task, node, deadline].join('/')))
+  const digest = domainHash('askee/proof/1', utf8([campaign, task, node, deadline].join('/')))
   return BigInt(`0x${digest.slice(0, 62)}`)
 }
 

@@ -1,4 +1,4 @@
-import { type Digest, digestToBytes, domainSeparatedHash, type Fuel, utf8 } from '@askee/core'
+import { type Digest, digestToBytes, domainHash, type Fuel, utf8 } from '@askee/core'
 import { INSTRUMENTATION_PASS_VERSION } from './constants.ts'
 import type { TrapCode } from './trap.ts'
 
@@ -23,5 +23,5 @@ export function resultDigest({ module, input, output, trap, fuel }: ResultDigest
   const used = new Uint8Array(8)
   new DataView(used.buffer).setBigUint64(0, fuel)
   const parts = [version, digestToBytes(module), digestToBytes(input), output, utf8(trap ?? ''), used]
-  return domainSeparatedHash('askee/result', ...parts)
+  return domainHash('askee/result', ...parts)
 }

@@ -1,7 +1,7 @@
 import {
   type Digest,
   digestToBytes,
-  domainSeparatedHash,
+  domainHash,
   type Fuel,
   type LeaseId,
   type NodeId,
@@ -23,7 +23,7 @@ export interface ResultClaim {
  * commitment can be proven from the signed commitment and receipt alone.
  */
 export function digestOfResultClaim({ module, input, output, trap, fuel }: ResultClaim): Digest {
-  return domainSeparatedHash('askee/claim/1', utf8([module, input, output, trap ?? '', fuel].join('/')))
+  return domainHash('askee/claim/1', utf8([module, input, output, trap ?? '', fuel].join('/')))
 }
 
 /**
@@ -37,5 +37,5 @@ export function computeResultCommitment(
   node: NodeId,
   lease: LeaseId,
 ): Digest {
-  return domainSeparatedHash('askee/commit/1', digestToBytes(claim), nonce, utf8(node), utf8(lease))
+  return domainHash('askee/commit/1', digestToBytes(claim), nonce, utf8(node), utf8(lease))
 }

@@ -4,7 +4,7 @@ import {
   BoundedMap,
   type Digest,
   digestToBytes,
-  domainSeparatedHash,
+  domainHash,
   fromHex,
   toHex,
 } from '@askee/core'
@@ -35,7 +35,7 @@ export function sharedImageOf(manifest: Manifest): ImageRef | undefined {
 export function programDigestOf(manifest: Manifest): Digest {
   const image = sharedImageOf(manifest)
   if (image === undefined) return manifest.module
-  return domainSeparatedHash('askee/program/1', digestToBytes(manifest.module), digestToBytes(image.digest))
+  return domainHash('askee/program/1', digestToBytes(manifest.module), digestToBytes(image.digest))
 }
 
 export function sizeOfChunkList({ bytes }: Pick<ImageRef, 'bytes'>): number {

@@ -1,11 +1,4 @@
-import {
-  type CampaignId,
-  type Digest,
-  digestToBytes,
-  domainSeparatedHash,
-  type LeaseId,
-  utf8,
-} from '@askee/core'
+import { type CampaignId, type Digest, digestToBytes, domainHash, type LeaseId, utf8 } from '@askee/core'
 import type { Identity } from '@askee/keys'
 
 /** Returns the 32-byte nonce of a commitment. */
@@ -20,7 +13,5 @@ export function createNonceSource(identity: Identity): NonceSource {
   // The signature is deterministic (RFC 8032) and is never disclosed.
   const secret = identity.sign(utf8('askee/commitment-nonces/1\0'))
   return (campaign, lease, input) =>
-    digestToBytes(
-      domainSeparatedHash('askee/commitment-nonce/1', secret, utf8([campaign, lease, input].join('/'))),
-    )
+    digestToBytes(domainHash('askee/commitment-nonce/1', secret, utf8([campaign, lease, input].join('/'))))
 }

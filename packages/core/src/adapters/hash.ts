@@ -10,7 +10,7 @@ export function digestOf(bytes: Uint8Array): Digest {
  * Returns a domain-separated SHA-256. The hashed bytes are `domain`, a zero byte, and then each part preceded by its length
  * as a big-endian u32.
  */
-export function domainSeparatedHash(domain: string, ...parts: readonly Uint8Array[]): Digest {
+export function domainHash(domain: string, ...parts: readonly Uint8Array[]): Digest {
   // Hash one buffer: an extra call to the hash costs more than copying the parts.
   let length = Buffer.byteLength(domain) + 1
   for (const part of parts) length += 4 + part.byteLength

@@ -1,6 +1,6 @@
 import { argon2 } from 'node:crypto'
 import { promisify } from 'node:util'
-import { AskeeError, decode, domainSeparatedHash, encode, type Random } from '@askee/core'
+import { AskeeError, decode, domainHash, encode, type Random } from '@askee/core'
 import { z } from 'zod'
 import { type DeviceKey, MAX_WRAPPABLE_SECRET_BYTES } from './device-key.ts'
 import { createInMemoryCipher, DEVICE_KEY_BYTES } from './memory-cipher.ts'
@@ -86,7 +86,7 @@ export async function lockWithPassphrase(
   try {
     const wrapped = await wrapping.wrap(secret, context)
     const body = encode({ v: 1, kdf: 'argon2id', ...cost, salt, wrapped })
-    return encode({ body, checksum: domainSeparatedHash(context, body) })
+    return encode({ body, checksum: domainHash(context, body) })
   } finally {
     await wrapping.close()
   }
@@ -116,7 +116,7 @@ export async function unlockWithPassphrase(
 function parseFile(file: Uint8Array, context: string): z.output<typeof bodySchema> {
   try {
     const { body, checksum } = decode(file, fileSchema, MAX_FILE_BYTES)
-    if (domainSeparatedHash(context, body) !== checksum) throw new RangeError('the checksum does not match')
+    if (domainHash(context, body) !== checksum) throw new RangeError('the checksum does not match')
     return decode(body, bodySchema, MAX_FILE_BYTES)
   } catch (cause) {
     throw new AskeeError('keys/locked-file', 'the file is damaged, or of another kind', {}, { cause })

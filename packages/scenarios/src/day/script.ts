@@ -1,4 +1,4 @@
-import { domainSeparatedHash, type Milliseconds, type Timestamp, utf8 } from '@askee/core'
+import { domainHash, type Milliseconds, type Timestamp, utf8 } from '@askee/core'
 import { DEFAULT_RULES, type Rules } from '@askee/governor/rules'
 import type { MachineActivitySignals } from '@askee/profile'
 
@@ -33,7 +33,7 @@ export interface DayScript {
 /** Generates a day deterministically from a seed. */
 export function generateDayScript(seed: number): DayScript {
   const draw = (name: string, min: number, max: number): number => {
-    const hash = domainSeparatedHash('askee/simulate/day', utf8(`${seed} ${name}`))
+    const hash = domainHash('askee/simulate/day', utf8(`${seed} ${name}`))
     return min + (Number.parseInt(hash.slice(0, 8), 16) % (max - min + 1))
   }
   const at = (hour: number, name: string, max: number): Timestamp =>

@@ -1,4 +1,4 @@
-import { type Digest, domainSeparatedHash, utf8 } from '@askee/core'
+import { type Digest, domainHash, utf8 } from '@askee/core'
 import type { FaultKind } from '@askee/simulator/faults'
 
 export interface FaultConfig {
@@ -13,7 +13,7 @@ export interface FaultConfig {
  */
 export function faultForInput(config: FaultConfig, input: Digest): FaultKind {
   const draw = Number.parseInt(
-    domainSeparatedHash('askee/simulate/fault', utf8(`${config.seed}`), utf8(input)).slice(0, 8),
+    domainHash('askee/simulate/fault', utf8(`${config.seed}`), utf8(input)).slice(0, 8),
     16,
   )
   return config.kinds[draw % config.kinds.length] as FaultKind
@@ -21,7 +21,5 @@ export function faultForInput(config: FaultConfig, input: Digest): FaultKind {
 
 /** 32 bytes of fake output. */
 export function createFakeOutput(salt: string, input: Digest): Uint8Array {
-  return new Uint8Array(
-    Buffer.from(domainSeparatedHash('askee/simulate/lie', utf8(salt), utf8(input)), 'hex'),
-  )
+  return new Uint8Array(Buffer.from(domainHash('askee/simulate/lie', utf8(salt), utf8(input)), 'hex'))
 }
