@@ -1,24 +1,12 @@
 import { activitySchema } from '@askee/client'
-import type { Requester, Worker } from '@askee/compute'
+import { createTrustBasedRouter, type Requester, type Worker } from '@askee/compute'
 import type { Mesh, NodeId, Startable } from '@askee/core'
 import { errorCode, startAll, toFileError } from '@askee/core'
-import {
-  type AgentPaths,
-  agentPaths,
-  assertSecretFileReadable,
-  type Closable,
-  openStateFile,
-} from '@askee/data-directory'
+import { type AgentPaths, agentPaths, type Closable, openStateFile } from '@askee/data-directory'
 import { createDomainDiscovery } from '@askee/discovery'
 import { createFleetMembership } from '@askee/fleet/membership'
 import { openPersonalityService } from '@askee/personality/node'
-import {
-  backUpSecrets,
-  type LeaderLease,
-  openBackupHosting,
-  openBackupService,
-  openLeaderLease,
-} from '@askee/recovery/node'
+import { type LeaderLease, openBackupHosting, openBackupService, openLeaderLease } from '@askee/recovery/node'
 import { createProofExchange, createReportExchange } from '@askee/trust'
 import { openAuditService } from './features/audit/service.ts'
 import { openBehavioralMarkers } from './features/behavior/markers.ts'
@@ -36,7 +24,7 @@ import { createBlockServingPolicy } from './features/network/block-access.ts'
 import { createKnownPeers } from './features/network/known-peers.ts'
 import { createAgentMesh } from './features/network/mesh.ts'
 import { openThroughputLog } from './features/progress/throughput.ts'
-import { createTrustBasedRouter, openTrustStore, PROOF_VERIFIERS } from './features/trust/service.ts'
+import { openTrustStore, PROOF_VERIFIERS } from './features/trust/service.ts'
 import { openUpdateService } from './features/updates/service.ts'
 import { createControlServer, type StopRequest } from './http/server.ts'
 import { openAgentContext } from './runtime/context.ts'
@@ -82,15 +70,9 @@ export async function startAgent(
   const release = lockDataDirectory(init.dataDirectory)
   const opened: Closable[] = []
   try {
-    const { parts, executor, logger, ...agent } = await compose(
-      environment,
-      init,
-      paths,
-      decorators,
-      opened,
-      (leaderLease) => leaderLease.begin(signal),
-      signal,
-    )
+    const acquireLease = (leaderLease: LeaderLease) => leaderLease.begin(signal)
+    const composed = await compose(environment, init, paths, decorators, opened, acquireLease, signal)
+    const { parts, executor, logger, ...agent } = composed
     const stopParts = await startAll(parts, signal)
     const { name, tier } = executor.describe()
     logger.info(
@@ -139,10 +121,7 @@ export async function checkDataCompatibility(init: AgentInit, copy: string): Pro
   }
 }
 
-/**
- * Closes everything in reverse order, even if some parts fail.
- * @throws the first error
- */
+/** Closes everything in reverse order, even if some parts fail, and then throws the first error. */
 async function closeAll(opened: Closable[]): Promise<void> {
   const errors: unknown[] = []
   for (const part of opened.splice(0).reverse()) {
@@ -179,9 +158,9 @@ async function compose(
   await acquireLease(leaderLease)
   const context = { ...unlocked, secrets: { ...unlocked.secrets, node: leaderLease.identity } }
   signal?.throwIfAborted()
-  const { secrets, clock, random, logger } = context
+  const { secrets, logger } = context
   const stores = await openStores(context)
-  const { consents, vault, revocations, blocks } = stores
+  const { consents, vault } = stores
 
   // The mesh, and what it needs to rank and serve peers.
   const trust = openTrustStore(context)
@@ -213,7 +192,7 @@ async function compose(
     { ...executors, nodeKeys, gate, trust, routes, proofs, reports, personality },
     decorators,
   )
-  const { requester, worker, revocationExchange, lookup, consentService } = compute
+  const { requester, worker, revocationExchange, consentService } = compute
   blockAccess.delegateTo(compute)
   knownPeers.observe(requester)
   personality.observeCredit(() => worker.status().credit)
@@ -222,18 +201,10 @@ async function compose(
   const invitations = openInvitationStore(context, mesh, consents)
   const domains = createDomainDiscovery(context)
   const domainWatch = openDomainPoller(context, domains, consents, invitations)
-  const governorService = createGovernorService(context, stores, compute, {
-    mesh,
-    freezer,
-    watch,
-    mode: () => nodeKeys.conversations.mode(),
-  })
-  const activity = createActivityRecorder({
-    ...context,
-    memory: openStateFile(context, 'activity', activitySchema),
-    state: governorService.state,
-    worker,
-  })
+  const mode = () => nodeKeys.conversations.mode()
+  const governorService = createGovernorService(context, stores, compute, { mesh, freezer, watch, mode })
+  const memory = openStateFile(context, 'activity', activitySchema)
+  const activity = createActivityRecorder({ ...context, memory, state: governorService.state, worker })
   const membership = createFleetMembership(context, {
     ...stores,
     version: AGENT_VERSION,
@@ -252,57 +223,22 @@ async function compose(
   // The control API.
   const jobs = new JobService(context, requester)
   const throughput = openThroughputLog(context, requester)
-  const control = createControlServer(
-    {
-      identity: secrets.node,
-      volunteer: secrets.owner,
-      deviceKey: secrets.deviceKey,
-      mesh,
-      nodeKeys,
-      ownerRoot,
-      markers,
-      worker,
-      requester,
-      routes,
-      trust,
-      personality,
-      executor,
-      consents,
-      revocations,
-      lookup,
-      invitations,
-      domains,
-      domainWatch,
-      governorService,
-      activity,
-      backups,
-      backupHosting,
-      membership,
-      keyUsage: openKeyUsageMonitor(
-        context,
-        stores.audit,
-        () => governorService.rulesService.signals().input,
-      ),
-      releases,
-      assertStartsAgain: () => assertSecretFileReadable(init.deviceKey),
-      revoke: (which, reason) => consentService.revoke(which, reason),
-      assertMayGrant: () => watch.standing.assertGood(),
-      backUp: (passphrase) => backUpSecrets(secrets.keyStore, secrets.sealing.key, passphrase),
-      audit,
-      blocks,
-      clock,
-      random,
-      logger,
-      storageBytes: init.storageBytes,
-      runtime: paths.runtime,
-      jobs,
-      throughput,
-      simulator: init.simulator,
-      version: AGENT_VERSION,
-    },
-    paths.socket,
-    requestStop,
-  )
+  const lastInput = () => governorService.rulesService.signals().input
+  const keyUsage = openKeyUsageMonitor(context, stores.audit, lastInput)
+  const security = { identity: secrets.node, audit, nodeKeys, ownerRoot, keyUsage, markers, trust }
+  const peers = { mesh, routes, personality, invitations, domains, domainWatch, membership }
+  const work = { ...compute, executor, governorService, activity, jobs, throughput }
+  const components = {
+    ...context,
+    ...stores,
+    ...security,
+    ...peers,
+    ...work,
+    backups,
+    backupHosting,
+    releases,
+  }
+  const control = createControlServer(components, paths.socket, requestStop)
   // Flushes the consent history on stop, so that the last signed checkpoint covers all of it.
   const historySettled: Startable = { start: async () => {}, stop: () => consents.history.settled() }
   const databases: Startable = {
@@ -347,15 +283,6 @@ async function compose(
     // Its commands connect to the control server.
     jobs,
   ]
-  return {
-    node: secrets.node.id,
-    mesh,
-    requester,
-    worker,
-    socket: paths.socket,
-    stopRequested,
-    parts,
-    executor,
-    logger,
-  }
+  const agent = { node: secrets.node.id, mesh, requester, worker, socket: paths.socket, stopRequested }
+  return { ...agent, parts, executor, logger }
 }

@@ -8,7 +8,8 @@ import { silentLogger, systemRandom } from '@askee/core'
 import { agentPaths, openSecrets } from '@askee/data-directory'
 import { openDatabase } from '@askee/store'
 import { afterAll, describe, expect, it, vi } from 'vitest'
-import { type ControlServerComponents, createControlServer } from '../src/http/server.ts'
+import type { Components } from '../src/http/components.ts'
+import { createControlServer } from '../src/http/server.ts'
 import { DEFAULT_AGENT_INIT, startAgent } from '../src/index.ts'
 
 const dataDirectory = mkdtempSync(join(tmpdir(), 'askee-stop-'))
@@ -57,8 +58,16 @@ describe('an agent that stops', () => {
     'DSK-1 removes its socket before closing connections, so that the desktop app can tell a stop from a crash',
     async () => {
       const socket = join(dataDirectory, 'other.sock')
-      const parts = { logger: silentLogger, random: systemRandom, nodeKeys: {}, audit: { watch: {} } }
-      const server = createControlServer(parts as unknown as ControlServerComponents, socket, () => {})
+      const parts = {
+        logger: silentLogger,
+        random: systemRandom,
+        init: {},
+        paths: {},
+        governorService: {},
+        nodeKeys: {},
+        audit: { watch: {} },
+      }
+      const server = createControlServer(parts as unknown as Components, socket, () => {})
       await server.start()
       expect(existsSync(socket)).toBe(true)
       const isThere: boolean[] = []

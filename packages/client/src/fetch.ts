@@ -1,25 +1,18 @@
 import { AskeeError } from '@askee/core'
 import { type ControlClient, createClient } from './client.ts'
-import { type HttpCall, type Transport, toAskeeError } from './transport.ts'
+import { type HttpCall, toAskeeError } from './transport.ts'
 
 /**
  * Creates the control API client that the dashboard uses in a browser.
  * @param token the token that the agent returned in exchange for a login code
  */
 export function createBrowserClient(token: string): ControlClient {
-  return createClient(fetchTransport(token))
-}
-
-function fetchTransport(token: string): Transport {
-  return async ({ method, path, body, contentType = 'application/json', signal }) => {
+  return createClient(async ({ method, path, body, contentType = 'application/json', signal }) => {
     const response = await fetch(path, {
       method,
-      headers: {
-        authorization: `Bearer ${token}`,
-        ...(body === undefined ? {} : { 'content-type': contentType }),
-      },
-      ...(body === undefined ? {} : { body: await bodyOf(body) }),
-      ...(signal === undefined ? {} : { signal }),
+      headers: { authorization: `Bearer ${token}`, ...(body && { 'content-type': contentType }) },
+      ...(body && { body: await bodyOf(body) }),
+      ...(signal && { signal }),
       cache: 'no-store',
       redirect: 'error',
     }).catch((cause: unknown) => {
@@ -29,7 +22,7 @@ function fetchTransport(token: string): Transport {
     const bytes = async (): Promise<Uint8Array> => new Uint8Array(await response.arrayBuffer())
     if (!response.ok) throw toAskeeError(await bytes(), response.status)
     return { bytes, parts: () => partsOf(response) }
-  }
+  })
 }
 
 /** Buffers a streamed body, because not every browser can send a stream. A `blob` is sent without buffering. */

@@ -11,41 +11,28 @@ const MAX_RESPONSE_BYTES = 512 * 1024 * 1024
 export function createSocketTransport(socket: string): Transport {
   return async (call) => {
     const response = await exchange(socket, call)
-    if ((response.statusCode ?? 500) >= 400)
-      throw toAskeeError(await readAll(response), response.statusCode ?? 500)
+    const status = response.statusCode ?? 500
+    if (status >= 400) throw toAskeeError(await readAll(response), status)
     return { bytes: () => readAll(response), parts: () => readChunks(response) }
   }
 }
 
 async function exchange(socket: string, call: HttpCall): Promise<IncomingMessage> {
+  const { method, path, body, contentType = 'application/json', signal } = call
   await assertTrusted(socket)
+  const content = body && {
+    'content-type': contentType,
+    'content-length': 'pieces' in body ? body.length : body.byteLength,
+  }
   return new Promise<IncomingMessage>((resolve, reject) => {
-    const outgoing = request(
-      {
-        socketPath: socket,
-        method: call.method,
-        path: call.path,
-        headers: {
-          host: 'askee',
-          ...(call.body === undefined
-            ? {}
-            : {
-                'content-type': call.contentType ?? 'application/json',
-                'content-length': 'pieces' in call.body ? call.body.length : call.body.byteLength,
-              }),
-        },
-        ...(call.signal === undefined ? {} : { signal: call.signal }),
-      },
-      resolve,
-    )
-    outgoing.on('error', (cause) =>
-      reject(call.signal?.aborted === true ? call.signal.reason : unreachable(socket, cause)),
-    )
-    if (call.body === undefined) outgoing.end()
+    const headers = { host: 'askee', ...content }
+    const outgoing = request({ socketPath: socket, method, path, headers, signal }, resolve)
+    outgoing.on('error', (cause) => reject(signal?.aborted ? signal.reason : unreachable(socket, cause)))
+    if (body === undefined) outgoing.end()
     // The Node of old Electron versions accepts only a Buffer.
-    else if (!('pieces' in call.body)) outgoing.end(Buffer.from(call.body))
+    else if (!('pieces' in body)) outgoing.end(Buffer.from(body))
     // The agent reports a truncated body itself. This reports errors of the source, such as an unreadable file.
-    else pipeline(call.body.pieces, outgoing).catch(reject)
+    else pipeline(body.pieces, outgoing).catch(reject)
   })
 }
 
@@ -69,14 +56,10 @@ async function assertTrusted(path: string): Promise<void> {
 
 function unreachable(path: string, cause: unknown): AskeeError {
   const isDenied = ['EACCES', 'EPERM'].includes(String((cause as NodeJS.ErrnoException).code))
-  return new AskeeError(
-    'client/unreachable',
-    isDenied
-      ? `${path}: this user has no permission for it. Only the user who runs the agent may talk to it.`
-      : `no agent answers at ${path}. Is it running? Start it with: askee agent`,
-    {},
-    { cause },
-  )
+  const text = isDenied
+    ? `${path}: this user has no permission for it. Only the user who runs the agent may talk to it.`
+    : `no agent answers at ${path}. Is it running? Start it with: askee agent`
+  return new AskeeError('client/unreachable', text, {}, { cause })
 }
 
 async function* readChunks(response: IncomingMessage): AsyncGenerator<Uint8Array> {

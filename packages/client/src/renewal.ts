@@ -7,14 +7,10 @@ const NOTICE_MS = 3 * 24 * 3_600_000
  * consent of less than twelve days, it begins with the last quarter of the consent's lifetime.
  */
 export function isDueForRenewal(
-  {
-    live,
-    renewalsLeft,
-    expires,
-    changed,
-  }: Pick<ConsentView, 'live' | 'renewalsLeft' | 'expires' | 'changed'>,
+  consent: Pick<ConsentView, 'live' | 'renewalsLeft' | 'expires' | 'changed'>,
   now: number,
 ): boolean {
+  const { live, renewalsLeft, expires, changed } = consent
   const left = expires - now
   return live && renewalsLeft > 0 && left > 0 && left <= Math.min(NOTICE_MS, (expires - changed) / 4)
 }

@@ -22,10 +22,9 @@ export interface HttpRefusal {
 export function checkOrigin({ method, path, headers }: BrowserRequest, port: number): HttpRefusal | null {
   const hosts = [`127.0.0.1:${port}`, `localhost:${port}`]
   const { host = '', origin } = headers
-  if (!hosts.includes(host)) {
-    // Prevents DNS rebinding.
+  // Prevents DNS rebinding.
+  if (!hosts.includes(host))
     return createRefusal(421, 'browser/host', `the agent answers at ${hosts[0]} only`)
-  }
   if (origin !== undefined && origin !== `http://${host}`) {
     return createRefusal(403, 'browser/origin', 'the request comes from another page')
   }
@@ -41,10 +40,7 @@ export function createRefusal(status: HttpRefusal['status'], code: string, detai
   return { status, code, detail }
 }
 
-/**
- * The security headers of every response. They let the page load only its own scripts and styles. They forbid inline code,
- * framing, and content from other origins.
- */
+/** The headers of every response. They forbid inline code, framing, and all content but the page's own scripts and styles. */
 export const SECURITY_HEADERS = {
   'content-security-policy': [
     "default-src 'none'",

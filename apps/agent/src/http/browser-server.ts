@@ -1,22 +1,30 @@
+import { readFile } from 'node:fs/promises'
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { AskeeError, type Clock, errorText, type Logger, type Random, type Startable } from '@askee/core'
+import { fileURLToPath } from 'node:url'
+import { AskeeError, errorText, type Startable } from '@askee/core'
 import { z } from 'zod'
+import type { SystemPorts } from '../runtime/context.ts'
 import { checkOrigin, createRefusal, type HttpRefusal, SECURITY_HEADERS } from './browser-guard.ts'
-import { DASHBOARD_BUILD_DIRECTORY, readDashboardAsset } from './browser-page.ts'
 import { createBrowserSessions } from './browser-sessions.ts'
 import { isOpenedByAnotherUser } from './foreign-connection.ts'
 
+/** Where `npm run build` puts the page. */
+const DASHBOARD_BUILD_DIRECTORY = fileURLToPath(new URL('../../../dashboard/build/', import.meta.url))
+/** The only files that are served. A request's path is never used as a file path. */
+const FILES = new Map([
+  ['/', { name: 'index.html', type: 'text/html; charset=utf-8' }],
+  ['/app.js', { name: 'app.js', type: 'text/javascript; charset=utf-8' }],
+  ['/style.css', { name: 'style.css', type: 'text/css; charset=utf-8' }],
+  ['/icon.svg', { name: 'icon.svg', type: 'image/svg+xml' }],
+])
 /** Maximum size of the body of a login or resume request. */
 const MAX_LOGIN_BYTES = 1024
 const resumeSchema = z.tuple([z.string().min(1), z.string().min(16), z.string().min(1)])
 
-export interface BrowserServerComponents {
+export interface BrowserServerComponents extends Omit<SystemPorts, 'timers'> {
   /** Handles an authenticated request to the control API. */
   readonly handle: (request: IncomingMessage, response: ServerResponse) => void
-  readonly clock: Clock
-  readonly random: Random
-  readonly logger: Logger
 }
 
 export interface BrowserServerInit {
@@ -46,6 +54,7 @@ export function createBrowserServer(
   init: BrowserServerInit,
 ): BrowserServer {
   const sessions = createBrowserSessions(components, init.runtime)
+  const page = init.page ?? DASHBOARD_BUILD_DIRECTORY
   const servers: Server[] = []
   let opening: Promise<number> | undefined
 
@@ -66,19 +75,14 @@ export function createBrowserServer(
       if (given !== undefined) return send(response, 200, 'text/plain', given)
       return refuse(response, createRefusal(401, 'browser/login', 'this login is unknown, used or too old'))
     }
-    const file =
-      method === 'GET' ? await readDashboardAsset(init.page ?? DASHBOARD_BUILD_DIRECTORY, path) : null
-    if (file === null)
+    const file = method === 'GET' ? FILES.get(path) : undefined
+    if (file === undefined)
       return refuse(response, createRefusal(404, 'browser/not-found', 'there is no such page'))
-    send(response, 200, file.type, file.bytes)
+    send(response, 200, file.type, await readFile(`${page}/${file.name}`))
   }
 
-  async function loggedIn(
-    path: string,
-    text: string,
-    { socket }: IncomingMessage,
-  ): Promise<string | undefined> {
-    if (path === '/login') return sessions.logIn(text, await isOpenedByAnotherUser(socket))
+  async function loggedIn(path: string, text: string, request: IncomingMessage): Promise<string | undefined> {
+    if (path === '/login') return sessions.logIn(text, await isOpenedByAnotherUser(request.socket))
     if (path === '/resume-secret') return sessions.resumeSecretFor(text)
     const asked = resumeSchema.safeParse(text.split(' '))
     if (!asked.success) return undefined
@@ -128,7 +132,7 @@ export function createBrowserServer(
       )
     },
     async invite(isExposed = false) {
-      await readDashboardAsset(init.page ?? DASHBOARD_BUILD_DIRECTORY, '/').catch((cause: unknown) => {
+      await readFile(`${page}/index.html`).catch((cause: unknown) => {
         throw new AskeeError('control/no-page', 'the window was not built: run npm run build', {}, { cause })
       })
       return `http://127.0.0.1:${await open()}/#login=${sessions.invite(isExposed)}`

@@ -1,7 +1,9 @@
 import { createHmac, timingSafeEqual } from 'node:crypto'
-import { chmodSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
-import { type Clock, type Milliseconds, type Random, toHex } from '@askee/core'
+import { chmodSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { type Milliseconds, toHex } from '@askee/core'
 import { z } from 'zod'
+import type { SystemPorts } from '../runtime/context.ts'
+import { readJsonFile } from '../runtime/state-files.ts'
 
 /** How long a login code is valid. */
 const CODE_LIFETIME: Milliseconds = 60_000
@@ -23,13 +25,11 @@ type Runtime = z.output<typeof runtimeSchema>
  * - The token authorizes API requests until this process ends. The browser stores the token, so a program that takes over
  *   the port after the agent has stopped can read the token. By then the token is invalid.
  * - The resume secret logs an open page in again after a restart. The page keeps this secret only in memory and sends only
- *   HMACs made with it. The agent stores the secret in `runtime.json` with mode 0600. That adds no risk, because whoever
+ *   HMACs made with it. The agent stores the secret in `runtime.json` with mode 0600. That adds no risk, because a user who
  *   can read the file can also use the control socket.
  */
 export interface BrowserSessions {
-  /**
-   * The port on which the agent listened before its restart, and which open browser windows still use. 0 if no session is left.
-   */
+  /** The port from before the agent's restart, which open browser windows still use. 0 if no session is left. */
   readonly port: number
   /** Records the port that windows use from now on. */
   listenAt(port: number): void
@@ -55,21 +55,16 @@ export interface BrowserSessions {
    * @returns HMAC(resume secret, `agent <nonce> <port>`), or undefined if the session is unknown or expired, or the proof is
    * wrong
    */
-  resume(
-    request: { readonly id: string; readonly nonce: string; readonly proof: string },
-    port: number,
-  ): string | undefined
+  resume(request: Readonly<Record<'id' | 'nonce' | 'proof', string>>, port: number): string | undefined
 }
 
 export function createBrowserSessions(
-  { clock, random }: { readonly clock: Clock; readonly random: Random },
+  { clock, random }: Pick<SystemPorts, 'clock' | 'random'>,
   file: string,
 ): BrowserSessions {
-  const codes = new Map<
-    string,
-    { readonly until: number; readonly isExposed: boolean; readonly session?: string }
-  >()
-  let runtime: Runtime = read(file) ?? { port: 0, sessions: [] }
+  const codes = new Map<string, { until: number; isExposed: boolean; session: string | undefined }>()
+  // A missing or corrupt file logs every window out.
+  let runtime: Runtime = readJsonFile(file, runtimeSchema) ?? { port: 0, sessions: [] }
   const live = (): Runtime['sessions'] => runtime.sessions.filter(({ until }) => until > clock.now())
   const save = (next: Runtime): void => {
     runtime = next
@@ -81,20 +76,13 @@ export function createBrowserSessions(
   const tokenOf = (id: string): string => `${id}.${hmac(tokenKey, id)}`
   const addCode = (code: string, isExposed: boolean, session?: string): void => {
     for (const [old, { until }] of codes) if (until <= clock.now()) codes.delete(old)
-    codes.set(code, {
-      until: clock.now() + CODE_LIFETIME,
-      isExposed,
-      ...(session === undefined ? {} : { session }),
-    })
+    codes.set(code, { until: clock.now() + CODE_LIFETIME, isExposed, session })
   }
   const begin = (): string => {
-    const session = {
-      id: secret().slice(0, 16),
-      resumeSecret: secret(),
-      until: clock.now() + SESSION_LIFETIME,
-    }
+    const id = secret().slice(0, 16)
+    const session = { id, resumeSecret: secret(), until: clock.now() + SESSION_LIFETIME }
     save({ ...runtime, sessions: [session, ...live()].slice(0, MAX_SESSIONS) })
-    return session.id
+    return id
   }
   const sessionOf = (token: string): Runtime['sessions'][number] | undefined =>
     live().find(({ id }) => constantTimeEqual(token, tokenOf(id)))
@@ -103,9 +91,7 @@ export function createBrowserSessions(
     get port() {
       return live().length === 0 ? 0 : runtime.port
     },
-    listenAt(port) {
-      save({ port, sessions: live() })
-    },
+    listenAt: (port) => save({ port, sessions: live() }),
     invite(isExposed) {
       const code = secret()
       addCode(code, isExposed)
@@ -141,15 +127,6 @@ function constantTimeEqual(given: string, secret: string): boolean {
 
 function hmac(secret: string, text: string): string {
   return createHmac('sha256', secret).update(text).digest('hex')
-}
-
-/** Reads the stored sessions. Returns undefined if the file is missing or corrupt, which logs every window out. */
-function read(file: string): Runtime | undefined {
-  try {
-    return runtimeSchema.parse(JSON.parse(readFileSync(file, 'utf8')))
-  } catch {
-    return undefined
-  }
 }
 
 function write(file: string, runtime: Runtime): void {

@@ -1,34 +1,21 @@
 import type { nodeRoutes } from '@askee/client'
-import type { CampaignEvent, Requester } from '@askee/compute'
-import { type Random, toHex } from '@askee/core'
-import type { AuditService } from '../features/audit/service.ts'
-import type { GovernorService } from '../features/governor/service.ts'
+import type { CampaignEvent } from '@askee/compute'
+import { toHex } from '@askee/core'
+import type { Components } from './components.ts'
 import { EventLog, type LoggedEvent } from './event-log.ts'
 import type { RouteHandlers } from './register-routes.ts'
 
 /** A client with more unsent bytes than this is disconnected. */
 const MAX_BACKLOG_BYTES = 1024 * 1024
 
-export interface EventRouteComponents {
-  readonly requester: Requester
-  readonly audit: AuditService
-  readonly governorService: GovernorService
-  readonly random: Random
-}
-
 /**
  * Streams campaign events, work state changes and audit alerts as server-sent events. A client that reconnects names its last
  * event in `Last-Event-ID` or `after`, and receives the events that it missed. If some of those are no longer buffered, the
  * stream starts with a `gap` event instead.
  */
-export function createEventsHandler(
-  components: EventRouteComponents,
-): RouteHandlers<typeof nodeRoutes>['events'] {
+export function createEventsHandler(components: Components): RouteHandlers<typeof nodeRoutes>['events'] {
   let eventLog: EventLog | undefined
-  /**
-   * Creates the event log when the first client subscribes. Earlier events need no buffer, because no client can resume from
-   * them.
-   */
+  /** Creates the event log when the first client subscribes. No client can resume from earlier events. */
   const startLog = (): EventLog => {
     const log = new EventLog(toHex(components.random.bytes(4)))
     // `agreed` is skipped because it would report each correct result a second time.

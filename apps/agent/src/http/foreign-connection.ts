@@ -6,9 +6,7 @@ const TABLES = ['/proc/net/tcp', '/proc/net/tcp6']
 /** The columns of the local address, the remote address and the user ID. */
 const [LOCAL, REMOTE, USER] = [1, 2, 7]
 
-/**
- * Whether this IPv4 connection was opened by a local user other than the agent's user and root. False if the OS does not tell.
- */
+/** Whether this IPv4 connection was opened by a local user other than the agent's user and root. False if that is unknown. */
 export async function isOpenedByAnotherUser(socket: Socket): Promise<boolean> {
   const { remoteAddress = '', remotePort = 0, localAddress = '', localPort = 0 } = socket
   const [from, to] = [formatEndpoint(remoteAddress, remotePort), formatEndpoint(localAddress, localPort)]

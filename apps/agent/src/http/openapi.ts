@@ -30,12 +30,8 @@ export function createOpenApiDocument(version: string): Record<string, unknown> 
 }
 
 function operationOf({ path, summary, body, isBodyOptional, response, query }: Route): object {
-  const inPath = paramNames(path).map((name) => ({
-    name,
-    in: 'path',
-    required: true,
-    schema: { type: 'string' },
-  }))
+  const text = { type: 'string' }
+  const inPath = paramNames(path).map((name) => ({ name, in: 'path', required: true, schema: text }))
   const inQuery = Object.entries(query?.shape ?? {}).map(([name, schema]) => ({
     name,
     in: 'query',

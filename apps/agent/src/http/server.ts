@@ -3,35 +3,33 @@ import { access, chmod, lstat, rm, unlink } from 'node:fs/promises'
 import { connect } from 'node:net'
 import { dirname } from 'node:path'
 import type { Routes } from '@askee/client'
-import type { Requester } from '@askee/compute'
-import { AskeeError, errorText, type Logger, type Random, type Startable } from '@askee/core'
+import { AskeeError, errorText, type Startable } from '@askee/core'
 import fastify from 'fastify'
-import {
-  type ComplianceRouteComponents,
-  createComplianceHandlers,
-} from '../features/audit/compliance-routes.ts'
-import { type AuditRouteComponents, createAuditHandlers } from '../features/audit/routes.ts'
-import { type BehaviorRouteComponents, createBehaviorHandlers } from '../features/behavior/routes.ts'
+import { createComplianceHandlers } from '../features/audit/compliance-routes.ts'
+import { createAuditHandlers } from '../features/audit/routes.ts'
+import { createBehaviorHandlers } from '../features/behavior/routes.ts'
 import { createCampaignHandlers } from '../features/campaigns/routes.ts'
-import { type ConsentRouteComponents, createConsentHandlers } from '../features/consents/routes.ts'
-import { createDomainHandlers, type DomainRouteComponents } from '../features/domains/routes.ts'
-import { createFleetHandlers, type FleetRouteComponents } from '../features/fleet/routes.ts'
-import { createGovernorHandlers, type GovernorRouteComponents } from '../features/governor/routes.ts'
-import { createInvitationHandlers, type InvitationRouteComponents } from '../features/invitations/routes.ts'
-import { createJobHandlers, type JobRouteComponents } from '../features/jobs/routes.ts'
-import { createKeyHandlers, type KeyRouteComponents } from '../features/keys/routes.ts'
-import { installKeyUsageHook } from '../features/keys/usage-hook.ts'
+import { createConsentHandlers } from '../features/consents/routes.ts'
+import { createDomainHandlers } from '../features/domains/routes.ts'
+import { createFleetHandlers } from '../features/fleet/routes.ts'
+import { createGovernorHandlers } from '../features/governor/routes.ts'
+import { createInvitationHandlers } from '../features/invitations/routes.ts'
+import { createJobHandlers } from '../features/jobs/routes.ts'
+import { createKeyHandlers } from '../features/keys/routes.ts'
+import { KEY_USING_ROUTES } from '../features/keys/usage-monitor.ts'
 import { createMetricsHandler } from '../features/metrics/routes.ts'
-import { createNodeHandlers, type NodeRouteComponents } from '../features/node/routes.ts'
-import { createPersonalityHandlers, type PersonalityRouteComponents } from '../features/personality/routes.ts'
-import { createProgressHandlers, type ProgressRouteComponents } from '../features/progress/routes.ts'
-import { createRecoveryHandlers, type RecoveryRouteComponents } from '../features/recovery/routes.ts'
+import { createNodeHandlers } from '../features/node/routes.ts'
+import { createPersonalityHandlers } from '../features/personality/routes.ts'
+import { createProgressHandlers } from '../features/progress/routes.ts'
+import { createRecoveryHandlers } from '../features/recovery/routes.ts'
 import { createSimulationHandlers } from '../features/simulation/routes.ts'
-import { createTrustHandlers, type TrustRouteComponents } from '../features/trust/routes.ts'
-import { createUpdateHandlers, type UpdateRouteComponents } from '../features/updates/routes.ts'
+import { createTrustHandlers } from '../features/trust/routes.ts'
+import { createUpdateHandlers } from '../features/updates/routes.ts'
+import { AGENT_VERSION } from '../version.ts'
 import { createBrowserServer } from './browser-server.ts'
+import type { Components } from './components.ts'
 import { sendProblemResponse, toHttpErrorCode } from './errors.ts'
-import { createEventsHandler, type EventRouteComponents } from './events.ts'
+import { createEventsHandler } from './events.ts'
 import { createOpenApiDocument } from './openapi.ts'
 import { type RouteHandlers, registerRoutes } from './register-routes.ts'
 
@@ -41,38 +39,12 @@ const MAX_JSON_BYTES = 8 * 1024 * 1024
 /** What a client asked the agent to do: stop, or restart. */
 export type StopRequest = 'stop' | 'restart'
 
-export interface ControlServerComponents
-  extends NodeRouteComponents,
-    ConsentRouteComponents,
-    AuditRouteComponents,
-    ComplianceRouteComponents,
-    DomainRouteComponents,
-    EventRouteComponents,
-    FleetRouteComponents,
-    InvitationRouteComponents,
-    JobRouteComponents,
-    KeyRouteComponents,
-    PersonalityRouteComponents,
-    ProgressRouteComponents,
-    RecoveryRouteComponents,
-    BehaviorRouteComponents,
-    TrustRouteComponents,
-    UpdateRouteComponents,
-    GovernorRouteComponents {
-  readonly requester: Requester
-  readonly random: Random
-  readonly logger: Logger
-  /** The path of the file that stores browser sessions. */
-  readonly runtime: string
-  readonly simulator?: readonly string[] | undefined
-}
-
 /**
  * Serves the control API on a unix socket of mode 0600. Only this user can open it, so there is no login.
  * @param stop called when a client asks the agent to stop or restart
  */
 export function createControlServer(
-  components: ControlServerComponents,
+  components: Components,
   socket: string,
   stop: (request: StopRequest) => void,
 ): Startable {
@@ -85,15 +57,12 @@ export function createControlServer(
     components.logger.warn({ path: request.routeOptions.url, code, ...unexpected }, 'control request failed')
     return sendProblemResponse(reply, error)
   })
-  server.setNotFoundHandler((request, reply) =>
-    sendProblemResponse(
-      reply,
-      new AskeeError('control/not-found', `${request.method} ${request.url} does not exist`),
-    ),
+  server.setNotFoundHandler(({ method, url }, reply) =>
+    sendProblemResponse(reply, new AskeeError('control/not-found', `${method} ${url} does not exist`)),
   )
   const browserServer = createBrowserServer(
     { ...components, handle: (request, response) => server.routing(request, response) },
-    components,
+    { runtime: components.paths.runtime },
   )
   let openApi: Record<string, unknown> | undefined
   // The type makes a route without a handler a compile error.
@@ -111,17 +80,20 @@ export function createControlServer(
     ...createPersonalityHandlers(components),
     ...createProgressHandlers(components),
     ...createRecoveryHandlers(components),
-    ...createSimulationHandlers(components),
+    ...createSimulationHandlers(components.init),
     ...createTrustHandlers(components),
     ...createUpdateHandlers(components),
     ...createGovernorHandlers(components),
     ...createNodeHandlers(components, stop),
     events: createEventsHandler(components),
     metrics: createMetricsHandler(components),
-    openApi: () => (openApi ??= createOpenApiDocument(components.version)),
+    openApi: () => (openApi ??= createOpenApiDocument(AGENT_VERSION)),
     openWindow: async ({ body }) => ({ url: await browserServer.invite(body.isSeen) }),
   }
-  installKeyUsageHook(server, components)
+  server.addHook('onResponse', async ({ method, routeOptions }, { statusCode }) => {
+    const use = method === 'POST' && statusCode < 300 ? KEY_USING_ROUTES[routeOptions.url ?? ''] : undefined
+    if (use !== undefined) components.keyUsage.used(use)
+  })
   registerRoutes(server, handlers)
 
   return {
@@ -151,11 +123,8 @@ async function removeStaleSocket(path: string): Promise<void> {
   const found = await lstat(path).catch(() => undefined)
   if (found === undefined) return
   if (!found.isSocket()) {
-    throw new AskeeError(
-      'agent/socket-taken',
-      `${path} exists and is not a socket. It was left unchanged. Choose another path with --control.`,
-      { path },
-    )
+    const text = `${path} exists and is not a socket. It was left unchanged. Choose another path with --control.`
+    throw new AskeeError('agent/socket-taken', text, { path })
   }
   const refusal = await new Promise<string | undefined>((resolve) => {
     const probe = connect(path)
@@ -167,9 +136,7 @@ async function removeStaleSocket(path: string): Promise<void> {
   })
   if (refusal === 'ECONNREFUSED') await unlink(path)
   else if (refusal !== 'ENOENT') {
-    throw new AskeeError(
-      'agent/already-running',
-      `an agent already answers at ${path}. Stop it or use another data directory.`,
-    )
+    const text = `an agent already answers at ${path}. Stop it or use another data directory.`
+    throw new AskeeError('agent/already-running', text)
   }
 }

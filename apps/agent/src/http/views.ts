@@ -1,5 +1,9 @@
-import type { CampaignOverviewView, ConsentView, NodeStatusView } from '@askee/client'
-import { addConfidenceSummary } from '@askee/client'
+import {
+  addConfidenceSummary,
+  type CampaignOverviewView,
+  type ConsentView,
+  type NodeStatusView,
+} from '@askee/client'
 import type { CampaignOverview, ConsentResourceUsage, Requester, TaskOverview, Worker } from '@askee/compute'
 import type { ConsentEntry } from '@askee/consent'
 import { type ConsentLimitValues, flattenLimits } from '@askee/consent/terms'
@@ -131,13 +135,6 @@ export function summarizeCampaigns(all: ReturnType<Requester['list']>): NodeStat
 /** The executor, and which of its containment layers are enforced. */
 export function toExecutorView(description: EngineDescription): NodeStatusView['executor'] {
   const { name, engine, engineVersion, tier, layers, report = [], reason } = description
-  return {
-    name,
-    engine,
-    engineVersion,
-    tier,
-    layers: [...layers],
-    report: [...report],
-    ...(reason === undefined ? {} : { reason }),
-  }
+  const containment = { tier, layers: [...layers], report: [...report] }
+  return { name, engine, engineVersion, ...containment, ...(reason !== undefined && { reason }) }
 }

@@ -1,6 +1,5 @@
 import { createLogger } from '@askee/core'
-import type { AgentPaths } from '@askee/data-directory'
-import { type Closable, type NodeContext, openSecrets } from '@askee/data-directory'
+import { type AgentPaths, type Closable, type NodeContext, openSecrets } from '@askee/data-directory'
 import type { AgentEnvironment } from './environment.ts'
 import type { AgentInit } from './init.ts'
 
@@ -8,6 +7,9 @@ import type { AgentInit } from './init.ts'
 export interface AgentContext extends AgentEnvironment, NodeContext {
   readonly init: AgentInit
 }
+
+/** The part of the context that holds no secrets and no configuration. */
+export type SystemPorts = Pick<NodeContext, 'clock' | 'timers' | 'random' | 'logger'>
 
 /**
  * Unlocks the node's keys and creates its logger.

@@ -42,17 +42,10 @@ export async function openStores(base: AgentContext): Promise<AgentStores> {
     { database: consentsDatabase, clock, random, logger, volunteer: secrets.owner, audit },
     { subject: secrets.node.id },
   )
+  const onDamaged = (error: unknown) =>
+    logger.warn({ error: errorText(error) }, 'a file of the block store was damaged')
   const openBlocks = (directory: string, maxBytes: number): Promise<BlockStore> =>
-    createBlockStore(
-      { clock },
-      {
-        directory,
-        maxBytes,
-        sealing: { key: sealing.key, random },
-        onDamaged: (error) =>
-          logger.warn({ error: errorText(error) }, 'a file of the block store was damaged'),
-      },
-    )
+    createBlockStore({ clock }, { directory, maxBytes, sealing: { key: sealing.key, random }, onDamaged })
   return {
     auditDatabase,
     vault,

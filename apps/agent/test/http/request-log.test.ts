@@ -4,7 +4,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type Logger, silentLogger, systemRandom } from '@askee/core'
 import { afterAll, describe, expect, it } from 'vitest'
-import { type ControlServerComponents, createControlServer } from '../../src/http/server.ts'
+import type { Components } from '../../src/http/components.ts'
+import { createControlServer } from '../../src/http/server.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'askee-control-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
@@ -31,9 +32,12 @@ describe('the log of the control API', () => {
     const parts = {
       logger,
       random: systemRandom,
+      init: {},
+      paths: {},
+      governorService: {},
       nodeKeys: {},
       audit: { watch: {} },
-    } as unknown as ControlServerComponents
+    } as unknown as Components
     const server = createControlServer(parts, socket, () => {})
     await server.start()
     const answer = await post(socket, '/v1/keys/rotate', '{"correct horse":1}')

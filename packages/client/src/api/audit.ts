@@ -1,8 +1,13 @@
 import { z } from 'zod'
 import { get, post } from '../route.ts'
-import { auditIndexSchema, hexStringSchema } from './common.ts'
+import {
+  auditIndexSchema,
+  hexStringSchema,
+  outcomeSchema,
+  reasonSchema,
+  scalarRecordSchema,
+} from './common.ts'
 
-const scalar = z.union([z.string(), z.number(), z.boolean(), z.null()])
 /** An entry's index as text in a query string. */
 const positionText = z
   .string()
@@ -33,14 +38,14 @@ export const auditEntrySchema = z.object({
   index: auditIndexSchema,
   at: z.number(),
   action: z.string(),
-  outcome: z.enum(['done', 'refused', 'failed']),
+  outcome: outcomeSchema,
   /**
    * Whether the entry's subject and content can still be read. Both are null unless the state is `readable`. Any missing
    * content is shown as `purged`, even if nobody logged its removal. Verify the log to detect that case.
    */
   state: z.enum(['readable', 'erased', 'purged', 'damaged']),
   subject: z.string().nullable(),
-  content: z.record(z.string(), scalar).nullable(),
+  content: scalarRecordSchema.nullable(),
 })
 export type AuditEntryView = z.output<typeof auditEntrySchema>
 
@@ -94,16 +99,13 @@ export type AuditHealthView = z.output<typeof auditHealthSchema>
 
 export const auditAcceptRequestSchema = z.strictObject({
   /** A one-line reason for accepting the state despite its alarms. Peers can read it. */
-  reason: z.string().min(1).max(200),
+  reason: reasonSchema,
 })
 export type AuditAcceptRequest = z.input<typeof auditAcceptRequestSchema>
 
 export const auditAcceptResponseSchema = z.object({
   audit: auditHealthSchema,
-  /**
-   * The consents that were live when the owner accepted the stored state. They are now suspended, because a rollback may have
-   * lost their revocations.
-   */
+  /** The consents that were live. They are now suspended, because a rollback may have lost their revocations. */
   suspended: z.array(z.string()),
 })
 export type AuditAcceptResponseView = z.output<typeof auditAcceptResponseSchema>
@@ -118,10 +120,7 @@ export const auditVerifyRequestSchema = z.strictObject({
 export type AuditVerifyRequest = z.input<typeof auditVerifyRequestSchema>
 
 export const auditVerificationSchema = z.object({
-  /**
-   * The outcome of the verification. `unwitnessed` does not count as success: it means that the log was confirmed neither by a
-   * witness nor by a key that the user noted down.
-   */
+  /** `unwitnessed` is no success: the log was confirmed neither by a witness nor by a key that the user noted down. */
   verdict: z.enum(['whole', 'unwitnessed', 'changed']),
   entries: auditIndexSchema,
   checkpoints: auditIndexSchema,
@@ -217,10 +216,7 @@ export const auditRoutes = {
     body: auditAcceptRequestSchema,
     response: auditAcceptResponseSchema,
   }),
-  /**
-   * Returns a file that `verifyExport` of @askee/audit can check.
-   * @throws AskeeError `audit/export-range`, `audit/export-too-large`
-   */
+  /** Returns a file for `verifyExport` of @askee/audit. @throws AskeeError `audit/export-range`, `audit/export-too-large` */
   exportAudit: post('/v1/audit/exports', {
     summary: 'Exports the log as a self-contained, verifiable file',
     body: auditExportRequestSchema,

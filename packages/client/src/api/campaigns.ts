@@ -3,7 +3,7 @@ import { AskeeError, type Digest } from '@askee/core'
 import { z } from 'zod'
 import { get, post } from '../route.ts'
 import { decodeLines } from '../transport.ts'
-import { decimalStringSchema, hexDigestSchema } from './common.ts'
+import { decimalStringSchema, hexDigestSchema, reasonSchema } from './common.ts'
 
 /** Maximum size of a module or input that is uploaded in a single, unstreamed request. */
 const MAX_BLOCK_BYTES = 64 * 1024 * 1024
@@ -16,6 +16,7 @@ const kinds = z.enum(TASK_KINDS)
 
 const enginePolicy = z.enum(['any', 'diverse'])
 const assurance = z.enum(['strict', 'audited', 'adaptive'])
+const offence = z.enum(['wrong-result', 'broken-commitment'])
 
 export const taskResourcesSchema = z.strictObject({
   fuel: decimalStringSchema,
@@ -62,10 +63,7 @@ export const campaignSubmissionSchema = z.strictObject({
   provisional: z.number().int().min(0).max(100_000).default(1000),
   /** The digest of a checker module that runs locally on each result. A result that passes is final. */
   check: hexDigestSchema.optional(),
-  /**
-   * Requires each result to include a proof that the volunteer knows the factors of the task's input, which is a number. It
-   * cannot be combined with `check`.
-   */
+  /** Requires a proof with each result that the volunteer knows the factors of the input, a number. Excludes `check`. */
   prove: z.enum(['factors']).optional(),
   /** Whether volunteers must sign a claim that they sandbox tasks and run this version or a newer one. */
   claims: z.boolean().default(false),
@@ -180,10 +178,7 @@ export type ConfidenceView = z.output<typeof confidenceSchema>
 
 export const campaignStateSchema = z.enum(['running', 'finished', 'expired', 'cancelled'])
 
-/**
- * How many volunteers offered to work on a campaign. Usable volunteers are counted by engine. Unusable volunteers are counted
- * by the reason why they get no tasks.
- */
+/** The volunteers who offered to work on a campaign: usable ones by engine, the others by the reason why they get no tasks. */
 const volunteers = z.object({
   ready: z.number().int(),
   engines: z.partialRecord(z.enum(['v8', 'wasmtime']), z.number().int()),
@@ -220,25 +215,14 @@ export const campaignSchema = z.object({
   confidence: confidenceSchema.optional(),
   submitted: z.number(),
   tasks: z.array(taskSchema),
-  accused: z.array(
-    z.object({
-      node: z.string(),
-      task: z.string(),
-      lease: z.string(),
-      offence: z.enum(['wrong-result', 'broken-commitment']),
-    }),
-  ),
+  accused: z.array(z.object({ node: z.string(), task: z.string(), lease: z.string(), offence })),
   credit: z.record(z.string(), decimalStringSchema),
 })
 export type CampaignView = z.output<typeof campaignSchema>
 
 /** A campaign without its tasks. */
 const campaignSummarySchema = z.object({
-  id: z.string(),
-  purpose: z.string(),
-  state: campaignStateSchema,
-  cancelled: z.string().nullable(),
-  submitted: z.number(),
+  ...campaignSchema.pick({ id: true, purpose: true, state: true, cancelled: true, submitted: true }).shape,
   volunteers,
   tasks: z.number().int(),
   accepted: z.number().int(),
@@ -258,7 +242,7 @@ export const campaignListSchema = z.array(campaignSummarySchema)
 
 /** A request to cancel a campaign. The reason is shown with its results. */
 export const campaignCancellationSchema = z.strictObject({
-  reason: z.string().min(1).max(200),
+  reason: reasonSchema,
   /** Whether the response includes outputs. */
   outputs: z.enum(['whole', 'omitted']).default('whole'),
 })

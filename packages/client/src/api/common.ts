@@ -8,6 +8,14 @@ export const decimalStringSchema = z.string().regex(/^\d{1,19}$/)
 export const hexStringSchema = z.string().regex(/^([0-9a-f]{2})*$/)
 /** An index into the audit log, or a number of entries. */
 export const auditIndexSchema = z.int().min(0)
+/** A one-line reason that a user gives for an action. */
+export const reasonSchema = z.string().min(1).max(200)
+/** The outcome and the content of an audit event. */
+export const outcomeSchema = z.enum(['done', 'refused', 'failed'])
+export const scalarRecordSchema = z.record(
+  z.string(),
+  z.union([z.string(), z.number(), z.boolean(), z.null()]),
+)
 
 /** The body of every error response (RFC 9457). `code` is Askee's stable error code. */
 export const problemDetailsSchema = z.object({

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { get, post } from '../route.ts'
-import { auditIndexSchema, hexStringSchema } from './common.ts'
+import { auditIndexSchema, hexStringSchema, reasonSchema } from './common.ts'
 
 const region = z.enum(['EU', 'US', 'other'])
 const profile = z.string().regex(/^[a-z][a-z0-9-]{0,63}$/, 'expected a profile like gdpr')
@@ -13,23 +13,17 @@ export const complianceRequestSchema = z.strictObject({
 })
 export type ComplianceRequest = z.input<typeof complianceRequestSchema>
 
+const finding = z.object({
+  code: z.string(),
+  rule: z.string(),
+  count: auditIndexSchema,
+  first: auditIndexSchema.nullable(),
+  last: auditIndexSchema.nullable(),
+  text: z.string(),
+})
+
 export const complianceReportSchema = z.object({
-  profiles: z.array(
-    z.object({
-      id: z.string(),
-      title: z.string(),
-      findings: z.array(
-        z.object({
-          code: z.string(),
-          rule: z.string(),
-          count: auditIndexSchema,
-          first: auditIndexSchema.nullable(),
-          last: auditIndexSchema.nullable(),
-          text: z.string(),
-        }),
-      ),
-    }),
-  ),
+  profiles: z.array(z.object({ id: z.string(), title: z.string(), findings: z.array(finding) })),
   /** The number of subjects under legal hold. */
   holds: auditIndexSchema,
 })
@@ -75,7 +69,7 @@ export type ContentRemovalsView = z.output<typeof contentRemovalsSchema>
 /** A request for a legal hold or an erasure. */
 export const auditSubjectRequestSchema = z.strictObject({
   subject: z.string().min(1).max(255),
-  reason: z.string().min(1).max(200),
+  reason: reasonSchema,
 })
 export type AuditSubjectRequest = z.input<typeof auditSubjectRequestSchema>
 

@@ -12,11 +12,10 @@ import {
 } from '@askee/consent/terms'
 import { z } from 'zod'
 import { get, post } from '../route.ts'
-import { hexDigestSchema } from './common.ts'
+import { hexDigestSchema, outcomeSchema, reasonSchema, scalarRecordSchema } from './common.ts'
 
 const renewals = z.number().int().min(0).max(MAX_RENEWALS)
 const lifetimeMs = z.number().int().min(1000)
-const reason = z.string().min(1).max(200)
 
 /** The terms of a consent that a volunteer writes for a requester. The agent generates the consent text from these terms. */
 export const consentTermsSchema = z.strictObject({
@@ -59,7 +58,7 @@ export type VolunteerChoices = z.output<typeof volunteerChoicesSchema>
 
 export const invitationSchema = z.strictObject({ manifest: z.string().max(6144) })
 export const agreementSchema = z.strictObject({ textDigest: hexDigestSchema })
-export const requestWithReasonSchema = z.strictObject({ reason })
+export const requestWithReasonSchema = z.strictObject({ reason: reasonSchema })
 /** A request to verify a token, given directly or as the ID of one of this node's consents. */
 export const tokenVerificationRequestSchema = z.union([
   z.strictObject({ token: z.string().max(8192) }),
@@ -133,8 +132,8 @@ export const consentHistoryEntrySchema = z.object({
   at: z.number(),
   act: z.string(),
   consent: z.string(),
-  outcome: z.enum(['done', 'refused', 'failed']),
-  content: z.record(z.string(), z.union([z.string(), z.number(), z.boolean(), z.null()])),
+  outcome: outcomeSchema,
+  content: scalarRecordSchema,
   /** The event's entry in the audit log. */
   receipt: z.object({ index: z.number().int(), leaf: z.string() }).nullable(),
 })

@@ -53,10 +53,7 @@ export const domainLookupResultSchema = z.object({
       invitation: z
         .object({
           link: z.string(),
-          /**
-           * A summary of the invitation's terms. Null if the domain published only a short link; `join` then fetches the
-           * terms.
-           */
+          /** A summary of the terms. Null if the domain published only a short link; `join` then fetches the terms. */
           asks: consentSchema.pick({ name: true, purpose: true, kinds: true, expires: true }).nullable(),
         })
         .nullable(),
@@ -74,10 +71,7 @@ export const domainRoutes = {
     body: domainListingRequestSchema,
     response: domainListingSchema,
   }),
-  /**
-   * Finding no node is not an error: the list of participants is then empty.
-   * @throws AskeeError `domain/name`, `domain/look-alike`
-   */
+  /** Finding no node is not an error: `participants` is then empty. @throws AskeeError `domain/name`, `domain/look-alike` */
   discover: post('/v1/domains/discover', {
     summary: 'Looks up the nodes of a domain in DNS and on its website',
     body: domainLookupRequestSchema,

@@ -29,10 +29,7 @@ export const fleetRoutes = {
     summary: 'The fleet that this machine belongs to, and its policy',
     response: fleetSchema,
   }),
-  /**
-   * Once this machine has joined, the fleet's operator sets its rules and accepts invitations on its behalf.
-   * @throws AskeeError `fleet/*`
-   */
+  /** The fleet's operator then sets this machine's rules and accepts invitations on its behalf. @throws AskeeError `fleet/*` */
   joinFleet: post('/v1/fleet/join', {
     summary: 'Joins a fleet by its code',
     body: fleetCodeSchema,

@@ -29,10 +29,7 @@ export const ownInvitationSchema = z.object({
   link: z.string(),
   /** The short link for a QR code. It contains the manifest's digest and one address from which to fetch the manifest. */
   code: z.string(),
-  /**
-   * From where the address in `code` can be reached: the internet, the local network, or only this machine. Volunteers
-   * elsewhere cannot use the short link.
-   */
+  /** From where the address in `code` can be reached. Volunteers elsewhere cannot use the short link. */
   reach: z.enum(['internet', 'network', 'machine']),
   /** The deadline for accepting the invitation. */
   expires: z.number(),

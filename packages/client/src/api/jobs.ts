@@ -17,15 +17,12 @@ const jobFilePath = z
     'expected a relative path without hidden names, backslashes or control characters',
   )
 
+const argument = z
+  .string()
+  .max(4096)
+  .refine((word) => !word.includes('\0'), 'expected no NUL character')
 /** The program's arguments. They may contain the placeholders of `askee run`, but are never parsed as its options. */
-const args = z
-  .array(
-    z
-      .string()
-      .max(4096)
-      .refine((word) => !word.includes('\0'), 'expected no NUL character'),
-  )
-  .max(256)
+const args = z.array(argument).max(256)
 
 export const jobSettingsSchema = z.strictObject({
   args,

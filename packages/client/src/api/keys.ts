@@ -1,6 +1,7 @@
 import { fromBase64, toBase64 } from '@askee/core'
 import { z } from 'zod'
 import { get, post } from '../route.ts'
+import { reasonSchema } from './common.ts'
 
 const chainUse = z.enum(['sealing', 'sealing-inner', 'audit', 'status'])
 /** The purposes for which a node has rotating keys. */
@@ -18,7 +19,7 @@ export type EmergencyKeyRotationRequest = z.input<typeof emergencyKeyRotationSch
 /** A request to enter or leave paranoid mode. The agent announces the change in an alert that it signs with the user's key. */
 export const paranoidModeRequestSchema = z.strictObject({
   action: z.enum(['enter', 'leave']),
-  reason: z.string().min(1).max(200),
+  reason: reasonSchema,
 })
 export type ParanoidModeRequest = z.input<typeof paranoidModeRequestSchema>
 export const paranoidModeSchema = z.strictObject({ mode: z.enum(['normal', 'paranoid']) })

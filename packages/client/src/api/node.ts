@@ -92,10 +92,7 @@ export const statusSchema = z.object({
         /** Current resource usage and limits. Older agents omit it. */
         use: z
           .object({
-            /**
-             * The CPU usage and limit of the consent's busiest task, in percent of one CPU. `memoryBytes` also refers to a
-             * single task.
-             */
+            /** The CPU use of the consent's busiest task, in percent of one CPU. `memoryBytes` also refers to a single task. */
             processor: usageSchema,
             memoryBytes: usageSchema,
             storageBytes: usageSchema,

@@ -2,6 +2,7 @@ import { z } from 'zod'
 import { get, post } from '../route.ts'
 
 const trait = z.number().min(0).max(1)
+const shareCount = z.number().int().min(2).max(16)
 
 export const personalitySchema = z.object({
   /** The ID of the personality's signing key. It does not change when the personality moves to another node. */
@@ -37,10 +38,7 @@ export const personalitySchema = z.object({
     })
     .nullable(),
   fragments: z.object({
-    /**
-     * When this agent exchanges fragments with peers: `on` always, `off` never, `with-consent` (default) while a consent is
-     * live.
-     */
+    /** When this agent exchanges fragments with peers: always, never, or (the default) while a consent is live. */
     setting: z.enum(['on', 'off', 'with-consent']),
     /** Whether fragments are currently exchanged with peers. */
     active: z.boolean(),
@@ -88,10 +86,7 @@ export const continentSettingSchema = z.strictObject({
 })
 export type ContinentSettingRequest = z.input<typeof continentSettingSchema>
 
-export const personalitySplitRequestSchema = z.strictObject({
-  total: z.number().int().min(2).max(16),
-  threshold: z.number().int().min(2).max(16),
-})
+export const personalitySplitRequestSchema = z.strictObject({ total: shareCount, threshold: shareCount })
 export type PersonalitySplitRequest = z.input<typeof personalitySplitRequestSchema>
 export const personalitySharesSchema = z.strictObject({
   shares: z.array(z.string().max(1024)).min(1).max(64),
@@ -104,10 +99,7 @@ export const announcedPersonalitySchema = personalitySchema
     node: z.string(),
     /** What the other node remembers of this agent. Null if it remembers nothing, is unreachable or declines to tell. */
     remembers: z.object({ since: z.number(), interactions: z.number().int() }).nullable(),
-    /**
-     * The other node's number of recent interactions, and its `patience` trait. Null unless that node is a volunteer for this
-     * agent.
-     */
+    /** The other node's recent interactions and its `patience` trait. Null unless that node volunteers for this agent. */
     behavior: z.object({ interactions: z.number().int(), patience: z.number() }).nullable(),
   })
 export type AnnouncedPersonalityView = z.output<typeof announcedPersonalitySchema>

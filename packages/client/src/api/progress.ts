@@ -36,10 +36,7 @@ export function mergeThroughput(
 
 const campaignProgressSchema = z.object({
   throughput: throughputSchema,
-  /**
-   * The decided tasks whose program trapped or exited with an error. For each cause of error, only the first few tasks include
-   * the end of their standard error output.
-   */
+  /** The decided tasks whose program trapped or exited with an error. The first few of each cause have the end of `stderr`. */
   errors: z.array(
     z.object({ index: z.number().int(), exitCode: z.number().nullable(), stderr: z.string().optional() }),
   ),

@@ -1,13 +1,9 @@
 import { z } from 'zod'
 import { get, post } from '../route.ts'
 
-/** The name of a backup target. */
-
-const place = z.string().min(1).max(4096)
-
 export const backupTargetSchema = z.strictObject({
   /** The absolute path of a folder, or the ID or address of a node that hosts backups. */
-  place,
+  place: z.string().min(1).max(4096),
 })
 
 export const backupHostingSchema = z.strictObject({
@@ -25,15 +21,8 @@ export const recoveryStatusSchema = z.object({
   places: z.array(
     z.object({
       place: z.string(),
-      /** The newest backup on the target, or null if there is none yet. */
-      last: z
-        .object({
-          at: z.number(),
-          bytes: z.number(),
-          /** Bytes that were uploaded for this backup. */
-          sent: z.number(),
-        })
-        .nullable(),
+      /** The newest backup on the target, or null if there is none yet. `sent` is the number of bytes uploaded for it. */
+      last: z.object({ at: z.number(), bytes: z.number(), sent: z.number() }).nullable(),
       /** Why the last backup attempt failed, or null if it succeeded. */
       problem: z.string().nullable(),
       /** The last restore drill, or null if there was none yet. */

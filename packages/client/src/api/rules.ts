@@ -17,18 +17,12 @@ export const rulesViewSchema = z.object({
   origin: z.enum(['default', 'person']),
   /** Codes for rules that conflict or leave no time to work. Clients display unknown codes unchanged. */
   contradictions: z.array(z.union([z.enum(RULE_WARNING_CODES), z.string()])),
-  /**
-   * Totals for the last seven days, in milliseconds. `recorded` is the time for which signals were recorded. `allowed` is the
-   * part of that time in which the rules allowed work.
-   */
+  /** For how many milliseconds of the last seven days signals were `recorded`, and in how many of those work was `allowed`. */
   lastWeek: z.object({ allowed: z.number(), recorded: z.number() }),
 })
 export type RulesView = z.output<typeof rulesViewSchema>
 
-/**
- * A forecast of work in the next 24 hours. It is based on the same hours of last week or, if those were not recorded, on the
- * schedule in the user's rules.
- */
+/** A forecast for the next 24 hours, from the same hours of last week or, if those were not recorded, from the schedule. */
 export const forecastSchema = z.object({
   basis: z.enum(['last-week', 'hours']),
   stretches: z.array(z.object({ from: z.number(), to: z.number(), reasons: z.array(z.string()) })),

@@ -62,9 +62,7 @@ const rankSchema = z.object({
 export const trustHistorySchema = trustedNodeSchema.extend({
   /** Zone changes, oldest first. */
   changes: z.array(changeSchema),
-  /**
-   * The node's rank when tasks are assigned, or null if it has not offered work since this agent started. Older agents omit it.
-   */
+  /** The node's rank when tasks are assigned. Null if it has offered no work since this agent started. Older agents omit it. */
   asked: rankSchema.nullish(),
 })
 export type TrustHistoryView = z.output<typeof trustHistorySchema>

@@ -56,8 +56,9 @@ export const workStateSchema = z.object({
 })
 export type WorkStateView = z.output<typeof workStateSchema>
 
+const DAY_MS = 24 * 3_600_000
 /** Maximum duration of a timed pause. A longer pause has no end time, and lasts until the user resumes work. */
-export const MAX_PAUSE_MS = 31 * 24 * 3_600_000
+export const MAX_PAUSE_MS = 31 * DAY_MS
 
 /** A request to pause work: for a duration, until 06:00 local time (`tomorrow`), or until the user resumes (`resumed`). */
 export const pauseRequestSchema = z.union([
@@ -66,17 +67,11 @@ export const pauseRequestSchema = z.union([
 ])
 export type PauseRequest = z.input<typeof pauseRequestSchema>
 
-/**
- * The machine's activity in a 15-minute interval. Time is not counted while the agent is stopped, the machine sleeps or
- * no consent is live.
- */
+/** The activity in 15 minutes. Time is not counted while the agent is stopped, the machine sleeps or no consent is live. */
 const quarterSchema = z.object({
   /** The start of the interval. */
   at: z.number(),
-  /**
-   * The milliseconds in which tasks ran. `paused` is the time in which the user had paused work. `waited` is all other time
-   * without a running task.
-   */
+  /** The milliseconds in which tasks ran, in which the user had `paused` work, and in which the machine otherwise `waited`. */
   worked: z.number(),
   paused: z.number(),
   waited: z.number(),
@@ -90,13 +85,7 @@ export const activitySchema = z.object({ quarters: z.array(quarterSchema) })
 export type ActivityView = z.output<typeof activitySchema>
 
 /** How long to work regardless of the rules. */
-export const runAnywayRequestSchema = z.strictObject({
-  forMs: z
-    .number()
-    .int()
-    .min(1000)
-    .max(24 * 3_600_000),
-})
+export const runAnywayRequestSchema = z.strictObject({ forMs: z.number().int().min(1000).max(DAY_MS) })
 export type RunAnywayRequest = z.input<typeof runAnywayRequestSchema>
 
 /** Routes for whether this machine works now, and for the user's overrides. */

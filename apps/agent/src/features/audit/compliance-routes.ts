@@ -6,24 +6,18 @@ import {
   listRemovals,
 } from '@askee/audit'
 import type { complianceRoutes } from '@askee/client'
-import { AskeeError, type Clock } from '@askee/core'
+import { AskeeError } from '@askee/core'
+import type { Components } from '../../http/components.ts'
 import type { RouteHandlers } from '../../http/register-routes.ts'
-import type { AuditService } from './service.ts'
-
-export interface ComplianceRouteComponents {
-  readonly clock: Clock
-  readonly audit: AuditService
-}
 
 export function createComplianceHandlers({
   audit,
   clock,
-}: ComplianceRouteComponents): RouteHandlers<typeof complianceRoutes> {
+}: Pick<Components, 'audit' | 'clock'>): RouteHandlers<typeof complianceRoutes> {
   const { retention, database, watch } = audit
 
   return {
-    auditCompliance: async ({ body }) => {
-      const { profiles, region } = body
+    auditCompliance: async ({ body: { profiles, region } }) => {
       const asked = profiles.length === 0 ? [...COMPLIANCE_PROFILES.values()] : profiles.map(profileNamed)
       const now = clock.now()
       const checked = []
@@ -33,26 +27,19 @@ export function createComplianceHandlers({
       }
       return { profiles: checked, holds: countHeldSubjects(database) }
     },
-    purgeAudit: ({ body }) => {
-      const { profile, region } = body
-      // While an alarm is open, content may be evidence and the removal could not be signed, so it would look like
-      // tampering.
+    purgeAudit: ({ body: { profile, region } }) => {
+      // While an alarm is open, content may be evidence, and the removal could not be signed and would look like tampering.
       watch.standing.assertGood()
       return retention.purge(profileNamed(profile), region)
     },
     auditRemovals: () => listRemovals(audit),
-    holdAudit: ({ body }) => {
-      const { subject, reason } = body
-      return retention.hold(subject, reason)
-    },
-    releaseAudit: async ({ body }) => {
-      const { subject, hold, reason } = body
-      return { receipt: await retention.release(subject, hold, reason) }
-    },
+    holdAudit: ({ body }) => retention.hold(body.subject, body.reason),
+    releaseAudit: async ({ body }) => ({
+      receipt: await retention.release(body.subject, body.hold, body.reason),
+    }),
     eraseAudit: ({ body }) => {
-      const { subject, reason } = body
       watch.standing.assertGood()
-      return retention.erase(subject, reason)
+      return retention.erase(body.subject, body.reason)
     },
   }
 }
@@ -60,8 +47,6 @@ export function createComplianceHandlers({
 function profileNamed(id: string): ComplianceProfile {
   const profile = COMPLIANCE_PROFILES.get(id)
   if (profile !== undefined) return profile
-  throw new AskeeError(
-    'audit/unknown-profile',
-    `there is no profile ${id}; the profiles are: ${[...COMPLIANCE_PROFILES.keys()].join(', ')}`,
-  )
+  const known = [...COMPLIANCE_PROFILES.keys()].join(', ')
+  throw new AskeeError('audit/unknown-profile', `there is no profile ${id}; the profiles are: ${known}`)
 }

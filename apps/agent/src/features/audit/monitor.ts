@@ -18,12 +18,13 @@ import {
   WitnessedLogStore,
 } from '@askee/audit'
 import type { ConsentGate, ConsentRegistry } from '@askee/consent'
-import type { Clock, Logger, Mesh, NodeId, Random, Startable, Timers } from '@askee/core'
+import type { Mesh, NodeId, Startable } from '@askee/core'
 import type { Identity } from '@askee/keys'
 import type { Database } from '@askee/store'
+import type { SystemPorts } from '../../runtime/context.ts'
 import { createSuspendableGate } from '../consents/suspendable-gate.ts'
 
-export interface AuditMonitorComponents {
+export interface AuditMonitorComponents extends SystemPorts {
   readonly log: AuditLog
   readonly database: Database
   readonly witnessDatabase: Database
@@ -32,20 +33,11 @@ export interface AuditMonitorComponents {
   readonly identity: Identity
   readonly owner: Identity
   readonly mesh: Mesh
-  readonly clock: Clock
-  readonly timers: Timers
-  readonly random: Random
-  readonly logger: Logger
 }
 
 /** An audit event of which the user must be notified at once. */
 export type AuditAlert =
-  | {
-      readonly type: 'audit-alarm'
-      readonly code: string
-      readonly text: string
-      readonly witness: NodeId | null
-    }
+  | ({ readonly type: 'audit-alarm' } & Pick<AuditAlarm, 'code' | 'text' | 'witness'>)
   | { readonly type: 'audit-evidence'; readonly node: NodeId; readonly log: string; readonly text: string }
 
 /** Exchanges audit log checkpoints with peers, which act as each other's witnesses, and detects rollbacks and forks. */
@@ -58,13 +50,10 @@ export interface AuditMonitor {
   readonly evidence: EvidenceStore
   /** The monitor's services. Start them after the mesh, and stop them before the mesh and the databases. */
   readonly parts: readonly Startable[]
-  /**
-   * Wraps the consent gate so that it also suspends work in two cases: while an audit alarm is open, and until this node has
-   * asked a peer whether this node's data was rolled back.
-   */
+  /** Wraps the consent gate to suspend work while an audit alarm is open, and until a peer was asked about a rollback. */
   gate(consents: ConsentGate): ConsentGate
   /** Subscribes to alerts, and returns a function that unsubscribes. */
-  onAlert(listener: (news: AuditAlert) => void): () => void
+  onAlert(listener: (alert: AuditAlert) => void): () => void
 }
 
 export async function createAuditMonitor(components: AuditMonitorComponents): Promise<AuditMonitor> {
@@ -84,30 +73,11 @@ export async function createAuditMonitor(components: AuditMonitorComponents): Pr
     self: node,
     concerns: (peer) => isConsented(peer) || witnessed.of(peer).length > 0 || peer === node,
   })
-  const witness = createWitness({
-    mesh,
-    identity,
-    database: witnessDatabase,
-    evidence,
-    audit: log,
-    isConsented,
-    clock,
-    logger,
-  })
+  const shared = { mesh, identity, clock, logger }
+  const witness = createWitness({ ...shared, database: witnessDatabase, evidence, audit: log, isConsented })
   const exchange = createEvidenceExchange({ mesh, book: evidence, timers, logger })
-  const checkpointing = createCheckpointService({
-    log,
-    database,
-    beginnings,
-    standing,
-    inquiry,
-    identity,
-    mesh,
-    clock,
-    timers,
-    logger,
-    stores,
-  })
+  const logState = { log, database, stores, beginnings, standing, inquiry }
+  const checkpointing = createCheckpointService({ ...shared, ...logState, timers })
   const raiseIfOwn = ({ node: accused, log: name, source, text }: StoredForkEvidence): void => {
     if (accused === node) standing.convicted(name, source, `${source} shows a proof: ${text}`)
   }
@@ -126,8 +96,8 @@ export async function createAuditMonitor(components: AuditMonitorComponents): Pr
     gate: (gate) => createSuspendableGate(gate, () => suspensionReason(standing, inquiry)),
     onAlert(listener) {
       const subscriptions = [
-        standing.onAlarm((alarm) => listener(alarmAlert(alarm))),
-        evidence.onNew((stored) => listener(evidenceAlert(stored))),
+        standing.onAlarm(({ code, text, witness }) => listener({ type: 'audit-alarm', code, text, witness })),
+        evidence.onNew(({ node, log, text }) => listener({ type: 'audit-evidence', node, log, text })),
       ]
       return () => {
         for (const unsubscribe of subscriptions) unsubscribe()
@@ -140,12 +110,4 @@ function suspensionReason(standing: LogHealthTracker, inquiry: RollbackDetector)
   const [alarm] = standing.alarms()
   if (alarm !== undefined) return `${alarm.code}: ${alarm.text}`
   return inquiry.isAnswered() ? undefined : 'nobody has said yet how old the state of this node is'
-}
-
-function alarmAlert({ code, text, witness }: AuditAlarm): AuditAlert {
-  return { type: 'audit-alarm', code, text, witness }
-}
-
-function evidenceAlert({ node, log, text }: StoredForkEvidence): AuditAlert {
-  return { type: 'audit-evidence', node, log, text }
 }

@@ -6,22 +6,11 @@ import {
   verifyLog,
 } from '@askee/audit'
 import type { AuditEntryView, AuditVerificationView, auditRoutes } from '@askee/client'
-import type { ConsentRegistry } from '@askee/consent'
 import { errorCode, parse, toHex } from '@askee/core'
-import type { Identity } from '@askee/keys'
 import { z } from 'zod'
+import type { Components } from '../../http/components.ts'
 import type { RouteHandlers } from '../../http/register-routes.ts'
-import type { NodeKeyService } from '../keys/service.ts'
-import type { AuditService } from './service.ts'
 import { describeVerificationVerdict, toAuditHealthView, toWitnessView } from './views.ts'
-
-export interface AuditRouteComponents {
-  readonly identity: Identity
-  readonly volunteer: Identity
-  readonly consents: ConsentRegistry
-  readonly nodeKeys: NodeKeyService
-  readonly audit: AuditService
-}
 
 /** How many entries are decrypted before yielding to the event loop, so that revoking a consent still kills tasks promptly. */
 const ENTRIES_PER_YIELD = 32
@@ -31,7 +20,7 @@ const indexSchema = z
   .regex(/^\d{1,15}$/, 'expected the number of an entry')
   .transform(Number)
 
-export function createAuditHandlers(components: AuditRouteComponents): RouteHandlers<typeof auditRoutes> {
+export function createAuditHandlers(components: Components): RouteHandlers<typeof auditRoutes> {
   const { log, watch, exporter } = components.audit
   const { checkpointing, standing } = watch
 
@@ -47,15 +36,13 @@ export function createAuditHandlers(components: AuditRouteComponents): RouteHand
       const shown = positions.slice(-limit)
       const entries: AuditEntryView[] = []
       for (const index of shown) {
-        if (entries.length % ENTRIES_PER_YIELD === ENTRIES_PER_YIELD - 1)
-          await components.audit.timers.sleep(0)
+        if (entries.length % ENTRIES_PER_YIELD === ENTRIES_PER_YIELD - 1) await components.timers.sleep(0)
         entries.push(entryView(readEntry(log, index)))
       }
       return { size, entries, before: positions.length > shown.length ? (shown[0] ?? null) : null }
     },
     verifyAudit: ({ body }) => verifyAuditLog(components, body.key),
-    acceptAudit: async ({ body }) => {
-      const { reason } = body
+    acceptAudit: async ({ body: { reason } }) => {
       standing.assertHeld()
       // Suspend first: accepting the state allows work again, and it may contain a live consent that was revoked since.
       const suspended = components.consents.suspendAfterRestore(
@@ -66,10 +53,9 @@ export function createAuditHandlers(components: AuditRouteComponents): RouteHand
       await checkpointing.cosign()
       return { audit: toAuditHealthView(log, watch), suspended: suspended.map(({ id }) => id) }
     },
-    exportAudit: ({ body }) => {
-      const { reason, content, from, to } = body
+    exportAudit: ({ body: { reason, content, from, to } }) => {
       const range = { ...(from === undefined ? {} : { from }), ...(to === undefined ? {} : { to }) }
-      return exporter.make({ reason, content, exporter: components.volunteer.id, ...range })
+      return exporter.make({ reason, content, exporter: components.secrets.owner.id, ...range })
     },
     proveAudit: ({ params }) => {
       const index = parse(params.index, indexSchema)
@@ -108,7 +94,7 @@ function entryView({ index, entry, event }: ShownEntry): AuditEntryView {
  * by connected witnesses, and against an earlier audit public key if the owner supplies one.
  */
 async function verifyAuditLog(
-  { audit, identity, nodeKeys }: AuditRouteComponents,
+  { audit, identity, nodeKeys }: Components,
   recordedKey: string | undefined,
 ): Promise<AuditVerificationView> {
   const { log, watch } = audit
@@ -123,13 +109,13 @@ async function verifyAuditLog(
     .filter((note) => isCheckpointOf(note, beginnings.current().log))
   const key = nodeKeys.keys().find(({ use, state }) => use === 'audit' && state === 'active')?.kid ?? null
   // The current key has sealed nothing yet: it seals the log when it is rotated.
+  const isCurrentKey = recordedKey === key
   const verified = await verifyLog(
     { ...audit, origin: identity.id },
     known,
-    recordedKey === key ? undefined : recordedKey,
+    isCurrentKey ? undefined : recordedKey,
   )
-  const sealed =
-    recordedKey !== undefined && recordedKey === key ? { size: 0, at: null, next: key } : verified.sealed
+  const sealed = isCurrentKey ? { size: 0, at: null, next: key } : verified.sealed
   const witnessed = toWitnessView(watch)
   const verdict = describeVerificationVerdict(verified.found, witnessed, sealed, key)
   const { alarms, cosigned } = witnessed
@@ -156,10 +142,9 @@ async function verifyAuditLog(
     contents: verified.contents,
     findings: verified.findings.map((finding) => ({ ...finding })),
     found: verified.found,
-    latest:
-      latest === undefined
-        ? null
-        : { size: latest.size, cosignedBy: latest.cosignatures.map(({ witness }) => witness) },
+    latest: latest
+      ? { size: latest.size, cosignedBy: latest.cosignatures.map(({ witness }) => witness) }
+      : null,
     asked,
     answered,
     witnesses: kept.map(({ witness }) => witness),

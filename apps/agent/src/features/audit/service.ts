@@ -26,28 +26,17 @@ export interface AuditService {
 /** Opens the witness database and completes any interrupted purge. @throws AskeeError `store/*`, `audit/*` */
 export async function openAuditService(
   base: AgentContext,
-  records: AgentStores,
+  stores: AgentStores,
   mesh: Mesh,
 ): Promise<AuditService> {
   const { paths, opened, secrets, clock, timers, random, logger } = base
-  const { audit: log, auditDatabase: database, consentsDatabase, consents, vault } = records
+  const { audit: log, auditDatabase: database, consentsDatabase, consents, vault } = stores
   const { node: identity, owner, sealing, subjectKey } = secrets
   const witnessDatabase = openDatabase(paths.witness, WITNESS_MIGRATIONS, sealing)
   opened.push(witnessDatabase)
-  const watch = await createAuditMonitor({
-    log,
-    database,
-    witnessDatabase,
-    consentsDatabase,
-    consents,
-    identity,
-    owner,
-    mesh,
-    clock,
-    timers,
-    random,
-    logger,
-  })
+  const ports = { clock, timers, random, logger }
+  const databases = { database, witnessDatabase, consentsDatabase }
+  const watch = await createAuditMonitor({ ...ports, ...databases, log, consents, identity, owner, mesh })
   const { checkpointing } = watch
   const exporter = createAuditExporter({ log, database, checkpointing, identity, clock, timers, logger })
   const retention = createRetentionService({ log, database, vault, clock, timers }, { subjectKey })

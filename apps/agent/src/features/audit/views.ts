@@ -7,9 +7,7 @@ const MAX_PROOFS_SHOWN = 20
 
 type WitnessView = Pick<AuditHealthView, 'cosigned' | 'alarms' | 'contradicted'>
 
-/**
- * Builds the API view of the witnesses' cosignatures on this node's log, its alarms, and the fork evidence against other nodes.
- */
+/** The API view of the witnesses' cosignatures on this node's log, its alarms, and the fork evidence against other nodes. */
 export function toWitnessView({ standing, checkpointing, evidence }: AuditMonitor): WitnessView {
   const seen = checkpointing.cosigned()
   const by = seen?.cosignatures.map(({ witness }) => witness) ?? []

@@ -4,8 +4,8 @@ import {
   type MarkerServiceComponents,
   storedPartnerListSchema,
 } from '@askee/behavior'
-import { openStateFile } from '@askee/data-directory'
 import type { AgentContext } from '../../runtime/context.ts'
+import { openDisposableStateFile } from '../../runtime/state-files.ts'
 
 /** Opens the behavioral markers by which partners recognize each other. Returns null if they are turned off. */
 export function openBehavioralMarkers(
@@ -15,13 +15,6 @@ export function openBehavioralMarkers(
   const { init, secrets } = base
   const policy = init.behavior ?? 'watch'
   if (policy === 'off') return null
-  const file = openStateFile(base, 'partners', storedPartnerListSchema)
-  const memory = {
-    read() {
-      const stored = file.read()
-      return stored === 'damaged' ? undefined : stored
-    },
-    write: file.write,
-  }
+  const memory = openDisposableStateFile(base, 'partners', storedPartnerListSchema)
   return createMarkerService({ ...base, self: secrets.node.id, ...callbacks, memory }, policy)
 }

@@ -1,18 +1,11 @@
-import type { MarkerService } from '@askee/behavior'
 import type { BehaviorView, behaviorRoutes } from '@askee/client'
-import type { TrustStore } from '@askee/trust'
+import type { Components } from '../../http/components.ts'
 import type { RouteHandlers } from '../../http/register-routes.ts'
-
-export interface BehaviorRouteComponents {
-  /** Null if behavioral markers are disabled. */
-  readonly markers: MarkerService | null
-  readonly trust: TrustStore
-}
 
 export function createBehaviorHandlers({
   markers,
   trust,
-}: BehaviorRouteComponents): RouteHandlers<typeof behaviorRoutes> {
+}: Pick<Components, 'markers' | 'trust'>): RouteHandlers<typeof behaviorRoutes> {
   const behavior = (): BehaviorView[] =>
     (markers?.partners() ?? []).map(({ odd, ...partner }) => ({
       ...partner,

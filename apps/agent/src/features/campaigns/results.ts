@@ -72,27 +72,15 @@ async function resultOf(
   id: CampaignId,
   { index, result, reason, failure, cpuTimeMs, corrected, withdrawn }: TaskOverview,
 ): Promise<ResultStreamLineView> {
-  if (result === null)
-    return {
-      type: 'undecidable',
-      index,
-      reason: reason ?? '',
-      ...(failure && { failure }),
-      ...(withdrawn && { withdrawn }),
-    }
+  if (result === null) {
+    const details = { ...(failure && { failure }), ...(withdrawn && { withdrawn }) }
+    return { type: 'undecidable', index, reason: reason ?? '', ...details }
+  }
   const { trap, output: digest } = result
   const isSmall = ((await requester.outputSize(id, digest)) ?? 0) <= MAX_INLINE_OUTPUT_BYTES
   const output = isSmall ? base64((await requester.output(id, digest)) ?? new Uint8Array()) : null
-  return {
-    type: 'accepted',
-    index,
-    trap,
-    digest,
-    output,
-    fuel: `${result.fuel}`,
-    ...(cpuTimeMs !== undefined && { cpuTimeMs }),
-    ...(corrected && { corrected }),
-  }
+  const details = { ...(cpuTimeMs !== undefined && { cpuTimeMs }), ...(corrected && { corrected }) }
+  return { type: 'accepted', index, trap, digest, output, fuel: `${result.fuel}`, ...details }
 }
 
 /** Streams a campaign as JSON, because a large one exceeds the maximum string length and would block the event loop. */

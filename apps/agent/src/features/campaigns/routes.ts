@@ -1,8 +1,9 @@
 import { Readable } from 'node:stream'
 import type { campaignRoutes } from '@askee/client'
-import { type Requester, storeImage } from '@askee/compute'
-import { AskeeError, type BlockStore, type Digest, type Fuel, isDigest } from '@askee/core'
+import { storeImage } from '@askee/compute'
+import { AskeeError, type Digest, type Fuel, isDigest } from '@askee/core'
 import { prepareTask } from '@askee/wasi'
+import type { Components } from '../../http/components.ts'
 import { createDisconnectSignal } from '../../http/disconnect-signal.ts'
 import type { RouteHandlers } from '../../http/register-routes.ts'
 import { sendCampaignJson, sendResultStream } from './results.ts'
@@ -12,22 +13,13 @@ const MAX_STREAM_BYTES = 256 * 1024 * 1024
 /** Chunk size for sending a task's output, which can be as large as a gigabyte. */
 const OUTPUT_PIECE_BYTES = 4 * 1024 * 1024
 
-export function createCampaignHandlers(components: {
-  requester: Requester
-  blocks: BlockStore
-  /** The capacity of the block store, in bytes. */
-  storageBytes: number
-}): RouteHandlers<typeof campaignRoutes> {
-  const { requester, blocks, storageBytes } = components
+export function createCampaignHandlers(components: Components): RouteHandlers<typeof campaignRoutes> {
+  const { requester, blocks, init } = components
   const requireBlock = async (digest: string): Promise<Uint8Array> => {
     const bytes = await blocks.get(digest as Digest)
-    if (bytes === undefined) {
-      throw new AskeeError(
-        'control/unknown-block',
-        `block ${digest} is not held here: send it to /v1/blocks first`,
-      )
-    }
-    return bytes
+    if (bytes !== undefined) return bytes
+    const text = `block ${digest} is not held here: send it to /v1/blocks first`
+    throw new AskeeError('control/unknown-block', text)
   }
 
   return {
@@ -49,7 +41,7 @@ export function createCampaignHandlers(components: {
       const length = Number(headers['content-length'])
       if (body === undefined || Number.isNaN(length))
         throw new AskeeError('control/bad-request', 'expected application/octet-stream and its length')
-      return storeImage(blocks, { length, pieces: body }, storageBytes)
+      return storeImage(blocks, { length, pieces: body }, init.storageBytes)
     },
     submit: async ({ body }) => {
       const id = await requester.submit({
@@ -120,10 +112,8 @@ export function createCampaignHandlers(components: {
     prepareProgram: async (request) => {
       const { body } = request
       if (body === undefined) throw new AskeeError('control/bad-request', 'expected application/octet-stream')
-      const { module, kind, networkFunctions, warnings } = await prepareTask(body, {
-        ...request.query,
-        input: 'described',
-      })
+      const options = { ...request.query, input: 'described' } as const
+      const { module, kind, networkFunctions, warnings } = await prepareTask(body, options)
       return { module: await blocks.put(module), kind, networkFunctions, warnings }
     },
   }

@@ -25,8 +25,7 @@ import type { AgentStores } from '../../runtime/stores.ts'
 import { AGENT_VERSION } from '../../version.ts'
 import { type ConsentService, createConsentService } from '../consents/service.ts'
 import type { NodeKeyService } from '../keys/service.ts'
-import { requesterReputation } from '../trust/requester-reputation.ts'
-import { publishTrustReports } from '../trust/service.ts'
+import { publishTrustReports, requesterReputation } from '../trust/service.ts'
 import type { NodeExecutors } from './executors.ts'
 import { usableMemoryBytes } from './slots.ts'
 
@@ -75,11 +74,10 @@ export function createComputeService(
   const { trust, routes, proofs, reports, personality } = components
   const { node: identity, sealing } = secrets
   const sessionMesh = nodeKeys.conversations.mesh
+  const ports = { clock, timers, random, logger }
   const revocationExchange = createRevocationExchange({
+    ...ports,
     mesh: sessionMesh,
-    clock,
-    timers,
-    logger,
     registry: consents,
     statusKey: () => nodeKeys.signer('status'),
     book: revocations,
@@ -95,12 +93,9 @@ export function createComputeService(
   })
   const requester = createRequester(
     {
+      ...ports,
       mesh: sessionMesh,
       identity,
-      clock,
-      timers,
-      random,
-      logger,
       verifyToken,
       revocations,
       blocks,
@@ -125,6 +120,7 @@ export function createComputeService(
   const reputation = (node: NodeId): number => requesterReputation(trust, node)
   const worker = createWorker(
     {
+      ...ports,
       mesh: decorators.workerMesh?.(sessionMesh) ?? sessionMesh,
       identity,
       executor,
@@ -142,10 +138,6 @@ export function createComputeService(
       holdings,
       blocks,
       sealing,
-      clock,
-      timers,
-      random,
-      logger,
     },
     {
       slots: init.slots === 'by-rules' ? 1 : init.slots,
@@ -155,21 +147,6 @@ export function createComputeService(
       requesterReputation: reputation,
     },
   )
-  return {
-    requester,
-    worker,
-    requesterReputation: reputation,
-    revocationExchange: revocationExchange,
-    lookup,
-    consentService: createConsentService({
-      consents,
-      holdings,
-      worker,
-      blocks,
-      executor,
-      clock,
-      timers,
-      logger,
-    }),
-  }
+  const consentService = createConsentService({ ...ports, consents, holdings, worker, blocks, executor })
+  return { requester, worker, requesterReputation: reputation, revocationExchange, lookup, consentService }
 }

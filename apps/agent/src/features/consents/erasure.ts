@@ -16,10 +16,6 @@ export interface ErasedBlockCounts {
   readonly shared: number
 }
 
-interface UnrecordedErasure extends ErasedBlockCounts {
-  readonly tokens: ReadonlySet<string>
-}
-
 const NOTHING: ErasedBlockCounts = { erased: 0, shared: 0 }
 
 /**
@@ -28,7 +24,7 @@ const NOTHING: ErasedBlockCounts = { erased: 0, shared: 0 }
  */
 export class ConsentDataEraser {
   readonly #components: ConsentDataEraserComponents
-  readonly #unwritten = new Map<string, UnrecordedErasure>()
+  readonly #unwritten = new Map<string, ErasedBlockCounts & { readonly tokens: ReadonlySet<string> }>()
 
   constructor(components: ConsentDataEraserComponents) {
     this.#components = components
@@ -59,10 +55,7 @@ export class ConsentDataEraser {
     return sum
   }
 
-  /**
-   * Erases the blocks that ended consents left behind, for example after a crash. Also records any erasure that is missing from
-   * the consent history.
-   */
+  /** Erases the blocks that ended consents left behind, as after a crash, and records erasures that the history lacks. */
   async resume(): Promise<void> {
     const { consents, holdings } = this.#components
     const ended = holdings.tokens().filter((token) => consents.hasEnded(token))
@@ -91,15 +84,15 @@ export class ConsentDataEraser {
   async #eraseOne(id: string | undefined, tokens: readonly string[]): Promise<ErasedBlockCounts> {
     const { holdings, blocks, executor } = this.#components
     try {
-      const { erased, shared } = await holdings.erase(tokens, blocks, async (digest) =>
-        executor.forget?.(digest),
+      const count = countsOf(
+        await holdings.erase(tokens, blocks, async (digest) => executor.forget?.(digest)),
       )
-      const count = { erased: erased.length, shared: shared.length }
       return id === undefined ? count : this.#write(id, tokens, count)
     } catch (error) {
-      const count = unrecordedCounts(error)
-      if (count === undefined || id === undefined) throw error
-      return this.#remember(id, tokens, count, error)
+      if (!(error instanceof AskeeError) || error.code !== 'consent/not-written' || id === undefined)
+        throw error
+      // The erasure succeeded but was not recorded.
+      return this.#remember(id, tokens, countsOf(error.details as ErasureResult), error)
     }
   }
 
@@ -130,23 +123,14 @@ export class ConsentDataEraser {
     const all = maxCounts(count, before ?? NOTHING)
     this.#unwritten.set(id, { ...all, tokens: new Set([...(before?.tokens ?? []), ...tokens]) })
     if (before === undefined) {
-      const { logger } = this.#components
-      logger.error(
-        { consent: id, error: errorText(error) },
-        'data was erased, but the erasure could not be recorded',
-      )
+      const fields = { consent: id, error: errorText(error) }
+      this.#components.logger.error(fields, 'data was erased, but the erasure could not be recorded')
     }
     return all
   }
 }
 
-/**
- * Returns the block counts from an error which says that an erasure succeeded but was not recorded. Returns undefined for any
- * other error.
- */
-function unrecordedCounts(error: unknown): ErasedBlockCounts | undefined {
-  if (!(error instanceof AskeeError) || error.code !== 'consent/not-written') return undefined
-  const { erased, shared } = error.details as ErasureResult
+function countsOf({ erased, shared }: ErasureResult): ErasedBlockCounts {
   return { erased: erased.length, shared: shared.length }
 }
 

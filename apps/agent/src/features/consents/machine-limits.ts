@@ -29,13 +29,10 @@ export function assertLimitsFitMachine(
   const memory = Math.floor(memoryBytes / MIB)
   // Rounded to hundredths, because a small disk has less than 1 GB.
   const disk = Math.floor(diskBytes / 1e7) / 100
-  const wrong = [
-    ...(ramMbMax > memory ? [`${ramMbMax} MiB of memory, because this computer has ${memory} MiB`] : []),
-    ...(storageGbMax > disk
-      ? [`${storageGbMax} GB of disk, because this computer's disk has ${disk} GB`]
-      : []),
-  ]
-  if (wrong.length > 0) {
+  const wrong: string[] = []
+  if (ramMbMax > memory) wrong.push(`${ramMbMax} MiB of memory, because this computer has ${memory} MiB`)
+  if (storageGbMax > disk)
+    wrong.push(`${storageGbMax} GB of disk, because this computer's disk has ${disk} GB`)
+  if (wrong.length > 0)
     throw new AskeeError('consent/above-machine', `you cannot allow ${wrong.join(', nor ')}`)
-  }
 }

@@ -24,10 +24,7 @@ export interface ConsentService extends Startable {
   revoke(which: string | 'all', reason: string): Promise<RevocationResultView>
 }
 
-/**
- * Creates the service that revokes consents. Once started, the service also ends expired consents, records the use of consents,
- * and erases data that a crash left behind.
- */
+/** Once started, the service also ends expired consents, records their use, and erases data that a crash left behind. */
 export function createConsentService(components: ConsentServiceComponents): ConsentService {
   const { consents, holdings, worker, clock, timers, logger } = components
   const erasure = new ConsentDataEraser(components)
@@ -111,10 +108,7 @@ function roundToTenth(ms: number): number {
   return Math.round(ms * 10) / 10
 }
 
-/**
- * Marks consents as revoked in the registry. A write error is returned instead of thrown, so that the caller still stops the
- * tasks and erases the data.
- */
+/** Revokes in the registry. A write error is returned, not thrown, so that the caller still stops tasks and erases data. */
 function revokeNow(
   consents: ConsentRegistry,
   which: string | 'all',

@@ -7,12 +7,9 @@ import type { Identity } from '@askee/keys'
 
 /** Converts consent terms from the flat form of the control API to the nested form of `@askee/consent`. */
 export function toConsentTerms(terms: Omit<ParsedConsentTerms, 'requester'>): ConsentTerms {
+  const monitoring = mapMonitoringFlags(() => true)
   return {
-    permissions: buildPermissions(
-      terms,
-      [...new Set(terms.kinds)],
-      mapMonitoringFlags(() => true),
-    ),
+    permissions: buildPermissions(terms, [...new Set(terms.kinds)], monitoring),
     purposes: [terms.purpose],
     data: [...new Set(terms.data)],
     lifetime: terms.lifetimeMs,
@@ -41,13 +38,9 @@ export function assertMinimumReputationMet(minimum: number | undefined, reputati
 /** Signs a manifest with the terms that this node asks of volunteers. */
 export function signOwnManifest(
   { identity, clock, random }: { identity: Identity; clock: Clock; random: Random },
-  {
-    name,
-    domain,
-    validForMs,
-    ...terms
-  }: Omit<ParsedConsentTerms, 'requester'> & Pick<ManifestRequest, 'name' | 'domain' | 'validForMs'>,
+  request: Omit<ParsedConsentTerms, 'requester'> & Pick<ManifestRequest, 'name' | 'domain' | 'validForMs'>,
 ): string {
+  const { name, domain, validForMs, ...terms } = request
   // Volunteers cannot lower this minimum, and to most of them the requester is unknown.
   assertMinimumReputationMet(terms.minReputation, 0)
   return signConsentManifest(identity, {

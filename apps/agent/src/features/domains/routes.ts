@@ -1,11 +1,8 @@
 import type { DomainLookupResultView, domainRoutes } from '@askee/client'
 import { verifyConsentManifest } from '@askee/consent'
-import { AskeeError, type Clock } from '@askee/core'
+import { AskeeError } from '@askee/core'
 import {
-  type DomainDiscovery,
   type DomainDiscoveryResult,
-  type DomainWatcher,
-  type InvitationService,
   isPeerAddress,
   parseDomainName,
   refuseInvitation,
@@ -13,28 +10,18 @@ import {
   toUnicodeDomain,
   WELL_KNOWN_PATH,
 } from '@askee/discovery'
-import type { Identity } from '@askee/keys'
+import type { Components } from '../../http/components.ts'
 import { createDisconnectSignal } from '../../http/disconnect-signal.ts'
 import type { RouteHandlers } from '../../http/register-routes.ts'
 import { toInvitationError } from '../invitations/routes.ts'
 
-export interface DomainRouteComponents {
-  /** This node's identity, which signs the participation line that `askee announce` prints. */
-  readonly identity: Identity
-  readonly domains: DomainDiscovery
-  readonly domainWatch: DomainWatcher
-  readonly invitations: InvitationService
-  readonly clock: Clock
-}
-
 type Participant = DomainLookupResultView['participants'][number]
 
-export function createDomainHandlers(components: DomainRouteComponents): RouteHandlers<typeof domainRoutes> {
+export function createDomainHandlers(components: Components): RouteHandlers<typeof domainRoutes> {
   const { identity, domains, domainWatch, invitations, clock } = components
 
   return {
-    announce: ({ body }) => {
-      const { domain: name, peers } = body
+    announce: ({ body: { domain: name, peers } }) => {
       const domain = parseDomainName(name)
       const invalid = peers.find((peer) => !isPeerAddress(peer))
       if (invalid !== undefined) {
@@ -62,15 +49,11 @@ export function createDomainHandlers(components: DomainRouteComponents): RouteHa
         invitation: invitation?.id ?? null,
       }
     },
-    discover: async ({ body }, reply) => {
-      const { domain } = body
-      return discoveredView(await domains.discover(domain, createDisconnectSignal(reply)), clock.now())
-    },
+    discover: async ({ body }, reply) =>
+      discoveredView(await domains.discover(body.domain, createDisconnectSignal(reply)), clock.now()),
     watchedDomains: () => domainWatch.list(),
-    watchDomain: async ({ body }, reply) => {
-      const { domain } = body
-      return discoveredView(await domainWatch.watch(domain, createDisconnectSignal(reply)), clock.now())
-    },
+    watchDomain: async ({ body }, reply) =>
+      discoveredView(await domainWatch.watch(body.domain, createDisconnectSignal(reply)), clock.now()),
     forgetDomain: ({ body }) => {
       domainWatch.forget(body.domain)
       return domainWatch.list()
@@ -78,31 +61,20 @@ export function createDomainHandlers(components: DomainRouteComponents): RouteHa
   }
 }
 
-function discoveredView(
-  { domain, participants, problems }: DomainDiscoveryResult,
-  now: number,
-): DomainLookupResultView {
-  const all: DomainLookupResultView['problems'] = [...problems]
-  return {
-    domain,
-    written: toUnicodeDomain(domain) ?? null,
-    participants: participants.map((one) => {
-      const base = {
-        ...one,
-        sources: [...one.sources],
-        capabilities: [...one.capabilities],
-        peers: [...one.peers],
-      }
-      try {
-        return { ...base, invitation: invitationView(one, now) }
-      } catch (error) {
-        const { code, message } = toInvitationError(error)
-        all.push({ source: 'wellknown', code, text: message })
-        return { ...base, invitation: null }
-      }
-    }),
-    problems: all,
-  }
+function discoveredView(found: DomainDiscoveryResult, now: number): DomainLookupResultView {
+  const { domain } = found
+  const problems: DomainLookupResultView['problems'] = [...found.problems]
+  const participants = found.participants.map((one) => {
+    const lists = { sources: [...one.sources], capabilities: [...one.capabilities], peers: [...one.peers] }
+    try {
+      return { ...one, ...lists, invitation: invitationView(one, now) }
+    } catch (error) {
+      const { code, message } = toInvitationError(error)
+      problems.push({ source: 'wellknown', code, text: message })
+      return { ...one, ...lists, invitation: null }
+    }
+  })
+  return { domain, written: toUnicodeDomain(domain) ?? null, participants, problems }
 }
 
 /** @throws AskeeError `invitation/*`, `consent/*` if the invitation cannot be accepted */
@@ -115,22 +87,13 @@ function invitationView(
   if (manifest === null) return { link, asks: null }
   const { requester, name, terms, until } = verifyConsentManifest(manifest).manifest
   if (requester !== node) {
-    throw refuseInvitation(
-      'invitation/forged',
-      `The invitation listed for the computer ${node} belongs to a different computer.`,
-    )
+    const text = `The invitation listed for the computer ${node} belongs to a different computer.`
+    throw refuseInvitation('invitation/forged', text)
   }
   if (until <= now) {
-    throw refuseInvitation(
-      'invitation/expired',
-      'The published invitation has expired. Its owner has to publish a new one.',
-    )
+    const text = 'The published invitation has expired. Its owner has to publish a new one.'
+    throw refuseInvitation('invitation/expired', text)
   }
-  const asks = {
-    name,
-    purpose: terms.purposes.join('; '),
-    kinds: [...terms.permissions.tasks.kinds],
-    expires: until,
-  }
-  return { link, asks }
+  const kinds = [...terms.permissions.tasks.kinds]
+  return { link, asks: { name, purpose: terms.purposes.join('; '), kinds, expires: until } }
 }

@@ -1,6 +1,5 @@
 import { type ConsentRegistry, verifyConsentManifest } from '@askee/consent'
 import { errorText } from '@askee/core'
-import { openStateFile } from '@askee/data-directory'
 import {
   createDomainWatcher,
   type DomainDiscovery,
@@ -9,6 +8,7 @@ import {
   watchedDomainsSchema,
 } from '@askee/discovery'
 import type { AgentContext } from '../../runtime/context.ts'
+import { openDisposableStateFile } from '../../runtime/state-files.ts'
 
 /** Polls the watched domains and adds their new invitations to the pending ones. */
 export function openDomainPoller(
@@ -17,14 +17,7 @@ export function openDomainPoller(
   consents: Pick<ConsentRegistry, 'list' | 'invite'>,
   invitations: Pick<InvitationService, 'remember'>,
 ): DomainWatcher {
-  const file = openStateFile(base, 'domains', watchedDomainsSchema)
-  const memory = {
-    read: () => {
-      const stored = file.read()
-      return stored === 'damaged' ? undefined : stored
-    },
-    write: file.write,
-  }
+  const memory = openDisposableStateFile(base, 'domains', watchedDomainsSchema)
   const offer = (text: string, peers: readonly string[]): boolean => {
     try {
       const { id } = verifyConsentManifest(text).manifest

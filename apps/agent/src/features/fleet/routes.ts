@@ -1,25 +1,13 @@
 import type { fleetRoutes } from '@askee/client'
-import type { FleetMembership } from '@askee/fleet/membership'
+import type { Components } from '../../http/components.ts'
 import type { RouteHandlers } from '../../http/register-routes.ts'
 
-export interface FleetRouteComponents {
-  readonly membership: FleetMembership
-}
-
-export function createFleetHandlers({ membership }: FleetRouteComponents): RouteHandlers<typeof fleetRoutes> {
+export function createFleetHandlers({ membership }: Components): RouteHandlers<typeof fleetRoutes> {
+  const view = () => membership.view()
   return {
-    fleet: () => membership.view(),
-    joinFleet: async ({ body }) => {
-      await membership.join(body.code)
-      return membership.view()
-    },
-    syncFleet: async () => {
-      await membership.sync()
-      return membership.view()
-    },
-    leaveFleet: async () => {
-      await membership.leave()
-      return membership.view()
-    },
+    fleet: view,
+    joinFleet: ({ body }) => membership.join(body.code).then(view),
+    syncFleet: () => membership.sync().then(view),
+    leaveFleet: () => membership.leave().then(view),
   }
 }

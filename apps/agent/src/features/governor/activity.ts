@@ -1,24 +1,15 @@
 import type { ActivityView, QuarterHourActivityView, WorkStateView } from '@askee/client'
 import type { Worker } from '@askee/compute'
-import {
-  type Clock,
-  errorText,
-  type Logger,
-  type Milliseconds,
-  type Startable,
-  type Timers,
-} from '@askee/core'
+import { errorText, type Milliseconds, type Startable } from '@askee/core'
 import type { StateFile } from '@askee/data-directory'
+import type { SystemPorts } from '../../runtime/context.ts'
 
 const SAMPLE_INTERVAL: Milliseconds = 10_000
 /** The period that one activity record covers. Quarter hours begin at the same moments in every time zone. */
 const QUARTER: Milliseconds = 15 * 60_000
 const DAY: Milliseconds = 24 * 60 * 60_000
 
-export interface ActivityRecorderComponents {
-  readonly clock: Clock
-  readonly timers: Timers
-  readonly logger: Logger
+export interface ActivityRecorderComponents extends Omit<SystemPorts, 'random'> {
   readonly memory: StateFile<ActivityView>
   readonly state: () => Pick<WorkStateView, 'state' | 'running' | 'reasons'>
   readonly worker: Pick<Worker, 'status'>
@@ -30,14 +21,8 @@ export interface ActivityRecorder extends Startable {
 }
 
 /** Creates the activity recorder. It saves every quarter hour and on stop, so a crash loses at most 15 minutes. */
-export function createActivityRecorder({
-  clock,
-  timers,
-  logger,
-  memory,
-  state,
-  worker,
-}: ActivityRecorderComponents): ActivityRecorder {
+export function createActivityRecorder(components: ActivityRecorderComponents): ActivityRecorder {
+  const { clock, timers, logger, memory, state, worker } = components
   let quarters: QuarterHourActivityView[] = []
   let sampledAt = 0
   let processorTime = 0
@@ -91,9 +76,7 @@ export function createActivityRecorder({
       sample()
       const first = clock.now() - DAY
       return {
-        quarters: quarters.filter(
-          ({ at, worked, paused, waited }) => at >= first && worked + paused + waited > 0,
-        ),
+        quarters: quarters.filter((one) => one.at >= first && one.worked + one.paused + one.waited > 0),
       }
     },
     async start() {

@@ -8,10 +8,7 @@ export function createIdleReason(code: string): ReportedReason {
 }
 
 /** Explains why this node has no live consent. Returns an empty list if a consent is live. */
-export function explainMissingConsent(
-  entries: readonly ConsentEntry[],
-  now: number,
-): readonly ReportedReason[] {
+export function explainMissingConsent(entries: readonly ConsentEntry[], now: number): ReportedReason[] {
   if (entries.some(({ live }) => live)) return []
   if (entries.some(({ phase }) => phase === 'suspended')) return [createIdleReason('consent/suspended')]
   const ends = entries.flatMap(({ phase, claims, changed }) =>

@@ -1,15 +1,8 @@
 import type { PauseRequest, RulesRequest, rulesRoutes, workRoutes } from '@askee/client'
-import type { Clock, Timestamp } from '@askee/core'
+import type { Timestamp } from '@askee/core'
 import { parseRulesFile, type Rules } from '@askee/governor/rules'
+import type { Components } from '../../http/components.ts'
 import type { RouteHandlers } from '../../http/register-routes.ts'
-import type { ActivityRecorder } from './activity.ts'
-import type { GovernorService } from './service.ts'
-
-export interface GovernorRouteComponents {
-  readonly governorService: GovernorService
-  readonly activity: Pick<ActivityRecorder, 'view'>
-  readonly clock: Clock
-}
 
 /** The local hour at which a pause until "tomorrow" ends. */
 const MORNING_HOUR = 6
@@ -18,36 +11,37 @@ export function createGovernorHandlers({
   governorService,
   activity,
   clock,
-}: GovernorRouteComponents): RouteHandlers<typeof workRoutes & typeof rulesRoutes> {
+}: Components): RouteHandlers<typeof workRoutes & typeof rulesRoutes> {
+  const { governor, rulesService, state } = governorService
   return {
-    state: () => governorService.state(),
+    state,
     activity: () => activity.view(),
     pause: ({ body }) => {
-      governorService.governor.pause(endOf(body, clock.now()))
-      return governorService.state()
+      governor.pause(endOf(body, clock.now()))
+      return state()
     },
     resumeWork: () => {
-      governorService.governor.resume()
-      return governorService.state()
+      governor.resume()
+      return state()
     },
     finish: () => {
-      governorService.governor.finish()
-      return governorService.state()
+      governor.finish()
+      return state()
     },
     runAnyway: ({ body }) => {
-      governorService.governor.runAnyway(clock.now() + body.forMs)
-      return governorService.state()
+      governor.runAnyway(clock.now() + body.forMs)
+      return state()
     },
-    rules: () => governorService.rulesService.view(),
+    rules: () => rulesService.view(),
     setRules: ({ body }) => {
-      governorService.rulesService.set(rulesOf(body))
-      return governorService.rulesService.view()
+      rulesService.set(rulesOf(body))
+      return rulesService.view()
     },
-    testRules: ({ body }) => governorService.rulesService.test(rulesOf(body)),
-    forecast: () => governorService.rulesService.forecast(),
+    testRules: ({ body }) => rulesService.test(rulesOf(body)),
+    forecast: () => rulesService.forecast(),
     signals: () => {
-      const { programs: _, ...signals } = governorService.rulesService.signals()
-      return { ...signals, sources: [...governorService.rulesService.adapters()] }
+      const { programs: _, ...signals } = rulesService.signals()
+      return { ...signals, sources: [...rulesService.adapters()] }
     },
   }
 }

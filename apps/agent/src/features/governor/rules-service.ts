@@ -69,9 +69,7 @@ export function createRulesService(
   let isPolling = false
   /** When the freezer last detected input. */
   let lastDetectedInput: Timestamp | undefined
-  let cached:
-    | { readonly rules: Rules; readonly past: readonly MachineActivitySignals[]; readonly view: RulesView }
-    | undefined
+  let cached: { rules: Rules; past: readonly MachineActivitySignals[]; view: RulesView } | undefined
 
   const rules = (): Rules => userRules ?? (signals.input === 'nobody' ? UNATTENDED_RULES : DEFAULT_RULES)
   const evaluate = (next: MachineActivitySignals): void => {
@@ -103,11 +101,8 @@ export function createRulesService(
       const [now, past] = [rules(), history.past()]
       // Cached, because the window asks after every event and replaying a week is slow.
       if (cached?.rules !== now || cached.past !== past) {
-        cached = {
-          rules: now,
-          past,
-          view: toRulesView(now, userRules === undefined ? 'default' : 'person', past, seesPrograms),
-        }
+        const origin = userRules === undefined ? 'default' : 'person'
+        cached = { rules: now, past, view: toRulesView(now, origin, past, seesPrograms) }
       }
       return cached.view
     },
@@ -155,12 +150,7 @@ export function createRulesService(
  * placeholder expires, so that a hanging read does not block work forever.
  */
 function pendingEvaluation(now: Timestamp): RuleEvaluation {
-  const none = { measured: null, threshold: null } as const
-  const report = {
-    ...none,
-    code: 'rules/looking',
-    until: now + FIRST_POLL_TIMEOUT,
-    action: 'finish',
-  } as const
+  const until = now + FIRST_POLL_TIMEOUT
+  const report = { measured: null, threshold: null, code: 'rules/looking', until, action: 'finish' } as const
   return { safety: [], rules: [report], processor: 0 }
 }

@@ -21,12 +21,7 @@ import type { AgentStores } from '../../runtime/stores.ts'
 import type { AuditMonitor } from '../audit/monitor.ts'
 import type { ComputeService } from '../compute/service.ts'
 import { calculateSlotCount, usableMemoryBytes } from '../compute/slots.ts'
-import {
-  createIdleReason,
-  explainMissingConsent,
-  explainWhyNoTasks,
-  type RequesterStatusSource,
-} from './idle-reasons.ts'
+import { createIdleReason, explainMissingConsent, explainWhyNoTasks } from './idle-reasons.ts'
 import { createRulesService, type RulesService } from './rules-service.ts'
 
 /** How often the service checks whether a pause has ended. It checks for state changes as often, if anyone has subscribed. */
@@ -35,14 +30,9 @@ const DRAIN_POLL_MS = 250
 const MIB = 1_048_576
 /** How long a restart waits for running tasks to finish. Unfinished tasks later resume from their checkpoints. */
 const DRAIN_TIMEOUT_MS = 600_000
-/**
- * How long a restart waits for the worker to reveal its committed results. Unrevealed results are lost when the process exits.
- */
+/** How long a restart waits for the worker to reveal its committed results, which are lost when the process exits. */
 const REVEAL_TIMEOUT_MS = 30_000
-/**
- * How long a measured system overload is shown as the reason for slowing down. The time is slightly longer than the interval
- * between measurements.
- */
+/** How long a system overload is shown as the reason for slowing down: slightly longer than between two measurements. */
 const PRESSURE_REPORT_MS = 15_000
 
 const overrideSchema = z.union([
@@ -165,26 +155,24 @@ export function createGovernorService(
     ])
     governor.report('safety', safetyReports())
     const peers = new Set(mesh.peers())
-    const requesters: RequesterStatusSource = {
+    const idleReason = explainWhyNoTasks(entries, {
       isConnected: (requester) => peers.has(requester),
       hasUncovered: (requester) => worker.hasUncovered(requester),
       reputation: requesterReputation,
-    }
-    governor.report('work', [explainWhyNoTasks(entries, requesters)])
+    })
+    governor.report('work', [idleReason])
     governor.run(leases.length)
     const { admitted: _, reasons, next, ...verdict } = governor.verdict()
     return {
       ...verdict,
       next: next === null ? null : rulesService.nextAllowedTime(next),
       reasons: [...reasons],
-      running: leases.map(
-        ({ lease, campaign, requester, purpose, kind, since, wallTime, ends: subscriptions, consent }) => {
-          const entry = entries.find(({ tokens }) => tokens.includes(consent))
-          const name = entry?.manifest.name ?? null
-          const time = { since, limitMs: wallTime, ends: subscriptions }
-          return { lease, campaign, requester, name, purpose, kind, ...time, consent: entry?.id ?? consent }
-        },
-      ),
+      running: leases.map(({ lease, campaign, requester, purpose, kind, since, wallTime, ends, consent }) => {
+        const entry = entries.find(({ tokens }) => tokens.includes(consent))
+        const name = entry?.manifest.name ?? null
+        const time = { since, limitMs: wallTime, ends }
+        return { lease, campaign, requester, name, purpose, kind, ...time, consent: entry?.id ?? consent }
+      }),
     }
   }
 

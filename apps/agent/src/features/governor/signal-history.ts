@@ -1,26 +1,19 @@
+import { signalsSchema } from '@askee/client'
 import { errorText, type Milliseconds } from '@askee/core'
-import { openStateFile } from '@askee/data-directory'
 import { endOfHistoryInterval, HISTORY_RETENTION_MS, mergeWorstSignals } from '@askee/governor'
 import type { MachineActivitySignals } from '@askee/profile'
 import { z } from 'zod'
 import type { AgentContext } from '../../runtime/context.ts'
+import { openDisposableStateFile } from '../../runtime/state-files.ts'
 
 /** The interval between writes to disk. A crash loses at most this much history. */
 const SAVE_PERIOD: Milliseconds = 30 * 60_000
 
-const number = z.number().nullable()
-const signalsSchema = z.strictObject({
-  at: z.number(),
-  input: z.union([z.number(), z.literal('nobody')]).nullable(),
-  processor: number,
-  network: number,
-  memory: number,
-  battery: z.union([z.number(), z.literal('mains')]).nullable(),
-  temperature: number,
-  metered: z.boolean().nullable(),
+const recordSchema = z.strictObject({
+  ...signalsSchema.omit({ sources: true }).shape,
   programs: z.array(z.string()).nullable(),
 })
-const stateSchema = z.strictObject({ past: z.array(signalsSchema).max(10_000) })
+const stateSchema = z.strictObject({ past: z.array(recordSchema).max(10_000) })
 
 /** The machine's past signals, one record for every five minutes. They show how much work a set of rules would have allowed. */
 export interface SignalHistory {
@@ -34,16 +27,14 @@ export interface SignalHistory {
 /** Creates the signal history, which is stored in an encrypted state file. */
 export function createSignalHistory(base: AgentContext): SignalHistory {
   const { timers, logger } = base
-  const file = openStateFile(base, 'signals', stateSchema)
+  const file = openDisposableStateFile(base, 'signals', stateSchema)
   let past: MachineActivitySignals[] = []
   let current: MachineActivitySignals | undefined
   let isSaved = true
   const save = (): void => {
     if (isSaved) return
     try {
-      file.write({
-        past: past.map((one) => ({ ...one, programs: one.programs === null ? null : [...one.programs] })),
-      })
+      file.write({ past: past.map((one) => ({ ...one, programs: one.programs && [...one.programs] })) })
       isSaved = true
     } catch (error) {
       logger.warn({ error: errorText(error) }, 'what this machine did could not be written down')
@@ -62,8 +53,7 @@ export function createSignalHistory(base: AgentContext): SignalHistory {
     },
     past: () => past,
     start() {
-      const stored = file.read()
-      past = stored === undefined || stored === 'damaged' ? [] : stored.past
+      past = file.read()?.past ?? []
       stopSaving = timers.every(SAVE_PERIOD, save)
     },
     stop() {

@@ -1,35 +1,21 @@
 import type { invitationRoutes, OwnInvitationView } from '@askee/client'
 import { type ConsentRegistry, verifyConsentManifest } from '@askee/consent'
 import { flattenLimits } from '@askee/consent/terms'
-import { AskeeError, type Clock, type Random } from '@askee/core'
+import { AskeeError } from '@askee/core'
 import {
-  type DomainDiscovery,
   type InvitationErrorCode,
-  type InvitationService,
   isDomainLike,
   type OwnInvitation,
   refuseInvitation,
 } from '@askee/discovery'
-import type { Identity } from '@askee/keys'
+import type { Components } from '../../http/components.ts'
 import { createDisconnectSignal } from '../../http/disconnect-signal.ts'
 import type { RouteHandlers } from '../../http/register-routes.ts'
 import { toConsentView } from '../../http/views.ts'
 import { signOwnManifest } from '../consents/terms.ts'
 
-export interface InvitationRouteComponents {
-  /** This node's identity, which signs its invitations. */
-  readonly identity: Identity
-  readonly invitations: InvitationService
-  readonly domains: DomainDiscovery
-  readonly consents: ConsentRegistry
-  readonly clock: Clock
-  readonly random: Random
-}
-
 /** Handlers that create and open invitations. None of them grants consent. */
-export function createInvitationHandlers(
-  components: InvitationRouteComponents,
-): RouteHandlers<typeof invitationRoutes> {
+export function createInvitationHandlers(components: Components): RouteHandlers<typeof invitationRoutes> {
   const { invitations, domains, consents } = components
 
   return {
@@ -39,9 +25,8 @@ export function createInvitationHandlers(
       return invitationView(invitations.add({ id, manifest, until }))
     },
     invitations: () => invitations.own().map(invitationView),
-    join: async ({ body }, reply) => {
+    join: async ({ body: { link } }, reply) => {
       const signal = createDisconnectSignal(reply)
-      const { link } = body
       const found = isDomainLike(link) ? await domains.invitation(link, signal) : { link, peers: [] }
       const { manifest, peers } = await invitations.open(found.link, signal)
       const entry = invited(consents, manifest)
@@ -51,8 +36,15 @@ export function createInvitationHandlers(
   }
 }
 
-function invitationView({ manifest, until, ...invitation }: OwnInvitation): OwnInvitationView {
-  const { id, link, code, reach, created } = invitation
+function invitationView({
+  id,
+  link,
+  code,
+  reach,
+  created,
+  manifest,
+  until,
+}: OwnInvitation): OwnInvitationView {
   const { name, domain, terms } = verifyConsentManifest(manifest).manifest
   const asked = {
     purpose: terms.purposes.join('; '),

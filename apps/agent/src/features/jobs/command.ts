@@ -82,9 +82,8 @@ export async function spawnAskeeRun(request: AskeeRunRequest): Promise<AskeeRunO
 async function fileArguments({ folder, outputDir }: AskeeRunRequest): Promise<string[]> {
   const [program] = await folder.list('program')
   if (program === undefined) throw new AskeeError('job/no-program', 'the job has no program')
-  const inputFolders = new Set(
-    (await folder.list('inputs')).map((path) => posix.dirname(`../inputs/${path}`)),
-  )
+  const inputs = await folder.list('inputs')
+  const inputFolders = new Set(inputs.map((path) => posix.dirname(`../inputs/${path}`)))
   const shared = new Set((await folder.list('shared')).map((path) => `./${path.split('/')[0]}`))
   return [
     `../program/${program}`,

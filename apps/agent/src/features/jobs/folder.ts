@@ -15,10 +15,7 @@ const RUN_STATE = '.askee-'
 
 type Subfolder = JobFileRole | 'results' | 'trial'
 
-/**
- * The folder of one job. It has a subfolder each for the program, the inputs and the shared files, and holds the output folders
- * of `askee run`.
- */
+/** The folder of one job, with subfolders for the program, the inputs, the shared files and the outputs of `askee run`. */
 export class JobFolder {
   readonly path: string
   #uploads = 0

@@ -56,13 +56,8 @@ export class DashboardJob {
   }
 
   static draft(components: JobComponents, path: string, created: number): DashboardJob {
-    return new DashboardJob(components, path, {
-      created,
-      state: 'draft',
-      program: null,
-      settings: null,
-      log: '',
-    })
+    const stored: Stored = { created, state: 'draft', program: null, settings: null, log: '' }
+    return new DashboardJob(components, path, stored)
   }
 
   /** Loads a job that was started earlier, and resumes the job if it was still running. Throws if its state file is damaged. */
@@ -165,12 +160,10 @@ export class DashboardJob {
     const abort = new AbortController()
     signal?.throwIfAborted()
     signal?.addEventListener('abort', () => abort.abort(), { once: true })
-    const { runner } = this.#components
-    const outcome = spawnAskeeRun({ ...request, runner, folder: this.folder, signal: abort.signal }).finally(
-      () => {
-        this.#command = undefined
-      },
-    )
+    const run = { ...request, runner: this.#components.runner, folder: this.folder, signal: abort.signal }
+    const outcome = spawnAskeeRun(run).finally(() => {
+      this.#command = undefined
+    })
     this.#command = { abort, ended: outcome.catch(() => undefined) }
     return outcome
   }

@@ -1,14 +1,10 @@
 import { Readable } from 'node:stream'
 import type { jobRoutes } from '@askee/client'
+import type { Components } from '../../http/components.ts'
 import { createDisconnectSignal } from '../../http/disconnect-signal.ts'
 import type { RouteHandlers } from '../../http/register-routes.ts'
-import type { JobService } from './service.ts'
 
-export interface JobRouteComponents {
-  readonly jobs: JobService
-}
-
-export function createJobHandlers({ jobs }: JobRouteComponents): RouteHandlers<typeof jobRoutes> {
+export function createJobHandlers({ jobs }: Components): RouteHandlers<typeof jobRoutes> {
   return {
     createJob: async () => ({ id: await jobs.create() }),
     jobs: () => jobs.list(),

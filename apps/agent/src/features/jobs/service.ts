@@ -6,10 +6,7 @@ import { AskeeError, errorText, type Startable, toHex } from '@askee/core'
 import type { AgentContext } from '../../runtime/context.ts'
 import { DashboardJob, JOB_STATE_FILE, type JobComponents } from './job.ts'
 
-/**
- * The age at which a draft (a job that was never started) expires. Expired drafts are deleted when the next job is created.
- * Restarting the agent deletes all drafts.
- */
+/** Drafts (jobs that were never started) of this age are deleted when the next job is created. A restart deletes all drafts. */
 const DRAFT_LIFETIME_MS = 24 * 3_600_000
 
 /** Manages the jobs in the data directory. Clients refer to a job only by an ID that this service issued. */

@@ -1,16 +1,6 @@
 import { COMPUTE_PROTOCOL_IDS } from '@askee/compute/protocol/names'
 import { CONSENT_PROTOCOLS } from '@askee/consent'
-import {
-  AskeeError,
-  type AuditSink,
-  type Clock,
-  type Logger,
-  type Mesh,
-  type NodeId,
-  type Random,
-  type Startable,
-  type Timers,
-} from '@askee/core'
+import { AskeeError, type AuditSink, type Mesh, type NodeId, type Startable } from '@askee/core'
 import {
   createEnvelopeOpener,
   createEnvelopeSealer,
@@ -25,6 +15,7 @@ import {
   type PeerKeyCache,
   type SecureMessaging,
 } from '@askee/keys'
+import type { SystemPorts } from '../../runtime/context.ts'
 
 /** The encrypted channel between requesters and workers. Its replay window is large, because requests may arrive out of order. */
 const COMPUTE = { conv: 'compute', window: 1024 }
@@ -33,7 +24,7 @@ const CONSENT = { conv: 'consent/exchange', window: 64 }
 /** Name prefixes of the conversations that continue in paranoid mode. */
 const CRITICAL = ['consent/']
 
-export interface NodeConversationsComponents {
+export interface NodeConversationsComponents extends SystemPorts {
   readonly identity: Identity
   /** The ID of the owner's key. The owner may put this node into paranoid mode, and only the owner may end that mode. */
   readonly owner: NodeId
@@ -43,11 +34,10 @@ export interface NodeConversationsComponents {
   readonly peerKeys: PeerKeyCache
   readonly exchange: KeyExchange
   readonly audit: AuditSink
-  readonly clock: Clock
-  readonly timers: Timers
-  readonly random: Random
-  readonly logger: Logger
-  /** Whether the peer holds a live consent of this node or was assigned a task by it. Such peers have priority under load. */
+  /**
+   * Whether the peer holds a live consent of this node or was assigned a task by it. Such peers have priority under load. Not
+   * called before the start.
+   */
   readonly isKnown: (peer: NodeId) => boolean
   /** Chooses the message encoding of each session. Default: plain. */
   readonly formOf?: EncodingSelector | undefined
@@ -98,12 +88,7 @@ export function createNodeConversations(components: NodeConversationsComponents)
     nextAlert: () => conversations().nextAlert(),
     alert: (bytes) => conversations().alert(bytes),
     async start() {
-      const rules = {
-        self: identity.id,
-        enterBy: [owner, identity.id],
-        leaveBy: [owner],
-        critical: CRITICAL,
-      }
+      const rules = { self: identity.id, enterBy: [owner, identity.id], leaveBy: [owner], critical: CRITICAL }
       const onFreeze = (): void => sessions.endAll('mode')
       started = await openSecureMessaging({ ...components, sealer, opener, onFreeze }, rules)
       await sessions.start()

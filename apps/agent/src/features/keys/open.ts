@@ -13,6 +13,11 @@ export interface KeyServicesComponents {
   readonly markers: MarkerService | null
 }
 
+export interface KeyServices {
+  readonly nodeKeys: NodeKeyService
+  readonly ownerRoot: OwnerRootService
+}
+
 /**
  * Opens this node's rotating keys and its binding to an owner root. Nothing is sent before the keys are started.
  * @throws AskeeError `agent/owner-root`, `keys/*`, `codec/*`
@@ -21,20 +26,18 @@ export async function openKeyServices(
   { secrets, clock, timers, random, logger }: AgentContext,
   { audit, auditDatabase: database }: AgentStores,
   { mesh, knownPeers, markers }: KeyServicesComponents,
-): Promise<{ readonly nodeKeys: NodeKeyService; readonly ownerRoot: OwnerRootService }> {
+): Promise<KeyServices> {
   const { node: identity, keyStore: store } = secrets
   const root = await openOwnerRoot({ identity, store, audit, clock })
+  const ports = { clock, timers, random, logger }
   const nodeKeys = createNodeKeyService({
+    ...ports,
     identity,
     owner: secrets.owner.id,
     store,
     mesh,
     audit,
     sealLog: (key, next) => sealLog({ log: audit, database, node: identity.id, clock }, key, next),
-    clock,
-    timers,
-    random,
-    logger,
     isKnown: knownPeers.isKnown,
     formOf: markers?.formOf,
     isAdmitted: (id) => root.tie()?.root === id || knownPeers.isAdmitted(id),

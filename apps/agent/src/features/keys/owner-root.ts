@@ -1,12 +1,5 @@
-import {
-  AskeeError,
-  type AuditSink,
-  type Clock,
-  decode,
-  encode,
-  type NodeId,
-  type Timestamp,
-} from '@askee/core'
+import type { OwnerRootView } from '@askee/client'
+import { AskeeError, type AuditSink, type Clock, decode, encode, type NodeId } from '@askee/core'
 import { OWNER_ROOT_SECRET_NAME } from '@askee/data-directory'
 import {
   type Identity,
@@ -27,10 +20,8 @@ export interface OwnerRootComponents {
 }
 
 /** The binding of this node to its owner's root key. The root's private key is never on this machine. */
-export interface OwnerRootBinding {
+export interface OwnerRootBinding extends OwnerRootView {
   readonly root: NodeId
-  /** When the root certified this node. */
-  readonly certifiedAt: Timestamp
 }
 
 export interface OwnerRootService {
@@ -60,10 +51,7 @@ const storedSchema = z.strictObject({
   adoption: z.instanceof(Uint8Array),
 })
 
-/**
- * Loads the stored binding.
- * @throws AskeeError as `OwnerRootService.keep`
- */
+/** Loads the stored binding. @throws AskeeError as `OwnerRootService.keep` */
 export async function openOwnerRoot(
   components: OwnerRootComponents,
 ): Promise<Omit<OwnerRootService, 'publish'>> {

@@ -1,28 +1,10 @@
 import type { KeysView, keyRoutes, PeerKeysView } from '@askee/client'
-import { type Clock, errorCode, type NodeId } from '@askee/core'
-import {
-  computeKeyId,
-  type DeviceKey,
-  type Identity,
-  publicKeyFromNodeId,
-  ROTATING_KEY_USES,
-  signAlert,
-} from '@askee/keys'
+import { errorCode, type NodeId, toBase64 } from '@askee/core'
+import { computeKeyId, type DeviceKey, publicKeyFromNodeId, ROTATING_KEY_USES, signAlert } from '@askee/keys'
+import { backUpSecrets } from '@askee/recovery/node'
+import type { Components } from '../../http/components.ts'
 import type { RouteHandlers } from '../../http/register-routes.ts'
-import type { OwnerRootService } from './owner-root.ts'
 import type { NodeKeyService } from './service.ts'
-
-export interface KeyRouteComponents {
-  /** The owner's identity. Only its signature can end paranoid mode. */
-  readonly volunteer: Identity
-  readonly identity: Identity
-  readonly nodeKeys: NodeKeyService
-  readonly deviceKey: DeviceKey
-  readonly clock: Clock
-  readonly ownerRoot: OwnerRootService
-  /** Returns the long-lived secrets, encrypted with a passphrase. */
-  readonly backUp: (passphrase: string) => Promise<Uint8Array>
-}
 
 /** A description of the protection that each device key provider gives, shown beside the provider's name. */
 const PROTECTS: Readonly<Record<DeviceKey['provider'], string>> = {
@@ -36,54 +18,36 @@ export function toDeviceKeyView({ provider }: Pick<DeviceKey, 'provider'>): Keys
   return { provider, protects: PROTECTS[provider] }
 }
 
-export function createKeyHandlers(components: KeyRouteComponents): RouteHandlers<typeof keyRoutes> {
-  const { identity, nodeKeys, ownerRoot } = components
+export function createKeyHandlers(components: Components): RouteHandlers<typeof keyRoutes> {
+  const { identity, secrets, clock, nodeKeys, ownerRoot } = components
   const { conversations } = nodeKeys
-  const view = async (): Promise<KeysView> => ({
-    node: identity.id,
-    root: ownerRoot.tie(),
-    deviceKey: toDeviceKeyView(components.deviceKey),
-    keys: [
-      {
-        use: 'signing',
-        kid: computeKeyId('signing', identity.publicKey),
-        state: 'active',
-        sequence: 0,
-        notBefore: null,
-        expires: null,
-      },
-      ...nodeKeys.keys().map(({ use, kid, state, sequence, notBefore, expires }) => ({
-        use,
-        kid,
-        state,
-        sequence,
-        notBefore,
-        expires,
-      })),
-    ],
-  })
+  const view = (): KeysView => {
+    const kid = computeKeyId('signing', identity.publicKey)
+    const signing = {
+      use: 'signing',
+      kid,
+      state: 'active',
+      sequence: 0,
+      notBefore: null,
+      expires: null,
+    } as const
+    const keys = [signing, ...nodeKeys.keys()].map(({ use, kid, state, sequence, notBefore, expires }) => {
+      return { use, kid, state, sequence, notBefore, expires }
+    })
+    return { node: identity.id, root: ownerRoot.tie(), deviceKey: toDeviceKeyView(secrets.deviceKey), keys }
+  }
 
   return {
     keys: view,
-    rotateKeys: async ({ body }) => {
-      await nodeKeys.rotate(body.uses)
-      return view()
-    },
-    keyEmergency: async ({ body }) => {
-      const { reason, uses } = body
-      await nodeKeys.emergency(reason, uses)
-      return view()
-    },
-    backUpKeys: async ({ body }) => {
-      const backup = await components.backUp(body.passphrase)
-      return { backup: Buffer.from(backup).toString('base64') }
-    },
+    rotateKeys: ({ body }) => nodeKeys.rotate(body.uses).then(view),
+    keyEmergency: ({ body }) => nodeKeys.emergency(body.reason, body.uses).then(view),
+    backUpKeys: async ({ body }) => ({
+      backup: toBase64(await backUpSecrets(secrets.keyStore, secrets.sealing.key, body.passphrase)),
+    }),
     certificateRequest: async ({ body }) => {
       // Loaded on demand, because most nodes use no certificate authority.
       const { createCertificateRequest } = await import('@askee/keys/authority')
-      const now = components.clock.now()
-      const request = createCertificateRequest(identity, { ...body, now })
-      return { request: Buffer.from(request).toString('base64') }
+      return { request: toBase64(createCertificateRequest(identity, { ...body, now: clock.now() })) }
     },
     peerKeys: async (request) => {
       const node = request.params.node as NodeId
@@ -93,21 +57,21 @@ export function createKeyHandlers(components: KeyRouteComponents): RouteHandlers
       return peerView(nodeKeys, node)
     },
     mode: () => ({ mode: conversations.mode() }),
-    paranoid: async ({ body }) => {
-      const { action, reason } = body
-      const sequence = conversations.nextAlert()
-      const alert = { action, reason, node: components.identity.id, sequence, at: components.clock.now() }
-      await conversations.alert(signAlert(components.volunteer, alert))
+    paranoid: async ({ body: { action, reason } }) => {
+      const alert = {
+        action,
+        reason,
+        node: identity.id,
+        sequence: conversations.nextAlert(),
+        at: clock.now(),
+      }
+      // Only the owner's signature can end paranoid mode.
+      await conversations.alert(signAlert(secrets.owner, alert))
       return { mode: conversations.mode() }
     },
-    adoptRoot: async ({ body }) => {
-      const adoption = await ownerRoot.adopt(body.root as NodeId)
-      return { adoption: Buffer.from(adoption).toString('base64') }
-    },
-    keepRoot: ({ body }) => {
-      const { certificate, adoption } = body
-      return ownerRoot.keep(Buffer.from(certificate, 'base64'), Buffer.from(adoption, 'base64'))
-    },
+    adoptRoot: async ({ body }) => ({ adoption: toBase64(await ownerRoot.adopt(body.root as NodeId)) }),
+    keepRoot: ({ body }) =>
+      ownerRoot.keep(Buffer.from(body.certificate, 'base64'), Buffer.from(body.adoption, 'base64')),
     publishVoid: ({ body }) => ownerRoot.publish(Buffer.from(body.document, 'base64')),
   }
 }

@@ -1,14 +1,4 @@
-import {
-  type AuditSink,
-  type Clock,
-  type Logger,
-  type Mesh,
-  type NodeId,
-  type Random,
-  type Startable,
-  startAll,
-  type Timers,
-} from '@askee/core'
+import { type NodeId, type Startable, startAll } from '@askee/core'
 import {
   createKeyAnnouncer,
   createKeyExchange,
@@ -17,45 +7,31 @@ import {
   createRevocationPublisher,
   createRevocationRecordService,
   createRevokedIdentityStore,
-  type EncodingSelector,
   type Identity,
   type KeyBundle,
   type KeyRing,
   type KeyRingComponents,
-  type KeyStore,
   type PeerKeyCache,
   type RevocationPublisher,
   ROTATING_KEY_USES,
   type RotatingKeyUse,
   type SigningKeyUse,
 } from '@askee/keys'
-import { createNodeConversations, type NodeConversations } from './conversations.ts'
+import {
+  createNodeConversations,
+  type NodeConversations,
+  type NodeConversationsComponents,
+} from './conversations.ts'
 import { createRotationLog } from './rotation-log.ts'
 
-export interface NodeKeyServiceComponents {
-  readonly identity: Identity
-  /** The ID of the user's key. */
-  readonly owner: NodeId
-  readonly store: KeyStore
-  readonly mesh: Mesh
-  readonly audit: AuditSink
+export interface NodeKeyServiceComponents
+  extends Omit<NodeConversationsComponents, 'keyRing' | 'peerKeys' | 'exchange'> {
   readonly sealLog: NonNullable<KeyRingComponents['sealLog']>
-  readonly clock: Clock
-  readonly timers: Timers
-  readonly random: Random
-  readonly logger: Logger
-  /**
-   * Whether the peer holds a live consent of this node or was assigned a task by it. Sessions with such peers have priority.
-   * Not called before the service has started.
-   */
-  readonly isKnown: (peer: NodeId) => boolean
   /**
    * Whether the ID belongs to a peer with a live consent, or to the user's owner root. Stored identity revocations of such IDs
    * are never evicted to make space for revocations of unknown peers.
    */
   readonly isAdmitted: (id: NodeId) => boolean
-  /** Chooses the message encoding of each session. Default: plain. */
-  readonly formOf?: EncodingSelector | undefined
 }
 
 /** This node's own keys and its cache of peers' keys. */
@@ -72,29 +48,17 @@ export interface NodeKeyService extends Startable {
   emergency(reason: string, uses?: readonly RotatingKeyUse[]): Promise<void>
   /** Publishes identity revocations that an owner root signed. The caller must start and stop this publisher itself. */
   readonly voids: RevocationPublisher
-  /**
-   * The active signing key for the given purpose.
-   * @throws AskeeError `keys/unknown-key`
-   */
+  /** The active signing key for the given purpose. @throws AskeeError `keys/unknown-key` */
   signer(use: SigningKeyUse): Promise<Identity>
   /** Subscribes to revocations of peers' keys. */
   onVoid: PeerKeyCache['onVoid']
-  /**
-   * A peer's current key from the cache, without any request.
-   * @throws AskeeError as `PeerKeyCache.current`
-   */
+  /** A peer's current key from the cache, without any request. @throws AskeeError as `PeerKeyCache.current` */
   known(node: NodeId, use: RotatingKeyUse): KeyBundle
-  /**
-   * Fetches a peer's public keys.
-   * @throws AskeeError with a MeshErrorCode if the peer is unreachable
-   */
+  /** Fetches a peer's public keys. @throws AskeeError with a MeshErrorCode if the peer is unreachable */
   ask(node: NodeId, signal?: AbortSignal): Promise<void>
 }
 
-/**
- * Connects this node's key ring to the service that exchanges public keys with peers. That service is started before the key
- * ring and stopped after it.
- */
+/** Connects this node's key ring to the exchange of public keys, which starts before the key ring and stops after it. */
 export function createNodeKeyService(components: NodeKeyServiceComponents): NodeKeyService {
   const { mesh, clock, logger, audit } = components
   const peerKeys = createPeerKeyCache(clock, undefined, components.isAdmitted)
@@ -110,10 +74,8 @@ export function createNodeKeyService(components: NodeKeyServiceComponents): Node
   return {
     conversations,
     async start(signal) {
-      stopAll = await startAll(
-        [createRevokedIdentityStore({ ...components, peerKeys }), exchange, ring, conversations],
-        signal,
-      )
+      const revoked = createRevokedIdentityStore({ ...components, peerKeys })
+      stopAll = await startAll([revoked, exchange, ring, conversations], signal)
     },
     stop: () => stopAll(),
     keys: () => ring.keys(),

@@ -1,10 +1,10 @@
-import type { Milliseconds, Timestamp } from '@askee/core'
-import { errorText } from '@askee/core'
-import { openStateFile } from '@askee/data-directory'
+import { ROUTES } from '@askee/client'
+import { errorText, type Milliseconds, type Timestamp } from '@askee/core'
 import { DEFAULT_RULES } from '@askee/governor/rules'
 import type { MachineActivitySignals } from '@askee/profile'
 import { z } from 'zod'
 import type { AgentContext } from '../../runtime/context.ts'
+import { openDisposableStateFile } from '../../runtime/state-files.ts'
 import type { AgentStores } from '../../runtime/stores.ts'
 
 const HOUR: Milliseconds = 3_600_000
@@ -12,26 +12,30 @@ const AWAY: Milliseconds = DEFAULT_RULES.awayAfter * 60_000
 /** How long an alarm is shown. */
 const ALARM_RETENTION: Milliseconds = 7 * 24 * HOUR
 const MAX_ALARMS = 20
-/**
- * The number of imaginary key uses with the user present that the statistics start with. Without them, the first real use could
- * not be judged as usual or unusual.
- */
+/** The statistics start with this many imaginary key uses with the user present, so that the first real use can be judged. */
 const PRIOR = 9
 /** A key use while the user is away raises an alarm only if such uses make up at most this fraction of all key uses. */
 const MAX_UNUSUAL_SHARE = 0.1
-/**
- * An alarm is raised if the number of key uses in one hour exceeds two thresholds: `BURST`, and the highest count of any
- * earlier hour multiplied by `BURST_FACTOR`.
- */
+/** An alarm is raised if the key uses in one hour exceed both `BURST` and `BURST_FACTOR` times the highest earlier count. */
 const BURST = 20
 const BURST_FACTOR = 3
+
+/** The POST routes that sign with the user's keys or export them, each with a description for alarms. */
+export const KEY_USING_ROUTES: Readonly<Record<string, string>> = {
+  [ROUTES.grant.path]: 'a consent was given',
+  [ROUTES.agree.path]: 'a consent was given',
+  [ROUTES.renew.path]: 'a consent was renewed',
+  [ROUTES.resume.path]: 'a consent was resumed',
+  [ROUTES.backUpKeys.path]: 'all keys were copied into a backup',
+  [ROUTES.adoptRoot.path]: 'an owner root was allowed to void the identity of this computer',
+  [ROUTES.recoveryKey.path]: 'the recovery key was shown',
+  [ROUTES.joinFleet.path]: 'this computer joined a fleet',
+}
 
 const stateSchema = z.strictObject({
   there: z.number(),
   away: z.number(),
-  /**
-   * The current hour, counted from 1970. `count` is the number of key uses in it, and `most` the highest earlier hourly count.
-   */
+  /** The current hour, counted from 1970. `count` is its number of key uses, and `most` the highest earlier hourly count. */
   hour: z.number(),
   count: z.number(),
   most: z.number(),
@@ -97,9 +101,8 @@ export function openKeyUsageMonitor(
   input: () => MachineActivitySignals['input'],
 ): KeyUsageMonitor {
   const { clock, logger } = base
-  const file = openStateFile(base, 'key-use', stateSchema)
-  const read = file.read()
-  let known = read === undefined || read === 'damaged' ? EMPTY_KEY_USAGE : read
+  const file = openDisposableStateFile(base, 'key-use', stateSchema)
+  let known = file.read() ?? EMPTY_KEY_USAGE
   return {
     used(use) {
       const before = known.alarms

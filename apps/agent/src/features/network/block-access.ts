@@ -3,10 +3,7 @@ import type { Libp2pMeshInit } from '@askee/network'
 
 /** Decides which peers may fetch a block from this node, and how fast. Until `delegateTo` is called, it refuses all peers. */
 export interface BlockServingPolicy extends Required<Pick<Libp2pMeshInit, 'mayFetch' | 'paceServing'>> {
-  /**
-   * Hands the decisions about serving blocks to the requester and the worker. This is a separate step because both need the
-   * mesh, and so are created after the mesh and its policy.
-   */
+  /** Hands the decisions to the requester and the worker. They need the mesh, and so are created after it and its policy. */
   delegateTo(owners: BlockOwners): void
 }
 

@@ -12,10 +12,7 @@ const MAX_WORKERS = 4096
 export interface KnownPeers {
   /** Whether the peer holds a live consent of this node's user. */
   isAdmitted(peer: NodeId): boolean
-  /**
-   * Whether the peer holds a live consent or was assigned a task since this node started. Any peer can get a task, so this
-   * proves less than `isAdmitted`.
-   */
+  /** Whether the peer is admitted or was assigned a task since the start. Any peer can get a task, so this proves less. */
   isKnown(peer: NodeId): boolean
   /** From now on, records each worker to which the requester assigns a task. */
   observe(requester: Pick<Requester, 'onEvent'>): void
@@ -29,8 +26,7 @@ export function createKnownPeers(consents: Pick<ConsentRegistry, 'hasLiveConsent
     isKnown: (peer) => workers.has(peer) || isAdmitted(peer),
     observe(requester) {
       requester.onEvent((event) => {
-        if (event.type !== 'assigned') return
-        workers.set(event.node, true)
+        if (event.type === 'assigned') workers.set(event.node, true)
       })
     },
   }

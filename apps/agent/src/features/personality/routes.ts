@@ -1,38 +1,24 @@
 import type { personalityRoutes } from '@askee/client'
 import type { NodeId } from '@askee/core'
 import { publicKeyFromNodeId } from '@askee/keys'
-import type { PersonalityService } from '@askee/personality/node'
+import type { Components } from '../../http/components.ts'
 import type { RouteHandlers } from '../../http/register-routes.ts'
-
-export interface PersonalityRouteComponents {
-  readonly personality: PersonalityService
-}
 
 export function createPersonalityHandlers({
   personality,
-}: PersonalityRouteComponents): RouteHandlers<typeof personalityRoutes> {
+}: Components): RouteHandlers<typeof personalityRoutes> {
+  const view = () => personality.view()
   return {
-    personality: () => personality.view(),
+    personality: view,
     personalityOf: ({ params }) => {
       // Throws for an invalid node ID.
       publicKeyFromNodeId(params.node)
       return personality.of(params.node as NodeId)
     },
-    exchangeFragments: async ({ body }) => {
-      await personality.exchange(body.setting)
-      return personality.view()
-    },
-    placePersonality: async ({ body }) => {
-      await personality.settle(body.place)
-      return personality.view()
-    },
-    splitPersonality: async ({ body }) => ({
-      shares: await personality.split(body),
-    }),
-    restorePersonality: async ({ body }) => {
-      await personality.restore(body.shares)
-      return personality.view()
-    },
+    exchangeFragments: ({ body }) => personality.exchange(body.setting).then(view),
+    placePersonality: ({ body }) => personality.settle(body.place).then(view),
+    splitPersonality: async ({ body }) => ({ shares: await personality.split(body) }),
+    restorePersonality: ({ body }) => personality.restore(body.shares).then(view),
     partners: () => personality.partners(),
     partner: ({ params }) => personality.partner(params.node),
   }

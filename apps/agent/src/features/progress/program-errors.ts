@@ -14,37 +14,34 @@ const SAMPLES = 5
  * Finds a campaign's accepted results in which the program trapped or exited with an error. Exit codes and standard error are
  * available only for WASI programs.
  */
-export class ProgramErrorFinder {
-  readonly #requester: Pick<Requester, 'overview' | 'output'>
-  readonly #exitCodes = new BoundedMap<Digest, number | null>(250_000)
-  readonly #samples = new BoundedMap<Digest, string>(2000)
+export function createProgramErrorFinder(
+  requester: Pick<Requester, 'overview' | 'output'>,
+): (campaign: CampaignId) => Promise<Omit<CampaignProgressView, 'throughput'>> {
+  const exitCodes = new BoundedMap<Digest, number | null>(250_000)
+  const samples = new BoundedMap<Digest, string>(2000)
 
-  constructor(requester: Pick<Requester, 'overview' | 'output'>) {
-    this.#requester = requester
-  }
-
-  async of(campaign: CampaignId): Promise<Omit<CampaignProgressView, 'throughput'>> {
+  return async (campaign) => {
     const errors: CampaignProgressView['errors'] = []
     const counts = new Map<string | number | null, number>()
     let budget = BUDGET_BYTES
     const read = async (digest: Digest): Promise<{ exitCode: number | null; stderr: string }> => {
-      const output = (await this.#requester.output(campaign, digest)) ?? new Uint8Array()
+      const output = (await requester.output(campaign, digest)) ?? new Uint8Array()
       budget -= Math.max(MIN_OUTPUT_BYTES, output.byteLength)
       return endingOf(output)
     }
-    for (const { index, result } of (await this.#requester.overview(campaign)).tasks) {
+    for (const { index, result } of (await requester.overview(campaign)).tasks) {
       if (result === null) continue
       if (budget <= 0) return { errors, isComplete: false }
       const { output: digest, trap } = result
-      const ending = this.#exitCodes.has(digest) ? undefined : await read(digest)
-      if (ending !== undefined) this.#exitCodes.set(digest, ending.exitCode)
-      const exitCode = this.#exitCodes.get(digest) ?? null
+      const ending = exitCodes.has(digest) ? undefined : await read(digest)
+      if (ending !== undefined) exitCodes.set(digest, ending.exitCode)
+      const exitCode = exitCodes.get(digest) ?? null
       if (trap === null && (exitCode ?? 0) === 0) continue
       const earlier = counts.get(trap ?? exitCode) ?? 0
       counts.set(trap ?? exitCode, earlier + 1)
       const stderr =
-        earlier < SAMPLES ? (this.#samples.get(digest) ?? (ending ?? (await read(digest))).stderr) : undefined
-      if (stderr !== undefined) this.#samples.set(digest, stderr)
+        earlier < SAMPLES ? (samples.get(digest) ?? (ending ?? (await read(digest))).stderr) : undefined
+      if (stderr !== undefined) samples.set(digest, stderr)
       errors.push({ index, exitCode, stderr })
     }
     return { errors, isComplete: true }

@@ -1,25 +1,15 @@
 import type { progressRoutes } from '@askee/client'
-import type { Requester, Worker } from '@askee/compute'
+import type { Components } from '../../http/components.ts'
 import type { RouteHandlers } from '../../http/register-routes.ts'
-import { ProgramErrorFinder } from './program-errors.ts'
-import type { ThroughputLog } from './throughput.ts'
+import { createProgramErrorFinder } from './program-errors.ts'
 
-export interface ProgressRouteComponents {
-  readonly requester: Requester
-  readonly worker: Worker
-  readonly throughput: ThroughputLog
-}
-
-export function createProgressHandlers({
-  requester,
-  worker,
-  throughput,
-}: ProgressRouteComponents): RouteHandlers<typeof progressRoutes> {
-  const errors = new ProgramErrorFinder(requester)
+export function createProgressHandlers(components: Components): RouteHandlers<typeof progressRoutes> {
+  const { requester, worker, throughput } = components
+  const findErrors = createProgramErrorFinder(requester)
   return {
     campaignProgress: async ({ params }) => {
       const id = requester.find(params.id)
-      return { ...(await errors.of(id)), throughput: throughput.of(id) }
+      return { ...(await findErrors(id)), throughput: throughput.of(id) }
     },
     runningProgress: () => worker.progress(),
   }

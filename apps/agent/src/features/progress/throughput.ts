@@ -1,9 +1,9 @@
 import { mergeThroughput, type ThroughputView, throughputSchema } from '@askee/client'
 import type { Requester } from '@askee/compute'
 import { errorText, type Startable } from '@askee/core'
-import { openStateFile } from '@askee/data-directory'
 import { z } from 'zod'
 import type { AgentContext } from '../../runtime/context.ts'
+import { openDisposableStateFile } from '../../runtime/state-files.ts'
 
 const MAX_CAMPAIGNS = 500
 /** The interval between writes to disk. A crash loses at most this much throughput history. */
@@ -15,14 +15,10 @@ export interface ThroughputLog extends Startable {
 }
 
 /** Opens the log that counts each campaign's accepted results over time. Only the newest campaigns are kept. */
-export function openThroughputLog(
-  context: AgentContext,
-  requester: Pick<Requester, 'onEvent'>,
-): ThroughputLog {
-  const { clock, timers, logger } = context
-  const file = openStateFile(context, 'throughput', z.array(z.tuple([z.string(), throughputSchema])))
-  const stored = file.read()
-  const campaigns = new Map(stored === 'damaged' ? [] : stored)
+export function openThroughputLog(base: AgentContext, requester: Pick<Requester, 'onEvent'>): ThroughputLog {
+  const { clock, timers, logger } = base
+  const file = openDisposableStateFile(base, 'throughput', z.array(z.tuple([z.string(), throughputSchema])))
+  const campaigns = new Map(file.read())
   const cleanup: (() => void)[] = []
   /** The tasks already counted for each running campaign, so that a recomputed result is not counted twice. */
   const counted = new Map<string, Set<string>>()

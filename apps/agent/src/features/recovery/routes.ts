@@ -1,50 +1,21 @@
 import type { RecoveryStatusView, recoveryRoutes } from '@askee/client'
-import type { BackupHostingService, BackupService } from '@askee/recovery/node'
+import type { Components } from '../../http/components.ts'
 import type { RouteHandlers } from '../../http/register-routes.ts'
 
-export interface RecoveryRouteComponents {
-  readonly backups: BackupService
-  readonly backupHosting: BackupHostingService
-}
-
 /** Handlers of the backup and failover routes. Restoring has no route, because it runs without an agent. */
-export function createRecoveryHandlers({
-  backups,
-  backupHosting,
-}: RecoveryRouteComponents): RouteHandlers<typeof recoveryRoutes> {
+export function createRecoveryHandlers(components: Components): RouteHandlers<typeof recoveryRoutes> {
+  const { backups, backupHosting } = components
   const view = (): RecoveryStatusView => ({ ...backups.view(), keeps: backupHosting.list() })
 
   return {
-    recovery: () => view(),
+    recovery: view,
     recoveryKey: async () => ({ key: await backups.paperKey() }),
-    useBackupPlace: async ({ body }) => {
-      await backups.use(body.place)
-      return view()
-    },
-    forgetBackupPlace: async ({ body }) => {
-      await backups.forget(body.place)
-      return view()
-    },
-    backUp: async () => {
-      await backups.backUp()
-      return view()
-    },
-    drill: async () => {
-      await backups.drill()
-      return view()
-    },
-    keepFor: async ({ body }) => {
-      const { node, maxBytes } = body
-      await backupHosting.allow(node, maxBytes)
-      return view()
-    },
-    appointStandby: async ({ body }) => {
-      await backups.appointStandby(body.leaseMs)
-      return view()
-    },
-    dismissStandby: async () => {
-      await backups.dismissStandby()
-      return view()
-    },
+    useBackupPlace: ({ body }) => backups.use(body.place).then(view),
+    forgetBackupPlace: ({ body }) => backups.forget(body.place).then(view),
+    backUp: () => backups.backUp().then(view),
+    drill: () => backups.drill().then(view),
+    keepFor: ({ body }) => backupHosting.allow(body.node, body.maxBytes).then(view),
+    appointStandby: ({ body }) => backups.appointStandby(body.leaseMs).then(view),
+    dismissStandby: () => backups.dismissStandby().then(view),
   }
 }

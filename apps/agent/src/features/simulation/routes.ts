@@ -3,25 +3,21 @@ import { createInterface } from 'node:readline'
 import type { SimulationRequest, simulationRoutes } from '@askee/client'
 import { AskeeError } from '@askee/core'
 import type { RouteHandlers } from '../../http/register-routes.ts'
+import type { AgentInit } from '../../runtime/init.ts'
 
 /** How many characters are kept from the end of a simulation's standard error. */
 const MAX_STDERR_LENGTH = 2000
 
-/**
- * Runs a simulation in a child process for as long as the request lasts, and streams its events.
- * @param simulator the command line that starts `askee simulate`; undefined if simulations are unavailable
- */
-export function createSimulationHandlers({
-  simulator,
-}: {
-  readonly simulator?: readonly string[] | undefined
-}): RouteHandlers<typeof simulationRoutes> {
+/** Runs a simulation in a child process for as long as the request lasts, and streams its events. */
+export function createSimulationHandlers(
+  init: Pick<AgentInit, 'simulator'>,
+): RouteHandlers<typeof simulationRoutes> {
   /** The running simulation. It stays set until its process has exited. */
   let current: { isStopped: boolean; readonly ended: Promise<void> } | undefined
 
   return {
     simulate: async ({ body }, reply) => {
-      const [program, ...first] = simulator ?? []
+      const [program, ...first] = init.simulator ?? []
       const args = argumentsOf(body)
       if (program === undefined) throw new AskeeError('control/no-simulator', 'this agent has no simulation')
       while (current !== undefined) {

@@ -1,21 +1,15 @@
 import type { NodeTrustView, TrustChangeView, trustRoutes } from '@askee/client'
 import type { Requester } from '@askee/compute'
 import { AskeeError, type NodeId } from '@askee/core'
-import type { Router } from '@askee/routing'
 import type { KnownNode, TrustStore, ZoneChange } from '@askee/trust'
+import type { Components } from '../../http/components.ts'
 import type { RouteHandlers } from '../../http/register-routes.ts'
-
-export interface TrustRouteComponents {
-  readonly trust: TrustStore
-  readonly requester: Requester
-  readonly routes: Pick<Router, 'placeOf'>
-}
 
 export function createTrustHandlers({
   trust,
   requester,
   routes,
-}: TrustRouteComponents): RouteHandlers<typeof trustRoutes> {
+}: Components): RouteHandlers<typeof trustRoutes> {
   // Nodes known only from a fraud proof are not listed, because anybody can invent nodes and convict them.
   const hasWorked = ({ counts }: KnownNode): boolean => Object.keys(counts).length > 0
 
@@ -35,13 +29,9 @@ export function createTrustHandlers({
     fraudProof: async ({ params }) => {
       const { node } = trust.find(params.node)
       const proof = await newestProof(requester, node)
-      if (proof === undefined) {
-        throw new AskeeError(
-          'trust/no-proof',
-          `this node has no proof for others that ${node} gave a wrong result`,
-        )
-      }
-      return proof
+      if (proof !== undefined) return proof
+      const text = `this node has no proof for others that ${node} gave a wrong result`
+      throw new AskeeError('trust/no-proof', text)
     },
   }
 }
@@ -49,18 +39,13 @@ export function createTrustHandlers({
 async function newestProof(requester: Requester, node: NodeId): Promise<Uint8Array | undefined> {
   for (const { id } of requester.list()) {
     const { accused } = await requester.overview(id)
-    const proof = accused.find(
-      (accusation) => accusation.node === node && accusation.proof !== undefined,
-    )?.proof
+    const proof = accused.find((one) => one.node === node && one.proof !== undefined)?.proof
     if (proof !== undefined) return requester.proof(id, proof)
   }
   return undefined
 }
 
-/**
- * Returns a function that converts a node's trust record to its API view. All calls use the same snapshot of proofs and
- * reports.
- */
+/** Returns a function that converts a trust record to its API view. All calls use one snapshot of proofs and reports. */
 function createNodeFormatter(trust: TrustStore): (known: KnownNode) => NodeTrustView {
   const proven = new Set(trust.convicted())
   const { observers, of } = trust.reports.heard()

@@ -1,26 +1,32 @@
 import { type Requester, verifyBrokenCommitment } from '@askee/compute'
+import type { NodeId } from '@askee/core'
 import { openDatabase } from '@askee/store'
 import {
   createTrustStore,
   type ProofExchange,
   type ProofVerifiers,
   type ReportExchange,
+  reputationAboveNewcomerLevel,
   TRUST_MIGRATIONS,
   type TrustStore,
   verifyConflictingReports,
 } from '@askee/trust'
 import type { AgentContext } from '../../runtime/context.ts'
 
-export { createTrustBasedRouter } from '@askee/compute'
-
-/**
- * Opens this node's trust records of the nodes that computed for it.
- * @throws AskeeError `store/*`
- */
+/** Opens this node's trust records of the nodes that computed for it. @throws AskeeError `store/*` */
 export function openTrustStore({ paths, secrets, clock, timers, logger, opened }: AgentContext): TrustStore {
   const database = openDatabase(paths.trust, TRUST_MIGRATIONS, { ...secrets.sealing, late: true })
   opened.push(database)
   return createTrustStore({ database, clock, timers, logger })
+}
+
+/**
+ * The reputation that this node gives a requester, for comparison with a consent's minimum. A node earns reputation only by
+ * computing for others, so a requester usually has 0. An isolated requester gets -1, which is below every minimum.
+ */
+export function requesterReputation(trust: TrustStore, requester: NodeId): number {
+  if (trust.standing(requester).zone === 'isolated') return -1
+  return reputationAboveNewcomerLevel(trust.reputation(requester))
 }
 
 /** The verifiers for each kind of proof that a node contradicted itself. */

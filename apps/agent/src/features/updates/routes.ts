@@ -1,14 +1,8 @@
 import type { updateRoutes } from '@askee/client'
+import type { Components } from '../../http/components.ts'
 import type { RouteHandlers } from '../../http/register-routes.ts'
-import type { UpdateService } from './service.ts'
 
-export interface UpdateRouteComponents {
-  readonly releases: UpdateService
-}
-
-export function createUpdateHandlers({
-  releases,
-}: UpdateRouteComponents): RouteHandlers<typeof updateRoutes> {
+export function createUpdateHandlers({ releases }: Components): RouteHandlers<typeof updateRoutes> {
   return {
     updates: () => releases.view(),
     lookForUpdates: ({ body }) => {

@@ -1,11 +1,12 @@
 import { execFile } from 'node:child_process'
-import { existsSync, readFileSync, rmSync } from 'node:fs'
+import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { type UpdateStatusView, updateCheckSettingSchema } from '@askee/client'
 import { errorText, type Milliseconds, type Startable } from '@askee/core'
 import { openStateFile } from '@askee/data-directory'
 import { z } from 'zod'
 import type { AgentContext } from '../../runtime/context.ts'
+import { readJsonFile } from '../../runtime/state-files.ts'
 
 const HOUR: Milliseconds = 3_600_000
 const DAY: Milliseconds = 24 * HOUR
@@ -22,6 +23,8 @@ const foundSchema = z.object({
   installs: z.boolean(),
 })
 const problemSchema = z.object({ error: z.object({ message: z.string() }) })
+/** The file that records why the last update failed and the previous version was kept. */
+const failureSchema = z.object({ message: z.string().max(2000) })
 
 /** Checks for and installs updates by running `askee update`. */
 export interface UpdateService extends Startable {
@@ -39,7 +42,7 @@ export function openUpdateService(base: AgentContext): UpdateService {
   const stored = file.read()
   let schedule: CheckSchedule = stored === 'damaged' ? 'never' : (stored?.look ?? 'daily')
   let newest: UpdateStatusView['newest'] = null
-  let problem = lastFailure(join(paths.updates, 'failure.json'))
+  let problem = readJsonFile(join(paths.updates, 'failure.json'), failureSchema)?.message ?? null
   let isInstalling = false
   let checkedAt = Number.NEGATIVE_INFINITY
   let subscriptions: readonly (() => void)[] = []
@@ -67,10 +70,8 @@ export function openUpdateService(base: AgentContext): UpdateService {
       const found = foundSchema.safeParse(answer).data
       // The user did not ask for this check, so an unreachable or invalid source is only logged.
       if (found === undefined) logger.info({ answer }, 'new versions could not be looked for')
-      else
-        newest = found.isNewer
-          ? { version: found.newest, notes: found.notes, installs: found.installs }
-          : null
+      else if (found.isNewer) newest = { version: found.newest, notes: found.notes, installs: found.installs }
+      else newest = null
     })
   }
   return {
@@ -104,15 +105,5 @@ export function openUpdateService(base: AgentContext): UpdateService {
     async stop() {
       for (const cancel of subscriptions) cancel()
     },
-  }
-}
-
-/** The reason why the last update failed and the previous version was kept. */
-function lastFailure(path: string): string | null {
-  if (!existsSync(path)) return null
-  try {
-    return z.object({ message: z.string().max(2000) }).parse(JSON.parse(readFileSync(path, 'utf8'))).message
-  } catch {
-    return null
   }
 }

@@ -3,7 +3,8 @@ import { VirtualTime } from '@askee/core/testing'
 import { createIdentity, type ParanoidAlert, verifyAlert } from '@askee/keys'
 import fastify from 'fastify'
 import { expect, it } from 'vitest'
-import { createKeyHandlers, type KeyRouteComponents } from '../../../src/features/keys/routes.ts'
+import { createKeyHandlers } from '../../../src/features/keys/routes.ts'
+import type { Components } from '../../../src/http/components.ts'
 import { registerRoutes } from '../../../src/http/register-routes.ts'
 
 it('MSG-2 numbers the alerts that switch paranoid mode in increasing order, even after the clock is set back', async () => {
@@ -16,11 +17,11 @@ it('MSG-2 numbers the alerts that switch paranoid mode in increasing order, even
   const server = fastify()
   const parts = {
     identity: createIdentity(systemRandom),
-    volunteer: createIdentity(systemRandom),
+    secrets: { owner: createIdentity(systemRandom) },
     nodeKeys: { conversations },
     clock: new VirtualTime(5_000),
   }
-  registerRoutes(server, createKeyHandlers(parts as unknown as KeyRouteComponents))
+  registerRoutes(server, createKeyHandlers(parts as unknown as Components))
   for (const action of ['enter', 'leave']) {
     const payload = { action, reason: 'drill' }
     expect((await server.inject({ method: 'POST', url: '/v1/keys/paranoid', payload })).statusCode).toBe(200)

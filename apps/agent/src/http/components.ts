@@ -1,0 +1,47 @@
+import type { MarkerService } from '@askee/behavior'
+import type { DomainDiscovery, DomainWatcher, InvitationService } from '@askee/discovery'
+import type { FleetMembership } from '@askee/fleet/membership'
+import type { Identity } from '@askee/keys'
+import type { Libp2pMesh } from '@askee/network'
+import type { PersonalityService } from '@askee/personality/node'
+import type { BackupHostingService, BackupService } from '@askee/recovery/node'
+import type { Router } from '@askee/routing'
+import type { Executor } from '@askee/sandbox'
+import type { TrustStore } from '@askee/trust'
+import type { AuditService } from '../features/audit/service.ts'
+import type { ComputeService } from '../features/compute/service.ts'
+import type { ActivityRecorder } from '../features/governor/activity.ts'
+import type { GovernorService } from '../features/governor/service.ts'
+import type { JobService } from '../features/jobs/service.ts'
+import type { KeyServices } from '../features/keys/open.ts'
+import type { KeyUsageMonitor } from '../features/keys/usage-monitor.ts'
+import type { ThroughputLog } from '../features/progress/throughput.ts'
+import type { UpdateService } from '../features/updates/service.ts'
+import type { AgentContext } from '../runtime/context.ts'
+import type { AgentStores } from '../runtime/stores.ts'
+
+/** The parts of the agent that route handlers use. */
+export interface Components extends AgentContext, Omit<AgentStores, 'audit'>, ComputeService, KeyServices {
+  /** This node's identity. */
+  readonly identity: Identity
+  readonly mesh: Libp2pMesh
+  readonly audit: AuditService
+  readonly keyUsage: KeyUsageMonitor
+  /** Null if behavioral markers are disabled. */
+  readonly markers: MarkerService | null
+  readonly trust: TrustStore
+  readonly routes: Router
+  readonly personality: PersonalityService
+  readonly executor: Executor
+  readonly invitations: InvitationService
+  readonly domains: DomainDiscovery
+  readonly domainWatch: DomainWatcher
+  readonly governorService: GovernorService
+  readonly activity: ActivityRecorder
+  readonly backups: BackupService
+  readonly backupHosting: BackupHostingService
+  readonly membership: FleetMembership
+  readonly releases: UpdateService
+  readonly jobs: JobService
+  readonly throughput: ThroughputLog
+}

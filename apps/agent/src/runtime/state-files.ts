@@ -1,0 +1,28 @@
+import { readFileSync } from 'node:fs'
+import { type NodeContext, openStateFile } from '@askee/data-directory'
+import type { z } from 'zod'
+
+/** Opens a state file whose content can be lost without harm. A damaged file reads like a missing one. */
+export function openDisposableStateFile<S extends z.ZodType>(
+  base: NodeContext,
+  name: string,
+  schema: S,
+): { read(): z.output<S> | undefined; write(value: z.output<S>): void } {
+  const file = openStateFile(base, name, schema)
+  return {
+    read() {
+      const stored = file.read()
+      return stored === 'damaged' ? undefined : stored
+    },
+    write: file.write,
+  }
+}
+
+/** Reads a JSON file. Returns undefined if the file is missing, unreadable or does not match the schema. */
+export function readJsonFile<S extends z.ZodType>(path: string | URL, schema: S): z.output<S> | undefined {
+  try {
+    return schema.parse(JSON.parse(readFileSync(path, 'utf8')))
+  } catch {
+    return undefined
+  }
+}
