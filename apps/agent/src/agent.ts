@@ -11,8 +11,11 @@ import { createProofExchange, createReportExchange } from '@askee/trust'
 import { openAuditService } from './features/audit/service.ts'
 import { openBehavioralMarkers } from './features/behavior/markers.ts'
 import { applyIsolationTiers } from './features/behavior/tiers.ts'
-import { createExecutors } from './features/compute/executors.ts'
-import { createComputeService, type FaultInjectionWrappers } from './features/compute/service.ts'
+import {
+  createComputeService,
+  createExecutors,
+  type FaultInjectionWrappers,
+} from './features/compute/service.ts'
 import { openDomainPoller } from './features/domains/service.ts'
 import { createActivityRecorder } from './features/governor/activity.ts'
 import { createGovernorService } from './features/governor/service.ts'
@@ -20,9 +23,8 @@ import { openInvitationStore } from './features/invitations/service.ts'
 import { JobService } from './features/jobs/service.ts'
 import { openKeyServices } from './features/keys/open.ts'
 import { openKeyUsageMonitor } from './features/keys/usage-monitor.ts'
-import { createBlockServingPolicy } from './features/network/block-access.ts'
 import { createKnownPeers } from './features/network/known-peers.ts'
-import { createAgentMesh } from './features/network/mesh.ts'
+import { createAgentMesh, createBlockServingPolicy } from './features/network/mesh.ts'
 import { openThroughputLog } from './features/progress/throughput.ts'
 import { openTrustStore, PROOF_VERIFIERS } from './features/trust/service.ts'
 import { openUpdateService } from './features/updates/service.ts'
@@ -186,12 +188,8 @@ async function compose(
   const executors = createExecutors(context, decorators)
   const { executor, freezer } = executors
   const gate = applyIsolationTiers(watch.gate(consents), markers, () => executor.describe().tier)
-  const compute = createComputeService(
-    context,
-    stores,
-    { ...executors, nodeKeys, gate, trust, routes, proofs, reports, personality },
-    decorators,
-  )
+  const computeParts = { ...executors, nodeKeys, gate, trust, routes, proofs, reports, personality }
+  const compute = createComputeService(context, stores, computeParts, decorators)
   const { requester, worker, revocationExchange, consentService } = compute
   blockAccess.delegateTo(compute)
   knownPeers.observe(requester)
@@ -228,16 +226,8 @@ async function compose(
   const security = { identity: secrets.node, audit, nodeKeys, ownerRoot, keyUsage, markers, trust }
   const peers = { mesh, routes, personality, invitations, domains, domainWatch, membership }
   const work = { ...compute, executor, governorService, activity, jobs, throughput }
-  const components = {
-    ...context,
-    ...stores,
-    ...security,
-    ...peers,
-    ...work,
-    backups,
-    backupHosting,
-    releases,
-  }
+  const maintenance = { backups, backupHosting, releases }
+  const components = { ...context, ...stores, ...security, ...peers, ...work, ...maintenance }
   const control = createControlServer(components, paths.socket, requestStop)
   // Flushes the consent history on stop, so that the last signed checkpoint covers all of it.
   const historySettled: Startable = { start: async () => {}, stop: () => consents.history.settled() }

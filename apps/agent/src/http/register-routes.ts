@@ -97,3 +97,10 @@ function parseBody({ body: format, isBodyOptional }: Route, body: unknown): unkn
   if (body === undefined || Buffer.isBuffer(body)) return body
   throw new AskeeError('control/bad-request', `expected ${BINARY}`)
 }
+
+/** Returns a signal that aborts when the client disconnects. */
+export function createDisconnectSignal(reply: FastifyReply): AbortSignal {
+  const gone = new AbortController()
+  reply.raw.once('close', () => gone.abort(new AskeeError('control/gone', 'the client went away')))
+  return gone.signal
+}

@@ -4,7 +4,7 @@ import type { ResultStreamLineView } from '@askee/client'
 import type { Requester, TaskOverview } from '@askee/compute'
 import type { CampaignId } from '@askee/core'
 import type { FastifyReply } from 'fastify'
-import { createDisconnectSignal } from '../../http/disconnect-signal.ts'
+import { createDisconnectSignal } from '../../http/register-routes.ts'
 import { toCampaignOverviewView, toTaskOverviewView } from '../../http/views.ts'
 
 /** The largest output that is included in the result stream. */

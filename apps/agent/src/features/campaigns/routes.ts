@@ -4,8 +4,7 @@ import { storeImage } from '@askee/compute'
 import { AskeeError, type Digest, type Fuel, isDigest } from '@askee/core'
 import { prepareTask } from '@askee/wasi'
 import type { Components } from '../../http/components.ts'
-import { createDisconnectSignal } from '../../http/disconnect-signal.ts'
-import type { RouteHandlers } from '../../http/register-routes.ts'
+import { createDisconnectSignal, type RouteHandlers } from '../../http/register-routes.ts'
 import { sendCampaignJson, sendResultStream } from './results.ts'
 
 /** The largest task input or module that can be streamed. */

@@ -15,10 +15,11 @@ import {
   type RevocationLookup,
 } from '@askee/consent'
 import type { Mesh, NodeId } from '@askee/core'
+import { createFreezer, type Freezer } from '@askee/freezer'
 import type { PersonalityService } from '@askee/personality/node'
 import { createProver } from '@askee/proofs'
 import type { Router } from '@askee/routing'
-import type { Executor } from '@askee/sandbox'
+import { chooseExecutor, type Executor } from '@askee/sandbox'
 import type { ProofExchange, ReportExchange, TrustStore } from '@askee/trust'
 import type { AgentContext } from '../../runtime/context.ts'
 import type { AgentStores } from '../../runtime/stores.ts'
@@ -26,7 +27,6 @@ import { AGENT_VERSION } from '../../version.ts'
 import { type ConsentService, createConsentService } from '../consents/service.ts'
 import type { NodeKeyService } from '../keys/service.ts'
 import { publishTrustReports, requesterReputation } from '../trust/service.ts'
-import type { NodeExecutors } from './executors.ts'
 import { usableMemoryBytes } from './slots.ts'
 
 /** Wrappers through which a simulation injects faults into an agent. Normal agents use none. */
@@ -149,4 +149,30 @@ export function createComputeService(
   )
   const consentService = createConsentService({ ...ports, consents, holdings, worker, blocks, executor })
   return { requester, worker, requesterReputation: reputation, revocationExchange, lookup, consentService }
+}
+
+/** The sandboxes in which this node runs tasks. */
+export interface NodeExecutors {
+  /** Runs the tasks of other requesters. */
+  readonly executor: Executor
+  /** Runs the checks that this node makes of its own campaigns' results. Unlike `executor`, it is not frozen on user input. */
+  readonly checkExecutor: Executor
+  /** Freezes tasks on user input. Null on an unattended machine. */
+  readonly freezer: Freezer | null
+}
+
+export function createExecutors(
+  { init, paths, secrets, clock, timers, logger }: AgentContext,
+  decorators: FaultInjectionWrappers,
+): NodeExecutors {
+  const freezer = init.signals === 'watch' ? createFreezer({ timers, logger }) : null
+  const executor = chooseExecutor(
+    { clock, timers, logger, ...(freezer && { freezer }) },
+    { policy: init.executor, cache: { directory: paths.compiled, key: secrets.compiledKey } },
+  )
+  return {
+    executor: decorators.executor?.(executor) ?? executor,
+    checkExecutor: chooseExecutor({ clock, timers, logger }, { policy: init.executor }),
+    freezer,
+  }
 }

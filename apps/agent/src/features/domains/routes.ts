@@ -11,8 +11,7 @@ import {
   WELL_KNOWN_PATH,
 } from '@askee/discovery'
 import type { Components } from '../../http/components.ts'
-import { createDisconnectSignal } from '../../http/disconnect-signal.ts'
-import type { RouteHandlers } from '../../http/register-routes.ts'
+import { createDisconnectSignal, type RouteHandlers } from '../../http/register-routes.ts'
 import { toInvitationError } from '../invitations/routes.ts'
 
 type Participant = DomainLookupResultView['participants'][number]

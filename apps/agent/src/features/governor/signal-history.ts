@@ -1,4 +1,3 @@
-import { signalsSchema } from '@askee/client'
 import { errorText, type Milliseconds } from '@askee/core'
 import { endOfHistoryInterval, HISTORY_RETENTION_MS, mergeWorstSignals } from '@askee/governor'
 import type { MachineActivitySignals } from '@askee/profile'
@@ -9,11 +8,19 @@ import { openDisposableStateFile } from '../../runtime/state-files.ts'
 /** The interval between writes to disk. A crash loses at most this much history. */
 const SAVE_PERIOD: Milliseconds = 30 * 60_000
 
-const recordSchema = z.strictObject({
-  ...signalsSchema.omit({ sources: true }).shape,
+const number = z.number().nullable()
+const signalsSchema = z.strictObject({
+  at: z.number(),
+  input: z.union([z.number(), z.literal('nobody')]).nullable(),
+  processor: number,
+  network: number,
+  memory: number,
+  battery: z.union([z.number(), z.literal('mains')]).nullable(),
+  temperature: number,
+  metered: z.boolean().nullable(),
   programs: z.array(z.string()).nullable(),
 })
-const stateSchema = z.strictObject({ past: z.array(recordSchema).max(10_000) })
+const stateSchema = z.strictObject({ past: z.array(signalsSchema).max(10_000) })
 
 /** The machine's past signals, one record for every five minutes. They show how much work a set of rules would have allowed. */
 export interface SignalHistory {

@@ -9,8 +9,7 @@ import {
   refuseInvitation,
 } from '@askee/discovery'
 import type { Components } from '../../http/components.ts'
-import { createDisconnectSignal } from '../../http/disconnect-signal.ts'
-import type { RouteHandlers } from '../../http/register-routes.ts'
+import { createDisconnectSignal, type RouteHandlers } from '../../http/register-routes.ts'
 import { toConsentView } from '../../http/views.ts'
 import { signOwnManifest } from '../consents/terms.ts'
 

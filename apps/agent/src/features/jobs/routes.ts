@@ -1,8 +1,7 @@
 import { Readable } from 'node:stream'
 import type { jobRoutes } from '@askee/client'
 import type { Components } from '../../http/components.ts'
-import { createDisconnectSignal } from '../../http/disconnect-signal.ts'
-import type { RouteHandlers } from '../../http/register-routes.ts'
+import { createDisconnectSignal, type RouteHandlers } from '../../http/register-routes.ts'
 
 export function createJobHandlers({ jobs }: Components): RouteHandlers<typeof jobRoutes> {
   return {

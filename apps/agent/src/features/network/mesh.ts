@@ -1,13 +1,38 @@
+import type { Requester, Worker } from '@askee/compute'
 import { createCampaignTopicRules } from '@askee/compute'
 import { createConsentTopicRules } from '@askee/consent'
 import { createKeyTopicRules } from '@askee/keys'
-import { type Libp2pMesh, proxyFromEnvironment } from '@askee/network'
+import { type Libp2pMesh, type Libp2pMeshInit, proxyFromEnvironment } from '@askee/network'
 import type { Router } from '@askee/routing'
 import { createFileCipher } from '@askee/store'
 import { createProofTopicRules, createReportTopicRules, type ProofTopicComponents } from '@askee/trust'
 import type { AgentContext } from '../../runtime/context.ts'
 import type { AgentStores } from '../../runtime/stores.ts'
-import type { BlockServingPolicy } from './block-access.ts'
+
+/** Decides which peers may fetch a block from this node, and how fast. Until `delegateTo` is called, it refuses all peers. */
+export interface BlockServingPolicy extends Required<Pick<Libp2pMeshInit, 'mayFetch' | 'paceServing'>> {
+  /** Hands the decisions to the requester and the worker. They need the mesh, and so are created after it and its policy. */
+  delegateTo(owners: BlockOwners): void
+}
+
+interface BlockOwners {
+  readonly requester: Pick<Requester, 'mayFetch'>
+  readonly worker: Pick<Worker, 'mayFetch' | 'paceServing'>
+}
+
+export function createBlockServingPolicy(): BlockServingPolicy {
+  let owners: BlockOwners | undefined
+  return {
+    delegateTo(next) {
+      owners = next
+    },
+    mayFetch: (peer, digest) =>
+      owners !== undefined &&
+      (owners.requester.mayFetch(peer, digest) || owners.worker.mayFetch(peer, digest)),
+    paceServing: async (peer, digest, bytes, signal) =>
+      owners?.worker.paceServing(peer, digest, bytes, signal),
+  }
+}
 
 export interface AgentMeshComponents {
   /** Validates gossiped proofs of misbehavior. */
