@@ -16,10 +16,8 @@ export function verifyBrokenCommitment(documents: readonly Uint8Array[]): {
 } {
   const [first, second] = documents
   if (first === undefined || second === undefined || documents.length !== 2) {
-    throw new AskeeError(
-      'compute/no-proof',
-      `expected a commitment and receipts, received ${documents.length} documents`,
-    )
+    const message = `expected a commitment and receipts, received ${documents.length} documents`
+    throw new AskeeError('compute/no-proof', message)
   }
   const node = readDocumentSigner(first)
   const commitment = verifyCommitment(first, node).value
@@ -32,10 +30,8 @@ export function verifyBrokenCommitment(documents: readonly Uint8Array[]): {
   const isBroken = receipts.some(({ lease, input, output, trap, fuel, nonce }) => {
     const promise = promised.get(lease)
     if (promise?.input !== input || commitment.campaign !== campaign) return false
-    return (
-      promise.hash !==
-      computeResultCommitment(digestOfResultClaim({ module, input, output, trap, fuel }), nonce, node, lease)
-    )
+    const claim = digestOfResultClaim({ module, input, output, trap, fuel })
+    return promise.hash !== computeResultCommitment(claim, nonce, node, lease)
   })
   if (!isBroken) throw new AskeeError('compute/no-proof', 'the commitment and the receipts fit together')
   return { node, at: commitment.deadline }

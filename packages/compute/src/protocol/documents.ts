@@ -18,10 +18,7 @@ const RECEIPTS_DOMAIN = 'askee/receipts/1'
 const SETTLEMENT_DOMAIN = 'askee/settlement/1'
 
 const MAX_COMMITMENT_BYTES = 128 * 1024
-/**
- * Maximum receipts in one signed document. Receipts share one signature because verifying a signature for each would double the
- * cost of processing them.
- */
+/** Maximum receipts in one signed document. Verifying a signature for each receipt would double the cost of processing them. */
 export const MAX_RECEIPTS_PER_DOCUMENT = 128
 export const MAX_RECEIPTS_BYTES = 64 * 1024
 const MAX_SETTLEMENT_BYTES = 128 * 1024
@@ -112,10 +109,8 @@ export function signCommitment(identity: Identity, value: Commitment): Uint8Arra
 
 /** @throws AskeeError `codec/*`, `signature/*` */
 export function verifyCommitment(bytes: Uint8Array, signer: NodeId): SignedDocument<Commitment> {
-  return verifyDocument(bytes, COMMITMENT_DOMAIN, commitmentSchema, {
-    maxBytes: MAX_COMMITMENT_BYTES,
-    signer,
-  })
+  const limits = { maxBytes: MAX_COMMITMENT_BYTES, signer }
+  return verifyDocument(bytes, COMMITMENT_DOMAIN, commitmentSchema, limits)
 }
 
 export function signReceipts(identity: Identity, value: ReceiptBatch): Uint8Array {
@@ -133,8 +128,6 @@ export function signSettlement(identity: Identity, value: Settlement): Uint8Arra
 
 /** @throws AskeeError `codec/*`, `signature/*` */
 export function verifySettlement(bytes: Uint8Array, signer: NodeId): SignedDocument<Settlement> {
-  return verifyDocument(bytes, SETTLEMENT_DOMAIN, settlementSchema, {
-    maxBytes: MAX_SETTLEMENT_BYTES,
-    signer,
-  })
+  const limits = { maxBytes: MAX_SETTLEMENT_BYTES, signer }
+  return verifyDocument(bytes, SETTLEMENT_DOMAIN, settlementSchema, limits)
 }

@@ -16,10 +16,7 @@ export const PROTOCOL_FEATURES = [
   'frozen-tasks',
   /** A module that exports `askee_deep_stack` gets eight times the default stack limit. */
   'deep-stack',
-  /**
-   * A commitment names its task's input. Any third party can then verify that a node revealed a result other than the one that
-   * it committed to.
-   */
+  /** A commitment names its task's input, so that any third party can verify that a node revealed a different result. */
   'provable-commitments',
   /** In a dispute over a task's result, the worker reports the task's intermediate states. */
   'disputes',

@@ -11,8 +11,6 @@ import { publicKeyFromNodeId } from '@askee/keys'
 import { isTrapCode, type TrapCode } from '@askee/wasm'
 import { z } from 'zod'
 
-/** Schema of a SHA-256 digest in hexadecimal. */
-
 export const digestField = z.custom<Digest>(isDigest, 'expected a SHA-256 in hexadecimal')
 export const campaignIdField = z.custom<CampaignId>(isDigest, 'expected a campaign id')
 export const leaseIdField = z.custom<LeaseId>(

@@ -6,7 +6,6 @@ import { boundedBytesField, campaignIdField, nodeIdField } from './fields.ts'
 import { IMAGE_CHUNK_BYTES } from './shared-image.ts'
 
 /** Signature domain of the tickets with which volunteers fetch a campaign's shared data from each other. */
-
 const DOMAIN = 'askee/image-ticket/1'
 const MAX_TICKET_BYTES = 512
 const MAX_CHUNKS = MAX_SHARED_BYTES / IMAGE_CHUNK_BYTES
@@ -38,10 +37,7 @@ const ticketSchema = z.strictObject({
   expires: z.number().int().nonnegative(),
 })
 
-/**
- * The requester's signed statement that a node works for its campaign, so that other volunteers may send the node the shared
- * data.
- */
+/** The requester's signed statement that a node works for its campaign, so that other volunteers may send it the shared data. */
 export interface ImageAccessTicket {
   readonly campaign: CampaignId
   readonly node: NodeId

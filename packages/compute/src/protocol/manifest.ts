@@ -110,10 +110,7 @@ const extensionSchema = z
     needs: z.tuple([z.literal('long-tasks' satisfies ProtocolFeature)]),
     manifest: boundedBytesField(MAX_MANIFEST_BYTES),
     wallTime: common.resources.shape.wallTime,
-    /**
-     * Whether a node with lower limits than the campaign's may take tasks. Such a node gives up any task that exceeds its
-     * limits.
-     */
+    /** Whether a node with lower limits than the campaign's may take tasks. It gives up any task that exceeds its limits. */
     ceilings: z.boolean(),
   })
   .refine((e) => e.deadline > e.created && e.deadline - e.created <= MAX_CAMPAIGN_DURATION, {
@@ -189,19 +186,13 @@ export function baseManifestOf(signed: SignedManifest): SignedManifest {
   return signed.base ?? signed
 }
 
-/**
- * Signs a manifest.
- * @throws AskeeError `compute/spec` naming the field that is out of range
- */
+/** @throws AskeeError `compute/spec` naming the field that is out of range */
 export function signManifest(identity: Identity, manifest: Manifest): SignedManifest {
   const bytes = signChecked(identity, manifestSchema, manifest)
   return { id: campaignIdOf(bytes), manifest, bytes }
 }
 
-/**
- * Signs an extension of a manifest.
- * @throws AskeeError `compute/spec` naming the field that is out of range
- */
+/** Signs an extension of a manifest. @throws AskeeError `compute/spec` naming the field that is out of range */
 export function extendManifest(
   identity: Identity,
   base: SignedManifest,
@@ -248,11 +239,8 @@ export function verifyManifest(bytes: Uint8Array): SignedManifest {
 }
 
 function needsNewerVersion(needs: readonly string[]): AskeeError {
-  const names = missingFeatures(needs).join(', ')
-  return new AskeeError(
-    'compute/needs',
-    `the campaign needs a newer version of Askee, one that knows: ${names}`,
-  )
+  const message = `the campaign needs a newer version of Askee, one that knows: ${missingFeatures(needs).join(', ')}`
+  return new AskeeError('compute/needs', message)
 }
 
 /**

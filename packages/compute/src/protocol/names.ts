@@ -54,9 +54,7 @@ export const MAX_EMBEDDED_OUTPUT_BYTES = 64 * 1024
 /** Maximum payload bytes in one batch, so that the whole message, with its headers, stays below `maxRequestBytes`. */
 export const BATCH_PAYLOAD_BYTES = 512 * 1024
 export const MAX_MESSAGE_BYTES = MIB
-/**
- * Maximum size of an assignment from a requester that this node has not offered to help. A manifest and a few leases fit in it.
- */
+/** Maximum size of an assignment from a requester that got no offer from this node. A manifest and a few leases fit in it. */
 export const MAX_UNSOLICITED_ASSIGNMENT_BYTES = 16 * 1024
 /** Maximum total size of the outputs in one reveal, whether inline or fetched as blocks. A reveal of one output may exceed it. */
 export const MAX_REVEAL_OUTPUT_BYTES = 16 * MIB
@@ -84,26 +82,23 @@ const BATCHES: ProtocolLimits = {
   concurrency: 16,
 }
 
+/** Per-peer limits for protocols that are used only occasionally. */
+const OCCASIONAL = { ratePerSecond: 5, burst: 50, concurrency: 8 }
+
 export const PROTOCOL_LIMITS: Readonly<Record<keyof typeof COMPUTE_PROTOCOL_IDS, ProtocolLimits>> = {
-  offer: { maxRequestBytes: 16 * 1024, maxResponseBytes: 1024, ratePerSecond: 5, burst: 50, concurrency: 8 },
-  featuredOffer: {
-    maxRequestBytes: 24 * 1024,
-    maxResponseBytes: 8 * 1024,
-    ratePerSecond: 5,
-    burst: 50,
-    concurrency: 8,
-  },
+  offer: { ...OCCASIONAL, maxRequestBytes: 16 * 1024, maxResponseBytes: 1024 },
+  featuredOffer: { ...OCCASIONAL, maxRequestBytes: 24 * 1024, maxResponseBytes: 8 * 1024 },
   assign: BATCHES,
   savedAssign: BATCHES,
   resumeAssign: BATCHES,
   progress: { maxRequestBytes: 1024, maxResponseBytes: 256, ratePerSecond: 100, burst: 200, concurrency: 64 },
-  paused: { maxRequestBytes: 16 * 1024, maxResponseBytes: 256, ratePerSecond: 5, burst: 50, concurrency: 8 },
+  paused: { ...OCCASIONAL, maxRequestBytes: 16 * 1024, maxResponseBytes: 256 },
   heartbeat: { ...BATCHES, ratePerSecond: 5, burst: 20, concurrency: 2 },
   frozen: { ...BATCHES, ratePerSecond: 5, burst: 20, concurrency: 2 },
   commit: BATCHES,
   reveal: BATCHES,
   settle: BATCHES,
-  checkpoint: { maxRequestBytes: 1024, maxResponseBytes: 1024, ratePerSecond: 5, burst: 100, concurrency: 8 },
+  checkpoint: { ...OCCASIONAL, maxRequestBytes: 1024, maxResponseBytes: 1024, burst: 100 },
   trace: {
     maxRequestBytes: 24 * 1024,
     maxResponseBytes: MAX_DISPUTED_STATE_BYTES + 16 * 1024,
@@ -111,14 +106,8 @@ export const PROTOCOL_LIMITS: Readonly<Record<keyof typeof COMPUTE_PROTOCOL_IDS,
     burst: 50,
     concurrency: 2,
   },
-  sources: { maxRequestBytes: 256, maxResponseBytes: 2048, ratePerSecond: 5, burst: 50, concurrency: 8 },
-  campaignStatus: {
-    maxRequestBytes: 256,
-    maxResponseBytes: 256,
-    ratePerSecond: 5,
-    burst: 20,
-    concurrency: 8,
-  },
-  chunks: { maxRequestBytes: 1024, maxResponseBytes: 4096, ratePerSecond: 10, burst: 50, concurrency: 8 },
-  claims: { maxRequestBytes: 256, maxResponseBytes: 2048, ratePerSecond: 5, burst: 50, concurrency: 8 },
+  sources: { ...OCCASIONAL, maxRequestBytes: 256, maxResponseBytes: 2048 },
+  campaignStatus: { ...OCCASIONAL, maxRequestBytes: 256, maxResponseBytes: 256, burst: 20 },
+  chunks: { ...OCCASIONAL, maxRequestBytes: 1024, maxResponseBytes: 4096, ratePerSecond: 10 },
+  claims: { ...OCCASIONAL, maxRequestBytes: 256, maxResponseBytes: 2048 },
 }

@@ -4,10 +4,7 @@ import { z } from 'zod'
 import { campaignIdField, digestField, fuelField, nodeIdField } from './fields.ts'
 
 const DOMAIN = 'askee/trace/1'
-/**
- * Maximum trace points per request. A higher limit would make the worker start more processes; a lower one would need more
- * round trips.
- */
+/** Maximum trace points per request. More would make the worker start more processes; fewer would need more round trips. */
 export const MAX_TRACE_POINTS = 4
 export const MAX_TRACE_BYTES = 8 * 1024
 
