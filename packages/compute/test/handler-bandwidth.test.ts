@@ -26,7 +26,7 @@ async function exhaustedHandlers(holds: boolean) {
       ({ document: null, reveals: [], unknown: [...leases] }) as never,
     trace: async () => ({ document: null, state: null }),
     settle: () => undefined,
-    consentsOf: () => ['held'],
+    consentOf: () => 'held',
     received: (...counted) => void received.push(counted),
     pace: () => new Promise(() => {}),
     assertRevealable: () => undefined,

@@ -25,19 +25,19 @@ beforeEach(() => {
     if (!up) throw new AskeeError('mesh/unreachable', 'nobody is there')
     return encode({ drop: [] })
   }
-  outbox = new Outbox(
-    { mesh: { request } as Mesh, identity, clock: time, timers: time },
-    { commitPeriod: 1, retryDelay: 1000, requestTimeout: 1000 },
-    {
-      requester: identity.id,
-      campaign: digestOf(utf8('c')) as string as CampaignId,
-      acceptsProvable: () => true,
-      hasMore: () => hasMore,
-      pace: async () => undefined,
-    },
-    (leases) => dropped.push(...leases),
-    new AbortController().signal,
-  )
+  const context = {
+    mesh: { request },
+    identity,
+    clock: time,
+    timers: time,
+    init: { commitPeriod: 1, retryDelay: 1000, requestTimeout: 1000 },
+    bandwidth: { take: async () => undefined },
+    leases: { hasUncommitted: () => hasMore, drop: (_from: unknown, ids: LeaseId[]) => dropped.push(...ids) },
+    supports: () => true,
+    stopping: () => new AbortController().signal,
+  }
+  const campaign = digestOf(utf8('c')) as string as CampaignId
+  outbox = new Outbox(context as never, { requester: identity.id, campaign, consent: 'c' })
 })
 
 function commit(n: number, span: number): void {

@@ -19,7 +19,7 @@ import { Semaphore } from '../src/semaphore.ts'
 import { ActiveRuns } from '../src/worker/active-runs.ts'
 import { CpuThrottle } from '../src/worker/cpu-throttle.ts'
 import { CpuTimeTracker } from '../src/worker/cpu-time-tracker.ts'
-import { LeaseDataStore } from '../src/worker/lease-data-store.ts'
+import { LeaseDataStore } from '../src/worker/lease-data.ts'
 import { TraceService } from '../src/worker/trace-service.ts'
 
 /** A small workload with several steps. */
@@ -60,6 +60,7 @@ function volunteer(counted: () => Promise<void>) {
   const traceService = new TraceService({
     identity: IDENTITY,
     running: new ActiveRuns(),
+    isPaused: () => false,
     leaseData,
     modules: { get: async () => ({ bytes: module, digest: digestOf(module) }) },
     gated: {

@@ -6,9 +6,8 @@ import { verifyReceipts } from '../src/protocol/documents.ts'
 import { COMPUTE_PROTOCOL_IDS } from '../src/protocol/names.ts'
 import { Semaphore } from '../src/semaphore.ts'
 import { buildRevealResponse } from '../src/worker/reveal.ts'
-import { Cluster, FAST_REQUESTER_OPTIONS, TEST_PERMISSIONS } from './support/cluster.ts'
+import { Cluster, FAST_REQUESTER_OPTIONS } from './support/cluster.ts'
 import { honestTask, neverEndingTask } from './support/function-executor.ts'
-import { createConsentCheckedOperations } from './support/gated.ts'
 import { createLargeOutputCampaign, LARGE_OUTPUT_BYTES } from './support/large-tasks.ts'
 
 /** Reveal timeout in milliseconds. */
@@ -119,20 +118,7 @@ describe('large outputs', () => {
   })
 
   it('NET-5 fill a reveal response up to 16 MiB, a limit that only a single output may exceed', async () => {
-    const { identity, mesh } = await cluster.volunteer()
-    const consents = {
-      covering: () => undefined,
-      check: () => TEST_PERMISSIONS,
-      hasEnded: () => false,
-      limitsOf: (consent: string) => ({
-        consent,
-        requester: identity.id,
-        tokens: [consent],
-        storageBytes: 1e12,
-        bytesPerSecond: 1e12,
-      }),
-    }
-    const gated = createConsentCheckedOperations({ mesh, consents })
+    const { identity } = await cluster.volunteer()
     const held = (sizes: number[]): Parameters<typeof buildRevealResponse>[2] =>
       sizes.map((mib, task) => {
         const output = new Uint8Array(mib * 1024 * 1024)
@@ -144,7 +130,7 @@ describe('large outputs', () => {
             input: digestOf(new Uint8Array()),
           } as never,
           result: {
-            output,
+            output: null,
             outputBytes: output.byteLength,
             outputDigest: digestOf(output),
             trap: null,
@@ -155,18 +141,13 @@ describe('large outputs', () => {
           },
         }
       })
-    const named = async (sizes: number[]): Promise<number> => {
-      const answer = await buildRevealResponse(
-        { gated, identity },
-        digestOf(new Uint8Array()) as never,
-        held(sizes),
-        [],
-      )
+    const named = (sizes: number[]): number => {
+      const answer = buildRevealResponse(identity, digestOf(new Uint8Array()) as never, held(sizes))
       return verifyReceipts(answer.document as Uint8Array, identity.id).value.receipts.length
     }
-    expect(await named([6, 6, 6])).toBe(2)
-    expect(await named([16])).toBe(1)
-    expect(await named([16, 1])).toBe(1)
+    expect(named([6, 6, 6])).toBe(2)
+    expect(named([16])).toBe(1)
+    expect(named([16, 1])).toBe(1)
   })
 
   it("CMP-9 stay pinned in the worker's block store until they are settled", async () => {

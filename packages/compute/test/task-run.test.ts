@@ -6,7 +6,6 @@ import type { ExecutionOutcome, Executor, RunningTaskHandle } from '@askee/sandb
 import { ModuleBuilder } from '@askee/wasm/testing'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { readMemoryGuardLimit } from '../src/protocol/memory-guard.ts'
-import { CheckpointStore } from '../src/worker/checkpoint-store.ts'
 import { CpuThrottle } from '../src/worker/cpu-throttle.ts'
 import { CpuTimeTracker } from '../src/worker/cpu-time-tracker.ts'
 import { SavedTaskStore } from '../src/worker/saved-tasks.ts'
@@ -46,7 +45,7 @@ describe('checkpoints that share chunks', () => {
         check: () => {},
       }
       const parts = { gated: gated as never, clock: systemClock, timers: systemTimers, logger: silentLogger }
-      const saved = new SavedTaskStore({ ...parts, store: new CheckpointStore(parts), ledger: () => null })
+      const saved = new SavedTaskStore({ ...parts, ledger: () => null })
       const permit = { consent: 'c' } as never
       const lease = (task: number) => ({ id: `l${task}`, campaign: 'x', task, consent: 'c' }) as never
       const snapshot = { checkpoint: seededRandom(1).bytes(64), fuel: 1n as Fuel, spent: 1, inherited: null }
@@ -80,9 +79,11 @@ describe('a task run', () => {
     const reports: { cpuTime: number }[] = []
     const components = {
       ...supervision(time),
-      checkpointFuel: 10n * STEP_FUEL,
-      checkpointPeriod: 12 * STEP_CPU_TIME_MS,
-      progressPeriod: 5000,
+      init: {
+        checkpointFuel: 10n * STEP_FUEL,
+        checkpointPeriod: 12 * STEP_CPU_TIME_MS,
+        progressPeriod: 5000,
+      },
       gated: {
         limitsOf: () => ({ cpuTime: RESOURCES.wallTime, processBytes: MIB }),
         run: (_permit: unknown, _digest: unknown, request: never) => executor.execute(request),

@@ -12,10 +12,7 @@ export class ActiveRuns {
     })
   }
 
-  /**
-   * Resolves when all current runs have finished.
-   * @param consents wait only for runs under these consents; by default for all
-   */
+  /** Resolves when the current runs under these consents (by default all) have finished. */
   async settled(consents: readonly string[] = [...this.#byConsent.keys()]): Promise<void> {
     await Promise.all(consents.flatMap((consent) => [...(this.#byConsent.get(consent) ?? [])]))
   }

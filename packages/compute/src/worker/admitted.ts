@@ -3,10 +3,7 @@ import type { AllowedWorkLevel } from '../api.ts'
 import { isUncommitted } from './capacity.ts'
 import type { WorkerLease } from './state.ts'
 
-/**
- * The error code sent to requesters while the worker is paused. A requester that gets it waits, and does not penalize the
- * worker.
- */
+/** The error code sent to requesters while the worker is paused. They then wait, and do not penalize the worker. */
 export const WORKER_PAUSED_CODE = 'consent/suspended'
 
 /** For each level of allowed work, the stages in which a lease may continue. */

@@ -1,10 +1,11 @@
 import type { CampaignId, NodeId } from '@askee/core'
+import { taskIdOf } from '../protocol/task-id.ts'
 import { type CapacityUsage, createEmptyUsage, type WorkerLease, type WorkerState } from './state.ts'
 
 /** Fixed overhead in bytes of a lease and its result. */
 export const LEASE_OVERHEAD_BYTES = 1024
 
-export function isUncommitted(lease: WorkerLease): boolean {
+export function isUncommitted(lease: Pick<WorkerLease, 'stage'>): boolean {
   return lease.stage !== 'committed' && lease.stage !== 'revealed'
 }
 
@@ -16,7 +17,7 @@ export function getCapacityErrorCode(
   task: number,
   bytes: number,
 ): string | null {
-  if (state.liveTasks.has(taskKey(campaign, task))) return 'compute/duplicate'
+  if (state.liveTasks.has(taskIdOf(campaign, task))) return 'compute/duplicate'
   const { queue, held, heldBytes, share } = state.config
   const own = state.usage.get(requester) ?? createEmptyUsage()
   const fits = (usage: CapacityUsage, part: number): boolean =>
@@ -34,14 +35,14 @@ export function addLeaseUsage(state: WorkerState, lease: WorkerLease): void {
     usage.held++
     usage.bytes += lease.bytes
   }
-  state.liveTasks.add(taskKey(lease.campaign, lease.task))
+  state.liveTasks.add(taskIdOf(lease.campaign, lease.task))
 }
 
 /** Frees the slot or queue position of a lease that is no longer live. */
 export function releaseUncommittedCapacity(state: WorkerState, lease: WorkerLease): void {
   if (!isUncommitted(lease)) return
   if (lease.stage === 'queued') state.queued = state.queued.filter((id) => id !== lease.id)
-  state.liveTasks.delete(taskKey(lease.campaign, lease.task))
+  state.liveTasks.delete(taskIdOf(lease.campaign, lease.task))
   for (const usage of usagesOf(state, lease)) {
     usage.live--
     if (lease.stage !== 'queued') usage.busy--
@@ -67,8 +68,4 @@ export function removeLease(state: WorkerState, lease: WorkerLease): void {
 function usagesOf(state: WorkerState, lease: WorkerLease): CapacityUsage[] {
   const own = state.usage.get(lease.requester)
   return own === undefined ? [state.total] : [own, state.total]
-}
-
-function taskKey(campaign: CampaignId, task: number): string {
-  return `${campaign}/${task}`
 }

@@ -1,6 +1,5 @@
 import {
   AskeeError,
-  type Clock,
   type Digest,
   decode,
   encode,
@@ -8,10 +7,7 @@ import {
   errorText,
   type Fuel,
   type LeaseId,
-  type Logger,
-  type Mesh,
   type Milliseconds,
-  type NodeId,
 } from '@askee/core'
 import { VOLUNTEER_MEMORY_LIMIT_CODE } from '../coordinator/failures.ts'
 import {
@@ -21,7 +17,6 @@ import {
   MAX_CHUNK_INDEX_BYTES,
   totalBytes,
 } from '../protocol/checkpoint-index.ts'
-import type { ProtocolFeature } from '../protocol/features.ts'
 import { allowsSingleNodeCheckpoints, requiresZkProof } from '../protocol/manifest.ts'
 import {
   type ChunkedCheckpoint,
@@ -31,64 +26,44 @@ import {
 } from '../protocol/messages.ts'
 import { COMPUTE_PROTOCOL_IDS, MAX_LEGACY_CHECKPOINT_BYTES, PROTOCOL_LIMITS } from '../protocol/names.ts'
 import type { StoredCheckpoint } from './checkpoint-store.ts'
-import type { ConsentBandwidthLimiter } from './consent-bandwidth.ts'
-import type { ConsentCheckedOperations, Permit } from './gated-work.ts'
-import type { LeaseDataStore } from './lease-data-store.ts'
+import type { WorkerContext } from './context.ts'
+import type { Permit } from './gated-work.ts'
 import type { TaskSnapshot } from './saved-tasks.ts'
 
-export interface CheckpointExchangeComponents {
-  readonly mesh: Mesh
-  readonly clock: Clock
-  readonly logger: Logger
-  readonly gated: ConsentCheckedOperations
-  readonly bandwidth: ConsentBandwidthLimiter
-  readonly leaseData: LeaseDataStore
-  readonly supports: (requester: NodeId, feature: ProtocolFeature) => boolean
-}
+type Report = Omit<ProgressReport, 'v' | 'campaign'>
 
 /** Approximate size in bytes of a progress report and its response. */
 const MESSAGE_BYTES = 512
 /** Timeout of a progress report. It is short, because a finished task's commitment waits for its last report. */
 const REPORT_TIMEOUT: Milliseconds = 5000
-/**
- * Final progress reports of tasks with less CPU time than this are rate-limited, as a report costs about as much as such a
- * task.
- */
+/** Final reports of tasks with less CPU time than this are rate-limited, as a report costs about as much as such a task. */
 const SHORT_TASK: Milliseconds = 1000
 const SHORT_REPORT_INTERVAL: Milliseconds = 100
 const SHORT_REPORT_BURST = 100
 
 /** Reports progress to requesters, lets them download checkpoints, and downloads the checkpoints of other nodes. */
 export class CheckpointExchange {
-  readonly #components: CheckpointExchangeComponents
-  /**
-   * The checkpoints that each lease offers for download, oldest first. The inner map goes from the digest of a checkpoint's chunk
-   * index to a function that withdraws the offer.
-   */
+  readonly #context: WorkerContext
+  /** The checkpoints that each lease offers for download, oldest first: by index digest, a function that withdraws the offer. */
   readonly #offered = new Map<LeaseId, Map<Digest, () => void>>()
   /** Rate limiter for the final reports of short tasks: the monotonic time from which a full burst is allowed again. */
   #refilledAt: Milliseconds = 0
 
-  constructor(components: CheckpointExchangeComponents) {
-    this.#components = components
+  constructor(context: WorkerContext) {
+    this.#context = context
   }
 
   /** Whether the campaign's requester accepts progress reports and renews leases. */
   acceptsProgress({ manifest }: Pick<Permit, 'manifest'>): boolean {
-    return manifest.ceilings !== undefined || this.#components.supports(manifest.requester, 'long-tasks')
+    return manifest.ceilings !== undefined || this.#context.supports(manifest.requester, 'long-tasks')
   }
 
-  /**
-   * Chooses whether to store a checkpoint as one block (`whole`) or in `chunks`. One block is used only for a requester that runs
-   * an older version and will download the checkpoint.
-   */
+  /** Chooses how to store a checkpoint. One `whole` block is used only for an older requester that will download it. */
   formOf(permit: Permit, bytes: number): 'chunks' | 'whole' {
     const { manifest } = permit
-    const isWanted =
-      allowsSingleNodeCheckpoints(manifest) && this.#components.supports(manifest.requester, 'checkpoints')
-    return isWanted && !this.acceptsProgress(permit) && bytes <= MAX_LEGACY_CHECKPOINT_BYTES
-      ? 'whole'
-      : 'chunks'
+    if (this.acceptsProgress(permit) || !allowsSingleNodeCheckpoints(manifest)) return 'chunks'
+    const isWanted = this.#context.supports(manifest.requester, 'checkpoints')
+    return isWanted && bytes <= MAX_LEGACY_CHECKPOINT_BYTES ? 'whole' : 'chunks'
   }
 
   /**
@@ -101,7 +76,7 @@ export class CheckpointExchange {
     saved: LegacyCheckpointRef | ChunkedCheckpoint,
     { maxBytes, signal }: { readonly maxBytes: number; readonly signal: AbortSignal },
   ): Promise<TaskSnapshot | undefined> {
-    const { gated, logger } = this.#components
+    const { gated, logger } = this.#context
     const fetch = (digest: Digest, maxBytes: number) =>
       gated.fetch(permit, digest, { maxBytes, signal, keep: false })
     try {
@@ -112,20 +87,16 @@ export class CheckpointExchange {
       }
       const chunks = decodeChunkIndex(await fetch(saved.index, MAX_CHUNK_INDEX_BYTES))
       if (totalBytes(chunks) > maxBytes) {
-        throw new AskeeError(
-          VOLUNTEER_MEMORY_LIMIT_CODE,
-          'the checkpoint is larger than the memory of a task',
-        )
+        const message = 'the checkpoint is larger than the memory of a task'
+        throw new AskeeError(VOLUNTEER_MEMORY_LIMIT_CODE, message)
       }
       const checkpoint = await joinCheckpoint(chunks, ({ digest }) => fetch(digest, MAX_CHUNK_BYTES))
       return { checkpoint, fuel: saved.fuel, spent: 0, inherited: saved.cpuTime }
     } catch (error) {
       if (!['mesh/not-found', 'mesh/too-large', 'compute/checkpoint'].includes(errorCode(error) ?? ''))
         throw error
-      logger.warn(
-        { error: errorText(error) },
-        "the requester's checkpoint is missing or damaged and is not used",
-      )
+      const details = { error: errorText(error) }
+      logger.warn(details, "the requester's checkpoint is missing or damaged and is not used")
       return undefined
     }
   }
@@ -161,11 +132,7 @@ export class CheckpointExchange {
   }
 
   /** Sends a progress report, and returns the checkpoint that the requester is downloading. Never rejects. */
-  async report(
-    permit: Permit,
-    report: Omit<ProgressReport, 'v' | 'campaign'>,
-    signal: AbortSignal,
-  ): Promise<Digest | null> {
+  async report(permit: Permit, report: Report, signal: AbortSignal): Promise<Digest | null> {
     if (!this.acceptsProgress(permit) || signal.aborted) return null
     // The fuel of a proven task would reveal something about its answer.
     const fuel = requiresZkProof(permit.manifest) ? 0n : report.fuel
@@ -173,22 +140,16 @@ export class CheckpointExchange {
       const answer = await this.#send(permit, 'progress', { ...report, fuel }, signal)
       return decode(answer, progressResponseSchema, PROTOCOL_LIMITS.progress.maxResponseBytes).keep
     } catch (error) {
-      this.#components.logger.debug(
-        { lease: report.lease, error: errorText(error) },
-        'progress was not reported',
-      )
+      const { logger } = this.#context
+      logger.debug({ lease: report.lease, error: errorText(error) }, 'progress was not reported')
       return null
     }
   }
 
   /** Reports the CPU time of a task that has ended. Never rejects. */
-  async reportEnd(
-    permit: Permit,
-    report: Omit<ProgressReport, 'v' | 'campaign'>,
-    signal: AbortSignal,
-  ): Promise<void> {
+  async reportEnd(permit: Permit, report: Report, signal: AbortSignal): Promise<void> {
     if (report.cpuTime < SHORT_TASK) {
-      const now = this.#components.clock.monotonic()
+      const now = this.#context.clock.monotonic()
       const refilledAt = Math.max(now, this.#refilledAt) + SHORT_REPORT_INTERVAL
       if (!permit.manifest.ceilings || refilledAt > now + SHORT_REPORT_BURST * SHORT_REPORT_INTERVAL) return
       this.#refilledAt = refilledAt
@@ -203,7 +164,7 @@ export class CheckpointExchange {
   }
 
   #share({ consent, manifest: { requester } }: Permit, lease: LeaseId, stored: StoredCheckpoint): void {
-    const { outputs } = this.#components.leaseData
+    const { outputs } = this.#context.leaseData
     const offered = this.#offered.get(lease) ?? new Map()
     if (offered.has(stored.index)) return
     const digests = [stored.index, ...stored.chunks.map(({ digest }) => digest)]
@@ -216,20 +177,13 @@ export class CheckpointExchange {
     this.#offered.set(lease, offered)
   }
 
-  async #send(
-    permit: Permit,
-    protocol: 'progress' | 'checkpoint',
-    fields: object,
-    signal: AbortSignal,
-  ): Promise<Uint8Array> {
-    const { mesh, gated, bandwidth } = this.#components
+  async #send(permit: Permit, protocol: 'progress' | 'checkpoint', fields: object, signal: AbortSignal) {
+    const { mesh, gated, bandwidth } = this.#context
     const { consent, campaign, manifest } = permit
     await bandwidth.take(consent, MESSAGE_BYTES, 'message', { signal, within: REPORT_TIMEOUT })
     gated.check(permit)
     const body = encode({ v: 1, campaign, ...fields })
-    return await mesh.request(manifest.requester, COMPUTE_PROTOCOL_IDS[protocol], body, {
-      signal,
-      timeout: REPORT_TIMEOUT,
-    })
+    const options = { signal, timeout: REPORT_TIMEOUT }
+    return await mesh.request(manifest.requester, COMPUTE_PROTOCOL_IDS[protocol], body, options)
   }
 }

@@ -1,7 +1,8 @@
-import { type Clock, CooperativeYield, type Digest, digestOf, type Timers } from '@askee/core'
+import { CooperativeYield, type Digest, digestOf } from '@askee/core'
 import type { Checkpoint } from '@askee/sandbox'
 import { type Chunk, encodeChunkIndex, splitCheckpoint } from '../protocol/checkpoint-index.ts'
-import type { ConsentCheckedOperations, Permit } from './gated-work.ts'
+import type { WorkerContext } from './context.ts'
+import type { Permit } from './gated-work.ts'
 
 /** A reference-counted checkpoint in the block store. Its blocks are pinned until the last reference is released. */
 export interface StoredCheckpoint {
@@ -15,20 +16,12 @@ export interface StoredCheckpoint {
 
 /** Stores checkpoints as blocks that count against a consent. A chunk that is already pinned is not written again. */
 export class CheckpointStore {
-  readonly #components: {
-    readonly gated: ConsentCheckedOperations
-    readonly clock: Clock
-    readonly timers: Timers
-  }
+  readonly #context: Pick<WorkerContext, 'gated' | 'clock' | 'timers'>
   /** Pinned blocks by consent and digest. */
   readonly #pinned = new Map<string, { holders: number; readonly unpin: () => void }>()
 
-  constructor(components: {
-    readonly gated: ConsentCheckedOperations
-    readonly clock: Clock
-    readonly timers: Timers
-  }) {
-    this.#components = components
+  constructor(context: Pick<WorkerContext, 'gated' | 'clock' | 'timers'>) {
+    this.#context = context
   }
 
   /**
@@ -43,7 +36,7 @@ export class CheckpointStore {
     form: 'chunks' | 'whole',
     isReferenced: (digest: Digest) => boolean,
   ): Promise<StoredCheckpoint> {
-    const turn = new CooperativeYield(this.#components)
+    const turn = new CooperativeYield(this.#context)
     const digests: Digest[] = []
     const put = async (bytes: Uint8Array): Promise<Digest> => {
       const digest = await this.#pin(permit, bytes)
@@ -73,7 +66,7 @@ export class CheckpointStore {
     const digest = digestOf(bytes)
     const key = `${permit.consent}/${digest}`
     if (!this.#pinned.has(key)) {
-      const unpin = await this.#components.gated.keep(permit, null, bytes)
+      const unpin = await this.#context.gated.keep(permit, null, bytes)
       // Another task may have written the same chunk meanwhile.
       if (this.#pinned.has(key)) unpin()
       else this.#pinned.set(key, { holders: 0, unpin })
@@ -88,6 +81,6 @@ export class CheckpointStore {
     if (pinned === undefined || --pinned.holders > 0) return
     this.#pinned.delete(key)
     pinned.unpin()
-    if (blocks === 'delete') this.#components.gated.discard(consent, digest)
+    if (blocks === 'delete') this.#context.gated.discard(consent, digest)
   }
 }

@@ -1,7 +1,7 @@
 import type { ConsentGate } from '@askee/consent'
-import type { Clock, Milliseconds, NodeId, Timers } from '@askee/core'
+import type { Clock, NodeId, Timers } from '@askee/core'
 import { RateMeter } from './rate-meter.ts'
-import { TokenBucket, type TransferPriority } from './token-bucket.ts'
+import { TokenBucket, type TransferPriority, type WaitLimit } from './token-bucket.ts'
 
 export interface ConsentBandwidthLimiterComponents {
   readonly consents: Pick<ConsentGate, 'limitsOf' | 'hasEnded'>
@@ -59,16 +59,8 @@ export class ConsentBandwidthLimiter {
     return limits === undefined || limits.bytesPerSecond > 0
   }
 
-  /**
-   * Resolves when a message of `bytes` may be transferred.
-   * @throws AskeeError `mesh/rate-limited` if that takes longer than `within`, or the signal's reason
-   */
-  async take(
-    token: string,
-    bytes: number,
-    priority: TransferPriority,
-    limit: { readonly signal?: AbortSignal; readonly within?: Milliseconds } = {},
-  ): Promise<void> {
+  /** Resolves when `bytes` may be transferred. @throws AskeeError `mesh/rate-limited`, or the signal's reason */
+  async take(token: string, bytes: number, priority: TransferPriority, limit?: WaitLimit): Promise<void> {
     const account = this.#accountOf(token)
     await account?.bucket.take(wireBytes(bytes), priority, limit)
     account?.meter.add(wireBytes(bytes))

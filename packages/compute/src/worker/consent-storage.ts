@@ -51,9 +51,7 @@ export class StorageQuotaManager {
     return this.resultBytes(outputBytes) + this.#components.blocks.diskBytes(1)
   }
 
-  /**
-   * Whether results and shared data of these sizes could ever fit within the consent's disk limit. True for an unknown consent.
-   */
+  /** Whether results and shared data of these sizes could ever fit within the consent's disk limit. True if it is unknown. */
   couldHold(token: string, outputBytes: number, sharedBytes = 0): boolean {
     const { consents, blocks } = this.#components
     const limits = consents.limitsOf(token)
@@ -116,10 +114,7 @@ export class StorageQuotaManager {
     )
   }
 
-  /**
-   * Reserves space for a module's compiled code. Returns undefined if the code must not be cached for lack of space.
-   * @param module digest of the instrumented module
-   */
+  /** Reserves space for an instrumented module's compiled code. Returns undefined if there is no space to cache it. */
   async compiled(token: string, module: Digest): Promise<DiskReservation | undefined> {
     const { executor } = this.#components
     const maxBytes = executor.mostKeptBytes?.() ?? 0
@@ -128,9 +123,7 @@ export class StorageQuotaManager {
     const quota = this.#quotaOf(limits)
     // Cached code needs no more space, because compilation is deterministic.
     const bytes = quota.keeps('code', module) ? 0 : maxBytes
-    return quota
-      .reserve(limits, { kind: 'code', token, digest: module, bytes }, () => undefined)
-      .catch(() => undefined)
+    return quota.reserve(limits, { kind: 'code', token, digest: module, bytes }).catch(() => undefined)
   }
 
   /** Deletes a block that is stored under the consent, unless the block is still reserved. */
@@ -148,11 +141,12 @@ export class StorageQuotaManager {
   async use(token: string): Promise<ConsentStorageUsage | undefined> {
     const limits = this.#components.consents.limitsOf(token)
     if (limits === undefined) return undefined
-    const counted = this.#quotas.get(limits.consent)
-    if (counted !== undefined) return { used: counted.used, allowed: limits.storageBytes }
-    // The consent may have ended: count whatever its erasure left.
-    const quota = new StorageQuota(this.#components, token)
-    await quota.recount(limits)
+    let quota = this.#quotas.get(limits.consent)
+    if (quota === undefined) {
+      // The consent may have ended: count whatever its erasure left.
+      quota = new StorageQuota(this.#components, token)
+      await quota.recount(limits)
+    }
     return { used: quota.used, allowed: limits.storageBytes }
   }
 

@@ -122,8 +122,8 @@ export class CpuThrottle {
   #scheduleSampling(): void {
     const isLimited = Number.isFinite(this.#processors)
     if (!isLimited) this.#pace = INITIAL_THROTTLE_STATE
-    const period =
-      this.#running.size === 0 || this.#isFreezeRequested ? null : isLimited ? THROTTLE_PERIOD : SAMPLE_PERIOD
+    const interval = isLimited ? THROTTLE_PERIOD : SAMPLE_PERIOD
+    const period = this.#running.size === 0 || this.#isFreezeRequested ? null : interval
     if (period === this.#period) return
     this.#period = period
     this.#stopSampling()

@@ -2,11 +2,11 @@ import type { CampaignId, Digest, Fuel, LeaseId, NodeId, Timestamp } from '@aske
 import type { Settlement } from '../protocol/documents.ts'
 
 /** Inputs of the worker's state machine, named after the actions of the TLA+ specification. */
-export type WorkerEvent =
-  /** A campaign was announced. `consent` is the live consent that covers it, or null if there is none. */
+export type WorkerEvent = {
+  readonly now: Timestamp
+} /** A campaign was announced. `consent` is the live consent that covers it, or null if there is none. */ & (
   | {
       readonly type: 'announced'
-      readonly now: Timestamp
       readonly campaign: CampaignId
       readonly requester: NodeId
       readonly deadline: Timestamp
@@ -16,7 +16,6 @@ export type WorkerEvent =
   /** The peer `from` assigned leases. `refusal` is the error code of the consent check, or null if it passed. */
   | {
       readonly type: 'assigned'
-      readonly now: Timestamp
       readonly from: NodeId
       readonly campaign: CampaignId
       /** The signer of the campaign's manifest. */
@@ -40,58 +39,40 @@ export type WorkerEvent =
       }[]
     }
   /** The module and input are available, and the task is running. */
-  | { readonly type: 'started'; readonly now: Timestamp; readonly lease: LeaseId }
+  | { readonly type: 'started'; readonly lease: LeaseId }
   /** The task ended with a result. */
-  | {
-      readonly type: 'computed'
-      readonly now: Timestamp
-      readonly lease: LeaseId
-      readonly outputBytes: number
-      readonly fuel: Fuel
-    }
+  | { readonly type: 'computed'; readonly lease: LeaseId; readonly outputBytes: number; readonly fuel: Fuel }
   /** This node could not run the task, or was not allowed to. The error `code` is not a result, so it is never voted on. */
-  | { readonly type: 'failed'; readonly now: Timestamp; readonly lease: LeaseId; readonly code: string }
+  | { readonly type: 'failed'; readonly lease: LeaseId; readonly code: string }
   /** The consent of these leases has ended. No result may be sent, even a finished one. */
-  | {
-      readonly type: 'consent-ended'
-      readonly now: Timestamp
-      readonly leases: readonly LeaseId[]
-      readonly code: string
-    }
+  | { readonly type: 'consent-ended'; readonly leases: readonly LeaseId[]; readonly code: string }
   | {
       readonly type: 'reveal-asked'
-      readonly now: Timestamp
       readonly from: NodeId
       readonly campaign: CampaignId
       readonly leases: readonly LeaseId[]
     }
   /** The receipts of these leases were sent in one signed document. */
-  | {
-      readonly type: 'shown'
-      readonly now: Timestamp
-      readonly leases: readonly LeaseId[]
-      readonly document: Digest
-    }
+  | { readonly type: 'shown'; readonly leases: readonly LeaseId[]; readonly document: Digest }
   /** The requester no longer wants these leases, or does not know them. */
-  | {
-      readonly type: 'dropped'
-      readonly now: Timestamp
-      readonly from: NodeId
-      readonly leases: readonly LeaseId[]
-    }
-  | {
-      readonly type: 'settled'
-      readonly now: Timestamp
-      readonly from: NodeId
-      readonly campaign: CampaignId
-      readonly settlements: Settlement['settlements']
-    }
+  | { readonly type: 'dropped'; readonly from: NodeId; readonly leases: readonly LeaseId[] }
+  | ({ readonly type: 'settled'; readonly from: NodeId } & Readonly<Omit<Settlement, 'v'>>)
   /** The machine slept or its clock changed: no task could run for `span` milliseconds. */
-  | { readonly type: 'slept'; readonly now: Timestamp; readonly span: number }
+  | { readonly type: 'slept'; readonly span: number }
   /** Marks leases as renewable: their requesters extend them as long as their tasks make progress. */
-  | { readonly type: 'renewable'; readonly now: Timestamp; readonly leases: readonly LeaseId[] }
+  | { readonly type: 'renewable'; readonly leases: readonly LeaseId[] }
   /** Checks for expired leases. */
-  | { readonly type: 'sweep'; readonly now: Timestamp }
+  | { readonly type: 'sweep' }
+)
+
+/** A message to the requester of a lease. It is not sent after `until`. */
+interface LeaseNotice {
+  readonly lease: LeaseId
+  readonly campaign: CampaignId
+  readonly requester: NodeId
+  readonly consent: string
+  readonly until: Timestamp
+}
 
 export type WorkerEffect =
   | { readonly type: 'offer'; readonly campaign: CampaignId; readonly requester: NodeId }
@@ -103,30 +84,10 @@ export type WorkerEffect =
   /** Fetch the module and input, and run the task. */
   | { readonly type: 'start'; readonly lease: LeaseId }
   /** Send the commitment to the requester. */
-  | {
-      readonly type: 'commit'
-      readonly lease: LeaseId
-      readonly campaign: CampaignId
-      readonly requester: NodeId
-      readonly consent: string
-      /** The time at which the lease ends. The commitment is not sent after that time. */
-      readonly until: Timestamp
-    }
+  | ({ readonly type: 'commit' } & LeaseNotice)
   /** Report to the requester that the lease failed. */
-  | {
-      readonly type: 'report'
-      readonly lease: LeaseId
-      readonly campaign: CampaignId
-      readonly requester: NodeId
-      readonly consent: string
-      readonly code: string
-      readonly until: Timestamp
-    }
-  | {
-      readonly type: 'reveal'
-      readonly leases: readonly LeaseId[]
-      readonly unknown: readonly LeaseId[]
-    }
+  | ({ readonly type: 'report'; readonly code: string } & LeaseNotice)
+  | { readonly type: 'reveal'; readonly leases: readonly LeaseId[]; readonly unknown: readonly LeaseId[] }
   /** A settlement matched this node's receipts and added this much credit. */
   | { readonly type: 'credited'; readonly requester: NodeId; readonly credit: Fuel }
   /** Stop the lease's task, if it is running, and drop its data. */

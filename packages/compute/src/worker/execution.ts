@@ -1,4 +1,4 @@
-import { AskeeError, digestOf, type LeaseId, type Mesh, type Milliseconds } from '@askee/core'
+import { AskeeError, digestOf, type Milliseconds } from '@askee/core'
 import type { ExecutionOutcome, RunningTaskHandle, TaskResult } from '@askee/sandbox'
 import { surveyModule } from '@askee/wasm'
 import type { ReplayableTask } from '../disputes/replay.ts'
@@ -19,40 +19,36 @@ import {
   startTask,
   superviseExecution,
   TaskRun,
-  type TaskRunComponents,
+  type TaskRunContext,
 } from './task-run.ts'
 
-export interface ExecutionComponents extends TaskRunComponents {
-  readonly mesh: Mesh
+export interface ExecutionContext extends TaskRunContext {
   readonly nonces: NonceSource
   readonly modules: ModuleCache
-  readonly images: Pick<SharedImageCache, 'use'>
+  readonly images: SharedImageCache
   /** Limits the number of concurrent tasks. */
   readonly slots: Semaphore
-  /** How long a task waits for a slot before its lease is handed back. */
-  readonly queueTimeout: Milliseconds
 }
 
 /**
- * Fetches, validates and instruments the module, fetches the input and the shared data, and runs the task. The consent is checked before
- * each step.
+ * Prepares the module, fetches the input and the shared data, and runs the task. The consent is checked before each step.
  * @param onStart called when the task starts running
  * @throws AskeeError `consent/*`, `mesh/*`, `wasm/*`, `compute/input`, `fault/*` or `blocks/full` if this node cannot
  * produce a result
  */
 export async function executeLease(
-  components: ExecutionComponents,
+  context: ExecutionContext,
   lease: WorkerLease,
   data: LeaseData,
   onStart: () => void,
 ): Promise<CommittedResult> {
   const { signed, abort } = data
   const { manifest, id: campaign } = signed
-  const { gated } = components
+  const { gated } = context
   const permit: Permit = { consent: lease.consent, campaign, manifest }
   // CON-1: the consent may end while the task waits or fetches, so it is checked before each step.
   abort.signal.throwIfAborted()
-  const module = await components.modules.get(permit, abort.signal)
+  const module = await context.modules.get(permit, abort.signal)
   abort.signal.throwIfAborted()
   const input = await inputOf(gated, permit, data)
   abort.signal.throwIfAborted()
@@ -60,22 +56,27 @@ export async function executeLease(
     const { outcome, spent, isResumed } = await taskRun.run(onStart)
     const result = resultOf(outcome)
     // Unpin the checkpoint, so that it can be evicted if the output needs its space.
-    components.saved.detach(lease)
+    context.saved.detach(lease)
     if (!requiresZkProof(manifest)) return { ...result, isResumed }
-    return { ...(await proven(components, task, result, manifest.resources.wallTime - spent)), isResumed }
+    return { ...(await proven(context, task, result, manifest.resources.wallTime - spent)), isResumed }
   }
-  const result = await components.images.use(permit, abort.signal, (shared) => {
+  const result = await context.images.use(permit, abort.signal, (shared) => {
     const task = { permit, lease, data, ...module, input, shared }
-    const taskRun = new TaskRun(components, task)
+    const taskRun = new TaskRun(context, task)
     // The slot is free for the next task while the report travels.
-    return components.saved
-      .exclusively(lease, () => inSlot(components, task, () => run(task, taskRun)))
+    return context.saved
+      .exclusively(lease, () => inSlot(context, task, () => run(task, taskRun)))
       .finally(() => taskRun.reported)
   })
-  return {
-    ...(await committed(components, lease.id, permit, data, result)),
-    isResumed: result.isResumed,
-  }
+  const { output, trap, fuel, isResumed } = result
+  const outputDigest = digestOf(output)
+  const nonce = context.nonces(campaign, lease.id, data.input)
+  const program = programDigestOf(manifest)
+  const claim = digestOfResultClaim({ module: program, input: data.input, output: outputDigest, trap, fuel })
+  const commitment = computeResultCommitment(claim, nonce, context.mesh.self, lease.id)
+  const summary = { outputBytes: output.byteLength, outputDigest, trap, fuel, nonce, commitment, isResumed }
+  if (output.byteLength <= MAX_EMBEDDED_OUTPUT_BYTES) return { ...summary, output, release: () => {} }
+  return { ...summary, output: null, release: await gated.keep(permit, lease.id, output, outputDigest) }
 }
 
 /**
@@ -83,13 +84,13 @@ export async function executeLease(
  * lease goes back to the requester. That timeout applies only if the requester accepts progress reports.
  */
 async function inSlot<T>(
-  { slots, timers, exchange, queueTimeout }: ExecutionComponents,
+  { slots, timers, exchange, init }: ExecutionContext,
   { permit, data }: RunnableTask,
   run: () => Promise<T>,
 ): Promise<T> {
   if (!exchange.acceptsProgress(permit)) return slots.use(1, run, data.abort.signal)
   const timeout = new AbortController()
-  const cancel = timers.after(queueTimeout, () =>
+  const cancel = timers.after(init.queueTimeout, () =>
     timeout.abort(new AskeeError('compute/queued', 'all slots are busy')),
   )
   const start = (): Promise<T> => {
@@ -99,12 +100,9 @@ async function inSlot<T>(
   return slots.use(1, start, AbortSignal.any([data.abort.signal, timeout.signal])).finally(cancel)
 }
 
-/**
- * Prepares the task of a finished lease to be replayed up to a trace point.
- * @param bytes the input, if it was sent inline
- */
+/** Prepares the task of a finished lease to be replayed up to a trace point. `bytes` is the input, if it was sent inline. */
 export async function prepareReplay(
-  components: ExecutionComponents,
+  context: ExecutionContext,
   lease: WorkerLease,
   held: LeaseData,
   bytes: Uint8Array | null,
@@ -113,11 +111,11 @@ export async function prepareReplay(
   const { manifest, id: campaign } = held.signed
   const { signal } = held.abort
   const permit: Permit = { consent: lease.consent, campaign, manifest }
-  const module = await components.modules.get(permit, signal)
+  const module = await context.modules.get(permit, signal)
   const isConverted = module.entry === 'run'
   if (isConverted && !surveyModule(module.bytes).exports.includes('step'))
     throw new AskeeError('wasm/missing-export', 'only a module with checkpoints has a trace')
-  const input = await inputOf(components.gated, permit, data)
+  const input = await inputOf(context.gated, permit, data)
   return {
     module: programDigestOf(manifest),
     bytes: module.bytes,
@@ -127,23 +125,16 @@ export async function prepareReplay(
     async run(variant, range) {
       // A verifier of the trace must use the same memory limit. The digest of a conversion covers it.
       const { memoryBytes } = isConverted ? module : manifest.resources
-      const task = {
-        permit,
-        lease,
-        data,
-        input,
-        memoryBytes,
-        bytes: variant,
-        digest: isConverted ? module.digest : null,
-      }
+      const digest = isConverted ? module.digest : null
+      const task = { permit, lease, data, input, memoryBytes, bytes: variant, digest }
       const run = async (shared: RunnableTask['shared']) => {
-        const { cpuTime } = components.gated.limitsOf(permit)
-        const execution = await startTask(components.gated, { ...task, shared }, cpuTime, range)
+        const { cpuTime } = context.gated.limitsOf(permit)
+        const execution = await startTask(context.gated, { ...task, shared }, cpuTime, range)
         if (!isConverted) requestCheckpoint(execution).catch(() => undefined)
-        return superviseExecution(components, task, execution)
+        return superviseExecution(context, task, execution)
       }
-      const { outcome } = await components.images.use(permit, signal, (shared) =>
-        components.slots.use(1, () => run(shared), signal),
+      const { outcome } = await context.images.use(permit, signal, (shared) =>
+        context.slots.use(1, () => run(shared), signal),
       )
       signal.throwIfAborted()
       return outcome
@@ -157,18 +148,18 @@ export async function prepareReplay(
  * @param wallTime the time that the task has left
  */
 async function proven(
-  components: ExecutionComponents,
+  context: ExecutionContext,
   { permit, lease, data, input }: RunnableTask,
   { output, trap }: TaskResult,
   wallTime: Milliseconds,
 ): Promise<TaskResult> {
   const { deadline, resources } = permit.manifest
   const { campaign } = permit
-  const claim = { campaign, task: lease.task, input, node: components.mesh.self, deadline }
+  const claim = { campaign, task: lease.task, input, node: context.mesh.self, deadline }
   const answer = trap === null ? output : new Uint8Array()
   const follow = async (execution: RunningTaskHandle): Promise<Uint8Array> =>
-    resultOf((await superviseExecution(components, { lease, data }, execution)).outcome).output
-  const proof = await components.gated.prove(permit, claim, answer, Math.max(1, wallTime), follow)
+    resultOf((await superviseExecution(context, { lease, data }, execution)).outcome).output
+  const proof = await context.gated.prove(permit, claim, answer, Math.max(1, wallTime), follow)
   return { output: proof, trap: null, fuel: resources.fuel }
 }
 
@@ -196,31 +187,5 @@ function resultOf(outcome: ExecutionOutcome): TaskResult {
       throw new AskeeError('compute/interrupted', 'the task was stopped at a checkpoint')
     default:
       return outcome satisfies never
-  }
-}
-
-async function committed(
-  { mesh, gated, nonces }: ExecutionComponents,
-  lease: LeaseId,
-  permit: Permit,
-  { input }: LeaseData,
-  { output, trap, fuel }: TaskResult,
-): Promise<Omit<CommittedResult, 'isResumed'>> {
-  const { campaign, manifest } = permit
-  const module = programDigestOf(manifest)
-  const outputDigest = digestOf(output)
-  const nonce = nonces(campaign, lease, input)
-  const claim = digestOfResultClaim({ module, input, output: outputDigest, trap, fuel })
-  const stored = output.byteLength > MAX_EMBEDDED_OUTPUT_BYTES
-  const release = stored ? await gated.keep(permit, lease, output, outputDigest) : (): void => {}
-  return {
-    output: stored ? null : output,
-    outputBytes: output.byteLength,
-    outputDigest,
-    trap,
-    fuel,
-    nonce,
-    commitment: computeResultCommitment(claim, nonce, mesh.self, lease),
-    release,
   }
 }

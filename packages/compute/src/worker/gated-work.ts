@@ -1,34 +1,21 @@
 import { channel } from 'node:diagnostics_channel'
-import type {
-  ConsentGate,
-  ConsentInventory,
-  ConsentPermissions,
-  ConsentUseRecorder,
-  WorkRequest,
-} from '@askee/consent'
+import type { ConsentPermissions, WorkRequest } from '@askee/consent'
 import {
   AskeeError,
-  type BlockStore,
   type CampaignId,
   type Digest,
   digestOf,
   errorText,
   type LeaseId,
-  type Logger,
-  type Mesh,
   type Milliseconds,
   type NodeId,
 } from '@askee/core'
-import type { ProofClaim, Prover } from '@askee/proofs'
-import {
-  type ExecutionRequest,
-  type Executor,
-  MIN_PROCESS_BYTES,
-  type RunningTaskHandle,
-} from '@askee/sandbox'
+import type { ProofClaim } from '@askee/proofs'
+import { type ExecutionRequest, MIN_PROCESS_BYTES, type RunningTaskHandle } from '@askee/sandbox'
 import { storeAndPinBlock } from '../pinned-block.ts'
 import { enginePolicyOf, type Manifest, requiredFeatures } from '../protocol/manifest.ts'
 import { getRequiredConsentLimits, reservedOutputBytes } from '../protocol/task-limits.ts'
+import type { WorkerComponents } from './components.ts'
 import type { ConsentBandwidthLimiter } from './consent-bandwidth.ts'
 import type { StorageQuotaManager } from './consent-storage.ts'
 import type { DiskReservation } from './storage-quota.ts'
@@ -43,21 +30,14 @@ const COMPRESSING_FEATURES = ['shared-data', 'large-modules']
 /** A diagnostics channel for task starts and ends. It has no subscribers in production. */
 const runs = channel('askee:consent')
 
-export interface ConsentCheckedOperationsComponents {
-  readonly mesh: Mesh
-  /** The block store that holds large outputs until they are revealed. */
-  readonly blocks: BlockStore
-  readonly executor: Executor
-  readonly prover?: Prover
-  readonly consents: ConsentGate
-  /** Records which data is stored under which consent. */
-  readonly holdings: ConsentInventory
+export interface ConsentCheckedOperationsComponents
+  extends Pick<
+    WorkerComponents,
+    'mesh' | 'blocks' | 'executor' | 'prover' | 'consents' | 'holdings' | 'uses' | 'logger' | 'mayFollow'
+  > {
   readonly storage: StorageQuotaManager
   readonly bandwidth: ConsentBandwidthLimiter
-  readonly uses: ConsentUseRecorder
-  readonly logger: Logger
   readonly requesterReputation: (requester: NodeId) => number
-  readonly mayFollow?: (question: WorkRequest) => boolean
   /** Number of concurrent tasks, and number of CPUs of this machine. */
   readonly slots: number
   readonly processors: number
@@ -75,17 +55,12 @@ export interface Permit {
 /** Builds the query that checks a campaign's tasks against a consent. */
 export function toWorkRequest(manifest: Manifest, reputation: (requester: NodeId) => number): WorkRequest {
   const { requester, kind, purpose } = manifest
-  return {
-    requester,
-    kind,
-    purpose,
-    ...getRequiredConsentLimits(manifest),
-    requesterReputation: reputation(requester),
-  }
+  const limits = getRequiredConsentLimits(manifest)
+  return { requester, kind, purpose, ...limits, requesterReputation: reputation(requester) }
 }
 
 /**
- * The worker's only way to run, fetch, store or publish anything. Each method checks the consent first, and again after
+ * The worker's only way to run, fetch or store anything. Each method checks the consent first, and again after
  * any wait (CON-1). test/meta/consent-gate.test.ts checks that no other worker code bypasses it.
  */
 export class ConsentCheckedOperations {
@@ -102,22 +77,15 @@ export class ConsentCheckedOperations {
 
   /** Checks that the consent allows the campaign, and returns its permissions. @throws AskeeError `consent/*` */
   check({ consent, manifest }: Permit): ConsentPermissions {
-    return this.#components.consents.check(
-      consent,
-      toWorkRequest(manifest, this.#components.requesterReputation),
-    )
+    const { consents, requesterReputation } = this.#components
+    return consents.check(consent, toWorkRequest(manifest, requesterReputation))
   }
 
-  /**
-   * Returns one task's limits: the lowest of the campaign's, the consent's and the machine's.
-   * @throws AskeeError `consent/*`
-   */
+  /** One task's limits: the lowest of the campaign's, the consent's and the machine's. @throws AskeeError `consent/*` */
   limitsOf(permit: Permit): { readonly cpuTime: Milliseconds; readonly processBytes: number } {
     const { resources, tasks } = this.check(permit)
-    const memory = Math.min(
-      resources.ramMbMax * MIB,
-      this.#components.memoryBytes ?? Number.POSITIVE_INFINITY,
-    )
+    const { memoryBytes = Number.POSITIVE_INFINITY } = this.#components
+    const memory = Math.min(resources.ramMbMax * MIB, memoryBytes)
     return {
       cpuTime: Math.min(permit.manifest.resources.wallTime, Math.ceil(tasks.maxDurationHours * HOUR)),
       // The engine counts as part of the task.
@@ -133,12 +101,7 @@ export class ConsentCheckedOperations {
   async fetch(
     permit: Permit,
     digest: Digest,
-    options: {
-      readonly maxBytes: number
-      readonly signal: AbortSignal
-      readonly keep?: boolean
-      readonly from?: NodeId
-    },
+    options: Readonly<{ maxBytes: number; signal: AbortSignal; keep?: boolean; from?: NodeId }>,
   ): Promise<Uint8Array> {
     this.check(permit)
     const { mesh, storage, bandwidth } = this.#components
@@ -282,23 +245,7 @@ export class ConsentCheckedOperations {
     return this.#components.blocks.get(digest)
   }
 
-  /** Publishes a result for its requester to fetch. */
-  async show(permit: Permit, bytes: Uint8Array): Promise<void> {
-    const { mesh, storage } = this.#components
-    this.check(permit)
-    const reservation = await storage.block(permit.consent, digestOf(bytes), bytes.byteLength)
-    try {
-      await mesh.putBlock(bytes)
-    } finally {
-      await this.#release(reservation)
-      await this.#eraseIfEnded(permit)
-    }
-  }
-
-  /**
-   * Runs one task.
-   * @param module digest of the instrumented module, the cache key of its compiled code; null disables caching
-   */
+  /** Runs one task. `module` is the instrumented module's digest, under which compiled code is cached; null disables caching. */
   async run(permit: Permit, module: Digest | null, request: ExecutionRequest): Promise<RunningTaskHandle> {
     const { executor, storage, uses, slots, processors } = this.#components
     const { resources } = this.check(permit)

@@ -6,7 +6,9 @@ import {
   encode,
   type LeaseId,
   type Mesh,
+  type MeshRequest,
   type NodeId,
+  type RequestHandler,
 } from '@askee/core'
 import type { z } from 'zod'
 import { type Settlement, verifySettlement } from '../protocol/documents.ts'
@@ -41,12 +43,9 @@ export interface WorkerHandlers {
   reveal(from: NodeId, campaign: CampaignId, leases: readonly LeaseId[]): Promise<RevealResponseMessage>
   trace(from: NodeId, question: TraceRequest): Promise<TraceResponse>
   settle(from: NodeId, settlement: Settlement, document: Uint8Array): void
-  /** The consents under which the requester's leases are held. */
-  consentsOf(from: NodeId, leases: readonly LeaseId[]): readonly string[]
-  /**
-   * Counts a received request against the bandwidth limit of the consent that the request names. If the request names none of its
-   * sender's consents, one of those is charged instead.
-   */
+  /** The consent of the first of these leases that the requester holds here. */
+  consentOf(from: NodeId, leases: readonly LeaseId[]): string | undefined
+  /** Charges a request to the bandwidth limit of the consent that it names, or else of another consent of its sender. */
   received(from: NodeId, consent: string | undefined, bytes: number): void
   /** Resolves when the bandwidth limit allows a response of `bytes` to `from`. */
   pace(from: NodeId, consent: string | undefined, bytes: number, signal: AbortSignal): Promise<void>
@@ -56,62 +55,62 @@ export interface WorkerHandlers {
 
 /** Registers the worker's protocol handlers, and returns a function that unregisters them. */
 export function registerWorkerHandlers(mesh: Mesh, handlers: WorkerHandlers): () => void {
-  const manifests = new ManifestCache()
-  const registerAssign = (
-    name: 'assign' | 'savedAssign' | 'resumeAssign',
-    schema: z.ZodType<AssignmentMessage>,
-  ): (() => void) =>
-    mesh.handle(COMPUTE_PROTOCOL_IDS[name], PROTOCOL_LIMITS[name], async ({ from, body, signal }) => {
-      return paced(handlers, { from, body, signal }, async (cite) => {
-        if (
-          body.byteLength > MAX_UNSOLICITED_ASSIGNMENT_BYTES &&
-          !handlers.offeredTo(from) &&
-          !handlers.holdsLeaseOf(from)
-        ) {
-          throw new AskeeError('compute/not-offered', 'nothing was offered to this requester')
-        }
-        const message = decode(body, schema, MAX_MESSAGE_BYTES)
-        cite(message.consent)
-        return encode(handlers.assign(from, manifests.verify(message.manifest), message))
-      })
-    })
+  // All assignments of a campaign carry the same manifest, so it is verified only once.
+  const manifests = new BoundedMap<string, SignedManifest>(32)
+  const verifyCached = (bytes: Uint8Array): SignedManifest => {
+    const key = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('latin1')
+    if (!manifests.has(key)) manifests.set(key, verifyManifest(bytes))
+    return manifests.get(key) as SignedManifest
+  }
+  const register = (name: keyof typeof COMPUTE_PROTOCOL_IDS, handler: RequestHandler) =>
+    mesh.handle(COMPUTE_PROTOCOL_IDS[name], PROTOCOL_LIMITS[name], handler)
+  const registerPaced = (name: keyof typeof COMPUTE_PROTOCOL_IDS, handler: PacedHandler) =>
+    register(name, (request) => paced(handlers, request, handler))
+  /** Decodes a request of up to 1 MiB, but only if its sender has a lease here (NET-5). */
+  const parse = <T>({ from, body }: MeshRequest, schema: z.ZodType<T>, maxBytes = MAX_MESSAGE_BYTES): T => {
+    if (handlers.holdsLeaseOf(from)) return decode(body, schema, maxBytes)
+    throw new AskeeError('compute/no-lease', 'no lease of yours is held here')
+  }
+  const assign =
+    (schema: z.ZodType<AssignmentMessage>): PacedHandler =>
+    async ({ from, body }, charge) => {
+      const isLarge = body.byteLength > MAX_UNSOLICITED_ASSIGNMENT_BYTES
+      if (isLarge && !handlers.offeredTo(from) && !handlers.holdsLeaseOf(from))
+        throw new AskeeError('compute/not-offered', 'nothing was offered to this requester')
+      const message = decode(body, schema, MAX_MESSAGE_BYTES)
+      charge.consent = message.consent
+      return encode(handlers.assign(from, verifyCached(message.manifest), message))
+    }
   const closers = [
-    registerAssign('assign', assignmentMessageSchema),
-    registerAssign('savedAssign', legacyCheckpointAssignmentSchema),
-    registerAssign('resumeAssign', agreedCheckpointAssignmentSchema),
-    mesh.handle(COMPUTE_PROTOCOL_IDS.reveal, PROTOCOL_LIMITS.reveal, async ({ from, body, signal }) => {
+    registerPaced('assign', assign(assignmentMessageSchema)),
+    registerPaced('savedAssign', assign(legacyCheckpointAssignmentSchema)),
+    registerPaced('resumeAssign', assign(agreedCheckpointAssignmentSchema)),
+    register('reveal', async (request) => {
       let revealed: readonly LeaseId[] = []
-      const bytes = await paced(handlers, { from, body, signal }, async (cite) => {
-        assertHolds(handlers, from)
-        const message = decode(body, revealRequestSchema, MAX_MESSAGE_BYTES)
-        const answer = await handlers.reveal(from, message.campaign, message.leases)
-        revealed = answer.reveals.map(({ lease }) => lease)
+      const bytes = await paced(handlers, request, async ({ from }, charge) => {
+        const { campaign, leases } = parse(request, revealRequestSchema)
+        const response = await handlers.reveal(from, campaign, leases)
+        revealed = response.reveals.map(({ lease }) => lease)
         // All results in one reveal belong to the same consent.
-        cite(handlers.consentsOf(from, [...revealed, ...message.leases])[0])
-        return encode(answer)
+        charge.consent = handlers.consentOf(from, [...revealed, ...leases])
+        return encode(response)
       })
       // CON-1: the consent may have ended during the wait.
-      handlers.assertRevealable(from, revealed)
+      handlers.assertRevealable(request.from, revealed)
       return bytes
     }),
-    mesh.handle(COMPUTE_PROTOCOL_IDS.trace, PROTOCOL_LIMITS.trace, async ({ from, body, signal }) => {
-      return paced(handlers, { from, body, signal }, async (cite) => {
-        assertHolds(handlers, from)
-        const question = decode(body, traceRequestSchema, PROTOCOL_LIMITS.trace.maxRequestBytes)
-        cite(handlers.consentsOf(from, [question.lease])[0])
-        return encode(await handlers.trace(from, question))
-      })
+    registerPaced('trace', async (request, charge) => {
+      const message = parse(request, traceRequestSchema, PROTOCOL_LIMITS.trace.maxRequestBytes)
+      charge.consent = handlers.consentOf(request.from, [message.lease])
+      return encode(await handlers.trace(request.from, message))
     }),
-    mesh.handle(COMPUTE_PROTOCOL_IDS.settle, PROTOCOL_LIMITS.settle, async ({ from, body, signal }) => {
-      return paced(handlers, { from, body, signal }, async (cite) => {
-        assertHolds(handlers, from)
-        const { document } = decode(body, settlementMessageSchema, MAX_MESSAGE_BYTES)
-        const { value } = verifySettlement(document, from)
-        const leases = value.settlements.map(({ lease }) => lease)
-        cite(handlers.consentsOf(from, leases)[0])
-        handlers.settle(from, value, document)
-        return encode({})
-      })
+    registerPaced('settle', async (request, charge) => {
+      const { document } = parse(request, settlementMessageSchema)
+      const { value } = verifySettlement(document, request.from)
+      const leases = value.settlements.map(({ lease }) => lease)
+      charge.consent = handlers.consentOf(request.from, leases)
+      handlers.settle(request.from, value, document)
+      return encode({})
     }),
   ]
   return () => {
@@ -119,51 +118,25 @@ export function registerWorkerHandlers(mesh: Mesh, handlers: WorkerHandlers): ()
   }
 }
 
-interface IncomingRequest {
-  readonly from: NodeId
-  readonly body: Uint8Array
-  readonly signal: AbortSignal
-}
+/** Builds a response, and sets `charge.consent` as soon as it knows which consent the request names. */
+type PacedHandler = (request: MeshRequest, charge: { consent: string | undefined }) => Promise<Uint8Array>
 
 /**
  * Calls `handle`, and returns its response once the bandwidth limit allows. The request counts against the limit before that
  * wait, even if the request is invalid or its sender gives up (CON-2).
- * @param handle builds the response, and calls `cite` as soon as it knows which consent the request names
  */
 async function paced(
   handlers: WorkerHandlers,
-  { from, body, signal }: IncomingRequest,
-  handle: (cite: (consent: string | undefined) => void) => Promise<Uint8Array>,
+  request: MeshRequest,
+  handle: PacedHandler,
 ): Promise<Uint8Array> {
-  let consent: string | undefined
-  const cite = (cited: string | undefined): void => {
-    consent = cited
-  }
-  let answer: Uint8Array
+  const charge: { consent: string | undefined } = { consent: undefined }
+  let response: Uint8Array
   try {
-    answer = await handle(cite)
+    response = await handle(request, charge)
   } finally {
-    handlers.received(from, consent, body.byteLength)
+    handlers.received(request.from, charge.consent, request.body.byteLength)
   }
-  await handlers.pace(from, consent, answer.byteLength, signal)
-  return answer
-}
-
-/** Rejects a peer that has no lease here before its message, which may be up to 1 MiB, is decoded (NET-5). */
-function assertHolds(handlers: WorkerHandlers, from: NodeId): void {
-  if (!handlers.holdsLeaseOf(from)) throw new AskeeError('compute/no-lease', 'no lease of yours is held here')
-}
-
-/** A cache of verified manifests, keyed by their bytes. All assignments of a campaign carry the same manifest. */
-class ManifestCache {
-  readonly #verified = new BoundedMap<string, SignedManifest>(32)
-
-  verify(bytes: Uint8Array): SignedManifest {
-    const key = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('latin1')
-    const held = this.#verified.get(key)
-    if (held !== undefined) return held
-    const signed = verifyManifest(bytes)
-    this.#verified.set(key, signed)
-    return signed
-  }
+  await handlers.pace(request.from, charge.consent, response.byteLength, request.signal)
+  return response
 }

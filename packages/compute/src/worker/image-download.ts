@@ -1,23 +1,9 @@
-import {
-  AskeeError,
-  type Clock,
-  errorText,
-  type Logger,
-  type Milliseconds,
-  type NodeId,
-  type Random,
-  type Timers,
-} from '@askee/core'
+import { AskeeError, errorText, type Milliseconds, type NodeId } from '@askee/core'
+import type { WorkerContext } from './context.ts'
 import type { Permit } from './gated-work.ts'
 import type { ImageSourcesResponse, ImageSwarm } from './image-swarm.ts'
 
-export interface ImageDownloadComponents {
-  readonly swarm: Pick<ImageSwarm, 'sources' | 'offered'>
-  readonly clock: Clock
-  readonly timers: Timers
-  readonly random: Random
-  readonly logger: Logger
-}
+export type ImageContext = WorkerContext & { readonly swarm: ImageSwarm }
 
 export interface ImageDownloadInit {
   readonly permit: Permit
@@ -47,7 +33,7 @@ const PEER_TIMEOUT: Milliseconds = 20_000
  * requester is always in flight, so that slow volunteers cannot stall the download.
  */
 export class ImageDownload {
-  readonly #components: ImageDownloadComponents
+  readonly #context: ImageContext
   readonly #init: ImageDownloadInit
   /** Chunks that are neither stored nor being fetched. */
   readonly #wanted: Set<number>
@@ -61,10 +47,10 @@ export class ImageDownload {
   readonly #over = new AbortController()
   readonly #done = Promise.withResolvers<void>()
 
-  constructor(components: ImageDownloadComponents, init: ImageDownloadInit) {
-    this.#components = components
+  constructor(context: ImageContext, init: ImageDownloadInit) {
+    this.#context = context
     this.#init = init
-    const keyed = init.missing.map((index) => ({ index, key: components.random.below(2 ** 30) }))
+    const keyed = init.missing.map((index) => ({ index, key: context.random.below(2 ** 30) }))
     this.#rare = keyed.sort((a, b) => a.key - b.key).map(({ index }) => index)
     this.#wanted = new Set(this.#rare)
   }
@@ -133,7 +119,7 @@ export class ImageDownload {
   }
 
   async #fromRequester(index: number): Promise<void> {
-    const { clock } = this.#components
+    const { clock } = this.#context
     const started = clock.monotonic()
     await this.#init.fetch(index, this.#init.permit.manifest.requester, this.#over.signal)
     const change = clock.monotonic() - started < TARGET_LATENCY ? 1 : -1
@@ -143,11 +129,11 @@ export class ImageDownload {
   /** Downloads a chunk from another volunteer. Never rejects: on failure the chunk is queued for the requester. */
   async #fromPeer(index: number, peer: NodeId): Promise<void> {
     const late = new AbortController()
-    const cancel = this.#components.timers.after(PEER_TIMEOUT, () => late.abort())
+    const cancel = this.#context.timers.after(PEER_TIMEOUT, () => late.abort())
     try {
       await this.#init.fetch(index, peer, AbortSignal.any([this.#over.signal, late.signal]))
     } catch (error) {
-      this.#components.logger.debug({ peer, error: errorText(error) }, 'a volunteer did not send shared data')
+      this.#context.logger.debug({ peer, error: errorText(error) }, 'a volunteer did not send shared data')
       this.#banned.add(peer)
       this.#offers.delete(peer)
       this.#wanted.add(index)
@@ -163,7 +149,7 @@ export class ImageDownload {
    *   not fire just because the download has ended.
    */
   async #poll(signal: AbortSignal): Promise<void> {
-    const { swarm, timers } = this.#components
+    const { swarm, timers } = this.#context
     let found: ImageSourcesResponse | undefined
     const asking = new Set<NodeId>()
     for (let poll = 0; ; poll++) {
@@ -183,7 +169,7 @@ export class ImageDownload {
 
   async #ask(peer: NodeId, ticket: Uint8Array): Promise<void> {
     const { permit } = this.#init
-    const isOffered = await this.#components.swarm
+    const isOffered = await this.#context.swarm
       .offered(permit, peer, ticket, this.#over.signal)
       .catch(() => undefined)
     if (isOffered === undefined || this.#banned.has(peer)) return

@@ -1,13 +1,11 @@
 import {
   AskeeError,
-  type BlockStore,
   BoundedMap,
   type CampaignId,
-  type Clock,
   type Digest,
   decode,
   encode,
-  type Mesh,
+  type MeshRequest,
   type Milliseconds,
   type NodeId,
 } from '@askee/core'
@@ -20,18 +18,8 @@ import {
 } from '../protocol/image-sources.ts'
 import { isPastDeadline } from '../protocol/manifest.ts'
 import { COMPUTE_PROTOCOL_IDS, PROTOCOL_LIMITS } from '../protocol/names.ts'
-import type { ConsentBandwidthLimiter } from './consent-bandwidth.ts'
-import type { ConsentCheckedOperations, Permit } from './gated-work.ts'
-
-export interface ImageSwarmComponents {
-  readonly mesh: Mesh
-  readonly clock: Clock
-  readonly blocks: BlockStore
-  readonly gated: ConsentCheckedOperations
-  readonly bandwidth: ConsentBandwidthLimiter
-  /** Whether the governor currently allows no new work. */
-  readonly isPaused: () => boolean
-}
+import type { WorkerContext } from './context.ts'
+import type { Permit } from './gated-work.ts'
 
 /** The requester's list of other volunteers with the shared data, and the ticket that authorizes fetching from them. */
 export type ImageSourcesResponse = z.output<typeof imageSourcesResponseSchema>
@@ -39,9 +27,7 @@ export type ImageSourcesResponse = z.output<typeof imageSourcesResponseSchema>
 interface SeededImage {
   readonly permit: Permit
   readonly chunks: readonly Digest[]
-  /**
-   * The chunks that are pinned for this campaign. Only these are served, because other blocks may belong to another requester.
-   */
+  /** The chunks pinned for this campaign. Only these are served, because other blocks may belong to another requester. */
   readonly digests: ReadonlySet<Digest>
   /** The monotonic time at which each peer's permission to fetch chunks expires. */
   readonly peers: Map<NodeId, Milliseconds>
@@ -58,19 +44,18 @@ const MESSAGE_BYTES = 1024
 
 /** Finds other volunteers that have a campaign's shared data, and serves it to them within the consent's bandwidth. */
 export class ImageSwarm {
-  readonly #components: ImageSwarmComponents
+  readonly #context: WorkerContext
   readonly #seeded = new BoundedMap<CampaignId, SeededImage>(MAX_CAMPAIGNS)
 
-  constructor(components: ImageSwarmComponents) {
-    this.#components = components
+  constructor(context: WorkerContext) {
+    this.#context = context
   }
 
   /** Registers the handler for other volunteers' chunk queries, and returns a function that unregisters it. */
   open(): () => void {
-    const close = this.#components.mesh.handle(
-      COMPUTE_PROTOCOL_IDS.chunks,
-      PROTOCOL_LIMITS.chunks,
-      ({ from, body }) => this.#answer(from, body),
+    const { mesh } = this.#context
+    const close = mesh.handle(COMPUTE_PROTOCOL_IDS.chunks, PROTOCOL_LIMITS.chunks, (request) =>
+      this.#respond(request),
     )
     return () => {
       close()
@@ -86,7 +71,7 @@ export class ImageSwarm {
 
   /** The consent under which the peer may fetch this block now, if any. */
   consentOf(peer: NodeId, digest: Digest): string | undefined {
-    const now = this.#components.clock.monotonic()
+    const now = this.#context.clock.monotonic()
     for (const image of this.#seeded.values()) {
       const isGranted = image.digests.has(digest) && now < (image.peers.get(peer) ?? now)
       if (isGranted && this.#isServed(image)) return image.permit.consent
@@ -99,9 +84,9 @@ export class ImageSwarm {
    * @throws AskeeError `mesh/*`, `consent/*`
    */
   async sources(permit: Permit, missing: number, signal: AbortSignal): Promise<ImageSourcesResponse> {
-    const question = { campaign: permit.campaign, missing }
-    const answer = await this.#ask(permit, permit.manifest.requester, 'sources', question, signal)
-    return decode(answer, imageSourcesResponseSchema, PROTOCOL_LIMITS.sources.maxResponseBytes)
+    const request = { campaign: permit.campaign, missing }
+    const response = await this.#request(permit, permit.manifest.requester, 'sources', request, signal)
+    return decode(response, imageSourcesResponseSchema, PROTOCOL_LIMITS.sources.maxResponseBytes)
   }
 
   /**
@@ -114,38 +99,34 @@ export class ImageSwarm {
     ticket: Uint8Array,
     signal: AbortSignal,
   ): Promise<(index: number) => boolean> {
-    const answer = await this.#ask(permit, peer, 'chunks', { ticket }, signal)
-    const { chunks } = decode(answer, imageChunksResponseSchema, PROTOCOL_LIMITS.chunks.maxResponseBytes)
+    const response = await this.#request(permit, peer, 'chunks', { ticket }, signal)
+    const { chunks } = decode(response, imageChunksResponseSchema, PROTOCOL_LIMITS.chunks.maxResponseBytes)
     return (index) => ((chunks[index >> 3] ?? 0) & (1 << (index & 7))) !== 0
   }
 
-  async #ask(
+  async #request(
     permit: Permit,
     to: NodeId,
     protocol: 'sources' | 'chunks',
-    question: object,
+    request: object,
     signal: AbortSignal,
   ): Promise<Uint8Array> {
-    const { mesh, gated, bandwidth } = this.#components
+    const { mesh, gated, bandwidth } = this.#context
     await bandwidth.take(permit.consent, MESSAGE_BYTES, 'message', { signal })
     gated.check(permit)
     const { maxResponseBytes } = PROTOCOL_LIMITS[protocol]
     const options = { signal, timeout: REQUEST_TIMEOUT, maxResponseBytes }
-    const answer = await mesh.request(
-      to,
-      COMPUTE_PROTOCOL_IDS[protocol],
-      encode({ v: 1, ...question }),
-      options,
-    )
-    bandwidth.correct(permit.consent, MESSAGE_BYTES, MESSAGE_BYTES + answer.byteLength)
-    return answer
+    const body = encode({ v: 1, ...request })
+    const response = await mesh.request(to, COMPUTE_PROTOCOL_IDS[protocol], body, options)
+    bandwidth.correct(permit.consent, MESSAGE_BYTES, MESSAGE_BYTES + response.byteLength)
+    return response
   }
 
-  async #answer(from: NodeId, body: Uint8Array): Promise<Uint8Array> {
-    const { clock, blocks, bandwidth } = this.#components
+  async #respond({ from, body }: MeshRequest): Promise<Uint8Array> {
+    const { clock, blocks, bandwidth } = this.#context
     if (this.#seeded.size === 0) throw new AskeeError('compute/not-offered', 'this node has no shared data')
-    const question = decode(body, imageChunksRequestSchema, PROTOCOL_LIMITS.chunks.maxRequestBytes)
-    const { campaign, node, expires, signer } = verifyImageAccessTicket(question.ticket)
+    const request = decode(body, imageChunksRequestSchema, PROTOCOL_LIMITS.chunks.maxRequestBytes)
+    const { campaign, node, expires, signer } = verifyImageAccessTicket(request.ticket)
     const image = this.#seeded.get(campaign)
     const isValid = signer === image?.permit.manifest.requester && node === from && clock.now() < expires
     if (image === undefined || !isValid || !this.#isServed(image)) {
@@ -167,7 +148,7 @@ export class ImageSwarm {
   }
 
   #isServed({ permit }: SeededImage): boolean {
-    const { gated, clock, isPaused } = this.#components
+    const { gated, clock, isPaused } = this.#context
     try {
       gated.check(permit)
       return !isPaused() && !isPastDeadline(permit.manifest, clock.now())

@@ -11,7 +11,7 @@ export interface WorkerInit {
   readonly slots?: number
   /** Number of CPUs that a consent's percentage refers to. Default: the system's available parallelism. */
   readonly processors?: number
-  /** Maximum number of uncommitted leases. Default 512; the coordinator assigns that many only to fast nodes. */
+  /** Maximum number of uncommitted leases (NET-5). Default 512; the coordinator assigns that many only to fast nodes. */
   readonly queue?: number
   /** Maximum number of unsettled results. Default 16,384. */
   readonly held?: number

@@ -1,6 +1,19 @@
-import type { Digest, Fuel, Milliseconds, Timestamp } from '@askee/core'
+import {
+  AskeeError,
+  type Digest,
+  type Fuel,
+  type LeaseId,
+  type Milliseconds,
+  type NodeId,
+  type Timestamp,
+} from '@askee/core'
 import type { TrapCode } from '@askee/wasm'
-import type { SignedManifest } from '../protocol/manifest.ts'
+import {
+  allowsSingleNodeCheckpoints,
+  baseManifestOf,
+  requiresZkProof,
+  type SignedManifest,
+} from '../protocol/manifest.ts'
 import type { ChunkedCheckpoint, LegacyCheckpointRef } from '../protocol/messages.ts'
 
 /** A lease's data that is kept outside the worker's state machine, such as its input and result. */
@@ -40,4 +53,90 @@ export interface CommittedResult {
   readonly isResumed?: boolean
   /** Unpins the output in the block store. */
   readonly release: () => void
+}
+
+/** An index of the outputs that each requester may fetch, with the consents they are stored under. */
+class ServedOutputIndex {
+  readonly #consents = new Map<string, string[]>()
+
+  add(requester: NodeId, output: Digest, consent: string): void {
+    const key = `${requester}/${output}`
+    const consents = this.#consents.get(key)
+    if (consents === undefined) this.#consents.set(key, [consent])
+    else consents.push(consent)
+  }
+
+  /** Removes one reference to the output. */
+  remove(requester: NodeId, output: Digest, consent: string): void {
+    const key = `${requester}/${output}`
+    const consents = this.#consents.get(key) ?? []
+    const at = consents.indexOf(consent)
+    if (at >= 0) consents.splice(at, 1)
+    if (consents.length === 0) this.#consents.delete(key)
+  }
+
+  /** One of the consents under which the output is stored for the requester. Constant time. */
+  consentOf(requester: NodeId, output: Digest): string | undefined {
+    return this.#consents.get(`${requester}/${output}`)?.[0]
+  }
+
+  clear(): void {
+    this.#consents.clear()
+  }
+}
+
+export class LeaseDataStore {
+  readonly #data = new Map<LeaseId, LeaseData>()
+  readonly outputs = new ServedOutputIndex()
+
+  get(lease: LeaseId): LeaseData | undefined {
+    return this.#data.get(lease)
+  }
+
+  add(lease: LeaseId, data: Omit<LeaseData, 'abort' | 'suspension' | 'ends' | 'result'>): void {
+    // Another node's checkpoint could make this node sign two results for one task, so it is used only where such
+    // signatures are not evidence.
+    const isAgreed = data.saved !== null && 'index' in data.saved
+    const mayResume = isAgreed
+      ? !requiresZkProof(data.signed.manifest)
+      : allowsSingleNodeCheckpoints(baseManifestOf(data.signed).manifest)
+    const initial = { abort: new AbortController(), suspension: null, ends: null, result: null }
+    this.#data.set(lease, { ...data, ...initial, saved: mayResume ? data.saved : null })
+  }
+
+  /** Stores a task's result. If the lease has ended meanwhile, releases the result and returns false. */
+  complete(lease: LeaseId, data: LeaseData, result: CommittedResult): boolean {
+    if (this.#data.get(lease) !== data) {
+      result.release()
+      return false
+    }
+    data.result = result
+    data.bytes = null
+    this.outputs.add(data.signed.manifest.requester, result.outputDigest, data.consent)
+    return true
+  }
+
+  /** Aborts the lease's task, if it is running, then removes and returns its data. */
+  forget(lease: LeaseId, reason: string): LeaseData | undefined {
+    const data = this.#data.get(lease)
+    if (data === undefined) return undefined
+    const { signed, consent, result, abort } = data
+    abort.abort(new AskeeError('compute/dropped', reason))
+    if (result !== null) {
+      this.outputs.remove(signed.manifest.requester, result.outputDigest, consent)
+      result.release()
+    }
+    this.#data.delete(lease)
+    return data
+  }
+
+  /** Aborts all tasks and drops their data. */
+  clear(reason: unknown): void {
+    for (const { abort, result } of this.#data.values()) {
+      abort.abort(reason)
+      result?.release()
+    }
+    this.#data.clear()
+    this.outputs.clear()
+  }
 }

@@ -1,14 +1,16 @@
-import type { LeaseId, NodeId } from '@askee/core'
+import type { Clock, LeaseId, NodeId } from '@askee/core'
 import type { WorkerEffect, WorkerEvent } from './events.ts'
 import { transitionWorker } from './machine.ts'
 import { initialWorkerState, type WorkerConfig, type WorkerLease, type WorkerState } from './state.ts'
 
 /** Owns the worker's state machine: feeds it events and executes the effects that it returns. */
 export class LeaseManager {
+  readonly #clock: Clock
   readonly #runEffect: (effect: WorkerEffect) => void
   #state: WorkerState
 
-  constructor(config: WorkerConfig, runEffect: (effect: WorkerEffect) => void) {
+  constructor(clock: Clock, config: WorkerConfig, runEffect: (effect: WorkerEffect) => void) {
+    this.#clock = clock
     this.#runEffect = runEffect
     this.#state = initialWorkerState(config)
   }
@@ -27,10 +29,16 @@ export class LeaseManager {
 
   /** Returns those of the given leases that belong to the requester. */
   of(requester: NodeId, leases: readonly LeaseId[]): WorkerLease[] {
-    return leases.flatMap((id) => {
-      const lease = this.get(id)
-      return lease?.requester === requester ? [lease] : []
-    })
+    return leases.flatMap((id) => this.get(id) ?? []).filter((lease) => lease.requester === requester)
+  }
+
+  hasUncommitted(requester: NodeId): boolean {
+    return (this.#state.usage.get(requester)?.live ?? 0) > 0
+  }
+
+  /** Drops leases that their requester no longer wants. */
+  drop(from: NodeId, leases: readonly LeaseId[]): void {
+    if (leases.length > 0) this.step({ type: 'dropped', now: this.#clock.now(), from, leases })
   }
 
   /** Applies an event and returns its effects without executing them. */

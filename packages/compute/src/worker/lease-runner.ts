@@ -1,33 +1,21 @@
-import { errorCode, errorText, type LeaseId, type Logger } from '@askee/core'
+import { errorCode, errorText, type LeaseId } from '@askee/core'
 import { classifyFailure } from '../coordinator/failures.ts'
-import type { ActiveRuns } from './active-runs.ts'
-import type { StorageQuotaManager } from './consent-storage.ts'
-import { type ExecutionComponents, executeLease } from './execution.ts'
+import { type ExecutionContext, executeLease } from './execution.ts'
 import type { LeaseData } from './lease-data.ts'
-import type { LeaseDataStore } from './lease-data-store.ts'
-import type { LeaseManager } from './lease-manager.ts'
 import type { WorkerLease } from './state.ts'
-
-export interface LeaseRunnerComponents extends ExecutionComponents {
-  readonly logger: Logger
-  readonly leases: LeaseManager
-  readonly leaseData: LeaseDataStore
-  readonly storage: StorageQuotaManager
-  readonly running: ActiveRuns
-}
 
 /** Computes the tasks of leases and reports each outcome to the state machine. */
 export class LeaseRunner {
-  readonly #components: LeaseRunnerComponents
+  readonly #context: ExecutionContext
   /** Leases with a task in progress, and the reason why each lease ended, if it has. */
   readonly #active = new Map<LeaseData, { readonly lease: WorkerLease; reason: string | null }>()
 
-  constructor(components: LeaseRunnerComponents) {
-    this.#components = components
+  constructor(context: ExecutionContext) {
+    this.#context = context
   }
 
   begin(id: LeaseId): void {
-    const { leases, leaseData, running } = this.#components
+    const { leases, leaseData, running } = this.#context
     const data = leaseData.get(id)
     const lease = leases.get(id)
     if (data === undefined || lease === undefined) return
@@ -49,24 +37,25 @@ export class LeaseRunner {
   }
 
   /** Handles the end of a lease. Its checkpoint is kept or deleted once the task has stopped. */
-  ended(lease: Pick<WorkerLease, 'campaign' | 'task'>, data: LeaseData, reason: string): void {
+  ended(data: LeaseData, reason: string): void {
     const active = this.#active.get(data)
     if (active !== undefined) active.reason = reason
-    else if (data.result === null) this.#releaseCheckpoint(lease, reason)
+    else if (data.result === null)
+      this.#releaseCheckpoint({ campaign: data.signed.id, task: data.task }, reason)
   }
 
   /** Unpins the checkpoint of an ended lease. Also deletes the checkpoint if this node will not be assigned the task again. */
-  #releaseCheckpoint(lease: Pick<WorkerLease, 'campaign' | 'task'>, reason: string): void {
-    const { saved } = this.#components
-    if (reason === 'cancelled' || (classifyFailure(reason) ?? 'engine') !== 'engine') saved.forget(lease)
-    else saved.detach(lease)
+  #releaseCheckpoint(task: Pick<WorkerLease, 'campaign' | 'task'>, reason: string): void {
+    const { saved } = this.#context
+    if (reason === 'cancelled' || (classifyFailure(reason) ?? 'engine') !== 'engine') saved.forget(task)
+    else saved.detach(task)
   }
 
   async #run(lease: WorkerLease, data: LeaseData): Promise<void> {
     const { id } = lease
-    const { clock, logger, leases, leaseData, saved, storage } = this.#components
+    const { clock, logger, leases, leaseData, saved, storage } = this.#context
     try {
-      const result = await executeLease(this.#components, lease, data, () => {
+      const result = await executeLease(this.#context, lease, data, () => {
         if (lease.stage === 'fetching') leases.step({ type: 'started', now: clock.now(), lease: id })
       })
       // The lease may have ended meanwhile.

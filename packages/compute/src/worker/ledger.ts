@@ -8,7 +8,7 @@ import {
   type NodeId,
   type Timestamp,
 } from '@askee/core'
-import { type Database, type DatabaseEncryptionOptions, type Migration, openDatabase } from '@askee/store'
+import { type DatabaseEncryptionOptions, type Migration, openDatabase } from '@askee/store'
 
 /** Number of signed settlements to keep. Older settlements are deleted, but their credit stays in the totals. */
 const KEPT_SETTLEMENTS = 10_000
@@ -97,17 +97,9 @@ export interface Ledger {
   close(): void
 }
 
-/**
- * Opens or creates the ledger.
- * @param path a file path, or `:memory:`
- * @param sealing encrypts the file if given
- * @throws AskeeError `store/*`
- */
+/** Opens or creates the ledger at a file path or `:memory:`. `sealing` encrypts the file. @throws AskeeError `store/*` */
 export function openLedger(path: string, sealing?: DatabaseEncryptionOptions): Ledger {
-  return ledgerIn(openDatabase(path, MIGRATIONS, sealing))
-}
-
-function ledgerIn(database: Database): Ledger {
+  const database = openDatabase(path, MIGRATIONS, sealing)
   const select = database.prepare('SELECT fuel FROM credit WHERE requester = ?').pluck()
   const upsert = database.prepare(
     'INSERT INTO credit (requester, fuel) VALUES (?, ?) ON CONFLICT (requester) DO UPDATE SET fuel = excluded.fuel',
@@ -126,6 +118,7 @@ function ledgerIn(database: Database): Ledger {
   const save = database.prepare('INSERT OR REPLACE INTO saved_tasks (lease, task) VALUES (?, ?)')
   const forget = database.prepare('DELETE FROM saved_tasks WHERE lease = ?')
   const findModule = database.prepare('SELECT record FROM saved_modules WHERE key = ?').pluck()
+  const all = <Row>(sql: string) => database.prepare(sql).all() as Row[]
   return {
     saveModule: database.transaction((key: Digest, record: Uint8Array) => {
       database.prepare('INSERT OR REPLACE INTO saved_modules (key, record) VALUES (?, ?)').run(key, record)
@@ -135,10 +128,7 @@ function ledgerIn(database: Database): Ledger {
     }),
     savedModule: (key) => findModule.get(key) as Uint8Array | undefined,
     credit() {
-      const rows = database.prepare('SELECT requester, fuel FROM credit').all() as {
-        requester: NodeId
-        fuel: string
-      }[]
+      const rows = all<{ requester: NodeId; fuel: string }>('SELECT requester, fuel FROM credit')
       return new Map(rows.map(({ requester, fuel }) => [requester, BigInt(fuel) as Fuel]))
     },
     take: database.transaction(({ requester, campaign, received, document, credit }: AcceptedSettlement) => {
@@ -152,13 +142,10 @@ function ledgerIn(database: Database): Ledger {
       return (rows as Uint8Array[]).map((bytes) => Uint8Array.from(bytes))
     },
     worked() {
-      const rows = database.prepare('SELECT requester, milliseconds FROM worked').all()
-      return new Map(
-        (rows as { requester: NodeId; milliseconds: number }[]).map((row) => [
-          row.requester,
-          row.milliseconds,
-        ]),
+      const rows = all<{ requester: NodeId; milliseconds: number }>(
+        'SELECT requester, milliseconds FROM worked',
       )
+      return new Map(rows.map(({ requester, milliseconds }) => [requester, milliseconds]))
     },
     addWorked: database.transaction((times: ReadonlyMap<NodeId, Milliseconds>) => {
       for (const [requester, time] of times) work.run(requester, time)
@@ -166,11 +153,8 @@ function ledgerIn(database: Database): Ledger {
     saveTask: (lease, task) => void save.run(lease, task),
     forgetTask: (lease) => void forget.run(lease),
     savedTasks() {
-      const rows = database.prepare('SELECT lease, task FROM saved_tasks').all()
-      return (rows as { lease: LeaseId; task: Uint8Array }[]).map(({ lease, task }) => ({
-        lease,
-        task: Uint8Array.from(task),
-      }))
+      const rows = all<{ lease: LeaseId; task: Uint8Array }>('SELECT lease, task FROM saved_tasks')
+      return rows.map(({ lease, task }) => ({ lease, task: Uint8Array.from(task) }))
     },
     close: () => database.close(),
   }

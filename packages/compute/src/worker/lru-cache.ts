@@ -12,18 +12,13 @@ interface Entry<T> {
  * load, which is aborted when all of them have aborted. Failures are not cached.
  */
 export class LruCache<K, T> {
-  readonly #capacity: number
-  readonly #maxWeight: number
+  readonly #limits: { readonly capacity: number; readonly maxWeight: number }
   readonly #weigh: (value: T) => number
   readonly #entries = new Map<K, Entry<T>>()
   #weight = 0
 
-  constructor(
-    limits: { readonly capacity: number; readonly maxWeight: number },
-    weigh: (value: T) => number,
-  ) {
-    this.#capacity = limits.capacity
-    this.#maxWeight = limits.maxWeight
+  constructor(limits: { capacity: number; maxWeight: number }, weigh: (value: T) => number) {
+    this.#limits = limits
     this.#weigh = weigh
   }
 
@@ -90,7 +85,7 @@ export class LruCache<K, T> {
 
   #evict(): void {
     for (const [key, { weight }] of this.#entries) {
-      if (this.#entries.size <= this.#capacity && this.#weight <= this.#maxWeight) return
+      if (this.#entries.size <= this.#limits.capacity && this.#weight <= this.#limits.maxWeight) return
       this.#entries.delete(key)
       this.#weight -= weight
     }

@@ -16,13 +16,11 @@ export interface WorkerStep {
   readonly effects: readonly WorkerEffect[]
 }
 
-/**
- * Maximum number of signed receipt documents to remember per lease. Each reveal of the lease produces a new document, and the
- * settlement may refer to any of them.
- */
+/** Receipt documents to remember per lease. Each reveal produces a new one, and the settlement may refer to any of them. */
 const KEPT_RECEIPTS = 8
 
 type Of<Type extends WorkerEvent['type']> = WorkerEvent & { type: Type }
+type OfferedLease = Of<'assigned'>['leases'][number]
 
 /** Applies one event to the worker's state, in place and deterministically. Only a lease's requester can affect it. */
 export function transitionWorker(state: WorkerState, event: WorkerEvent): WorkerStep {
@@ -44,19 +42,18 @@ export function transitionWorker(state: WorkerState, event: WorkerEvent): Worker
       failed(state, event, effects)
       break
     case 'consent-ended':
-      for (const id of event.leases) {
-        const lease = state.leases.get(id)
-        if (lease !== undefined) fail(state, lease, event.code, effects)
-      }
+      for (const lease of leasesOf(state, event.leases)) fail(state, lease, event.code, effects)
       break
     case 'reveal-asked':
       revealAsked(state, event, effects)
       break
     case 'shown':
-      shown(state, event)
+      for (const lease of leasesOf(state, event.leases))
+        lease.receipts = [...lease.receipts, event.document].slice(-KEPT_RECEIPTS)
       break
     case 'dropped':
-      for (const id of event.leases) drop(state, event.from, id, 'dropped', effects)
+      for (const lease of leasesOf(state, event.leases))
+        if (lease.requester === event.from) drop(state, lease, 'dropped', effects)
       break
     case 'settled':
       settled(state, event, effects)
@@ -65,10 +62,7 @@ export function transitionWorker(state: WorkerState, event: WorkerEvent): Worker
       for (const lease of state.leases.values()) if (isUncommitted(lease)) lease.expires += event.span
       break
     case 'renewable':
-      for (const id of event.leases) {
-        const lease = state.leases.get(id)
-        if (lease !== undefined) lease.isRenewable = true
-      }
+      for (const lease of leasesOf(state, event.leases)) lease.isRenewable = true
       break
     case 'sweep':
       sweep(state, event, effects)
@@ -78,6 +72,14 @@ export function transitionWorker(state: WorkerState, event: WorkerEvent): Worker
   }
   startNext(state, event.now, effects)
   return { state, effects }
+}
+
+/** Looks up each lease only when it is reached, so that a lease that was removed meanwhile is skipped. */
+function* leasesOf({ leases }: WorkerState, ids: readonly LeaseId[]): Generator<WorkerLease> {
+  for (const id of ids) {
+    const lease = leases.get(id)
+    if (lease !== undefined) yield lease
+  }
 }
 
 /** Makes an offer if a consent covers the campaign and the queue has space (the first check of CON-1). */
@@ -133,14 +135,14 @@ function leaseDuration(state: WorkerState, event: Of<'assigned'>, asked: number)
 }
 
 /** The maximum number of bytes that the lease may occupy. */
-function sizeOf(event: Of<'assigned'>, { inputBytes }: Of<'assigned'>['leases'][number]): number {
+function sizeOf(event: Of<'assigned'>, { inputBytes }: OfferedLease): number {
   return LEASE_OVERHEAD_BYTES + inputBytes + event.outputBytes
 }
 
 function refusalOf(
   state: WorkerState,
   event: Of<'assigned'>,
-  offered: Of<'assigned'>['leases'][number],
+  offered: OfferedLease,
   room: number,
 ): string | null {
   if (event.from !== event.requester) return 'compute/not-requester'
@@ -181,8 +183,7 @@ function computed(state: WorkerState, event: Of<'computed'>, effects: WorkerEffe
 
 function failed(state: WorkerState, event: Of<'failed'>, effects: WorkerEffect[]): void {
   const lease = state.leases.get(event.lease)
-  if (lease === undefined || !isUncommitted(lease)) return
-  fail(state, lease, event.code, effects)
+  if (lease !== undefined && isUncommitted(lease)) fail(state, lease, event.code, effects)
 }
 
 function fail(state: WorkerState, lease: WorkerLease, code: string, effects: WorkerEffect[]): void {
@@ -215,24 +216,9 @@ function revealAsked(state: WorkerState, event: Of<'reveal-asked'>, effects: Wor
   effects.push({ type: 'reveal', leases, unknown })
 }
 
-function drop(
-  state: WorkerState,
-  from: WorkerLease['requester'],
-  id: LeaseId,
-  reason: string,
-  effects: WorkerEffect[],
-): void {
-  const lease = state.leases.get(id)
-  if (lease?.requester !== from) return
+function drop(state: WorkerState, lease: WorkerLease, reason: string, effects: WorkerEffect[]): void {
   removeLease(state, lease)
-  effects.push({ type: 'forget', lease: id, reason })
-}
-
-function shown(state: WorkerState, { leases, document }: Of<'shown'>): void {
-  for (const id of leases) {
-    const lease = state.leases.get(id)
-    if (lease !== undefined) lease.receipts = [...lease.receipts, document].slice(-KEPT_RECEIPTS)
-  }
+  effects.push({ type: 'forget', lease: lease.id, reason })
 }
 
 function settled(state: WorkerState, event: Of<'settled'>, effects: WorkerEffect[]): void {
@@ -241,7 +227,7 @@ function settled(state: WorkerState, event: Of<'settled'>, effects: WorkerEffect
     const lease = state.leases.get(settlement.lease)
     if (lease?.requester !== event.from || lease.campaign !== event.campaign) continue
     sum += creditFor(lease, settlement)
-    drop(state, event.from, lease.id, settlement.outcome, effects)
+    drop(state, lease, settlement.outcome, effects)
   }
   if (sum === 0n) return
   state.credit.set(event.from, ((state.credit.get(event.from) ?? 0n) + sum) as Fuel)
@@ -266,20 +252,19 @@ function sweep(state: WorkerState, event: Of<'sweep'>, effects: WorkerEffect[]):
       const code = expiryOf(state, lease, event.now)
       if (code !== null) fail(state, lease, code, effects)
     } else if (event.now >= lease.expires + state.config.retention) {
-      drop(state, lease.requester, lease.id, 'expired', effects)
+      drop(state, lease, 'expired', effects)
     }
   }
 }
 
 /** Returns the error code if an uncommitted lease must end now, else null. Also renews a running task's lease. */
 function expiryOf({ config }: WorkerState, lease: WorkerLease, now: number): string | null {
-  if (!lease.isRenewable) return now >= lease.expires ? 'compute/expired' : null
-  if (lease.stage === 'running') {
+  if (lease.isRenewable && lease.stage === 'running') {
     lease.expires = Math.min(lease.deadline, Math.max(lease.expires, now + config.leaseSlack))
     return now >= lease.deadline ? 'compute/expired' : null
   }
   const hasWaited = now - lease.since >= (config.queueTimeout ?? Number.POSITIVE_INFINITY)
-  if (lease.stage === 'queued' && hasWaited) return 'compute/queued'
+  if (lease.isRenewable && lease.stage === 'queued' && hasWaited) return 'compute/queued'
   return now >= lease.expires ? 'compute/expired' : null
 }
 

@@ -1,15 +1,12 @@
-import { digestOf, type Logger } from '@askee/core'
+import { digestOf } from '@askee/core'
 import { instrumentInThread, surveyModule } from '@askee/wasm'
 import { readMemoryGuardLimit } from '../protocol/memory-guard.ts'
 import { MAX_MODULE_BYTES } from '../protocol/names.ts'
 import { Semaphore } from '../semaphore.ts'
-import type { ConsentCheckedOperations, Permit } from './gated-work.ts'
+import type { WorkerContext } from './context.ts'
+import type { Permit } from './gated-work.ts'
 import { LruCache } from './lru-cache.ts'
-import {
-  type InstrumentedModule,
-  InstrumentedModuleStore,
-  type InstrumentedModuleStoreComponents,
-} from './stored-modules.ts'
+import { type InstrumentedModule, InstrumentedModuleStore } from './stored-modules.ts'
 
 /** Minimum size of an instrumented module that is also cached on disk. */
 const LARGE_MODULE_BYTES = 32 * 1024 * 1024
@@ -21,24 +18,16 @@ const CONCURRENT_PASSES = 1
  * or slow download does not affect another consent.
  */
 export class ModuleCache {
-  readonly #gated: ConsentCheckedOperations
-  readonly #logger: Logger
+  readonly #context: WorkerContext
   readonly #stored: InstrumentedModuleStore
   readonly #cache: LruCache<string, InstrumentedModule>
   readonly #passes = new Semaphore(CONCURRENT_PASSES)
 
-  /** @param limits the maximum number and total size of cached modules */
-  constructor(
-    components: InstrumentedModuleStoreComponents,
-    limits: { readonly modules: number; readonly moduleBytes: number },
-  ) {
-    this.#logger = components.logger
-    this.#gated = components.gated
-    this.#stored = new InstrumentedModuleStore(components)
-    this.#cache = new LruCache(
-      { capacity: limits.modules, maxWeight: limits.moduleBytes },
-      ({ bytes }) => bytes.byteLength,
-    )
+  constructor(context: WorkerContext) {
+    const { modules: capacity, moduleBytes: maxWeight } = context.init
+    this.#context = context
+    this.#stored = new InstrumentedModuleStore(context)
+    this.#cache = new LruCache({ capacity, maxWeight }, ({ bytes }) => bytes.byteLength)
   }
 
   /**
@@ -67,16 +56,16 @@ export class ModuleCache {
   }
 
   async #instrument(permit: Permit, signal: AbortSignal): Promise<InstrumentedModule> {
+    const { gated, logger } = this.#context
     const { module, resources } = permit.manifest
-    const fetched = await this.#gated.fetch(permit, module, { maxBytes: MAX_MODULE_BYTES, signal })
+    const fetched = await gated.fetch(permit, module, { maxBytes: MAX_MODULE_BYTES, signal })
     // A guarded module's manifest may state less, for older nodes. The consent bounds the process either way.
     const memoryBytes = Math.max(resources.memoryBytes, readMemoryGuardLimit(fetched) ?? 0)
     const options = { abi: 'askee', maxMemoryBytes: memoryBytes, checkpoints: true } as const
     // Only instrumentation is serialized, because a requester can make a download arbitrarily slow.
     const pass = () => instrumentInThread(fetched, options, signal)
     const { bytes, withoutCheckpoints: reason } = await this.#passes.use(1, pass, signal)
-    if (reason !== undefined)
-      this.#logger.warn({ module, reason }, 'tasks of this module have no checkpoints')
+    if (reason !== undefined) logger.warn({ module, reason }, 'tasks of this module have no checkpoints')
     const entry = surveyModule(fetched).exports.includes('run') ? 'run' : 'step'
     return { bytes, digest: digestOf(bytes), memoryBytes, entry }
   }

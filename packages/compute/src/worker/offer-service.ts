@@ -1,18 +1,22 @@
 import {
+  AskeeError,
   BoundedMap,
   type CampaignId,
-  type Clock,
+  decode,
+  encode,
+  errorCode,
   errorText,
-  type Logger,
-  type Mesh,
   type NodeId,
-  type Random,
-  type Timers,
   type Timestamp,
 } from '@askee/core'
-import { FACTORS_PROOF_FEATURE, type Prover } from '@askee/proofs'
-import type { Executor } from '@askee/sandbox'
-import { PROTOCOL_FEATURES, type ProtocolFeature } from '../protocol/features.ts'
+import { FACTORS_PROOF_FEATURE } from '@askee/proofs'
+import { signSoftwareClaims } from '../protocol/claims.ts'
+import {
+  ALLOWS_TRUST_REPORTS_FLAG,
+  knownFeatures,
+  PROTOCOL_FEATURES,
+  type ProtocolFeature,
+} from '../protocol/features.ts'
 import {
   isFromFuture,
   isPastDeadline,
@@ -21,37 +25,11 @@ import {
   type SignedManifest,
   verifyManifest,
 } from '../protocol/manifest.ts'
+import { type Offer, offerResponseSchema, softwareClaimsRequestSchema } from '../protocol/messages.ts'
+import { COMPUTE_PROTOCOL_IDS, PROTOCOL_LIMITS } from '../protocol/names.ts'
 import { getRequiredConsentLimits } from '../protocol/task-limits.ts'
-import type { ConsentCoverageChecker } from './consent-admission.ts'
-import type { ConsentBandwidthLimiter } from './consent-bandwidth.ts'
-import type { WorkerEffect, WorkerEvent } from './events.ts'
-import type { WorkerInit } from './init.ts'
-import { OfferSender } from './offer-sender.ts'
-
-export interface OfferServiceComponents {
-  readonly mesh: Mesh
-  readonly clock: Clock
-  readonly timers: Timers
-  readonly random: Random
-  readonly logger: Logger
-  readonly executor: Executor
-  readonly prover?: Pick<Prover, 'hindrance'>
-  readonly consents: ConsentCoverageChecker
-  readonly bandwidth: ConsentBandwidthLimiter
-  /** Applies an event to the worker's state machine. */
-  readonly step: (event: WorkerEvent) => readonly WorkerEffect[]
-  /** Called just before an offer is sent to a requester. */
-  readonly onOffer: (requester: SignedManifest['manifest']['requester']) => void
-  readonly stopping: () => AbortSignal
-  readonly slots: () => number
-  /** Whether the governor currently allows no new work. */
-  readonly isPaused: () => boolean
-}
-
-type OfferServiceInit = Pick<
-  Required<WorkerInit>,
-  'queue' | 'share' | 'memoryBytes' | 'offerJitter' | 'requestTimeout'
->
+import { findCoveringConsent } from './consent-admission.ts'
+import type { WorkerContext } from './context.ts'
 
 /** Approximate size of an offer and its response, without the token. */
 const OFFER_BYTES = 1024
@@ -67,63 +45,61 @@ const MAX_EXTENSIONS = 256
 
 /** Receives campaign announcements and makes offers for the campaigns that a consent covers. */
 export class OfferService {
-  readonly #components: OfferServiceComponents
-  readonly #init: OfferServiceInit
-  readonly #sender: OfferSender
+  readonly #context: WorkerContext
+  /** Requesters that this worker has made an offer to. */
+  readonly offeredTo = new Set<NodeId>()
   /** Each requester's latest announcement that no consent covered, oldest first. */
-  readonly #uncovered = new BoundedMap<
-    NodeId,
-    { readonly manifest: Manifest; readonly receivedAt: Timestamp }
-  >(MAX_UNCOVERED)
-
-  /**
-   * The manifest extension of each campaign that a consent covers. The extension is remembered because it still applies when a
-   * later announcement carries only the plain manifest.
-   */
+  readonly #uncovered = new BoundedMap<NodeId, { manifest: Manifest; receivedAt: Timestamp }>(MAX_UNCOVERED)
+  /** The extension of each covered campaign. It still applies when a later announcement carries only the plain manifest. */
   readonly #extensions = new BoundedMap<CampaignId, SignedManifest>(MAX_EXTENSIONS)
-
   /** Campaigns with an offer in flight, so that repeated announcements do not duplicate it. */
   readonly #inFlight = new Set<CampaignId>()
-
+  /** Requesters that have yet to respond to an offer with features, one entry per offer. */
+  readonly #pending: NodeId[] = []
+  /** The features of each requester that has responded since it connected. */
+  readonly #features = new Map<NodeId, readonly ProtocolFeature[]>()
+  /** Requesters that know only the offer format of the first release. */
+  readonly #legacyRequesters = new Set<NodeId>()
   /** The last campaign skipped because this node cannot make zero-knowledge proofs. Kept to avoid repeating the warning. */
   #unproven: CampaignId | null = null
 
-  constructor(components: OfferServiceComponents, init: OfferServiceInit) {
-    this.#components = components
-    this.#init = init
-    const { mesh, prover } = components
-    this.#sender = new OfferSender(mesh, () =>
-      prover?.hindrance() === null
-        ? PROTOCOL_FEATURES
-        : PROTOCOL_FEATURES.filter((feature) => feature !== FACTORS_PROOF_FEATURE),
-    )
+  constructor(context: WorkerContext) {
+    this.#context = context
   }
 
-  /** Whether an offer to this requester is awaiting its response. */
-  isOffering(requester: NodeId): boolean {
-    return this.#sender.isOffering(requester)
+  /** Serves this node's signed software claims until the returned function is called, but only during an offer (CON-1). */
+  registerClaimsHandler(): () => void {
+    const { mesh, identity, executor, init } = this.#context
+    return mesh.handle(COMPUTE_PROTOCOL_IDS.claims, PROTOCOL_LIMITS.claims, async ({ from, body }) => {
+      if (!this.#pending.includes(from))
+        throw new AskeeError('compute/not-offered', 'nothing is offered to this requester now')
+      const { challenge } = decode(body, softwareClaimsRequestSchema, PROTOCOL_LIMITS.claims.maxRequestBytes)
+      const { engine, tier } = executor.describe()
+      return signSoftwareClaims(identity, { version: init.version, engine, tier, challenge })
+    })
   }
 
   supports(requester: NodeId, feature: ProtocolFeature): boolean {
-    return this.#sender.supports(requester, feature)
+    return this.#features.get(requester)?.includes(feature) ?? false
   }
 
   /** Whether the requester recently announced a campaign that no consent covers. */
   hasUncovered(requester: NodeId): boolean {
-    const { clock, consents } = this.#components
+    const { clock } = this.#context
     const last = this.#uncovered.get(requester)
     if (last === undefined || clock.monotonic() - last.receivedAt >= ANNOUNCEMENT_TTL_MS) return false
     // The owner may have consented since.
-    return consents.covering(last.manifest) === undefined
+    return findCoveringConsent(this.#context, last.manifest) === undefined
   }
 
-  /** Forgets the features of a peer that disconnected. */
+  /** Forgets the features of a disconnected peer, which may reconnect with another version. */
   forget(peer: NodeId): void {
-    this.#sender.forget(peer)
+    this.#features.delete(peer)
+    this.#legacyRequesters.delete(peer)
   }
 
   onAnnouncement(body: Uint8Array): void {
-    const { mesh, clock, consents, logger, step } = this.#components
+    const { mesh, clock, logger, leases, isPaused } = this.#context
     let signed: SignedManifest
     try {
       signed = verifyManifest(body)
@@ -133,34 +109,32 @@ export class OfferService {
     }
     if (signed.base === undefined) signed = this.#extensions.get(signed.id) ?? signed
     const { manifest, id: campaign } = signed
+    const { requester, deadline, created } = manifest
     const now = clock.now()
-    if (manifest.requester === mesh.self || isPastDeadline(manifest, now) || isFromFuture(manifest, now))
-      return
-    const covering = consents.covering(manifest)
-    if (covering !== undefined && signed.base !== undefined) this.#rememberExtension(signed)
-    if (this.#components.isPaused()) {
-      const takesNotice = signed.base !== undefined || this.supports(manifest.requester, 'long-tasks')
-      if (covering !== undefined && takesNotice) void this.#offer(signed)
+    if (requester === mesh.self || isPastDeadline(manifest, now) || isFromFuture(manifest, now)) return
+    const consent = findCoveringConsent(this.#context, manifest)?.claims.id ?? null
+    if (consent !== null && signed.base !== undefined) {
+      // The manifest alone may have arrived first.
+      if (this.#uncovered.get(requester)?.manifest.created === created) this.#uncovered.delete(requester)
+      this.#extensions.set(campaign, signed)
+    }
+    if (isPaused()) {
+      if (consent !== null && this.#acceptsPausedNotice(signed)) void this.#offer(signed)
       return
     }
-    if (covering === undefined) this.#rememberUncovered(manifest)
-    const effects = step({
-      type: 'announced',
-      now,
-      campaign,
-      requester: manifest.requester,
-      deadline: manifest.deadline,
-      consent: covering?.claims.id ?? null,
-      capable: this.#isCapable(signed) ? 'capable' : 'incapable',
-    })
-    if (effects.some((effect) => effect.type === 'offer')) {
-      void this.#offer(signed)
-    }
+    if (consent === null) this.#uncovered.set(requester, { manifest, receivedAt: clock.monotonic() })
+    const capable = this.#isCapable(signed) ? 'capable' : 'incapable'
+    const effects = leases.step({ type: 'announced', now, campaign, requester, deadline, consent, capable })
+    if (effects.some((effect) => effect.type === 'offer')) void this.#offer(signed)
+  }
+
+  #acceptsPausedNotice({ base, manifest }: SignedManifest): boolean {
+    return base !== undefined || this.supports(manifest.requester, 'long-tasks')
   }
 
   #isCapable({ id, manifest }: SignedManifest): boolean {
-    if (getRequiredConsentLimits(manifest).memoryBytes > this.#init.memoryBytes) return false
-    const { prover, logger } = this.#components
+    const { prover, logger, init } = this.#context
+    if (getRequiredConsentLimits(manifest).memoryBytes > init.memoryBytes) return false
     const hindrance = requiresZkProof(manifest) ? prover?.hindrance() : null
     if (hindrance === null) return true
     if (this.#unproven !== id) logger.warn({ campaign: id }, `no answers can be proven here: ${hindrance}`)
@@ -168,27 +142,15 @@ export class OfferService {
     return false
   }
 
-  #rememberExtension(signed: SignedManifest): void {
-    const { requester, created } = signed.manifest
-    // The manifest alone may have arrived first.
-    if (this.#uncovered.get(requester)?.manifest.created === created) this.#uncovered.delete(requester)
-    this.#extensions.set(signed.id, signed)
-  }
-
-  #rememberUncovered(manifest: Manifest): void {
-    this.#uncovered.set(manifest.requester, { manifest, receivedAt: this.#components.clock.monotonic() })
-  }
-
   async #offer(signed: SignedManifest): Promise<void> {
-    const { timers, random, logger, onOffer, stopping } = this.#components
+    const { timers, random, logger, init, stopping } = this.#context
     const { requester } = signed.manifest
     if (this.#inFlight.has(signed.id)) return
     this.#inFlight.add(signed.id)
-    onOffer(requester)
+    this.offeredTo.add(requester)
     try {
-      await timers.sleep(random.below(Math.max(1, this.#init.offerJitter)), stopping())
-      // An older requester gets the offer again in the older format.
-      while ((await this.#send(signed, stopping())) === 'unknown');
+      await timers.sleep(random.below(Math.max(1, init.offerJitter)), stopping())
+      while ((await this.#send(signed, stopping())) === 'retry');
     } catch (error) {
       // The next announcement triggers a retry.
       logger.debug({ campaign: signed.id, error: errorText(error) }, 'the offer was not taken')
@@ -202,32 +164,52 @@ export class OfferService {
     }
   }
 
-  async #send(
-    { id: campaign, manifest, base }: SignedManifest,
-    signal: AbortSignal,
-  ): Promise<'over' | 'unknown'> {
-    const { executor, consents, bandwidth, slots } = this.#components
-    const { memoryBytes, requestTimeout: timeout } = this.#init
-    const waiting = consents.covering(manifest)
-    if (waiting === undefined) return 'over'
+  /** Sends an offer, or a notice if the worker is paused. Returns `retry` if the requester needs the older offer format. */
+  async #send(signed: SignedManifest, signal: AbortSignal): Promise<'done' | 'retry'> {
+    const { mesh, executor, prover, bandwidth, leases, init, isPaused } = this.#context
+    const { id: campaign, manifest } = signed
+    const { requester } = manifest
+    const { memoryBytes, requestTimeout: timeout } = init
+    const request = (protocol: 'paused' | 'offer' | 'featuredOffer', body: object) =>
+      mesh.request(requester, COMPUTE_PROTOCOL_IDS[protocol], encode(body), { timeout, signal })
+    const waiting = findCoveringConsent(this.#context, manifest)
+    if (waiting === undefined) return 'done'
     const bytes = OFFER_BYTES + waiting.token.length
     await bandwidth.take(waiting.claims.id, bytes, 'message', { signal, within: timeout })
     // CON-1: the consent may have ended during the wait. Then nothing is sent, least of all its token.
-    const covering = consents.covering(manifest)
-    if (covering === undefined) return 'over'
-    if (this.#components.isPaused()) {
-      if (base === undefined && !this.supports(manifest.requester, 'long-tasks')) return 'over'
-      await this.#sender.sendPaused(
-        manifest.requester,
-        { campaign, token: covering.token },
-        { timeout, signal },
-      )
-      return 'over'
+    const covering = findCoveringConsent(this.#context, manifest)
+    if (covering === undefined) return 'done'
+    const { token, conduct } = covering
+    if (isPaused()) {
+      if (this.#acceptsPausedNotice(signed)) await request('paused', { v: 1, campaign, token })
+      return 'done'
     }
     const { engine, tier } = executor.describe()
-    const queue = Math.max(1, Math.floor(this.#init.queue * this.#init.share))
-    const capabilities = { engine, tier, slots: slots(), queue, memoryBytes }
-    const offer = { campaign, token: covering.token, capabilities }
-    return await this.#sender.send(manifest.requester, offer, covering.conduct, { timeout, signal })
+    const queue = Math.max(1, Math.floor(init.queue * init.share))
+    const capabilities = { engine, tier, slots: leases.state.config.slots, queue, memoryBytes }
+    const offer: Offer = { v: 1, campaign, token, capabilities }
+    if (this.#legacyRequesters.has(requester)) {
+      await request('offer', offer)
+      return 'done'
+    }
+    this.#pending.push(requester)
+    try {
+      const canProve = prover?.hindrance() === null
+      const features: string[] = PROTOCOL_FEATURES.filter(
+        (name) => canProve || name !== FACTORS_PROOF_FEATURE,
+      )
+      if (conduct === 'told') features.push(ALLOWS_TRUST_REPORTS_FLAG)
+      const body = await request('featuredOffer', { ...offer, v: 2, features })
+      const response = decode(body, offerResponseSchema, PROTOCOL_LIMITS.featuredOffer.maxResponseBytes)
+      this.#features.set(requester, knownFeatures(response.features))
+      return 'done'
+    } catch (error) {
+      if (errorCode(error) !== 'mesh/unsupported-protocol') throw error
+      // Tried once per connection, because a requester penalizes requests for unsupported protocols.
+      this.#legacyRequesters.add(requester)
+      return 'retry'
+    } finally {
+      this.#pending.splice(this.#pending.indexOf(requester), 1)
+    }
   }
 }

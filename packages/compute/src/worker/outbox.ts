@@ -1,34 +1,20 @@
 import {
   type CampaignId,
-  type Clock,
   type Digest,
   decode,
   encode,
   errorCode,
   type LeaseId,
-  type Mesh,
   type Milliseconds,
-  type NodeId,
-  type Timers,
   type Timestamp,
 } from '@askee/core'
-import type { Identity } from '@askee/keys'
 import { type Commitment, MAX_COMMITMENTS_PER_DOCUMENT, signCommitment } from '../protocol/documents.ts'
-import { type commitmentMessageSchema, leasesToDropSchema } from '../protocol/messages.ts'
+import { allowsSingleNodeCheckpoints, baseManifestOf } from '../protocol/manifest.ts'
+import { type CommitmentMessage, leasesToDropSchema } from '../protocol/messages.ts'
 import { COMPUTE_PROTOCOL_IDS, MAX_BATCH_ENTRIES, MAX_MESSAGE_BYTES } from '../protocol/names.ts'
-
-export interface OutboxComponents {
-  readonly mesh: Mesh
-  readonly identity: Identity
-  readonly clock: Clock
-  readonly timers: Timers
-}
-
-export interface OutboxInit {
-  readonly commitPeriod: Milliseconds
-  readonly retryDelay: Milliseconds
-  readonly requestTimeout: Milliseconds
-}
+import type { WorkerContext } from './context.ts'
+import type { WorkerEffect } from './events.ts'
+import type { WorkerLease } from './state.ts'
 
 /** Maximum backoff, as a multiple of the retry delay. */
 const MAX_BACKOFF = 32
@@ -39,17 +25,7 @@ const MAX_BACKOFF = 32
  */
 const BUSY_PERIOD: Milliseconds = 50
 
-/** The recipient of an outbox, and the conditions for sending to it. */
-export interface OutboxTarget {
-  readonly requester: NodeId
-  readonly campaign: CampaignId
-  /** Whether the requester accepts commitments that third parties can verify (feature `provable-commitments`). */
-  readonly acceptsProvable: () => boolean
-  /** Whether more of the requester's tasks are waiting or under way here. */
-  readonly hasMore: () => boolean
-  /** Resolves when the bandwidth limit allows sending `bytes`. */
-  readonly pace: (bytes: number) => Promise<void>
-}
+type OutboxTarget = Pick<WorkerLease, 'requester' | 'campaign' | 'consent'>
 
 /** Approximate upper bounds on the size of a batch and of each notice, including the response. */
 const BATCH_BYTES = 512
@@ -78,14 +54,8 @@ export type OutboxNotice = (
  * until they are acknowledged or cancelled or their lease ends.
  */
 export class Outbox {
-  readonly #components: OutboxComponents
-  readonly #init: OutboxInit
-  readonly #requester: NodeId
-  readonly #campaign: CampaignId
-  readonly #hasMore: OutboxTarget['hasMore']
-  readonly #pace: OutboxTarget['pace']
-  readonly #acceptsProvable: OutboxTarget['acceptsProvable']
-  readonly #onDrop: (leases: readonly LeaseId[]) => void
+  readonly #context: WorkerContext
+  readonly target: OutboxTarget
   readonly #signal: AbortSignal
   #queue: OutboxNotice[] = []
   /** Leases whose queued or in-flight commitments were cancelled. */
@@ -94,22 +64,10 @@ export class Outbox {
   /** Number of consecutive failed attempts. */
   #tries = 0
 
-  constructor(
-    components: OutboxComponents,
-    init: OutboxInit,
-    target: OutboxTarget,
-    onDrop: (leases: readonly LeaseId[]) => void,
-    signal: AbortSignal,
-  ) {
-    this.#components = components
-    this.#init = init
-    this.#requester = target.requester
-    this.#campaign = target.campaign
-    this.#hasMore = target.hasMore
-    this.#pace = target.pace
-    this.#acceptsProvable = target.acceptsProvable
-    this.#onDrop = onDrop
-    this.#signal = signal
+  constructor(context: WorkerContext, target: OutboxTarget) {
+    this.#context = context
+    this.target = target
+    this.#signal = context.stopping()
   }
 
   /** Whether no notice is queued or in flight. */
@@ -130,15 +88,21 @@ export class Outbox {
     if (this.#running) this.#cancelled.add(lease)
   }
 
+  get #acceptsProvable(): boolean {
+    return this.#context.supports(this.target.requester, 'provable-commitments')
+  }
+
   async #drain(): Promise<void> {
+    const { timers, bandwidth, leases, init } = this.#context
+    const { requester, consent } = this.target
+    const signal = this.#signal
     try {
-      while (this.#queue.length > 0 && !this.#signal.aborted) {
-        const { commitPeriod } = this.#init
-        const period = this.#hasMore() ? Math.max(BUSY_PERIOD, commitPeriod) : commitPeriod
-        await this.#components.timers.sleep(period, this.#signal)
-        const maxCount = this.#acceptsProvable() ? MAX_COMMITMENTS_PER_DOCUMENT : MAX_BATCH_ENTRIES
+      while (this.#queue.length > 0 && !signal.aborted) {
+        const isBusy = leases.hasUncommitted(requester)
+        await timers.sleep(isBusy ? Math.max(BUSY_PERIOD, init.commitPeriod) : init.commitPeriod, signal)
+        const maxCount = this.#acceptsProvable ? MAX_COMMITMENTS_PER_DOCUMENT : MAX_BATCH_ENTRIES
         const count = Math.min(this.#queue.length, maxCount)
-        await this.#pace(BATCH_BYTES + count * NOTICE_BYTES)
+        await bandwidth.take(consent, BATCH_BYTES + count * NOTICE_BYTES, 'message', { signal })
         const batch = this.#current(this.#queue.splice(0, count))
         if (this.#queue.length === 0) this.#cancelled.clear()
         if (batch.length === 0) continue
@@ -148,11 +112,10 @@ export class Outbox {
         }
         // Notices that expired or were cancelled meanwhile are not resent.
         this.#queue.unshift(...this.#current(batch))
-        const wait = Math.min(MAX_BACKOFF, 2 ** this.#tries++)
-        await this.#components.timers.sleep(this.#init.retryDelay * wait, this.#signal)
+        await timers.sleep(init.retryDelay * Math.min(MAX_BACKOFF, 2 ** this.#tries++), signal)
       }
     } catch (error) {
-      if (!this.#signal.aborted) throw error
+      if (!signal.aborted) throw error
     } finally {
       this.#running = false
       this.#cancelled.clear()
@@ -161,21 +124,19 @@ export class Outbox {
 
   /** Filters out expired and cancelled notices, and drops the leases of the expired ones. */
   #current(batch: readonly OutboxNotice[]): OutboxNotice[] {
-    const now = this.#components.clock.now()
-    const over = batch.filter(({ until }) => now >= until)
-    if (over.length > 0) this.#onDrop(over.map(({ lease }) => lease))
+    const now = this.#context.clock.now()
+    const expired = batch.filter(({ until }) => now >= until).map(({ lease }) => lease)
+    this.#context.leases.drop(this.target.requester, expired)
     return batch.filter(
       ({ type, lease, until }) => now < until && (type === 'failure' || !this.#cancelled.has(lease)),
     )
   }
 
   #commitmentTo(notices: readonly (OutboxNotice & { type: 'commitment' })[]): Commitment {
-    const campaign = this.#campaign
-    const deadline = notices.some((notice) => notice.deadline === null)
-      ? null
-      : (notices[0]?.deadline ?? null)
+    const { campaign } = this.target
+    const deadline = notices.every((notice) => notice.deadline !== null) ? notices[0]?.deadline : null
     // A batch built before the requester's features were known may be too large for version 2.
-    if (deadline === null || !this.#acceptsProvable() || notices.length > MAX_COMMITMENTS_PER_DOCUMENT) {
+    if (deadline == null || !this.#acceptsProvable || notices.length > MAX_COMMITMENTS_PER_DOCUMENT) {
       return { v: 1, campaign, commitments: notices.map(({ lease, hash }) => ({ lease, hash })) }
     }
     const commitments = notices.map(({ lease, input, hash }) => ({ lease, input, hash }))
@@ -184,32 +145,68 @@ export class Outbox {
 
   /** Sends a batch of notices to the requester. Returns false if it must be retried. */
   async #deliver(batch: readonly OutboxNotice[]): Promise<boolean> {
-    const { mesh, identity } = this.#components
+    const { mesh, identity, leases, init } = this.#context
+    const { requester, campaign } = this.target
     const commitments = batch.filter((notice) => notice.type === 'commitment')
     const failed = batch
       .filter((notice) => notice.type === 'failure')
       .map(({ lease, code }) => ({ lease, code }))
-    const campaign = this.#campaign
     const document =
       commitments.length === 0 ? null : signCommitment(identity, this.#commitmentTo(commitments))
-    const body = { v: 1, campaign, document, failed } satisfies ReturnType<
-      typeof commitmentMessageSchema.parse
-    >
+    const body: CommitmentMessage = { v: 1, campaign, document, failed }
+    const options = { repeatable: true, signal: this.#signal, timeout: init.requestTimeout }
     try {
-      const answer = await mesh.request(this.#requester, COMPUTE_PROTOCOL_IDS.commit, encode(body), {
-        repeatable: true,
-        signal: this.#signal,
-        timeout: this.#init.requestTimeout,
-      })
-      this.#onDrop(decode(answer, leasesToDropSchema, MAX_MESSAGE_BYTES).drop)
-      return true
+      const response = await mesh.request(requester, COMPUTE_PROTOCOL_IDS.commit, encode(body), options)
+      leases.drop(requester, decode(response, leasesToDropSchema, MAX_MESSAGE_BYTES).drop)
     } catch (error) {
       if (errorCode(error) !== 'mesh/refused') return false
       const { code } = (error as { details: { code?: unknown } }).details
       if (code === 'compute/journal' || code === 'compute/stopped') return false
       // A retry cannot succeed: the requester does not know the campaign or this node.
-      this.#onDrop(batch.map(({ lease }) => lease))
-      return true
+      const ids = batch.map(({ lease }) => lease)
+      leases.drop(requester, ids)
     }
+    return true
+  }
+}
+
+/** One outbox for each campaign and consent with notices to send. */
+export class OutboxRegistry {
+  readonly #context: WorkerContext
+  readonly #outboxes = new Map<string, Outbox>()
+
+  constructor(context: WorkerContext) {
+    this.#context = context
+  }
+
+  of({ campaign, requester, consent }: OutboxTarget): Outbox {
+    const key = `${campaign}/${consent}`
+    const outbox = this.#outboxes.get(key) ?? new Outbox(this.#context, { campaign, requester, consent })
+    this.#outboxes.set(key, outbox)
+    return outbox
+  }
+
+  commit({ lease, until, ...target }: WorkerEffect & { type: 'commit' }): void {
+    const data = this.#context.leaseData.get(lease)
+    if (!data?.result) return
+    const { input, result, signed } = data
+    const { manifest } = baseManifestOf(signed)
+    const deadline = result.isResumed || allowsSingleNodeCheckpoints(manifest) ? null : manifest.deadline
+    this.of(target).push({ type: 'commitment', lease, input, hash: result.commitment, deadline, until })
+  }
+
+  cancel(campaign: CampaignId, consent: string, lease: LeaseId): void {
+    this.#outboxes.get(`${campaign}/${consent}`)?.cancel(lease)
+  }
+
+  /** Removes the idle outboxes of campaigns that have no leases left. */
+  prune(active: ReadonlySet<CampaignId>): void {
+    for (const [key, { idle, target }] of this.#outboxes) {
+      if (idle && !active.has(target.campaign)) this.#outboxes.delete(key)
+    }
+  }
+
+  clear(): void {
+    this.#outboxes.clear()
   }
 }

@@ -27,10 +27,7 @@ export class RateMeter {
     return (1000 * (sum + this.#sum)) / Math.max(MIN_WINDOW, span + elapsed)
   }
 
-  /**
-   * Returns how long the current measuring interval has run. Starts a new interval first if the current one has lasted half of
-   * the averaging window.
-   */
+  /** Starts a new measuring interval if the current one has lasted half of the window. Returns the current interval's age. */
   #rotate(): Milliseconds {
     const now = this.#clock.monotonic()
     const elapsed = now - this.#begun

@@ -1,15 +1,4 @@
-import {
-  type CampaignId,
-  type Clock,
-  type Digest,
-  decode,
-  digestOf,
-  encode,
-  errorText,
-  type Fuel,
-  type Logger,
-  type Milliseconds,
-} from '@askee/core'
+import { type Digest, decode, digestOf, encode, errorText, type Fuel, type Milliseconds } from '@askee/core'
 import type { Checkpoint } from '@askee/sandbox'
 import { z } from 'zod'
 import {
@@ -27,8 +16,10 @@ import {
 } from '../protocol/fields.ts'
 import { MAX_MANIFEST_BYTES, verifyManifest } from '../protocol/manifest.ts'
 import { MAX_EMBEDDED_INPUT_BYTES } from '../protocol/names.ts'
-import type { CheckpointStore, StoredCheckpoint } from './checkpoint-store.ts'
-import type { ConsentCheckedOperations, Permit } from './gated-work.ts'
+import { taskIdOf } from '../protocol/task-id.ts'
+import { CheckpointStore, type StoredCheckpoint } from './checkpoint-store.ts'
+import type { WorkerContext } from './context.ts'
+import type { Permit } from './gated-work.ts'
 import type { LeaseData } from './lease-data.ts'
 import type { Ledger } from './ledger.ts'
 import type { WorkerLease } from './state.ts'
@@ -71,13 +62,7 @@ export interface TaskSnapshot {
   readonly inherited: Milliseconds | null
 }
 
-export interface SavedTaskStoreComponents {
-  readonly gated: ConsentCheckedOperations
-  readonly store: CheckpointStore
-  readonly clock: Clock
-  readonly logger: Logger
-  readonly ledger: () => Ledger | null
-}
+type Context = Pick<WorkerContext, 'gated' | 'clock' | 'timers' | 'logger' | 'ledger'>
 
 interface Entry {
   record: SavedTask
@@ -89,24 +74,26 @@ type Task = Pick<WorkerLease, 'campaign' | 'task'>
 
 /** Stores each task's newest local checkpoint, from which it resumes after a restart or under a new lease. */
 export class SavedTaskStore {
-  readonly #components: SavedTaskStoreComponents
+  readonly #context: Context
+  readonly #store: CheckpointStore
   readonly #entries = new Map<string, Entry>()
   /** Reference count of each block. Tasks of one module often share chunks. */
   readonly #references = new Map<Digest, number>()
   /** A promise for each task that is running and may still write a checkpoint. */
   readonly #runs = new Map<string, Promise<unknown>>()
 
-  constructor(components: SavedTaskStoreComponents) {
-    this.#components = components
+  constructor(context: Context) {
+    this.#context = context
+    this.#store = new CheckpointStore(context)
   }
 
   /** Loads the tasks saved before a restart, and returns those with an unfinished lease. Deletes unreadable records. */
   read(): SavedTask[] {
-    const ledger = this.#components.ledger()
+    const ledger = this.#context.ledger()
     for (const { lease, task } of ledger?.savedTasks() ?? []) {
       try {
         const record = decode(task, savedSchema, MAX_SAVED_BYTES)
-        const key = keyOf({ campaign: verifyManifest(record.manifest).id, task: record.task })
+        const key = taskIdOf(verifyManifest(record.manifest).id, record.task)
         // A crash may leave the record of an earlier lease behind.
         if ((this.#entries.get(key)?.record.fuel ?? -1n) > record.fuel) ledger?.forgetTask(lease)
         else this.#replace(key, { record, stored: null })
@@ -114,9 +101,7 @@ export class SavedTaskStore {
         ledger?.forgetTask(lease)
       }
     }
-    return [...this.#entries.values()]
-      .map(({ record }) => record)
-      .filter(({ expires }) => expires === undefined)
+    return [...this.#entries.values()].flatMap(({ record }) => (record.expires === undefined ? [record] : []))
   }
 
   /** Calls `run` after any earlier run of the same task has finished and written its last checkpoint. */
@@ -139,19 +124,15 @@ export class SavedTaskStore {
     { checkpoint, ...progress }: TaskSnapshot,
     form: 'chunks' | 'whole',
   ): Promise<StoredCheckpoint | undefined> {
-    const { store, clock, logger, ledger } = this.#components
+    const { clock, logger, ledger } = this.#context
     const { id, task, consent } = lease
     let stored: StoredCheckpoint | undefined
     try {
-      stored = await store.write(permit, checkpoint, form, (digest) => this.#references.has(digest))
+      stored = await this.#store.write(permit, checkpoint, form, (digest) => this.#references.has(digest))
       const left = Math.max(MIN_LEASE_LEFT, Math.floor(lease.expires - clock.now()))
       const about = { lease: id, task, consent, manifest: signed.bytes, input, bytes, left }
-      const record = {
-        ...about,
-        ...progress,
-        checkpoint: stored.index,
-        index: encodeChunkIndex(stored.chunks),
-      }
+      const index = encodeChunkIndex(stored.chunks)
+      const record = { ...about, ...progress, checkpoint: stored.index, index }
       ledger()?.saveTask(id, encode(record))
       this.#replace(keyOf(lease), { record, stored })
       return stored
@@ -172,7 +153,7 @@ export class SavedTaskStore {
 
   /** Loads the task's local checkpoint. If it is damaged or partly evicted, deletes it and returns undefined. */
   async load(permit: Permit, task: Task): Promise<TaskSnapshot | undefined> {
-    const { gated, logger } = this.#components
+    const { gated, logger } = this.#context
     const record = this.#entries.get(keyOf(task))?.record
     if (record === undefined) return undefined
     const read = ({ digest }: { digest: Digest }) => gated.kept(permit, digest)
@@ -209,7 +190,7 @@ export class SavedTaskStore {
     if (entry === undefined || entry.record.expires !== undefined) return
     entry.stored?.release('keep')
     entry.stored = null
-    entry.record = { ...entry.record, expires: this.#components.clock.now() + RETENTION }
+    entry.record = { ...entry.record, expires: this.#context.clock.now() + RETENTION }
     this.#write((ledger) => ledger.saveTask(entry.record.lease, encode(entry.record)))
   }
 
@@ -219,7 +200,7 @@ export class SavedTaskStore {
 
   /** Deletes the checkpoints of ended consents, and those whose retention period has passed. */
   prune(hasEnded: (consent: string) => boolean): void {
-    const now = this.#components.clock.now()
+    const now = this.#context.clock.now()
     for (const [key, { record }] of this.#entries) {
       const isExpired = record.expires !== undefined && now >= record.expires && !this.#runs.has(key)
       if (isExpired || hasEnded(record.consent)) this.#replace(key, undefined)
@@ -247,7 +228,7 @@ export class SavedTaskStore {
     if (stored !== null) stored.release('delete')
     else {
       for (const digest of blocksOf(record)) {
-        if (!this.#references.has(digest)) this.#components.gated.discard(record.consent, digest)
+        if (!this.#references.has(digest)) this.#context.gated.discard(record.consent, digest)
       }
     }
   }
@@ -262,14 +243,12 @@ export class SavedTaskStore {
 
   /** Updates the ledger. Errors are logged, not thrown: a stale record is harmless, so a full disk must not fail the task. */
   #write(change: (ledger: Ledger) => void): void {
-    const ledger = this.#components.ledger()
+    const ledger = this.#context.ledger()
+    const { logger } = this.#context
     try {
       if (ledger !== null) change(ledger)
     } catch (error) {
-      this.#components.logger.warn(
-        { error: errorText(error) },
-        'the record of a checkpoint could not be updated',
-      )
+      logger.warn({ error: errorText(error) }, 'the record of a checkpoint could not be updated')
     }
   }
 }
@@ -278,6 +257,6 @@ function blocksOf({ checkpoint, index }: SavedTask): Digest[] {
   return [checkpoint, ...(index === undefined ? [] : decodeChunkIndex(index).map(({ digest }) => digest))]
 }
 
-function keyOf({ campaign, task }: { readonly campaign: CampaignId; readonly task: number }): string {
-  return `${campaign}/${task}`
+function keyOf({ campaign, task }: Task): string {
+  return taskIdOf(campaign, task)
 }

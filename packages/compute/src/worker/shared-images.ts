@@ -9,16 +9,8 @@ import {
   sizeOfChunk,
   sizeOfChunkList,
 } from '../protocol/shared-image.ts'
-import type { ConsentCheckedOperations, Permit } from './gated-work.ts'
-import { ImageDownload, type ImageDownloadComponents } from './image-download.ts'
-import type { ImageSwarm } from './image-swarm.ts'
-
-export interface SharedImageCacheComponents extends ImageDownloadComponents {
-  readonly gated: ConsentCheckedOperations
-  readonly swarm: ImageSwarm
-  /** Whether the governor currently allows no new work. */
-  readonly isPaused: () => boolean
-}
+import type { Permit } from './gated-work.ts'
+import { type ImageContext, ImageDownload } from './image-download.ts'
 
 interface OpenImage {
   readonly consent: string
@@ -37,12 +29,12 @@ const LINGER: Milliseconds = 5000
  * consent's cache, where a later campaign or an interrupted download finds them.
  */
 export class SharedImageCache {
-  readonly #components: SharedImageCacheComponents
+  readonly #context: ImageContext
   readonly #open = new Map<string, OpenImage>()
   readonly #loads = new Set<Promise<unknown>>()
 
-  constructor(components: SharedImageCacheComponents) {
-    this.#components = components
+  constructor(context: ImageContext) {
+    this.#context = context
   }
 
   /**
@@ -68,7 +60,7 @@ export class SharedImageCache {
       return await work(await Promise.race([image.data, aborted.promise]))
     } finally {
       signal.removeEventListener('abort', onAbort)
-      const { timers, isPaused } = this.#components
+      const { timers, isPaused } = this.#context
       if (--image.users === 0 && !image.closing.signal.aborted) {
         image.cancelClose = timers.after(isPaused() ? 0 : LINGER, () => this.#close(key, image))
       }
@@ -108,7 +100,7 @@ export class SharedImageCache {
   }
 
   async #load(permit: Permit, ref: ImageRef, signal: AbortSignal): Promise<SharedImageReader> {
-    const { gated, swarm } = this.#components
+    const { gated, swarm } = this.#context
     const releases: (() => void)[] = []
     const pinned = new Set<Digest>()
     const releaseAll = (): void => {
@@ -137,7 +129,7 @@ export class SharedImageCache {
     const fetch = async (index: number, from: NodeId, until: AbortSignal): Promise<void> => {
       await pin(chunks[index] as Digest, sizeOfChunk(ref, index), from, until)
     }
-    await new ImageDownload(this.#components, { permit, missing, fetch }).run(signal)
+    await new ImageDownload(this.#context, { permit, missing, fetch }).run(signal)
     return createImageReader(ref, chunks, async (digest, offset, length) => {
       const stored = await gated.keptRange(permit, digest, offset, length)
       if (stored !== undefined) return stored

@@ -1,4 +1,5 @@
 import type { CampaignId, Digest, Fuel, LeaseId, Milliseconds, NodeId, Timestamp } from '@askee/core'
+import type { WorkerInit } from './init.ts'
 
 /** The worker capacity used by one requester, or by all together. */
 export interface CapacityUsage {
@@ -33,23 +34,12 @@ export interface WorkerState {
   readonly credit: Map<NodeId, Fuel>
 }
 
-export interface WorkerConfig {
-  /** Number of concurrent tasks. */
-  readonly slots: number
-  /** Maximum number of uncommitted leases. Further leases are refused as busy (NET-5). */
-  readonly queue: number
-  /** Maximum number of unsettled results. */
-  readonly held: number
-  /** Maximum total size of inputs and results, in memory and in the block store. */
-  readonly heldBytes: number
-  /** Fraction of `queue`, `held` and `heldBytes` that one requester may use, above 0 and at most 1. */
-  readonly share: number
-  /** Grace period added to the maximum duration of a lease. */
-  readonly leaseSlack: Milliseconds
+export interface WorkerConfig
+  extends Required<
+    Pick<WorkerInit, 'slots' | 'queue' | 'held' | 'heldBytes' | 'share' | 'leaseSlack' | 'retention'>
+  > {
   /** How long a renewable lease may wait for a slot before it is handed back. Default: until it expires. */
   readonly queueTimeout?: Milliseconds
-  /** How long a result is kept for its reveal after the lease has ended. */
-  readonly retention: Milliseconds
 }
 
 type WorkerStage = 'queued' | 'fetching' | 'running' | 'committed' | 'revealed'

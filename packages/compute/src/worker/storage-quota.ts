@@ -94,9 +94,9 @@ export class StorageQuota {
    * @param begin called when this operation's turn in the queue comes, before any space is counted
    * @throws AskeeError `consent/storage`
    */
-  reserve(limits: ConsentLimits, wanted: FileRequest, begin: () => void): Promise<DiskReservation> {
+  reserve(limits: ConsentLimits, wanted: FileRequest, begin?: () => void): Promise<DiskReservation> {
     return this.#queue.run(async () => {
-      begin()
+      begin?.()
       const { kind, digest, token } = wanted
       const key = keyOf(kind, digest)
       const known = this.#files.get(key)
@@ -114,7 +114,8 @@ export class StorageQuota {
         throw error
       }
       this.#setSize(file, file.bytes + more)
-      return this.#reservationFor(limits, file)
+      let released: Promise<void> | undefined
+      return { release: () => (released ??= this.#queue.run(() => this.#release(limits, file))) }
     })
   }
 
@@ -128,16 +129,6 @@ export class StorageQuota {
 
   async settled(): Promise<void> {
     await this.#queue.settled()
-  }
-
-  #reservationFor(limits: ConsentLimits, file: StoredFile): DiskReservation {
-    let settled: Promise<void> | undefined
-    return {
-      release: () => {
-        settled ??= this.#queue.run(() => this.#release(limits, file))
-        return settled
-      },
-    }
   }
 
   #hold(file: StoredFile): void {

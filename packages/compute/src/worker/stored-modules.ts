@@ -1,4 +1,4 @@
-import { type Digest, decode, digestOf, encode, errorText, type Logger, utf8 } from '@askee/core'
+import { type Digest, decode, digestOf, encode, errorText, utf8 } from '@askee/core'
 import { INSTRUMENTATION_CACHE_VERSION } from '@askee/wasm'
 import { z } from 'zod'
 import {
@@ -10,8 +10,8 @@ import {
   MAX_CHUNK_INDEX_BYTES,
 } from '../protocol/checkpoint-index.ts'
 import { boundedBytesField, digestField } from '../protocol/fields.ts'
-import type { ConsentCheckedOperations, Permit } from './gated-work.ts'
-import type { Ledger } from './ledger.ts'
+import type { WorkerContext } from './context.ts'
+import type { Permit } from './gated-work.ts'
 
 /** A module that passed admission, and its digest. */
 export interface InstrumentedModule {
@@ -23,11 +23,7 @@ export interface InstrumentedModule {
   readonly entry: 'run' | 'step'
 }
 
-export interface InstrumentedModuleStoreComponents {
-  readonly gated: ConsentCheckedOperations
-  readonly logger: Logger
-  readonly ledger: () => Ledger | null
-}
+type Context = Pick<WorkerContext, 'gated' | 'logger' | 'ledger'>
 
 const recordSchema = z.strictObject({
   index: boundedBytesField(MAX_CHUNK_INDEX_BYTES),
@@ -41,25 +37,20 @@ const recordSchema = z.strictObject({
  * consent: they count against its limit, and are evicted and erased like its other data.
  */
 export class InstrumentedModuleStore {
-  readonly #components: InstrumentedModuleStoreComponents
-  /**
-   * Weak references to the modules in use. Tasks must share one byte array, because a runner is reused only for the same array.
-   */
-  readonly #inUse = new Map<
-    string,
-    { readonly bytes: WeakRef<Uint8Array> } & Omit<InstrumentedModule, 'bytes'>
-  >()
+  readonly #context: Context
+  /** The modules in use. Tasks must share one byte array, because a runner is reused only for the same array. */
+  readonly #inUse = new Map<string, Omit<InstrumentedModule, 'bytes'> & { bytes: WeakRef<Uint8Array> }>()
   readonly #collected = new FinalizationRegistry<string>((key) => {
     if (this.#inUse.get(key)?.bytes.deref() === undefined) this.#inUse.delete(key)
   })
 
-  constructor(components: InstrumentedModuleStoreComponents) {
-    this.#components = components
+  constructor(context: Context) {
+    this.#context = context
   }
 
   /** Loads a saved module. Returns undefined if it was never saved, or if any of its blocks is missing or damaged. */
   async load(permit: Permit, key: string): Promise<InstrumentedModule | undefined> {
-    const { gated, ledger } = this.#components
+    const { gated, ledger } = this.#context
     const held = this.#inUse.get(key)
     const bytes = held?.bytes.deref()
     if (held !== undefined && bytes !== undefined) return { ...held, bytes }
@@ -76,7 +67,7 @@ export class InstrumentedModuleStore {
 
   /** Saves a module to disk. Never rejects: if the write fails, the module is instrumented again when next needed. */
   async save(permit: Permit, key: string, module: InstrumentedModule): Promise<void> {
-    const { gated, ledger, logger } = this.#components
+    const { gated, ledger, logger } = this.#context
     const { bytes, ...rest } = this.#remember(key, module)
     const chunks: Chunk[] = []
     const releases: (() => void)[] = []

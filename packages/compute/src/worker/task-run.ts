@@ -1,16 +1,9 @@
-import {
-  AskeeError,
-  type Clock,
-  errorCode,
-  type Fuel,
-  type Logger,
-  type Milliseconds,
-  type Timers,
-} from '@askee/core'
+import { AskeeError, errorCode, type Fuel, type Milliseconds } from '@askee/core'
 import type { ExecutionOutcome, ExecutionRequest, RunningTaskHandle, SharedImageReader } from '@askee/sandbox'
 import { VOLUNTEER_MEMORY_LIMIT_CODE, VOLUNTEER_TIME_LIMIT_CODE } from '../coordinator/failures.ts'
 import type { CheckpointExchange } from './checkpoint-exchange.ts'
-import { type CheckpointPolicy, MIN_CPU_TIME_TO_CHECKPOINT, planNextCheckpoint } from './checkpoint-policy.ts'
+import { MIN_CPU_TIME_TO_CHECKPOINT, planNextCheckpoint } from './checkpoint-policy.ts'
+import type { WorkerContext } from './context.ts'
 import type { CpuThrottle } from './cpu-throttle.ts'
 import type { CpuTimeTracker } from './cpu-time-tracker.ts'
 import type { ConsentCheckedOperations, Permit } from './gated-work.ts'
@@ -19,17 +12,11 @@ import type { SavedTaskStore, TaskSnapshot } from './saved-tasks.ts'
 import type { WorkerLease } from './state.ts'
 import type { InstrumentedModule } from './stored-modules.ts'
 
-export interface TaskRunComponents extends CheckpointPolicy {
-  readonly gated: ConsentCheckedOperations
+export interface TaskRunContext extends WorkerContext {
   readonly throttle: CpuThrottle
   readonly saved: SavedTaskStore
   readonly exchange: CheckpointExchange
-  readonly clock: Clock
-  readonly timers: Timers
-  readonly logger: Logger
   readonly cpuTimeTracker: CpuTimeTracker
-  /** Shortest time between two progress reports. */
-  readonly progressPeriod: Milliseconds
 }
 
 export interface RunnableTask extends Pick<InstrumentedModule, 'bytes' | 'memoryBytes'> {
@@ -71,7 +58,7 @@ interface Segment {
 
 /** Runs one lease's task to its end: resumes it from a checkpoint, saves it regularly, and reports its progress. */
 export class TaskRun {
-  readonly #components: TaskRunComponents
+  readonly #context: TaskRunContext
   readonly #task: RunnableTask
   readonly #started: Milliseconds
   /** Resolves when the last progress report is delivered; the task's outcome is sent only afterwards. Never rejects. */
@@ -80,10 +67,10 @@ export class TaskRun {
   #progress: TaskSnapshot | undefined
   #fuel = 0n as Fuel
 
-  constructor(components: TaskRunComponents, task: RunnableTask) {
-    this.#components = components
+  constructor(context: TaskRunContext, task: RunnableTask) {
+    this.#context = context
     this.#task = task
-    this.#started = components.clock.monotonic()
+    this.#started = context.clock.monotonic()
     this.#reportedAt = this.#started
   }
 
@@ -93,7 +80,7 @@ export class TaskRun {
    * @throws AskeeError `consent/*`, `mesh/*`, or the reason for which the lease was aborted
    */
   async run(onStart: () => void): Promise<TaskProcessOutcome & { readonly isResumed: boolean }> {
-    const { saved, exchange } = this.#components
+    const { saved, exchange } = this.#context
     const { lease } = this.#task
     // A suspended async function keeps its dead variables alive, and a checkpoint can take gigabytes. So those that hold one are
     // confined to methods that return before the task runs.
@@ -113,7 +100,7 @@ export class TaskRun {
 
   /** Runs the task up to its next checkpoint. Returns its outcome, or undefined if it has not finished. */
   async #advance(onStart: () => void): Promise<TaskProcessOutcome | undefined> {
-    const { saved, exchange } = this.#components
+    const { saved, exchange } = this.#context
     const { permit, lease, data } = this.#task
     const { signal } = data.abort
     signal.throwIfAborted()
@@ -136,7 +123,7 @@ export class TaskRun {
 
   /** Loads the local checkpoint or the requester's, whichever has made more progress. */
   async #load(): Promise<TaskSnapshot | undefined> {
-    const { saved, exchange, gated } = this.#components
+    const { saved, exchange, gated } = this.#context
     const { permit, lease, data, memoryBytes } = this.#task
     const remote = data.saved
     const download = async (): Promise<TaskSnapshot | undefined> => {
@@ -157,14 +144,14 @@ export class TaskRun {
 
   /** Starts a process from the newest checkpoint, and frees the in-memory copy of that checkpoint. */
   async #startSegment(): Promise<Segment> {
-    const { gated, clock } = this.#components
+    const { gated, clock } = this.#context
     const { permit, data } = this.#task
     const from = this.#progress
     const before = from?.spent ?? 0
     const limits = gated.limitsOf(permit)
     const left = Math.max(1, Math.ceil(limits.cpuTime - before))
     const last = from && { fuel: from.fuel, bytes: from.checkpoint.byteLength }
-    const { stopAt, period } = planNextCheckpoint(this.#components, last)
+    const { stopAt, period } = planNextCheckpoint(this.#context.init, last)
     this.#fuel = from?.fuel ?? (0n as Fuel)
     // A scheduled stop cannot be cancelled, so the largest size is assumed until the first checkpoint is made.
     const expectedBytes = last?.bytes ?? Math.min(this.#task.memoryBytes, limits.processBytes)
@@ -182,7 +169,8 @@ export class TaskRun {
 
   /** Runs one process of the task, until the task ends or the next checkpoint is due. */
   async #runSegment(onStart: () => void): Promise<TaskProcessOutcome> {
-    const { gated, clock, timers, exchange, progressPeriod, checkpointPeriod } = this.#components
+    const { gated, clock, timers, exchange } = this.#context
+    const { progressPeriod, checkpointPeriod } = this.#context.init
     const { permit, lease, data } = this.#task
     const { execution, before, limits, period } = await this.#startSegment()
     onStart()
@@ -198,7 +186,7 @@ export class TaskRun {
       }
       const now = clock.monotonic()
       const interval = Math.min(MAX_PROGRESS_PERIOD, Math.max(progressPeriod, (now - this.#started) / 120))
-      if (now - this.#reportedAt < interval || cpuTime === 0 || this.#components.throttle.isFrozen) return
+      if (now - this.#reportedAt < interval || cpuTime === 0 || this.#context.throttle.isFrozen) return
       this.#reportedAt = now
       const report = { lease: lease.id, ...this.#position(before + cpuTime), checkpoint: null }
       await exchange.report(permit, report, data.abort.signal)
@@ -207,7 +195,7 @@ export class TaskRun {
     // A poll fails only when the process or the consent has ended, which ends the segment too.
     const stopPolling = timers.every(every, () => void poll().catch(() => undefined))
     try {
-      const { outcome, spent } = await superviseExecution(this.#components, this.#task, execution)
+      const { outcome, spent } = await superviseExecution(this.#context, this.#task, execution)
       return { outcome, spent: before + spent }
     } finally {
       stopPolling()
@@ -218,7 +206,7 @@ export class TaskRun {
     { checkpoint, fuel }: ExecutionOutcome & { kind: 'checkpointed' },
     spent: Milliseconds,
   ): Promise<void> {
-    const { saved, exchange } = this.#components
+    const { saved, exchange } = this.#context
     const { permit, lease, data } = this.#task
     this.#progress = { checkpoint, fuel, spent, inherited: this.#progress?.inherited ?? null }
     this.#fuel = fuel
@@ -237,7 +225,7 @@ export class TaskRun {
     const { permit, memoryBytes } = this.#task
     const { ceilings, resources } = permit.manifest
     if (!ceilings) return
-    const own = this.#components.gated.limitsOf(permit)
+    const own = this.#context.gated.limitsOf(permit)
     if (code === 'fault/wall-time' && own.cpuTime < resources.wallTime) {
       throw new AskeeError(VOLUNTEER_TIME_LIMIT_CODE, 'the task needs more time than the consent allows')
     }
@@ -247,10 +235,7 @@ export class TaskRun {
   }
 }
 
-/**
- * Starts one process of a task.
- * @param cpuTime the CPU time that the task has left
- */
+/** Starts one process of a task that has `cpuTime` left. */
 export function startTask(
   gated: ConsentCheckedOperations,
   { permit, digest, bytes, input, shared, memoryBytes }: RunnableTask,
@@ -264,7 +249,7 @@ export function startTask(
 
 /** Supervises a task's process until it exits: applies freezes and the CPU limit, and stops it if its lease ends. */
 export async function superviseExecution(
-  { throttle, cpuTimeTracker, timers, logger }: TaskRunComponents,
+  { throttle, cpuTimeTracker, timers, logger }: TaskRunContext,
   { lease, data }: Pick<RunnableTask, 'lease' | 'data'>,
   execution: RunningTaskHandle,
 ): Promise<TaskProcessOutcome> {
@@ -278,10 +263,8 @@ export async function superviseExecution(
     const { cpuTime, peakMemoryBytes } = await execution.usage().finally(timers.after(SUSPEND_TIMEOUT, kill))
     const abandon = (reason: string): void => {
       if (killed !== null) return
-      logger.warn(
-        { lease: lease.id, unsavedCpuTimeMs: cpuTime, reason },
-        'a task was stopped without a checkpoint',
-      )
+      const details = { lease: lease.id, unsavedCpuTimeMs: cpuTime, reason }
+      logger.warn(details, 'a task was stopped without a checkpoint')
       kill()
     }
     if (cpuTime < MIN_CPU_TIME_TO_CHECKPOINT) return kill()

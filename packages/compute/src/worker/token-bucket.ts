@@ -3,6 +3,12 @@ import { AskeeError, type Clock, type Milliseconds, type Timers } from '@askee/c
 /** Transfer priority. A `message` is sent before any `block`, because a peer is waiting for it. */
 export type TransferPriority = 'message' | 'block'
 
+/** `signal` aborts the wait for bandwidth, and `within` is its timeout. */
+export interface WaitLimit {
+  readonly signal?: AbortSignal | undefined
+  readonly within?: Milliseconds
+}
+
 interface Waiter {
   readonly bytes: number
   readonly grant: () => void
@@ -44,17 +50,8 @@ export class TokenBucket {
     this.#bytesPerMs = bytesPerSecond / 1000
   }
 
-  /**
-   * Resolves when `bytes` may be transferred.
-   * @param limit `signal` aborts the wait, and `within` is its timeout
-   * @throws AskeeError `mesh/rate-limited`, or the signal's reason
-   */
-  async take(
-    bytes: number,
-    priority: TransferPriority,
-    limit: { readonly signal?: AbortSignal; readonly within?: Milliseconds } = {},
-  ): Promise<void> {
-    const { signal, within } = limit
+  /** Resolves when `bytes` may be transferred. @throws AskeeError `mesh/rate-limited`, or the signal's reason */
+  async take(bytes: number, priority: TransferPriority, { signal, within }: WaitLimit = {}): Promise<void> {
     signal?.throwIfAborted()
     const { promise, resolve, reject } = Promise.withResolvers<void>()
     const waiting: Waiter = { bytes, grant: resolve }
@@ -71,16 +68,13 @@ export class TokenBucket {
     }
     const onAbort = (): void => leave(signal?.reason)
     signal?.addEventListener('abort', onAbort, { once: true })
-    const cancel =
-      within === undefined
-        ? (): void => {}
-        : this.#timers.after(within, () =>
-            leave(new AskeeError('mesh/rate-limited', `${bytes} bytes are more than the consent allows now`)),
-          )
+    const onTimeout = (): void =>
+      leave(new AskeeError('mesh/rate-limited', `${bytes} bytes are more than the consent allows now`))
+    const cancel = within === undefined ? undefined : this.#timers.after(within, onTimeout)
     try {
       await promise
     } finally {
-      cancel()
+      cancel?.()
       signal?.removeEventListener('abort', onAbort)
     }
   }

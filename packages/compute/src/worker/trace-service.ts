@@ -1,16 +1,12 @@
 import { AskeeError, type Fuel, type LeaseId } from '@askee/core'
-import type { Identity } from '@askee/keys'
-import type { AllowedWorkLevel } from '../api.ts'
 import { type ReplayableTask, type ReplayedState, replayUntilFuel } from '../disputes/replay.ts'
 import { requiresZkProof } from '../protocol/manifest.ts'
 import type { TraceRequest, TraceResponse } from '../protocol/messages.ts'
 import { MAX_DISPUTED_STATE_BYTES } from '../protocol/names.ts'
 import { signTrace, type TracePoint } from '../protocol/trace.ts'
-import type { ActiveRuns } from './active-runs.ts'
 import { WORKER_PAUSED_CODE } from './admitted.ts'
-import { type ExecutionComponents, prepareReplay } from './execution.ts'
+import { type ExecutionContext, prepareReplay } from './execution.ts'
 import type { LeaseData } from './lease-data.ts'
-import type { LeaseDataStore } from './lease-data-store.ts'
 import type { WorkerLease } from './state.ts'
 
 /** Milliseconds after which a trace request gets the response "not ready", so that the requester asks again. */
@@ -29,21 +25,14 @@ interface Replay {
   isOver: boolean
 }
 
-export interface TraceServiceComponents extends ExecutionComponents {
-  readonly identity: Identity
-  readonly running: ActiveRuns
-  readonly leaseData: LeaseDataStore
-}
-
 /** Answers trace requests in a dispute by replaying the task, one task at a time. */
 export class TraceService {
-  readonly #components: TraceServiceComponents
+  readonly #context: ExecutionContext
   #current: Replay | null = null
   #reached: ReplayedState[] = []
-  #admitted: AllowedWorkLevel = 'all'
 
-  constructor(components: TraceServiceComponents) {
-    this.#components = components
+  constructor(context: ExecutionContext) {
+    this.#context = context
   }
 
   /**
@@ -52,9 +41,9 @@ export class TraceService {
    * @throws AskeeError `compute/busy` while another request is in progress, or the reason why it cannot be answered
    */
   answer(lease: WorkerLease | undefined, question: TraceRequest): Promise<TraceResponse> {
-    const data = this.#components.leaseData.get(question.lease)
+    const data = this.#context.leaseData.get(question.lease)
     if (!lease || !data?.result) throw new AskeeError('compute/no-lease', 'no such result is held here')
-    if (this.#admitted !== 'all') throw new AskeeError(WORKER_PAUSED_CODE, 'the owner wants no work now')
+    if (this.#context.isPaused()) throw new AskeeError(WORKER_PAUSED_CODE, 'the owner wants no work now')
     // An intermediate state would reveal as much as the result.
     if (requiresZkProof(data.signed.manifest)) throw new AskeeError('compute/secret', 'only a proof is shown')
     const key = `${question.at.join()}/${question.state}`
@@ -65,7 +54,7 @@ export class TraceService {
       this.#begin(key, lease, data, question)
     }
     const { answer } = this.#current as Replay
-    return Promise.race([answer, this.#components.timers.sleep(RESPONSE_TIMEOUT).then(() => NOT_READY)])
+    return Promise.race([answer, this.#context.timers.sleep(RESPONSE_TIMEOUT).then(() => NOT_READY)])
   }
 
   #begin(question: string, lease: WorkerLease, data: LeaseData, asked: TraceRequest): void {
@@ -76,15 +65,13 @@ export class TraceService {
     const over = (): void => {
       now.isOver = true
     }
-    this.#components.running.add(lease.consent, answer.then(over, over))
+    this.#context.running.add(lease.consent, answer.then(over, over))
     this.#current = now
   }
 
-  /** Sets which work is allowed. The level `nothing` aborts the current replay. */
-  admit(work: AllowedWorkLevel): void {
-    this.#admitted = work
-    if (work === 'nothing')
-      this.#current?.abort.abort(new AskeeError(WORKER_PAUSED_CODE, 'the owner wants no work now'))
+  /** Aborts the current replay, because the worker is paused. */
+  abort(): void {
+    this.#current?.abort.abort(new AskeeError(WORKER_PAUSED_CODE, 'the owner wants no work now'))
   }
 
   /** Drops the cached states of an ended lease. */
@@ -95,10 +82,10 @@ export class TraceService {
   }
 
   async #trace(lease: WorkerLease, data: LeaseData, question: TraceRequest): Promise<TraceResponse> {
-    const { identity } = this.#components
+    const { identity } = this.#context
     // The next task may start before this one ends, and gets a new list.
     const cached = this.#reached
-    const task = await prepareReplay(this.#components, lease, data, question.input)
+    const task = await prepareReplay(this.#context, lease, data, question.input)
     const places: TracePoint[] = []
     let state: Uint8Array | null = null
     for (const at of question.at) {
@@ -106,17 +93,10 @@ export class TraceService {
       places.push({ ...reached.point, at })
       state = reached.state
     }
-    const { signed, input } = data
     const { converted } = task
-    const trace = {
-      v: 1,
-      campaign: signed.id,
-      node: identity.id,
-      input,
-      ...(converted && { converted }),
-      places,
-    } as const
-    return { document: signTrace(identity, trace), state: question.state ? state : null }
+    const about = { campaign: data.signed.id, node: identity.id, input: data.input }
+    const document = signTrace(identity, { v: 1, ...about, ...(converted && { converted }), places })
+    return { document, state: question.state ? state : null }
   }
 
   /** Replays the task up to `at`, starting from the nearest cached state. */
@@ -130,10 +110,8 @@ export class TraceService {
     )
     const reached = await replayUntilFuel(task, at, nearest?.state ?? undefined)
     if ((reached.state?.byteLength ?? 0) > MAX_DISPUTED_STATE_BYTES) {
-      throw new AskeeError(
-        'compute/large-state',
-        `expected a state of at most ${MAX_DISPUTED_STATE_BYTES} bytes`,
-      )
+      const message = `expected a state of at most ${MAX_DISPUTED_STATE_BYTES} bytes`
+      throw new AskeeError('compute/large-state', message)
     }
     cached.push(reached)
     let bytes = cached.reduce((sum, { state }) => sum + (state?.byteLength ?? 0), 0)

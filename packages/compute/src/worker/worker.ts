@@ -1,4 +1,5 @@
-import { AskeeError, type Digest, errorText, type LeaseId, type NodeId, type Timestamp } from '@askee/core'
+import type { EndedTokensNotice } from '@askee/consent'
+import { AskeeError, type Digest, errorText, type NodeId, type Timestamp } from '@askee/core'
 import type {
   AllowedWorkLevel,
   ConsentResourceUsage,
@@ -8,43 +9,39 @@ import type {
   WorkerStatus,
 } from '../api.ts'
 import type { Settlement } from '../protocol/documents.ts'
-import type { ProtocolFeature } from '../protocol/features.ts'
 import { CAMPAIGN_TOPIC, CAMPAIGN_TOPIC_V2 } from '../protocol/topic.ts'
 import { Semaphore } from '../semaphore.ts'
 import { ActiveRuns } from './active-runs.ts'
 import { selectLeasesToEnd, WORKER_PAUSED_CODE } from './admitted.ts'
 import { CheckpointExchange } from './checkpoint-exchange.ts'
-import { CheckpointStore } from './checkpoint-store.ts'
-import { registerSoftwareClaimsHandler } from './claims-handler.ts'
 import type { WorkerComponents } from './components.ts'
-import { ConsentCoverageChecker } from './consent-admission.ts'
+import { endLeasesWithoutConsent } from './consent-admission.ts'
 import { ConsentBandwidthLimiter } from './consent-bandwidth.ts'
-import { ConsentEndHandler } from './consent-end-handler.ts'
 import { StorageQuotaManager } from './consent-storage.ts'
+import type { WorkerContext } from './context.ts'
 import { CpuThrottle } from './cpu-throttle.ts'
 import { CpuTimeTracker } from './cpu-time-tracker.ts'
 import { EndedLeaseTracker } from './ended-leases.ts'
 import type { WorkerEffect } from './events.ts'
+import type { ExecutionContext } from './execution.ts'
 import { ConsentCheckedOperations } from './gated-work.ts'
 import { registerWorkerHandlers } from './handlers.ts'
-import { HeartbeatSender } from './heartbeats.ts'
+import { HeartbeatSender } from './heartbeat.ts'
 import { ImageSwarm } from './image-swarm.ts'
 import { resolveWorkerInit, type WorkerInit } from './init.ts'
-import { LeaseAcceptor } from './lease-acceptor.ts'
-import { LeaseDataStore } from './lease-data-store.ts'
+import { acceptLeases, resumeSavedTasks } from './lease-acceptor.ts'
+import { LeaseDataStore } from './lease-data.ts'
 import { LeaseManager } from './lease-manager.ts'
 import { LeaseRunner } from './lease-runner.ts'
 import { type Ledger, openLedger } from './ledger.ts'
 import { ModuleCache } from './module-cache.ts'
 import { createNonceSource } from './nonces.ts'
 import { OfferService } from './offer-service.ts'
-import { OutboxRegistry } from './outboxes.ts'
-import { RevealService } from './reveal-service.ts'
-import { estimateRunningTaskProgress } from './running-progress.ts'
+import { OutboxRegistry } from './outbox.ts'
+import { assertRevealable, revealResults } from './reveal.ts'
 import { SavedTaskStore } from './saved-tasks.ts'
 import { SharedImageCache } from './shared-images.ts'
-import type { WorkerLease } from './state.ts'
-import { buildWorkerStatus } from './status.ts'
+import { buildWorkerStatus, estimateRunningTaskProgress } from './status.ts'
 import { TraceService } from './trace-service.ts'
 
 /** Maximum time that a block response waits for bandwidth. After that the request fails, and the peer retries. */
@@ -56,270 +53,184 @@ export function createWorker(components: WorkerComponents, init: WorkerInit = {}
 }
 
 class VolunteerWorker implements Worker {
-  readonly #components: WorkerComponents
-  readonly #init: Required<WorkerInit>
-  readonly #leases: LeaseManager
-  readonly #bandwidth: ConsentBandwidthLimiter
-  readonly #storage: StorageQuotaManager
-  readonly #slots: Semaphore
-  readonly #throttle: CpuThrottle
-  readonly #acceptor: LeaseAcceptor
-  readonly #runner: LeaseRunner
-  readonly #traceService: TraceService
-  readonly #revealService: RevealService
-  readonly #consentEndHandler: ConsentEndHandler
-  readonly #saved: SavedTaskStore
-  readonly #exchange: CheckpointExchange
+  readonly #context: ExecutionContext
   readonly #swarm: ImageSwarm
-  readonly #images: SharedImageCache
-  readonly #leaseData = new LeaseDataStore()
-  readonly #running = new ActiveRuns()
-  readonly #cpuTimeTracker: CpuTimeTracker
-  readonly #endedLeases = new EndedLeaseTracker()
+  readonly #runner: LeaseRunner
+  readonly #traces: TraceService
   readonly #outboxes: OutboxRegistry
   readonly #heartbeats: HeartbeatSender
-  readonly #offerService: OfferService
-  /** Requesters that this worker has made an offer to. */
-  readonly #offeredTo = new Set<NodeId>()
+  readonly #offers: OfferService
   readonly #cleanup: (() => void)[] = []
-  #admitted: AllowedWorkLevel = 'all'
+  #allowedWork: AllowedWorkLevel = 'all'
   #abort = new AbortController()
   #ledger: Ledger | null = null
   #lastBeat: Timestamp | null = null
 
   constructor(components: WorkerComponents, init: Required<WorkerInit>) {
-    this.#components = components
-    this.#init = init
     const { slots, processors, memoryBytes, requesterReputation } = init
-    const { checkpointPeriod, checkpointFuel, progressPeriod, queueTimeout } = init
-    const leases = new LeaseManager(init, (effect) => this.#runEffect(effect))
-    const bandwidth = new ConsentBandwidthLimiter(components)
-    const storage = new StorageQuotaManager(components)
-    const limits = { bandwidth, storage }
-    const gated = new ConsentCheckedOperations({
+    const limiters = {
+      bandwidth: new ConsentBandwidthLimiter(components),
+      storage: new StorageQuotaManager(components),
+    }
+    const options = { slots, processors, memoryBytes, requesterReputation }
+    const context: WorkerContext = {
       ...components,
-      ...limits,
-      requesterReputation,
-      slots,
-      processors,
-      memoryBytes,
-    })
-    const supports = (requester: NodeId, feature: ProtocolFeature) =>
-      this.#offerService.supports(requester, feature)
-    const parts = { ...components, ...limits, leases, leaseData: this.#leaseData, gated, supports }
-    const exchange = new CheckpointExchange(parts)
-    const saved = new SavedTaskStore({
-      ...parts,
-      store: new CheckpointStore(parts),
+      ...limiters,
+      init,
+      gated: new ConsentCheckedOperations({ ...components, ...limiters, ...options }),
+      leases: new LeaseManager(components.clock, init, (effect) => this.#runEffect(effect)),
+      leaseData: new LeaseDataStore(),
+      endedLeases: new EndedLeaseTracker(),
+      running: new ActiveRuns(),
       ledger: () => this.#ledger,
-    })
-    const consents = new ConsentCoverageChecker(components.consents, requesterReputation, limits)
-    const modules = new ModuleCache({ ...parts, ledger: () => this.#ledger }, init)
-    const isPaused = (): boolean => this.#admitted !== 'all'
-    this.#swarm = new ImageSwarm({ ...parts, isPaused })
-    this.#images = new SharedImageCache({ ...parts, swarm: this.#swarm, isPaused })
-    this.#leases = leases
-    this.#bandwidth = bandwidth
-    this.#storage = storage
-    this.#saved = saved
-    this.#exchange = exchange
-    this.#slots = new Semaphore(slots)
-    this.#throttle = new CpuThrottle(components)
-    this.#cpuTimeTracker = new CpuTimeTracker(components)
-    this.#acceptor = new LeaseAcceptor({ ...parts, consents, saved, admitted: () => this.#admitted })
-    const execution = {
-      ...parts,
-      modules,
-      images: this.#images,
-      saved,
-      slots: this.#slots,
-      throttle: this.#throttle,
-      running: this.#running,
-      cpuTimeTracker: this.#cpuTimeTracker,
-      exchange,
-      checkpointPeriod,
-      checkpointFuel,
-      progressPeriod,
-      queueTimeout,
+      stopping: () => this.#abort.signal,
+      allowedWork: () => this.#allowedWork,
+      isPaused: () => this.#allowedWork !== 'all',
+      supports: (requester, feature) => this.#offers.supports(requester, feature),
+    }
+    this.#swarm = new ImageSwarm(context)
+    this.#context = {
+      ...context,
+      exchange: new CheckpointExchange(context),
+      saved: new SavedTaskStore(context),
+      modules: new ModuleCache(context),
+      images: new SharedImageCache({ ...context, swarm: this.#swarm }),
+      slots: new Semaphore(slots),
+      throttle: new CpuThrottle(context),
+      cpuTimeTracker: new CpuTimeTracker(context),
       nonces: createNonceSource(components.identity),
     }
-    this.#runner = new LeaseRunner(execution)
-    this.#traceService = new TraceService(execution)
-    this.#consentEndHandler = new ConsentEndHandler({
-      ...parts,
-      gate: components.consents,
-      consents,
-      modules,
-    })
-    this.#revealService = new RevealService({
-      ...parts,
-      endedLeases: this.#endedLeases,
-      consentEndHandler: this.#consentEndHandler,
-    })
-    const stopping = (): AbortSignal => this.#abort.signal
-    const onDrop = (requester: NodeId, leases: readonly LeaseId[]): void => this.#dropped(requester, leases)
-    const hasMore = (requester: NodeId): boolean => (leases.state.usage.get(requester)?.live ?? 0) > 0
-    this.#outboxes = new OutboxRegistry(parts, init, onDrop, stopping, bandwidth, hasMore)
-    const isFrozen = ({ stage }: WorkerLease): boolean => this.#admitted === 'frozen' && stage === 'running'
-    const isHeld = (lease: LeaseId): boolean => leases.get(lease) !== undefined
-    this.#heartbeats = new HeartbeatSender({ ...parts, onDrop, isHeld, isFrozen }, init)
-    this.#offerService = new OfferService(
-      {
-        ...parts,
-        consents,
-        stopping,
-        onOffer: (requester) => void this.#offeredTo.add(requester),
-        step: (event) => leases.step(event),
-        slots: () => leases.state.config.slots,
-        isPaused,
-      },
-      init,
-    )
+    this.#runner = new LeaseRunner(this.#context)
+    this.#traces = new TraceService(this.#context)
+    this.#outboxes = new OutboxRegistry(context)
+    this.#heartbeats = new HeartbeatSender(context)
+    this.#offers = new OfferService(context)
   }
 
   async start(signal?: AbortSignal): Promise<void> {
     signal?.throwIfAborted()
     if (this.#cleanup.length > 0) return
-    const { mesh, timers, endings } = this.#components
-    await this.#storage.start()
+    const context = this.#context
+    const { mesh, timers, endings, init, leases, endedLeases, bandwidth } = context
+    await context.storage.start()
     signal?.throwIfAborted()
     this.#abort = new AbortController()
-    this.#ledger = openLedger(this.#init.journal, this.#components.sealing)
-    for (const [requester, fuel] of this.#ledger.credit()) this.#leases.state.credit.set(requester, fuel)
-    this.#cpuTimeTracker.persistTo(this.#ledger)
+    this.#ledger = openLedger(init.journal, context.sealing)
+    for (const [requester, fuel] of this.#ledger.credit()) leases.state.credit.set(requester, fuel)
+    context.cpuTimeTracker.persistTo(this.#ledger)
     this.#cleanup.push(
-      registerSoftwareClaimsHandler(this.#components, this.#init.version, (one) =>
-        this.#offerService.isOffering(one),
-      ),
+      this.#offers.registerClaimsHandler(),
       this.#swarm.open(),
       registerWorkerHandlers(mesh, {
-        holdsLeaseOf: (requester) =>
-          this.#leases.state.usage.has(requester) || this.#endedLeases.has(requester),
-        offeredTo: (requester) => this.#offeredTo.has(requester),
-        assign: (from, signed, message) => this.#acceptor.take(from, signed, message),
-        reveal: (from, campaign, leases) => this.#revealService.reveal(from, campaign, leases),
-        trace: async (from, question) =>
-          this.#traceService.answer(this.#leases.of(from, [question.lease])[0], question),
-        settle: (from, settlement, document) => this.#settled(from, settlement, document),
-        consentsOf: (from, leases) => [
-          ...new Set(this.#leases.of(from, leases).map(({ consent }) => consent)),
-        ],
-        received: (from, consent, bytes) => this.#bandwidth.received(from, consent, bytes),
-        pace: (from, consent, bytes, signal) => this.#bandwidth.takeForResponse(from, consent, bytes, signal),
-        assertRevealable: (from, leases) => this.#revealService.assertRevealable(from, leases),
+        holdsLeaseOf: (requester) => leases.state.usage.has(requester) || endedLeases.has(requester),
+        offeredTo: (requester) => this.#offers.offeredTo.has(requester),
+        assign: (from, signed, message) => acceptLeases(context, from, signed, message),
+        reveal: (from, campaign, ids) => revealResults(context, from, campaign, ids),
+        trace: async (from, request) => this.#traces.answer(leases.of(from, [request.lease])[0], request),
+        settle: (from, settlement, document) => this.#settle(from, settlement, document),
+        consentOf: (from, ids) => leases.of(from, ids)[0]?.consent,
+        received: (from, consent, bytes) => bandwidth.received(from, consent, bytes),
+        pace: (from, consent, bytes, signal) => bandwidth.takeForResponse(from, consent, bytes, signal),
+        assertRevealable: (from, ids) => assertRevealable(context, from, ids),
       }),
       ...[CAMPAIGN_TOPIC, CAMPAIGN_TOPIC_V2].map((topic) =>
-        mesh.subscribe(topic, ({ body }) => this.#offerService.onAnnouncement(body)),
+        mesh.subscribe(topic, ({ body }) => this.#offers.onAnnouncement(body)),
       ),
       mesh.onPeer((peer, state) => {
-        if (state === 'disconnected') this.#offerService.forget(peer)
+        if (state === 'disconnected') this.#offers.forget(peer)
       }),
-      timers.every(this.#init.heartbeatPeriod, () => this.#beat()),
-      endings.onEnded((ended) => {
-        this.#runner.kill(ended.tokens)
-        this.#consentEndHandler.ended(ended)
-        this.#images.close(ended.tokens)
-        this.#pruneCheckpoints()
-      }),
+      timers.every(init.heartbeatPeriod, () => this.#beat()),
+      endings.onEnded((notice) => this.#onConsentsEnded(notice)),
     )
-    this.#acceptor.resumeSavedTasks()
+    resumeSavedTasks(context, context.saved)
   }
 
   async stop(): Promise<void> {
+    const { throttle, leaseData, leases, running, images, saved, storage, cpuTimeTracker } = this.#context
     for (const clean of this.#cleanup.splice(0)) clean()
     this.#abort.abort(new AskeeError('compute/stopped', 'the worker has stopped'))
     this.#runner.suspend()
-    this.#throttle.setFrozen(false)
+    throttle.setFrozen(false)
     this.#thawUntilStopped(() => true)
-    this.#leaseData.clear(this.#abort.signal.reason)
+    leaseData.clear(this.#abort.signal.reason)
     this.#outboxes.clear()
     this.#lastBeat = null
-    this.#leases.clear()
+    leases.clear()
     // A task may use CPU time and write files until its process has exited.
-    await this.#running.settled()
-    this.#images.close()
-    await this.#images.settled()
-    this.#saved.clear()
-    await this.#storage.settled()
-    this.#cpuTimeTracker.stop()
+    await running.settled()
+    images.close()
+    await images.settled()
+    saved.clear()
+    await storage.settled()
+    cpuTimeTracker.stop()
     this.#ledger?.close()
     this.#ledger = null
   }
 
   status(): WorkerStatus {
-    return buildWorkerStatus(
-      this.#leases.state,
-      (lease) => this.#leaseData.get(lease),
-      this.#cpuTimeTracker.sums(),
-    )
+    return buildWorkerStatus(this.#context, this.#context.cpuTimeTracker.sums())
   }
 
   progress(): Promise<RunningTaskProgress[]> {
-    const supports = (requester: NodeId, feature: ProtocolFeature) =>
-      this.#offerService.supports(requester, feature)
-    const parts = { ...this.#components, bandwidth: this.#bandwidth, leaseData: this.#leaseData, supports }
-    return estimateRunningTaskProgress(parts, this.#leases.all())
+    return estimateRunningTaskProgress(this.#context)
   }
 
   hasUncovered(requester: NodeId): boolean {
-    return this.#offerService.hasUncovered(requester)
+    return this.#offers.hasUncovered(requester)
   }
 
   processorUse(): { used: number; allowed: number } {
-    const onePercent = this.#init.processors / 100
-    const { processors, limited } = this.#throttle
-    return { used: processors / onePercent, allowed: Math.min(100, limited / onePercent) }
+    const { init, throttle } = this.#context
+    const onePercent = init.processors / 100
+    return { used: throttle.processors / onePercent, allowed: Math.min(100, throttle.limited / onePercent) }
   }
 
   mayFetch(peer: NodeId, digest: Digest): boolean {
-    return this.#leaseData.isOutputFor(peer, digest) || this.#swarm.consentOf(peer, digest) !== undefined
+    return this.#consentToServe(peer, digest) !== undefined
   }
 
   async paceServing(peer: NodeId, digest: Digest, bytes: number, signal?: AbortSignal): Promise<void> {
-    const consent = this.#leaseData.consentOf(peer, digest) ?? this.#swarm.consentOf(peer, digest)
+    const consent = this.#consentToServe(peer, digest)
     if (consent === undefined) return
-    const limit = { within: SERVING_WAIT_MS, ...(signal === undefined ? {} : { signal }) }
-    await this.#bandwidth.take(consent, bytes, 'block', limit)
+    await this.#context.bandwidth.take(consent, bytes, 'block', { within: SERVING_WAIT_MS, signal })
   }
 
   async use(consents: readonly string[]): Promise<ConsentResourceUsage> {
     const [token = ''] = consents
     return {
-      ...this.#throttle.useOf(consents),
-      bytesPerSecond: this.#bandwidth.bytesPerSecond(token),
+      ...this.#context.throttle.useOf(consents),
+      bytesPerSecond: this.#context.bandwidth.bytesPerSecond(token),
       storageBytes: (await this.storageUse(token))?.used ?? 0,
     }
   }
 
   async storageUse(consent: string): Promise<ConsentStorageUsage | undefined> {
-    return this.#storage.use(consent)
+    return this.#context.storage.use(consent)
   }
 
   admit(work: AllowedWorkLevel): void {
-    this.#admitted = work
-    this.#throttle.setFrozen(work === 'frozen')
-    this.#traceService.admit(work)
-    const leases = selectLeasesToEnd(work, this.#leases.all())
-    if (leases.length === 0) return
-    this.#runner.suspend(new Set(leases))
-    if (work === 'nothing') this.#thawUntilStopped(() => this.#admitted === 'nothing')
-    this.#leases.step({
-      type: 'consent-ended',
-      now: this.#components.clock.now(),
-      leases,
-      code: WORKER_PAUSED_CODE,
-    })
+    const { clock, leases, throttle } = this.#context
+    this.#allowedWork = work
+    throttle.setFrozen(work === 'frozen')
+    if (work === 'nothing') this.#traces.abort()
+    const ids = selectLeasesToEnd(work, leases.all())
+    if (ids.length === 0) return
+    this.#runner.suspend(new Set(ids))
+    if (work === 'nothing') this.#thawUntilStopped(() => this.#allowedWork === 'nothing')
+    leases.step({ type: 'consent-ended', now: clock.now(), leases: ids, code: WORKER_PAUSED_CODE })
   }
 
   limit(percent: number): void {
-    this.#throttle.limit(percent >= 100 ? Number.POSITIVE_INFINITY : (percent / 100) * this.#init.processors)
+    const { throttle, init } = this.#context
+    throttle.limit(percent >= 100 ? Number.POSITIVE_INFINITY : (percent / 100) * init.processors)
   }
 
-  setSlots(slots: number): void {
-    if (this.#leases.state.config.slots === slots) return
-    this.#leases.setSlots(slots)
-    this.#slots.resize(slots)
-    this.#leases.step({ type: 'sweep', now: this.#components.clock.now() })
+  setSlots(count: number): void {
+    const { clock, leases, slots } = this.#context
+    if (leases.state.config.slots === count) return
+    leases.setSlots(count)
+    slots.resize(count)
+    leases.step({ type: 'sweep', now: clock.now() })
   }
 
   quiet(consents: readonly string[]): Promise<void> {
@@ -327,92 +238,89 @@ class VolunteerWorker implements Worker {
   }
 
   untilStopped(consents: readonly string[]): Promise<void> {
-    return this.#running.settled(consents)
+    return this.#context.running.settled(consents)
   }
 
+  #consentToServe(peer: NodeId, digest: Digest): string | undefined {
+    return this.#context.leaseData.outputs.consentOf(peer, digest) ?? this.#swarm.consentOf(peer, digest)
+  }
+
+  /** Executes an effect of the state machine. Other effects are handled by the caller that applied the event. */
   #runEffect(effect: WorkerEffect): void {
-    switch (effect.type) {
-      case 'start':
-        this.#runner.begin(effect.lease)
-        return
-      case 'commit':
-        this.#outboxes.commit(effect, this.#leaseData.get(effect.lease))
-        return
-      case 'report': {
-        const { lease, campaign, requester, consent, code, until } = effect
-        this.#endedLeases.add(lease, requester, code)
-        this.#outboxes.of(campaign, requester, consent).push({ type: 'failure', lease, code, until })
-        return
-      }
-      case 'forget': {
-        const held = this.#leaseData.forget(effect.lease, effect.reason)
-        this.#storage.withdraw(effect.lease)
-        this.#traceService.forget(effect.lease)
-        if (held === undefined) return
-        this.#runner.ended({ campaign: held.signed.id, task: held.task }, held, effect.reason)
-        this.#outboxes.cancel(held.signed.id, held.consent, effect.lease)
-        return
-      }
-      default:
-        // The caller that applied the event handles offers and answers.
-        return
+    const { leaseData, endedLeases, storage } = this.#context
+    if (effect.type === 'start') this.#runner.begin(effect.lease)
+    else if (effect.type === 'commit') this.#outboxes.commit(effect)
+    else if (effect.type === 'report') {
+      const { lease, requester, code, until } = effect
+      endedLeases.add(lease, requester, code)
+      this.#outboxes.of(effect).push({ type: 'failure', lease, code, until })
+    } else if (effect.type === 'forget') {
+      const data = leaseData.forget(effect.lease, effect.reason)
+      storage.withdraw(effect.lease)
+      this.#traces.forget(effect.lease)
+      if (data === undefined) return
+      this.#runner.ended(data, effect.reason)
+      this.#outboxes.cancel(data.signed.id, data.consent, effect.lease)
     }
   }
 
-  #settled(from: NodeId, { campaign, settlements }: Settlement, document: Uint8Array): void {
-    const now = this.#components.clock.now()
-    const effects = this.#leases.step({ type: 'settled', now, from, campaign, settlements })
+  #settle(from: NodeId, { campaign, settlements }: Settlement, document: Uint8Array): void {
+    const now = this.#context.clock.now()
+    const effects = this.#context.leases.step({ type: 'settled', now, from, campaign, settlements })
     const credited = effects.find((effect) => effect.type === 'credited')
     if (credited === undefined) return
     const { credit, requester } = credited
     this.#ledger?.take({ requester, campaign, received: now, document, credit })
   }
 
-  #dropped(from: NodeId, leases: readonly LeaseId[]): void {
-    if (leases.length > 0)
-      this.#leases.step({ type: 'dropped', now: this.#components.clock.now(), from, leases })
+  /** Stops all work under the consents. Called synchronously when the owner ends them (CON-5). */
+  #onConsentsEnded({ tokens, code }: EndedTokensNotice): void {
+    const { clock, consents, leases, modules, gated, storage, images, saved } = this.#context
+    this.#runner.kill(tokens)
+    const ids = leases.all().flatMap(({ id, consent }) => (tokens.includes(consent) ? [id] : []))
+    if (ids.length > 0) leases.step({ type: 'consent-ended', now: clock.now(), leases: ids, code })
+    modules.clear()
+    for (const token of tokens) gated.ended(token)
+    storage.forget(tokens.filter((token) => consents.hasEnded(token)))
+    images.close(tokens)
+    saved.prune((consent) => consents.hasEnded(consent))
   }
 
-  /**
-   * Repeatedly unfreezes the tasks that are being stopped. Otherwise user input would freeze them before they save a checkpoint.
-   */
+  /** Repeatedly unfreezes the tasks that are being stopped, or user input would freeze them before they save a checkpoint. */
   #thawUntilStopped(isStopping: () => boolean): void {
-    const { thaw, timers } = this.#components
+    const { thaw, timers, running } = this.#context
     if (thaw === undefined) return
     thaw()
-    void this.#running.settled().then(timers.every(THAW_PERIOD_MS, () => void (isStopping() && thaw())))
-  }
-
-  #pruneCheckpoints(): void {
-    this.#saved.prune((consent) => this.#components.consents.hasEnded(consent))
+    void running.settled().then(timers.every(THAW_PERIOD_MS, () => void (isStopping() && thaw())))
   }
 
   /** Periodic maintenance: rechecks consents, expires leases, prunes state and sends heartbeats. */
   #beat(): void {
-    const now = this.#components.clock.now()
-    const late = this.#lastBeat === null ? 0 : now - this.#lastBeat - this.#init.heartbeatPeriod
+    const { clock, logger, init, consents, leases, leaseData, exchange, saved, storage } = this.#context
+    const now = clock.now()
+    const late = this.#lastBeat === null ? 0 : now - this.#lastBeat - init.heartbeatPeriod
     this.#lastBeat = now
     // The timer is whole periods late only if the machine slept, and early only if the clock was set back.
-    const slept = Math.abs(late) > 2 * this.#init.heartbeatPeriod ? late : 0
+    const slept = Math.abs(late) > 2 * init.heartbeatPeriod ? late : 0
     // Time spent frozen does not count against a lease either.
-    const span = slept + (this.#admitted === 'frozen' ? this.#init.heartbeatPeriod : 0)
-    if (span !== 0) this.#leases.step({ type: 'slept', now, span })
-    this.#consentEndHandler.check(this.#leases.all())
-    const leases = this.#leases.all().flatMap(({ id, isRenewable }) => {
-      const signed = isRenewable ? undefined : this.#leaseData.get(id)?.signed
-      return signed !== undefined && this.#exchange.acceptsProgress(signed) ? [id] : []
+    const span = slept + (this.#allowedWork === 'frozen' ? init.heartbeatPeriod : 0)
+    if (span !== 0) leases.step({ type: 'slept', now, span })
+    endLeasesWithoutConsent(this.#context, leases.all())
+    const renewable = leases.all().flatMap(({ id, isRenewable }) => {
+      const signed = isRenewable ? undefined : leaseData.get(id)?.signed
+      return signed !== undefined && exchange.acceptsProgress(signed) ? [id] : []
     })
-    if (leases.length > 0) this.#leases.step({ type: 'renewable', now, leases })
-    this.#leases.step({ type: 'sweep', now })
-    this.#pruneCheckpoints()
-    void this.#storage.trim().catch((error: unknown) => {
-      this.#components.logger.warn(
+    if (renewable.length > 0) leases.step({ type: 'renewable', now, leases: renewable })
+    leases.step({ type: 'sweep', now })
+    saved.prune((consent) => consents.hasEnded(consent))
+    void storage.trim().catch((error: unknown) => {
+      logger.warn(
         { error: errorText(error) },
         'data over the storage limit of a consent could not be removed',
       )
     })
-    this.#heartbeats.beat(this.#leases.all(), this.#abort.signal)
-    this.#bandwidth.prune()
-    this.#outboxes.prune(new Set(this.#leases.all().map(({ campaign }) => campaign)))
+    this.#heartbeats.beat()
+    this.#context.bandwidth.prune()
+    this.#outboxes.prune(new Set(leases.all().map(({ campaign }) => campaign)))
   }
 }
