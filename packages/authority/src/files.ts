@@ -41,9 +41,7 @@ export function certificateSerial(certificate: Certificate): string {
 }
 
 /** The newest intermediate, which issues node certificates. */
-export function newestIntermediate({
-  intermediates,
-}: Pick<AuthorityCertificates, 'intermediates'>): IntermediateCertificate {
+export function newestIntermediate({ intermediates }: AuthorityCertificates): IntermediateCertificate {
   return intermediates.at(-1) as IntermediateCertificate
 }
 
@@ -53,7 +51,7 @@ export function newestIntermediate({
  * @param revoked the serial numbers that the root has revoked
  */
 export function intermediatesNeedingCrl(
-  { intermediates }: Pick<AuthorityCertificates, 'intermediates'>,
+  { intermediates }: AuthorityCertificates,
   revoked: ReadonlySet<string>,
   now: Timestamp,
 ): readonly IntermediateCertificate[] {
@@ -84,21 +82,15 @@ export async function readIntermediates(directory: string): Promise<readonly Int
     const ordinal = Number(digits ?? 1)
     return file === `${intermediateIssuerName(ordinal)}.pem` ? [ordinal] : []
   })
-  return Promise.all(
-    ordinals
-      .sort((a, b) => a - b)
-      .map(async (ordinal) => {
-        const name = intermediateIssuerName(ordinal)
-        const path = certificatePath(directory, name)
-        return { name, ordinal, certificate: await readPemFile(directory, path, 'CERTIFICATE') }
-      }),
-  )
+  const read = async (ordinal: number): Promise<IntermediateCertificate> => {
+    const name = intermediateIssuerName(ordinal)
+    const path = certificatePath(directory, name)
+    return { name, ordinal, certificate: await readPemFile(directory, path, 'CERTIFICATE') }
+  }
+  return Promise.all(ordinals.sort((a, b) => a - b).map(read))
 }
 
-/**
- * Reads and decodes a published PEM file.
- * @throws AskeeError `agent/no-authority`, `certificate/malformed`
- */
+/** @throws AskeeError `agent/no-authority`, `certificate/malformed` */
 export async function readPemFile(
   directory: string,
   path: string,

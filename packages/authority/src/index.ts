@@ -67,8 +67,9 @@ export async function initAuthority(
   const { directory, name, keys = 'new' } = init
   await withAuthorityKeys(init, keys === 'new' ? 'new' : 'either', async (opened) => {
     if (existsSync(certificatePath(directory, 'root'))) throw authorityExists(directory)
-    const signer = await opened.signer('root').catch((error: unknown) => refuseExistingKeys(error, directory))
-    await opened.signer('intermediate').catch((error: unknown) => refuseExistingKeys(error, directory))
+    const refuse = (error: unknown): never => refuseExistingKeys(error, directory)
+    const signer = await opened.signer('root').catch(refuse)
+    await opened.signer('intermediate').catch(refuse)
     const existing = await readIntermediates(directory)
     if (keys === 'new' && existing.length > 0) throw authorityExists(directory)
     const root = await issueRootCertificate(parts, signer, { name })
@@ -170,29 +171,27 @@ export async function recoverAuthority(
 ): Promise<RecoveredAuthority> {
   const { directory, loss = 'refuse' } = init
   const certificates = await readAuthorityCertificates(directory)
-  const { root, intermediates } = certificates
   return withAuthorityKeys(init, 'held', async (opened) => {
-    const locationOf = (which: IssuerName, issuer: Certificate): RevocationListLocation => {
-      return { directory, which, store: opened.store, issuer }
-    }
+    const locationOf = (which: IssuerName, issuer: Certificate) => ({
+      directory,
+      which,
+      store: opened.store,
+      issuer,
+    })
     const now = systemClock.now()
-    const above = locationOf('root', root)
-    const from = new Map<IssuerName, CertificateAuthorityState>([
-      ['root', await recoverIssuerState(above, now, loss)],
-    ])
-    const revoked = new Set(from.get('root')?.revoked.map(({ serial }) => serial))
-    const listed = intermediatesNeedingCrl({ intermediates }, revoked, now)
-    for (const { name, certificate } of listed) {
-      from.set(name, await recoverIssuerState(locationOf(name, certificate), now, loss))
-    }
-    const start = async ({ which }: RevocationListLocation): Promise<CertificateAuthorityState> =>
-      from.get(which) as CertificateAuthorityState
-    await createUnlockedAuthority(directory, opened, certificates, start).publishLists()
-    const states = await Promise.all(
-      listed.map(({ name, certificate }) => loadIssuerState(locationOf(name, certificate))),
+    const rootList = locationOf('root', certificates.root)
+    const rootState = await recoverIssuerState(rootList, now, loss)
+    const revoked = new Set(rootState.revoked.map(({ serial }) => serial))
+    const lists = intermediatesNeedingCrl(certificates, revoked, now).map(({ name, certificate }) =>
+      locationOf(name, certificate),
     )
+    const from = new Map<IssuerName, CertificateAuthorityState>([['root', rootState]])
+    for (const list of lists) from.set(list.which, await recoverIssuerState(list, now, loss))
+    const start = async ({ which }: RevocationListLocation) => from.get(which) as CertificateAuthorityState
+    await createUnlockedAuthority(directory, opened, certificates, start).publishLists()
+    const states = await Promise.all(lists.map(loadIssuerState))
     return {
-      root: { number: (await loadIssuerState(above)).listNumber, revoked: revoked.size },
+      root: { number: (await loadIssuerState(rootList)).listNumber, revoked: revoked.size },
       intermediate: {
         number: states.at(-1)?.listNumber ?? 0,
         revoked: states.reduce((sum, state) => sum + state.revoked.length, 0),

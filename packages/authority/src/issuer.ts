@@ -1,7 +1,6 @@
 import { X509Certificate } from 'node:crypto'
 import { AskeeError, type NodeId, shellQuote, systemClock, systemRandom } from '@askee/core'
 import {
-  type Certificate,
   type CertificateAuthority,
   type CertificateAuthorityState,
   type CertificateCapability,
@@ -45,8 +44,7 @@ export interface UnlockedAuthority {
    * Issues a node certificate with the intermediate's key; the root's key is not needed. Also republishes the intermediate's
    * revocation list, which is valid for one day, if that list expires within twelve hours.
    * @param request a node's certificate request, at most five minutes old
-   * @param allowed the capabilities that may be granted, or a function that returns them. The function may throw to refuse the
-   *   node
+   * @param allowed the capabilities that may be granted, or a function that returns them or throws to refuse the node
    * @throws AskeeError `certificate/request`, `codec/*`, `signature/*`, `agent/authority-root-list` if the root's revocation list
    *   is not current, `agent/authority-intermediate` if the intermediate is expired or revoked
    */
@@ -63,10 +61,7 @@ export interface UnlockedAuthority {
   publishList(which: IssuerName): Promise<void>
 }
 
-/**
- * Builds an authority from its unlocked keys and its certificates.
- * @param loadState returns an issuer's current revocation state
- */
+/** @param loadState returns an issuer's current revocation state */
 export function createUnlockedAuthority(
   directory: string,
   { store, signer }: UnlockedAuthorityKeys,
@@ -75,10 +70,7 @@ export function createUnlockedAuthority(
 ): UnlockedAuthority {
   const { root, intermediates } = certificates
   const newest = newestIntermediate(certificates)
-  const all: readonly { readonly name: IssuerName; readonly certificate: Certificate }[] = [
-    { name: 'root', certificate: root },
-    ...intermediates,
-  ]
+  const all = [{ name: 'root' as const, certificate: root }, ...intermediates]
   const locationOf = (which: IssuerName): RevocationListLocation => {
     const issuer = all.find(({ name }) => name === which)?.certificate ?? root
     return { directory, which, store, issuer }

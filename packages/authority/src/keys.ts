@@ -84,13 +84,10 @@ const MAX_UNKNOWN_KEYS = 100
  * @param from the first number to try
  * @throws AskeeError `keys/key-held` if a hundred numbers in a row already have a key
  */
-export async function createIntermediateKey(
-  { signer }: UnlockedAuthorityKeys,
-  from: number,
-): Promise<number> {
+export async function createIntermediateKey(keys: UnlockedAuthorityKeys, from: number): Promise<number> {
   for (let ordinal = from; ; ordinal++) {
     try {
-      await signer(intermediateIssuerName(ordinal), 'new')
+      await keys.signer(intermediateIssuerName(ordinal), 'new')
       return ordinal
     } catch (error) {
       if (errorCode(error) !== 'keys/key-held' || ordinal - from >= MAX_UNKNOWN_KEYS) throw error

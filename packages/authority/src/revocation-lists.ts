@@ -1,7 +1,6 @@
-import { createHash } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
-import { AskeeError, decode, encode, errorText, shellQuote, type Timestamp, toHex } from '@askee/core'
+import { AskeeError, decode, digestOf, encode, errorText, shellQuote, type Timestamp } from '@askee/core'
 import type { KeyStore } from '@askee/keys'
 import {
   type Certificate,
@@ -42,12 +41,10 @@ export interface RevocationListLocation {
   readonly issuer: Certificate
 }
 
+type PublishedList = Omit<RevocationListLocation, 'store'>
+
 function stateName(which: IssuerName): string {
   return `authority-${which}-state`
-}
-
-function digestOf(list: Uint8Array): string {
-  return toHex(createHash('sha256').update(list).digest())
 }
 
 async function readState({ store, which }: RevocationListLocation): Promise<StoredState | undefined> {
@@ -55,34 +52,28 @@ async function readState({ store, which }: RevocationListLocation): Promise<Stor
   return stored === undefined ? undefined : decode(stored, stateSchema, MAX_STATE_BYTES)
 }
 
-/** Reads and verifies the published revocation list. On failure it returns the reason instead of throwing. */
+/** Reads and verifies the published revocation list. If that fails, returns an empty, expired list with the reason in `why`. */
 async function readPublished(
-  location: Pick<RevocationListLocation, 'directory' | 'which' | 'issuer'>,
-): Promise<(RevocationList & { readonly digest: string }) | { readonly why: string }> {
+  location: PublishedList,
+): Promise<RevocationList & { readonly digest?: string; readonly why?: string }> {
   const path = revocationListPath(location.directory, location.which)
   try {
     const bytes = fromPem(await readFile(path, 'latin1'), 'X509 CRL')
     return { ...(await readRevocationList(bytes, location.issuer)), digest: digestOf(bytes) }
   } catch (error) {
-    return { why: errorText(error) }
+    return { number: 0, from: 0, until: 0, revoked: [], why: errorText(error) }
   }
 }
 
 /** The expiry time of the published revocation list, or 0 if the list is missing, is from another issuer or is not valid yet. */
-export async function readCrlExpiry(
-  location: Pick<RevocationListLocation, 'directory' | 'which' | 'issuer'>,
-  now: Timestamp,
-): Promise<Timestamp> {
-  const list = await readPublished(location)
-  return 'why' in list || list.from > now ? 0 : list.until
+export async function readCrlExpiry(location: PublishedList, now: Timestamp): Promise<Timestamp> {
+  const { from, until } = await readPublished(location)
+  return from > now ? 0 : until
 }
 
 /** The serial numbers on an issuer's published revocation list. Empty if it has no valid list. */
-export async function readRevokedSerials(
-  location: Pick<RevocationListLocation, 'directory' | 'which' | 'issuer'>,
-): Promise<ReadonlySet<string>> {
-  const list = await readPublished(location)
-  return new Set('why' in list ? [] : list.revoked.map(({ serial }) => serial))
+export async function readRevokedSerials(location: PublishedList): Promise<ReadonlySet<string>> {
+  return new Set((await readPublished(location)).revoked.map(({ serial }) => serial))
 }
 
 /**
@@ -107,13 +98,12 @@ export async function recoverIssuerState(
   loss: 'refuse' | 'accept',
 ): Promise<CertificateAuthorityState> {
   const state = await readState(location)
-  const list = await readPublished(location)
-  if (loss === 'refuse' && 'why' in list) throw listOlder(location, list.why)
+  const { number, revoked, why } = await readPublished(location)
+  if (loss === 'refuse' && why !== undefined) throw listOlder(location, why)
   const known =
     state !== undefined && loss === 'refuse'
       ? await reconcile(location, state)
-      : { listNumber: state?.listNumber ?? 0, revoked: 'why' in list ? [] : list.revoked }
-  const number = 'why' in list ? 0 : list.number
+      : { listNumber: state?.listNumber ?? 0, revoked }
   return { ...known, listNumber: Math.max(known.listNumber, number, freshNumber(now)) }
 }
 
@@ -132,10 +122,7 @@ export async function loadReusedKeyState(
   return isKnown ? recoverIssuerState(location, now, 'refuse') : { listNumber: freshNumber(now), revoked: [] }
 }
 
-/**
- * Returns the Unix time in seconds, for use as a CRL number. This exceeds every earlier CRL number, because an issuer publishes
- * fewer than one revocation list per second.
- */
+/** The Unix time in seconds. It exceeds every earlier CRL number, because an issuer publishes fewer than one list per second. */
 function freshNumber(now: Timestamp): number {
   return Math.floor(now / 1000)
 }
@@ -144,17 +131,14 @@ async function reconcile(
   location: RevocationListLocation,
   state: StoredState,
 ): Promise<CertificateAuthorityState> {
-  const list = await readPublished(location)
+  const { number, digest, revoked, why } = await readPublished(location)
+  const { listNumber } = state
   if (state.v === 1) {
     // This state is complete, but if it is an old copy the list may have more entries.
-    const listed = 'why' in list ? [] : list.revoked
-    const more = listed.filter(({ serial }) => state.revoked.every((one) => one.serial !== serial))
-    const number = 'why' in list ? 0 : list.number
-    return { listNumber: Math.max(state.listNumber, number), revoked: [...state.revoked, ...more] }
+    const more = revoked.filter(({ serial }) => state.revoked.every((one) => one.serial !== serial))
+    return { listNumber: Math.max(listNumber, number), revoked: [...state.revoked, ...more] }
   }
-  if ('why' in list) throw listOlder(location, list.why)
-  const { number, digest, revoked } = list
-  const { listNumber } = state
+  if (why !== undefined) throw listOlder(location, why)
   if (number < listNumber || (number === listNumber && digest !== state.digest)) {
     throw listOlder(location, `expected list ${listNumber} as it was published, received list ${number}`)
   }
@@ -164,15 +148,12 @@ async function reconcile(
 /** Writes a revocation list, and then the issuer's state. After a crash in between, the state can be rebuilt from the list. */
 export async function publishRevocationList(
   location: RevocationListLocation,
-  state: CertificateAuthorityState,
+  { listNumber }: CertificateAuthorityState,
   list: Uint8Array,
 ): Promise<void> {
   const { directory, which, store } = location
   writeDurably(revocationListPath(directory, which), Buffer.from(revocationListToPem(list)))
-  await store.replace(
-    stateName(which),
-    encode({ v: 2, listNumber: state.listNumber, digest: digestOf(list) }),
-  )
+  await store.replace(stateName(which), encode({ v: 2, listNumber, digest: digestOf(list) }))
 }
 
 function stateMissing({ directory, which }: RevocationListLocation): AskeeError {

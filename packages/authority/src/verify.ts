@@ -37,10 +37,7 @@ export async function verifyIssuedCertificate(
   return verifyNodeCertificate({ node, intermediate }, trust, capability)
 }
 
-/**
- * Returns the intermediate certificate that a node certificate names as its issuer. If no intermediate has that name, returns
- * the newest one, so that the caller's verification fails.
- */
+/** The intermediate that a node certificate names as its issuer. If there is none, the newest, so that verification fails. */
 function issuerOf(node: Certificate, certificates: AuthorityCertificates): IntermediateCertificate {
   let issuer: string | undefined
   try {
