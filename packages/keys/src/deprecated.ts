@@ -48,11 +48,11 @@ export type { MessageEncoding as MessageForm } from './sessions/encoding.ts'
 /** @deprecated Use {@link PLAIN_ENCODING}. */
 export { PLAIN_ENCODING as PLAIN_FORM } from './sessions/encoding.ts'
 /** @deprecated Use {@link deviceKeyFromSecret}. */
-export { deviceKeyFromSecret as wrapUnderSecret } from './device-key/secret.ts'
+export { deviceKeyFromSecret as wrapUnderSecret } from './device-key/in-memory.ts'
 /** @deprecated Use {@link computeKeyId}. */
 export { computeKeyId as kidOf } from './hierarchy/documents.ts'
 /** @deprecated Use {@link revokeKeysAfterRestore}. */
-export { revokeKeysAfterRestore as restartChains } from './hierarchy/restart.ts'
+export { revokeKeysAfterRestore as restartChains } from './hierarchy/chain-store.ts'
 /** @deprecated Use {@link RotatingKeyUse}. */
 export type { RotatingKeyUse as ChainUse } from './hierarchy/uses.ts'
 /** @deprecated Use {@link ROTATING_KEY_USES}. */

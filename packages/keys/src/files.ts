@@ -5,18 +5,27 @@ import { type Random, toHex } from '@askee/core'
 /** Suffix of temporary files, which a crash may leave behind. */
 export const TEMPORARY_SUFFIX = '.partial'
 
-function errno(error: unknown): string | undefined {
-  return (error as NodeJS.ErrnoException).code
+/** Returns a rejection handler that ignores one system error code and rethrows all other errors. */
+function ignoring(code: string): (error: NodeJS.ErrnoException) => undefined {
+  return (error) => {
+    if (error.code !== code) throw error
+  }
 }
 
-/** The file's bytes, or undefined when there is none. */
-export async function readIfExists(path: string): Promise<Uint8Array | undefined> {
-  try {
-    return new Uint8Array(await readFile(path))
-  } catch (error) {
-    if (errno(error) === 'ENOENT') return undefined
-    throw error
-  }
+export function readIfExists(path: string): Promise<Uint8Array | undefined> {
+  return readFile(path).then((bytes) => new Uint8Array(bytes), ignoring('ENOENT'))
+}
+
+/** Reads a file. If it is missing, creates it in a private folder with the bytes that `make` returns. */
+export async function readOrCreate(
+  path: string,
+  make: () => Uint8Array | Promise<Uint8Array>,
+  random: Random,
+): Promise<Uint8Array> {
+  const existing = await readIfExists(path)
+  if (existing !== undefined) return existing
+  await ensurePrivateFolder(dirname(path))
+  return createFileIfAbsent(path, await make(), random)
 }
 
 /** Creates a folder with mode 0700, or restricts an existing one to it. */
@@ -78,9 +87,7 @@ export async function createFileIfAbsent(
 ): Promise<Uint8Array> {
   const temporary = await writeTemporary(path, bytes, random)
   try {
-    await link(temporary, path)
-  } catch (error) {
-    if (errno(error) !== 'EEXIST') throw error
+    await link(temporary, path).catch(ignoring('EEXIST'))
   } finally {
     await unlink(temporary)
   }
@@ -93,13 +100,8 @@ export async function createFileIfAbsent(
  * and its key is destroyed.
  */
 export async function eraseFile(path: string): Promise<void> {
-  let file: Awaited<ReturnType<typeof open>>
-  try {
-    file = await open(path, 'r+')
-  } catch (error) {
-    if (errno(error) === 'ENOENT') return
-    throw error
-  }
+  const file = await open(path, 'r+').catch(ignoring('ENOENT'))
+  if (file === undefined) return
   try {
     const { size } = await file.stat()
     await file.write(new Uint8Array(size), 0, size, 0)
@@ -107,8 +109,6 @@ export async function eraseFile(path: string): Promise<void> {
   } finally {
     await file.close()
   }
-  await unlink(path).catch((error: unknown) => {
-    if (errno(error) !== 'ENOENT') throw error
-  })
+  await unlink(path).catch(ignoring('ENOENT'))
   await syncFolder(dirname(path))
 }

@@ -3,7 +3,7 @@ import { AskeeError, type NodeId, type Random } from '@askee/core'
 import { nodeIdFromPublicKey } from './node-id.ts'
 
 /** PKCS#8 header of an Ed25519 seed (RFC 8410). */
-const PKCS8_PREFIX = Buffer.from('302e020100300506032b657004220420', 'hex')
+export const ED25519_PKCS8 = Buffer.from('302e020100300506032b657004220420', 'hex')
 
 /** An Ed25519 signing key with its node ID. The seed is exposed only through `exportSeed`. */
 export interface Identity {
@@ -20,19 +20,13 @@ export function createIdentity(random: Random): Identity {
   return identityFromSeed(random.bytes(32))
 }
 
-/**
- * Derives an identity from a seed.
- * @throws AskeeError `keys/seed` unless it has 32 bytes
- */
+/** @throws AskeeError `keys/seed` unless the seed has 32 bytes */
 export function identityFromSeed(seed: Uint8Array): Identity {
   if (seed.byteLength !== 32)
     throw new AskeeError('keys/seed', `expected 32 bytes, received ${seed.byteLength}`)
   const own = Uint8Array.from(seed)
-  const privateKey = createPrivateKey({
-    key: Buffer.concat([PKCS8_PREFIX, own]),
-    format: 'der',
-    type: 'pkcs8',
-  })
+  const key = Buffer.concat([ED25519_PKCS8, own])
+  const privateKey = createPrivateKey({ key, format: 'der', type: 'pkcs8' })
   const spki = createPublicKey(privateKey).export({ format: 'der', type: 'spki' })
   const publicKey = new Uint8Array(spki.subarray(spki.byteLength - 32))
   return {

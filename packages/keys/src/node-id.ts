@@ -1,5 +1,6 @@
 import { AskeeError, concat, type NodeId } from '@askee/core'
 import { base58btc } from 'multiformats/bases/base58'
+import { orFail } from './errors.ts'
 
 /**
  * The bytes before the Ed25519 key in a libp2p peer ID: an identity multihash header (0x00, length 36) and the header
@@ -20,13 +21,10 @@ export function nodeIdFromPublicKey(publicKey: Uint8Array): NodeId {
  * @throws AskeeError `keys/node-id`
  */
 export function publicKeyFromNodeId(nodeId: string): Uint8Array {
-  let bytes: Uint8Array
-  try {
+  const bytes = orFail('keys/node-id', 'expected a peer id in base58btc', () => {
     if (nodeId.length > 64) throw new RangeError('too long')
-    bytes = base58btc.baseDecode(nodeId)
-  } catch (cause) {
-    throw new AskeeError('keys/node-id', 'expected a peer id in base58btc', {}, { cause })
-  }
+    return base58btc.baseDecode(nodeId)
+  })
   const fits = bytes.byteLength === PREFIX.byteLength + 32 && PREFIX.every((byte, i) => bytes[i] === byte)
   if (!fits) throw new AskeeError('keys/node-id', 'expected the peer id of an Ed25519 key (12D3KooW…)')
   return bytes.subarray(PREFIX.byteLength)

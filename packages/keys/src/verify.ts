@@ -2,7 +2,7 @@ import { createPublicKey, type KeyObject, verify } from 'node:crypto'
 import { BoundedMap } from '@askee/core'
 
 /** SubjectPublicKeyInfo header of an Ed25519 key (RFC 8410). */
-const SPKI_PREFIX = Buffer.from('302a300506032b6570032100', 'hex')
+export const ED25519_SPKI = Buffer.from('302a300506032b6570032100', 'hex')
 /** Size of the cache of parsed keys. Parsing a key takes a tenth of the time of verifying a signature. */
 const MAX_CACHED_KEYS = 1024
 
@@ -12,7 +12,7 @@ function keyObject(publicKey: Uint8Array): KeyObject {
   const name = Buffer.from(publicKey).toString('latin1')
   const cached = cache.get(name)
   if (cached !== undefined) return cached
-  const key = createPublicKey({ key: Buffer.concat([SPKI_PREFIX, publicKey]), format: 'der', type: 'spki' })
+  const key = createPublicKey({ key: Buffer.concat([ED25519_SPKI, publicKey]), format: 'der', type: 'spki' })
   cache.set(name, key)
   return key
 }

@@ -2,7 +2,7 @@ import { hkdfSync } from 'node:crypto'
 import { fromHex, systemRandom, toHex, utf8 } from '@askee/core'
 import * as hpke from 'hpke'
 import { describe, expect, it } from 'vitest'
-import { deriveP256Key } from '../src/p256.ts'
+import { deriveP256Key } from '../src/curves.ts'
 import { deriveSealingKeyPair, HPKE_SUITES } from '../src/sealing/suites.ts'
 
 const uses = ['sealing', 'sealing-inner'] as const

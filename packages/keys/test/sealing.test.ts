@@ -19,7 +19,6 @@ import {
   signKeyRevocation,
 } from '../src/index.ts'
 import {
-  encodeEnvelope,
   encodeHeader,
   envelopeSigningInput,
   type ParsedEnvelope,
@@ -99,7 +98,7 @@ async function codeOf(promise: Promise<unknown>): Promise<string> {
 function resigned(envelope: ParsedEnvelope, by: Identity, change: Partial<EnvelopeHeader> = {}): Uint8Array {
   const hdr = encodeHeader({ ...envelope.header, ...change })
   const { enc, ct } = envelope
-  return encodeEnvelope({ hdr, enc, ct, sig: by.sign(envelopeSigningInput({ hdr, enc, ct })) })
+  return encode({ hdr, enc, ct, sig: by.sign(envelopeSigningInput({ hdr, enc, ct })) })
 }
 
 describe('envelopes', () => {

@@ -54,9 +54,8 @@ export interface CertificateAuthorityComponents extends CertificateIssuerCompone
    */
   readonly keep: (state: CertificateAuthorityState, list: Uint8Array) => Promise<void>
   /**
-   * When the revocation list is full, a certificate that was revoked at least this long ago may be dropped from the list. The
-   * value must exceed the lifetime of the certificates: use `NODE_REVOCATION_RETENTION` for nodes. By default nothing is
-   * dropped.
+   * When the list is full, a certificate that was revoked at least this long ago may be dropped from it. The value must exceed
+   * the lifetime of the certificates: use `NODE_REVOCATION_RETENTION` for nodes. By default nothing is dropped.
    */
   readonly keepRevokedFor?: Milliseconds
 }
@@ -108,10 +107,7 @@ export function createCertificateAuthority(
     state = next
     return bytes
   }
-  /**
-   * If the revocation list is full, drops one expired entry. Only one is dropped, so that a briefly wrong clock cannot
-   * empty the list.
-   */
+  /** Drops an expired entry if the list is full. Only one is dropped, so that a briefly wrong clock cannot empty the list. */
   const withFreeEntry = (entries: readonly RevokedCertificate[]): readonly RevokedCertificate[] => {
     if (entries.length < MAX_REVOKED_CERTIFICATES) return entries
     const life = components.keepRevokedFor ?? Infinity
@@ -122,9 +118,8 @@ export function createCertificateAuthority(
 
   return {
     async issue(request) {
-      const { signer: node, value } = verifyDocument(request, REQUEST_DOMAIN, requestSchema, {
-        maxBytes: MAX_REQUEST_BYTES,
-      })
+      const options = { maxBytes: MAX_REQUEST_BYTES }
+      const { signer: node, value } = verifyDocument(request, REQUEST_DOMAIN, requestSchema, options)
       if (Math.abs(clock.now() - value.at) > REQUEST_LIFETIME) {
         throw new AskeeError(
           'certificate/request',
@@ -132,11 +127,8 @@ export function createCertificateAuthority(
         )
       }
       const capabilities = grant(node, value.capabilities).filter((one) => value.capabilities.includes(one))
-      return issueNodeCertificate(
-        components,
-        { signer, certificate },
-        { node, capabilities, life: value.hours * HOUR },
-      )
+      const subject = { node, capabilities, life: value.hours * HOUR }
+      return issueNodeCertificate(components, { signer, certificate }, subject)
     },
     revoke: (serial, reason, origin = 'own') =>
       queue.run(async () => {

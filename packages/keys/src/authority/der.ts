@@ -28,25 +28,21 @@ export function encodeDer(tag: number, ...parts: readonly Uint8Array[]): Buffer 
   if (length < 0x80) return Buffer.concat([Buffer.of(tag, length), content])
   const digits = Buffer.alloc(4)
   digits.writeUInt32BE(length)
-  const from = digits.findIndex((byte) => byte !== 0)
-  const size = digits.subarray(from)
+  const size = digits.subarray(digits.findIndex((byte) => byte !== 0))
   return Buffer.concat([Buffer.of(tag, 0x80 | size.byteLength), size, content])
 }
 
-/**
- * Encodes an INTEGER.
- * @param bytes an unsigned big-endian number
- */
-export function encodeDerUnsigned(bytes: Uint8Array, tag: number = DER_TAGS.integer): Buffer {
+/** Encodes an unsigned big-endian number as an INTEGER. */
+export function encodeDerUnsigned(bytes: Uint8Array): Buffer {
   const from = bytes.findIndex((byte) => byte !== 0)
   const digits = from < 0 ? Buffer.of(0) : Buffer.from(bytes.subarray(from))
-  return encodeDer(tag, (digits[0] as number) < 0x80 ? digits : Buffer.concat([Buffer.of(0), digits]))
+  return encodeDer(
+    DER_TAGS.integer,
+    (digits[0] as number) < 0x80 ? digits : Buffer.concat([Buffer.of(0), digits]),
+  )
 }
 
-/**
- * The bytes of an unsigned INTEGER, without leading zeros.
- * @throws RangeError if it is negative or empty
- */
+/** The bytes of an unsigned INTEGER, without leading zeros. Throws a RangeError if it is negative or empty. */
 export function decodeDerUnsigned({ content }: DerElement): Uint8Array {
   if (content.byteLength === 0 || (content[0] as number) >= 0x80)
     throw new RangeError('not a positive number')
@@ -54,23 +50,14 @@ export function decodeDerUnsigned({ content }: DerElement): Uint8Array {
   return content.subarray(from < 0 ? content.byteLength - 1 : from)
 }
 
-/**
- * Encodes a time to the second (RFC 5280, 4.1.2.5).
- * @param at Unix time in milliseconds
- */
+/** Encodes Unix milliseconds as a time to the second (RFC 5280, 4.1.2.5). */
 export function encodeDerTime(at: number): Buffer {
   const digits = `${new Date(at).toISOString().replace(/[-:T]/g, '').slice(0, 14)}Z`
-  const isShort = digits < '2050'
-  return encodeDer(
-    isShort ? DER_TAGS.utcTime : DER_TAGS.generalizedTime,
-    Buffer.from(isShort ? digits.slice(2) : digits, 'latin1'),
-  )
+  if (digits < '2050') return encodeDer(DER_TAGS.utcTime, Buffer.from(digits.slice(2), 'latin1'))
+  return encodeDer(DER_TAGS.generalizedTime, Buffer.from(digits, 'latin1'))
 }
 
-/**
- * Decodes a time to Unix milliseconds.
- * @throws RangeError if it is invalid
- */
+/** Decodes a time to Unix milliseconds. Throws a RangeError if it is invalid. */
 export function decodeDerTime({ tag, content }: DerElement): number {
   const text = Buffer.from(content).toString('latin1')
   const digits = tag === DER_TAGS.utcTime ? `${text < '50' ? '20' : '19'}${text}` : text
@@ -97,16 +84,12 @@ export class DerReader {
     return this.#bytes[this.#at]
   }
 
-  /**
-   * Reads the next element.
-   * @throws RangeError if it is missing, truncated or has none of `tags`
-   */
-  next(...tags: readonly number[]): DerElement {
+  /** Reads the next element. Throws a RangeError if it is missing, is truncated or lacks the `expected` tag. */
+  next(expected?: number): DerElement {
     const bytes = this.#bytes
     const start = this.#at
     const tag = bytes[start]
-    if (tag === undefined || (tags.length > 0 && !tags.includes(tag)))
-      throw new RangeError('unexpected element')
+    if (tag === undefined || tag !== (expected ?? tag)) throw new RangeError('unexpected element')
     let length = bytes[start + 1] ?? 0
     let from = start + 2
     if (length >= 0x80) {
@@ -122,10 +105,7 @@ export class DerReader {
     return { tag, content: bytes.subarray(from, this.#at), whole: bytes.subarray(start, this.#at) }
   }
 
-  /**
-   * Asserts that all input was read.
-   * @throws RangeError if bytes remain
-   */
+  /** Throws a RangeError unless all input was read. */
   end(): void {
     if (!this.isAtEnd()) throw new RangeError('trailing bytes')
   }

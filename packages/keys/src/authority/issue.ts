@@ -11,6 +11,7 @@ import {
   utf8,
 } from '@askee/core'
 import { publicKeyFromNodeId } from '../node-id.ts'
+import { ED25519_SPKI } from '../verify.ts'
 import {
   CAPABILITY_URI_PREFIX,
   CERTIFICATE_BACKDATE_MS,
@@ -34,7 +35,6 @@ export interface CertificateIssuerComponents {
 }
 
 const DAY = 86_400_000
-const ED25519_SPKI = fromHex('302a300506032b6570032100')
 /** Length of a serial number's random part, which hides how many certificates were issued. RFC 5280 allows 20 bytes in all. */
 const SERIAL_RANDOM_BYTES = 10
 /** Length of the checksum at the end of a serial number. The checksum identifies the issuer and detects typos. */
@@ -45,7 +45,6 @@ interface CertificateTemplate {
   readonly issuer: string
   /** The subject's public key as DER-encoded SubjectPublicKeyInfo. */
   readonly spki: Uint8Array
-  readonly issuerSpki: Uint8Array
   readonly life: Milliseconds
   readonly extensions: x509.Extension[]
 }
@@ -61,12 +60,12 @@ export function issueRootCertificate(
 ): Promise<Certificate> {
   const spki = encodeP256Spki(signer.publicKey)
   const subject = nameOf('root', init.name)
+  const life = (init.days ?? 3650) * DAY
   return make(components, signer, {
     subject,
     issuer: subject,
     spki,
-    issuerSpki: spki,
-    life: (init.days ?? 3650) * DAY,
+    life,
     extensions: authorityExtensions(1),
   })
 }
@@ -85,13 +84,11 @@ export function issueIntermediateCertificate(
 ): Promise<Certificate> {
   const above = new x509.X509Certificate(Uint8Array.from(root.certificate))
   const name = init.name ?? above.subjectName.getField('O')[0] ?? ''
-  const kind =
-    init.ordinal === undefined || init.ordinal === 1 ? 'intermediate' : `intermediate ${init.ordinal}`
+  const kind = (init.ordinal ?? 1) === 1 ? 'intermediate' : `intermediate ${init.ordinal}`
   return make(components, root.signer, {
     subject: nameOf(kind, name),
     issuer: above.subject,
     spki: encodeP256Spki(intermediate.publicKey),
-    issuerSpki: encodeP256Spki(root.signer.publicKey),
     life: (init.days ?? 365) * DAY,
     extensions: authorityExtensions(0),
   })
@@ -115,7 +112,6 @@ export function issueNodeCertificate(
     subject: `CN=${subject.node}`,
     issuer: new x509.X509Certificate(Uint8Array.from(issuer.certificate)).subject,
     spki: Buffer.concat([ED25519_SPKI, publicKeyFromNodeId(subject.node)]),
-    issuerSpki: encodeP256Spki(issuer.signer.publicKey),
     life: subject.life,
     extensions: [
       new x509.BasicConstraintsExtension(false, undefined, true),
@@ -150,10 +146,11 @@ async function make(
   const now = clock.now()
   const crypto = webCryptoForSigner(signer)
   const subjectKey = new x509.PublicKey(Uint8Array.from(plan.spki))
-  const issuerKey = new x509.PublicKey(Uint8Array.from(plan.issuerSpki))
+  const issuerSpki = encodeP256Spki(signer.publicKey)
+  const issuerKey = new x509.PublicKey(Uint8Array.from(issuerSpki))
   const certificate = await x509.X509CertificateGenerator.create(
     {
-      serialNumber: newSerial(random, plan.issuerSpki),
+      serialNumber: newSerial(random, issuerSpki),
       subject: plan.subject,
       issuer: plan.issuer,
       notBefore: new Date(now - CERTIFICATE_BACKDATE_MS),

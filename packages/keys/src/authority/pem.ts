@@ -1,28 +1,21 @@
 import { AskeeError } from '@askee/core'
 import type { Identity } from '../identity.ts'
+import { ED25519_PKCS8 } from '../identity.ts'
 import type { Certificate } from './issue.ts'
-
-const PKCS8_PREFIX = Buffer.from('302e020100300506032b657004220420', 'hex')
 
 /** Encodes certificates as PEM (RFC 7468). */
 export function toPem(...certificates: readonly Certificate[]): string {
-  return pem('CERTIFICATE', certificates)
+  return certificates.map((der) => pem('CERTIFICATE', der)).join('')
 }
 
 export function revocationListToPem(list: Uint8Array): string {
-  return pem('X509 CRL', [list])
+  return pem('X509 CRL', list)
 }
 
-function pem(label: string, parts: readonly Uint8Array[]): string {
-  return parts
-    .map((der) => {
-      const lines =
-        Buffer.from(der)
-          .toString('base64')
-          .match(/.{1,64}/g) ?? []
-      return `-----BEGIN ${label}-----\n${lines.join('\n')}\n-----END ${label}-----\n`
-    })
-    .join('')
+function pem(label: string, der: Uint8Array): string {
+  const base64 = Buffer.from(der).toString('base64')
+  const lines = base64.match(/.{1,64}/g) ?? []
+  return `-----BEGIN ${label}-----\n${lines.join('\n')}\n-----END ${label}-----\n`
 }
 
 /** Maximum length of a PEM text, enough for a revocation list of 20,000 entries. */
@@ -47,5 +40,5 @@ export function fromPem(text: string, kind: 'CERTIFICATE' | 'X509 CRL'): Uint8Ar
 
 /** A node's private key as PEM, for this process's TLS context. It must never be stored or logged. */
 export function identityToPem(identity: Identity): string {
-  return pem('PRIVATE KEY', [Buffer.concat([PKCS8_PREFIX, identity.exportSeed()])])
+  return pem('PRIVATE KEY', Buffer.concat([ED25519_PKCS8, identity.exportSeed()]))
 }

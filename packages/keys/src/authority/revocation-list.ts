@@ -1,5 +1,6 @@
 import { verify as verifyWith, X509Certificate } from 'node:crypto'
 import { AskeeError, bytesEqual, fromHex, type Timestamp, toHex } from '@askee/core'
+import { orFail } from '../errors.ts'
 import { MAX_REVOCATION_LIST_BYTES } from './constants.ts'
 import {
   DER_TAGS,
@@ -15,15 +16,9 @@ import type { Certificate } from './issue.ts'
 import type { CertificateSigner } from './signer.ts'
 import { x509 } from './x509.ts'
 
-export type CertificateRevocationReason = 'compromised' | 'superseded' | 'ended' | 'withdrawn'
-
 /** Reason codes from RFC 5280, 5.3.1. */
-const REASONS = {
-  compromised: 1,
-  superseded: 4,
-  ended: 5,
-  withdrawn: 9,
-} as const satisfies Record<CertificateRevocationReason, number>
+const REASONS = { compromised: 1, superseded: 4, ended: 5, withdrawn: 9 } as const
+export type CertificateRevocationReason = keyof typeof REASONS
 
 export interface RevokedCertificate {
   /** The serial number in hexadecimal, as `verifyNodeCertificate` returns it. */
@@ -41,8 +36,10 @@ export interface RevocationList {
   readonly revoked: readonly RevokedCertificate[]
 }
 
+const sequence = (...parts: Uint8Array[]): Buffer => encodeDer(DER_TAGS.sequence, ...parts)
+
 const VERSION_2 = encodeDerUnsigned(Buffer.of(1))
-const ECDSA_SHA256 = encodeDer(DER_TAGS.sequence, encodeDer(DER_TAGS.oid, fromHex('2a8648ce3d040302')))
+const ECDSA_SHA256 = sequence(encodeDer(DER_TAGS.oid, fromHex('2a8648ce3d040302')))
 const REASON_CODE = encodeDer(DER_TAGS.oid, fromHex('551d15'))
 const CRL_NUMBER = encodeDer(DER_TAGS.oid, fromHex('551d14'))
 const MAX_NUMBER_BYTES = 6
@@ -55,8 +52,7 @@ export async function makeRevocationList(
   const number = Buffer.alloc(MAX_NUMBER_BYTES)
   number.writeUIntBE(list.number, 0, MAX_NUMBER_BYTES)
   const entries = list.revoked.map(derEntry)
-  const signed = encodeDer(
-    DER_TAGS.sequence,
+  const signed = sequence(
     VERSION_2,
     ECDSA_SHA256,
     nameOf(issuer),
@@ -64,30 +60,23 @@ export async function makeRevocationList(
     encodeDerTime(list.until),
     // RFC 5280, 5.1.2.6: the sequence is omitted if no certificate is revoked.
     ...(entries.length === 0 ? [] : [encodeDer(DER_TAGS.sequence, ...entries)]),
-    encodeDer(
-      DER_TAGS.extensions,
-      encodeDer(DER_TAGS.sequence, extension(CRL_NUMBER, encodeDerUnsigned(number))),
-    ),
+    encodeDer(DER_TAGS.extensions, extensions(CRL_NUMBER, encodeDerUnsigned(number))),
   )
   const signature = await signer.sign(signed)
   const half = signature.byteLength / 2
-  const pair = [signature.subarray(0, half), signature.subarray(half)].map((part) => encodeDerUnsigned(part))
-  const bits = encodeDer(DER_TAGS.bitString, Buffer.of(0), encodeDer(DER_TAGS.sequence, ...pair))
-  return new Uint8Array(encodeDer(DER_TAGS.sequence, signed, ECDSA_SHA256, bits))
+  const pair = [signature.subarray(0, half), signature.subarray(half)].map(encodeDerUnsigned)
+  const bits = encodeDer(DER_TAGS.bitString, Buffer.of(0), sequence(...pair))
+  return new Uint8Array(sequence(signed, ECDSA_SHA256, bits))
 }
 
 function derEntry({ serial, at, reason }: RevokedCertificate): Buffer {
-  const why = extension(REASON_CODE, encodeDer(DER_TAGS.enumerated, Buffer.of(REASONS[reason])))
-  return encodeDer(
-    DER_TAGS.sequence,
-    encodeDerUnsigned(fromHex(serial)),
-    encodeDerTime(at),
-    encodeDer(DER_TAGS.sequence, why),
-  )
+  const why = extensions(REASON_CODE, encodeDer(DER_TAGS.enumerated, Buffer.of(REASONS[reason])))
+  return sequence(encodeDerUnsigned(fromHex(serial)), encodeDerTime(at), why)
 }
 
-function extension(oid: Uint8Array, value: Uint8Array): Buffer {
-  return encodeDer(DER_TAGS.sequence, oid, encodeDer(DER_TAGS.octetString, value))
+/** Encodes a list that holds one extension. */
+function extensions(oid: Uint8Array, value: Uint8Array): Buffer {
+  return sequence(sequence(oid, encodeDer(DER_TAGS.octetString, value)))
 }
 
 function nameOf(issuer: Certificate): Uint8Array {
@@ -106,38 +95,21 @@ export function readRevocationList(bytes: Uint8Array, issuer: Certificate): Revo
       `the list of revoked certificates has ${bytes.byteLength} bytes, at most ${MAX_REVOCATION_LIST_BYTES}`,
     )
   }
-  let parsed: ParsedList
-  try {
-    parsed = parse(bytes)
-  } catch (cause) {
-    throw new AskeeError(
-      'certificate/malformed',
-      'the list of revoked certificates cannot be read',
-      {},
-      { cause },
-    )
-  }
-  const { signed, signature, name, list } = parsed
+  const unreadable = 'the list of revoked certificates cannot be read'
+  const { signed, signature, name, list } = orFail('certificate/malformed', unreadable, () => parse(bytes))
   const { publicKey, subject } = new X509Certificate(issuer)
   if (bytesEqual(name, nameOf(issuer)) && verifyWith('sha256', signed, publicKey, signature)) return list
-  throw new AskeeError(
-    'certificate/list-signature',
-    `${subject.replaceAll('\n', ', ')} did not sign this list`,
-  )
+  const signer = subject.replaceAll('\n', ', ')
+  throw new AskeeError('certificate/list-signature', `${signer} did not sign this list`)
 }
 
-interface ParsedList {
-  readonly signed: Uint8Array
-  readonly signature: Uint8Array
-  readonly name: Uint8Array
-  readonly list: RevocationList
-}
-
-/**
- * Parses a DER revocation list.
- * @throws RangeError if it is malformed
- */
-function parse(bytes: Uint8Array): ParsedList {
+/** Parses a DER revocation list. Throws a RangeError if it is malformed. */
+function parse(bytes: Uint8Array): {
+  signed: Uint8Array
+  signature: Uint8Array
+  name: Uint8Array
+  list: RevocationList
+} {
   const outside = new DerReader(bytes)
   const whole = new DerReader(outside.next(DER_TAGS.sequence).content)
   outside.end()
@@ -179,9 +151,8 @@ function entriesOf({ content }: DerElement): RevokedCertificate[] {
 }
 
 function numberOf(extensions: DerElement): number {
-  const digits = decodeDerUnsigned(
-    new DerReader(extensionValue(extensions, CRL_NUMBER)).next(DER_TAGS.integer),
-  )
+  const value = extensionValue(extensions, CRL_NUMBER)
+  const digits = decodeDerUnsigned(new DerReader(value).next(DER_TAGS.integer))
   if (digits.byteLength > MAX_NUMBER_BYTES) throw new RangeError('a number of more than 48 bits')
   return Buffer.from(digits).readUIntBE(0, digits.byteLength)
 }

@@ -1,9 +1,10 @@
 import { createHash, createPrivateKey, sign as signWith } from 'node:crypto'
-import { AskeeError, type Random } from '@askee/core'
+import { AskeeError } from '@askee/core'
+import { deriveP256Key } from '../curves.ts'
+import type { Pkcs11DeviceKeyInit } from '../device-key/pkcs11/pkcs11.ts'
 import type { KeyOpenMode } from '../device-key/pkcs11/protocol.ts'
-import { openPkcs11Token, type Pkcs11TokenInit } from '../device-key/pkcs11/token.ts'
+import { ID_BYTES, withPkcs11Token } from '../device-key/pkcs11/token.ts'
 import type { KeyStore } from '../key-store/index.ts'
-import { deriveP256Key } from '../p256.ts'
 
 /** A P-256 key that signs certificates. It is kept in the key store or in a PKCS#11 token. */
 export interface CertificateSigner {
@@ -17,7 +18,6 @@ export interface CertificateSigner {
 export type { KeyOpenMode }
 
 const SEED_BYTES = 32
-const ID_BYTES = 16
 
 /**
  * Opens a signer whose key is in the key store.
@@ -47,31 +47,18 @@ export async function openSoftwareSigner(
  * @throws AskeeError `keys/no-key`, `keys/key-held`, and the errors of `openPkcs11DeviceKey`
  */
 export async function openPkcs11Signer(
-  init: Pkcs11TokenInit & {
-    readonly keyLabel: string
-    readonly wanted?: KeyOpenMode
-    readonly random: Random
-  },
+  init: Pkcs11DeviceKeyInit & { readonly wanted?: KeyOpenMode },
 ): Promise<CertificateSigner> {
   const { keyLabel: label, wanted = 'either', random } = init
-  const token = await openPkcs11Token(init)
-  try {
-    const publicKey = await token.call({ op: 'ec-key', label, wanted, newId: random.bytes(ID_BYTES) })
-    return {
-      publicKey,
-      async sign(message) {
-        const digest = createHash('sha256').update(message).digest()
-        const signature = await token.call({ op: 'sign', label, digest })
-        if (signature.byteLength === 64) return signature
-        throw new AskeeError(
-          'keys/pkcs11',
-          `expected a signature of 64 bytes, received ${signature.byteLength}`,
-        )
-      },
-      close: () => token.close(),
-    }
-  } catch (error) {
-    await token.close()
-    throw error
-  }
+  return withPkcs11Token(init, async (token) => ({
+    publicKey: await token.call({ op: 'ec-key', label, wanted, newId: random.bytes(ID_BYTES) }),
+    async sign(message) {
+      const digest = createHash('sha256').update(message).digest()
+      const signature = await token.call({ op: 'sign', label, digest })
+      const { byteLength } = signature
+      if (byteLength === 64) return signature
+      throw new AskeeError('keys/pkcs11', `expected a signature of 64 bytes, received ${byteLength}`)
+    },
+    close: () => token.close(),
+  }))
 }

@@ -1,5 +1,6 @@
 import { X509Certificate as NodeCertificate } from 'node:crypto'
 import { AskeeError, type NodeId, type Timestamp } from '@askee/core'
+import { orFail } from '../errors.ts'
 import { nodeIdFromPublicKey } from '../node-id.ts'
 import {
   CAPABILITY_URI_PREFIX,
@@ -36,9 +37,7 @@ export type CertificateErrorCode =
 export interface TrustAnchors {
   /** The root certificate, obtained independently of the chain. */
   readonly root: Certificate
-  /**
-   * The newest revocation lists. The root's list revokes intermediate certificates, and the intermediate's list revokes nodes.
-   */
+  /** The newest revocation lists. The root's revokes intermediate certificates, and the intermediate's revokes nodes. */
   readonly lists: { readonly root: Uint8Array; readonly intermediate: Uint8Array }
   /** The highest CRL numbers seen so far. Revocation lists with lower numbers are rejected. */
   readonly seen?: { readonly root: number; readonly intermediate: number }
@@ -50,23 +49,14 @@ export interface VerifiedCertificate {
   readonly capabilities: readonly CertificateCapability[]
   readonly serial: string
   readonly notAfter: Timestamp
-  /**
-   * The CRL numbers of the revocation lists that were used. Remember the highest numbers and pass them as `TrustAnchors.seen`
-   * next time.
-   */
+  /** The CRL numbers of the lists that were used. Remember the highest, and pass them as `TrustAnchors.seen` next time. */
   readonly lists: { readonly root: number; readonly intermediate: number }
 }
 
 const MAX_CERTIFICATE_BYTES = 4096
 const SPKI_BYTES = 44
-const KNOWN_EXTENSIONS = new Set([
-  '2.5.29.19',
-  '2.5.29.15',
-  '2.5.29.37',
-  '2.5.29.17',
-  '2.5.29.14',
-  '2.5.29.35',
-])
+/** Basic constraints, key usage, extended key usage, subject alternative name, and the two key identifiers. */
+const KNOWN_EXTENSIONS = new Set([19, 15, 37, 17, 14, 35].map((arc) => `2.5.29.${arc}`))
 
 function refuse(code: CertificateErrorCode, text: string): never {
   throw new AskeeError(code, text)
@@ -116,19 +106,15 @@ function parse(bytes: Certificate, what: string): x509.X509Certificate {
   if (bytes.byteLength > MAX_CERTIFICATE_BYTES) {
     refuse('certificate/too-large', `${what} has ${bytes.byteLength} bytes, at most ${MAX_CERTIFICATE_BYTES}`)
   }
-  let certificate: x509.X509Certificate
-  let isExact: boolean
-  try {
-    // The library tolerates variations in bytes that no signature covers. Require the canonical encoding, as OpenSSL
-    // re-encodes it.
-    isExact = new NodeCertificate(bytes).raw.equals(bytes)
-    certificate = new x509.X509Certificate(Uint8Array.from(bytes))
+  const { certificate, isExact } = orFail('certificate/malformed', `${what} cannot be read`, () => {
+    // The library tolerates variations in bytes that no signature covers. Require the encoding that OpenSSL reproduces.
+    const isExact = new NodeCertificate(bytes).raw.equals(bytes)
+    const certificate = new x509.X509Certificate(Uint8Array.from(bytes))
     // Force lazy parsing now, so that no getter throws a foreign error later.
     void certificate.extensions
     void certificate.publicKey.rawData
-  } catch (cause) {
-    throw new AskeeError('certificate/malformed', `${what} cannot be read`, {}, { cause })
-  }
+    return { certificate, isExact }
+  })
   if (!isExact) refuse('certificate/malformed', `${what} is not in canonical form`)
   const unknown = certificate.extensions.find(({ type, critical }) => critical && !KNOWN_EXTENSIONS.has(type))
   if (unknown !== undefined) {
@@ -146,20 +132,10 @@ async function checkIssued(certificate: x509.X509Certificate, issuer: x509.X509C
   }
   const valid =
     usesSupportedAlgorithm(certificate) &&
-    (await verifies(() => certificate.verify(signatureOf(issuer), webCrypto)))
+    (await certificate
+      .verify({ publicKey: issuer.publicKey, signatureOnly: true }, webCrypto)
+      .catch(() => false))
   if (!valid) refuse('certificate/signature', `${issuer.subject} did not sign this certificate`)
-}
-
-function signatureOf(issuer: x509.X509Certificate): { publicKey: x509.PublicKey; signatureOnly: true } {
-  return { publicKey: issuer.publicKey, signatureOnly: true }
-}
-
-async function verifies(check: () => Promise<boolean>): Promise<boolean> {
-  try {
-    return await check()
-  } catch {
-    return false
-  }
 }
 
 function checkAuthority(certificate: x509.X509Certificate, pathLength: number): void {
@@ -171,17 +147,12 @@ function checkAuthority(certificate: x509.X509Certificate, pathLength: number): 
 }
 
 function checkTime({ subject, notBefore, notAfter }: x509.X509Certificate, now: Timestamp): void {
+  const what = `the certificate of ${subject}`
   if (now < notBefore.getTime()) {
-    refuse(
-      'certificate/not-yet-valid',
-      `the certificate of ${subject} is valid from ${notBefore.toISOString()}`,
-    )
+    refuse('certificate/not-yet-valid', `${what} is valid from ${notBefore.toISOString()}`)
   }
   if (now > notAfter.getTime()) {
-    refuse(
-      'certificate/expired',
-      `the certificate of ${subject} expired ${notAfter.toISOString()}; ask for a new one`,
-    )
+    refuse('certificate/expired', `${what} expired ${notAfter.toISOString()}; ask for a new one`)
   }
 }
 
@@ -205,35 +176,31 @@ function checkLeaf(leaf: x509.X509Certificate): void {
 function subjectOf(leaf: x509.X509Certificate): { node: NodeId; capabilities: CertificateCapability[] } {
   const names = leaf.getExtension(x509.SubjectAlternativeNameExtension)?.names.items ?? []
   const uris = names.filter(({ type }) => type === 'url').map(({ value }) => value)
-  const nodes = uris
-    .filter((uri) => uri.startsWith(NODE_URI_PREFIX))
-    .map((uri) => uri.slice(NODE_URI_PREFIX.length))
+  const valuesOf = (prefix: string): string[] =>
+    uris.filter((uri) => uri.startsWith(prefix)).map((uri) => uri.slice(prefix.length))
+  const nodes = valuesOf(NODE_URI_PREFIX)
   const spki = new Uint8Array(leaf.publicKey.rawData)
   const isEd25519 = leaf.publicKey.algorithm.name === 'Ed25519' && spki.byteLength === SPKI_BYTES
   const node = isEd25519 ? nodeIdFromPublicKey(spki.subarray(SPKI_BYTES - 32)) : undefined
   if (node === undefined || nodes.length !== 1 || nodes[0] !== node) {
     refuse('certificate/subject', 'the key in the certificate does not belong to the node that it names')
   }
-  const named = uris
-    .filter((uri) => uri.startsWith(CAPABILITY_URI_PREFIX))
-    .map((uri) => uri.slice(CAPABILITY_URI_PREFIX.length))
+  const named = valuesOf(CAPABILITY_URI_PREFIX)
   return { node, capabilities: CERTIFICATE_CAPABILITIES.filter((one) => named.includes(one)) }
 }
 
 /** Parses a revocation list, and rejects it if it is not current or its CRL number is below `seen`. */
 function listOf(bytes: Uint8Array, issuer: Certificate, now: Timestamp, seen: number): RevocationList {
   const list = readRevocationList(bytes, issuer)
-  if (list.from > now + 5 * 60_000 || list.until <= now) {
+  const { number, from, until } = list
+  if (from > now + 5 * 60_000 || until <= now) {
     refuse(
       'certificate/list-stale',
-      `a list of revoked certificates (number ${list.number}) is not current; fetch the new one`,
+      `a list of revoked certificates (number ${number}) is not current; fetch the new one`,
     )
   }
-  if (list.number < seen) {
-    refuse(
-      'certificate/list-rollback',
-      `list ${list.number} is older than list ${seen}, which was already seen`,
-    )
+  if (number < seen) {
+    refuse('certificate/list-rollback', `list ${number} is older than list ${seen}, which was already seen`)
   }
   return list
 }
@@ -241,7 +208,7 @@ function listOf(bytes: Uint8Array, issuer: Certificate, now: Timestamp, seen: nu
 function checkRevoked(
   certificate: x509.X509Certificate,
   { revoked }: RevocationList,
-  code: 'certificate/revoked' | 'certificate/intermediate-revoked',
+  code: CertificateErrorCode,
 ): void {
   const serial = certificate.serialNumber.replace(/^(?:00)+(?=..)/, '')
   const entry = revoked.find((one) => one.serial === serial)

@@ -2,7 +2,7 @@
 import 'reflect-metadata'
 import { createPublicKey, webcrypto } from 'node:crypto'
 import * as x509 from '@peculiar/x509'
-import { p256PointToJwk } from '../p256.ts'
+import { p256PointToJwk } from '../curves.ts'
 import type { CertificateSigner } from './signer.ts'
 
 export { x509 }
@@ -30,10 +30,8 @@ export const PLACEHOLDER_SIGNING_KEY = {
 } as unknown as webcrypto.CryptoKey
 
 export function encodeP256Spki(point: Uint8Array): Buffer {
-  return createPublicKey({ key: p256PointToJwk(point), format: 'jwk' }).export({
-    format: 'der',
-    type: 'spki',
-  })
+  const key = createPublicKey({ key: p256PointToJwk(point), format: 'jwk' })
+  return key.export({ format: 'der', type: 'spki' })
 }
 
 /** Whether a certificate declares ECDSA with SHA-256, the only algorithm that is accepted. */

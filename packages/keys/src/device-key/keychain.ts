@@ -1,7 +1,6 @@
 import { AskeeError, errorText, fromHex, type Random, toHex } from '@askee/core'
 import type { DeviceKey } from './device-key.ts'
-import { createInMemoryCipher, DEVICE_KEY_BYTES } from './memory-cipher.ts'
-import { deviceKeyFromCipher } from './wrapping.ts'
+import { DEVICE_KEY_BYTES, inMemoryDeviceKey } from './in-memory.ts'
 
 export interface KeychainInit {
   /** The service name of the keychain entry. Each installation has its own. */
@@ -29,7 +28,7 @@ export async function openKeychainDeviceKey(init: KeychainInit): Promise<DeviceK
       `the keychain's entry ${init.service}/${init.account} is not a device key. Restore it, or use another account name.`,
     )
   }
-  return deviceKeyFromCipher('keychain', createInMemoryCipher(fromHex(text)), init.random)
+  return inMemoryDeviceKey('keychain', fromHex(text), init.random)
 }
 
 async function loadOrCreate(init: KeychainInit): Promise<string> {

@@ -2,19 +2,15 @@ import { argon2 } from 'node:crypto'
 import { promisify } from 'node:util'
 import { AskeeError, decode, domainHash, encode, type Random } from '@askee/core'
 import { z } from 'zod'
+import { orFail } from '../errors.ts'
 import { type DeviceKey, MAX_WRAPPABLE_SECRET_BYTES } from './device-key.ts'
-import { createInMemoryCipher, DEVICE_KEY_BYTES } from './memory-cipher.ts'
-import { deviceKeyFromCipher, WRAPPING_OVERHEAD_BYTES } from './wrapping.ts'
+import { DEVICE_KEY_BYTES, inMemoryDeviceKey } from './in-memory.ts'
+import { WRAPPING_OVERHEAD_BYTES } from './wrapping.ts'
 
 const derive = promisify(argon2)
 
-/**
- * The Argon2id memory cost. With `PASSES` passes, the total cost is over twice OWASP's minimum, and each guess at a passphrase
- * takes about 0.2 s of CPU time.
- */
-const MEMORY_KIB = 64 * 1024
-const PASSES = 3
-const LANES = 1
+/** The Argon2id cost. It is over twice OWASP's minimum, and each guess at a passphrase takes about 0.2 s of CPU time. */
+const COST = { memoryKib: 64 * 1024, passes: 3, lanes: 1 }
 /** The highest Argon2id memory cost that an encrypted file may specify. A higher cost would stall startup for minutes. */
 const MAX_MEMORY_KIB = 1024 * 1024
 const MAX_PASSES = 16
@@ -26,7 +22,7 @@ const MAX_FILE_BYTES = MAX_WRAPPED_BYTES + 1024
 const bodySchema = z.strictObject({
   v: z.literal(1),
   kdf: z.literal('argon2id'),
-  memoryKib: z.number().int().min(MEMORY_KIB).max(MAX_MEMORY_KIB),
+  memoryKib: z.number().int().min(COST.memoryKib).max(MAX_MEMORY_KIB),
   passes: z.number().int().min(1).max(MAX_PASSES),
   lanes: z.number().int().min(1).max(8),
   salt: z.instanceof(Uint8Array).refine((salt) => salt.byteLength === SALT_BYTES),
@@ -34,8 +30,6 @@ const bodySchema = z.strictObject({
 })
 /** A passphrase-encrypted file. Its checksum distinguishes damage from a wrong passphrase. */
 const fileSchema = z.strictObject({ body: z.instanceof(Uint8Array), checksum: z.string().length(64) })
-
-type Cost = Pick<z.output<typeof bodySchema>, 'memoryKib' | 'passes' | 'lanes'>
 
 /** Normalizes the passphrase to NFKC and encodes it as UTF-8, so that it gives the same bytes on every keyboard. */
 function normalized(passphrase: string): Buffer {
@@ -50,7 +44,7 @@ function normalized(passphrase: string): Buffer {
 async function wrappingKey(
   passphrase: string,
   salt: Uint8Array,
-  cost: Cost,
+  cost: typeof COST,
   random: Random,
 ): Promise<DeviceKey> {
   const key = await derive('argon2id', {
@@ -61,12 +55,11 @@ async function wrappingKey(
     memory: cost.memoryKib,
     passes: cost.passes,
   })
-  return deviceKeyFromCipher('passphrase', createInMemoryCipher(key), random)
+  return inMemoryDeviceKey('passphrase', key, random)
 }
 
 /**
- * Encrypts a secret of 1 byte to 64 KiB with a key derived by Argon2id (RFC 9106). The result includes salt and
- * parameters.
+ * Encrypts a secret of 1 byte to 64 KiB with a key derived by Argon2id (RFC 9106). The result includes salt and parameters.
  * @param context the file's purpose, such as `askee/key-backup/1`
  * @throws AskeeError `keys/passphrase-size`, `keys/passphrase-encoding`, `keys/secret-size`
  */
@@ -80,12 +73,11 @@ export async function lockWithPassphrase(
   if (!passphrase.isWellFormed()) {
     throw new AskeeError('keys/passphrase-encoding', 'the passphrase is not valid Unicode text')
   }
-  const cost = { memoryKib: MEMORY_KIB, passes: PASSES, lanes: LANES }
   const salt = random.bytes(SALT_BYTES)
-  const wrapping = await wrappingKey(passphrase, salt, cost, random)
+  const wrapping = await wrappingKey(passphrase, salt, COST, random)
   try {
     const wrapped = await wrapping.wrap(secret, context)
-    const body = encode({ v: 1, kdf: 'argon2id', ...cost, salt, wrapped })
+    const body = encode({ v: 1, kdf: 'argon2id', ...COST, salt, wrapped })
     return encode({ body, checksum: domainHash(context, body) })
   } finally {
     await wrapping.close()
@@ -102,7 +94,11 @@ export async function unlockWithPassphrase(
   context: string,
   random: Random,
 ): Promise<Uint8Array> {
-  const body = parseFile(file, context)
+  const body = orFail('keys/locked-file', 'the file is damaged, or of another kind', () => {
+    const { body, checksum } = decode(file, fileSchema, MAX_FILE_BYTES)
+    if (domainHash(context, body) !== checksum) throw new RangeError('the checksum does not match')
+    return decode(body, bodySchema, MAX_FILE_BYTES)
+  })
   const wrapping = await wrappingKey(passphrase, body.salt, body, random)
   try {
     return await wrapping.unwrap(body.wrapped, context)
@@ -110,15 +106,5 @@ export async function unlockWithPassphrase(
     throw new AskeeError('keys/wrong-passphrase', 'this is not the passphrase; try again', {}, { cause })
   } finally {
     await wrapping.close()
-  }
-}
-
-function parseFile(file: Uint8Array, context: string): z.output<typeof bodySchema> {
-  try {
-    const { body, checksum } = decode(file, fileSchema, MAX_FILE_BYTES)
-    if (domainHash(context, body) !== checksum) throw new RangeError('the checksum does not match')
-    return decode(body, bodySchema, MAX_FILE_BYTES)
-  } catch (cause) {
-    throw new AskeeError('keys/locked-file', 'the file is damaged, or of another kind', {}, { cause })
   }
 }

@@ -1,10 +1,8 @@
-import { dirname } from 'node:path'
 import { AskeeError, errorCode, type Random } from '@askee/core'
-import { createFileIfAbsent, ensurePrivateFolder, readIfExists, replaceFile } from '../files.ts'
+import { readIfExists, readOrCreate, replaceFile } from '../files.ts'
 import type { DeviceKey } from './device-key.ts'
-import { createInMemoryCipher, DEVICE_KEY_BYTES } from './memory-cipher.ts'
+import { DEVICE_KEY_BYTES, inMemoryDeviceKey } from './in-memory.ts'
 import { lockWithPassphrase, unlockWithPassphrase } from './passphrase-lock.ts'
-import { deviceKeyFromCipher } from './wrapping.ts'
 
 const CONTEXT = 'askee/passphrase-device-key/1'
 
@@ -19,28 +17,18 @@ export interface PassphraseDeviceKeyInit {
 /**
  * Opens or creates a passphrase-protected device key. The key itself is random, so changing the passphrase does not require
  * rewrapping any secret.
- * @throws AskeeError `keys/wrong-passphrase`, `keys/device-key-file` when the file is damaged,
- * `keys/passphrase-size`
+ * @throws AskeeError `keys/wrong-passphrase`, `keys/device-key-file` when the file is damaged, `keys/passphrase-size`
  */
 export async function openPassphraseDeviceKey(init: PassphraseDeviceKeyInit): Promise<DeviceKey> {
   const { path, random } = init
   const passphrase = await init.passphrase()
-  let file = await readIfExists(path)
-  if (file === undefined) {
-    await ensurePrivateFolder(dirname(path))
-    const locked = await lockWithPassphrase(random.bytes(DEVICE_KEY_BYTES), passphrase, CONTEXT, random)
-    file = await createFileIfAbsent(path, locked, random)
-  }
-  return deviceKeyFromCipher(
-    'passphrase',
-    createInMemoryCipher(await unlock(path, file, passphrase, random)),
-    random,
-  )
+  const make = () => lockWithPassphrase(random.bytes(DEVICE_KEY_BYTES), passphrase, CONTEXT, random)
+  const file = await readOrCreate(path, make, random)
+  return inMemoryDeviceKey('passphrase', await unlock(path, file, passphrase, random), random)
 }
 
 /**
- * Atomically replaces the passphrase; the device key stays the same. Copies of the old file still open with the old
- * passphrase.
+ * Atomically replaces the passphrase; the device key stays the same. Copies of the old file still open with the old passphrase.
  * @throws AskeeError as `openPassphraseDeviceKey`
  */
 export async function changePassphrase(
@@ -57,15 +45,8 @@ export async function changePassphrase(
   }
 }
 
-async function unlock(
-  path: string,
-  file: Uint8Array,
-  passphrase: string,
-  random: Random,
-): Promise<Uint8Array> {
-  try {
-    return await unlockWithPassphrase(file, passphrase, CONTEXT, random)
-  } catch (cause) {
+function unlock(path: string, file: Uint8Array, passphrase: string, random: Random): Promise<Uint8Array> {
+  return unlockWithPassphrase(file, passphrase, CONTEXT, random).catch((cause: unknown) => {
     if (errorCode(cause) !== 'keys/locked-file') throw cause
     throw new AskeeError(
       'keys/device-key-file',
@@ -73,5 +54,5 @@ async function unlock(
       {},
       { cause },
     )
-  }
+  })
 }

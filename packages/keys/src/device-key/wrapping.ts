@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto'
 import { AskeeError, bytesEqual, concat, type Random, utf8 } from '@askee/core'
+import { TAG_BYTES } from '../aead.ts'
 import { type DeviceKey, MAX_WRAPPABLE_SECRET_BYTES } from './device-key.ts'
 
 /** AES-256-GCM with a key that may be inside a hardware token. `sealed` is the ciphertext followed by a 16-byte tag. */
@@ -17,7 +18,6 @@ export const KEY_ID_BYTES = 8
 const CONTEXT_ID_BYTES = 8
 /** Length of the random GCM nonce. NIST SP 800-38D, 8.2.2 allows 2^32 random nonces per key; Askee uses a few dozen per day. */
 const NONCE_BYTES = 12
-export const TAG_BYTES = 16
 const HEADER_BYTES = 1 + KEY_ID_BYTES + CONTEXT_ID_BYTES + NONCE_BYTES
 
 /** What `wrap` adds to a secret: version, key id, context id, nonce and tag. */
@@ -53,9 +53,11 @@ export function deviceKeyFromCipher(
     },
     async unwrap(wrapped, context) {
       assertOpen()
-      const { header, nonce, sealed } = parts(wrapped, cipher.keyId, context)
+      assertHeader(wrapped, cipher.keyId, context)
+      const header = wrapped.subarray(0, HEADER_BYTES)
+      const nonce = header.subarray(-NONCE_BYTES)
       try {
-        return await cipher.open(nonce, concat(header, utf8(context)), sealed)
+        return await cipher.open(nonce, concat(header, utf8(context)), wrapped.subarray(HEADER_BYTES))
       } catch (cause) {
         if (cause instanceof AskeeError && cause.code !== 'keys/unwrap-refused') throw cause
         throw new AskeeError(
@@ -82,19 +84,13 @@ function assertSize(secret: Uint8Array): void {
   )
 }
 
-function parts(
-  wrapped: Uint8Array,
-  keyId: Uint8Array,
-  context: string,
-): { header: Uint8Array; nonce: Uint8Array; sealed: Uint8Array } {
+function assertHeader(wrapped: Uint8Array, keyId: Uint8Array, context: string): void {
   const { byteLength } = wrapped
-  if (
-    byteLength <= WRAPPING_OVERHEAD_BYTES ||
-    byteLength > WRAPPING_OVERHEAD_BYTES + MAX_WRAPPABLE_SECRET_BYTES
-  ) {
+  const max = WRAPPING_OVERHEAD_BYTES + MAX_WRAPPABLE_SECRET_BYTES
+  if (byteLength <= WRAPPING_OVERHEAD_BYTES || byteLength > max) {
     throw new AskeeError(
       'keys/wrapped-format',
-      `expected ${WRAPPING_OVERHEAD_BYTES + 1} to ${WRAPPING_OVERHEAD_BYTES + MAX_WRAPPABLE_SECRET_BYTES} bytes, received ${byteLength}`,
+      `expected ${WRAPPING_OVERHEAD_BYTES + 1} to ${max} bytes, received ${byteLength}`,
     )
   }
   if (wrapped[0] !== VERSION) {
@@ -110,10 +106,5 @@ function parts(
   }
   if (!bytesEqual(wrapped.subarray(contextAt, nonceAt), contextId(context))) {
     throw new AskeeError('keys/wrong-context', `the wrapped secret is not the one named "${context}"`)
-  }
-  return {
-    header: wrapped.subarray(0, HEADER_BYTES),
-    nonce: wrapped.subarray(nonceAt, HEADER_BYTES),
-    sealed: wrapped.subarray(HEADER_BYTES),
   }
 }

@@ -1,43 +1,41 @@
 import type { Timestamp } from '@askee/core'
-import type { KeyState } from './states.ts'
+import { z } from 'zod'
+import { anyBytes, wholeNumber } from '../schemas.ts'
+import { KEY_STATES } from './states.ts'
 import type { RotatingKeyUse, RotationPolicy } from './uses.ts'
 
-export type RevocationReason = 'compromised' | 'lost' | 'paranoid' | 'ended'
+export const REVOCATION_REASONS = ['compromised', 'lost', 'paranoid', 'ended'] as const
+export type RevocationReason = (typeof REVOCATION_REASONS)[number]
 
-/** The public data of one rotating key. */
-export interface KeyRecord {
+export const keyRecordSchema = z.strictObject({
   /** The key ID: a hash of its purpose and public key. */
-  readonly kid: string
-  readonly publicKey: Uint8Array
-  readonly state: KeyState
+  kid: z.string(),
+  publicKey: anyBytes,
+  state: z.enum(KEY_STATES),
   /** The start of the period in which peers may use the key. The period ends just before `expires`. */
-  readonly notBefore: Timestamp
-  readonly expires: Timestamp
+  notBefore: wholeNumber,
+  expires: wholeNumber,
   /** The ID of the previous key in the chain. */
-  readonly previous: string | null
-  /**
-   * The key's position in its chain. Each new key gets a higher number, which is at least its creation time in Unix milliseconds.
-   */
-  readonly sequence: number
-}
+  previous: z.string().nullable(),
+  /** The key's position in its chain. Each new key gets a higher number, at least its creation time in Unix milliseconds. */
+  sequence: wholeNumber,
+})
+/** The public data of one rotating key. */
+export type KeyRecord = Readonly<z.output<typeof keyRecordSchema>>
 
-/** The record of an emergency revocation. It revokes every key of the chain whose sequence number is at most `sequence`. */
-export interface RevocationRecord {
-  readonly sequence: number
-  readonly kids: readonly string[]
-  readonly revokedAt: Timestamp
+export const revocationRecordSchema = z.strictObject({
+  sequence: wholeNumber,
+  kids: z.array(z.string()),
+  revokedAt: wholeNumber,
   /** When the last revoked key would have expired, after which the revocation can be forgotten. */
-  readonly until: Timestamp
-  readonly reason: RevocationReason
-}
+  until: wholeNumber,
+  reason: z.enum(REVOCATION_REASONS),
+})
+/** The record of an emergency revocation. It revokes every key of the chain whose sequence number is at most `sequence`. */
+export type RevocationRecord = Readonly<z.output<typeof revocationRecordSchema>>
 
 /** The parameters of the chain's next key while it is being generated. */
-export interface PendingKey {
-  readonly sequence: number
-  readonly notBefore: Timestamp
-  readonly expires: Timestamp
-  readonly previous: string | null
-}
+export type PendingKey = Pick<KeyRecord, 'sequence' | 'notBefore' | 'expires' | 'previous'>
 
 export interface KeyChainState {
   readonly use: RotatingKeyUse
@@ -53,13 +51,7 @@ export type KeyChainEvent =
   /** Sent once after every start, so that the state machine repeats any work that a crash interrupted. */
   | { readonly type: 'loaded'; readonly now: Timestamp }
   | { readonly type: 'tick'; readonly now: Timestamp }
-  | {
-      readonly type: 'made'
-      readonly now: Timestamp
-      readonly sequence: number
-      readonly kid: string
-      readonly publicKey: Uint8Array
-    }
+  | ({ readonly type: 'made'; readonly now: Timestamp } & Pick<KeyRecord, 'sequence' | 'kid' | 'publicKey'>)
   /** Activates a new key now and puts the old one into its grace period. */
   | { readonly type: 'rotate'; readonly now: Timestamp }
   /** Revokes all existing keys immediately. */
@@ -70,7 +62,7 @@ export type KeyChainEffect =
   | ({ readonly type: 'make' } & PendingKey)
   | { readonly type: 'publish'; readonly kid: string }
   | { readonly type: 'revoke'; readonly revocation: RevocationRecord }
-  /** Tells the key ring to destroy this key's secret, and then to send the event `secret-gone`. */
+  /** The key ring must destroy this key's secret, and then send the event `secret-gone`. */
   | { readonly type: 'destroy'; readonly kid: string }
 
 export function createEmptyKeyChain(use: RotatingKeyUse, policy: RotationPolicy): KeyChainState {

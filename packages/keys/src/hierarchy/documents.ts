@@ -1,8 +1,10 @@
 import { createHash } from 'node:crypto'
-import { AskeeError, type NodeId, type Timestamp, utf8 } from '@askee/core'
+import { AskeeError, type NodeId } from '@askee/core'
 import { z } from 'zod'
 import type { Identity } from '../identity.ts'
+import { hexId, sequenceNumber, wholeNumber } from '../schemas.ts'
 import { signDocument, verifyDocument } from '../signed-document.ts'
+import { REVOCATION_REASONS } from './chain.ts'
 import { KEY_USES, type KeyUse, ROTATING_KEY_USES } from './uses.ts'
 
 const BUNDLE_DOMAIN = 'askee/key-bundle/1'
@@ -17,29 +19,25 @@ export const MAX_REVOCATION_BYTES = 4096
 /** Maximum validity of a published key, so that every revoked key expires before its revocation is forgotten. */
 const MAX_LIFETIME = 400 * 86_400_000
 
-const kidSchema = z.string().regex(/^[0-9a-f]{32}$/)
-const timestamp = z.number().int().min(0).max(Number.MAX_SAFE_INTEGER)
-const sequence = z.number().int().min(1).max(Number.MAX_SAFE_INTEGER)
-
 const bundleSchema = z.strictObject({
   v: z.literal(1),
-  kid: kidSchema,
+  kid: hexId,
   use: z.enum(ROTATING_KEY_USES),
   publicKey: z.instanceof(Uint8Array).refine((key) => key.byteLength <= MAX_PUBLIC_KEY_BYTES),
-  notBefore: timestamp,
-  expires: timestamp,
-  previous: kidSchema.nullable(),
-  sequence,
+  notBefore: wholeNumber,
+  expires: wholeNumber,
+  previous: hexId.nullable(),
+  sequence: sequenceNumber,
 })
 
 const revocationSchema = z.strictObject({
   v: z.literal(1),
   use: z.enum(KEY_USES),
-  sequence: z.number().int().min(0).max(Number.MAX_SAFE_INTEGER),
-  kids: z.array(kidSchema).max(MAX_KIDS),
-  revokedAt: timestamp,
-  until: timestamp,
-  reason: z.enum(['compromised', 'lost', 'paranoid', 'ended']),
+  sequence: wholeNumber,
+  kids: z.array(hexId).max(MAX_KIDS),
+  revokedAt: wholeNumber,
+  until: wholeNumber,
+  reason: z.enum(REVOCATION_REASONS),
 })
 
 /** A public key with its validity period, signed by the node's identity. */
@@ -52,9 +50,7 @@ export type KeyRevocation = z.output<typeof revocationSchema>
 
 /** The key ID: 128 bits of a digest of the key's purpose (`use`) and public key. */
 export function computeKeyId(use: KeyUse, publicKey: Uint8Array): string {
-  const hash = createHash('sha256')
-    .update(utf8(`askee/kid/1\0${use}\0`))
-    .update(publicKey)
+  const hash = createHash('sha256').update(`askee/kid/1\0${use}\0`).update(publicKey)
   return hash.digest('hex').slice(0, 2 * KID_BYTES)
 }
 
@@ -70,11 +66,7 @@ export function signKeyRevocation(identity: Identity, revocation: Omit<KeyRevoca
   return signDocument(identity, REVOCATION_DOMAIN, { v: 1, ...revocation, kids })
 }
 
-/**
- * Verifies a signed key bundle.
- * @param from the required signer, if any
- * @throws AskeeError `keys/bundle-forged`, `codec/*`, `signature/*`
- */
+/** Verifies a bundle, which `from` must have signed if it is given. Throws `keys/bundle-forged`, `codec/*` or `signature/*`. */
 export function verifyKeyBundle(bytes: Uint8Array, from?: NodeId): { node: NodeId; bundle: KeyBundle } {
   const options = { maxBytes: MAX_KEY_BUNDLE_BYTES, ...(from === undefined ? {} : { signer: from }) }
   const { signer, value } = verifyDocument(bytes, BUNDLE_DOMAIN, bundleSchema, options)
@@ -87,10 +79,7 @@ export function verifyKeyBundle(bytes: Uint8Array, from?: NodeId): { node: NodeI
   return { node: signer, bundle: value }
 }
 
-/**
- * Verifies a signed key revocation.
- * @throws AskeeError `keys/revocation-forged`, `codec/*`, `signature/*`
- */
+/** @throws AskeeError `keys/revocation-forged`, `codec/*`, `signature/*` */
 export function verifyKeyRevocation(
   bytes: Uint8Array,
   from?: NodeId,
@@ -101,9 +90,4 @@ export function verifyKeyRevocation(
     throw new AskeeError('keys/revocation-forged', 'it ends before it begins')
   }
   return { node: signer, revocation: value }
-}
-
-/** Whether `now` is within a published key's validity period. */
-export function isKeyValidAt(bundle: KeyBundle, now: Timestamp): boolean {
-  return bundle.notBefore <= now && now < bundle.expires
 }

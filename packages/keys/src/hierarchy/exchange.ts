@@ -2,6 +2,7 @@ import {
   AskeeError,
   decode,
   encode,
+  errorCode,
   errorText,
   type Logger,
   type Mesh,
@@ -43,10 +44,7 @@ export interface KeyExchangeComponents {
   readonly peerKeys: PeerKeyCache
   /** Returns this node's own signed public keys and revocations, which are served to peers. */
   readonly documents: KeyRing['documents']
-  /**
-   * Reads and writes key revocations in the DHT. If omitted, this node can learn of a revocation that it missed in gossip only by
-   * asking the node that issued the revocation.
-   */
+  /** Key revocations in the DHT. Without it, a revocation that gossip missed is learned only from the node that issued it. */
   readonly records?: RevocationRecordService
   readonly logger: Logger
 }
@@ -66,10 +64,10 @@ export interface KeyExchange extends Startable, KeyAnnouncer {
  * Creates the `KeyAnnouncer`, which gossips this node's keys. It is separate from `KeyExchange` to avoid a circular dependency:
  * the key ring needs the announcer, and `KeyExchange` needs the key ring.
  */
-export function createKeyAnnouncer({
-  mesh,
-  records,
-}: Pick<KeyExchangeComponents, 'mesh' | 'records'>): KeyAnnouncer {
+export function createKeyAnnouncer(
+  components: Pick<KeyExchangeComponents, 'mesh' | 'records'>,
+): KeyAnnouncer {
+  const { mesh, records } = components
   return {
     async announce(kind, document) {
       if (kind === 'revocation') void records?.put(document)
@@ -96,10 +94,7 @@ export function createKeyExchange(components: KeyExchangeComponents): KeyExchang
   /** Revocation checks in progress, which concurrent callers share. */
   const checks = new Map<NodeId, Promise<void>>()
 
-  /**
-   * Looks for key revocations of `node` that this node missed, if such a check is due. Asks `node` directly if it is connected,
-   * and otherwise the DHT. Never throws.
-   */
+  /** If a check is due, looks for missed revocations of `node`: directly if it is connected, else in the DHT. Never throws. */
   const checkIfDue = (node: NodeId): Promise<void> => {
     const { records } = components
     const inProgress = checks.get(node)
@@ -154,9 +149,8 @@ export function createKeyExchange(components: KeyExchangeComponents): KeyExchang
       try {
         return peerKeys.current(node, use)
       } catch (error) {
-        const isUnknown =
-          error instanceof AskeeError && (error.code === 'keys/no-peer-key' || error.code === 'keys/revoked')
-        if (!isUnknown) throw error
+        const code = errorCode(error)
+        if (code !== 'keys/no-peer-key' && code !== 'keys/revoked') throw error
         logger.debug({ node, use, error: errorText(error) }, 'asking for a key')
       }
       await fetch(node, signal)

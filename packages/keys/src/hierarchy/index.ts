@@ -1,5 +1,6 @@
 /** Key lifecycle: rotation, distribution to peers, and revocation. */
 export type { KeyRecord, RevocationReason } from './chain.ts'
+export { revokeKeysAfterRestore } from './chain-store.ts'
 export {
   computeKeyId,
   type KeyBundle,
@@ -24,7 +25,6 @@ export {
   type KeyRingInit,
 } from './key-ring.ts'
 export { createPeerKeyCache, type PeerKeyCache, type PeerKeyErrorCode } from './peer-keys.ts'
-export { revokeKeysAfterRestore } from './restart.ts'
 export {
   createRevocationRecordService,
   type RevocationRecordService,

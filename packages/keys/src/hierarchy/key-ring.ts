@@ -13,22 +13,15 @@ import { type Identity, identityFromSeed } from '../identity.ts'
 import type { KeyStore } from '../key-store/index.ts'
 import { deriveSealingKeyPair, type SealingKeyPair } from '../sealing/suites.ts'
 import {
-  createEmptyKeyChain,
   findActiveKey,
   type KeyChainEffect,
   type KeyChainEvent,
   type KeyChainState,
   type KeyRecord,
   type RevocationReason,
+  type RevocationRecord,
 } from './chain.ts'
-import { loadKeyChain, saveKeyChain } from './chain-file.ts'
-import {
-  destroyOrphanedSecrets,
-  haveSameKeys,
-  publicKeyFromSeed,
-  SEED_BYTES,
-  secretName,
-} from './chain-secrets.ts'
+import { destroyOrphanedSecrets, loadKeyChain, saveKeyChain, secretName } from './chain-store.ts'
 import { computeKeyId, signKeyBundle, signKeyRevocation, verifyKeyRevocation } from './documents.ts'
 import { stepKeyChain } from './machine.ts'
 import { canDecryptInState } from './states.ts'
@@ -43,10 +36,7 @@ import {
   type SigningKeyUse,
 } from './uses.ts'
 
-/**
- * Gossips this node's signed public keys and revocations. Failures are harmless, because revocations are rebroadcast and keys are
- * fetched on demand.
- */
+/** Gossips this node's keys and revocations. Failures are harmless: revocations are rebroadcast, and keys fetched on demand. */
 export interface KeyAnnouncer {
   announce(kind: 'bundle' | 'revocation' | 'void', document: Uint8Array): Promise<void>
 }
@@ -61,10 +51,7 @@ export interface KeyRingComponents {
   readonly announcer: KeyAnnouncer
   /** Receives an event for every key that is published, revoked or destroyed. */
   readonly audit?: AuditSink
-  /**
-   * Called with the old audit key, `key`, just before that key is destroyed. The callback uses the key to sign the audit log and
-   * `next`, the ID of the following key.
-   */
+  /** Called just before the old audit key, `key`, is destroyed, to sign the audit log and `next`, the following key's ID. */
   readonly sealLog?: (key: Identity, next: string) => void
 }
 
@@ -108,316 +95,270 @@ const TICK_PERIOD = 60_000
 /** Interval for rebroadcasting key revocations. Public keys are not rebroadcast, because peers can request them. */
 const REBROADCAST_INTERVAL = 3_600_000
 const IDENTITY_REVOCATION = 'identity-revocation'
-const FOR_EVER = Number.MAX_SAFE_INTEGER
+const SEED_BYTES = 32
 
 export function createKeyRing(components: KeyRingComponents, init: KeyRingInit = {}): KeyRing {
-  return new StoredKeyRing(components, init)
-}
+  const { identity, store, clock, timers, random, logger, announcer } = components
+  const policies = init.policies ?? ROTATION_POLICIES
+  const chains = new Map<RotatingKeyUse, KeyChainState>()
+  const pairs = new Map<string, Promise<SealingKeyPair>>()
+  const signers = new Map<string, Identity>()
+  const cancels: (() => void)[] = []
+  const queue = new SerialQueue()
+  /** The key chains whose last update partly failed. The next tick retries their updates. */
+  const needsRetry = new Set<RotatingKeyUse>()
+  const deadListeners = new Set<(use: KeyUse, kid: string) => void>()
+  const madeListeners = new Set<(use: RotatingKeyUse, kid: string) => void>()
+  let announcing = Promise.resolve()
+  let identityRevocation: Uint8Array | undefined
 
-class StoredKeyRing implements KeyRing {
-  readonly #components: KeyRingComponents
-  readonly #policies: Readonly<Record<RotatingKeyUse, RotationPolicy>>
-  readonly #chains = new Map<RotatingKeyUse, KeyChainState>()
-  readonly #pairs = new Map<string, Promise<SealingKeyPair>>()
-  readonly #signers = new Map<string, Identity>()
-  readonly #cancels: (() => void)[] = []
-  readonly #queue = new SerialQueue()
-  /** The key chains whose last update partly failed. The next periodic check retries their updates. */
-  readonly #needsRetry = new Set<RotatingKeyUse>()
-  readonly #listeners = new Set<(use: KeyUse, kid: string) => void>()
-  readonly #createdListeners = new Set<(use: RotatingKeyUse, kid: string) => void>()
-  #announcing: Promise<void> = Promise.resolve()
-  #identityRevocation: Uint8Array | undefined
-
-  constructor(components: KeyRingComponents, init: KeyRingInit) {
-    this.#components = components
-    this.#policies = init.policies ?? ROTATION_POLICIES
-  }
-
-  async start(): Promise<void> {
-    this.#identityRevocation = await this.#storedIdentityRevocation()
-    for (const use of ROTATING_KEY_USES) {
-      const empty = createEmptyKeyChain(use, this.#policies[use])
-      const chain = (await loadKeyChain(this.#components.store, empty)) ?? empty
-      this.#chains.set(use, chain)
-      const now = this.#components.clock.now()
-      if ((await destroyOrphanedSecrets(this.#components.store, chain)) === 'lost') {
-        await this.#send(use, { type: 'compromised', now, reason: 'lost' })
-      }
-      await this.#send(use, { type: 'loaded', now })
-    }
-    this.#cancels.push(
-      this.#components.timers.every(TICK_PERIOD, () => void this.#tick()),
-      this.#components.timers.every(REBROADCAST_INTERVAL, () => {
-        for (const document of this.documents().revocations) this.#announce('revocation', document)
-      }),
-    )
-  }
-
-  async stop(): Promise<void> {
-    for (const cancel of this.#cancels.splice(0)) cancel()
-    await this.#queue.settled()
-    this.#pairs.clear()
-    this.#signers.clear()
-  }
-
-  keys(): readonly (KeyRecord & { readonly use: RotatingKeyUse })[] {
-    return [...this.#chains].flatMap(([use, chain]) => chain.keys.map((key) => ({ use, ...key })))
-  }
-
-  documents(): { revocations: Uint8Array[]; bundles: Uint8Array[] } {
-    const revocations = this.#identityRevocation === undefined ? [] : [this.#identityRevocation]
-    const bundles: Uint8Array[] = []
-    for (const [use, chain] of this.#chains) {
-      // The newest revocation covers all earlier ones, and a response has room for only a few.
-      const newest = chain.revocations.at(-1)
-      if (newest !== undefined) revocations.push(this.#signRevocation(use, newest))
-      for (const key of chain.keys) {
-        if (key.state === 'active' || key.state === 'pre-active') bundles.push(this.#signBundle(use, key))
-      }
-    }
-    // After a long suspend the timer may be a minute late, so rotate expired keys now.
-    const now = this.#components.clock.now()
-    if (this.keys().some(({ state, expires }) => state === 'active' && expires <= now)) void this.#tick()
-    return { revocations, bundles }
-  }
-
-  async keyPair(use: EncryptionKeyUse, kid: string): Promise<SealingKeyPair> {
-    const key = this.#chains.get(use)?.keys.find((cached) => cached.kid === kid)
-    if (key === undefined || !canDecryptInState(key.state)) throw this.#unusable(use, kid, key)
-    // Check the clock, because the last tick may be overdue.
-    if (key.expires + this.#policies[use].grace <= this.#components.clock.now()) {
-      throw this.#unusable(use, kid, key)
-    }
-    const cached = this.#pairs.get(kid) ?? this.#loadPair(use, kid)
-    this.#pairs.set(kid, cached)
-    try {
-      return await cached
-    } catch (error) {
-      this.#pairs.delete(kid)
-      throw error
-    }
-  }
-
-  async signer(use: SigningKeyUse): Promise<Identity> {
-    await this.#send(use, { type: 'tick', now: this.#components.clock.now() })
-    const key = findActiveKey(this.#chains.get(use) as KeyChainState)
-    const signer = key && (this.#signers.get(key.kid) ?? (await this.#signerOf(use, key.kid)))
-    if (key === undefined || signer === undefined)
-      throw new AskeeError('keys/unknown-key', `there is no active key for ${use}`)
-    this.#signers.set(key.kid, signer)
-    return signer
-  }
-
-  async sign(use: SigningKeyUse, message: Uint8Array): Promise<{ kid: string; signature: Uint8Array }> {
-    const signer = await this.signer(use)
-    return { kid: computeKeyId(use, signer.publicKey), signature: signer.sign(message) }
-  }
-
-  async rotate(use: RotatingKeyUse): Promise<void> {
-    await this.#send(use, { type: 'rotate', now: this.#components.clock.now() })
-  }
-
-  async emergency(
-    reason: RevocationReason,
-    uses: readonly RotatingKeyUse[] = ROTATING_KEY_USES,
-  ): Promise<void> {
-    const now = this.#components.clock.now()
-    const results = await Promise.allSettled(
-      uses.map((use) => this.#send(use, { type: 'compromised', now, reason })),
-    )
-    await this.#announcing
-    const failed = results.find((result) => result.status === 'rejected')
-    if (failed !== undefined) throw failed.reason
-  }
-
-  async revokeIdentity(reason: RevocationReason): Promise<void> {
-    const revokedAt = this.#components.clock.now()
-    this.#identityRevocation = signKeyRevocation(this.#components.identity, {
-      use: 'signing',
-      sequence: 0,
-      kids: [],
-      revokedAt,
-      until: FOR_EVER,
-      reason,
-    })
-    this.#emitDead('signing', computeKeyId('signing', this.#components.identity.publicKey))
-    await this.#components.store.replace(IDENTITY_REVOCATION, this.#identityRevocation)
-    this.#announce('revocation', this.#identityRevocation)
-    await this.#announcing
-  }
-
-  onDead(listener: (use: KeyUse, kid: string) => void): () => void {
-    this.#listeners.add(listener)
-    return () => void this.#listeners.delete(listener)
-  }
-
-  onMade(listener: (use: RotatingKeyUse, kid: string) => void): () => void {
-    this.#createdListeners.add(listener)
-    return () => void this.#createdListeners.delete(listener)
-  }
-
-  #emitDead(use: KeyUse, kid: string): void {
-    for (const listener of this.#listeners) listener(use, kid)
-  }
-
-  /** Loads the stored revocation of this node's identity, if any. A revocation of a previous identity is ignored. */
-  async #storedIdentityRevocation(): Promise<Uint8Array | undefined> {
-    const stored = await this.#components.store.read(IDENTITY_REVOCATION)
-    if (stored === undefined) return undefined
-    return verifyKeyRevocation(stored).node === this.#components.identity.id ? stored : undefined
-  }
-
+  const keys: KeyRing['keys'] = () =>
+    [...chains].flatMap(([use, chain]) => chain.keys.map((key) => ({ use, ...key })))
+  const findKey = (use: RotatingKeyUse, kid: string | null): KeyRecord | undefined =>
+    chains.get(use)?.keys.find((key) => key.kid === kid)
+  const signBundle = (use: RotatingKeyUse, { state: _, ...bundle }: KeyRecord): Uint8Array =>
+    signKeyBundle(identity, { use, ...bundle })
+  const signRevocation = (use: KeyUse, revocation: RevocationRecord): Uint8Array =>
+    signKeyRevocation(identity, { use, ...revocation })
   /** Queues an event for a key chain's state machine. The new state is stored before anything is announced. */
-  #send(use: RotatingKeyUse, event: KeyChainEvent): Promise<void> {
-    return this.#queue.run(() => this.#step(use, event))
+  const send = (use: RotatingKeyUse, event: KeyChainEvent): Promise<void> => queue.run(() => step(use, event))
+
+  function emitDead(use: KeyUse, kid: string): void {
+    for (const listener of deadListeners) listener(use, kid)
   }
 
   /**
    * Applies an event to a key chain and runs all its effects, even if some fail, so that a full disk cannot stop an
    * emergency revocation halfway. Failed effects are retried at the next tick.
    */
-  async #step(use: RotatingKeyUse, event: KeyChainEvent): Promise<void> {
-    const before = this.#chains.get(use) as KeyChainState
+  async function step(use: RotatingKeyUse, event: KeyChainEvent): Promise<void> {
+    const before = chains.get(use) as KeyChainState
     const { state, effects } = stepKeyChain(before, event)
     if (effects.length === 0 && haveSameKeys(before, state)) return
-    this.#chains.set(use, state)
-    for (const effect of effects) if (effect.type === 'destroy') this.#emitDead(use, effect.kid)
+    chains.set(use, state)
+    for (const effect of effects) if (effect.type === 'destroy') emitDead(use, effect.kid)
     const failures: unknown[] = []
-    const attempt = async (work: () => Promise<void>): Promise<boolean> => {
-      try {
-        await work()
-        return true
-      } catch (error) {
-        this.#needsRetry.add(use)
-        failures.push(error)
-        return false
-      }
+    const fail = (error: unknown): 'failed' => {
+      needsRetry.add(use)
+      failures.push(error)
+      return 'failed'
     }
-    await attempt(() => saveKeyChain(this.#components.store, state))
+    await saveKeyChain(store, state).catch(fail)
     for (const effect of effects) {
-      const isDone = await attempt(() => this.#runEffect(use, effect))
+      const outcome = await runEffect(use, effect).catch(fail)
       // The previous audit key must sign for its successor, so keep its secret until that exists.
-      if (!isDone && use === 'audit' && effect.type === 'make') break
+      if (outcome === 'failed' && use === 'audit' && effect.type === 'make') break
     }
     if (failures.length > 0) throw failures[0]
   }
 
-  async #runEffect(use: RotatingKeyUse, effect: KeyChainEffect): Promise<void> {
+  async function runEffect(use: RotatingKeyUse, effect: KeyChainEffect): Promise<void> {
+    const audit = async (action: `key.${'published' | 'revoked' | 'destroyed'}`, details: object) => {
+      const content = { use, ...details }
+      await components.audit?.append({ action, subject: 'system', outcome: 'done', content })
+    }
     switch (effect.type) {
       case 'make': {
-        const seed = this.#components.random.bytes(SEED_BYTES)
-        const publicKey = await publicKeyFromSeed(use, seed)
+        const seed = random.bytes(SEED_BYTES)
+        const { publicKey } = await (isSigningUse(use)
+          ? identityFromSeed(seed)
+          : deriveSealingKeyPair(use, seed))
         const kid = computeKeyId(use, publicKey)
         // Store the secret before any peer can encrypt to the key.
-        await this.#components.store.replace(secretName(use, kid), seed)
+        await store.replace(secretName(use, kid), seed)
         seed.fill(0)
-        if (use === 'audit') await this.#sealLog(effect.previous, kid)
-        for (const listener of this.#createdListeners) listener(use, kid)
-        const now = this.#components.clock.now()
-        return this.#step(use, { type: 'made', now, sequence: effect.sequence, kid, publicKey })
+        if (use === 'audit') await sealLog(effect.previous, kid)
+        for (const listener of madeListeners) listener(use, kid)
+        return step(use, { type: 'made', now: clock.now(), sequence: effect.sequence, kid, publicKey })
       }
       case 'publish': {
-        const key = this.#chains.get(use)?.keys.find(({ kid }) => kid === effect.kid)
+        const key = findKey(use, effect.kid)
         if (key === undefined) return
         // Signing keys are not gossiped: a status list carries its own key's bundle, and the audit log stays local.
-        if (!isSigningUse(use)) this.#announce('bundle', this.#signBundle(use, key))
-        return this.#audit('key.published', use, { kid: effect.kid })
+        if (!isSigningUse(use)) announce('bundle', signBundle(use, key))
+        return audit('key.published', { kid: effect.kid })
       }
       case 'revoke': {
         const { sequence, reason } = effect.revocation
-        if (use !== 'audit') this.#announce('revocation', this.#signRevocation(use, effect.revocation))
-        return this.#audit('key.revoked', use, { sequence, reason })
+        if (use !== 'audit') announce('revocation', signRevocation(use, effect.revocation))
+        return audit('key.revoked', { sequence, reason })
       }
       case 'destroy': {
-        this.#pairs.delete(effect.kid)
-        this.#signers.delete(effect.kid)
-        await this.#components.store.destroy(secretName(use, effect.kid))
-        await this.#step(use, { type: 'secret-gone', kid: effect.kid })
-        return this.#audit('key.destroyed', use, { kid: effect.kid })
+        pairs.delete(effect.kid)
+        signers.delete(effect.kid)
+        await store.destroy(secretName(use, effect.kid))
+        await step(use, { type: 'secret-gone', kid: effect.kid })
+        return audit('key.destroyed', { kid: effect.kid })
       }
     }
   }
 
-  /**
-   * Signs the audit log with the audit key that is being replaced, unless that key is revoked. A failure does not block the
-   * rotation.
-   */
-  async #sealLog(previous: string | null, next: string): Promise<void> {
-    const key = this.#chains.get('audit')?.keys.find(({ kid }) => kid === previous)
+  /** Signs the audit log with the audit key that is being replaced, unless it is revoked. A failure does not block rotation. */
+  async function sealLog(previous: string | null, next: string): Promise<void> {
+    const key = findKey('audit', previous)
     if (key === undefined || key.state === 'compromised') return
     try {
-      const signer = await this.#signerOf('audit', key.kid)
-      if (signer !== undefined) this.#components.sealLog?.(signer, next)
+      const signer = await loadSigner('audit', key.kid)
+      if (signer !== undefined) components.sealLog?.(signer, next)
     } catch (error) {
-      this.#components.logger.error({ error: errorText(error) }, 'the log could not be sealed')
+      logger.error({ error: errorText(error) }, 'the log could not be sealed')
     }
   }
 
-  async #signerOf(use: SigningKeyUse, kid: string): Promise<Identity | undefined> {
-    const seed = await this.#components.store.read(secretName(use, kid))
-    return seed === undefined ? undefined : identityFromSeed(seed)
-  }
-
-  async #audit(
-    action: 'key.published' | 'key.revoked' | 'key.destroyed',
-    use: RotatingKeyUse,
-    content: Record<string, string | number>,
-  ): Promise<void> {
-    await this.#components.audit?.append({
-      action,
-      subject: 'system',
-      outcome: 'done',
-      content: { use, ...content },
-    })
-  }
-
-  async #tick(): Promise<void> {
+  async function tick(): Promise<void> {
     for (const use of ROTATING_KEY_USES) {
       // The ring has stopped, and the files may already belong to its successor.
-      if (this.#cancels.length === 0) return
-      const type = this.#needsRetry.delete(use) ? 'loaded' : 'tick'
-      await this.#send(use, { type, now: this.#components.clock.now() }).catch((error: unknown) => {
-        this.#components.logger.error({ use, error: errorText(error) }, 'keys could not be rotated')
+      if (cancels.length === 0) return
+      const type = needsRetry.delete(use) ? 'loaded' : 'tick'
+      await send(use, { type, now: clock.now() }).catch((error: unknown) => {
+        logger.error({ use, error: errorText(error) }, 'keys could not be rotated')
       })
     }
   }
 
   /** Announces a key or revocation in the background, so that a slow network cannot delay an emergency revocation. */
-  #announce(kind: 'bundle' | 'revocation', document: Uint8Array): void {
-    this.#announcing = this.#announcing
-      .then(() => this.#components.announcer.announce(kind, document))
+  function announce(kind: 'bundle' | 'revocation', document: Uint8Array): void {
+    announcing = announcing
+      .then(() => announcer.announce(kind, document))
       .catch((error: unknown) => {
-        this.#components.logger.warn(
-          { kind, error: errorText(error) },
-          'a key document could not be announced',
-        )
+        logger.warn({ kind, error: errorText(error) }, 'a key document could not be announced')
       })
   }
 
-  #signBundle(use: RotatingKeyUse, { state: _, ...bundle }: KeyRecord): Uint8Array {
-    return signKeyBundle(this.#components.identity, { use, ...bundle })
+  function documents(): ReturnType<KeyRing['documents']> {
+    const revocations = identityRevocation === undefined ? [] : [identityRevocation]
+    const bundles: Uint8Array[] = []
+    for (const [use, chain] of chains) {
+      // The newest revocation covers all earlier ones, and a response can hold only a few.
+      const newest = chain.revocations.at(-1)
+      if (newest !== undefined) revocations.push(signRevocation(use, newest))
+      for (const key of chain.keys) {
+        if (key.state === 'active' || key.state === 'pre-active') bundles.push(signBundle(use, key))
+      }
+    }
+    // After a long suspend the timer may be a minute late, so rotate expired keys now.
+    const now = clock.now()
+    if (keys().some(({ state, expires }) => state === 'active' && expires <= now)) void tick()
+    return { revocations, bundles }
   }
 
-  #signRevocation(use: RotatingKeyUse, revocation: KeyChainState['revocations'][number]): Uint8Array {
-    return signKeyRevocation(this.#components.identity, { use, ...revocation, kids: [...revocation.kids] })
+  async function loadSigner(use: SigningKeyUse, kid: string): Promise<Identity | undefined> {
+    const seed = await store.read(secretName(use, kid))
+    return seed === undefined ? undefined : identityFromSeed(seed)
   }
 
-  async #loadPair(use: EncryptionKeyUse, kid: string): Promise<SealingKeyPair> {
-    const seed = await this.#components.store.read(secretName(use, kid))
-    if (seed === undefined) throw this.#unusable(use, kid, undefined)
+  async function activeSigner(use: SigningKeyUse): Promise<Identity> {
+    await send(use, { type: 'tick', now: clock.now() })
+    const key = findActiveKey(chains.get(use) as KeyChainState)
+    const signer = key && (signers.get(key.kid) ?? (await loadSigner(use, key.kid)))
+    if (!key || !signer) throw new AskeeError('keys/unknown-key', `there is no active key for ${use}`)
+    signers.set(key.kid, signer)
+    return signer
+  }
+
+  async function loadPair(use: EncryptionKeyUse, kid: string): Promise<SealingKeyPair> {
+    const seed = await store.read(secretName(use, kid))
+    if (seed === undefined) throw unusable(use, kid, undefined)
     const { pair } = await deriveSealingKeyPair(use, seed)
     seed.fill(0)
     return pair
   }
 
-  #unusable(use: RotatingKeyUse, kid: string, key: KeyRecord | undefined): AskeeError {
-    const revoked = this.#chains.get(use)?.revocations.some(({ kids }) => kids.includes(kid)) ?? false
-    if (revoked || key?.state === 'compromised') {
+  function unusable(use: RotatingKeyUse, kid: string, key: KeyRecord | undefined): AskeeError {
+    if (chains.get(use)?.revocations.some(({ kids }) => kids.includes(kid)) || key?.state === 'compromised') {
       return new AskeeError('keys/key-revoked', `the key ${kid} was revoked; ask for the new one`)
     }
-    if (key !== undefined)
-      return new AskeeError('keys/key-expired', `the key ${kid} expired; ask for the new one`)
-    return new AskeeError('keys/unknown-key', `there is no key ${kid} for ${use}`)
+    if (key === undefined) return new AskeeError('keys/unknown-key', `there is no key ${kid} for ${use}`)
+    return new AskeeError('keys/key-expired', `the key ${kid} expired; ask for the new one`)
   }
+
+  return {
+    keys,
+    documents,
+    signer: activeSigner,
+    async start() {
+      const stored = await store.read(IDENTITY_REVOCATION)
+      // A revocation of a previous identity is ignored.
+      identityRevocation = stored && verifyKeyRevocation(stored).node === identity.id ? stored : undefined
+      for (const use of ROTATING_KEY_USES) {
+        const chain = await loadKeyChain(store, use, policies[use])
+        chains.set(use, chain)
+        const now = clock.now()
+        if ((await destroyOrphanedSecrets(store, chain)) === 'lost') {
+          await send(use, { type: 'compromised', now, reason: 'lost' })
+        }
+        await send(use, { type: 'loaded', now })
+      }
+      cancels.push(
+        timers.every(TICK_PERIOD, () => void tick()),
+        timers.every(REBROADCAST_INTERVAL, () => {
+          for (const document of documents().revocations) announce('revocation', document)
+        }),
+      )
+    },
+    async stop() {
+      for (const cancel of cancels.splice(0)) cancel()
+      await queue.settled()
+      pairs.clear()
+      signers.clear()
+    },
+    async keyPair(use, kid) {
+      const key = findKey(use, kid)
+      if (key === undefined || !canDecryptInState(key.state)) throw unusable(use, kid, key)
+      // Check the clock, because the last tick may be overdue.
+      if (key.expires + policies[use].grace <= clock.now()) throw unusable(use, kid, key)
+      const pair = pairs.get(kid) ?? loadPair(use, kid)
+      pairs.set(kid, pair)
+      try {
+        return await pair
+      } catch (error) {
+        pairs.delete(kid)
+        throw error
+      }
+    },
+    async sign(use, message) {
+      const signer = await activeSigner(use)
+      return { kid: computeKeyId(use, signer.publicKey), signature: signer.sign(message) }
+    },
+    rotate: (use) => send(use, { type: 'rotate', now: clock.now() }),
+    async emergency(reason, uses = ROTATING_KEY_USES) {
+      const event = { type: 'compromised', now: clock.now(), reason } as const
+      const results = await Promise.allSettled(uses.map((use) => send(use, event)))
+      await announcing
+      const failed = results.find((result) => result.status === 'rejected')
+      if (failed !== undefined) throw failed.reason
+    },
+    async revokeIdentity(reason) {
+      const forever = {
+        sequence: 0,
+        kids: [],
+        revokedAt: clock.now(),
+        until: Number.MAX_SAFE_INTEGER,
+        reason,
+      }
+      identityRevocation = signRevocation('signing', forever)
+      emitDead('signing', computeKeyId('signing', identity.publicKey))
+      await store.replace(IDENTITY_REVOCATION, identityRevocation)
+      announce('revocation', identityRevocation)
+      await announcing
+    },
+    onDead(listener) {
+      deadListeners.add(listener)
+      return () => void deadListeners.delete(listener)
+    },
+    onMade(listener) {
+      madeListeners.add(listener)
+      return () => void madeListeners.delete(listener)
+    },
+  }
+}
+
+/** Whether two chain states have the same keys and revocations, so that the periodic tick can skip the disk write. */
+function haveSameKeys(a: KeyChainState, b: KeyChainState): boolean {
+  return (
+    a.making === b.making &&
+    a.revocations.length === b.revocations.length &&
+    a.keys.length === b.keys.length &&
+    a.keys.every((key, i) => key.kid === b.keys[i]?.kid && key.state === b.keys[i]?.state)
+  )
 }

@@ -6,7 +6,7 @@ import {
   type KeyChainState,
   type KeyRecord,
 } from './chain.ts'
-import { findTransitionNumber, type KeyState } from './states.ts'
+import { KEY_TRANSITIONS, type KeyState } from './states.ts'
 
 /** How many destroyed keys, and how many revocations, a key chain retains as history. */
 const MAX_HISTORY = 16
@@ -25,24 +25,22 @@ interface Step {
 export function stepKeyChain(state: KeyChainState, event: KeyChainEvent): Step {
   switch (event.type) {
     case 'loaded': {
-      const destroy = (of: KeyState): KeyChainEffect[] =>
-        state.keys.filter(({ state: at }) => at === of).map(({ kid }) => ({ type: 'destroy', kid }))
-      const first: KeyChainEffect[] = [
-        ...destroy('compromised'),
+      const inState = (...states: KeyState[]) => state.keys.filter((key) => states.includes(key.state))
+      const step = after(settle({ ...state, making: null }, event.now), [
+        ...inState('compromised').map(destroy),
         ...state.revocations.map((revocation): KeyChainEffect => ({ type: 'revoke', revocation })),
-        ...state.keys
-          .filter(({ state: at }) => at === 'pre-active' || at === 'active')
-          .map(({ kid }): KeyChainEffect => ({ type: 'publish', kid })),
-      ]
-      const step = after(settle({ ...state, making: null }, event.now), first)
-      return { state: step.state, effects: [...step.effects, ...destroy('retired')] }
+        ...inState('pre-active', 'active').map(({ kid }): KeyChainEffect => ({ type: 'publish', kid })),
+      ])
+      return { state: step.state, effects: [...step.effects, ...inState('retired').map(destroy)] }
     }
     case 'tick':
       return settle(state, event.now)
     case 'made':
       return made(state, event)
-    case 'rotate':
-      return rotated(state, event.now)
+    case 'rotate': {
+      const next = makeAt(state, event.now, event.now)
+      return after(settle(next, event.now), makeEffects(next))
+    }
     case 'compromised':
       return compromised(state, event)
     case 'secret-gone':
@@ -62,7 +60,7 @@ function settle(state: KeyChainState, now: Timestamp): Step {
   let keys = state.keys.map((key) => timed(expireIfFutureDated(key, state, now), state.policy.grace, now))
   const newest = Math.max(0, ...keys.filter(({ state: at }) => at === 'active').map((key) => key.sequence))
   keys = keys.map((key) => (key.state === 'active' && key.sequence < newest ? replaced(key, state) : key))
-  const effects = newlyDead(state.keys, keys)
+  const effects = keys.filter((key, i) => isDead(key) && state.keys[i]?.state !== key.state).map(destroy)
   const revocations = state.revocations.filter(({ until }) => until > now)
   const settled: KeyChainState = { ...state, keys, revocations }
   if (!needsSuccessor(settled, now)) return { state: settled, effects }
@@ -70,10 +68,7 @@ function settle(state: KeyChainState, now: Timestamp): Step {
   return { state: next, effects: [...makeEffects(next), ...effects] }
 }
 
-/**
- * Expires a key that is dated in the future because the local clock was ahead when the key was created. Peers would reject such a
- * key, and it would block rotation.
- */
+/** Expires a key that was created while the local clock was ahead. Peers would reject it, and it would block rotation. */
 function expireIfFutureDated(key: KeyRecord, { policy }: KeyChainState, now: Timestamp): KeyRecord {
   const lead = key.state === 'pre-active' ? policy.lead : 0
   return key.notBefore > now + lead + CLOCK_SKEW ? { ...key, notBefore: now, expires: now } : key
@@ -113,15 +108,14 @@ function makeEffects({ making }: KeyChainState): KeyChainEffect[] {
   return making === null ? [] : [{ type: 'make', ...making }]
 }
 
-function rotated(state: KeyChainState, now: Timestamp): Step {
-  const next = makeAt(state, now, now)
-  return after(settle(next, now), makeEffects(next))
+function destroy({ kid }: { readonly kid: string }): KeyChainEffect {
+  return { type: 'destroy', kid }
 }
 
 function made(state: KeyChainState, event: Extract<KeyChainEvent, { type: 'made' }>): Step {
   const { making } = state
   // A key that was requested before an emergency or restart is obsolete.
-  if (making?.sequence !== event.sequence) return { state, effects: [{ type: 'destroy', kid: event.kid }] }
+  if (making?.sequence !== event.sequence) return { state, effects: [destroy(event)] }
   const { kid, publicKey } = event
   const key: KeyRecord = { kid, publicKey, state: 'pre-active', ...making }
   const extended = { ...state, keys: [...state.keys, key], making: null }
@@ -133,36 +127,20 @@ function compromised(state: KeyChainState, event: Extract<KeyChainEvent, { type:
   const revoked = state.keys.filter(({ state: at }) => at !== 'destroyed' && at !== 'compromised')
   const keys = state.keys.map((key) => (revoked.includes(key) ? move(key, 'compromised') : key))
   const until = Math.max(now, ...revoked.map((key) => key.expires)) + state.policy.grace
-  const revocation = {
-    sequence: state.nextSequence - 1,
-    kids: revoked.map((key) => key.kid),
-    revokedAt: now,
-    until,
-    reason,
-  }
+  const kids = revoked.map((key) => key.kid)
+  const revocation = { sequence: state.nextSequence - 1, kids, revokedAt: now, until, reason }
   const revocations = [...state.revocations, revocation].slice(-MAX_HISTORY)
   const next = makeAt({ ...state, keys, revocations }, now, now)
   return {
     state: next,
-    effects: [
-      { type: 'revoke', revocation },
-      ...revoked.map(({ kid }): KeyChainEffect => ({ type: 'destroy', kid })),
-      ...makeEffects(next),
-    ],
+    effects: [{ type: 'revoke', revocation }, ...revoked.map(destroy), ...makeEffects(next)],
   }
 }
 
 function secretGone(state: KeyChainState, kid: string): KeyChainState {
   const keys = state.keys.map((key) => (key.kid === kid && isDead(key) ? move(key, 'destroyed') : key))
-  const destroyed = keys.filter((key) => key.state === 'destroyed')
-  const forgotten = new Set(destroyed.slice(0, Math.max(0, destroyed.length - MAX_HISTORY)))
+  const forgotten = new Set(keys.filter((key) => key.state === 'destroyed').slice(0, -MAX_HISTORY))
   return { ...state, keys: keys.filter((key) => !forgotten.has(key)) }
-}
-
-function newlyDead(before: readonly KeyRecord[], now: readonly KeyRecord[]): KeyChainEffect[] {
-  return now
-    .filter((key, i) => isDead(key) && before[i]?.state !== key.state)
-    .map(({ kid }) => ({ type: 'destroy', kid }))
 }
 
 /** Whether the key is permanently unusable, so that its secret must be destroyed. */
@@ -171,7 +149,7 @@ function isDead({ state }: KeyRecord): boolean {
 }
 
 function move(key: KeyRecord, to: KeyState): KeyRecord {
-  if (findTransitionNumber(key.state, to) === undefined)
-    throw new RangeError(`no transition ${key.state} → ${to}`)
+  const isAllowed = Object.values(KEY_TRANSITIONS).some(([a, b]) => a === key.state && b === to)
+  if (!isAllowed) throw new RangeError(`no transition ${key.state} → ${to}`)
   return { ...key, state: to }
 }

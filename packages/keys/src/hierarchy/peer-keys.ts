@@ -6,13 +6,7 @@ import {
   type RevokedIdentities,
   type RevokedIdentityCategory,
 } from '../owner-root/revoked-identity-set.ts'
-import {
-  isKeyValidAt,
-  type KeyBundle,
-  type KeyRevocation,
-  verifyKeyBundle,
-  verifyKeyRevocation,
-} from './documents.ts'
+import { type KeyBundle, type KeyRevocation, verifyKeyBundle, verifyKeyRevocation } from './documents.ts'
 import type { KeyUse, RotatingKeyUse } from './uses.ts'
 
 export type PeerKeyErrorCode =
@@ -34,10 +28,7 @@ export interface PeerKeyCache {
    * @throws AskeeError with a PeerKeyErrorCode, `codec/*` or `signature/*`
    */
   acceptBundle(bytes: Uint8Array, from?: NodeId): boolean
-  /**
-   * Verifies and applies a signed key revocation.
-   * @returns whether it was new
-   */
+  /** Verifies and applies a signed key revocation. Returns whether it was new. */
   acceptRevocation(bytes: Uint8Array, from?: NodeId): boolean
   /**
    * Verifies and applies an identity revocation that the revoked node's owner root signed. Any peer may deliver the revocation.
@@ -58,10 +49,7 @@ export interface PeerKeyCache {
    * @throws AskeeError `keys/no-peer-key`, `keys/revoked`, `keys/identity-revoked`
    */
   current(node: NodeId, use: RotatingKeyUse): KeyBundle
-  /**
-   * Checks that the node's identity is not revoked.
-   * @throws AskeeError `keys/identity-revoked`
-   */
+  /** @throws AskeeError `keys/identity-revoked` if the node's identity is revoked */
   assertIdentity(node: NodeId): void
   /**
    * Registers a listener that is called when another node's keys are revoked up to the sequence number `sequence`. If `use` is
@@ -183,8 +171,7 @@ export function createPeerKeyCache(
       assertIdentity(node)
       const now = clock.now()
       const chain = peers.get(node)?.get(use)
-      // If this clock is behind, a new node's first key lies in the future. Its owner already accepts it, so allow
-      // for skew.
+      // If this clock is behind, a new node's first key lies in the future. Its owner already accepts it, so allow for skew.
       const usable =
         chain?.bundles.findLast((bundle) => isKeyValidAt(bundle, now)) ??
         chain?.bundles.find((bundle) => isKeyValidAt(bundle, now + CLOCK_SKEW))
@@ -222,14 +209,14 @@ function addBundle(chain: Chain, bundle: KeyBundle, node: NodeId, now: number): 
   return true
 }
 
+function isKeyValidAt({ notBefore, expires }: KeyBundle, now: Timestamp): boolean {
+  return notBefore <= now && now < expires
+}
+
 /** Picks the least recently updated node for eviction. If possible, it skips nodes that have an unexpired revocation. */
 function oldest(peers: Map<NodeId, Peer>, now: number): NodeId {
   for (const [node, peer] of peers) {
-    if ([...peer.values()].every((chain) => chain.revokedUntil <= now)) return node
+    if (peer.values().every((chain) => chain.revokedUntil <= now)) return node
   }
-  return first(peers.keys())
-}
-
-function first<T>(values: Iterable<T>): T {
-  return values[Symbol.iterator]().next().value as T
+  return peers.keys().next().value as NodeId
 }

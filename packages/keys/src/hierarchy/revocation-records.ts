@@ -28,10 +28,7 @@ export interface RevocationRecordServiceComponents {
 export interface RevocationRecordService {
   /** Adds one of this node's key revocations to its DHT record, which is republished until it expires. Never throws. */
   put(document: Uint8Array): Promise<void>
-  /**
-   * Whether to check for a node's key revocations now. A check is due an hour after a successful one, or a minute after a
-   * failure.
-   */
+  /** Whether to check a node's key revocations now: an hour after a successful check, or a minute after a failed one. */
   isDue(node: NodeId): boolean
   /** Schedules the next check of a node's revocations, according to the outcome of this one. */
   looked(node: NodeId, outcome: 'done' | 'failed'): void
@@ -95,10 +92,8 @@ export function createRevocationRecordService(
 
   return {
     put(document) {
-      const { revocation } = verifyKeyRevocation(document)
-      const { use, until } = revocation
-      const isNewest = revocation.sequence >= (newest.get(use)?.sequence ?? -1)
-      if (isNewest) newest.set(use, { document, sequence: revocation.sequence, until })
+      const { use, until, sequence } = verifyKeyRevocation(document).revocation
+      if (sequence >= (newest.get(use)?.sequence ?? -1)) newest.set(use, { document, sequence, until })
       return queue.run(putAll).catch((error: unknown) => {
         // The hourly rebroadcast retries it.
         logger.debug({ error: errorText(error) }, 'revocations were not recorded')

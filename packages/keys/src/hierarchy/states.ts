@@ -1,5 +1,6 @@
 /** The lifecycle states of a key (NIST SP 800-57 part 1, section 7). `grace` is NIST's "deactivated" state. */
-export type KeyState = 'pre-active' | 'active' | 'grace' | 'retired' | 'compromised' | 'destroyed'
+export const KEY_STATES = ['pre-active', 'active', 'grace', 'retired', 'compromised', 'destroyed'] as const
+export type KeyState = (typeof KEY_STATES)[number]
 
 /** All allowed transitions between key states, as numbered `[from, to]` pairs. */
 export const KEY_TRANSITIONS = {
@@ -18,12 +19,6 @@ export const KEY_TRANSITIONS = {
   8: ['retired', 'destroyed'],
   9: ['compromised', 'destroyed'],
 } as const satisfies Record<number, readonly [KeyState, KeyState]>
-
-/** The transition's number in `KEY_TRANSITIONS`, or undefined if it is not allowed. */
-export function findTransitionNumber(from: KeyState, to: KeyState): number | undefined {
-  const found = Object.entries(KEY_TRANSITIONS).find(([, [a, b]]) => a === from && b === to)
-  return found === undefined ? undefined : Number(found[0])
-}
 
 /** Whether a key in this state can decrypt. A `pre-active` key can, because a peer whose clock is ahead may already use it. */
 export function canDecryptInState(state: KeyState): boolean {

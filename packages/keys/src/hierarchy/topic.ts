@@ -1,4 +1,12 @@
-import { AskeeError, type Clock, decode, encode, type TopicName, type TopicRules } from '@askee/core'
+import {
+  AskeeError,
+  type Clock,
+  decode,
+  encode,
+  type NodeId,
+  type TopicName,
+  type TopicRules,
+} from '@askee/core'
 import { z } from 'zod'
 import { verifyIdentityRevocation } from '../owner-root/documents.ts'
 import {
@@ -12,7 +20,7 @@ import {
 export const KEYS_TOPIC: TopicName = '/askee/topic/keys/1'
 
 const ENVELOPE = 512
-export const MAX_ANNOUNCEMENT_BYTES = Math.max(MAX_KEY_BUNDLE_BYTES, MAX_REVOCATION_BYTES) + ENVELOPE
+const MAX_ANNOUNCEMENT_BYTES = Math.max(MAX_KEY_BUNDLE_BYTES, MAX_REVOCATION_BYTES) + ENVELOPE
 /**
  * How many gossip messages per second one node may publish on the keys topic. The burst limit, `AUTHOR_BURST`, leaves room for
  * two emergency revocations of all keys, which take eight messages each.
@@ -33,10 +41,7 @@ export function encodeAnnouncement(kind: KeyAnnouncement['kind'], document: Uint
   return encode({ kind, document })
 }
 
-/**
- * Parses a gossip message of the keys topic.
- * @throws AskeeError `codec/*`
- */
+/** @throws AskeeError `codec/*` */
 export function decodeAnnouncement(bytes: Uint8Array): KeyAnnouncement {
   return decode(bytes, announcementSchema, MAX_ANNOUNCEMENT_BYTES)
 }
@@ -47,32 +52,25 @@ export function decodeAnnouncement(bytes: Uint8Array): KeyAnnouncement {
  * Expired and future-dated documents are merely ignored.
  */
 export function createKeyTopicRules(clock: Clock): ReadonlyMap<TopicName, TopicRules> {
-  return new Map([
-    [
-      KEYS_TOPIC,
-      {
-        maxBytes: MAX_ANNOUNCEMENT_BYTES,
-        expectedRatePerSecond: EXPECTED_RATE,
-        authorRatePerSecond: AUTHOR_RATE,
-        authorBurst: AUTHOR_BURST,
-        validate: ({ from, body }) => {
-          try {
-            const { kind, document } = decodeAnnouncement(body)
-            if (kind === 'bundle') {
-              return verifyKeyBundle(document, from).bundle.expires > clock.now() ? 'accept' : 'ignore'
-            }
-            if (kind === 'void') {
-              // It carries both signatures, so anyone may relay it; the node itself may be lost.
-              return verifyIdentityRevocation(document).at <= clock.now() + CLOCK_SKEW ? 'accept' : 'ignore'
-            }
-            const { revocation } = verifyKeyRevocation(document, from)
-            return revocation.revokedAt <= clock.now() + CLOCK_SKEW ? 'accept' : 'ignore'
-          } catch (error) {
-            if (error instanceof AskeeError) return 'reject'
-            throw error
-          }
-        },
-      },
-    ],
-  ])
+  const isCurrent = ({ kind, document }: KeyAnnouncement, from: NodeId): boolean => {
+    if (kind === 'bundle') return verifyKeyBundle(document, from).bundle.expires > clock.now()
+    // It carries both signatures, so anyone may relay it; the node itself may be lost.
+    if (kind === 'void') return verifyIdentityRevocation(document).at <= clock.now() + CLOCK_SKEW
+    return verifyKeyRevocation(document, from).revocation.revokedAt <= clock.now() + CLOCK_SKEW
+  }
+  const rules: TopicRules = {
+    maxBytes: MAX_ANNOUNCEMENT_BYTES,
+    expectedRatePerSecond: EXPECTED_RATE,
+    authorRatePerSecond: AUTHOR_RATE,
+    authorBurst: AUTHOR_BURST,
+    validate: ({ from, body }) => {
+      try {
+        return isCurrent(decodeAnnouncement(body), from) ? 'accept' : 'ignore'
+      } catch (error) {
+        if (error instanceof AskeeError) return 'reject'
+        throw error
+      }
+    },
+  }
+  return new Map([[KEYS_TOPIC, rules]])
 }

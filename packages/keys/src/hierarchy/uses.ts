@@ -10,16 +10,9 @@ import type { Milliseconds } from '@askee/core'
  */
 export const KEY_USES = ['signing', 'sealing', 'sealing-inner', 'audit', 'status'] as const
 export type KeyUse = (typeof KEY_USES)[number]
-/**
- * The key purposes whose keys rotate: all except `signing`. The signing key is the node's identity, so it can only be revoked.
- */
-export type RotatingKeyUse = Exclude<KeyUse, 'signing'>
-export const ROTATING_KEY_USES = [
-  'sealing',
-  'sealing-inner',
-  'audit',
-  'status',
-] as const satisfies RotatingKeyUse[]
+/** The purposes whose keys rotate: all except `signing`. That key is the node's identity, so it can only be revoked. */
+export const ROTATING_KEY_USES = ['sealing', 'sealing-inner', 'audit', 'status'] as const satisfies KeyUse[]
+export type RotatingKeyUse = (typeof ROTATING_KEY_USES)[number]
 export type EncryptionKeyUse = 'sealing' | 'sealing-inner'
 export type SigningKeyUse = Exclude<RotatingKeyUse, EncryptionKeyUse>
 

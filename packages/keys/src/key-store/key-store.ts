@@ -1,6 +1,6 @@
 import { readdir, unlink } from 'node:fs/promises'
 import { join } from 'node:path'
-import { AskeeError, bytesEqual, type Random } from '@askee/core'
+import { AskeeError, bytesEqual, errorCode, type Random } from '@askee/core'
 import type { DeviceKey } from '../device-key/device-key.ts'
 import {
   createFileIfAbsent,
@@ -16,10 +16,8 @@ import { type Identity, identityFromSeed } from '../identity.ts'
 /** Named secrets, stored on disk wrapped by the device key. */
 export interface KeyStore {
   /**
-   * Returns the named secret, creating it from `length` random bytes if missing. Concurrent callers get the same
-   * value.
-   * @throws AskeeError `keys/secret-length` if the stored one has another length, and whatever `DeviceKey.unwrap`
-   * throws
+   * Returns the named secret, creating it from `length` random bytes if missing. Concurrent callers get the same value.
+   * @throws AskeeError `keys/secret-length` if the stored one has another length, and what `DeviceKey.unwrap` throws
    */
   secret(name: string, length: number): Promise<Uint8Array>
   /** Returns the named secret, or undefined if it does not exist. */
@@ -190,7 +188,7 @@ async function isWrappedBy(key: DeviceKey, wrapped: Uint8Array, context: string)
     ;(await key.unwrap(wrapped, context)).fill(0)
     return true
   } catch (error) {
-    if (error instanceof AskeeError && error.code === 'keys/wrong-key') return false
+    if (errorCode(error) === 'keys/wrong-key') return false
     throw error
   }
 }

@@ -26,10 +26,8 @@ export function fromBase32(text: string): Uint8Array | undefined {
   const bytes: number[] = []
   let value = 0
   let bits = 0
-  for (const letter of text
-    .normalize('NFKC')
-    .replace(/[\s\p{Pd}\p{Cf}\u2212]/gu, '')
-    .toUpperCase()) {
+  const letters = text.normalize('NFKC').replace(/[\s\p{Pd}\p{Cf}\u2212]/gu, '')
+  for (const letter of letters.toUpperCase()) {
     const digit = DIGITS.indexOf(LOOKALIKES[letter] ?? letter)
     if (digit < 0) return undefined
     value = (value << 5) | digit

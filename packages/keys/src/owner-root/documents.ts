@@ -1,34 +1,30 @@
 import { AskeeError, type NodeId, type Timestamp } from '@askee/core'
 import { z } from 'zod'
 import type { Identity } from '../identity.ts'
+import { nodeIdSchema, wholeNumber } from '../schemas.ts'
 import { signDocument, verifyDocument } from '../signed-document.ts'
 
 const ADOPTION_DOMAIN = 'askee/owner-root-adoption/1'
 const CERTIFICATE_DOMAIN = 'askee/owner-root-certificate/1'
-const IDENTITY_REVOCATION_DOMAIN = 'askee/owner-root-void/1'
+const REVOCATION_DOMAIN = 'askee/owner-root-void/1'
 
 const MAX_BODY_BYTES = 256
 /** Maximum size of an identity revocation, which embeds the node's signed adoption of the owner root. */
 export const MAX_IDENTITY_REVOCATION_BYTES = 1024
 const MAX_ADOPTION_BYTES = 512
 
-const timestamp = z.number().int().min(0).max(Number.MAX_SAFE_INTEGER)
-const nodeId = z.string().max(64)
-
-const adoptionSchema = z.strictObject({ v: z.literal(1), root: nodeId, at: timestamp })
-const certificateSchema = z.strictObject({ v: z.literal(1), node: nodeId, at: timestamp })
-const identityRevocationSchema = z.strictObject({
+const adoptionSchema = z.strictObject({ v: z.literal(1), root: nodeIdSchema, at: wholeNumber })
+const certificateSchema = z.strictObject({ v: z.literal(1), node: nodeIdSchema, at: wholeNumber })
+const revocationSchema = z.strictObject({
   v: z.literal(1),
-  node: nodeId,
-  /**
-   * The node's signed statement that this owner root may revoke the node. Embedding it lets a verifier work without other data.
-   */
+  node: nodeIdSchema,
+  /** The node's signed statement that this owner root may revoke it. It is embedded so that a verifier needs no other data. */
   adoption: z.instanceof(Uint8Array).refine((bytes) => bytes.byteLength <= MAX_ADOPTION_BYTES),
-  at: timestamp,
+  at: wholeNumber,
   reason: z.enum(['compromised', 'lost', 'ended']),
 })
 
-export type IdentityRevocationReason = z.output<typeof identityRevocationSchema>['reason']
+export type IdentityRevocationReason = z.output<typeof revocationSchema>['reason']
 
 /** A verified, permanent revocation of a node's identity by its owner root. */
 export interface IdentityRevocation {
@@ -53,7 +49,7 @@ export function signAdoption(node: Identity, root: NodeId, at: Timestamp): Uint8
 export function verifyAdoption(bytes: Uint8Array): { readonly node: NodeId; readonly root: NodeId } {
   const options = { maxBytes: MAX_BODY_BYTES }
   const { signer, value } = verifyDocument(bytes, ADOPTION_DOMAIN, adoptionSchema, options)
-  return { node: signer, root: value.root as NodeId }
+  return { node: signer, root: value.root }
 }
 
 /** Signs the owner root's statement that a node belongs to the root's owner. */
@@ -65,14 +61,10 @@ export function certifyNode(root: Identity, node: NodeId, at: Timestamp): Uint8A
  * Verifies the output of `certifyNode`.
  * @throws AskeeError `codec/*`, `signature/*`
  */
-export function verifyNodeOwnership(bytes: Uint8Array): {
-  readonly node: NodeId
-  readonly root: NodeId
-  readonly at: Timestamp
-} {
+export function verifyNodeOwnership(bytes: Uint8Array): Omit<IdentityRevocation, 'reason'> {
   const options = { maxBytes: MAX_BODY_BYTES }
   const { signer, value } = verifyDocument(bytes, CERTIFICATE_DOMAIN, certificateSchema, options)
-  return { node: value.node as NodeId, root: signer, at: value.at }
+  return { node: value.node, root: signer, at: value.at }
 }
 
 /**
@@ -86,7 +78,7 @@ export function signIdentityRevocation(
   init: { readonly at: Timestamp; readonly reason: IdentityRevocationReason },
 ): Uint8Array {
   const { node } = adoptedBy(root.id, adoption)
-  return signDocument(root, IDENTITY_REVOCATION_DOMAIN, { v: 1, node, adoption, ...init })
+  return signDocument(root, REVOCATION_DOMAIN, { v: 1, node, adoption, ...init })
 }
 
 /**
@@ -94,12 +86,8 @@ export function signIdentityRevocation(
  * @throws AskeeError `keys/not-adopted` if the node did not adopt that root, `codec/*`, `signature/*`
  */
 export function verifyIdentityRevocation(bytes: Uint8Array): IdentityRevocation {
-  const { signer: root, value } = verifyDocument(
-    bytes,
-    IDENTITY_REVOCATION_DOMAIN,
-    identityRevocationSchema,
-    { maxBytes: MAX_IDENTITY_REVOCATION_BYTES },
-  )
+  const options = { maxBytes: MAX_IDENTITY_REVOCATION_BYTES }
+  const { signer: root, value } = verifyDocument(bytes, REVOCATION_DOMAIN, revocationSchema, options)
   const { node } = adoptedBy(root, value.adoption)
   if (node !== value.node) {
     throw new AskeeError('keys/not-adopted', `${value.node} did not adopt the root ${root}; ${node} did`)

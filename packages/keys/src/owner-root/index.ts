@@ -1,7 +1,4 @@
-/**
- * The owner root: a key that is never stored, only split into shares. It certifies the owner's nodes and revokes
- * those whose machines are lost.
- */
+/** The owner root: a key that is never stored, only split into shares. It certifies the owner's nodes and revokes lost ones. */
 export {
   certifyNode,
   type IdentityRevocation,

@@ -47,48 +47,35 @@ export interface RevocationPublisher extends Startable {
 export const PUBLISHED_REVOCATIONS_ENTRY_NAME = 'identity-voids'
 /** How often each identity revocation is rebroadcast. */
 const REBROADCAST_INTERVAL = 3_600_000
-/**
- * How many stored identity revocations are announced at startup. Gossip allows a burst of 20 messages, and announcing the node's
- * own keys takes eight of them.
- */
+/** How many stored revocations are announced at startup. Gossip allows a burst of 20, and the node's own keys take eight. */
 const INITIAL_ANNOUNCEMENTS = 8
 const SIGNATURE_BYTES = 256
 const storedSchema = z.array(z.instanceof(Uint8Array)).max(MAX_LOCAL_REVOCATIONS)
 
-interface PublishedRevocation {
-  readonly node: NodeId
-  readonly document: Uint8Array
-}
-
-/** Appends a node's revocation, replacing any earlier one, and keeps the newest `MAX_LOCAL_REVOCATIONS`. */
-function withNewest(
-  published: readonly PublishedRevocation[],
-  node: NodeId,
-  document: Uint8Array,
-): readonly PublishedRevocation[] {
-  return [...published.filter((one) => one.node !== node), { node, document }].slice(-MAX_LOCAL_REVOCATIONS)
-}
-
 export function createRevocationPublisher(components: RevocationPublisherComponents): RevocationPublisher {
   const { store, peerKeys, announcer, audit, timers, random, logger } = components
-  let published: readonly PublishedRevocation[] = []
+  let published: readonly { readonly node: NodeId; readonly document: Uint8Array }[] = []
   let cancel = (): void => {}
   const queue = new SerialQueue()
 
+  /** Appends a node's revocation, replacing any earlier one, and keeps the newest `MAX_LOCAL_REVOCATIONS`. */
+  const append = (node: NodeId, document: Uint8Array): void => {
+    const others = published.filter((one) => one.node !== node)
+    published = [...others, { node, document }].slice(-MAX_LOCAL_REVOCATIONS)
+  }
   const announce = (document: Uint8Array): void => {
     announcer.announce('void', document).catch((error: unknown) => {
       logger.warn({ error: errorText(error) }, 'a void identity could not be announced')
     })
   }
-  // Each revocation has a slot in the interval. Starting at a random slot means that short-lived agents announce all
-  // of them eventually.
+  // Each revocation has a slot in the interval. The first slot is random, so that short-lived agents eventually announce all.
   let slot = 0
-  const announceNext = (): 'told' | 'none' => {
+  /** Advances to the next slot, and returns whether it held a revocation. */
+  const announceNext = (): boolean => {
     const next = published[slot]
     slot = (slot + 1) % MAX_LOCAL_REVOCATIONS
-    if (next === undefined) return 'none'
-    announce(next.document)
-    return 'told'
+    if (next !== undefined) announce(next.document)
+    return next !== undefined
   }
   // The last stored list. A revocation that could not be stored still applies, and the write is retried.
   let written = published
@@ -110,22 +97,15 @@ export function createRevocationPublisher(components: RevocationPublisherCompone
       const bytes = await store.read(PUBLISHED_REVOCATIONS_ENTRY_NAME)
       const maxBytes = MAX_LOCAL_REVOCATIONS * (MAX_IDENTITY_REVOCATION_BYTES + SIGNATURE_BYTES)
       for (const document of bytes === undefined ? [] : decode(bytes, storedSchema, maxBytes)) {
-        published = withNewest(published, verifyIdentityRevocation(document).node, document)
+        append(verifyIdentityRevocation(document).node, document)
       }
       written = published
-      // They were validated on arrival. Skip the time check, so that a clock set back neither blocks startup nor
-      // undoes them.
-      peerKeys.recallVoid(
-        published.map(({ node }) => node),
-        'told',
-      )
+      // They were validated on arrival. Skip the time check, so that a clock set back neither blocks startup nor undoes them.
+      const nodes = published.map(({ node }) => node)
+      peerKeys.recallVoid(nodes, 'told')
       slot = (random.bytes(1)[0] as number) % MAX_LOCAL_REVOCATIONS
-      for (
-        let announced = 0, at = 0;
-        announced < INITIAL_ANNOUNCEMENTS && at < MAX_LOCAL_REVOCATIONS;
-        at += 1
-      ) {
-        if (announceNext() === 'told') announced += 1
+      for (let left = INITIAL_ANNOUNCEMENTS, at = 0; left > 0 && at < MAX_LOCAL_REVOCATIONS; at += 1) {
+        if (announceNext()) left -= 1
       }
       cancel = timers.every(REBROADCAST_INTERVAL / MAX_LOCAL_REVOCATIONS, () => {
         announceNext()
@@ -143,7 +123,7 @@ export function createRevocationPublisher(components: RevocationPublisherCompone
         const found = verifyIdentityRevocation(document)
         peerKeys.acceptVoid(document, 'person')
         announce(document)
-        published = withNewest(published, found.node, document)
+        append(found.node, document)
         unaudited.set(found.node, found)
         await write().catch((cause: unknown) => {
           throw notWritten(found.node, cause)

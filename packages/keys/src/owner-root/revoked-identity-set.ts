@@ -35,10 +35,7 @@ export interface RevokedIdentitySet extends RevokedIdentities {
 export function createRevokedIdentitySet(
   limits: Readonly<Record<RevokedIdentityCategory, number>>,
 ): RevokedIdentitySet {
-  const tiers: Readonly<Record<RevokedIdentityCategory, Set<NodeId>>> = {
-    known: new Set(),
-    strangers: new Set(),
-  }
+  const tiers = { known: new Set<NodeId>(), strangers: new Set<NodeId>() }
   const local = new BoundedMap<NodeId, true>(MAX_LOCAL_REVOCATIONS)
   const has = (node: NodeId): boolean => tiers.known.has(node) || tiers.strangers.has(node)
 
@@ -58,11 +55,8 @@ export function createRevokedIdentitySet(
       tiers[tier].add(node)
       if (as === 'told') local.set(node, true)
       if (tiers[tier].size > limits[tier]) {
-        for (const oldest of tiers[tier]) {
-          if (local.has(oldest)) continue
-          tiers[tier].delete(oldest)
-          break
-        }
+        const oldest = tiers[tier].values().find((one) => !local.has(one))
+        if (oldest !== undefined) tiers[tier].delete(oldest)
       }
       return isNew
     },

@@ -1,8 +1,9 @@
-import { decode, encode, errorText, type Logger, type NodeId, type Startable, type Timers } from '@askee/core'
+import { decode, encode, errorText, type Logger, type Startable, type Timers } from '@askee/core'
 import { z } from 'zod'
 import type { PeerKeyCache } from '../hierarchy/peer-keys.ts'
 import type { KeyStore } from '../key-store/index.ts'
 import { nodeIdFromPublicKey, publicKeyFromNodeId } from '../node-id.ts'
+import { nodeIdSchema } from '../schemas.ts'
 import { MAX_REVOKED_KNOWN_NODES } from './revoked-identity-set.ts'
 
 export interface RevokedIdentityStoreComponents {
@@ -19,10 +20,7 @@ const MAX_STRANGERS = 1000
 const MAX_BYTES = 65_536
 /** Minimum interval between writes during a flood of revocations by unknown peers. */
 const WRITE_PAUSE = 10_000
-const strangersSchema = z.strictObject({
-  v: z.literal(1),
-  nodes: z.array(z.string().max(64)).max(MAX_STRANGERS),
-})
+const strangersSchema = z.strictObject({ v: z.literal(1), nodes: z.array(nodeIdSchema).max(MAX_STRANGERS) })
 /** The stored revoked identities of known nodes. They are stored as public keys, which take half the space of node IDs. */
 const knownSchema = z.strictObject({
   v: z.literal(1),
@@ -33,12 +31,8 @@ const knownSchema = z.strictObject({
  * Persists revoked identities, so that a stolen identity is not trusted again after a restart. Revocations of known nodes are
  * written at once, and others within ten seconds. Start this service before any that receives keys or revocations from peers.
  */
-export function createRevokedIdentityStore({
-  store,
-  peerKeys,
-  timers,
-  logger,
-}: RevokedIdentityStoreComponents): Startable {
+export function createRevokedIdentityStore(components: RevokedIdentityStoreComponents): Startable {
+  const { store, peerKeys, timers, logger } = components
   let areStrangersNew = false
   let knownWritten = ''
   let unsubscribe = (): void => {}
@@ -92,9 +86,7 @@ export function createRevokedIdentityStore({
         knownWritten = known()
       }
       const strangers = await store.read(REVOKED_IDENTITY_ENTRY_NAMES.strangers)
-      if (strangers !== undefined) {
-        peerKeys.recallVoid(decode(strangers, strangersSchema, MAX_BYTES).nodes as NodeId[])
-      }
+      if (strangers !== undefined) peerKeys.recallVoid(decode(strangers, strangersSchema, MAX_BYTES).nodes)
       unsubscribe = peerKeys.onVoid((node, use) => {
         const tier = use === 'signing' ? peerKeys.voids.tierOf(node) : undefined
         if (tier === 'known') enqueue(writeKnown)

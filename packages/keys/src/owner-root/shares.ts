@@ -15,9 +15,7 @@ export type ShareErrorCode =
 
 const VERSION = 1
 const SEED_BYTES = 32
-/**
- * Length of the checksum that is appended to a secret before splitting. Without it, wrong shares would silently yield garbage.
- */
+/** Length of the checksum appended to a secret before splitting. Without it, wrong shares would silently yield garbage. */
 const SECRET_CHECK_BYTES = 8
 const SET_BYTES = 4
 const TAG_BYTES = 8
@@ -52,9 +50,8 @@ export interface OwnerRootWithShares {
 }
 
 function digest(kind: ShareKind, label: string, ...parts: Uint8Array[]): Buffer {
-  return createHash('sha256')
-    .update(concat(utf8(`askee/${kind}/${label}/1\0`), ...parts))
-    .digest()
+  const input = concat(utf8(`askee/${kind}/${label}/1\0`), ...parts)
+  return createHash('sha256').update(input).digest()
 }
 
 function tagOf(kind: ShareKind, root: NodeId): Uint8Array {
@@ -105,12 +102,10 @@ export async function splitSeedIntoShares(
   const parts = await split(secret, total, threshold)
   seed.fill(0)
   secret.fill(0)
-  return parts.map((data, i) => shareText({ kind, number: i + 1, total, threshold, set, tag, data }))
-}
-
-function shareText({ kind, number, total, threshold, set, tag, data }: Share): string {
-  const body = concat(Uint8Array.of(VERSION, number, total, threshold), set, tag, data)
-  return toBase32(concat(body, digest(kind, 'share', body).subarray(0, SHARE_CHECK_BYTES)))
+  return parts.map((data, i) => {
+    const body = concat(Uint8Array.of(VERSION, i + 1, total, threshold), set, tag, data)
+    return toBase32(concat(body, digest(kind, 'share', body).subarray(0, SHARE_CHECK_BYTES)))
+  })
 }
 
 function parseShare(kind: ShareKind, text: string, position: number): Share {
@@ -123,29 +118,19 @@ function parseShare(kind: ShareKind, text: string, position: number): Share {
   if (!isOf(kind)) {
     const other = (Object.keys(KINDS) as ShareKind[]).find(isOf)
     if (other !== undefined) {
-      throw new AskeeError(
-        'keys/share-kind',
-        `the share given as number ${position} belongs to a ${KINDS[other]}, not to a ${KINDS[kind]}`,
-        { position },
-      )
+      throw badShare('keys/share-kind', position, `belongs to a ${KINDS[other]}, not to a ${KINDS[kind]}`)
     }
-    throw new AskeeError(
+    throw badShare(
       'keys/share-damaged',
-      `the share given as number ${position} is mistyped, cut off or damaged: check it, or use another one`,
-      { position },
+      position,
+      'is mistyped, cut off or damaged: check it, or use another one',
     )
   }
   const [, number = 0, total = 0, threshold = 0] = body
   const dataAt = HEAD_BYTES + SET_BYTES + TAG_BYTES
-  return {
-    kind,
-    number,
-    total,
-    threshold,
-    set: body.subarray(HEAD_BYTES, HEAD_BYTES + SET_BYTES),
-    tag: body.subarray(HEAD_BYTES + SET_BYTES, dataAt),
-    data: body.subarray(dataAt),
-  }
+  const set = body.subarray(HEAD_BYTES, HEAD_BYTES + SET_BYTES)
+  const tag = body.subarray(HEAD_BYTES + SET_BYTES, dataAt)
+  return { kind, number, total, threshold, set, tag, data: body.subarray(dataAt) }
 }
 
 /** A key recovered from its shares, with the positions of any forged shares among them. */
@@ -235,11 +220,11 @@ async function rootOf(shares: readonly Share[]): Promise<Identity | undefined> {
 function mixed(position: number, first: Share, odd: Share): AskeeError {
   const what = KINDS[first.kind]
   const why = bytesEqual(odd.tag, first.tag) ? `a different split of the same ${what}` : `a different ${what}`
-  return new AskeeError(
-    'keys/shares-mixed',
-    `the share given as number ${position} comes from ${why} than the first; they cannot be combined`,
-    { position },
-  )
+  return badShare('keys/shares-mixed', position, `comes from ${why} than the first; they cannot be combined`)
+}
+
+function badShare(code: ShareErrorCode, position: number, problem: string): AskeeError {
+  return new AskeeError(code, `the share given as number ${position} ${problem}`, { position })
 }
 
 function tooFew(received: number, share: Share | undefined): AskeeError {

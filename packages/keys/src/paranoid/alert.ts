@@ -1,6 +1,7 @@
-import type { NodeId, Timestamp } from '@askee/core'
+import type { NodeId } from '@askee/core'
 import { z } from 'zod'
 import type { Identity } from '../identity.ts'
+import { nodeIdSchema, sequenceNumber, wholeNumber } from '../schemas.ts'
 import { signDocument, verifyDocument } from '../signed-document.ts'
 
 const ALERT_DOMAIN = 'askee/paranoid-alert/1'
@@ -10,34 +11,25 @@ const alertSchema = z.strictObject({
   v: z.literal(1),
   action: z.enum(['enter', 'leave']),
   /** The node that the alert is meant for, so that it cannot be replayed to another node. */
-  node: z.string().max(64),
+  node: nodeIdSchema,
   /** The alert's sequence number, which must be higher than that of every earlier alert. */
-  sequence: z.number().int().min(1).max(Number.MAX_SAFE_INTEGER),
-  at: z.number().int().min(0).max(Number.MAX_SAFE_INTEGER),
+  sequence: sequenceNumber,
+  at: wholeNumber,
+  /** A human-readable reason. */
   reason: z.string().max(200),
 })
 
 /** An order for a node to enter or leave paranoid mode. */
-export interface ParanoidAlert {
-  readonly action: 'enter' | 'leave'
-  readonly node: NodeId
-  readonly sequence: number
-  readonly at: Timestamp
-  /** A human-readable reason of at most 200 characters. */
-  readonly reason: string
-}
+export type ParanoidAlert = Readonly<Omit<z.output<typeof alertSchema>, 'v'>>
 
 /** Signs an order to enter or leave paranoid mode. Take its sequence number from `SecureMessaging.nextAlert`. */
 export function signAlert(identity: Identity, alert: ParanoidAlert): Uint8Array {
   return signDocument(identity, ALERT_DOMAIN, { v: 1, ...alert })
 }
 
-/**
- * Verifies a signed alert.
- * @throws AskeeError `codec/*`, `signature/*`
- */
+/** @throws AskeeError `codec/*`, `signature/*` */
 export function verifyAlert(bytes: Uint8Array): { signer: NodeId; alert: ParanoidAlert } {
   const { signer, value } = verifyDocument(bytes, ALERT_DOMAIN, alertSchema, { maxBytes: MAX_ALERT_BYTES })
   const { v: _, ...alert } = value
-  return { signer, alert: { ...alert, node: alert.node as NodeId } }
+  return { signer, alert }
 }

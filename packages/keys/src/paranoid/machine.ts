@@ -1,4 +1,5 @@
 import type { NodeId, Timestamp } from '@askee/core'
+import { z } from 'zod'
 import type { ParanoidAlert } from './alert.ts'
 
 /** Who may switch paranoid mode on (`enterBy`) and off (`leaveBy`), and which conversations continue while the mode is on. */
@@ -6,24 +7,20 @@ export interface ParanoidModeRules {
   readonly self: NodeId
   readonly enterBy: readonly NodeId[]
   readonly leaveBy: readonly NodeId[]
-  /**
-   * The names of the conversations that continue in paranoid mode. A name that ends with a slash matches all names with that
-   * prefix.
-   */
+  /** The conversations that continue in paranoid mode. A name that ends with a slash matches all names with that prefix. */
   readonly critical: readonly string[]
 }
 
-export interface ParanoidState {
-  readonly mode: 'normal' | 'paranoid'
+export const stateSchema = z.strictObject({
+  mode: z.enum(['normal', 'paranoid']),
   /** When the current mode, normal or paranoid, began. 0 if no alert has ever been received. */
-  readonly since: Timestamp
+  since: z.number().int(),
   /** The sequence number of the last accepted alert. */
-  readonly sequence: number
-  /**
-   * Whether the emergency key rotation that paranoid mode requires has completed. After a crash, a `due` rotation is repeated.
-   */
-  readonly rotation: 'due' | 'done'
-}
+  sequence: z.number().int(),
+  /** Whether the emergency key rotation of paranoid mode has completed. After a crash, a `due` rotation is repeated. */
+  rotation: z.enum(['due', 'done']),
+})
+export type ParanoidState = Readonly<z.output<typeof stateSchema>>
 
 export type ParanoidEvent =
   | { readonly type: 'loaded' }
@@ -76,13 +73,12 @@ export function stepParanoidMode(state: ParanoidState, event: ParanoidEvent, rul
       const code = refusal(state, event, rules)
       if (code !== undefined) return { state, effects: [{ type: 'refused', code }] }
       const { sequence } = alert
-      if (alert.action === 'enter') {
-        if (state.mode === 'paranoid') return { state: { ...state, sequence }, effects: [] }
-        const entered: ParanoidState = { mode: 'paranoid', since: now, sequence, rotation: 'due' }
-        return { state: entered, effects: pendingEffects(entered) }
-      }
-      if (state.mode === 'normal') return { state: { ...state, sequence }, effects: [] }
-      return { state: { ...state, mode: 'normal', since: now, sequence }, effects: [{ type: 'thaw' }] }
+      const mode = alert.action === 'enter' ? 'paranoid' : 'normal'
+      if (mode === state.mode) return { state: { ...state, sequence }, effects: [] }
+      if (mode === 'normal')
+        return { state: { ...state, mode, since: now, sequence }, effects: [{ type: 'thaw' }] }
+      const entered: ParanoidState = { mode, since: now, sequence, rotation: 'due' }
+      return { state: entered, effects: pendingEffects(entered) }
     }
   }
 }

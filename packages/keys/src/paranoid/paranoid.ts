@@ -1,9 +1,13 @@
 import { AskeeError, type AuditSink, type Clock, decode, encode, SerialQueue } from '@askee/core'
-import { z } from 'zod'
 import type { KeyRing } from '../hierarchy/key-ring.ts'
 import type { KeyStore } from '../key-store/index.ts'
 import { ERROR_MESSAGE_TYPE } from '../sealing/error-reply.ts'
-import type { EnvelopeOpener, OpenedMessage, ReplayProtectionMode } from '../sealing/opener.ts'
+import {
+  type EnvelopeOpener,
+  type OpenedMessage,
+  type ReplayProtectionMode,
+  withSender,
+} from '../sealing/opener.ts'
 import type { EncryptionLayers, EnvelopeSealer, OutgoingPlaintextMessage } from '../sealing/sealer.ts'
 import { verifyAlert } from './alert.ts'
 import {
@@ -13,17 +17,12 @@ import {
   type ParanoidEvent,
   type ParanoidModeRules,
   type ParanoidState,
+  stateSchema,
   stepParanoidMode,
 } from './machine.ts'
 
 const STATE_NAME = 'paranoid-mode'
 const MAX_STATE_BYTES = 256
-const stateSchema = z.strictObject({
-  mode: z.enum(['normal', 'paranoid']),
-  since: z.number().int(),
-  sequence: z.number().int(),
-  rotation: z.enum(['due', 'done']),
-})
 
 export interface SecureMessagingComponents {
   readonly sealer: EnvelopeSealer
@@ -37,10 +36,7 @@ export interface SecureMessagingComponents {
   readonly onFreeze?: (state: 'frozen' | 'thawed') => void
 }
 
-/**
- * Encrypts and decrypts envelopes according to the node's mode. Normal mode uses one encryption layer. Paranoid mode uses two,
- * and allows only critical conversations.
- */
+/** Seals and opens envelopes by the node's mode: one layer normally; two, and only critical conversations, in paranoid mode. */
 export interface SecureMessaging {
   readonly mode: () => ParanoidState['mode']
   /** Returns the sequence number for a new alert: the current time, or the last alert's number plus one if that is higher. */
@@ -118,7 +114,7 @@ export async function openSecureMessaging(
     },
     async open(received, freshness = 'by-clock') {
       const opened = await opener.open(received, freshness)
-      const { from, mid, conv, typ, layers } = opened
+      const { conv, typ, layers } = opened
       try {
         assertAllowed(conv)
         // Error replies may have one layer, because the second may be what failed.
@@ -126,21 +122,10 @@ export async function openSecureMessaging(
           throw new AskeeError('paranoid/single-layer', 'this node accepts only messages with two layers')
         }
       } catch (error) {
-        if (!(error instanceof AskeeError)) throw error
-        throw new AskeeError(
-          error.code,
-          error.message,
-          { sender: { from, mid, conv, typ } },
-          { cause: error },
-        )
+        throw withSender(error, opened)
       }
       return opened
     },
-    alert(bytes) {
-      return queue.run(() => {
-        const { signer, alert } = verifyAlert(bytes)
-        return step({ type: 'alert', signer, alert, now: clock.now() })
-      })
-    },
+    alert: (bytes) => queue.run(() => step({ type: 'alert', ...verifyAlert(bytes), now: clock.now() })),
   }
 }

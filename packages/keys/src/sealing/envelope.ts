@@ -1,5 +1,6 @@
-import { AskeeError, concat, decode, encode, type NodeId, utf8 } from '@askee/core'
+import { AskeeError, concat, decode, encode, utf8 } from '@askee/core'
 import { z } from 'zod'
+import { anyBytes, exactBytes, hexId, nodeIdSchema, sequenceNumber, wholeNumber } from '../schemas.ts'
 
 /** Maximum size of a message body. Send larger data as an encrypted block, with its key in a message. */
 export const MAX_BODY_BYTES = 1_048_576
@@ -23,14 +24,7 @@ const SIGNATURE_BYTES = 64
 export const MESSAGE_ID_BYTES = 16
 export const NONCE_BYTES = 16
 
-const bytes = (length: number): z.ZodType<Uint8Array> =>
-  z.instanceof(Uint8Array).refine((value) => value.byteLength === length, `expected ${length} bytes`)
-const nodeId = z
-  .string()
-  .max(64)
-  .transform((id) => id as NodeId)
-const kid = z.string().regex(/^[0-9a-f]{32}$/)
-const time = z.number().int().min(0).max(Number.MAX_SAFE_INTEGER)
+const bytes = (length: number) => exactBytes(length, `expected ${length} bytes`)
 const name = z.string().regex(/^[a-z0-9][a-z0-9./-]{0,63}$/)
 
 const headerSchema = z.strictObject({
@@ -39,37 +33,31 @@ const headerSchema = z.strictObject({
   typ: name,
   /** A random 128-bit message ID. */
   mid: bytes(MESSAGE_ID_BYTES),
-  from: nodeId,
-  fromKid: kid,
-  to: nodeId,
+  from: nodeIdSchema,
+  fromKid: hexId,
+  to: nodeIdSchema,
   /** The ID of the recipient's key that the body is encrypted to. */
-  toKid: kid,
+  toKid: hexId,
   /** The creation time in Unix milliseconds. `exp` is the expiry time. */
-  ts: time,
-  exp: time,
+  ts: wholeNumber,
+  exp: wholeNumber,
   nonce: bytes(NONCE_BYTES),
   /** A sequence number that increases with each message of one sender in one conversation. */
-  seq: z.number().int().min(1).max(Number.MAX_SAFE_INTEGER),
+  seq: sequenceNumber,
   conv: name,
 })
 export type EnvelopeHeader = z.output<typeof headerSchema>
 
 const envelopeSchema = z.strictObject({
-  hdr: z.instanceof(Uint8Array),
+  hdr: anyBytes,
+  /** The encapsulated key of HPKE. */
   enc: bytes(ENCAPSULATED_BYTES),
-  ct: z.instanceof(Uint8Array),
+  ct: anyBytes,
+  /** The sender's Ed25519 signature over the header, the encapsulated key and the ciphertext. */
   sig: bytes(SIGNATURE_BYTES),
 })
-export interface Envelope {
-  readonly hdr: Uint8Array
-  /** The encapsulated key of HPKE. */
-  readonly enc: Uint8Array
-  readonly ct: Uint8Array
-  /** The sender's Ed25519 signature over the header, the encapsulated key and the ciphertext. */
-  readonly sig: Uint8Array
-}
 
-export interface ParsedEnvelope extends Envelope {
+export interface ParsedEnvelope extends Readonly<z.output<typeof envelopeSchema>> {
   readonly header: EnvelopeHeader
 }
 
@@ -77,22 +65,29 @@ export interface ParsedEnvelope extends Envelope {
  * The signed bytes: domain, header, encapsulated key and ciphertext. The concatenation is unambiguous, because the
  * header is one CBOR value and `enc` has a fixed length.
  */
-export function envelopeSigningInput({ hdr, enc, ct }: Pick<Envelope, 'hdr' | 'enc' | 'ct'>): Uint8Array {
+export function envelopeSigningInput({
+  hdr,
+  enc,
+  ct,
+}: Pick<ParsedEnvelope, 'hdr' | 'enc' | 'ct'>): Uint8Array {
   return concat(SIGNATURE_DOMAIN, hdr, enc, ct)
 }
 
-/**
- * Validates and encodes a header.
- * @throws AskeeError `envelope/conversation` if `typ`, `conv` or `seq` is invalid
- */
+/** @throws AskeeError `envelope/conversation` if `typ`, `conv` or `seq` is invalid */
 export function encodeHeader(header: EnvelopeHeader): Uint8Array {
   const { error } = headerSchema.safeParse(header)
   if (error === undefined) return encode(header)
   throw new AskeeError('envelope/conversation', `no envelope can be made: ${error.issues[0]?.path.join('.')}`)
 }
 
-export function encodeEnvelope(envelope: Envelope): Uint8Array {
-  return encode(envelope)
+/** Rejects an envelope or session message whose timestamp is more than `MAX_CLOCK_SKEW` from the local clock. */
+export function assertRecent(area: 'envelope' | 'session', ts: number, now: number): void {
+  if (ts > now + MAX_CLOCK_SKEW) {
+    throw new AskeeError(`${area}/future`, `it is dated ${ts - now} ms ahead; set the clocks`)
+  }
+  if (ts < now - MAX_CLOCK_SKEW) {
+    throw new AskeeError(`${area}/stale`, `it is ${now - ts} ms old, the limit is ${MAX_CLOCK_SKEW} ms`)
+  }
 }
 
 /**

@@ -1,5 +1,6 @@
 import { AskeeError, decode, encode } from '@askee/core'
 import { z } from 'zod'
+import { hexId } from '../schemas.ts'
 import { MAX_ENVELOPE_BYTES } from './envelope.ts'
 import { HPKE_SUITES, type SealingKeyPair } from './suites.ts'
 
@@ -7,14 +8,14 @@ import { HPKE_SUITES, type SealingKeyPair } from './suites.ts'
 export const DOUBLE_ENCRYPTED_MESSAGE_TYPE = 'double/1'
 
 const innerSchema = z.strictObject({
-  kid: z.string().regex(/^[0-9a-f]{32}$/),
+  kid: hexId,
   enc: z.instanceof(Uint8Array).refine((enc) => enc.byteLength === 65),
   ct: z.instanceof(Uint8Array),
 })
 const contentSchema = z.strictObject({ typ: z.string().max(64), body: z.instanceof(Uint8Array) })
 
 /** The plaintext of the inner encryption layer: the message's real type and its body. */
-export type InnerLayerPlaintext = z.output<typeof contentSchema>
+type InnerLayerPlaintext = z.output<typeof contentSchema>
 
 export interface RecipientKey {
   readonly kid: string
@@ -33,10 +34,7 @@ export async function encryptInnerLayer(
   return encode({ kid: recipient.kid, enc, ct })
 }
 
-/**
- * Decrypts the inner layer.
- * @throws AskeeError `envelope/unreadable`, and what `keyPair` throws
- */
+/** @throws AskeeError `envelope/unreadable`, and what `keyPair` throws */
 export async function decryptInnerLayer(
   bytes: Uint8Array,
   hdr: Uint8Array,

@@ -1,16 +1,9 @@
-import {
-  createCipheriv,
-  createDecipheriv,
-  createPrivateKey,
-  createPublicKey,
-  diffieHellman,
-  generateKeyPairSync,
-  hash,
-  type KeyObject,
-} from 'node:crypto'
-import { AskeeError, concat, fromHex, utf8 } from '@askee/core'
+import { createPublicKey, diffieHellman, hash, type KeyObject } from 'node:crypto'
+import { AskeeError, concat, utf8 } from '@askee/core'
 import * as hpke from 'hpke'
-import { deriveP256Key, p256PointToJwk } from '../p256.ts'
+import type { AeadCipher } from '../aead.ts'
+import { openAead, sealAead, TAG_BYTES } from '../aead.ts'
+import { type Curve, p256, x25519 } from '../curves.ts'
 
 /**
  * The HPKE (RFC 9180) primitives as synchronous node:crypto calls. The library's WebCrypto default needs about
@@ -18,7 +11,6 @@ import { deriveP256Key, p256PointToJwk } from '../p256.ts'
  * primitive with the library's implementation.
  */
 
-const TAG_BYTES = 16
 const HASH_BYTES = 32
 const BLOCK_BYTES = 64
 const EMPTY = new Uint8Array(0)
@@ -58,10 +50,7 @@ export const hkdfSha256: hpke.KDFFactory = () => ({
   Derive: () => Promise.reject(new TypeError('HKDF has two stages')),
 })
 
-function aead(id: number, name: string, cipherName: 'aes-256-gcm' | 'chacha20-poly1305'): hpke.AEADFactory {
-  // Node types the two ciphers differently, but they are used identically here.
-  const algorithm = cipherName as 'aes-256-gcm'
-  const options = { authTagLength: TAG_BYTES }
+function aead(id: number, name: string, cipher: AeadCipher): hpke.AEADFactory {
   return () => ({
     id,
     type: 'AEAD',
@@ -69,19 +58,8 @@ function aead(id: number, name: string, cipherName: 'aes-256-gcm' | 'chacha20-po
     Nk: 32,
     Nn: 12,
     Nt: TAG_BYTES,
-    async Seal(key, nonce, aad, plaintext) {
-      const cipher = createCipheriv(algorithm, key, nonce, options)
-      cipher.setAAD(aad, { plaintextLength: plaintext.byteLength })
-      return concat(cipher.update(plaintext), cipher.final(), cipher.getAuthTag())
-    },
-    async Open(key, nonce, aad, sealed) {
-      if (sealed.byteLength < TAG_BYTES) throw new RangeError('expected a tag of 16 bytes')
-      const end = sealed.byteLength - TAG_BYTES
-      const decipher = createDecipheriv(algorithm, key, nonce, options)
-      decipher.setAAD(aad, { plaintextLength: end })
-      decipher.setAuthTag(sealed.subarray(end))
-      return concat(decipher.update(sealed.subarray(0, end)), decipher.final())
-    },
+    Seal: async (key, nonce, aad, plaintext) => concat(...sealAead(cipher, key, nonce, aad, [plaintext])),
+    Open: async (key, nonce, aad, sealed) => new Uint8Array(openAead(cipher, key, nonce, aad, sealed)),
   })
 }
 
@@ -96,57 +74,6 @@ export interface NodeCryptoHpkeKey extends hpke.Key {
   readonly raw?: Uint8Array
 }
 
-interface Curve {
-  readonly id: number
-  readonly name: string
-  readonly publicBytes: number
-  generate(): { publicKey: KeyObject; privateKey: KeyObject }
-  /** Derives the private key from a 32-byte seed. */
-  fromSeed(seed: Uint8Array): KeyObject
-  /**
-   * Parses a public key.
-   * @throws if the bytes are not a point on the curve
-   */
-  parse(publicKey: Uint8Array): KeyObject
-  serialize(publicKey: KeyObject): Uint8Array
-}
-
-const X25519_SPKI = fromHex('302a300506032b656e032100')
-const X25519_PKCS8 = fromHex('302e020100300506032b656e04220420')
-
-const x25519: Curve = {
-  id: 0x0020,
-  name: 'X25519',
-  publicBytes: 32,
-  generate: () => generateKeyPairSync('x25519'),
-  fromSeed: (seed) =>
-    createPrivateKey({ key: Buffer.concat([X25519_PKCS8, seed]), format: 'der', type: 'pkcs8' }),
-  parse: (publicKey) =>
-    createPublicKey({ key: Buffer.concat([X25519_SPKI, publicKey]), format: 'der', type: 'spki' }),
-  serialize: (key) =>
-    new Uint8Array(key.export({ format: 'der', type: 'spki' }).subarray(X25519_SPKI.byteLength)),
-}
-
-const p256: Curve = {
-  id: 0x0010,
-  name: 'P-256',
-  publicBytes: 65,
-  generate: () => generateKeyPairSync('ec', { namedCurve: 'prime256v1' }),
-  fromSeed: (seed) => createPrivateKey({ key: deriveP256Key(seed).jwk, format: 'jwk' }),
-  parse(publicKey) {
-    if (publicKey[0] !== 0x04) throw new RangeError('expected an uncompressed point')
-    return createPublicKey({ key: p256PointToJwk(publicKey), format: 'jwk' })
-  },
-  serialize(key) {
-    const { x, y } = key.export({ format: 'jwk' })
-    return concat(
-      Uint8Array.of(4),
-      Buffer.from(x as string, 'base64url'),
-      Buffer.from(y as string, 'base64url'),
-    )
-  },
-}
-
 function keyOf(curve: Curve, type: 'public' | 'private', handle: KeyObject): NodeCryptoHpkeKey {
   return { algorithm: { name: curve.name }, extractable: type === 'public', type, handle }
 }
@@ -155,18 +82,10 @@ function keyOf(curve: Curve, type: 'public' | 'private', handle: KeyObject): Nod
 function dhkem(curve: Curve): hpke.KEMFactory<NodeCryptoHpkeKey> {
   const kdf = hkdfSha256()
   const suite = concat(utf8('KEM'), Uint8Array.of(curve.id >> 8, curve.id & 0xff))
-  const sharedSecret = async (
-    dh: Uint8Array,
-    enc: Uint8Array,
-    recipient: Uint8Array,
-  ): Promise<Uint8Array> => {
+  const sharedSecret = async (dh: Uint8Array, enc: Uint8Array, recipient: Uint8Array) => {
     const prk = await hpke.LabeledExtract(kdf, suite, EMPTY, utf8('eae_prk'), dh)
     return hpke.LabeledExpand(kdf, suite, prk, utf8('shared_secret'), concat(enc, recipient), HASH_BYTES)
   }
-  const pairOf = (publicKey: KeyObject, privateKey: KeyObject): hpke.KeyPair<NodeCryptoHpkeKey> => ({
-    publicKey: keyOf(curve, 'public', publicKey),
-    privateKey: keyOf(curve, 'private', privateKey),
-  })
   const rawOf = (key: NodeCryptoHpkeKey): Uint8Array => key.raw ?? curve.serialize(key.handle)
   const never = (): Promise<never> =>
     Promise.reject(
@@ -184,7 +103,7 @@ function dhkem(curve: Curve): hpke.KEMFactory<NodeCryptoHpkeKey> {
     SerializePrivateKey: never,
     async GenerateKeyPair() {
       const { publicKey, privateKey } = curve.generate()
-      return pairOf(publicKey, privateKey)
+      return { publicKey: keyOf(curve, 'public', publicKey), privateKey: keyOf(curve, 'private', privateKey) }
     },
     SerializePublicKey: async (key) => rawOf(key),
     DeserializePublicKey: async (bytes) => ({

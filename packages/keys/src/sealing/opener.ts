@@ -5,9 +5,9 @@ import type { PeerKeyCache } from '../hierarchy/peer-keys.ts'
 import { publicKeyFromNodeId } from '../node-id.ts'
 import { verifySignature } from '../verify.ts'
 import {
+  assertRecent,
   type EnvelopeHeader,
   envelopeSigningInput,
-  MAX_CLOCK_SKEW,
   MAX_ENVELOPE_LIFETIME,
   type ParsedEnvelope,
   parseEnvelope,
@@ -94,12 +94,17 @@ export function createEnvelopeOpener(
         const inner = await decryptInnerLayer(outer, hdr, (kid) => keyRing.keyPair('sealing-inner', kid))
         return { from, mid, conv, typ: inner.typ, body: inner.body, layers: 'double', header }
       } catch (error) {
-        if (!(error instanceof AskeeError)) throw error
-        const sender: AuthenticatedSender = { from, mid, conv, typ }
-        throw new AskeeError(error.code, error.message, { ...error.details, sender }, { cause: error })
+        throw withSender(error, header)
       }
     },
   }
+}
+
+/** Adds the sender of a rejected message to an AskeeError's details, so that an encrypted error reply can be sent. */
+export function withSender(error: unknown, { from, mid, conv, typ }: AuthenticatedSender): unknown {
+  if (!(error instanceof AskeeError)) return error
+  const sender = { from, mid, conv, typ }
+  return new AskeeError(error.code, error.message, { ...error.details, sender }, { cause: error })
 }
 
 function verifySender(envelope: ParsedEnvelope, { self, peerKeys }: EnvelopeOpenerComponents): void {
@@ -124,12 +129,7 @@ function checkTime({ ts, exp }: EnvelopeHeader, now: number): void {
       `expected a lifetime of 0 to ${MAX_ENVELOPE_LIFETIME} ms, received ${exp - ts}`,
     )
   }
-  if (ts > now + MAX_CLOCK_SKEW) {
-    throw new AskeeError('envelope/future', `it is dated ${ts - now} ms ahead; set the clocks`)
-  }
-  if (ts < now - MAX_CLOCK_SKEW) {
-    throw new AskeeError('envelope/stale', `it is ${now - ts} ms old, the limit is ${MAX_CLOCK_SKEW} ms`)
-  }
+  assertRecent('envelope', ts, now)
   if (exp < now) throw new AskeeError('envelope/expired', `it expired ${now - exp} ms ago; send it again`)
 }
 

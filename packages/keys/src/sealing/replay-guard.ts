@@ -28,10 +28,7 @@ interface Sender {
   readonly conversations: Map<string, number>
   /** The earliest time at which one of this sender's cached messages expires. */
   nextSweep: Timestamp
-  /**
-   * The time after which this sender's sequence numbers can be forgotten, because its earlier messages are then too old to
-   * accept.
-   */
+  /** When this sender's sequence numbers can be forgotten, because its earlier messages are then too old to accept. */
   orderedUntil: Timestamp
 }
 
@@ -49,10 +46,7 @@ export class ReplayGuard {
   #forgottenTo: Timestamp = 0
   #sweptAt: Timestamp = 0
 
-  /**
-   * Creates an empty cache.
-   * @param startedAt when this process started. Older messages are rejected, because the previous process may have accepted them
-   */
+  /** @param startedAt when this process started. Older messages are rejected, as the previous process may have accepted them */
   constructor(startedAt: Timestamp, limits: Partial<ReplayGuardLimits> = {}) {
     this.#startedAt = startedAt
     this.#limits = { ...LIMITS, ...limits }
@@ -86,7 +80,7 @@ export class ReplayGuard {
       )
     }
     this.#ensureCapacity(header.from, now)
-    this.#remember(this.#senderOf(header.from), header, mid, now)
+    this.#remember(header, mid, now)
   }
 
   #ensureCapacity(from: NodeId, now: Timestamp): void {
@@ -100,7 +94,7 @@ export class ReplayGuard {
     throw new AskeeError('envelope/replay-memory', 'too many messages at once; send it again in some minutes')
   }
 
-  #senderOf(from: NodeId): Sender {
+  #remember({ from, exp, conv, seq }: EnvelopeHeader, mid: string, now: Timestamp): void {
     const sender: Sender = this.#senders.get(from) ?? {
       messages: new Map(),
       conversations: new BoundedMap(this.#limits.conversationsPerSender),
@@ -108,16 +102,11 @@ export class ReplayGuard {
       orderedUntil: 0,
     }
     this.#senders.set(from, sender)
-    return sender
-  }
-
-  #remember(sender: Sender, header: EnvelopeHeader, mid: string, now: Timestamp): void {
-    const { messages, conversations } = sender
-    messages.set(mid, header.exp)
+    sender.messages.set(mid, exp)
     this.#size += 1
-    sender.nextSweep = Math.min(sender.nextSweep, header.exp)
+    sender.nextSweep = Math.min(sender.nextSweep, exp)
     sender.orderedUntil = Math.max(sender.orderedUntil, now + 2 * MAX_CLOCK_SKEW)
-    conversations.set(header.conv, header.seq)
+    sender.conversations.set(conv, seq)
   }
 
   /** Drops the expired messages of all senders, at most once per `SWEEP_PERIOD` so that a flood stays cheap. */
@@ -139,10 +128,7 @@ export class ReplayGuard {
       } else sender.nextSweep = Math.min(sender.nextSweep, exp + 1)
     }
     if (sender.messages.size > 0) return
-    if (now < sender.orderedUntil) {
-      sender.nextSweep = sender.orderedUntil
-      return
-    }
-    this.#senders.delete(from)
+    if (now < sender.orderedUntil) sender.nextSweep = sender.orderedUntil
+    else this.#senders.delete(from)
   }
 }

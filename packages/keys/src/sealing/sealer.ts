@@ -1,10 +1,9 @@
-import { AskeeError, BoundedMap, type Clock, type NodeId, type Random } from '@askee/core'
+import { AskeeError, BoundedMap, type Clock, encode, type NodeId, type Random } from '@askee/core'
 import { computeKeyId } from '../hierarchy/documents.ts'
 import type { EncryptionKeyUse } from '../hierarchy/uses.ts'
 import type { Identity } from '../identity.ts'
 import {
   type EnvelopeHeader,
-  encodeEnvelope,
   encodeHeader,
   envelopeSigningInput,
   MAX_BODY_BYTES,
@@ -44,18 +43,12 @@ export interface EnvelopeSealer {
   seal(message: OutgoingPlaintextMessage, layers?: EncryptionLayers): Promise<Uint8Array>
 }
 
-/**
- * Maximum number of conversations whose last sequence number is cached. If a conversation was evicted, its next sequence number
- * is derived from the current time.
- */
+/** How many conversations' last sequence numbers are cached. After an eviction, the next one comes from the current time. */
 const MAX_CONVERSATIONS = 4096
 /** Size of the cache of parsed public keys. */
 const MAX_KEYS = 256
 
-/**
- * Creates a `Sealer` for one identity. Its sequence numbers start from the current time, so they keep increasing across
- * restarts without being stored.
- */
+/** Sequence numbers start from the current time, so they keep increasing across restarts without being stored. */
 export function createEnvelopeSealer(components: EnvelopeSealerComponents): EnvelopeSealer {
   const { identity, clock, random, recipientKey } = components
   const fromKid = computeKeyId('signing', identity.publicKey)
@@ -105,14 +98,11 @@ export function createEnvelopeSealer(components: EnvelopeSealerComponents): Enve
       }
       const hdr = encodeHeader(header)
       const plain = inner === undefined ? body : await encryptInnerLayer(inner, { typ, body }, hdr)
-      const { encapsulatedSecret: enc, ciphertext: ct } = await HPKE_SUITES.sealing.Seal(
-        await parsed(outer),
-        plain,
-        {
-          aad: hdr,
-        },
-      )
-      return encodeEnvelope({ hdr, enc, ct, sig: identity.sign(envelopeSigningInput({ hdr, enc, ct })) })
+      const key = await parsed(outer)
+      const { encapsulatedSecret: enc, ciphertext: ct } = await HPKE_SUITES.sealing.Seal(key, plain, {
+        aad: hdr,
+      })
+      return encode({ hdr, enc, ct, sig: identity.sign(envelopeSigningInput({ hdr, enc, ct })) })
     },
   }
 }

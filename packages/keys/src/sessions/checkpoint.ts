@@ -1,7 +1,8 @@
 import { hash } from 'node:crypto'
-import { AskeeError, bytesEqual, type NodeId } from '@askee/core'
+import { AskeeError, bytesEqual, errorCode, type NodeId } from '@askee/core'
 import { z } from 'zod'
 import type { Identity } from '../identity.ts'
+import { exactBytes, hexId, nodeIdSchema, sequenceNumber, wholeNumber } from '../schemas.ts'
 import { signDocument, verifyDocument } from '../signed-document.ts'
 
 const DOMAIN = 'askee/session-checkpoint/1'
@@ -10,26 +11,19 @@ export const MAX_CHECKPOINT_BYTES = 512
 /** Maximum number of messages that one checkpoint covers. */
 export const MAX_MESSAGES_PER_CHECKPOINT = 256
 
-const bytes = (length: number): z.ZodType<Uint8Array> =>
-  z.instanceof(Uint8Array).refine((value) => value.byteLength === length)
-const counted = z.number().int().min(1).max(Number.MAX_SAFE_INTEGER)
-
 const schema = z.strictObject({
   v: z.literal(1),
-  sid: z.string().regex(/^[0-9a-f]{32}$/),
+  sid: hexId,
   conv: z.string().max(64),
-  to: z
-    .string()
-    .max(64)
-    .transform((id) => id as NodeId),
+  to: nodeIdSchema,
   direction: z.literal([0, 1]),
   /** The handshake digest, which binds both identities and their keys. */
-  handshake: bytes(32),
-  first: counted,
-  last: counted,
+  handshake: exactBytes(32),
+  first: sequenceNumber,
+  last: sequenceNumber,
   /** SHA-256 over the concatenated digests of the messages `first` to `last`. */
-  root: bytes(32),
-  at: z.number().int().min(0).max(Number.MAX_SAFE_INTEGER),
+  root: exactBytes(32),
+  at: wholeNumber,
 })
 export type SessionCheckpoint = z.output<typeof schema>
 
@@ -79,12 +73,10 @@ function verified(document: Uint8Array, signer: NodeId): SessionCheckpoint {
   try {
     return verifyDocument(document, DOMAIN, schema, { maxBytes: MAX_CHECKPOINT_BYTES, signer }).value
   } catch (cause) {
-    throw new AskeeError(
-      'session/checkpoint-signature',
-      `not a checkpoint signed by ${signer}`,
-      { cause: cause instanceof AskeeError ? cause.code : 'internal' },
-      { cause },
-    )
+    const details = { cause: errorCode(cause) ?? 'internal' }
+    throw new AskeeError('session/checkpoint-signature', `not a checkpoint signed by ${signer}`, details, {
+      cause,
+    })
   }
 }
 

@@ -23,10 +23,7 @@ export function encodeFrameContent({ typ, checkpoint, body }: FrameContent): Uin
   return concat(head, u16(document.byteLength), document, u16(leaves.byteLength), leaves, body)
 }
 
-/**
- * Parses the plaintext of a session message.
- * @throws AskeeError `session/malformed`
- */
+/** @throws AskeeError `session/malformed` */
 export function parseFrameContent(
   frame: { readonly checkpoint: boolean },
   content: Uint8Array,

@@ -1,15 +1,10 @@
-import type { Milliseconds, NodeId, Timestamp } from '@askee/core'
+import type { Milliseconds, NodeId } from '@askee/core'
 import type { EncryptionLayers } from '../sealing/sealer.ts'
 import { encodeFrameContent, type FrameContent, parseFrameContent } from './content.ts'
-import type { FrameKind } from './frame.ts'
+import type { FrameHeader } from './frame.ts'
 
 /** The header fields of a session message that a `MessageEncoding` may depend on. */
-export interface FrameMetadata {
-  readonly kind: FrameKind
-  readonly seq: number
-  readonly ts: Timestamp
-  readonly checkpoint: boolean
-}
+export type FrameMetadata = Pick<FrameHeader, 'kind' | 'seq' | 'ts' | 'checkpoint'>
 
 export interface MessageEncoding {
   write(content: FrameContent, metadata: FrameMetadata): Uint8Array
@@ -35,14 +30,12 @@ export interface EncodingContext {
   readonly isMutual: boolean
 }
 
-/**
- * Chooses how a session's messages are encoded. If both peers have a selector, the two selectors must choose the same encoding.
- */
+/** Chooses how a session's messages are encoded. If both peers have a selector, they must choose the same encoding. */
 export type EncodingSelector = (session: EncodingContext) => MessageEncoding
 
 /** The default encoding, which every agent supports. */
 export const PLAIN_ENCODING: MessageEncoding = {
-  write: (content) => encodeFrameContent(content),
+  write: encodeFrameContent,
   read: parseFrameContent,
   renewAfter: Number.POSITIVE_INFINITY,
 }

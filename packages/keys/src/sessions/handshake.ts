@@ -1,5 +1,6 @@
 import { AskeeError, bytesEqual, concat, decode, encode, type Random, utf8 } from '@askee/core'
 import { z } from 'zod'
+import { exactBytes, hexId } from '../schemas.ts'
 import type { OpenedMessage } from '../sealing/opener.ts'
 import type { EncryptionLayers } from '../sealing/sealer.ts'
 import { SESSION_ID_BYTES } from './frame.ts'
@@ -18,21 +19,19 @@ const MARKER_BYTES = 8
 const MARKER_DOMAIN = 'askee/session-forms/1\0'
 const MAX_BYTES = 512
 
-const bytes = (length: number): z.ZodType<Uint8Array> =>
-  z.instanceof(Uint8Array).refine((value) => value.byteLength === length)
 const offer = {
   v: z.literal(1),
-  sid: z.string().regex(/^[0-9a-f]{32}$/),
-  share: bytes(32),
-  innerShare: bytes(65).nullable(),
-  secret: bytes(SECRET_BYTES),
+  sid: hexId,
+  share: exactBytes(32),
+  innerShare: exactBytes(65).nullable(),
+  secret: exactBytes(SECRET_BYTES),
 }
 const helloSchema = z.strictObject({
   ...offer,
   /** `ask` means that the responder must fetch the initiator's public keys again, because the responder's copy is outdated. */
   keys: z.enum(['known', 'ask']),
 })
-const acceptSchema = z.strictObject({ ...offer, hello: bytes(32) })
+const acceptSchema = z.strictObject({ ...offer, hello: exactBytes(32) })
 
 export type HelloMessage = z.output<typeof helloSchema>
 export type HandshakeAcceptanceMessage = z.output<typeof acceptSchema>
@@ -48,9 +47,8 @@ export function createHandshakeSecrets(layers: EncryptionLayers, random: Random)
 }
 
 /**
- * Replaces the end of a handshake secret with a marker that signals support for negotiated message encodings. The secret keeps
- * 192 random bits. To older Askee versions the marker looks random. TLS 1.3 hides its downgrade marker in a similar way (RFC
- * 8446, 4.1.3).
+ * Replaces the end of a handshake secret with the marker, which looks random to older Askee versions. The secret keeps 192
+ * random bits. TLS 1.3 hides its downgrade marker in a similar way (RFC 8446, 4.1.3).
  */
 export function withEncodingMarker(secrets: HandshakeSecrets, sid: string): HandshakeSecrets {
   const secret = Uint8Array.from(secrets.secret)
@@ -72,33 +70,23 @@ export function createSessionId(random: Random): string {
   return Buffer.from(random.bytes(SESSION_ID_BYTES)).toString('hex')
 }
 
+function offerOf(sid: string, { share, secret }: HandshakeSecrets): z.output<z.ZodObject<typeof offer>> {
+  return { v: 1, sid, share: share.publicKey, innerShare: share.innerKey, secret }
+}
+
 export function encodeHelloMessage(
   sid: string,
-  { share, secret }: HandshakeSecrets,
+  own: HandshakeSecrets,
   keys: HelloMessage['keys'],
 ): Uint8Array {
-  return encode({ v: 1, sid, share: share.publicKey, innerShare: share.innerKey, secret, keys })
+  return encode({ ...offerOf(sid, own), keys })
 }
 
-export function encodeAcceptanceMessage(
-  sid: string,
-  { share, secret }: HandshakeSecrets,
-  hello: Uint8Array,
-): Uint8Array {
-  return encode({
-    v: 1,
-    sid,
-    share: share.publicKey,
-    innerShare: share.innerKey,
-    secret,
-    hello: sha256Digest(hello),
-  })
+export function encodeAcceptanceMessage(sid: string, own: HandshakeSecrets, hello: Uint8Array): Uint8Array {
+  return encode({ ...offerOf(sid, own), hello: sha256Digest(hello) })
 }
 
-/**
- * Parses the initiator's handshake message.
- * @throws AskeeError `session/hello`, `codec/*`
- */
+/** @throws AskeeError `session/hello`, `codec/*` */
 export function parseHelloMessage(opened: OpenedMessage): HelloMessage {
   if (opened.typ !== HELLO_MESSAGE_TYPE) {
     throw new AskeeError('session/hello', `expected ${HELLO_MESSAGE_TYPE}, received ${opened.typ}`)

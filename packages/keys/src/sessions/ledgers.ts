@@ -42,10 +42,9 @@ class WaitTracker {
     this.#marks = this.#marks.filter((mark) => mark.to > to)
   }
 
-  /** How long the oldest tracked message has waited at time `at`, or undefined if none is waiting. */
-  since(at: Milliseconds): Milliseconds | undefined {
-    const [oldest] = this.#marks
-    return oldest === undefined ? undefined : at - oldest.at
+  /** How long the oldest tracked message has waited at time `at`, or 0 if none is waiting. */
+  since(at: Milliseconds): Milliseconds {
+    return at - (this.#marks[0]?.at ?? at)
   }
 }
 
@@ -78,12 +77,12 @@ export class SentMessageDigests {
   /** Whether the next message should carry a checkpoint. */
   isDue(at: Milliseconds): boolean {
     if (this.#last - this.#signedTo >= CHECKPOINT_INTERVAL_MESSAGES) return true
-    return (this.#unsigned.since(at) ?? 0) >= CHECKPOINT_PERIOD
+    return this.#unsigned.since(at) >= CHECKPOINT_PERIOD
   }
 
   /** Whether a sent message has waited at least `CHECKPOINT_PERIOD` for the peer's acknowledgment. */
   isUnacknowledged(at: Milliseconds): boolean {
-    return (this.#unacknowledged.since(at) ?? 0) >= CHECKPOINT_PERIOD
+    return this.#unacknowledged.since(at) >= CHECKPOINT_PERIOD
   }
 
   /** Whether the peer has stopped acknowledging checkpoints, so that the session must be replaced. */
@@ -122,10 +121,7 @@ export class ReceivedMessageDigests {
     return this.#coveredTo
   }
 
-  /**
-   * Records a received message.
-   * @throws AskeeError `session/unsigned`, `session/checkpoint-mismatch`
-   */
+  /** @throws AskeeError `session/unsigned`, `session/checkpoint-mismatch` */
   add(seq: number, leaf: string, at: Milliseconds, role: MessageCheckpointRole): void {
     if (seq <= this.#coveredTo) {
       const expected = this.#coveredInAdvance.get(seq)
@@ -142,12 +138,12 @@ export class ReceivedMessageDigests {
 
   /** Whether the peer's checkpoint is due. */
   isDue(at: Milliseconds): boolean {
-    return (this.#waiting.since(at) ?? 0) >= CHECKPOINT_PERIOD
+    return this.#waiting.since(at) >= CHECKPOINT_PERIOD
   }
 
   /** Whether the peer's checkpoint is so late that the session must end. */
   isOverdue(at: Milliseconds): boolean {
-    return (this.#waiting.since(at) ?? 0) > MAX_WAIT
+    return this.#waiting.since(at) > MAX_WAIT
   }
 
   /**

@@ -4,7 +4,6 @@ import {
   type Clock,
   errorCode,
   type Mesh,
-  type Milliseconds,
   type NodeId,
   type ProtocolName,
   type Random,
@@ -17,9 +16,9 @@ import type { Identity } from '../identity.ts'
 import type { SecureMessaging } from '../paranoid/paranoid.ts'
 import { parseEnvelope } from '../sealing/envelope.ts'
 import { encryptErrorReply, parseErrorReply } from '../sealing/error-reply.ts'
-import type { OpenedMessage } from '../sealing/opener.ts'
+import { type OpenedMessage, withSender } from '../sealing/opener.ts'
 import type { EncryptionLayers, EnvelopeSealer } from '../sealing/sealer.ts'
-import { type EncodingSelector, PLAIN_ENCODING } from './encoding.ts'
+import type { EncodingSelector } from './encoding.ts'
 import {
   ACCEPTANCE_MESSAGE_TYPE,
   createHandshakeSecrets,
@@ -40,16 +39,13 @@ import {
   hashHandshake,
   type SessionKeyDerivationContext,
 } from './schedule.ts'
-import { Session, type SessionInit } from './session.ts'
+import { Session, type SessionAgeLimits, type SessionInit } from './session.ts'
 
 /** The protocol of the session handshake, which is one signed envelope in each direction. */
 export const SESSION_HANDSHAKE_PROTOCOL: ProtocolName = '/askee/session/open/1'
 export const MAX_HANDSHAKE_BYTES = 4096
 
-/**
- * Maximum number of handshake attempts. After the first attempt there is one retry for each of three causes: this node's key
- * changed, the peer's key changed, or the peer is in paranoid mode.
- */
+/** One attempt, and a retry for each of three causes: this node's key changed, the peer's changed, or the peer is paranoid. */
 const MAX_ATTEMPTS = 4
 
 export interface HandshakeComponents {
@@ -65,20 +61,10 @@ export interface HandshakeComponents {
   readonly peerKeys: Pick<PeerKeyCache, 'current'>
   readonly exchange: Pick<KeyExchange, 'fetch'>
   readonly ages: SessionAgeLimits
-  /**
-   * Returns how many messages of a conversation may arrive out of order, or undefined for a conversation unknown to this node.
-   */
+  /** Returns how many messages of a conversation may arrive out of order, or undefined for an unknown conversation. */
   readonly windowOf: (conv: string) => number | undefined
   /** Chooses the message encoding of each session. Default: the plain encoding. */
   readonly formOf?: EncodingSelector | undefined
-}
-
-/** Age limits of a session, which limit how much traffic stolen session keys can decrypt. */
-export interface SessionAgeLimits {
-  /** The age at which a replacement session is opened. The old session stays in use until the new one is ready. */
-  readonly renewAfter: Milliseconds
-  /** The age at which a session ends, even without a replacement. */
-  readonly lifetime: Milliseconds
 }
 
 /**
@@ -93,19 +79,14 @@ interface Attempt {
   readonly keys: HelloMessage['keys']
 }
 
-/** The peer's rejection of a handshake, with its error code. */
+/** The peer's rejection of a handshake. The message is the peer's error code. */
 class Refusal extends Error {
-  readonly code: string
-  constructor(code: string) {
-    super(code)
-    this.code = code
-  }
+  readonly code = this.message
 }
 
 /**
  * Opens a session with a peer, retrying with refetched keys or with two encryption layers if needed.
- * @throws AskeeError `session/refused` with the peer's code in its details, and errors of the envelope layer and the
- *   mesh
+ * @throws AskeeError `session/refused` with the peer's code in its details, and errors of the envelope layer and the mesh
  */
 export async function openSession(
   components: HandshakeComponents,
@@ -114,45 +95,37 @@ export async function openSession(
   options: { readonly timeout: number; readonly signal?: AbortSignal },
 ): Promise<Session> {
   let attempt: Attempt = { layers: 'single', keys: 'known' }
+  /** The parameters for a retry, or undefined if retrying would not help. */
+  const retryAfter = async (error: unknown): Promise<Attempt | undefined> => {
+    if (error instanceof Refusal) {
+      if (error.code === 'paranoid/single-layer' && attempt.layers === 'single') {
+        return { ...attempt, layers: 'double' }
+      }
+      if (!isKeyGone(error.code)) return undefined
+      await components.exchange.fetch(peer, options.signal)
+      return attempt
+    }
+    const code = errorCode(error)
+    if (code === 'session/key-changed') return attempt
+    // The peer encrypted its response to a key that this node no longer has.
+    return isKeyGone(code) && attempt.keys === 'known' ? { ...attempt, keys: 'ask' } : undefined
+  }
   for (let i = 1; ; i++) {
     try {
       return await tryOpening(components, peer, conv, attempt, options)
     } catch (error) {
-      const next =
-        i < MAX_ATTEMPTS ? await retryParameters(components, peer, attempt, error, options.signal) : undefined
-      if (next === undefined) throw withCode(error, peer)
+      const next = i < MAX_ATTEMPTS ? await retryAfter(error) : undefined
+      if (next === undefined) throw error instanceof Refusal ? refused(peer, error.code) : error
       attempt = next
     }
   }
 }
 
-/** The parameters for a retry, or undefined if retrying would not help. */
-async function retryParameters(
-  { exchange }: HandshakeComponents,
-  peer: NodeId,
-  attempt: Attempt,
-  error: unknown,
-  signal: AbortSignal | undefined,
-): Promise<Attempt | undefined> {
-  const isKeyGone = (code: string | undefined): boolean =>
-    code === 'keys/key-revoked' || code === 'keys/key-expired' || code === 'keys/unknown-key'
-  if (error instanceof Refusal) {
-    if (error.code === 'paranoid/single-layer' && attempt.layers === 'single') {
-      return { ...attempt, layers: 'double' }
-    }
-    if (!isKeyGone(error.code)) return undefined
-    await exchange.fetch(peer, signal)
-    return attempt
-  }
-  const code = errorCode(error)
-  if (code === 'session/key-changed') return attempt
-  // The peer encrypted its response to a key that this node no longer has.
-  return isKeyGone(code) && attempt.keys === 'known' ? { ...attempt, keys: 'ask' } : undefined
+function isKeyGone(code: string | undefined): boolean {
+  return code === 'keys/key-revoked' || code === 'keys/key-expired' || code === 'keys/unknown-key'
 }
 
-function withCode(error: unknown, peer: NodeId): unknown {
-  if (!(error instanceof Refusal)) return error
-  const { code } = error
+function refused(peer: NodeId, code: string): AskeeError {
   return new AskeeError('session/refused', `${peer} opened no session: ${code}`, { code })
 }
 
@@ -169,10 +142,8 @@ async function tryOpening(
   const sid = createSessionId(random)
   const own = createOwnSecrets(components, wanted, sid)
   const body = encodeHelloMessage(sid, own, keys)
-  const hello = await messaging.seal(
-    { to: peer, conv: `${conv}${OPEN}`, typ: HELLO_MESSAGE_TYPE, body },
-    wanted,
-  )
+  const message = { to: peer, conv: `${conv}${OPEN}`, typ: HELLO_MESSAGE_TYPE, body }
+  const hello = await messaging.seal(message, wanted)
   const answer = await mesh.request(peer, SESSION_HANDSHAKE_PROTOCOL, hello, {
     ...options,
     maxResponseBytes: MAX_HANDSHAKE_BYTES,
@@ -180,7 +151,10 @@ async function tryOpening(
     repeatable: true,
   })
   const opened = await messaging.open(answer, 'by-exchange')
-  assertFrom(opened, peer, conv)
+  // A rejection arrives in the conversation of the rejected message.
+  if (opened.from !== peer || (opened.conv !== `${conv}${ACCEPT}` && opened.conv !== message.conv)) {
+    throw new AskeeError('session/accept', `expected an answer of ${peer} in ${conv}`)
+  }
   const { mid, toKid } = parseEnvelope(hello).header
   const refusal = parseErrorReply(opened)
   if (refusal !== undefined) {
@@ -220,11 +194,9 @@ export async function acceptSession(
     if (opened.from !== from) {
       throw new AskeeError('session/wrong-peer', `a hello from ${opened.from} was sent by ${from}`)
     }
-    try {
-      return await answer(components, opened, received, store)
-    } catch (error) {
-      throw error instanceof AskeeError ? withSender(error, opened) : error
-    }
+    return await answer(components, opened, received, store).catch((error: unknown) => {
+      throw withSender(error, opened)
+    })
   } catch (error) {
     const reply = await encryptErrorReply(components.sealer, error)
     if (reply === undefined) throw error
@@ -273,10 +245,7 @@ function createOwnSecrets(
   return formOf === undefined ? opening : withEncodingMarker(opening, sid)
 }
 
-/**
- * Builds the session from a completed handshake.
- * @param secret the peer's handshake secret
- */
+/** Builds the session from a completed handshake. `secret` is the peer's handshake secret. */
 function buildSession(
   components: HandshakeComponents,
   context: SessionKeyDerivationContext,
@@ -285,52 +254,22 @@ function buildSession(
   secret: Uint8Array,
 ): Session {
   const { identity, clock, keyRing, peerKeys, windowOf, ages } = components
-  const isInitiator = role === 'initiator'
-  const ownKid = isInitiator ? context.initiatorKid : context.responderKid
-  const peerKid = isInitiator ? context.responderKid : context.initiatorKid
-  const own = keyRing.keys().find(({ kid }) => kid === ownKid)
-  const peer = peerKeys.current(isInitiator ? context.responder : context.initiator, 'sealing')
-  if (own === undefined || peer.kid !== peerKid) {
+  const { conv, layers, sid } = context
+  const [peer, ownKid, peerKid] =
+    role === 'initiator'
+      ? [context.responder, context.initiatorKid, context.responderKid]
+      : [context.initiator, context.responderKid, context.initiatorKid]
+  const ownKey = keyRing.keys().find(({ kid }) => kid === ownKid)
+  const peerKey = peerKeys.current(peer, 'sealing')
+  if (ownKey === undefined || peerKey.kid !== peerKid) {
     throw new AskeeError('session/key-changed', 'a key changed while the session was opened; open it again')
   }
-  const keysLast = Math.min(own.expires, peer.expires) - clock.now()
+  const keysLast = Math.min(ownKey.expires, peerKey.expires) - clock.now()
   const renewAfter = Math.min(keysLast, ages.renewAfter)
   const lifetime = Math.min(keysLast + KEY_GRACE_PERIOD, ages.lifetime)
-  const window = windowOf(context.conv) ?? 0
-  const { conv, layers, sid } = context
-  const form = components.formOf?.({
-    peer: isInitiator ? context.responder : context.initiator,
-    conv,
-    role,
-    layers,
-    secret: deriveExporterSecret(keys),
-    isMutual: hasEncodingMarker(secret, sid),
-  })
-  const init = {
-    context,
-    role,
-    keys,
-    window,
-    renewAfter,
-    lifetime,
-    peerSequence: peer.sequence,
-    form: form ?? PLAIN_ENCODING,
-  }
+  const window = windowOf(conv) ?? 0
+  const isMutual = hasEncodingMarker(secret, sid)
+  const form = components.formOf?.({ peer, conv, role, layers, secret: deriveExporterSecret(keys), isMutual })
+  const init = { context, role, keys, window, renewAfter, lifetime, peerSequence: peerKey.sequence, form }
   return new Session(init, identity, clock)
-}
-
-function assertFrom({ from, conv }: OpenedMessage, peer: NodeId, expected: string): void {
-  // A rejection arrives in the conversation of the rejected message.
-  if (from === peer && (conv === `${expected}${ACCEPT}` || conv === `${expected}${OPEN}`)) return
-  throw new AskeeError('session/accept', `expected an answer of ${peer} in ${expected}`)
-}
-
-/** Adds the sender of a rejected message to the error's details, so that an encrypted error reply can be sent to that sender. */
-function withSender(error: AskeeError, { from, mid, conv, typ }: OpenedMessage): AskeeError {
-  return new AskeeError(
-    error.code,
-    error.message,
-    { ...error.details, sender: { from, mid, conv, typ } },
-    { cause: error },
-  )
 }

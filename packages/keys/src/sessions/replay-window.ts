@@ -9,10 +9,7 @@ export class ReplayWindow {
   readonly #seen: Uint8Array
   #top = 0
 
-  /**
-   * Creates an empty window.
-   * @param size how far a message may lag behind the newest; at most 65,536
-   */
+  /** @param size how far a message may lag behind the newest; at most 65,536 */
   constructor(size: number) {
     this.#size = size
     this.#seen = new Uint8Array(size + 1)
@@ -22,10 +19,7 @@ export class ReplayWindow {
     return this.#top
   }
 
-  /**
-   * Marks a sequence number as received.
-   * @throws AskeeError `session/replay`, `session/reordered`
-   */
+  /** Marks a sequence number as received. Throws `session/replay` or `session/reordered`. */
   claim(seq: number): void {
     if (seq < 1) throw new AskeeError('session/reordered', 'sequences begin with 1')
     const slots = this.#size + 1
@@ -33,13 +27,10 @@ export class ReplayWindow {
       if (seq - this.#top >= slots) this.#seen.fill(0)
       else for (let passed = this.#top + 1; passed < seq; passed++) this.#seen[passed % slots] = 0
       this.#top = seq
-    } else {
-      if (seq === this.#top || (seq >= this.#top - this.#size && this.#seen[seq % slots] === 1)) {
-        throw new AskeeError('session/replay', `message ${seq} of this session was already received`)
-      }
-      if (seq < this.#top - this.#size) {
-        throw new AskeeError('session/reordered', `message ${seq} comes after ${this.#top}; send it again`)
-      }
+    } else if (seq < this.#top - this.#size) {
+      throw new AskeeError('session/reordered', `message ${seq} comes after ${this.#top}; send it again`)
+    } else if (seq === this.#top || this.#seen[seq % slots] === 1) {
+      throw new AskeeError('session/replay', `message ${seq} of this session was already received`)
     }
     this.#seen[seq % slots] = 1
   }

@@ -1,20 +1,14 @@
-import {
-  createPublicKey,
-  createSecretKey,
-  diffieHellman,
-  generateKeyPairSync,
-  hash,
-  hkdfSync,
-  type KeyObject,
-} from 'node:crypto'
-import { AskeeError, concat, encode, fromHex, type NodeId } from '@askee/core'
-import { p256PointToJwk } from '../p256.ts'
+import { createSecretKey, diffieHellman, hash, hkdfSync, type KeyObject } from 'node:crypto'
+import { AskeeError, concat, encode, type NodeId } from '@askee/core'
+import type { AeadCipher } from '../aead.ts'
+import { type Curve, p256, x25519 } from '../curves.ts'
+import { orFail } from '../errors.ts'
 import type { EncryptionLayers } from '../sealing/sealer.ts'
 import type { FrameDirection } from './frame.ts'
 
 /** An AEAD key and the IV that is XORed with the sequence number to form each nonce (RFC 8446, 5.3). */
 export interface LayerKey {
-  readonly cipher: 'aes-256-gcm' | 'chacha20-poly1305'
+  readonly cipher: AeadCipher
   /** The key as a KeyObject, because importing its bytes for each message costs three times as much as encrypting. */
   readonly key: KeyObject
   readonly iv: Uint8Array
@@ -53,27 +47,20 @@ export interface PeerKeyShare {
   readonly secret: Uint8Array
 }
 
-const X25519_SPKI = fromHex('302a300506032b656e032100')
 const DOMAIN = 'askee/session/1'
 const SECRET_DOMAIN = 'askee/session-secret/1'
 const KEY_BYTES = 32
 const IV_BYTES = 12
 
 export function createEphemeralKeys(layers: EncryptionLayers): EphemeralKeys {
-  const outer = generateKeyPairSync('x25519')
-  const spki = outer.publicKey.export({ format: 'der', type: 'spki' })
-  const publicKey = Uint8Array.from(spki.subarray(X25519_SPKI.byteLength))
-  if (layers === 'single') {
-    return { publicKey, innerKey: null, privateKey: outer.privateKey, innerPrivate: null }
+  const outer = x25519.generate()
+  const inner = layers === 'single' ? null : p256.generate()
+  return {
+    publicKey: x25519.serialize(outer.publicKey),
+    innerKey: inner && p256.serialize(inner.publicKey),
+    privateKey: outer.privateKey,
+    innerPrivate: inner?.privateKey ?? null,
   }
-  const inner = generateKeyPairSync('ec', { namedCurve: 'prime256v1' })
-  const { x, y } = inner.publicKey.export({ format: 'jwk' })
-  const innerKey = concat(
-    Uint8Array.of(4),
-    Buffer.from(x as string, 'base64url'),
-    Buffer.from(y as string, 'base64url'),
-  )
-  return { publicKey, innerKey, privateKey: outer.privateKey, innerPrivate: inner.privateKey }
 }
 
 export function hashHandshake(hello: Uint8Array, accept: Uint8Array): Uint8Array {
@@ -97,16 +84,12 @@ export function deriveSessionKeys(
   theirs: PeerKeyShare,
   secrets: readonly [Uint8Array, Uint8Array],
 ): Readonly<Record<FrameDirection, OneWaySessionKeys>> {
-  const agreed: { cipher: LayerKey['cipher']; dh: Uint8Array }[] = [
-    { cipher: 'aes-256-gcm', dh: agree(own.privateKey, () => x25519Key(theirs.share)) },
-  ]
+  const agreed = [agree('aes-256-gcm', x25519, own.privateKey, theirs.share)]
   if (context.layers === 'double') {
-    const { innerPrivate } = own
-    const { innerShare } = theirs
-    if (innerPrivate === null || innerShare === null) {
+    if (own.innerPrivate === null || theirs.innerShare === null) {
       throw new AskeeError('session/share', 'two layers need shares of both curves')
     }
-    agreed.push({ cipher: 'chacha20-poly1305', dh: agree(innerPrivate, () => p256Key(innerShare)) })
+    agreed.push(agree('chacha20-poly1305', p256, own.innerPrivate, theirs.innerShare))
   }
   const { handshake, ...names } = context
   const keysOf = (direction: FrameDirection): OneWaySessionKeys =>
@@ -125,19 +108,10 @@ export function deriveExporterSecret(keys: Readonly<Record<FrameDirection, OneWa
   return new Uint8Array(hkdfSync('sha256', concat(...known), '', SECRET_DOMAIN, KEY_BYTES))
 }
 
-function agree(privateKey: KeyObject, publicKey: () => KeyObject): Uint8Array {
-  try {
-    return diffieHellman({ privateKey, publicKey: publicKey() })
-  } catch (cause) {
-    throw new AskeeError('session/share', 'the share is not a point on its curve', {}, { cause })
-  }
-}
-
-function x25519Key(share: Uint8Array): KeyObject {
-  return createPublicKey({ key: Buffer.concat([X25519_SPKI, share]), format: 'der', type: 'spki' })
-}
-
-function p256Key(share: Uint8Array): KeyObject {
-  if (share[0] !== 0x04) throw new RangeError('expected an uncompressed point')
-  return createPublicKey({ key: p256PointToJwk(share), format: 'jwk' })
+/** Computes the Diffie-Hellman secret of the layer that uses `cipher`. */
+function agree(cipher: AeadCipher, curve: Curve, privateKey: KeyObject, share: Uint8Array) {
+  return orFail('session/share', 'the share is not a point on its curve', () => ({
+    cipher,
+    dh: diffieHellman({ privateKey, publicKey: curve.parse(share) }),
+  }))
 }

@@ -14,8 +14,9 @@ import {
   type Timers,
 } from '@askee/core'
 import { z } from 'zod'
+import { orFail } from '../errors.ts'
 import { FRAME_KINDS, type FrameKind, parseFrame } from './frame.ts'
-import type { OpenedFrame, Session } from './session.ts'
+import type { Session } from './session.ts'
 import { FRAME_OVERHEAD_BYTES, type SessionService } from './sessions.ts'
 
 const DEFAULT_TIMEOUT = 10_000
@@ -23,10 +24,7 @@ const DEFAULT_RESPONSE_BYTES = 1024 * 1024
 const MAX_REFUSAL_BYTES = 256
 /** The error code for a lost response: the request was handled, but the session ended before the response was encrypted. */
 const RESPONSE_LOST = 'session/answer-lost'
-/**
- * Matches the error codes by which a peer reports that it no longer has the session. Any other code means that only one message
- * failed.
- */
+/** The error codes by which a peer reports that it no longer has the session. Any other code concerns only one message. */
 const SESSION_GONE =
   /^session\/(?:unknown|wrong-peer|ended|unreadable|unsigned|unusual|checkpoint-[a-z]+|answer-lost)$/
 
@@ -75,14 +73,15 @@ export function createSealedMesh(
       sealed.has(protocol)
         ? requestSealed(components, conv, to, protocol, body, options ?? {})
         : mesh.request(to, protocol, body, options),
-    handle: (protocol, limits, handler) =>
-      sealed.has(protocol)
-        ? mesh.handle(
-            protocol,
-            withFrameOverhead(limits),
-            sealedHandler(components, conv, protocol, limits, handler),
-          )
-        : mesh.handle(protocol, limits, handler),
+    handle(protocol, limits, handler) {
+      if (!sealed.has(protocol)) return mesh.handle(protocol, limits, handler)
+      const framed = {
+        ...limits,
+        maxRequestBytes: limits.maxRequestBytes + FRAME_OVERHEAD_BYTES,
+        maxResponseBytes: limits.maxResponseBytes + FRAME_OVERHEAD_BYTES,
+      }
+      return mesh.handle(protocol, framed, sealedHandler(components, conv, protocol, limits, handler))
+    },
     publish: (topic, body) => mesh.publish(topic, body),
     subscribe: (topic, listener) => mesh.subscribe(topic, listener),
     putRecord: (record, options) => mesh.putRecord(record, options),
@@ -94,21 +93,9 @@ export function createSealedMesh(
   }
 }
 
-function withFrameOverhead(limits: ProtocolLimits): ProtocolLimits {
-  return {
-    ...limits,
-    maxRequestBytes: limits.maxRequestBytes + FRAME_OVERHEAD_BYTES,
-    maxResponseBytes: limits.maxResponseBytes + FRAME_OVERHEAD_BYTES,
-  }
-}
-
-/** Thrown if the peer did not process a request, which is therefore safe to retry. */
+/** Thrown if the peer did not process a request, which is therefore safe to retry. The message is an error code. */
 class UnprocessedRequest extends Error {
-  readonly code: string
-  constructor(code: string) {
-    super(code)
-    this.code = code
-  }
+  readonly code = this.message
 }
 
 async function requestSealed(
@@ -119,7 +106,7 @@ async function requestSealed(
   body: Uint8Array,
   options: RequestOptions,
 ): Promise<Uint8Array> {
-  const { clock, timers } = components
+  const { clock, timers, sessions } = components
   options.signal?.throwIfAborted()
   const timeout = options.timeout ?? DEFAULT_TIMEOUT
   const until = clock.monotonic() + timeout
@@ -129,45 +116,27 @@ async function requestSealed(
   const cancel = timers.after(timeout, () =>
     deadline.abort(new AskeeError('mesh/timeout', `${to} did not answer ${protocol} within ${timeout} ms`)),
   )
+  const { signal } = deadline
   const send = async (): Promise<Uint8Array> => {
-    const session = await sessionWith(components, to, conv, deadline.signal)
-    const left = Math.max(1, until - clock.monotonic())
-    return requestInSession(components, session, protocol, body, {
-      ...options,
-      signal: deadline.signal,
-      timeout: left,
+    const session = await sessions.to(to, conv, signal).catch((error: unknown) => {
+      const code = errorCode(error)
+      const isPassed =
+        signal.aborted || code === undefined || (code.startsWith('mesh/') && code !== 'mesh/refused')
+      throw isPassed ? error : unreachable(to, peerCode(error) ?? code, error)
     })
+    const left = Math.max(1, until - clock.monotonic())
+    return requestInSession(components, session, protocol, body, { ...options, signal, timeout: left })
   }
   try {
-    try {
-      return await send()
-    } catch (error) {
+    return await send().catch((error: unknown) => {
       if (!(error instanceof UnprocessedRequest)) throw error
-      return await send()
-    }
+      return send()
+    })
   } catch (error) {
-    if (error instanceof UnprocessedRequest) throw unreachable(to, error.code, error)
-    throw error
+    throw error instanceof UnprocessedRequest ? unreachable(to, error.code, error) : error
   } finally {
     cancel()
     options.signal?.removeEventListener('abort', onAbort)
-  }
-}
-
-async function sessionWith(
-  { sessions }: SealedMeshComponents,
-  to: NodeId,
-  conv: string,
-  signal: AbortSignal,
-): Promise<Session> {
-  try {
-    return await sessions.to(to, conv, signal)
-  } catch (error) {
-    const code = errorCode(error)
-    const isPassed =
-      signal.aborted || code === undefined || (code.startsWith('mesh/') && code !== 'mesh/refused')
-    if (isPassed) throw error
-    throw unreachable(to, peerCode(error) ?? code, error)
   }
 }
 
@@ -194,9 +163,17 @@ async function requestInSession(
     // Handlers respond inside the session, so a plaintext error means that the request was not processed.
     throw new UnprocessedRequest(code)
   }
-  const answer = decryptResponse(session, received, protocol, seq)
+  // If the response cannot be read, the peer may or may not have processed the request.
+  const answer = orUnreachable(session.peer, () => {
+    const frame = parseFrame(received)
+    const isOurs = frame.sid === session.context.sid && frame.re === seq
+    if (!isOurs) throw new AskeeError('session/answer', 'it answers something else')
+    return session.accept(frame, session.decrypt(frame), { typ: protocol, kinds: RESPONSES })
+  })
   if (answer.kind === FRAME_KINDS.refusal) {
-    const { origin, code } = parseRefusal(session, answer.body)
+    const { origin, code } = orUnreachable(session.peer, () =>
+      decode(answer.body, refusalSchema, MAX_REFUSAL_BYTES),
+    )
     // The error came inside the session, so the session is still valid on both sides.
     if (origin === 'session') throw new UnprocessedRequest(code)
     // Pass on only this mesh code. Any other would let the peer impersonate a local error.
@@ -212,41 +189,19 @@ async function requestInSession(
   return answer.body
 }
 
-/**
- * Decrypts the response to the request numbered `seq`. If decryption fails, the peer may or may not have processed the request.
- */
-function decryptResponse(
-  session: Session,
-  received: Uint8Array,
-  protocol: ProtocolName,
-  seq: number,
-): OpenedFrame {
+/** Runs `read`, and reports an AskeeError from it as `mesh/unreachable`. */
+function orUnreachable<T>(peer: NodeId, read: () => T): T {
   try {
-    const frame = parseFrame(received)
-    const isOurs = frame.sid === session.context.sid && frame.re === seq
-    if (!isOurs) throw new AskeeError('session/answer', 'it answers something else')
-    return session.accept(frame, session.decrypt(frame), { typ: protocol, kinds: RESPONSES })
-  } catch (error) {
-    throw error instanceof AskeeError ? unreachable(session.peer, error.code, error) : error
-  }
-}
-
-function parseRefusal({ peer }: Session, body: Uint8Array): z.output<typeof refusalSchema> {
-  try {
-    return decode(body, refusalSchema, MAX_REFUSAL_BYTES)
+    return read()
   } catch (error) {
     throw error instanceof AskeeError ? unreachable(peer, error.code, error) : error
   }
 }
 
 /** Encrypts a request. Throws the retryable `UnprocessedRequest` if the session has ended since it was looked up. */
-function encryptRequest(
-  session: Session,
-  protocol: ProtocolName,
-  body: Uint8Array,
-): ReturnType<Session['seal']> {
+function encryptRequest(session: Session, typ: ProtocolName, body: Uint8Array): ReturnType<Session['seal']> {
   try {
-    return session.seal(FRAME_KINDS.request, protocol, body)
+    return session.seal(FRAME_KINDS.request, typ, body)
   } catch (error) {
     throw error instanceof AskeeError ? new UnprocessedRequest(error.code) : error
   }
@@ -266,13 +221,12 @@ function sealedHandler(
       throw new AskeeError('session/conversation', `${protocol} is not part of ${session.context.conv}`)
     }
     const content = session.decrypt(frame)
-    const reply = (kind: FrameKind, bytes: Uint8Array): Uint8Array => {
-      try {
-        return session.seal(kind, protocol, bytes, frame.seq).bytes
-      } catch (cause) {
-        throw new AskeeError(RESPONSE_LOST, 'the session ended before the answer', {}, { cause })
-      }
-    }
+    const reply = (kind: FrameKind, bytes: Uint8Array): Uint8Array =>
+      orFail(
+        RESPONSE_LOST,
+        'the session ended before the answer',
+        () => session.seal(kind, protocol, bytes, frame.seq).bytes,
+      )
     const refuse = (origin: 'handler' | 'session', code: string): Uint8Array =>
       reply(FRAME_KINDS.refusal, encode({ origin, code }))
     let request: Uint8Array

@@ -7,8 +7,9 @@ import {
   type NodeId,
   type Timestamp,
 } from '@askee/core'
+import { TAG_BYTES } from '../aead.ts'
 import type { Identity } from '../identity.ts'
-import { MAX_CLOCK_SKEW } from '../sealing/envelope.ts'
+import { assertRecent, MAX_CLOCK_SKEW } from '../sealing/envelope.ts'
 import type { EncryptionLayers } from '../sealing/sealer.ts'
 import {
   type CheckpointWithDigests,
@@ -17,7 +18,7 @@ import {
   signCheckpoint,
   verifyCheckpoint,
 } from './checkpoint.ts'
-import { decryptAllLayers, encryptAllLayers, encryptionOverheadBytes } from './cipher.ts'
+import { decryptAllLayers, encryptAllLayers } from './cipher.ts'
 import type { FrameContent } from './content.ts'
 import { type MessageEncoding, PLAIN_ENCODING } from './encoding.ts'
 import {
@@ -61,7 +62,15 @@ export type SessionErrorCode =
 /** Maximum number of messages that one session key may encrypt, far below the safe limit of AES-GCM. */
 const MAX_MESSAGES = 2 ** 20
 
-export interface SessionInit {
+/** Age limits of a session, which limit how much traffic stolen session keys can decrypt. */
+export interface SessionAgeLimits {
+  /** The age at which a replacement session is opened. The old one stays usable meanwhile, and for messages in flight. */
+  readonly renewAfter: Milliseconds
+  /** The age at which a session ends, even without a replacement. */
+  readonly lifetime: Milliseconds
+}
+
+export interface SessionInit extends SessionAgeLimits {
   readonly context: SessionKeyDerivationContext
   readonly role: 'initiator' | 'responder'
   readonly keys: Readonly<Record<FrameDirection, OneWaySessionKeys>>
@@ -69,18 +78,11 @@ export interface SessionInit {
   readonly peerSequence: number
   /** How many messages may arrive out of order; 0 enforces strict order. */
   readonly window: number
-  /** The age at which a replacement session should be opened. This one stays usable for messages in flight. */
-  readonly renewAfter: Milliseconds
-  /** The age at which the session ends, even without a replacement. */
-  readonly lifetime: Milliseconds
   /** The message encoding. Default: plain. */
-  readonly form?: MessageEncoding
+  readonly form?: MessageEncoding | undefined
 }
 
-export interface OpenedFrame {
-  readonly kind: FrameKind
-  readonly seq: number
-  readonly re: number
+export interface OpenedFrame extends Pick<Frame, 'kind' | 'seq' | 're'> {
   readonly body: Uint8Array
 }
 
@@ -153,9 +155,7 @@ export class Session {
     return this.#age >= renewAfter || this.#seq >= MAX_MESSAGES / 2
   }
 
-  /**
-   * Whether a session checkpoint is due in either direction, so that the peers must exchange an extra message just to carry it.
-   */
+  /** Whether a checkpoint is due in either direction, so that the peers must exchange an extra message just to carry it. */
   get wantsFlush(): boolean {
     const at = this.#clock.monotonic()
     return this.#sent.isUnacknowledged(at) || this.#received.isDue(at)
@@ -199,16 +199,11 @@ export class Session {
     const metadata = { kind, seq, ts, checkpoint: checkpoint !== undefined }
     const content = this.#encoding.write({ typ, checkpoint, body }, metadata)
     this.#seq = seq
+    const { sid } = this.context
+    const acked = this.#received.coveredTo
     const header = encodeFrameHeader(
-      {
-        ...metadata,
-        direction: this.#direction,
-        sid: this.context.sid,
-        re,
-        life: MAX_CLOCK_SKEW,
-        acked: this.#received.coveredTo,
-      },
-      content.byteLength + encryptionOverheadBytes(keys),
+      { ...metadata, direction: this.#direction, sid, re, life: MAX_CLOCK_SKEW, acked },
+      content.byteLength + keys.length * TAG_BYTES,
     )
     const bytes = joinHeaderAndCiphertext(header, encryptAllLayers(keys, seq, header, content))
     this.#sent.add(hashFrame(bytes), at, role)
@@ -234,17 +229,22 @@ export class Session {
    */
   accept(frame: Frame, content: Uint8Array, { typ, kinds }: ExpectedMessage): OpenedFrame {
     this.#window.claim(frame.seq)
-    this.#checkTime(frame)
+    const now = this.#clock.now()
+    assertRecent('session', frame.ts, now)
+    if (frame.ts + frame.life < now) throw new AskeeError('session/expired', 'it expired; send it again')
     const message = this.#read(frame, content)
     const { kind, seq, re } = frame
     // A checkpoint-only frame never becomes overdue, so it must not be accepted as a request.
     if (!kinds.includes(kind)) throw new AskeeError('session/kind', `kind ${kind} is not accepted here`)
     this.#sent.acknowledge(frame.acked)
     const at = this.#clock.monotonic()
-    this.#endOnFailure(() => {
+    try {
       this.#cover(message.checkpoint, seq)
       this.#received.add(seq, hashFrame(frame.bytes), at, checkpointRoleOf(kind))
-    })
+    } catch (error) {
+      this.end(errorCode(error) ?? 'internal')
+      throw error
+    }
     this.#usedAt = at
     if (message.typ !== typ) throw new AskeeError('session/type', `expected ${typ}, received ${message.typ}`)
     return { kind, seq, re, body: message.body }
@@ -254,10 +254,7 @@ export class Session {
     return this.role === 'initiator' ? 0 : 1
   }
 
-  /**
-   * The session's age by the wall clock or the monotonic clock, whichever is larger, so that neither setting the clock back nor
-   * system sleep extends the session.
-   */
+  /** The larger of the wall and monotonic ages, so that neither setting the clock back nor system sleep extends the session. */
   get #age(): Milliseconds {
     const { wall, monotonic } = this.#began
     return Math.max(this.#clock.monotonic() - monotonic, this.#clock.now() - wall)
@@ -266,17 +263,6 @@ export class Session {
   #assertOpen(): void {
     if (this.ended === undefined) return
     throw new AskeeError('session/ended', `the session is over (${this.#ended}); open it again`)
-  }
-
-  #checkTime({ ts, life }: Frame): void {
-    const now = this.#clock.now()
-    if (ts > now + MAX_CLOCK_SKEW) {
-      throw new AskeeError('session/future', `it is dated ${ts - now} ms ahead; set the clocks`)
-    }
-    if (ts < now - MAX_CLOCK_SKEW) {
-      throw new AskeeError('session/stale', `it is ${now - ts} ms old, the limit is ${MAX_CLOCK_SKEW} ms`)
-    }
-    if (ts + life < now) throw new AskeeError('session/expired', 'it expired; send it again')
   }
 
   #read(frame: Frame, content: Uint8Array): FrameContent {
@@ -293,20 +279,10 @@ export class Session {
     if (next === undefined) return undefined
     const { first, last, leaves } = next
     const { sid, conv, handshake } = this.context
-    const direction = this.#direction
+    const binding = { sid, conv, handshake, to: this.peer, direction: this.#direction }
     const at = this.#clock.now()
     const root = hashMessageDigests(leaves)
-    const document = signCheckpoint(this.#identity, {
-      sid,
-      conv,
-      to: this.peer,
-      direction,
-      handshake,
-      first,
-      last,
-      root,
-      at,
-    })
+    const document = signCheckpoint(this.#identity, { ...binding, first, last, root, at })
     this.#sent.signed(last)
     return { document, leaves }
   }
@@ -329,15 +305,6 @@ export class Session {
       throw new AskeeError('session/checkpoint-ahead', 'the checkpoint covers messages that come after it')
     }
     this.#received.cover(checkpoint, covered, this.#window.top - this.#init.window)
-  }
-
-  #endOnFailure(check: () => void): void {
-    try {
-      check()
-    } catch (error) {
-      this.end(error instanceof AskeeError ? error.code : 'internal')
-      throw error
-    }
   }
 }
 

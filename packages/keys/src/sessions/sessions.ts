@@ -26,17 +26,13 @@ import { SESSION_LIMITS, type SessionLimits, SessionTable } from './table.ts'
 /** The protocol for exchanging session checkpoints when there are no ordinary messages to carry them. */
 export const SESSION_CHECKPOINT_PROTOCOL: ProtocolName = '/askee/session/checkpoint/1'
 
-/**
- * Upper bound for the bytes that a session message adds to its body: header, tags, type, and a checkpoint with its message
- * digests.
- */
+/** Upper bound for the bytes that a session message adds to its body: header, tags, type, and a checkpoint with its digests. */
 export const FRAME_OVERHEAD_BYTES = 10_240
 
 const OPEN_LIMITS: ProtocolLimits = {
   maxRequestBytes: MAX_HANDSHAKE_BYTES,
   maxResponseBytes: MAX_HANDSHAKE_BYTES,
-  // Each handshake costs four public-key operations. One per hour and conversation is typical, with a burst after a
-  // restart.
+  // Each handshake costs four public-key operations. One per hour and conversation is typical, with a burst after a restart.
   ratePerSecond: 1,
   burst: 20,
   concurrency: 4,
@@ -69,10 +65,7 @@ export interface SessionServiceComponents
   readonly peerKeys: Pick<PeerKeyCache, 'current' | 'onVoid'>
   readonly timers: Timers
   readonly logger: Logger
-  /**
-   * Whether this node has a relationship with the peer. Sessions of such peers take priority over those of unknown peers. The
-   * function must be fast. By default no peer is known.
-   */
+  /** Whether this node has a relationship with the peer, whose sessions then take priority. Must be fast. Default: false. */
   readonly isKnown?: (peer: NodeId) => boolean
 }
 
@@ -84,8 +77,7 @@ export interface SessionServiceInit {
 /** Opens, accepts, renews and ends a node's sessions. */
 export interface SessionService extends Startable {
   /**
-   * Returns the session for sending to a peer, and opens one if needed. While a session is being renewed, the old one is
-   * returned.
+   * Returns the session for sending to a peer, and opens one if needed. During a renewal, the old session is returned.
    * @throws AskeeError `session/refused`, and errors of the envelope layer and the mesh
    */
   to(peer: NodeId, conv: string, signal?: AbortSignal): Promise<Session>
@@ -105,170 +97,133 @@ export function createSessionService(
   components: SessionServiceComponents,
   init: SessionServiceInit,
 ): SessionService {
-  return new SessionManager(components, init)
-}
-
-class SessionManager implements SessionService {
-  readonly #components: SessionServiceComponents
-  readonly #handshake: HandshakeComponents
-  readonly #table: SessionTable
+  const { mesh, clock, timers, keyRing, peerKeys, logger } = components
+  const windows = new Map(init.conversations.map(({ conv, window }) => [conv, window]))
+  const limits = { ...SESSION_LIMITS, ...init.limits }
+  const handshake: HandshakeComponents = {
+    ...components,
+    windowOf: (conv) => windows.get(conv),
+    ages: limits,
+  }
+  const table = new SessionTable(limits, components.isKnown)
   /** Handshakes in progress, at most one per peer and conversation. */
-  readonly #pending = new Map<string, Promise<Session>>()
-  readonly #renewAfter = new WeakMap<Session, Milliseconds>()
-  readonly #cancels: (() => void)[] = []
-  #stopped = new AbortController()
+  const pending = new Map<string, Promise<Session>>()
+  /** The earliest time of the next attempt to renew a session. */
+  const renewAt = new WeakMap<Session, Milliseconds>()
+  const cancels: (() => void)[] = []
+  let stopped = new AbortController()
 
-  constructor(components: SessionServiceComponents, init: SessionServiceInit) {
-    this.#components = components
-    const windows = new Map(init.conversations.map(({ conv, window }) => [conv, window]))
-    const limits = { ...SESSION_LIMITS, ...init.limits }
-    this.#handshake = { ...components, windowOf: (conv) => windows.get(conv), ages: limits }
-    this.#table = new SessionTable(limits, components.isKnown)
-  }
-
-  get size(): number {
-    return this.#table.size
-  }
-
-  async start(): Promise<void> {
-    const { mesh, timers, keyRing, peerKeys } = this.#components
-    this.#stopped = new AbortController()
-    this.#cancels.push(
-      mesh.handle(SESSION_HANDSHAKE_PROTOCOL, OPEN_LIMITS, ({ from, body }) =>
-        acceptSession(this.#handshake, from, body, (session) => this.#add(session)),
-      ),
-      mesh.handle(SESSION_CHECKPOINT_PROTOCOL, CHECKPOINT_LIMITS, async ({ from, body }) =>
-        this.#flushed(from, body),
-      ),
-      timers.every(SWEEP_PERIOD, () => this.#sweep()),
-      keyRing.onDead((use, kid) => {
-        this.#table.endWhere((session) => {
-          const isHit =
-            use === 'sealing' ? session.ownKid === kid : use === 'signing' || isInner(use, session)
-          return isHit ? 'own-key' : undefined
-        })
-      }),
-      peerKeys.onVoid((node, use, sequence) => {
-        this.#table.endWhere((session) => {
-          if (session.peer !== node) return undefined
-          const isHit =
-            use === 'sealing' ? session.peerSequence <= sequence : use === 'signing' || isInner(use, session)
-          return isHit ? 'peer-key' : undefined
-        })
-      }),
-    )
-  }
-
-  async stop(): Promise<void> {
-    for (const cancel of this.#cancels.splice(0)) cancel()
-    this.#stopped.abort(new AskeeError('session/ended', 'the node is stopping'))
-    this.endAll('stopped')
-  }
-
-  async to(peer: NodeId, conv: string, signal?: AbortSignal): Promise<Session> {
-    const current = this.#table.current(peer, conv)
-    if (current !== undefined && current.ended === undefined) {
-      this.#renew(current)
-      return current
-    }
-    return unlessAborted(this.#open(peer, conv), signal)
-  }
-
-  find(sid: string, from: NodeId): Session {
-    const session = this.#table.find(sid)
+  function find(sid: string, from: NodeId): Session {
+    const session = table.find(sid)
     if (session === undefined) {
       throw new AskeeError('session/unknown', 'there is no such session here; open it again')
     }
-    if (session.peer !== from) {
-      throw new AskeeError('session/wrong-peer', `the session is with ${session.peer}, not with ${from}`)
-    }
-    return session
-  }
-
-  forget(session: Session, why: string): void {
-    this.#table.remove(session, why)
-  }
-
-  endAll(why: string): void {
-    this.#table.endWhere(() => why)
-  }
-
-  /** Renews a session in the background if it is due, with a delay between failed attempts. */
-  #renew(session: Session): void {
-    const { clock } = this.#components
-    const { peer, context } = session
-    if (!session.wantsRenewal || clock.monotonic() < (this.#renewAfter.get(session) ?? 0)) return
-    this.#renewAfter.set(session, clock.monotonic() + RENEW_RETRY)
-    this.#open(peer, context.conv).catch((error: unknown) => this.#log(error, peer, context.conv))
-  }
-
-  #open(peer: NodeId, conv: string): Promise<Session> {
-    const name = `${peer} ${conv}`
-    const pending = this.#pending.get(name)
-    if (pending !== undefined) return pending
-    const options = { timeout: OPEN_TIMEOUT, signal: this.#stopped.signal }
-    const opening = openSession(this.#handshake, peer, conv, options)
-      .then((session) => {
-        this.#add(session)
-        return session
-      })
-      .finally(() => this.#pending.delete(name))
-    this.#pending.set(name, opening)
-    return opening
+    if (session.peer === from) return session
+    throw new AskeeError('session/wrong-peer', `the session is with ${session.peer}, not with ${from}`)
   }
 
   /** Stores a new session. Throws if paranoid mode began during the handshake and the session has only one encryption layer. */
-  #add(session: Session): void {
-    if (this.#components.conversations().mode() === 'paranoid' && session.layers === 'single') {
+  function add(session: Session): Session {
+    if (components.conversations().mode() === 'paranoid' && session.layers === 'single') {
       throw new AskeeError('paranoid/single-layer', 'this node accepts only messages with two layers')
     }
-    this.#table.add(session)
+    table.add(session)
+    return session
   }
 
-  #sweep(): void {
-    for (const session of this.#table.sweep()) this.#warn(session)
-    for (const session of this.#table.all()) {
-      if (session.role !== 'initiator' || !session.wantsFlush) continue
-      this.#flush(session).catch((error: unknown) => this.#log(error, session.peer, session.context.conv))
+  function open(peer: NodeId, conv: string): Promise<Session> {
+    const name = `${peer} ${conv}`
+    const opening =
+      pending.get(name) ??
+      openSession(handshake, peer, conv, { timeout: OPEN_TIMEOUT, signal: stopped.signal })
+        .then(add)
+        .finally(() => pending.delete(name))
+    pending.set(name, opening)
+    return opening
+  }
+
+  function inBackground({ peer, context }: Session, work: Promise<unknown>): void {
+    work.catch((error: unknown) => {
+      logger.debug({ peer, conv: context.conv, error: errorText(error) }, 'a session was not served')
+    })
+  }
+
+  function sweep(): void {
+    for (const {
+      peer,
+      context: { conv },
+      ended: why,
+    } of table.sweep()) {
+      // These reasons suggest stolen session keys.
+      if (!why?.startsWith('session/')) continue
+      logger.warn({ peer, conv, why }, 'a session ended with messages that the peer did not sign')
+    }
+    for (const session of table.all()) {
+      if (session.role === 'initiator' && session.wantsFlush) inBackground(session, flush(session))
     }
   }
 
-  async #flush(session: Session): Promise<void> {
-    const { mesh } = this.#components
+  async function flush(session: Session): Promise<void> {
     const { bytes } = session.seal(FRAME_KINDS.flush, SESSION_CHECKPOINT_PROTOCOL, new Uint8Array(0))
-    const answer = parseFrame(
-      await mesh.request(session.peer, SESSION_CHECKPOINT_PROTOCOL, bytes, {
-        maxResponseBytes: FRAME_OVERHEAD_BYTES,
-        signal: this.#stopped.signal,
-      }),
-    )
+    const options = { maxResponseBytes: FRAME_OVERHEAD_BYTES, signal: stopped.signal }
+    const answer = parseFrame(await mesh.request(session.peer, SESSION_CHECKPOINT_PROTOCOL, bytes, options))
     session.accept(answer, session.decrypt(answer), FLUSHED)
   }
 
-  #flushed(from: NodeId, body: Uint8Array): Uint8Array {
-    const frame = parseFrame(body)
-    const session = this.find(frame.sid, from)
-    const { seq } = session.accept(frame, session.decrypt(frame), FLUSH)
-    return session.seal(FRAME_KINDS.flushed, SESSION_CHECKPOINT_PROTOCOL, new Uint8Array(0), seq).bytes
-  }
-
-  /** Warns if a session ended in a way that suggests stolen session keys. */
-  #warn({ peer, context, ended }: Session): void {
-    if (ended?.startsWith('session/') !== true) return
-    this.#components.logger.warn(
-      { peer, conv: context.conv, why: ended },
-      'a session ended with messages that the peer did not sign',
-    )
-  }
-
-  #log(error: unknown, peer: NodeId, conv: string): void {
-    this.#components.logger.debug({ peer, conv, error: errorText(error) }, 'a session was not served')
+  return {
+    get size() {
+      return table.size
+    },
+    async start() {
+      stopped = new AbortController()
+      cancels.push(
+        mesh.handle(SESSION_HANDSHAKE_PROTOCOL, OPEN_LIMITS, ({ from, body }) =>
+          acceptSession(handshake, from, body, add),
+        ),
+        mesh.handle(SESSION_CHECKPOINT_PROTOCOL, CHECKPOINT_LIMITS, async ({ from, body }) => {
+          const frame = parseFrame(body)
+          const session = find(frame.sid, from)
+          const { seq } = session.accept(frame, session.decrypt(frame), FLUSH)
+          return session.seal(FRAME_KINDS.flushed, SESSION_CHECKPOINT_PROTOCOL, new Uint8Array(0), seq).bytes
+        }),
+        timers.every(SWEEP_PERIOD, sweep),
+        keyRing.onDead((use, kid) => {
+          table.endWhere((session) =>
+            dependsOn(session, use, session.ownKid === kid) ? 'own-key' : undefined,
+          )
+        }),
+        peerKeys.onVoid((node, use, sequence) => {
+          table.endWhere((session) => {
+            const isHit = session.peer === node && dependsOn(session, use, session.peerSequence <= sequence)
+            return isHit ? 'peer-key' : undefined
+          })
+        }),
+      )
+    },
+    async stop() {
+      for (const cancel of cancels.splice(0)) cancel()
+      stopped.abort(new AskeeError('session/ended', 'the node is stopping'))
+      table.endWhere(() => 'stopped')
+    },
+    async to(peer, conv, signal) {
+      const current = table.current(peer, conv)
+      if (current === undefined || current.ended !== undefined) return unlessAborted(open(peer, conv), signal)
+      if (current.wantsRenewal && clock.monotonic() >= (renewAt.get(current) ?? 0)) {
+        renewAt.set(current, clock.monotonic() + RENEW_RETRY)
+        inBackground(current, open(peer, conv))
+      }
+      return current
+    },
+    find,
+    forget: (session, why) => table.remove(session, why),
+    endAll: (why) => void table.endWhere(() => why),
   }
 }
 
-/** Whether the session has a second encryption layer and `use` names the keys of that layer (`sealing-inner`). */
-function isInner(use: KeyUse, { layers }: Session): boolean {
-  return use === 'sealing-inner' && layers === 'double'
+/** Whether a session depends on a dead key for `use`. For `sealing`, only the key of its handshake matters. */
+function dependsOn({ layers }: Session, use: KeyUse, isHandshakeKey: boolean): boolean {
+  if (use === 'sealing') return isHandshakeKey
+  return use === 'signing' || (use === 'sealing-inner' && layers === 'double')
 }
 
 async function unlessAborted<T>(promise: Promise<T>, signal: AbortSignal | undefined): Promise<T> {

@@ -1,6 +1,5 @@
 import { AskeeError, type Milliseconds, type NodeId } from '@askee/core'
-import type { SessionAgeLimits } from './opening.ts'
-import type { Session } from './session.ts'
+import type { Session, SessionAgeLimits } from './session.ts'
 
 export interface SessionLimits extends SessionAgeLimits {
   /** Maximum number of sessions that one peer may open. Beyond it, that peer's oldest session is evicted. */
@@ -30,7 +29,6 @@ const RANKS = { stranger: 0, known: 1, own: 2 } as const
 type Rank = (typeof RANKS)[keyof typeof RANKS]
 /** For each priority, the fraction of the table that sessions of that priority or lower may fill. */
 const SHARES: Readonly<Record<Rank, number>> = { 0: 1 / 4, 1: 3 / 4, 2: 1 }
-const ALL_RANKS: readonly Rank[] = Object.values(RANKS)
 
 export class SessionTable {
   readonly #limits: SessionLimits
@@ -40,10 +38,7 @@ export class SessionTable {
   /** The newest session that this node opened, by peer and conversation. It is used for sending. */
   readonly #current = new Map<string, Session>()
 
-  /**
-   * Creates an empty table.
-   * @param isKnown whether this node has a relationship with a peer; called for every session when slots are scarce
-   */
+  /** @param isKnown whether this node has a relationship with a peer; called for every session when slots are scarce */
   constructor(limits: SessionLimits, isKnown: (peer: NodeId) => boolean = () => false) {
     this.#limits = limits
     this.#isKnown = isKnown
@@ -53,10 +48,7 @@ export class SessionTable {
     return this.#bySid.size
   }
 
-  /**
-   * Adds a session, evicting another if necessary.
-   * @throws AskeeError `session/limit`, `session/hello`
-   */
+  /** Adds a session, evicting another if necessary. Throws `session/limit` or `session/hello`. */
   add(session: Session): void {
     const { sid, conv } = session.context
     if (this.#bySid.has(sid)) throw new AskeeError('session/hello', 'this session already exists')
@@ -117,10 +109,10 @@ export class SessionTable {
     })
   }
 
-  /** Makes room for a new session in the quota of its own priority and in the quotas of all higher priorities. */
+  /** Frees a slot for a new session in the quota of its own priority and in the quotas of all higher priorities. */
   #ensureCapacity(newcomer: Session): void {
     const rank = this.#rankOf(newcomer)
-    for (const shared of ALL_RANKS) if (shared >= rank) this.#evictWithin(shared, rank)
+    for (const shared of Object.values(RANKS)) if (shared >= rank) this.#evictWithin(shared, rank)
   }
 
   /**

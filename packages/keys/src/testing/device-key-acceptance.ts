@@ -11,13 +11,11 @@ export interface DeviceKeyTestFixture {
 const SECRET = Uint8Array.from({ length: 32 }, (_, i) => i * 7)
 const CONTEXT = 'test/purpose/1'
 
-async function codeOf(promise: Promise<unknown>): Promise<string | undefined> {
-  try {
-    await promise
-    return 'resolved'
-  } catch (error) {
-    return errorCode(error) ?? String(error)
-  }
+function codeOf(promise: Promise<unknown>): Promise<string> {
+  return promise.then(
+    () => 'resolved',
+    (error: unknown) => errorCode(error) ?? String(error),
+  )
 }
 
 /**
@@ -92,7 +90,7 @@ export function defineDeviceKeyTests(
       for (let bit = 0; bit < wrapped.byteLength * 8; bit++) {
         const flipped = Uint8Array.from(wrapped)
         flipped[bit >> 3] = (flipped[bit >> 3] as number) ^ (1 << (bit & 7))
-        const code = (await codeOf(key.unwrap(flipped, CONTEXT))) as string
+        const code = await codeOf(key.unwrap(flipped, CONTEXT))
         codes.set(code, (codes.get(code) ?? 0) + 1)
       }
       // Version, key ID and context ID have their own codes; the tag detects the rest.

@@ -1,11 +1,8 @@
 import { createHash } from 'node:crypto'
 import type { Random } from '@askee/core'
 import type { DeviceKey } from '../device-key.ts'
-import { deviceKeyFromCipher, KEY_ID_BYTES } from '../wrapping.ts'
-import { openPkcs11Token, type Pkcs11TokenInit } from './token.ts'
-
-/** Length of the CKA_ID of keys that Askee creates. */
-const ID_BYTES = 16
+import { deviceKeyFromCipher, KEY_ID_BYTES, type WrappingCipher } from '../wrapping.ts'
+import { ID_BYTES, type Pkcs11TokenInit, withPkcs11Token } from './token.ts'
 
 export interface Pkcs11DeviceKeyInit extends Pkcs11TokenInit {
   /** The key's label in the token. The key is created if missing. */
@@ -20,23 +17,16 @@ export interface Pkcs11DeviceKeyInit extends Pkcs11TokenInit {
  */
 export async function openPkcs11DeviceKey(init: Pkcs11DeviceKeyInit): Promise<DeviceKey> {
   const { keyLabel: label, random } = init
-  const token = await openPkcs11Token(init)
-  try {
+  return withPkcs11Token(init, async (token) => {
     // A key that another program created may have an ID of any length.
     const id = await token.call({ op: 'aes-key', label, newId: random.bytes(ID_BYTES) })
     const hash = createHash('sha256').update('askee/device-key/token/1\0').update(id).digest()
-    const keyId = new Uint8Array(hash.subarray(0, KEY_ID_BYTES))
-    const cipher = {
-      keyId,
-      seal: (nonce: Uint8Array, associated: Uint8Array, data: Uint8Array) =>
-        token.call({ op: 'encrypt', label, nonce, associated, data }),
-      open: (nonce: Uint8Array, associated: Uint8Array, data: Uint8Array) =>
-        token.call({ op: 'decrypt', label, nonce, associated, data }),
+    const cipher: WrappingCipher = {
+      keyId: new Uint8Array(hash.subarray(0, KEY_ID_BYTES)),
+      seal: (nonce, associated, data) => token.call({ op: 'encrypt', label, nonce, associated, data }),
+      open: (nonce, associated, data) => token.call({ op: 'decrypt', label, nonce, associated, data }),
       close: () => token.close(),
     }
     return deviceKeyFromCipher('pkcs11', cipher, random)
-  } catch (error) {
-    await token.close()
-    throw error
-  }
+  })
 }

@@ -22,7 +22,6 @@ declare module 'pkcs11js' {
     C_FindObjects(session: Handle, maxCount: number): Handle[]
     C_FindObjectsFinal(session: Handle): void
     C_GetAttributeValue(session: Handle, object: Handle, query: readonly Attribute[]): Attribute[]
-    C_DestroyObject(session: Handle, object: Handle): void
     C_GenerateKey(session: Handle, mechanism: Mechanism, template: readonly Attribute[]): Handle
     C_GenerateKeyPair(
       session: Handle,

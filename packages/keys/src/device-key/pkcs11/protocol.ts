@@ -13,10 +13,7 @@ export type Pkcs11TokenCall =
       readonly associated: Uint8Array
       readonly data: Uint8Array
     }
-  /**
-   * Returns the 65-byte public point of a non-extractable P-256 key. If the key is missing and `wanted` allows it, the key is
-   * created with the ID `newId`.
-   */
+  /** Returns the 65-byte public point of a non-extractable P-256 key, which is created with the ID `newId` if `wanted` allows. */
   | {
       readonly op: 'ec-key'
       readonly label: string
@@ -25,7 +22,6 @@ export type Pkcs11TokenCall =
     }
   /** Signs a SHA-256 digest with ECDSA and returns r‖s, 64 bytes. */
   | { readonly op: 'sign'; readonly label: string; readonly digest: Uint8Array }
-  | { readonly op: 'destroy'; readonly label: string }
   | { readonly op: 'close' }
 
 export interface Pkcs11TokenRequest {

@@ -59,8 +59,7 @@ export class Pkcs11TokenSession {
       { type: pkcs11js.CKA_DECRYPT, value: true },
     ])
     this.#refuseExtractable(key, label)
-    const [id] = this.#lib.C_GetAttributeValue(this.#session, key, [{ type: pkcs11js.CKA_ID }])
-    return new Uint8Array(id?.value as Buffer)
+    return new Uint8Array(this.#attribute(key, pkcs11js.CKA_ID) as Buffer)
   }
 
   cipher({ op, label, nonce, associated, data }: Call<'encrypt' | 'decrypt'>): Uint8Array {
@@ -82,10 +81,8 @@ export class Pkcs11TokenSession {
     try {
       return new Uint8Array(this.#lib.C_Decrypt(this.#session, Buffer.from(data), output))
     } catch (error) {
-      throw new Pkcs11TokenError(
-        'keys/unwrap-refused',
-        `the token refused the ciphertext: ${pkcs11ErrorName(error)}`,
-      )
+      const name = pkcs11ErrorName(error)
+      throw new Pkcs11TokenError('keys/unwrap-refused', `the token refused the ciphertext: ${name}`)
     } finally {
       output.fill(0)
     }
@@ -100,23 +97,19 @@ export class Pkcs11TokenSession {
     if (wanted === 'new' && privateKey !== undefined) {
       throw new Pkcs11TokenError('keys/key-held', `the token holds a key "${label}" already`)
     }
-    if (privateKey === undefined) {
-      const pair = this.#lib.C_GenerateKeyPair(
-        this.#session,
-        { mechanism: pkcs11js.CKM_EC_KEY_PAIR_GEN },
-        [
-          ...named(label, newId),
-          { type: pkcs11js.CKA_EC_PARAMS, value: P256 },
-          { type: pkcs11js.CKA_VERIFY, value: true },
-        ],
-        [...named(label, newId), ...nonExtractable, { type: pkcs11js.CKA_SIGN, value: true }],
-      )
-      privateKey = pair.privateKey
-    }
+    privateKey ??= this.#lib.C_GenerateKeyPair(
+      this.#session,
+      { mechanism: pkcs11js.CKM_EC_KEY_PAIR_GEN },
+      [
+        ...named(label, newId),
+        { type: pkcs11js.CKA_EC_PARAMS, value: P256 },
+        { type: pkcs11js.CKA_VERIFY, value: true },
+      ],
+      [...named(label, newId), ...nonExtractable, { type: pkcs11js.CKA_SIGN, value: true }],
+    ).privateKey
     this.#refuseExtractable(privateKey, label)
     const publicKey = this.#requireKey(pkcs11js.CKO_PUBLIC_KEY, label)
-    const [point] = this.#lib.C_GetAttributeValue(this.#session, publicKey, [{ type: pkcs11js.CKA_EC_POINT }])
-    const value = point?.value as Buffer
+    const value = this.#attribute(publicKey, pkcs11js.CKA_EC_POINT) as Buffer
     if (value.byteLength !== 67 || !value.subarray(0, 2).equals(POINT_PREFIX)) {
       throw new Pkcs11TokenError('keys/pkcs11', `the key "${label}" of the token is not on P-256`)
     }
@@ -128,16 +121,6 @@ export class Pkcs11TokenSession {
     const key = this.#requireKey(pkcs11js.CKO_PRIVATE_KEY, label)
     this.#lib.C_SignInit(this.#session, { mechanism: pkcs11js.CKM_ECDSA }, key)
     return new Uint8Array(this.#lib.C_Sign(this.#session, Buffer.from(digest), Buffer.alloc(SIGNATURE_BYTES)))
-  }
-
-  /** Destroys every key in the token that has the given label. */
-  destroy({ label }: Call<'destroy'>): void {
-    for (const kind of [pkcs11js.CKO_SECRET_KEY, pkcs11js.CKO_PRIVATE_KEY, pkcs11js.CKO_PUBLIC_KEY]) {
-      for (let key = this.#find(kind, label); key !== undefined; key = this.#find(kind, label)) {
-        this.#lib.C_DestroyObject(this.#session, key)
-      }
-    }
-    this.#keys.clear()
   }
 
   /** Closes the session but does not finalize the library, which other sessions in this process may use. */
@@ -178,11 +161,12 @@ export class Pkcs11TokenSession {
     }
   }
 
+  #attribute(key: Handle, type: number): Buffer | undefined {
+    return this.#lib.C_GetAttributeValue(this.#session, key, [{ type }])[0]?.value as Buffer | undefined
+  }
+
   #refuseExtractable(key: Handle, label: string): void {
-    const [extractable] = this.#lib.C_GetAttributeValue(this.#session, key, [
-      { type: pkcs11js.CKA_EXTRACTABLE },
-    ])
-    if ((extractable?.value as Buffer | undefined)?.[0] === 0) return
+    if (this.#attribute(key, pkcs11js.CKA_EXTRACTABLE)?.[0] === 0) return
     throw new Pkcs11TokenError(
       'keys/pkcs11',
       `the key "${label}" can be extracted from the token. Remove it; Askee then creates a safe one.`,

@@ -2,6 +2,9 @@ import { Worker } from 'node:worker_threads'
 import { AskeeError } from '@askee/core'
 import type { Pkcs11TokenCall, Pkcs11TokenResponse } from './protocol.ts'
 
+/** Length of the CKA_ID of keys that Askee creates. */
+export const ID_BYTES = 16
+
 export interface Pkcs11TokenInit {
   /** Path of the PKCS#11 library, e.g. `/usr/lib/softhsm/libsofthsm2.so`. */
   readonly module: string
@@ -11,37 +14,35 @@ export interface Pkcs11TokenInit {
 }
 
 /** A PKCS#11 token (HSM or smart card) that is accessed through a worker thread. Calls complete in order. */
-export interface Pkcs11Token {
+interface Pkcs11Token {
   call(call: Pkcs11TokenCall): Promise<Uint8Array>
   close(): Promise<void>
 }
 
 /**
- * Opens a session with a token (PKCS#11 2.40).
+ * Opens a session with a token (PKCS#11 2.40) and passes it to `adopt`, whose result then owns it. A failure closes the session.
  * @throws AskeeError `keys/no-pkcs11`, `keys/no-token`, `keys/wrong-pin`, `keys/pin-locked`, `keys/pkcs11`
  */
-export async function openPkcs11Token(init: Pkcs11TokenInit): Promise<Pkcs11Token> {
+export async function withPkcs11Token<T>(
+  init: Pkcs11TokenInit,
+  adopt: (token: Pkcs11Token) => Promise<T>,
+): Promise<T> {
   const pin = await init.pin()
   const token = startThread()
   try {
     await token.call({ op: 'open', module: init.module, tokenLabel: init.tokenLabel, pin })
-    return token
+    return await adopt(token)
   } catch (error) {
     await token.close()
     throw error
   }
 }
 
-interface Waiting {
-  resolve(value: Uint8Array): void
-  reject(error: unknown): void
-}
-
 function startThread(): Pkcs11Token {
   const worker = new Worker(new URL('./worker.ts', import.meta.url))
   // Only a pending call keeps the process alive.
   worker.unref()
-  const waiting = new Map<number, Waiting>()
+  const waiting = new Map<number, { resolve(value: Uint8Array): void; reject(error: unknown): void }>()
   let next = 0
   let ended: AskeeError | undefined
 
@@ -58,14 +59,9 @@ function startThread(): Pkcs11Token {
     else pending?.reject(new AskeeError(response.code, response.text))
   })
   worker.on('error', (cause) => {
-    end(
-      new AskeeError(
-        'keys/no-pkcs11',
-        'PKCS#11 cannot be used: the optional dependency pkcs11js is missing or broken. Install with its install script allowed, or choose another provider.',
-        {},
-        { cause },
-      ),
-    )
+    const message =
+      'PKCS#11 cannot be used: the optional dependency pkcs11js is missing or broken. Install with its install script allowed, or choose another provider.'
+    end(new AskeeError('keys/no-pkcs11', message, {}, { cause }))
   })
   worker.on('exit', () => end(new AskeeError('keys/closed', 'the token was closed; open it again')))
 

@@ -1,7 +1,4 @@
-/**
- * The worker thread that talks to a PKCS#11 token. PKCS#11 calls block, some for seconds, so they must not run on the main
- * thread.
- */
+/** The worker thread that drives a PKCS#11 token. Its calls block, some for seconds, so they must not run on the main thread. */
 import { parentPort } from 'node:worker_threads'
 import type { Pkcs11TokenCall, Pkcs11TokenRequest, Pkcs11TokenResponse } from './protocol.ts'
 import { Pkcs11TokenError, Pkcs11TokenSession, pkcs11ErrorName } from './session.ts'
@@ -25,9 +22,6 @@ function answer(call: Pkcs11TokenCall): Uint8Array {
       return session.ecKey(call)
     case 'sign':
       return session.sign(call)
-    case 'destroy':
-      session.destroy(call)
-      return NOTHING
     case 'close':
       session.close()
       session = undefined
