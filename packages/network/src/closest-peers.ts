@@ -1,125 +1,79 @@
 import { createHash } from 'node:crypto'
-import type { NodeId, Timers } from '@askee/core'
+import type { Mesh, NodeId } from '@askee/core'
 import type { PeerId } from '@libp2p/interface'
 import type { KadDHT } from '@libp2p/kad-dht'
 import { withDeadline } from './deadline.ts'
 import { DHT_REPLICATION_FACTOR, DHT_TIMEOUT_MS } from './defaults.ts'
 import { getRoutingTable, sendFindNode } from './dht-discovery.ts'
-
-export interface PeerLookupComponents {
-  readonly dht: KadDHT
-  readonly timers: Timers
-  readonly self: NodeId
-}
-
-/** Returns the nodes in the local routing table that are closest to `key`, nearest first. Sends no messages. */
-export function getClosestInRoutingTable(
-  { dht, self }: Omit<PeerLookupComponents, 'timers'>,
-  key: Uint8Array,
-  count: number,
-): NodeId[] {
-  return inTable(dht, key, count + 1)
-    .map((peer) => peer.toString() as NodeId)
-    .filter((id) => id !== self)
-    .slice(0, count)
-}
-
-/**
- * Looks up the responsive nodes closest to `key`, nearest first. Distance is Kademlia's XOR of sha256(peer id) and sha256(key).
- * The lookup ends once the nearest `count` candidates have responded, whereas kad-dht's own lookup waits for twenty nodes.
- */
-export async function findClosestPeers(
-  { dht, timers, self }: PeerLookupComponents,
-  key: Uint8Array,
-  count: number,
-  signal?: AbortSignal,
-): Promise<NodeId[]> {
-  const lookup = new Lookup(self, key, count)
-  for (const peer of inTable(dht, key, DHT_REPLICATION_FACTOR)) lookup.add(peer)
-  const done = new AbortController()
-  const queryNext = async (limit: AbortSignal): Promise<void> => {
-    if (lookup.isDone()) done.abort()
-    if (limit.aborted) return
-    await Promise.all(
-      lookup.takePending().map(async (node) => {
-        const closer = await sendFindNode(dht, node.peer, key, limit)
-        node.state = closer === undefined ? 'failed' : 'answered'
-        for (const peer of closer ?? []) lookup.add(peer)
-        await queryNext(limit)
-      }),
-    )
-  }
-  try {
-    await withDeadline(timers, DHT_TIMEOUT_MS, signal, async (limit) => {
-      await queryNext(AbortSignal.any([limit, done.signal]))
-      limit.throwIfAborted()
-    })
-  } catch (error) {
-    signal?.throwIfAborted()
-    // An attacker can list unresponsive nodes for free. Their timeout must not hide the nodes that responded.
-    if (lookup.nearest().length === 0) throw error
-  }
-  return lookup.nearest()
-}
-
-function inTable(dht: KadDHT, key: Uint8Array, count: number): PeerId[] {
-  return getRoutingTable(dht).closestPeers(sha256(key), { count })
-}
+import type { MeshParts } from './parts.ts'
 
 interface Candidate {
   readonly peer: PeerId
-  readonly distance: Buffer
+  readonly distance: Uint8Array
   state: 'pending' | 'queried' | 'answered' | 'failed'
 }
 
-/** The candidates of one lookup and their states. */
-class Lookup {
-  readonly #self: NodeId
-  readonly #target: Buffer
-  readonly #count: number
-  readonly #nodes = new Map<string, Candidate>()
+/**
+ * Finds the nodes closest to a key, nearest first. Distance is Kademlia's XOR of sha256(peer id) and sha256(key). A lookup ends
+ * once the nearest `count` candidates have responded, whereas kad-dht's own lookup waits for twenty nodes.
+ */
+export function createPeerLookup(
+  dht: KadDHT,
+  { identity, timers }: MeshParts<'identity' | 'timers'>,
+): Pick<Mesh, 'closestKnown' | 'closestPeers'> {
+  const inTable = (key: Uint8Array, count: number) =>
+    getRoutingTable(dht).closestPeers(sha256(key), { count })
+  return {
+    closestKnown: (key, count) =>
+      inTable(key, count + 1)
+        .map((peer) => peer.toString() as NodeId)
+        .filter((id) => id !== identity.id)
+        .slice(0, count),
 
-  constructor(self: NodeId, key: Uint8Array, count: number) {
-    this.#self = self
-    this.#target = sha256(key)
-    this.#count = count
-  }
-
-  add(peer: PeerId): void {
-    const id = peer.toString()
-    if (this.#nodes.has(id) || id === this.#self) return
-    const distance = sha256(peer.toMultihash().bytes).map((byte, i) => byte ^ (this.#target[i] as number))
-    this.#nodes.set(id, { peer, distance: Buffer.from(distance), state: 'pending' })
-  }
-
-  /** Returns the candidates to query next, and marks them as queried. */
-  takePending(): Candidate[] {
-    const takePending = this.#nearestLive().filter(({ state }) => state === 'pending')
-    for (const node of takePending) node.state = 'queried'
-    return takePending
-  }
-
-  isDone(): boolean {
-    const nearest = this.#nearestLive()
-    return nearest.length === this.#count && nearest.every(({ state }) => state === 'answered')
-  }
-
-  nearest(): NodeId[] {
-    return this.#byDistance()
-      .filter(({ state }) => state === 'answered')
-      .slice(0, this.#count)
-      .map(({ peer }) => peer.toString() as NodeId)
-  }
-
-  /** The nearest candidates that have not failed. */
-  #nearestLive(): Candidate[] {
-    return this.#byDistance()
-      .filter(({ state }) => state !== 'failed')
-      .slice(0, this.#count)
-  }
-
-  #byDistance(): Candidate[] {
-    return [...this.#nodes.values()].sort((a, b) => Buffer.compare(a.distance, b.distance))
+    async closestPeers(key, count, { signal } = {}) {
+      const target = sha256(key)
+      const candidates = new Map<string, Candidate>()
+      const add = (peer: PeerId): void => {
+        const id = peer.toString()
+        if (candidates.has(id) || id === identity.id) return
+        const distance = sha256(peer.toMultihash().bytes).map((byte, i) => byte ^ (target[i] as number))
+        candidates.set(id, { peer, distance, state: 'pending' })
+      }
+      const nearest = (matches: (candidate: Candidate) => boolean): Candidate[] =>
+        [...candidates.values()]
+          .filter(matches)
+          .sort((a, b) => Buffer.compare(a.distance, b.distance))
+          .slice(0, count)
+      const hasAnswered = ({ state }: Candidate): boolean => state === 'answered'
+      const done = new AbortController()
+      const queryNext = async (limit: AbortSignal): Promise<void> => {
+        const live = nearest(({ state }) => state !== 'failed')
+        if (live.length === count && live.every(hasAnswered)) done.abort()
+        if (limit.aborted) return
+        const pending = live.filter(({ state }) => state === 'pending')
+        await Promise.all(
+          pending.map(async (node) => {
+            node.state = 'queried'
+            const closer = await sendFindNode(dht, node.peer, key, limit)
+            node.state = closer === undefined ? 'failed' : 'answered'
+            for (const peer of closer ?? []) add(peer)
+            await queryNext(limit)
+          }),
+        )
+      }
+      for (const peer of inTable(key, DHT_REPLICATION_FACTOR)) add(peer)
+      try {
+        await withDeadline(timers, DHT_TIMEOUT_MS, signal, async (limit) => {
+          await queryNext(AbortSignal.any([limit, done.signal]))
+          limit.throwIfAborted()
+        })
+      } catch (error) {
+        signal?.throwIfAborted()
+        // An attacker can list unresponsive nodes for free. Their timeout must not hide the nodes that responded.
+        if (nearest(hasAnswered).length === 0) throw error
+      }
+      return nearest(hasAnswered).map(({ peer }) => peer.toString() as NodeId)
+    },
   }
 }
 

@@ -1,15 +1,10 @@
-import { errorText, type Logger, type Timers } from '@askee/core'
+import { errorText } from '@askee/core'
 import type { AbortOptions, Connection, Libp2p } from '@libp2p/interface'
 import { withDeadline } from './deadline.ts'
 import { CONNECTION_PING_INTERVAL_MS, CONNECTION_PING_TIMEOUT_MS } from './defaults.ts'
+import type { MeshParts } from './parts.ts'
 
 const PING_PROTOCOL = '/ipfs/ping/1.0.0'
-
-export interface ConnectionMonitorComponents {
-  readonly libp2p: Pick<Libp2p, 'getConnections'>
-  readonly timers: Timers
-  readonly logger: Logger
-}
 
 /** A stream multiplexer that may offer yamux's cheap `ping` method, which libp2p's own interface does not declare. */
 interface Muxer {
@@ -21,16 +16,18 @@ interface Muxer {
  * ping, which would dominate the CPU use of an idle node.
  * @returns a function that stops the monitor
  */
-export function monitorConnections(components: ConnectionMonitorComponents): () => void {
-  return components.timers.every(CONNECTION_PING_INTERVAL_MS, () => {
-    for (const connection of components.libp2p.getConnections()) void probeConnection(connection, components)
+export function monitorConnections(
+  parts: MeshParts<'timers' | 'logger'> & { libp2p: Pick<Libp2p, 'getConnections'> },
+): () => void {
+  return parts.timers.every(CONNECTION_PING_INTERVAL_MS, () => {
+    for (const connection of parts.libp2p.getConnections()) void probeConnection(connection, parts)
   })
 }
 
 /** Pings a connection and returns whether it responded. An unresponsive connection is aborted. */
 export async function probeConnection(
   connection: Connection,
-  { timers, logger }: Pick<ConnectionMonitorComponents, 'timers' | 'logger'>,
+  { timers, logger }: MeshParts<'timers' | 'logger'>,
 ): Promise<boolean> {
   try {
     await withDeadline(timers, CONNECTION_PING_TIMEOUT_MS, undefined, (signal) => ping(connection, signal))

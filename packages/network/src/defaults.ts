@@ -115,19 +115,13 @@ export const BULK_REQUEST_THRESHOLD_BYTES = 64 * KIB
 export const MAX_WRITE_BACKLOG_BYTES = 2 * MIB
 /** Maximum concurrent requests handled per stream, across all protocols. */
 export const MAX_CONCURRENT_REQUESTS = 1024
-/**
- * Maximum total size of one peer's requests that are being received or handled. A single request may exceed the limit if the peer
- * has no other request in progress.
- */
+/** Maximum total size of one peer's requests being received or handled. A peer's only request may exceed it. */
 export const MAX_PEER_INBOUND_BYTES = 16 * MIB
 /** Maximum total size of all peers' requests that are being received or handled. The value suits a laptop's memory. */
 export const MAX_TOTAL_INBOUND_BYTES = 256 * MIB
 /** Request bytes that each peer may use even when `MAX_TOTAL_INBOUND_BYTES` is reached, so that a few peers cannot starve the rest. */
 export const GUARANTEED_PEER_INBOUND_BYTES = 2 * MIB
-/**
- * Base time limit for receiving the rest of a frame on a request stream. The frame's transfer time at `MIN_LINK_BYTES_PER_SECOND`
- * is added to the limit.
- */
+/** Time limit for receiving the rest of a frame, in addition to its transfer time at `MIN_LINK_BYTES_PER_SECOND`. */
 export const FRAME_TIMEOUT_MS = 20 * SECOND_MS
 /** Bandwidth of the slowest supported link: 128 kbit/s. */
 export const MIN_LINK_BYTES_PER_SECOND = 16 * KIB
@@ -142,16 +136,11 @@ export const PENALTY_DECAY_PER_SECOND = 5
 export const MALFORMED_FRAME_PENALTY = 30
 /** Penalty for an oversized response, or for a block that does not match its digest. */
 export const BAD_RESPONSE_PENALTY = 30
-/**
- * Penalty for each request over the rate limit. A peer is blocked after about 400 such requests at once, or if it keeps sending
- * 100 per second.
- */
+/** Penalty for each request over the rate limit. About 400 at once, or a steady 100 per second, block the peer. */
 export const RATE_LIMIT_EXCEEDED_PENALTY = 0.25
 /** Penalty for a chunk request over the byte limit. A peer that retries every 200 ms, as Askee does, is never blocked. */
 export const BYTE_LIMIT_EXCEEDED_PENALTY = 0.05
-/**
- * Penalty for an oversized request or an unsupported protocol. It is low because older versions send a few of these.
- */
+/** Penalty for an oversized request or an unsupported protocol. It is low because older versions send a few of these. */
 export const REFUSED_REQUEST_PENALTY = 2
 export const PEER_BAN_MS = 10 * MINUTE_MS
 /** Maximum number of blocked peers tracked. */
@@ -182,15 +171,11 @@ export const BLOCK_RETRY_PERIOD_MS = 5 * MINUTE_MS
 /** Initial backoff after a rate-limited chunk request. It doubles on each retry. */
 export const INITIAL_BLOCK_BACKOFF_MS = 200
 export const MAX_BLOCK_BACKOFF_MS = 4 * SECOND_MS
-/**
- * Maximum average rate of block data served to one peer. This limit only stops floods; consents set the real bandwidth limits.
- */
+/** Maximum average rate of block data served to one peer. It only stops floods; consents set the real bandwidth limits. */
 export const BLOCK_BYTES_PER_SECOND = 256 * MIB
 /** Burst size for block data served to one peer. */
 export const BLOCK_BURST_BYTES = 256 * MIB
-/**
- * Extra bytes that each chunk request counts against the byte rate limit. They stand for the cost of opening a file and replying.
- */
+/** Extra bytes that each chunk request counts against the byte rate limit, for the cost of opening a file and replying. */
 export const BLOCK_REQUEST_COST_BYTES = 4 * KIB
 
 /** Number of relays on which a node behind NAT holds a reservation, so that it stays reachable while one restarts. */

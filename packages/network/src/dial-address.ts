@@ -1,20 +1,19 @@
-import { AskeeError, type NodeId, type Timers } from '@askee/core'
-import type { Connection, Libp2p } from '@libp2p/interface'
+import { AskeeError, type NodeId } from '@askee/core'
+import type { Connection } from '@libp2p/interface'
 import { type Multiaddr, multiaddr } from '@multiformats/multiaddr'
 import type { BootstrapPeerTracker } from './bootstrap-peer-tracker.ts'
 import { withDeadline } from './deadline.ts'
 import { DIAL_TIMEOUT_MS } from './defaults.ts'
 import { explainDialFailure } from './dial-failures.ts'
 import type { TrustedAddresses } from './gater.ts'
+import type { MeshParts } from './parts.ts'
 import type { PeerManager } from './peer-manager.ts'
 import { getTargetPeerId, isRelayed } from './reach/addresses.ts'
 
-interface DialComponents {
-  readonly libp2p: Libp2p
+interface DialComponents extends MeshParts<'libp2p' | 'timers'> {
   readonly trusted: TrustedAddresses
   readonly firstPeers: BootstrapPeerTracker
   readonly peerManager: PeerManager
-  readonly timers: Timers
 }
 
 /**

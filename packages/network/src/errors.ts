@@ -4,19 +4,11 @@ import { AskeeError, errorText } from '@askee/core'
 export function toDialError(to: string, error: unknown): AskeeError {
   if (error instanceof AskeeError) return error
   if (error instanceof Error && error.name === 'UnsupportedProtocolError') {
-    return new AskeeError(
-      'mesh/unsupported-protocol',
-      `${to} does not support the Askee protocol`,
-      {},
-      { cause: error },
-    )
+    const message = `${to} does not support the Askee protocol`
+    return new AskeeError('mesh/unsupported-protocol', message, {}, { cause: error })
   }
-  return new AskeeError(
-    'mesh/unreachable',
-    `${to} cannot be reached: ${errorText(error)}`,
-    {},
-    { cause: error },
-  )
+  const message = `${to} cannot be reached: ${errorText(error)}`
+  return new AskeeError('mesh/unreachable', message, {}, { cause: error })
 }
 
 const MESH_REFUSALS = ['mesh/unsupported-protocol', 'mesh/too-large', 'mesh/rate-limited']

@@ -15,10 +15,7 @@ type Cipher = (
   target?: Uint8Array,
 ) => unknown
 
-/**
- * Noise encryption with cached key objects and batched socket writes. It is wire-compatible with libp2p's `noise` and uses much
- * less CPU.
- */
+/** libp2p's `noise` with cached key objects and batched socket writes. It is wire-compatible and uses much less CPU. */
 export const fastNoiseEncrypter: ReturnType<typeof noise> = (components) => {
   const encrypter = noise()(components)
   const { crypto } = encrypter as unknown as { crypto: { encrypt: Cipher; decrypt: Cipher } }

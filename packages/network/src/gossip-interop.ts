@@ -24,38 +24,7 @@ interface GossipSubInternals {
   sendRpc?(peer: string, rpc: Rpc): boolean
 }
 
-/**
- * Marks each received message as seen under two ids: Askee's id, and libp2p's default id (author and sequence number). Other
- * implementations advertise messages by the default id. If gossipsub did not know that id, it would request the message
- * repeatedly, and lower an honest peer's score for not delivering it.
- */
-export class DefaultMessageIdTracker {
-  #internals: GossipSubInternals | undefined
-
-  attach(pubsub: GossipSub, internals: GossipSubInternals): void {
-    this.#internals = internals
-    // The signature is valid. Stop requesting the message and settle any repeated requests for it.
-    pubsub.addEventListener('gossipsub:message', ({ detail: { msg } }) => {
-      if (msg.type !== 'signed') return
-      const seqno = Buffer.alloc(8)
-      seqno.writeBigUInt64BE(msg.sequenceNumber)
-      for (const id of defaultIds(msg.from.toMultihash().bytes, seqno)) {
-        internals.seenCache?.put(id)
-        internals.gossipTracer?.deliverMessage(id)
-      }
-    })
-  }
-
-  arrived({ from, seqno }: WireMessage): void {
-    if (from && seqno)
-      for (const id of defaultIds(from, seqno)) this.#internals?.gossipTracer?.deliverMessage(id)
-  }
-}
-
-/**
- * Length of the prefix that precedes the public key in a peer id. go-libp2p includes this prefix in its default message ids;
- * js-libp2p does not.
- */
+/** Length of the prefix before the public key in a peer id. go-libp2p's default message ids include it; js-libp2p's do not. */
 const PEER_ID_PREFIX_BYTES = 2
 
 /** Returns the message's default ids in gossipsub's string form: base64 without padding. */
@@ -65,22 +34,36 @@ function defaultIds(from: Uint8Array, seqno: Uint8Array): string[] {
   )
 }
 
+/** Encodes a message's sequence number as it is sent: a big-endian u64. */
+export function encodeSequenceNumber(sequenceNumber: bigint): Uint8Array {
+  const seqno = Buffer.alloc(8)
+  seqno.writeBigUInt64BE(sequenceNumber)
+  return seqno
+}
+
 /**
- * Patches gossipsub to interoperate with other implementations and with older Askee versions. The patch splits large RPCs,
- * because go-libp2p ignores a peer that sends over 1 MiB in one RPC. Older Askee nodes ignore a peer whose RPC exceeds the
- * maximum message size.
+ * Patches gossipsub to interoperate with other implementations and with older Askee versions.
+ * - Large RPCs are split, because go-libp2p ignores a peer that sends over 1 MiB in one RPC. Older Askee nodes ignore a peer
+ *   whose RPC exceeds the maximum message size.
+ * - Received messages are also marked as seen under libp2p's default id (author and sequence number), by which other
+ *   implementations advertise them. Otherwise gossipsub would request them repeatedly, and lower an honest peer's score.
+ * @returns a function to call for each message as it arrives, which settles the requests for its default id
  * @throws AskeeError `mesh/internal` if gossipsub's internals have changed
  */
-export function patchGossipForInterop<T extends GossipSub>(
-  pubsub: T,
-  messageIds: DefaultMessageIdTracker,
-): T {
+export function patchGossipForInterop(pubsub: GossipSub): (message: WireMessage) => void {
   const internals = pubsub as unknown as GossipSubInternals
   const send = internals.sendRpc?.bind(pubsub)
   if (send === undefined || internals.gossipTracer === undefined || internals.seenCache === undefined) {
     throw new AskeeError('mesh/internal', 'expected the internals of gossipsub, received another version')
   }
-  messageIds.attach(pubsub, internals)
+  // The signature is valid. Stop requesting the message and settle any repeated requests for it.
+  pubsub.addEventListener('gossipsub:message', ({ detail: { msg } }) => {
+    if (msg.type !== 'signed') return
+    for (const id of defaultIds(msg.from.toMultihash().bytes, encodeSequenceNumber(msg.sequenceNumber))) {
+      internals.seenCache?.put(id)
+      internals.gossipTracer?.deliverMessage(id)
+    }
+  })
   internals.sendRpc = (peer, rpc) => {
     const [first = [], ...rest] = splitIntoBatches(rpc.messages)
     // Subscriptions and control messages go with the first batch.
@@ -89,7 +72,9 @@ export function patchGossipForInterop<T extends GossipSub>(
       rest.every((messages) => send(peer, { subscriptions: [], messages }))
     )
   }
-  return pubsub
+  return ({ from, seqno }) => {
+    if (from && seqno) for (const id of defaultIds(from, seqno)) internals.gossipTracer?.deliverMessage(id)
+  }
 }
 
 /** Splits messages into batches that are no larger than the maximum message size. */

@@ -2,26 +2,23 @@ import { createHash } from 'node:crypto'
 import type { TopicName, TopicRules } from '@askee/core'
 import { type GossipsubOpts, gossipsub, StrictSign } from '@libp2p/gossipsub'
 import { MAX_GOSSIP_RPC_BYTES } from './defaults.ts'
-import { DefaultMessageIdTracker, patchGossipForInterop } from './gossip-interop.ts'
+import { encodeSequenceNumber, patchGossipForInterop } from './gossip-interop.ts'
 import { peerScoreOptions } from './scoring.ts'
 
 const MESSAGE_ID_BYTES = 20
-/**
- * Time that a peer has to deliver a message that it advertised. After that, the peer's score drops. The time is generous, because
- * this node itself may cause the delay.
- */
+/** Time for a peer to deliver an advertised message before its score drops. It is generous, as this node may cause the delay. */
 const IWANT_TIMEOUT_MS = 30_000
 
 /** Creates the gossipsub service, overriding its unsafe defaults. */
 export function createGossipService(
   topics: ReadonlyMap<TopicName, TopicRules>,
 ): ReturnType<typeof gossipsub> {
-  const messageIds = new DefaultMessageIdTracker()
+  let onArrival: ReturnType<typeof patchGossipForInterop> | undefined
   const create = gossipsub({
     globalSignaturePolicy: StrictSign,
     // Without it every duplicate is verified before it is recognized: 2.5 times the CPU.
     fastMsgIdFn: (message) => {
-      messageIds.arrived(message)
+      onArrival?.(message)
       return gossipMessageId(message.topic, message.from, message.seqno, message.data).toString('latin1')
     },
     // Explicit, because the defaults of js, go and rust differ.
@@ -36,7 +33,11 @@ export function createGossipService(
     gossipsubIWantFollowupMs: IWANT_TIMEOUT_MS,
     ...peerScoreOptions(topics),
   })
-  return (components) => patchGossipForInterop(create(components), messageIds)
+  return (components) => {
+    const pubsub = create(components)
+    onArrival = patchGossipForInterop(pubsub)
+    return pubsub
+  }
 }
 
 type Bytes = Uint8Array | undefined | null
@@ -50,7 +51,6 @@ export function gossipMessageId(topic: string, from: Bytes, seqno: Bytes, data: 
 
 const msgIdFn: NonNullable<GossipsubOpts['msgIdFn']> = (message) => {
   if (message.type !== 'signed') return gossipMessageId(message.topic, undefined, undefined, message.data)
-  const seqno = Buffer.alloc(8)
-  seqno.writeBigUInt64BE(message.sequenceNumber)
+  const seqno = encodeSequenceNumber(message.sequenceNumber)
   return gossipMessageId(message.topic, message.from.toMultihash().bytes, seqno, message.data)
 }

@@ -38,18 +38,13 @@ export class GossipTopicService {
       const bucket = getAuthorRateLimit(rules)
       if (bucket !== undefined) this.#authors.set(topic, new PeerRateLimiter(bucket, clock))
       if (maxBytes > MAX_GOSSIP_BYTES) {
-        throw new AskeeError(
-          'mesh/too-large',
-          `${topic}: expected messages of at most ${MAX_GOSSIP_BYTES} bytes, the rules allow ${maxBytes}`,
-        )
+        const message = `${topic}: expected messages of at most ${MAX_GOSSIP_BYTES} bytes, the rules allow ${maxBytes}`
+        throw new AskeeError('mesh/too-large', message)
       }
     }
   }
 
-  /**
-   * Subscribes to every declared topic, even without local listeners, because a node relays all topics that it
-   * declares.
-   */
+  /** Subscribes to every declared topic, even without local listeners, because a node relays all topics that it declares. */
   start(pubsub: GossipSub): void {
     this.#pubsub = pubsub as GossipSubInternals
     pubsub.addEventListener('gossipsub:message', (event) => void this.#receive(event.detail))
@@ -74,19 +69,16 @@ export class GossipTopicService {
   async publish(topic: TopicName, body: Uint8Array): Promise<void> {
     const rules = this.#rules(topic)
     if (body.byteLength > rules.maxBytes) {
-      throw new AskeeError(
-        'mesh/too-large',
-        `expected at most ${rules.maxBytes} bytes, received ${body.byteLength}`,
-      )
+      const text = `expected at most ${rules.maxBytes} bytes, received ${body.byteLength}`
+      throw new AskeeError('mesh/too-large', text)
     }
     const message: GossipMessage = { from: this.#self, body: Uint8Array.from(body) }
     if (!this.#isInRate(topic, this.#self)) {
       throw new AskeeError('mesh/rate-limited', `the rules of ${topic} allow no more messages now`)
     }
     const verdict = await validateMessage(rules, message)
-    if (verdict === 'reject') {
+    if (verdict === 'reject')
       throw new AskeeError('mesh/refused', `the rules of ${topic} refuse this message`)
-    }
     if (verdict === 'ignore') return
     await this.#pubsub?.publish(topic, message.body)
     this.#deliver(topic, message)
@@ -95,11 +87,8 @@ export class GossipTopicService {
   async #receive({ msg, msgId, propagationSource }: GossipsubMessage): Promise<void> {
     const topic = msg.topic as TopicName
     const verdict = await this.#verdict(topic, msg)
-    this.#pubsub?.reportMessageValidationResult(
-      msgId,
-      propagationSource.toString(),
-      verdict as TopicValidatorResult,
-    )
+    const source = propagationSource.toString()
+    this.#pubsub?.reportMessageValidationResult(msgId, source, verdict as TopicValidatorResult)
     if (verdict === 'accept' && msg.type === 'signed') {
       this.#deliver(topic, { from: msg.from.toString() as NodeId, body: new Uint8Array(msg.data) })
     }
@@ -107,8 +96,7 @@ export class GossipTopicService {
 
   async #verdict(topic: TopicName, msg: Message): Promise<GossipVerdict> {
     const rules = this.#topics.get(topic)
-    if (rules === undefined || msg.type !== 'signed') return 'reject'
-    if (msg.data.byteLength > rules.maxBytes) return 'reject'
+    if (rules === undefined || msg.type !== 'signed' || msg.data.byteLength > rules.maxBytes) return 'reject'
     const from = msg.from.toString() as NodeId
     // Do not penalize the forwarding peer: this may be the first of the author's messages that it saw.
     if (!this.#isInRate(topic, from)) return 'ignore'

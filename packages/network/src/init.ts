@@ -12,7 +12,6 @@ import type {
   TopicRules,
 } from '@askee/core'
 import type { Identity } from '@askee/keys'
-import type { BlockThrottle } from './blocks/serving.ts'
 import type { BootstrapPeerStatus } from './dial-failures.ts'
 import type { ListenFailure } from './listen-failures.ts'
 import type { MeshStorage } from './sealed-file.ts'
@@ -59,8 +58,11 @@ export interface Libp2pMeshInit {
    * `mesh/not-found`. The default allows everything and is only for tests.
    */
   readonly mayFetch?: (peer: NodeId, digest: Digest) => boolean
-  /** Throttles block data sent to peers. Default: no throttling. */
-  readonly paceServing?: BlockThrottle
+  /**
+   * Resolves when `bytes` of a block may be sent to the peer. Default: no throttling.
+   * @throws AskeeError `mesh/rate-limited` if the wait would be too long; the peer then retries
+   */
+  readonly paceServing?: (peer: NodeId, digest: Digest, bytes: number, signal?: AbortSignal) => Promise<void>
   /** Multiaddrs to listen on. Default: a free TCP port on every interface. */
   readonly listen?: readonly string[]
   /** Addresses to announce in addition to the discovered ones. */
@@ -71,9 +73,7 @@ export interface Libp2pMeshInit {
   readonly proxy?: ProxySettings | undefined
   /** Multiaddrs of the bootstrap peers, each ending in `/p2p/<id>`. */
   readonly bootstrap?: readonly string[]
-  /**
-   * Persistent storage for the peer store, this node's DHT records and its listen ports. Without it nothing survives a restart.
-   */
+  /** Storage for the peer store, this node's DHT records and its listen ports. Without it nothing survives a restart. */
   readonly memory?: MeshStorage
   /** Peer discovery by mDNS. Default: on. */
   readonly mdns?: OnOffSetting
@@ -98,10 +98,7 @@ export interface Libp2pMeshInit {
   readonly autonat?: OnOffSetting
   /** DHT mode. Default: `server` in local networks, `automatic` (server once publicly reachable) in public ones. */
   readonly dht?: 'automatic' | 'server' | 'client'
-  /**
-   * Multiaddr ranges exempt from the inbound connection rate limit, such as `/ip4/127.0.0.1` when many nodes share a
-   * host.
-   */
+  /** Multiaddr ranges exempt from the inbound connection rate limit, such as `/ip4/127.0.0.1` when many nodes share a host. */
   readonly allowInbound?: readonly string[]
   /** Maximum number of connections. Default: 80. */
   readonly maxConnections?: number

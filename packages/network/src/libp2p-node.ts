@@ -40,7 +40,7 @@ import {
 } from './defaults.ts'
 import { fastNoiseEncrypter } from './fast-noise.ts'
 import { createGossipService } from './gossip-service.ts'
-import type { Libp2pMeshInit } from './init.ts'
+import type { Libp2pMeshInit, OnOffSetting } from './init.ts'
 import { quietLogger } from './quiet-logger.ts'
 import { createDialComparator, isRelayed, lacksRelayHost } from './reach/addresses.ts'
 import {
@@ -90,7 +90,7 @@ export interface Libp2pNodeComponents {
 }
 
 /**
- * A filter that disables libp2p's relay discovery, because `RelayReservations` selects relays. If both tried to reserve, they
+ * A filter that disables libp2p's relay discovery, because relay-reservations.ts selects relays. If both tried to reserve, they
  * would race and could leave a reservation pending forever.
  */
 const NO_DISCOVERY: TopologyFilter = { has: () => true, add() {}, remove() {} }
@@ -108,18 +108,19 @@ export async function buildLibp2pOptions(
   init: Libp2pMeshInit,
 ): Promise<Libp2pOptions<AskeeLibp2pServices>> {
   const open = init.network === 'public'
-  const on = (value: 'on' | 'off' | undefined, byDefault: boolean): boolean =>
+  const on = (value: OnOffSetting | undefined, byDefault: boolean): boolean =>
     value === undefined ? byDefault : value === 'on'
   // Imported lazily: it takes 6 MB and is the slowest import after libp2p itself.
   const upnp = on(init.upnp, open) ? (await import('@libp2p/upnp-nat')).uPnPNAT() : undefined
-  const relayClient = usesRelays(init)
+  const isRelay = init.relayServer === 'on'
   const dht = init.dht ?? (open ? 'automatic' : 'server')
-  const {
-    identity,
-    direct,
-    dialPolicy = () => ({ proxy: undefined, allowPrivate: false }),
-    onListenError,
-  } = components
+  const { identity, direct, onListenError } = components
+  const { dialPolicy = () => ({ proxy: undefined, allowPrivate: false }) } = components
+  const reservations = {
+    maxReservations: MAX_RELAY_RESERVATIONS,
+    defaultDataLimit: BigInt(RELAY_DATA_LIMIT_BYTES),
+    defaultDurationLimit: RELAY_DURATION_LIMIT_MS,
+  }
   const announce = init.announce ?? []
   // A certificate names a host, so a TLS listener is announced by that name if there is one.
   const isReplaced = (address: Multiaddr): boolean =>
@@ -143,13 +144,7 @@ export async function buildLibp2pOptions(
     transports: [
       reportingBindErrors(tcpTransport(dialPolicy), onListenError),
       reportingBindErrors(webSocketTransport(dialPolicy, init.tls), onListenError),
-      ...(relayClient || on(init.relayServer, false)
-        ? [
-            withDirectConnectionsFirst(
-              withoutHostlessAddresses(circuitRelayTransport({ discoveryFilter: NO_DISCOVERY })),
-            ),
-          ]
-        : []),
+      ...(usesRelays(init) || isRelay ? [relayTransport()] : []),
       ...(direct === undefined ? [] : [direct]),
     ],
     connectionEncrypters: [fastNoiseEncrypter],
@@ -205,19 +200,7 @@ export async function buildLibp2pOptions(
       ),
       ...(on(init.autonat, open) ? { autonat: withNewConnectionPerProbe(autoNAT()) } : {}),
       ...(upnp === undefined ? {} : { upnp }),
-      ...(on(init.relayServer, false)
-        ? {
-            relay: withDirectConnectionsFirst(
-              circuitRelayServer({
-                reservations: {
-                  maxReservations: MAX_RELAY_RESERVATIONS,
-                  defaultDataLimit: BigInt(RELAY_DATA_LIMIT_BYTES),
-                  defaultDurationLimit: RELAY_DURATION_LIMIT_MS,
-                },
-              }),
-            ),
-          }
-        : {}),
+      ...(isRelay ? { relay: withDirectConnectionsFirst(circuitRelayServer({ reservations })) } : {}),
     } as NonNullable<Libp2pOptions<AskeeLibp2pServices>['services']>,
   }
 }
@@ -228,6 +211,11 @@ export async function createLibp2pNode(
   init: Libp2pMeshInit,
 ): Promise<AskeeLibp2pNode> {
   return createLibp2p({ ...(await buildLibp2pOptions(components, init)), start: false })
+}
+
+function relayTransport(): TransportFactory {
+  const transport = circuitRelayTransport({ discoveryFilter: NO_DISCOVERY })
+  return withDirectConnectionsFirst(withoutHostlessAddresses(transport))
 }
 
 /** Wraps a transport to report failed binds, which libp2p discards when it is configured to tolerate them. */

@@ -10,11 +10,7 @@ import {
 /** Maximum peers tracked per limiter. An evicted peer starts again with a full bucket. */
 const MAX_TRACKED_PEERS = 4096
 
-export interface TokenBucketOptions {
-  readonly perSecond: number
-  /** Bucket capacity, which is also the initial number of tokens. */
-  readonly burst: number
-}
+type TokenBucketOptions = Parameters<typeof createTokenBucket>[1]
 
 /** Rate-limits peers with one token bucket each. */
 export class PeerRateLimiter {
@@ -41,38 +37,26 @@ interface Usage {
   running: number
 }
 
-/** Limits the request rate and concurrency of each peer on one protocol. */
-export class ProtocolRequestLimiter {
-  readonly #limits: ProtocolLimits
-  readonly #clock: Clock
-  readonly #usages = new Map<NodeId, Usage>()
-
-  constructor(limits: ProtocolLimits, clock: Clock) {
-    this.#limits = limits
-    this.#clock = clock
-  }
-
-  /** Starts counting a request, and returns a function to call when it ends. Returns undefined if the peer is over a limit. */
-  enter(peer: NodeId): (() => void) | undefined {
-    const usage = this.#usages.get(peer) ?? this.#add(peer)
-    if (usage.running >= this.#limits.concurrency || !usage.take()) return undefined
-    usage.running++
-    return () => {
-      usage.running--
-    }
-  }
-
-  #add(peer: NodeId): Usage {
-    if (this.#usages.size >= MAX_TRACKED_PEERS) {
-      for (const [old, usage] of this.#usages) {
-        if (usage.running > 0) continue
-        this.#usages.delete(old)
-        break
-      }
-    }
-    const { burst, ratePerSecond: perSecond } = this.#limits
-    const usage: Usage = { take: createTokenBucket(this.#clock, { burst, perSecond }), running: 0 }
-    this.#usages.set(peer, usage)
+/**
+ * Limits the request rate and concurrency of each peer on one protocol. The returned function starts counting a request, and
+ * returns a function to call when the request ends, or undefined if the peer is over a limit.
+ */
+export function createRequestLimiter(
+  { concurrency, burst, ratePerSecond: perSecond }: ProtocolLimits,
+  clock: Clock,
+): (peer: NodeId) => (() => void) | undefined {
+  const usages = new Map<NodeId, Usage>()
+  const add = (peer: NodeId): Usage => {
+    const idle = usages.size >= MAX_TRACKED_PEERS && usages.entries().find(([, one]) => one.running === 0)
+    if (idle) usages.delete(idle[0])
+    const usage = { take: createTokenBucket(clock, { burst, perSecond }), running: 0 }
+    usages.set(peer, usage)
     return usage
+  }
+  return (peer) => {
+    const usage = usages.get(peer) ?? add(peer)
+    if (usage.running >= concurrency || !usage.take()) return undefined
+    usage.running++
+    return () => void usage.running--
   }
 }

@@ -20,39 +20,26 @@ function failure(address: string, cause: ListenFailure['cause'], reason: string)
 export function explainBindFailure(address: string, error: unknown): ListenFailure | undefined {
   const [, , host = '', , port = ''] = address.split('/')
   const { code } = error as NodeJS.ErrnoException
-  switch (code) {
-    case 'EADDRINUSE':
-      return failure(
-        address,
-        'port-in-use',
-        `another program uses port ${port}. Stop it, or listen on another port; 0 picks a free one`,
-      )
-    case 'EADDRNOTAVAIL':
-    case 'EAFNOSUPPORT':
-      if (host === '::') return undefined
-      return failure(
-        address,
-        'address-not-local',
-        `this machine has no address ${host}. 0.0.0.0 listens on all of its addresses`,
-      )
-    case 'EACCES':
-      return failure(
-        address,
-        'permission-denied',
-        `this user may not use port ${port}. Any user may use ports from 1024 up`,
-      )
-    default:
-      return failure(address, 'other', `the system refuses it (${code ?? errorText(error)})`)
+  const failed = (cause: ListenFailure['cause'], reason: string) => failure(address, cause, reason)
+  if (code === 'EADDRINUSE') {
+    const remedy = 'Stop it, or listen on another port; 0 picks a free one'
+    return failed('port-in-use', `another program uses port ${port}. ${remedy}`)
   }
+  if (code === 'EADDRNOTAVAIL' || code === 'EAFNOSUPPORT') {
+    const reason = `this machine has no address ${host}. 0.0.0.0 listens on all of its addresses`
+    return host === '::' ? undefined : failed('address-not-local', reason)
+  }
+  if (code !== 'EACCES') return failed('other', `the system refuses it (${code ?? errorText(error)})`)
+  return failed(
+    'permission-denied',
+    `this user may not use port ${port}. Any user may use ports from 1024 up`,
+  )
 }
 
 /** Builds the listen failure for an address that no enabled transport supports. */
 export function unsupportedAddressFailure(address: string): ListenFailure {
-  return failure(
-    address,
-    'unsupported',
-    'expected a TCP address such as /ip4/0.0.0.0/tcp/4001, which may end in /ws',
-  )
+  const reason = 'expected a TCP address such as /ip4/0.0.0.0/tcp/4001, which may end in /ws'
+  return failure(address, 'unsupported', reason)
 }
 
 /** Binds the port and releases it again. Returns the error if the bind fails. */

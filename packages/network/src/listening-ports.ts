@@ -13,10 +13,7 @@ const MAX_FILE_BYTES = 1024
 /** Matches a TCP multiaddr with port 0 and captures its family and host. */
 const ANY_PORT = /^\/(ip4|ip6)\/([^/]+)\/tcp\/0$/
 
-/**
- * Persists automatically chosen ports in `<directory>/ports.sealed`. Peers can only find a restarted node if it listens
- * on the same port.
- */
+/** Persists automatically chosen ports in `ports.sealed`, because peers find a restarted node only on the same port. */
 export class ListeningPorts {
   readonly #file: SealedFile
   readonly #logger: Logger
@@ -31,7 +28,8 @@ export class ListeningPorts {
    * only the first address with port 0 changes.
    */
   async restore(listen: readonly string[]): Promise<string[]> {
-    const saved = await this.#read()
+    const file = await this.#file.read(MAX_FILE_BYTES, (bytes) => decode(bytes, fileSchema, MAX_FILE_BYTES))
+    const saved: Ports = { ...file }
     // Ports that this node's other addresses are about to bind only appear to be free.
     const taken = listen.map((address) => Number(TCP_ADDRESS_PATTERN.exec(address)?.[3] ?? 0))
     const addresses: string[] = []
@@ -58,11 +56,5 @@ export class ListeningPorts {
     } catch (error) {
       this.#logger.warn({ error: errorText(error) }, 'ports could not be written to disk')
     }
-  }
-
-  async #read(): Promise<Ports> {
-    const file = await this.#file.read(MAX_FILE_BYTES, (bytes) => decode(bytes, fileSchema, MAX_FILE_BYTES))
-    const { version: _, ...ports } = file ?? { version: 1 }
-    return ports
   }
 }

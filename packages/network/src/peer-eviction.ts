@@ -17,8 +17,8 @@ export interface PeerEvictionPriority {
 const LOWEST_PRIORITY: PeerEvictionPriority = { kept: false, reached: 0 }
 
 /**
- * Tracks the eviction priority of every peer store entry, by datastore key. Peers that this node has only heard of from others
- * have the lowest priority, so a flood of made-up ids evicts no peer that this node has dialled.
+ * Tracks the eviction priority of every peer store entry, by datastore key. Peers that were only advertised by others have the
+ * lowest priority, so a flood of made-up ids evicts no peer that this node has dialled.
  */
 export class PeerEvictionTracker {
   readonly #self: string
@@ -44,33 +44,29 @@ export class PeerEvictionTracker {
 
   /** Protects the peer from eviction. Does nothing if the peer has no entry. */
   pin(peer: PeerId): void {
-    this.#raise(peerDatastoreKey(peer), { kept: true })
+    this.update(peerDatastoreKey(peer), { kept: true })
   }
 
   /** Records a successful dial at `now` (Unix ms). */
   reached(peer: PeerId, now: number): void {
-    this.#raise(peerDatastoreKey(peer), { reached: now })
+    this.update(peerDatastoreKey(peer), { reached: now })
   }
 
   priority(entry: string): PeerEvictionPriority {
     return this.#priorities.get(entry) ?? LOWEST_PRIORITY
   }
 
-  restore(entry: string, priority: PeerEvictionPriority): void {
-    this.#raise(entry, priority)
-  }
-
-  /** Returns the entries in three groups: pinned peers, peers that were dialled before, and peers only heard of from others. */
+  /** Returns the entries in three groups: pinned peers, peers that were dialled before, and peers only advertised by others. */
   entries(): { kept: string[]; reached: string[]; advertised: string[] } {
     const lists = { kept: [] as string[], reached: [] as string[], advertised: [] as string[] }
     for (const [entry, { kept, reached }] of this.#priorities) {
-      const list = kept ? lists.kept : reached > 0 ? lists.reached : lists.advertised
-      list.push(entry)
+      if (kept) lists.kept.push(entry)
+      else lists[reached > 0 ? 'reached' : 'advertised'].push(entry)
     }
     return lists
   }
 
-  #raise(entry: string, change: Partial<PeerEvictionPriority>): void {
+  update(entry: string, change: Partial<PeerEvictionPriority>): void {
     const current = this.#priorities.get(entry)
     if (current !== undefined) this.#priorities.set(entry, { ...current, ...change })
   }

@@ -1,14 +1,6 @@
 import { networkInterfaces } from 'node:os'
-import {
-  type Clock,
-  errorText,
-  type Logger,
-  type Milliseconds,
-  type Random,
-  shuffled,
-  type Timers,
-} from '@askee/core'
-import { KEEP_ALIVE, type Libp2p, type PeerId } from '@libp2p/interface'
+import { errorText, type Milliseconds, shuffled } from '@askee/core'
+import { KEEP_ALIVE, type PeerId } from '@libp2p/interface'
 import { isMultiaddr, type Multiaddr } from '@multiformats/multiaddr'
 import type { BootstrapPeerTracker } from './bootstrap-peer-tracker.ts'
 import { withDeadline } from './deadline.ts'
@@ -21,6 +13,7 @@ import {
   SLEEP_DETECTION_THRESHOLD_MS,
   WAKE_PING_TIMEOUT_MS,
 } from './defaults.ts'
+import type { MeshParts } from './parts.ts'
 import { type PeerEvictionTracker, peerDatastoreKey, peerIdFromDatastoreKey } from './peer-eviction.ts'
 import { createDialComparator, getTargetPeerId } from './reach/addresses.ts'
 
@@ -33,14 +26,10 @@ export interface PeerManagerInit {
   readonly period: Milliseconds
 }
 
-export interface PeerManagerComponents {
-  readonly libp2p: Libp2p
+export interface PeerManagerComponents
+  extends MeshParts<'libp2p' | 'clock' | 'timers' | 'random' | 'logger'> {
   readonly known: PeerEvictionTracker
   readonly firstPeers: BootstrapPeerTracker
-  readonly clock: Clock
-  readonly timers: Timers
-  readonly random: Random
-  readonly logger: Logger
   readonly ping: (peer: PeerId, signal: AbortSignal) => Promise<unknown>
   /** Asks a connected peer for more peers. */
   readonly discoverPeers: () => Promise<void>
@@ -121,10 +110,9 @@ export class PeerManager {
 
   #begin(): void {
     if (this.#stopping.signal.aborted) return
+    const { logger } = this.#components
     this.#round ??= this.#redial()
-      .catch((error: unknown) =>
-        this.#components.logger.warn({ error: errorText(error) }, 'looking for peers failed'),
-      )
+      .catch((error: unknown) => logger.warn({ error: errorText(error) }, 'looking for peers failed'))
       .finally(() => {
         this.#round = undefined
       })
@@ -136,9 +124,7 @@ export class PeerManager {
     await Promise.all(
       libp2p.getPeers().map((peer) =>
         withDeadline(timers, WAKE_PING_TIMEOUT_MS, undefined, (signal) => ping(peer, signal)).catch(() => {
-          for (const connection of libp2p.getConnections(peer)) {
-            connection.abort(new Error('no answer after waking'))
-          }
+          for (const dead of libp2p.getConnections(peer)) dead.abort(new Error('no answer after waking'))
         }),
       ),
     )

@@ -6,10 +6,7 @@ import {
   PENALTY_DECAY_PER_SECOND,
 } from './defaults.ts'
 
-/**
- * Tracks penalty points per peer in a leaky bucket. A peer that reaches the limit through malformed frames, floods or
- * bad data is disconnected and temporarily blocked.
- */
+/** Tracks penalty points per peer in a leaky bucket. A peer that reaches the limit is disconnected and temporarily blocked. */
 export class PeerPenalties {
   readonly #clock: Clock
   readonly #logger: Logger

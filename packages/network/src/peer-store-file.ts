@@ -54,7 +54,7 @@ export class PeerStoreFile {
       if (key.toString().startsWith(PEER_DATASTORE_PREFIX) && value.byteLength <= MAX_PEER_ENTRY_BYTES)
         await datastore.put(key, value)
     }
-    for (const { entry, ...priority } of file.merits) this.#known.restore(entry, priority)
+    for (const { entry, ...priority } of file.merits) this.#known.update(entry, priority)
     return file.records
   }
 
@@ -63,13 +63,23 @@ export class PeerStoreFile {
    * Whatever exceeds the size limit is omitted, so that the file can always be read back.
    */
   async save(datastore: Datastore, records: OwnRecords): Promise<void> {
-    const own = new ByteBudget(MAX_OWN_RECORDS_BYTES)
-    const kept = records.toReversed().filter(([key, bytes]) => own.take(key.byteLength + bytes.byteLength))
-    const budget = new ByteBudget(MAX_PEER_STORE_BYTES - own.taken - ENVELOPE_BYTES)
-    const all = await this.#storedPeers(datastore)
+    let taken = 0
+    /** Reserves space for an entry, unless the total would exceed `limit`. */
+    const reserve = (bytes: number, limit: number): boolean => {
+      if (taken + bytes + ENTRY_BYTES > limit) return false
+      taken += bytes + ENTRY_BYTES
+      return true
+    }
+    const kept = records
+      .toReversed()
+      .filter(([key, bytes]) => reserve(key.byteLength + bytes.byteLength, MAX_OWN_RECORDS_BYTES))
+    const all: StoredPeer[] = []
+    for await (const { key, value } of datastore.query({ prefix: PEER_DATASTORE_PREFIX }))
+      all.push({ entry: key.toString(), value, priority: this.#known.priority(key.toString()) })
     // The key is stored twice.
     const fits = ({ entry, value }: StoredPeer): boolean =>
-      value.byteLength <= MAX_PEER_ENTRY_BYTES && budget.take(value.byteLength + 2 * entry.length)
+      value.byteLength <= MAX_PEER_ENTRY_BYTES &&
+      reserve(value.byteLength + 2 * entry.length, MAX_PEER_STORE_BYTES - ENVELOPE_BYTES)
     const fitting = new Set(all.toSorted(byPriority).filter(fits))
     // Preserve insertion order, which is the eviction order.
     const chosen = all.filter((peer) => fitting.has(peer))
@@ -78,15 +88,6 @@ export class PeerStoreFile {
       .filter(({ priority }) => priority.kept || priority.reached > 0)
       .map(({ entry, priority }) => ({ entry, ...priority }))
     await this.#file.write(encode({ version: 1, peers, merits, records: kept.reverse() }))
-  }
-
-  async #storedPeers(datastore: Datastore): Promise<StoredPeer[]> {
-    const all: StoredPeer[] = []
-    for await (const { key, value } of datastore.query({ prefix: PEER_DATASTORE_PREFIX })) {
-      const entry = key.toString()
-      all.push({ entry, value, priority: this.#known.priority(entry) })
-    }
-    return all
   }
 }
 
@@ -104,20 +105,3 @@ interface StoredPeer {
 const ENVELOPE_BYTES = 1024
 /** Bytes reserved per entry for length prefixes and the priority fields. */
 const ENTRY_BYTES = 64
-
-/** Counts bytes against a size limit. */
-class ByteBudget {
-  readonly #limit: number
-  taken = 0
-
-  constructor(maxBytes: number) {
-    this.#limit = maxBytes
-  }
-
-  /** Reserves space for an entry. Returns false and reserves nothing if it does not fit. */
-  take(bytes: number): boolean {
-    if (this.taken + bytes + ENTRY_BYTES > this.#limit) return false
-    this.taken += bytes + ENTRY_BYTES
-    return true
-  }
-}

@@ -1,9 +1,6 @@
 import type { ComponentLogger, Logger as Libp2pLogger } from '@libp2p/interface'
 
-/**
- * Returns a libp2p logger that discards messages without formatting them, which halves the cost of a dial. This package
- * logs the important events itself.
- */
+/** Discards libp2p's messages unformatted, which halves the cost of a dial. This package logs the important events itself. */
 export function quietLogger(): ComponentLogger {
   const nothing = (): void => {}
   const logger: Libp2pLogger = Object.assign(nothing, {

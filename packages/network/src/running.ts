@@ -1,17 +1,12 @@
-import { errorText, type NodeId } from '@askee/core'
+import { errorText, type Mesh, type NodeId, type RequestHandler } from '@askee/core'
 import type { PeerId, PeerInfo } from '@libp2p/interface'
 import { peerIdFromString } from '@libp2p/peer-id'
 import { multiaddr } from '@multiformats/multiaddr'
 import { BlockFetcher } from './blocks/fetching.ts'
-import {
-  BLOCK_PROTOCOL,
-  BLOCK_PROTOCOL_LIMITS,
-  COMPRESSED_BLOCK_PROTOCOL,
-  COMPRESSED_BLOCK_PROTOCOL_LIMITS,
-} from './blocks/protocol.ts'
-import { BlockServer } from './blocks/serving.ts'
+import { getBlockProtocol } from './blocks/protocol.ts'
+import { createBlockServer } from './blocks/serving.ts'
 import { BootstrapPeerTracker } from './bootstrap-peer-tracker.ts'
-import { findClosestPeers, getClosestInRoutingTable } from './closest-peers.ts'
+import { createPeerLookup } from './closest-peers.ts'
 import { monitorConnections, probeConnection } from './connection-monitor.ts'
 import { withDeadline } from './deadline.ts'
 import {
@@ -37,26 +32,28 @@ import {
   unsupportedAddressFailure,
 } from './listen-failures.ts'
 import { ListeningPorts } from './listening-ports.ts'
+import type { MeshParts } from './parts.ts'
 import { PeerEvictionTracker } from './peer-eviction.ts'
 import { PeerManager } from './peer-manager.ts'
 import type { PeerPenalties } from './peer-penalties.ts'
 import { PeerStoreFile } from './peer-store-file.ts'
-import { AddressAnnouncer } from './reach/address-announcer.ts'
+import { startAddressAnnouncer } from './reach/address-announcer.ts'
 import { getStunServers, getTargetPeerId, isDirect, preferRelaysInUse } from './reach/addresses.ts'
 import { DirectConnectionUpgrader } from './reach/direct.ts'
 import { WebRTCTrafficCounter } from './reach/direct-traffic.ts'
 import { RelayFailover } from './reach/relay-failover.ts'
-import { RelayReservations } from './reach/relay-reservations.ts'
+import { createRelayRefresher } from './reach/relay-reservations.ts'
 import { startStunServer } from './reach/stun.ts'
 import { webRTCTransport } from './reach/webrtc.ts'
 import { ValidatingDhtDatastore } from './records/guarded-datastore.ts'
 import { RecordMaintenance } from './records/maintenance.ts'
-import { storeRecord } from './records/put.ts'
 import { rateLimitDhtMessages } from './records/rate-limits.ts'
-import { DhtRecordService } from './records/records.ts'
+import { createRecordService, storeRecord } from './records/records.ts'
 import { RequestService } from './requests/requests.ts'
 import type { RequestDispatcher } from './requests/serving.ts'
 import { removeStaleFiles } from './sealed-file.ts'
+
+export type PeerListener = Parameters<Mesh['onPeer']>[0]
 
 /** Configuration and state that survive a restart of the mesh: handlers, listeners and penalties. */
 export interface MeshContext {
@@ -65,32 +62,27 @@ export interface MeshContext {
   readonly dispatcher: RequestDispatcher
   readonly offences: PeerPenalties
   readonly gossip: GossipTopicService
-  readonly onPeer: (peer: NodeId, state: 'connected' | 'disconnected') => void
+  readonly peerListeners: ReadonlySet<PeerListener>
 }
 
 /** The parts of a started mesh. */
-export interface RunningMesh {
+export interface RunningMesh
+  extends Pick<Mesh, 'dial' | 'putRecord' | 'getRecord' | 'closestKnown' | 'closestPeers' | 'stop'> {
   readonly node: AskeeLibp2pNode
   readonly requests: RequestService
-  readonly records: DhtRecordService
   readonly blocks: BlockFetcher
-  readonly maintenance: RecordMaintenance
-  readonly traffic: Pick<WebRTCTrafficCounter, 'bytes'>
+  readonly traffic: WebRTCTrafficCounter
   readonly listenFailures: readonly ListenFailure[]
   readonly firstPeers: BootstrapPeerTracker
-  closestKnown(key: Uint8Array, count: number): NodeId[]
-  closestPeers(key: Uint8Array, count: number, signal: AbortSignal | undefined): Promise<NodeId[]>
-  dial(address: string, signal: AbortSignal | undefined): Promise<NodeId>
   reroute(): void
   /** Announces this node's addresses by gossip. */
   announceAddresses(): Promise<void>
-  stop(): Promise<void>
 }
 
 /** Builds and starts the parts of the mesh in order. If one part fails to start, the parts already started are stopped. */
 export async function startMesh(context: MeshContext, signal?: AbortSignal): Promise<RunningMesh> {
-  const { components, init, dispatcher, offences, gossip } = context
-  const { identity, blocks: blockStore, clock, timers, random, logger } = components
+  const { components, init, dispatcher, offences, gossip, peerListeners } = context
+  const { identity, clock, timers, random, logger } = components
   const stops: (() => unknown)[] = []
   const stop = async (): Promise<void> => {
     for (const end of stops.splice(0).reverse()) {
@@ -107,10 +99,9 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
     const known = new PeerEvictionTracker(identity.id)
     const datastore = new ValidatingDhtDatastore(clock, identity.id, known)
     if (init.memory !== undefined) await removeStaleFiles(init.memory)
-    const memory =
-      init.memory === undefined ? undefined : new PeerStoreFile(init.memory, known, random, logger)
+    const memory = init.memory && new PeerStoreFile(init.memory, known, random, logger)
     const ownRecords = (await memory?.load(datastore)) ?? []
-    const ports = init.memory === undefined ? undefined : new ListeningPorts(init.memory, random, logger)
+    const ports = init.memory && new ListeningPorts(init.memory, random, logger)
     const listen = init.listen ?? DEFAULT_LISTEN_ADDRESSES
     await assertFixedPortsFree(listen)
     const listenFailures: ListenFailure[] = []
@@ -143,77 +134,58 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
       },
       { ...init, listen: (await ports?.restore(listen)) ?? listen },
     )
-    rateLimitDhtMessages(node.services.dht, offences, clock)
-    limitAdvertisedPeers(node.services.dht)
-    const maintenance = new RecordMaintenance({
-      datastore,
+    const { dht, pubsub, listening } = node.services
+    const parts = {
+      identity,
+      blocks: components.blocks,
       clock,
       timers,
       random,
       logger,
+      offences,
+      libp2p: node,
+    }
+    rateLimitDhtMessages(dht, offences, clock)
+    limitAdvertisedPeers(dht)
+    const maintenance = new RecordMaintenance({
+      ...parts,
+      datastore,
       put: (key, bytes) =>
-        withDeadline(timers, DIAL_TIMEOUT_MS, undefined, (limit) =>
-          storeRecord(node.services.dht, key, bytes, limit),
-        ),
+        withDeadline(timers, DIAL_TIMEOUT_MS, undefined, (limit) => storeRecord(dht, key, bytes, limit)),
     })
     maintenance.restore(ownRecords)
-    const records = new DhtRecordService({ identity, dht: node.services.dht, clock, timers, maintenance })
     const choose = init.chooseRelays ?? preferRelaysInUse
     const onSwitch = (peer: PeerId): void => requests.move(peer.toString() as NodeId)
     const failover = new RelayFailover({
-      ...{ libp2p: node, choose, timers, logger, onSwitch },
-      ping: (connection) => probeConnection(connection, { timers, logger }),
+      ...parts,
+      choose,
+      onSwitch,
+      ping: (one) => probeConnection(one, parts),
     })
-    const requests = new RequestService(identity.id, node, failover, dispatcher, offences, timers)
+    const requests = new RequestService(identity.id, { ...parts, failover, dispatcher })
     const blocks = new BlockFetcher({
-      blocks: blockStore,
-      offences,
-      clock,
-      timers,
-      logger,
+      ...parts,
       request: (to, body, options, protocol) =>
         requests.request(to, protocol, body, { ...options, repeatable: true }),
     })
-    const blockServer = new BlockServer({
-      blocks: blockStore,
-      offences,
-      clock,
-      mayFetch: init.mayFetch ?? (() => true),
-      ...(init.paceServing === undefined ? {} : { pace: init.paceServing }),
-    })
+    const period = init.keepingPeriod ?? REDIAL_INTERVAL_MS
     const peerManager = new PeerManager(
       {
-        libp2p: node,
+        ...parts,
         known,
         firstPeers,
-        clock,
-        timers,
-        random,
-        logger,
         ping: (peer, limit) => node.services.ping.ping(peer, { signal: limit }),
-        discoverPeers: () => discoverPeers(node.services.dht, node.getPeers(), { random, timers }),
+        discoverPeers: () => discoverPeers(dht, node.getPeers(), parts),
       },
-      {
-        bootstrap,
-        minimumPeers: init.minimumPeers ?? MIN_CONNECTED_PEERS,
-        period: init.keepingPeriod ?? REDIAL_INTERVAL_MS,
-      },
+      { bootstrap, minimumPeers: init.minimumPeers ?? MIN_CONNECTED_PEERS, period },
     )
-    const relays = new RelayReservations({
-      libp2p: node,
-      ...node.services.listening,
-      choose,
-      logger,
-    })
+    const refreshRelays = createRelayRefresher({ ...parts, ...listening, choose })
     const direct = new DirectConnectionUpgrader({
-      libp2p: node,
-      clock,
-      timers,
-      logger,
+      ...parts,
       onDirect: onSwitch,
       isUsed: (connection) => requests.usesConnection(connection),
     })
-    const save = saver(async () => memory?.save(datastore, maintenance.own()), timers, logger)
+    const save = createSaver(async () => memory?.save(datastore, maintenance.own()), parts)
 
     multicastFound = (peer) => {
       if (node.getConnections(peer.id).length > 0) return
@@ -225,51 +197,43 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
         )
     }
     offences.onBlock((peer) => void node.hangUp(peerIdFromString(peer)).catch(() => undefined))
-    node.addEventListener('peer:connect', ({ detail }) =>
-      context.onPeer(detail.toString() as NodeId, 'connected'),
-    )
-    node.addEventListener('peer:disconnect', ({ detail }) =>
-      context.onPeer(detail.toString() as NodeId, 'disconnected'),
-    )
+    const emitPeer = (peer: PeerId, state: 'connected' | 'disconnected'): void => {
+      for (const listener of peerListeners) listener(peer.toString() as NodeId, state)
+    }
+    node.addEventListener('peer:connect', ({ detail }) => emitPeer(detail, 'connected'))
+    node.addEventListener('peer:disconnect', ({ detail }) => emitPeer(detail, 'disconnected'))
     node.addEventListener('peer:identify', ({ detail: { peerId, connection, protocols } }) => {
       if (connection.direction === 'outbound') known.reached(peerId, clock.now())
       save.soon()
       if (usesRelays(init)) {
-        void relays.refresh()
+        void refreshRelays()
         void direct.identified(connection, protocols)
       }
       // Skip a peer that has disconnected: opening a stream would dial whatever address it advertised.
       const isOpen = isDirect(connection) && connection.status === 'open'
-      if (isOpen && protocols.includes(REQUEST_PROTOCOL)) {
-        requests.prepare(peerId.toString() as NodeId)
-      }
+      if (isOpen && protocols.includes(REQUEST_PROTOCOL)) requests.prepare(peerId.toString() as NodeId)
     })
 
     signal?.throwIfAborted()
     stops.push(() => node.stop())
     await node.start()
     for (const address of listen) {
-      if (!node.services.listening.supports(multiaddr(address)))
-        listenFailures.push(unsupportedAddressFailure(address))
+      if (!listening.supports(multiaddr(address))) listenFailures.push(unsupportedAddressFailure(address))
     }
     for (const { address, cause, message } of listenFailures) logger.warn({ address, cause }, message)
     // The operator declared this node reachable, so announce its addresses immediately.
-    if (init.relayServer === 'on') node.services.listening.announcePublic()
-    await ports?.save(node.services.listening.addresses())
+    if (init.relayServer === 'on') listening.announcePublic()
+    await ports?.save(listening.addresses())
     stops.push(() => gossip.stop())
-    gossip.start(node.services.pubsub)
-    const announcer = new AddressAnnouncer({ libp2p: node, gossip, network: init.network, clock, logger })
-    stops.push(announcer.listen())
-    stops.push(
-      dispatcher.handle(BLOCK_PROTOCOL, BLOCK_PROTOCOL_LIMITS, ({ from, body, signal }) =>
-        blockServer.serve(from, body, signal),
-      ),
-      dispatcher.handle(
-        COMPRESSED_BLOCK_PROTOCOL,
-        COMPRESSED_BLOCK_PROTOCOL_LIMITS,
-        ({ from, body, signal }) => blockServer.serve(from, body, signal, 'compressed'),
-      ),
-    )
+    gossip.start(pubsub)
+    const announcer = startAddressAnnouncer(gossip, init.network, parts)
+    stops.push(announcer.stop)
+    const serveBlock = createBlockServer(parts, init)
+    for (const isCompressed of [false, true]) {
+      const { name, limits } = getBlockProtocol(isCompressed)
+      const handler: RequestHandler = ({ from, body, signal }) => serveBlock(from, body, signal, isCompressed)
+      stops.push(dispatcher.handle(name, limits, handler))
+    }
     stops.push(() => requests.stop())
     await requests.start()
     stops.push(() => save.end())
@@ -277,40 +241,34 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
     maintenance.start()
     stops.push(() => peerManager.stop())
     peerManager.start()
-    stops.push(monitorConnections({ libp2p: node, timers, logger }))
-    const repairGossipStreams = createGossipStreamRepairer(node, node.services.pubsub)
+    stops.push(monitorConnections(parts))
+    const repairGossipStreams = createGossipStreamRepairer(node, pubsub)
     const refresh = (): void => {
       repairGossipStreams()
       if (!usesRelays(init)) return
-      void relays.refresh()
+      void refreshRelays()
       direct.refresh()
     }
-    stops.push(timers.every(init.keepingPeriod ?? REDIAL_INTERVAL_MS, refresh))
-    if (init.relayServer === 'on') {
-      stops.push(await startStunServer(node.services.listening.addresses(), { clock, logger }))
-    }
+    stops.push(timers.every(period, refresh))
+    if (init.relayServer === 'on') stops.push(await startStunServer(listening.addresses(), parts))
     signal?.throwIfAborted()
 
-    const lookups = { dht: node.services.dht, timers, self: identity.id }
     return {
+      ...createRecordService(dht, maintenance, parts),
+      ...createPeerLookup(dht, parts),
       node,
       requests,
-      records,
       blocks,
-      maintenance,
       traffic,
       listenFailures,
       firstPeers,
       reroute() {
         if (!usesRelays(init)) return
-        void relays.refresh()
+        void refreshRelays()
         void failover.reroute()
       },
-      announceAddresses: () => announcer.announce(),
-      closestKnown: (key, count) => getClosestInRoutingTable(lookups, key, count),
-      closestPeers: (key, count, limit) => findClosestPeers(lookups, key, count, limit),
-      dial: (address, limit) =>
-        dialAddress({ libp2p: node, trusted, firstPeers, peerManager, timers }, address, limit),
+      announceAddresses: announcer.announce,
+      dial: (address, limit) => dialAddress({ ...parts, trusted, firstPeers, peerManager }, address, limit),
       stop,
     }
   } catch (error) {
@@ -326,11 +284,7 @@ interface Saver {
 }
 
 /** Debounces writes. The first write has a short delay and later writes have a longer one. `end` writes immediately. */
-function saver(
-  write: () => Promise<void>,
-  timers: Libp2pMeshComponents['timers'],
-  logger: Libp2pMeshComponents['logger'],
-): Saver {
+function createSaver(write: () => Promise<void>, { timers, logger }: MeshParts<'timers' | 'logger'>): Saver {
   let cancel: (() => void) | undefined
   let writing = Promise.resolve()
   let delay = PEER_STORE_FIRST_WRITE_DELAY_MS

@@ -56,10 +56,8 @@ export class SealedFile {
       return parse(this.#storage.sealing.open(this.#name, new Uint8Array(await readFile(this.#path))))
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined
-      this.#logger.warn(
-        { path: this.#path, error: errorText(error) },
-        'the saved state of the mesh cannot be read',
-      )
+      const details = { path: this.#path, error: errorText(error) }
+      this.#logger.warn(details, 'the saved state of the mesh cannot be read')
       await rename(this.#path, `${this.#path}.broken`).catch(() => undefined)
       return undefined
     }

@@ -2,7 +2,7 @@ import { type Digest, digestOf, type NodeId, silentLogger, systemRandom, utf8 } 
 import { createMemoryBlockStore, VirtualTime } from '@askee/core/testing'
 import { describe, expect, it } from 'vitest'
 import { encodeBlockRequest } from '../src/blocks/protocol.ts'
-import { BlockServer } from '../src/blocks/serving.ts'
+import { createBlockServer } from '../src/blocks/serving.ts'
 import {
   BLOCK_BURST_BYTES,
   BLOCK_BYTES_PER_SECOND,
@@ -40,43 +40,42 @@ function serving() {
     store,
     reads,
     offences,
-    serving: new BlockServer({ blocks, offences, clock: time, mayFetch: () => true }),
+    serve: createBlockServer({ blocks, offences, clock: time }, {}),
   }
 }
 
 describe('serving blocks', () => {
   it('NET-5 reads only the requested chunk, which must lie within the block', async () => {
-    const { store, reads, serving: server, offences } = serving()
+    const { store, reads, serve, offences } = serving()
     const block = systemRandom.bytes(BLOCK_CHUNK_BYTES + 10)
     const digest = await store.put(block)
-    expect((await server.serve(peer, encodeBlockRequest(digest, BLOCK_CHUNK_BYTES))).subarray(4)).toEqual(
+    expect((await serve(peer, encodeBlockRequest(digest, BLOCK_CHUNK_BYTES))).subarray(4)).toEqual(
       block.subarray(BLOCK_CHUNK_BYTES),
     )
     expect(reads).toEqual([[BLOCK_CHUNK_BYTES, 10]])
     for (const offset of [block.byteLength, DEFAULT_MAX_BLOCK_BYTES, 0xffff_ffff]) {
-      await expect(server.serve(peer, encodeBlockRequest(digest, offset))).rejects.toMatchObject({
+      await expect(serve(peer, encodeBlockRequest(digest, offset))).rejects.toMatchObject({
         code: 'blocks/malformed',
       })
     }
-    await expect(server.serve(peer, utf8('short'))).rejects.toMatchObject({ code: 'blocks/malformed' })
-    await expect(server.serve(peer, encodeBlockRequest(digestOf(utf8('?')), 0))).rejects.toMatchObject({
+    await expect(serve(peer, utf8('short'))).rejects.toMatchObject({ code: 'blocks/malformed' })
+    await expect(serve(peer, encodeBlockRequest(digestOf(utf8('?')), 0))).rejects.toMatchObject({
       code: 'mesh/not-found',
     })
     expect(reads).toHaveLength(1)
-    for (let i = 0; i < 60; i++)
-      await server.serve(peer, encodeBlockRequest(digest, 9e8)).catch(() => undefined)
+    for (let i = 0; i < 60; i++) await serve(peer, encodeBlockRequest(digest, 9e8)).catch(() => undefined)
     expect(offences.isBlocked(peer)).toBe(true)
     const empty = await store.put(new Uint8Array(0))
-    expect(await server.serve(other, encodeBlockRequest(empty, 0))).toEqual(new Uint8Array(4))
+    expect(await serve(other, encodeBlockRequest(empty, 0))).toEqual(new Uint8Array(4))
   })
 
   it('NET-5 rate-limits each peer by bytes, so that thousands of small blocks are not refused', async () => {
-    const { time, store, serving: server } = serving()
+    const { time, store, serve } = serving()
     const small = await store.put(new Uint8Array(20 * 1024))
     const chunks = async (from: NodeId, most: number): Promise<number> => {
       for (let served = 0; served < most; served++) {
         const offset = (served % 64) * BLOCK_CHUNK_BYTES
-        const answer = server.serve(from, encodeBlockRequest(LARGE, offset))
+        const answer = serve(from, encodeBlockRequest(LARGE, offset))
         const code = await answer.then(
           () => undefined,
           (error: { code: string }) => error.code,
@@ -87,7 +86,7 @@ describe('serving blocks', () => {
       }
       return most
     }
-    for (let i = 0; i < 3000; i++) await server.serve(other, encodeBlockRequest(small, 0))
+    for (let i = 0; i < 3000; i++) await serve(other, encodeBlockRequest(small, 0))
     const burst = BLOCK_BURST_BYTES / BLOCK_CHUNK_BYTES
     expect(await chunks(peer, 1000)).toBe(burst - 1)
     await time.advance(1000)
@@ -100,30 +99,30 @@ describe('serving blocks', () => {
     const { store, offences, time } = serving()
     const paced: [NodeId, number][] = []
     let mayFetch = true
-    const server = new BlockServer({
-      blocks: store,
-      offences,
-      clock: time,
-      mayFetch: () => mayFetch,
-      pace: async (to, _digest, bytes, signal) => {
-        paced.push([to, bytes])
-        signal?.throwIfAborted()
+    const serve = createBlockServer(
+      { blocks: store, offences, clock: time },
+      {
+        mayFetch: () => mayFetch,
+        paceServing: async (to, _digest, bytes, signal) => {
+          paced.push([to, bytes])
+          signal?.throwIfAborted()
+        },
       },
-    })
+    )
     const digest = await store.put(systemRandom.bytes(BLOCK_CHUNK_BYTES + 10))
     const last = encodeBlockRequest(digest, BLOCK_CHUNK_BYTES)
-    await server.serve(peer, last)
+    await serve(peer, last)
     expect(paced).toEqual([[peer, 10]])
-    await expect(server.serve(peer, last, AbortSignal.abort(new Error('gone')))).rejects.toThrow('gone')
-    const waiting = server.serve(peer, last)
+    await expect(serve(peer, last, AbortSignal.abort(new Error('gone')))).rejects.toThrow('gone')
+    const waiting = serve(peer, last)
     mayFetch = false
     await expect(waiting).rejects.toMatchObject({ code: 'mesh/not-found' })
   })
 
   it('NET-5 bans a peer that retries refused requests at once, but not one that backs off', async () => {
-    const { time, offences, serving: server } = serving()
+    const { time, offences, serve } = serving()
     const ask = async (from: NodeId): Promise<boolean> =>
-      server.serve(from, encodeBlockRequest(LARGE, 0)).then(
+      serve(from, encodeBlockRequest(LARGE, 0)).then(
         () => true,
         () => false,
       )

@@ -29,14 +29,13 @@ async function ask(dials: readonly (Error | Partial<Connection>)[]): Promise<[st
     best: () => undefined,
     unlessReplaced: (_: Connection, opening: unknown) => opening,
   } as unknown as RelayFailover
-  const requests = new RequestService(
-    self,
-    { dial } as unknown as Libp2p,
-    paths,
-    {} as RequestDispatcher,
-    {} as PeerPenalties,
-    systemTimers,
-  )
+  const requests = new RequestService(self, {
+    libp2p: { dial } as unknown as Libp2p,
+    failover: paths,
+    dispatcher: {} as RequestDispatcher,
+    offences: {} as PeerPenalties,
+    timers: systemTimers,
+  })
   const answer = requests.request(other as NodeId, '/askee/test/echo/1', new Uint8Array(), {})
   return [await answer.then(String, ({ message }) => message), count]
 }

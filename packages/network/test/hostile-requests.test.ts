@@ -5,7 +5,7 @@ import type { Stream } from '@libp2p/interface'
 import { afterEach, describe, expect, it } from 'vitest'
 import { PEER_BAN_MS, PENALTY_BAN_THRESHOLD, PENALTY_DECAY_PER_SECOND } from '../src/defaults.ts'
 import type { Libp2pMesh } from '../src/index.ts'
-import { ProtocolRequestLimiter } from '../src/limits.ts'
+import { createRequestLimiter } from '../src/limits.ts'
 import { PeerPenalties } from '../src/peer-penalties.ts'
 import { encodeFrameHead, encodeRequestHead, FRAME_KINDS } from '../src/requests/frames.ts'
 import {
@@ -191,10 +191,10 @@ describe('per-peer limits', () => {
 
   it('NET-5 allows each peer its burst and then its sustained rate', async () => {
     const time = new VirtualTime()
-    const use = new ProtocolRequestLimiter({ ...LIMITS, ratePerSecond: 10, burst: 5, concurrency: 100 }, time)
+    const use = createRequestLimiter({ ...LIMITS, ratePerSecond: 10, burst: 5, concurrency: 100 }, time)
     const enter = (): number => {
       let entered = 0
-      for (let leave = use.enter(peer); leave !== undefined; leave = use.enter(peer)) {
+      for (let leave = use(peer); leave !== undefined; leave = use(peer)) {
         leave()
         entered++
       }
@@ -205,7 +205,7 @@ describe('per-peer limits', () => {
     expect(enter()).toBe(3)
     await time.advance(60_000)
     expect(enter()).toBe(5)
-    expect(use.enter('other' as NodeId)).toBeDefined()
+    expect(use('other' as NodeId)).toBeDefined()
   })
 
   it('NET-5 blocks a peer temporarily when its decaying penalty points reach the limit', async () => {

@@ -22,7 +22,7 @@ import {
 import { PeerPenalties } from '../src/peer-penalties.ts'
 import { RequestChannel } from '../src/requests/channel.ts'
 import { encodeFrameHead, encodeRequestHead, FRAME_KINDS } from '../src/requests/frames.ts'
-import { InboundRequestStream } from '../src/requests/inbound.ts'
+import { serveRequestStream } from '../src/requests/inbound.ts'
 import { InboundRequestQuota } from '../src/requests/inbound-quota.ts'
 import { RequestDispatcher } from '../src/requests/serving.ts'
 
@@ -73,7 +73,12 @@ function answering(quota?: InboundRequestQuota) {
   })
   const stream = () => {
     const end = new StreamEnd()
-    new InboundRequestStream(peer, end as unknown as Stream, dispatcher, offences, time, quota)
+    serveRequestStream(
+      peer,
+      end as unknown as Stream,
+      { dispatcher, offences, timers: time },
+      quota ?? new InboundRequestQuota(),
+    )
     return end
   }
   return { time, offences, stream, gate }
@@ -122,13 +127,8 @@ describe('resource exhaustion by requests', () => {
       throw new AskeeError('store/damaged', '/home/maria/.local/share/askee/consents.db is damaged')
     })
     const end = new StreamEnd()
-    new InboundRequestStream(
-      peer,
-      end as unknown as Stream,
-      dispatcher,
-      new PeerPenalties(time, silentLogger),
-      time,
-    )
+    const parts = { dispatcher, offences: new PeerPenalties(time, silentLogger), timers: time }
+    serveRequestStream(peer, end as unknown as Stream, parts, new InboundRequestQuota())
     end.arrive(concat(upload(1, 10), new Uint8Array(10)))
     await turn()
     const sent = Buffer.concat(end.sent).toString('latin1')

@@ -385,7 +385,7 @@ describe('the peer store file', () => {
     const put = (bytes: number, priority = { kept: false, reached: 0 }) => {
       const key = new Key(`/peers/${String(names++).padStart(60, 'b')}`)
       known.add(key.toString())
-      known.restore(key.toString(), priority)
+      known.update(key.toString(), priority)
       store.put(key, new Uint8Array(bytes).fill(7))
       return key
     }

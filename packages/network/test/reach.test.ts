@@ -16,7 +16,7 @@ import {
   type RelaySelector,
 } from '../src/reach/addresses.ts'
 import { removePrivateCandidates, sanitizeIceCandidate } from '../src/reach/candidates.ts'
-import { RelayReservations } from '../src/reach/relay-reservations.ts'
+import { createRelayRefresher } from '../src/reach/relay-reservations.ts'
 import { startStunServer, stunBindingResponse } from '../src/reach/stun.ts'
 import { createLoopbackNode, randomNodeId } from './nodes.ts'
 
@@ -209,7 +209,7 @@ describe('relay outages', () => {
     )
     await node.start()
     stops.push(() => node.stop())
-    const listening = new RelayReservations({
+    const refresh = createRelayRefresher({
       libp2p: node,
       ...node.services.listening,
       choose: (known) => known.map(({ node }) => node),
@@ -222,7 +222,7 @@ describe('relay outages', () => {
       // Fake libp2p's address for such a connection, because our WebRTC transport rejects loopback candidates.
       Object.assign(connection, { remoteAddr: multiaddr(`/webrtc/p2p/${relay.self}`) })
       await eventually(async () => {
-        await listening.refresh()
+        await refresh()
         return isListenedAt()
       })
       return connection

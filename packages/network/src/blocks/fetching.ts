@@ -1,16 +1,12 @@
 import {
   AskeeError,
-  type BlockStore,
-  type Clock,
   type Digest,
   digestOf,
   errorText,
   type GetBlockOptions,
-  type Logger,
   type NodeId,
   type ProtocolName,
   type RequestOptions,
-  type Timers,
 } from '@askee/core'
 import {
   BAD_RESPONSE_PENALTY,
@@ -24,24 +20,12 @@ import {
   INITIAL_BLOCK_BACKOFF_MS,
   MAX_BLOCK_BACKOFF_MS,
 } from '../defaults.ts'
-import type { PeerPenalties } from '../peer-penalties.ts'
+import type { MeshParts } from '../parts.ts'
 import { type ExclusiveAccessAcquirer, PeerSemaphore } from './peer-semaphore.ts'
-import {
-  BLOCK_PROTOCOL,
-  BLOCK_PROTOCOL_LIMITS,
-  COMPRESSED_BLOCK_PROTOCOL,
-  COMPRESSED_BLOCK_PROTOCOL_LIMITS,
-  decodeBlockResponse,
-  decompressChunk,
-  encodeBlockRequest,
-} from './protocol.ts'
+import { decodeBlockResponse, decompressChunk, encodeBlockRequest, getBlockProtocol } from './protocol.ts'
 
-export interface BlockFetcherComponents {
-  readonly blocks: BlockStore
-  readonly offences: PeerPenalties
-  readonly clock: Clock
-  readonly timers: Timers
-  readonly logger: Logger
+export interface BlockFetcherComponents
+  extends MeshParts<'blocks' | 'offences' | 'clock' | 'timers' | 'logger'> {
   readonly request: (
     to: NodeId,
     body: Uint8Array,
@@ -67,10 +51,8 @@ export class BlockFetcher {
 
   async put(bytes: Uint8Array): Promise<Digest> {
     if (bytes.byteLength > HARD_MAX_BLOCK_BYTES) {
-      throw new AskeeError(
-        'mesh/too-large',
-        `expected at most ${HARD_MAX_BLOCK_BYTES} bytes, received ${bytes.byteLength}`,
-      )
+      const message = `expected at most ${HARD_MAX_BLOCK_BYTES} bytes, received ${bytes.byteLength}`
+      throw new AskeeError('mesh/too-large', message)
     }
     return this.#components.blocks.put(bytes)
   }
@@ -160,15 +142,16 @@ export class BlockFetcher {
     digest: Digest,
     offset: number,
     maxChunkBytes: number,
-    { signal, pace, compressed = false }: FetchOptions,
+    options: FetchOptions,
   ): Promise<{ total: number; chunk: Uint8Array }> {
+    const { signal, pace, compressed } = options
     const body = encodeBlockRequest(digest, offset)
     // Throttle before acquiring the semaphore, so that a throttled fetch does not block the others.
     const onReceived = await pace?.(maxChunkBytes)
     let answer: Uint8Array
     try {
       answer = await this.#semaphore.run(from, signal, (runExclusively) =>
-        this.#requestChunk(from, digest, body, { signal, runExclusively, compressed }),
+        this.#requestChunk(from, digest, body, options, runExclusively),
       )
     } catch (error) {
       // The size of an interrupted response is unknown, so the full chunk is charged.
@@ -191,19 +174,12 @@ export class BlockFetcher {
     from: NodeId,
     digest: Digest,
     body: Uint8Array,
-    {
-      signal,
-      runExclusively,
-      compressed,
-    }: {
-      readonly compressed: boolean
-      readonly signal: AbortSignal | undefined
-      readonly runExclusively: ExclusiveAccessAcquirer
-    },
+    { signal, compressed = false }: FetchOptions,
+    runExclusively: ExclusiveAccessAcquirer,
   ): Promise<Uint8Array> {
     const { request, clock, timers } = this.#components
-    const protocol = compressed ? COMPRESSED_BLOCK_PROTOCOL : BLOCK_PROTOCOL
-    const { maxResponseBytes } = compressed ? COMPRESSED_BLOCK_PROTOCOL_LIMITS : BLOCK_PROTOCOL_LIMITS
+    const { name: protocol, limits } = getBlockProtocol(compressed)
+    const { maxResponseBytes } = limits
     let deadline = clock.monotonic() + BLOCK_RETRY_PERIOD_MS
     for (let wait = INITIAL_BLOCK_BACKOFF_MS; ; wait = Math.min(2 * wait, MAX_BLOCK_BACKOFF_MS)) {
       try {
@@ -238,8 +214,6 @@ function isCoded(error: unknown, code: string): error is AskeeError {
 }
 
 function tooLarge(digest: Digest, expected: number, received: number): AskeeError {
-  return new AskeeError(
-    'mesh/too-large',
-    `block ${digest}: expected at most ${expected} bytes, it has ${received}`,
-  )
+  const message = `block ${digest}: expected at most ${expected} bytes, it has ${received}`
+  return new AskeeError('mesh/too-large', message)
 }

@@ -15,9 +15,9 @@ import { BLOCK_CHUNK_BYTES, CONCURRENT_CHUNKS_PER_PEER } from '../defaults.ts'
  * block, then at most 1 MiB from that offset. A missing block and a forbidden block are both refused with
  * `mesh/not-found`, so the requester cannot distinguish them. A requester over its byte limit gets `mesh/rate-limited`.
  */
-export const BLOCK_PROTOCOL: ProtocolName = '/askee/block/1'
+const BLOCK_PROTOCOL: ProtocolName = '/askee/block/1'
 /** Limits of the block protocol. The limit on requests per second only stops floods; serving.ts limits the bytes sent. */
-export const BLOCK_PROTOCOL_LIMITS: ProtocolLimits = {
+const BLOCK_PROTOCOL_LIMITS: ProtocolLimits = {
   maxRequestBytes: 36,
   maxResponseBytes: BLOCK_CHUNK_BYTES + 4,
   ratePerSecond: 1000,
@@ -26,10 +26,16 @@ export const BLOCK_PROTOCOL_LIMITS: ProtocolLimits = {
 }
 
 /** Like `BLOCK_PROTOCOL`, but each chunk is a Zstandard frame, which can be slightly larger than its content. */
-export const COMPRESSED_BLOCK_PROTOCOL: ProtocolName = '/askee/block/2'
-export const COMPRESSED_BLOCK_PROTOCOL_LIMITS: ProtocolLimits = {
+const COMPRESSED_BLOCK_PROTOCOL: ProtocolName = '/askee/block/2'
+const COMPRESSED_BLOCK_PROTOCOL_LIMITS: ProtocolLimits = {
   ...BLOCK_PROTOCOL_LIMITS,
   maxResponseBytes: BLOCK_CHUNK_BYTES + 8192,
+}
+
+export function getBlockProtocol(isCompressed: boolean): { name: ProtocolName; limits: ProtocolLimits } {
+  return isCompressed
+    ? { name: COMPRESSED_BLOCK_PROTOCOL, limits: COMPRESSED_BLOCK_PROTOCOL_LIMITS }
+    : { name: BLOCK_PROTOCOL, limits: BLOCK_PROTOCOL_LIMITS }
 }
 
 /** Zstandard options. Large output buffers save round trips through Node's thread pool. */
@@ -42,11 +48,8 @@ export function compressChunk(chunk: Uint8Array): Promise<Uint8Array> {
 /** Decompresses a Zstandard frame. Returns undefined if the frame is invalid or its content exceeds the chunk size. */
 export function decompressChunk(frame: Uint8Array): Promise<Uint8Array | undefined> {
   const params = { [constants.ZSTD_d_windowLogMax]: 23 }
-  return promisify(zstdDecompress)(frame, {
-    ...ZSTD_OPTIONS,
-    params,
-    maxOutputLength: BLOCK_CHUNK_BYTES,
-  }).catch(() => undefined)
+  const options = { ...ZSTD_OPTIONS, params, maxOutputLength: BLOCK_CHUNK_BYTES }
+  return promisify(zstdDecompress)(frame, options).catch(() => undefined)
 }
 
 export function encodeBlockRequest(digest: Digest, offset: number): Uint8Array {
@@ -61,10 +64,8 @@ export function decodeBlockRequest(body: Uint8Array): { digest: Digest; offset: 
   if (body.byteLength !== 36) {
     throw new AskeeError('blocks/malformed', `expected 36 bytes, received ${body.byteLength}`)
   }
-  return {
-    digest: toHex(body.subarray(0, 32)) as Digest,
-    offset: new DataView(body.buffer, body.byteOffset + 32, 4).getUint32(0),
-  }
+  const offset = new DataView(body.buffer, body.byteOffset + 32, 4).getUint32(0)
+  return { digest: toHex(body.subarray(0, 32)) as Digest, offset }
 }
 
 export function encodeBlockResponse(total: number, chunk: Uint8Array): Uint8Array {
@@ -77,8 +78,6 @@ export function encodeBlockResponse(total: number, chunk: Uint8Array): Uint8Arra
 /** Returns undefined if the response is too short to be valid. */
 export function decodeBlockResponse(answer: Uint8Array): { total: number; chunk: Uint8Array } | undefined {
   if (answer.byteLength < 4) return undefined
-  return {
-    total: new DataView(answer.buffer, answer.byteOffset, 4).getUint32(0),
-    chunk: answer.subarray(4),
-  }
+  const total = new DataView(answer.buffer, answer.byteOffset, 4).getUint32(0)
+  return { total, chunk: answer.subarray(4) }
 }

@@ -1,4 +1,4 @@
-import { AskeeError, type BlockStore, type Clock, type Digest, type NodeId } from '@askee/core'
+import { AskeeError, type NodeId } from '@askee/core'
 import {
   BLOCK_BURST_BYTES,
   BLOCK_BYTES_PER_SECOND,
@@ -7,55 +7,22 @@ import {
   BYTE_LIMIT_EXCEEDED_PENALTY,
   REFUSED_REQUEST_PENALTY,
 } from '../defaults.ts'
+import type { Libp2pMeshInit } from '../init.ts'
 import { PeerRateLimiter } from '../limits.ts'
-import type { PeerPenalties } from '../peer-penalties.ts'
+import type { MeshParts } from '../parts.ts'
 import { compressChunk, decodeBlockRequest, encodeBlockResponse } from './protocol.ts'
 
-export interface BlockServerComponents {
-  readonly blocks: BlockStore
-  readonly offences: PeerPenalties
-  readonly clock: Clock
-  readonly mayFetch: (peer: NodeId, digest: Digest) => boolean
-  /** Throttles the bytes sent to a peer. */
-  readonly pace?: BlockThrottle
-}
-
 /**
- * Resolves when `bytes` of a block may be sent to the peer.
- * @throws AskeeError `mesh/rate-limited` if the wait would be too long; the peer then retries
+ * Returns the handler that serves chunks of locally stored blocks, with a byte rate limit per peer. Authorization, existence
+ * and the rate limit are checked before any data is read. An unauthorized peer gets the same error as for a missing block.
+ * The handler throws `blocks/malformed`, `mesh/not-found` or `mesh/rate-limited`.
  */
-export type BlockThrottle = (
-  peer: NodeId,
-  digest: Digest,
-  bytes: number,
-  signal?: AbortSignal,
-) => Promise<void>
-
-/** Serves chunks of locally stored blocks, with a byte rate limit per peer. */
-export class BlockServer {
-  readonly #components: BlockServerComponents
-  readonly #served: PeerRateLimiter
-
-  constructor(components: BlockServerComponents) {
-    this.#components = components
-    this.#served = new PeerRateLimiter(
-      { perSecond: BLOCK_BYTES_PER_SECOND, burst: BLOCK_BURST_BYTES },
-      components.clock,
-    )
-  }
-
-  /**
-   * Handles a chunk request. Authorization, existence and the rate limit are checked before any data is read. An
-   * unauthorized peer gets the same error as for a missing block.
-   * @throws AskeeError `blocks/malformed` | `mesh/not-found` | `mesh/rate-limited`
-   */
-  async serve(
-    from: NodeId,
-    body: Uint8Array,
-    signal?: AbortSignal,
-    encoding: 'plain' | 'compressed' = 'plain',
-  ): Promise<Uint8Array> {
-    const { blocks, offences, mayFetch, pace } = this.#components
+export function createBlockServer(
+  { blocks, offences, clock }: MeshParts<'blocks' | 'offences' | 'clock'>,
+  { mayFetch = () => true, paceServing }: Pick<Libp2pMeshInit, 'mayFetch' | 'paceServing'>,
+): (from: NodeId, body: Uint8Array, signal?: AbortSignal, isCompressed?: boolean) => Promise<Uint8Array> {
+  const served = new PeerRateLimiter({ perSecond: BLOCK_BYTES_PER_SECOND, burst: BLOCK_BURST_BYTES }, clock)
+  return async (from, body, signal, isCompressed) => {
     const { digest, offset } = decodeBlockRequest(body)
     if (!mayFetch(from, digest)) throw notHere()
     const total = await blocks.sizeOf(digest)
@@ -65,7 +32,7 @@ export class BlockServer {
       throw new AskeeError('blocks/malformed', `expected an offset below ${total}, received ${offset}`)
     }
     const length = Math.min(BLOCK_CHUNK_BYTES, total - offset)
-    if (!this.#served.take(from, length + BLOCK_REQUEST_COST_BYTES)) {
+    if (!served.take(from, length + BLOCK_REQUEST_COST_BYTES)) {
       offences.penalize(from, BYTE_LIMIT_EXCEEDED_PENALTY, 'more bytes of blocks than allowed')
       throw new AskeeError('mesh/rate-limited', 'slow down')
     }
@@ -74,8 +41,8 @@ export class BlockServer {
       if (chunk === undefined) throw notHere()
       return chunk
     }
-    const compressed = encoding === 'compressed' ? await compressChunk(await read()) : undefined
-    await pace?.(from, digest, compressed?.byteLength ?? length, signal)
+    const compressed = isCompressed ? await compressChunk(await read()) : undefined
+    await paceServing?.(from, digest, compressed?.byteLength ?? length, signal)
     // Access may have been revoked during the wait.
     if (!mayFetch(from, digest)) throw notHere()
     return encodeBlockResponse(total, compressed ?? (await read()))

@@ -26,18 +26,12 @@ export function isRelayed(address: Multiaddr): boolean {
   return address.toString().includes('/p2p-circuit')
 }
 
-/**
- * Whether the connection is not relayed. libp2p's own `direct` flag is wrongly true for a connection through a relay that is
- * itself reached by WebRTC.
- */
+/** Whether the connection is not relayed. libp2p's `direct` flag is wrongly true if the relay is itself reached by WebRTC. */
 export function isDirect({ remoteAddr }: Pick<Connection, 'remoteAddr'>): boolean {
   return !CIRCUIT_SUFFIX_PATTERN.test(remoteAddr.toString())
 }
 
-/**
- * Whether a relayed address lacks the relay's host. libp2p produces such an address when this node is connected to the relay by
- * WebRTC.
- */
+/** Whether a relayed address lacks the relay's host, as happens when this node is connected to the relay by WebRTC. */
 export function lacksRelayHost(address: Multiaddr): boolean {
   return address.toString().startsWith('/webrtc/')
 }
@@ -47,10 +41,7 @@ export function getRelayPeerId(address: Multiaddr): string | undefined {
   return RELAY.exec(address.toString())?.[1]
 }
 
-/**
- * Returns the network prefix of an IP address, at the length that an internet provider typically owns: /16 for IPv4, /32 for
- * IPv6. For a DNS address, returns the name.
- */
+/** Returns the prefix that an internet provider typically owns (/16 for IPv4, /32 for IPv6), or the name of a DNS address. */
 export function getNetworkPrefix(address: Multiaddr): string {
   const [, kind = '', host = ''] = address.toString().split('/')
   return kind.startsWith('ip') ? host.split(/[.:]/, 2).join('.') : host

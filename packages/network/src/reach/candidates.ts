@@ -20,9 +20,6 @@ export function sanitizeIceCandidate(candidate: string): string | undefined {
 export function removePrivateCandidates(sdp: string): string {
   return sdp
     .split(/\r\n|\r|\n/)
-    .flatMap((line) => {
-      if (!/^\s*a=candidate:/i.test(line)) return [line]
-      return sanitizeIceCandidate(line) ?? []
-    })
+    .flatMap((line) => (/^\s*a=candidate:/i.test(line) ? (sanitizeIceCandidate(line) ?? []) : [line]))
     .join('\r\n')
 }

@@ -1,24 +1,20 @@
-import { type Clock, errorText, type Logger, type Timers } from '@askee/core'
-import type { Connection, Libp2p, PeerId } from '@libp2p/interface'
+import { errorText } from '@askee/core'
+import type { Connection, PeerId } from '@libp2p/interface'
 import { multiaddr } from '@multiformats/multiaddr'
 import { withDeadline } from '../deadline.ts'
 import { DIRECT_DIAL_TIMEOUT_MS } from '../defaults.ts'
+import type { MeshParts } from '../parts.ts'
 import { CIRCUIT_SUFFIX_PATTERN, isDirect } from './addresses.ts'
 
 /** The protocol over which two peers negotiate a WebRTC connection. */
 const SIGNALING_PROTOCOL = '/webrtc-signaling/0.0.1'
-
 /** Time after which both peers are assumed to have moved their requests to a newly opened direct connection. */
 const SETTLED_MS = 10_000
-
 /** Initial delay before retrying a direct connection. It doubles on each retry. */
 const RETRY_MS = 30_000
 
-export interface DirectConnectionUpgraderComponents {
-  readonly libp2p: Libp2p
-  readonly clock: Clock
-  readonly timers: Timers
-  readonly logger: Logger
+export interface DirectConnectionUpgraderComponents
+  extends MeshParts<'libp2p' | 'clock' | 'timers' | 'logger'> {
   /** Called when requests to the peer should move to the direct connection. */
   readonly onDirect: (peer: PeerId) => void
   /** Whether requests still run over a connection. */
@@ -66,12 +62,8 @@ export class DirectConnectionUpgrader {
     const { libp2p, clock, timers, logger } = this.#components
     const peer = connection.remotePeer
     const next = this.#tries.get(connection)
-    if (
-      next === undefined ||
-      clock.monotonic() < next.after ||
-      libp2p.getConnections(peer).some(isOpenDirect)
-    )
-      return
+    if (next === undefined || clock.monotonic() < next.after) return
+    if (libp2p.getConnections(peer).some(isOpenDirect)) return
     this.#tries.set(connection, { after: clock.monotonic() + next.wait, wait: 2 * next.wait })
     const address = connection.remoteAddr.toString().replace(CIRCUIT_SUFFIX_PATTERN, '')
     try {

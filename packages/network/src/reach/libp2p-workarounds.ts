@@ -13,19 +13,26 @@ function withOverrides<T extends object>(original: T, members: Partial<Record<ke
   })
 }
 
-interface Components {
+/** A libp2p service or transport factory. */
+type Factory<T, S> = (components: T) => S
+
+/** Returns a wrapper for factories, which replaces some of the components that libp2p passes to them. */
+function overriding<C extends object>(replace: (components: C) => object) {
+  return <T extends C, S>(service: Factory<T, S>): Factory<T, S> =>
+    (components) =>
+      service(withOverrides(components, replace(components)))
+}
+
+interface Dialing {
   readonly connectionManager: { openConnection(target: never, options?: object): Promise<unknown> }
 }
 
 /** Wraps the DHT service so that it does not ping a connected peer before adding it to the routing table. */
-export function withoutDhtPings<T extends Components, S>(
-  service: (components: T) => S,
-): (components: T) => S {
-  return (components) => {
-    const ping = (peer: never, options?: object) => components.connectionManager.openConnection(peer, options)
-    return service(withOverrides(components, { ping: { ping } } as never))
-  }
-}
+export const withoutDhtPings = overriding((components: Dialing) => ({
+  ping: {
+    ping: (peer: never, options?: object) => components.connectionManager.openConnection(peer, options),
+  },
+}))
 
 /**
  * A random walk that yields no peers; `PeerManager` discovers them instead. libp2p's walk never pauses between lookups,
@@ -33,12 +40,7 @@ export function withoutDhtPings<T extends Components, S>(
  */
 const noWalk = { walk: async function* () {} }
 
-/** Disables the DHT random walk for a service. */
-export function withoutRandomWalk<T extends object, S>(service: (components: T) => S): (components: T) => S {
-  return (components) => service(withOverrides(components, { randomWalk: noWalk } as never))
-}
-
-interface RelayComponents {
+interface Addressing {
   readonly addressManager: {
     confirmObservedAddr(address: Multiaddr, options?: object): void
     removeObservedAddr(address: Multiaddr, options?: object): void
@@ -49,57 +51,35 @@ interface RelayComponents {
  * Wraps the relay transport to drop addresses without a host, which result from a reservation over WebRTC. libp2p
  * cannot store them, and its error would crash the process.
  */
-export function withoutHostlessAddresses<T extends RelayComponents, S>(
-  service: (components: T) => S,
-): (components: T) => S {
-  return withoutRandomWalk((components) => {
-    const manager = components.addressManager
-    const addressManager = withOverrides(manager, {
-      confirmObservedAddr: (address: Multiaddr, options?: object) =>
-        lacksRelayHost(address) ? undefined : manager.confirmObservedAddr(address, options),
-      removeObservedAddr: (address: Multiaddr, options?: object) =>
-        lacksRelayHost(address) ? undefined : manager.removeObservedAddr(address, options),
-    })
-    return service(withOverrides(components, { addressManager } as never))
-  })
-}
+export const withoutHostlessAddresses = overriding(({ addressManager }: Addressing) => ({
+  randomWalk: noWalk,
+  addressManager: withOverrides(addressManager, {
+    confirmObservedAddr: (address: Multiaddr, options?: object) =>
+      lacksRelayHost(address) ? undefined : addressManager.confirmObservedAddr(address, options),
+    removeObservedAddr: (address: Multiaddr, options?: object) =>
+      lacksRelayHost(address) ? undefined : addressManager.removeObservedAddr(address, options),
+  }),
+}))
 
 /** Wraps AutoNAT so that each probe dials a new connection, instead of reusing and then closing an existing one. */
-export function withNewConnectionPerProbe<T extends Components, S>(
-  service: (components: T) => S,
-): (components: T) => S {
-  return withoutRandomWalk((components) => {
-    const manager = components.connectionManager
-    const openConnection = (target: never, options?: object) =>
-      manager.openConnection(target, { ...options, force: true })
-    return service(
-      withOverrides(components, { connectionManager: withOverrides(manager, { openConnection }) } as never),
-    )
-  })
-}
+export const withNewConnectionPerProbe = overriding(({ connectionManager }: Dialing) => {
+  const openConnection = (target: never, options?: object) =>
+    connectionManager.openConnection(target, { ...options, force: true })
+  return { randomWalk: noWalk, connectionManager: withOverrides(connectionManager, { openConnection }) }
+})
 
-interface ConnectedComponents {
+interface Connected {
   readonly connectionManager: { getConnections(peer?: PeerId): Connection[] }
 }
 
-/**
- * Wraps the relay service so that it sees a peer's direct connections before the relayed ones. Forwarding can fail if the service
- * picks a relayed connection.
- */
-export function withDirectConnectionsFirst<T extends ConnectedComponents, S>(
-  service: (components: T) => S,
-): (components: T) => S {
-  return (components) => {
-    const manager = components.connectionManager
-    const getConnections = (peer?: PeerId) =>
-      manager.getConnections(peer).toSorted((a, b) => Number(isDirect(b)) - Number(isDirect(a)))
-    return service(
-      withOverrides(components, { connectionManager: withOverrides(manager, { getConnections }) } as never),
-    )
-  }
-}
+/** Wraps the relay service so that it sees a peer's direct connections first. Forwarding over a relayed one can fail. */
+export const withDirectConnectionsFirst = overriding(({ connectionManager }: Connected) => {
+  const getConnections = (peer?: PeerId) =>
+    connectionManager.getConnections(peer).toSorted((a, b) => Number(isDirect(b)) - Number(isDirect(a)))
+  return { connectionManager: withOverrides(connectionManager, { getConnections }) }
+})
 
-interface WebRTCComponents {
+interface Upgrading {
   readonly upgrader: { upgradeInbound(connection: never, options: never): Promise<void> }
 }
 
@@ -107,22 +87,14 @@ interface WebRTCComponents {
  * Wraps the WebRTC transport to reject an inbound connection whose dialer has given up. @libp2p/webrtc mistakes the end of
  * signaling for success, and libp2p would then prefer the dead connection to the working relayed one.
  */
-export function withoutFailedWebRTCConnections<T extends WebRTCComponents, S>(
-  service: (components: T) => S,
-): (components: T) => S {
-  return (components) => {
-    const { upgrader } = components
-    const upgradeInbound = async (
-      connection: { peerConnection: { connectionState: string } },
-      options: never,
-    ) => {
-      const { connectionState } = connection.peerConnection
-      if (connectionState !== 'connected')
-        throw new Error(`expected a WebRTC connection, but it is ${connectionState}`)
-      await upgrader.upgradeInbound(connection as never, options)
-    }
-    return service(
-      withOverrides(components, { upgrader: withOverrides(upgrader, { upgradeInbound }) } as never),
-    )
+export const withoutFailedWebRTCConnections = overriding(({ upgrader }: Upgrading) => {
+  const upgradeInbound = async (
+    connection: { peerConnection: { connectionState: string } },
+    options: never,
+  ) => {
+    const state = connection.peerConnection.connectionState
+    if (state !== 'connected') throw new Error(`expected a WebRTC connection, but it is ${state}`)
+    await upgrader.upgradeInbound(connection as never, options)
   }
-}
+  return { upgrader: withOverrides(upgrader, { upgradeInbound }) }
+})

@@ -1,19 +1,17 @@
-import { errorText, type Logger, type NodeId, type Timers } from '@askee/core'
-import type { Connection, Libp2p, PeerId, Stream } from '@libp2p/interface'
+import { errorText, type NodeId } from '@askee/core'
+import type { Connection, PeerId, Stream } from '@libp2p/interface'
 import { type Multiaddr, multiaddr } from '@multiformats/multiaddr'
 import { withDeadline } from '../deadline.ts'
 import { DIAL_TIMEOUT_MS, RELAY_PROBE_DELAY_MS, RELAY_PROBE_TIMEOUT_MS } from '../defaults.ts'
 import type { RelayCandidate } from '../init.ts'
+import type { MeshParts } from '../parts.ts'
 import { isDirect, type RelaySelector, toRelayCandidate } from './addresses.ts'
 
 /** Maximum interval between checks of a connection with a pending request, in multiples of `RELAY_PROBE_DELAY_MS`. */
 const MAX_PROBE_BACKOFF = 8
 
-export interface RelayFailoverComponents {
-  readonly libp2p: Libp2p
+export interface RelayFailoverComponents extends MeshParts<'libp2p' | 'timers' | 'logger'> {
   readonly choose: RelaySelector
-  readonly timers: Timers
-  readonly logger: Logger
   /** Pings a connection and resolves to whether the other end responded. */
   readonly ping: (connection: Connection) => Promise<boolean>
   /** Called when requests to the peer should move to another connection. */
@@ -72,10 +70,7 @@ export class RelayFailover {
     }
   }
 
-  /**
-   * Awaits a stream being opened on the connection. Returns undefined if the relay stalls and another connection
-   * becomes available first.
-   */
+  /** Awaits a stream being opened. Returns undefined if the relay stalls and another connection becomes available first. */
   async unlessReplaced(connection: Connection, opening: Promise<Stream>): Promise<Stream | undefined> {
     if (isDirect(connection)) return opening
     const end = new AbortController()
@@ -105,10 +100,8 @@ export class RelayFailover {
   async #search(connection: Connection): Promise<boolean> {
     const { ping, timers } = this.#components
     const before = this.#activity.get(connection)
-    const isAlive = await Promise.race([
-      ping(connection),
-      timers.sleep(RELAY_PROBE_TIMEOUT_MS).then(() => false),
-    ])
+    const answered = ping(connection)
+    const isAlive = await Promise.race([answered, timers.sleep(RELAY_PROBE_TIMEOUT_MS).then(() => false)])
     if (isAlive || this.#activity.get(connection) !== before) return false
     this.#suspect(connection)
     return this.#openOther(connection)

@@ -1,8 +1,8 @@
 import { createSocket, type RemoteInfo, type Socket } from 'node:dgram'
 import { isIPv4 } from 'node:net'
-import { type Clock, errorText, type Logger, type NodeId } from '@askee/core'
+import { createTokenBucket, errorText } from '@askee/core'
 import { STUN_RATE_LIMIT } from '../defaults.ts'
-import { PeerRateLimiter } from '../limits.ts'
+import type { MeshParts } from '../parts.ts'
 
 /** STUN constants from RFC 8489. */
 const BINDING_REQUEST = 0x0001
@@ -12,10 +12,7 @@ const XOR_MAPPED_ADDRESS = 0x0020
 const HEADER_BYTES = 20
 const MAX_REQUEST_BYTES = 1500
 
-/**
- * Builds the response to a STUN binding request, which holds the sender's address. Returns undefined for any other
- * packet.
- */
+/** Builds the response to a STUN binding request, which holds the sender's address. Returns undefined for any other packet. */
 export function stunBindingResponse(
   request: Buffer,
   { address, port }: Pick<RemoteInfo, 'address' | 'port'>,
@@ -27,7 +24,7 @@ export function stunBindingResponse(
     request.readUInt16BE(2) === request.byteLength - HEADER_BYTES &&
     request.readUInt32BE(4) === MAGIC_COOKIE
   if (!isRequest) return undefined
-  const host = isIPv4(address) ? ipv4Bytes(address) : ipv6Bytes(address)
+  const host = isIPv4(address) ? Buffer.from(address.split('.').map(Number)) : ipv6Bytes(address)
   const answer = Buffer.alloc(HEADER_BYTES + 8 + host.byteLength)
   answer.writeUInt16BE(BINDING_RESPONSE, 0)
   answer.writeUInt16BE(answer.byteLength - HEADER_BYTES, 2)
@@ -49,9 +46,9 @@ export function stunBindingResponse(
  */
 export async function startStunServer(
   listening: readonly string[],
-  { clock, logger }: { readonly clock: Clock; readonly logger: Logger },
+  { clock, logger }: MeshParts<'clock' | 'logger'>,
 ): Promise<() => Promise<void>> {
-  const bucket = new PeerRateLimiter(STUN_RATE_LIMIT, clock)
+  const takeToken = createTokenBucket(clock, STUN_RATE_LIMIT)
   const sockets = await Promise.all(
     listening.flatMap((at) => {
       const [, family, host = '', port] = /^\/ip([46])\/([^/]+)\/tcp\/(\d+)(?:\/p2p\/|$)/.exec(at) ?? []
@@ -67,8 +64,7 @@ export async function startStunServer(
     socket.on('message', (request, from) => {
       const answer = stunBindingResponse(request, from)
       // All senders share one bucket, because a datagram's source address can be spoofed.
-      if (answer !== undefined && bucket.take('' as NodeId))
-        socket.send(answer, from.port, from.address, () => {})
+      if (answer !== undefined && takeToken()) socket.send(answer, from.port, from.address, () => {})
     })
     return new Promise((resolve) => {
       socket.once('error', (error) => {
@@ -84,15 +80,10 @@ export async function startStunServer(
   }
 }
 
-function ipv4Bytes(address: string): Buffer {
-  return Buffer.from(address.split('.').map(Number))
-}
-
 function ipv6Bytes(address: string): Buffer {
   // The URL parser normalizes the address: one `::` for the longest run of zeros, and dotted parts in hexadecimal.
-  const [head = '', tail] = new URL(`http://[${address.replace(/%.*/, '')}]`).hostname
-    .slice(1, -1)
-    .split('::')
+  const { hostname } = new URL(`http://[${address.replace(/%.*/, '')}]`)
+  const [head = '', tail] = hostname.slice(1, -1).split('::')
   const groups = (text: string): number[] =>
     text === '' ? [] : text.split(':').map((group) => Number.parseInt(group, 16))
   const [first, last] = [groups(head), groups(tail ?? '')]

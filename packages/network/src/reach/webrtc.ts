@@ -1,6 +1,6 @@
 import { errorText, type Logger } from '@askee/core'
 import type { WebRTCTransportInit } from '@libp2p/webrtc'
-import type { PeerConnection as PeerConnectionType } from 'node-datachannel'
+import type { DescriptionType } from 'node-datachannel'
 import { removePrivateCandidates, sanitizeIceCandidate } from './candidates.ts'
 import type { WebRTCTrafficCounter } from './direct-traffic.ts'
 import { withoutFailedWebRTCConnections } from './libp2p-workarounds.ts'
@@ -42,7 +42,7 @@ export async function webRTCTransport(
       })
     }
 
-    override onLocalDescription(listener: Parameters<PeerConnectionType['onLocalDescription']>[0]): void {
+    override onLocalDescription(listener: (sdp: string, type: DescriptionType) => void): void {
       super.onLocalDescription((sdp, type) => listener(removePrivateCandidates(sdp), type))
     }
 
@@ -51,10 +51,7 @@ export async function webRTCTransport(
       if (taken !== undefined) super.addRemoteCandidate(taken, mid)
     }
 
-    override setRemoteDescription(
-      sdp: string,
-      type: Parameters<PeerConnectionType['setRemoteDescription']>[1],
-    ): void {
+    override setRemoteDescription(sdp: string, type: DescriptionType): void {
       super.setRemoteDescription(removePrivateCandidates(sdp), type)
     }
   }

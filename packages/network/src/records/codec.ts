@@ -30,15 +30,27 @@ export interface StoredRecord {
   readonly bytes: Uint8Array
 }
 
+export function invalidRecordError(message: string, options?: ErrorOptions): AskeeError {
+  return new AskeeError('mesh/invalid-record', message, {}, options)
+}
+
+export function staleRecordError(current: SignedRecord, offered: SignedRecord): AskeeError {
+  const message = `expected a sequence above ${current.sequence}, received ${offered.sequence}`
+  return new AskeeError('mesh/stale-record', message)
+}
+
+function assertRecordSize({ byteLength }: Uint8Array): void {
+  if (byteLength > MAX_RECORD_BYTES)
+    throw invalidRecordError(`expected at most ${MAX_RECORD_BYTES} bytes, received ${byteLength}`)
+}
+
 /**
- * Returns the DHT key `/askee/<namespace>/<owner>/<name>`. The key includes the owner, so only the owner can write to
- * it.
+ * Returns the DHT key `/askee/<namespace>/<owner>/<name>`. The key includes the owner, so only the owner can write to it.
  * @throws AskeeError `mesh/invalid-record` if a part contains invalid characters
  */
 export function toDhtKey(key: RecordKey): Uint8Array {
   if (!NAMESPACE.test(key.namespace) || !NAME.test(key.name)) {
-    throw new AskeeError(
-      'mesh/invalid-record',
+    throw invalidRecordError(
       `expected a namespace like ${NAMESPACE} and a name like ${NAME}, received ${key.namespace} and ${key.name}`,
     )
   }
@@ -53,15 +65,10 @@ export function encodeRecord(identity: Identity, draft: Omit<SignedRecord, 'owne
   const parsed = bodySchema.safeParse(draft)
   if (!parsed.success) {
     const issue = parsed.error.issues[0]
-    throw new AskeeError('mesh/invalid-record', `${issue?.path.join('.')}: ${issue?.message}`)
+    throw invalidRecordError(`${issue?.path.join('.')}: ${issue?.message}`)
   }
   const bytes = signDocument(identity, DOMAIN, parsed.data)
-  if (bytes.byteLength > MAX_RECORD_BYTES) {
-    throw new AskeeError(
-      'mesh/invalid-record',
-      `expected at most ${MAX_RECORD_BYTES} bytes, received ${bytes.byteLength}`,
-    )
-  }
+  assertRecordSize(bytes)
   return { record: { ...parsed.data, owner: identity.id }, bytes }
 }
 
@@ -71,21 +78,12 @@ export function encodeRecord(identity: Identity, draft: Omit<SignedRecord, 'owne
  * @throws AskeeError `mesh/invalid-record`
  */
 export function decodeRecord(key: Uint8Array, bytes: Uint8Array, now: number): StoredRecord {
-  if (bytes.byteLength > MAX_RECORD_BYTES) {
-    throw new AskeeError(
-      'mesh/invalid-record',
-      `expected at most ${MAX_RECORD_BYTES} bytes, received ${bytes.byteLength}`,
-    )
-  }
+  assertRecordSize(bytes)
   const { signer, value } = verified(bytes)
   const record: SignedRecord = { ...value, owner: signer }
-  if (Buffer.compare(toDhtKey(record), key) !== 0) {
-    throw new AskeeError(
-      'mesh/invalid-record',
-      `a record of ${signer} is stored under a key that is not its own`,
-    )
-  }
-  if (record.expires <= now) throw new AskeeError('mesh/invalid-record', 'the record has expired')
+  if (Buffer.compare(toDhtKey(record), key) !== 0)
+    throw invalidRecordError(`a record of ${signer} is stored under a key that is not its own`)
+  if (record.expires <= now) throw invalidRecordError('the record has expired')
   return { record, bytes }
 }
 
@@ -93,7 +91,7 @@ function verified(bytes: Uint8Array): { signer: NodeId; value: z.output<typeof b
   try {
     return verifyDocument(bytes, DOMAIN, bodySchema, { maxBytes: MAX_RECORD_BYTES })
   } catch (cause) {
-    throw new AskeeError('mesh/invalid-record', errorText(cause), {}, { cause })
+    throw invalidRecordError(errorText(cause), { cause })
   }
 }
 

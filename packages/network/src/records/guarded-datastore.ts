@@ -6,7 +6,7 @@ import { Key, type Pair } from 'interface-datastore'
 import { base32 } from 'multiformats/bases/base32'
 import { MAX_PEER_ENTRY_BYTES } from '../defaults.ts'
 import { PEER_DATASTORE_PREFIX, PeerEvictionTracker } from '../peer-eviction.ts'
-import { decodeRecord, isNewerRecord } from './codec.ts'
+import { decodeRecord, isNewerRecord, staleRecordError } from './codec.ts'
 import { RecordQuota } from './record-quota.ts'
 import { tryDecodeRecord } from './validator.ts'
 
@@ -85,12 +85,7 @@ export class ValidatingDhtDatastore extends BaseDatastore {
     if (this.has(key)) {
       const stored = DhtRecord.deserialize(this.get(key))
       const current = tryDecodeRecord(stored.key, stored.value, this.#clock)
-      if (current !== undefined && isNewerRecord(current, next)) {
-        throw new AskeeError(
-          'mesh/stale-record',
-          `expected a sequence above ${current.record.sequence}, received ${next.record.sequence}`,
-        )
-      }
+      if (current && isNewerRecord(current, next)) throw staleRecordError(current.record, next.record)
     }
     const evicted = this.#quota.take(name, next.record.owner, offered.key)
     if (evicted !== undefined) this.#entries.delete(evicted)

@@ -1,4 +1,4 @@
-import { type Clock, errorText, type Logger, type Random, type Timers, toHex } from '@askee/core'
+import { errorText, toHex } from '@askee/core'
 import { Record as DhtRecord } from '@libp2p/kad-dht'
 import {
   MAX_REPUBLISH_INTERVAL_MS,
@@ -7,6 +7,7 @@ import {
   RECORD_MAINTENANCE_INTERVAL_MS,
   RECORD_TTL_MS,
 } from '../defaults.ts'
+import type { MeshParts } from '../parts.ts'
 import {
   RECORD_DATASTORE_PREFIX,
   toRecordDatastoreKey,
@@ -20,12 +21,8 @@ interface Own {
   due: number
 }
 
-export interface RecordMaintenanceComponents {
+export interface RecordMaintenanceComponents extends MeshParts<'clock' | 'timers' | 'random' | 'logger'> {
   readonly datastore: ValidatingDhtDatastore
-  readonly clock: Clock
-  readonly timers: Timers
-  readonly random: Random
-  readonly logger: Logger
   /** Republishes a record. */
   readonly put: (key: Uint8Array, bytes: Uint8Array) => Promise<unknown>
 }
@@ -120,10 +117,7 @@ export class RecordMaintenance {
 
   #nextDue(): number {
     const { clock, random } = this.#components
-    return (
-      clock.now() +
-      MIN_REPUBLISH_INTERVAL_MS +
-      random.below(MAX_REPUBLISH_INTERVAL_MS - MIN_REPUBLISH_INTERVAL_MS)
-    )
+    const spread = random.below(MAX_REPUBLISH_INTERVAL_MS - MIN_REPUBLISH_INTERVAL_MS)
+    return clock.now() + MIN_REPUBLISH_INTERVAL_MS + spread
   }
 }

@@ -54,10 +54,7 @@ export class RecordQuota {
     else this.#counts.delete(stored.owner)
   }
 
-  /**
-   * Returns the entry whose key is farthest from this node, if that key is farther away than `distance`. If `owner` is given,
-   * only that owner's entries are considered.
-   */
+  /** Returns the farthest entry beyond `distance`, if any. If `owner` is given, only that owner's entries are considered. */
   #farther(distance: Uint8Array, owner: NodeId | undefined): string | undefined {
     let farthest: string | undefined
     let maxDistance = distance

@@ -1,74 +1,91 @@
-import {
-  AskeeError,
-  bytesEqual,
-  type Clock,
-  type RecordKey,
-  type SignedRecord,
-  type Timers,
-} from '@askee/core'
-import type { Identity } from '@askee/keys'
+import { AskeeError, bytesEqual, type Clock, type Mesh } from '@askee/core'
 import type { KadDHT } from '@libp2p/kad-dht'
 import { withDeadline } from '../deadline.ts'
 import { DHT_TIMEOUT_MS } from '../defaults.ts'
-import { encodeRecord, toDhtKey } from './codec.ts'
-import { findNewestRecord } from './get.ts'
+import type { MeshParts } from '../parts.ts'
+import {
+  encodeRecord,
+  invalidRecordError,
+  type StoredRecord,
+  selectNewestRecord,
+  staleRecordError,
+  toDhtKey,
+} from './codec.ts'
 import type { RecordMaintenance } from './maintenance.ts'
-import { storeRecord } from './put.ts'
-
-export interface DhtRecordServiceComponents {
-  readonly identity: Identity
-  readonly dht: KadDHT
-  readonly clock: Clock
-  readonly timers: Timers
-  readonly maintenance: RecordMaintenance
-}
+import { tryDecodeRecord } from './validator.ts'
 
 /** Publishes and retrieves signed records in the DHT. */
-export class DhtRecordService {
-  readonly #components: DhtRecordServiceComponents
-
-  constructor(components: DhtRecordServiceComponents) {
-    this.#components = components
+export function createRecordService(
+  dht: KadDHT,
+  maintenance: RecordMaintenance,
+  { identity, clock, timers }: MeshParts<'identity' | 'clock' | 'timers'>,
+): Pick<Mesh, 'putRecord' | 'getRecord'> {
+  return {
+    putRecord: (draft, { quorum, signal }) =>
+      withDeadline(timers, DHT_TIMEOUT_MS, signal, async (limit) => {
+        const { record, bytes } = encodeRecord(identity, draft)
+        if (record.expires <= clock.now()) throw invalidRecordError('the record has expired')
+        const key = toDhtKey(record)
+        const acknowledged = await storeRecord(dht, key, bytes, limit)
+        maintenance.remember(key, bytes)
+        if (acknowledged >= quorum) return { acknowledged }
+        const known = await findNewestRecord(dht, key, clock, limit)
+        if (known && !bytesEqual(known.bytes, bytes) && known.record.sequence >= record.sequence)
+          throw staleRecordError(known.record, record)
+        const message = `expected ${quorum} acknowledgements, received ${acknowledged}`
+        throw new AskeeError('mesh/no-quorum', message, { acknowledged })
+      }),
+    getRecord: (key, options) =>
+      withDeadline(timers, DHT_TIMEOUT_MS, options?.signal, async (limit) => {
+        const found = await findNewestRecord(dht, toDhtKey(key), clock, limit)
+        return found?.record
+      }),
   }
+}
 
-  put(
-    draft: Omit<SignedRecord, 'owner'>,
-    options: { quorum: number; signal?: AbortSignal },
-  ): Promise<{ acknowledged: number }> {
-    return withDeadline(this.#components.timers, DHT_TIMEOUT_MS, options.signal, (signal) =>
-      this.#put(draft, options.quorum, signal),
-    )
-  }
-
-  get(key: RecordKey, options: { signal?: AbortSignal } = {}): Promise<SignedRecord | undefined> {
-    const { dht, clock, timers } = this.#components
-    return withDeadline(timers, DHT_TIMEOUT_MS, options.signal, async (signal) => {
-      const found = await findNewestRecord(dht, toDhtKey(key), clock, signal)
-      return found?.record
-    })
-  }
-
-  async #put(
-    draft: Omit<SignedRecord, 'owner'>,
-    quorum: number,
-    signal: AbortSignal,
-  ): Promise<{ acknowledged: number }> {
-    const { identity, dht, clock, maintenance } = this.#components
-    const { record, bytes } = encodeRecord(identity, draft)
-    if (record.expires <= clock.now()) throw new AskeeError('mesh/invalid-record', 'the record has expired')
-    const key = toDhtKey(record)
-    const acknowledged = await storeRecord(dht, key, bytes, signal)
-    maintenance.remember(key, bytes)
-    if (acknowledged >= quorum) return { acknowledged }
-    const known = await findNewestRecord(dht, key, clock, signal)
-    if (known !== undefined && !bytesEqual(known.bytes, bytes) && known.record.sequence >= record.sequence) {
-      throw new AskeeError(
-        'mesh/stale-record',
-        `expected a sequence above ${known.record.sequence}, received ${record.sequence}`,
-      )
+/**
+ * Stores a record at the nodes closest to its key. Returns how many other nodes confirmed storing it, a count that kad-dht does
+ * not report.
+ * @throws AskeeError `mesh/stale-record` if this node stores a newer version
+ */
+export async function storeRecord(
+  dht: KadDHT,
+  key: Uint8Array,
+  bytes: Uint8Array,
+  signal: AbortSignal,
+): Promise<number> {
+  const confirmed = new Set<string>()
+  for await (const event of dht.put(key, bytes, { signal })) {
+    if (event.name !== 'PEER_RESPONSE' || event.messageName !== 'PUT_VALUE') continue
+    if (event.record !== undefined && bytesEqual(event.record.value, bytes)) {
+      confirmed.add(event.from.toString())
     }
-    throw new AskeeError('mesh/no-quorum', `expected ${quorum} acknowledgements, received ${acknowledged}`, {
-      acknowledged,
-    })
   }
+  return confirmed.size
+}
+
+/**
+ * Returns the newest valid record among all DHT responses. kad-dht's own selection is not used, because it throws if
+ * any peer holds an old record and refuses to update it.
+ */
+async function findNewestRecord(
+  dht: KadDHT,
+  key: Uint8Array,
+  clock: Clock,
+  signal: AbortSignal,
+): Promise<StoredRecord | undefined> {
+  const found: StoredRecord[] = []
+  const take = (value: Uint8Array): void => {
+    const record = tryDecodeRecord(key, value, clock)
+    if (record !== undefined) found.push(record)
+  }
+  try {
+    for await (const event of dht.get(key, { signal })) {
+      if (event.name === 'VALUE') take(event.value)
+      if (event.name === 'PEER_RESPONSE' && event.record !== undefined) take(event.record.value)
+    }
+  } catch (error) {
+    if (signal.aborted && found.length === 0) throw error
+  }
+  return selectNewestRecord(found)
 }

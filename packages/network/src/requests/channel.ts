@@ -8,7 +8,7 @@ import {
 } from '../defaults.ts'
 import { refusalToError } from '../errors.ts'
 import type { PeerPenalties } from '../peer-penalties.ts'
-import { FrameTimeout } from './frame-timeout.ts'
+import { receiveFrames } from './frame-receiver.ts'
 import { FrameWriter } from './frame-writer.ts'
 import {
   decodeRefusal,
@@ -16,7 +16,6 @@ import {
   encodeRequestHead,
   FRAME_KINDS,
   type FrameHead,
-  FrameReader,
   type FrameSink,
   malformedFrameError,
 } from './frames.ts'
@@ -45,30 +44,18 @@ export class RequestChannel implements FrameSink {
     this.#stream = stream
     this.#timers = timers
     this.#offences = offences
-    const reader = new FrameReader(this)
     // If the peer stops reading, fail the channel so that unsent requests do not accumulate.
     this.#writer = new FrameWriter(stream, timers, (what) => {
       frameTimeout.stop()
       this.#fail(new AskeeError('mesh/unreachable', `${to}: ${what}`))
       stream.abort(new Error(what))
     })
-    const onViolation = (error: unknown): void => {
-      frameTimeout.stop()
+    // A partial response would block all later responses on this stream.
+    const frameTimeout = receiveFrames(stream, this, timers, (error) => {
       const failure = error instanceof AskeeError ? error : malformedFrameError(errorText(error))
       if (failure.code === 'mesh/malformed') offences.penalize(to, MALFORMED_FRAME_PENALTY, failure.message)
       this.#fail(new AskeeError('mesh/unreachable', `${to} broke the protocol`, {}, { cause: failure }))
       stream.abort(failure)
-    }
-    // A partial response would block all later responses on this stream.
-    const frameTimeout = new FrameTimeout(reader, timers, (what) => onViolation(malformedFrameError(what)))
-    stream.addEventListener('message', (event) => {
-      try {
-        const { data } = event
-        for (const piece of data instanceof Uint8Array ? [data] : data) reader.push(piece)
-        frameTimeout.update()
-      } catch (error) {
-        onViolation(error)
-      }
     })
     const lost = (): void => {
       frameTimeout.stop()
@@ -158,8 +145,7 @@ export class RequestChannel implements FrameSink {
 
   #fail(error: AskeeError): void {
     this.#closed ??= error
-    const waiting = [...this.#pending.values()]
+    for (const pending of this.#pending.values()) pending.reject(error)
     this.#pending.clear()
-    for (const pending of waiting) pending.reject(error)
   }
 }

@@ -10,10 +10,7 @@ const PIECE_BYTES = 65_535 - 12 - 16
 /** Timeout for writing one piece. A peer that never reads would otherwise pin our queued data in memory. */
 const STALLED_MS = FRAME_TIMEOUT_MS + (PIECE_BYTES / MIN_LINK_BYTES_PER_SECOND) * 1000
 
-/**
- * Writes frames in order. Small frames from one event loop tick are batched, which under load saves most encryption and
- * system calls.
- */
+/** Writes frames in order. Batching the small frames of one event loop tick saves most encryption and system calls under load. */
 export class FrameWriter {
   readonly #stream: Stream
   readonly #timers: Timers

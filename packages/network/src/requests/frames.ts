@@ -67,25 +67,17 @@ export function encodeRequestHead(protocol: string, timeout: number, maxResponse
 export function decodeRequestHead(peek: Uint8Array): RequestHead {
   if (peek.byteLength < REQUEST_HEADER_BYTES) throw malformedFrameError('a request shorter than its header')
   const view = new DataView(peek.buffer, peek.byteOffset, peek.byteLength)
-  const bodyOffset = REQUEST_HEADER_BYTES + view.getUint8(8)
+  const nameBytes = view.getUint8(8)
+  const bodyOffset = REQUEST_HEADER_BYTES + nameBytes
   if (peek.byteLength < bodyOffset) throw malformedFrameError('a request shorter than its protocol name')
-  return {
-    timeout: view.getUint32(0),
-    maxResponseBytes: view.getUint32(4),
-    protocol: Buffer.from(peek.buffer, peek.byteOffset + REQUEST_HEADER_BYTES, view.getUint8(8)).toString(
-      'latin1',
-    ),
-    bodyOffset,
-  }
+  const name = Buffer.from(peek.buffer, peek.byteOffset + REQUEST_HEADER_BYTES, nameBytes)
+  const protocol = name.toString('latin1')
+  return { timeout: view.getUint32(0), maxResponseBytes: view.getUint32(4), protocol, bodyOffset }
 }
 
 export function encodeRefusal(origin: 'mesh' | 'handler', code: string): Uint8Array {
   const codeBytes = utf8(code).subarray(0, MAX_CODE_BYTES)
-  const out = new Uint8Array(2 + codeBytes.byteLength)
-  out[0] = origin === 'mesh' ? 0 : 1
-  out[1] = codeBytes.byteLength
-  out.set(codeBytes, 2)
-  return out
+  return Uint8Array.of(origin === 'mesh' ? 0 : 1, codeBytes.byteLength, ...codeBytes)
 }
 
 /** Parses the origin and error code of a refusal frame. @throws AskeeError `mesh/malformed` */

@@ -5,17 +5,12 @@ import {
   MAX_TOTAL_INBOUND_BYTES,
 } from '../defaults.ts'
 
-/**
- * Limits the bytes of the requests that are being received or handled. One limit applies to each peer, across all of that peer's
- * streams. Another applies to all peers together.
- */
+/** Limits the bytes of the requests being received or handled: for each peer across its streams, and for all peers together. */
 export class InboundRequestQuota {
   readonly #reserved = new Map<NodeId, number>()
   #total = 0
 
-  /**
-   * Reserves bytes for a request and returns an idempotent release function, or undefined if the quota is exhausted.
-   */
+  /** Reserves bytes for a request and returns an idempotent release function, or undefined if the quota is exhausted. */
   take(peer: NodeId, bytes: number): (() => void) | undefined {
     const reserved = this.#reserved.get(peer) ?? 0
     if (reserved > 0 && reserved + bytes > MAX_PEER_INBOUND_BYTES) return undefined

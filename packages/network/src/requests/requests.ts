@@ -1,5 +1,5 @@
-import { AskeeError, type NodeId, type ProtocolName, type RequestOptions, type Timers } from '@askee/core'
-import type { Connection, Libp2p, PeerId, Stream } from '@libp2p/interface'
+import { AskeeError, type NodeId, type ProtocolName, type RequestOptions } from '@askee/core'
+import type { Connection, PeerId, Stream } from '@libp2p/interface'
 import { peerIdFromString } from '@libp2p/peer-id'
 import { withDeadline } from '../deadline.ts'
 import {
@@ -12,15 +12,27 @@ import {
   REQUEST_TIMEOUT_MS,
 } from '../defaults.ts'
 import { refusalToError, toDialError } from '../errors.ts'
-import type { PeerPenalties } from '../peer-penalties.ts'
+import type { MeshParts } from '../parts.ts'
 import { isDirect } from '../reach/addresses.ts'
 import type { RelayFailover } from '../reach/relay-failover.ts'
 import { RequestChannel } from './channel.ts'
-import { InboundRequestStream } from './inbound.ts'
+import { serveRequestStream } from './inbound.ts'
 import { InboundRequestQuota } from './inbound-quota.ts'
 import type { RequestDispatcher } from './serving.ts'
 
-type Kind = typeof REQUEST_PROTOCOL | typeof BULK_REQUEST_PROTOCOL
+const KINDS = [REQUEST_PROTOCOL, BULK_REQUEST_PROTOCOL]
+
+interface Components extends MeshParts<'libp2p' | 'offences' | 'timers'> {
+  readonly failover: RelayFailover
+  readonly dispatcher: RequestDispatcher
+}
+
+interface OutboundRequest {
+  readonly to: NodeId
+  readonly protocol: ProtocolName
+  readonly body: Uint8Array
+  readonly options: RequestOptions
+}
 
 /**
  * Sends and serves requests. Opening a stream per request costs 0.8 ms of CPU, against 0.09 ms for reusing an open stream
@@ -28,78 +40,52 @@ type Kind = typeof REQUEST_PROTOCOL | typeof BULK_REQUEST_PROTOCOL
  */
 export class RequestService {
   readonly #self: NodeId
-  readonly #libp2p: Libp2p
-  readonly #failover: RelayFailover
-  readonly #dispatcher: RequestDispatcher
-  readonly #offences: PeerPenalties
-  readonly #timers: Timers
+  readonly #components: Components
   readonly #channels = new Map<string, Promise<RequestChannel>>()
   /** The request streams that are already open, so that a typical request need not wait for one. */
   readonly #open = new Map<string, RequestChannel>()
   /** The connection that carries each relayed request stream. */
   readonly #relayed = new WeakMap<RequestChannel, Connection>()
-  readonly #inbound = new Set<InboundRequestStream>()
+  /** For each inbound stream, the function that aborts its requests. */
+  readonly #inbound = new Set<(reason: AskeeError) => void>()
   readonly #quota = new InboundRequestQuota()
   /** Number and total size of the requests that this node has sent, and of their responses, since the node started. */
   readonly exchanged = { messages: 0, bytes: 0 }
 
-  constructor(
-    self: NodeId,
-    libp2p: Libp2p,
-    failover: RelayFailover,
-    dispatcher: RequestDispatcher,
-    offences: PeerPenalties,
-    timers: Timers,
-  ) {
+  constructor(self: NodeId, components: Components) {
     this.#self = self
-    this.#libp2p = libp2p
-    this.#failover = failover
-    this.#dispatcher = dispatcher
-    this.#offences = offences
-    this.#timers = timers
+    this.#components = components
   }
 
   async start(): Promise<void> {
-    for (const kind of [REQUEST_PROTOCOL, BULK_REQUEST_PROTOCOL]) {
-      await this.#libp2p.handle(
-        kind,
-        (stream, connection) => {
-          const from = connection.remotePeer.toString() as NodeId
-          const inbound = new InboundRequestStream(
-            from,
-            stream,
-            this.#dispatcher,
-            this.#offences,
-            this.#timers,
-            this.#quota,
-          )
-          this.#inbound.add(inbound)
-          this.#failover.follow(connection, stream)
-          stream.addEventListener('close', () => this.#inbound.delete(inbound))
-        },
-        { maxInboundStreams: MAX_REQUEST_STREAMS, runOnLimitedConnection: true },
-      )
+    const { libp2p, failover } = this.#components
+    const serve = (stream: Stream, connection: Connection): void => {
+      const from = connection.remotePeer.toString() as NodeId
+      const abortAll = serveRequestStream(from, stream, this.#components, this.#quota)
+      this.#inbound.add(abortAll)
+      failover.follow(connection, stream)
+      stream.addEventListener('close', () => this.#inbound.delete(abortAll))
     }
+    for (const kind of KINDS)
+      await libp2p.handle(kind, serve, {
+        maxInboundStreams: MAX_REQUEST_STREAMS,
+        runOnLimitedConnection: true,
+      })
   }
 
   async stop(): Promise<void> {
     const reason = new AskeeError('mesh/stopped', 'the mesh was stopped')
-    for (const inbound of this.#inbound) inbound.abortAll(reason)
-    const channels = [...this.#channels.values()]
+    for (const abortAll of this.#inbound) abortAll(reason)
+    for (const opening of this.#channels.values())
+      opening.then((channel) => channel.close(reason)).catch(() => undefined)
     this.#channels.clear()
     this.#open.clear()
-    for (const opening of channels) {
-      void opening.then(
-        (channel) => channel.close(reason),
-        () => undefined,
-      )
-    }
-    await this.#libp2p.unhandle([REQUEST_PROTOCOL, BULK_REQUEST_PROTOCOL])
+    await this.#components.libp2p.unhandle(KINDS)
   }
 
   /** Makes new requests to the peer open a stream on the best connection. Pending requests complete on their old stream. */
   move(to: NodeId): void {
-    for (const kind of [REQUEST_PROTOCOL, BULK_REQUEST_PROTOCOL] as const) {
+    for (const kind of KINDS) {
       const name = nameOf(kind, to)
       const channel = this.#open.get(name)
       if (channel === undefined) continue
@@ -116,9 +102,7 @@ export class RequestService {
 
   /** Whether the connection has a request stream in either direction. */
   usesConnection(connection: Connection): boolean {
-    return connection.streams.some(
-      ({ protocol }) => protocol === REQUEST_PROTOCOL || protocol === BULK_REQUEST_PROTOCOL,
-    )
+    return connection.streams.some(({ protocol }) => KINDS.includes(protocol))
   }
 
   async request(
@@ -128,51 +112,40 @@ export class RequestService {
     options: RequestOptions,
   ): Promise<Uint8Array> {
     options.signal?.throwIfAborted()
-    if (to === this.#self) return this.#sendToSelf(protocol, body, options)
-    const answer = await this.#send(to, protocol, body, options)
+    if (to === this.#self) return this.#sendToSelf({ to, protocol, body, options })
+    const answer = await this.#send({ to, protocol, body, options })
     this.exchanged.messages += 2
     this.exchanged.bytes += body.byteLength + answer.byteLength
     return answer
   }
 
-  async #send(
-    to: NodeId,
-    protocol: ProtocolName,
-    body: Uint8Array,
-    options: RequestOptions,
-  ): Promise<Uint8Array> {
-    const bulk =
-      body.byteLength > BULK_REQUEST_THRESHOLD_BYTES ||
-      (options.maxResponseBytes ?? 0) > BULK_REQUEST_THRESHOLD_BYTES
-    const kind = bulk ? BULK_REQUEST_PROTOCOL : REQUEST_PROTOCOL
+  async #send(request: OutboundRequest): Promise<Uint8Array> {
+    const { to, protocol, body, options } = request
+    const isBulk = Math.max(body.byteLength, options.maxResponseBytes ?? 0) > BULK_REQUEST_THRESHOLD_BYTES
+    const kind = isBulk ? BULK_REQUEST_PROTOCOL : REQUEST_PROTOCOL
     const open = this.#open.get(nameOf(kind, to))
     const channel = open ?? (await this.#within(this.#channel(to, kind), to, options))
     const relayed = this.#relayed.get(channel)
     if (relayed === undefined) return channel.request(protocol, body, options)
-    return this.#sendOverRelay(channel, relayed, to, protocol, body, options)
+    return this.#sendOverRelay(channel, relayed, request)
   }
 
-  /**
-   * Sends a request over a relay and fails over if the relay stalls. An idempotent request is then resent, and the
-   * first response wins.
-   */
+  /** Fails over if the relay stalls. An idempotent request is then resent, and the first response wins. */
   async #sendOverRelay(
     channel: RequestChannel,
     relayed: Connection,
-    to: NodeId,
-    protocol: ProtocolName,
-    body: Uint8Array,
-    options: RequestOptions,
+    request: OutboundRequest,
   ): Promise<Uint8Array> {
+    const { to, protocol, body, options } = request
     const end = new AbortController()
     const signal = options.signal === undefined ? end.signal : AbortSignal.any([options.signal, end.signal])
     const timeout = options.timeout ?? REQUEST_TIMEOUT_MS
-    const cancelTimer = this.#timers.after(timeout, () =>
+    const cancelTimer = this.#components.timers.after(timeout, () =>
       end.abort(new AskeeError('mesh/timeout', `${to} did not answer ${protocol} within ${timeout} ms`)),
     )
     const first = channel.request(protocol, body, { ...options, signal })
     let isRepeated = false
-    const second = this.#failover.replaced(relayed, signal).then(() => {
+    const second = this.#components.failover.replaced(relayed, signal).then(() => {
       isRepeated = options.repeatable === true
       return isRepeated ? this.request(to, protocol, body, { ...options, signal }) : first
     })
@@ -190,17 +163,17 @@ export class RequestService {
   }
 
   /** Handles a request to this node locally, under the same limits, because libp2p cannot dial itself. */
-  async #sendToSelf(protocol: ProtocolName, body: Uint8Array, options: RequestOptions): Promise<Uint8Array> {
+  async #sendToSelf({ protocol, body, options }: OutboundRequest): Promise<Uint8Array> {
     const limit = options.maxResponseBytes ?? DEFAULT_MAX_RESPONSE_BYTES
     const timeout = options.timeout ?? REQUEST_TIMEOUT_MS
-    const answer = await withDeadline(this.#timers, timeout, options.signal, (signal) =>
-      this.#dispatcher.answer(this.#self, protocol, Uint8Array.from(body), limit, signal),
+    const answer = await withDeadline(this.#components.timers, timeout, options.signal, (signal) =>
+      this.#components.dispatcher.answer(this.#self, protocol, Uint8Array.from(body), limit, signal),
     )
     if ('body' in answer) return answer.body
     throw refusalToError(this.#self, protocol, answer.origin, answer.code)
   }
 
-  #channel(to: NodeId, kind: Kind): Promise<RequestChannel> {
+  #channel(to: NodeId, kind: string): Promise<RequestChannel> {
     const name = nameOf(kind, to)
     const existing = this.#channels.get(name)
     if (existing !== undefined) return existing
@@ -217,17 +190,17 @@ export class RequestService {
     return opening
   }
 
-  async #dial(to: NodeId, kind: Kind, forget: () => void): Promise<RequestChannel> {
+  async #dial(to: NodeId, kind: string, forget: () => void): Promise<RequestChannel> {
     const deadline = new AbortController()
-    const cancelTimer = this.#timers.after(DIAL_TIMEOUT_MS, () =>
+    const cancelTimer = this.#components.timers.after(DIAL_TIMEOUT_MS, () =>
       deadline.abort(new AskeeError('mesh/unreachable', `${to} did not accept the connection`)),
     )
     try {
       const { connection, stream } = await this.#connect(peerIdFromString(to), kind, deadline.signal)
       stream.addEventListener('remoteCloseWrite', forget)
       stream.addEventListener('close', forget)
-      this.#failover.follow(connection, stream)
-      const channel = new RequestChannel(to, stream, this.#offences, this.#timers)
+      this.#components.failover.follow(connection, stream)
+      const channel = new RequestChannel(to, stream, this.#components.offences, this.#components.timers)
       if (!isDirect(connection)) this.#relayed.set(channel, connection)
       return channel
     } catch (error) {
@@ -237,46 +210,42 @@ export class RequestService {
     }
   }
 
-  /**
-   * Opens a stream. It retries once if the connection closes meanwhile, because the peer may just have switched to a
-   * better one.
-   */
+  /** Opens a stream. It retries once if the connection closes meanwhile, because the peer may have switched to a better one. */
   async #connect(
     peer: PeerId,
-    kind: Kind,
+    kind: string,
     signal: AbortSignal,
     mayTryAgain = true,
   ): Promise<{ connection: Connection; stream: Stream }> {
+    const { libp2p, failover } = this.#components
     let connection: Connection | undefined
     try {
       // Check open connections first: libp2p would redial a peer that is connected over a relay.
-      connection = this.#failover.best(peer) ?? (await this.#libp2p.dial(peer, { signal }))
+      connection = failover.best(peer) ?? (await libp2p.dial(peer, { signal }))
       const replaced = new AbortController()
       const opening = connection.newStream(kind, {
         signal: AbortSignal.any([signal, replaced.signal]),
         runOnLimitedConnection: true,
         maxOutboundStreams: MAX_REQUEST_STREAMS,
       })
-      const stream = await this.#failover.unlessReplaced(connection, opening)
+      const stream = await failover.unlessReplaced(connection, opening)
       if (stream !== undefined) return { connection, stream }
       replaced.abort()
       return this.#connect(peer, kind, signal, mayTryAgain)
     } catch (error) {
-      const isClosed =
-        connection === undefined ? errorName(error) === 'ConnectionClosedError' : connection.status !== 'open'
+      const isClosed = connection
+        ? connection.status !== 'open'
+        : error instanceof Error && error.name === 'ConnectionClosedError'
       if (!isClosed || !mayTryAgain || signal.aborted) throw error
       return this.#connect(peer, kind, signal, false)
     }
   }
 
-  /**
-   * Waits until a request stream is open or the request times out. A timeout does not cancel the dial, because other requests may
-   * be waiting for the same stream.
-   */
+  /** Waits for a request stream until the request times out. The dial continues, because other requests may be waiting for it. */
   #within(opening: Promise<RequestChannel>, to: NodeId, options: RequestOptions): Promise<RequestChannel> {
     const timeout = options.timeout ?? REQUEST_TIMEOUT_MS
     const late = Promise.withResolvers<never>()
-    const cancelTimer = this.#timers.after(timeout, () =>
+    const cancelTimer = this.#components.timers.after(timeout, () =>
       late.reject(new AskeeError('mesh/timeout', `${to} was not reached within ${timeout} ms`)),
     )
     const onAbort = (): void => late.reject(options.signal?.reason)
@@ -288,10 +257,6 @@ export class RequestService {
   }
 }
 
-function errorName(error: unknown): string | undefined {
-  return error instanceof Error ? error.name : undefined
-}
-
-function nameOf(kind: Kind, to: NodeId): string {
+function nameOf(kind: string, to: NodeId): string {
   return `${kind} ${to}`
 }

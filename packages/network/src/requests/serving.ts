@@ -9,7 +9,7 @@ import {
   type RequestHandler,
 } from '@askee/core'
 import { RATE_LIMIT_EXCEEDED_PENALTY } from '../defaults.ts'
-import { ProtocolRequestLimiter } from '../limits.ts'
+import { createRequestLimiter } from '../limits.ts'
 import type { PeerPenalties } from '../peer-penalties.ts'
 
 export type RequestHandlerReply =
@@ -19,7 +19,7 @@ export type RequestHandlerReply =
 interface Handled {
   readonly limits: ProtocolLimits
   readonly handler: RequestHandler
-  readonly limiter: ProtocolRequestLimiter
+  readonly enter: ReturnType<typeof createRequestLimiter>
 }
 
 /** Dispatches incoming requests to protocol handlers and enforces each protocol's limits. */
@@ -38,7 +38,7 @@ export class RequestDispatcher {
   /** Registers a protocol's handler. @throws AskeeError `mesh/refused` if the protocol already has one */
   handle(protocol: ProtocolName, limits: ProtocolLimits, handler: RequestHandler): () => void {
     if (this.#handlers.has(protocol)) throw new AskeeError('mesh/refused', `${protocol} is already handled`)
-    const entry: Handled = { limits, handler, limiter: new ProtocolRequestLimiter(limits, this.#clock) }
+    const entry: Handled = { limits, handler, enter: createRequestLimiter(limits, this.#clock) }
     this.#handlers.set(protocol, entry)
     return () => {
       if (this.#handlers.get(protocol) === entry) this.#handlers.delete(protocol)
@@ -63,7 +63,7 @@ export class RequestDispatcher {
     const refused = this.refusal(protocol, body.byteLength)
     if (refused !== undefined) return refused
     const entry = this.#handlers.get(protocol) as Handled
-    const leave = entry.limiter.enter(from)
+    const leave = entry.enter(from)
     if (leave === undefined) {
       this.#offences.penalize(from, RATE_LIMIT_EXCEEDED_PENALTY, `more ${protocol} than allowed`)
       return createRefusalReply('mesh/rate-limited')

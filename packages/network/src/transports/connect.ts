@@ -55,10 +55,7 @@ export async function connectTls(options: ConnectOptions, servername = options.h
 
 let secureContext: tls.SecureContext | undefined
 
-/**
- * Returns a TLS context that trusts both Node's and the operating system's certificate authorities. The latter may include the
- * authority of a TLS-inspecting proxy.
- */
+/** Trusts Node's certificate authorities and the operating system's, which may include that of a TLS-inspecting proxy. */
 function trustedAuthorities(): tls.SecureContext {
   secureContext ??= tls.createSecureContext({
     ca: [...new Set([...tls.getCACertificates('default'), ...tls.getCACertificates('system')])],

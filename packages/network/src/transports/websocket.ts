@@ -7,7 +7,7 @@ import { type WebSocketsComponents, webSockets } from '@libp2p/websockets'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import { WebSocket, type WebSocketServer } from 'ws'
 import type { TlsCertificate } from '../init.ts'
-import { connectTcp, connectTls } from './connect.ts'
+import { type ConnectOptions, connectTcp, connectTls } from './connect.ts'
 import { ConnectError } from './connect-error.ts'
 import { type DialOptionsResolver, toConnectOptions } from './dial-options.ts'
 
@@ -41,19 +41,16 @@ export function webSocketTransport(
   return (components) => {
     const init = certificate === undefined ? {} : { https: certificate }
     const transport = webSockets(init)(components) as Transport & TransportInternals
-    transport._connect = (address, { signal }) => dial(address, policy, signal)
+    transport._connect = async (address, { signal }) =>
+      dial(address, toConnectOptions(address, policy, signal))
     const createListener = transport.createListener.bind(transport)
     transport.createListener = (options) => harden(createListener(options) as Listener & ListenerInternals)
     return transport
   }
 }
 
-async function dial(
-  address: Multiaddr,
-  policy: DialOptionsResolver,
-  signal: AbortSignal,
-): Promise<WebSocket> {
-  const options = toConnectOptions(address, policy, signal)
+async function dial(address: Multiaddr, options: ConnectOptions): Promise<WebSocket> {
+  const { signal } = options
   const components = address.getComponents()
   const isSecure = components.some(({ name }) => name === 'tls' || name === 'wss')
   const name = components.find(({ name }) => name === 'sni')?.value ?? options.host
