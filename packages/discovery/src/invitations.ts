@@ -74,9 +74,7 @@ export interface InvitationServiceComponents {
   readonly timers: Timers
   readonly logger: Logger
   readonly memory: { read(): InvitationsState | undefined; write(all: InvitationsState): void }
-  /**
-   * Returns the user's decision on an invitation. The invitation's bootstrap peers are dialed only while the decision is `yes`.
-   */
+  /** Returns the user's decision on an invitation. Its bootstrap peers are dialed only while the decision is `yes`. */
   readonly answerTo: (invitation: string) => 'none' | 'yes' | 'no'
   /** Downloads an invitation page. Tests pass a fake here. */
   readonly download?: typeof downloadPage
@@ -106,11 +104,7 @@ export interface InvitationService extends Startable {
    * Stores a signed manifest and serves it to peers that present its digest.
    * @throws AskeeError `invitation/no-address`
    */
-  add(invitation: {
-    readonly id: string
-    readonly manifest: string
-    readonly until: Timestamp
-  }): OwnInvitation
+  add(invitation: Pick<OwnInvitation, 'id' | 'manifest' | 'until'>): OwnInvitation
   /** This node's unexpired invitations, newest first. */
   own(): readonly OwnInvitation[]
   /**
@@ -126,207 +120,156 @@ export interface InvitationService extends Startable {
 }
 
 export function createInvitationService(components: InvitationServiceComponents): InvitationService {
-  return new NodeInvitations(components)
-}
+  const { mesh, clock, timers, logger, memory, answerTo, download = downloadPage } = components
+  const cleanup: (() => void)[] = []
+  let abort = new AbortController()
+  let state = memory.read() ?? { own: [], awaited: [] }
 
-class NodeInvitations implements InvitationService {
-  readonly #components: InvitationServiceComponents
-  readonly #cleanup: (() => void)[] = []
-  #abort = new AbortController()
-  #state: InvitationsState
-
-  constructor(components: InvitationServiceComponents) {
-    this.#components = components
-    this.#state = components.memory.read() ?? { own: [], awaited: [] }
+  const persist = (change: Partial<InvitationsState>): void => {
+    state = { ...state, ...change }
+    memory.write(state)
   }
+  const unexpired = (now = clock.now()) => state.own.filter(({ until }) => now < until)
 
-  async start(): Promise<void> {
-    const { mesh, timers } = this.#components
-    this.#abort = new AbortController()
-    this.#cleanup.push(
-      mesh.handle(INVITATION_PROTOCOL, LIMITS, async ({ body }) => this.#answer(body)),
-      timers.every(REDIAL_PERIOD_MS, () => void this.meet()),
-    )
-    void this.meet()
-  }
-
-  async stop(): Promise<void> {
-    for (const clean of this.#cleanup.splice(0)) clean()
-    this.#abort.abort(new AskeeError('mesh/stopped', 'the node has stopped'))
-  }
-
-  add({ id, manifest, until }: { id: string; manifest: string; until: Timestamp }): OwnInvitation {
-    const one = { id, manifest, until, created: this.#components.clock.now() }
-    // Build the links first, so that an invitation without a usable address is not stored.
-    const shown = this.#withLinks(one)
-    this.#persist({ ...this.#state, own: [...this.#unexpired(), one].slice(-MAX_OWN) })
-    return shown
-  }
-
-  own(): readonly OwnInvitation[] {
-    return this.#unexpired()
-      .toReversed()
-      .map((one) => this.#withLinks(one))
-  }
-
-  async open(text: string, signal?: AbortSignal): Promise<Opened> {
-    const page = findInvitationPageUrl(text)
-    // Some scanners and messengers percent-encode the fragment. Its digest must still be checked.
-    const found = findInvitationLink(
-      text.replace(/#askee%3A[\w/%]*/i, (code) => code.replace(/%3A/i, ':').replace(/%2F/gi, '/')),
-    )
-    if (page !== undefined && found === undefined) return this.#readPage(page, signal)
-    const link = parseInvitationLink(found ?? text)
-    if (link.form === 'whole') return link
-    try {
-      return await this.#request(link, signal)
-    } catch (error) {
-      if (page === undefined || errorCode(error) !== 'invitation/unreachable') throw error
-      // The page has the whole invitation, so it can be read while the requester's computer is off.
-      const opened = await this.#readPage(page, signal).catch(() => Promise.reject(error))
-      if (hasDigest(utf8(opened.manifest), link.digest)) return opened
-      throw invitationError(
-        'invitation/forged',
-        'The page shows another invitation than this code was made for. It was replaced or forged. Ask whoever gave you the code for the current one.',
-      )
-    }
-  }
-
-  async #readPage(page: string, signal: AbortSignal | undefined): Promise<Opened> {
-    const { timers, download = downloadPage } = this.#components
-    const timeout = new AbortController()
-    const cancel = timers.after(PAGE_TIMEOUT_MS, () => timeout.abort())
-    const html = await download(
-      page,
-      AbortSignal.any([timeout.signal, signal ?? this.#abort.signal]),
-    ).finally(cancel)
-    const found = findInvitationLink(html)
-    const link = found === undefined ? undefined : parseInvitationLink(found)
-    if (link === undefined)
-      throw invitationError('invitation/not-askee', `The page ${page} has no invitation to Askee.`)
-    return link.form === 'whole' ? link : this.#request(link, signal)
-  }
-
-  /** Fetches the manifest of a short link from the node that it names. */
-  async #request(
-    link: { peer: string; digest: Uint8Array },
-    signal: AbortSignal | undefined,
-  ): Promise<Opened> {
-    const { mesh } = this.#components
-    const { peer, digest } = link
-    const request = async (): Promise<Uint8Array> => {
-      const node = await mesh.dial(peer, signal)
-      return mesh.request(node, INVITATION_PROTOCOL, digest, {
-        maxResponseBytes: MAX_MANIFEST_BYTES,
-        ...(signal === undefined ? {} : { signal }),
-      })
-    }
-    const answer = await request().catch((error: unknown) => {
-      signal?.throwIfAborted()
-      throw notFetched(error)
-    })
-    if (!hasDigest(answer, digest)) {
-      throw invitationError(
-        'invitation/forged',
-        'The computer that answered sent an invitation that does not match this code. Do not use it, and tell whoever gave you the code.',
-      )
-    }
-    return { manifest: fromUtf8(answer), peers: [peer] }
-  }
-
-  remember(invitation: string, peers: readonly string[], until: Timestamp): void {
-    const { mesh } = this.#components
-    const own = this.#state.awaited.filter((one) => one.invitation === invitation)
-    const fresh = peers
-      .slice(0, MAX_LINK_BOOTSTRAP_PEERS)
-      .filter((address) => !own.some((one) => one.address === address) && !address.endsWith(mesh.self))
-      .map((address) => ({ address, until, invitation }))
-    if (fresh.length > 0) {
-      this.#persist({ ...this.#state, awaited: [...this.#state.awaited, ...fresh].slice(-MAX_PENDING_PEERS) })
-    }
-  }
-
-  /**
-   * Dials the bootstrap peers that have not been reached yet. A peer that answers is removed from this list, because the mesh's
-   * peer store remembers it from then on.
-   */
-  async meet(): Promise<void> {
-    const { mesh, clock, logger, answerTo } = this.#components
-    const { signal } = this.#abort
-    const over = new Set<InvitationsState['awaited'][number]>()
-    for (const one of this.#state.awaited) {
-      if (signal.aborted) return
-      const answer = clock.now() < one.until ? answerTo(one.invitation) : 'no'
-      if (answer === 'no') over.add(one)
-      if (answer !== 'yes') continue
-      try {
-        await mesh.dial(one.address, signal)
-        over.add(one)
-      } catch (error) {
-        const { address } = one
-        logger.debug({ address, error: errorText(error) }, 'a peer of an invitation does not answer yet')
-      }
-    }
-    if (over.size === 0 || signal.aborted) return
-    try {
-      this.#persist({ ...this.#state, awaited: this.#state.awaited.filter((one) => !over.has(one)) })
-    } catch (error) {
-      logger.warn(
-        { error: errorText(error) },
-        'the list of awaited peers could not be saved; they are dialed again after a restart',
-      )
-    }
-  }
-
-  #answer(digest: Uint8Array): Uint8Array {
-    const found = this.#unexpired().find(({ manifest }) => hasDigest(utf8(manifest), digest))
-    if (found === undefined)
-      throw new AskeeError('invitation/unknown', 'this node has no such open invitation')
-    return utf8(found.manifest)
-  }
-
-  #unexpired(): InvitationsState['own'] {
-    const now = this.#components.clock.now()
-    return this.#state.own.filter(({ until }) => now < until)
-  }
-
-  #withLinks(one: InvitationsState['own'][number]): OwnInvitation {
-    const addresses = sortByAddressScope(this.#components.mesh.addresses())
+  const withLinks = (one: InvitationsState['own'][number]): OwnInvitation => {
+    const addresses = sortByAddressScope(mesh.addresses())
     const digest = sha256(utf8(one.manifest))
     for (const address of addresses) {
       const code = buildShortLink(digest, address)
       if (code === undefined) continue
       return { ...one, link: buildFullLink(one.manifest, addresses), code, reach: getAddressScope(address) }
     }
-    throw invitationError(
-      'invitation/no-address',
-      'This computer has no address at which volunteers could reach it. Connect it to a network, and try again.',
-    )
+    const text =
+      'This computer has no address at which volunteers could reach it. Connect it to a network, and try again.'
+    throw invitationError('invitation/no-address', text)
   }
 
-  #persist(all: InvitationsState): void {
-    this.#state = all
-    this.#components.memory.write(all)
+  const findManifest = (digest: Uint8Array): Uint8Array => {
+    const found = unexpired().find(({ manifest }) => hasDigest(utf8(manifest), digest))
+    if (found !== undefined) return utf8(found.manifest)
+    throw new AskeeError('invitation/unknown', 'this node has no such open invitation')
+  }
+
+  /** Fetches the manifest of a short link from the node that it names. */
+  const fetchManifest = async (
+    link: { peer: string; digest: Uint8Array },
+    signal?: AbortSignal,
+  ): Promise<Opened> => {
+    let answer: Uint8Array
+    try {
+      const options = { maxResponseBytes: MAX_MANIFEST_BYTES, ...(signal && { signal }) }
+      answer = await mesh.request(
+        await mesh.dial(link.peer, signal),
+        INVITATION_PROTOCOL,
+        link.digest,
+        options,
+      )
+    } catch (error) {
+      signal?.throwIfAborted()
+      throw notFetched(error)
+    }
+    if (hasDigest(answer, link.digest)) return { manifest: fromUtf8(answer), peers: [link.peer] }
+    const text =
+      'The computer that answered sent an invitation that does not match this code. Do not use it, and tell whoever gave you the code.'
+    throw invitationError('invitation/forged', text)
+  }
+
+  const readPage = async (page: string, signal?: AbortSignal): Promise<Opened> => {
+    const timeout = new AbortController()
+    const cancel = timers.after(PAGE_TIMEOUT_MS, () => timeout.abort())
+    const limit = AbortSignal.any([timeout.signal, signal ?? abort.signal])
+    const found = findInvitationLink(await download(page, limit).finally(cancel))
+    if (found === undefined)
+      throw invitationError('invitation/not-askee', `The page ${page} has no invitation to Askee.`)
+    const link = parseInvitationLink(found)
+    return link.form === 'whole' ? link : fetchManifest(link, signal)
+  }
+
+  /** A peer that answers is removed from the list, because the mesh's peer store remembers it from then on. */
+  const meet = async (): Promise<void> => {
+    const { signal } = abort
+    const settled = new Set<InvitationsState['awaited'][number]>()
+    for (const one of state.awaited) {
+      if (signal.aborted) return
+      const answer = clock.now() < one.until ? answerTo(one.invitation) : 'no'
+      if (answer === 'no') settled.add(one)
+      if (answer !== 'yes') continue
+      try {
+        await mesh.dial(one.address, signal)
+        settled.add(one)
+      } catch (error) {
+        const { address } = one
+        logger.debug({ address, error: errorText(error) }, 'a peer of an invitation does not answer yet')
+      }
+    }
+    if (settled.size === 0 || signal.aborted) return
+    try {
+      persist({ awaited: state.awaited.filter((one) => !settled.has(one)) })
+    } catch (error) {
+      const text = 'the list of awaited peers could not be saved; they are dialed again after a restart'
+      logger.warn({ error: errorText(error) }, text)
+    }
+  }
+
+  return {
+    async start() {
+      abort = new AbortController()
+      cleanup.push(
+        mesh.handle(INVITATION_PROTOCOL, LIMITS, async ({ body }) => findManifest(body)),
+        timers.every(REDIAL_PERIOD_MS, () => void meet()),
+      )
+      void meet()
+    },
+    async stop() {
+      for (const clean of cleanup.splice(0)) clean()
+      abort.abort(new AskeeError('mesh/stopped', 'the node has stopped'))
+    },
+    add({ id, manifest, until }) {
+      const one = { id, manifest, until, created: clock.now() }
+      // Build the links first, so that an invitation without a usable address is not stored.
+      const shown = withLinks(one)
+      persist({ own: [...unexpired(), one].slice(-MAX_OWN) })
+      return shown
+    },
+    own: () => unexpired().toReversed().map(withLinks),
+    async open(text, signal) {
+      const page = findInvitationPageUrl(text)
+      // Some scanners and messengers percent-encode the fragment. Its digest must still be checked.
+      const found = findInvitationLink(
+        text.replace(/#askee%3A[\w/%]*/i, (code) => code.replace(/%3A/i, ':').replace(/%2F/gi, '/')),
+      )
+      if (page !== undefined && found === undefined) return readPage(page, signal)
+      const link = parseInvitationLink(found ?? text)
+      if (link.form === 'whole') return link
+      return fetchManifest(link, signal).catch(async (error: unknown) => {
+        if (page === undefined || errorCode(error) !== 'invitation/unreachable') throw error
+        // The page has the whole invitation, so it can be read while the requester's computer is off.
+        const opened = await readPage(page, signal).catch(() => Promise.reject(error))
+        if (hasDigest(utf8(opened.manifest), link.digest)) return opened
+        const problem =
+          'The page shows another invitation than this code was made for. It was replaced or forged. Ask whoever gave you the code for the current one.'
+        throw invitationError('invitation/forged', problem)
+      })
+    },
+    remember(invitation, peers, until) {
+      const known = state.awaited.filter((one) => one.invitation === invitation)
+      const fresh = peers
+        .slice(0, MAX_LINK_BOOTSTRAP_PEERS)
+        .filter((address) => !known.some((one) => one.address === address) && !address.endsWith(mesh.self))
+        .map((address) => ({ address, until, invitation }))
+      if (fresh.length > 0) persist({ awaited: [...state.awaited, ...fresh].slice(-MAX_PENDING_PEERS) })
+    },
+    meet,
   }
 }
 
 function notFetched(error: unknown): Error {
-  const code = errorCode(error)
-  const {
-    code: inner,
-    error: why = code,
-    remedy = 'It may be switched off.',
-  } = ((error as AskeeError).details ?? {}) as { code?: string; error?: string; remedy?: string }
-  if (inner === 'invitation/unknown') {
-    return invitationError(
-      'invitation/unknown',
-      'This invitation is no longer open. Ask whoever gave you the code for a new one.',
-      error,
-    )
+  const details: { code?: string; error?: string; remedy?: string } = (error as AskeeError).details ?? {}
+  if (details.code === 'invitation/unknown') {
+    const text = 'This invitation is no longer open. Ask whoever gave you the code for a new one.'
+    return invitationError('invitation/unknown', text, error)
   }
-  return invitationError(
-    'invitation/unreachable',
-    `The computer that this invitation leads to does not answer${why === undefined ? '' : ` (${why})`}. ${remedy} Try again later, or ask for the invitation as a link.`,
-    error,
-  )
+  const { error: why = errorCode(error), remedy = 'It may be switched off.' } = details
+  const text = `The computer that this invitation leads to does not answer${why === undefined ? '' : ` (${why})`}. ${remedy} Try again later, or ask for the invitation as a link.`
+  return invitationError('invitation/unreachable', text, error)
 }

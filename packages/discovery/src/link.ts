@@ -20,10 +20,7 @@ const LINK = /^askee:\/\/join\/([^/?#]*)\/?([^?#]*)(?:\?(.*))?$/i
 export const SHORT_LINK_DIGEST_BYTES = 16
 /** Maximum length of a short link. A larger QR code is hard to scan from a photograph. */
 const USUAL_CODE_LENGTH = 200
-/**
- * Maximum length of a short link that contains a secure WebSocket address. Such an address is longer because of its DNS name,
- * but is worth the space because it passes firewalls.
- */
+/** Maximum length of a short link with a secure WebSocket address, which is worth its long name because it passes firewalls. */
 export const MAX_SHORT_LINK_LENGTH = 320
 /** Maximum length of the text that `parseInvitationLink` parses. */
 export const MAX_LINK_LENGTH = 16_384
@@ -53,9 +50,8 @@ export function buildFullLink(manifest: string, peers: readonly string[]): strin
 export function buildShortLink(digest: Uint8Array, peer: string): string | undefined {
   const bytes = concat(digest.subarray(0, SHORT_LINK_DIGEST_BYTES), multiaddr(peer).bytes)
   const link = `ASKEE://JOIN/${VERSION}/${base32upper.baseEncode(bytes)}`
-  return link.length > (isPublicWssAddress(peer) ? MAX_SHORT_LINK_LENGTH : USUAL_CODE_LENGTH)
-    ? undefined
-    : link
+  const maxLength = isPublicWssAddress(peer) ? MAX_SHORT_LINK_LENGTH : USUAL_CODE_LENGTH
+  return link.length > maxLength ? undefined : link
 }
 
 /**
@@ -78,14 +74,15 @@ export function parseInvitationLink(text: string): InvitationLink {
   }
   const [, version = '', body = '', query = ''] = found
   if (version !== VERSION) {
-    throw /^\d{1,9}$/.test(version)
-      ? invitationError(
-          'invitation/version',
-          'This invitation was made by another version of Askee. Install the newest version, and open it again.',
-        )
-      : damaged()
+    if (!/^\d{1,9}$/.test(version)) throw damaged()
+    const problem =
+      'This invitation was made by another version of Askee. Install the newest version, and open it again.'
+    throw invitationError('invitation/version', problem)
   }
-  return body.includes('.') ? { form: 'whole', manifest: body, peers: peersOf(query) } : readShort(body)
+  if (!body.includes('.')) return readShort(body)
+  // Invalid addresses are skipped, because the manifest is usable without them.
+  const peers = new URLSearchParams(query).getAll('peer').filter(isPeerAddress)
+  return { form: 'whole', manifest: body, peers: peers.slice(0, MAX_LINK_BOOTSTRAP_PEERS) }
 }
 
 function readShort(body: string): InvitationLink {
@@ -103,20 +100,11 @@ function readShort(body: string): InvitationLink {
   throw damaged()
 }
 
-/**
- * Returns the bootstrap peers in a link's query string. Invalid addresses are skipped, because the manifest is usable without
- * them.
- */
-function peersOf(query: string): string[] {
-  return new URLSearchParams(query).getAll('peer').filter(isPeerAddress).slice(0, MAX_LINK_BOOTSTRAP_PEERS)
-}
-
 /** Whether the text is a multiaddr that ends with a peer ID and is safe to embed in a link or DNS record. */
 export function isPeerAddress(address: string): boolean {
+  if (address.length > 512 || /[\s;"]/.test(address)) return false
   try {
-    return (
-      address.length <= 512 && !/[\s;"]/.test(address) && /\/p2p\/[^/]+$/.test(multiaddr(address).toString())
-    )
+    return /\/p2p\/[^/]+$/.test(multiaddr(address).toString())
   } catch {
     return false
   }

@@ -1,8 +1,7 @@
-import { AskeeError, type Clock, type NodeId, type Timers } from '@askee/core'
+import { AskeeError, BoundedMap, type Clock, type NodeId, type Timers } from '@askee/core'
 import { domainError } from './errors.ts'
 import {
   type DomainDiscoveryResult,
-  type DomainSourceLookupResult,
   extractParticipationLines,
   mergeDomainLookupResults,
 } from './findings.ts'
@@ -22,6 +21,11 @@ export interface DomainDiscoveryComponents {
   readonly timers: Timers
 }
 
+interface DomainInvitation {
+  readonly link: string
+  readonly peers: readonly string[]
+}
+
 /** Finds nodes by domain name. Only domains that the user named are ever queried. */
 export interface DomainDiscovery {
   /**
@@ -33,22 +37,18 @@ export interface DomainDiscovery {
    * Returns the single invitation that a domain publishes, with its bootstrap peers.
    * @throws AskeeError with a DomainErrorCode
    */
-  invitation(
-    name: string,
-    signal?: AbortSignal,
-  ): Promise<{ readonly link: string; readonly peers: readonly string[] }>
+  invitation(name: string, signal?: AbortSignal): Promise<DomainInvitation>
   /** Whether a lookup within the last day confirmed that the node belongs to the domain. */
   isConfirmed(domain: string, node: NodeId): boolean
 }
 
 export function createDomainDiscovery({ clock, timers }: DomainDiscoveryComponents): DomainDiscovery {
-  const confirmed = new Map<string, number>()
+  const confirmed = new BoundedMap<string, number>(MAX_CONFIRMED)
 
   const remember = ({ domain, participants }: DomainDiscoveryResult): void => {
     for (const key of confirmed.keys()) if (key.startsWith(`${domain} `)) confirmed.delete(key)
     for (const one of participants)
       if (one.confirmed) confirmed.set(`${domain} ${one.node}`, clock.monotonic())
-    for (const key of [...confirmed.keys()].slice(0, -MAX_CONFIRMED)) confirmed.delete(key)
   }
 
   const discover: DomainDiscovery['discover'] = async (name, signal) => {
@@ -57,7 +57,7 @@ export function createDomainDiscovery({ clock, timers }: DomainDiscoveryComponen
     const text = `${domain} does not answer within ${DEADLINE_MS / 1000} seconds. Try again later.`
     const cancel = timers.after(DEADLINE_MS, () => late.abort(domainError('domain/too-slow', text)))
     const either = signal === undefined ? late.signal : AbortSignal.any([signal, late.signal])
-    const answer = (lines: Promise<string[]>): Promise<DomainSourceLookupResult> =>
+    const answer = (lines: Promise<string[]>) =>
       lines.catch((error: unknown) => {
         if (error instanceof AskeeError) return error
         throw error
@@ -90,10 +90,7 @@ export function createDomainDiscovery({ clock, timers }: DomainDiscoveryComponen
  * Returns the one invitation that a domain publishes. An invitation of a node marked `confirmed` takes precedence over those of
  * other nodes. Throws if there is no invitation, or if several rank equally.
  */
-function oneInvitation({ domain, participants, problems }: DomainDiscoveryResult): {
-  link: string
-  peers: readonly string[]
-} {
+function oneInvitation({ domain, participants, problems }: DomainDiscoveryResult): DomainInvitation {
   const inviting = participants.flatMap(({ confirmed, invitation, peers }) =>
     invitation === null ? [] : [{ confirmed, link: invitation.link, peers }],
   )
@@ -101,16 +98,12 @@ function oneInvitation({ domain, participants, problems }: DomainDiscoveryResult
   if (first === undefined) {
     const [problem] = problems
     if (problem !== undefined && participants.length === 0) throw domainError(problem.code, problem.text)
-    throw domainError(
-      'domain/absent',
-      `${domain} publishes no invitation to Askee. Ask the person who told you about it for a link or a code.`,
-    )
+    const text = `${domain} publishes no invitation to Askee. Ask the person who told you about it for a link or a code.`
+    throw domainError('domain/absent', text)
   }
-  if (second !== undefined && second.confirmed === first.confirmed) {
-    throw domainError(
-      'domain/several',
-      `${domain} publishes several invitations. See them, and open one by its link: askee discover ${domain}`,
-    )
+  if (second?.confirmed === first.confirmed) {
+    const text = `${domain} publishes several invitations. See them, and open one by its link: askee discover ${domain}`
+    throw domainError('domain/several', text)
   }
   return first
 }

@@ -28,10 +28,7 @@ export interface DomainProblem {
 
 export interface DomainDiscoveryResult {
   readonly domain: string
-  /**
-   * The nodes that the domain lists. Those marked `confirmed` come first, and within each group the most recently signed come
-   * first.
-   */
+  /** The nodes that the domain lists: `confirmed` ones first, and within each group the most recently signed first. */
   readonly participants: readonly DomainParticipant[]
   /** Rejected lines, failed lookups and mismatches between the sources. */
   readonly problems: readonly DomainProblem[]
@@ -40,10 +37,7 @@ export interface DomainDiscoveryResult {
 /** Matches the line by which a domain opts out of lookups. */
 const OPTED_OUT = /^v=\d+;consent=none(;|$)/
 
-/**
- * Verifies the participation lines from DNS and from the website. Returns the nodes that they list and the problems that were
- * found.
- */
+/** Verifies the participation lines from DNS and from the website, and returns the listed nodes and any problems. */
 export function mergeDomainLookupResults(
   domain: string,
   answers: Readonly<Record<DomainSource, DomainSourceLookupResult>>,
@@ -62,10 +56,8 @@ export function mergeDomainLookupResults(
     if (!(error instanceof AskeeError)) throw error
     problems.push({ source, code: error.code as DomainErrorCode, text: error.message })
   }
-  const lines: Record<DomainSource, Map<NodeId, VerifiedParticipationLine>> = {
-    dns: new Map(),
-    wellknown: new Map(),
-  }
+  const byNode = () => new Map<NodeId, VerifiedParticipationLine>()
+  const lines = { dns: byNode(), wellknown: byNode() }
   for (const source of DOMAIN_SOURCES) {
     const answer = answers[source]
     if (answer instanceof AskeeError) {
@@ -95,13 +87,8 @@ export function mergeDomainLookupResults(
       lines.dns.get(node)) as VerifiedParticipationLine
     return { ...one, sources, confirmed: lines.wellknown.has(node) && isEverywhere(node) }
   })
-  return {
-    domain,
-    participants: participants.toSorted(
-      (a, b) => Number(b.confirmed) - Number(a.confirmed) || b.announced - a.announced,
-    ),
-    problems,
-  }
+  participants.sort((a, b) => Number(b.confirmed) - Number(a.confirmed) || b.announced - a.announced)
+  return { domain, participants, problems }
 }
 
 /**
@@ -112,10 +99,8 @@ export function extractParticipationLines(text: string): string[] {
   const lines = text.split(/\r?\n/).map((line) => line.trim())
   const own = lines.filter(isParticipationLine)
   if (own.length === 0 && lines.some((line) => line !== '')) {
-    throw domainError(
-      'domain/malformed',
-      'The website returns something other than the file for Askee, perhaps a "not found" page.',
-    )
+    const problem = 'The website returns something other than the file for Askee, perhaps a "not found" page.'
+    throw domainError('domain/malformed', problem)
   }
   return own
 }

@@ -1,10 +1,7 @@
 import { domainToASCII, domainToUnicode } from 'node:url'
 import { domainError } from './errors.ts'
 
-/**
- * Matches a domain name that has at least two labels and a letter in its last label. This excludes IP addresses and local
- * names.
- */
+/** Matches a name with at least two labels and a letter in the last one, which excludes IP addresses and local names. */
 const NAME = /^(?=.{4,253}$)(?:[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?\.)+(?=[^.]*[a-z])[a-z0-9-]{2,63}$/
 
 /** Alphabets whose letters can be confused with each other. CJK is omitted, because CJK names often include Latin letters. */
@@ -27,17 +24,13 @@ export function isDomainLike(text: string): boolean {
 export function parseDomainName(text: string): string {
   const name = isDomainLike(text) ? domainToASCII(text.trim().replace(/\.$/, '')) : ''
   if (!NAME.test(name)) {
-    throw domainError(
-      'domain/name',
-      'This is not an internet domain name. A domain name looks like example.org.',
-    )
+    const problem = 'This is not an internet domain name. A domain name looks like example.org.'
+    throw domainError('domain/name', problem)
   }
   const mixed = domainToUnicode(name).split('.').find(isMixed)
   if (mixed !== undefined) {
-    throw domainError(
-      'domain/look-alike',
-      `"${mixed}" mixes letters of several alphabets in one word, as lookalike names do. Its real name is ${name}. Type the name by hand instead of copying it.`,
-    )
+    const problem = `"${mixed}" mixes letters of several alphabets in one word, as lookalike names do. Its real name is ${name}. Type the name by hand instead of copying it.`
+    throw domainError('domain/look-alike', problem)
   }
   return name
 }

@@ -108,9 +108,8 @@ export function verifyParticipationLine(
       `This was signed for ${fields.domain}, but is published at ${domain}. Its owner has to sign for ${domain}: askee announce ${domain}`,
     )
   }
-  if (
-    !verifySignature(keyOf(fields.pubkey), concat(SIGNED, utf8(text)), Buffer.from(signature, 'base64url'))
-  ) {
+  const key = keyOf(fields.pubkey)
+  if (!verifySignature(key, concat(SIGNED, utf8(text)), Buffer.from(signature, 'base64url'))) {
     throw domainError(
       'domain/forged',
       `This is not signed with the key that it names (${fields.pubkey}). Do not use it.`,

@@ -27,19 +27,13 @@ export async function lookUpTxtRecords(domain: string, signal: AbortSignal): Pro
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException
     if (code === 'ENOTFOUND' || code === 'ENODATA') return []
-    if (code === 'ETIMEOUT' || code === 'ECANCELLED') {
-      throw domainError(
-        'domain/too-slow',
-        `The DNS server does not answer for ${domain}. Try again later.`,
-        error,
-      )
-    }
     if (code?.startsWith('domain/')) throw error
-    throw domainError(
-      'domain/unreachable',
-      `The DNS server gives no answer about ${domain} (${code}). Try again later.`,
-      error,
-    )
+    if (code === 'ETIMEOUT' || code === 'ECANCELLED') {
+      const text = `The DNS server does not answer for ${domain}. Try again later.`
+      throw domainError('domain/too-slow', text, error)
+    }
+    const text = `The DNS server gives no answer about ${domain} (${code}). Try again later.`
+    throw domainError('domain/unreachable', text, error)
   } finally {
     signal.removeEventListener('abort', cancel)
   }

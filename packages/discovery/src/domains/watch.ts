@@ -17,10 +17,7 @@ const HOUR_MS = 3_600_000
 const DAY_MS = 24 * HOUR_MS
 /** At most one domain is queried per interval, however many are due. */
 const POLL_INTERVAL_MS = 60_000
-/**
- * A domain is no longer watched after this many consecutive polls that found no node. Because the delay between polls doubles,
- * the last delay is almost three days.
- */
+/** Consecutive empty polls after which a domain is dropped. The delay doubles, so the last one is almost three days. */
 const MAX_MISSES = 8
 const MAX_WATCHED = 256
 

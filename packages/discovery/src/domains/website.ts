@@ -28,10 +28,8 @@ export async function fetchWellKnownFile(domain: string, signal: AbortSignal): P
         `The website of ${domain} redirects to another address (${String(headers.location).slice(0, 200)}). Askee trusts only the domain itself: the file has to be at https://${domain}${WELL_KNOWN_PATH}`,
       )
     }
-    throw domainError(
-      'domain/unreachable',
-      `The website of ${domain} answers with error ${status}. Try again later.`,
-    )
+    const text = `The website of ${domain} answers with error ${status}. Try again later.`
+    throw domainError('domain/unreachable', text)
   } catch (error) {
     signal.throwIfAborted()
     throw toDomainError(error, domain)
@@ -43,23 +41,16 @@ async function get(domain: string, signal: AbortSignal): Promise<IncomingMessage
   const tunnel = proxy && (await connectTls({ host: domain, port: 443, allowPrivate: false, proxy, signal }))
   const { promise, resolve, reject } = Promise.withResolvers<IncomingMessage>()
   const headers = { accept: 'text/plain', 'user-agent': 'askee' }
-  const options = {
-    host: domain,
-    path: WELL_KNOWN_PATH,
-    headers,
-    signal,
-    ...(tunnel === undefined
+  const route =
+    tunnel === undefined
       ? { lookup: publicAddresses, agent: false }
-      : { createConnection: () => tunnel, defaultPort: 443 }),
-  }
+      : { createConnection: () => tunnel, defaultPort: 443 }
+  const options = { host: domain, path: WELL_KNOWN_PATH, headers, signal, ...route }
   request(options, resolve).once('error', reject).end()
   return promise
 }
 
-/**
- * A DNS lookup that returns only public addresses. The connection uses this lookup's result directly, so DNS rebinding cannot
- * bypass the check.
- */
+/** A DNS lookup that returns only public addresses. It runs at connect time, so DNS rebinding cannot bypass it. */
 const publicAddresses: LookupFunction = (host, options, done) => {
   const all: LookupAllOptions = { ...options, all: true }
   // The trailing dot disables the resolver's search domains.
@@ -99,15 +90,9 @@ function toDomainError(error: unknown, domain: string): Error {
   const { message, code = message } = error as NodeJS.ErrnoException
   if (code.startsWith('domain/')) return error as Error
   if (CERTIFICATE.test(code)) {
-    return domainError(
-      'domain/certificate',
-      `The website of ${domain} cannot be verified: its certificate is invalid (${code}). Its owner has to fix it.`,
-      error,
-    )
+    const text = `The website of ${domain} cannot be verified: its certificate is invalid (${code}). Its owner has to fix it.`
+    return domainError('domain/certificate', text, error)
   }
-  return domainError(
-    'domain/unreachable',
-    `The website of ${domain} does not answer (${code}). Check the name, or try again later.`,
-    error,
-  )
+  const text = `The website of ${domain} does not answer (${code}). Check the name, or try again later.`
+  return domainError('domain/unreachable', text, error)
 }

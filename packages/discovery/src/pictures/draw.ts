@@ -12,11 +12,7 @@ const SCALE = 12
  */
 export function renderQrText(link: string, style: 'colours' | 'plain'): string {
   const drawn = encodeQR(link, 'ascii', { border: BORDER }).trimEnd()
-  if (style === 'plain') return drawn
-  return drawn
-    .split('\n')
-    .map((line) => `\u001b[97;40m${line}\u001b[0m`)
-    .join('\n')
+  return style === 'plain' ? drawn : drawn.replace(/^.*$/gm, (line) => `\u001b[97;40m${line}\u001b[0m`)
 }
 
 /** Renders a QR code as SVG. The link is also the SVG's title, so it can be read from the file without decoding the image. */

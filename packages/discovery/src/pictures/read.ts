@@ -10,10 +10,7 @@ import { findInvitationLink } from '../find-link.ts'
 export const MAX_PICTURE_BYTES = 32 * 1024 * 1024
 /** Maximum image size, as a defense against decompression bombs. */
 const MAX_MEGAPIXELS = 64
-/**
- * Maximum number of scans (passes over the whole image) in a JPEG file. Real photographs have about ten, and each is costly to
- * decode.
- */
+/** Maximum number of scans (passes over the image) in a JPEG file. Photographs have about ten, and each is costly to decode. */
 const MAX_SCANS = 100
 const PNG_SIGNATURE = '\u0089PNG\r\n\u001a\n'
 
@@ -69,7 +66,8 @@ function pngPixels(bytes: Uint8Array): Pixels {
   // Check the dimensions in the header before the decoder allocates memory for them.
   if (bytes.byteLength < 33) throw broken()
   const view = new DataView(bytes.buffer, bytes.byteOffset)
-  assertSize(view.getUint32(16), view.getUint32(20))
+  const [width, height] = [view.getUint32(16), view.getUint32(20)]
+  if (width * height > MAX_MEGAPIXELS * 1e6) throw tooLarge(`${width} × ${height} pixels`)
   try {
     assertBoundedPng(bytes)
     return PNG.sync.read(Buffer.from(bytes))
@@ -125,20 +123,10 @@ function linkIn(bytes: Uint8Array): string {
   const text = decodeTextFile(bytes)
   const link = findInvitationLink(text)
   if (link !== undefined) return link
-  if (text.includes('\ufffd')) {
-    throw invitationError(
-      'invitation/not-a-picture',
-      'This file is not a picture that Askee can read. Save the code as PNG or JPEG, or take a screenshot of it.',
-    )
-  }
-  throw invitationError(
-    'invitation/not-a-picture',
-    'This file is text, and there is no invitation in it. Choose the picture of the code, or paste the link that begins with askee://join/.',
-  )
-}
-
-function assertSize(width: number, height: number): void {
-  if (width * height > MAX_MEGAPIXELS * 1e6) throw tooLarge(`${width} × ${height} pixels`)
+  const problem = text.includes('\ufffd')
+    ? 'This file is not a picture that Askee can read. Save the code as PNG or JPEG, or take a screenshot of it.'
+    : 'This file is text, and there is no invitation in it. Choose the picture of the code, or paste the link that begins with askee://join/.'
+  throw invitationError('invitation/not-a-picture', problem)
 }
 
 function tooLarge(what: string, cause?: unknown): Error {
