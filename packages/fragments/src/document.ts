@@ -13,10 +13,7 @@ const MAX_FIELDS = 4
 
 const schema = z.strictObject({
   v: z.literal(1),
-  /**
-   * The only node that may ask peers to store the fragment. Other nodes therefore cannot extend the fragment's lifetime by
-   * resending it.
-   */
+  /** The only node that may ask peers to store the fragment, so that others cannot extend its lifetime by resending it. */
   node: z.string().max(64),
   kind: z.enum(FRAGMENT_KIND_NAMES),
   at: z.number().int().min(0).max(Number.MAX_SAFE_INTEGER),
@@ -36,10 +33,7 @@ export interface Fragment {
   readonly bytes: Uint8Array
 }
 
-/**
- * Signs a fragment with the key of its owner, such as a personality. That key stays the same when the owner moves to another
- * node.
- */
+/** Signs a fragment with the key of its owner, such as a personality. The key stays when the owner moves to another node. */
 export function signFragment(
   owner: Identity,
   { node, kind, at, fields }: Pick<Fragment, 'node' | 'kind' | 'at' | 'fields'>,

@@ -42,10 +42,8 @@ export class FragmentStore {
     const before = this.#entries.get(address)?.fragment
     // Reject a replay, which would keep the fragment alive without its owner.
     if (before !== undefined && before.at >= fragment.at) {
-      throw new AskeeError(
-        'fragments/stale',
-        'this node already holds the same or a newer fragment of this owner',
-      )
+      const message = 'this node already holds the same or a newer fragment of this owner'
+      throw new AskeeError('fragments/stale', message)
     }
     const others = [...this.#entries.values()].filter(({ fragment: { node } }) => node === fragment.node)
     if (before?.node !== fragment.node && others.length >= MAX_PER_NODE) {
@@ -78,17 +76,13 @@ export class FragmentStore {
     this.#bytes = 0
   }
 
-  /**
-   * If the store is full, evicts the largest fragment to make room for a smaller one, so that a few peers cannot fill the store.
-   */
+  /** If the store is full, evicts the largest fragment in favor of a smaller one, so that a few peers cannot fill the store. */
   #evictFor(size: number, growth: number): void {
     if (this.#bytes + growth <= MAX_STORED_FRAGMENT_BYTES) return
-    const sizes = [...this.#entries].map(
-      ([address, { fragment }]) => [fragment.bytes.byteLength, address] as const,
-    )
-    const [largest, address] = sizes.reduce((a, b) => (b[0] > a[0] ? b : a))
-    if (largest <= size) throw new AskeeError('fragments/full', 'there is no room for more fragments')
-    this.#drop(address)
+    const sizeOf = ([, { fragment }]: [string, Entry]): number => fragment.bytes.byteLength
+    const largest = this.#entries.entries().reduce((a, b) => (sizeOf(b) > sizeOf(a) ? b : a))
+    if (sizeOf(largest) <= size) throw new AskeeError('fragments/full', 'there is no room for more fragments')
+    this.#drop(largest[0])
   }
 
   #drop(address: string): void {

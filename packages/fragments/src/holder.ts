@@ -27,7 +27,7 @@ export function createFragmentHolder(components: FragmentHolderComponents): Frag
   const { mesh, clock, timers, mayKeep } = components
   const store = new FragmentStore()
   let cancelExpiry = (): void => {}
-  let unregister: readonly (() => void)[] = []
+  const unregister: (() => void)[] = []
 
   const expire = (): void => {
     cancelExpiry()
@@ -42,15 +42,13 @@ export function createFragmentHolder(components: FragmentHolderComponents): Frag
       expire()
     },
     async start() {
-      unregister = [
+      unregister.push(
         mesh.handle(FRAGMENT_STORAGE_PROTOCOL, FRAGMENT_STORAGE_PROTOCOL_LIMITS, async ({ from, body }) => {
           if (!mayKeep()) throw new AskeeError('fragments/declined', 'this machine keeps nothing for others')
           const fragment = verifyFragment(body)
           if (fragment.node !== from) {
-            throw new AskeeError(
-              'fragments/foreign',
-              `expected a fragment of ${from}, received one of another node`,
-            )
+            const message = `expected a fragment of ${from}, received one of another node`
+            throw new AskeeError('fragments/foreign', message)
           }
           store.keep(fragment, clock.monotonic())
           expire()
@@ -61,11 +59,10 @@ export function createFragmentHolder(components: FragmentHolderComponents): Frag
           FRAGMENT_LOOKUP_PROTOCOL_LIMITS,
           async ({ body }) => store.find(body, clock.monotonic()) ?? new Uint8Array(0),
         ),
-      ]
+      )
     },
     async stop() {
-      for (const end of unregister) end()
-      unregister = []
+      for (const end of unregister.splice(0)) end()
       store.clear()
       cancelExpiry()
     },

@@ -9,10 +9,7 @@ interface Kind {
 
 /** The lifetime and replication factor of each kind of fragment. */
 export const FRAGMENT_KINDS = {
-  /**
-   * The fragment that describes its owner's identity. Five nodes hold it, so it stays readable if three are offline or
-   * dishonest.
-   */
+  /** The fragment that describes its owner's identity. It stays readable if three holders are offline or dishonest. */
   core: { lifetime: 3_600_000, copies: 5 },
   relationships: { lifetime: 300_000, copies: 3 },
   /** The fragment that describes what its owner is currently doing. */

@@ -1,9 +1,9 @@
 import {
-  AskeeError,
   BoundedMap,
   type Clock,
   decode,
   encode,
+  errorCode,
   errorText,
   type Logger,
   type Mesh,
@@ -31,17 +31,11 @@ import { searchForFragment } from './search.ts'
 
 export interface FragmentPublisherComponents {
   readonly mesh: Pick<Mesh, 'self' | 'request' | 'closestPeers' | 'closestKnown' | 'onPeer'>
-  /**
-   * The identity that signs the fragments. Their DHT keys derive from this identity's ID, so the owner can find them from any
-   * node.
-   */
+  /** The identity that signs the fragments. Their DHT keys derive from its ID, so the owner can find them from any node. */
   readonly owner: Identity
   /** A 32-byte secret from which each field's encryption key is derived. */
   readonly secret: Uint8Array
-  /**
-   * For each kind of fragment, a function that returns its current content. Returning null pauses publishing until `changed` is
-   * called.
-   */
+  /** For each kind of fragment, a function that returns its content. Null pauses publishing until `changed` is called. */
   readonly fields: { readonly [Kind in FragmentKind]?: () => FragmentFields | null }
   readonly clock: Clock
   readonly timers: Timers
@@ -62,10 +56,7 @@ export interface FragmentPlacement {
 
 /** Keeps this node's fragments replicated on other nodes, and retrieves them. */
 export interface FragmentPublisher extends Startable {
-  /**
-   * Tells the publisher that a fragment has new content. The content is published at the fragment's next refresh, or soon if no
-   * refresh is scheduled.
-   */
+  /** Reports new content. It is published at the fragment's next refresh, or soon if no refresh is scheduled. */
   changed(kind: FragmentKind): void
   placements(): readonly FragmentPlacement[]
   /**
@@ -91,6 +82,7 @@ const TIMEOUT: Milliseconds = 3000
 const CLOCK_TOLERANCE: Milliseconds = 60_000
 
 interface Publication {
+  readonly kind: FragmentKind
   readonly fields: () => FragmentFields | null
   holders: readonly NodeId[]
   at: Timestamp | null
@@ -113,106 +105,30 @@ const UNPUBLISHED = {
 } as const
 
 export function createFragmentPublisher(components: FragmentPublisherComponents): FragmentPublisher {
-  return new MeshFragmentPublisher(components)
-}
+  const { mesh, owner, secret, clock, timers, random, logger } = components
+  const publications = FRAGMENT_KIND_NAMES.flatMap((kind): Publication[] => {
+    const fields = components.fields[kind]
+    return fields === undefined ? [] : [{ kind, fields, ...UNPUBLISHED }]
+  })
+  const declined = new BoundedMap<NodeId, Milliseconds>(MAX_DECLINED)
+  let isRunning = false
+  let unsubscribe = (): void => {}
 
-class MeshFragmentPublisher implements FragmentPublisher {
-  readonly #components: FragmentPublisherComponents
-  readonly #publications = new Map<FragmentKind, Publication>()
-  readonly #declined = new BoundedMap<NodeId, Milliseconds>(MAX_DECLINED)
-  #isRunning = false
-  #unsubscribe = (): void => {}
+  const publicationOf = (kind: FragmentKind) => publications.find((one) => one.kind === kind)
+  const cipherOf = (field: string) => createFileCipher(random, secret, `fragment-${field}`)
 
-  constructor(components: FragmentPublisherComponents) {
-    this.#components = components
-    for (const kind of FRAGMENT_KIND_NAMES) {
-      const fields = components.fields[kind]
-      if (fields !== undefined) this.#publications.set(kind, { fields, ...UNPUBLISHED })
-    }
-  }
-
-  async start(): Promise<void> {
-    this.#isRunning = true
-    this.#unsubscribe = this.#components.mesh.onPeer((peer, state) => {
-      for (const [kind, publication] of this.#publications) {
-        const needsHolders = publication.holders.length < FRAGMENT_KINDS[kind].copies
-        const isLost = state === 'disconnected' && publication.holders.includes(peer)
-        if (isIdle(publication) || !(isLost || (state === 'connected' && needsHolders))) continue
-        publication.lookedUp = Number.NEGATIVE_INFINITY
-        publication.retry = FIRST_RETRY
-        this.#schedule(kind, publication, DEBOUNCE)
-      }
-    })
-    for (const [kind, publication] of this.#publications) this.#schedule(kind, publication, 0)
-  }
-
-  async stop(): Promise<void> {
-    this.#isRunning = false
-    this.#unsubscribe()
-    for (const publication of this.#publications.values()) {
-      publication.cancel()
-      publication.due = Number.POSITIVE_INFINITY
-    }
-  }
-
-  changed(kind: FragmentKind): void {
-    const publication = this.#publications.get(kind)
-    if (publication !== undefined && isIdle(publication)) this.#schedule(kind, publication, DEBOUNCE)
-  }
-
-  placements(): readonly FragmentPlacement[] {
-    const now = this.#components.clock.now()
-    return FRAGMENT_KIND_NAMES.map((kind) => {
-      const { holders = [], at = null } = this.#publications.get(kind) ?? {}
-      const isExpired = at === null || at + FRAGMENT_KINDS[kind].lifetime <= now
-      return isExpired ? { kind, holders: [], at: null } : { kind, holders, at }
-    })
-  }
-
-  async find<S extends z.ZodType>(kind: FragmentKind, schema: S): Promise<z.output<S> | undefined> {
-    const { mesh, owner, clock, timers } = this.#components
-    const address = fragmentDhtKey(owner.id, kind)
-    const { copies, lifetime } = FRAGMENT_KINDS[kind]
-    const ask = async (node: NodeId): Promise<Fragment | undefined> => {
-      const options = { timeout: TIMEOUT, maxResponseBytes: MAX_FRAGMENT_BYTES }
-      const answer = await mesh.request(node, FRAGMENT_LOOKUP_PROTOCOL, address, options)
-      if (answer.byteLength === 0) return undefined
-      const fragment = verifyFragment(answer)
-      const isOwn = fragment.owner === owner.id && fragment.kind === kind
-      return isOwn && fragment.at + lifetime + CLOCK_TOLERANCE > clock.now() ? fragment : undefined
-    }
-    // A core fragment is immutable. For other kinds, any nearby node may have the newest version.
-    const wanted = kind === 'core' ? 'first' : 'newest'
-    const lookup = (count: number) => () => mesh.closestPeers(address, count)
-    const rounds =
-      wanted === 'first'
-        ? [() => mesh.closestKnown(address, copies), lookup(copies), lookup(CANDIDATES)]
-        : [lookup(CANDIDATES)]
-    const asked = new Set<NodeId>()
-    for (const nearest of rounds) {
-      const near = await nearest()
-      const candidates = near.filter((node) => !asked.has(node))
-      for (const node of candidates) asked.add(node)
-      const found = await searchForFragment(
-        { candidates, width: wanted === 'first' ? copies : CANDIDATES, wanted, ask },
-        timers,
-      )
-      if (found !== undefined) return this.#open(found, schema)
-    }
-    return undefined
-  }
-
-  #schedule(kind: FragmentKind, publication: Publication, delay: Milliseconds): void {
-    const due = this.#components.clock.monotonic() + delay
+  function schedule(publication: Publication, delay: Milliseconds): void {
+    const due = clock.monotonic() + delay
     if (publication.placing !== 'no') publication.placing = 'again'
-    else if (this.#isRunning && due < publication.due) {
+    else if (isRunning && due < publication.due) {
       publication.cancel()
       publication.due = due
-      publication.cancel = this.#components.timers.after(delay, () => void this.#publish(kind, publication))
+      publication.cancel = timers.after(delay, () => void publish(publication))
     }
   }
 
-  async #publish(kind: FragmentKind, publication: Publication): Promise<void> {
+  async function publish(publication: Publication): Promise<void> {
+    const { kind } = publication
     const { copies, lifetime } = FRAGMENT_KINDS[kind]
     publication.due = Number.POSITIVE_INFINITY
     let fields: FragmentFields | null
@@ -220,43 +136,34 @@ class MeshFragmentPublisher implements FragmentPublisher {
       fields = publication.fields()
     } catch (error) {
       // For example a disk error. An exception in a timer callback would crash the agent.
-      this.#components.logger.warn(
-        { kind, error: errorText(error) },
-        'the content of a fragment cannot be read',
-      )
-      this.#schedule(kind, publication, LOOKUP_PERIOD)
-      return
+      logger.warn({ kind, error: errorText(error) }, 'the content of a fragment cannot be read')
+      return schedule(publication, LOOKUP_PERIOD)
     }
     if (fields === null) return
     publication.placing = 'yes'
-    await this.#replicate(kind, publication, fields).catch((error: unknown) => {
-      this.#components.logger.debug({ kind, error: errorText(error) }, 'a fragment could not be placed')
+    await replicate(publication, fields).catch((error: unknown) => {
+      logger.debug({ kind, error: errorText(error) }, 'a fragment could not be placed')
     })
     const needsHolders = publication.holders.length < copies
     const isAgain = (publication.placing as Publication['placing']) === 'again'
     const refresh = lifetime / 2
+    const delay = needsHolders ? Math.min(publication.retry, refresh) : refresh
     publication.placing = 'no'
-    this.#schedule(
-      kind,
-      publication,
-      isAgain ? DEBOUNCE : needsHolders ? Math.min(publication.retry, refresh) : refresh,
-    )
+    schedule(publication, isAgain ? DEBOUNCE : delay)
     publication.retry = needsHolders ? 2 * publication.retry : FIRST_RETRY
   }
 
-  /**
-   * Sends the fragment to its current holders or the closest known nodes, then to any closer nodes that a
-   * lookup finds.
-   */
-  async #replicate(kind: FragmentKind, publication: Publication, fields: FragmentFields): Promise<void> {
-    const { mesh, owner, clock } = this.#components
+  /** Sends the fragment to its current holders or the closest known nodes, then to any closer nodes that a lookup finds. */
+  async function replicate(publication: Publication, content: FragmentFields): Promise<void> {
+    const { kind } = publication
     const { copies } = FRAGMENT_KINDS[kind]
     const address = fragmentDhtKey(owner.id, kind)
     const at = Math.max(clock.now(), (publication.at ?? -1) + 1)
-    const fragment = this.#seal(kind, at, fields)
+    const fields = mapValues(content, (value, name) => cipherOf(name).seal(`${kind}/${at}`, encode(value)))
+    const fragment = signFragment(owner, { node: mesh.self, kind, at, fields })
     const likely = publication.holders.length > 0 ? publication.holders : mesh.closestKnown(address, copies)
     const asked = new Set(likely)
-    let holders = await this.#offer(fragment, likely, copies)
+    let holders = await offer(fragment, likely, copies)
     try {
       for (const count of [copies, CANDIDATES]) {
         const isLookupFresh = clock.monotonic() - publication.lookedUp < LOOKUP_PERIOD
@@ -267,7 +174,7 @@ class MeshFragmentPublisher implements FragmentPublisher {
         for (const node of others) asked.add(node)
         const close = holders.filter((node) => near.includes(node))
         const far = holders.filter((node) => !near.includes(node))
-        const more = await this.#offer(fragment, others, copies - close.length)
+        const more = await offer(fragment, others, copies - close.length)
         holders = [...close, ...more, ...far].slice(0, copies)
       }
     } finally {
@@ -277,52 +184,97 @@ class MeshFragmentPublisher implements FragmentPublisher {
   }
 
   /** Offers the fragment to the nodes in order until `copies` of them accept. Returns those that did. */
-  async #offer(fragment: Uint8Array, nodes: readonly NodeId[], copies: number): Promise<NodeId[]> {
-    const now = this.#components.clock.monotonic()
-    const queue = nodes.filter((node) => (this.#declined.get(node) ?? Number.NEGATIVE_INFINITY) <= now)
+  async function offer(fragment: Uint8Array, nodes: readonly NodeId[], copies: number): Promise<NodeId[]> {
+    const now = clock.monotonic()
+    const queue = nodes.filter((node) => (declined.get(node) ?? Number.NEGATIVE_INFINITY) <= now)
     const holders: NodeId[] = []
     while (holders.length < copies && queue.length > 0) {
       const asked = queue.splice(0, copies - holders.length)
-      const answers = await Promise.all(asked.map((node) => this.#storeAt(node, fragment)))
+      const answers = await Promise.all(asked.map((node) => storeAt(node, fragment)))
       holders.push(...asked.filter((_, i) => answers[i]))
     }
     return holders
   }
 
-  async #storeAt(node: NodeId, fragment: Uint8Array): Promise<boolean> {
-    const { mesh, clock } = this.#components
+  async function storeAt(node: NodeId, fragment: Uint8Array): Promise<boolean> {
     try {
       await mesh.request(node, FRAGMENT_STORAGE_PROTOCOL, fragment, { timeout: TIMEOUT, maxResponseBytes: 0 })
       return true
     } catch (error) {
-      const code = error instanceof AskeeError ? error.code : ''
-      if (code === 'mesh/unsupported-protocol' || code === 'mesh/refused') {
-        this.#declined.set(node, clock.monotonic() + DECLINE_BACKOFF)
-      }
+      if (errorCode(error) === 'mesh/unsupported-protocol' || errorCode(error) === 'mesh/refused')
+        declined.set(node, clock.monotonic() + DECLINE_BACKOFF)
       return false
     }
   }
 
-  #seal(kind: FragmentKind, at: Timestamp, fields: FragmentFields): Uint8Array {
-    const { mesh, owner } = this.#components
-    const sealed = Object.entries(fields).map(([name, value]) => [
-      name,
-      this.#sealing(name).seal(`${kind}/${at}`, encode(value)),
-    ])
-    return signFragment(owner, { node: mesh.self, kind, at, fields: Object.fromEntries(sealed) })
+  return {
+    async start() {
+      isRunning = true
+      unsubscribe = mesh.onPeer((peer, state) => {
+        for (const publication of publications) {
+          const needsHolders = publication.holders.length < FRAGMENT_KINDS[publication.kind].copies
+          const isAffected = state === 'connected' ? needsHolders : publication.holders.includes(peer)
+          if (isIdle(publication) || !isAffected) continue
+          publication.lookedUp = Number.NEGATIVE_INFINITY
+          publication.retry = FIRST_RETRY
+          schedule(publication, DEBOUNCE)
+        }
+      })
+      for (const publication of publications) schedule(publication, 0)
+    },
+    async stop() {
+      isRunning = false
+      unsubscribe()
+      for (const publication of publications) {
+        publication.cancel()
+        publication.due = Number.POSITIVE_INFINITY
+      }
+    },
+    changed(kind) {
+      const publication = publicationOf(kind)
+      if (publication !== undefined && isIdle(publication)) schedule(publication, DEBOUNCE)
+    },
+    placements() {
+      const now = clock.now()
+      return FRAGMENT_KIND_NAMES.map((kind) => {
+        const { holders = [], at = null } = publicationOf(kind) ?? {}
+        const isExpired = at === null || at + FRAGMENT_KINDS[kind].lifetime <= now
+        return isExpired ? { kind, holders: [], at: null } : { kind, holders, at }
+      })
+    },
+    async find(kind, schema) {
+      const address = fragmentDhtKey(owner.id, kind)
+      const { copies, lifetime } = FRAGMENT_KINDS[kind]
+      const ask = async (node: NodeId): Promise<Fragment | undefined> => {
+        const options = { timeout: TIMEOUT, maxResponseBytes: MAX_FRAGMENT_BYTES }
+        const answer = await mesh.request(node, FRAGMENT_LOOKUP_PROTOCOL, address, options)
+        if (answer.byteLength === 0) return undefined
+        const fragment = verifyFragment(answer)
+        const isOwn = fragment.owner === owner.id && fragment.kind === kind
+        return isOwn && fragment.at + lifetime + CLOCK_TOLERANCE > clock.now() ? fragment : undefined
+      }
+      // A core fragment is immutable. For other kinds, any nearby node may have the newest version.
+      const wanted = kind === 'core' ? 'first' : 'newest'
+      const width = wanted === 'first' ? copies : CANDIDATES
+      const lookup = (count: number) => () => mesh.closestPeers(address, count)
+      const quickRounds = wanted === 'first' ? [() => mesh.closestKnown(address, copies), lookup(copies)] : []
+      const asked = new Set<NodeId>()
+      for (const nearest of [...quickRounds, lookup(CANDIDATES)]) {
+        const candidates = (await nearest()).filter((node) => !asked.has(node))
+        for (const node of candidates) asked.add(node)
+        const found = await searchForFragment({ candidates, width, wanted, ask }, timers)
+        if (found === undefined) continue
+        const open = (sealed: Uint8Array, name: string) =>
+          decode(cipherOf(name).open(`${kind}/${found.at}`, sealed), z.unknown(), MAX_FRAGMENT_BYTES)
+        return parse(mapValues(found.fields, open), schema)
+      }
+      return undefined
+    },
   }
+}
 
-  #open<S extends z.ZodType>({ kind, at, fields }: Fragment, schema: S): z.output<S> {
-    const opened = Object.entries(fields).map(([name, sealed]) => [
-      name,
-      decode(this.#sealing(name).open(`${kind}/${at}`, sealed), z.unknown(), MAX_FRAGMENT_BYTES),
-    ])
-    return parse(Object.fromEntries(opened), schema)
-  }
-
-  #sealing(field: string) {
-    return createFileCipher(this.#components.random, this.#components.secret, `fragment-${field}`)
-  }
+function mapValues<A, B>(fields: Record<string, A>, map: (value: A, name: string) => B): Record<string, B> {
+  return Object.fromEntries(Object.entries(fields).map(([name, value]) => [name, map(value, name)]))
 }
 
 /** Whether the fragment is neither scheduled nor being published. */
