@@ -66,9 +66,7 @@ export interface CampaignSpec {
   readonly referee?: boolean
   /** The percentage of the campaign's computations that the referee may run itself. Default 3. */
   readonly refereeBudget?: number
-  /**
-   * How many results may be provisional at once in an `adaptive` campaign. Default 1,000; with 0 every result needs f+1 nodes.
-   */
+  /** How many results may be provisional at once in an `adaptive` campaign. Default 1,000; with 0 all need f+1 nodes. */
   readonly provisional?: number
   /**
    * A checker module that verifies each result on the requester's machine. One node computes each task, and a result
@@ -207,34 +205,19 @@ export interface CampaignOverview extends Omit<CampaignReport, 'tasks'> {
 }
 
 /** An event for progress displays. Events never carry results, so they stay small. */
-export type CampaignEvent =
-  | { readonly type: 'offer'; readonly campaign: CampaignId; readonly node: NodeId }
-  | { readonly type: 'assigned'; readonly campaign: CampaignId; readonly task: TaskId; readonly node: NodeId }
-  | {
-      readonly type: 'committed'
-      readonly campaign: CampaignId
-      readonly task: TaskId
-      readonly node: NodeId
-    }
+export type CampaignEvent = { readonly campaign: CampaignId } & (
+  | { readonly type: 'offer'; readonly node: NodeId }
+  | { readonly type: 'assigned'; readonly task: TaskId; readonly node: NodeId }
+  | { readonly type: 'committed'; readonly task: TaskId; readonly node: NodeId }
   /** A task's result was accepted. Emitted again if the task is reopened and recomputed. */
-  | { readonly type: 'accepted'; readonly campaign: CampaignId; readonly task: TaskId }
-  | {
-      readonly type: 'undecidable'
-      readonly campaign: CampaignId
-      readonly task: TaskId
-      readonly reason: string
-    }
+  | { readonly type: 'accepted'; readonly task: TaskId }
+  | { readonly type: 'undecidable'; readonly task: TaskId; readonly reason: string }
   /** Enough other nodes returned the same result as this node. */
-  | { readonly type: 'agreed'; readonly campaign: CampaignId; readonly node: NodeId }
-  | { readonly type: 'accused'; readonly campaign: CampaignId; readonly accusation: Accusation }
-  | {
-      readonly type: 'lease-lost'
-      readonly campaign: CampaignId
-      readonly task: TaskId
-      readonly node: NodeId
-      readonly reason: string
-    }
-  | { readonly type: 'finished'; readonly campaign: CampaignId }
+  | { readonly type: 'agreed'; readonly node: NodeId }
+  | { readonly type: 'accused'; readonly accusation: Accusation }
+  | { readonly type: 'lease-lost'; readonly task: TaskId; readonly node: NodeId; readonly reason: string }
+  | { readonly type: 'finished' }
+)
 
 export interface CampaignSummary
   extends Pick<CampaignReport, 'id' | 'purpose' | 'state' | 'cancelled' | 'submitted' | 'volunteers'> {
@@ -314,10 +297,7 @@ export interface Requester extends Startable {
 /** The volunteer's side: offers to work for campaigns that a consent covers, and runs their tasks. */
 export interface Worker extends Startable {
   status(): WorkerStatus
-  /**
-   * Whether `peer` may download this block. A requester may download its tasks' outputs. Other volunteers may download shared
-   * data.
-   */
+  /** Whether `peer` may download this block: a requester its tasks' outputs, or another volunteer shared data. */
   mayFetch(peer: NodeId, digest: Digest): boolean
   /**
    * Resolves when the consent's bandwidth limit allows sending `bytes` of this block to `peer`.

@@ -5,8 +5,8 @@ import type { StepContext } from './context.ts'
 import { acceptUnreplicatedResults, evaluateTask, replicateTask } from './decision.ts'
 import { excludedEngine, isEngineAllowed, meetsEnginePolicy } from './engines.ts'
 import { SeededIdGenerator } from './entropy.ts'
-import type { CoordinatorEvent } from './events.ts'
-import { canTakeTaskNow, isNodeAvailable, someNodeMatches } from './pool.ts'
+import type { EventOf } from './events.ts'
+import { canTakeTaskNow, isNodeAvailable, someNodeCanTake } from './pool.ts'
 import {
   countUnreplicatedWork,
   isOverloadedUntrustedNode,
@@ -18,23 +18,18 @@ import {
 import { markNodeExcluded, reopenSuspectResults } from './review.ts'
 import type { CoordinatorState, LeaseRecord, NodeRecord, TaskRecord } from './state.ts'
 import type { EngineName } from './types.ts'
-import { countMissingReplicas } from './votes.ts'
+import { countMissingReplicas, holdersOf } from './votes.ts'
 
 /** Maximum candidate nodes considered per task. Sampling a larger pool keeps the cost of an assignment constant. */
 const SAMPLE_SIZE = 64
 
-/**
- * One in this many replicas is assigned without regard to the nodes' past performance, so that new nodes can prove themselves.
- */
+/** One in this many replicas is assigned without regard to past performance, so that new nodes can prove themselves. */
 const EXPLORE_ONE_IN = 8
 
-/**
- * While this many tasks are waiting for a node, no accepted task is reopened for recomputation. This limit keeps each
- * coordinator step short.
- */
+/** While this many tasks wait for a node, no accepted task is reopened for recomputation. This keeps each step short. */
 const MAX_WAITING_TASKS = 256
 
-type Assign = CoordinatorEvent & { type: 'assign' }
+type Assign = EventOf<'assign'>
 
 interface Pool {
   /** Available nodes with spare capacity, in random order. */
@@ -69,14 +64,14 @@ export function assignLeases(ctx: StepContext, event: Assign): void {
   if (state.config.adaptive !== undefined) {
     const singles = unreplicatedLeases(state)
     for (const { node, task } of singles) if (!trusted.has(node)) replicateTask(ctx, task)
-    acceptUnreplicatedResults(ctx, selectLeasesToAcceptEarly(state, ctx.now, singles.length))
+    acceptUnreplicatedResults(ctx, selectLeasesToAcceptEarly(ctx, singles.length))
   }
   const pool = poolOf(ctx, event, trusted)
   if (pool.withCapacity.length === 0 && state.config.referee === undefined) return
   if (pool.singles !== null) replicateLastResults(ctx, pool.singles)
   assignRetries(ctx, pool)
   if (isCheckerRejectingAll(state)) return
-  const holdsBack = shouldDeferLastReplica(state, pool.available)
+  const holdsBack = shouldDeferLastReplica(state.config, pool.available)
   const overloaded = findOverloadedNewcomers(state, holdsBack ? pool.withCapacity.filter(pool.isUnknown) : [])
   pool.withCapacity = pool.withCapacity.filter(
     ({ id }) => mayStart(pool, id) && !pool.suspects.has(id) && !overloaded.has(id),
@@ -111,19 +106,18 @@ export function assignLeases(ctx: StepContext, event: Assign): void {
  * replicas, because one person may control f+1 untrusted nodes.
  */
 function hasOnlyUntrustedReplicas(
-  { config, leases }: CoordinatorState,
+  state: CoordinatorState,
   task: TaskRecord,
   trusted: ReadonlySet<NodeId>,
 ): boolean {
+  const { config, leases } = state
   if (config.adaptive === undefined || config.referee !== undefined || task.single !== undefined) return false
   return !task.leases.some((id) => trusted.has(leases.get(id)?.node as NodeId))
 }
 
 /** Nodes whose result may be accepted without a second replica. */
-function trustedNodes(
-  { config, nodes, referee }: CoordinatorState,
-  { trusted = new Set() }: Assign,
-): ReadonlySet<NodeId> {
+function trustedNodes(state: CoordinatorState, { trusted = new Set() }: Assign): ReadonlySet<NodeId> {
+  const { config, nodes, referee } = state
   if (config.adaptive === undefined) return trusted
   const hasConspiracy = config.referee !== undefined && referee.hasConspiracy
   const suspect = Object.values(nodes).filter(
@@ -132,12 +126,8 @@ function trustedNodes(
   return suspect.length === 0 ? trusted : trusted.difference(new Set(suspect.map(({ id }) => id)))
 }
 
-function poolOf(
-  ctx: StepContext,
-  { entropy: seed, familiar, stopped, route }: Assign,
-  trusted: ReadonlySet<NodeId>,
-): Pool {
-  const { state, now } = ctx
+function poolOf({ state, now }: StepContext, event: Assign, trusted: ReadonlySet<NodeId>): Pool {
+  const { entropy: seed, familiar, stopped, route } = event
   const { adaptive, check, engines, f } = state.config
   const entropy = new SeededIdGenerator(seed)
   const withCapacity: { readonly node: NodeRecord; readonly tie: number }[] = []
@@ -211,13 +201,11 @@ function assignRetries(ctx: StepContext, pool: Pool): void {
 }
 
 /** Whether the task's next replica goes to a random node: for an audit, or because only newcomers have answered. */
-function isDrawnAtRandom({ leases, nodes }: CoordinatorState, pool: Pool, task: TaskRecord): boolean {
+function isDrawnAtRandom(state: CoordinatorState, pool: Pool, task: TaskRecord): boolean {
   if (task.needsAuditor) return true
-  if (task.lastReplica !== 'released' || task.leases.length === 0) return false
-  return task.leases.every((id) => {
-    const node = nodes[leases.get(id)?.node as NodeId]
-    return node === undefined || pool.isUnknown(node)
-  })
+  return (
+    task.lastReplica === 'released' && task.leases.length > 0 && holdersOf(state, task).every(pool.isUnknown)
+  )
 }
 
 function assignAuditors(ctx: StepContext, pool: Pool, index: number, task: TaskRecord, count: number): void {
@@ -228,23 +216,11 @@ function assignAuditors(ctx: StepContext, pool: Pool, index: number, task: TaskR
   }
 }
 
-interface ReplicaHolders {
-  readonly operators: Set<NodeId>
-  /** Whether any of these nodes has never computed for this requester. */
-  hasUnknownNode: boolean
-}
-
 /** Gives up to `count` replicas of a task to distinct nodes. */
 function assignReplicas(ctx: StepContext, pool: Pool, index: number, task: TaskRecord, count: number): void {
-  const holders: ReplicaHolders = { operators: new Set(), hasUnknownNode: false }
-  const add = (node: NodeRecord): void => {
-    holders.operators.add(node.operator)
-    holders.hasUnknownNode ||= pool.isUnknown(node)
-  }
-  for (const id of task.leases) {
-    const node = ctx.state.nodes[ctx.state.leases.get(id)?.node as NodeId]
-    if (node !== undefined) add(node)
-  }
+  const holders = holdersOf(ctx.state, task)
+  const operators = new Set(holders.map(({ operator }) => operator))
+  let hasUnknownNode = holders.some(pool.isUnknown)
   const candidates = sample(ctx, pool, task, Math.max(SAMPLE_SIZE, 2 * count))
   for (let given = 0; given < count; given++) {
     // An earlier replica may exist on an unreachable node.
@@ -253,14 +229,17 @@ function assignReplicas(ctx: StepContext, pool: Pool, index: number, task: TaskR
     const route = pool.route && pool.entropy.word() % EXPLORE_ONE_IN > 0 ? pool.route : undefined
     const chosen = takeBest(candidates, (node) => {
       if (!isEngineAllowed(node, barred)) return Number.POSITIVE_INFINITY
+      // Either penalty for possible collusion outweighs the other costs, which sum to less than 3.
+      const sameOperator = operators.has(node.operator) ? 6 : 0
+      // One person may control all unknown nodes.
+      const bothUnknown = hasUnknownNode && pool.isUnknown(node) ? 3 : 0
       return (
-        collusionPenalty(node, pool, holders) +
-        schedulingCost(node, route) +
-        (isFirst ? 0 : voterCost(pool, node.id))
+        sameOperator + bothUnknown + schedulingCost(node, route) + (isFirst ? 0 : voterCost(pool, node.id))
       )
     })
     if (chosen === undefined) return
-    add(chosen)
+    operators.add(chosen.operator)
+    hasUnknownNode ||= pool.isUnknown(chosen)
     const id = lease(ctx, pool, index, task, chosen)
     pool.singles?.unchecked.delete(chosen.id)
     if (pool.singles === null || !isFirst || !pool.trusted.has(chosen.id)) continue
@@ -277,29 +256,18 @@ function sample(ctx: StepContext, pool: Pool, task: TaskRecord, size: number): N
   const isDiverse = ctx.state.config.engines === 'diverse'
   const taken = new Map<EngineName | null, number>()
   const out: NodeRecord[] = []
-  const mayWait = pool.suspects.size > 0 && othersMayTake(ctx, pool, task)
+  // A suspect is skipped if some other node could take the task later.
+  const isOther = ({ id }: NodeRecord): boolean => !pool.suspects.has(id) && !pool.stopped?.has(id)
+  const mayWait = pool.suspects.size > 0 && someNodeCanTake(ctx, task, isOther)
   for (const node of pool.withCapacity) {
     if (!isDiverse && out.length >= size) break
     if (mayWait && pool.suspects.has(node.id)) continue
     const same = taken.get(node.engine) ?? 0
-    if (same >= size || !canTakeTaskNow(ctx.state, task, node.id, ctx.now)) continue
+    if (same >= size || !canTakeTaskNow(ctx, task, node.id)) continue
     taken.set(node.engine, same + 1)
     out.push(node)
   }
   return out
-}
-
-/** Whether some node that is not suspected of cheating could take the task later. */
-function othersMayTake(ctx: StepContext, { suspects, stopped }: Pool, task: TaskRecord): boolean {
-  const { state, now } = ctx
-  return someNodeMatches(
-    ctx,
-    (node) =>
-      !suspects.has(node.id) &&
-      !stopped?.has(node.id) &&
-      isNodeAvailable(state, node, now) &&
-      canTakeTaskNow(state, task, node.id, now),
-  )
 }
 
 /** Removes and returns the first candidate with the lowest rank. */
@@ -311,23 +279,6 @@ function takeBest(candidates: NodeRecord[], rankOf: (node: NodeRecord) => number
     if (own < lowest) [best, lowest] = [i, own]
   }
   return best < 0 ? undefined : candidates.splice(best, 1)[0]
-}
-
-/**
- * Returns the extra cost of choosing a node that might collude with the task's other nodes. The cost is the sum of:
- * - 6 if the node has the same operator as one of those nodes;
- * - 3 if both the node and one of those nodes are unknown, because one person may control all unknown nodes.
- *
- * Either penalty outweighs all other costs, which sum to less than 3.
- */
-function collusionPenalty(
-  node: NodeRecord,
-  { isUnknown }: Pool,
-  { operators, hasUnknownNode }: ReplicaHolders,
-): number {
-  const sameOperatorPenalty = operators.has(node.operator) ? 6 : 0
-  const unknownNodePenalty = hasUnknownNode && isUnknown(node) ? 3 : 0
-  return sameOperatorPenalty + unknownNodePenalty
 }
 
 /**

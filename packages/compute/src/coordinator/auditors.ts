@@ -4,18 +4,14 @@ import { excludedEngine, isEngineAllowed } from './engines.ts'
 import type { SeededIdGenerator } from './entropy.ts'
 import { canTakeTaskNow } from './pool.ts'
 import { plannedReplicaCount } from './referee.ts'
-import type { CoordinatorState, NodeRecord, TaskRecord } from './state.ts'
+import type { CoordinatorConfig, CoordinatorState, NodeRecord, TaskRecord } from './state.ts'
+import { holdersOf } from './votes.ts'
 
-/**
- * How many leases an auditor may hold beyond its lease window. Without this allowance only the fastest nodes would ever audit.
- */
+/** How many leases an auditor may hold beyond its window. Without this allowance only the fastest nodes would ever audit. */
 const AUDITOR_OVERLOAD = 2
 /** Maximum candidate nodes considered when picking an auditor, which keeps the cost constant in a large pool. */
 const SAMPLE_SIZE = 64
-/**
- * `shouldDeferLastReplica` applies only to campaigns with at least this many tasks for each volunteer slot. Deferring replicas
- * would slow down smaller campaigns.
- */
+/** Campaigns with fewer tasks for each volunteer slot defer no replicas, because that would slow them down. */
 const MIN_TASKS_PER_SLOT = 4
 /** A newcomer gets no new task while it has more unconfirmed results than its number of slots plus this allowance. */
 const MAX_UNCONFIRMED = 1
@@ -25,7 +21,7 @@ const MAX_UNCONFIRMED = 1
  * routing scores are ignored, because a node that fabricates results is the fastest.
  */
 export function drawAuditor(
-  { state, now }: StepContext,
+  ctx: StepContext,
   task: TaskRecord,
   pool: {
     readonly available: readonly NodeRecord[]
@@ -33,16 +29,17 @@ export function drawAuditor(
     readonly isUnknown: (node: NodeRecord) => boolean
   },
 ): NodeRecord | undefined {
+  const { state } = ctx
   const { available, entropy } = pool
   const barred = excludedEngine(state, task)
-  const owners = new Set(task.leases.map((id) => state.nodes[state.leases.get(id)?.node as NodeId]?.operator))
+  const owners = new Set(holdersOf(state, task).map(({ operator }) => operator))
   const start = available.length > SAMPLE_SIZE ? entropy.word() : 0
   let best: NodeRecord[] = []
   let lowest = Number.POSITIVE_INFINITY
   for (let i = 0; i < Math.min(SAMPLE_SIZE, available.length); i++) {
     const node = available[(start + i) % available.length] as NodeRecord
     if (node.inFlight >= Math.min(node.queue, node.window + AUDITOR_OVERLOAD)) continue
-    if (!isEngineAllowed(node, barred) || !canTakeTaskNow(state, task, node.id, now)) continue
+    if (!isEngineAllowed(node, barred) || !canTakeTaskNow(ctx, task, node.id)) continue
     const isSuspect = node.isDoubted || owners.has(node.operator)
     const rank = isSuspect ? 2 : pool.isUnknown(node) ? 1 : 0
     if (rank < lowest) [best, lowest] = [[], rank]
@@ -55,10 +52,7 @@ export function drawAuditor(
  * Whether a new task's last replica is assigned only after another replica has returned a result. Colluding nodes then have to
  * lie before they know which node will check them.
  */
-export function shouldDeferLastReplica(
-  { config }: CoordinatorState,
-  available: readonly NodeRecord[],
-): boolean {
+export function shouldDeferLastReplica(config: CoordinatorConfig, available: readonly NodeRecord[]): boolean {
   const replicas = plannedReplicaCount(config)
   if (config.referee === undefined || replicas < 2 || available.length <= replicas) return false
   // The lower quartile, because nodes report their slots themselves.
@@ -67,10 +61,7 @@ export function shouldDeferLastReplica(
 }
 
 /** Returns the newcomers that have too many unconfirmed results to be given new tasks. */
-export function findOverloadedNewcomers(
-  { leases }: CoordinatorState,
-  newcomers: readonly NodeRecord[],
-): ReadonlySet<NodeId> {
+export function findOverloadedNewcomers({ leases }: CoordinatorState, newcomers: NodeRecord[]): Set<NodeId> {
   if (newcomers.length === 0) return new Set()
   const answers = new Map<NodeId, number>()
   for (const { node, stage } of leases.values()) {

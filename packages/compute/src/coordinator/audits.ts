@@ -8,8 +8,8 @@ import {
   refereeBudget,
   startRefereeRun,
 } from './referee.ts'
-import type { AcceptedVoteRecord, CoordinatorState, LeaseRecord, TaskRecord } from './state.ts'
-import { leasesByStage } from './votes.ts'
+import type { AcceptedVoteRecord, CoordinatorState, TaskRecord } from './state.ts'
+import { type Leases, leasesByStage, longestTimeToCommit } from './votes.ts'
 
 /** The probability that a result of an `audited` campaign is audited by a volunteer. */
 const VOLUNTEER_RATE = 0.05
@@ -21,20 +21,11 @@ const QUICK_ANSWER: Milliseconds = 3000
 /** Replaces `QUICK_ANSWER` as the limit for suspiciously fast results while another replica of the task is still running. */
 const EARLY_ANSWER: Milliseconds = 600_000
 
-/** The longest time from assignment to commitment among these leases. */
-export function longestTimeToCommit(leases: readonly LeaseRecord[]): Milliseconds {
-  return Math.max(0, ...leases.map(({ committedAt, issued }) => committedAt - issued))
-}
-
 /**
  * Whether a task's results arrived so fast that they may be fabricated. The referee then runs the task itself before a result
  * is accepted. Always false once the referee has run a task, and so knows how long a task really takes.
  */
-export function isSuspiciouslyFast(
-  state: CoordinatorState,
-  task: TaskRecord,
-  votes: readonly LeaseRecord[],
-): boolean {
+export function isSuspiciouslyFast(state: CoordinatorState, task: TaskRecord, votes: Leases): boolean {
   if (state.referee.cpuTime > 0 || refereeBudget(state) === 0) return false
   const hasStraggler = !state.config.audited && leasesByStage(state, task).live.length > 0
   return longestTimeToCommit(votes) < (hasStraggler ? EARLY_ANSWER : QUICK_ANSWER)
@@ -44,12 +35,7 @@ export function isSuspiciouslyFast(
  * Decides, once per task, whether the task's matching results are audited and by whom. The random choice depends on the
  * requester's secret and on the commitments, so no node can predict the choice before committing.
  */
-export function decideAudit(
-  ctx: StepContext,
-  index: number,
-  task: TaskRecord,
-  votes: readonly LeaseRecord[],
-): void {
+export function decideAudit(ctx: StepContext, index: number, task: TaskRecord, votes: Leases): void {
   const { state } = ctx
   const { config, referee } = state
   if (config.referee === undefined || task.audit !== undefined) return

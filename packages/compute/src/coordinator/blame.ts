@@ -73,15 +73,8 @@ export function isBlamelessLoss(reason: string): boolean {
  */
 export function observationForLostLease(reason: string): 'late' | 'absent' | 'declined' | undefined {
   if (isBlamelessLoss(reason)) return undefined
-  switch (classifyLeaseLoss(reason)) {
-    case 'failure':
-    case 'strike':
-      return 'late'
-    case 'away':
-      return 'absent'
-    case 'rest':
-      return 'declined'
-    default:
-      return undefined
-  }
+  const category = classifyLeaseLoss(reason)
+  if (category === 'failure' || category === 'strike') return 'late'
+  if (category === 'away') return 'absent'
+  return category === 'rest' ? 'declined' : undefined
 }

@@ -15,15 +15,9 @@ interface Vote extends ReportedCheckpoint {
   readonly engine: EngineName | null
 }
 
-/**
- * Maximum number of checkpoint reports stored for each node and task. The limit is high because one replica may be almost a
- * day ahead of the others.
- */
+/** Maximum checkpoint reports stored for each node and task. It is high because one replica may be almost a day ahead. */
 const MAX_VOTES = 2048
-/**
- * The pause after a node's checkpoint upload, as a multiple of that upload's duration. A node thus spends at most 25 % of its
- * time uploading.
- */
+/** The pause after a checkpoint upload, as a multiple of its duration. A node thus uploads for at most 25 % of its time. */
 const UPLOAD_PAUSE = 3
 
 /**
@@ -68,9 +62,7 @@ export class CheckpointVotes {
     return { ...report, cpuTime: Math.min(...equal.map(({ cpuTime }) => cpuTime)) }
   }
 
-  /**
-   * Records that a checkpoint download ended, successfully or not, and starts a pause before the next download from that node.
-   */
+  /** Records that a download ended, successfully or not, and starts a pause before the next download from that node. */
   downloaded({ task, node }: Pick<LeaseRecord, 'task' | 'node'>, now: Milliseconds): void {
     this.#busyUntil.set(node, now + UPLOAD_PAUSE * (now - (this.#downloads.get(task) ?? now)))
     this.#downloads.delete(task)

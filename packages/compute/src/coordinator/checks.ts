@@ -1,9 +1,9 @@
 import type { NodeId } from '@askee/core'
 import type { StepContext } from './context.ts'
+import type { EventOf } from './events.ts'
 import { penalizeNode } from './pool.ts'
 import type { CoordinatorState, LeaseRecord } from './state.ts'
-import type { CheckerVerdict } from './types.ts'
-import { groupVotes } from './votes.ts'
+import { groupVotes, type Leases } from './votes.ts'
 
 /** The next step for a task, given the checker's verdicts on its results. */
 export type CheckerDecision =
@@ -28,23 +28,17 @@ export function requestCheck(ctx: StepContext, lease: LeaseRecord): void {
  * Decides a task from the checker's verdicts. One result that passes is final, whichever node sent it. Each rejected
  * result adds a replica, up to a limit. A trap cannot be checked, so it needs f+1 equal votes.
  */
-export function decideByChecker(
-  { config }: CoordinatorState,
-  revealed: readonly LeaseRecord[],
-): CheckerDecision {
+export function decideByChecker({ config }: CoordinatorState, revealed: Leases): CheckerDecision {
   const right = revealed.find(({ check }) => check?.verdict === 'right')
   if (right !== undefined) return { kind: 'accepted', winners: [right] }
   const checked = revealed.filter(({ vote, check }) => vote?.trap !== null || check !== undefined)
   if (checked.length < revealed.length) return { kind: 'open', wanted: checked.length + 1 }
   const [trapped = []] = groupVotes(checked.filter(({ vote }) => vote?.trap !== null))
   if (trapped.length > config.f) return { kind: 'accepted', winners: trapped }
-  if (checked.length < config.policy.voteFactor * (2 * config.f + 1)) {
+  if (checked.length < config.policy.voteFactor * (2 * config.f + 1))
     return { kind: 'open', wanted: checked.length + 1 }
-  }
-  return {
-    kind: 'undecidable',
-    reason: `the checker finds none of ${checked.length} answers right${lastRemark(checked)}`,
-  }
+  const reason = `the checker finds none of ${checked.length} answers right${lastRemark(checked)}`
+  return { kind: 'undecidable', reason }
 }
 
 function lastRemark(checked: readonly LeaseRecord[]): string {
@@ -54,12 +48,8 @@ function lastRemark(checked: readonly LeaseRecord[]): string {
 }
 
 /** Records the checker's verdict. A node whose result failed gets less work but is not accused yet: the checker may be faulty. */
-export function recordCheckerVerdict(
-  ctx: StepContext,
-  lease: LeaseRecord,
-  verdict: CheckerVerdict,
-  remark: string,
-): void {
+export function recordCheckerVerdict(ctx: StepContext, lease: LeaseRecord, event: EventOf<'checked'>): void {
+  const { verdict, remark } = event
   lease.check = { verdict, remark }
   ctx.changes.add(`lease/${lease.id}`)
   const node = ctx.state.nodes[lease.node]

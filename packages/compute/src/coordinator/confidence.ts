@@ -35,15 +35,8 @@ const HONEST_SHARE = 0.5
  */
 export function computeVerificationStats(state: CoordinatorState): VerificationStats | undefined {
   if (state.config.referee === undefined) return undefined
-  const count = {
-    results: 0,
-    verified: 0,
-    contested: 0,
-    byReferee: 0,
-    byVolunteer: 0,
-    spotChecked: 0,
-    recomputed: 0,
-  }
+  const count = { results: 0, verified: 0, contested: 0, recomputed: 0 }
+  const audits = { byReferee: 0, byVolunteer: 0, spotChecked: 0 }
   const corrected: number[] = []
   for (const [index, task] of state.tasks.entries()) {
     const { outcome, reference, witnesses } = task
@@ -53,12 +46,13 @@ export function computeVerificationStats(state: CoordinatorState): VerificationS
     count.results++
     if (reference !== undefined) count.verified++
     if (outcome.contested) count.contested++
-    if (task.audit === 'referee' && reference !== undefined) count.byReferee++
-    else if (task.audit === 'volunteer' && isRepeated) count.byVolunteer++
-    else if (task.isSpotChecked) count.spotChecked++
+    if (task.audit === 'referee' && reference !== undefined) audits.byReferee++
+    else if (task.audit === 'volunteer' && isRepeated) audits.byVolunteer++
+    else if (task.isSpotChecked) audits.spotChecked++
     if (task.isRecomputed && isRepeated) count.recomputed++
   }
-  const { results, verified, contested, byReferee, byVolunteer, spotChecked, recomputed } = count
+  const { results, verified, contested, recomputed } = count
+  const { byReferee, byVolunteer, spotChecked } = audits
   // A liar can avoid all spot checks but those at the lowest rate.
   const unforeseen = byVolunteer + Math.min(spotChecked, results / SPOT_CHECK_RATE_DENOMINATOR)
   // The referee's first audit may not have been drawn at random.

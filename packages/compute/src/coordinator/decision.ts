@@ -37,8 +37,10 @@ import {
   reopenTask,
 } from './review.ts'
 import type { LeaseRecord, TaskOutcome, TaskRecord } from './state.ts'
-import type { EngineName } from './types.ts'
-import { groupVotes, keyOfVote, type LeasesByStage, leasesByStage } from './votes.ts'
+import { groupVotes, isSameVote, type Leases, type LeasesByStage, leasesByStage } from './votes.ts'
+
+/** Digests of signed documents. */
+type Evidence = readonly Digest[]
 
 /** Re-evaluates a task after one of its leases changed: decides it, requests reveals or adds replicas. */
 export function evaluateTask(ctx: StepContext, index: number): void {
@@ -101,22 +103,20 @@ function evaluateVotes(ctx: StepContext, index: number, task: TaskRecord): void 
 /** Adds replicas and requests reveals until f+1 votes are equal, or gives up. */
 function seekQuorum(ctx: StepContext, index: number, task: TaskRecord, stages: LeasesByStage): void {
   const { config } = ctx.state
-  const best = groupVotes(stages.revealed)[0]?.length ?? 0
   // Until its last replica is released, a task has no quorum by design.
-  const wanted = task.lastReplica === 'held' ? 0 : replicaCountForQuorum(ctx, task, stages, best)
+  const wanted = task.lastReplica === 'held' ? 0 : replicaCountForQuorum(ctx, task, stages)
   requestReplicas(ctx, index, task, wanted)
   if (task.wanted <= maxReplicas(ctx)) {
     requestRevealsIfReady(ctx, index, task, leasesByStage(ctx.state, task))
     return
   }
   const alone = findSoleQuorumEngine(config, stages.revealed)
-  markUndecidable(
-    ctx,
-    index,
+  const count = stages.revealed.length
+  const reason =
     alone === null
-      ? `no ${config.f + 1} equal results among ${stages.revealed.length} replicas`
-      : `${describeMissingEngine(alone)} that agrees: none did among ${stages.revealed.length} replicas`,
-  )
+      ? `no ${config.f + 1} equal results among ${count} replicas`
+      : `${describeMissingEngine(alone)} that agrees: none did among ${count} replicas`
+  markUndecidable(ctx, index, reason)
 }
 
 /** Evaluates a task of a campaign with a checker, where each result is revealed without waiting for others. */
@@ -126,13 +126,10 @@ function evaluateChecked(ctx: StepContext, index: number, task: TaskRecord): voi
   const next = decideByChecker(ctx.state, stages.revealed)
   if (next.kind === 'accepted') acceptResult(ctx, index, task, next.winners)
   else if (next.kind === 'undecidable') markUndecidable(ctx, index, next.reason)
-  else
-    requestReplicas(
-      ctx,
-      index,
-      task,
-      next.wanted + (needsBackupReplica(ctx, stages) ? stages.live.length : 0),
-    )
+  else {
+    const backups = needsBackupReplica(ctx, stages) ? stages.live.length : 0
+    requestReplicas(ctx, index, task, next.wanted + backups)
+  }
 }
 
 function close(ctx: StepContext, index: number, task: TaskRecord, outcome: TaskOutcome): void {
@@ -148,12 +145,7 @@ function close(ctx: StepContext, index: number, task: TaskRecord, outcome: TaskO
 }
 
 /** Accepts a result for the task: the referee's if the referee ran the task, otherwise that of the winning leases. */
-export function acceptResult(
-  ctx: StepContext,
-  index: number,
-  task: TaskRecord,
-  winners: readonly LeaseRecord[],
-): void {
+export function acceptResult(ctx: StepContext, index: number, task: TaskRecord, winners: Leases): void {
   const { config } = ctx.state
   const vote = task.reference?.vote ?? winners[0]?.vote
   if (vote === null || vote === undefined) return
@@ -204,8 +196,7 @@ function settleDecidedTask(ctx: StepContext, index: number, task: TaskRecord): v
     for (const lease of Object.values(stages).flat()) settleLease(ctx, lease, 'cancelled')
     return
   }
-  const isSame = ({ vote }: LeaseRecord): boolean =>
-    vote !== null && keyOfVote(vote) === keyOfVote(outcome.vote)
+  const isSame = ({ vote }: LeaseRecord): boolean => isSameVote(vote, outcome.vote)
   const isUnverified = config.referee !== undefined && task.reference === undefined && !outcome.contested
   if (isUnverified && !stages.revealed.every(isSame)) {
     reopenTask(ctx, index, task)
@@ -232,15 +223,15 @@ function settleDecidedTask(ctx: StepContext, index: number, task: TaskRecord): v
   }
 }
 
-/**
- * Credits a lease whose result is correct.
- * @param wrong the number of wrong results for the task
- */
+/** Credits a lease whose result is correct. `wrong` is the number of wrong results for the task. */
 function creditAnswer(ctx: StepContext, task: TaskRecord, lease: LeaseRecord, wrong: number): void {
   // An unreplicated result is no evidence for the node's reputation.
   const isEvidence = task.single === undefined && !lease.isSettled
   if (isEvidence) ctx.effects.push({ type: 'judged', node: lease.node, verdict: 'agreed' })
-  if (lease.engine !== null) countEngine(ctx, lease.task, task, lease.engine)
+  if (lease.engine !== null) {
+    task.agreed = { ...task.agreed, [lease.engine]: (task.agreed?.[lease.engine] ?? 0) + 1 }
+    ctx.changes.add(`task/${lease.task}`)
+  }
   recordAcceptedVote(ctx, task, lease, wrong)
   settleLease(ctx, lease, 'accepted')
   if (isEvidence) confirmEarlierResults(ctx, lease)
@@ -251,12 +242,7 @@ function creditAnswer(ctx: StepContext, task: TaskRecord, lease: LeaseRecord, wr
  * referee, the node is only marked as suspect in two cases: the referee did not run the task, or the node may have resumed
  * from a forged checkpoint.
  */
-function rejectAnswer(
-  ctx: StepContext,
-  task: TaskRecord,
-  lease: LeaseRecord,
-  against: readonly Digest[],
-): void {
+function rejectAnswer(ctx: StepContext, task: TaskRecord, lease: LeaseRecord, against: Evidence): void {
   const isMisled = task.checkpoint !== undefined || lease.isResumed
   if (ctx.state.config.referee !== undefined && (task.reference === undefined || isMisled)) {
     markNodeSuspect(ctx, lease.node)
@@ -266,21 +252,16 @@ function rejectAnswer(
   }
   if (task.single === undefined) ctx.effects.push({ type: 'judged', node: lease.node, verdict: 'dissented' })
   settleLease(ctx, lease, 'rejected')
-  accuseNode(ctx, lease, 'wrong-result', lease.task, against)
+  accuseNode(ctx, lease, 'wrong-result', against)
 }
 
-/**
- * Records that a node's result was confirmed. Then accepts that node's earlier unreplicated results if they now have enough
- * confirmations.
- */
+/** Records that a node's result was confirmed. Accepts its earlier unreplicated results that now have enough confirmations. */
 function confirmEarlierResults(ctx: StepContext, right: LeaseRecord): void {
   if (ctx.state.config.adaptive === undefined || ctx.state.nodes[right.node]?.accused) return
   recordConfirmation(ctx, right)
-  const own = unreplicatedLeases(ctx.state).filter(({ node }) => node === right.node)
-  acceptUnreplicatedResults(
-    ctx,
-    own.filter((lease) => hasLaterConfirmations(ctx.state, lease, REQUIRED_CONFIRMATIONS)),
-  )
+  const isConfirmed = (lease: LeaseRecord): boolean =>
+    lease.node === right.node && hasLaterConfirmations(ctx.state, lease, REQUIRED_CONFIRMATIONS)
+  acceptUnreplicatedResults(ctx, unreplicatedLeases(ctx.state).filter(isConfirmed))
 }
 
 export function acceptUnreplicatedResults(ctx: StepContext, leases: readonly LeaseRecord[]): void {
@@ -288,11 +269,6 @@ export function acceptUnreplicatedResults(ctx: StepContext, leases: readonly Lea
     const task = ctx.state.tasks[lease.task]
     if (task !== undefined && isProvisional(ctx.state, task)) acceptResult(ctx, lease.task, task, [lease])
   }
-}
-
-function countEngine(ctx: StepContext, index: number, task: TaskRecord, engine: EngineName): void {
-  task.agreed = { ...task.agreed, [engine]: (task.agreed?.[engine] ?? 0) + 1 }
-  ctx.changes.add(`task/${index}`)
 }
 
 /** Cancels a replica of a decided task. Its node gets a strike if it had enough time and reported no progress. */
@@ -314,15 +290,15 @@ function documentsOf(leases: readonly LeaseRecord[]): Digest[] {
   return [...new Set([commitment ?? null, ...receipts].filter((digest) => digest !== null))]
 }
 
-/** Records a proven offence and excludes the node from this campaign. */
+/** Records a proven offence, excludes the node from this campaign and reassigns its uncommitted leases. */
 export function accuseNode(
   ctx: StepContext,
   lease: LeaseRecord,
   offence: 'wrong-result' | 'broken-commitment',
-  task: number,
-  against: readonly Digest[],
+  against: Evidence,
   proof?: Digest,
 ): void {
+  const { task } = lease
   const accusation = {
     node: lease.node,
     task,
@@ -335,23 +311,18 @@ export function accuseNode(
   ctx.changes.add(`accusation/${ctx.state.accusations.push(accusation) - 1}`)
   ctx.effects.push({ type: 'accused', accusation })
   recordLie(ctx, lease)
-  expel(ctx, lease)
+  const node = ctx.state.nodes[lease.node]
+  if (node === undefined || node.accused) return
+  node.accused = true
+  ctx.changes.add(`node/${node.id}`)
+  dropUncommittedLeases(ctx, lease.node, 'accused')
 }
 
 /** Handles a reveal that does not match its commitment: the vote is discarded and the commitment is the evidence. */
 export function handleBrokenCommitment(ctx: StepContext, lease: LeaseRecord): void {
   ctx.effects.push({ type: 'judged', node: lease.node, verdict: 'dissented' })
-  accuseNode(ctx, lease, 'broken-commitment', lease.task, [])
+  accuseNode(ctx, lease, 'broken-commitment', [])
   settleLease(ctx, lease, 'rejected')
-}
-
-/** Excludes an accused node and reassigns its uncommitted leases. */
-function expel(ctx: StepContext, accused: LeaseRecord): void {
-  const node = ctx.state.nodes[accused.node]
-  if (node === undefined || node.accused) return
-  node.accused = true
-  ctx.changes.add(`node/${node.id}`)
-  dropUncommittedLeases(ctx, accused.node, 'accused')
 }
 
 /** Adds replicas to a task that had been assigned to a single trusted node. */
@@ -362,10 +333,7 @@ export function replicateTask(ctx: StepContext, index: number): void {
   evaluateTask(ctx, index)
 }
 
-/**
- * Reassigns the uncommitted leases of a node that left or was excluded. If the node merely disconnected, its leases become
- * away leases.
- */
+/** Reassigns the uncommitted leases of a node that left or was excluded. Those of a disconnected node become away leases. */
 export function dropUncommittedLeases(ctx: StepContext, node: LeaseRecord['node'], reason: string): void {
   const touched = new Set<number>()
   for (const lease of [...ctx.state.leases.values()]) {

@@ -1,6 +1,6 @@
 import type { StepContext } from './context.ts'
 import { accuseNode, evaluateTask } from './decision.ts'
-import type { CoordinatorEvent } from './events.ts'
+import type { EventOf } from './events.ts'
 import { handleLostLease, settleLease } from './leases.ts'
 import type { LeaseRecord } from './state.ts'
 
@@ -8,7 +8,7 @@ import type { LeaseRecord } from './state.ts'
  * Applies a dispute's outcome. Accuses each node that a fraud proof convicts. In a campaign without a referee, also drops the
  * leases of nodes that did not respond.
  */
-export function endDispute(ctx: StepContext, event: CoordinatorEvent & { type: 'disputed' }): void {
+export function endDispute(ctx: StepContext, event: EventOf<'disputed'>): void {
   const task = ctx.state.tasks[event.task]
   // The task may have been decided meanwhile, or be in a dispute between other leases.
   if (task === undefined || task.dispute?.toString() !== event.leases.toString()) return
@@ -29,7 +29,7 @@ export function endDispute(ctx: StepContext, event: CoordinatorEvent & { type: '
     const node = lease && ctx.state.nodes[lease.node]
     if (lease === undefined || node === undefined) continue
     ctx.effects.push({ type: 'judged', node: lease.node, verdict: 'dissented' })
-    accuseNode(ctx, lease, 'wrong-result', event.task, [], proof)
+    accuseNode(ctx, lease, 'wrong-result', [], proof)
     settleLease(ctx, lease, 'rejected')
     node.isProven = true
     ctx.changes.add(`node/${node.id}`)

@@ -1,30 +1,9 @@
 import type { StepContext } from './context.ts'
 import { settleLease } from './leases.ts'
-import type { CoordinatorState, LeaseRecord, TaskRecord } from './state.ts'
-import { groupVotes, type LeasesByStage, leasesByStage } from './votes.ts'
+import type { LeaseRecord, TaskRecord } from './state.ts'
+import { groupVotes, type Leases, type LeasesByStage, leasesByStage, outstandingLeases } from './votes.ts'
 
-/** Picks two leases with different results whose nodes support disputes. Returns undefined if there is no such pair. */
-function disputantsOf(
-  { config, nodes }: CoordinatorState,
-  task: TaskRecord,
-  groups: readonly (readonly LeaseRecord[])[],
-): readonly [LeaseRecord, LeaseRecord] | undefined {
-  if (config.disputes === undefined || task.dispute !== undefined) return undefined
-  // A node that resumed from one other node's checkpoint may have signed a result that its own trace refutes.
-  if (task.checkpoint !== undefined) return undefined
-  const [one, other] = groups.flatMap((group) => {
-    const able = group.find(({ node, isSettled, isResumed }) => {
-      const { present, features } = nodes[node] ?? {}
-      return !isSettled && !isResumed && present === true && features?.includes('disputes') === true
-    })
-    return able === undefined ? [] : [able]
-  })
-  return one === undefined || other === undefined ? undefined : [one, other]
-}
-
-/**
- * Returns whether the task must wait for a dispute. If all of the task's replicas are revealed, tries to start a dispute first.
- */
+/** Whether the task must wait for a dispute. If all of its replicas are revealed, tries to start one first. */
 export function awaitOrStartDispute(
   ctx: StepContext,
   index: number,
@@ -32,22 +11,20 @@ export function awaitOrStartDispute(
   stages: LeasesByStage,
 ): boolean {
   if (typeof task.dispute === 'object') return true
-  return (
-    stages.live.length + stages.committed.length + stages.asked.length === 0 &&
-    startDispute(ctx, index, task, stages)
-  )
+  return outstandingLeases(stages).length === 0 && startDispute(ctx, index, task, stages.revealed)
 }
 
 /** Starts a dispute between two different results of a task. Returns false if their nodes cannot take part. */
-export function startDispute(
-  ctx: StepContext,
-  index: number,
-  task: TaskRecord,
-  stages: LeasesByStage,
-): boolean {
-  const disputants = disputantsOf(ctx.state, task, groupVotes(stages.revealed))
-  if (disputants === undefined) return false
-  const leases = [disputants[0].id, disputants[1].id] as const
+export function startDispute(ctx: StepContext, index: number, task: TaskRecord, revealed: Leases): boolean {
+  const { config, nodes } = ctx.state
+  if (config.disputes === undefined || task.dispute !== undefined) return false
+  // A node that resumed from one other node's checkpoint may have signed a result that its own trace refutes.
+  if (task.checkpoint !== undefined) return false
+  const canDispute = ({ node, isSettled, isResumed }: LeaseRecord): boolean | undefined =>
+    !isSettled && !isResumed && nodes[node]?.present && nodes[node].features?.includes('disputes')
+  const [one, other] = groupVotes(revealed).flatMap((group) => group.find(canDispute) ?? [])
+  if (one === undefined || other === undefined) return false
+  const leases = [one.id, other.id] as const
   task.dispute = leases
   ctx.changes.add(`task/${index}`)
   ctx.effects.push({ type: 'dispute', task: index, leases })

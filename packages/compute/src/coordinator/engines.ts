@@ -1,6 +1,6 @@
-import type { CoordinatorConfig, CoordinatorState, LeaseRecord, NodeRecord, TaskRecord } from './state.ts'
+import type { CoordinatorConfig, CoordinatorState, NodeRecord, TaskRecord } from './state.ts'
 import type { EngineName } from './types.ts'
-import { countMissingReplicas, groupVotes, leasesByStage } from './votes.ts'
+import { countMissingReplicas, groupVotes, type Leases, leasesByStage } from './votes.ts'
 
 type HasEngine = Pick<NodeRecord, 'engine'>
 
@@ -39,19 +39,13 @@ export function excludedEngine(state: CoordinatorState, task: TaskRecord): Engin
 }
 
 /** If a diverse campaign has f+1 equal votes that all come from one engine, returns that engine; otherwise null. */
-export function findSoleQuorumEngine(
-  config: CoordinatorConfig,
-  revealed: readonly LeaseRecord[],
-): EngineName | null {
+export function findSoleQuorumEngine(config: CoordinatorConfig, revealed: Leases): EngineName | null {
   if (config.engines !== 'diverse') return null
   const leading = groupVotes(revealed)[0] ?? []
   return leading.length > config.f ? findSharedEngine(leading) : null
 }
 
-/**
- * Whether the node's engine is allowed.
- * @param barred the result of `excludedEngine`; null allows every engine
- */
+/** Whether the node's engine is allowed. `barred` is the result of `excludedEngine`. */
 export function isEngineAllowed(node: HasEngine, barred: EngineName | null): boolean {
   return barred === null || node.engine !== barred
 }

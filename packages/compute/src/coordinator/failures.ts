@@ -1,12 +1,6 @@
 import type { Milliseconds, NodeId } from '@askee/core'
 import type { StepContext } from './context.ts'
-import {
-  type CoordinatorState,
-  DEFAULT_COORDINATOR_POLICY,
-  type FailureRecord,
-  type LeaseRecord,
-  type TaskRecord,
-} from './state.ts'
+import { DEFAULT_COORDINATOR_POLICY, type FailureRecord, type LeaseRecord, type TaskRecord } from './state.ts'
 
 /**
  * Why a task failed. `time` and `memory` mean that it exceeded the campaign's limit; `volunteer-time` and
@@ -64,16 +58,11 @@ export function isVolunteerLimitCode(code: string): boolean {
 }
 
 /** Records a task failure that a worker reported, for the campaign report and for deciding when to give up. */
-export function recordFailure(
-  { changes }: StepContext,
-  task: TaskRecord,
-  lease: LeaseRecord,
-  code: string,
-): void {
+export function recordFailure(ctx: StepContext, task: TaskRecord, lease: LeaseRecord, code: string): void {
   if (classifyFailure(code) === undefined) return
   const cpuTime = lease.progress?.cpuTime
   task.failures = { ...task.failures, [lease.node]: { code, ...(cpuTime !== undefined && { cpuTime }) } }
-  changes.add(`task/${lease.task}`)
+  ctx.changes.add(`task/${lease.task}`)
 }
 
 /**
@@ -92,24 +81,18 @@ export function shouldGiveUpTask({ state, now }: StepContext, task: TaskRecord):
   if (leases.length === 0 && owners.size >= 2 * state.config.f + 3) return true
   if (task.stuckSince === null) return false
 
-  const { failureGrace, misfitGrace, absenceGrace } = {
-    ...DEFAULT_COORDINATOR_POLICY,
-    ...state.config.policy,
-  }
+  const policy = { ...DEFAULT_COORDINATOR_POLICY, ...state.config.policy }
   const waited = now - task.stuckSince
-  if (waited < failureGrace) return false
+  if (waited < policy.failureGrace) return false
   const mayReturn = Object.values(state.nodes).some(
     ({ id, present, accused, consentExpires }) =>
       !present && !accused && consentExpires > now && !isExhausted(id) && task.misfits?.[id] === undefined,
   )
-  if (mayReturn || leases.some(({ away }) => away)) return waited >= absenceGrace
+  if (mayReturn || leases.some(({ away }) => away)) return waited >= policy.absenceGrace
   if (exhausted.length > 0 && leases.length === 0) return true
+  if (waited < policy.misfitGrace) return false
   // Another volunteer may well succeed, and waiting for one costs nothing while other tasks run.
-  return waited >= misfitGrace && !hasRunningTasks(state)
-}
-
-function hasRunningTasks({ leases }: CoordinatorState): boolean {
-  return leases.values().some(({ stage, away }) => stage === 'live' && !away)
+  return !state.leases.values().some(({ stage, away }) => stage === 'live' && !away)
 }
 
 /** Returns a task's most frequent failure. Exceeding a volunteer's own limit counts only if the task had no other failure. */
@@ -121,13 +104,8 @@ export function summarizeTaskFailure({ failures, outcome }: TaskRecord): TaskFai
   const [[{ code, cpuTime }]] = groups.sort((a, b) => b.length - a.length) as [[FailureRecord]]
   const cause = classifyFailure(code) ?? 'engine'
   const message = cause === 'module' || cause === 'engine' ? `${MESSAGES[cause]} (${code})` : MESSAGES[cause]
-  return {
-    cause,
-    code,
-    message,
-    ...(cpuTime !== undefined && { cpuTimeMs: cpuTime }),
-    volunteers: all.length,
-  }
+  const time = cpuTime !== undefined && { cpuTimeMs: cpuTime }
+  return { cause, code, message, ...time, volunteers: all.length }
 }
 
 /** Formats a failure as the reason why its task is undecidable. */

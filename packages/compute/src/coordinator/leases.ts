@@ -1,8 +1,8 @@
 import type { LeaseId, Milliseconds, NodeId } from '@askee/core'
 import { classifyLeaseLoss, isBlamelessLoss, type LeaseLossCategory } from './blame.ts'
 import type { StepContext } from './context.ts'
-import { recordFailure } from './failures.ts'
-import { backOffAfterFailure, backOffBusyNode, markTaskTooLarge, penalizeNode } from './pool.ts'
+import { isVolunteerLimitCode, recordFailure } from './failures.ts'
+import { backOffAfterFailure, backOffBusyNode, penalizeNode } from './pool.ts'
 import type { LeaseRecord, SettlementRecord, TaskRecord } from './state.ts'
 
 /** How long a task waits at most for an unreachable or frozen node before the task is also assigned to another node. */
@@ -60,7 +60,11 @@ export function handleLostLease(
   if (task !== undefined) recordFailure(ctx, task, lease, reason)
   if (task !== undefined && blame === 'failure') backOffAfterFailure(ctx, task, lease, reason)
   if (node !== undefined) {
-    if (task !== undefined && blame === 'misfit') markTaskTooLarge(ctx, task, lease.task, node, reason)
+    if (task !== undefined && blame === 'misfit') {
+      task.misfits = { ...task.misfits, [node.id]: node.consent }
+      if (!isVolunteerLimitCode(reason)) node.cramped = true
+      ctx.changes.add(`task/${lease.task}`).add(`node/${node.id}`)
+    }
     if (blame === 'away') {
       if (isNewLoss && !isBlamelessLoss(reason)) penalizeNode(ctx, node)
     } else if (blame === 'rest' || isBlamelessLoss(reason)) backOffBusyNode(ctx, node)

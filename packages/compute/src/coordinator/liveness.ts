@@ -36,10 +36,7 @@ export interface LostLease {
   readonly reason: 'silent' | 'expired' | 'forgotten' | 'undelivered'
 }
 
-/**
- * Creates an empty failure detector.
- * @param silence how long a lease or node may go without a message before it counts as silent
- */
+/** @param silence how long a lease or node may go without a message before it counts as silent */
 export function initialLivenessState(silence: Milliseconds): LivenessState {
   return { leases: new Map(), nodes: new Map(), silence }
 }
@@ -136,7 +133,7 @@ export function extendTimeoutsAfterSleep(state: LivenessState, span: Millisecond
   }
 }
 
-/** Returns the leases that are now lost. A lease whose node stays silent is returned only once, until the node is heard again. */
+/** Returns the leases that are now lost. A silent lease is returned only once, until a heartbeat lists it again. */
 export function findLostLeases(state: LivenessState, now: number): LostLease[] {
   const lost: LostLease[] = []
   for (const [id, lease] of state.leases) {
@@ -157,11 +154,8 @@ export function findLostLeases(state: LivenessState, now: number): LostLease[] {
 }
 
 /** Whether the lease's node has been online for the whole `silence` timeout without listing the lease in a heartbeat. */
-function isForgotten(
-  { nodes, silence }: LivenessState,
-  { node, lastSeen: last }: WatchedLease,
-  now: number,
-): boolean {
+function isForgotten({ nodes, silence }: LivenessState, lease: WatchedLease, now: number): boolean {
+  const { node, lastSeen: last } = lease
   const contact = nodes.get(node)
   if (contact === undefined) return false
   // A node that came back is given time for its first heartbeat; one without leases sends none.

@@ -7,12 +7,13 @@ import { recordCheckerVerdict, requestCheck } from './checks.ts'
 import type { StepContext } from './context.ts'
 import { cancelStraggler, dropUncommittedLeases, evaluateTask, handleBrokenCommitment } from './decision.ts'
 import { endDispute } from './dispute-outcome.ts'
-import type { CoordinatorEffect, CoordinatorEvent } from './events.ts'
+import type { CoordinatorEffect, CoordinatorEvent, EventOf } from './events.ts'
 import { VOLUNTEER_MEMORY_LIMIT_CODE, VOLUNTEER_TIME_LIMIT_CODE } from './failures.ts'
 import { clearAwayState, findLeaseHeldBy, handleLostLease, releaseLeaseSlot, restoreLease } from './leases.ts'
 import { adjustLeaseWindow, legacyTermsForNode, registerOffer } from './pool.ts'
 import { cancelSurplusReplicas, recordCheckpoint, recordProgress, restartStallTimeout } from './progress.ts'
 import { recordRefereeRun } from './referee.ts'
+import { requestReveal } from './reveals.ts'
 import { type CoordinatorState, DEADLINE_PASSED_REASON } from './state.ts'
 import { applyTimeouts } from './sweep.ts'
 import { cancelCampaign } from './termination.ts'
@@ -34,83 +35,51 @@ export interface CoordinatorStep {
  */
 export function applyCoordinatorEvent(state: CoordinatorState, event: CoordinatorEvent): CoordinatorStep {
   const ctx: StepContext = { state, now: event.now, effects: [], changes: new Set() }
-  apply(ctx, event)
+  apply(ctx, event.type, event)
   finish(ctx)
   const { effects, changes } = ctx
   return { state, effects, changes, changed: changes.size > 0 || effects.length > 0 }
 }
 
-function apply(ctx: StepContext, event: CoordinatorEvent): void {
-  switch (event.type) {
-    case 'offered':
-      registerOffer(ctx, event)
-      return
-    case 'refused':
-      refused(ctx, event)
-      return
-    case 'committed':
-      committed(ctx, event)
-      return
-    case 'revealed':
-      revealed(ctx, event)
-      return
-    case 'checked':
-      checked(ctx, event)
-      return
-    case 'progressed':
-      progressed(ctx, event)
-      return
-    case 'downloaded':
-      restartStallTimeout(ctx)
-      return
-    case 'lost':
-      lost(ctx, event)
-      return
-    case 'departed':
-      departed(ctx, event)
-      return
-    case 'settled':
-      for (const lease of event.leases) {
-        delete ctx.state.unsettled[lease]
-        ctx.changes.add(`settlement/${lease}`)
-      }
-      return
-    case 'saved':
-      saved(ctx, event)
-      return
-    case 'advanced':
-      recordProgress(ctx, event)
-      return
-    case 'checkpoint-stored':
-      recordCheckpoint(ctx, event)
-      return
-    case 'disputed':
-      endDispute(ctx, event)
-      return
-    case 'refereed':
-      refereed(ctx, event)
-      return
-    case 'returned':
-      returned(ctx, event)
-      return
-    case 'resumed':
-      resumed(ctx)
-      return
-    case 'cancelled':
-      cancelCampaign(ctx, event.reason)
-      return
-    case 'assign':
-      assignLeases(ctx, event)
-      return
-    case 'sweep':
-      applyTimeouts(ctx)
-      return
-    default:
-      event satisfies never
+const HANDLERS: { [Type in CoordinatorEvent['type']]: (ctx: StepContext, event: EventOf<Type>) => void } = {
+  offered: registerOffer,
+  refused,
+  committed,
+  revealed,
+  checked,
+  progressed,
+  downloaded: restartStallTimeout,
+  lost,
+  departed,
+  settled,
+  saved,
+  advanced: recordProgress,
+  'checkpoint-stored': recordCheckpoint,
+  disputed: endDispute,
+  refereed,
+  returned,
+  resumed,
+  cancelled: (ctx, { reason }) => cancelCampaign(ctx, reason),
+  assign: assignLeases,
+  sweep: applyTimeouts,
+}
+
+function apply<Type extends CoordinatorEvent['type']>(
+  ctx: StepContext,
+  type: Type,
+  event: EventOf<Type>,
+): void {
+  HANDLERS[type]?.(ctx, event)
+}
+
+function settled({ state, changes }: StepContext, event: EventOf<'settled'>): void {
+  for (const lease of event.leases) {
+    delete state.unsettled[lease]
+    changes.add(`settlement/${lease}`)
   }
 }
 
-function refused(ctx: StepContext, event: CoordinatorEvent & { type: 'refused' }): void {
+function refused(ctx: StepContext, event: EventOf<'refused'>): void {
   for (const { lease: id, code } of event.refusals) {
     const lease = findLeaseHeldBy(ctx, id, event.node)
     if (lease?.stage !== 'live') continue
@@ -119,7 +88,7 @@ function refused(ctx: StepContext, event: CoordinatorEvent & { type: 'refused' }
   }
 }
 
-function committed(ctx: StepContext, event: CoordinatorEvent & { type: 'committed' }): void {
+function committed(ctx: StepContext, event: EventOf<'committed'>): void {
   const node = ctx.state.nodes[event.node]
   for (const { lease: id, hash } of event.commits) {
     const lease = findLeaseHeldBy(ctx, id, event.node)
@@ -142,7 +111,7 @@ function committed(ctx: StepContext, event: CoordinatorEvent & { type: 'committe
   }
 }
 
-function revealed(ctx: StepContext, event: CoordinatorEvent & { type: 'revealed' }): void {
+function revealed(ctx: StepContext, event: EventOf<'revealed'>): void {
   const touched = new Set<number>()
   for (const reveal of event.reveals) {
     const lease = findLeaseHeldBy(ctx, reveal.lease, event.node)
@@ -151,11 +120,9 @@ function revealed(ctx: StepContext, event: CoordinatorEvent & { type: 'revealed'
     lease.receipt = event.document
     ctx.changes.add(`lease/${lease.id}`)
     const hash = computeResultCommitment(reveal.claim, fromHex(reveal.nonce), event.node, lease.id)
+    const hasLessMemory = legacyTermsForNode(ctx.state, lease.node)?.hasLessMemory
     if (hash !== lease.commitment.hash) handleBrokenCommitment(ctx, lease)
-    else if (
-      reveal.vote.trap === MEMORY_GUARD_TRAP &&
-      legacyTermsForNode(ctx.state, lease.node)?.hasLessMemory
-    ) {
+    else if (reveal.vote.trap === MEMORY_GUARD_TRAP && hasLessMemory) {
       // Not a result: with the memory that it declares, the module would have continued.
       handleLostLease(ctx, lease, VOLUNTEER_MEMORY_LIMIT_CODE)
     } else {
@@ -169,28 +136,25 @@ function revealed(ctx: StepContext, event: CoordinatorEvent & { type: 'revealed'
   for (const index of touched) evaluateTask(ctx, index)
 }
 
-function checked(ctx: StepContext, event: CoordinatorEvent & { type: 'checked' }): void {
+function checked(ctx: StepContext, event: EventOf<'checked'>): void {
   const lease = findLeaseHeldBy(ctx, event.lease, event.node)
   if (lease?.stage !== 'revealed' || lease.check !== undefined) return
-  recordCheckerVerdict(ctx, lease, event.verdict, event.remark)
+  recordCheckerVerdict(ctx, lease, event)
   evaluateTask(ctx, lease.task)
   const outcome = ctx.state.tasks[lease.task]?.outcome
   // The checker has never passed a result, so every other task would fail in the same way.
   if (outcome?.kind === 'undecidable' && !ctx.state.isCheckerProven) cancelCampaign(ctx, outcome.reason)
 }
 
-function refereed(
-  ctx: StepContext,
-  { task, reference, cpuTime }: CoordinatorEvent & { type: 'refereed' },
-): void {
-  if (!recordRefereeRun(ctx, task, reference, cpuTime)) return
+function refereed(ctx: StepContext, event: EventOf<'refereed'>): void {
+  if (!recordRefereeRun(ctx, event)) return
   restartStallTimeout(ctx)
-  evaluateTask(ctx, task)
+  evaluateTask(ctx, event.task)
   // Other tasks may be waiting for the referee, or have votes of the nodes that it has just exposed.
   for (const index of Object.keys(ctx.state.active)) evaluateTask(ctx, Number(index))
 }
 
-function progressed(ctx: StepContext, event: CoordinatorEvent & { type: 'progressed' }): void {
+function progressed(ctx: StepContext, event: EventOf<'progressed'>): void {
   for (const lease of ctx.state.leases.values()) {
     if (lease.node !== event.node || lease.stage !== 'asked') continue
     lease.askedAt = ctx.now
@@ -198,7 +162,7 @@ function progressed(ctx: StepContext, event: CoordinatorEvent & { type: 'progres
   }
 }
 
-function lost(ctx: StepContext, event: CoordinatorEvent & { type: 'lost' }): void {
+function lost(ctx: StepContext, event: EventOf<'lost'>): void {
   for (const { lease: id, node, reason } of event.losses) {
     const lease = findLeaseHeldBy(ctx, id, node)
     if (lease === undefined || lease.stage === 'revealed') continue
@@ -212,7 +176,7 @@ function lost(ctx: StepContext, event: CoordinatorEvent & { type: 'lost' }): voi
   }
 }
 
-function departed(ctx: StepContext, event: CoordinatorEvent & { type: 'departed' }): void {
+function departed(ctx: StepContext, event: EventOf<'departed'>): void {
   const node = ctx.state.nodes[event.node]
   if (node === undefined) return
   node.present = false
@@ -221,7 +185,7 @@ function departed(ctx: StepContext, event: CoordinatorEvent & { type: 'departed'
   dropUncommittedLeases(ctx, event.node, event.reason)
 }
 
-function saved(ctx: StepContext, event: CoordinatorEvent & { type: 'saved' }): void {
+function saved(ctx: StepContext, event: EventOf<'saved'>): void {
   const lease = findLeaseHeldBy(ctx, event.lease, event.node)
   const task = lease === undefined ? undefined : ctx.state.tasks[lease.task]
   if (lease === undefined || task === undefined || task.outcome !== null) return
@@ -229,7 +193,7 @@ function saved(ctx: StepContext, event: CoordinatorEvent & { type: 'saved' }): v
   ctx.changes.add(`task/${lease.task}`)
 }
 
-function returned(ctx: StepContext, event: CoordinatorEvent & { type: 'returned' }): void {
+function returned(ctx: StepContext, event: EventOf<'returned'>): void {
   const node = ctx.state.nodes[event.node]
   for (const id of event.leases) {
     const lease = findLeaseHeldBy(ctx, id, event.node)
@@ -249,15 +213,12 @@ function returned(ctx: StepContext, event: CoordinatorEvent & { type: 'returned'
  * their workers still hold them; heartbeats show whether any were lost.
  */
 function resumed(ctx: StepContext): void {
-  const { state, now } = ctx
+  const { state } = ctx
   // No task could advance while the requester was down.
   if (state.phase === 'running') restartStallTimeout(ctx)
   for (const lease of state.leases.values()) {
     requestCheck(ctx, lease)
-    if (lease.stage !== 'asked') continue
-    lease.askedAt = now
-    ctx.changes.add(`lease/${lease.id}`)
-    ctx.effects.push({ type: 'reveal', node: lease.node, lease: lease.id })
+    if (lease.stage === 'asked') requestReveal(ctx, lease)
   }
   for (const index in state.active) {
     const leases = state.tasks[Number(index)]?.dispute

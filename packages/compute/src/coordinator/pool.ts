@@ -1,8 +1,11 @@
 import type { Milliseconds, NodeId, Timestamp } from '@askee/core'
 import type { StepContext } from './context.ts'
-import type { CoordinatorEvent } from './events.ts'
-import { attemptsUsedByFailure, isVolunteerLimitCode, MAX_ATTEMPTS_PER_NODE } from './failures.ts'
+import type { EventOf } from './events.ts'
+import { attemptsUsedByFailure, MAX_ATTEMPTS_PER_NODE } from './failures.ts'
 import type { CoordinatorPolicy, CoordinatorState, LeaseRecord, NodeRecord, TaskRecord } from './state.ts'
+
+type LegacyTerms = CoordinatorState['config']['base']
+type NodeFilter = (node: NodeRecord) => boolean
 
 /** Upper bound on the number of concurrent tasks that a node may advertise. */
 const MAX_SLOTS = 64
@@ -15,7 +18,7 @@ const MAX_WINDOW = 256
 const MIN_CONSENT_LEFT: Milliseconds = 60_000
 
 /** Registers a node with its capabilities, or updates its record (CMP-10). */
-export function registerOffer(ctx: StepContext, event: CoordinatorEvent & { type: 'offered' }): void {
+export function registerOffer(ctx: StepContext, event: EventOf<'offered'>): void {
   const { state, now } = ctx
   const known = state.nodes[event.node]
   const slots = Math.min(event.slots, MAX_SLOTS)
@@ -84,14 +87,8 @@ export function isEligibleForCampaign(state: CoordinatorState, node: NodeRecord,
   )
 }
 
-/**
- * Returns the campaign's terms without the manifest extension, if the node is too old to support extensions. Returns undefined
- * if the node supports them or the campaign has no extension.
- */
-export function legacyTermsForNode(
-  { config, nodes }: CoordinatorState,
-  node: NodeId,
-): CoordinatorState['config']['base'] {
+/** The campaign's terms without the manifest extension, if it has one and the node is too old to support extensions. */
+export function legacyTermsForNode({ config, nodes }: CoordinatorState, node: NodeId): LegacyTerms {
   return config.base === undefined || nodes[node]?.features?.includes('long-tasks') ? undefined : config.base
 }
 
@@ -99,12 +96,20 @@ export function isNodeAvailable(state: CoordinatorState, node: NodeRecord, now: 
   return isEligibleForCampaign(state, node, now) && now >= node.backoffUntil && !node.isBehind
 }
 
-export function someNodeMatches(ctx: StepContext, fits: (node: NodeRecord) => boolean): boolean {
+export function someNodeMatches(ctx: StepContext, fits: NodeFilter): boolean {
   for (const id in ctx.state.nodes) {
-    const node = ctx.state.nodes[id as keyof typeof ctx.state.nodes]
+    const node = ctx.state.nodes[id as NodeId]
     if (node !== undefined && fits(node)) return true
   }
   return false
+}
+
+/** Whether some node that passes the filter could be given a replica of the task as soon as it has capacity. */
+export function someNodeCanTake(ctx: StepContext, task: TaskRecord, fits: NodeFilter): boolean {
+  const { state, now } = ctx
+  const canTake: NodeFilter = (node) =>
+    isNodeAvailable(state, node, now) && canTakeTaskNow(ctx, task, node.id)
+  return someNodeMatches(ctx, (node) => fits(node) && canTake(node))
 }
 
 /**
@@ -119,12 +124,7 @@ export function isEligibleForTask(state: CoordinatorState, task: TaskRecord, nod
 }
 
 /** Whether the node is eligible for the task and not backing off after failing at it. */
-export function canTakeTaskNow(
-  state: CoordinatorState,
-  task: TaskRecord,
-  node: NodeId,
-  now: Timestamp,
-): boolean {
+export function canTakeTaskNow({ state, now }: StepContext, task: TaskRecord, node: NodeId): boolean {
   return now >= (task.tried[node]?.until ?? 0) && isEligibleForTask(state, task, node)
 }
 
@@ -147,39 +147,20 @@ export function backOffAfterFailure(
   changes.add(`task/${index}`)
 }
 
-/** Records that the task needs more disk, memory or time than the node's current consent allows. */
-export function markTaskTooLarge(
-  { changes }: StepContext,
-  task: TaskRecord,
-  index: number,
-  node: NodeRecord,
-  code: string,
-): void {
-  task.misfits = { ...task.misfits, [node.id]: node.consent }
-  if (!isVolunteerLimitCode(code)) node.cramped = true
-  changes.add(`task/${index}`).add(`node/${node.id}`)
-}
-
 function backoff({ backoffBase, backoffCap }: CoordinatorPolicy, times: number): Milliseconds {
   return Math.min(backoffCap, backoffBase * 2 ** Math.min(times - 1, 30))
 }
 
 /** Clears a node's strikes when it commits to a result, and grows or shrinks its lease window depending on how fast it was. */
-export function adjustLeaseWindow(
-  { state, changes }: StepContext,
-  node: NodeRecord,
-  turnaround: number,
-): void {
+export function adjustLeaseWindow({ state, changes }: StepContext, node: NodeRecord, took: number): void {
   const { policy } = state.config
   changes.add(`node/${node.id}`)
   const defaultWindow = Math.min(node.queue, node.slots + policy.prefetch)
   if (node.strikes > 0) node.window = Math.max(node.window, defaultWindow)
   node.strikes = 0
   delete node.cramped
-  if (turnaround <= policy.quickTurnaround) node.window = Math.min(node.queue, node.window + 1)
-  else if (turnaround > policy.slowTurnaround) {
-    node.window = Math.max(defaultWindow, node.window - 1)
-  }
+  if (took <= policy.quickTurnaround) node.window = Math.min(node.queue, node.window + 1)
+  else if (took > policy.slowTurnaround) node.window = Math.max(defaultWindow, node.window - 1)
 }
 
 /** Penalizes a node for a lost lease: shrinks its window to one lease and starts an exponential backoff. */

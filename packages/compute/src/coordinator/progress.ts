@@ -1,6 +1,6 @@
 import type { Milliseconds } from '@askee/core'
 import type { StepContext } from './context.ts'
-import type { CoordinatorEvent } from './events.ts'
+import type { EventOf } from './events.ts'
 import { findLeaseHeldBy, settleLease } from './leases.ts'
 import type { CoordinatorState, LeaseRecord, TaskRecord } from './state.ts'
 import { countMissingReplicas, leasesByStage } from './votes.ts'
@@ -14,7 +14,7 @@ const MAX_DISCARDED_TIME: Milliseconds = 600_000
  * Records a replica's progress, extends its lease and restarts the campaign's stall timeout. Nothing is extended once the
  * replica has used twice the task's time limit. That margin allows for work that is repeated after a crash.
  */
-export function recordProgress(ctx: StepContext, event: CoordinatorEvent & { type: 'advanced' }): void {
+export function recordProgress(ctx: StepContext, event: EventOf<'advanced'>): void {
   const lease = findLeaseHeldBy(ctx, event.lease, event.node)
   if (lease?.stage !== 'live') return
   const { cpuTime, fuel } = event
@@ -42,10 +42,7 @@ export function isCampaignExpired({ state: { config, advancedAt }, now }: StepCo
 }
 
 /** Records a downloaded checkpoint, and cancels the away leases that have made less progress than the checkpoint. */
-export function recordCheckpoint(
-  ctx: StepContext,
-  event: CoordinatorEvent & { type: 'checkpoint-stored' },
-): void {
+export function recordCheckpoint(ctx: StepContext, event: EventOf<'checkpoint-stored'>): void {
   const task = ctx.state.tasks[event.task]
   if (task?.outcome !== null) return
   task.agreedCheckpoint = event.checkpoint

@@ -45,11 +45,8 @@ export function isOverloadedUntrustedNode(
   return !trusted.has(node) && (undecided.get(node) ?? 0) >= MAX_UNTRUSTED_TASKS
 }
 
-export function assuranceLevelOf({
-  adaptive,
-  audited,
-  check,
-}: Pick<CoordinatorConfig, 'adaptive' | 'audited' | 'check'>): 'strict' | 'audited' | 'adaptive' | 'checked' {
+export function assuranceLevelOf(config: CoordinatorConfig): 'strict' | 'audited' | 'adaptive' | 'checked' {
+  const { adaptive, audited, check } = config
   if (check !== undefined) return 'checked'
   if (audited) return 'audited'
   return adaptive === undefined ? 'strict' : 'adaptive'
@@ -103,11 +100,8 @@ export function nextUnreplicatedResultAction(
     return 'vote'
   }
   if (lease.stage !== 'committed') return 'wait'
-  if (
-    !isSpotChecked(adaptive.secret, lease, spotCheckInterval(ctx, lease.node)) &&
-    answersSinceCheck(ctx.state, lease) < MAX_SPOT_CHECK_INTERVAL - 1
-  )
-    return lease
+  const isDrawn = isSpotChecked(adaptive.secret, lease, spotCheckInterval(ctx, lease.node))
+  if (!isDrawn && answersSinceCheck(ctx.state, lease) < MAX_SPOT_CHECK_INTERVAL - 1) return lease
   task.isSpotChecked = true
   requireQuorum(ctx, index, task)
   return 'vote'
@@ -177,22 +171,16 @@ function orderOf(one: ResultSortKey, other: ResultSortKey): number {
 }
 
 /** Records that other nodes confirmed this lease's result. */
-export function recordConfirmation(
-  { state, changes }: StepContext,
-  { node, committedAt, issued, task }: LeaseRecord,
-): void {
+export function recordConfirmation({ state, changes }: StepContext, lease: LeaseRecord): void {
+  const { node, committedAt, issued, task } = lease
   const known = [...(state.confirmed[node] ?? []), { committedAt, issued, task }]
   state.confirmed[node] = known.sort(orderOf).slice(-REQUIRED_CONFIRMATIONS)
   changes.add(`confirmed/${node}`)
 }
 
 /** Whether at least `times` later results of the lease's node have been confirmed. */
-export function hasLaterConfirmations(
-  { confirmed }: CoordinatorState,
-  lease: LeaseRecord,
-  times = 1,
-): boolean {
-  const later = confirmed[lease.node]?.at(-times)
+export function hasLaterConfirmations(state: CoordinatorState, lease: LeaseRecord, times = 1): boolean {
+  const later = state.confirmed[lease.node]?.at(-times)
   return later !== undefined && isEarlierResult(lease, later)
 }
 
@@ -216,11 +204,7 @@ export function findConfirmedUnreplicatedLeases(state: CoordinatorState): LeaseR
  * - the oldest, when the `provisional` limit is nearly reached
  * @param length the current number of unreplicated tasks
  */
-export function selectLeasesToAcceptEarly(
-  state: CoordinatorState,
-  now: Timestamp,
-  length: number,
-): LeaseRecord[] {
+export function selectLeasesToAcceptEarly({ state, now }: StepContext, length: number): LeaseRecord[] {
   const { config, nextFresh, open } = state
   const allowed = config.adaptive?.provisional ?? 0
   const isEnding = nextFresh === config.count
@@ -240,10 +224,8 @@ export function selectLeasesToAcceptEarly(
  * Returns the latest unreplicated result of each node that has been idle for a while. When the campaign has no work left for
  * any node, returns those results without waiting.
  */
-function lastUnreplicated(
-  { leases, tasks, config, nextFresh }: CoordinatorState,
-  now: Timestamp,
-): LeaseRecord[] {
+function lastUnreplicated(state: CoordinatorState, now: Timestamp): LeaseRecord[] {
+  const { leases, tasks, config, nextFresh } = state
   const latest = new Map<NodeId, LeaseRecord | null>()
   for (const lease of leases.values()) {
     if (lease.away) continue

@@ -36,15 +36,13 @@ export function* restoreState(
     }
     yield
   }
-  state.tasks.forEach((task, index) => {
-    if (task.outcome !== null) {
-      state.open--
-      return
+  for (const [index, task] of state.tasks.entries()) {
+    if (task.outcome !== null) state.open--
+    else if (index < state.nextFresh) {
+      state.active[index] = true
+      if (countMissingReplicas(state, task) > 0) state.retry.push(index)
     }
-    if (index >= state.nextFresh) return
-    state.active[index] = true
-    if (countMissingReplicas(state, task) > 0) state.retry.push(index)
-  })
+  }
   return state
 }
 
@@ -52,20 +50,8 @@ function partAt(state: CoordinatorState, key: StateRecordKey): unknown {
   const [kind, id] = split(key)
   switch (kind) {
     case 'campaign': {
-      const { phase, cancelled, nextFresh, poolChangedAt, stuckSince, isCheckerProven, slowestRight } = state
-      const { advancedAt } = state
-      const referee = state.config.referee && state.referee
-      return {
-        phase,
-        cancelled,
-        nextFresh,
-        poolChangedAt,
-        stuckSince,
-        isCheckerProven,
-        slowestRight,
-        advancedAt,
-        referee,
-      }
+      const fields = Object.fromEntries(CAMPAIGN_FIELDS.map((field) => [field, state[field]]))
+      return { ...fields, referee: state.config.referee && state.referee }
     }
     case 'task':
       return state.tasks[Number(id)]
@@ -87,16 +73,21 @@ function putPart(state: CoordinatorState, key: StateRecordKey, value: never): vo
   else state[TABLES[kind]][id as never] = value
 }
 
-const TABLES = {
-  node: 'nodes',
-  settlement: 'unsettled',
-  credit: 'credit',
-  confirmed: 'confirmed',
-} as const
+const CAMPAIGN_FIELDS = [
+  'phase',
+  'cancelled',
+  'nextFresh',
+  'poolChangedAt',
+  'stuckSince',
+  'isCheckerProven',
+  'slowestRight',
+  'advancedAt',
+] as const
+const TABLES = { node: 'nodes', settlement: 'unsettled', credit: 'credit', confirmed: 'confirmed' } as const
 
-function split(
-  key: StateRecordKey,
-): ['campaign' | 'task' | 'accusation' | 'lease' | keyof typeof TABLES, string] {
+type RecordKind = 'campaign' | 'task' | 'accusation' | 'lease' | keyof typeof TABLES
+
+function split(key: StateRecordKey): [kind: RecordKind, id: string] {
   const at = key.indexOf('/')
   return at < 0 ? ['campaign', ''] : ([key.slice(0, at), key.slice(at + 1)] as ReturnType<typeof split>)
 }

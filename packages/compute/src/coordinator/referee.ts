@@ -1,7 +1,8 @@
 import type { Milliseconds } from '@askee/core'
 import type { StepContext } from './context.ts'
-import type { CoordinatorConfig, CoordinatorState, TaskRecord } from './state.ts'
-import type { RefereeResult, RefereeRun } from './types.ts'
+import type { EventOf } from './events.ts'
+import type { CoordinatorConfig, CoordinatorState } from './state.ts'
+import type { RefereeRun } from './types.ts'
 
 export const DEFAULT_REFEREE_SHARE = 0.03
 
@@ -16,26 +17,18 @@ export function plannedReplicaCount({ f, adaptive, audited }: CoordinatorConfig)
   return audited ? f + 1 : 2 * f + 1
 }
 
-/**
- * Returns how many tasks the referee may compute. The budget is a fixed share of the campaign's number of replicas: the planned
- * number or the actual number, whichever is larger.
- */
+/** How many tasks the referee may compute: a fixed share of the planned or actual number of replicas, whichever is larger. */
 export function refereeBudget({ config, referee }: CoordinatorState): number {
   const share = config.referee?.share ?? 0
-  if (share === 0) return 0
-  return Math.max(
-    1,
-    Math.floor(share * Math.max(config.count * plannedReplicaCount(config), referee.answers)),
-  )
+  const replicas = Math.max(config.count * plannedReplicaCount(config), referee.answers)
+  return share === 0 ? 0 : Math.max(1, Math.floor(share * replicas))
 }
 
 /** The fraction of the referee's budget that is reserved for audits. Disputes may use the rest. */
 export const AUDIT_BUDGET_FRACTION = 1 / 3
 const MAX_AUDIT_PART = 1 / 2
 
-/**
- * Whether the referee's budget allows another audit. Part of the budget is reserved for audits, so disputes cannot use it all.
- */
+/** Whether the referee's budget allows another audit. Part of it is reserved for audits, so disputes cannot use it all. */
 export function canAffordAudit(state: CoordinatorState): boolean {
   const { computed, audits = 0, failures = 0 } = state.referee
   const budget = refereeBudget(state)
@@ -58,13 +51,9 @@ export function planTimeLimitedRun(state: CoordinatorState, task: number): Refer
 }
 
 /** Plans a referee run to settle a dispute; undefined if the budget is used up or the referee failed at this task. */
-export function planDisputeRun(
-  state: CoordinatorState,
-  index: number,
-  task: TaskRecord,
-): RefereeRun | undefined {
-  if (task.hasRefereeFailed) return undefined
-  return canAffordDispute(state) ? { task: index } : planTimeLimitedRun(state, index)
+export function planDisputeRun(state: CoordinatorState, task: number): RefereeRun | undefined {
+  if (state.tasks[task]?.hasRefereeFailed) return undefined
+  return canAffordDispute(state) ? { task } : planTimeLimitedRun(state, task)
 }
 
 /** Starts a run unless the referee is busy. */
@@ -75,16 +64,9 @@ export function startRefereeRun({ state, changes, effects }: StepContext, run: R
   effects.push({ type: 'referee', ...run })
 }
 
-/**
- * Records the end of the referee's current run. Returns false if the referee was not running this task.
- * @param reference the referee's result, or null if the requester's machine could not finish the task
- */
-export function recordRefereeRun(
-  { state, changes }: StepContext,
-  index: number,
-  reference: RefereeResult | null,
-  cpuTime: Milliseconds,
-): boolean {
+/** Records the end of the referee's current run. Returns false if the referee was not running this task. */
+export function recordRefereeRun({ state, changes }: StepContext, event: EventOf<'refereed'>): boolean {
+  const { task: index, reference, cpuTime } = event
   const { referee } = state
   const { running } = referee
   const task = state.tasks[index]

@@ -1,5 +1,5 @@
 import type { Milliseconds } from '@askee/core'
-import { decideAudit, isSuspiciouslyFast, longestTimeToCommit, mustRecomputeResult } from './audits.ts'
+import { decideAudit, isSuspiciouslyFast, mustRecomputeResult } from './audits.ts'
 import type { StepContext } from './context.ts'
 import { startDispute } from './disputes.ts'
 import { describeConflictingQuorums, describeMissingEngine, meetsEnginePolicy } from './engines.ts'
@@ -9,8 +9,17 @@ import { planDisputeRun, planTimeLimitedRun, refereeBudget, startRefereeRun } fr
 import { maxReplicas, requestReplicas } from './replicas.ts'
 import { hasAvailableNode, requestReveal } from './reveals.ts'
 import type { CoordinatorState, LeaseRecord, TaskRecord } from './state.ts'
-import type { RefereeResult } from './types.ts'
-import { countMissingReplicas, groupVotes, keyOfVote, type LeasesByStage, leasesByStage } from './votes.ts'
+import type { RefereeResult, RefereeRun } from './types.ts'
+import {
+  countMissingReplicas,
+  groupVotes,
+  isSameVote,
+  type Leases,
+  type LeasesByStage,
+  leasesByStage,
+  longestTimeToCommit,
+  outstandingLeases,
+} from './votes.ts'
 
 /**
  * How long a task's last replica may be held back until another replica has a result. The delay is limited because a long task
@@ -60,11 +69,8 @@ export function nextRefereedTaskAction(
   releaseLastReplica(ctx, open)
   if (second.length > 0) return settleDispute(ctx, open, leading, second)
   if (leading.length > config.f && meetsEnginePolicy(config, leading)) return confirm(ctx, open, leading)
-  if (
-    areLate(ctx, stages.live) &&
-    countMissingReplicas(ctx.state, task) <= 0 &&
-    task.wanted < maxReplicas(ctx)
-  ) {
+  const isFull = countMissingReplicas(ctx.state, task) <= 0
+  if (isFull && areLate(ctx, stages.live) && task.wanted < maxReplicas(ctx)) {
     delete task.lastReplica
     requestReplicas(ctx, index, task, task.wanted + 1)
   }
@@ -97,9 +103,7 @@ function releaseLastReplica(ctx: StepContext, { index, task, stages }: OpenTask)
 function followReference(ctx: StepContext, open: OpenTask, reference: RefereeResult): RefereedTaskAction {
   const { config } = ctx.state
   const { revealed } = open.stages
-  const isRight = ({ vote }: LeaseRecord): boolean =>
-    vote !== null && keyOfVote(vote) === keyOfVote(reference.vote)
-  const winners = revealed.filter(isRight)
+  const winners = revealed.filter(({ vote }) => isSameVote(vote, reference.vote))
   if (meetsEnginePolicy(config, [...winners, reference])) return { kind: 'accepted', winners }
   const [others = []] = groupVotes(revealed.filter(({ engine }) => engine !== reference.engine))
   if (others.length > config.f)
@@ -112,8 +116,8 @@ function followReference(ctx: StepContext, open: OpenTask, reference: RefereeRes
 function settleDispute(
   ctx: StepContext,
   open: OpenTask,
-  leading: readonly LeaseRecord[],
-  second: readonly LeaseRecord[],
+  leading: Leases,
+  second: Leases,
 ): RefereedTaskAction {
   const { state, now } = ctx
   const { config } = state
@@ -121,12 +125,10 @@ function settleDispute(
   // Bisection costs the requester one step and yields a proof for others, but both volunteers compute the task again.
   const prefersBisection =
     config.adaptive !== undefined || longestTimeToCommit(stages.revealed) >= MIN_BISECTED
-  if (prefersBisection && refereeBudget(state) > 0 && startDispute(ctx, index, task, stages)) return WAITING
-  const run = planDisputeRun(state, index, task)
-  if (run !== undefined) {
-    startRefereeRun(ctx, run)
+  if (prefersBisection && refereeBudget(state) > 0 && startDispute(ctx, index, task, stages.revealed))
     return WAITING
-  }
+  const run = planDisputeRun(state, index)
+  if (run !== undefined) return awaitRefereeRun(ctx, run)
   // Colluders can exhaust the budget, so a bare majority is not enough then. They cannot make the requester's machine fail.
   const isUnable = task.hasRefereeFailed || (state.referee.failures ?? 0) > state.referee.computed
   const margin = isUnable ? 1 : config.f + 2
@@ -157,10 +159,7 @@ function confirm(ctx: StepContext, open: OpenTask, votes: readonly LeaseRecord[]
   const isSmall = refereeBudget(state) <= state.config.f + 1
   const short =
     task.isRecomputed && state.referee.hasConspiracy && isSmall && planTimeLimitedRun(state, index)
-  if (short) {
-    startRefereeRun(ctx, short)
-    return WAITING
-  }
+  if (short) return awaitRefereeRun(ctx, short)
   const accepted = { kind: 'accepted', winners: votes } as const
   if (!task.needsAuditor || votes.some(({ isAuditor }) => isAuditor)) return accepted
   if (stages.committed.length + stages.asked.length > 0) return WAITING
@@ -171,17 +170,17 @@ function confirm(ctx: StepContext, open: OpenTask, votes: readonly LeaseRecord[]
   )
   const wanted = votes.length + stages.live.length + 1
   // The only candidate may refuse every lease.
-  if (
-    hasCandidate &&
-    wanted <= maxReplicas(ctx) &&
-    task.replicas < MAX_ATTEMPTS_PER_NODE * maxReplicas(ctx)
-  ) {
+  const hasAttempts = task.replicas < MAX_ATTEMPTS_PER_NODE * maxReplicas(ctx)
+  if (hasCandidate && wanted <= maxReplicas(ctx) && hasAttempts) {
     requestReplicas(ctx, index, task, wanted)
     return WAITING
   }
   // Every volunteer has had the task.
-  const run = task.isRecomputed ? planDisputeRun(state, index, task) : undefined
-  if (run === undefined) return accepted
+  const run = task.isRecomputed && planDisputeRun(state, index)
+  return run ? awaitRefereeRun(ctx, run) : accepted
+}
+
+function awaitRefereeRun(ctx: StepContext, run: RefereeRun): RefereedTaskAction {
   startRefereeRun(ctx, run)
   return WAITING
 }
@@ -204,10 +203,7 @@ function awaitsReplicas(ctx: StepContext, { index, task, stages }: OpenTask): bo
   return stages.live.some(({ issued }) => now - issued < timeout)
 }
 
-/**
- * Whether these replicas are overdue: all tasks are assigned, and each replica is far slower than usual and reports no
- * progress.
- */
+/** Whether these replicas are overdue: all tasks are assigned, and each is far slower than usual and reports no progress. */
 function areLate({ state, now }: StepContext, live: readonly LeaseRecord[]): boolean {
   const { config, nextFresh, slowestRight } = state
   if (live.length === 0 || nextFresh < config.count || slowestRight === undefined) return false
@@ -225,7 +221,7 @@ function requireAuditor({ changes }: StepContext, { index, task }: OpenTask): vo
 
 /** Requests one more replica unless one is outstanding. Returns false if the task has exceeded its replica limit. */
 function addReplica(ctx: StepContext, { index, task, stages }: OpenTask): boolean {
-  const isWaiting = stages.live.length + stages.committed.length + stages.asked.length > 0
+  const isWaiting = outstandingLeases(stages).length > 0
   requestReplicas(ctx, index, task, isWaiting ? 0 : stages.revealed.length + 1)
   return task.wanted <= maxReplicas(ctx)
 }

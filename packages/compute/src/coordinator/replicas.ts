@@ -1,15 +1,17 @@
 import type { StepContext } from './context.ts'
 import { findSoleQuorumEngine } from './engines.ts'
 import type { LeaseRecord, TaskRecord } from './state.ts'
-import { countMissingReplicas, type LeasesByStage } from './votes.ts'
+import {
+  countMissingReplicas,
+  groupVotes,
+  type LeasesByStage,
+  longestTimeToCommit,
+  outstandingLeases,
+} from './votes.ts'
 
 /** Raises the number of nodes that should compute the task, and queues the task for assignment if it now has too few. */
-export function requestReplicas(
-  { state, changes }: StepContext,
-  index: number,
-  task: TaskRecord,
-  wanted: number,
-): void {
+export function requestReplicas(ctx: StepContext, index: number, task: TaskRecord, wanted: number): void {
+  const { state, changes } = ctx
   if (wanted > task.wanted) {
     task.wanted = wanted
     changes.add(`task/${index}`)
@@ -17,14 +19,11 @@ export function requestReplicas(
   if (countMissingReplicas(state, task) > 0 && !state.retry.includes(index)) state.retry.push(index)
 }
 
-/** The number of replicas that a task needs for f+1 equal votes, given the size of its largest group of votes. */
-export function replicaCountForQuorum(
-  { state: { config } }: StepContext,
-  task: TaskRecord,
-  stages: LeasesByStage,
-  best: number,
-): number {
-  const awaited = [...stages.live, ...stages.committed, ...stages.asked]
+/** The number of replicas that a task needs for f+1 equal votes. */
+export function replicaCountForQuorum(ctx: StepContext, task: TaskRecord, stages: LeasesByStage): number {
+  const { config } = ctx.state
+  const best = groupVotes(stages.revealed)[0]?.length ?? 0
+  const awaited = outstandingLeases(stages)
   const alone = findSoleQuorumEngine(config, stages.revealed)
   // Only a replica on another engine can help.
   if (alone !== null) return awaited.every(({ engine }) => engine === alone) ? task.leases.length + 1 : 0
@@ -37,7 +36,7 @@ export function maxReplicas({ state: { config } }: StepContext): number {
 }
 
 export function recordTurnaroundTime({ state, changes }: StepContext, answers: readonly LeaseRecord[]): void {
-  const slowest = Math.max(...answers.map(({ committedAt, issued }) => committedAt - issued))
+  const slowest = longestTimeToCommit(answers)
   if (slowest <= (state.slowestRight ?? 0)) return
   state.slowestRight = slowest
   changes.add('campaign')
@@ -47,10 +46,8 @@ export function recordTurnaroundTime({ state, changes }: StepContext, answers: r
  * Whether to give a task an extra replica near the end of the campaign, when no task is left unassigned. This is done if the
  * task waits for at most f replicas, and all of those are taking far longer than earlier tasks did.
  */
-export function needsBackupReplica(
-  { state, now }: StepContext,
-  { live, committed, asked }: LeasesByStage,
-): boolean {
+export function needsBackupReplica({ state, now }: StepContext, stages: LeasesByStage): boolean {
+  const { live, committed, asked } = stages
   const { config, nextFresh, slowestRight } = state
   const { stragglerFloor, stragglerFactor } = config.policy
   const isWaiting = live.length > 0 && live.length <= config.f && committed.length + asked.length === 0

@@ -1,7 +1,7 @@
 import type { Milliseconds } from '@askee/core'
 import type { StepContext } from './context.ts'
 import { excludedEngine, isEngineAllowed } from './engines.ts'
-import { canTakeTaskNow, isNodeAvailable, someNodeMatches } from './pool.ts'
+import { someNodeCanTake } from './pool.ts'
 import type { LeaseRecord, TaskRecord } from './state.ts'
 import { countMissingReplicas, type LeasesByStage } from './votes.ts'
 
@@ -39,13 +39,7 @@ export function requestRevealsIfReady(
 /** Whether some node could be given a replica of the task as soon as it has capacity. */
 export function hasAvailableNode(ctx: StepContext, task: TaskRecord): boolean {
   const barred = excludedEngine(ctx.state, task)
-  return someNodeMatches(
-    ctx,
-    (node) =>
-      isNodeAvailable(ctx.state, node, ctx.now) &&
-      isEngineAllowed(node, barred) &&
-      canTakeTaskNow(ctx.state, task, node.id, ctx.now),
-  )
+  return someNodeCanTake(ctx, task, (node) => isEngineAllowed(node, barred))
 }
 
 export function requestReveal(ctx: StepContext, lease: LeaseRecord): void {

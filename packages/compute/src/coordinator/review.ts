@@ -3,7 +3,7 @@ import { mustRecomputeResult } from './audits.ts'
 import type { StepContext } from './context.ts'
 import type { LeaseRecord, TaskRecord } from './state.ts'
 import type { Vote } from './types.ts'
-import { keyOfVote, leasesByStage } from './votes.ts'
+import { isSameVote, leasesByStage } from './votes.ts'
 
 /**
  * Records a node that voted for the accepted result. The node becomes a cleared node if it was the only one to contradict at
@@ -20,15 +20,8 @@ export function recordAcceptedVote(
   if (state.config.referee === undefined) return
   const { id, node, engine, receipt, isResumed, isAuditor } = lease
   if (task.reference === undefined) {
-    const witness = {
-      id,
-      node,
-      engine,
-      receipt,
-      ...(isResumed && { isResumed }),
-      ...(isAuditor && { isAuditor }),
-    }
-    task.witnesses = [...(task.witnesses ?? []), witness]
+    const flags = { ...(isResumed && { isResumed }), ...(isAuditor && { isAuditor }) }
+    task.witnesses = [...(task.witnesses ?? []), { id, node, engine, receipt, ...flags }]
     changes.add(`task/${lease.task}`)
     return
   }
@@ -45,10 +38,8 @@ export function recordLie(ctx: StepContext, { id, node, task: index, vote }: Lea
   const { state } = ctx
   const task = state.tasks[index]
   if (state.config.referee === undefined || task === undefined) return
-  const isShared = leasesByStage(state, task).revealed.some(
-    (other) =>
-      other.id !== id && vote !== null && other.vote !== null && keyOfVote(other.vote) === keyOfVote(vote),
-  )
+  const { revealed } = leasesByStage(state, task)
+  const isShared = revealed.some((other) => other.id !== id && isSameVote(other.vote, vote))
   const liar = state.nodes[node]
   const hadTrust = liar?.singles !== undefined
   const others = Object.values(state.nodes).filter((other) => other !== liar && other.singles !== undefined)
@@ -71,9 +62,7 @@ export function markNodeSuspect(ctx: StepContext, id: NodeId): void {
   scheduleReview(ctx)
 }
 
-/**
- * Marks a node that the requester has excluded from all campaigns. The mark is removed when an offer from the node is accepted.
- */
+/** Marks a node that the requester has excluded from all campaigns. An accepted offer from the node removes the mark. */
 export function markNodeExcluded(ctx: StepContext, id: NodeId): void {
   const node = ctx.state.nodes[id]
   if (node === undefined || node.isStopped) return
@@ -87,15 +76,12 @@ export function recordCorrection(ctx: StepContext, task: TaskRecord, vote: Vote)
   const { delivered } = task
   delete task.delivered
   delete task.needsAuditor
-  if (delivered === undefined || keyOfVote(delivered.vote) === keyOfVote(vote)) return
+  if (delivered === undefined || isSameVote(delivered.vote, vote)) return
   task.isCorrected = true
   if (delivered.witnesses > 1) recordCollusion(ctx)
 }
 
-/**
- * Records that nodes have colluded. Every accepted result will be re-examined, unless an auditor or a cleared node confirmed
- * it.
- */
+/** Records that nodes have colluded. Every accepted result that no auditor or cleared node confirmed will be re-examined. */
 export function recordCollusion(ctx: StepContext): void {
   if (ctx.state.referee.hasConspiracy) return
   ctx.state.referee.hasConspiracy = true

@@ -2,7 +2,6 @@ import type { StepContext } from './context.ts'
 import { describeMissingEngine, excludedEngine, isEngineAllowed, meetsEnginePolicy } from './engines.ts'
 import { isEligibleForCampaign, isEligibleForTask, someNodeMatches } from './pool.ts'
 import type { CoordinatorState, NodeRecord, TaskRecord } from './state.ts'
-import type { EngineName } from './types.ts'
 import { countVolunteers, describeVolunteerCounts, engineSharedByVolunteers } from './volunteers.ts'
 import { countMissingReplicas, leasesByStage } from './votes.ts'
 
@@ -45,18 +44,11 @@ export function trackUnassignedTasks(ctx: StepContext): void {
 
 /** Describes what kind of volunteer the task is waiting for. Returns null if the task does not lack volunteers. */
 export function describeVolunteerShortage(ctx: StepContext, index: number, task: TaskRecord): string | null {
-  const isFresh = index >= ctx.state.nextFresh
-  if ((isFresh ? ctx.state.stuckSince : task.stuckSince) === null) return null
-  return shortage(ctx, task, isFresh ? null : excludedEngine(ctx.state, task))
-}
-
-/**
- * Describes why the task lacks volunteers.
- * @param barred the engine that cannot contribute further votes to the task
- */
-function shortage(ctx: StepContext, task: TaskRecord, barred: EngineName | null): string {
   const { state, now } = ctx
   const { config } = state
+  const isFresh = index >= state.nextFresh
+  if ((isFresh ? state.stuckSince : task.stuckSince) === null) return null
+  const barred = isFresh ? null : excludedEngine(state, task)
   const engine = config.engines === 'diverse' ? (barred ?? engineSharedByVolunteers(state, now)) : null
   const cause =
     engine === null

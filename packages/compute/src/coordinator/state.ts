@@ -62,10 +62,7 @@ export interface CoordinatorConfig {
   readonly deadline: Timestamp
   /** The campaign also expires when no task advances for this long. */
   readonly stallTimeout?: Milliseconds
-  /**
-   * The terms of the manifest without its extension, for nodes that lack the feature `long-tasks`. Absent if there is no
-   * extension.
-   */
+  /** The terms of an extended manifest without its extension, for nodes that lack the feature `long-tasks`. */
   readonly base?: {
     readonly deadline: Timestamp
     /** Whether the manifest without its extension allows less memory than the module declares. */
@@ -239,13 +236,8 @@ export type TaskOutcome =
 /** Why a task is undecidable when its campaign has expired. A description of missing volunteers may be appended to this text. */
 export const DEADLINE_PASSED_REASON = 'the deadline passed'
 
-type LeaseStage =
-  /** Assigned to the worker, which has not committed to a result yet. */
-  | 'live'
-  | 'committed'
-  /** The worker has been asked to reveal its result. */
-  | 'asked'
-  | 'revealed'
+/** A lease is `live` until its worker commits to a result, and `asked` once the worker has been asked to reveal it. */
+type LeaseStage = 'live' | 'committed' | 'asked' | 'revealed'
 
 export interface LeaseRecord {
   readonly id: LeaseId
@@ -257,9 +249,7 @@ export interface LeaseRecord {
   readonly consent: string
   readonly issued: Timestamp
   stage: LeaseStage
-  /**
-   * Set while the node is unreachable. Another node gets the task, but this lease's result counts if its node returns in time.
-   */
+  /** Set while the node is unreachable. Another node gets the task, but this result counts if its node returns in time. */
   away?: true
   /** For an away lease, the time before which no replacement is assigned. */
   awaitedUntil?: Timestamp

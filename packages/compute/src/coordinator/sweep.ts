@@ -2,7 +2,7 @@ import type { StepContext } from './context.ts'
 import { evaluateTask, markUndecidable } from './decision.ts'
 import { describeFailure, shouldGiveUpTask, summarizeTaskFailure } from './failures.ts'
 import { handleLostLease } from './leases.ts'
-import { canTakeTaskNow, isNodeAvailable, someNodeMatches } from './pool.ts'
+import { someNodeCanTake } from './pool.ts'
 import { isCampaignExpired, restartStallTimeout } from './progress.ts'
 import { requireQuorum } from './provisional.ts'
 import { trackStuckTask, trackUnassignedTasks } from './shortage.ts'
@@ -48,14 +48,7 @@ function backUpSlowReplicas(ctx: StepContext, index: number): void {
   const { live } = leasesByStage(state, task)
   const areSlow = live.every(({ issued, progress }) => progress && now - issued > SLOW_FACTOR * wallTime)
   if (live.length === 0 || !areSlow || countMissingReplicas(state, task) > 0) return
-  const hasIdleNode = someNodeMatches(
-    ctx,
-    (node) =>
-      node.inFlight < node.slots &&
-      isNodeAvailable(state, node, now) &&
-      canTakeTaskNow(state, task, node.id, now),
-  )
-  if (!hasIdleNode) return
+  if (!someNodeCanTake(ctx, task, ({ inFlight, slots }) => inFlight < slots)) return
   task.wanted++
   if (task.single !== undefined) requireQuorum(ctx, index, task)
   ctx.changes.add(`task/${index}`)

@@ -10,10 +10,7 @@ export type DisputingLeasePair = readonly [LeaseId, LeaseId]
 
 export interface DisputeOutcome {
   /** Leases whose nodes signed a state or result that the task does not produce, each with its fraud proof. */
-  readonly guilty: readonly {
-    readonly lease: LeaseId
-    readonly proof: Digest
-  }[]
+  readonly guilty: readonly { readonly lease: LeaseId; readonly proof: Digest }[]
   /** Leases whose nodes did not respond, with the reason. */
   readonly silent: readonly { readonly lease: LeaseId; readonly reason: string }[]
 }
@@ -50,16 +47,11 @@ export interface RefereeState {
   answers: number
   /** Number of audits that were given to volunteers. */
   volunteerAudits: number
-  /**
-   * The referee's current run. The referee runs one task at a time, because exposing one liar often settles other disputes too.
-   */
+  /** The current run. The referee runs one task at a time, because exposing one liar often settles other disputes too. */
   running?: RefereeRun
   /** Set once several nodes have been proven to give the same wrong answer, or to lie after earning trust. */
   hasConspiracy?: true
-  /**
-   * After a node comes under suspicion, accepted results are re-examined in order. This is the index of the next task to
-   * re-examine; absent when there is none.
-   */
+  /** The index of the next accepted result to re-examine after a node came under suspicion; absent when there is none. */
   reviewFrom?: number
 }
 

@@ -34,6 +34,8 @@ export interface VolunteerCounts {
 /** Why a node's offer was refused: its reputation is too low, it lacks the required software claims, or it is paused. */
 export type OfferRefusal = 'disreputable' | 'unattested' | 'paused'
 
+type Availability = Exclude<keyof VolunteerCounts, 'engines' | 'paused' | 'frozen' | 'limited'>
+
 /**
  * Counts the campaign's volunteers by availability.
  * @param turnedAway nodes whose offers were refused
@@ -72,11 +74,7 @@ function limitedNodes({ active, tasks }: CoordinatorState): ReadonlySet<string> 
   return new Set(failures.filter(([, { code }]) => isVolunteerLimitCode(code)).map(([node]) => node))
 }
 
-function availabilityOf(
-  state: CoordinatorState,
-  node: NodeRecord,
-  now: Timestamp,
-): Exclude<keyof VolunteerCounts, 'engines' | 'paused' | 'frozen' | 'limited'> {
+function availabilityOf(state: CoordinatorState, node: NodeRecord, now: Timestamp): Availability {
   if (isEligibleForCampaign(state, node, now)) return node.cramped === true ? 'cramped' : 'ready'
   if (node.accused || node.isStopped) return 'accused'
   if (!node.present) return 'gone'
@@ -104,8 +102,6 @@ export function describeVolunteerCounts(volunteers: VolunteerCounts): string {
   ]
   return [
     names.length === 0 ? here : `${here} (${names.join(', ')})`,
-    ...others.flatMap(([count, why]) =>
-      count === 0 ? [] : [`${count} ${count === 1 ? 'is' : 'are'} ${why}`],
-    ),
+    ...others.filter(([n]) => n > 0).map(([n, why]) => `${n} ${n === 1 ? 'is' : 'are'} ${why}`),
   ].join(', ')
 }

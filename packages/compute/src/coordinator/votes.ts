@@ -1,9 +1,16 @@
-import type { CoordinatorState, LeaseRecord, TaskRecord } from './state.ts'
+import type { Milliseconds, NodeId } from '@askee/core'
+import type { CoordinatorState, LeaseRecord, NodeRecord, TaskRecord } from './state.ts'
 import type { Vote } from './types.ts'
 
-/** Returns a key that is equal for votes with the same output digest, trap and fuel. */
-export function keyOfVote(vote: Vote): string {
+export type Leases = readonly LeaseRecord[]
+
+function keyOfVote(vote: Vote): string {
   return `${vote.output}/${vote.trap ?? ''}/${vote.fuel}`
+}
+
+/** Whether both votes exist and have the same output digest, trap and fuel. */
+export function isSameVote(one: Vote | null, other: Vote | null): boolean {
+  return one !== null && other !== null && keyOfVote(one) === keyOfVote(other)
 }
 
 export interface LeasesByStage {
@@ -24,6 +31,21 @@ export function leasesByStage(state: CoordinatorState, task: TaskRecord): Leases
   return out
 }
 
+/** The replicas whose nodes are reachable and have not revealed a result yet. */
+export function outstandingLeases({ live, committed, asked }: LeasesByStage): LeaseRecord[] {
+  return [...live, ...committed, ...asked]
+}
+
+/** The registered nodes that hold a replica of the task. */
+export function holdersOf({ nodes, leases }: CoordinatorState, task: TaskRecord): NodeRecord[] {
+  return task.leases.flatMap((id) => nodes[leases.get(id)?.node as NodeId] ?? [])
+}
+
+/** The longest time from assignment to commitment among these leases. */
+export function longestTimeToCommit(leases: Leases): Milliseconds {
+  return Math.max(0, ...leases.map(({ committedAt, issued }) => committedAt - issued))
+}
+
 /** Returns how many more replicas the task needs. An away lease counts as a replica until its `awaitedUntil` time. */
 export function countMissingReplicas(state: CoordinatorState, task: TaskRecord): number {
   const present = task.leases.filter((id) => {
@@ -34,14 +56,8 @@ export function countMissingReplicas(state: CoordinatorState, task: TaskRecord):
 }
 
 /** Groups equal votes, largest group first. */
-export function groupVotes(revealed: readonly LeaseRecord[]): LeaseRecord[][] {
-  const groups = new Map<string, LeaseRecord[]>()
-  for (const lease of revealed) {
-    if (lease.vote === null) continue
-    const key = keyOfVote(lease.vote)
-    const group = groups.get(key)
-    if (group === undefined) groups.set(key, [lease])
-    else group.push(lease)
-  }
+export function groupVotes(revealed: Leases): LeaseRecord[][] {
+  const groups = Map.groupBy(revealed, ({ vote }) => vote && keyOfVote(vote))
+  groups.delete(null)
   return [...groups.values()].sort((a, b) => b.length - a.length)
 }
