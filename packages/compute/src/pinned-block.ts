@@ -20,8 +20,6 @@ export async function storeAndPinBlock(
     if (await blocks.has(digest)) return unpin
     unpin()
   }
-  throw new AskeeError(
-    'blocks/full',
-    `${bytes.byteLength} bytes could not be stored: other blocks need the space`,
-  )
+  const text = `${bytes.byteLength} bytes could not be stored: other blocks need the space`
+  throw new AskeeError('blocks/full', text)
 }

@@ -34,7 +34,7 @@ it('CMP-9 the requester rejects a checkpoint that names one of its private block
     find: () => campaign,
     isRegistered: () => true,
   }
-  new AgreedCheckpointService(components as never, { checkpointBytes: 1024 }).open()
+  new AgreedCheckpointService({ ...components, init: { checkpointBytes: 1024 } } as never).open()
   const report = async ({ lease, node }: Lease, chunk: Uint8Array): Promise<string> => {
     outcome = Promise.withResolvers()
     const index = await remote.put(encodeChunkIndex([{ digest: digestOf(chunk), bytes: chunk.byteLength }]))

@@ -183,8 +183,9 @@ it('CMP-8 delays the next dispute by at most 20 s when neither node provides a t
       journal: { document: () => bytes, blob: () => bytes },
       mesh: { request: async () => encode({ document: null, state: null }) },
       loop: { post: (_: unknown, event: CoordinatorEvent) => ended.push([time.now(), event]) },
+      init: { requestTimeout: 5000, retryFor: 60_000, retryDelay: 1000 },
     } as never,
-    { requestTimeout: 5000, retryFor: 60_000, retryDelay: 1000 },
+    () => Promise.reject(new Error('no step is replayed')),
   )
   const signed = { id: PROOF, manifest: { module: PROOF, resources: { fuel: 100n } } }
   const campaign = { signed, inputs: [], state: driver.state, abort: new AbortController() }

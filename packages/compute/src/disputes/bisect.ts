@@ -22,10 +22,8 @@ export function nextBisectionPoints({ from, until, isClosed }: DivergenceInterva
   const end = one.end && other.end && used < one.at ? used + 1n : one.at
   const span = end - first
   if (isClosed || span <= 0n) return []
-  const points = Array.from(
-    { length: MAX_TRACE_POINTS },
-    (_, index) => first + (span * BigInt(index)) / BigInt(MAX_TRACE_POINTS),
-  )
+  const count = BigInt(MAX_TRACE_POINTS)
+  const points = Array.from({ length: MAX_TRACE_POINTS }, (_, i) => first + (span * BigInt(i)) / count)
   return [...new Set(points)] as Fuel[]
 }
 

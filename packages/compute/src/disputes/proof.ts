@@ -3,7 +3,6 @@ import {
   type Digest,
   decode,
   digestOf,
-  encode,
   type Fuel,
   type Milliseconds,
   type NodeId,
@@ -55,10 +54,6 @@ export interface VerifiedFraud {
   readonly input: Digest
 }
 
-export function encodeFraudProof(proof: FraudProof): Uint8Array {
-  return encode(proof)
-}
-
 /**
  * Verifies a fraud proof. Runs the task from the proof's starting state, usually for one step, and compares the outcome with
  * what the accused node signed.
@@ -86,13 +81,8 @@ export async function verifyFraudProof(bytes: Uint8Array, executor: Executor): P
   const claimed = claimedPointsAfter(from, proof.said, subject, resources.fuel)
   const limits = { ...resources, memoryBytes, wallTime: Math.min(resources.wallTime, MAX_RUN_TIME) }
   const run: ReplayableTask['run'] = async (variant, range) => {
-    const execution = await executor.execute({
-      module: variant,
-      input: proof.input,
-      limits,
-      compiled: 'not-kept',
-      ...range,
-    })
+    const request = { module: variant, input: proof.input, limits, compiled: 'not-kept', ...range } as const
+    const execution = await executor.execute(request)
     if (!checkpoints) await execution.checkpoint()
     return execution.outcome
   }
@@ -143,10 +133,8 @@ function claimedPointsAfter(
   return receipts.map((receipt) => finalTracePoint(receipt, subject.module, fuel))
 }
 
-function tracePointsOf(
-  trace: Uint8Array,
-  { node, campaign, input, converted }: ProofSubject,
-): readonly TracePoint[] {
+function tracePointsOf(trace: Uint8Array, subject: ProofSubject): readonly TracePoint[] {
+  const { node, campaign, input, converted } = subject
   const { value } = verifyTrace(trace, node)
   if (value.converted !== converted)
     throw noFraud('the trace is from a version that converts programs differently')

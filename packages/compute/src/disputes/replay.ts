@@ -38,12 +38,8 @@ export interface ReplayedState {
  * limit, so that it sorts after every other point.
  */
 export function finalTracePoint(claim: Omit<ResultClaim, 'module'>, module: Digest, limit: Fuel): TracePoint {
-  return {
-    at: (limit + 1n) as Fuel,
-    reached: claim.fuel,
-    digest: digestOfResultClaim({ ...claim, module }),
-    end: true,
-  }
+  const digest = digestOfResultClaim({ ...claim, module })
+  return { at: (limit + 1n) as Fuel, reached: claim.fuel, digest, end: true }
 }
 
 /**
@@ -67,13 +63,8 @@ export async function replayUntilFuel(
     const state = extractCheckpointState(outcome.checkpoint)
     return { point: { at, reached: outcome.fuel, digest: digestOf(state), end: false }, state }
   }
-  if (outcome.kind !== 'completed') {
-    const isFault = outcome.kind === 'fault'
-    throw new AskeeError(
-      isFault ? outcome.code : 'compute/killed',
-      isFault ? outcome.message : outcome.reason,
-    )
-  }
+  if (outcome.kind === 'fault') throw new AskeeError(outcome.code, outcome.message)
+  if (outcome.kind !== 'completed') throw new AskeeError('compute/killed', outcome.reason)
   const { output, trap, fuel } = outcome.result
   const claim = { module: task.module, input: digestOf(task.input), output: digestOf(output), trap, fuel }
   return { point: { at, reached: fuel, digest: digestOfResultClaim(claim), end: true }, state: null }

@@ -1,21 +1,6 @@
-import {
-  AskeeError,
-  type BlockStore,
-  type CampaignId,
-  type Clock,
-  type Digest,
-  decode,
-  encode,
-  errorText,
-  type Fuel,
-  type LeaseId,
-  type Logger,
-  type Mesh,
-  type NodeId,
-  type Timers,
-} from '@askee/core'
+import { AskeeError, type Digest, errorText, type Fuel, type LeaseId, type NodeId } from '@askee/core'
 import { CheckpointVotes, type ReportedCheckpoint } from '../coordinator/checkpoint-votes.ts'
-import type { CoordinatorEffect } from '../coordinator/events.ts'
+import type { CoordinatorEffect, EffectOf } from '../coordinator/events.ts'
 import type { LeaseRecord } from '../coordinator/state.ts'
 import { storeAndPinBlock } from '../pinned-block.ts'
 import {
@@ -26,21 +11,8 @@ import {
 } from '../protocol/checkpoint-index.ts'
 import { requiresZkProof } from '../protocol/manifest.ts'
 import { type ChunkedCheckpoint, type ProgressReport, progressReportSchema } from '../protocol/messages.ts'
-import { COMPUTE_PROTOCOL_IDS, PROTOCOL_LIMITS } from '../protocol/names.ts'
 import type { Campaign } from './campaign.ts'
-import type { CoordinatorLoop } from './loop.ts'
-
-export interface AgreedCheckpointServiceComponents {
-  readonly mesh: Mesh
-  readonly blocks: BlockStore
-  readonly clock: Clock
-  readonly timers: Timers
-  readonly logger: Logger
-  readonly loop: CoordinatorLoop
-  readonly find: (id: CampaignId) => Campaign | undefined
-  /** Whether the node has registered for any of this requester's campaigns. */
-  readonly isRegistered: (node: NodeId) => boolean
-}
+import { handleForRegistered, type RequesterContext, requireLease } from './context.ts'
 
 /** The blocks of one checkpoint. They stay pinned while the task needs them or a node is downloading them. */
 interface Pinned {
@@ -49,16 +21,13 @@ interface Pinned {
   users: number
 }
 
-/**
- * The slowest accepted checkpoint download, in bytes per ms (0.25 Mbit/s), so that a slow node cannot block later checkpoints.
- */
+/** The slowest accepted download, in bytes per ms (0.25 Mbit/s), so that a slow node cannot block later checkpoints. */
 const MIN_DOWNLOAD_RATE = 31
 const DOWNLOAD_SLACK = 60_000
 
 /** Receives progress reports, downloads checkpoints that f+1 replicas agree on, and serves them to resuming nodes. */
 export class AgreedCheckpointService {
-  readonly #components: AgreedCheckpointServiceComponents
-  readonly #maxBytes: number
+  readonly #ctx: RequesterContext
   readonly #votes = new WeakMap<Campaign, CheckpointVotes>()
   /** The newest checkpoint of each task, keyed by campaign id and task index. */
   readonly #current = new Map<string, Pinned>()
@@ -70,26 +39,16 @@ export class AgreedCheckpointService {
   readonly #all = new Set<Pinned>()
   #bytes = 0
 
-  constructor(components: AgreedCheckpointServiceComponents, init: { readonly checkpointBytes: number }) {
-    this.#components = components
-    this.#maxBytes = init.checkpointBytes
+  constructor(ctx: RequesterContext) {
+    this.#ctx = ctx
   }
 
   /** Registers the progress report handler. The returned function unregisters it and unpins all checkpoints. */
   open(): () => void {
-    const limits = PROTOCOL_LIMITS.progress
-    const close = this.#components.mesh.handle(
-      COMPUTE_PROTOCOL_IDS.progress,
-      limits,
-      async ({ from, body }) => {
-        if (!this.#components.isRegistered(from)) {
-          throw new AskeeError('compute/not-registered', 'the node has not offered itself for any campaign')
-        }
-        const report = decode(body, progressReportSchema, limits.maxRequestBytes)
-        this.#receive(from, report)
-        return encode({ keep: this.#downloads.get(report.lease) ?? null })
-      },
-    )
+    const close = handleForRegistered(this.#ctx, 'progress', progressReportSchema, (from, report) => {
+      this.#receive(from, report)
+      return { keep: this.#downloads.get(report.lease) ?? null }
+    })
     return () => {
       close()
       for (const { pins } of this.#all) for (const unpin of pins.values()) unpin()
@@ -99,19 +58,15 @@ export class AgreedCheckpointService {
 
   /** Pins the checkpoints recorded in the journal after a restart, skipping any whose index block is missing. */
   async restore(campaign: Campaign): Promise<void> {
-    const { blocks } = this.#components
+    const { blocks } = this.#ctx
     const { active, tasks } = campaign.state
     for (const task of Object.keys(active).map(Number)) {
       const checkpoint = tasks[task]?.agreedCheckpoint
       const index = checkpoint && (await blocks.get(checkpoint.index))
       if (checkpoint === undefined || index === undefined) continue
       const pinned = this.#create(checkpoint.bytes)
-      for (const digest of new Set([
-        checkpoint.index,
-        ...decodeChunkIndex(index).map((chunk) => chunk.digest),
-      ])) {
-        pinned.pins.set(digest, blocks.pin(digest))
-      }
+      const digests = new Set([checkpoint.index, ...decodeChunkIndex(index).map(({ digest }) => digest)])
+      for (const digest of digests) pinned.pins.set(digest, blocks.pin(digest))
       this.#current.set(keyOf(campaign, task), pinned)
     }
   }
@@ -120,10 +75,7 @@ export class AgreedCheckpointService {
    * Returns the checkpoint from which a new lease resumes, or null. Allows the lease's node to download the checkpoint until
    * the node sends its first progress report.
    */
-  lend(
-    campaign: Campaign,
-    { lease, node, task }: { readonly lease: LeaseId; readonly node: NodeId; readonly task: number },
-  ): ChunkedCheckpoint | null {
+  lend(campaign: Campaign, { lease, node, task }: EffectOf<'assign'>): ChunkedCheckpoint | null {
     const checkpoint = campaign.state.tasks[task]?.agreedCheckpoint
     const pinned = this.#current.get(keyOf(campaign, task))
     if (checkpoint === undefined || !pinned?.pins.has(checkpoint.index)) return null
@@ -135,12 +87,8 @@ export class AgreedCheckpointService {
 
   /** Whether the block belongs to a checkpoint that the peer was assigned to resume from. */
   isFor(peer: NodeId, digest: Digest): boolean {
-    return (
-      this.#lent
-        .get(peer)
-        ?.values()
-        .some(({ pins }) => pins.has(digest)) ?? false
-    )
+    const lent = this.#lent.get(peer)?.values()
+    return lent?.some(({ pins }) => pins.has(digest)) ?? false
   }
 
   /** Deletes the checkpoints that become unnecessary when the given effects decide a task or end a lease. */
@@ -154,41 +102,28 @@ export class AgreedCheckpointService {
     }
   }
 
-  #receive(node: NodeId, { campaign: id, lease: leaseId, cpuTime, fuel, checkpoint }: ProgressReport): void {
-    const { find, loop, clock } = this.#components
-    const campaign = find(id)
-    const lease = campaign?.state.leases.get(leaseId)
-    if (campaign === undefined || lease?.node !== node) {
-      throw new AskeeError('compute/no-lease', 'the node has no such lease')
-    }
-    this.#reclaim(leaseId)
-    loop.post(campaign, {
-      type: 'advanced',
-      now: clock.now(),
-      node,
-      lease: leaseId,
-      cpuTime,
-      fuel: `${fuel}`,
-    })
+  #receive(node: NodeId, report: ProgressReport): void {
+    const { loop, clock } = this.#ctx
+    const { campaign, lease } = requireLease(this.#ctx, node, report)
+    const { lease: id, cpuTime, fuel, checkpoint } = report
+    this.#reclaim(id)
+    loop.post(campaign, { type: 'advanced', now: clock.now(), node, lease: id, cpuTime, fuel: `${fuel}` })
     if (checkpoint === null || lease.stage !== 'live' || requiresZkProof(campaign.signed.manifest)) return
     const votes = this.#votes.get(campaign) ?? new CheckpointVotes()
     this.#votes.set(campaign, votes)
     const agreed = votes.add(campaign.state, lease, checkpoint, clock.monotonic())
     if (agreed === undefined) return
-    this.#downloads.set(leaseId, checkpoint.index)
+    this.#downloads.set(id, checkpoint.index)
     void this.#download(campaign, lease, agreed).finally(() => {
-      this.#downloads.delete(leaseId)
+      this.#downloads.delete(id)
       votes.downloaded(lease, clock.monotonic())
     })
   }
 
   /** Downloads an agreed checkpoint's missing chunks. Never rejects: on failure the task keeps its older checkpoint. */
-  async #download(
-    campaign: Campaign,
-    { id, node, task }: LeaseRecord,
-    agreed: ReportedCheckpoint,
-  ): Promise<void> {
-    const { mesh, blocks, clock, timers, loop, logger } = this.#components
+  async #download(campaign: Campaign, lease: LeaseRecord, agreed: ReportedCheckpoint): Promise<void> {
+    const { id, node, task } = lease
+    const { mesh, blocks, clock, timers, loop, logger, init } = this.#ctx
     const timeout = new AbortController()
     const signal = AbortSignal.any([campaign.abort.signal, timeout.signal])
     const pinned = this.#create(0)
@@ -205,7 +140,7 @@ export class AgreedCheckpointService {
       const chunks = decodeChunkIndex(await fetch(agreed.index, MAX_CHUNK_INDEX_BYTES))
       const bytes = totalBytes(chunks)
       const key = keyOf(campaign, task)
-      if (this.#bytes - (this.#current.get(key)?.bytes ?? 0) + bytes > this.#maxBytes) {
+      if (this.#bytes - (this.#current.get(key)?.bytes ?? 0) + bytes > init.checkpointBytes) {
         throw new AskeeError('blocks/full', 'checkpoints have used up their share of the storage')
       }
       pinned.bytes = bytes
@@ -235,12 +170,10 @@ export class AgreedCheckpointService {
    * checkpoints are allowed, because tasks often have equal memory contents.
    */
   async #assertNotPrivate(digest: Digest): Promise<void> {
-    if (!(await this.#components.blocks.has(digest))) return
+    if (!(await this.#ctx.blocks.has(digest))) return
     if (this.#all.values().some(({ pins }) => pins.has(digest))) return
-    throw new AskeeError(
-      'compute/checkpoint',
-      'the checkpoint names a local block that is not part of a checkpoint',
-    )
+    const text = 'the checkpoint names a local block that is not part of a checkpoint'
+    throw new AskeeError('compute/checkpoint', text)
   }
 
   #create(bytes: number): Pinned {
@@ -265,7 +198,7 @@ export class AgreedCheckpointService {
     for (const [digest, unpin] of pinned.pins) {
       unpin()
       // A block that another checkpoint has pinned stays. One that cannot be removed is evicted later.
-      this.#components.blocks.remove(digest).catch(() => undefined)
+      this.#ctx.blocks.remove(digest).catch(() => undefined)
     }
   }
 }

@@ -1,25 +1,14 @@
-import { type Clock, errorText, type Logger, type Mesh, type Milliseconds, type Timers } from '@askee/core'
+import { errorText } from '@askee/core'
 import { baseManifestOf, isPastDeadline, type SignedManifest } from '../protocol/manifest.ts'
 import { CAMPAIGN_TOPIC_V2, topicForManifest } from '../protocol/topic.ts'
+import type { RequesterComponents } from './components.ts'
+import type { ResolvedRequesterInit } from './init.ts'
 
-export interface AnnouncerComponents {
-  readonly mesh: Mesh
-  readonly clock: Clock
-  readonly timers: Timers
-  readonly logger: Logger
-}
-
-export interface AnnouncerInit {
-  /** Minimum interval between announcements of one campaign; `longest` is the maximum. */
-  readonly first: Milliseconds
-  readonly longest: Milliseconds
-}
-
-export interface CampaignAnnouncementHandle {
+export interface Announcer {
   /** Resets the interval between announcements to its minimum. */
   hurry(): void
   /** Sets whether the campaign needs more volunteers. When that need begins, the announcement interval drops to its minimum. */
-  want(volunteers: 'more' | 'no-more'): void
+  setNeedsVolunteers(isNeeded: boolean): void
   /** Called when a peer connects. If volunteers are needed, the announcement interval drops to its minimum. */
   joined(): void
   end(): void
@@ -30,14 +19,14 @@ export interface CampaignAnnouncementHandle {
  * announcements began or were last reset. The interval is clamped between `first` and `longest`.
  */
 export function startAnnouncingCampaign(
-  { mesh, clock, timers, logger }: AnnouncerComponents,
-  { first, longest }: AnnouncerInit,
+  { mesh, clock, timers, logger }: RequesterComponents,
+  { announceFirst: first, announceLongest: longest }: ResolvedRequesterInit,
   signed: SignedManifest,
-): CampaignAnnouncementHandle {
+): Announcer {
   let origin = clock.monotonic()
   let cancel = (): void => {}
   let ended = false
-  let wanted: 'more' | 'no-more' = 'no-more'
+  let needsVolunteers = false
   const schedule = (): void => {
     const delay = Math.min(longest, Math.max(first, (clock.monotonic() - origin) / 3))
     cancel = timers.after(delay, publish)
@@ -46,15 +35,13 @@ export function startAnnouncingCampaign(
     const failed = (error: unknown): void => logger.debug({ error: errorText(error) }, 'not announced')
     const base = baseManifestOf(signed)
     if (base !== signed) mesh.publish(CAMPAIGN_TOPIC_V2, signed.bytes).catch(failed)
-    if (base === signed || !isPastDeadline(base.manifest, clock.now())) {
+    if (base === signed || !isPastDeadline(base.manifest, clock.now()))
       mesh.publish(topicForManifest(base.manifest), base.bytes).catch(failed)
-    }
     if (!ended) schedule()
   }
   const hurry = (): void => {
-    if (ended) return
     const now = clock.monotonic()
-    if (now - origin < 3 * first) return
+    if (ended || now - origin < 3 * first) return
     origin = now
     cancel()
     schedule()
@@ -62,12 +49,12 @@ export function startAnnouncingCampaign(
   publish()
   return {
     hurry,
-    want(volunteers) {
-      if (volunteers === 'more' && wanted === 'no-more') hurry()
-      wanted = volunteers
+    setNeedsVolunteers(isNeeded) {
+      if (isNeeded && !needsVolunteers) hurry()
+      needsVolunteers = isNeeded
     },
     joined() {
-      if (wanted === 'more') hurry()
+      if (needsVolunteers) hurry()
     },
     end() {
       ended = true

@@ -9,7 +9,7 @@ export class BatchQueue<T> {
   #running = false
 
   /**
-   * @param take returns how many of the queued items go into the next batch, at least 1
+   * @param take returns the most items that go into the next batch, at least 1
    * @param send sends one batch; must never reject
    */
   constructor(take: (queue: readonly T[]) => number, send: (batch: T[]) => Promise<void>) {

@@ -7,6 +7,7 @@ import type { CoordinatorState } from '../coordinator/state.ts'
 import type { OfferRefusal } from '../coordinator/volunteers.ts'
 import type { SignedManifest } from '../protocol/manifest.ts'
 import { openImage, sharedImageOf } from '../protocol/shared-image.ts'
+import type { Announcer } from './announcer.ts'
 import type { Journal, JournalEntry } from './journal.ts'
 
 /** Data that must be written to disk in the same transaction as an event. */
@@ -31,6 +32,8 @@ export interface Campaign {
   /** Nodes whose offers were refused. Not journaled: they offer again after a restart. */
   readonly turnedAway: Map<NodeId, OfferRefusal>
   readonly routes: CampaignRouter
+  /** Set while the campaign runs. */
+  announcer?: Announcer
   pending: PendingEvent[]
   readonly abort: AbortController
   /** Functions that unpin the campaign's blocks. */
@@ -54,10 +57,7 @@ export function createCampaign(
   }
 }
 
-/**
- * Reads the input of a task.
- * @throws Error if it is no longer stored
- */
+/** Reads the input of a task. Throws if it is no longer stored. */
 export async function readInput(
   { journal, blocks }: { readonly journal: Journal; readonly blocks: BlockStore },
   { signed, inputs }: Campaign,
@@ -83,7 +83,6 @@ export function encodeInputList(inputs: readonly Digest[]): Uint8Array {
   return fromHex(inputs.join(''))
 }
 
-/** Decodes the input list block into the inputs' digests. */
 export function decodeInputList(bytes: Uint8Array): Digest[] {
   const out: Digest[] = []
   for (let at = 0; at < bytes.byteLength; at += 32) out.push(toHex(bytes.subarray(at, at + 32)) as Digest)

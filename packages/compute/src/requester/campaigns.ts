@@ -40,10 +40,7 @@ export class CampaignRegistry {
     return [...this.#all.values()].filter((campaign): campaign is Campaign => !isEnded(campaign))
   }
 
-  /**
-   * Resolves an id or id prefix.
-   * @throws AskeeError `compute/unknown-campaign`, `compute/ambiguous-campaign`
-   */
+  /** Resolves an id or id prefix, and throws like `findCampaign`. */
   find(id: string): CampaignId {
     return findCampaign(this.#all, id).signed.id
   }

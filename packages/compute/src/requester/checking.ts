@@ -1,27 +1,13 @@
-import {
-  AskeeError,
-  type BlockStore,
-  type CampaignId,
-  type Clock,
-  concat,
-  type Digest,
-  errorCode,
-  errorText,
-  type Logger,
-  type NodeId,
-} from '@askee/core'
-import type { ProofClaim, Prover } from '@askee/proofs'
+import { AskeeError, type CampaignId, concat, type Digest, errorCode, errorText } from '@askee/core'
+import type { ProofClaim } from '@askee/proofs'
 import type { ExecutionOutcome, Executor } from '@askee/sandbox'
-import { type AdmittedModuleInfo, instrumentInThread } from '@askee/wasm'
-import type { CoordinatorEffect } from '../coordinator/events.ts'
-import type { CheckerVerdict } from '../coordinator/types.ts'
+import { instrumentInThread } from '@askee/wasm'
+import type { CoordinatorEffect, EffectOf, EventOf } from '../coordinator/events.ts'
 import { requiresZkProof } from '../protocol/manifest.ts'
 import { MAX_MODULE_BYTES } from '../protocol/names.ts'
 import { Semaphore } from '../semaphore.ts'
 import { type Campaign, openCampaignSharedData, readInput } from './campaign.ts'
-import type { Journal } from './journal.ts'
-import type { CoordinatorLoop } from './loop.ts'
-import type { OutputStore } from './outputs.ts'
+import type { RequesterContext } from './context.ts'
 
 const PAGE_BYTES = 65_536
 /** Output limit of a checker, in bytes. */
@@ -31,33 +17,22 @@ const VERIFY_ATTEMPTS = 3
 /** Maximum concurrent checks across all campaigns. */
 const MAX_CONCURRENT_CHECKS = 2
 
-type Check = CoordinatorEffect & { type: 'check' }
-interface Verdict {
-  readonly verdict: CheckerVerdict
-  readonly remark: string
-}
+type Verdict = Pick<EventOf<'checked'>, 'verdict' | 'remark'>
 
-export interface ResultCheckerComponents {
-  readonly journal: Journal
-  readonly outputs: OutputStore
-  readonly blocks: BlockStore
-  readonly loop: CoordinatorLoop
-  readonly clock: Clock
-  readonly logger: Logger
-  /** The executor that runs checkers. It is started when the first result needs a check. */
-  readonly checkExecutor?: Executor
-  readonly prover?: Prover
+export interface PreparedModule {
+  readonly bytes: Uint8Array
+  readonly memoryBytes: number
 }
 
 /** Runs each campaign's checker or proof verifier on revealed results. */
 export class ResultChecker {
-  readonly #components: ResultCheckerComponents
+  readonly #ctx: RequesterContext
   readonly #semaphore = new Semaphore(MAX_CONCURRENT_CHECKS)
-  readonly #modules = new Map<CampaignId, ReturnType<typeof prepareCheckerModule>>()
+  readonly #modules = new Map<CampaignId, Promise<PreparedModule>>()
   #started: Promise<Executor> | null = null
 
-  constructor(components: ResultCheckerComponents) {
-    this.#components = components
+  constructor(ctx: RequesterContext) {
+    this.#ctx = ctx
   }
 
   /** Runs the `check` effects and ignores all others. */
@@ -77,13 +52,12 @@ export class ResultChecker {
   }
 
   /** Checks one result and reports the verdict to the coordinator. Never rejects: errors become the verdict `none`. */
-  async #check(campaign: Campaign, { lease, node, task, output }: Check): Promise<void> {
-    const { loop, clock, logger } = this.#components
+  async #check(campaign: Campaign, check: EffectOf<'check'>): Promise<void> {
+    const { loop, clock, logger } = this.#ctx
+    const { lease, node } = check
     const { signal } = campaign.abort
     try {
-      const result = await this.#semaphore
-        .use(1, () => this.#verdictFor(campaign, node, task, output), signal)
-        .catch(noVerdict)
+      const result = await this.#semaphore.use(1, () => this.#judge(campaign, check), signal).catch(noVerdict)
       if (signal.aborted) return
       if (result.verdict !== 'right')
         logger.debug({ campaign: campaign.signed.id, node, ...result }, 'checked')
@@ -93,11 +67,11 @@ export class ResultChecker {
     }
   }
 
-  async #verdictFor(campaign: Campaign, node: NodeId, task: number, output: Digest): Promise<Verdict> {
+  async #judge(campaign: Campaign, { node, task, output }: EffectOf<'check'>): Promise<Verdict> {
     const { id, manifest } = campaign.signed
     const [input, answer] = await Promise.all([
-      readInput(this.#components, campaign, task),
-      this.#components.outputs.read(id, output),
+      readInput(this.#ctx, campaign, task),
+      this.#ctx.outputs.read(id, output),
     ])
     // An executor started after the requester has stopped would never be shut down.
     campaign.abort.signal.throwIfAborted()
@@ -108,7 +82,7 @@ export class ResultChecker {
   }
 
   async #verify(claim: ProofClaim, answer: Uint8Array, signal: AbortSignal): Promise<Verdict> {
-    const { prover, clock, logger } = this.#components
+    const { prover, clock, logger } = this.#ctx
     if (prover === undefined) throw new Error('this node has no proof verifier')
     if (clock.now() > claim.deadline) return { verdict: 'wrong', remark: 'the proof came after the deadline' }
     for (let attempt = 1; ; attempt++) {
@@ -134,7 +108,7 @@ export class ResultChecker {
       input: encodeCheckerInput(input, answer),
       limits: { fuel, wallTime, memoryBytes, outputBytes: VERDICT_BYTES },
       compiled: 'not-kept',
-      ...(await openCampaignSharedData(this.#components.blocks, campaign)),
+      ...(await openCampaignSharedData(this.#ctx.blocks, campaign)),
       series: id,
     })
     const kill = (): void => void execution.kill('the campaign is over').catch(() => undefined)
@@ -146,24 +120,20 @@ export class ResultChecker {
     }
   }
 
-  /**
-   * Returns the checker's executor, starting it on first use.
-   * @throws Error if none is configured
-   */
+  /** Returns the requester's own sandbox, starting it on first use. Rejects if none is configured. */
   executor(): Promise<Executor> {
-    const { checkExecutor: executor } = this.#components
+    const { checkExecutor: executor } = this.#ctx
     if (executor === undefined) return Promise.reject(new Error('this node has no sandbox for checkers'))
     this.#started ??= executor.start().then(() => executor)
     return this.#started
   }
 
-  #module({ signed: { id }, state }: Campaign): ReturnType<typeof prepareCheckerModule> {
-    const known = this.#modules.get(id)
-    if (known !== undefined) return known
-    const module = this.#components.journal.blob(id, state.config.check as Digest)
-    const admitted = prepareCheckerModule(module ?? new Uint8Array())
-    this.#modules.set(id, admitted)
-    return admitted
+  #module({ signed: { id }, state }: Campaign): Promise<PreparedModule> {
+    const prepared =
+      this.#modules.get(id) ??
+      prepareCheckerModule(this.#ctx.journal.blob(id, state.config.check as Digest) ?? new Uint8Array())
+    this.#modules.set(id, prepared)
+    return prepared
   }
 }
 
@@ -171,26 +141,17 @@ export class ResultChecker {
  * Validates and instruments a checker module.
  * @throws AskeeError `compute/spec`, `wasm/*` if the module cannot run
  */
-export async function prepareCheckerModule(
-  module: Uint8Array,
-): Promise<{ readonly bytes: Uint8Array; readonly memoryBytes: number }> {
+export async function prepareCheckerModule(module: Uint8Array): Promise<PreparedModule> {
   if (module.byteLength > MAX_MODULE_BYTES) {
     const text = `the checker: expected at most ${MAX_MODULE_BYTES} bytes, received ${module.byteLength}`
     throw new AskeeError('compute/spec', text)
   }
   const { bytes, admission } = await instrumentInThread(module, { abi: 'askee' })
-  return { bytes, memoryBytes: memoryOf(admission) }
+  return { bytes, memoryBytes: Math.max(1, admission.memory?.max ?? 1) * PAGE_BYTES }
 }
 
-function memoryOf({ memory }: AdmittedModuleInfo): number {
-  return Math.max(1, memory?.max ?? 1) * PAGE_BYTES
-}
-
-/**
- * Encodes a checker's input as three parts: the length of the task's input (4 bytes, little-endian), that input, and the
- * output.
- */
-export function encodeCheckerInput(input: Uint8Array, answer: Uint8Array): Uint8Array {
+/** A checker's input is the length of the task's input (4 bytes, little-endian), that input, and the output. */
+function encodeCheckerInput(input: Uint8Array, answer: Uint8Array): Uint8Array {
   const length = new Uint8Array(4)
   new DataView(length.buffer).setUint32(0, input.byteLength, true)
   return concat(length, input, answer)

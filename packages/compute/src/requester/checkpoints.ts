@@ -1,33 +1,10 @@
-import {
-  AskeeError,
-  type BlockStore,
-  type CampaignId,
-  type Clock,
-  type Digest,
-  decode,
-  encode,
-  errorText,
-  type Logger,
-  type Mesh,
-  type NodeId,
-} from '@askee/core'
+import { type Digest, errorText, type NodeId } from '@askee/core'
 import type { LeaseRecord } from '../coordinator/state.ts'
 import { allowsSingleNodeCheckpoints } from '../protocol/manifest.ts'
 import { checkpointSchema, type LegacyCheckpointRef } from '../protocol/messages.ts'
-import { COMPUTE_PROTOCOL_IDS, MAX_LEGACY_CHECKPOINT_BYTES, PROTOCOL_LIMITS } from '../protocol/names.ts'
+import { MAX_LEGACY_CHECKPOINT_BYTES } from '../protocol/names.ts'
 import type { Campaign } from './campaign.ts'
-import type { CoordinatorLoop } from './loop.ts'
-
-export interface LegacyCheckpointServiceComponents {
-  readonly mesh: Mesh
-  readonly blocks: BlockStore
-  readonly clock: Clock
-  readonly logger: Logger
-  readonly loop: CoordinatorLoop
-  readonly find: (id: CampaignId) => Campaign | undefined
-  /** Whether the node has registered for any of this requester's campaigns. */
-  readonly isRegistered: (node: NodeId) => boolean
-}
+import { handleForRegistered, type RequesterContext, requireLease } from './context.ts'
 
 /**
  * Handles checkpoints from workers without the feature `long-tasks`, which send each checkpoint as one block. No other replica
@@ -35,34 +12,24 @@ export interface LegacyCheckpointServiceComponents {
  * wrong result.
  */
 export class LegacyCheckpointService {
-  readonly #components: LegacyCheckpointServiceComponents
+  readonly #ctx: RequesterContext
   /** Unpin functions for each task's checkpoint. */
   readonly #pins = new Map<string, () => void>()
   /** Which node may download which checkpoint, as strings of the form `node/digest`. */
   readonly #given = new Set<string>()
 
-  constructor(components: LegacyCheckpointServiceComponents) {
-    this.#components = components
+  constructor(ctx: RequesterContext) {
+    this.#ctx = ctx
   }
 
   /** Handles checkpoint messages until the returned function is called. */
   open(): () => void {
-    const { mesh } = this.#components
-    const limits = PROTOCOL_LIMITS.checkpoint
-    const close = mesh.handle(COMPUTE_PROTOCOL_IDS.checkpoint, limits, async ({ from, body }) => {
-      if (!this.#components.isRegistered(from)) {
-        throw new AskeeError('compute/not-registered', 'the node has not offered itself for any campaign')
-      }
-      const message = decode(body, checkpointSchema, limits.maxRequestBytes)
-      const campaign = this.#components.find(message.campaign)
-      const lease = campaign?.state.leases.get(message.lease)
-      if (campaign === undefined || lease?.node !== from) {
-        throw new AskeeError('compute/no-lease', 'the node has no such lease')
-      }
+    const close = handleForRegistered(this.#ctx, 'checkpoint', checkpointSchema, (from, message) => {
+      const { campaign, lease } = requireLease(this.#ctx, from, message)
       // With a checker, the honest node that resumes from a forged checkpoint would be blamed.
       if (allowsSingleNodeCheckpoints(campaign.signed.manifest) && campaign.state.config.check === undefined)
         void this.#download(campaign, lease, message.saved)
-      return encode({})
+      return {}
     })
     return () => {
       close()
@@ -78,17 +45,12 @@ export class LegacyCheckpointService {
   }
 
   /** Returns the checkpoints from which the node can resume these tasks, and allows the node to download them. */
-  async give(
-    campaign: Campaign,
-    node: NodeId,
-    tasks: readonly number[],
-  ): Promise<ReadonlyMap<number, LegacyCheckpointRef>> {
+  async give({ state }: Campaign, node: NodeId, tasks: number[]): Promise<Map<number, LegacyCheckpointRef>> {
     const given = new Map<number, LegacyCheckpointRef>()
-    const { state } = campaign
     if (!state.nodes[node]?.features?.includes('checkpoints')) return given
     for (const task of tasks) {
       const saved = state.tasks[task]?.checkpoint
-      if (saved === undefined || !(await this.#components.blocks.has(saved.checkpoint))) continue
+      if (saved === undefined || !(await this.#ctx.blocks.has(saved.checkpoint))) continue
       this.#given.add(`${node}/${saved.checkpoint}`)
       given.set(task, saved)
     }
@@ -96,12 +58,9 @@ export class LegacyCheckpointService {
   }
 
   /** Downloads and pins a checkpoint. Never rejects: on failure, the next node runs the task from the start. */
-  async #download(
-    campaign: Campaign,
-    { id, node, task }: LeaseRecord,
-    saved: LegacyCheckpointRef,
-  ): Promise<void> {
-    const { mesh, blocks, clock, loop, logger } = this.#components
+  async #download(campaign: Campaign, lease: LeaseRecord, saved: LegacyCheckpointRef): Promise<void> {
+    const { id, node, task } = lease
+    const { mesh, blocks, clock, loop, logger } = this.#ctx
     try {
       // The mesh reads the local store first, so a node could name a private block and have it served to the next one.
       if (node !== mesh.self && (await blocks.has(saved.checkpoint))) return

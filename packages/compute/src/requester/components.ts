@@ -1,11 +1,10 @@
 import type { RevocationNotifier, TokenVerifier } from '@askee/consent'
-import type { BlockStore, Clock, Logger, Mesh, NodeId, Random, Timers } from '@askee/core'
+import type { BlockStore, Clock, Logger, Mesh, NodeId, Random, Timers, Timestamp } from '@askee/core'
 import type { Identity } from '@askee/keys'
 import type { Prover } from '@askee/proofs'
 import type { Router } from '@askee/routing'
 import type { Executor } from '@askee/sandbox'
 import type { DatabaseEncryptionOptions } from '@askee/store'
-import type { ConsentListener } from './handlers.ts'
 import type { ReputationSource } from './reputation.ts'
 
 export interface RequesterComponents {
@@ -38,7 +37,11 @@ export interface RequesterComponents {
   readonly mayWork?: (node: NodeId) => boolean
   /** Nodes that get no new work even in campaigns for which they are already registered. */
   readonly stopped?: ReadonlySet<NodeId>
-  readonly onConsent?: ConsentListener
+  /** Called with the consent of each accepted offer. `conduct` is `told` if the volunteer allows reports on its reliability. */
+  readonly onConsent?: (
+    node: NodeId,
+    agreed: { readonly consent: string; readonly expires: Timestamp; readonly conduct: 'told' | 'kept' },
+  ) => void
   /** Runs checkers and the referee's tasks; started on first use. If absent, campaigns can have no checker and no referee. */
   readonly checkExecutor?: Executor
   /** Verifies zero-knowledge proofs. Without it, campaigns cannot require proofs. */

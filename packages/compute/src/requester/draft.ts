@@ -1,40 +1,33 @@
-import { type Digest, digestOf, type Timestamp } from '@askee/core'
+import { type Digest, digestOf } from '@askee/core'
 import type { CampaignRequest } from '../api.ts'
 import type { CoordinatorConfig, CoordinatorPolicy } from '../coordinator/state.ts'
 import { storeAndPinBlock } from '../pinned-block.ts'
-import type { SignedManifest } from '../protocol/manifest.ts'
-import { BASELINE_MAX_MODULE_BYTES } from '../protocol/names.ts'
+import { enginePolicyOf } from '../protocol/manifest.ts'
+import { BASELINE_MAX_INPUT_BYTES, BASELINE_MAX_MODULE_BYTES } from '../protocol/names.ts'
+import { imageNotStoredError } from '../protocol/shared-image.ts'
+import { SLOWEST_BYTES_PER_MS } from '../protocol/task-limits.ts'
 import type { Semaphore } from '../semaphore.ts'
-import { encodeInputList } from './campaign.ts'
+import { type Campaign, encodeInputList } from './campaign.ts'
 import { prepareCheckerModule } from './checking.ts'
 import type { RequesterComponents } from './components.ts'
 import { storeInputs } from './inputs.ts'
-import { pinCompleteImage } from './shared-image.ts'
+import { pinImage } from './shared-image.ts'
 import {
   assertFactorableInputs,
   assertOptionsAllowChecker,
-  buildCoordinatorConfig,
   buildSignedManifest,
   createAdaptivePolicy,
   createRefereePolicy,
-  isDisputable,
   validateTaskModule,
   withZkProofVerifier,
 } from './submit.ts'
 
 /** A signed campaign that has not been journaled or announced yet. */
-export interface PreparedCampaign {
-  readonly signed: SignedManifest
-  readonly submitted: Timestamp
+export interface PreparedCampaign
+  extends Pick<Campaign, 'signed' | 'submitted' | 'inputs' | 'chunks' | 'unpin'> {
   readonly config: CoordinatorConfig
-  /** Digests of the inputs, in order. */
-  readonly inputs: readonly Digest[]
-  /** Digests of the chunks of the campaign's shared data. */
-  readonly chunks: readonly Digest[]
   /** Blobs to write to the journal. */
   readonly blobs: readonly (readonly [Digest, Uint8Array])[]
-  /** Functions that unpin the campaign's blocks. */
-  readonly unpin: readonly (() => void)[]
 }
 
 /**
@@ -61,36 +54,44 @@ export async function prepareCampaign(
   const { digests, small, unpin, largest } = await storeInputs(components, inputs)
   try {
     if (spec.prove) await assertFactorableInputs(digests, (digest) => small.get(digest) ?? blocks.get(digest))
-    const chunks = spec.shared ? await pinCompleteImage(blocks, spec.shared, unpin) : []
+    const { shared, module } = spec
+    const image = shared && (await pinImage(blocks, shared, unpin))
+    if (shared && !image?.isComplete) throw imageNotStoredError(shared)
     const submitted = clock.now()
     const list = encodeInputList(digests)
     const about = { list: digestOf(list), count: digests.length, largest }
     const signed = buildSignedManifest(components, spec, about, admission, submitted, adaptive?.secret)
-    for (const bytes of [spec.module, list]) {
+    for (const bytes of [module, list])
       unpin.push(await storeAndPinBlock(blocks, bytes, (block) => mesh.putBlock(block)))
+    const checker = check && ([digestOf(check), check] as const)
+    // A disputed task must fit into a fraud proof, which is checked on only one engine.
+    const fitsProof =
+      !shared && largest <= BASELINE_MAX_INPUT_BYTES && module.byteLength <= BASELINE_MAX_MODULE_BYTES
+    // The most bytes that a worker downloads for one lease. The default slack covers a module of up to 16 MiB.
+    const download =
+      largest + Math.max(0, module.byteLength - BASELINE_MAX_MODULE_BYTES) + (shared?.bytes ?? 0)
+    const { id, manifest, base } = signed
+    const hasLessMemory = manifest.resources.memoryBytes < spec.resources.memoryBytes
+    const config: CoordinatorConfig = {
+      campaign: id,
+      f: manifest.f,
+      count: manifest.count,
+      deadline: manifest.deadline,
+      ...(spec.deadlineFrom === 'progress' && { stallTimeout: spec.deadline }),
+      ...(base && { base: { deadline: base.manifest.deadline, hasLessMemory } }),
+      minReputation: manifest.minReputation,
+      wallTime: manifest.resources.wallTime,
+      engines: enginePolicyOf(manifest),
+      ...(adaptive && { adaptive }),
+      ...(spec.assurance === 'audited' && !checker && { audited: true }),
+      ...(referee && { referee }),
+      ...(checker && { check: checker[0] }),
+      ...(referee && fitsProof && spec.engines !== 'diverse' && { disputes: true }),
+      ...(spec.claims && { claims: true }),
+      policy: { ...policy, leaseSlack: policy.leaseSlack + Math.ceil(download / SLOWEST_BYTES_PER_MS) },
     }
-    const checker = check === undefined ? [] : [[digestOf(check), check] as const]
-    const disputes = isDisputable(spec, largest) && referee !== undefined
-    const more = {
-      adaptive,
-      audited: spec.assurance === 'audited' && check === undefined,
-      referee,
-      check: checker[0]?.[0],
-      disputes,
-      claims: spec.claims,
-      stallTimeout: spec.deadlineFrom === 'progress' ? spec.deadline : undefined,
-      hasLessMemory: signed.manifest.resources.memoryBytes < spec.resources.memoryBytes,
-    }
-    // The default lease slack covers a module of up to 16 MiB.
-    const moduleBytes = Math.max(0, spec.module.byteLength - BASELINE_MAX_MODULE_BYTES)
-    const config = buildCoordinatorConfig(
-      signed,
-      policy,
-      largest + moduleBytes + (spec.shared?.bytes ?? 0),
-      more,
-    )
-    const blobs = [[signed.manifest.inputs, list] as const, ...checker, ...small]
-    return { signed, submitted, config, inputs: digests, chunks, blobs, unpin }
+    const blobs = [[manifest.inputs, list] as const, ...(checker ? [checker] : []), ...small]
+    return { signed, submitted, config, inputs: digests, chunks: image?.chunks ?? [], blobs, unpin }
   } catch (error) {
     for (const release of unpin) release()
     throw error

@@ -1,16 +1,5 @@
-import {
-  type Clock,
-  decode,
-  encode,
-  type LeaseId,
-  type Logger,
-  type Mesh,
-  type Milliseconds,
-  type NodeId,
-  type Timers,
-} from '@askee/core'
-import type { Identity } from '@askee/keys'
-import type { CoordinatorEffect } from '../coordinator/events.ts'
+import { decode, encode, type Fuel, type LeaseId, type NodeId } from '@askee/core'
+import type { CoordinatorEffect, EffectOf } from '../coordinator/events.ts'
 import { monitorLease, renewLease, stopMonitoring } from '../coordinator/liveness.ts'
 import { MAX_RECEIPTS_PER_DOCUMENT, signSettlement } from '../protocol/documents.ts'
 import { baseManifestOf } from '../protocol/manifest.ts'
@@ -27,33 +16,13 @@ import type { AgreedCheckpointService } from './agreed-checkpoints.ts'
 import { BatchQueue } from './batch-queue.ts'
 import type { Campaign } from './campaign.ts'
 import type { LegacyCheckpointService } from './checkpoints.ts'
-import type { Journal } from './journal.ts'
-import type { CoordinatorLoop } from './loop.ts'
-import type { OutputStore } from './outputs.ts'
+import type { RequesterContext } from './context.ts'
 import { RevealCollector } from './revealing.ts'
 
-export interface EffectSenderComponents {
-  readonly mesh: Mesh
-  readonly identity: Identity
-  readonly journal: Journal
-  readonly outputs: OutputStore
-  readonly checkpoints: LegacyCheckpointService
-  readonly agreedCheckpoints: AgreedCheckpointService
-  readonly clock: Clock
-  readonly timers: Timers
-  readonly logger: Logger
-}
+type Assign = EffectOf<'assign'>
+type Settle = EffectOf<'settle'>
+type Protocol = keyof typeof COMPUTE_PROTOCOL_IDS
 
-export interface EffectSenderInit {
-  /** How long a worker may take to answer one request. */
-  readonly requestTimeout: Milliseconds
-  /** How long reveals and settlements are retried. */
-  readonly retryFor: Milliseconds
-  readonly retryDelay: Milliseconds
-}
-
-type Assign = CoordinatorEffect & { type: 'assign' }
-type Settle = CoordinatorEffect & { type: 'settle' }
 interface QueuedAssign {
   readonly effect: Assign
   readonly bytes: Uint8Array | null
@@ -67,39 +36,34 @@ interface NodeQueues {
 
 /** Sends the coordinator's effects to workers in batches, with one queue per node and message type. */
 export class EffectSender {
-  readonly #components: EffectSenderComponents
-  readonly #init: EffectSenderInit
-  readonly #loop: CoordinatorLoop
-  readonly #revealCollector: RevealCollector
+  readonly #ctx: RequesterContext
+  readonly #legacy: LegacyCheckpointService
+  readonly #agreed: AgreedCheckpointService
+  readonly #reveals: RevealCollector
   readonly #queues = new Map<Campaign, Map<NodeId, NodeQueues>>()
 
-  constructor(components: EffectSenderComponents, init: EffectSenderInit, loop: CoordinatorLoop) {
-    this.#components = components
-    this.#init = init
-    this.#loop = loop
-    const ask = (campaign: Campaign, node: NodeId, leases: readonly LeaseId[]): Promise<Uint8Array> =>
-      this.#request(campaign, node, COMPUTE_PROTOCOL_IDS.reveal, {
-        v: 1,
-        campaign: campaign.signed.id,
-        leases,
-      })
-    this.#revealCollector = new RevealCollector({ ...components, loop, ask }, init)
+  constructor(ctx: RequesterContext, legacy: LegacyCheckpointService, agreed: AgreedCheckpointService) {
+    this.#ctx = ctx
+    this.#legacy = legacy
+    this.#agreed = agreed
+    this.#reveals = new RevealCollector(ctx, (campaign, node, leases) =>
+      this.#request(campaign, node, 'reveal', { v: 1, campaign: campaign.signed.id, leases }),
+    )
   }
 
   /** Runs the effects that send messages to workers or change which leases are monitored. Ignores all other effects. */
   carryOut(campaign: Campaign, effects: readonly CoordinatorEffect[]): void {
+    const { clock } = this.#ctx
+    const { liveness } = campaign
     const inputs = new Map<number, Uint8Array | null>()
     for (const effect of effects) {
       if (effect.type === 'assign') this.#assign(campaign, effect, inputs)
       else if (effect.type === 'reveal') this.#queuesOf(campaign, effect.node).reveal.push(effect.lease)
       else if (effect.type === 'settle') this.#queuesOf(campaign, effect.node).settle.push(effect)
-      else if (effect.type === 'unwatch') stopMonitoring(campaign.liveness, effect.lease)
-      else if (effect.type === 'renew')
-        renewLease(campaign.liveness, effect.lease, effect.by, this.#components.clock.monotonic())
-      else if (effect.type === 'watch') {
-        const now = this.#components.clock.monotonic()
-        monitorLease(campaign.liveness, effect.lease, effect.node, now, Number.POSITIVE_INFINITY)
-      }
+      else if (effect.type === 'unwatch') stopMonitoring(liveness, effect.lease)
+      else if (effect.type === 'renew') renewLease(liveness, effect.lease, effect.by, clock.monotonic())
+      else if (effect.type === 'watch')
+        monitorLease(liveness, effect.lease, effect.node, clock.monotonic(), Number.POSITIVE_INFINITY)
     }
   }
 
@@ -112,12 +76,12 @@ export class EffectSender {
    * @param inputs cache of inputs already read, by task; null for an input that is not sent inline
    */
   #assign(campaign: Campaign, effect: Assign, inputs: Map<number, Uint8Array | null>): void {
-    const now = this.#components.clock.monotonic()
+    const now = this.#ctx.clock.monotonic()
     monitorLease(campaign.liveness, effect.lease, effect.node, now, now + effect.expiresIn)
     let bytes = inputs.get(effect.task)
     if (bytes === undefined) {
       const input = campaign.inputs[effect.task]
-      const stored = input && this.#components.journal.blob(campaign.signed.id, input)
+      const stored = input && this.#ctx.journal.blob(campaign.signed.id, input)
       bytes = stored !== undefined && stored.byteLength <= MAX_EMBEDDED_INPUT_BYTES ? stored : null
       inputs.set(effect.task, bytes)
     }
@@ -125,132 +89,94 @@ export class EffectSender {
   }
 
   #queuesOf(campaign: Campaign, node: NodeId): NodeQueues {
-    let nodes = this.#queues.get(campaign)
-    if (nodes === undefined) {
-      nodes = new Map()
-      this.#queues.set(campaign, nodes)
+    const nodes = this.#queues.get(campaign) ?? new Map<NodeId, NodeQueues>()
+    const queues: NodeQueues = nodes.get(node) ?? {
+      assign: new BatchQueue(assignBatch, (batch) => this.#sendAssign(campaign, node, batch)),
+      reveal: new BatchQueue<LeaseId>(revealBatch, (batch) => this.#reveals.reveal(campaign, node, batch)),
+      settle: new BatchQueue<Settle>(fullBatch, (batch) => this.#sendSettle(campaign, node, batch)),
     }
-    let queues = nodes.get(node)
-    if (queues === undefined) {
-      queues = {
-        assign: new BatchQueue<QueuedAssign>(assignBatch, (batch) => this.#sendAssign(campaign, node, batch)),
-        reveal: new BatchQueue<LeaseId>(revealBatch, (batch) =>
-          this.#revealCollector.reveal(campaign, node, batch),
-        ),
-        settle: new BatchQueue<Settle>(fullBatch, (batch) => this.#sendSettle(campaign, node, batch)),
-      }
-      nodes.set(node, queues)
-    }
+    this.#queues.set(campaign, nodes.set(node, queues))
     return queues
   }
 
   async #sendAssign(campaign: Campaign, node: NodeId, queued: QueuedAssign[]): Promise<void> {
+    const { clock, loop, logger } = this.#ctx
     // An auditor starts from the beginning, because the nodes that it checks made the checkpoints.
     const mayResume = ({ lease }: Assign): boolean => !campaign.state.leases.get(lease)?.isAuditor
     const tasks = queued.filter(({ effect }) => mayResume(effect)).map(({ effect }) => effect.task)
-    const saved = await this.#components.checkpoints.give(campaign, node, tasks)
+    const saved = await this.#legacy.give(campaign, node, tasks)
+    const { state } = campaign
     // Skip leases that ended while they were queued.
-    const batch = queued.filter(({ effect }) => campaign.state.leases.get(effect.lease)?.stage === 'live')
+    const batch = queued.filter(({ effect }) => state.leases.get(effect.lease)?.stage === 'live')
     const first = batch[0]
     if (first === undefined) return
-    const now = this.#components.clock.now()
-    const isCurrent = campaign.state.nodes[node]?.features?.includes('long-tasks') === true
+    const now = clock.now()
+    const isCurrent = state.nodes[node]?.features?.includes('long-tasks') === true
     const signed = isCurrent ? campaign.signed : baseManifestOf(campaign.signed)
     const isOffered = ({ task }: Assign): boolean =>
-      campaign.state.config.referee === undefined ||
-      campaign.state.tasks[task]?.resumers?.includes(node) === true
+      state.config.referee === undefined || state.tasks[task]?.resumers?.includes(node) === true
     const agreed = batch.map(({ effect }) =>
-      isCurrent && mayResume(effect) && isOffered(effect)
-        ? this.#components.agreedCheckpoints.lend(campaign, effect)
-        : null,
+      isCurrent && mayResume(effect) && isOffered(effect) ? this.#agreed.lend(campaign, effect) : null,
     )
     const about = { manifest: signed.bytes, consent: first.effect.consent }
-    const leases = batch.map(({ effect, bytes }) => ({
-      lease: effect.lease,
-      task: effect.task,
-      input: campaign.inputs[effect.task],
-      bytes,
-      expiresIn: effect.expiresIn,
-    }))
-    const asked = this.#components.clock.monotonic()
+    const leases = batch.map(({ effect: { lease, task, expiresIn }, bytes }) => {
+      return { lease, task, input: campaign.inputs[task], bytes, expiresIn }
+    })
+    const asked = clock.monotonic()
     try {
       let sent: Promise<Uint8Array>
       if (agreed.some((checkpoint) => checkpoint !== null)) {
         const resumed = leases.map((lease, i) => ({ ...lease, checkpoint: agreed[i] }))
-        sent = this.#request(campaign, node, COMPUTE_PROTOCOL_IDS.resumeAssign, {
-          v: 3,
-          ...about,
-          leases: resumed,
-        })
+        sent = this.#request(campaign, node, 'resumeAssign', { v: 3, ...about, leases: resumed })
       } else if (saved.size > 0) {
         const resumed = leases.map((lease) => ({ ...lease, saved: saved.get(lease.task) ?? null }))
-        sent = this.#request(campaign, node, COMPUTE_PROTOCOL_IDS.savedAssign, {
-          v: 2,
-          ...about,
-          leases: resumed,
-        })
-      } else sent = this.#request(campaign, node, COMPUTE_PROTOCOL_IDS.assign, { v: 1, ...about, leases })
-      const answer = decode(await sent, assignmentResponseSchema, MAX_MESSAGE_BYTES)
-      campaign.routes.reached(node, this.#components.clock.monotonic() - asked)
-      if (answer.refused.length > 0) {
-        this.#loop.post(campaign, { type: 'refused', now, node, refusals: answer.refused })
-      } else this.#loop.touch(campaign)
+        sent = this.#request(campaign, node, 'savedAssign', { v: 2, ...about, leases: resumed })
+      } else sent = this.#request(campaign, node, 'assign', { v: 1, ...about, leases })
+      const { refused } = decode(await sent, assignmentResponseSchema, MAX_MESSAGE_BYTES)
+      campaign.routes.reached(node, clock.monotonic() - asked)
+      if (refused.length > 0) loop.post(campaign, { type: 'refused', now, node, refusals: refused })
+      else loop.touch(campaign)
     } catch (error) {
       const code = refusalCodeOf(error)
-      this.#components.logger.debug({ campaign: campaign.signed.id, node, code }, 'assignment not delivered')
+      logger.debug({ campaign: campaign.signed.id, node, code }, 'assignment not delivered')
       if (code.startsWith('consent/') || code === 'compute/busy') {
         const refusals = leases.map(({ lease }) => ({ lease, code }))
-        this.#loop.post(campaign, { type: 'refused', now, node, refusals })
+        loop.post(campaign, { type: 'refused', now, node, refusals })
       } else {
         const losses = leases.map(({ lease }) => ({ lease, node, reason: code }))
-        this.#loop.post(campaign, { type: 'lost', now, losses })
+        loop.post(campaign, { type: 'lost', now, losses })
       }
     }
   }
 
   async #sendSettle(campaign: Campaign, node: NodeId, batch: Settle[]): Promise<void> {
-    const document = signSettlement(this.#components.identity, {
-      v: 1,
-      campaign: campaign.signed.id,
-      settlements: batch.map(({ lease, outcome, credit, receipt }) => ({
-        lease,
-        outcome,
-        receipt,
-        credit: BigInt(credit) as never,
-      })),
+    const { identity, clock, timers, loop, init } = this.#ctx
+    const settlements = batch.map(({ lease, outcome, credit, receipt }) => {
+      return { lease, outcome, receipt, credit: BigInt(credit) as Fuel }
     })
-    const until = this.#components.clock.monotonic() + this.#init.retryFor
+    const document = signSettlement(identity, { v: 1, campaign: campaign.signed.id, settlements })
+    const until = clock.monotonic() + init.retryFor
     while (!campaign.abort.signal.aborted) {
       try {
-        await this.#request(campaign, node, COMPUTE_PROTOCOL_IDS.settle, { v: 1, document })
+        await this.#request(campaign, node, 'settle', { v: 1, document })
         break
       } catch (error) {
         // The requester has recorded the credit, and the worker drops the lease when it expires.
-        if (this.#components.clock.monotonic() >= until || refusalCodeOf(error).startsWith('compute/')) break
-        await this.#pause(campaign)
+        if (clock.monotonic() >= until || refusalCodeOf(error).startsWith('compute/')) break
+        await timers.sleep(init.retryDelay, campaign.abort.signal).catch(() => undefined)
       }
     }
-    const leases = batch.map(({ lease }) => lease)
-    this.#loop.post(campaign, { type: 'settled', now: this.#components.clock.now(), leases })
+    loop.post(campaign, { type: 'settled', now: clock.now(), leases: batch.map(({ lease }) => lease) })
   }
 
-  #request(
-    campaign: Campaign,
-    node: NodeId,
-    protocol: (typeof COMPUTE_PROTOCOL_IDS)[keyof typeof COMPUTE_PROTOCOL_IDS],
-    body: unknown,
-  ): Promise<Uint8Array> {
-    return this.#components.mesh.request(node, protocol, encode(body), {
-      signal: campaign.abort.signal,
-      timeout: this.#init.requestTimeout,
+  #request({ abort }: Campaign, node: NodeId, protocol: Protocol, body: object): Promise<Uint8Array> {
+    return this.#ctx.mesh.request(node, COMPUTE_PROTOCOL_IDS[protocol], encode(body), {
+      signal: abort.signal,
+      timeout: this.#ctx.init.requestTimeout,
       maxResponseBytes: MAX_MESSAGE_BYTES,
       // Idempotent, because workers deduplicate by lease id.
       repeatable: true,
     })
-  }
-
-  async #pause(campaign: Campaign): Promise<void> {
-    await this.#components.timers.sleep(this.#init.retryDelay, campaign.abort.signal).catch(() => undefined)
   }
 }
 
@@ -267,10 +193,5 @@ function assignBatch(queue: readonly QueuedAssign[]): number {
   return count
 }
 
-function fullBatch(queue: readonly unknown[]): number {
-  return Math.min(queue.length, MAX_BATCH_ENTRIES)
-}
-
-function revealBatch(queue: readonly unknown[]): number {
-  return Math.min(queue.length, MAX_RECEIPTS_PER_DOCUMENT)
-}
+const fullBatch = (): number => MAX_BATCH_ENTRIES
+const revealBatch = (): number => MAX_RECEIPTS_PER_DOCUMENT

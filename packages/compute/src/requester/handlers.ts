@@ -1,19 +1,14 @@
-import { assertConsentCoversWork, type TokenVerifier } from '@askee/consent'
+import { assertConsentCoversWork } from '@askee/consent'
 import {
   AskeeError,
   type CampaignId,
-  type Clock,
   decode,
   digestOf,
   encode,
   errorCode,
   type LeaseId,
-  type Mesh,
   type NodeId,
-  type Random,
-  type Timestamp,
 } from '@askee/core'
-import type { Router } from '@askee/routing'
 import { recordContact, recordFrozenLeases, recordHeartbeat } from '../coordinator/liveness.ts'
 import { canEvictNode } from '../coordinator/pool.ts'
 import type { OfferRefusal } from '../coordinator/volunteers.ts'
@@ -39,188 +34,141 @@ import {
 import { COMPUTE_PROTOCOL_IDS, MAX_MESSAGE_BYTES, PROTOCOL_LIMITS } from '../protocol/names.ts'
 import { getRequiredConsentLimits } from '../protocol/task-limits.ts'
 import type { Campaign } from './campaign.ts'
-import type { CoordinatorLoop } from './loop.ts'
-import type { ReputationSource } from './reputation.ts'
+import type { RequesterContext } from './context.ts'
 
-/** Called with the consent of each accepted offer. `conduct` is `told` if the volunteer allows reports on its reliability. */
-export type ConsentListener = (
-  node: NodeId,
-  agreed: { readonly consent: string; readonly expires: Timestamp; readonly conduct: 'told' | 'kept' },
-) => void
+type HandlerContext = RequesterContext & Required<Pick<RequesterContext, 'reputation' | 'routes'>>
+type Protocol = 'offer' | 'featuredOffer' | 'paused' | 'commit' | 'heartbeat' | 'frozen'
+type Offer = Omit<OfferWithFeatures, 'v'>
+type Leases = readonly LeaseId[]
 
-export interface RequesterHandlerComponents {
-  readonly mesh: Mesh
-  readonly clock: Clock
-  readonly verifyToken: TokenVerifier
-  readonly reputation: ReputationSource
-  readonly mayWork: (node: NodeId) => boolean
-  readonly onConsent: ConsentListener
-  readonly loop: CoordinatorLoop
-  readonly routes: Pick<Router, 'met'>
-  readonly find: (id: CampaignId) => Campaign | undefined
-  readonly maxNodes: number
-  readonly random: Random
-  /** This node's Askee version. In campaigns that require software claims, nodes with an older version get no work. */
-  readonly version: string
-  /** Whether the node has registered for any of this requester's campaigns. */
-  readonly isRegistered: (node: NodeId) => boolean
-}
-
-/** Registers the handlers for workers' messages. The returned function unregisters them. */
-export function registerRequesterHandlers(components: RequesterHandlerComponents): () => void {
-  const { mesh } = components
-  const closers = [
-    mesh.handle(COMPUTE_PROTOCOL_IDS.offer, PROTOCOL_LIMITS.offer, async ({ from, body }) => {
+/** Registers the handlers for workers' messages, and returns the functions that unregister them. */
+export function registerRequesterHandlers(ctx: HandlerContext): (() => void)[] {
+  const { mesh } = ctx
+  const handle = (name: Protocol, respond: (from: NodeId, body: Uint8Array) => Promise<Uint8Array>) =>
+    mesh.handle(COMPUTE_PROTOCOL_IDS[name], PROTOCOL_LIMITS[name], ({ from, body }) => respond(from, body))
+  return [
+    handle('offer', async (from, body) => {
       const offer = decode(body, offerSchema, PROTOCOL_LIMITS.offer.maxRequestBytes)
-      await handleOffer(components, from, { ...offer, features: [] })
+      await handleOffer(ctx, from, { ...offer, features: [] })
       return encode({})
     }),
-    mesh.handle(COMPUTE_PROTOCOL_IDS.featuredOffer, PROTOCOL_LIMITS.featuredOffer, async ({ from, body }) => {
+    handle('featuredOffer', async (from, body) => {
       const { maxRequestBytes } = PROTOCOL_LIMITS.featuredOffer
-      await handleOffer(components, from, decode(body, offerWithFeaturesSchema, maxRequestBytes))
+      await handleOffer(ctx, from, decode(body, offerWithFeaturesSchema, maxRequestBytes))
       return encode({ features: [...PROTOCOL_FEATURES] })
     }),
-    mesh.handle(COMPUTE_PROTOCOL_IDS.paused, PROTOCOL_LIMITS.paused, async ({ from, body }) => {
+    handle('paused', async (from, body) => {
       const notice = decode(body, pausedNoticeSchema, PROTOCOL_LIMITS.paused.maxRequestBytes)
-      const { turnedAway } = running(components, notice.campaign)
-      await components.verifyToken(notice.token, { subject: from, audience: mesh.self })
-      if (turnedAway.size < components.maxNodes) turnedAway.set(from, 'paused')
+      const campaign = running(ctx, notice.campaign)
+      await ctx.verifyToken(notice.token, { subject: from, audience: mesh.self })
+      turnAway(ctx, campaign, from, 'paused')
       return encode({})
     }),
-    mesh.handle(COMPUTE_PROTOCOL_IDS.commit, PROTOCOL_LIMITS.commit, ({ from, body }) =>
-      handleCommit(components, from, body),
-    ),
-    mesh.handle(COMPUTE_PROTOCOL_IDS.heartbeat, PROTOCOL_LIMITS.heartbeat, async ({ from, body }) =>
-      handleHeartbeat(components, from, body),
-    ),
-    mesh.handle(COMPUTE_PROTOCOL_IDS.frozen, PROTOCOL_LIMITS.frozen, async ({ from, body }) =>
-      handleFrozen(components, from, body),
-    ),
+    handle('commit', (from, body) => handleCommit(ctx, from, body)),
+    handle('heartbeat', async (from, body) => handleLeaseList(ctx, from, body, handleHeartbeat)),
+    handle('frozen', async (from, body) => handleLeaseList(ctx, from, body, handleFrozen)),
   ]
-  return () => {
-    for (const close of closers) close()
-  }
 }
 
-function running(components: RequesterHandlerComponents, id: CampaignId): Campaign {
-  const campaign = components.find(id)
+function turnAway({ init }: HandlerContext, { turnedAway }: Campaign, node: NodeId, why: OfferRefusal): void {
+  if (turnedAway.size < init.maxNodes) turnedAway.set(node, why)
+}
+
+function running(ctx: HandlerContext, id: CampaignId): Campaign {
+  const campaign = ctx.find(id)
   if (campaign === undefined)
     throw new AskeeError('compute/unknown-campaign', `no campaign ${id} is run here`)
-  if (campaign.state.phase !== 'running') {
-    throw new AskeeError('compute/finished', `the campaign ${id} is ${campaign.state.phase}`)
-  }
-  return campaign
+  if (campaign.state.phase === 'running') return campaign
+  throw new AskeeError('compute/finished', `the campaign ${id} is ${campaign.state.phase}`)
 }
 
 /** Validates a node's offer and consent, and registers the node for the campaign (CMP-10). */
-async function handleOffer(
-  components: RequesterHandlerComponents,
-  from: NodeId,
-  offer: Omit<OfferWithFeatures, 'v'>,
-): Promise<void> {
-  const campaign = running(components, offer.campaign)
-  const { manifest } = offer.features.includes('long-tasks')
-    ? campaign.signed
-    : baseManifestOf(campaign.signed)
+async function handleOffer(ctx: HandlerContext, from: NodeId, offer: Offer): Promise<void> {
+  const { mesh, clock } = ctx
+  const { features, capabilities } = offer
+  const campaign = running(ctx, offer.campaign)
+  const { manifest } = features.includes('long-tasks') ? campaign.signed : baseManifestOf(campaign.signed)
   const required = getRequiredConsentLimits(manifest)
-  if (isFromFuture(manifest, components.clock.now())) {
+  if (isFromFuture(manifest, clock.now()))
     throw new AskeeError('compute/future', 'the campaign was created in the future: a clock was set back')
-  }
-  if (offer.capabilities.memoryBytes < required.memoryBytes) {
+  if (capabilities.memoryBytes < required.memoryBytes)
     throw new AskeeError('compute/capability', 'the node has less memory than a task needs')
-  }
-  const missing = missingFeatures(requiredFeatures(manifest), offer.features)
-  if (missing.length > 0) {
+  const missing = missingFeatures(requiredFeatures(manifest), features)
+  if (missing.length > 0)
     throw new AskeeError(
       'compute/needs',
       `the node lacks features that the tasks need: ${missing.join(', ')}`,
     )
-  }
-  const known = campaign.state.nodes[from]
-  if (known?.accused) throw new AskeeError('compute/excluded', 'the node was proven wrong in this campaign')
-  if (!components.mayWork(from)) {
+  if (campaign.state.nodes[from]?.accused)
+    throw new AskeeError('compute/excluded', 'the node was proven wrong in this campaign')
+  if (ctx.mayWork && !ctx.mayWork(from))
     throw new AskeeError('compute/quarantined', 'the node is in quarantine and gets no new work')
-  }
   const checkCapacity = (): NodeId | null =>
-    Object.hasOwn(campaign.state.nodes, from) ? null : nodeToEvict(campaign, components.maxNodes)
+    Object.hasOwn(campaign.state.nodes, from) ? null : nodeToEvict(campaign, ctx.init.maxNodes)
   checkCapacity()
-  const claims = await components.verifyToken(offer.token, {
-    subject: from,
-    audience: components.mesh.self,
-  })
+  const claims = await ctx.verifyToken(offer.token, { subject: from, audience: mesh.self })
+  const { kind, purpose, minReputation } = manifest
   assertConsentCoversWork(claims, {
-    requester: components.mesh.self,
-    kind: manifest.kind,
-    purpose: manifest.purpose,
+    requester: mesh.self,
+    kind,
+    purpose,
     ...required,
     // The volunteer checks the requester's reputation itself.
     requesterReputation: 1,
   })
-  const reputation = components.reputation.of(from)
-  const turnedAway = (why: OfferRefusal): void => {
-    if (campaign.turnedAway.size < components.maxNodes) campaign.turnedAway.set(from, why)
-  }
-  if (reputation < manifest.minReputation) {
-    turnedAway('disreputable')
-    throw new AskeeError(
-      'compute/reputation',
-      `the campaign needs a reputation of ${manifest.minReputation}; the node has ${reputation.toFixed(3)}`,
-    )
+  const reputation = ctx.reputation.of(from)
+  if (reputation < minReputation) {
+    turnAway(ctx, campaign, from, 'disreputable')
+    const text = `the campaign needs a reputation of ${minReputation}; the node has ${reputation.toFixed(3)}`
+    throw new AskeeError('compute/reputation', text)
   }
   if (campaign.state.config.claims === true) {
-    await assertSoftware(components, from, offer).catch((error: unknown) => {
-      if (errorCode(error) === 'compute/claims') turnedAway('unattested')
+    await assertSoftware(ctx, from, offer).catch((error: unknown) => {
+      if (errorCode(error) === 'compute/claims') turnAway(ctx, campaign, from, 'unattested')
       throw error
     })
   }
   campaign.turnedAway.delete(from)
-  const { id: consent, expires } = claims
-  const conduct = offer.features.includes(ALLOWS_TRUST_REPORTS_FLAG) ? 'told' : 'kept'
+  const { id: consent, expires, grantor } = claims
+  const conduct = features.includes(ALLOWS_TRUST_REPORTS_FLAG) ? 'told' : 'kept'
   // Check again: another offer may have reached the node limit meanwhile.
   const replaces = checkCapacity()
-  components.onConsent(from, { consent, expires, conduct })
-  recordContact(campaign.liveness, from, components.clock.monotonic())
-  const failures = components.routes.met(from, claims.grantor)
-  await components.loop.feed(campaign, {
+  ctx.onConsent?.(from, { consent, expires, conduct })
+  recordContact(campaign.liveness, from, clock.monotonic())
+  const failures = ctx.routes.met(from, grantor)
+  await ctx.loop.feed(campaign, {
     type: 'offered',
-    now: components.clock.now(),
+    now: clock.now(),
     node: from,
-    consent: claims.id,
-    consentExpires: claims.expires,
-    operator: claims.grantor,
+    consent,
+    consentExpires: expires,
+    operator: grantor,
     reputation,
-    engine: offer.capabilities.engine,
-    slots: offer.capabilities.slots,
-    queue: offer.capabilities.queue,
-    features: knownFeatures(offer.features),
+    engine: capabilities.engine,
+    slots: capabilities.slots,
+    queue: capabilities.queue,
+    features: knownFeatures(features),
     ...(failures && { failures }),
     replaces,
   })
 }
 
-/**
- * UPD-2: requests and verifies the node's signed software claims.
- * @throws AskeeError `compute/claims`
- */
+/** Requests and verifies the node's signed software claims (UPD-2). Throws `compute/claims` if they are not acceptable. */
 async function assertSoftware(
-  { mesh, random, version }: RequesterHandlerComponents,
+  { mesh, random, init }: HandlerContext,
   from: NodeId,
-  { features, capabilities }: Pick<OfferWithFeatures, 'features' | 'capabilities'>,
+  offer: Offer,
 ): Promise<void> {
-  if (!features.includes('claims' satisfies ProtocolFeature)) {
+  if (!offer.features.includes('claims' satisfies ProtocolFeature))
     throw new AskeeError('compute/claims', 'the node is too old to report its software')
-  }
   const challenge = random.bytes(CHALLENGE_BYTES)
   const { maxResponseBytes } = PROTOCOL_LIMITS.claims
   const question = encode({ v: 1, challenge })
   const claims = await mesh.request(from, COMPUTE_PROTOCOL_IDS.claims, question, { maxResponseBytes })
-  verifySoftwareClaims(claims, from, { challenge, version, offered: capabilities })
+  verifySoftwareClaims(claims, from, { challenge, version: init.version, offered: offer.capabilities })
 }
 
-/**
- * The node to evict so that another can register, or null while the campaign is below its node limit.
- * @throws AskeeError `compute/enough-nodes`
- */
+/** The node to evict so that another can register, or null below the node limit. Throws if no node can be evicted. */
 function nodeToEvict({ state }: Campaign, maxNodes: number): NodeId | null {
   const nodes = Object.values(state.nodes)
   if (nodes.length < maxNodes) return null
@@ -230,52 +178,34 @@ function nodeToEvict({ state }: Campaign, maxNodes: number): NodeId | null {
 }
 
 /** Handles a worker's commitments. They are acknowledged only once they are on disk, so that a restart cannot lose them. */
-async function handleCommit(
-  components: RequesterHandlerComponents,
-  from: NodeId,
-  body: Uint8Array,
-): Promise<Uint8Array> {
-  assertKnown(components, from)
+async function handleCommit(ctx: HandlerContext, from: NodeId, body: Uint8Array): Promise<Uint8Array> {
+  assertKnown(ctx, from)
   const message = decode(body, commitmentMessageSchema, MAX_MESSAGE_BYTES)
-  const campaign = components.find(message.campaign)
-  if (campaign !== undefined) assertRegistered(campaign, from)
+  const campaign = ctx.find(message.campaign)
+  if (campaign !== undefined && !Object.hasOwn(campaign.state.nodes, from))
+    throw new AskeeError('compute/not-registered', `${from} has not offered itself for this campaign`)
   if (campaign?.state.phase !== 'running') return encode({ drop: leasesToDrop(message, from, campaign) })
-  const now = components.clock.now()
+  const now = ctx.clock.now()
   const waits: Promise<void>[] = []
   const named: LeaseId[] = []
-  if (message.failed.length > 0) {
-    const losses = message.failed.map(({ lease, code }) => ({ lease, node: from, reason: code }))
-    waits.push(components.loop.feed(campaign, { type: 'lost', now, losses }))
-  }
-  if (message.document !== null) {
-    const { value } = verifyCommitment(message.document, from)
-    if (value.campaign !== message.campaign) {
+  const losses = message.failed.map(({ lease, code }) => ({ lease, node: from, reason: code }))
+  if (losses.length > 0) waits.push(ctx.loop.feed(campaign, { type: 'lost', now, losses }))
+  const { document: bytes } = message
+  if (bytes !== null) {
+    const { value } = verifyCommitment(bytes, from)
+    if (value.campaign !== message.campaign)
       throw new AskeeError('compute/campaign', 'the commitment is for another campaign')
-    }
     if (value.v === 2) assertCommitmentMatches(campaign, value)
-    named.push(...value.commitments.map(({ lease }) => lease))
-    waits.push(
-      components.loop.feed(
-        campaign,
-        {
-          type: 'committed',
-          now,
-          node: from,
-          document: digestOf(message.document),
-          commits: value.commitments,
-        },
-        { documents: [{ kind: 'commitment', bytes: message.document }] },
-      ),
-    )
+    const commits = value.commitments
+    named.push(...commits.map(({ lease }) => lease))
+    const event = { type: 'committed', now, node: from, document: digestOf(bytes), commits } as const
+    waits.push(ctx.loop.feed(campaign, event, { documents: [{ kind: 'commitment', bytes }] }))
   }
   await Promise.all(waits)
   return encode({ drop: leasesNotHeld(campaign, from, named) })
 }
 
-/**
- * Throws unless a commitment names the campaign's deadline and its tasks' inputs. These fields are needed to prove later that a
- * node broke its commitment.
- */
+/** Throws unless a commitment names the campaign's deadline and its tasks' inputs, which a proof of breaking it needs. */
 function assertCommitmentMatches(
   { state, signed, inputs }: Campaign,
   { deadline, commitments }: PubliclyVerifiableCommitment,
@@ -294,75 +224,59 @@ function leasesToDrop(message: CommitmentMessage, from: NodeId, campaign: Campai
   if (message.document === null) return failed
   const { commitments } = verifyCommitment(message.document, from).value
   const committed = commitments.map(({ lease }) => lease)
-  return [...failed, ...(campaign === undefined ? committed : leasesNotHeld(campaign, from, committed))]
+  return [...failed, ...leasesNotHeld(campaign, from, committed)]
 }
 
-function handleHeartbeat(components: RequesterHandlerComponents, from: NodeId, body: Uint8Array): Uint8Array {
-  assertKnown(components, from)
-  const message = decode(body, heartbeatSchema, MAX_MESSAGE_BYTES)
-  const drop: LeaseId[] = []
-  for (const { campaign: id, leases } of message.campaigns) {
-    const campaign = components.find(id)
-    if (campaign === undefined) drop.push(...leases)
-    else {
-      recordHeartbeat(campaign.liveness, from, leases, components.clock.monotonic())
-      const back = leases.filter((lease) => campaign.state.leases.get(lease)?.away)
-      if (back.length > 0) {
-        components.loop.post(campaign, {
-          type: 'returned',
-          now: components.clock.now(),
-          node: from,
-          leases: back,
-        })
-      }
-      drop.push(...leasesNotHeld(campaign, from, leases))
-    }
-  }
+/** Handles a message that lists the sender's leases by campaign, and responds with the leases that it should drop. */
+function handleLeaseList(
+  ctx: HandlerContext,
+  from: NodeId,
+  body: Uint8Array,
+  record: typeof handleHeartbeat,
+): Uint8Array {
+  assertKnown(ctx, from)
+  const { campaigns } = decode(body, heartbeatSchema, MAX_MESSAGE_BYTES)
+  const drop = campaigns.flatMap(({ campaign: id, leases }) => {
+    const campaign = ctx.find(id)
+    if (campaign !== undefined) record(ctx, campaign, from, leases)
+    return leasesNotHeld(campaign, from, leases)
+  })
   return encode({ drop })
 }
 
-/**
- * Handles a worker's notice that its tasks are frozen. Other nodes may take the tasks over, but the worker's result still
- * counts if it arrives before the decision.
- */
-function handleFrozen(components: RequesterHandlerComponents, from: NodeId, body: Uint8Array): Uint8Array {
-  assertKnown(components, from)
-  const message = decode(body, heartbeatSchema, MAX_MESSAGE_BYTES)
-  const drop: LeaseId[] = []
-  for (const { campaign: id, leases } of message.campaigns) {
-    const campaign = components.find(id)
-    if (campaign === undefined) {
-      drop.push(...leases)
-      continue
-    }
-    recordFrozenLeases(campaign.liveness, from, leases, components.clock.monotonic())
-    const losses = leases
-      .filter((lease) => campaign.state.leases.get(lease)?.away !== true)
-      .map((lease) => ({ lease, node: from, reason: 'frozen' }))
-    if (losses.length > 0)
-      components.loop.post(campaign, { type: 'lost', now: components.clock.now(), losses })
-    drop.push(...leasesNotHeld(campaign, from, leases))
-  }
-  return encode({ drop })
+function handleHeartbeat(
+  { clock, loop }: HandlerContext,
+  campaign: Campaign,
+  node: NodeId,
+  leases: Leases,
+): void {
+  recordHeartbeat(campaign.liveness, node, leases, clock.monotonic())
+  const back = leases.filter((lease) => campaign.state.leases.get(lease)?.away)
+  if (back.length > 0) loop.post(campaign, { type: 'returned', now: clock.now(), node, leases: back })
+}
+
+/** Other nodes may take over frozen tasks, but this worker's result still counts if it arrives before the decision. */
+function handleFrozen(
+  { clock, loop }: HandlerContext,
+  campaign: Campaign,
+  node: NodeId,
+  leases: Leases,
+): void {
+  recordFrozenLeases(campaign.liveness, node, leases, clock.monotonic())
+  const losses = leases
+    .filter((lease) => campaign.state.leases.get(lease)?.away !== true)
+    .map((lease) => ({ lease, node, reason: 'frozen' }))
+  if (losses.length > 0) loop.post(campaign, { type: 'lost', now: clock.now(), losses })
 }
 
 /** Throws if the sender has not registered. Called before decoding a message, which may be up to 1 MiB long (NET-5). */
-function assertKnown({ isRegistered }: RequesterHandlerComponents, from: NodeId): void {
-  if (!isRegistered(from)) {
+function assertKnown({ isRegistered }: HandlerContext, from: NodeId): void {
+  if (!isRegistered(from))
     throw new AskeeError('compute/not-registered', `${from} has not offered itself for any campaign`)
-  }
-}
-
-function assertRegistered(campaign: Campaign, from: NodeId): void {
-  if (!Object.hasOwn(campaign.state.nodes, from)) {
-    throw new AskeeError('compute/not-registered', `${from} has not offered itself for this campaign`)
-  }
 }
 
 /** Returns the given leases that the sender does not hold. A lease with an undelivered settlement counts as held. */
-function leasesNotHeld(campaign: Campaign, from: NodeId, leases: readonly LeaseId[]): LeaseId[] {
-  const { state } = campaign
-  return leases.filter(
-    (lease) => state.leases.get(lease)?.node !== from && state.unsettled[lease]?.node !== from,
-  )
+function leasesNotHeld(campaign: Campaign | undefined, from: NodeId, leases: Leases): LeaseId[] {
+  const state = campaign?.state
+  return leases.filter((id) => state?.leases.get(id)?.node !== from && state?.unsettled[id]?.node !== from)
 }

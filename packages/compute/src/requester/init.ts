@@ -5,9 +5,7 @@ import { type CoordinatorPolicy, DEFAULT_COORDINATOR_POLICY } from '../coordinat
 export interface RequesterInit {
   /** Path of the journal's database file, or `:memory:`. */
   readonly journal: string
-  /**
-   * This node's Askee version. In campaigns that require software claims, nodes with an older version get no work. Default 0.0.
-   */
+  /** This node's Askee version. In campaigns that require software claims, older nodes get no work. Default 0.0. */
   readonly version?: string
   /** Scheduling timeouts and limits. Each campaign keeps the policy that it was submitted with. */
   readonly policy?: Partial<CoordinatorPolicy>
@@ -33,9 +31,9 @@ export interface RequesterInit {
   readonly checkpointBytes?: number
 }
 
-type Resolved = Required<Omit<RequesterInit, 'policy'>> & { readonly policy: CoordinatorPolicy }
+export type ResolvedRequesterInit = Required<Omit<RequesterInit, 'policy'>> & { policy: CoordinatorPolicy }
 
-export function resolveRequesterInit(init: RequesterInit): Resolved {
+export function resolveRequesterInit(init: RequesterInit): Readonly<ResolvedRequesterInit> {
   return {
     version: '0.0',
     commitPeriod: 5,

@@ -1,20 +1,9 @@
-import {
-  AskeeError,
-  type BlockStore,
-  type Clock,
-  CooperativeYield,
-  type Digest,
-  digestOf,
-  type Mesh,
-  type Timers,
-} from '@askee/core'
+import { AskeeError, CooperativeYield, type Digest, digestOf } from '@askee/core'
 import { storeAndPinBlock } from '../pinned-block.ts'
 import { MAX_EMBEDDED_INPUT_BYTES, MAX_INPUT_BYTES } from '../protocol/names.ts'
+import type { RequesterComponents } from './components.ts'
 
-/**
- * How many bytes of a campaign's small inputs are kept in the journal and sent inline. Workers fetch all other inputs as
- * blocks.
- */
+/** How many bytes of a campaign's small inputs are journaled and sent inline. Workers fetch all other inputs as blocks. */
 const JOURNALED_BYTES = 32 * 1024 * 1024
 
 /** A campaign's inputs, stored until it ends. */
@@ -34,12 +23,7 @@ export interface StoredInputs {
  * @throws AskeeError `compute/spec`, `compute/unknown-input`, `blocks/full`
  */
 export async function storeInputs(
-  components: {
-    readonly blocks: BlockStore
-    readonly mesh: Mesh
-    readonly clock: Clock
-    readonly timers: Timers
-  },
+  components: Pick<RequesterComponents, 'blocks' | 'mesh' | 'clock' | 'timers'>,
   inputs: readonly (Uint8Array | Digest)[],
 ): Promise<StoredInputs> {
   const { blocks, mesh } = components

@@ -41,10 +41,7 @@ const PAGE_SIZE = 500
  * Decisions are stored rather than recomputed from events, so they stay valid when a new version changes the rules.
  */
 export interface Journal {
-  /**
-   * Writes a new campaign in several transactions. The campaign exists only once the last one has committed.
-   * @yields between transactions
-   */
+  /** Writes a new campaign, yielding between transactions. The campaign exists only once the last one has committed. */
   create(
     campaign: Omit<JournaledCampaign, 'state' | 'isTidy'>,
     config: CoordinatorConfig,
@@ -54,11 +51,7 @@ export interface Journal {
   append(entries: readonly JournalEntry[]): void
   /** All campaigns, oldest first. They are read lazily, because together they may not fit in memory. */
   load(): Iterable<JournaledCampaign>
-  read(campaign: CampaignId): JournaledCampaign
-  /**
-   * Like `read`, for large campaigns.
-   * @yields after each page of records
-   */
+  /** Reads a campaign, yielding after each page of records. */
   reading(campaign: CampaignId): Generator<void, JournaledCampaign>
   state(campaign: CampaignId): CoordinatorState
   blob(campaign: CampaignId, digest: Digest): Uint8Array | undefined
@@ -69,17 +62,11 @@ export interface Journal {
   /** Digests of all outputs that are stored as separate files. */
   files(): Iterable<Digest>
   document(campaign: CampaignId, digest: Digest): Uint8Array | undefined
-  /**
-   * Deletes an ended campaign's data, except its results and evidence.
-   * @yields between transactions
-   */
+  /** Deletes an ended campaign's data, except its results and evidence. Yields between transactions. */
   tidy(campaign: CampaignId, state: CoordinatorState): Generator<void>
 }
 
-/**
- * Deletes blobs whose campaign no longer exists. The query skips from one campaign id to the next instead of scanning all
- * blobs.
- */
+/** Deletes blobs whose campaign no longer exists. It skips from one campaign id to the next instead of scanning all blobs. */
 const DELETE_ORPHANED_BLOBS = `
   WITH RECURSIVE named (id) AS (
     SELECT min(campaign) FROM blobs
@@ -105,25 +92,20 @@ export function createJournal(database: Database): Journal {
     `INSERT INTO conduct (node, agreed, decided) VALUES (@node, @agreed, 1)
      ON CONFLICT (node) DO UPDATE SET agreed = agreed + excluded.agreed, decided = decided + 1`,
   )
-  const selectBlob = database.prepare('SELECT bytes AS value FROM blobs WHERE campaign = ? AND digest = ?')
-  const hasBlob = database.prepare('SELECT 1 FROM blobs WHERE campaign = ? AND digest = ?')
-  const sizeOfBlob = database
-    .prepare('SELECT length(bytes) FROM blobs WHERE campaign = ? AND digest = ?')
-    .pluck()
-  const hasFile = database.prepare('SELECT 1 FROM files WHERE campaign = ? AND digest = ?')
+  const selectByDigest = (what: string) =>
+    database.prepare(`SELECT ${what} WHERE campaign = ? AND digest = ?`).pluck()
+  const selectBlob = selectByDigest('bytes FROM blobs')
+  const hasBlob = selectByDigest('1 FROM blobs')
+  const sizeOfBlob = selectByDigest('length(bytes) FROM blobs')
+  const hasFile = selectByDigest('1 FROM files')
+  const selectDocument = selectByDigest('document FROM documents')
   const selectFiles = database.prepare('SELECT DISTINCT digest FROM files').pluck()
-  const selectDocument = database.prepare(
-    'SELECT document AS value FROM documents WHERE campaign = ? AND digest = ?',
-  )
   const selectRecords = database.prepare(
     `SELECT key, value FROM records WHERE campaign = ? AND key > ? ORDER BY key LIMIT ${PAGE_SIZE}`,
   )
   const selectCampaign = database.prepare('SELECT config, snapshot FROM campaigns WHERE id = ?')
-
-  const bytesOf = (row: unknown): Uint8Array | undefined => {
-    const value = (row as { value: Uint8Array } | undefined)?.value
-    return value === undefined ? undefined : new Uint8Array(value)
-  }
+  const bytesOf = (value: unknown): Uint8Array | undefined =>
+    value === undefined ? undefined : new Uint8Array(value as Uint8Array)
 
   function* recordsOf(id: CampaignId): Generator<StateRecord[]> {
     for (let after = ''; ; ) {
@@ -150,7 +132,6 @@ export function createJournal(database: Database): Journal {
     const state = yield* stateOf(id)
     return { id, manifest: Uint8Array.from(manifest), submitted, state, isTidy: tidy === 1 }
   }
-  const read = (id: CampaignId): JournaledCampaign => runGeneratorToEnd(reading(id))
 
   const writeEntry = (entry: JournalEntry): void => {
     const { campaign } = entry
@@ -188,9 +169,8 @@ export function createJournal(database: Database): Journal {
       // Clean up after a crash during `create`.
       database.exec(DELETE_ORPHANED_BLOBS)
       const rows = database.prepare('SELECT id FROM campaigns ORDER BY submitted, id').all()
-      for (const { id } of rows as { id: CampaignId }[]) yield read(id)
+      for (const { id } of rows as { id: CampaignId }[]) yield runGeneratorToEnd(reading(id))
     },
-    read,
     reading,
     state: (id) => runGeneratorToEnd(stateOf(id)),
     blob: (campaign, digest) => bytesOf(selectBlob.get(campaign, digest)),

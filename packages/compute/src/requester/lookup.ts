@@ -21,29 +21,19 @@ export function findCampaign<C extends CampaignLookupFields>(
 ): C {
   const exact = campaigns.get(id as CampaignId)
   if (exact !== undefined) return exact
-  const all = [...campaigns.values()]
-  const matches = id.length < MIN_PREFIX_LENGTH ? [] : all.filter(({ signed }) => signed.id.startsWith(id))
-  const [only, ...others] = matches
-  if (only === undefined) {
-    const hint =
-      id.length < MIN_PREFIX_LENGTH
-        ? `; give its id, or at least the first ${MIN_PREFIX_LENGTH} characters of it`
-        : ''
-    throw new AskeeError(
-      'compute/unknown-campaign',
-      `no campaign ${id} is known here${hint} (list them: askee campaigns)`,
-    )
+  const isShort = id.length < MIN_PREFIX_LENGTH
+  const matches = isShort ? [] : [...campaigns.values()].filter(({ signed }) => signed.id.startsWith(id))
+  if (matches[0] === undefined) {
+    const hint = isShort ? `; give its id, or at least the first ${MIN_PREFIX_LENGTH} characters of it` : ''
+    const text = `no campaign ${id} is known here${hint} (list them: askee campaigns)`
+    throw new AskeeError('compute/unknown-campaign', text)
   }
-  if (others.length === 0) return only
-  const named = matches
-    .slice(0, MAX_LISTED)
-    .map(
-      ({ signed }) =>
-        `${signed.id.slice(0, Math.max(LISTED_ID_LENGTH, id.length + 4))} (${signed.manifest.purpose})`,
-    )
+  if (matches.length === 1) return matches[0]
+  const length = Math.max(LISTED_ID_LENGTH, id.length + 4)
+  const name = ({ signed }: C): string => `${signed.id.slice(0, length)} (${signed.manifest.purpose})`
   const rest = matches.length > MAX_LISTED ? ` and ${matches.length - MAX_LISTED} more` : ''
   throw new AskeeError(
     'compute/ambiguous-campaign',
-    `${matches.length} campaigns begin with ${id}, give more of it: ${named.join(', ')}${rest}`,
+    `${matches.length} campaigns begin with ${id}, give more of it: ${matches.slice(0, MAX_LISTED).map(name).join(', ')}${rest}`,
   )
 }

@@ -1,40 +1,24 @@
 import { channel } from 'node:diagnostics_channel'
-import {
-  AskeeError,
-  type Clock,
-  CooperativeYield,
-  type Digest,
-  type Logger,
-  type Milliseconds,
-  type NodeId,
-  type Random,
-  type Timers,
-  toHex,
-} from '@askee/core'
+import { AskeeError, CooperativeYield, type Digest, type Milliseconds, toHex } from '@askee/core'
 import type { DeferredSync } from '@askee/store'
 import type { CoordinatorEffect, CoordinatorEvent } from '../coordinator/events.ts'
 import { applyCoordinatorEvent } from '../coordinator/machine.ts'
 import { serializeStateRecords } from '../coordinator/records.ts'
 import type { StateRecordKey } from '../coordinator/types.ts'
 import type { Campaign, JournalAttachments, PendingEvent } from './campaign.ts'
+import type { RequesterComponents } from './components.ts'
 import type { Journal, JournalEntry } from './journal.ts'
 import { reportLeasesToRouter } from './routing-feedback.ts'
 
-export interface CoordinatorLoopComponents {
+type LoopComponent = 'clock' | 'timers' | 'random' | 'logger' | 'trusted' | 'familiar' | 'stopped'
+
+export interface CoordinatorLoopComponents extends Pick<RequesterComponents, LoopComponent> {
   readonly journal: Journal
   /** The write-ahead log of the journal's database, which is synced asynchronously. */
   readonly log: DeferredSync
-  /** Nodes whose results may be accepted provisionally without a second replica. */
-  readonly trusted: ReadonlySet<NodeId>
-  /** Nodes that have computed for this requester before; absent if that is not tracked. */
-  readonly familiar?: ReadonlySet<NodeId>
-  /** Nodes that get no new work. */
-  readonly stopped?: ReadonlySet<NodeId>
-  readonly clock: Clock
-  readonly timers: Timers
-  readonly random: Random
-  readonly logger: Logger
 }
+
+type EffectRunner = (campaign: Campaign, effects: readonly CoordinatorEffect[]) => void
 
 /** Diagnostics channel for coordinator steps. It has no subscribers in production. */
 const steps = channel('askee:campaign')
@@ -49,7 +33,7 @@ const SYNC_RETRY_DELAY: Milliseconds = 1000
 export class CoordinatorLoop {
   readonly #components: CoordinatorLoopComponents
   readonly #period: Milliseconds
-  readonly #carryOut: (campaign: Campaign, effects: readonly CoordinatorEffect[]) => void
+  readonly #carryOut: EffectRunner
   readonly #dirty = new Set<Campaign>()
   #cancel: (() => void) | null = null
   /** Whether a disk sync is in progress. Events that arrive meanwhile form the next batch. */
@@ -57,11 +41,7 @@ export class CoordinatorLoop {
   #stopped = false
 
   /** @param period how long events are batched before a group commit */
-  constructor(
-    components: CoordinatorLoopComponents,
-    period: Milliseconds,
-    carryOut: (campaign: Campaign, effects: readonly CoordinatorEffect[]) => void,
-  ) {
+  constructor(components: CoordinatorLoopComponents, period: Milliseconds, carryOut: EffectRunner) {
     this.#components = components
     this.#period = period
     this.#carryOut = carryOut
@@ -131,18 +111,12 @@ export class CoordinatorLoop {
     this.#cancel = this.#components.timers.after(delay, () => this.#flush())
   }
 
-  /**
-   * Schedules the next flush if events are pending.
-   * @param delay time for more events to join the batch
-   */
+  /** Schedules the next flush if events are pending. More events can join the batch during `delay`. */
   #scheduleNext(delay: Milliseconds = 0): void {
     if (this.#dirty.size > 0) this.#flushIn(delay)
   }
 
-  /**
-   * Syncs a committed transaction to disk, then runs its effects. A failed sync is retried, as the commit cannot be rolled
-   * back.
-   */
+  /** Syncs a committed transaction to disk, then runs its effects. A failed sync is retried: the commit cannot be undone. */
   async #syncAndAcknowledge(stepped: readonly Stepped[]): Promise<void> {
     const { log, timers } = this.#components
     const hasBacklog = this.#dirty.size > 0
@@ -206,10 +180,10 @@ export class CoordinatorLoop {
     campaign.pending = campaign.pending.slice(pending.length)
     if (campaign.state.phase === 'running') {
       const entropy = toHex(this.#components.random.bytes(16))
-      const { clock, trusted, familiar, stopped } = this.#components
+      const { clock, trusted = new Set<never>(), familiar, stopped } = this.#components
       const route = campaign.routes.next()
-      const who = { trusted, ...(familiar && { familiar }), ...(stopped && { stopped }), route }
-      apply({ type: 'assign', now: clock.now(), entropy, ...who }, {})
+      const nodes = { trusted, ...(familiar && { familiar }), ...(stopped && { stopped }), route }
+      apply({ type: 'assign', now: clock.now(), entropy, ...nodes }, {})
     }
     reportLeasesToRouter(campaign.routes, effects, this.#components.clock.now())
     // A record that several events changed is written once.

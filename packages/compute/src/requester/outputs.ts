@@ -14,10 +14,7 @@ interface StoredOutput {
   readonly release: () => void
 }
 
-export interface ByteRange {
-  readonly offset: number
-  readonly length: number
-}
+export type ByteRange = { readonly offset: number; readonly length: number }
 
 /** Stores the outputs of all campaigns: small ones in the journal, large ones as files. */
 export class OutputStore {
@@ -30,20 +27,15 @@ export class OutputStore {
     this.#files = files
   }
 
-  /**
-   * Writes a large output to its file.
-   * @throws AskeeError `compute/journal` if the write fails
-   */
+  /** Writes a large output to its file. Throws `compute/journal` if that fails. */
   async keep(bytes: Uint8Array, digest: Digest): Promise<StoredOutput> {
     const files = this.#files
     if (files === undefined || bytes.byteLength <= MAX_JOURNALED_OUTPUT_BYTES) {
       return { attachments: { outputs: [bytes] }, release: () => undefined }
     }
     try {
-      return {
-        attachments: { files: [digest] },
-        release: await storeAndPinBlock(files, bytes, () => files.put(bytes, digest)),
-      }
+      const release = await storeAndPinBlock(files, bytes, () => files.put(bytes, digest))
+      return { attachments: { files: [digest] }, release }
     } catch (cause) {
       throw new AskeeError('compute/journal', 'an output could not be written', {}, { cause })
     }

@@ -1,13 +1,4 @@
-import {
-  type BlockStore,
-  type CampaignId,
-  type Clock,
-  digestOf,
-  errorText,
-  type Logger,
-  type Milliseconds,
-  type Timers,
-} from '@askee/core'
+import { type CampaignId, digestOf, errorText, type Milliseconds } from '@askee/core'
 import type { ExecutionOutcome, Executor } from '@askee/sandbox'
 import { instrumentInThread } from '@askee/wasm'
 import type { CoordinatorEffect } from '../coordinator/events.ts'
@@ -15,41 +6,26 @@ import type { EngineName, RefereeRun } from '../coordinator/types.ts'
 import { readMemoryGuardLimit } from '../protocol/memory-guard.ts'
 import { Semaphore } from '../semaphore.ts'
 import { type Campaign, openCampaignSharedData, readInput } from './campaign.ts'
-import type { Journal } from './journal.ts'
-import type { CoordinatorLoop } from './loop.ts'
-import type { OutputStore } from './outputs.ts'
+import type { PreparedModule } from './checking.ts'
+import type { RequesterContext } from './context.ts'
 
 /** Maximum number of tasks that the referee runs concurrently, across all campaigns. */
 const MAX_CONCURRENT_RUNS = 2
 const RETRY_DELAY: Milliseconds = 1000
 
-export interface RefereeComponents {
-  readonly journal: Journal
-  readonly outputs: OutputStore
-  readonly blocks: BlockStore
-  readonly loop: CoordinatorLoop
-  readonly clock: Clock
-  readonly timers: Timers
-  readonly logger: Logger
-  /** Provides the requester's own sandbox. */
-  readonly executor: () => Promise<Executor>
-}
-
-interface PreparedModule {
-  readonly bytes: Uint8Array
-  readonly memoryBytes: number
-}
-
 /** Computes disputed and audited tasks in the requester's own sandbox. */
 export class Referee {
-  readonly #components: RefereeComponents
+  readonly #ctx: RequesterContext
+  readonly #executor: () => Promise<Executor>
   readonly #semaphore = new Semaphore(MAX_CONCURRENT_RUNS)
   readonly #modules = new Map<CampaignId, Promise<PreparedModule>>()
   /** The current run of each campaign. */
   readonly #runs = new Map<CampaignId, { readonly task: number; readonly abort: AbortController }>()
 
-  constructor(components: RefereeComponents) {
-    this.#components = components
+  /** @param executor provides the requester's own sandbox */
+  constructor(ctx: RequesterContext, executor: () => Promise<Executor>) {
+    this.#ctx = ctx
+    this.#executor = executor
   }
 
   /** Executes the `referee` effects, and aborts a referee run whose task has been decided meanwhile. */
@@ -71,7 +47,7 @@ export class Referee {
 
   /** Runs one task and reports the result or failure to the coordinator. Never rejects. */
   async #run(campaign: Campaign, run: RefereeRun): Promise<void> {
-    const { loop, clock, logger, outputs } = this.#components
+    const { loop, clock, logger, outputs } = this.#ctx
     const { task } = run
     const abort = new AbortController()
     this.#runs.set(campaign.signed.id, { task, abort })
@@ -101,20 +77,13 @@ export class Referee {
     }
   }
 
-  /**
-   * Reports a failed run to the coordinator. Retries until the report is journaled, because the campaign cannot end without it.
-   */
+  /** Reports a failed run, and retries until the report is journaled, because the campaign cannot end without it. */
   async #reportFailure(campaign: Campaign, task: number, signal: AbortSignal): Promise<void> {
-    const { loop, clock, timers } = this.#components
+    const { loop, clock, timers } = this.#ctx
     while (!signal.aborted) {
       try {
-        return await loop.feed(campaign, {
-          type: 'refereed',
-          now: clock.now(),
-          task,
-          reference: null,
-          cpuTime: 0,
-        })
+        const now = clock.now()
+        return await loop.feed(campaign, { type: 'refereed', now, task, reference: null, cpuTime: 0 })
       } catch {
         await timers.sleep(RETRY_DELAY, signal).catch(() => undefined)
       }
@@ -128,17 +97,17 @@ export class Referee {
   ): Promise<{ outcome: ExecutionOutcome; cpuTime: Milliseconds; engine: EngineName }> {
     const { manifest } = campaign.signed
     const { fuel, outputBytes, wallTime } = manifest.resources
-    const input = await readInput(this.#components, campaign, task)
+    const input = await readInput(this.#ctx, campaign, task)
     const { bytes, memoryBytes } = await this.#module(campaign)
     // An executor started after the requester has stopped would never be shut down.
     signal.throwIfAborted()
-    const executor = await this.#components.executor()
+    const executor = await this.#executor()
     const execution = await executor.execute({
       module: bytes,
       input,
       limits: { fuel, memoryBytes, outputBytes, wallTime: Math.min(wallTime, timeLimit) },
       compiled: 'not-kept',
-      ...(await openCampaignSharedData(this.#components.blocks, campaign)),
+      ...(await openCampaignSharedData(this.#ctx.blocks, campaign)),
       ...(campaign.state.config.engines === 'diverse' && { engine: 'described' }),
     })
     const kill = (): void => void execution.kill('the task is decided').catch(() => undefined)
@@ -152,15 +121,12 @@ export class Referee {
 
   #module({ signed: { id, manifest }, abort }: Campaign): Promise<PreparedModule> {
     const prepare = async (): Promise<PreparedModule> => {
-      const module = await this.#components.blocks.get(manifest.module)
+      const module = await this.#ctx.blocks.get(manifest.module)
       if (module === undefined) throw new Error('the module is no longer stored')
       // As on volunteers: a guarded module's manifest may state less memory, for older nodes.
       const memoryBytes = Math.max(manifest.resources.memoryBytes, readMemoryGuardLimit(module) ?? 0)
-      const { bytes } = await instrumentInThread(
-        module,
-        { abi: 'askee', maxMemoryBytes: memoryBytes },
-        abort.signal,
-      )
+      const options = { abi: 'askee', maxMemoryBytes: memoryBytes } as const
+      const { bytes } = await instrumentInThread(module, options, abort.signal)
       return { bytes, memoryBytes }
     }
     const prepared = this.#modules.get(id) ?? prepare()

@@ -1,4 +1,4 @@
-import type { Digest, Fuel, NodeId, Timestamp } from '@askee/core'
+import type { CampaignId, Digest, Fuel, NodeId, Timestamp } from '@askee/core'
 import type {
   Accusation,
   CampaignOverview,
@@ -54,10 +54,7 @@ export function buildCampaignSummary(
   }
 }
 
-/**
- * Builds the full report by adding outputs to an overview.
- * @param outputOf returns the bytes of an output
- */
+/** Builds the full report by adding the bytes of the outputs to an overview. */
 export function buildCampaignReport(
   overview: CampaignOverview,
   outputOf: (digest: Digest) => Uint8Array | undefined,
@@ -90,7 +87,7 @@ export function buildCampaignOverview(
     assurance: assuranceLevelOf(state.config),
     ...(confidence && { confidence }),
     tasks: state.tasks.map((task, index) => buildTaskOverview(campaign, task, index)),
-    accused: state.accusations.map((record) => buildAccusation(journal, campaign, record)),
+    accused: state.accusations.map((record) => buildAccusation(journal, signed.id, record)),
     credit: new Map(
       Object.entries(state.credit).map(([node, fuel]) => [node as NodeId, BigInt(fuel) as Fuel]),
     ),
@@ -100,7 +97,7 @@ export function buildCampaignOverview(
 
 /** Builds one task's report without its output. */
 export function buildTaskOverview(
-  campaign: Pick<CampaignReportInput, 'signed' | 'state'>,
+  campaign: CampaignReportInput,
   task: TaskRecord,
   index: number,
 ): TaskOverview {
@@ -140,20 +137,13 @@ function resultOf({ output, trap, fuel }: Vote): NonNullable<TaskOverview['resul
 }
 
 /** Builds an accusation with its evidence from the journal. The accused node's own documents come first. */
-export function buildAccusation(
-  journal: Journal,
-  campaign: Pick<CampaignReportInput, 'signed'>,
-  record: AccusationRecord,
-): Accusation {
-  const { id } = campaign.signed
+export function buildAccusation(journal: Journal, id: CampaignId, record: AccusationRecord): Accusation {
   return {
     node: record.node,
     task: taskIdOf(id, record.task),
     lease: record.lease,
     offence: record.offence,
-    evidence: record.evidence
-      .map((digest) => journal.document(id, digest))
-      .filter((document) => document !== undefined),
+    evidence: record.evidence.flatMap((digest) => journal.document(id, digest) ?? []),
     ...(record.proof && { proof: record.proof }),
     ...(record.refereed && { refereed: true }),
   }

@@ -17,7 +17,7 @@ import { verifyManifest } from '../protocol/manifest.ts'
 import { sharedImageOf } from '../protocol/shared-image.ts'
 import { Semaphore } from '../semaphore.ts'
 import { AgreedCheckpointService } from './agreed-checkpoints.ts'
-import { type CampaignAnnouncementHandle, startAnnouncingCampaign } from './announcer.ts'
+import { startAnnouncingCampaign } from './announcer.ts'
 import { type Campaign, createCampaign, decodeInputList } from './campaign.ts'
 import { CampaignBlockIndex } from './campaign-blocks.ts'
 import { toCampaignEvent } from './campaign-events.ts'
@@ -26,14 +26,15 @@ import { CampaignRegistry } from './campaigns.ts'
 import { ResultChecker } from './checking.ts'
 import { LegacyCheckpointService } from './checkpoints.ts'
 import type { RequesterComponents } from './components.ts'
+import type { RequesterContext } from './context.ts'
 import { DisputeResolver } from './dispute-resolver.ts'
 import { prepareCampaign } from './draft.ts'
 import { EffectSender } from './effect-sender.ts'
 import { runCooperatively, runGeneratorToEnd } from './generators.ts'
 import { registerRequesterHandlers } from './handlers.ts'
 import { registerImageTracker } from './image-tracker.ts'
-import { type RequesterInit, resolveRequesterInit } from './init.ts'
-import { createJournal, type Journal, type JournaledCampaign } from './journal.ts'
+import { type RequesterInit, type ResolvedRequesterInit, resolveRequesterInit } from './init.ts'
+import { createJournal, type JournaledCampaign } from './journal.ts'
 import { CoordinatorLoop } from './loop.ts'
 import { JOURNAL_MIGRATIONS } from './migrations.ts'
 import { type ByteRange, OutputStore } from './outputs.ts'
@@ -55,12 +56,11 @@ export function createRequester(components: RequesterComponents, init: Requester
 
 class JournalingRequester implements Requester {
   readonly #components: RequesterComponents
-  readonly #init: ReturnType<typeof resolveRequesterInit>
+  readonly #init: ResolvedRequesterInit
   readonly #listeners = new Set<(event: CampaignEvent) => void>()
   /** Validates one module at a time, because each may take a thread and much memory. */
   readonly #admissions = new Semaphore(1)
   readonly #campaigns = new CampaignRegistry()
-  readonly #announcements = new Map<Campaign, CampaignAnnouncementHandle>()
   readonly #campaignBlocks = new CampaignBlockIndex()
   readonly #routes: Router
   /** Nodes that registered for any campaign. */
@@ -77,73 +77,45 @@ class JournalingRequester implements Requester {
   async start(signal?: AbortSignal): Promise<void> {
     signal?.throwIfAborted()
     if (this.#services !== null) return
-    const { sealing } = this.#components
-    const database = openDatabase(
-      this.#init.journal,
-      JOURNAL_MIGRATIONS,
-      sealing && { ...sealing, late: true },
-    )
+    const components = this.#components
+    const init = this.#init
+    const { mesh, revocations, sealing } = components
+    const database = openDatabase(init.journal, JOURNAL_MIGRATIONS, sealing && { ...sealing, late: true })
     const log = createDeferredSync(database)
     const journal = createJournal(database)
-    const { mesh, clock, revocations, trusted = new Set<NodeId>() } = this.#components
     const loop = new CoordinatorLoop(
-      { ...this.#components, journal, log, trusted },
-      this.#init.commitPeriod,
-      (campaign, effects) => this.#carryOut(campaign, effects),
+      { ...components, journal, log },
+      init.commitPeriod,
+      this.#carryOut.bind(this),
     )
-    const outputs = new OutputStore(journal, this.#components.results)
+    const outputs = new OutputStore(journal, components.results)
     const find = (id: CampaignId): Campaign | undefined => this.#campaigns.current(id)
     const isRegistered = (node: NodeId): boolean => this.#registered.has(node)
-    const checkpoints = new LegacyCheckpointService({ ...this.#components, loop, find, isRegistered })
-    const agreedCheckpoints = new AgreedCheckpointService(
-      { ...this.#components, loop, find, isRegistered },
-      this.#init,
-    )
-    const announcementOf = (campaign: Campaign) => this.#announcements.get(campaign)
-    const monitor = new WorkerMonitor(
-      { ...this.#components, loop, campaigns: this.#campaigns, announcementOf },
-      this.#init,
-    )
-    const delivery = new EffectSender(
-      { ...this.#components, journal, outputs, checkpoints, agreedCheckpoints },
-      this.#init,
-      loop,
-    )
-    const checking = new ResultChecker({ ...this.#components, journal, outputs, loop })
-    const local = { ...this.#components, journal, outputs, loop, executor: () => checking.executor() }
-    const disputing = new DisputeResolver(local, this.#init)
-    const referee = new Referee(local)
+    const ctx: RequesterContext = { ...components, init, journal, outputs, loop, find, isRegistered }
+    const checkpoints = new LegacyCheckpointService(ctx)
+    const agreedCheckpoints = new AgreedCheckpointService(ctx)
+    const monitor = new WorkerMonitor(ctx, this.#campaigns)
+    const delivery = new EffectSender(ctx, checkpoints, agreedCheckpoints)
+    const checking = new ResultChecker(ctx)
+    const disputing = new DisputeResolver(ctx, () => checking.executor())
+    const referee = new Referee(ctx, () => checking.executor())
     const parts = { delivery, checkpoints, agreedCheckpoints, monitor, checking, disputing, referee }
     this.#services = { database, log, journal, outputs, loop, ...parts }
     // Delete output files that a crash left without a journal entry.
     await outputs.tidy()
     for (const stored of journal.load()) await this.#resume(stored)
-    const reputation = createJournalReputationSource(database, this.#components.reputation)
+    const reputation = createJournalReputationSource(database, components.reputation)
     this.#cleanup.push(
-      registerRequesterHandlers({
-        mesh,
-        clock,
-        verifyToken: this.#components.verifyToken,
-        reputation,
-        mayWork: this.#components.mayWork ?? (() => true),
-        onConsent: this.#components.onConsent ?? (() => undefined),
-        loop,
-        routes: this.#routes,
-        find,
-        maxNodes: this.#init.maxNodes,
-        random: this.#components.random,
-        version: this.#init.version,
-        isRegistered,
-      }),
-      registerCampaignStatusHandler({ mesh, clock, find, isRegistered }),
-      registerImageTracker({ ...this.#components, loop, find, isRegistered }),
+      ...registerRequesterHandlers({ ...ctx, reputation, routes: this.#routes }),
+      registerCampaignStatusHandler(ctx),
+      registerImageTracker(ctx),
       checkpoints.open(),
       agreedCheckpoints.open(),
       () => monitor.stop(),
       revocations?.onRevoked(({ tokens }) => monitor.revoked(tokens)) ?? (() => {}),
       mesh.onPeer((peer, state) => {
         if (state === 'disconnected') monitor.disconnected(peer)
-        else for (const announcement of this.#announcements.values()) announcement.joined()
+        else for (const { announcer } of this.#campaigns.currents()) announcer?.joined()
       }),
     )
   }
@@ -153,7 +125,7 @@ class JournalingRequester implements Requester {
     if (services === null) return
     this.#services = null
     for (const clean of this.#cleanup.splice(0)) clean()
-    for (const announcement of this.#announcements.values()) announcement.end()
+    for (const { announcer } of this.#campaigns.currents()) announcer?.end()
     services.loop.stop()
     const stopped = new AskeeError('compute/stopped', 'the requester has stopped')
     for (const campaign of this.#campaigns.currents()) {
@@ -161,7 +133,6 @@ class JournalingRequester implements Requester {
       for (const unpin of campaign.unpin.splice(0)) unpin()
       campaign.finished.reject(stopped)
     }
-    this.#announcements.clear()
     this.#campaignBlocks.clear()
     this.#registered.clear()
     this.#campaigns.clear()
@@ -197,16 +168,11 @@ class JournalingRequester implements Requester {
 
   report(id: CampaignId): CampaignReport {
     const { journal } = this.#started()
-    return buildCampaignReport(
-      buildCampaignOverview(journal, this.#read(id), this.#components.clock.now()),
-      (digest) => {
-        if (!journal.hasFile(this.find(id), digest)) return journal.blob(this.find(id), digest)
-        throw new AskeeError(
-          'compute/large-results',
-          'results above 64 KiB are read one by one, with output()',
-        )
-      },
-    )
+    const overview = buildCampaignOverview(journal, this.#read(id), this.#components.clock.now())
+    return buildCampaignReport(overview, (digest) => {
+      if (!journal.hasFile(overview.id, digest)) return journal.blob(overview.id, digest)
+      throw new AskeeError('compute/large-results', 'results above 64 KiB are read one by one, with output()')
+    })
   }
 
   async overview(id: CampaignId): Promise<CampaignOverview> {
@@ -243,10 +209,8 @@ class JournalingRequester implements Requester {
     const now = this.#components.clock.now()
     if (campaign !== undefined) await this.#started().loop.feed(campaign, { type: 'cancelled', now, reason })
     if ((campaign ?? this.#read(id)).state.phase === 'cancelled') return
-    throw new AskeeError(
-      'compute/over',
-      `every task of the campaign ${id} is decided: nothing is left to cancel`,
-    )
+    const text = `every task of the campaign ${id} is decided: nothing is left to cancel`
+    throw new AskeeError('compute/over', text)
   }
 
   async wait(id: CampaignId, signal?: AbortSignal): Promise<CampaignReport> {
@@ -302,10 +266,10 @@ class JournalingRequester implements Requester {
   /** Resumes a journaled campaign from its last durable state. */
   async #resume(stored: JournaledCampaign): Promise<void> {
     const { journal, loop, agreedCheckpoints } = this.#started()
+    const { blocks, clock } = this.#components
     const signed = verifyManifest(stored.manifest)
-    const list =
-      journal.blob(signed.id, signed.manifest.inputs) ??
-      (await this.#components.blocks.get(signed.manifest.inputs))
+    const { manifest } = signed
+    const list = journal.blob(signed.id, manifest.inputs) ?? (await blocks.get(manifest.inputs))
     const inputs = list === undefined ? [] : decodeInputList(list)
     const { submitted, state } = stored
     for (const node of Object.keys(state.nodes)) this.#registered.add(node as NodeId)
@@ -314,23 +278,18 @@ class JournalingRequester implements Requester {
     if (state.phase !== 'running') {
       this.#campaigns.add(campaign)
       campaign.finished.resolve()
-      if (Object.keys(state.unsettled).length === 0) {
-        this.#end(campaign, stored.isTidy)
-        return
-      }
+      if (Object.keys(state.unsettled).length === 0) return this.#end(campaign, stored.isTidy)
     } else {
-      const { module, inputs: list } = signed.manifest
-      for (const digest of new Set([module, list, ...this.#largeInputs(campaign)])) {
-        campaign.unpin.push(this.#components.blocks.pin(digest))
-      }
-      const image = sharedImageOf(signed.manifest)
+      const large = inputs.filter((digest) => !journal.holds(signed.id, digest))
+      for (const digest of new Set([manifest.module, manifest.inputs, ...large]))
+        campaign.unpin.push(blocks.pin(digest))
+      const image = sharedImageOf(manifest)
       // Lost shared data, like a lost input, fails the downloads of volunteers and not the start of this node.
-      const pinned =
-        image && (await pinImage(this.#components.blocks, image, campaign.unpin).catch(() => undefined))
+      const pinned = image && (await pinImage(blocks, image, campaign.unpin).catch(() => undefined))
       campaign.chunks = pinned?.chunks ?? []
       await agreedCheckpoints.restore(campaign)
       this.#open(campaign)
-      const now = this.#components.clock.monotonic()
+      const now = clock.monotonic()
       for (const lease of state.leases.values()) {
         if (lease.stage !== 'live' && !lease.away) continue
         // This node's downtime does not count against its workers' leases.
@@ -338,51 +297,39 @@ class JournalingRequester implements Requester {
         monitorLease(campaign.liveness, lease.id, lease.node, now, now + span, 'unknown')
       }
     }
-    loop.post(campaign, { type: 'resumed', now: this.#components.clock.now() })
+    loop.post(campaign, { type: 'resumed', now: clock.now() })
   }
 
   #open(campaign: Campaign): void {
-    const { signed } = campaign
     this.#campaigns.add(campaign)
     this.#campaignBlocks.add(campaign)
     campaign.finished.promise.catch(() => undefined)
-    const { announceFirst: first, announceLongest: longest } = this.#init
-    this.#announcements.set(campaign, startAnnouncingCampaign(this.#components, { first, longest }, signed))
+    campaign.announcer = startAnnouncingCampaign(this.#components, this.#init, campaign.signed)
     this.#started().monitor.begin()
-  }
-
-  #largeInputs(campaign: Campaign): readonly Campaign['inputs'][number][] {
-    const { journal } = this.#started()
-    return campaign.inputs.filter((digest) => !journal.holds(campaign.signed.id, digest))
   }
 
   #carryOut(campaign: Campaign, effects: readonly CoordinatorEffect[]): void {
     const services = this.#services
     if (services === null) return
-    services.delivery.carryOut(campaign, effects)
-    services.agreedCheckpoints.carryOut(campaign, effects)
-    services.checking.carryOut(campaign, effects)
-    services.disputing.carryOut(campaign, effects)
-    services.referee.carryOut(campaign, effects)
+    const { delivery, agreedCheckpoints, checking, disputing, referee, journal } = services
+    const { id } = campaign.signed
+    for (const service of [delivery, agreedCheckpoints, checking, disputing, referee])
+      service.carryOut(campaign, effects)
     for (const effect of effects) {
       if (effect.type === 'finished') this.#finish(campaign)
       if (effect.type === 'registered') this.#registered.add(effect.node)
-      const event = toCampaignEvent(campaign.signed.id, effect, (record) =>
-        buildAccusation(services.journal, campaign, record),
-      )
+      const event = toCampaignEvent(id, effect, (record) => buildAccusation(journal, id, record))
       if (event !== undefined) this.#emit(event)
     }
     const { state } = campaign
     const isOver = state.phase !== 'running' && Object.keys(state.unsettled).length === 0
-    if (isOver && this.#campaigns.current(campaign.signed.id) === campaign) this.#end(campaign, false)
+    if (isOver && this.#campaigns.current(id) === campaign) this.#end(campaign, false)
   }
 
   /** Frees a fully settled campaign's memory, and deletes the stored data that only a running campaign needs. */
   #end(campaign: Campaign, isTidy: boolean): void {
     const { journal, outputs, delivery, checking, referee } = this.#started()
-    delivery.forget(campaign)
-    checking.forget(campaign)
-    referee.forget(campaign)
+    for (const service of [delivery, checking, referee]) service.forget(campaign)
     this.#campaigns.end(campaign, this.#components.clock.now())
     if (isTidy) return
     this.#runCooperatively(journal.tidy(campaign.signed.id, campaign.state))
@@ -399,8 +346,8 @@ class JournalingRequester implements Requester {
   }
 
   #finish(campaign: Campaign): void {
-    this.#announcements.get(campaign)?.end()
-    this.#announcements.delete(campaign)
+    campaign.announcer?.end()
+    delete campaign.announcer
     this.#campaignBlocks.remove(campaign)
     for (const unpin of campaign.unpin.splice(0)) unpin()
     campaign.finished.resolve()
@@ -418,13 +365,10 @@ class JournalingRequester implements Requester {
 }
 
 /** The resources and services that exist between `start` and `stop`. */
-interface Services {
+interface Services extends Pick<RequesterContext, 'journal' | 'outputs' | 'loop'> {
   readonly monitor: WorkerMonitor
   readonly database: Database
   readonly log: DeferredSync
-  readonly journal: Journal
-  readonly outputs: OutputStore
-  readonly loop: CoordinatorLoop
   readonly delivery: EffectSender
   readonly checkpoints: LegacyCheckpointService
   readonly agreedCheckpoints: AgreedCheckpointService

@@ -17,7 +17,7 @@ export interface RevealResponse {
   /** Leases that the worker refused, does not know, or revealed with an invalid output. */
   readonly lost: { lease: LeaseId; reason: string }[]
   /** Requested leases that the response does not cover. They are requested again. */
-  readonly left: LeaseId[]
+  readonly left: Set<LeaseId>
 }
 
 /**
@@ -38,7 +38,7 @@ export function parseRevealResponse(
     inline: { reveals: [], outputs: [] },
     large: [],
     lost: [],
-    left: [],
+    left,
   }
   for (const lease of answer.unknown) {
     if (left.delete(lease)) out.lost.push({ lease, reason: 'unknown-to-worker' })
@@ -61,7 +61,6 @@ export function parseRevealResponse(
       } else out.lost.push({ lease: receipt.lease, reason: 'output-missing' })
     }
   }
-  out.left.push(...left)
   return out
 }
 

@@ -1,13 +1,4 @@
-import {
-  AskeeError,
-  type Clock,
-  digestOf,
-  type LeaseId,
-  type Mesh,
-  type Milliseconds,
-  type NodeId,
-  type Timers,
-} from '@askee/core'
+import { AskeeError, digestOf, type LeaseId, type Milliseconds, type NodeId } from '@askee/core'
 import type { RevealedResult } from '../coordinator/events.ts'
 import { isInContact } from '../coordinator/liveness.ts'
 import { BASELINE_MAX_OUTPUT_BYTES, MAX_REVEAL_OUTPUT_BYTES } from '../protocol/names.ts'
@@ -15,26 +6,15 @@ import { refusalCodeOf } from '../protocol/refusal.ts'
 import { SLOWEST_BYTES_PER_MS } from '../protocol/task-limits.ts'
 import { Semaphore } from '../semaphore.ts'
 import type { Campaign, JournalAttachments } from './campaign.ts'
+import type { RequesterContext } from './context.ts'
 import { BlockDownloadRacer } from './download-race.ts'
-import type { CoordinatorLoop } from './loop.ts'
-import type { OutputStore } from './outputs.ts'
 import { parseRevealResponse, type RevealResponse } from './reveal-response.ts'
 
-export interface RevealCollectorComponents {
-  readonly mesh: Mesh
-  readonly clock: Clock
-  readonly timers: Timers
-  readonly loop: CoordinatorLoop
-  readonly outputs: OutputStore
-  /** Sends a reveal request to the worker and returns its response. */
-  readonly ask: (campaign: Campaign, node: NodeId, leases: readonly LeaseId[]) => Promise<Uint8Array>
-}
+/** Sends a reveal request to the worker and returns its response. */
+type RequestReveal = (campaign: Campaign, node: NodeId, leases: readonly LeaseId[]) => Promise<Uint8Array>
 
-export interface RevealCollectorInit {
-  /** How long to retry a worker that does not respond. A worker that responds is retried for the policy's `revealTimeout`. */
-  readonly retryFor: Milliseconds
-  readonly retryDelay: Milliseconds
-}
+/** The leases whose large outputs were not fetched, and the error that stopped the downloads, or null. */
+type Unfetched = { leases: LeaseId[]; error: unknown }
 
 /** Maximum bytes of large outputs being downloaded at once, across all workers. */
 const FETCH_BUDGET_BYTES = 64 * 1024 * 1024
@@ -46,31 +26,29 @@ const HUGE_FETCH_BUDGET_BYTES = 256 * 1024 * 1024
  * within a byte budget that all workers share. The reveal timeout does not run during a download.
  */
 export class RevealCollector {
-  readonly #components: RevealCollectorComponents
-  readonly #init: RevealCollectorInit
+  readonly #ctx: RequesterContext
+  readonly #ask: RequestReveal
   readonly #budget = new Semaphore(FETCH_BUDGET_BYTES)
   readonly #hugeBudget = new Semaphore(HUGE_FETCH_BUDGET_BYTES)
   /** Races downloads of the same output, so that a slow worker cannot delay an output that another worker also has. */
   readonly #downloads = new BlockDownloadRacer()
 
-  constructor(components: RevealCollectorComponents, init: RevealCollectorInit) {
-    this.#components = components
-    this.#init = init
+  constructor(ctx: RequesterContext, ask: RequestReveal) {
+    this.#ctx = ctx
+    this.#ask = ask
   }
 
   /** Collects a worker's results for these leases. Never rejects: unrevealed leases are reported as lost. */
   async reveal(campaign: Campaign, node: NodeId, batch: readonly LeaseId[]): Promise<void> {
-    const { clock, timers, ask } = this.#components
+    const { clock, timers, init } = this.#ctx
     let left = batch
     let since = clock.monotonic()
     while (left.length > 0 && !campaign.abort.signal.aborted) {
       try {
-        const round = parseRevealResponse(campaign, node, left, await ask(campaign, node, left))
+        const round = parseRevealResponse(campaign, node, left, await this.#ask(campaign, node, left))
         this.#lose(campaign, node, round.lost)
         const { reveals, outputs } = round.inline
-        if (reveals.length > 0) {
-          this.#feed(campaign, node, round, reveals, { outputs }).catch(() => undefined)
-        }
+        if (reveals.length > 0) this.#feed(campaign, node, round, reveals, { outputs }).catch(() => undefined)
         const missing = await this.#fetchAll(campaign, node, round)
         const before = left.length
         left = [...round.left, ...missing.leases]
@@ -84,14 +62,10 @@ export class RevealCollector {
         if (code === 'mesh/stopped' || code === 'compute/stopped') return
         if (this.#isFinal(campaign, node, code, clock.monotonic() - since)) {
           const reason = this.#reasonOf(campaign, node, code)
-          this.#lose(
-            campaign,
-            node,
-            left.map((lease) => ({ lease, reason })),
-          )
-          return
+          const lost = left.map((lease) => ({ lease, reason }))
+          return this.#lose(campaign, node, lost)
         }
-        await timers.sleep(this.#init.retryDelay, campaign.abort.signal).catch(() => undefined)
+        await timers.sleep(init.retryDelay, campaign.abort.signal).catch(() => undefined)
       }
     }
   }
@@ -101,10 +75,8 @@ export class RevealCollector {
     // A full local disk is not the worker's fault.
     if (code === 'compute/journal') return false
     if (code !== 'compute/busy' && !code.startsWith('mesh/')) return true
-    const timeout = this.#isReachable(campaign, node)
-      ? campaign.state.config.policy.revealTimeout
-      : this.#init.retryFor
-    return waited >= timeout
+    const { revealTimeout } = campaign.state.config.policy
+    return waited >= (this.#isReachable(campaign, node) ? revealTimeout : this.#ctx.init.retryFor)
   }
 
   #reasonOf(campaign: Campaign, node: NodeId, code: string): string {
@@ -118,47 +90,38 @@ export class RevealCollector {
 
   /** Whether the worker is reachable. A sleeping machine may appear connected for a while, but sends no heartbeats. */
   #isReachable({ liveness }: Campaign, node: NodeId): boolean {
-    const { mesh, clock } = this.#components
+    const { mesh, clock } = this.#ctx
     return mesh.peers().includes(node) && isInContact(liveness, node, clock.monotonic())
   }
 
-  /** Downloads the large outputs of one response. Returns the leases that were not fetched, and the error. */
-  async #fetchAll(
-    campaign: Campaign,
-    node: NodeId,
-    round: RevealResponse,
-  ): Promise<{ leases: LeaseId[]; error: unknown }> {
-    const missing: { leases: LeaseId[]; error: unknown } = { leases: [], error: null }
+  /** Downloads the large outputs of one response. */
+  async #fetchAll(campaign: Campaign, node: NodeId, round: RevealResponse): Promise<Unfetched> {
+    const missing: Unfetched = { leases: [], error: null }
     if (round.large.length === 0) return missing
-    const { clock, loop, timers } = this.#components
+    const { clock, loop, timers } = this.#ctx
     // While a download is running, none of this worker's reveals counts as withheld.
     const progress = (): void => loop.post(campaign, { type: 'progressed', now: clock.now(), node })
     const { revealTimeout } = campaign.state.config.policy
     const stop = timers.every(Math.max(1, Math.floor(revealTimeout / 3)), progress)
     progress()
     let budget = MAX_REVEAL_OUTPUT_BYTES
-    try {
-      for (const reveal of round.large) {
-        if (budget <= 0 || missing.error !== null || campaign.abort.signal.aborted) {
+    for (const reveal of round.large) {
+      try {
+        if (budget <= 0 || missing.error !== null || campaign.abort.signal.aborted)
           missing.leases.push(reveal.lease)
-          continue
-        }
-        try {
-          budget -= await this.#fetch(campaign, node, round, reveal)
-        } catch (error) {
-          missing.leases.push(reveal.lease)
-          missing.error = error
-        }
+        else budget -= await this.#fetch(campaign, node, round, reveal)
+      } catch (error) {
+        missing.leases.push(reveal.lease)
+        missing.error = error
       }
-    } finally {
-      stop()
     }
+    stop()
     return missing
   }
 
   /** Fetches and journals one output, and returns its size. */
   #fetch(campaign: Campaign, node: NodeId, round: RevealResponse, reveal: RevealedResult): Promise<number> {
-    const { mesh, timers, outputs } = this.#components
+    const { mesh, timers, outputs } = this.#ctx
     const maxBytes = campaign.signed.manifest.resources.outputBytes
     return this.#budget.use(Math.min(maxBytes, BASELINE_MAX_OUTPUT_BYTES), async () => {
       const done = Promise.withResolvers<void>()
@@ -191,12 +154,8 @@ export class RevealCollector {
             }),
           ))
         const stored = await outputs.keep(bytes, output)
-        try {
-          // The download time does not count against later reveals.
-          await this.#feed(campaign, node, round, [reveal], stored.attachments)
-        } finally {
-          stored.release()
-        }
+        // The download time does not count against later reveals.
+        await this.#feed(campaign, node, round, [reveal], stored.attachments).finally(stored.release)
         return bytes.byteLength
       } finally {
         cancel()
@@ -212,7 +171,7 @@ export class RevealCollector {
     reveals: RevealedResult[],
     output: JournalAttachments,
   ): Promise<void> {
-    const { loop, clock } = this.#components
+    const { loop, clock } = this.#ctx
     const document = digestOf(bytes)
     const attachments = { ...output, documents: [{ kind: 'receipts', bytes }] } as const
     return loop.feed(campaign, { type: 'revealed', now: clock.now(), node, document, reveals }, attachments)
@@ -221,6 +180,6 @@ export class RevealCollector {
   #lose(campaign: Campaign, node: NodeId, lost: readonly { lease: LeaseId; reason: string }[]): void {
     if (lost.length === 0 || campaign.abort.signal.aborted) return
     const losses = lost.map(({ lease, reason }) => ({ lease, node, reason }))
-    this.#components.loop.post(campaign, { type: 'lost', now: this.#components.clock.now(), losses })
+    this.#ctx.loop.post(campaign, { type: 'lost', now: this.#ctx.clock.now(), losses })
   }
 }

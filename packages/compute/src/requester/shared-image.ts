@@ -6,7 +6,6 @@ import {
   encodeChunkList,
   IMAGE_CHUNK_BYTES,
   type ImageRef,
-  imageNotStoredError,
   readChunkDigests,
   sizeOfChunk,
 } from '../protocol/shared-image.ts'
@@ -83,15 +82,4 @@ export async function pinImage(
     isComplete &&= (await blocks.sizeOf(chunk)) === sizeOfChunk(image, index)
   }
   return { chunks, isComplete }
-}
-
-/** Like `pinImage`, for a new campaign. @throws AskeeError `compute/shared` if any block is missing */
-export async function pinCompleteImage(
-  blocks: BlockStore,
-  image: ImageRef,
-  unpin: (() => void)[],
-): Promise<readonly Digest[]> {
-  const { chunks, isComplete } = await pinImage(blocks, image, unpin)
-  if (!isComplete) throw imageNotStoredError(image)
-  return chunks
 }

@@ -1,14 +1,4 @@
-import {
-  AskeeError,
-  BoundedMap,
-  type Digest,
-  digestOf,
-  fromHex,
-  type NodeId,
-  type Random,
-  toHex,
-  utf8,
-} from '@askee/core'
+import { AskeeError, BoundedMap, type Digest, digestOf, fromHex, type Random, toHex, utf8 } from '@askee/core'
 import type { Identity } from '@askee/keys'
 import {
   FACTORS_PROOF_FEATURE,
@@ -20,12 +10,10 @@ import {
 import { type AdmittedModuleInfo, instrumentInThread } from '@askee/wasm'
 import type { CampaignSpec } from '../api.ts'
 import { DEFAULT_REFEREE_SHARE } from '../coordinator/referee.ts'
-import type { CoordinatorConfig, CoordinatorPolicy } from '../coordinator/state.ts'
 import type { AdaptivePolicy, RefereePolicy } from '../coordinator/types.ts'
 import type { ProtocolFeature } from '../protocol/features.ts'
 import {
   chooseManifestVersion,
-  enginePolicyOf,
   extendManifest,
   MAX_CAMPAIGN_DURATION,
   MAX_DURATION_BY_KIND,
@@ -39,9 +27,11 @@ import {
   BASELINE_MAX_OUTPUT_BYTES,
   MAX_MODULE_BYTES,
 } from '../protocol/names.ts'
-import { SLOWEST_BYTES_PER_MS } from '../protocol/task-limits.ts'
 
 type Spec = Omit<CampaignSpec, 'inputs'>
+type Memory = Partial<Pick<AdmittedModuleInfo, 'memory'>>
+
+const invalid = (text: string): AskeeError => new AskeeError('compute/spec', text)
 
 /** The highest memory limit, in bytes, that a node without the feature `long-tasks` accepts. */
 const OLDER_NODE_MEMORY = 1024 ** 3
@@ -53,14 +43,12 @@ const admissions = new BoundedMap<string, AdmittedModuleInfo>(16)
  * Validates a task module.
  * @throws AskeeError `compute/spec`, or the admission error of a module that no node would run
  */
-export async function validateTaskModule({
-  module,
-  resources,
-}: Pick<CampaignSpec, 'module' | 'resources'>): Promise<AdmittedModuleInfo> {
-  if (module.byteLength > MAX_MODULE_BYTES) {
-    const text = `the module: expected at most ${MAX_MODULE_BYTES} bytes, received ${module.byteLength}`
-    throw new AskeeError('compute/spec', text)
-  }
+export async function validateTaskModule(
+  spec: Pick<Spec, 'module' | 'resources'>,
+): Promise<AdmittedModuleInfo> {
+  const { module, resources } = spec
+  if (module.byteLength > MAX_MODULE_BYTES)
+    throw invalid(`the module: expected at most ${MAX_MODULE_BYTES} bytes, received ${module.byteLength}`)
   const options = { abi: 'askee', maxMemoryBytes: resources.memoryBytes } as const
   const key = `${digestOf(module)}/${resources.memoryBytes}`
   const admission = admissions.get(key) ?? (await instrumentInThread(module, options)).admission
@@ -69,7 +57,7 @@ export async function validateTaskModule({
   const guarded = readMemoryGuardLimit(module) ?? 0
   if (guarded > resources.memoryBytes) {
     const text = `the module was prepared for ${guarded} bytes of memory, but the campaign allows ${resources.memoryBytes}: raise the memory limit or prepare the module again`
-    throw new AskeeError('compute/spec', text)
+    throw invalid(text)
   }
   return admission
 }
@@ -83,7 +71,7 @@ export function buildSignedManifest(
   components: { identity: Identity; random: Random },
   spec: Spec,
   inputs: { readonly list: Digest; readonly count: number; readonly largest: number },
-  admission: Pick<AdmittedModuleInfo, 'deepStack'> & Partial<Pick<AdmittedModuleInfo, 'memory'>>,
+  admission: Pick<AdmittedModuleInfo, 'deepStack'> & Memory,
   now: number,
   secret?: string,
 ): SignedManifest {
@@ -105,7 +93,7 @@ export function buildSignedManifest(
   if (spec.prove === 'factors') needs.push(FACTORS_PROOF_FEATURE)
   const signed = signManifest(components.identity, {
     ...chooseManifestVersion(spec.engines ?? 'any', needs),
-    requester: components.identity.id as NodeId,
+    requester: components.identity.id,
     purpose: spec.purpose,
     kind: spec.kind,
     module: digestOf(spec.module),
@@ -129,7 +117,7 @@ export function buildSignedManifest(
  */
 function baselineOf(
   { module, resources, baseline = resources }: Spec,
-  admission: Partial<Pick<AdmittedModuleInfo, 'memory'>>,
+  admission: Memory,
 ): NonNullable<Spec['baseline']> {
   const wallTime = Math.min(baseline.wallTime, resources.wallTime)
   const lower = Math.min(baseline.memoryBytes, resources.memoryBytes, OLDER_NODE_MEMORY)
@@ -146,19 +134,11 @@ export function deriveManifestNonce(secret: string): Uint8Array {
   return fromHex(digestOf(fromHex(secret))).subarray(0, 16)
 }
 
-/**
- * Rejects options that conflict with using a checker. In a campaign with a checker, each result comes from a single node.
- * @throws AskeeError `compute/spec`
- */
-export function assertOptionsAllowChecker(
-  { assurance, engines }: Pick<CampaignSpec, 'assurance' | 'engines'>,
-  hasExecutor: boolean,
-): void {
-  if (!hasExecutor) throw new AskeeError('compute/spec', 'check: this node has no sandbox for checkers')
+/** Rejects options that conflict with a checker, under which each result comes from a single node. */
+export function assertOptionsAllowChecker({ assurance, engines }: Spec, hasExecutor: boolean): void {
+  if (!hasExecutor) throw invalid('check: this node has no sandbox for checkers')
   const other = assurance === 'adaptive' ? 'assurance adaptive' : engines === 'diverse' && 'engines diverse'
-  if (other) {
-    throw new AskeeError('compute/spec', `check: one node computes each task; leave out ${other}`)
-  }
+  if (other) throw invalid(`check: one node computes each task; leave out ${other}`)
 }
 
 /**
@@ -167,23 +147,16 @@ export function assertOptionsAllowChecker(
  * @throws AskeeError `compute/spec`, `proofs/unavailable` if this node cannot verify proofs
  */
 export function withZkProofVerifier(spec: Spec, prover: Pick<Prover, 'hindrance'> | undefined): Spec {
-  if (spec.check !== undefined) {
-    throw new AskeeError(
-      'compute/spec',
-      'prove: a checker sees answers, which are not shown; leave out check',
-    )
-  }
+  if (spec.check !== undefined)
+    throw invalid('prove: a checker sees answers, which are not shown; leave out check')
   const hindrance = prover === undefined ? 'this node has no proof verifier' : prover.hindrance()
   if (hindrance !== null)
     throw new AskeeError('proofs/unavailable', `no proof could be verified here: ${hindrance}`)
   const { resources } = spec
   const memoryBytes = Math.max(resources.memoryBytes, PROVING_MEMORY_BYTES)
   const outputBytes = Math.max(resources.outputBytes, MAX_PROOF_DOCUMENT_BYTES)
-  return {
-    ...spec,
-    check: utf8(FACTORS_PROOF_FEATURE),
-    resources: { ...resources, memoryBytes, outputBytes },
-  }
+  const check = utf8(FACTORS_PROOF_FEATURE)
+  return { ...spec, check, resources: { ...resources, memoryBytes, outputBytes } }
 }
 
 /**
@@ -204,116 +177,26 @@ export async function assertFactorableInputs(
   }
 }
 
-/**
- * Whether the campaign's results can be disputed by comparing execution traces. The campaign must have no shared data, because
- * a task must fit into a fraud proof. It must not be `diverse` either, because a fraud proof is checked on only one engine.
- */
-export function isDisputable(
-  { engines, shared, module }: Pick<CampaignSpec, 'engines' | 'shared' | 'module'>,
-  largest: number,
-): boolean {
-  const fitsProof =
-    shared === undefined &&
-    largest <= BASELINE_MAX_INPUT_BYTES &&
-    module.byteLength <= BASELINE_MAX_MODULE_BYTES
-  return fitsProof && engines !== 'diverse'
-}
-
-/**
- * The referee's settings for a request, or undefined if a checker or the majority decides.
- * @throws AskeeError `compute/spec`
- */
-export function createRefereePolicy(
-  random: Random,
-  { referee = true, refereeBudget, check }: Pick<CampaignSpec, 'referee' | 'refereeBudget' | 'check'>,
-): RefereePolicy | undefined {
+/** The referee's settings for a request, or undefined if a checker or the majority decides. */
+export function createRefereePolicy(random: Random, spec: Spec): RefereePolicy | undefined {
+  const { referee = true, refereeBudget, check } = spec
   if (!referee || check !== undefined) return undefined
   const share = refereeBudget === undefined ? DEFAULT_REFEREE_SHARE : refereeBudget / 100
-  if (!(share >= 0 && share <= 1)) {
-    throw new AskeeError(
-      'compute/spec',
-      `refereeBudget: expected 0 to 100 percent, received ${refereeBudget}`,
-    )
-  }
-  return { secret: toHex(random.bytes(32)), share }
+  if (share >= 0 && share <= 1) return { secret: toHex(random.bytes(32)), share }
+  throw invalid(`refereeBudget: expected 0 to 100 percent, received ${refereeBudget}`)
 }
 
 /** Default limit on provisional results at a time. */
 const DEFAULT_PROVISIONAL = 1000
-
-/**
- * Maximum output size of a provisional result. Its volunteer must store it, within the consent's disk limit, until it is
- * accepted.
- */
+/** Maximum output size of a provisional result, which its volunteer stores within the consent's disk limit until accepted. */
 const MAX_PROVISIONAL_OUTPUT_BYTES = 1_048_576
 
-/**
- * The adaptive policy for a request, or undefined if it is not adaptive.
- * @throws AskeeError `compute/spec`
- */
-export function createAdaptivePolicy(
-  random: Random,
-  {
-    assurance,
-    provisional = DEFAULT_PROVISIONAL,
-    resources,
-  }: Pick<CampaignSpec, 'assurance' | 'provisional' | 'resources'>,
-): AdaptivePolicy | undefined {
+/** The adaptive policy for a request, or undefined if it is not adaptive. */
+export function createAdaptivePolicy(random: Random, spec: Spec): AdaptivePolicy | undefined {
+  const { assurance, provisional = DEFAULT_PROVISIONAL, resources } = spec
   if (assurance !== 'adaptive') return undefined
-  if (!Number.isSafeInteger(provisional) || provisional < 0) {
-    throw new AskeeError(
-      'compute/spec',
-      `provisional: expected a whole number from 0, received ${provisional}`,
-    )
-  }
+  if (!Number.isSafeInteger(provisional) || provisional < 0)
+    throw invalid(`provisional: expected a whole number from 0, received ${provisional}`)
   const isLarge = resources.outputBytes > MAX_PROVISIONAL_OUTPUT_BYTES
   return { secret: toHex(random.bytes(32)), provisional: isLarge ? 0 : provisional }
-}
-
-/**
- * Derives the coordinator's configuration from a manifest.
- * @param largest the most bytes that a worker may have to download for one lease
- */
-export function buildCoordinatorConfig(
-  { id, manifest, base }: SignedManifest,
-  policy: CoordinatorPolicy,
-  largest: number,
-  {
-    adaptive,
-    audited = false,
-    referee,
-    check,
-    disputes = false,
-    claims = false,
-    stallTimeout,
-    hasLessMemory = false,
-  }: {
-    readonly adaptive?: AdaptivePolicy | undefined
-    readonly audited?: boolean
-    readonly referee?: RefereePolicy | undefined
-    readonly check?: Digest | undefined
-    readonly disputes?: boolean
-    readonly claims?: boolean | undefined
-    readonly stallTimeout?: number | undefined
-    readonly hasLessMemory?: boolean
-  } = {},
-): CoordinatorConfig {
-  return {
-    campaign: id,
-    f: manifest.f,
-    count: manifest.count,
-    deadline: manifest.deadline,
-    ...(stallTimeout !== undefined && { stallTimeout }),
-    ...(base && { base: { deadline: base.manifest.deadline, hasLessMemory } }),
-    minReputation: manifest.minReputation,
-    wallTime: manifest.resources.wallTime,
-    engines: enginePolicyOf(manifest),
-    ...(adaptive && { adaptive }),
-    ...(audited && { audited }),
-    ...(referee && { referee }),
-    ...(check && { check }),
-    ...(disputes && { disputes }),
-    ...(claims && { claims }),
-    policy: { ...policy, leaseSlack: policy.leaseSlack + Math.ceil(largest / SLOWEST_BYTES_PER_MS) },
-  }
 }

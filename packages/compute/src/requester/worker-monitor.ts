@@ -1,52 +1,33 @@
 import type { RevokedToken } from '@askee/consent'
-import type { Clock, Mesh, Milliseconds, NodeId, Timers } from '@askee/core'
+import type { Milliseconds, NodeId } from '@askee/core'
 import { extendTimeoutsAfterSleep, findLostLeases } from '../coordinator/liveness.ts'
 import { hasTaskWithoutVolunteers } from '../coordinator/shortage.ts'
-import type { CampaignAnnouncementHandle } from './announcer.ts'
 import type { Campaign } from './campaign.ts'
 import type { CampaignRegistry } from './campaigns.ts'
-import type { CoordinatorLoop } from './loop.ts'
+import type { RequesterContext } from './context.ts'
 
 /** The loss reason for leases under a revoked consent. */
 const REVOKED = 'consent/revoked'
 /** A timer that is late by more than this indicates that the machine slept or the process was suspended. */
 const SUSPEND_THRESHOLD: Milliseconds = 1000
 
-export interface WorkerMonitorComponents {
-  readonly mesh: Mesh
-  readonly clock: Clock
-  readonly timers: Timers
-  readonly loop: CoordinatorLoop
-  readonly campaigns: CampaignRegistry
-  readonly announcementOf: (campaign: Campaign) => CampaignAnnouncementHandle | undefined
-}
-
-export interface WorkerMonitorInit {
-  readonly sweepPeriod: Milliseconds
-  /** How long a disconnected worker has to reconnect. */
-  readonly disconnectGrace: Milliseconds
-}
-
 /** Detects workers that drop out of running campaigns: by silence, disconnection or a revoked consent. */
 export class WorkerMonitor {
-  readonly #components: WorkerMonitorComponents
-  readonly #init: WorkerMonitorInit
+  readonly #ctx: RequesterContext
+  readonly #campaigns: CampaignRegistry
   readonly #waits = new Set<() => void>()
   #endSweeps: (() => void) | null = null
-  /**
-   * When the last periodic check ran, by wall clock and monotonic clock. On some machines only one of them advances during
-   * sleep.
-   */
+  /** When the last periodic check ran, by both clocks: on some machines only one of them advances during sleep. */
   #swept: { readonly wall: number; readonly monotonic: number } | null = null
 
-  constructor(components: WorkerMonitorComponents, init: WorkerMonitorInit) {
-    this.#components = components
-    this.#init = init
+  constructor(ctx: RequesterContext, campaigns: CampaignRegistry) {
+    this.#ctx = ctx
+    this.#campaigns = campaigns
   }
 
   /** Starts the periodic timeout checks. The checks stop when no campaign is running, so they cost a pure volunteer nothing. */
   begin(): void {
-    this.#endSweeps ??= this.#components.timers.every(this.#init.sweepPeriod, () => {
+    this.#endSweeps ??= this.#ctx.timers.every(this.#ctx.init.sweepPeriod, () => {
       if (this.#running().length > 0) this.#sweep()
       else this.#stopSweeps()
     })
@@ -59,12 +40,12 @@ export class WorkerMonitor {
   }
 
   #sweep(): void {
-    const { clock, loop, announcementOf } = this.#components
+    const { clock, loop } = this.#ctx
     const now = clock.now()
     const monotonic = clock.monotonic()
     const { wall: last, monotonic: before } = this.#swept ?? { wall: now, monotonic }
     this.#swept = { wall: now, monotonic }
-    const latest = this.#init.sweepPeriod + SUSPEND_THRESHOLD
+    const latest = this.#ctx.init.sweepPeriod + SUSPEND_THRESHOLD
     const wasSuspended = monotonic - before > latest || now - last > latest
     for (const campaign of this.#running()) {
       if (wasSuspended) this.#discountSuspension(campaign, monotonic - before)
@@ -72,13 +53,13 @@ export class WorkerMonitor {
       if (losses.length > 0) loop.post(campaign, { type: 'lost', now, losses })
       loop.post(campaign, { type: 'sweep', now })
       // Eligible nodes offer only in response to an announcement, so a stuck campaign must announce soon.
-      announcementOf(campaign)?.want(hasTaskWithoutVolunteers(campaign.state) ? 'more' : 'no-more')
+      campaign.announcer?.setNeedsVolunteers(hasTaskWithoutVolunteers(campaign.state))
     }
   }
 
   /** Extends the workers' silence and reveal timeouts by the time for which this node was suspended. */
   #discountSuspension(campaign: Campaign, span: Milliseconds): void {
-    const { clock, loop } = this.#components
+    const { clock, loop } = this.#ctx
     extendTimeoutsAfterSleep(campaign.liveness, span, clock.monotonic())
     const asked = [...campaign.state.leases.values()].filter(({ stage }) => stage === 'asked')
     for (const node of new Set(asked.map((lease) => lease.node)))
@@ -87,7 +68,7 @@ export class WorkerMonitor {
 
   /** Treats nodes whose consent was revoked as having left, until they offer again. The nodes are not penalized (CON-5). */
   revoked(tokens: readonly RevokedToken[]): void {
-    const { clock, loop, announcementOf } = this.#components
+    const { clock, loop } = this.#ctx
     const isRevoked = (consent: string, node: NodeId): boolean =>
       tokens.some(({ id, subject }) => id === consent && subject === node)
     const now = clock.now()
@@ -98,13 +79,13 @@ export class WorkerMonitor {
         .map(({ id, node }) => ({ lease: id, node, reason: REVOKED }))
       for (const { id } of nodes) loop.post(campaign, { type: 'departed', now, node: id, reason: REVOKED })
       if (losses.length > 0) loop.post(campaign, { type: 'lost', now, losses })
-      if (nodes.length > 0) announcementOf(campaign)?.hurry()
+      if (nodes.length > 0) campaign.announcer?.hurry()
     }
   }
 
   disconnected(peer: NodeId): void {
-    const { mesh, timers, clock, loop, announcementOf } = this.#components
-    const cancel = timers.after(this.#init.disconnectGrace, () => {
+    const { mesh, timers, clock, loop } = this.#ctx
+    const cancel = timers.after(this.#ctx.init.disconnectGrace, () => {
       this.#waits.delete(cancel)
       if (mesh.peers().includes(peer)) return
       for (const campaign of this.#running()) {
@@ -112,7 +93,7 @@ export class WorkerMonitor {
         const node = campaign.state.nodes[peer]
         if (!node?.present && !node?.paused) continue
         loop.post(campaign, { type: 'departed', now: clock.now(), node: peer, reason: 'disconnected' })
-        announcementOf(campaign)?.hurry()
+        campaign.announcer?.hurry()
       }
     })
     this.#waits.add(cancel)
@@ -125,6 +106,6 @@ export class WorkerMonitor {
   }
 
   #running(): Campaign[] {
-    return this.#components.campaigns.currents().filter(({ state }) => state.phase === 'running')
+    return this.#campaigns.currents().filter(({ state }) => state.phase === 'running')
   }
 }
