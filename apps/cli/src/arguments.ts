@@ -1,7 +1,4 @@
-/**
- * Rewrites `askee help keys root create` as `askee keys root create --help`, because commander's own `help` command
- * reads only one word.
- */
+/** Rewrites `askee help keys root` as `askee keys root --help`, because commander's `help` reads only one word. */
 export function expandHelpCommand(argv: readonly string[]): string[] {
   const [node, script, first, ...path] = argv
   if (first !== 'help' || path.length < 2 || path.some((word) => word.startsWith('-'))) return [...argv]

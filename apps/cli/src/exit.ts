@@ -45,3 +45,7 @@ export function exitCodeForError(error: unknown): number {
 export function usageError(message: string): AskeeError {
   return new AskeeError('cli/usage', message)
 }
+
+export function consentRequiredError(message: string): AskeeError {
+  return new AskeeError('cli/consent-required', message)
+}

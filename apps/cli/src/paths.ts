@@ -18,10 +18,7 @@ const SEPARATOR = sep === '/' ? '/' : String.raw`[/\\]`
 const HOME_PREFIX = new RegExp(String.raw`^~([\w.-]*)(?=$|${SEPARATOR})`)
 const UP_TO_LAST_PARENT = new RegExp(String.raw`^.+${SEPARATOR}\.\.(?=$|${SEPARATOR})`, 's')
 
-/**
- * Returns the kind of path that an option's placeholder stands for, such as `directory` in `--data <directory>`. Returns
- * undefined if the placeholder does not stand for a path.
- */
+/** The kind of path, if any, that a placeholder stands for, such as `directory` in `--data <directory>`. */
 export function pathKindOfPlaceholder(placeholder: string): PathKind | undefined {
   return (Object.keys(PLACEHOLDERS) as PathKind[]).find((kind) => PLACEHOLDERS[kind].includes(placeholder))
 }
@@ -101,10 +98,7 @@ function homeOf(user: string): string | undefined {
   return accounts.find((line) => line.startsWith(`${user}:`))?.split(':')[5]
 }
 
-/**
- * Resolves `link/..` to the parent of the link's target, as the operating system does. `path.join` would instead cancel `link`
- * against `..`.
- */
+/** Resolves `link/..` to the parent of the link's target, as the operating system does and `path.join` does not. */
 function resolveParentOfLink(path: string): string {
   const [prefix] = UP_TO_LAST_PARENT.exec(path) ?? []
   if (prefix === undefined || !existsSync(prefix)) return path

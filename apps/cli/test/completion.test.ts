@@ -6,8 +6,8 @@ import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { shellQuote } from '@askee/core'
 import { describe, expect, it, onTestFinished } from 'vitest'
+import { suggestCompletions } from '../src/commands/completion/index.ts'
 import { COMPLETION_SCRIPTS } from '../src/commands/completion/scripts.ts'
-import { suggestCompletions } from '../src/commands/completion/suggest.ts'
 import { createProgram } from '../src/program.ts'
 
 const MAIN = fileURLToPath(new URL('../bin/askee.js', import.meta.url))

@@ -3,10 +3,9 @@ import { AskeeError } from '@askee/core'
 import { describe, expect, it } from 'vitest'
 import { formatCampaignTable } from '../src/commands/campaigns.ts'
 import { askForAgreement } from '../src/commands/consent/agreement.ts'
-import { formatRevocation } from '../src/commands/consent/end.ts'
 import { explainManifestError } from '../src/commands/consent/grant.ts'
+import { formatConsentTable, formatRevocation } from '../src/commands/consent/index.ts'
 import { excessLimitWarnings } from '../src/commands/consent/limits.ts'
-import { formatConsentTable } from '../src/commands/consent/show.ts'
 
 const LIMITS = {
   cpuPercentMax: 25,

@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { userNamespaceRemedy } from '../src/commands/doctor/namespaces.ts'
-import { missingLayerRemedy } from '../src/commands/doctor/remedies.ts'
+import { missingLayerRemedy, userNamespaceRemedy } from '../src/commands/doctor/remedies.ts'
 
 describe('the advice of askee doctor', () => {
   it.each([

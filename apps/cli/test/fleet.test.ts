@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { formatMachines, formatPolicy } from '../src/commands/fleet/operator.ts'
+import { formatMachines, formatPolicy } from '../src/commands/fleet/index.ts'
 
 const report = { host: 'lab-1', version: '0.1.0', problems: [], policy: 3 }
 

@@ -6,8 +6,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
 import { ASKEE_BIN_PATH, askee, waitForCommandExit } from '../../../test/e2e/askee.ts'
-import { writeNewPrivateFile } from '../src/commands/keys/root/share-files.ts'
-import { createClientFromOptions } from '../src/commands/options.ts'
+import { createClient } from '../src/commands/client.ts'
+import { writeNewPrivateFile } from '../src/commands/keys/shares.ts'
 import { withNpxPrefix } from '../src/terminal/hints.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'askee-hindered-'))
@@ -70,7 +70,7 @@ describe('a command that hits an I/O error', () => {
     const agent = spawn(process.execPath, [ASKEE_BIN_PATH, ...args])
     const ending = waitForCommandExit(agent)
     await once(agent.stdout, 'data')
-    const status = await createClientFromOptions({ data: join(folder, 'foreign') })
+    const status = await createClient({ data: join(folder, 'foreign') })
       .status()
       .finally(() => agent.kill())
     expect(status.listenProblems).toEqual([expect.stringContaining('192.0.2.77')])

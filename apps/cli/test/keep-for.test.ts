@@ -1,6 +1,6 @@
 import { isPrivateHost } from '@askee/agent'
 import { expect, it } from 'vitest'
-import { mostReachableAddress } from '../src/commands/recovery/targets.ts'
+import { mostReachableAddress } from '../src/commands/recovery/index.ts'
 
 it('REC-1 askee recovery keep-for suggests the most widely reachable of this node’s addresses', () => {
   const addresses = [

@@ -13,8 +13,8 @@ import { join } from 'node:path'
 import { systemRandom } from '@askee/core'
 import { lockWithPassphrase, openPassphraseDeviceKey, unlockWithPassphrase } from '@askee/keys'
 import { afterAll, describe, expect, it } from 'vitest'
-import { changeKeyPassphrase } from '../src/commands/keys/passphrase.ts'
-import { readShareFile } from '../src/commands/keys/root/share-files.ts'
+import { changeKeyPassphrase } from '../src/commands/keys/backup.ts'
+import { readShareFile } from '../src/commands/keys/shares.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'askee-passphrase-'))
 afterAll(() => rmSync(folder, { recursive: true }))

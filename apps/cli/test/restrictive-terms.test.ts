@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { restrictiveTermsWarnings } from '../src/commands/consent/restrictive-terms.ts'
+import { restrictiveTermsWarnings } from '../src/commands/consent/limits.ts'
 
 describe('the check for overly restrictive consent terms', () => {
   it('CLI-1 CON-3 warns about storage and bandwidth limits only if they are too low for any task', () => {

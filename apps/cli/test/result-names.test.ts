@@ -2,9 +2,8 @@ import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
-import { type FileNameRules, probeNameRules } from '../src/commands/run/file-system.ts'
 import { RunRecord } from '../src/commands/run/record.ts'
-import { assignResultNames } from '../src/commands/run/result-names.ts'
+import { assignResultNames, type FileNameRules, probeNameRules } from '../src/commands/run/result-names.ts'
 
 const LINUX: FileNameRules = { ignoresCase: false, normalizesUnicode: false, hasReservedNames: false }
 

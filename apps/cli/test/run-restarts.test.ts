@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createControlClient } from '@askee/client'
 import { expect, it } from 'vitest'
-import { retryAcrossAgentRestarts } from '../src/commands/run/restarts.ts'
+import { retryAcrossAgentRestarts } from '../src/commands/run/collect.ts'
 
 it('CMP-9 CLI-1 a run continues after its agent restarts', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'askee-run-restarts-'))

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { formatTimeLeft } from '../src/terminal/time-left.ts'
+import { formatTimeLeft } from '../src/terminal/time.ts'
 
 const SECOND = 1_000
 const HOUR = 3_600 * SECOND

@@ -1,16 +1,29 @@
+import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { flushCompileCache } from 'node:module'
+import { isIP } from 'node:net'
 import { setFlagsFromString } from 'node:v8'
 import type { Agent, AgentInit } from '@askee/agent'
 import { AskeeError } from '@askee/core'
 import type { ExecutorPolicy } from '@askee/sandbox'
-import { Command, Option } from 'commander'
-import { EXIT_CODES } from '../exit.ts'
-import { makeCommandsPasteable } from '../terminal/hints.ts'
-import { ignoreStdoutFailures, printJson, printNote, printToStdout } from '../terminal/output.ts'
+import { Command, InvalidArgumentError, Option } from 'commander'
+import { EXIT_CODES, usageError } from '../exit.ts'
+import { printHint } from '../terminal/hints.ts'
+import {
+  ignoreStdoutFailures,
+  type JsonOption,
+  printJson,
+  printNote,
+  printToStdout,
+} from '../terminal/output.ts'
 import { bundledTufRootPath, detectInstallation } from '../update/installation.ts'
 import { restartAgent } from '../update/restart.ts'
-import { addDeviceKeyOptions, type DeviceKeyOptions, toDeviceKeyChoice } from './device-key.ts'
-import { addNetworkOptions, loadNetworkConfig, type NetworkOptions } from './network-options.ts'
+import {
+  addDeviceKeyOptions,
+  type DeviceKeyOptions,
+  PASSPHRASE_FILE_HELP,
+  toDeviceKeyChoice,
+} from './device-key.ts'
+import { readFileArgument } from './files.ts'
 import {
   createDecimalParser,
   createExecutorOption,
@@ -19,9 +32,8 @@ import {
   defaultDataDirectory,
 } from './options.ts'
 
-export interface AgentCommandOptions extends DeviceKeyOptions, NetworkOptions {
+export interface AgentCommandOptions extends DeviceKeyOptions, NetworkOptions, JsonOption {
   data: string
-  listen?: string[]
   bootstrap?: string[]
   control?: string
   network: 'local' | 'public'
@@ -32,12 +44,10 @@ export interface AgentCommandOptions extends DeviceKeyOptions, NetworkOptions {
   storageGb: number
   executor: ExecutorPolicy
   behavior: 'watch' | 'enforce' | 'off'
-  passphraseFile?: string
   fleetCodeFile?: string
   logLevel?: AgentInit['logLevel']
   lifeline?: boolean
   try?: string
-  json?: boolean
 }
 
 export function createAgentCommand(): Command {
@@ -89,10 +99,7 @@ export function createAgentCommand(): Command {
         .choices(['watch', 'enforce', 'off'])
         .default('watch'),
     )
-    .option(
-      '--passphrase-file <path>',
-      'with --device-key passphrase: file whose first line is the passphrase',
-    )
+    .option('--passphrase-file <path>', PASSPHRASE_FILE_HELP)
     .option(
       '--fleet-code-file <path>',
       'file with a fleet code; the agent joins that fleet without asking (docs/operators/operators.md)',
@@ -108,17 +115,20 @@ export function createAgentCommand(): Command {
     .action(runAgent)
 }
 
-/** The command line of `askee update`, if this installation includes the root of trust that verifies releases. */
-function updaterInit(program = ''): Pick<AgentInit, 'updater'> {
+/** The command lines with which the agent runs this program. Updates need the root of trust that verifies releases. */
+function helperCommands(program?: string): Pick<AgentInit, 'simulator' | 'runner' | 'updater'> {
+  if (program === undefined) return {}
+  const command = (name: string): [string, string, string] => [process.execPath, program, name]
   const hasRoot = program !== '' && bundledTufRootPath(detectInstallation(program).command) !== undefined
-  return hasRoot ? { updater: [process.execPath, program, 'update'] } : {}
+  return {
+    simulator: command('simulate'),
+    runner: command('run'),
+    ...(hasRoot && { updater: command('update') }),
+  }
 }
 
 /** Whether `--unattended` or `ASKEE_UNATTENDED` is set. An empty value, `0`, `no`, `off` and `false` count as unset. */
-export function isUnattended(
-  { unattended }: Pick<AgentCommandOptions, 'unattended'>,
-  variable = '',
-): boolean {
+export function isUnattended({ unattended }: { unattended?: boolean }, variable = ''): boolean {
   return unattended === true || !/^(?:|0|no|off|false)$/i.test(variable.trim())
 }
 
@@ -159,16 +169,10 @@ async function runAgent(options: AgentCommandOptions): Promise<void> {
     storageBytes: Math.round(options.storageGb * 1e9),
     executor: options.executor,
     behavior: options.behavior,
-    deviceKey: toDeviceKeyChoice(options, { option: '--passphrase-file', file: options.passphraseFile }),
+    deviceKey: toDeviceKeyChoice(options, '--passphrase-file'),
     logLevel: options.logLevel ?? (process.stderr.isTTY ? 'warn' : 'info'),
     ...(options.fleetCodeFile === undefined ? {} : { fleetCodeFile: options.fleetCodeFile }),
-    ...(process.argv[1] === undefined
-      ? {}
-      : {
-          simulator: [process.execPath, process.argv[1], 'simulate'],
-          runner: [process.execPath, process.argv[1], 'run'],
-        }),
-    ...updaterInit(process.argv[1]),
+    ...helperCommands(process.argv[1]),
   }
   if (options.try !== undefined) {
     await checkDataCompatibility(init, options.try)
@@ -191,13 +195,8 @@ async function runAgent(options: AgentCommandOptions): Promise<void> {
     printJson({ node: agent.node, addresses: agent.mesh.addresses(), socket: agent.socket })
   } else {
     printToStdout(`node ${agent.node}\n${agent.mesh.addresses().join('\n')}\ncontrol socket ${agent.socket}`)
-    if (process.stderr.isTTY) {
-      printNote(
-        makeCommandsPasteable(
-          '\nThe agent is ready. Ctrl-C stops it. In another terminal, askee why says what it does.',
-        ),
-      )
-    }
+    if (process.stderr.isTTY)
+      printHint('\nThe agent is ready. Ctrl-C stops it. In another terminal, askee why says what it does.')
   }
   if (init.network === 'public' && init.relay === 'off' && hasPublicAddress()) {
     printNote(
@@ -211,24 +210,17 @@ async function runAgent(options: AgentCommandOptions): Promise<void> {
   process.exit()
 }
 
-/**
- * Rethrows `error` so that it is reported, then forces the process to exit. A failed start or stop can leave handles open,
- * which would keep the process alive and block the next agent.
- */
+/** Rethrows `error` to be reported, then exits: a failed start or stop can leave open handles that block the next agent. */
 function rethrowAndExit(error: unknown): never {
   setImmediate(() => process.exit())
   throw error
 }
 
-/**
- * Returns an abort signal that fires on SIGINT, on SIGTERM or when the stream `lifeline` ends, even while the agent is
- * starting. A second SIGINT or SIGTERM kills the process.
- */
+/** Aborts on SIGINT, on SIGTERM or when `lifeline` ends, even while the agent starts. A second signal kills the process. */
 export function createStopSignal(lifeline?: NodeJS.ReadStream): AbortSignal {
   const stopping = new AbortController()
   const stop = (): void => stopping.abort(new AskeeError('cli/stopped', 'told to stop'))
-  process.once('SIGINT', stop)
-  process.once('SIGTERM', stop)
+  process.once('SIGINT', stop).once('SIGTERM', stop)
   lifeline?.once('end', stop).once('error', stop).resume()
   return stopping.signal
 }
@@ -247,4 +239,61 @@ export async function waitForStop(
   // An open pipe would keep the process alive after its agent.
   if (request === 'stop') lifeline?.destroy()
   return request
+}
+
+export interface NetworkOptions {
+  listen?: string[]
+  announce?: string[]
+  tlsCert?: string
+  tlsKey?: string
+}
+
+/** Adds the options for announcing a public address and for listening with TLS. */
+function addNetworkOptions(command: Command): Command {
+  return command
+    .option(
+      '--announce <multiaddr>',
+      'public address of a reverse proxy or forwarded port that leads here; repeatable',
+      announced,
+    )
+    .option('--tls-cert <file>', 'certificate chain (PEM) for a --listen address that ends in /tls/ws')
+    .option('--tls-key <file>', 'private key (PEM) of that certificate')
+}
+
+/** The agent's configuration for these options. @throws AskeeError `cli/usage` if a TLS listener has no usable certificate */
+async function loadNetworkConfig(options: NetworkOptions): Promise<Pick<AgentInit, 'announce' | 'tls'>> {
+  const { listen = [], announce = [], tlsCert, tlsKey } = options
+  const secure = listen.find((address) => /\/(tls\/ws|wss)$/.test(address))
+  if (secure === undefined) {
+    if (tlsCert === undefined && tlsKey === undefined) return { announce }
+    throw usageError('a certificate needs an address for TLS, such as --listen /ip4/0.0.0.0/tcp/443/tls/ws')
+  }
+  if (tlsCert === undefined || tlsKey === undefined) {
+    throw usageError(
+      `${secure} needs --tls-cert and --tls-key. Behind a reverse proxy, listen on /ws instead`,
+    )
+  }
+  const tls = { cert: await readPem(tlsCert), key: await readPem(tlsKey) }
+  try {
+    if (new X509Certificate(tls.cert).checkPrivateKey(createPrivateKey(tls.key))) return { announce, tls }
+  } catch {
+    // Reported below.
+  }
+  throw usageError(`${tlsCert} and ${tlsKey} are not a certificate and its unencrypted key in PEM format`)
+}
+
+async function readPem(path: string): Promise<string> {
+  return Buffer.from(await readFileArgument(path)).toString()
+}
+
+function announced(text: string, previous: readonly string[] = []): string[] {
+  const [, kind = '', host = '', port] =
+    /^\/(ip4|ip6|dns[46]?)\/([\w.:-]+)\/tcp\/(\d+)(?:\/ws|\/wss|\/tls\/ws)?$/.exec(text) ?? []
+  const isHost = kind.startsWith('dns') || kind === `ip${isIP(host)}`
+  if (!isHost || !(Number(port) >= 1 && Number(port) <= 65_535)) {
+    throw new InvalidArgumentError(
+      'expected an address like /dns4/relay.example.org/tcp/443/tls/ws or /ip4/192.0.2.1/tcp/4001',
+    )
+  }
+  return [...previous, text]
 }

@@ -1,15 +1,15 @@
 import { readFile, writeFile } from 'node:fs/promises'
 import type { ControlClient, DomainListingView } from '@askee/client'
 import { AskeeError, fileErrorReason } from '@askee/core'
-import { Command } from 'commander'
+import type { Command } from 'commander'
 import { usageError } from '../exit.ts'
-import { makeCommandsPasteable } from '../terminal/hints.ts'
+import { printHint } from '../terminal/hints.ts'
 import { printJson, printNote, printToStdout } from '../terminal/output.ts'
-import { type AgentClientOptions, addAgentClientOptions } from './consent/options.ts'
+import { type ClientOptions, createClient, createClientCommand } from './client.ts'
 import { formatDiscoveryProblems } from './discover.ts'
-import { createClientFromOptions, createMultiaddrParser } from './options.ts'
+import { createMultiaddrParser } from './options.ts'
 
-interface AnnounceOptions extends AgentClientOptions {
+interface AnnounceOptions extends ClientOptions {
   peer?: readonly string[]
   output?: string
   check?: boolean
@@ -18,9 +18,8 @@ interface AnnounceOptions extends AgentClientOptions {
 /** Longest string in a TXT record (RFC 1035, section 3.3). */
 const MAX_TXT_STRING_LENGTH = 255
 
-/** `askee announce`: prints the records that a domain must publish so that others can find this node by its name. */
 export function createAnnounceCommand(): Command {
-  return addAgentClientOptions(new Command('announce'))
+  return createClientCommand('announce')
     .description('print what your domain has to publish, so that others find this computer by its name')
     .argument('<domain>', 'your domain, for example example.org')
     .option(
@@ -37,17 +36,11 @@ export function createAnnounceCommand(): Command {
 }
 
 async function announce(domain: string, options: AnnounceOptions): Promise<void> {
-  const client = createClientFromOptions(options)
+  const client = createClient(options)
   const announcement = await client.announce({ domain, peers: [...(options.peer ?? [])] })
-  if (options.check === true) {
-    await check(client, announcement, options)
-    return
-  }
+  if (options.check === true) return check(client, announcement, options)
   if (options.output !== undefined) await writeLine(options.output, announcement)
-  if (options.json === true) {
-    printJson(announcement)
-    return
-  }
+  if (options.json === true) return printJson(announcement)
   const { record, file, invitation } = announcement
   printNote('Publish both, or one of them. Only the website confirms that this computer is yours.\n')
   if (options.output === undefined) {
@@ -56,14 +49,12 @@ async function announce(domain: string, options: AnnounceOptions): Promise<void>
   } else printNote(`1. On the website, as ${file.url}, the file ${options.output}, which was just written.`)
   printNote('\n2. In DNS, this record:')
   printToStdout(formatZoneFileLine(record))
-  printNote(
-    makeCommandsPasteable(
-      invitation === null
-        ? `\nThis says that your computer may be asked to help. To ask others for help, first invite them: askee invite create --domain ${announcement.domain} --purpose TEXT`
-        : `\nThis leads to your invitation ${invitation.slice(0, 8)}. Announce again when it expires or you replace it: askee invite list`,
-    ),
+  printHint(
+    invitation === null
+      ? `\nThis says that your computer may be asked to help. To ask others for help, first invite them: askee invite create --domain ${announcement.domain} --purpose TEXT`
+      : `\nThis leads to your invitation ${invitation.slice(0, 8)}. Announce again when it expires or you replace it: askee invite list`,
   )
-  printNote(makeCommandsPasteable(`Then check the result: askee announce ${announcement.domain} --check`))
+  printHint(`Then check the result: askee announce ${announcement.domain} --check`)
 }
 
 /** Formats a TXT record as a line of a DNS zone file. */
@@ -97,7 +88,7 @@ async function check(
 ): Promise<void> {
   const { participants, problems } = await client.discover(domain)
   const own = participants.find((one) => one.node === node)
-  for (const line of formatDiscoveryProblems({ problems })) printNote(makeCommandsPasteable(line))
+  for (const line of formatDiscoveryProblems({ problems })) printHint(line)
   if (own === undefined) {
     throw new AskeeError(
       'domain/absent',
@@ -117,11 +108,10 @@ async function check(
       `${domain} names this computer, but not your newest invitation. Publish what this prints: askee announce ${domain}`,
     )
   }
-  if (options.json === true) printJson(own)
-  else
-    printToStdout(
-      `${domain} names this computer, and its website confirms it. Found: ${own.sources.map((one) => SOURCES[one]).join(', ')}.`,
-    )
+  if (options.json === true) return printJson(own)
+  printToStdout(
+    `${domain} names this computer, and its website confirms it. Found: ${own.sources.map((one) => SOURCES[one]).join(', ')}.`,
+  )
 }
 
 const SOURCES = { dns: 'DNS record', wellknown: 'file on the website' } as const

@@ -1,8 +1,8 @@
-import type { CampaignSubmission } from '@askee/client'
 import type { AssuranceMode, EnginePolicy } from '@askee/compute'
 import { TASK_KINDS } from '@askee/consent/terms'
 import { type Command, Option } from 'commander'
 import type { CampaignTermsOptions } from './campaign-terms.ts'
+import type { ClientOptions } from './client.ts'
 import { createLimitOptions, type LimitOptions } from './limits.ts'
 import {
   addRefereeOptions,
@@ -17,7 +17,7 @@ import {
 const MAX_DEADLINE_MINUTES = 90 * 24 * 60
 
 /** The options that describe a campaign and select the agent that sends it. */
-export interface CampaignOptions extends LimitOptions, CampaignTermsOptions, RefereeOptions {
+export interface CampaignOptions extends LimitOptions, CampaignTermsOptions, RefereeOptions, ClientOptions {
   readonly f: number
   readonly engines: EnginePolicy
   readonly assurance: AssuranceMode
@@ -28,14 +28,9 @@ export interface CampaignOptions extends LimitOptions, CampaignTermsOptions, Ref
   readonly check?: string
   readonly prove?: 'factors'
   readonly attested?: boolean
-  readonly data?: string
-  readonly control?: string
 }
 
-/**
- * Adds the options of every command that sends a campaign.
- * @param defaults see {@link createLimitOptions}
- */
+/** Adds the options of every command that sends a campaign. For `defaults`, see {@link createLimitOptions}. */
 export function addCampaignOptions(command: Command, defaults: 'fixed' | 'invitation'): Command {
   const deadline = new Option(
     '--deadline-minutes <minutes>',
@@ -88,26 +83,6 @@ export function addCampaignOptions(command: Command, defaults: 'fixed' | 'invita
 }
 
 /** Returns the assurance level that the options select, or `checked` if a checker or a proof replaces voting. */
-export function selectAssuranceLevel({
-  check,
-  prove,
-  assurance,
-}: Pick<CampaignOptions, 'check' | 'prove' | 'assurance'>): AssuranceMode | 'checked' {
-  return check === undefined && prove === undefined ? assurance : 'checked'
-}
-
-/**
- * Builds the fields of a submit request that say how results are verified. A field that has its default value is omitted,
- * because older agents reject fields that they do not know.
- */
-export function toVerificationFields(
-  options: Pick<CampaignOptions, 'check' | 'prove' | 'assurance' | 'provisional' | keyof RefereeOptions>,
-): Pick<CampaignSubmission, 'assurance' | 'provisional' | 'referee' | 'refereeBudget'> {
-  const { assurance, provisional, referee, refereeBudget } = options
-  return {
-    ...(assurance === 'adaptive' && { assurance, provisional }),
-    ...(selectAssuranceLevel(options) === 'audited' && { assurance }),
-    ...(referee === false && { referee }),
-    ...(refereeBudget !== undefined && { refereeBudget }),
-  }
+export function selectAssuranceLevel(options: CampaignOptions): AssuranceMode | 'checked' {
+  return options.check === undefined && options.prove === undefined ? options.assurance : 'checked'
 }

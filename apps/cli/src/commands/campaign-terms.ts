@@ -10,10 +10,7 @@ import { type MemoryAndTimeLimits, MIB } from './limits.ts'
 export interface CampaignTerms {
   readonly purpose: string
   readonly kind: TaskKind
-  /**
-   * The highest limits that any valid invitation for this purpose and kind asks for. Absent if there is no such invitation, or
-   * if the agent is too old to report the limits.
-   */
+  /** The highest limits among the valid invitations for this work. Absent if there is none, or the agent is too old. */
   readonly invited?: MemoryAndTimeLimits
 }
 
@@ -54,11 +51,7 @@ function defaultKind(invitations: readonly OwnInvitationView[]): TaskKind {
   return only !== undefined && others.length === 0 ? only : 'scientific-compute'
 }
 
-function onlyWork(
-  valid: readonly OwnInvitationView[],
-  kind: TaskKind | undefined,
-  id: string | undefined,
-): CampaignTerms {
+function onlyWork(valid: readonly OwnInvitationView[], kind?: TaskKind, id?: string): CampaignTerms {
   const ofKind = valid.filter(({ kinds }) => kind !== undefined && kinds.includes(kind))
   const found = ofKind.length > 0 ? ofKind : valid
   const [first] = found
@@ -84,14 +77,9 @@ function onlyWork(
   return { purpose: first.purpose, kind: kind ?? (kinds[0] as TaskKind) }
 }
 
-/**
- * Checks that a task needs no more memory or time than the requester's invitations ask volunteers for.
- * @throws AskeeError `cli/usage`
- */
-export function assertWithinInvitationLimits(
-  { invited }: CampaignTerms,
-  { memoryBytes, wallTime }: ExecutionLimits,
-): void {
+/** @throws AskeeError `cli/usage` if a task needs more memory or time than the invitations ask volunteers for */
+export function assertWithinInvitationLimits({ invited }: CampaignTerms, limits: ExecutionLimits): void {
+  const { memoryBytes, wallTime } = limits
   const refuse = (asked: string, allowed: string, lower: string, higher: string): never => {
     throw usageError(
       `a task may take ${asked}, but your invitation asks volunteers for only ${allowed}. Use ${lower}, or invite them again with ${higher}. Nothing was sent.`,

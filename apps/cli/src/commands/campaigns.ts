@@ -5,8 +5,7 @@ import { extractAgentOptions, withNpxPrefix } from '../terminal/hints.ts'
 import { escapeTerminalText, printJson, printNote, printToStdout } from '../terminal/output.ts'
 import { formatTable } from '../terminal/table.ts'
 import { formatTaskFailure } from '../terminal/traps.ts'
-import { type AgentClientOptions, addAgentClientOptions } from './consent/options.ts'
-import { createClientFromOptions } from './options.ts'
+import { type ClientOptions, createClient, createClientCommand } from './client.ts'
 import { printCampaign } from './results.ts'
 import { formatVolunteerCounts, shortId } from './waiting.ts'
 
@@ -18,28 +17,29 @@ export function createCampaignsCommand(): Command {
 }
 
 function listCommand(): Command {
-  return addAgentClientOptions(new Command('list'))
+  return createClientCommand('list')
     .description('list the campaigns of this agent, newest first')
-    .action(async (options: AgentClientOptions) => {
-      const campaigns = await createClientFromOptions(options).campaigns()
-      if (options.json === true) printJson(campaigns)
-      else printToStdout(campaigns.length === 0 ? 'no campaigns yet' : formatCampaignTable(campaigns))
-      for (const line of options.json === true ? [] : formatWaitingCampaigns(campaigns)) printNote(line)
+    .action(async (options: ClientOptions) => {
+      const campaigns = await createClient(options).campaigns()
+      if (options.json === true) return printJson(campaigns)
+      printToStdout(campaigns.length === 0 ? 'no campaigns yet' : formatCampaignTable(campaigns))
+      for (const { id, volunteers, failure } of campaigns.filter(({ state }) => state === 'running')) {
+        if (volunteers.ready === 0) printNote(`${shortId(id)} waits: ${formatVolunteerCounts(volunteers)}`)
+        if (failure !== undefined)
+          printNote(`${shortId(id)} has a failed task: ${formatTaskFailure(failure)}`)
+      }
     })
 }
 
 function cancelCommand(): Command {
-  return addAgentClientOptions(new Command('cancel'))
+  return createClientCommand('cancel')
     .description('end a campaign now: volunteers stop, accepted results stay')
     .argument('<campaign>', 'its id, or a prefix of it')
     .option('--reason <text>', 'kept with the campaign on this machine, never sent', 'no longer wanted')
-    .action(async (id: string, options: AgentClientOptions & { reason: string }) => {
-      const client = createClientFromOptions(options)
+    .action(async (id: string, options: ClientOptions & { reason: string }) => {
+      const client = createClient(options)
       const view = await client.cancelled(id, options.reason)
-      if (options.json === true) {
-        await printCampaign(client, view)
-        return
-      }
+      if (options.json === true) return printCampaign(client, view)
       const accepted = view.tasks.filter(({ state }) => state === 'accepted').length
       const kept =
         accepted === 0
@@ -51,21 +51,7 @@ function cancelCommand(): Command {
     })
 }
 
-/** Formats a note for each running campaign that has no available volunteer, or whose tasks volunteers failed to run. */
-export function formatWaitingCampaigns(campaigns: readonly CampaignSummaryView[]): string[] {
-  return campaigns
-    .filter(({ state }) => state === 'running')
-    .flatMap(({ id, volunteers, failure }) => [
-      ...(volunteers.ready === 0 ? [`${shortId(id)} waits: ${formatVolunteerCounts(volunteers)}`] : []),
-      ...(failure === undefined ? [] : [`${shortId(id)} has a failed task: ${formatTaskFailure(failure)}`]),
-    ])
-}
-
 export function formatCampaignTable(campaigns: readonly CampaignSummaryView[]): string {
-  const columns = ['campaign', 'state', 'accepted', 'undecided', 'purpose'].map((title) => ({
-    title,
-    align: 'left' as const,
-  }))
   const rows = campaigns.map((c) => [
     shortId(c.id),
     // A campaign that ended without any result is not shown as finished.
@@ -74,5 +60,5 @@ export function formatCampaignTable(campaigns: readonly CampaignSummaryView[]): 
     String(c.undecided),
     escapeTerminalText(c.cancelled === null ? c.purpose : `${c.purpose} (cancelled: ${c.cancelled})`),
   ])
-  return formatTable(columns, rows)
+  return formatTable(['campaign', 'state', 'accepted', 'undecided', 'purpose'], rows)
 }

@@ -1,21 +1,30 @@
 import type { DeviceKeyChoice } from '@askee/agent'
 import { type Command, Option } from 'commander'
 import { usageError } from '../exit.ts'
-import { withNpxPrefix } from '../terminal/hints.ts'
-import { printNote } from '../terminal/output.ts'
+import { printNpxHint } from '../terminal/hints.ts'
 
 export interface DeviceKeyOptions {
   deviceKey: Exclude<DeviceKeyChoice['provider'], 'memory'>
   pkcs11Module?: string
   pkcs11Token?: string
   pinFile?: string
+  passphraseFile?: string
+  devicePassphraseFile?: string
 }
+
+export const PASSPHRASE_FILE_HELP = 'with --device-key passphrase: file whose first line is the passphrase'
+
+/** The passphrase option of the commands that restore a data directory. */
+export const DEVICE_PASSPHRASE_OPTION = [
+  '--device-passphrase-file <path>',
+  `${PASSPHRASE_FILE_HELP} of the device key`,
+] as const
 
 /** Returns a function that prints a warning only once, because some commands open the device key several times. */
 function warnOnce(): (warning: string) => void {
   let hasWarned = false
   return (warning) => {
-    if (!hasWarned) printNote(withNpxPrefix(`warning: ${warning}`))
+    if (!hasWarned) printNpxHint(`warning: ${warning}`)
     hasWarned = true
   }
 }
@@ -35,24 +44,22 @@ export function addDeviceKeyOptions(command: Command): Command {
 
 /**
  * Builds the device key choice from parsed options.
- * @param passphrase the name and value of the passphrase option
+ * @param passphraseOption the option with which this command takes the device key's passphrase
  * @throws AskeeError `cli/usage` if a required option is missing
  */
 export function toDeviceKeyChoice(
   options: DeviceKeyOptions,
-  passphrase: { readonly option: string; readonly file: string | undefined },
+  passphraseOption: '--passphrase-file' | '--device-passphrase-file',
 ): DeviceKeyChoice {
+  const file =
+    passphraseOption === '--passphrase-file' ? options.passphraseFile : options.devicePassphraseFile
   const needed = (name: string, value: string | undefined): string => {
     if (value !== undefined) return value
     throw usageError(`--device-key ${options.deviceKey} needs ${name}`)
   }
   switch (options.deviceKey) {
     case 'passphrase':
-      return {
-        provider: 'passphrase',
-        passphraseFile: needed(passphrase.option, passphrase.file),
-        onWarning: warnOnce(),
-      }
+      return { provider: 'passphrase', passphraseFile: needed(passphraseOption, file), onWarning: warnOnce() }
     case 'pkcs11':
       return {
         provider: 'pkcs11',

@@ -1,22 +1,21 @@
 import type { DomainLookupResultView, WatchedDomainView } from '@askee/client'
 import { shellQuote } from '@askee/core'
-import { Command } from 'commander'
+import type { Command } from 'commander'
 import { EXIT_CODES, usageError } from '../exit.ts'
 import { formatCount } from '../terminal/count.ts'
-import { makeCommandsPasteable } from '../terminal/hints.ts'
-import { escapeTerminalText, printJson, printNote, printToStdout } from '../terminal/output.ts'
+import { makeCommandsPasteable, printHint } from '../terminal/hints.ts'
+import { escapeTerminalText, printJson, printResult, printToStdout } from '../terminal/output.ts'
 import { formatTable } from '../terminal/table.ts'
-import { formatUtcMinute } from '../terminal/utc-minute.ts'
-import { type AgentClientOptions, addAgentClientOptions } from './consent/options.ts'
-import { createClientFromOptions } from './options.ts'
+import { formatUtcMinute } from '../terminal/time.ts'
+import { type ClientOptions, createClient, createClientCommand } from './client.ts'
 
-interface DiscoverOptions extends AgentClientOptions {
+interface DiscoverOptions extends ClientOptions {
   watch?: boolean
   forget?: boolean
 }
 
 export function createDiscoverCommand(): Command {
-  return addAgentClientOptions(new Command('discover'))
+  return createClientCommand('discover')
     .description('look up the computers and invitations that a domain publishes')
     .argument('[domain]', 'its name, for example example.org; without one, list the watched domains')
     .option('--watch', 'check it once a day from now on, and keep new invitations for you to read')
@@ -24,20 +23,19 @@ export function createDiscoverCommand(): Command {
     .action(async (domain: string | undefined, options: DiscoverOptions) => {
       if (domain === undefined && (options.watch === true || options.forget === true))
         throw usageError('name the domain, for example: askee discover example.org --watch')
-      const client = createClientFromOptions(options)
+      const client = createClient(options)
       if (domain === undefined || options.forget === true) {
         const watched =
           domain === undefined ? await client.watchedDomains() : await client.forgetDomain(domain)
-        if (options.json === true) printJson(watched)
-        else printToStdout(watchedText(watched))
+        printResult(options, watched, watchedText)
         return
       }
       const found = await (options.watch === true ? client.watchDomain(domain) : client.discover(domain))
       if (options.json === true) printJson(found)
       else {
         printToStdout(makeCommandsPasteable(formatDiscoveredDomain(found).join('\n')))
-        for (const line of formatDiscoveryProblems(found)) printNote(makeCommandsPasteable(line))
-        if (options.watch === true) printNote(makeCommandsPasteable(watchLine(found)))
+        for (const line of formatDiscoveryProblems(found)) printHint(line)
+        if (options.watch === true) printHint(watchLine(found))
       }
       if (found.participants.length === 0)
         process.exitCode = found.problems.length === 0 ? EXIT_CODES.notFound : EXIT_CODES.failure
@@ -53,23 +51,19 @@ function watchLine({ domain, participants }: DomainLookupResultView): string {
 function watchedText(watched: readonly WatchedDomainView[]): string {
   if (watched.length === 0) return 'no domain is watched'
   return formatTable(
-    ['domain', 'asked again', 'without answer'].map((title) => ({ title, align: 'left' as const })),
+    ['domain', 'asked again', 'without answer'],
     watched.map(({ domain, next, misses }) => [domain, formatUtcMinute(next), formatCount(misses, 'time')]),
   )
 }
 
-/** Formats the nodes and invitations of a domain for the terminal. */
 export function formatDiscoveredDomain({ domain, written, participants }: DomainLookupResultView): string[] {
   const inviting = participants.filter(({ invitation }) => invitation !== null)
+  const unicode = `In Unicode it reads "${escapeTerminalText(written ?? '')}". Other names can look the same: compare ${domain}.`
   return [
     participants.length === 0
       ? `${domain} names no computer that takes part in Askee.`
       : `${domain} takes part in Askee.`,
-    ...(written === null
-      ? []
-      : [
-          `In Unicode it reads "${escapeTerminalText(written)}". Other names can look the same: compare ${domain}.`,
-        ]),
+    ...(written === null ? [] : [unicode]),
     ...participants.flatMap((one) => [
       '',
       `Computer ${one.node}`,

@@ -1,16 +1,8 @@
 import { constants } from 'node:fs'
 import { access, realpath, stat } from 'node:fs/promises'
 import type { PreflightProblem } from '@askee/agent'
-import type { NodeStatusView } from '@askee/client'
-import {
-  errorCode,
-  errorText,
-  fileErrorReason,
-  shellQuote,
-  silentLogger,
-  systemClock,
-  systemTimers,
-} from '@askee/core'
+import type { NodeStatusView, SignalsView } from '@askee/client'
+import { errorCode, errorText, fileErrorReason, shellQuote, systemClock, systemTimers } from '@askee/core'
 import type { EngineDescription, ExecutorPolicy } from '@askee/sandbox'
 import { Command } from 'commander'
 import { EXIT_CODES } from '../exit.ts'
@@ -19,15 +11,14 @@ import { makeCommandsPasteable } from '../terminal/hints.ts'
 import { printJson, printToStdout } from '../terminal/output.ts'
 import { formatTable } from '../terminal/table.ts'
 import { formatBootstrapPeers } from './bootstrap-peers.ts'
+import { type ClientOptions, createClient } from './client.ts'
 import { missingLayerRemedy } from './doctor/remedies.ts'
-import { checkSignalSupport, formatSignalSupport, type SignalSupport } from './doctor/signals.ts'
-import { createClientFromOptions, createExecutorOption, defaultDataDirectory } from './options.ts'
+import { SYSTEM_COMPONENTS } from './local-executor.ts'
+import { createExecutorOption, defaultDataDirectory } from './options.ts'
 
-interface DoctorOptions {
+interface DoctorOptions extends ClientOptions {
   data: string
-  control?: string
   executor: ExecutorPolicy
-  json?: boolean
 }
 
 interface Diagnosis {
@@ -40,17 +31,11 @@ interface Diagnosis {
   readonly problem: string | null
   /** Missing containment layers, each with a remedy. */
   readonly missing: readonly { readonly name: string; readonly detail: string; readonly remedy: string }[]
-  /**
-   * Whether the operating system denies tasks access to the user's files. This is possible even at containment tier `process`.
-   */
+  /** Whether the operating system denies tasks access to the user's files, which is possible even at tier `process`. */
   readonly isolated: boolean
   readonly signals: SignalSupport
   readonly dataDirectory: { readonly path: string; readonly state: string }
-  readonly agent: {
-    readonly node: string
-    readonly peers: number
-    readonly firstPeers: NodeStatusView['firstPeers']
-  } | null
+  readonly agent: (Pick<NodeStatusView, 'node' | 'firstPeers'> & { readonly peers: number }) | null
   /** Problems that keep an agent from starting or working here, each with a remedy. */
   readonly hindrances: readonly PreflightProblem[]
 }
@@ -65,17 +50,13 @@ interface EngineStatus {
   readonly problem: string | null
 }
 
-/**
- * A one-line summary of each protection level. `isolated` means containment tier `process` with file access denied by the
- * kernel.
- */
+/** A summary of each protection level. `isolated` means containment tier `process` with file access denied by the kernel. */
 const PROTECTION: Readonly<Record<string, string>> = {
   contained: 'the operating system keeps tasks from your files and from the network',
   isolated: 'the kernel keeps tasks from your files and from the network, but some layers are missing',
   process: 'only the JavaScript engine keeps tasks from your files: agree only for people you trust',
 }
 
-/** `askee doctor`: reports how tasks are contained on this machine, which layers are missing, and how to add them. */
 export function createDoctorCommand(): Command {
   return new Command('doctor')
     .description('say what protects this machine from tasks, what is missing, and how to get it')
@@ -94,14 +75,13 @@ export function createDoctorCommand(): Command {
 async function diagnose(options: DoctorOptions): Promise<Diagnosis> {
   const { runPreflightChecks } = await import('@askee/agent')
   let refusal: PreflightProblem | undefined
-  const status = await createClientFromOptions(options)
-    .status()
-    .catch((error: unknown) => {
-      // A stopped agent is not a problem.
-      const code = errorCode(error) ?? 'cli/internal'
-      if (code !== 'client/unreachable') refusal = { code, text: (error as Error).message }
-      return null
-    })
+  const client = createClient(options)
+  const status = await client.status().catch((error: unknown) => {
+    // A stopped agent is not a problem.
+    const code = errorCode(error) ?? 'cli/internal'
+    if (code !== 'client/unreachable') refusal = { code, text: (error as Error).message }
+    return null
+  })
   const { data: dataDirectory, control } = options
   const location = { dataDirectory, ...(control === undefined ? {} : { controlSocket: control }) }
   const found = runPreflightChecks(location, status === null ? 'none' : 'answers')
@@ -110,24 +90,17 @@ async function diagnose(options: DoctorOptions): Promise<Diagnosis> {
   const missing = (executor?.report ?? []).filter((layer) => layer.state === 'missing')
   const { listIsolatingLayers } = await import('@askee/sandbox')
   const context = { warden: await wardenPath(), missing: missing.map(({ name }) => name) }
-  const signals =
-    status &&
-    (await createClientFromOptions(options)
-      .signals()
-      .catch(() => null))
+  const signals = status && (await client.signals().catch(() => null))
   return {
     node: { version: process.version, platform: process.platform, arch: process.arch },
     executor,
-    engines: await probeEngines(),
+    engines: [await probeEngine('wasmtime', 'native'), await probeEngine('v8', 'v8')],
     problem: typeof probed === 'string' ? probed : null,
     missing: missing.map(({ name, detail }) => ({ name, detail, remedy: missingLayerRemedy(name, context) })),
     isolated: executor !== null && listIsolatingLayers(executor).length > 0,
     signals: await checkSignalSupport(signals),
     dataDirectory: { path: options.data, state: await stateOf(options.data) },
-    agent:
-      status === null
-        ? null
-        : { node: status.node, peers: status.peers.length, firstPeers: status.firstPeers },
+    agent: status && { node: status.node, peers: status.peers.length, firstPeers: status.firstPeers },
     hindrances: refusal === undefined ? found : [refusal, ...found],
   }
 }
@@ -142,8 +115,7 @@ async function wardenPath(): Promise<string | null> {
 /** Starts an executor and returns its description, or the reason why it failed. */
 async function probe(policy: ExecutorPolicy): Promise<NodeStatusView['executor'] | string> {
   const { chooseExecutor } = await import('@askee/sandbox')
-  const components = { clock: systemClock, timers: systemTimers, logger: silentLogger }
-  const executor = chooseExecutor(components, { policy })
+  const executor = chooseExecutor(SYSTEM_COMPONENTS, { policy })
   try {
     await executor.start()
     return viewOf(executor.describe())
@@ -154,21 +126,10 @@ async function probe(policy: ExecutorPolicy): Promise<NodeStatusView['executor']
   }
 }
 
-/** Tests both engines, wasmtime and V8. V8 is always installed, because it is part of Node. */
-async function probeEngines(): Promise<EngineStatus[]> {
-  const found: EngineStatus[] = []
-  for (const [engine, policy] of [
-    ['wasmtime', 'native'],
-    ['v8', 'v8'],
-  ] as const) {
-    const probed = await probe(policy)
-    found.push(
-      typeof probed === 'string'
-        ? { engine, policy, version: null, tier: null, problem: probed }
-        : { engine, policy, version: probed.engineVersion, tier: probed.tier, problem: null },
-    )
-  }
-  return found
+async function probeEngine(engine: EngineStatus['engine'], policy: ExecutorPolicy): Promise<EngineStatus> {
+  const probed = await probe(policy)
+  if (typeof probed === 'string') return { engine, policy, version: null, tier: null, problem: probed }
+  return { engine, policy, version: probed.engineVersion, tier: probed.tier, problem: null }
 }
 
 function viewOf({ layers, report = [], reason, ...rest }: EngineDescription): NodeStatusView['executor'] {
@@ -191,15 +152,12 @@ async function stateOf(path: string): Promise<string> {
 function printDiagnosis(diagnosis: Diagnosis): void {
   const { node, executor, missing, dataDirectory, agent } = diagnosis
   printToStdout(`node        ${node.version} on ${node.platform} ${node.arch}`)
-  printToStdout(
-    `agent       ${agent === null ? 'not running' : `${agent.node}, ${formatCount(agent.peers, 'peer')}`}`,
-  )
+  const running = agent === null ? 'not running' : `${agent.node}, ${formatCount(agent.peers, 'peer')}`
+  printToStdout(`agent       ${running}`)
   if (agent !== null)
     for (const line of formatBootstrapPeers(agent.firstPeers, agent.peers, 12)) printToStdout(line)
   printToStdout(`data        ${dataDirectory.path} (${dataDirectory.state})`)
-  for (const { text } of diagnosis.hindrances) {
-    printToStdout(`IN THE WAY  ${makeCommandsPasteable(text)}`)
-  }
+  for (const { text } of diagnosis.hindrances) printToStdout(`IN THE WAY  ${makeCommandsPasteable(text)}`)
   if (executor === null) {
     printToStdout(`executor    none: ${diagnosis.problem}`)
     return
@@ -212,21 +170,15 @@ function printDiagnosis(diagnosis: Diagnosis): void {
   for (const line of engineLines(diagnosis.engines)) printToStdout(makeCommandsPasteable(line))
   if (executor.reason !== undefined) printToStdout(`why         ${executor.reason}`)
   printToStdout('')
-  const rows = executor.report.map(({ name, state, detail }) => [
-    state === 'enforced' ? '✓' : '✗',
-    name,
-    detail,
-  ])
-  const columns = ['', 'layer', 'detail'].map((title) => ({ title, align: 'left' }) as const)
-  printToStdout(formatTable(columns, rows))
+  const rows = executor.report.map((one) => [one.state === 'enforced' ? '✓' : '✗', one.name, one.detail])
+  printToStdout(formatTable(['', 'layer', 'detail'], rows))
   if (executor.name !== 'portable') {
     printToStdout(
       '\nTested with a task at 50 % of one processor. Real tasks are limited to the share that their consent allows.',
     )
   }
   if (missing.length > 0) printToStdout('\nTo add the missing layers:')
-  const remedies = Map.groupBy(missing, ({ remedy }) => remedy)
-  for (const [remedy, layers] of remedies) {
+  for (const [remedy, layers] of Map.groupBy(missing, ({ remedy }) => remedy)) {
     printToStdout(`- ${layers.map(({ name }) => name).join(', ')}: ${remedy}`)
   }
 }
@@ -240,4 +192,43 @@ function engineLines(engines: readonly EngineStatus[]): string[] {
         : `no ${engine}: ${problem.replace(/^[a-z-]+\/[a-z-]+: (expected native containment: )?/, '')}`
     return `${head.padEnd(12)}${what}`
   })
+}
+
+/** Which signals (user input, battery and so on) this machine can read for the user's rules. */
+export interface SignalSupport {
+  /** Whether the user's input is detected; `nobody` if no one is logged in at a screen. */
+  readonly input: 'detected' | 'unknown' | 'nobody'
+  /** The signals that this machine cannot read. Rules that depend on them have no effect. */
+  readonly unknown: readonly string[]
+}
+
+/**
+ * Checks which signals are available on this machine.
+ * @param agent the signals that the running agent reads, or null. They take precedence over this process's own readings,
+ * because the agent may run in another login session
+ */
+async function checkSignalSupport(agent: SignalsView | null): Promise<SignalSupport> {
+  const { input, battery, temperature, metered, memory } = agent?.sources.length ? agent : await readSignals()
+  const signals = { battery, temperature, 'metered network': metered, 'other programs': memory }
+  return {
+    input: typeof input === 'number' ? 'detected' : (input ?? 'unknown'),
+    unknown: Object.entries(signals).flatMap(([name, value]) => (value === null ? [name] : [])),
+  }
+}
+
+async function readSignals(): Promise<Omit<SignalsView, 'sources'>> {
+  const { createActivitySignalSampler } = await import('@askee/profile')
+  const watch = createActivitySignalSampler({ clock: systemClock, timers: systemTimers, datagrams: () => 0 })
+  return watch.read([]).finally(() => watch.close())
+}
+
+const INPUT_TEXT: Readonly<Record<SignalSupport['input'], string>> = {
+  detected: 'your input is detected',
+  unknown: 'your input cannot be detected, so by default nothing is computed',
+  nobody: 'nobody is logged in at a screen',
+}
+
+function formatSignalSupport({ input, unknown }: SignalSupport): string[] {
+  const rules = `rules       not enforced, because this computer does not report them: ${unknown.join(', ')}`
+  return [`idleness    ${INPUT_TEXT[input]}`, ...(unknown.length > 0 ? [rules] : [])]
 }

@@ -9,11 +9,10 @@ import { TEMPLATE_BUILD_COMMANDS } from './new.ts'
  * @throws AskeeError `cli/usage` with the path and the cause
  */
 export async function readFileArgument(path: string): Promise<Uint8Array> {
-  try {
-    return new Uint8Array(await readFile(path))
-  } catch (error) {
+  const bytes = await readFile(path).catch((error: unknown) => {
     throw createUnreadableFileError(path, error)
-  }
+  })
+  return new Uint8Array(bytes)
 }
 
 /**
@@ -26,19 +25,15 @@ export async function writeFileArgument(path: string, content: string | Uint8Arr
   })
 }
 
-/** The usage error for a file that could not be read. */
 export function createUnreadableFileError(path: string, error: unknown): AskeeError {
   const { code } = error as NodeJS.ErrnoException
-  const why =
-    // Node decodes arguments as UTF-8, so a name in another encoding matches no file.
-    code === 'ENOENT' && path.includes('\u{fffd}')
-      ? 'its name is not in UTF-8. Rename it'
-      : code === 'ENOENT'
-        ? 'there is no such file'
-        : code === 'EISDIR'
-          ? 'it is a directory'
-          : fileErrorReason(error)
-  return usageError(`cannot read ${path}: ${why}`)
+  const unreadable = (why: string): AskeeError => usageError(`cannot read ${path}: ${why}`)
+  if (code === 'EISDIR') return unreadable('it is a directory')
+  if (code !== 'ENOENT') return unreadable(fileErrorReason(error))
+  // Node decodes arguments as UTF-8, so a name in another encoding matches no file.
+  return unreadable(
+    path.includes('\u{fffd}') ? 'its name is not in UTF-8. Rename it' : 'there is no such file',
+  )
 }
 
 const MAGIC = [0x00, 0x61, 0x73, 0x6d]

@@ -44,10 +44,7 @@ function refuseFolder(path: string): never {
   throw createUnreadableFileError(path, { code: 'EISDIR' })
 }
 
-/**
- * Expands one glob pattern. Warns if one alternative in braces, such as `b` in `{a,b}`, matches no file. Throws if the whole
- * pattern matches no file.
- */
+/** Warns if an alternative in braces, such as `b` in `{a,b}`, matches no file. Throws if the whole pattern matches none. */
 function expandPattern(pattern: string): string[] {
   if (!WILDCARD.test(pattern) && !BRACES.test(pattern)) {
     try {
@@ -91,10 +88,7 @@ function range(ends: string, step: number): string[] {
   })
 }
 
-/**
- * Returns the paths that match a pattern. It matches one segment at a time, because `fs.glob` silently skips linked and
- * unreadable folders when given a whole pattern.
- */
+/** Matches one segment at a time, because `fs.glob` silently skips linked and unreadable folders in a whole pattern. */
 function matchesOf(pattern: string): string[] {
   if (!WILDCARD.test(pattern)) return tryStat(pattern) === undefined ? [] : [pattern]
   const { root } = parse(pattern)

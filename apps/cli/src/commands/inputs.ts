@@ -22,7 +22,6 @@ const DISK_BLOCK_BYTES = 4096
 /** The number of concurrent uploads, so that reading some inputs overlaps with the agent storing others. */
 const PARALLEL_UPLOADS = 16
 
-/** The input of a task. */
 export interface TaskInput {
   readonly digest: string
   readonly length: number
@@ -30,7 +29,6 @@ export interface TaskInput {
   readonly content: Uint8Array | (() => AsyncIterable<Uint8Array>)
 }
 
-/** Wraps bytes in memory as a task input. */
 export function inputFromBytes(content: Uint8Array): TaskInput {
   return { digest: digestOf(content), length: content.byteLength, content }
 }
@@ -60,10 +58,7 @@ export async function readInputs(paths: readonly string[]): Promise<TaskInput[]>
   })
 }
 
-/**
- * Returns the size of an input file, or null for a pipe.
- * @throws AskeeError `cli/usage` if the path cannot be used as an input
- */
+/** The size of an input file, or null for a pipe. @throws AskeeError `cli/usage` if the path cannot be an input */
 export function inputFileSize(path: string): number | null {
   let found: Stats
   try {

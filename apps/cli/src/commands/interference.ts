@@ -3,16 +3,15 @@ import type { ExecutorPolicy } from '@askee/sandbox'
 import type { ConditionReport, MeasuredInterference, SlowdownRow } from '@askee/scenarios/interference'
 import { Command } from 'commander'
 import { EXIT_CODES, usageError } from '../exit.ts'
-import { printJson, printNote, printToStdout } from '../terminal/output.ts'
-import { formatTable } from '../terminal/table.ts'
+import { type JsonOption, printNote, printResult } from '../terminal/output.ts'
+import { alignRight, formatTable } from '../terminal/table.ts'
 import { createExecutorOption } from './options.ts'
 
 const QUICK = { rounds: 6, block: 1500, within: 165_000 }
 const FULL = { rounds: 20, block: 4000, within: 3_600_000 }
 
-interface MeasureOptions {
+interface MeasureOptions extends JsonOption {
   readonly quick?: boolean
-  readonly json?: boolean
   readonly executor: ExecutorPolicy
 }
 
@@ -31,12 +30,12 @@ export function createInterferenceCommand(): Command {
     )
 }
 
-async function measure({ quick, json, executor }: MeasureOptions): Promise<void> {
+async function measure(options: MeasureOptions): Promise<void> {
   if (process.platform === 'win32')
     throw usageError('this command must suspend processes, which it cannot do on Windows')
   const { measureInterference } = await import('@askee/scenarios/interference')
   const { scenarioLauncher } = await import('../simulate/launcher.ts')
-  const plan = quick === true ? QUICK : FULL
+  const plan = options.quick === true ? QUICK : FULL
   const interrupted = new AbortController()
   const stop = (): void =>
     interrupted.abort(new AskeeError('interference/interrupted', 'interrupted; there is no verdict'))
@@ -44,15 +43,14 @@ async function measure({ quick, json, executor }: MeasureOptions): Promise<void>
   printNote('Leave the computer alone meanwhile, and close busy programs.')
   const report = await measureInterference(
     scenarioLauncher,
-    { ...plan, executor },
+    { ...plan, executor: options.executor },
     interrupted.signal,
     (round) => printNote(`${round} of ${plan.rounds} rounds`),
   ).catch((error: unknown) => {
     // Ctrl-C also stops the agents, so any later error is reported as the interruption.
     throw interrupted.signal.aborted ? interrupted.signal.reason : error
   })
-  if (json === true) printJson(report)
-  else printToStdout(formatInterference(report))
+  printResult(options, report, formatInterference)
   process.exitCode = report.verdict === 'pass' ? EXIT_CODES.ok : EXIT_CODES.failure
 }
 
@@ -78,12 +76,7 @@ const VERDICTS: Readonly<Record<MeasuredInterference['verdict'], string>> = {
 export function formatInterference({ conditions, verdict, reason, limit }: MeasuredInterference): string {
   const [first] = conditions
   const foregrounds = (first?.rows ?? []).filter(({ statistic }) => statistic === 'median')
-  const columns = [
-    { title: 'beside', align: 'left' },
-    { title: '', align: 'left' },
-    ...foregrounds.map(({ foreground }) => ({ title: foreground, align: 'right' }) as const),
-    { title: 'verdict', align: 'left' },
-  ] as const
+  const columns = ['beside', '', ...foregrounds.map(({ foreground }) => alignRight(foreground)), 'verdict']
   const rows = conditions.flatMap(({ condition, verdict, rows }) =>
     (['median', 'p99'] as const).map((statistic) => [
       statistic === 'median' ? CONDITIONS[condition] : '',
@@ -93,7 +86,7 @@ export function formatInterference({ conditions, verdict, reason, limit }: Measu
     ]),
   )
   return [
-    formatTable([...columns], rows),
+    formatTable(columns, rows),
     '',
     `Slowdown in per cent against a run without Askee, as 95 % confidence intervals. The limit is ${100 * limit} %.`,
     VERDICTS[verdict],

@@ -8,24 +8,24 @@ import { usageError } from '../exit.ts'
 import { makeCommandsPasteable, withNpxPrefix } from '../terminal/hints.ts'
 import { escapeTerminalText, printJson, printNote, printToStdout, supportsAnsi } from '../terminal/output.ts'
 import { formatTable } from '../terminal/table.ts'
-import { formatUtcMinute } from '../terminal/utc-minute.ts'
+import { formatUtcMinute } from '../terminal/time.ts'
 import { formatBootstrapPeers } from './bootstrap-peers.ts'
+import { type ClientOptions, createClient, createClientCommand } from './client.ts'
 import {
   addConsentTermOptions,
   type ConsentTermOptions,
   consentChoicesFromOptions,
+  restrictiveTermsWarnings,
 } from './consent/limits.ts'
-import { type AgentClientOptions, addAgentClientOptions } from './consent/options.ts'
-import { restrictiveTermsWarnings } from './consent/restrictive-terms.ts'
 import {
   type PageOptions,
   parsePageUrl,
   preparePageFolder,
   writeInvitationPage,
 } from './invitation-page/index.ts'
-import { collectOptionValues, createClientFromOptions, createDecimalParser } from './options.ts'
+import { collectOptionValues, createDecimalParser } from './options.ts'
 
-interface CreateOptions extends AgentClientOptions, ConsentTermOptions, PageOptions {
+interface CreateOptions extends ClientOptions, ConsentTermOptions, PageOptions {
   purpose: string
   name?: string
   domain?: string
@@ -47,7 +47,7 @@ export function createInviteCommand(): Command {
 }
 
 function createCommand(): Command {
-  return addConsentTermOptions(addAgentClientOptions(new Command('create')))
+  return addConsentTermOptions(createClientCommand('create'))
     .description('sign what you ask for, and print a link and a QR code for volunteers')
     .requiredOption('--purpose <text>', 'the purpose, in one sentence that everybody understands')
     .option('--name <text>', 'the name that volunteers see; a terminal asks for it')
@@ -78,7 +78,7 @@ function createCommand(): Command {
 async function create(options: CreateOptions): Promise<void> {
   const { purpose, domain, png, svg, page, url } = options
   const { resourceMonitoring: _, purposes: __, kinds, ...limits } = consentChoicesFromOptions(options)
-  const client = createClientFromOptions(options)
+  const client = createClient(options)
   // Fail before asking for a name if no agent runs.
   const status = await client.status()
   await preparePageFolder(options)
@@ -87,8 +87,8 @@ async function create(options: CreateOptions): Promise<void> {
     ...limits,
     purpose: escapeTerminalText(purpose),
     kinds: kinds ?? ['scientific-compute'],
-    ...(name === undefined ? {} : { name }),
-    ...(domain === undefined ? {} : { domain }),
+    name,
+    domain,
     validForMs: Math.round(options.validHours * 3_600_000),
   })
   for (const note of restrictiveTermsWarnings(limits)) printNote(note)
@@ -104,8 +104,7 @@ async function create(options: CreateOptions): Promise<void> {
   const warnings = [...reachWarning(invitation.reach, status), ...(name === undefined ? [NO_NAME] : [])]
   if (options.json === true) {
     for (const warning of warnings) printNote(warning)
-    printJson({ link: invitation.link, expires: invitation.expires, ...files, ...site })
-    return
+    return printJson({ link: invitation.link, expires: invitation.expires, ...files, ...site })
   }
   printNote(renderQrText(code, supportsAnsi(process.stderr) ? 'colours' : 'plain'))
   printNote(
@@ -166,38 +165,28 @@ function reachWarning(
 }
 
 function listCommand(): Command {
-  return addAgentClientOptions(new Command('list'))
+  return createClientCommand('list')
     .description('list your valid invitations')
-    .action(async (options: AgentClientOptions) => {
-      const invitations = await createClientFromOptions(options).invitations()
-      if (options.json === true) printJson(invitations)
-      else printToStdout(invitations.length === 0 ? 'no valid invitations' : invitationTable(invitations))
+    .action(async (options: ClientOptions) => {
+      const invitations = await createClient(options).invitations()
+      if (options.json === true) return printJson(invitations)
+      printToStdout(invitations.length === 0 ? 'no valid invitations' : invitationTable(invitations))
     })
 }
 
 function invitationTable(invitations: readonly OwnInvitationView[]): string {
-  return formatTable(
-    [
-      { title: 'invitation', align: 'left' },
-      { title: 'until', align: 'left' },
-      { title: 'kinds', align: 'left' },
-      { title: 'purpose', align: 'left' },
-    ],
-    invitations.map(({ id, expires, kinds, purpose }) => [
-      id.slice(0, 8),
-      formatUtcMinute(expires),
-      kinds.join(', '),
-      escapeTerminalText(purpose),
-    ]),
-  )
+  const rows = invitations.map(({ id, expires, kinds, purpose }) => [
+    id.slice(0, 8),
+    formatUtcMinute(expires),
+    kinds.join(', '),
+    escapeTerminalText(purpose),
+  ])
+  return formatTable(['invitation', 'until', 'kinds', 'purpose'], rows)
 }
 
 async function write(path: string, content: string | Uint8Array): Promise<void> {
-  try {
-    await writeFile(path, content)
-  } catch (error) {
-    throw usageError(
-      `cannot write ${path}: ${fileErrorReason(error)}. The invitation is still valid: askee invite list`,
-    )
-  }
+  await writeFile(path, content).catch((error: unknown) => {
+    const why = fileErrorReason(error)
+    throw usageError(`cannot write ${path}: ${why}. The invitation is still valid: askee invite list`)
+  })
 }

@@ -1,27 +1,26 @@
 import { existsSync } from 'node:fs'
 import { stat } from 'node:fs/promises'
 import { AskeeError } from '@askee/core'
-import { Command } from 'commander'
+import type { Command } from 'commander'
 import { usageError } from '../exit.ts'
 import { makeCommandsPasteable } from '../terminal/hints.ts'
-import { printJson, printToStdout } from '../terminal/output.ts'
+import { printResult } from '../terminal/output.ts'
+import { formatLocalTime } from '../terminal/time.ts'
+import { type ClientOptions, createClient, createClientCommand } from './client.ts'
 import { askForAgreement, buildConsentPrompt } from './consent/agreement.ts'
 import {
   addConsentTermOptions,
   type ConsentTermOptions,
   consentChoicesFromOptions,
 } from './consent/limits.ts'
-import { type AgentClientOptions, addAgentClientOptions } from './consent/options.ts'
 import { readFileArgument } from './files.ts'
-import { createClientFromOptions } from './options.ts'
-import { formatLocalTime } from './why.ts'
 
-interface JoinOptions extends AgentClientOptions, ConsentTermOptions {
+interface JoinOptions extends ClientOptions, ConsentTermOptions {
   acceptTerms?: string
 }
 
 export function createJoinCommand(): Command {
-  return addConsentTermOptions(addAgentClientOptions(new Command('join')))
+  return addConsentTermOptions(createClientCommand('join'))
     .description(
       'open an invitation: read who asks for what, then agree or decline; options lower its limits',
     )
@@ -34,24 +33,15 @@ export function createJoinCommand(): Command {
 }
 
 async function join(invitation: string, options: JoinOptions): Promise<void> {
-  const client = createClientFromOptions(options)
+  const client = createClient(options)
   const { id } = await (CONSENT_ID.test(invitation) && !existsSync(invitation)
     ? client.consent(invitation)
     : client.join(await resolveInvitation(invitation)))
-  const textDigest = await askForAgreement(
-    await buildConsentPrompt(client, id, consentChoicesFromOptions(options)),
-    options.acceptTerms,
-  )
+  const prompt = await buildConsentPrompt(client, id, consentChoicesFromOptions(options))
+  const textDigest = await askForAgreement(prompt, options.acceptTerms)
   const { expires } = await client.agree(id, textDigest)
-  if (options.json === true) {
-    printJson({ consent: id, until: expires })
-    return
-  }
-  printToStdout(
-    makeCommandsPasteable(
-      `You agreed, until ${formatLocalTime(expires)} (consent ${id}).\nWhether it works now, and why or why not: askee why\nEnd it at any time: askee consent revoke ${id.slice(0, 8)}`,
-    ),
-  )
+  const agreed = `You agreed, until ${formatLocalTime(expires)} (consent ${id}).\nWhether it works now, and why or why not: askee why\nEnd it at any time: askee consent revoke ${id.slice(0, 8)}`
+  printResult(options, { consent: id, until: expires }, makeCommandsPasteable(agreed))
 }
 
 /** Matches a consent ID or a prefix of one, as `askee consent list --all` shows them. */

@@ -8,14 +8,13 @@ import { usageError } from '../exit.ts'
 import { formatCount } from '../terminal/count.ts'
 import { withNpxPrefix } from '../terminal/hints.ts'
 import { printJson, printNote, printToStdout } from '../terminal/output.ts'
-import { createClientFromOptions, defaultDataDirectory } from './options.ts'
+import { type ClientOptions, createClient } from './client.ts'
+import { defaultDataDirectory, JSON_OPTION } from './options.ts'
 
-interface LeaveOptions {
+interface LeaveOptions extends ClientOptions {
   data: string
-  control?: string
   erase?: boolean
   mdns: boolean
-  json?: boolean
 }
 
 /** How long to wait for requesters to confirm the revocations. A requester that misses this learns of them from the mesh. */
@@ -23,13 +22,9 @@ const CONFIRMATION_TIMEOUT_MS = 10_000
 /** How long an agent on a busy machine may need to release its directory after it closes its socket. */
 const SHUTDOWN_TIMEOUT_MS = 120_000
 const POLL_INTERVAL_MS = 200
-/**
- * How long to wait for the agent to become the primary. This is twice the time that an agent needs with default settings and
- * reachable backup targets.
- */
+/** How long to wait for the agent to become the primary: twice what it needs by default, with reachable backup targets. */
 const STANDBY_MINUTES = 10
 
-/** `askee leave`: ends all consents, stops the agent and optionally erases its data, typically before uninstalling. */
 export function createLeaveCommand(): Command {
   return new Command('leave')
     .description('end all consents, tell the mesh, and stop the agent, for instance before you remove Askee')
@@ -37,13 +32,13 @@ export function createLeaveCommand(): Command {
     .option('--control <socket>', 'control socket of the agent')
     .option('--erase', 'delete its data too: keys, consents, log and blocks')
     .option('--no-mdns', 'when no agent runs, do not look for peers on the local network')
-    .option('--json', 'print one JSON value and nothing else on standard output')
+    .option(...JSON_OPTION)
     .action(leave)
 }
 
 async function leave(options: LeaveOptions, command: Command): Promise<void> {
   const directory = options.data
-  const isRunning = await isReachable(createClientFromOptions(options))
+  const isRunning = await isReachable(createClient(options))
   const isDefaultDirectory = command.getOptionValueSource('data') === 'default'
   await assertOneAgent(options, isRunning, isDefaultDirectory)
   const { isDataDirectory } = await import('@askee/agent')
@@ -59,19 +54,13 @@ async function leave(options: LeaveOptions, command: Command): Promise<void> {
     else printToStdout(`nothing to leave: no agent has been in ${directory}`)
     return
   }
-  let ended: Ended
-  try {
-    ended = await endConsents(options)
-  } catch (error) {
+  const ended = await endConsents(options).catch((error: unknown): Ended => {
     if (options.erase !== true) throw error
     // Damaged data or a missing key must not prevent erasure.
-    ended = { consents: 0, told: 0, failure: errorText(error) }
-  }
+    return { consents: 0, told: 0, failure: errorText(error) }
+  })
   const left = options.erase === true ? await erase(directory) : []
-  if (options.json === true) {
-    printJson({ ...ended, left })
-    return
-  }
+  if (options.json === true) return printJson({ ...ended, left })
   printToStdout(
     ended.failure === undefined
       ? `${formatCount(ended.consents, 'consent')} ended, ${ended.told} of them confirmed by their requesters. The agent has stopped`
@@ -84,18 +73,14 @@ async function leave(options: LeaveOptions, command: Command): Promise<void> {
 }
 
 /** Checks that `--control` and `--data` refer to the same agent, so that no other agent's data is erased. */
-async function assertOneAgent(
-  options: LeaveOptions,
-  isRunning: boolean,
-  isDefaultDirectory: boolean,
-): Promise<void> {
+async function assertOneAgent(options: LeaveOptions, isRunning: boolean, isDefault: boolean): Promise<void> {
   const { control, data, erase } = options
   if (control === undefined) return
   // Throws `client/unreachable`.
-  if (!isRunning && isDefaultDirectory) await createClientFromOptions(options).consents()
+  if (!isRunning && isDefault) await createClient(options).consents()
   if (!isRunning || erase !== true) return
   const { isDataDirectoryLocked } = await import('@askee/agent')
-  if (!isDefaultDirectory && isDataDirectoryLocked(data)) return
+  if (!isDefault && isDataDirectoryLocked(data)) return
   throw usageError(
     `${data} is not known to be the data directory of the agent at ${control}: name that one with --data. Nothing was ended or deleted.`,
   )
@@ -112,10 +97,8 @@ async function endConsents(options: LeaveOptions): Promise<Ended> {
   const { client, stop } = await agentFor(options)
   await dismissStandby(client)
   const { consents } = await client.revokeAll('leaving')
-  const told = await countConfirmations(
-    client,
-    consents.flatMap(({ tokens }) => tokens.slice(0, 1)),
-  )
+  const firstTokens = consents.flatMap(({ tokens }) => tokens.slice(0, 1))
+  const told = await countConfirmations(client, firstTokens)
   await stop()
   return { consents: consents.length, told }
 }
@@ -141,22 +124,17 @@ interface ReachedAgent {
 
 /** Connects to the running agent or starts a temporary one, because only an agent can notify the requesters. */
 async function agentFor(options: LeaveOptions): Promise<ReachedAgent> {
-  const client = createClientFromOptions(options)
+  const client = createClient(options)
   if (await isReachable(client)) {
-    return {
-      client,
-      async stop() {
-        await client.stop()
-        while (await isReachable(client)) await systemTimers.sleep(POLL_INTERVAL_MS)
-      },
+    const stop = async (): Promise<void> => {
+      await client.stop()
+      while (await isReachable(client)) await systemTimers.sleep(POLL_INTERVAL_MS)
     }
+    return { client, stop }
   }
   const { agentPaths, DEFAULT_AGENT_INIT, startAgent, waitingForLeaseError } = await import('@askee/agent')
-  const wait = startStandbyTimeout(
-    agentPaths(options.data).unsure,
-    waitingForLeaseError(options.data).message,
-    printNote,
-  )
+  const { unsure } = agentPaths(options.data)
+  const wait = startStandbyTimeout(unsure, waitingForLeaseError(options.data).message, printNote)
   try {
     const init = {
       ...DEFAULT_AGENT_INIT,
@@ -172,8 +150,7 @@ async function agentFor(options: LeaveOptions): Promise<ReachedAgent> {
 }
 
 /**
- * Limits how long a starting agent waits for evidence that its standby has not taken over. That wait could otherwise be
- * endless.
+ * Limits a starting agent's wait for evidence that its standby has not taken over, which could otherwise be endless.
  * @param unsure the marker file that exists while the agent waits
  * @param why the explanation, printed once when the wait begins
  * @returns a signal that aborts the start after {@link STANDBY_MINUTES} of waiting
@@ -188,20 +165,12 @@ export function startStandbyTimeout(
   const end = systemTimers.every(POLL_INTERVAL_MS, () => {
     if (!existsSync(unsure)) return
     const now = systemClock.monotonic()
-    if (since === undefined)
-      notify(
-        withNpxPrefix(
-          `${why}\nThis command waits ${STANDBY_MINUTES} minutes at most; run that command in another terminal meanwhile.`,
-        ),
-      )
+    const note = `${why}\nThis command waits ${STANDBY_MINUTES} minutes at most; run that command in another terminal meanwhile.`
+    if (since === undefined) notify(withNpxPrefix(note))
     since ??= now
     if (now - since < STANDBY_MINUTES * 60_000) return
-    over.abort(
-      new AskeeError(
-        'agent/waits',
-        `The agent could not find out within ${STANDBY_MINUTES} minutes whether its standby took over, so no consent was ended. If no standby runs, repeat this command, and while it waits, run the command that it prints in another terminal.`,
-      ),
-    )
+    const message = `The agent could not find out within ${STANDBY_MINUTES} minutes whether its standby took over, so no consent was ended. If no standby runs, repeat this command, and while it waits, run the command that it prints in another terminal.`
+    over.abort(new AskeeError('agent/waits', message))
   })
   return { signal: over.signal, end }
 }

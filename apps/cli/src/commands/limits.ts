@@ -10,10 +10,7 @@ export const MAX_OUTPUT_KB = 1_048_576
 /** The default limit on a task's output. Volunteers that run earlier versions of Askee accept no higher limit. */
 const DEFAULT_OUTPUT_KB = 16_384
 export const MAX_TASK_TIME: Milliseconds = 172_800_000
-/**
- * The default fuel limit for each millisecond of a task's time limit. It is twenty times what a fast machine consumes, so a
- * task runs out of time before it runs out of fuel.
- */
+/** The default fuel for each millisecond of a task's time: twenty times what a fast machine uses, so time runs out first. */
 const FUEL_PER_MS = 1_000_000_000n
 
 /** The default task limits of `askee submit` and `askee simulate`. */
@@ -46,12 +43,19 @@ export interface MemoryAndTimeLimits {
  * that the command can take their values from the invitation
  */
 export function createLimitOptions(defaults: 'fixed' | 'invitation' = 'fixed'): Option[] {
-  const limit = (option: Option, chosen: string): Option => {
+  const limit = (
+    flags: string,
+    description: string,
+    parse: (text: string) => number,
+    chosen: string,
+  ): Option => {
+    const option = new Option(flags, description).argParser(parse)
     const value = DEFAULT_LIMIT_OPTIONS[option.attributeName() as keyof typeof DEFAULT_LIMIT_OPTIONS]
     if (defaults === 'fixed') return option.default(value)
     option.description += ` (default: ${chosen})`
     return option
   }
+  const seconds = createIntegerParser(1, MAX_TASK_TIME / 1000)
   return [
     new Option(
       '--time <time>',
@@ -61,30 +65,24 @@ export function createLimitOptions(defaults: 'fixed' | 'invitation' = 'fixed'): 
       .conflicts('wallSeconds')
       .implies({ fuel: undefined, deadlineMinutes: undefined }),
     limit(
-      new Option(
-        '--fuel <units>',
-        'work allowed per task, such as 1e13; a CPU second is 1e10 to 5e10',
-      ).argParser(fuelAmount),
+      '--fuel <units>',
+      'work allowed per task, such as 1e13; a CPU second is 1e10 to 5e10',
+      fuelAmount,
       'more than the time allows',
     ),
     limit(
-      new Option('--memory-mb <MiB>', 'memory allowed per task; less if the module declares less').argParser(
-        createIntegerParser(1, MAX_MEMORY_MB),
-      ),
+      '--memory-mb <MiB>',
+      'memory allowed per task; less if the module declares less',
+      createIntegerParser(1, MAX_MEMORY_MB),
       'what the invitation asks for',
     ),
     limit(
-      new Option('--output-kb <KiB>', 'output allowed per task').argParser(
-        createIntegerParser(0, MAX_OUTPUT_KB),
-      ),
+      '--output-kb <KiB>',
+      'output allowed per task',
+      createIntegerParser(0, MAX_OUTPUT_KB),
       `${DEFAULT_OUTPUT_KB}; the maximum, ${MAX_OUTPUT_KB}, with shared files; ${DEFAULT_LIMIT_OPTIONS.outputKb} with --assurance adaptive`,
     ),
-    limit(
-      new Option('--wall-seconds <seconds>', 'the same as --time, in seconds').argParser(
-        createIntegerParser(1, MAX_TASK_TIME / 1000),
-      ),
-      'see --time',
-    ),
+    limit('--wall-seconds <seconds>', 'the same as --time, in seconds', seconds, 'see --time'),
     new Option(
       '--deep-stack',
       'allow a call stack eight times as deep; older nodes do not accept such tasks',
@@ -113,19 +111,15 @@ export function readExplicitLimits({ memoryMb, time, wallSeconds }: LimitOptions
   return { memoryBytes: memoryMb && memoryMb * MIB, timeMs: time ?? (wallSeconds && wallSeconds * 1000) }
 }
 
-/** The default memory and time limits, in bytes and milliseconds. */
 export const DEFAULT_MEMORY_AND_TIME: MemoryAndTimeLimits = {
   memoryBytes: DEFAULT_LIMIT_OPTIONS.memoryMb * MIB,
   timeMs: DEFAULT_LIMIT_OPTIONS.wallSeconds * 1000,
 }
 
-/**
- * Builds a task's limits from the options.
- * @param defaults the memory and time limits to use if the options set none
- */
+/** Builds a task's limits from the options, with `defaults` for the memory and time that they do not set. */
 export function toExecutionLimits(
   options: LimitOptions,
-  defaults: MemoryAndTimeLimits = DEFAULT_MEMORY_AND_TIME,
+  defaults = DEFAULT_MEMORY_AND_TIME,
 ): ExecutionLimits {
   const { memoryBytes = defaults.memoryBytes, timeMs = defaults.timeMs } = readExplicitLimits(options)
   return {

@@ -21,10 +21,7 @@ export const TEMPLATE_BUILD_COMMANDS = {
 
 type Language = keyof typeof TEMPLATE_BUILD_COMMANDS
 
-/**
- * Instructions for installing each language's compiler. C, C++ and AssemblyScript are not listed, because their compilers are
- * downloaded on first use.
- */
+/** How to install each language's compiler. The compilers of the other languages are downloaded on first use. */
 const COMPILERS: Readonly<Partial<Record<Language, string>>> = {
   rust: 'rustup target add wasm32-wasip1, with Rust from https://rustup.rs',
   go: 'Go 1.21 or newer, from https://go.dev/dl',

@@ -1,32 +1,28 @@
-import { join } from 'node:path'
-import { type ControlClient, createControlClient } from '@askee/client'
 import type { AssuranceMode, EnginePolicy } from '@askee/compute'
 import type { ExecutorPolicy } from '@askee/sandbox'
-import { type Command, InvalidArgumentError, Option } from 'commander'
+import { Command, InvalidArgumentError, Option } from 'commander'
 import envPaths from 'env-paths'
 import type { ZodNumber } from 'zod'
-import { normalizePath } from '../paths.ts'
 
 /** The data directory that is used without `--data`. */
 export function defaultDataDirectory(): string {
   return envPaths('askee', { suffix: '' }).data
 }
 
-/** A client for the agent that `--control` or `--data` selects, or else for the default agent. */
-export function createClientFromOptions(options: { control?: string; data?: string }): ControlClient {
-  return createControlClient(
-    options.control ?? join(options.data ?? normalizePath(defaultDataDirectory()), 'control.sock'),
-  )
+export const JSON_OPTION = ['--json', 'print one JSON value and nothing else on standard output'] as const
+
+export function createCommandGroup(name: string, description: string, commands: readonly Command[]): Command {
+  const group = new Command(name).description(description)
+  for (const command of commands) group.addCommand(command)
+  return group
 }
 
 /** An argument parser for an integer from `min` to `max`. */
 export function createIntegerParser(min: number, max: number): (text: string) => number {
   return (text) => {
     const value = Number(text)
-    if (!/^\d+$/.test(text) || value < min || value > max) {
-      throw new InvalidArgumentError(`expected a whole number from ${min} to ${max}`)
-    }
-    return value
+    if (/^\d+$/.test(text) && value >= min && value <= max) return value
+    throw new InvalidArgumentError(`expected a whole number from ${min} to ${max}`)
   }
 }
 
@@ -34,10 +30,8 @@ export function createIntegerParser(min: number, max: number): (text: string) =>
 export function createDecimalParser(min: number, max: number): (text: string) => number {
   return (text) => {
     const value = Number(text)
-    if (text.trim() === '' || !(value >= min && value <= max)) {
-      throw new InvalidArgumentError(`expected a number from ${min} to ${max}`)
-    }
-    return value
+    if (text.trim() !== '' && value >= min && value <= max) return value
+    throw new InvalidArgumentError(`expected a number from ${min} to ${max}`)
   }
 }
 
@@ -56,15 +50,12 @@ export function createSchemaNumberParser(schema: ZodNumber): (text: string) => n
 export function createCommaListParser<T extends string>(
   allowed: readonly T[],
 ): (text: string, previous?: readonly T[]) => T[] {
-  return (text, previous = []) => {
-    const items = text.split(',').map((item) => item.trim())
-    for (const item of items) {
-      if (!(allowed as readonly string[]).includes(item)) {
-        throw new InvalidArgumentError(`"${item}" is not one of: ${allowed.join(', ')}`)
-      }
-    }
-    return [...previous, ...(items as T[])]
+  const parseItem = (item: string): T => {
+    const found = allowed.find((one) => one === item)
+    if (found !== undefined) return found
+    throw new InvalidArgumentError(`"${item}" is not one of: ${allowed.join(', ')}`)
   }
+  return (text, previous = []) => [...previous, ...text.split(',').map((item) => parseItem(item.trim()))]
 }
 
 /** An argument parser for a repeatable multiaddr option. Its error message shows `example`. */
@@ -89,7 +80,6 @@ export function createFaultToleranceOption(): Option {
   return new Option('--f <count>', 'wrong answers tolerated per task').argParser(createIntegerParser(0, 10))
 }
 
-/** `--engines any|diverse`, default `any`. */
 export function createEnginesOption(): Option {
   return new Option(
     '--engines <policy>',
@@ -99,7 +89,6 @@ export function createEnginesOption(): Option {
     .default('any')
 }
 
-/** `--assurance strict|audited|adaptive`. */
 export function createAssuranceOption(byDefault: AssuranceMode = 'strict'): Option {
   return new Option(
     '--assurance <kind>',
@@ -116,7 +105,6 @@ export interface RefereeOptions {
   readonly refereeBudget?: number
 }
 
-/** Adds `--no-referee` and `--referee-budget`. */
 export function addRefereeOptions(command: Command): Command {
   const percent = createDecimalParser(0, 100)
   const budget = new Option(
@@ -128,14 +116,11 @@ export function addRefereeOptions(command: Command): Command {
     .option('--no-referee', 'let the majority decide between different answers, and audit nothing')
 }
 
-const EXECUTORS: readonly ExecutorPolicy[] = ['best', 'native', 'v8', 'portable']
-
-/** `--executor best|native|v8|portable`, default `best`. */
 export function createExecutorOption(): Option {
   return new Option(
     '--executor <kind>',
     'what runs tasks: native (wasmtime, contained), v8 (contained), portable (V8 in a bare process), or the best of these',
   )
-    .choices([...EXECUTORS])
+    .choices(['best', 'native', 'v8', 'portable'] satisfies ExecutorPolicy[])
     .default('best')
 }

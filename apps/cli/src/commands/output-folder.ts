@@ -1,17 +1,6 @@
 import { createHash, randomUUID } from 'node:crypto'
-import { createReadStream } from 'node:fs'
-import {
-  access,
-  constants,
-  mkdir,
-  open,
-  readdir,
-  readFile,
-  rename,
-  rm,
-  stat,
-  writeFile,
-} from 'node:fs/promises'
+import { constants, createReadStream } from 'node:fs'
+import { access, mkdir, open, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { AskeeError, fileErrorReason, type Milliseconds, systemClock } from '@askee/core'
 import { usageError } from '../exit.ts'
@@ -92,10 +81,7 @@ export class OutputFolder {
     return this.#written.has(index)
   }
 
-  /**
-   * Adds a result file to {@link changed} if it differs from the accepted result. The file is kept: the user may have edited
-   * it.
-   */
+  /** Adds a result file to {@link changed} if it differs from the accepted result. It is kept: the user may have edited it. */
   async compare(index: number, pieces: Pieces, ending: 'out' | 'failed'): Promise<void> {
     const path = join(this.path, `${index}.${ending}`)
     const found = await hashOf(createReadStream(path)).catch(() => undefined)
@@ -151,10 +137,7 @@ export class OutputFolder {
     this.#written.delete(index)
   }
 
-  /**
-   * Removes the temporary files that are abandoned or no longer needed. The rest are kept, because another command may still be
-   * writing them.
-   */
+  /** Removes the temporary files that are abandoned or no longer needed. Another command may still be writing the rest. */
   async #removeParts(isOver: (index: number) => boolean): Promise<void> {
     for (const name of this.#parts) {
       const part = join(this.path, name)

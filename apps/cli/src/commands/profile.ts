@@ -1,27 +1,34 @@
-import { errorCode, errorText, silentLogger, systemClock, systemTimers } from '@askee/core'
+import type { NodeStatusView, SignalsView } from '@askee/client'
+import { errorCode, errorText, systemClock, systemTimers, type Timestamp } from '@askee/core'
+import type { HardwareDescription } from '@askee/profile'
 import type { ExecutorPolicy } from '@askee/sandbox'
-import { Command } from 'commander'
-import { escapeTerminalText, printJson, printToStdout } from '../terminal/output.ts'
-import { type AgentClientOptions, addAgentClientOptions } from './consent/options.ts'
-import { createClientFromOptions, createExecutorOption } from './options.ts'
-import { formatProfile, type MachineProfile } from './profile/lines.ts'
+import type { Command } from 'commander'
+import { formatCount } from '../terminal/count.ts'
+import { escapeTerminalText, printResult } from '../terminal/output.ts'
+import { type ClientOptions, createClient, createClientCommand } from './client.ts'
+import { SYSTEM_COMPONENTS } from './local-executor.ts'
+import { createExecutorOption } from './options.ts'
+import type { TaskSpeed } from './profile/speed.ts'
+
+type ProfileOptions = ClientOptions & { readonly executor: ExecutorPolicy }
 
 export function createProfileCommand(): Command {
-  return addAgentClientOptions(new Command('profile'))
+  return createClientCommand('profile')
     .description("show this computer's hardware, the activity that Askee sees, and how fast tasks run here")
     .addOption(createExecutorOption())
-    .action(async (options: AgentClientOptions & { readonly executor: ExecutorPolicy }) => {
+    .action(async (options: ProfileOptions) => {
       const profile = await collectProfile(options)
-      if (options.json === true) printJson(profile)
-      else printToStdout(formatProfile(profile, systemClock.now()).map(escapeTerminalText).join('\n'))
+      printResult(
+        options,
+        profile,
+        formatProfile(profile, systemClock.now()).map(escapeTerminalText).join('\n'),
+      )
     })
 }
 
-async function collectProfile(
-  options: AgentClientOptions & { readonly executor: ExecutorPolicy },
-): Promise<MachineProfile> {
+async function collectProfile(options: ProfileOptions): Promise<MachineProfile> {
   const { createActivitySignalSampler, readHardware } = await import('@askee/profile')
-  const client = createClientFromOptions(options)
+  const client = createClient(options)
   const status = await client.status().catch(nullOnError('client/unreachable'))
   const agentSignals = status && (await client.signals().catch(nullOnError('control/not-found')))
   const watch = createActivitySignalSampler({ clock: systemClock, timers: systemTimers, datagrams: () => 0 })
@@ -55,8 +62,7 @@ async function tryTasks(
 ): Promise<Pick<MachineProfile, 'executor' | 'speed' | 'problem'>> {
   const { chooseExecutor } = await import('@askee/sandbox')
   const { measureSpeed } = await import('./profile/speed.ts')
-  const components = { clock: systemClock, timers: systemTimers, logger: silentLogger }
-  const executor = chooseExecutor(components, { policy })
+  const executor = chooseExecutor(SYSTEM_COMPONENTS, { policy })
   let found: MachineProfile['executor'] = null
   try {
     await executor.start()
@@ -68,4 +74,96 @@ async function tryTasks(
   } finally {
     await executor.stop()
   }
+}
+
+/** What `askee profile --json` prints. */
+export interface MachineProfile {
+  readonly hardware: HardwareDescription
+  /** The running agent's signals, or this process's own readings if no agent runs. */
+  readonly signals: SignalsView
+  /** The executor that runs tasks here, with its containment tier; null if none works. */
+  readonly executor: Pick<NodeStatusView['executor'], 'name' | 'engine' | 'engineVersion' | 'tier'> | null
+  readonly speed: TaskSpeed | null
+  /** Why the executor or the speed measurement failed. */
+  readonly problem: string | null
+  readonly agent: 'running' | 'not-running'
+}
+
+const UNKNOWN = 'not known'
+
+/** Formats the profile for the terminal, one labeled value on each line. */
+function formatProfile(profile: MachineProfile, now: Timestamp): string[] {
+  const { hardware, signals, executor, speed, problem } = profile
+  const { processor, storage, graphics, networks, system } = hardware
+  const { model, cores, threads, speed: gigahertz } = processor
+  const size = `${formatCount(cores, 'core')}, ${formatCount(threads, 'thread')}`
+  const disk = storage && `${gigabytes(storage.freeBytes)} of ${gigabytes(storage.bytes)} free`
+  const links = networks.map(({ type, speed }) => (speed === null ? type : `${type}, ${speed} Mbit/s`))
+  const engine = executor && `${executor.engine} ${executor.engineVersion}, containment "${executor.tier}"`
+  const metered = signals.metered ? 'yes: this network is billed by usage' : 'no'
+  return [
+    line('system', `${system.name} ${system.version}, ${system.architecture}`),
+    line('processor', `${model ?? UNKNOWN}, ${size}${gigahertz === null ? '' : `, ${gigahertz} GHz`}`),
+    line('memory', gigabytes(hardware.memoryBytes)),
+    line('disk', disk ?? UNKNOWN),
+    line('graphics', graphics.map(({ model }) => model).join(', ') || 'none seen'),
+    line('network', links.join('; ') || UNKNOWN),
+    line('tasks', engine ?? `cannot run here: ${problem}`),
+    ...(executor === null ? [] : [line('speed', speedText(speed, problem))]),
+    '',
+    profile.agent === 'running' ? 'The running agent sees:' : 'An agent started from here would see:',
+    line('you', personText(signals, now)),
+    ...signals.sources.map((one, i) =>
+      line(i === 0 ? 'seen by' : '', `${one.name}: ${inputText(one.input, now)}`),
+    ),
+    line('others take', othersText(signals)),
+    line('battery', batteryText(signals)),
+    line('temperature', signals.temperature === null ? UNKNOWN : `${signals.temperature} °C`),
+    line('metered', signals.metered === null ? UNKNOWN : metered),
+  ]
+}
+
+function line(name: string, text: string): string {
+  return `${name.padEnd(13)}${text}`
+}
+
+function speedText(speed: MachineProfile['speed'], problem: string | null): string {
+  if (speed === null) return `${UNKNOWN}: ${problem}`
+  const { fuelPerSecond, seconds } = speed
+  return `${(fuelPerSecond / 1e9).toFixed(1)} billion fuel a second on one processor, in a task of ${seconds.toFixed(1)} s`
+}
+
+function personText({ input, sources }: SignalsView, now: Timestamp): string {
+  if (sources.length === 0) return 'not checked: the agent runs unattended'
+  if (input === null) return 'cannot be detected. By default, nothing is computed in that case'
+  return input === 'nobody' ? 'nobody is logged in at a screen' : `used it ${ago(input, now)}`
+}
+
+function inputText(input: SignalsView['sources'][number]['input'], now: Timestamp): string {
+  if (input === null) return 'cannot tell'
+  if (input === 'absent') return 'not on this computer'
+  return input === 'nobody' ? 'nobody is logged in' : ago(input, now)
+}
+
+function ago(then: Timestamp, now: Timestamp): string {
+  const seconds = Math.max(0, Math.round((now - then) / 1000))
+  return seconds < 120 ? `${seconds} s ago` : `${Math.round(seconds / 60)} min ago`
+}
+
+function othersText({ processor, memory, network }: SignalsView): string {
+  const parts = [
+    ...(processor === null ? [] : [`${processor} % of the processors`]),
+    ...(memory === null ? [] : [`${memory} % of the memory`]),
+    ...(network === null ? [] : [`${network} Mbit/s of the network`]),
+  ]
+  return parts.join(', ') || UNKNOWN
+}
+
+function batteryText({ battery }: SignalsView): string {
+  if (battery === null) return UNKNOWN
+  return battery === 'mains' ? 'plugged in, or none' : `${battery} %`
+}
+
+function gigabytes(bytes: number): string {
+  return `${(bytes / 1e9).toFixed(0)} GB`
 }

@@ -3,25 +3,24 @@ import type { Fuel } from '@askee/core'
 import { Command } from 'commander'
 import { EXIT_CODES } from '../exit.ts'
 import { formatCount } from '../terminal/count.ts'
-import { escapeTerminalText, printNote, printToStdout, writeStdout } from '../terminal/output.ts'
+import {
+  escapeTerminalText,
+  type JsonOption,
+  printNote,
+  printToStdout,
+  writeStdout,
+} from '../terminal/output.ts'
 import { formatOutputCell } from '../terminal/output-cell.ts'
-import { formatTable } from '../terminal/table.ts'
+import { alignRight, formatTable } from '../terminal/table.ts'
 import { explainTraps, type FailureAdviceContext, formatFailureAdvice } from '../terminal/traps.ts'
+import { type ClientOptions, createClient } from './client.ts'
 import { collectCampaignResults } from './collect-campaign.ts'
-import { createClientFromOptions } from './options.ts'
 import { OutputFolder } from './output-folder.ts'
 import { type AwaitedCampaigns, waitWithProgress } from './waiting.ts'
 
 /** How many leading bytes of a large output are read for its preview in the results table. */
 const HEAD_BYTES = 4096
 const MAX_ROWS = 1000
-
-export interface ResultsCommandOptions {
-  readonly data?: string
-  readonly control?: string
-  readonly json?: boolean
-  readonly outputDir?: string
-}
 
 export function createResultsCommand(): Command {
   return new Command('results')
@@ -31,13 +30,12 @@ export function createResultsCommand(): Command {
     .option('--data <directory>', 'data directory of the agent')
     .option('--control <socket>', 'control socket of the agent')
     .option('--json', 'print one object')
-    .action(async (given: string, options: ResultsCommandOptions) => {
-      const client = createClientFromOptions(options)
+    .action(async (given: string, options: ClientOptions & { outputDir?: string }) => {
+      const client = createClient(options)
       const { id, purpose, f, engines, assurance } = await client.overview(given)
       const folder =
         options.outputDir === undefined ? undefined : await OutputFolder.open(options.outputDir, id)
-      const awaited = { ids: [id], purpose, f, engines, assurance }
-      await showResults(client, awaited, options, folder)
+      await showResults(client, { ids: [id], purpose, f, engines, assurance }, options, folder)
     })
 }
 
@@ -45,7 +43,7 @@ export function createResultsCommand(): Command {
 export async function showResults(
   client: ControlClient,
   campaign: AwaitedCampaigns,
-  options: ResultsCommandOptions,
+  options: JsonOption,
   folder?: OutputFolder,
 ): Promise<void> {
   const [id = ''] = campaign.ids
@@ -75,27 +73,15 @@ export async function showResults(
 
 /** Formats how sure the campaign's results are, and which results were corrected or withdrawn after delivery. */
 function confidenceLines({ tasks, confidence }: CampaignOverviewView): string[] {
-  const list = (some: typeof tasks, what: string): string[] =>
-    some.length === 0
-      ? []
-      : [`${formatCount(some.length, 'result')} ${what}: task ${some.map(({ index }) => index).join(', ')}`]
-  return [
-    ...list(
-      tasks.filter(({ corrected }) => corrected),
-      'corrected after volunteers were caught lying',
-    ),
-    ...list(
-      tasks.filter(({ withdrawn }) => withdrawn),
-      'withdrawn after volunteers were caught lying',
-    ),
-    ...(confidence === undefined ? [] : [confidence.summary]),
-  ]
+  const revisions = (['corrected', 'withdrawn'] as const).flatMap((what) => {
+    const indexes = tasks.filter((task) => task[what]).map(({ index }) => index)
+    if (indexes.length === 0) return []
+    return `${formatCount(indexes.length, 'result')} ${what} after volunteers were caught lying: task ${indexes.join(', ')}`
+  })
+  return confidence === undefined ? revisions : [...revisions, confidence.summary]
 }
 
-/**
- * Formats a note on the tasks that trapped. A trap counts as an accepted result, so the command's exit code does not reveal
- * it.
- */
+/** Formats a note on the tasks that trapped. A trap counts as an accepted result, so the exit code does not reveal it. */
 export function formatTrappedTasks(
   tasks: readonly {
     readonly index: number
@@ -111,11 +97,9 @@ export function formatTrappedTasks(
   const starved = trapped.find(({ result }) => result?.trap === 'out-of-fuel')
   const fuel = starved?.result?.fuel
   const limits = { ...(fuel !== undefined && { fuel: BigInt(fuel) as Fuel }), ...context.limits }
+  const traps = trapped.map(({ result }) => result?.trap ?? null)
   return [
-    ...explainTraps(
-      trapped.map(({ result }) => result?.trap ?? null),
-      { ...context, limits, cpuTimeMs: starved?.cpuTimeMs },
-    ),
+    ...explainTraps(traps, { ...context, limits, cpuTimeMs: starved?.cpuTimeMs }),
     `The program failed in ${all}${formatCount(trapped.length, 'task')} (${firstOf(trapped)}): the result is its output up to the failure, which --output-dir stores as NUMBER.failed.`,
   ]
 }
@@ -128,10 +112,7 @@ function firstOf(
   return names.join(', ') + (tasks.length > 8 ? ' …' : '')
 }
 
-/**
- * Writes each result to the folder as soon as the result is accepted, until the campaign ends.
- * @returns a preview of each task's output for the results table, by task index
- */
+/** Writes each result to the folder once it is accepted. Returns a preview of each output for the table, by task index. */
 async function takeResults(
   client: ControlClient,
   id: string,
@@ -169,23 +150,20 @@ async function* withPreview(
 export async function printCampaign(client: ControlClient, view: CampaignOverviewView): Promise<void> {
   const { tasks, ...rest } = view
   writeStdout(`${JSON.stringify(rest).slice(0, -1)},"tasks":[`)
-  let isFirst = true
-  const comma = (): string => {
-    const text = isFirst ? '' : ','
-    isFirst = false
-    return text
-  }
+  let separator = ''
   for await (const event of client.results(view.id)) {
     if (event.type === 'over') continue
     const task = tasks[event.index]
+    const comma = separator
+    separator = ','
     if (event.type === 'undecidable' || !task?.result) {
-      writeStdout(`${comma()}${JSON.stringify(task)}`)
+      writeStdout(`${comma}${JSON.stringify(task)}`)
       continue
     }
     const { output: _, ...result } = task.result
     const { result: __, ...about } = task
     writeStdout(
-      `${comma()}${JSON.stringify(about).slice(0, -1)},"result":${JSON.stringify(result).slice(0, -1)},"output":"`,
+      `${comma}${JSON.stringify(about).slice(0, -1)},"result":${JSON.stringify(result).slice(0, -1)},"output":"`,
     )
     if (event.output !== null) writeStdout(Buffer.from(event.output, 'base64').toString('hex'))
     else
@@ -196,20 +174,9 @@ export async function printCampaign(client: ControlClient, view: CampaignOvervie
   printToStdout(']}')
 }
 
-function printTable(
-  view: CampaignOverviewView,
-  cells: ReadonlyMap<number, string>,
-  folder: OutputFolder | undefined,
-): void {
-  const columns = [
-    { title: 'task', align: 'right' },
-    { title: 'state', align: 'left' },
-    { title: 'trap', align: 'left' },
-    { title: 'fuel', align: 'right' },
-    { title: 'replicas', align: 'right' },
-    { title: 'votes by engine', align: 'left' },
-    { title: 'output', align: 'left' },
-  ] as const
+function printTable(view: CampaignOverviewView, cells: Map<number, string>, folder?: OutputFolder): void {
+  const [task, fuel, replicas] = [alignRight('task'), alignRight('fuel'), alignRight('replicas')]
+  const columns = [task, 'state', 'trap', fuel, replicas, 'votes by engine', 'output']
   const rows = view.tasks.slice(0, MAX_ROWS).map((task) => [
     String(task.index),
     task.checked ? 'checked' : task.state,

@@ -2,20 +2,18 @@ import { Command, Option } from 'commander'
 import { findRuntime, type InterpreterRuntime, listRuntimeContents } from '../python/runtime.ts'
 import { printJson, printNote, printToStdout } from '../terminal/output.ts'
 import { formatTable } from '../terminal/table.ts'
+import { type ClientOptions, createClient } from './client.ts'
 import { MAX_MEMORY_MB, MIB } from './limits.ts'
-import { createClientFromOptions, createIntegerParser } from './options.ts'
+import { createIntegerParser } from './options.ts'
 import { CommonFiles } from './run/common-files.ts'
 import { sendModule, uploadSharedImage } from './send-campaign.ts'
 import { readAndPrepareModule } from './task-module.ts'
 
-interface RuntimeOptions {
+interface RuntimeOptions extends ClientOptions {
   readonly runtime?: string
-  readonly json?: boolean
   readonly store?: boolean
   readonly files?: readonly string[]
   readonly memoryMb: number
-  readonly data?: string
-  readonly control?: string
 }
 
 export function createRuntimeCommand(): Command {
@@ -47,16 +45,12 @@ async function show(options: RuntimeOptions): Promise<void> {
     const stored = options.store === true && (await store(runtime, options))
     return printJson({ path: runtime.module, args: runtime.args, env: runtime.env, ...contents, ...stored })
   }
-  const columns = [
-    { title: 'package', align: 'left' },
-    { title: 'version', align: 'left' },
-  ] as const
-  printToStdout(formatTable(columns, Object.entries(contents.packages)))
+  printToStdout(formatTable(['package', 'version'], Object.entries(contents.packages)))
   printNote(`These come with the standard library of ${runtime.module}`)
 }
 
 async function store(runtime: InterpreterRuntime, options: RuntimeOptions): Promise<object> {
-  const client = createClientFromOptions(options)
+  const client = createClient(options)
   const common = await CommonFiles.find({
     names: options.files ?? [],
     library: runtime.library,

@@ -6,7 +6,7 @@ import { formatCount } from '../terminal/count.ts'
 import { extractAgentOptions, withNpxPrefix } from '../terminal/hints.ts'
 import { printNote } from '../terminal/output.ts'
 import { withProgress } from '../terminal/progress-line.ts'
-import { type CampaignOptions, selectAssuranceLevel, toVerificationFields } from './campaign-options.ts'
+import { type CampaignOptions, selectAssuranceLevel } from './campaign-options.ts'
 import type { CampaignTerms } from './campaign-terms.ts'
 import { inputFromBytes, LEGACY_MAX_INLINE_TOTAL_BYTES, sendInputs, type TaskInput } from './inputs.ts'
 import { DEFAULT_MEMORY_AND_TIME, type MemoryAndTimeLimits, MIB, readExplicitLimits } from './limits.ts'
@@ -55,7 +55,7 @@ export function limitToDeclaredMemory(
   return { ...limits, memoryBytes: Math.min(limits.memoryBytes, declared) }
 }
 
-/** The parts of a plan that {@link sendCampaignJson} needs. */
+/** The parts of a plan that {@link sendCampaign} needs. */
 export interface CampaignDraft extends Omit<CampaignPlan, 'task'> {
   readonly task: Pick<PreparedTask, 'module'>
 }
@@ -80,12 +80,8 @@ export async function sendCampaign(
   } catch (error) {
     // An agent that was not restarted after an upgrade accepts only smaller requests.
     if (!/body is too large/i.test(errorText(error))) throw error
-    return (
-      await client.submit({
-        ...request,
-        inputs: await sendInputs(client, inputs, LEGACY_MAX_INLINE_TOTAL_BYTES),
-      })
-    ).id
+    const fewerInline = await sendInputs(client, inputs, LEGACY_MAX_INLINE_TOTAL_BYTES)
+    return (await client.submit({ ...request, inputs: fewerInline })).id
   }
 }
 
@@ -110,17 +106,14 @@ export function uploadSharedImage(
   )
 }
 
-/**
- * Builds the request that submits a campaign. Optional fields are included only when needed, because agents of earlier
- * versions refuse them.
- */
-export function buildSubmitRequest(
+/** Optional fields are included only when needed, because agents of earlier versions refuse fields that they do not know. */
+function buildSubmitRequest(
   module: string,
   inputs: CampaignSubmission['inputs'],
   { work, limits, areCeilings, options }: Omit<CampaignPlan, 'task'>,
 ): CampaignSubmission {
   const { fuel, memoryBytes, outputBytes, wallTime } = limits
-  const { deadlineMinutes } = options
+  const { deadlineMinutes, assurance, provisional, referee, refereeBudget } = options
   // Volunteers of earlier versions take only work whose limits they allow in full, so they are asked for less.
   const requested = readExplicitLimits(options)
   const baseline = {
@@ -137,7 +130,10 @@ export function buildSubmitRequest(
     engines: options.engines,
     minReputation: options.minReputation,
     ...(options.prove !== undefined && { prove: options.prove }),
-    ...toVerificationFields(options),
+    ...(assurance === 'adaptive' && { assurance, provisional }),
+    ...(selectAssuranceLevel(options) === 'audited' && { assurance }),
+    ...(referee === false && { referee }),
+    ...(refereeBudget !== undefined && { refereeBudget }),
     ...(options.attested === true && { claims: true }),
     ...(areCeilings && { limits: 'ceilings', baseline }),
     ...(deadlineMinutes === undefined
@@ -147,22 +143,12 @@ export function buildSubmitRequest(
 }
 
 /** Collects what the progress display needs to know about submitted campaigns. */
-export function toAwaitedCampaigns(
-  ids: readonly string[],
-  { work, limits, options }: CampaignPlan,
-): AwaitedCampaigns {
-  const { f, engines, prove } = options
-  const isProven = prove !== undefined
-  const context = { limits, invited: work.invited }
-  return {
-    ids,
-    purpose: work.purpose,
-    f,
-    engines,
-    assurance: selectAssuranceLevel(options),
-    isProven,
-    context,
-  }
+export function toAwaitedCampaigns(ids: readonly string[], plan: CampaignPlan): AwaitedCampaigns {
+  const { f, engines, prove } = plan.options
+  const { purpose, invited } = plan.work
+  const assurance = selectAssuranceLevel(plan.options)
+  const context = { limits: plan.limits, invited }
+  return { ids, purpose, f, engines, assurance, isProven: prove !== undefined, context }
 }
 
 /**

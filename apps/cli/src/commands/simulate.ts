@@ -9,7 +9,13 @@ import {
   honestNodeShortageWarning,
   parseSimulationOptions,
 } from '../simulate/options.ts'
-import { printJson, printNote, printToStdout, stdoutFailureSignal } from '../terminal/output.ts'
+import {
+  type JsonOption,
+  printJson,
+  printNote,
+  printResult,
+  stdoutFailureSignal,
+} from '../terminal/output.ts'
 import { createLimitOptions, type LimitOptions, toExecutionLimits } from './limits.ts'
 import {
   addRefereeOptions,
@@ -32,16 +38,7 @@ const DEFAULT_VIRTUAL_NODES = 10_000
 const DEFAULT_HOURS = 1
 const MAX_HOURS = 168
 /** Options that cannot be combined with `--virtual`. */
-const REAL_ONLY = [
-  'workload',
-  'module',
-  'input',
-  'scenario',
-  'engines',
-  'executor',
-  'rounds',
-  'live',
-] as const
+const REAL_ONLY = ['workload', 'module', 'input', 'scenario', 'engines', 'executor', 'rounds', 'live']
 
 /** Default number of rounds of `--scenario revoke`; each takes a few seconds. */
 const REVOCATIONS = 50
@@ -50,7 +47,7 @@ const REVOCATIONS = 50
 const IMPOSTORS = 200
 const GENUINE_MESSAGES = 1_000_000
 
-interface SimulateOptions extends LimitOptions, RefereeOptions {
+interface SimulateOptions extends LimitOptions, RefereeOptions, JsonOption {
   nodes?: number
   faulty: FaultyNodesOption
   virtual?: boolean
@@ -67,7 +64,6 @@ interface SimulateOptions extends LimitOptions, RefereeOptions {
   scenario?: 'revoke' | 'day' | 'impostor'
   assurance: AssuranceMode
   rounds?: number
-  json?: boolean
   live?: boolean
 }
 
@@ -170,14 +166,13 @@ async function run(given: SimulateOptions, command: Command): Promise<void> {
   )
   const shortage = honestNodeShortageWarning(options)
   if (shortage !== null) printNote(shortage)
-  const [{ runSimulation: simulate }, { formatReport }, { isSimulationCorrect: isSound }] = await Promise.all(
-    [import('../simulate/simulate.ts'), import('../simulate/report.ts'), import('../simulate/verdict.ts')],
-  )
-  const report = await simulate(options, interrupted.signal, given.live === true ? printJson : undefined)
+  const { runSimulation } = await import('../simulate/simulate.ts')
+  const { formatReport } = await import('../simulate/report.ts')
+  const { isSimulationCorrect } = await import('../simulate/verdict.ts')
+  const report = await runSimulation(options, interrupted.signal, given.live === true ? printJson : undefined)
   if (given.live === true) printJson({ type: 'report', report })
-  else if (given.json === true) printJson(report)
-  else printToStdout(formatReport(report))
-  process.exitCode = isSound(report) ? EXIT_CODES.ok : EXIT_CODES.failure
+  else printResult(given, report, formatReport)
+  process.exitCode = isSimulationCorrect(report) ? EXIT_CODES.ok : EXIT_CODES.failure
 }
 
 function countOrPercent(text: string): FaultyNodesOption {
@@ -190,46 +185,40 @@ function countOrPercent(text: string): FaultyNodesOption {
 async function runVirtual(given: SimulateOptions, command: Command): Promise<void> {
   const other = REAL_ONLY.find((name) => command.getOptionValueSource(name) === 'cli')
   if (other !== undefined) throw usageError(`--${other} needs real agents; leave out --virtual`)
-  const [{ parseVirtualMeshOptions }, { simulateVirtually }, { formatVirtualReport }] = await Promise.all([
-    import('../simulate/virtual/options.ts'),
-    import('../simulate/virtual/run.ts'),
-    import('../simulate/virtual/report.ts'),
-  ])
-  const report = simulateVirtually(
-    parseVirtualMeshOptions({ nodes: DEFAULT_VIRTUAL_NODES, hours: DEFAULT_HOURS, ...given }),
-  )
-  if (given.json === true) printJson(report)
-  else printToStdout(formatVirtualReport(report))
+  const { parseVirtualMeshOptions } = await import('../simulate/virtual/options.ts')
+  const { simulateVirtually } = await import('../simulate/virtual/run.ts')
+  const { formatVirtualReport } = await import('../simulate/virtual/report.ts')
+  const options = parseVirtualMeshOptions({ nodes: DEFAULT_VIRTUAL_NODES, hours: DEFAULT_HOURS, ...given })
+  printResult(given, simulateVirtually(options), formatVirtualReport)
 }
 
-async function runDay({ seed, json }: SimulateOptions): Promise<void> {
+async function runDay(given: SimulateOptions): Promise<void> {
   const { simulateDay, formatDayTimeline } = await import('@askee/scenarios/day')
-  const report = simulateDay(seed)
-  if (json === true) printJson(report)
-  else printToStdout(formatDayTimeline(report))
-  process.exitCode = report.passed ? EXIT_CODES.ok : EXIT_CODES.failure
+  conclude(given, simulateDay(given.seed), formatDayTimeline)
 }
 
-async function runImpostors({ seed, json }: SimulateOptions): Promise<void> {
-  const [{ simulateImpostors }, { formatImpostorReport }] = await Promise.all([
-    import('@askee/scenarios/impostor'),
-    import('../simulate/impostor-report.ts'),
-  ])
-  const report = await simulateImpostors({ seed, trials: IMPOSTORS, messages: GENUINE_MESSAGES })
-  if (json === true) printJson(report)
-  else printToStdout(formatImpostorReport(report))
-  process.exitCode = report.passed ? EXIT_CODES.ok : EXIT_CODES.failure
+async function runImpostors(given: SimulateOptions): Promise<void> {
+  const { simulateImpostors } = await import('@askee/scenarios/impostor')
+  const { formatImpostorReport } = await import('../simulate/impostor-report.ts')
+  const report = await simulateImpostors({ seed: given.seed, trials: IMPOSTORS, messages: GENUINE_MESSAGES })
+  conclude(given, report, formatImpostorReport)
 }
 
 async function runRevocations(given: SimulateOptions, signal: AbortSignal): Promise<void> {
-  const [{ simulateRevocations }, { formatRevocationReport }, { scenarioLauncher }] = await Promise.all([
-    import('@askee/scenarios/revoke'),
-    import('../simulate/revocation-report.ts'),
-    import('../simulate/launcher.ts'),
-  ])
+  const { simulateRevocations } = await import('@askee/scenarios/revoke')
+  const { formatRevocationReport } = await import('../simulate/revocation-report.ts')
+  const { scenarioLauncher } = await import('../simulate/launcher.ts')
   const { nodes = DEFAULT_AGENTS, rounds = REVOCATIONS, seed, executor } = given
   const report = await simulateRevocations(scenarioLauncher, { nodes, rounds, seed, executor }, signal)
-  if (given.json === true) printJson(report)
-  else printToStdout(formatRevocationReport(report))
+  conclude(given, report, formatRevocationReport)
+}
+
+/** Prints a scenario's report, and sets the exit code. */
+function conclude<T extends { passed: boolean }>(
+  given: JsonOption,
+  report: T,
+  format: (report: T) => string,
+): void {
+  printResult(given, report, format)
   process.exitCode = report.passed ? EXIT_CODES.ok : EXIT_CODES.failure
 }

@@ -3,9 +3,9 @@ import { Command } from 'commander'
 import { formatCount } from '../terminal/count.ts'
 import { makeCommandsPasteable } from '../terminal/hints.ts'
 import { escapeTerminalText, printJson, printToStdout } from '../terminal/output.ts'
-import { formatUtcMinute } from '../terminal/utc-minute.ts'
+import { formatUtcMinute } from '../terminal/time.ts'
 import { formatBootstrapPeers } from './bootstrap-peers.ts'
-import { createClientFromOptions } from './options.ts'
+import { type ClientOptions, createClient } from './client.ts'
 
 /** Maximum number of consents, leases or campaigns that are listed. */
 const MAX_LISTED = 8
@@ -17,26 +17,21 @@ export function createStatusCommand(): Command {
     .option('--control <socket>', 'control socket of the agent')
     .option('--id', "print only the node's id, for others to name as --requester")
     .option('--json', 'print one object')
-    .action(async (options: { data?: string; control?: string; id?: boolean; json?: boolean }) => {
-      const client = createClientFromOptions(options)
+    .action(async (options: ClientOptions & { id?: boolean }) => {
+      const client = createClient(options)
       const status = await client.status()
       const { mode } = await client.mode()
-      if (options.json === true) {
-        printJson({ ...status, mode })
-        return
-      }
+      if (options.json === true) return printJson({ ...status, mode })
       if (options.id === true) return printToStdout(status.node)
-      const suspended = status.consents.suspended === 0 ? [] : suspendedAmong(await client.consents())
+      const consents = status.consents.suspended === 0 ? [] : await client.consents()
+      const suspended = consents.filter(({ phase }) => phase === 'suspended')
       printToStdout(makeCommandsPasteable(statusLines(status, mode, suspended).join('\n')))
     })
 }
 
-/** Formats the agent's status for the terminal. */
-function statusLines(
-  status: NodeStatusView,
-  mode: ParanoidModeView['mode'],
-  suspended: readonly ConsentView[],
-): string[] {
+type Mode = ParanoidModeView['mode']
+
+function statusLines(status: NodeStatusView, mode: Mode, suspended: readonly ConsentView[]): string[] {
   const { worker, executor, storage, deviceKey } = status
   const megabytes = (storage.maxBytes / 1e6).toFixed(0)
   return [
@@ -76,44 +71,25 @@ function consentLines({ live, suspended, open, over }: NodeStatusView['consents'
   const nobody = live.length === 0 ? ': nothing is computed for anybody' : ''
   return [
     `consents  ${counts.join(', ')}${nobody}`,
-    ...live
-      .slice(0, MAX_LISTED)
-      .flatMap(({ id, requester, purpose, expires, running, use }) => [
-        `          ${id.slice(0, 8)}  ${running === 0 ? 'nothing runs' : `${formatCount(running, 'task')} running`} for ${short(requester)}, "${escapeTerminalText(purpose)}", until ${formatUtcMinute(expires)}`,
-        ...(use === undefined ? [] : [`                    ${formatUsage(use)}`]),
-      ]),
-    ...more(live.length, 'askee consent list'),
+    ...listSome(live, 'askee consent list', ({ id, requester, purpose, expires, running, use }) => [
+      `          ${id.slice(0, 8)}  ${running === 0 ? 'nothing runs' : `${formatCount(running, 'task')} running`} for ${short(requester)}, "${escapeTerminalText(purpose)}", until ${formatUtcMinute(expires)}`,
+      ...(use === undefined ? [] : [`                    ${formatUsage(use)}`]),
+    ]),
   ]
-}
-
-function suspendedAmong(consents: readonly ConsentView[]): ConsentView[] {
-  return consents.filter(({ phase }) => phase === 'suspended')
 }
 
 /** Lists the suspended consents, each with the command that resumes it. */
 export function formatSuspendedConsents(
   consents: readonly Pick<ConsentView, 'id' | 'requester' | 'purpose'>[],
 ): string[] {
-  return [
-    ...consents
-      .slice(0, MAX_LISTED)
-      .map(
-        ({ id, requester, purpose }) =>
-          `          ${id.slice(0, 8)}  suspended for ${short(requester)}, "${escapeTerminalText(purpose)}": askee consent resume ${id.slice(0, 8)}`,
-      ),
-    ...more(consents.length, 'askee consent list'),
-  ]
+  return listSome(consents, 'askee consent list', ({ id, requester, purpose }) => [
+    `          ${id.slice(0, 8)}  suspended for ${short(requester)}, "${escapeTerminalText(purpose)}": askee consent resume ${id.slice(0, 8)}`,
+  ])
 }
 
-type Consent = NodeStatusView['consents']['live'][number]
-
 /** Formats a consent's resource usage, with each value beside its limit. */
-function formatUsage({
-  processor,
-  memoryBytes,
-  storageBytes,
-  bytesPerSecond,
-}: NonNullable<Consent['use']>): string {
+function formatUsage(use: NonNullable<NodeStatusView['consents']['live'][number]['use']>): string {
+  const { processor, memoryBytes, storageBytes, bytesPerSecond } = use
   const of = ({ used, allowed }: typeof processor, unit: number): string =>
     `${decimal(used / unit)} of ${decimal(allowed / unit)}`
   return [
@@ -134,36 +110,27 @@ function decimal(value: number): string {
 }
 
 function leaseLines(leases: NodeStatusView['worker']['leases']): string[] {
-  return [
-    ...leases
-      .slice(0, MAX_LISTED)
-      .map(
-        ({ state, task, requester }) => `          ${state.padEnd(9)} ${short(task)} for ${short(requester)}`,
-      ),
-    ...more(leases.length, 'askee status --json'),
-  ]
+  return listSome(leases, 'askee status --json', ({ state, task, requester }) => [
+    `          ${state.padEnd(9)} ${short(task)} for ${short(requester)}`,
+  ])
 }
 
 /** Formats the campaign counts, and the progress of each running campaign. */
-function campaignLines(
-  { running, over }: NodeStatusView['campaigns'],
-  mode: ParanoidModeView['mode'],
-): string[] {
+function campaignLines({ running, over }: NodeStatusView['campaigns'], mode: Mode): string[] {
   if (running.length + over === 0) return []
   return [
     `campaigns ${running.length} ${mode === 'normal' ? 'running' : 'frozen'}, ${over} over`,
-    ...running
-      .slice(0, MAX_LISTED)
-      .map(
-        ({ id, accepted, provisional, tasks, volunteers, purpose }) =>
-          `          ${id.slice(0, 12)}  ${accepted} of ${formatCount(tasks, 'task')} accepted, ${provisional === 0 ? '' : `${provisional} provisional, `}${formatCount(volunteers.ready, 'volunteer')}, "${escapeTerminalText(purpose)}"`,
-      ),
-    ...more(running.length, 'askee campaigns'),
+    ...listSome(running, 'askee campaigns', ({ id, accepted, provisional, tasks, volunteers, purpose }) => [
+      `          ${id.slice(0, 12)}  ${accepted} of ${formatCount(tasks, 'task')} accepted, ${provisional === 0 ? '' : `${provisional} provisional, `}${formatCount(volunteers.ready, 'volunteer')}, "${escapeTerminalText(purpose)}"`,
+    ]),
   ]
 }
 
-function more(all: number, where: string): string[] {
-  return all > MAX_LISTED ? [`          and ${all - MAX_LISTED} more: ${where}`] : []
+/** Formats the first items, and names the `command` that lists the rest. */
+function listSome<T>(items: readonly T[], command: string, format: (item: T) => string[]): string[] {
+  const lines = items.slice(0, MAX_LISTED).flatMap(format)
+  if (items.length > MAX_LISTED) lines.push(`          and ${items.length - MAX_LISTED} more: ${command}`)
+  return lines
 }
 
 function backupLines(backups: NodeStatusView['backups']): string[] {

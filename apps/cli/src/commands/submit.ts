@@ -1,14 +1,14 @@
 import { Command } from 'commander'
 import { usageError } from '../exit.ts'
 import { formatCount } from '../terminal/count.ts'
-import { extractAgentOptions, withNpxPrefix } from '../terminal/hints.ts'
-import { printJson, printNote, printToStdout } from '../terminal/output.ts'
+import { extractAgentOptions, printNpxHint } from '../terminal/hints.ts'
+import { printNote, printResult } from '../terminal/output.ts'
 import { addCampaignOptions, type CampaignOptions } from './campaign-options.ts'
 import { assertWithinInvitationLimits, resolveCampaignTerms } from './campaign-terms.ts'
+import { createClient } from './client.ts'
 import { expandInputs } from './input-files.ts'
 import { inputFromBytes, readInputs, type TaskInput } from './inputs.ts'
 import { toExecutionLimits } from './limits.ts'
-import { createClientFromOptions } from './options.ts'
 import { OutputFolder } from './output-folder.ts'
 import { showResults } from './results.ts'
 import {
@@ -26,7 +26,6 @@ interface SubmitOptions extends CampaignOptions {
   input?: string[]
   outputDir?: string
   wait?: boolean
-  json?: boolean
 }
 
 export function createSubmitCommand(): Command {
@@ -52,7 +51,7 @@ export function createSubmitCommand(): Command {
 
 async function submit(file: string, options: SubmitOptions): Promise<void> {
   if (options.outputDir !== undefined && options.wait !== true) throw usageError('--output-dir needs --wait')
-  const client = createClientFromOptions(options)
+  const client = createClient(options)
   const work = await resolveCampaignTerms(client, options)
   const given = toExecutionLimits(options)
   const stack = options.deepStack === true ? 'deep' : 'usual'
@@ -68,13 +67,10 @@ async function submit(file: string, options: SubmitOptions): Promise<void> {
   await folder?.belongTo(id)
   await warnAboutOtherCampaigns(client, new Set([id]))
   if (options.wait !== true) {
-    if (options.json === true) printJson({ campaign: id })
-    else printToStdout(id)
+    printResult(options, { campaign: id }, id)
     // Standard output stays the id alone, for scripts.
-    printNote(
-      withNpxPrefix(
-        `sent. To see its results, or which volunteers it still needs: askee results ${shortId(id)}${extractAgentOptions(process.argv)}`,
-      ),
+    printNpxHint(
+      `sent. To see its results, or which volunteers it still needs: askee results ${shortId(id)}${extractAgentOptions(process.argv)}`,
     )
     return
   }

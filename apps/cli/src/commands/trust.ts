@@ -1,13 +1,23 @@
+import { join } from 'node:path'
 import type { NodeTrustView, TrustChangeView, TrustHistoryView, TrustZoneView } from '@askee/client'
+import { shellQuote } from '@askee/core'
+import type { ExecutorPolicy } from '@askee/sandbox'
 import { Command } from 'commander'
 import { formatCount } from '../terminal/count.ts'
-import { makeCommandsPasteable } from '../terminal/hints.ts'
-import { escapeTerminalText, printJson, printToStdout } from '../terminal/output.ts'
+import { makeCommandsPasteable, printNpxHint } from '../terminal/hints.ts'
+import {
+  escapeTerminalText,
+  type JsonOption,
+  printJson,
+  printResult,
+  printToStdout,
+} from '../terminal/output.ts'
 import { formatTable } from '../terminal/table.ts'
-import { formatUtcMinute } from '../terminal/utc-minute.ts'
-import { type AgentClientOptions, addAgentClientOptions } from './consent/options.ts'
-import { createClientFromOptions } from './options.ts'
-import { createExportProofCommand, createVerifyProofCommand } from './trust-proof.ts'
+import { formatUtcMinute } from '../terminal/time.ts'
+import { type ClientOptions, createClient, createClientCommand } from './client.ts'
+import { readFileArgument, writeFileArgument } from './files.ts'
+import { SYSTEM_COMPONENTS, withExecutor } from './local-executor.ts'
+import { createExecutorOption, defaultDataDirectory } from './options.ts'
 
 export function createTrustCommand(): Command {
   return new Command('trust')
@@ -20,46 +30,39 @@ export function createTrustCommand(): Command {
 }
 
 function listCommand(): Command {
-  return addAgentClientOptions(new Command('list'))
+  return createClientCommand('list')
     .description('list the nodes that computed for this one, most recent first')
-    .action(async (options: AgentClientOptions) => {
-      const nodes = await createClientFromOptions(options).trust()
-      if (options.json === true) printJson(nodes)
-      else printToStdout(nodes.length === 0 ? 'nobody has computed for this node yet' : trustTable(nodes))
+    .action(async (options: ClientOptions) => {
+      const nodes = await createClient(options).trust()
+      printResult(options, nodes, nodes.length === 0 ? 'nobody has computed for this node yet' : trustTable)
     })
 }
 
 const NODE = 'its id, or a unique part of it'
 
 function showCommand(): Command {
-  return addAgentClientOptions(new Command('show'))
+  return createClientCommand('show')
     .description("show one node's zone and the reason for it")
     .argument('<node>', NODE)
-    .action(async (node: string, options: AgentClientOptions) => {
-      const known = await createClientFromOptions(options).trustHistory(node)
-      if (options.json === true) printJson(known)
-      else printToStdout(makeCommandsPasteable(formatTrustHistory(known).join('\n')))
+    .action(async (node: string, options: ClientOptions) => {
+      const known = await createClient(options).trustHistory(node)
+      printResult(options, known, () => makeCommandsPasteable(formatTrustHistory(known).join('\n')))
     })
 }
 
 function historyCommand(): Command {
-  return addAgentClientOptions(new Command('history'))
+  return createClientCommand('history')
     .description("show one node's zone changes, oldest first")
     .argument('<node>', NODE)
-    .action(async (node: string, options: AgentClientOptions) => {
-      const { changes } = await createClientFromOptions(options).trustHistory(node)
-      if (options.json === true) printJson(changes)
-      else printToStdout(makeCommandsPasteable(historyTable(changes)))
+    .action(async (node: string, options: ClientOptions) => {
+      const { changes } = await createClient(options).trustHistory(node)
+      printResult(options, changes, () => makeCommandsPasteable(historyTable(changes)))
     })
-}
-
-function columns(...titles: string[]) {
-  return titles.map((title) => ({ title, align: 'left' as const }))
 }
 
 function trustTable(nodes: readonly NodeTrustView[]): string {
   return formatTable(
-    columns('node', 'zone', 'since', 'right', 'wrong', 'late', 'reputation', 'evidence'),
+    ['node', 'zone', 'since', 'right', 'wrong', 'late', 'reputation', 'evidence'],
     nodes.map(({ node, zone, since, seen, reputation, ...more }) => [
       node,
       zone,
@@ -74,19 +77,13 @@ function trustTable(nodes: readonly NodeTrustView[]): string {
 }
 
 function historyTable(changes: readonly TrustChangeView[]): string {
-  return formatTable(
-    columns('when', 'zone', 'why'),
-    changes.map((change) => [formatUtcMinute(change.at), change.zone, causeOf(change)]),
-  )
+  const rows = changes.map((change) => [formatUtcMinute(change.at), change.zone, causeOf(change)])
+  return formatTable(['when', 'zone', 'why'], rows)
 }
 
 /** Lists the kinds of evidence behind a node's zone and reputation. */
 function evidenceOf({ heard, proven }: Pick<NodeTrustView, 'heard' | 'proven'>): string {
-  return [
-    ...(proven === true ? ['a proof'] : []),
-    'own results',
-    ...(heard === undefined ? [] : ['what others saw']),
-  ].join(', ')
+  return `${proven === true ? 'a proof, ' : ''}own results${heard === undefined ? '' : ', what others saw'}`
 }
 
 const ZONE_EFFECTS: Readonly<Record<TrustZoneView, string>> = {
@@ -100,6 +97,9 @@ const ZONE_EFFECTS: Readonly<Record<TrustZoneView, string>> = {
 export function formatTrustHistory(known: TrustHistoryView): string[] {
   const { node, zone, since, until, seen, reputation, changes, heard, proven } = known
   const last = changes.at(-1)
+  const othersSaw =
+    heard &&
+    `others saw  ${Math.round(heard.right)} right, ${Math.round(heard.wrong)} wrong (the median of ${heard.observers} nodes that you trust, 5 at most)`
   return [
     `node        ${node}`,
     `zone        ${zone} since ${formatUtcMinute(since)}: ${ZONE_EFFECTS[zone]}${until === null ? '' : ` until ${formatUtcMinute(until)}`}`,
@@ -107,11 +107,7 @@ export function formatTrustHistory(known: TrustHistoryView): string[] {
     ...(known.asked == null ? [] : [`asked       ${rankText(known.asked)}`]),
     `results     ${seen.right} right, ${seen.wrong} wrong`,
     `tasks       ${seen.finished} finished, ${seen.late} late, ${seen.declined} declined, ${formatCount(seen.absent, 'time')} away`,
-    ...(heard === undefined
-      ? []
-      : [
-          `others saw  ${Math.round(heard.right)} right, ${Math.round(heard.wrong)} wrong (the median of ${heard.observers} nodes that you trust, 5 at most)`,
-        ]),
+    ...(othersSaw === undefined ? [] : [othersSaw]),
     ...(proven === true ? ['proof       two documents with its signature, which anybody can check'] : []),
     `reputation  ${reputation.toFixed(2)} of 1`,
   ]
@@ -168,4 +164,64 @@ function taskName(task: string, purpose: string | null): string {
   const [campaign = '', index = ''] = task.split('/')
   const of = purpose === null ? '' : ` "${escapeTerminalText(purpose)}"`
   return `input ${Number(index) + 1} of campaign ${campaign.slice(0, 12)}${of}`
+}
+
+function createExportProofCommand(): Command {
+  return createClientCommand('proof')
+    .description('write a proof, which anybody can check, that a node gave a wrong result')
+    .argument('<node>', 'its id, or a unique part of it')
+    .argument('<file>', 'where to write it')
+    .action(async (node: string, file: string, options: ClientOptions) => {
+      const proof = await createClient(options).fraudProof(node)
+      await writeFileArgument(file, proof)
+      if (options.json === true) return printJson({ file, bytes: proof.byteLength })
+      const check = `askee trust verify ${shellQuote(file)}`
+      printNpxHint(`${file}: ${proof.byteLength} bytes. Anybody can check it with: ${check}`)
+    })
+}
+
+type VerifyOptions = JsonOption & { readonly data: string; readonly executor: ExecutorPolicy }
+
+const JSON_START = '{'.charCodeAt(0)
+
+function createVerifyProofCommand(): Command {
+  return new Command('verify')
+    .description(
+      'check a proof that a node lied (reruns the disputed step in the local sandbox) or that it knows an answer (submit --prove); needs no agent',
+    )
+    .argument('<file>', 'file written by `askee trust proof`, or a result of a campaign with --prove')
+    .option('--data <directory>', 'data directory in which o1js was installed', defaultDataDirectory())
+    .addOption(createExecutorOption())
+    .option('--json', 'print one object')
+    .action(async (file: string, options: VerifyOptions) => {
+      const bytes = await readFileArgument(file)
+      if (bytes[0] === JSON_START) return verifyAnswer(bytes, options)
+      const { verifyFraudProof } = await import('@askee/compute')
+      const { node, campaign, input } = await withExecutor(options.executor, (executor) =>
+        verifyFraudProof(bytes, executor),
+      )
+      const { requester, purpose, module } = campaign.manifest
+      const found = { node, campaign: campaign.id, requester, purpose, module, input }
+      if (options.json === true) return printJson(found)
+      printToStdout(`proven    ${node} signed a step that the task does not produce`)
+      printToStdout(`campaign  ${campaign.id} "${escapeTerminalText(purpose)}" of ${requester}`)
+      printToStdout(`module    ${module}`)
+      printToStdout(`input     ${input}`)
+    })
+}
+
+/** Verifies a zero-knowledge proof, but not which node made it: only the requester has the node's signature. */
+async function verifyAnswer(answer: Uint8Array, { data, json }: VerifyOptions): Promise<void> {
+  const { readProofClaim, createProver } = await import('@askee/proofs')
+  const claim = readProofClaim(answer)
+  const prover = createProver(SYSTEM_COMPONENTS, join(data, 'proofs'))
+  await prover.verifyZKProof(claim, answer, new AbortController().signal)
+  const { node, campaign, task, deadline } = claim
+  const number = Buffer.from(claim.input).toString()
+  if (json === true) return printJson({ node, number, campaign, task, deadline })
+  printToStdout(
+    `proven    whoever made this knew two numbers greater than 1 whose product is ${escapeTerminalText(number)}`,
+  )
+  printToStdout(`made for  ${escapeTerminalText(node)}`)
+  printToStdout(`campaign  ${escapeTerminalText(campaign)}, task ${task}`)
 }

@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process'
 import { Command } from 'commander'
 import { printJson, printNote, printToStdout } from '../terminal/output.ts'
-import { createClientFromOptions } from './options.ts'
+import { type ClientOptions, createClient } from './client.ts'
 
 export function createUiCommand(): Command {
   return new Command('ui')
@@ -10,27 +10,19 @@ export function createUiCommand(): Command {
     .option('--data <directory>', 'data directory of the agent')
     .option('--control <socket>', 'control socket of the agent')
     .option('--json', 'print one object with the address, and open nothing')
-    .action(
-      async (
-        invitation: string | undefined,
-        options: { data?: string; control?: string; json?: boolean },
-      ) => {
-        const client = createClientFromOptions(options)
-        const screen = invitation === undefined ? 'now' : `join/${encodeURIComponent(invitation)}`
-        const address = async (how = {}): Promise<string> =>
-          `${(await client.openWindow(how)).url}&to=${encodeURIComponent(screen)}`
-        const url = await address()
-        if (options.json === true) {
-          printJson({ url })
-          return
-        }
-        printNote('Askee opens in your browser. If it does not, open this address on this computer:')
-        printToStdout(url)
-        printNote('It works once, within a minute.')
-        // The browser gets a separate address, marked as exposed, because its arguments show in the process list.
-        open(await address({ isSeen: true }))
-      },
-    )
+    .action(async (invitation: string | undefined, options: ClientOptions) => {
+      const client = createClient(options)
+      const screen = invitation === undefined ? 'now' : `join/${encodeURIComponent(invitation)}`
+      const address = async (how = {}): Promise<string> =>
+        `${(await client.openWindow(how)).url}&to=${encodeURIComponent(screen)}`
+      const url = await address()
+      if (options.json === true) return printJson({ url })
+      printNote('Askee opens in your browser. If it does not, open this address on this computer:')
+      printToStdout(url)
+      printNote('It works once, within a minute.')
+      // The browser gets a separate address, marked as exposed, because its arguments show in the process list.
+      open(await address({ isSeen: true }))
+    })
 }
 
 const OPENERS: Partial<Record<NodeJS.Platform, readonly [command: string, ...args: string[]]>> = {

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { AskeeError, systemClock, systemTimers } from '@askee/core'
 import { Command } from 'commander'
-import { escapeTerminalText, printJson, printToStdout } from '../terminal/output.ts'
+import { escapeTerminalText, printJson, printResult, printToStdout } from '../terminal/output.ts'
 import {
   canInstallUpdate,
   installVerifiedUpdate,
@@ -15,16 +15,15 @@ import {
   manualInstallCommand,
   releaseFileName,
 } from '../update/installation.ts'
+import { type ClientOptions, createClient } from './client.ts'
 import { readFileArgument } from './files.ts'
-import { createClientFromOptions, defaultDataDirectory } from './options.ts'
+import { defaultDataDirectory, JSON_OPTION } from './options.ts'
 
-interface UpdateOptions {
+interface UpdateOptions extends ClientOptions {
   check?: boolean
   from?: string
   root?: string
   data: string
-  control?: string
-  json?: boolean
 }
 
 export function createUpdateCommand(): Command {
@@ -35,7 +34,7 @@ export function createUpdateCommand(): Command {
     .option('--root <file>', 'root to trust, if this Askee was built without one')
     .option('--data <directory>', 'data directory of the agent', defaultDataDirectory())
     .option('--control <socket>', 'control socket of the agent')
-    .option('--json', 'print one JSON value and nothing else on standard output')
+    .option(...JSON_OPTION)
     .action(update)
 }
 
@@ -51,19 +50,15 @@ async function update(options: UpdateOptions): Promise<void> {
     isRootUpdatingOtherUser(options.data) ? defaultDataDirectory() : options.data,
     'control.sock',
   )
-  const releases = openReleaseClient(
-    {
-      root: await trustedRoot(installation.command, options.root),
-      place: options.from,
-      memory: join(updates, 'trusted.json'),
-    },
-    { clock: systemClock, timers: systemTimers },
-  )
+  const root = await trustedRoot(installation.command, options.root)
+  const source = { root, place: options.from, memory: join(updates, 'trusted.json') }
+  const releases = openReleaseClient(source, { clock: systemClock, timers: systemTimers })
   const release = await releases.newest()
   const { version, notes } = release
-  const agent = { client: createClientFromOptions(options), data: options.data, deviceKey }
+  const agent = { client: createClient(options), data: options.data, deviceKey }
   const isNewer = compareVersions(version, AGENT_VERSION) > 0
-  const file = release.files.find(({ name }) => name === releaseFileName(installation, version))
+  const wanted = releaseFileName(installation, version)
+  const file = release.files.find(({ name }) => name === wanted)
   const found = {
     installed: AGENT_VERSION,
     newest: version,
@@ -75,15 +70,9 @@ async function update(options: UpdateOptions): Promise<void> {
   if (!isNewer || options.check === true) {
     const hasRestarted =
       options.check !== true && (await restartOutdatedAgent(installation, agent, AGENT_VERSION))
-    if (options.json === true) printJson(found)
-    else if (isNewer) printToStdout(newVersion(found))
-    else
-      printToStdout(
-        `Askee ${AGENT_VERSION} is up to date${hasRestarted ? ', and the agent runs it now' : ''}`,
-      )
-    return
+    const upToDate = `Askee ${AGENT_VERSION} is up to date${hasRestarted ? ', and the agent runs it now' : ''}`
+    return printResult(options, found, isNewer ? newVersion : upToDate)
   }
-  const wanted = releaseFileName(installation, version)
   if (wanted !== undefined && file === undefined) {
     throw new AskeeError('update/no-file', `Version ${version} has no ${wanted}. Ask its maintainers for it.`)
   }
@@ -93,24 +82,15 @@ async function update(options: UpdateOptions): Promise<void> {
   if (file !== undefined) writeDurably(path, await releases.read(file))
   if (canInstallUpdate(installation, options.data)) {
     await installVerifiedUpdate(installation, { file: path, version }, agent)
-    if (options.json === true) printJson({ ...found, installed: version })
-    else printToStdout(`Askee ${version} is installed`)
-    return
+    return printResult(options, { ...found, installed: version }, `Askee ${version} is installed`)
   }
   const command = manualInstallCommand(installation, path)
   if (options.json === true) printJson({ ...found, file: file === undefined ? null : path, command })
   else printToStdout(`Its signatures are valid. Install it, then start the agent again:\n\n  ${command}`)
 }
 
-function newVersion({
-  newest,
-  bytes,
-  notes,
-}: {
-  newest: string
-  bytes: number | null
-  notes: string
-}): string {
+function newVersion(found: { newest: string; bytes: number | null; notes: string }): string {
+  const { newest, bytes, notes } = found
   const size = bytes === null ? '' : ` (${(bytes / 1e6).toFixed(1)} MB)`
   const lines = notes.split('\n').map((line) => `  ${escapeTerminalText(line)}`)
   return [`Askee ${newest} is ready${size}`, ...(notes === '' ? [] : lines)].join('\n')

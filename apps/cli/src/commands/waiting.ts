@@ -4,16 +4,13 @@ import type { CampaignOverview } from '@askee/compute'
 import { shellQuote } from '@askee/core'
 import { formatCount } from '../terminal/count.ts'
 import { formatDuration } from '../terminal/duration.ts'
-import { extractAgentOptions, withNpxPrefix } from '../terminal/hints.ts'
-import { escapeTerminalText, printNote } from '../terminal/output.ts'
+import { extractAgentOptions, printNpxHint } from '../terminal/hints.ts'
+import { escapeTerminalText } from '../terminal/output.ts'
 import { type ProgressLine, withProgress } from '../terminal/progress-line.ts'
-import { formatTimeLeft } from '../terminal/time-left.ts'
+import { formatTimeLeft } from '../terminal/time.ts'
 import { type FailureAdviceContext, formatTaskFailure } from '../terminal/traps.ts'
 
-/**
- * The times, counted from the start of waiting, at which the user is told which volunteers are still needed. An unchanged
- * message is not repeated.
- */
+/** When, after the start of waiting, the user learns which volunteers are still needed. An unchanged note is not repeated. */
 const REPORT_AFTER_MS = [3_000, 10_000, 25_000, 60_000, 300_000]
 const POLL_MS = 1_000
 
@@ -68,7 +65,7 @@ async function report(
     if (reported.has(key)) return
     reported.add(key)
     progress.clear()
-    printNote(withNpxPrefix(text))
+    printNpxHint(text)
   }
   for (;;) {
     const campaigns = (await client.campaigns()).filter(({ id }) => awaited.ids.includes(id))
@@ -76,11 +73,8 @@ async function report(
     const elapsed = performance.now() - started
     const running = campaigns.filter(({ state }) => state === 'running')
     for (const { failure } of running) {
-      if (failure !== undefined)
-        noteOnce(
-          failure.cause,
-          `A task failed at a volunteer: ${formatTaskFailure(failure, awaited.context)}`,
-        )
+      if (failure === undefined) continue
+      noteOnce(failure.cause, `A task failed at a volunteer: ${formatTaskFailure(failure, awaited.context)}`)
     }
     const [first] = running
     if (first !== undefined && elapsed >= (reportTimes[0] ?? Infinity)) {
@@ -101,11 +95,10 @@ function howToLeave(id: string, { again }: AwaitedCampaigns): string {
   return `Still waiting. Ctrl-C leaves the campaign running${resume}; to end it: askee campaigns cancel ${shortId(id)}${extractAgentOptions(process.argv)}`
 }
 
+type ProgressFormatter = (campaigns: readonly CampaignSummaryView[], elapsed: number) => string
+
 /** Returns a function that describes progress. It estimates the time left from the tasks decided since its first call. */
-export function createProgressFormatter(): (
-  campaigns: readonly CampaignSummaryView[],
-  elapsed: number,
-) => string {
+export function createProgressFormatter(): ProgressFormatter {
   let before: number | undefined
   let done = 0
   let lastDoneAt = 0
@@ -122,39 +115,24 @@ export function createProgressFormatter(): (
     before ??= found
     if (found - before > done) lastDoneAt = elapsed
     done = found - before
-    const ifAny = (amount: number, text: (amount: number) => string): string =>
-      amount > 0 ? text(amount) : ''
-    return [
-      formatCount(
-        maxOf((c) => c.volunteers.ready),
-        'volunteer',
-      ),
-      ifAny(
-        maxOf((c) => c.volunteers.frozen),
-        (n) => `${n} in use by the owner`,
-      ),
-      ifAny(
-        maxOf((c) => c.volunteers.paused),
-        (n) => `${n} more paused`,
-      ),
+    const ready = maxOf((c) => c.volunteers.ready)
+    const frozen = maxOf((c) => c.volunteers.frozen)
+    const paused = maxOf((c) => c.volunteers.paused)
+    const failed = sum((c) => c.failed)
+    const refused = sum((c) => c.refused)
+    const longest = Math.floor(maxOf((c) => c.progress?.cpuTimeMs) / 1000) * 1000
+    const parts = [
+      formatCount(ready, 'volunteer'),
+      frozen > 0 && `${frozen} in use by the owner`,
+      paused > 0 && `${paused} more paused`,
       `${decided} of ${formatCount(tasks, 'task')} decided`,
-      ifAny(
-        sum((c) => c.failed),
-        (n) => `${n} failed`,
-      ),
-      ifAny(provisional, (n) => `${n} provisional`),
-      ifAny(
-        sum((c) => c.refused),
-        (n) => `${formatCount(n, 'answer')} not right`,
-      ),
-      ifAny(
-        Math.floor(maxOf((c) => c.progress?.cpuTimeMs) / 1000) * 1000,
-        (ms) => `longest task at ${formatDuration(ms)} of CPU time`,
-      ),
+      failed > 0 && `${failed} failed`,
+      provisional > 0 && `${provisional} provisional`,
+      refused > 0 && `${formatCount(refused, 'answer')} not right`,
+      longest > 0 && `longest task at ${formatDuration(longest)} of CPU time`,
       formatTimeLeft(done, tasks - before, lastDoneAt, elapsed),
     ]
-      .filter((part) => part !== '')
-      .join(', ')
+    return parts.filter(Boolean).join(', ')
   }
 }
 
@@ -188,13 +166,7 @@ export function formatVolunteerCounts({ ready, engines, paused = 0, ...rest }: V
 
 /** Describes the volunteers that a campaign still needs; null if it has enough. */
 export function describeMissingVolunteers(
-  {
-    f,
-    engines,
-    assurance,
-    purpose,
-    isProven,
-  }: Pick<AwaitedCampaigns, 'f' | 'engines' | 'assurance' | 'purpose' | 'isProven'>,
+  { f, engines, assurance, purpose, isProven }: Omit<AwaitedCampaigns, 'ids'>,
   volunteers: VolunteerCountsView,
 ): string | null {
   const { ready, engines: byEngine } = volunteers

@@ -1,22 +1,20 @@
 import { writeFile } from 'node:fs/promises'
 import type { PreparedTask } from '@askee/wasi'
-import { Command, Option } from 'commander'
+import { Command } from 'commander'
 import { formatCount } from '../terminal/count.ts'
-import { printJson, printNote, printToStdout } from '../terminal/output.ts'
+import { type JsonOption, printJson, printNote, printToStdout } from '../terminal/output.ts'
 import { readModule } from './files.ts'
 import { createIntegerParser } from './options.ts'
 import { readAndPrepareModule } from './task-module.ts'
 
-interface WasmOptions {
-  readonly abi: boolean
-  readonly memoryMb: number
-  readonly json?: boolean
-}
+type WasmOptions = JsonOption & { readonly abi: boolean; readonly memoryMb: number }
 
-function memoryOption(): Option {
-  return new Option('--memory-mb <MiB>', 'memory of the task, for modules that declare no maximum')
-    .argParser(createIntegerParser(1, 4096))
-    .default(256)
+function addWasmOptions(command: Command): Command {
+  const memory = 'memory of the task, for modules that declare no maximum'
+  return command
+    .option('--no-abi', 'do not require the imports and exports of a task')
+    .option('--memory-mb <MiB>', memory, createIntegerParser(1, 4096), 256)
+    .option('--json', 'print one object')
 }
 
 /** Instruments a module as it would be sent, and runs the admission check on it. */
@@ -34,31 +32,19 @@ export function createWasmCommand(): Command {
   const wasm = new Command('wasm').description(
     'check and instrument WebAssembly modules (docs/reference/determinism.md)',
   )
-  wasm
-    .command('check <file>')
+  addWasmOptions(wasm.command('check <file>'))
     .description('say whether nodes accept a module; if not, what is wrong and at which byte')
-    .option('--no-abi', 'do not require the imports and exports of a task')
-    .addOption(memoryOption())
-    .option('--json', 'print one object')
     .action(async (file: string, options: WasmOptions) => {
       const { admission } = await prepareAndCheck(file, options)
-      if (options.json === true) printJson({ admitted: true, ...admission })
-      else {
-        const memory =
-          admission.memory === null
-            ? 'no memory'
-            : `memory ${admission.memory.min} to ${admission.memory.max ?? '∞'} pages`
-        printToStdout(
-          `${file}: admitted (${admission.entry ?? 'no entry'}, ${formatCount(admission.functions, 'function')}, ${memory})`,
-        )
-      }
+      if (options.json === true) return printJson({ admitted: true, ...admission })
+      const { entry, functions, memory } = admission
+      const pages = memory === null ? 'no memory' : `memory ${memory.min} to ${memory.max ?? '∞'} pages`
+      printToStdout(
+        `${file}: admitted (${entry ?? 'no entry'}, ${formatCount(functions, 'function')}, ${pages})`,
+      )
     })
-  wasm
-    .command('instrument <input> <output>')
+  addWasmOptions(wasm.command('instrument <input> <output>'))
     .description('write the module as nodes run it: with fuel, a stack limit and canonical NaN')
-    .option('--no-abi', 'do not require the imports and exports of a task')
-    .addOption(memoryOption())
-    .option('--json', 'print one object')
     .action(async (input: string, output: string, options: WasmOptions) => {
       const { instrument } = await import('@askee/wasm')
       const { module: original } = await prepareAndCheck(input, options)

@@ -1,7 +1,8 @@
 import { shellQuote } from '@askee/core'
+import { printNote } from './output.ts'
 
 const AGENT_OPTIONS = ['--data', '--control']
-const TOKEN_OPTIONS = ['--device-key', '--pkcs11-module', '--pkcs11-token', '--pin-file']
+export const TOKEN_OPTIONS = ['--device-key', '--pkcs11-module', '--pkcs11-token', '--pin-file']
 const AUTHORITY_OPTIONS = [...TOKEN_OPTIONS, '--device-passphrase-file']
 
 /**
@@ -88,4 +89,14 @@ export function withInheritedOptions(text: string, argv: readonly string[]): str
 /** Makes the commands in `text` ready to paste: applies {@link withNpxPrefix} and {@link withInheritedOptions}. */
 export function makeCommandsPasteable(text: string, argv: readonly string[] = process.argv): string {
   return withInheritedOptions(withNpxPrefix(text), argv)
+}
+
+/** Prints a note whose commands are ready to paste. */
+export function printHint(text: string): void {
+  printNote(makeCommandsPasteable(text))
+}
+
+/** Prints a note whose commands inherit no options, because they have their own or are meant for another machine. */
+export function printNpxHint(text: string): void {
+  printNote(withNpxPrefix(text))
 }

@@ -25,6 +25,16 @@ export function printJson(value: unknown): void {
   printToStdout(JSON.stringify(value, (_key, item) => (typeof item === 'bigint' ? item.toString() : item)))
 }
 
+export interface JsonOption {
+  readonly json?: boolean
+}
+
+/** Prints a command's result: `value` with `--json`, and otherwise `text`. */
+export function printResult<T>({ json }: JsonOption, value: T, text: string | ((value: T) => string)): void {
+  if (json === true) printJson(value)
+  else printToStdout(typeof text === 'string' ? text : text(value))
+}
+
 /** Writes a line of progress, a note or an error to standard error. Write failures are ignored. */
 export function printNote(text: string): void {
   writeStderr(`${text}\n`)
@@ -41,10 +51,7 @@ export function handleStreamErrors(): void {
   process.stderr.off('error', ignore).on('error', ignore)
 }
 
-/**
- * Keeps a failed write to standard output from changing the exit code. Long-running services call this, because their output
- * is not essential.
- */
+/** Keeps a failed write to standard output from changing the exit code, for services whose output is not essential. */
 export function ignoreStdoutFailures(): void {
   isStdoutOptional = true
 }

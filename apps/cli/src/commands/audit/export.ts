@@ -1,19 +1,27 @@
-import { createHash } from 'node:crypto'
-import { type FileHandle, open, rm, stat } from 'node:fs/promises'
+import { type FileHandle, open, rm } from 'node:fs/promises'
 import type { VerifiedExport } from '@askee/audit'
 import type { ControlClient } from '@askee/client'
-import { AskeeError, errorCode, fileErrorReason, type NodeId, shellQuote, toFileError } from '@askee/core'
+import {
+  AskeeError,
+  digestOf,
+  errorCode,
+  fileErrorReason,
+  type NodeId,
+  shellQuote,
+  toFileError,
+} from '@askee/core'
 import { Command } from 'commander'
 import { usageError } from '../../exit.ts'
-import { withNpxPrefix } from '../../terminal/hints.ts'
+import { printNpxHint } from '../../terminal/hints.ts'
 import { escapeTerminalText, printJson, printNote, printToStdout } from '../../terminal/output.ts'
-import { type AgentClientOptions, addAgentClientOptions } from '../consent/options.ts'
+import { type ClientOptions, createClient, createClientCommand } from '../client.ts'
 import { readFileArgument } from '../files.ts'
-import { createClientFromOptions, createIntegerParser } from '../options.ts'
+import { tryStat } from '../input-files.ts'
+import { createIntegerParser, JSON_OPTION } from '../options.ts'
 
 const position = createIntegerParser(0, Number.MAX_SAFE_INTEGER)
 
-interface ExportOptions extends AgentClientOptions {
+interface ExportOptions extends ClientOptions {
   reason: string
   from?: number
   to?: number
@@ -22,7 +30,7 @@ interface ExportOptions extends AgentClientOptions {
 }
 
 export function createAuditExportCommand(): Command {
-  return addAgentClientOptions(new Command('export'))
+  return createClientCommand('export')
     .description(
       'write a signed file with entries, proofs and contents, for others to verify; the log records the export',
     )
@@ -40,20 +48,15 @@ export function createAuditExportCommand(): Command {
       'leave out the contents; the entries still show that something was done, and when',
     )
     .action(async (path: string, options: ExportOptions) => {
-      const { reason } = options
-      const { from, to } = rangeOf(options)
-      const client = createClientFromOptions(options)
+      const content = options.withoutContent === true ? 'withheld' : 'included'
+      const range = rangeOf(options)
+      const client = createClient(options)
       if (options.removal !== undefined) await checkRemoval(client, options.removal)
       // Open the file first, so that the log never records an export that could not be saved.
       const handle = await openNew(path)
       let file: Uint8Array
       try {
-        file = await client.exportAudit({
-          reason,
-          content: options.withoutContent === true ? 'withheld' : 'included',
-          ...(from === undefined ? {} : { from }),
-          ...(to === undefined ? {} : { to }),
-        })
+        file = await client.exportAudit({ reason: options.reason, content, ...range })
         await handle.writeFile(file)
         await handle.sync()
       } catch (error) {
@@ -62,23 +65,16 @@ export function createAuditExportCommand(): Command {
       } finally {
         await handle.close()
       }
-      const digest = createHash('sha256').update(file).digest('hex')
-      if (options.json === true) printJson({ file: path, bytes: file.byteLength, digest })
-      else {
-        printToStdout(`${path}: ${file.byteLength} bytes, SHA-256 ${digest}`)
-        printNote(
-          withNpxPrefix(
-            `Anybody can check it, without an agent: askee audit verify-export ${shellQuote(path)}`,
-          ),
-        )
-      }
+      const digest = digestOf(file)
+      if (options.json === true) return printJson({ file: path, bytes: file.byteLength, digest })
+      printToStdout(`${path}: ${file.byteLength} bytes, SHA-256 ${digest}`)
+      printNpxHint(`Anybody can check it, without an agent: askee audit verify-export ${shellQuote(path)}`)
     })
 }
 
-function rangeOf({ from, to, removal, withoutContent }: ExportOptions): { from?: number; to?: number } {
-  if (removal === undefined) {
-    return { ...(from === undefined ? {} : { from }), ...(to === undefined ? {} : { to }) }
-  }
+function rangeOf(options: ExportOptions): Record<'from' | 'to', number | undefined> {
+  const { from, to, removal, withoutContent } = options
+  if (removal === undefined) return { from, to }
   if (from !== undefined || to !== undefined || withoutContent === true) {
     throw usageError(
       '--removal names one entry with its content: leave out --from, --to and --without-content',
@@ -94,20 +90,17 @@ async function checkRemoval(client: ControlClient, index: number): Promise<void>
   )
 }
 
-/** `askee audit verify-export`: verifies an exported audit log, without an agent or a database. */
 export function createVerifyExportCommand(): Command {
   return new Command('verify-export')
     .description('check that an export is intact and signed by its node; needs no agent')
     .argument('<file>', 'file written by askee audit export')
     .option('--node <id>', 'the node whose log it must be (default: the node that the file names)')
     .option('--entries', 'with --json: also print all entries')
-    .option('--json', 'print one JSON value and nothing else on standard output')
+    .option(...JSON_OPTION)
     .action(async (path: string, options: { node?: string; entries?: boolean; json?: boolean }) => {
       const { MAX_EXPORT_BYTES, verifyExport } = await import('@askee/audit')
-      const bytes = await stat(path).then(
-        ({ size }) => size,
-        () => 0,
-      ) // readFileArgument reports a missing file.
+      // `readFileArgument` reports a missing file.
+      const bytes = tryStat(path)?.size ?? 0
       if (bytes > MAX_EXPORT_BYTES) {
         throw new AskeeError(
           'audit/export-too-large',
@@ -126,7 +119,7 @@ export function createVerifyExportCommand(): Command {
         )
         throw error
       }
-      if (options.json === true) printJson(summary(verified, options.entries === true ? 'entries' : 'none'))
+      if (options.json === true) printJson(summary(verified, options.entries === true))
       else printToStdout(exportText(verified))
       if (options.node === undefined) {
         printNote('The file names its own node. To check that it is the node you expect, use --node ID.')
@@ -135,18 +128,14 @@ export function createVerifyExportCommand(): Command {
 }
 
 /** Creates the file and never overwrites one, because an existing file may be evidence. */
-async function openNew(path: string): Promise<FileHandle> {
-  try {
-    return await open(path, 'wx', 0o600)
-  } catch (error) {
-    const { code } = error as NodeJS.ErrnoException
-    throw usageError(
-      `cannot write ${path}: ${code === 'EEXIST' ? 'it already exists' : fileErrorReason(error)}`,
-    )
-  }
+function openNew(path: string): Promise<FileHandle> {
+  return open(path, 'wx', 0o600).catch((error: NodeJS.ErrnoException) => {
+    const why = error.code === 'EEXIST' ? 'it already exists' : fileErrorReason(error)
+    throw usageError(`cannot write ${path}: ${why}`)
+  })
 }
 
-function summary({ entries, checkpoint, removals, ...rest }: VerifiedExport, shown: 'entries' | 'none') {
+function summary({ entries, checkpoint, removals, ...rest }: VerifiedExport, withEntries: boolean) {
   const { size, cosignatures } = checkpoint
   return {
     valid: true,
@@ -154,39 +143,22 @@ function summary({ entries, checkpoint, removals, ...rest }: VerifiedExport, sho
     checkpoint: { size, cosignatures },
     contents: contentsOf(entries),
     removals: removals.flatMap(removalView),
-    ...(shown === 'none'
-      ? {}
-      : {
-          entries: entries.map(({ index, entry, event }) => ({
-            index,
-            at: entry.at,
-            action: entry.action,
-            outcome: entry.outcome,
-            ...(typeof event === 'string'
-              ? { state: event }
-              : { state: 'readable', subject: event.subject, content: event.content }),
-          })),
-        }),
+    ...(withEntries && { entries: entries.map(entryView) }),
   }
+}
+
+function entryView({ index, entry: { at, action, outcome }, event }: VerifiedExport['entries'][number]) {
+  if (typeof event === 'string') return { index, at, action, outcome, state: event }
+  return { index, at, action, outcome, state: 'readable', subject: event.subject, content: event.content }
 }
 
 /** Describes the audit contents that a purge or erasure removed. Returns an empty list if the removal was cancelled. */
 function removalView({ index, at, removal }: VerifiedExport['removals'][number]) {
   if (removal.kind === 'cancelled') return []
-  const { kind, count, first, last, ranges } = removal
+  const { kind, count, first, last } = removal
   const because = kind === 'purged' ? removal.rule : `asked for in entry ${removal.request}`
-  return [
-    {
-      index,
-      at,
-      kind,
-      because,
-      count,
-      first,
-      last,
-      ranges: ranges.map((range) => [range.first, range.last]),
-    },
-  ]
+  const ranges = removal.ranges.map((range) => [range.first, range.last])
+  return [{ index, at, kind, because, count, first, last, ranges }]
 }
 
 function contentsOf(entries: VerifiedExport['entries']) {

@@ -1,15 +1,15 @@
 import type { AuditVerificationView } from '@askee/client'
 import { AskeeError } from '@askee/core'
-import { Command } from 'commander'
+import type { Command } from 'commander'
 import { EXIT_CODES, usageError } from '../../exit.ts'
+import { formatCount } from '../../terminal/count.ts'
 import { makeCommandsPasteable } from '../../terminal/hints.ts'
-import { escapeTerminalText, printJson, printToStdout } from '../../terminal/output.ts'
-import { formatTable } from '../../terminal/table.ts'
-import { type AgentClientOptions, addAgentClientOptions } from '../consent/options.ts'
-import { createClientFromOptions } from '../options.ts'
+import { escapeTerminalText, printJson, printResult } from '../../terminal/output.ts'
+import { alignRight, formatTable } from '../../terminal/table.ts'
+import { type ClientOptions, createClient, createClientCommand } from '../client.ts'
 
 export function createAuditVerifyCommand(): Command {
-  return addAgentClientOptions(new Command('verify'))
+  return createClientCommand('verify')
     .description(
       'check the log against its checkpoints and against those that connected witnesses keep; exit code 1 if something was changed, 4 if nothing outside of this machine confirms the log',
     )
@@ -17,31 +17,30 @@ export function createAuditVerifyCommand(): Command {
       '--key <key>',
       'an audit key of this node that you noted elsewhere; shows which entries it proves',
     )
-    .action(async (options: AgentClientOptions & { key?: string }) => {
+    .action(async (options: ClientOptions & { key?: string }) => {
       // A key copied from paper may be in upper case or split into groups.
       const key = options.key?.replace(/[\s-]/g, '').toLowerCase()
       if (key !== undefined && !/^[0-9a-f]{32}$/.test(key))
         throw usageError(`expected an audit key of 32 hexadecimal digits, received "${options.key}"`)
-      const verified = await createClientFromOptions(options).verifyAudit(key === undefined ? {} : { key })
+      const verified = await createClient(options).verifyAudit({ key })
       if (key !== undefined && verified.sealed === null)
         throw new AskeeError(
           'cli/older-agent',
           'The running agent is older than this command and did not check the key. Stop it and start it again: askee agent',
         )
-      if (options.json === true) printJson(verified)
-      else printToStdout(makeCommandsPasteable(formatVerification(verified)))
+      printResult(options, verified, () => makeCommandsPasteable(formatVerification(verified)))
       if (verified.verdict === 'changed') process.exitCode = EXIT_CODES.failure
       if (verified.verdict === 'unwitnessed') process.exitCode = EXIT_CODES.unwitnessed
     })
 }
 
 export function createProveEntryCommand(): Command {
-  return addAgentClientOptions(new Command('prove'))
+  return createClientCommand('prove')
     .description('print one entry with its inclusion proof and the signed checkpoint, as JSON')
     .argument('<index>', 'the number of the entry')
-    .action(async (index: string, options: AgentClientOptions) => {
+    .action(async (index: string, options: ClientOptions) => {
       if (!/^\d{1,15}$/.test(index)) throw usageError(`expected the number of an entry, received "${index}"`)
-      printJson(await createClientFromOptions(options).proveAudit(Number(index)))
+      printJson(await createClient(options).proveAudit(Number(index)))
     })
 }
 
@@ -63,17 +62,12 @@ export function formatVerification(verified: AuditVerificationView): string {
   ].join('\n')
 }
 
-/** Summarizes how many witnesses were asked and what they answered. */
 function witnessesText({ asked, answered, witnesses }: AuditVerificationView): string {
   if (asked === 0) return 'NONE REACHED: this node has no peers to ask'
-  if (answered === 0) return `NONE REACHED: ${nodes(asked)} connected, none answered`
+  if (answered === 0) return `NONE REACHED: ${formatCount(asked, 'node')} connected, none answered`
   if (witnesses.length === 0)
-    return `${nodes(answered)} answered, none had kept a checkpoint of this log before now`
-  return `compared with the checkpoints kept by ${nodes(witnesses.length)} of ${answered} that answered`
-}
-
-function nodes(count: number): string {
-  return count === 1 ? '1 node' : `${count} nodes`
+    return `${formatCount(answered, 'node')} answered, none had kept a checkpoint of this log before now`
+  return `compared with the checkpoints kept by ${formatCount(witnesses.length, 'node')} of ${answered} that answered`
 }
 
 /** Explains what was verified, what could not be verified, and what to do next. */
@@ -89,25 +83,13 @@ function verdictText(verified: AuditVerificationView): string {
   if (sealed !== null && sealed.next !== key) return [here, ...noted, SEAL_MISSING].join('\n')
   if (verdict === 'unwitnessed') {
     const reached = answered === 0 ? 'no witness could be reached, and ' : ''
-    return [
-      here,
-      `NOT CONFIRMED: ${reached}no other node has ever cosigned this log, so whoever owns this machine could have rewritten all of it.`,
-      ...noted,
-      todo,
-      ...(key === null || sealed !== null
-        ? []
-        : [
-            `Or note today's audit key elsewhere, once. From tomorrow on (or from the next askee keys rotate audit) this command shows whether the log was changed: askee audit verify --key ${key}`,
-          ]),
-    ].join('\n')
+    const warning = `NOT CONFIRMED: ${reached}no other node has ever cosigned this log, so whoever owns this machine could have rewritten all of it.`
+    const noteKey = `Or note today's audit key elsewhere, once. From tomorrow on (or from the next askee keys rotate audit) this command shows whether the log was changed: askee audit verify --key ${key}`
+    return [here, warning, ...noted, todo, ...(key === null || sealed !== null ? [] : [noteKey])].join('\n')
   }
   const after = entries - Math.max(cosigned?.size ?? 0, sealed?.size ?? 0)
-  const unseen =
-    after === 0
-      ? []
-      : [
-          `Nothing outside of this machine confirms the last ${after === 1 ? 'entry' : `${after} entries`} yet.`,
-        ]
+  const last = after === 1 ? 'entry' : `${after} entries`
+  const unseen = after === 0 ? [] : [`Nothing outside of this machine confirms the last ${last} yet.`]
   if (witnesses.length > 0) return ['nothing was changed', ...noted, ...unseen].join('\n')
   if (cosigned === null) return [here, ...noted, ...unseen].join('\n')
   return [
@@ -140,12 +122,7 @@ const CHANGED =
 
 function findingsTable(findings: AuditVerificationView['findings']): string {
   return formatTable(
-    [
-      { title: 'finding', align: 'left' },
-      { title: 'from', align: 'right' },
-      { title: 'to', align: 'right' },
-      { title: 'what', align: 'left' },
-    ],
+    ['finding', alignRight('from'), alignRight('to'), 'what'],
     findings.map(({ code, from, to, text }) => [code, String(from), String(to), escapeTerminalText(text)]),
   )
 }

@@ -1,10 +1,9 @@
-import { createInterface } from 'node:readline/promises'
 import type { ConsentPreviewView, ControlClient, VolunteerChoices } from '@askee/client'
-import { AskeeError } from '@askee/core'
+import { consentRequiredError } from '../../exit.ts'
 import { makeCommandsPasteable } from '../../terminal/hints.ts'
 import { escapeTerminalText, printNote } from '../../terminal/output.ts'
-import { excessLimitWarnings } from './limits.ts'
-import { restrictiveTermsWarnings } from './restrictive-terms.ts'
+import { askYes } from '../../terminal/prompt.ts'
+import { excessLimitWarnings, restrictiveTermsWarnings } from './limits.ts'
 
 /** The consent terms that the user is asked to accept. */
 export interface ConsentPrompt extends Pick<ConsentPreviewView, 'text' | 'differences'> {
@@ -22,15 +21,13 @@ export async function buildConsentPrompt(
 ): Promise<ConsentPrompt> {
   const { text, differences, domainConfirmed } = await client.review(id, choices)
   const { limits, domain, data } = await client.consent(id)
+  const discover = makeCommandsPasteable(`askee discover ${domain}`)
+  const unconfirmed = `Nothing confirms that ${domain} is theirs. Ask that domain: ${discover}`
   return {
     text,
     differences,
     notes: [
-      ...(domain === null || domainConfirmed
-        ? []
-        : [
-            `Nothing confirms that ${domain} is theirs. Ask that domain: ${makeCommandsPasteable(`askee discover ${domain}`)}`,
-          ]),
+      ...(domain === null || domainConfirmed ? [] : [unconfirmed]),
       // A choice above the reviewed limit was capped by the offer.
       ...excessLimitWarnings(choices, limits),
       ...restrictiveTermsWarnings({ ...limits, data }),
@@ -46,10 +43,7 @@ export async function buildConsentPrompt(
  * @returns the hash of the accepted text, computed locally from what was printed
  * @throws AskeeError `cli/consent-required`
  */
-export async function askForAgreement(
-  question: ConsentPrompt,
-  accepted: string | undefined,
-): Promise<string> {
+export async function askForAgreement(question: ConsentPrompt, accepted?: string): Promise<string> {
   const { resolveAcceptedTextDigest, digestOfConsentText } = await import('@askee/consent')
   const { text, notes, differences, declined } = question
   const hash = digestOfConsentText(text)
@@ -69,23 +63,12 @@ export async function askForAgreement(
   if (accepted !== undefined) {
     const agreed = resolveAcceptedTextDigest(text, accepted)
     if (agreed !== undefined) return agreed
-    throw new AskeeError(
-      'cli/consent-required',
-      `--accept-terms names other terms: expected ${hash}, received ${accepted}`,
-    )
+    throw consentRequiredError(`--accept-terms names other terms: expected ${hash}, received ${accepted}`)
   }
-  if (!process.stdin.isTTY) {
-    throw new AskeeError(
-      'cli/consent-required',
-      `there is no terminal to ask for confirmation. Read the terms, then repeat with --accept-terms ${hash}`,
-    )
-  }
-  const terminal = createInterface({ input: process.stdin, output: process.stderr })
-  try {
-    const answer = await terminal.question('Do you grant this? Type yes to grant, anything else to decline: ')
-    if (answer.trim().toLowerCase() === 'yes') return hash
-    throw new AskeeError('cli/consent-required', declined)
-  } finally {
-    terminal.close()
-  }
+  const noTerminal = consentRequiredError(
+    `there is no terminal to ask for confirmation. Read the terms, then repeat with --accept-terms ${hash}`,
+  )
+  if (await askYes('Do you grant this? Type yes to grant, anything else to decline: ', noTerminal))
+    return hash
+  throw consentRequiredError(declined)
 }

@@ -1,31 +1,38 @@
 import type { ConsentTermsRequest, ConsentView, ControlClient } from '@askee/client'
 import { CONSENT_LIMIT_DEFINITIONS, mapLimits } from '@askee/consent/terms'
 import { AskeeError, fromUtf8 } from '@askee/core'
-import { Command } from 'commander'
+import type { Command } from 'commander'
 import { usageError } from '../../exit.ts'
 import { formatCount } from '../../terminal/count.ts'
-import { escapeTerminalText, printJson, printNote, printToStdout } from '../../terminal/output.ts'
+import { escapeTerminalText, printNote, printResult } from '../../terminal/output.ts'
+import { type ClientOptions, createClient, createClientCommand } from '../client.ts'
 import { readFileArgument } from '../files.ts'
-import { collectOptionValues, createClientFromOptions, createDecimalParser } from '../options.ts'
+import { collectOptionValues, createDecimalParser } from '../options.ts'
 import { askForAgreement, buildConsentPrompt, type ConsentPrompt } from './agreement.ts'
 import {
   addConsentTermOptions,
   type ConsentTermOptions,
   consentChoicesFromOptions,
   limitsFromOptions,
+  restrictiveTermsWarnings,
 } from './limits.ts'
-import { type AgentClientOptions, addAgentClientOptions } from './options.ts'
-import { restrictiveTermsWarnings } from './restrictive-terms.ts'
 
-interface GrantOptions extends AgentClientOptions, ConsentTermOptions {
+interface GrantOptions extends ClientOptions, ConsentTermOptions {
   requester?: string
   manifest?: string
   purpose?: string[]
   acceptTerms?: string
 }
 
+interface OfferOptions extends ClientOptions, ConsentTermOptions {
+  purpose: string
+  name?: string
+  domain?: string
+  validHours: number
+}
+
 export function createConsentGrantCommand(): Command {
-  return addConsentTermOptions(addAgentClientOptions(new Command('grant')))
+  return addConsentTermOptions(createClientCommand('grant'))
     .description('show the terms and ask; if you agree, the requester may use this machine within them')
     .option('--manifest <file>', 'the terms as the requester signed them; other options narrow them')
     .option('--requester <node id>', 'without a manifest: the node that may send work')
@@ -39,64 +46,48 @@ export function createConsentGrantCommand(): Command {
 }
 
 export function createConsentRenewCommand(): Command {
-  return addConsentTermOptions(addAgentClientOptions(new Command('renew')))
+  return addConsentTermOptions(createClientCommand('renew'))
     .description(
       'continue a consent from now, with the same terms or narrower ones; wider terms need a new grant',
     )
     .argument('<consent>', 'its id, or a prefix of it')
-    .action(async (id: string, options: AgentClientOptions & ConsentTermOptions) => {
-      const consent = await createClientFromOptions(options).renew(id, consentChoicesFromOptions(options))
+    .action(async (id: string, options: ClientOptions & ConsentTermOptions) => {
+      const consent = await createClient(options).renew(id, consentChoicesFromOptions(options))
       for (const note of restrictiveTermsWarnings(consentChoicesFromOptions(options))) printNote(note)
-      if (options.json === true) printJson(consent)
-      else
-        printToStdout(
-          `renewed until ${date(consent.expires)}; ${formatCount(consent.renewalsLeft, 'renewal is', 'renewals are')} left`,
-        )
+      const left = formatCount(consent.renewalsLeft, 'renewal is', 'renewals are')
+      printResult(options, consent, `renewed until ${date(consent.expires)}; ${left} left`)
     })
 }
 
 export function createConsentOfferCommand(): Command {
-  return addConsentTermOptions(addAgentClientOptions(new Command('offer')))
+  return addConsentTermOptions(createClientCommand('offer'))
     .description('sign what you ask of volunteers; they review it with askee consent grant --manifest')
     .requiredOption('--purpose <text>', 'the purpose of the work')
     .option('--name <text>', 'the name that volunteers see')
     .option('--domain <domain>', 'your domain')
     .option('--valid-hours <hours>', 'how long the offer is valid', createDecimalParser(0.01, 8784), 168)
-    .action(
-      async (
-        options: AgentClientOptions &
-          ConsentTermOptions & { purpose: string; name?: string; domain?: string; validHours: number },
-      ) => {
-        const { requester: _, ...terms } = ownTerms({ ...options, purpose: [options.purpose], requester: '' })
-        const manifest = await createClientFromOptions(options).signManifest({
-          ...terms,
-          ...(options.name === undefined ? {} : { name: options.name }),
-          ...(options.domain === undefined ? {} : { domain: options.domain }),
-          validForMs: Math.round(options.validHours * 3_600_000),
-        })
-        for (const note of restrictiveTermsWarnings(terms)) printNote(note)
-        if (options.json === true) printJson({ manifest })
-        else printToStdout(manifest)
-      },
-    )
+    .action(async (options: OfferOptions) => {
+      const { name, domain, purpose } = options
+      const { requester: _, ...terms } = ownTerms(options, '', [purpose])
+      const validForMs = Math.round(options.validHours * 3_600_000)
+      const manifest = await createClient(options).signManifest({ ...terms, name, domain, validForMs })
+      for (const note of restrictiveTermsWarnings(terms)) printNote(note)
+      printResult(options, { manifest }, manifest)
+    })
 }
 
 async function grant(options: GrantOptions): Promise<void> {
-  const client = createClientFromOptions(options)
+  const client = createClient(options)
   const review =
     options.manifest === undefined
       ? await ownReview(client, options)
       : await manifestReview(client, options.manifest, options)
   const consent = await review.grant(await askForAgreement(review, options.acceptTerms))
-  if (options.json === true) printJson(consent)
-  else printToStdout(`granted until ${date(consent.expires)} (consent ${consent.id})`)
+  printResult(options, consent, `granted until ${date(consent.expires)} (consent ${consent.id})`)
 }
 
 interface Review extends ConsentPrompt {
-  /**
-   * Grants the consent.
-   * @param textDigest the hash of the consent text that the user accepted
-   */
+  /** Grants the consent, given the hash of the text that the user accepted. */
   readonly grant: (textDigest: string) => Promise<ConsentView>
 }
 
@@ -114,7 +105,7 @@ async function ownReview(client: ControlClient, options: GrantOptions): Promise<
       `--requester: ${requester} is not a node id (12D3KooW…). The requester finds theirs with: askee status --id`,
     )
   }
-  const terms = ownTerms({ ...options, requester, purpose })
+  const terms = ownTerms(options, requester, purpose)
   return {
     text: await client.consentText(terms),
     differences: null,
@@ -124,10 +115,7 @@ async function ownReview(client: ControlClient, options: GrantOptions): Promise<
   }
 }
 
-/**
- * Fetches the consent text for a requester's signed manifest, with a function that grants the consent. Lower limits from the
- * command line replace the manifest's limits.
- */
+/** Like {@link ownReview}, for a requester's signed manifest. Lower limits from the command line replace its limits. */
 async function manifestReview(client: ControlClient, file: string, options: GrantOptions): Promise<Review> {
   const manifest = fromUtf8(await readFileArgument(file)).trim()
   const { id } = await client.invite(manifest).catch((error: unknown) => {
@@ -162,13 +150,11 @@ export function explainManifestError(file: string, error: unknown): unknown {
   )
 }
 
-function ownTerms(
-  options: ConsentTermOptions & { requester: string; purpose: readonly string[] },
-): ConsentTermsRequest {
+function ownTerms(options: ConsentTermOptions, requester: string, purposes: string[]): ConsentTermsRequest {
   const { kinds, data } = consentChoicesFromOptions(options)
   return {
-    requester: options.requester,
-    purpose: escapeTerminalText(options.purpose.join('; ')),
+    requester,
+    purpose: escapeTerminalText(purposes.join('; ')),
     kinds: kinds ?? ['scientific-compute'],
     lifetimeMs: Math.round((options.hours ?? 24) * 3_600_000),
     ...mapLimits((name) => CONSENT_LIMIT_DEFINITIONS[name].usual),

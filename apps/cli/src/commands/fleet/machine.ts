@@ -1,29 +1,27 @@
 import { existsSync } from 'node:fs'
-import { createInterface } from 'node:readline/promises'
 import type { FleetView } from '@askee/client'
-import { AskeeError } from '@askee/core'
-import { Command } from 'commander'
-import { EXIT_CODES } from '../../exit.ts'
+import type { Command } from 'commander'
+import { consentRequiredError, EXIT_CODES } from '../../exit.ts'
 import { makeCommandsPasteable } from '../../terminal/hints.ts'
 import { escapeTerminalText, printJson, printNote, printToStdout } from '../../terminal/output.ts'
-import { type AgentClientOptions, addAgentClientOptions } from '../consent/options.ts'
+import { askYes } from '../../terminal/prompt.ts'
+import { formatLocalTime } from '../../terminal/time.ts'
+import { type ClientOptions, createClient, createClientCommand } from '../client.ts'
 import { readFileArgument } from '../files.ts'
-import { createClientFromOptions } from '../options.ts'
-import { formatLocalTime } from '../why.ts'
 
 export function createFleetJoinCommand(): Command {
-  return addAgentClientOptions(new Command('join'))
+  return createClientCommand('join')
     .description('join a fleet: its operator decides from then on when this machine works, and for whom')
     .argument('<code>', 'from its operator: askee-fleet-…, or a file that holds it')
     .option('--yes', 'do not ask')
-    .action(async (given: string, options: AgentClientOptions & { yes?: boolean }) => {
+    .action(async (given: string, options: ClientOptions & { yes?: boolean }) => {
       const { decodeTextFile } = await import('@askee/keys')
       const isCode = given.includes('askee-fleet-') && !existsSync(given)
       const code = isCode ? given : decodeTextFile(await readFileArgument(given))
       const { parseJoinCode } = await import('@askee/agent/fleet')
       const { name, at } = parseJoinCode(code)
       if (options.yes !== true) await confirmJoin(name, at)
-      show(await createClientFromOptions(options).joinFleet(code.trim()), options)
+      show(await createClient(options).joinFleet(code.trim()), options)
     })
 }
 
@@ -36,40 +34,28 @@ It learns this machine's name and id, the version of Askee, and whether it works
 You can still pause the work, end each consent, and leave: ${makeCommandsPasteable('askee fleet leave')}
 `,
   )
-  if (!process.stdin.isTTY) {
-    throw new AskeeError(
-      'cli/consent-required',
-      'there is no terminal to ask for confirmation. To agree without being asked: --yes',
-    )
-  }
-  const terminal = createInterface({ input: process.stdin, output: process.stderr })
-  try {
-    const answer = await terminal.question('Join? Type yes to join, anything else to decline: ')
-    if (answer.trim().toLowerCase() !== 'yes') {
-      throw new AskeeError('cli/consent-required', 'declined; this machine stays as it was')
-    }
-  } finally {
-    terminal.close()
-  }
+  const noTerminal = consentRequiredError(
+    'there is no terminal to ask for confirmation. To agree without being asked: --yes',
+  )
+  if (!(await askYes('Join? Type yes to join, anything else to decline: ', noTerminal)))
+    throw consentRequiredError('declined; this machine stays as it was')
 }
 
 export function createFleetShowCommand(): Command {
-  return addAgentClientOptions(new Command('show'))
+  return createClientCommand('show')
     .description(
       'say which fleet this machine belongs to, and which parts of its policy are not in effect here',
     )
-    .action(async (options: AgentClientOptions) =>
-      show(await createClientFromOptions(options).fleet(), options),
-    )
+    .action(async (options: ClientOptions) => show(await createClient(options).fleet(), options))
 }
 
 export function createFleetSyncCommand(): Command {
-  return addAgentClientOptions(new Command('sync'))
+  return createClientCommand('sync')
     .description(
       'ask for a new policy now, which a machine also does every minute; exit code 1 if the service does not answer',
     )
-    .action(async (options: AgentClientOptions) => {
-      const client = createClientFromOptions(options)
+    .action(async (options: ClientOptions) => {
+      const client = createClient(options)
       const before = await client.fleet()
       const after = await client.syncFleet()
       show(after, options)
@@ -80,22 +66,19 @@ export function createFleetSyncCommand(): Command {
 }
 
 export function createFleetLeaveCommand(): Command {
-  return addAgentClientOptions(new Command('leave'))
+  return createClientCommand('leave')
     .description('leave the fleet, and end the consents that its policy gave; the rules stay')
-    .action(async (options: AgentClientOptions) =>
-      show(await createClientFromOptions(options).leaveFleet(), options),
-    )
+    .action(async (options: ClientOptions) => show(await createClient(options).leaveFleet(), options))
 }
 
-function show(view: FleetView, { json }: AgentClientOptions): void {
+function show(view: FleetView, { json }: ClientOptions): void {
   if (json === true) printJson(view)
   else if (view.fleet === null) printToStdout('This machine belongs to no fleet.')
   else {
     const { name, at, policy, seen, problems } = view.fleet
     printToStdout(`fleet    ${escapeTerminalText(name)} (${escapeTerminalText(at)})`)
-    printToStdout(
-      `policy   ${policy === null ? 'none yet' : `${policy.number}, signed ${formatLocalTime(policy.at)}`}`,
-    )
+    const signed = policy === null ? 'none yet' : `${policy.number}, signed ${formatLocalTime(policy.at)}`
+    printToStdout(`policy   ${signed}`)
     printToStdout(`asked    ${seen === null ? 'never answered' : formatLocalTime(seen)}`)
     for (const problem of problems) printNote(escapeTerminalText(problem))
   }

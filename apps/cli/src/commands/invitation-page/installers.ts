@@ -38,8 +38,7 @@ export function assertValidInstallerSource(source: string): void {
 }
 
 /**
- * Copies installer files into the page's folder. Returns all installers in that folder, followed by those given as
- * URLs.
+ * Copies installer files into the page's folder. Returns all installers in that folder, followed by those given as URLs.
  * @param sources files and https addresses. Default: the installers of this version that were built in this checkout
  */
 export async function collectInstallers(

@@ -1,14 +1,31 @@
+import { createHash } from 'node:crypto'
+import { existsSync, readFileSync, realpathSync } from 'node:fs'
+import { join, resolve } from 'node:path'
 import {
+  behaviorMonitorStateSchema,
   createBehaviorMonitor,
   type FileErrors,
   readFolder,
   type ScoreWeights,
   type TelemetryFileState,
+  telemetryFileStateSchema,
 } from '@askee/behavior/monitor'
-import { errorCode, errorText, systemClock, systemTimers } from '@askee/core'
+import {
+  AskeeError,
+  errorCode,
+  errorText,
+  shellQuote,
+  systemClock,
+  systemTimers,
+  toFileError,
+} from '@askee/core'
+import { writeDurably } from '@askee/store'
+import { z } from 'zod'
+import { normalizePath } from '../../paths.ts'
 import { formatCount } from '../../terminal/count.ts'
 import {
   escapeTerminalText,
+  type JsonOption,
   printJson,
   printNote,
   printToStdout,
@@ -20,11 +37,9 @@ import {
   formatSourceReport,
   type TelemetrySourceReport,
 } from './report.ts'
-import { defaultWatchStatePath, readWatchState, writeWatchState } from './state.ts'
 
-export interface TelemetryWatchOptions {
+export interface TelemetryWatchOptions extends JsonOption {
   once?: boolean
-  json?: boolean
   state?: string
   weights?: ScoreWeights
 }
@@ -116,4 +131,49 @@ function printPoll({ events, tooLate, sources, damages }: Poll): void {
     printNote(`${formatCount(tooLate, 'event')} arrived too late: that period was already judged`)
   if (sources.length === 0) printToStdout(events === 0 ? 'no events' : 'no change')
   for (const source of sources) for (const line of formatSourceReport(source)) printToStdout(line)
+}
+
+import envPaths from 'env-paths'
+
+/** What persists between runs: how far each telemetry file was read, and each source's learned normal behavior. */
+const stateSchema = z.object({
+  version: z.literal(1),
+  files: z.array(telemetryFileStateSchema),
+  monitor: behaviorMonitorStateSchema,
+})
+export type TelemetryWatchState = z.output<typeof stateSchema>
+
+/** The state file that is used without `--state`; each folder has its own. */
+function defaultWatchStatePath(folder: string): string {
+  const logs = normalizePath(envPaths('askee', { suffix: '' }).log)
+  const pathFor = (absolute: string): string =>
+    join(logs, 'monitor', `${createHash('sha256').update(absolute).digest('hex').slice(0, 16)}.json`)
+  // Earlier versions did not resolve symbolic links.
+  const legacy = pathFor(resolve(folder))
+  return existsSync(legacy) || !existsSync(folder) ? legacy : pathFor(realpathSync(folder))
+}
+
+/**
+ * @returns undefined if the file does not exist yet
+ * @throws AskeeError `monitor/state` if it is not a valid state file, `file/*` if it cannot be read
+ */
+function readWatchState(path: string): TelemetryWatchState | undefined {
+  let text: string
+  try {
+    text = readFileSync(path, 'utf8')
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined
+    throw toFileError(error, path) ?? error
+  }
+  try {
+    return stateSchema.parse(JSON.parse(text))
+  } catch (cause) {
+    const message = `${path} is damaged, or was not written by this command. Delete it to start again: rm ${shellQuote(path)}`
+    throw new AskeeError('monitor/state', message, {}, { cause })
+  }
+}
+
+/** @throws AskeeError `file/*` */
+function writeWatchState(path: string, state: TelemetryWatchState): void {
+  writeDurably(path, new TextEncoder().encode(JSON.stringify(state)))
 }

@@ -10,7 +10,7 @@ import {
 import type { Timestamp } from '@askee/core'
 import { formatCount } from '../../terminal/count.ts'
 import { escapeTerminalText } from '../../terminal/output.ts'
-import { formatUtcMinute } from '../../terminal/utc-minute.ts'
+import { formatUtcMinute } from '../../terminal/time.ts'
 
 /** The JSON report for one telemetry source. Times are milliseconds since 1970. */
 export interface TelemetrySourceReport {
@@ -31,10 +31,7 @@ export function createSourceReport(profile: AgentBehavioralProfile, now: Timesta
   return { source: agent, state, tier, events, last, odd: episodes }
 }
 
-/**
- * Formats a telemetry source's current state, the reasons for that state, and the source's earlier periods of anomalous
- * behavior.
- */
+/** Formats a telemetry source's current state, the reasons for it, and its earlier periods of anomalous behavior. */
 export function formatSourceReport({ source, state, last, odd }: TelemetrySourceReport): string[] {
   const name = escapeTerminalText(source)
   const open = odd.at(-1)
@@ -83,16 +80,13 @@ function reasons(evidence: AnomalyEvidence): string[] {
   return lines
 }
 
-/** Formats the parse errors of a telemetry file. */
-export function formatParseErrors({ file, count: all, first }: FileErrors): string[] {
+export function formatParseErrors({ file, count, first }: FileErrors): string[] {
+  const name = escapeTerminalText(file)
   const lines = first.map(
-    ({ line, why }) =>
-      `${escapeTerminalText(file)}${line === 0 ? '' : `:${line}`}: ${escapeTerminalText(why)}`,
+    ({ line, why }) => `${name}${line === 0 ? '' : `:${line}`}: ${escapeTerminalText(why)}`,
   )
-  const rest = all - first.length
-  return rest === 0
-    ? lines
-    : [...lines, `${escapeTerminalText(file)}: and ${formatCount(rest, 'more line')} like these`]
+  const rest = count - first.length
+  return rest === 0 ? lines : [...lines, `${name}: and ${formatCount(rest, 'more line')} like these`]
 }
 
 function percent(share: number): string {

@@ -1,26 +1,40 @@
-import { createInterface } from 'node:readline/promises'
-import { shellQuote } from '@askee/core'
+import { existsSync, readdirSync } from 'node:fs'
+import { hostname } from 'node:os'
+import { resolve } from 'node:path'
+import { shellQuote, systemClock } from '@askee/core'
 import type { Identity } from '@askee/keys'
 import { Command } from 'commander'
-import { usageError } from '../../exit.ts'
+import { EXIT_CODES, usageError } from '../../exit.ts'
+import { normalizePathArguments } from '../../paths.ts'
 import { formatCount } from '../../terminal/count.ts'
-import { extractAgentOptions, makeCommandsPasteable, withNpxPrefix } from '../../terminal/hints.ts'
-import { escapeTerminalText, printJson, printNote, printToStdout } from '../../terminal/output.ts'
-import { addDeviceKeyOptions, type DeviceKeyOptions, toDeviceKeyChoice } from '../device-key.ts'
+import { extractAgentOptions, printHint, printNpxHint, TOKEN_OPTIONS } from '../../terminal/hints.ts'
+import {
+  escapeTerminalText,
+  type JsonOption,
+  printJson,
+  printNote,
+  printToStdout,
+} from '../../terminal/output.ts'
+import { ask } from '../../terminal/prompt.ts'
+import { execAskeeCommand } from '../../update/restart.ts'
+import { type AgentCommandOptions, createAgentCommand, createStopSignal } from '../agent.ts'
+import {
+  addDeviceKeyOptions,
+  DEVICE_PASSPHRASE_OPTION,
+  type DeviceKeyOptions,
+  toDeviceKeyChoice,
+} from '../device-key.ts'
 import { readFileArgument } from '../files.ts'
-import { readShareFile } from '../keys/root/share-files.ts'
-import { collectOptionValues, defaultDataDirectory } from '../options.ts'
-import { resolveRestoreTarget } from './targets.ts'
+import { readShareFile } from '../keys/shares.ts'
+import { collectOptionValues, defaultDataDirectory, JSON_OPTION } from '../options.ts'
 
 /** Maximum number of suspended consents that are listed individually. */
 const MAX_LISTED = 8
 
-interface RestoreOptions extends DeviceKeyOptions {
+interface RestoreOptions extends DeviceKeyOptions, JsonOption {
   data: string
   keyFile?: string
   share: string[]
-  devicePassphraseFile?: string
-  json?: boolean
 }
 
 export function createRecoveryRestoreCommand(): Command {
@@ -38,36 +52,25 @@ export function createRecoveryRestoreCommand(): Command {
       [],
     )
     .option('--data <directory>', 'a new or empty data directory', defaultDataDirectory())
-    .option(
-      '--device-passphrase-file <path>',
-      'with --device-key passphrase: file whose first line is the passphrase of the device key',
-    )
-    .option('--json', 'print one JSON value and nothing else on standard output')
+    .option(...DEVICE_PASSPHRASE_OPTION)
+    .option(...JSON_OPTION)
     .action(async (names: string[], options: RestoreOptions) => {
       process.umask(0o077)
-      const device = { option: '--device-passphrase-file', file: options.devicePassphraseFile }
-      const deviceKey = toDeviceKeyChoice(options, device)
-      const key = await readRecoveryKey(options)
+      const deviceKey = toDeviceKeyChoice(options, '--device-passphrase-file')
+      const key = await readRecoveryKey(options.keyFile, options.share)
       const { restoreNode } = await import('@askee/agent')
       const places = [...new Set(await Promise.all(names.map((name) => resolveRestoreTarget(name, key))))]
       const restored = await restoreNode({ dataDirectory: options.data, deviceKey, key, places })
       if (options.json === true) return printJson({ ...restored, data: options.data })
-      for (const problem of restored.problems)
-        printNote(withNpxPrefix(`warning: ${escapeTerminalText(problem)}`))
+      for (const problem of restored.problems) printNpxHint(`warning: ${escapeTerminalText(problem)}`)
       const { node, at, suspended } = restored
       printToStdout(`${node} is back in ${options.data}, as it was at ${new Date(at).toISOString()}`)
-      for (const line of formatResumeInstructions(suspended)) printNote(makeCommandsPasteable(line))
-      const unlock = extractAgentOptions(process.argv, [
-        '--device-key',
-        '--pkcs11-module',
-        '--pkcs11-token',
-        '--pin-file',
-      ])
-      const passphrase = device.file === undefined ? '' : ` --passphrase-file ${shellQuote(device.file)}`
-      printNote(
-        withNpxPrefix(
-          `Never run it on two machines. If the old one still works, stop its agent first. Then: askee agent --data ${shellQuote(options.data)}${unlock}${passphrase}`,
-        ),
+      for (const line of formatResumeInstructions(suspended)) printHint(line)
+      const unlock = extractAgentOptions(process.argv, TOKEN_OPTIONS)
+      const file = options.devicePassphraseFile
+      const passphrase = file === undefined ? '' : ` --passphrase-file ${shellQuote(file)}`
+      printNpxHint(
+        `Never run it on two machines. If the old one still works, stop its agent first. Then: askee agent --data ${shellQuote(options.data)}${unlock}${passphrase}`,
       )
     })
 }
@@ -82,10 +85,13 @@ export function formatResumeInstructions(ids: readonly string[]): string[] {
   ]
 }
 
-export async function readRecoveryKey({
-  keyFile,
-  share,
-}: Pick<RestoreOptions, 'keyFile' | 'share'>): Promise<Identity> {
+/** Resolves the argument that names a backup target. For a folder, returns the subfolder with the backups of `key`. */
+async function resolveRestoreTarget(name: string, key: Identity): Promise<string> {
+  const { locateBackupFolder, nodeOfPlace } = await import('@askee/recovery')
+  return nodeOfPlace(name) === undefined ? locateBackupFolder(resolve(name), key.id) : name
+}
+
+async function readRecoveryKey(keyFile?: string, share: readonly string[] = []): Promise<Identity> {
   const { recoverKeyFromShares, decodeTextFile, decodePaperKey } = await import('@askee/keys')
   if (share.length > 0) {
     const texts = (await Promise.all(share.map(readShareFile))).map((file) => file.share)
@@ -94,10 +100,53 @@ export async function readRecoveryKey({
   if (keyFile !== undefined) return decodePaperKey(decodeTextFile(await readFileArgument(keyFile)).trim())
   if (!process.stdin.isTTY)
     throw usageError('there is no terminal to ask for the key; give --key-file or --share')
-  const terminal = createInterface({ input: process.stdin, output: process.stderr })
-  try {
-    return decodePaperKey(await terminal.question('Recovery key: '))
-  } finally {
-    terminal.close()
-  }
+  return decodePaperKey(await ask('Recovery key: '))
+}
+
+export function createStandbyCommand(): Command {
+  return new Command('standby')
+    .description('wait until the agent of another machine is gone, then take over its node')
+    .argument('<place...>', 'folders and nodes where its backups are, then any options of askee agent')
+    .requiredOption('--key-file <path>', 'file with the recovery key')
+    .allowUnknownOption()
+    .action(async (words: string[], { keyFile }: { keyFile: string }) => {
+      process.umask(0o077)
+      // Split at the first option, because an address can be a backup target or an option's value.
+      const end = words.findIndex((word) => word.startsWith('-'))
+      const places = end === -1 ? words : words.slice(0, end)
+      const rest = words.slice(places.length)
+      const agent = createAgentCommand()
+      const [stray] = Object.values(agent.parseOptions(rest)).flat()
+      if (places.length === 0 || stray !== undefined) {
+        throw usageError(`expected places and then options of the agent, received ${stray ?? rest[0]}`)
+      }
+      normalizePathArguments(agent)
+      const options = agent.opts<AgentCommandOptions>()
+      // A service manager reruns this command after a takeover, and then it only starts the agent.
+      if (!existsSync(options.data) || readdirSync(options.data).length === 0) {
+        const lifeline = options.lifeline === true ? process.stdin : undefined
+        const signal = createStopSignal(lifeline)
+        const { runAsStandby } = await import('@askee/agent')
+        const key = await readRecoveryKey(keyFile)
+        const restored = await runAsStandby({
+          dataDirectory: options.data,
+          deviceKey: toDeviceKeyChoice(options, '--passphrase-file'),
+          key,
+          places: await Promise.all(places.map((name) => resolveRestoreTarget(name, key))),
+          name: hostname(),
+          signal,
+          tell: (news) =>
+            printNpxHint(`${new Date(systemClock.now()).toISOString()} ${escapeTerminalText(news)}`),
+        }).catch((error: unknown) => {
+          if (signal.aborted) process.exit(EXIT_CODES.ok)
+          lifeline?.destroy()
+          throw error
+        })
+        for (const problem of restored.problems) printNpxHint(`warning: ${escapeTerminalText(problem)}`)
+        const { node, at, suspended } = restored
+        printNote(`${node} runs here now, as it was at ${new Date(at).toISOString()}`)
+        for (const line of formatResumeInstructions(suspended)) printHint(line)
+      }
+      execAskeeCommand(['agent', ...rest])
+    })
 }

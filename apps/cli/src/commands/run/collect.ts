@@ -1,10 +1,12 @@
 import { buffer } from 'node:stream/consumers'
+import { setTimeout as pause } from 'node:timers/promises'
 import type { ControlClient } from '@askee/client'
 import { digestOf, errorCode } from '@askee/core'
 import type { PreparedTask } from '@askee/wasi'
+import { printHint } from '../../terminal/hints.ts'
 import { escapeTerminalText, printNote } from '../../terminal/output.ts'
 import { type AcceptedResult, collectCampaignResults, type OutputChunks } from '../collect-campaign.ts'
-import type { RunOptions } from './options.ts'
+import type { RunOptions } from './jobs.ts'
 import {
   decodeOutcome,
   describeFailure,
@@ -18,12 +20,15 @@ import type { RunRecord, RunRecordEntry } from './record.ts'
 /** Matches the messages that language runtimes print when an allocation fails. */
 const OUT_OF_MEMORY = /out of memory|MemoryError|bad_alloc|cannot allocate|allocation .*failed/i
 
+interface CollectorPlan {
+  readonly task: Pick<PreparedTask, 'kind'>
+  readonly options: RunOptions
+}
+
 /** Writes each accepted result of a run's campaigns to the output folder, exactly once. */
 export class ResultCollector {
-  readonly #kind: PreparedTask['kind']
-  readonly #directory: string | undefined
+  readonly #plan: CollectorPlan
   readonly #record: RunRecord
-  readonly #okExit: readonly number[] | undefined
   /** The outcome of each task by result name. It is filled only if there is no output folder. */
   readonly endings = new Map<string, TaskOutcome>()
   /** The CPU time of a task that ran out of fuel, if a volunteer reported it. */
@@ -31,26 +36,14 @@ export class ResultCollector {
   /** Whether any failed program reported that it ran out of memory. */
   lackedMemory = false
 
-  constructor(
-    kind: PreparedTask['kind'],
-    { outputDir, okExit }: Pick<RunOptions, 'outputDir' | 'okExit'>,
-    record: RunRecord,
-  ) {
-    this.#kind = kind
-    this.#directory = outputDir
-    this.#okExit = okExit
+  constructor(plan: CollectorPlan, record: RunRecord) {
+    this.#plan = plan
     this.#record = record
   }
 
-  /**
-   * Collects a campaign's results until it has ended.
-   * @param names the names of the results to collect, by task index
-   */
+  /** Collects a campaign's results until it has ended. `names` has the results to collect, by task index. */
   async follow(client: ControlClient, campaign: string, names: ReadonlyMap<number, string>): Promise<void> {
-    /**
-     * Returns a task's result name and its entry in the run record, or undefined if the result is not needed or already
-     * written.
-     */
+    /** A task's result name and record entry; undefined if the result is not needed or already written. */
     const entryFor = (index: number, correction?: string): readonly [string, RunRecordEntry] | undefined => {
       const name = names.get(index) ?? ''
       const entry = this.#record.entries.get(name)
@@ -85,7 +78,8 @@ export class ResultCollector {
   }
 
   #discard(name: string, verb: 'corrected' | 'withdrew'): void {
-    if (this.#directory !== undefined) removeOutput(this.#directory, name)
+    const { outputDir } = this.#plan.options
+    if (outputDir !== undefined) removeOutput(outputDir, name)
     this.endings.delete(name)
     printNote(
       `${verb} ${escapeTerminalText(name)}: the earlier result came from a volunteer that was caught lying`,
@@ -96,7 +90,7 @@ export class ResultCollector {
   async #decode(result: AcceptedResult, pieces: OutputChunks): Promise<TaskOutcome | string> {
     const output = await buffer(pieces)
     try {
-      return await decodeOutcome(this.#kind, { output, trap: result.trap })
+      return await decodeOutcome(this.#plan.task.kind, { output, trap: result.trap })
     } catch (error) {
       // With f = 0 a single volunteer can send anything, which must not abort the collection of other results.
       if (errorCode(error) === 'wasi/output') return (error as Error).message
@@ -106,9 +100,10 @@ export class ResultCollector {
 
   /** Stores a task's outcome. Returns why the task failed, or null if it succeeded. */
   #store(name: string, ending: TaskOutcome): string | null {
+    const { outputDir, okExit } = this.#plan.options
     this.lackedMemory ||=
-      ignoreAcceptedExitCode(describeFailure(ending), this.#okExit) !== null && isOutOfMemoryFailure(ending)
-    if (this.#directory !== undefined) return writeOutcome(this.#directory, name, ending, this.#okExit)
+      ignoreAcceptedExitCode(describeFailure(ending), okExit) !== null && isOutOfMemoryFailure(ending)
+    if (outputDir !== undefined) return writeOutcome(outputDir, name, ending, okExit)
     this.endings.set(name, ending)
     return describeFailure(ending)
   }
@@ -119,4 +114,42 @@ export function isOutOfMemoryFailure({ output: { exitCode, stderr } }: TaskOutco
   return (
     exitCode !== null && exitCode !== 0 && OUT_OF_MEMORY.test(Buffer.from(stderr.subarray(-4096)).toString())
   )
+}
+
+/** How long to wait for the agent to come back, which is enough for an upgrade or a reboot. */
+const RESTART_TIMEOUT_MS = 300_000
+const POLL_MS = 500
+const GONE = ['client/cut', 'client/unreachable']
+
+/**
+ * Runs `follow`, and runs it again whenever an agent restart interrupts it. Campaigns survive such restarts.
+ * @throws AskeeError `client/unreachable` if the agent does not come back
+ */
+export async function retryAcrossAgentRestarts(
+  client: Pick<ControlClient, 'status'>,
+  follow: () => Promise<void>,
+): Promise<void> {
+  for (;;) {
+    try {
+      return await follow()
+    } catch (error) {
+      if (!GONE.includes(errorCode(error) ?? '')) throw error
+      printHint(
+        'The agent has stopped. This command continues if you restart it within five minutes: askee agent',
+      )
+      await untilBack(client)
+    }
+  }
+}
+
+async function untilBack(client: Pick<ControlClient, 'status'>): Promise<unknown> {
+  const end = performance.now() + RESTART_TIMEOUT_MS
+  for (;;) {
+    try {
+      return await client.status()
+    } catch (error) {
+      if (!GONE.includes(errorCode(error) ?? '') || performance.now() > end) throw error
+      await pause(POLL_MS)
+    }
+  }
 }

@@ -12,15 +12,9 @@ import { MIB } from '../limits.ts'
 import { createInputReader } from './inputs.ts'
 import { createDuplicatePathError, type MountedFile, toTaskPath, walkFiles } from './task-paths.ts'
 
-/**
- * Common files (those that every task sees) are embedded in each task's input if they total at most this size. Volunteers of
- * every version accept embedded files.
- */
+/** Common files are embedded in each task's input, which volunteers of every version accept, up to this total size. */
 export const MAX_INLINE_FILE_BYTES = 64 * 1024
-/**
- * If `--files` names more files than this, tasks do not also see them under their base names. The limit keeps the task's
- * folder and the image small.
- */
+/** With more files in `--files`, tasks do not also see them under their base names. This keeps the image small. */
 const MAX_BASE_NAMES = 10_000
 /** Version control folders, which are never sent to volunteers. */
 const PRIVATE_FOLDERS = ['.git', '.hg', '.svn']
@@ -99,10 +93,7 @@ export class CommonFiles {
     return known === undefined
   }
 
-  /**
-   * Makes each file named in `--files` also visible under its base name, which is where earlier versions of Askee put it.
-   * Skips a file whose base name is not unique.
-   */
+  /** Makes each named file also visible under its base name, if that is unique. Earlier versions put it there. */
   #baseNames(named: ReadonlySet<string>): MountedFile[] {
     if (named.size > MAX_BASE_NAMES) return []
     const topNames = new Set(this.files.map(({ path }) => path.split('/')[0]))

@@ -1,11 +1,14 @@
+import { relative } from 'node:path'
 import { INVITATION_LIMITS } from '@askee/consent/terms'
-import { errorCode, errorText } from '@askee/core'
+import { errorCode, errorText, shellQuote } from '@askee/core'
 import { Command, InvalidArgumentError, Option } from 'commander'
 import { usageError } from '../../exit.ts'
-import { makeCommandsPasteable } from '../../terminal/hints.ts'
-import { escapeTerminalText, printNote } from '../../terminal/output.ts'
+import { formatCount } from '../../terminal/count.ts'
+import { makeCommandsPasteable, printHint } from '../../terminal/hints.ts'
+import { escapeTerminalText, printNote, printToStdout } from '../../terminal/output.ts'
 import { addCampaignOptions, selectAssuranceLevel } from '../campaign-options.ts'
 import { assertWithinInvitationLimits, type CampaignTerms, resolveCampaignTerms } from '../campaign-terms.ts'
+import { createClient } from '../client.ts'
 import { readModule } from '../files.ts'
 import { MAX_INLINE_INPUT_BYTES } from '../inputs.ts'
 import {
@@ -17,15 +20,13 @@ import {
   MIB,
   toExecutionLimits,
 } from '../limits.ts'
-import { collectOptionValues, createClientFromOptions, createExecutorOption } from '../options.ts'
+import { collectOptionValues, createExecutorOption } from '../options.ts'
 import { limitToDeclaredMemory, readCheckerModule } from '../send-campaign.ts'
 import { prepareModule } from '../task-module.ts'
 import { CommonFiles, MAX_INLINE_FILE_BYTES } from './common-files.ts'
-import { printTaskCommands } from './dry-run.ts'
 import { parseEnvOption, TaskCommandBuilder } from './invocation.ts'
-import { generateJobs, isParameterUsedAsInput, type JobDefinition } from './jobs.ts'
+import { generateJobs, isParameterUsedAsInput, type JobDefinition, type RunOptions } from './jobs.ts'
 import { type MeshRunPlan, runOnMesh } from './mesh.ts'
-import type { RunOptions } from './options.ts'
 import { findProgram } from './program.ts'
 import { parseSweep } from './sweep.ts'
 import { DEFAULT_PLACEHOLDER } from './template.ts'
@@ -142,20 +143,13 @@ async function run(program: string, args: readonly string[], options: RunOptions
   }
   if (options.local === true) {
     const { runLocally } = await import('./local.ts')
-    return runLocally(
-      { ...(await prepare(source, options, DEFAULT_INVITATION_LIMITS)), shared },
-      invocation,
-      jobs,
-    )
+    const prepared = await prepare(source, options, DEFAULT_INVITATION_LIMITS)
+    return runLocally({ ...prepared, shared }, invocation, jobs)
   }
-  const client = createClientFromOptions(options)
+  const client = createClient(options)
   const work = await resolveCampaignTerms(client, options)
   const checker = await readCheckerModule(options)
-  const runWith = async (
-    given: RunOptions,
-    defaults: MemoryAndTimeLimits,
-    areCeilings: boolean,
-  ): Promise<void> => {
+  const runWith = async (given: RunOptions, defaults: MemoryAndTimeLimits, areCeilings: boolean) => {
     const prepared = await prepare(source, given, defaults)
     assertWithinInvitationLimits(work, prepared.limits)
     await runOnMesh(client, { ...prepared, program, shared, work, checker, areCeilings }, invocation, jobs)
@@ -163,17 +157,12 @@ async function run(program: string, args: readonly string[], options: RunOptions
   try {
     await runWith(options, await defaultLimits(work), true)
   } catch (error) {
+    const cannotShare = 'the agent runs an older version, which cannot share files. Restart it: askee agent'
     if (shared !== undefined && errorCode(error) === 'control/not-found')
-      throw usageError(
-        makeCommandsPasteable(
-          'the agent runs an older version, which cannot share files. Restart it: askee agent',
-        ),
-      )
+      throw usageError(makeCommandsPasteable(cannotShare))
     if (!/unrecognized key|"strict"\|"adaptive"/i.test(errorText(error))) throw error
-    printNote(
-      makeCommandsPasteable(
-        'warning: the agent runs an older version, so the default limits are lower. Restart it: askee agent',
-      ),
+    printHint(
+      'warning: the agent runs an older version, so the default limits are lower. Restart it: askee agent',
     )
     const deadlineMinutes = options.deadlineMinutes ?? LEGACY_DEADLINE_MINUTES
     const assurance = options.assurance === 'audited' ? 'strict' : options.assurance
@@ -217,18 +206,11 @@ async function prepare(
   const isChecked = selectAssuranceLevel(options) === 'checked'
   const form = { input: isChecked ? 'plain' : 'described', stack: 'deep', shared: isShared } as const
   let prepared = await prepareModule(program, module, { ...form, memoryBytes: limits.memoryBytes })
-  if (
-    prepared.kind === 'task' &&
-    options.memoryMb === undefined &&
-    limits.memoryBytes > DEFAULT_MEMORY_AND_TIME.memoryBytes
-  ) {
+  const { memoryBytes } = DEFAULT_MEMORY_AND_TIME
+  if (prepared.kind === 'task' && options.memoryMb === undefined && limits.memoryBytes > memoryBytes) {
     // Volunteers of earlier versions must allow all the memory of a module that is no WASI program. It keeps the larger
     // limit only if it declares that it needs it.
-    const smaller = prepareModule(program, module, {
-      ...form,
-      memoryBytes: DEFAULT_MEMORY_AND_TIME.memoryBytes,
-    })
-    prepared = (await smaller.catch(() => undefined)) ?? prepared
+    prepared = await prepareModule(program, module, { ...form, memoryBytes }).catch(() => prepared)
   }
   // A checker sees only the standard input and output.
   const task = isChecked ? { ...prepared, kind: 'task' as const } : prepared
@@ -248,4 +230,30 @@ async function prepare(
     )
   }
   return { task, limits: limitToDeclaredMemory(task.admission, limits), options }
+}
+
+/** `askee run --dry-run`: prints each task's command in shell syntax, with the files that would be sent with it. */
+function printTaskCommands(invocation: TaskCommandBuilder, jobs: readonly JobDefinition[]): void {
+  const quoted = (word: string): string => escapeTerminalText(shellQuote(word))
+  for (const job of jobs) {
+    const { args, env, isPiped, inputPaths, attached } = invocation.commandOf(job)
+    const source = job.input.path === null ? undefined : relative('.', job.input.path) || '.'
+    const files = [
+      ...(source !== undefined && inputPaths.length > 0 ? [source] : []),
+      ...[...attached.values()].map((path) => relative('.', path)),
+    ]
+    const words = [
+      ...Object.entries(env).map(([name, value]) => `${name}=${quoted(value)}`),
+      ...[invocation.name, ...args].map(quoted),
+      ...(source !== undefined && isPiped ? ['<', quoted(source)] : []),
+      ...(files.length > 0 ? [' # with', ...files.map(quoted)] : []),
+    ]
+    printToStdout(words.join(' '))
+  }
+  const { files, bytes } = invocation.common
+  const shared =
+    files.length === 0
+      ? ''
+      : ` that share ${formatCount(files.length, 'file')} (${(bytes / MIB).toFixed(1)} MiB)`
+  printNote(`${formatCount(jobs.length, 'task')}${shared}; nothing was sent`)
 }

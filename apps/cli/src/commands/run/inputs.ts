@@ -79,10 +79,7 @@ function folderInputs(folders: readonly string[]): InputFile[] {
  * this filter, repeating a command could turn its own results into new inputs.
  * @param output the real path of the output folder
  */
-function createResultFilter(
-  named: ReadonlySet<string>,
-  output: string | undefined,
-): (path: string) => boolean {
+function createResultFilter(named: Set<string>, output: string | undefined): (path: string) => boolean {
   let entries: ReadonlyMap<string, RunRecordEntry> | undefined
   return (path) => {
     if (output === undefined || !RESULT_PATH.test(path)) return false

@@ -45,10 +45,7 @@ export interface TaskCommand {
 }
 
 /** Parses one `--env NAME=VALUE`. A name alone takes its value from this process, as in GNU parallel. */
-export function parseEnvOption(
-  text: string,
-  earlier: Readonly<Record<string, string>> = {},
-): Record<string, string> {
+export function parseEnvOption(text: string, earlier: Record<string, string> = {}): Record<string, string> {
   const [, name, value = process.env[name ?? '']] = /^([A-Za-z_][\w.]*)(?:=(.*))?$/s.exec(text) ?? []
   if (name === undefined) throw new InvalidArgumentError('Expected NAME=VALUE, such as OMP_NUM_THREADS=1.')
   if (value === undefined) throw new InvalidArgumentError(`${name} is not set here. Write ${name}=VALUE.`)
@@ -125,10 +122,7 @@ export class TaskCommandBuilder {
     return { args, env, isPiped: !isNamed && input.isFolder !== true, inputPaths, attached }
   }
 
-  /**
-   * If a parameter value names a local file, adds that file to `attached`, unless every task already has the file. Returns the
-   * text to pass to the program in place of the value.
-   */
+  /** Attaches the local file that a value names, unless every task has it. Returns the text to pass for the value. */
   #attach(
     { text, file }: ParameterValue,
     index: number,
@@ -155,11 +149,7 @@ export class TaskCommandBuilder {
    * @param bytes the content of the job's input
    * @param common the files of `--files` that are embedded in each task's input
    */
-  programInput(
-    job: JobDefinition,
-    bytes: Uint8Array,
-    common: readonly ProgramFile[] = this.common.inline,
-  ): ProgramInput {
+  programInput(job: JobDefinition, bytes: Uint8Array, common = this.common.inline): ProgramInput {
     const { args, env, isPiped, inputPaths, attached } = this.commandOf(job)
     const { path: source, isFolder } = job.input
     const clash = inputPaths.find((path) => (this.common.sourceOf(path) ?? source) !== source)

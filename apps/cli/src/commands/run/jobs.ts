@@ -1,7 +1,9 @@
 import { basename, dirname, join, resolve, sep } from 'node:path'
+import type { ExecutorPolicy } from '@askee/sandbox'
 import { usageError } from '../../exit.ts'
 import { formatCount } from '../../terminal/count.ts'
 import { escapeTerminalText, printNote } from '../../terminal/output.ts'
+import type { CampaignOptions } from '../campaign-options.ts'
 import { readFileArgument } from '../files.ts'
 import { tryStat } from '../input-files.ts'
 import { findInputs, type InputFile, type InputOptions } from './inputs.ts'
@@ -61,26 +63,17 @@ export interface JobList {
 export async function generateJobs(options: JobOptions, words: readonly string[]): Promise<JobList> {
   const { params, sweep: sweeps = [], placeholder } = options
   const inputs = await findInputs(options)
-  const table =
-    params === undefined
-      ? undefined
-      : parseTable(await readFileArgument(params), params, findPlaceholderNames(words))
+  const wanted = findPlaceholderNames(words)
+  const table = params === undefined ? undefined : parseTable(await readFileArgument(params), params, wanted)
   const columns = table?.columns ?? []
-  if (
-    params !== undefined &&
-    !findPlaceholderNames(words).some((name) =>
-      columns.map(normalizeColumnName).includes(normalizeColumnName(name)),
-    )
-  )
-    checkHeader(params, columns)
+  const isColumn = (name: string): boolean =>
+    columns.map(normalizeColumnName).includes(normalizeColumnName(name))
+  if (params !== undefined && !wanted.some(isColumn)) checkHeader(params, columns)
   const clash = sweeps.find(({ name }) => columns.includes(name))
   if (clash !== undefined) throw usageError(`${clash.name} is both a column of the table and a --sweep`)
   const parameters = [...columns, ...sweeps.map(({ name }) => name)]
-  const used = new Set(
-    listTemplateFields(words.map((word) => parseTemplate(word, placeholder, parameters))).map(
-      ({ source }) => source,
-    ),
-  )
+  const fields = listTemplateFields(words.map((word) => parseTemplate(word, placeholder, parameters)))
+  const used = new Set(fields.map(({ source }) => source))
   if (used.has('input') && isParameterUsedAsInput(options, parameters)) used.add(0)
   const total = sweeps.reduce((n, { values }) => n * values.length, inputs.length * (table?.rows.length ?? 1))
   if (parameters.length > 0 && total > MAX_JOBS)
@@ -102,11 +95,8 @@ export async function generateJobs(options: JobOptions, words: readonly string[]
 }
 
 /** Whether `{}` stands for the parameter's value, as in GNU parallel. True if the run has one parameter and no input files. */
-export function isParameterUsedAsInput(
-  { each, inputDir }: InputOptions,
-  parameters: readonly string[],
-): boolean {
-  return parameters.length === 1 && each === undefined && inputDir === undefined
+export function isParameterUsedAsInput(options: InputOptions, parameters: readonly string[]): boolean {
+  return parameters.length === 1 && options.each === undefined && options.inputDir === undefined
 }
 
 function product(outer: readonly Combination[], inner: readonly Combination[]): Combination[] {
@@ -147,14 +137,11 @@ function choicesOf(table: ParameterTable, options: JobOptions, used: ReadonlySet
  * Returns the values of a table column that the command uses, each with the local file that it names, if any. Throws if a
  * number's comma could be either a decimal or a thousands separator, except in a comma-separated table, where it warns.
  */
-function usedColumn(
-  { columns, rows, delimiter }: ParameterTable,
-  index: number,
-  options: JobOptions,
-): ParameterValue[] {
+function usedColumn(table: ParameterTable, index: number, options: JobOptions): ParameterValue[] {
+  const { columns, rows, delimiter } = table
   const { params = '', decimalComma } = options
-  const where = (row: number): string =>
-    `${escapeTerminalText(params)}, line ${rows[row]?.line}, column ${escapeTerminalText(columns[index] ?? '')}`
+  const column = `column ${escapeTerminalText(columns[index] ?? '')}`
+  const where = (row: number): string => `${escapeTerminalText(params)}, line ${rows[row]?.line}, ${column}`
   const texts = rows.map(({ cells }) => cells[index] ?? '')
   const withComma = texts.findIndex((text) => DECIMAL_COMMA.test(text))
   if (withComma >= 0 && decimalComma === undefined) {
@@ -170,10 +157,7 @@ function usedColumn(
       `${where(formatted)}: a program would misread ${escapeTerminalText(texts[formatted] ?? '')} as a number. Write a plain number, or pass the cell as it is with --no-decimal-comma`,
     )
   }
-  const files = findReferencedFiles(`column ${escapeTerminalText(columns[index] ?? '')}`, texts, [
-    '.',
-    dirname(params),
-  ])
+  const files = findReferencedFiles(column, texts, ['.', dirname(params)])
   const cells = texts.map((text, row) => ({
     text: decimalComma === true && DECIMAL_COMMA.test(text) ? text.replace(',', '.') : text,
     file: files[row],
@@ -267,4 +251,18 @@ function assignLabels(
     counts.set(label, 1).set(baseLabel, n + 1)
     return { cells, label, repeat }
   })
+}
+
+/** The parsed options of `askee run`. */
+export interface RunOptions extends CampaignOptions, JobOptions {
+  readonly env?: Readonly<Record<string, string>>
+  /** The interpreter for a script. */
+  readonly runtime?: string
+  readonly dryRun?: boolean
+  /** Nonzero exit codes that count as success. */
+  readonly okExit?: readonly number[]
+  readonly local?: boolean
+  /** With `local`: run every task, not only the first. */
+  readonly all?: boolean
+  readonly executor: ExecutorPolicy
 }

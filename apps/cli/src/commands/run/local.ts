@@ -97,12 +97,9 @@ async function instrumented({ task, limits }: LocalPlan): Promise<Uint8Array> {
   // Checkpoints change no result. Adding them only serves the warning below, and takes long for an interpreter.
   const checkpoints = task.module.byteLength < LARGE_MODULE_THRESHOLD_BYTES
   const options = { maxMemoryBytes: limits.memoryBytes, checkpoints }
-  const { bytes, withoutCheckpoints } = await convertModuleWithCache(
-    task.module,
-    options,
-    'for this machine',
-    () => instrument(task.module, options),
-  )
+  const convert = () => instrument(task.module, options)
+  const converted = await convertModuleWithCache(task.module, options, 'for this machine', convert)
+  const { bytes, withoutCheckpoints } = converted
   if (withoutCheckpoints !== undefined)
     printNote(
       `warning: this program cannot be checkpointed, so an interrupted task starts again: ${withoutCheckpoints}`,
@@ -135,11 +132,8 @@ async function execute(
   })
   if (outcome.kind === 'completed') {
     const { cpuTime } = await execution.usage()
-    return {
-      ending: await decodeOutcome(task.kind, outcome.result),
-      fuel: outcome.result.fuel,
-      cpuTimeMs: cpuTime,
-    }
+    const ending = await decodeOutcome(task.kind, outcome.result)
+    return { ending, fuel: outcome.result.fuel, cpuTimeMs: cpuTime }
   }
   const why =
     outcome.kind !== 'fault'

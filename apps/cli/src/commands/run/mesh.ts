@@ -15,10 +15,9 @@ import {
   warnAboutOtherCampaigns,
 } from '../send-campaign.ts'
 import { waitWithProgress } from '../waiting.ts'
-import { ResultCollector } from './collect.ts'
+import { ResultCollector, retryAcrossAgentRestarts } from './collect.ts'
 import type { TaskCommandBuilder } from './invocation.ts'
-import type { JobDefinition } from './jobs.ts'
-import type { RunOptions } from './options.ts'
+import type { JobDefinition, RunOptions } from './jobs.ts'
 import {
   detectResultChange,
   hasOutput,
@@ -28,7 +27,6 @@ import {
   suggestOkExitOption,
 } from './outputs.ts'
 import { RunRecord, type RunRecordEntry } from './record.ts'
-import { retryAcrossAgentRestarts } from './restarts.ts'
 import { writeResultsTable } from './results-table.ts'
 import {
   assertNoConflictingUserPath,
@@ -88,10 +86,7 @@ class MeshRun {
   #unsent: PlannedTask[] = []
   /** A sentence that summarizes how thoroughly the results were verified. */
   #confidence: string | undefined
-  /**
-   * Maps the name of each result whose files changed on disk to a description of the change. These files are not overwritten,
-   * as the user may have edited them.
-   */
+  /** How the files of each result changed on disk, by name. They are not overwritten: the user may have edited them. */
   readonly changed = new Map<string, string>()
 
   constructor(client: ControlClient, plan: MeshRunPlan, record: RunRecord, tasks: readonly PlannedTask[]) {
@@ -99,7 +94,7 @@ class MeshRun {
     this.#plan = plan
     this.#record = record
     this.#tasks = tasks
-    this.#collector = new ResultCollector(plan.task.kind, plan.options, record)
+    this.#collector = new ResultCollector(plan, record)
   }
 
   /** Collects the results of tasks that have finished since the previous run, and determines which tasks must be submitted. */
@@ -173,18 +168,13 @@ class MeshRun {
     return isCurrent ? [] : [[name, { ...entry, source, sourceDigest }]]
   }
 
-  /**
-   * Submits the unsent tasks as one or more campaigns.
-   * @param assertUnchanged throws if a shared file has changed since its digest was computed
-   */
+  /** Submits the unsent tasks. `assertUnchanged` throws if a shared file has changed since its digest was computed. */
   async send(assertUnchanged: () => void): Promise<void> {
     const { limits, options } = this.#plan
     const { memoryBytes, outputBytes, wallTime } = limits
     const recorded = { fuel: Number(limits.fuel), memoryBytes, outputBytes, wallTime }
-    await assertInputsFitStorage(
-      this.#client,
-      this.#unsent.filter(({ length }) => length > MAX_INLINE_INPUT_BYTES),
-    )
+    const uploads = this.#unsent.filter(({ length }) => length > MAX_INLINE_INPUT_BYTES)
+    await assertInputsFitStorage(this.#client, uploads)
     reserveResultNames(this.#unsent, this.#record, options.outputDir)
     for (const batch of splitIntoBatches(this.#unsent)) {
       const campaign = await sendCampaign(this.#client, this.#plan, batch)
@@ -221,15 +211,8 @@ class MeshRun {
     }
     await retryAcrossAgentRestarts(client, () => waitWithProgress(client, awaited, followAll))
     // The confidence is informational, so a failure to fetch it is ignored.
-    const confidences = await Promise.all(
-      awaited.ids.map((id) =>
-        client.overview(id).then(
-          ({ confidence }) => confidence ?? [],
-          () => [],
-        ),
-      ),
-    )
-    this.#confidence = mergeConfidenceReports(confidences.flat())?.summary
+    const overviews = await Promise.all(awaited.ids.map((id) => client.overview(id).catch(() => undefined)))
+    this.#confidence = mergeConfidenceReports(overviews.flatMap((one) => one?.confidence ?? []))?.summary
     for (const [id, names] of this.#awaited) {
       if ([...names.values()].every((name) => this.#record.entries.get(name)?.failure !== undefined)) continue
       const own = (await client.overview(id)).tasks.filter(({ index }) => names.has(index))

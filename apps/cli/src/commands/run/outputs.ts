@@ -14,7 +14,6 @@ export interface TaskOutcome {
   readonly trap: string | null
 }
 
-/** Decodes an accepted output. */
 export async function decodeOutcome(
   kind: PreparedTask['kind'],
   result: { readonly output: Uint8Array; readonly trap: string | null },
@@ -87,12 +86,8 @@ export function writeOutcome(
 }
 
 /** Moves a failed task's output to `NAME.failed/stdout` and `NAME.failed/files`, so it is not taken for a result. */
-export function moveOutputToFailed(
-  directory: string,
-  name: string,
-  stdout = join(directory, `${name}.out`),
-): void {
-  const path = join(directory, name)
+export function moveOutputToFailed(folder: string, name: string, stdout = join(folder, `${name}.out`)): void {
+  const path = join(folder, name)
   mkdirSync(`${path}.failed`, { recursive: true })
   if (existsSync(`${path}.files`)) renameSync(`${path}.files`, join(`${path}.failed`, 'files'))
   renameSync(stdout, join(`${path}.failed`, 'stdout'))

@@ -2,7 +2,7 @@ import { basename, dirname, extname, posix, relative, resolve, sep } from 'node:
 import { findScriptAndImports } from '../../python/imports.ts'
 import { findRuntime, type InterpreterRuntime, listRuntimeContents } from '../../python/runtime.ts'
 import { readFileArgument } from '../files.ts'
-import type { RunOptions } from './options.ts'
+import type { RunOptions } from './jobs.ts'
 import { type MountedFile, toTaskPath, walkFiles } from './task-paths.ts'
 
 /** The program of a run: the user's WebAssembly module, or an interpreter with the user's script. */

@@ -6,10 +6,7 @@ import { usageError } from '../../exit.ts'
 import { escapeTerminalText } from '../../terminal/output.ts'
 import { tryStat } from '../input-files.ts'
 
-/**
- * The append-only run record, with one JSON entry on each line. The last entry for a result name wins. Several commands may
- * append to the file at once.
- */
+/** The append-only run record, one JSON entry a line. A name's last entry wins. Several commands may append at once. */
 const LOG = '.askee-run.jsonl'
 /** The file in which earlier versions kept the run record, as one JSON object. It is read before `LOG`, and is never changed. */
 const LEGACY_FILE = '.askee-run.json'
@@ -23,10 +20,7 @@ const entrySchema = z.object({
   insteadOf: z.string().optional(),
   /** The digest of everything that determines the result: the program, its input and the verification options. */
   key: z.string(),
-  /**
-   * Whether the task saw the files of `--files` at their relative paths. The field is absent in entries of earlier versions,
-   * which put those files under their base names.
-   */
+  /** Whether the task saw the files of `--files` at their relative paths. Earlier versions used their base names. */
   keepsPaths: z.boolean().optional(),
   /** The ID of the task's campaign; empty until the task is submitted. */
   campaign: z.string(),
@@ -50,10 +44,7 @@ const lineSchema = z.tuple([z.string(), entrySchema])
 /** The record of one task, stored under the name of its result. */
 export type RunRecordEntry = z.output<typeof entrySchema>
 
-/**
- * Records a run's tasks by result name, so that repeating the command resumes the run. Without an output folder, the record is
- * kept only in memory.
- */
+/** Records a run's tasks by result name, so that repeating the command resumes it. Without a folder, nothing is stored. */
 export class RunRecord {
   readonly #log: string | undefined
   readonly #entries = new Map<string, RunRecordEntry>()

@@ -1,9 +1,8 @@
-import { createHash } from 'node:crypto'
-import { existsSync } from 'node:fs'
+import { createHash, randomUUID } from 'node:crypto'
+import { existsSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join, relative, resolve, sep } from 'node:path'
 import { tryStat } from '../input-files.ts'
-import { escapeReservedCharacters, type FileNameRules, normalizeFileName } from './file-system.ts'
-import { RESULT_SUFFIXES } from './outputs.ts'
+import { existingResultPaths, RESULT_SUFFIXES } from './outputs.ts'
 import type { RunRecordEntry } from './record.ts'
 
 /** Maximum length of one segment of a result name: the file system's 255 bytes, minus the longest suffix. */
@@ -19,9 +18,7 @@ export interface ResultNamingInput {
 
 export interface ResultName {
   readonly name: string
-  /**
-   * The name that the result would have had by default. Set only if another input has that name or the file system refuses it.
-   */
+  /** The result's default name. Set only if another input has that name or the file system refuses it. */
   readonly insteadOf?: string | undefined
   /** The path of the other input whose result has the name `insteadOf`, if known. */
   readonly owner?: string | undefined
@@ -93,11 +90,7 @@ class NameTable {
       const source = entry.source === undefined ? undefined : resolve(directory, entry.source)
       this.#unclaimed.set(folded, { name, entry, source })
       // Deleting all files of a result frees its name.
-      if (
-        entry.failure === undefined ||
-        RESULT_SUFFIXES.some((suffix) => existsSync(join(directory, name + suffix)))
-      )
-        this.#reserve(name)
+      if (entry.failure === undefined || existingResultPaths(directory, name).length > 0) this.#reserve(name)
       if (source === undefined) continue
       this.#bySource.set(source, { name, insteadOf: entry.insteadOf })
       this.#sources.set(folded, source)
@@ -213,4 +206,54 @@ function shorten(segment: string): string {
 
 function shortDigest(text: string): string {
   return createHash('sha256').update(text).digest('hex').slice(0, 12)
+}
+
+/** How a file system compares and restricts file names. */
+export interface FileNameRules {
+  readonly ignoresCase: boolean
+  /** Whether the file system treats the composed and decomposed Unicode forms of a letter such as é as the same name. */
+  readonly normalizesUnicode: boolean
+  /** Whether the file system refuses the characters and names that Windows reserves, as FAT, exFAT, NTFS and SMB shares do. */
+  readonly hasReservedNames: boolean
+}
+
+/** Detects a folder's naming rules by creating test files, because the rules depend on the disk, not on the OS. */
+export function probeNameRules(directory: string): FileNameRules {
+  const stem = join(directory, `.askee-probe-${randomUUID()}`)
+  const finds = (written: string, read: string): boolean => {
+    try {
+      writeFileSync(stem + written, '')
+    } catch {
+      return false
+    }
+    const isFound = existsSync(stem + read)
+    rmSync(stem + written)
+    return isFound
+  }
+  return {
+    ignoresCase: finds('A', 'a'),
+    normalizesUnicode: finds('\u00e9', 'e\u0301'),
+    hasReservedNames: !finds('?', '?'),
+  }
+}
+
+/** Normalizes a name, so that two names are equal if the file system treats them as the same file. */
+function normalizeFileName(name: string, { ignoresCase, normalizesUnicode }: FileNameRules): string {
+  const cased = ignoresCase ? name.toUpperCase().toLowerCase() : name
+  return normalizesUnicode ? cased.normalize('NFC') : cased
+}
+
+/**
+ * Matches what Windows refuses in a file name: reserved characters, a final dot or space, and the first letter of a device
+ * name such as `aux.txt`.
+ */
+const RESERVED = /[<>:"\\|?*\p{Cc}]|[. ]$|^(?=(?:con|prn|aux|nul|com\d|lpt\d)(?:\.|$))./giu
+
+/** Percent-encodes the characters of a path segment that the file system refuses: `:` becomes `%3A`. */
+function escapeReservedCharacters(segment: string, { hasReservedNames }: FileNameRules): string {
+  if (!hasReservedNames) return segment
+  return segment.replace(
+    RESERVED,
+    (found) => `%${found.charCodeAt(0).toString(16).toUpperCase().padStart(2, '0')}`,
+  )
 }

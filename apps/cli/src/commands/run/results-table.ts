@@ -7,19 +7,13 @@ import type { RunRecordEntry } from './record.ts'
 import { toTaskPath } from './task-paths.ts'
 
 const TABLE = /^results(?:-\d+)?\.csv$/
-/**
- * The file that lists the digest of each `results.csv` that a run wrote. It tells those tables from one that the user wrote,
- * which is never overwritten.
- */
+/** Lists the digest of each `results.csv` that a run wrote, so that a table of the user's is never overwritten. */
 const WRITTEN = '.askee-tables'
 /** Matches cells that a spreadsheet would evaluate as a formula. Numbers and a lone sign do not match. */
 const FORMULA = /^(?![-+](?:[\d.,]*\d(?:e[-+]?\d+)?)?$)[-+=@\t\r]/i
 
 export interface ResultsTableRow {
-  readonly job: {
-    readonly input: { readonly path: string | null }
-    readonly cells: readonly { readonly text: string }[]
-  }
+  readonly job: { input: { path: string | null }; cells: readonly { text: string }[] }
   /** The name of the task's result. */
   readonly name: string
   /** The task's record entry; undefined if the task was not submitted. */

@@ -27,10 +27,8 @@ export interface ParameterTable {
 
 /** Normalizes a column name, ignoring case, Unicode form, spaces, underscores and hyphens. */
 export function normalizeColumnName(name: string): string {
-  return name
-    .normalize('NFC')
-    .toLowerCase()
-    .replace(/[\s_-]+/g, '')
+  const folded = name.normalize('NFC').toLowerCase()
+  return folded.replace(/[\s_-]+/g, '')
 }
 
 /**
@@ -89,13 +87,7 @@ export function parseTable(bytes: Uint8Array, name: string, wanted: readonly str
 function decode(bytes: Buffer, name: string): string {
   if (WORKBOOKS.includes(bytes.toString('hex', 0, 4)))
     throw usageError(`${escapeTerminalText(name)} is a workbook: save its sheet as "CSV UTF-8"`)
-  const start = bytes.toString('hex', 0, 2)
-  const utf16 = /^(fffe|..00)$/.test(start)
-    ? 'utf-16le'
-    : /^(feff|00..)$/.test(start)
-      ? 'utf-16be'
-      : undefined
-  const encoding = utf16 ?? (isUtf8(bytes) ? 'utf-8' : 'windows-1252')
+  const encoding = detectEncoding(bytes)
   if (encoding === 'windows-1252')
     printNote(
       `warning: ${escapeTerminalText(name)} is not in UTF-8, and is read as Windows-1252. Check it with --dry-run`,
@@ -107,10 +99,14 @@ function decode(bytes: Buffer, name: string): string {
   return text.endsWith('\x1a') ? text.slice(0, -1) : text
 }
 
-/**
- * Parses the non-empty records of a table.
- * @param limit if set, only this many lines are read and parse errors are ignored
- */
+function detectEncoding(bytes: Buffer): string {
+  const start = bytes.toString('hex', 0, 2)
+  if (/^(fffe|..00)$/.test(start)) return 'utf-16le'
+  if (/^(feff|00..)$/.test(start)) return 'utf-16be'
+  return isUtf8(bytes) ? 'utf-8' : 'windows-1252'
+}
+
+/** Parses the non-empty records of a table. With `limit`, only that many lines are read and parse errors are ignored. */
 function parseRecords(text: string, delimiter: string, limit?: number): ParameterTableRow[] {
   const rows: ParameterTableRow[] = []
   parse(text.replace(/\r\n?/g, '\n'), {
@@ -130,10 +126,7 @@ function parseRecords(text: string, delimiter: string, limit?: number): Paramete
   return rows
 }
 
-/**
- * Detects the delimiter. It picks the candidate that yields the most names from `wanted`, and then the one that yields the
- * most rows of equal width.
- */
+/** Picks the delimiter that yields the most names from `wanted`, and then the most rows of equal width. */
 function detectDelimiter(text: string, wanted: ReadonlySet<string>): string {
   const scored = DELIMITERS.map((delimiter) => {
     const records = parseRecords(text, delimiter, SAMPLE_RECORDS)

@@ -24,8 +24,7 @@ export function toTaskPath(source: string): string {
 }
 
 /**
- * Yields the file at `source`, or all files below it in sorted order. Links are followed unless they would form a
- * cycle.
+ * Yields the file at `source`, or all files below it in sorted order. Links are followed unless they would form a cycle.
  * @param skips whether to leave out a file or folder below `source`
  * @throws AskeeError `cli/usage` if a file or folder cannot be read
  */

@@ -1,4 +1,3 @@
-import { createHash } from 'node:crypto'
 import { existsSync, mkdirSync, mkdtempSync, realpathSync, renameSync, utimesSync } from 'node:fs'
 import { dirname, join, relative, resolve } from 'node:path'
 import { digestOf, systemClock } from '@askee/core'
@@ -16,15 +15,16 @@ import {
 import { DEFAULT_LIMIT_OPTIONS, readExplicitLimits } from '../limits.ts'
 import type { CampaignPlan } from '../send-campaign.ts'
 import { hashSharedImage } from './common-files.ts'
-import { probeNameRules } from './file-system.ts'
 import { createInputEncoder, type TaskCommandBuilder } from './invocation.ts'
 import type { JobDefinition } from './jobs.ts'
 import { existingResultPaths, findConflictingUserPath, removeOutput } from './outputs.ts'
 import type { RunRecord, RunRecordEntry } from './record.ts'
-import { assignResultNames, commonParentFolder } from './result-names.ts'
+import { assignResultNames, commonParentFolder, probeNameRules } from './result-names.ts'
 
 /** The result name that is used for a run without input files. */
 const UNNAMED = 'output'
+
+type TaskPlan = Pick<CampaignPlan, 'task' | 'checker' | 'shared' | 'options'>
 
 /** One task of a run. */
 export interface PlannedTask extends TaskInput {
@@ -43,7 +43,7 @@ export interface PlannedTask extends TaskInput {
 export async function buildPlannedTasks(
   jobs: readonly JobDefinition[],
   invocation: TaskCommandBuilder,
-  plan: Pick<CampaignPlan, 'task' | 'checker' | 'shared' | 'options'>,
+  plan: TaskPlan,
   record: RunRecord,
   outputDir: string | undefined,
 ): Promise<PlannedTask[]> {
@@ -70,22 +70,16 @@ export async function buildPlannedTasks(
       const content =
         length <= MAX_INLINE_INPUT_BYTES && cachedBytes <= MAX_INLINE_TOTAL_BYTES ? bytes : readAgain
       const { key, isTaskOf } = keysOf(image === undefined ? digest : `${digest},${image}`)
-      let legacy: ReturnType<typeof keysOf> | undefined
+      let legacy: TaskKeys | undefined
       const isLegacyTaskOf = (entry: RunRecordEntry): boolean => {
         if (legacyFiles === undefined || !isLegacy(entry)) return false
         legacy ??= keysOf(digestOf(encode(job, job.input.read(), legacyFiles)))
         return legacy.isTaskOf(entry)
       }
       const isPlain = job.label === '' && job.input.isFolder !== true
-      return {
-        job,
-        sourceDigest: isPlain ? digestOf(source) : digest,
-        digest,
-        length,
-        content,
-        key,
-        isTaskOf: (entry: RunRecordEntry) => isTaskOf(entry) || isLegacyTaskOf(entry),
-      }
+      const sourceDigest = isPlain ? digestOf(source) : digest
+      const matches = (entry: RunRecordEntry): boolean => isTaskOf(entry) || isLegacyTaskOf(entry)
+      return { job, sourceDigest, digest, length, content, key, isTaskOf: matches }
     }),
   )
   if (outputDir === undefined) {
@@ -118,43 +112,32 @@ function namingPathOf({ input, label }: JobDefinition, directory: string): strin
   return label === '' ? input.path : `${input.path},${label}`
 }
 
+type TaskKeys = Pick<PlannedTask, 'key' | 'isTaskOf'>
+
 /**
  * Returns a function that computes a task's key, the digest that tells whether an existing result can be reused. Limits are
  * not part of the key, so raising a limit to retry failed tasks does not recompute the successful ones. `isTaskOf` also
  * accepts the keys of earlier versions, which included the limits.
  */
-function keyMaker({
-  task,
-  checker,
-  options,
-}: Pick<CampaignPlan, 'task' | 'checker' | 'options'>): (
-  digest: string,
-) => Pick<PlannedTask, 'key' | 'isTaskOf'> {
-  const { f, engines, assurance, prove } = options
+function keyMaker({ task, checker, options }: TaskPlan): (digest: string) => TaskKeys {
+  const { f, engines, prove } = options
   // `strict` was the default before `audited`, and its results must stay.
-  const assured = [
-    f,
-    engines,
-    assurance === 'audited' ? 'strict' : assurance,
-    checker && digestOf(checker),
-    prove,
-  ].filter((part) => part !== undefined)
+  const assurance = options.assurance === 'audited' ? 'strict' : options.assurance
+  const assured = [f, engines, assurance, checker && digestOf(checker), prove].filter(
+    (part) => part !== undefined,
+  )
   const names = ['fuel', 'outputKb', 'memoryMb'] as const
   const legacyLimits = [
     names.map((name) => options[name] ?? DEFAULT_LIMIT_OPTIONS[name]),
     names.map((name) => DEFAULT_LIMIT_OPTIONS[name]),
   ]
   const hash = (...parts: unknown[]): string =>
-    createHash('sha256')
-      .update([task.source, ...parts, ...assured].join())
-      .digest('hex')
+    digestOf(Buffer.from([task.source, ...parts, ...assured].join()))
   return (digest) => {
     const key = hash(digest)
-    return {
-      key,
-      isTaskOf: (entry) =>
-        entry.key === key || legacyLimits.some((limits) => entry.key === hash(digest, ...limits)),
-    }
+    const isTaskOf = (entry: RunRecordEntry): boolean =>
+      entry.key === key || legacyLimits.some((limits) => entry.key === hash(digest, ...limits))
+    return { key, isTaskOf }
   }
 }
 
@@ -200,10 +183,8 @@ export function reserveResultNames(
       source !== task.source && sourceDigest !== task.sourceDigest && !existsSync(resolve(directory, source))
     )
   })
-  setAside(
-    unattributed.flatMap(({ name }) => existingResultPaths(outputDir, name)),
-    outputDir,
-  )
+  const doubtful = unattributed.flatMap(({ name }) => existingResultPaths(outputDir, name))
+  setAside(doubtful, outputDir)
   for (const { name } of known) removeOutput(outputDir, name)
   record.save(
     tasks.map(({ name, source, sourceDigest, insteadOf }) => [
@@ -225,10 +206,7 @@ function foreignError(path: string): Error {
   )
 }
 
-/**
- * Moves result files to a backup folder. They are not deleted, because they may be the results of a different input that had
- * the same file name.
- */
+/** Moves result files to a backup folder, because they may be the results of a different input with the same name. */
 function setAside(paths: readonly string[], outputDir: string): void {
   const [first] = paths
   if (first === undefined) return

@@ -98,10 +98,8 @@ export function listTemplateFields(templates: readonly ArgumentTemplate[]): Temp
   return templates.flat().filter((part) => typeof part !== 'string')
 }
 
-export function fillTemplate(
-  template: ArgumentTemplate,
-  { input, number, parameters }: TemplateValues,
-): string {
+export function fillTemplate(template: ArgumentTemplate, values: TemplateValues): string {
+  const { input, number, parameters } = values
   const fill = ({ source, modifier }: TemplateField): string =>
     MODIFIERS[modifier](
       source === 'input' ? input : source === 'number' ? String(number) : (parameters[source] ?? ''),

@@ -1,9 +1,47 @@
 import { mkdir, open, readdir, unlink } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileErrorReason, toFileError } from '@askee/core'
-import type { OwnerRootWithShares } from '@askee/keys'
-import { usageError } from '../../../exit.ts'
-import { readFileArgument } from '../../files.ts'
+import type { Identity, OwnerRootWithShares } from '@askee/keys'
+import type { Command } from 'commander'
+import { usageError } from '../../exit.ts'
+import { printNote } from '../../terminal/output.ts'
+import type { ClientOptions } from '../client.ts'
+import { readFileArgument } from '../files.ts'
+import { collectOptionValues } from '../options.ts'
+
+export interface SharesOptions {
+  share: string[]
+}
+
+/** The options of a command that splits a secret into shares. */
+export interface SplitOptions extends ClientOptions {
+  shares: number
+  threshold: number
+}
+
+export function addShareOption(command: Command): Command {
+  return command.requiredOption(
+    '--share <file>',
+    'a share, as written by create or typed from paper; repeat for each share needed',
+    collectOptionValues,
+  )
+}
+
+/**
+ * Reconstructs the owner root from share files, and returns the nodes' signed adoptions in those files too.
+ * @throws AskeeError with a ShareErrorCode
+ */
+export async function recoverRootFromShares(
+  options: SharesOptions,
+): Promise<{ readonly root: Identity; readonly adoptions: readonly Uint8Array[] }> {
+  const { recoverKeyFromShares } = await import('@askee/keys')
+  const files = await Promise.all(options.share.map(readShareFile))
+  const { root, wrong } = await recoverKeyFromShares(files.map(({ share }) => share))
+  for (const place of wrong) {
+    printNote(`${options.share[place - 1]} is forged: it is not a share of this root. The others are enough.`)
+  }
+  return { root, adoptions: files.flatMap(({ adoptions }) => adoptions) }
+}
 
 /** The contents of a file that holds one secret share of an owner root. */
 export interface ShareFile {
@@ -38,10 +76,7 @@ ${formatAdoptionLine(adoption)}
   )
 }
 
-/**
- * Durably writes one file of mode 0600 per share, creating the folder.
- * @throws AskeeError `cli/usage` if a file exists
- */
+/** Durably writes one file of mode 0600 per share, creating the folder. @throws AskeeError `cli/usage` if a file exists */
 export async function writeShareFiles(folder: string, texts: readonly string[]): Promise<string[]> {
   await mkdir(folder, { recursive: true, mode: 0o700 })
   const paths: string[] = []
@@ -53,10 +88,7 @@ export async function writeShareFiles(folder: string, texts: readonly string[]):
   return paths
 }
 
-/**
- * Checks that a folder is empty or missing.
- * @throws AskeeError `cli/usage` otherwise
- */
+/** @throws AskeeError `cli/usage` unless the folder is empty or missing */
 export async function assertEmptyFolder(folder: string): Promise<void> {
   const entries = await readdir(folder).catch((error: NodeJS.ErrnoException) => {
     if (error.code === 'ENOENT') return []
@@ -72,22 +104,21 @@ export function formatAdoptionLine(adoption: Uint8Array): string {
 
 /** Reads a share file. Accepts both the format that `writeShareFiles` writes and a file that contains nothing but the share. */
 export async function readShareFile(path: string): Promise<ShareFile> {
-  const bytes = await readFileArgument(path)
-  if (bytes.byteLength > MAX_BYTES)
-    throw usageError(`${path} is not a share: it has ${bytes.byteLength} bytes`)
-  const { decodeTextFile } = await import('@askee/keys')
-  const text = decodeTextFile(bytes)
+  const text = await readShortText(path, 'is not a share')
   const share = /^share[ \t]+(.+)$/im.exec(text)?.[1]
   return { share: share ?? text, adoptions: adoptionsIn(text) }
 }
 
 /** Reads the nodes' signed adoptions of the owner root from a file, one on each line. */
 export async function readRootAdoptions(path: string): Promise<Uint8Array[]> {
+  return adoptionsIn(await readShortText(path, 'holds no adoption'))
+}
+
+async function readShortText(path: string, refusal: string): Promise<string> {
   const bytes = await readFileArgument(path)
-  if (bytes.byteLength > MAX_BYTES)
-    throw usageError(`${path} holds no adoption: it has ${bytes.byteLength} bytes`)
+  if (bytes.byteLength > MAX_BYTES) throw usageError(`${path} ${refusal}: it has ${bytes.byteLength} bytes`)
   const { decodeTextFile } = await import('@askee/keys')
-  return adoptionsIn(decodeTextFile(bytes))
+  return decodeTextFile(bytes)
 }
 
 function adoptionsIn(text: string): Uint8Array[] {
@@ -96,10 +127,7 @@ function adoptionsIn(text: string): Uint8Array[] {
   )
 }
 
-/**
- * Durably creates a new file with mode 0600, and removes it if writing fails.
- * @throws AskeeError `cli/usage`, `file/*`
- */
+/** Durably creates a file with mode 0600, and removes it if writing fails. @throws AskeeError `cli/usage`, `file/*` */
 export async function writeNewPrivateFile(path: string, content: string | Uint8Array): Promise<void> {
   const file = await open(path, 'wx', 0o600).catch((error: NodeJS.ErrnoException) => {
     const why = error.code === 'EEXIST' ? 'it already exists and is not overwritten' : fileErrorReason(error)

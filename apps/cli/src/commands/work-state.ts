@@ -1,19 +1,20 @@
-import type { StateReasonView, WorkStateView } from '@askee/client'
-import { Command } from 'commander'
+import type { PauseRequest, StateReasonView, WorkStateView } from '@askee/client'
+import { type Command, InvalidArgumentError, Option } from 'commander'
+import { usageError } from '../exit.ts'
 import { formatCount } from '../terminal/count.ts'
 import { makeCommandsPasteable } from '../terminal/hints.ts'
-import { escapeTerminalText, printJson, printToStdout } from '../terminal/output.ts'
-import { type AgentClientOptions, addAgentClientOptions } from './consent/options.ts'
-import { createClientFromOptions } from './options.ts'
+import { escapeTerminalText, type JsonOption, printResult } from '../terminal/output.ts'
+import { formatLocalTime } from '../terminal/time.ts'
+import { type ClientOptions, createClient, createClientCommand } from './client.ts'
 
 export function createWhyCommand(): Command {
-  return addAgentClientOptions(new Command('why'))
+  return createClientCommand('why')
     .description('say whether this computer works now, for whom, and why or why not')
-    .action(async (options: AgentClientOptions) => {
-      const state = await createClientFromOptions(options).state()
-      if (options.json === true) printJson(state)
-      else printToStdout(makeCommandsPasteable(formatWorkState(state).join('\n')))
-    })
+    .action(async (options: ClientOptions) => printWorkState(await createClient(options).state(), options))
+}
+
+function printWorkState(state: WorkStateView, options: JsonOption): void {
+  printResult(options, state, () => makeCommandsPasteable(formatWorkState(state).join('\n')))
 }
 
 const STATES: Readonly<Record<WorkStateView['state'], string>> = {
@@ -112,22 +113,64 @@ const UNITS: Readonly<Record<string, string>> = {
   'rules/memory-full': ' %',
 }
 
-function reasonLine({ code, until, measured, threshold }: StateReasonView): string {
+function formatMeasurement({ code, measured, threshold }: StateReasonView): string {
+  if (measured === null) return ''
+  if (code === 'rules/user-active') return ` Last touched ${measured} min ago; it waits for ${threshold} min.`
+  if (code === 'work/reputation') return ` It has ${measured} of 1; you require ${threshold}.`
   const unit = UNITS[code] ?? ''
-  const numbers =
-    measured === null
-      ? ''
-      : code === 'rules/user-active'
-        ? ` Last touched ${measured} min ago; it waits for ${threshold} min.`
-        : code === 'work/reputation'
-          ? ` It has ${measured} of 1; you require ${threshold}.`
-          : ` Measured ${measured}${unit}${threshold === null ? '' : `, the limit is ${threshold}${unit}`}.`
-  const end = until === null || code === 'person/paused' ? '' : ` Until ${formatLocalTime(until)}.`
-  const help = REMEDIES[code] === undefined ? '' : ` ${REMEDIES[code]}`
-  return `${REASONS[code] ?? `${escapeTerminalText(code)}.`}${numbers}${end}${help}`
+  return ` Measured ${measured}${unit}${threshold === null ? '' : `, the limit is ${threshold}${unit}`}.`
 }
 
-/** Formats a time in the local time zone, such as `2026-01-05 22:00`. */
-export function formatLocalTime(at: number): string {
-  return new Date(at).toLocaleString('sv-SE').slice(0, 16)
+function reasonLine(reason: StateReasonView): string {
+  const { code, until } = reason
+  const end = until === null || code === 'person/paused' ? '' : ` Until ${formatLocalTime(until)}.`
+  const help = REMEDIES[code] === undefined ? '' : ` ${REMEDIES[code]}`
+  return `${REASONS[code] ?? `${escapeTerminalText(code)}.`}${formatMeasurement(reason)}${end}${help}`
+}
+
+const DAY_MS = 86_400_000
+
+const UNIT_MS: Readonly<Record<string, number>> = { s: 1000, min: 60_000, m: 60_000, h: 3_600_000, d: DAY_MS }
+
+/** Parses a duration such as `90s`, `15min`, `1h` or `2d` into milliseconds. */
+export function parsePauseDuration(text: string): number {
+  const [, number = '', unit = ''] = /^(\d{1,6}(?:\.\d+)?)\s*(s|min|m|h|d)$/.exec(text.trim()) ?? []
+  const length = Math.round(Number(number) * (UNIT_MS[unit] ?? 0))
+  if (length < 1000 || length > 31 * DAY_MS) {
+    throw new InvalidArgumentError('expected a time like 15min, 1h or 2d, 31 days at most')
+  }
+  return length
+}
+
+export function createPauseCommand(): Command {
+  return createClientCommand('pause')
+    .description('stop all work, for a time or until askee resume; consents stay valid')
+    .option('--for <time>', 'how long: 15min, 1h, 2d', parsePauseDuration)
+    .addOption(new Option('--until <time>', 'tomorrow: until six in the morning').choices(['tomorrow']))
+    .action(async (options: ClientOptions & { for?: number; until?: 'tomorrow' }) => {
+      if (options.for !== undefined && options.until !== undefined) {
+        throw usageError('give --for or --until, not both')
+      }
+      const request: PauseRequest =
+        options.for === undefined ? { until: options.until ?? 'resumed' } : { forMs: options.for }
+      printWorkState(await createClient(options).pause(request), options)
+    })
+}
+
+export function createResumeCommand(): Command {
+  return createClientCommand('resume')
+    .description('work again after a pause, or after askee finish; with --for, even when the rules say no')
+    .option('--for <time>', 'run anyway for this long, a day at most: 30m, 2h', parsePauseDuration)
+    .action(async (options: ClientOptions & { for?: number }) => {
+      const client = createClient(options)
+      const { for: forMs } = options
+      if (forMs !== undefined && forMs > DAY_MS) throw usageError('--for: a day at most, such as 30m or 2h')
+      printWorkState(await (forMs === undefined ? client.resumeWork() : client.runAnyway({ forMs })), options)
+    })
+}
+
+export function createFinishTasksCommand(): Command {
+  return createClientCommand('finish')
+    .description('finish running tasks, and take no new ones until askee resume')
+    .action(async (options: ClientOptions) => printWorkState(await createClient(options).finish(), options))
 }

@@ -1,3 +1,13 @@
+/** Formats milliseconds since 1970 as `2026-01-31 14:05 UTC`. */
+export function formatUtcMinute(at: number): string {
+  return `${new Date(at).toISOString().slice(0, 16).replace('T', ' ')} UTC`
+}
+
+/** Formats a time in the local time zone, such as `2026-01-05 22:00`. */
+export function formatLocalTime(at: number): string {
+  return new Date(at).toLocaleString('sv-SE').slice(0, 16)
+}
+
 const SECOND = 1_000
 const MINUTE = 60 * SECOND
 const HOUR = 60 * MINUTE

@@ -1,20 +1,28 @@
-import { createInterface } from 'node:readline/promises'
 import type { AcceptRestoredDataResult, DatabaseMismatch } from '@askee/agent'
 import { AskeeError } from '@askee/core'
 import { Command } from 'commander'
-import { usageError } from '../../exit.ts'
-import { formatCount } from '../../terminal/count.ts'
-import { makeCommandsPasteable } from '../../terminal/hints.ts'
-import { printJson, printNote, printToStdout } from '../../terminal/output.ts'
-import { addDeviceKeyOptions, type DeviceKeyOptions, toDeviceKeyChoice } from '../device-key.ts'
-import { defaultDataDirectory } from '../options.ts'
+import { formatCount } from '../terminal/count.ts'
+import { makeCommandsPasteable } from '../terminal/hints.ts'
+import { type JsonOption, printNote, printResult } from '../terminal/output.ts'
+import { askYes } from '../terminal/prompt.ts'
+import {
+  addDeviceKeyOptions,
+  type DeviceKeyOptions,
+  PASSPHRASE_FILE_HELP,
+  toDeviceKeyChoice,
+} from './device-key.ts'
+import { defaultDataDirectory, JSON_OPTION } from './options.ts'
 
-interface AcceptOptions extends DeviceKeyOptions {
+export function dataCommand(): Command {
+  return new Command('data')
+    .description('work on a data directory while no agent runs on it')
+    .addCommand(createAcceptRestoredCommand())
+}
+
+interface AcceptOptions extends DeviceKeyOptions, JsonOption {
   data: string
-  passphraseFile?: string
   reason: string
   yes?: boolean
-  json?: boolean
 }
 
 const FINDINGS: Readonly<Record<DatabaseMismatch['finding'], string>> = {
@@ -26,32 +34,28 @@ const FINDINGS: Readonly<Record<DatabaseMismatch['finding'], string>> = {
 }
 
 /** `askee data accept-restored`: the only way to make an agent start with databases that were restored from a copy. */
-export function createAcceptRestoredCommand(): Command {
+function createAcceptRestoredCommand(): Command {
   return addDeviceKeyOptions(new Command('accept-restored'))
     .description('accept the databases that you restored from a backup')
     .option('--data <directory>', 'data directory', defaultDataDirectory())
-    .option(
-      '--passphrase-file <path>',
-      'with --device-key passphrase: file whose first line is the passphrase',
-    )
+    .option('--passphrase-file <path>', PASSPHRASE_FILE_HELP)
     .option('--reason <text>', 'recorded in the audit log of this machine', 'restored from a copy')
     .option('--yes', 'do not ask')
-    .option('--json', 'print one JSON value and nothing else on standard output')
+    .option(...JSON_OPTION)
     .action(async (options: AcceptOptions) => {
       process.umask(0o077)
       const { acceptRestoredData } = await import('@askee/agent')
       const accepted = await acceptRestoredData({
         dataDirectory: options.data,
-        deviceKey: toDeviceKeyChoice(options, { option: '--passphrase-file', file: options.passphraseFile }),
+        deviceKey: toDeviceKeyChoice(options, '--passphrase-file'),
         reason: options.reason,
         confirm: async (found) => {
           printNote(question(found))
-          return options.yes === true || (await isConfirmed())
+          return options.yes === true || askYes('Type yes to accept it as it is, anything else to decline: ')
         },
       })
       if (accepted === null) throw new AskeeError('cli/declined', 'declined; everything is as it was')
-      if (options.json === true) printJson(accepted)
-      else printToStdout(makeCommandsPasteable(answer(accepted)))
+      printResult(options, accepted, () => makeCommandsPasteable(answer(accepted)))
     })
 }
 
@@ -62,18 +66,6 @@ function question(found: readonly DatabaseMismatch[]): string {
     'Everything since the copy was made is lost. Its consents are suspended until you resume them,',
     'because you may have revoked one since.',
   ].join('\n')
-}
-
-async function isConfirmed(): Promise<boolean> {
-  if (!process.stdin.isTTY)
-    throw usageError('there is no terminal to ask for confirmation; repeat with --yes')
-  const terminal = createInterface({ input: process.stdin, output: process.stderr })
-  try {
-    const answered = await terminal.question('Type yes to accept it as it is, anything else to decline: ')
-    return answered.trim().toLowerCase() === 'yes'
-  } finally {
-    terminal.close()
-  }
 }
 
 function answer({ databases, suspended }: AcceptRestoredDataResult): string {
