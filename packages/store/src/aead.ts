@@ -8,17 +8,11 @@ const ALGORITHM = 'aes-256-gcm'
 /** Requires a full-length tag. Without this option, Node accepts a tag truncated to four bytes. */
 const OPTIONS = { authTagLength: TAG_BYTES }
 
-// Keys are passed as KeyObjects: even including their creation, Node is three times faster with them than with raw
-// bytes.
+// Keys are passed as KeyObjects: even including their creation, Node is three times faster with them than with raw bytes.
 
 /** Encrypts and returns the ciphertext followed by its tag. A nonce must never be reused with the same key. */
-export function aeadEncrypt(
-  key: Uint8Array,
-  nonce: Uint8Array,
-  context: Uint8Array,
-  plain: Uint8Array,
-): Uint8Array {
-  return concat(...aeadEncryptDetached(key, nonce, context, plain))
+export function aeadEncrypt(...parameters: Parameters<typeof aeadEncryptDetached>): Uint8Array {
+  return concat(...aeadEncryptDetached(...parameters))
 }
 
 /** Like `aeadEncrypt`, but returns ciphertext and tag separately, which saves a copy. */

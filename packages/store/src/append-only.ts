@@ -53,18 +53,16 @@ export function purgeRows(
     database.prepare('INSERT INTO store_purge_permits VALUES (?)').run(table)
     const { changes } = database.prepare(`DELETE FROM "${table}" WHERE ${where}`).run(...parameters)
     database.prepare('DELETE FROM store_purge_permits').run()
-    database
-      .prepare('INSERT INTO store_purges (table_name, reason, rows, at) VALUES (?, ?, ?, ?)')
-      .run(table, reason, changes, at)
+    const record = 'INSERT INTO store_purges (table_name, reason, rows, at) VALUES (?, ?, ?, ?)'
+    database.prepare(record).run(table, reason, changes, at)
     return changes
   })()
 }
 
 /** All purges of a database, oldest first. */
 export function listPurges(database: Database): PurgeLogEntry[] {
-  return database
-    .prepare('SELECT sequence, table_name AS "table", reason, rows, at FROM store_purges ORDER BY sequence')
-    .all() as PurgeLogEntry[]
+  const sql = 'SELECT sequence, table_name AS "table", reason, rows, at FROM store_purges ORDER BY sequence'
+  return database.prepare(sql).all() as PurgeLogEntry[]
 }
 
 function refusal(table: string, operation: 'UPDATE' | 'DELETE', when: string): string {

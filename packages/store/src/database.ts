@@ -2,10 +2,14 @@ import { mkdirSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { AskeeError } from '@askee/core'
 import SQLite from 'better-sqlite3-multiple-ciphers'
-import { enableDurableCommits } from './durability.ts'
-import { asStoreError } from './encryption/integrity.ts'
 import { type DatabaseEncryptionOptions, SealedDatabase } from './encryption/sealed-database.ts'
-import type { DatabaseFingerprint } from './generations/fingerprint.ts'
+import { asStoreError, pathError } from './errors.ts'
+import {
+  assertDescendsFromFingerprint,
+  type DatabaseFingerprint,
+  readFingerprint,
+} from './generations/fingerprint.ts'
+import { enableDurableCommits } from './pragmas.ts'
 
 export type Database = SQLite
 
@@ -50,8 +54,8 @@ export function openDatabase(
 }
 
 /**
- * Verifies an encrypted database as `openDatabase` does, without migrating its schema. It still writes to the file if the user has
- * accepted a restored copy or asked to encrypt a plaintext file.
+ * Verifies an encrypted database as `openDatabase` does, without migrating its schema. It still writes to the file if the user
+ * has accepted a restored copy or asked to encrypt a plaintext file.
  * @throws AskeeError as `openDatabase`, except `store/newer-schema`
  */
 export function checkDatabase(path: string, sealing: DatabaseEncryptionOptions): void {
@@ -63,12 +67,11 @@ export function checkDatabase(path: string, sealing: DatabaseEncryptionOptions):
  * @throws AskeeError `store/not-sealed`
  */
 export function getDatabaseFingerprint(database: Database): DatabaseFingerprint {
-  return sealed(database).fingerprint()
+  return readFingerprint(sealed(database))
 }
 
 /**
- * Increments the generation of an encrypted database, so that earlier copies are detected as rollbacks. Costs two
- * synced writes.
+ * Increments the generation of an encrypted database, so that earlier copies are detected as rollbacks. Costs two synced writes.
  * @throws AskeeError `store/not-sealed`, `store/in-transaction`
  */
 export function advanceGeneration(database: Database): DatabaseFingerprint {
@@ -81,7 +84,7 @@ export function advanceGeneration(database: Database): DatabaseFingerprint {
  * `store/swapped` if the fingerprint belongs to another database; `store/not-sealed`
  */
 export function assertNotRolledBack(database: Database, expected: DatabaseFingerprint): void {
-  sealed(database).checkNotOlder(expected)
+  assertDescendsFromFingerprint(database, sealed(database).path, expected)
 }
 
 function sealed(database: Database): SealedDatabase {
@@ -101,18 +104,12 @@ function open(path: string, sealing: DatabaseEncryptionOptions | undefined): Dat
 function migrate(database: Database, path: string, migrations: readonly Migration[]): void {
   const current = database.pragma('user_version', { simple: true }) as number
   if (current > migrations.length) {
-    throw new AskeeError(
-      'store/newer-schema',
-      `${path} has schema ${current}, this version knows up to ${migrations.length}: update Askee`,
-      { path },
-    )
+    const text = `has schema ${current}, this version knows up to ${migrations.length}: update Askee`
+    throw pathError('store/newer-schema', path, text)
   }
-  const gap = migrations.findIndex(({ version }, index) => version !== index + 1)
-  if (gap >= 0) {
-    throw new AskeeError(
-      'store/migrations',
-      `expected migration ${gap + 1}, found ${migrations[gap]?.version}`,
-    )
+  for (const [i, { version }] of migrations.entries()) {
+    if (version !== i + 1)
+      throw new AskeeError('store/migrations', `expected migration ${i + 1}, found ${version}`)
   }
   if (current === migrations.length) return
   database.transaction(() => {

@@ -1,13 +1,11 @@
 import { type FileHandle, open } from 'node:fs/promises'
 import { AskeeError } from '@askee/core'
 import type { Database } from './database.ts'
+import { checkpointWal } from './pragmas.ts'
 
 /** Lets transactions commit without blocking the event loop on fsync, which can take tenths of a second. */
 export interface DeferredSync {
-  /**
-   * Runs a transaction without syncing. Its writes are visible at once, but a power failure can lose them until
-   * `synced` resolves.
-   */
+  /** Runs a transaction without syncing. Its writes are visible at once, but not durable until `synced` resolves. */
   late<T>(transaction: () => T): T
   /** Resolves when all earlier commits are durable. If it rejects, the caller should retry. */
   synced(): Promise<void>
@@ -41,10 +39,9 @@ export function createDeferredSync(database: Database): DeferredSync {
       } catch {
         hasFailed = true
       }
-      // After a failed fsync the kernel may mark unwritten pages as clean. A checkpoint writes them again, into the
-      // main file.
-      const [result] = database.pragma('wal_checkpoint(FULL)') as { busy: number }[]
-      if (result?.busy !== 0) throw new AskeeError('store/busy', `${database.name} is being read`)
+      // After a failed fsync the kernel may mark unwritten pages as clean. A checkpoint writes them again, into the main file.
+      if (!checkpointWal(database, 'FULL'))
+        throw new AskeeError('store/busy', `${database.name} is being read`)
       hasFailed = false
     },
     close: async () => log?.then((file) => file.close()).catch(() => undefined),

@@ -8,35 +8,31 @@ import { toFileError } from '@askee/core'
  */
 export function writeDurably(path: string, bytes: Uint8Array): void {
   try {
-    write(path, bytes)
+    mkdirSync(dirname(path), { recursive: true, mode: 0o700 })
+    const temporary = `${path}.tmp`
+    rmSync(temporary, { force: true })
+    withDescriptor(openSync(temporary, 'wx', 0o600), (file) => {
+      for (let at = 0; at < bytes.byteLength; ) at += writeSync(file, bytes, at)
+      fsyncSync(file)
+    })
+    renameSync(temporary, path)
+    syncDirectory(dirname(path))
   } catch (error) {
     throw toFileError(error, path) ?? error
   }
 }
 
-function write(path: string, bytes: Uint8Array): void {
-  mkdirSync(dirname(path), { recursive: true, mode: 0o700 })
-  const temporary = `${path}.tmp`
-  rmSync(temporary, { force: true })
-  const file = openSync(temporary, 'wx', 0o600)
-  try {
-    for (let at = 0; at < bytes.byteLength; ) at += writeSync(file, bytes, at)
-    fsyncSync(file)
-  } finally {
-    closeSync(file)
-  }
-  renameSync(temporary, path)
-  syncDirectory(dirname(path))
-}
-
 /** Syncs a directory, so that renames and deletions in it survive a power loss. */
 export function syncDirectory(path: string): void {
   // Windows cannot open a directory; NTFS journals renames by itself.
-  if (process.platform === 'win32') return
-  const folder = openSync(path, 'r')
+  if (process.platform !== 'win32') withDescriptor(openSync(path, 'r'), fsyncSync)
+}
+
+/** Calls `use` with an open file descriptor, and then closes it. */
+export function withDescriptor<T>(file: number, use: (file: number) => T): T {
   try {
-    fsyncSync(folder)
+    return use(file)
   } finally {
-    closeSync(folder)
+    closeSync(file)
   }
 }

@@ -1,7 +1,8 @@
 import { basename } from 'node:path'
-import { AskeeError } from '@askee/core'
 import SQLite from 'better-sqlite3-multiple-ciphers'
 import { deriveDatabaseKey, setConnectionKey } from './encryption/cipher.ts'
+import { pathError } from './errors.ts'
+import { checkpointWal } from './pragmas.ts'
 
 /** A database whose main file stays unchanged until `release`, while writes continue in its write-ahead log. */
 export interface FrozenDatabase {
@@ -11,8 +12,7 @@ export interface FrozenDatabase {
 
 /**
  * Freezes the files of encrypted databases at one point in time, so that they can be copied as they are. New writes
- * stay in the write-ahead logs, because an open read transaction blocks checkpoints
- * (https://sqlite.org/wal.html#ckpt).
+ * stay in the write-ahead logs, because an open read transaction blocks checkpoints (https://sqlite.org/wal.html#ckpt).
  * All other connections must belong to this process: reading an SQLite file directly drops the process's locks
  * (https://sqlite.org/howtocorrupt.html, 2.2). `lockDirectory` excludes other processes.
  * @param key the store key
@@ -33,8 +33,7 @@ function freeze(path: string, key: Uint8Array): FrozenDatabase {
   const reader = new SQLite(path, { fileMustExist: true, timeout: 0 })
   try {
     setConnectionKey(reader, deriveDatabaseKey(key, basename(path)))
-    const [result] = reader.pragma('wal_checkpoint(TRUNCATE)') as { busy: number }[]
-    if (result?.busy !== 0) throw new AskeeError('store/busy', `${path} is being read`, { path })
+    if (!checkpointWal(reader, 'TRUNCATE')) throw pathError('store/busy', path, 'is being read')
     reader.exec('BEGIN')
     reader.prepare('SELECT count(*) FROM sqlite_master').get()
     return { path, release: () => reader.close() }

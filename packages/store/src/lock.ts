@@ -2,11 +2,10 @@ import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { AskeeError } from '@askee/core'
 import SQLite from 'better-sqlite3-multiple-ciphers'
-import { asStoreError } from './encryption/integrity.ts'
+import { asStoreError } from './errors.ts'
 
 /**
- * Locks a directory for this process. It uses an SQLite file lock, which the operating system releases however the
- * process ends.
+ * Locks a directory for this process. It uses an SQLite file lock, which the operating system releases however the process ends.
  * @returns a function that releases the lock
  * @throws AskeeError `store/in-use` if another process holds it, `file/*` for disk and permission errors
  */
@@ -21,13 +20,8 @@ export function lockDirectory(directory: string): () => void {
   } catch (cause) {
     lock?.close()
     if ((cause as { code?: string }).code !== 'SQLITE_BUSY') throw asStoreError(path, cause)
-    throw new AskeeError(
-      'store/in-use',
-      `${directory} is in use by another agent. Stop it, or use another data directory.`,
-      { directory },
-      { cause },
-    )
+    const text = `${directory} is in use by another agent. Stop it, or use another data directory.`
+    throw new AskeeError('store/in-use', text, { directory }, { cause })
   }
-  const connection = lock
-  return () => connection.close()
+  return () => lock.close()
 }

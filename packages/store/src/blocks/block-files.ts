@@ -7,9 +7,7 @@ import type { BlockFormat } from './format.ts'
 
 const fsyncAsync = promisify(fsync)
 const writevAsync = promisify(writev)
-/**
- * Writes up to this size are synchronous, because copying them to the page cache is faster than handing them to the thread pool.
- */
+/** Writes up to this size are synchronous: copying them to the page cache is faster than using the thread pool. */
 const SYNCHRONOUS_WRITE_BYTES = 64 * 1024
 
 /**

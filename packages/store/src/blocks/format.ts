@@ -1,5 +1,5 @@
 import type { FileHandle } from 'node:fs/promises'
-import type { Digest } from '@askee/core'
+import { type Digest, isDigest } from '@askee/core'
 import type { ByteChunkStream } from './pieces.ts'
 
 export interface BlockFormat {
@@ -22,6 +22,26 @@ export interface BlockFormat {
 
 /** How much is read or hashed per turn of the event loop: about a millisecond of work. */
 export const READ_CHUNK_BYTES = 1024 * 1024
+
+/** Stores a block unencrypted, in a file named by its digest. */
+export const plaintextBlockFormat: BlockFormat = {
+  nameOf: (digest) => digest,
+  owns: isDigest,
+  contentBytes: (fileBytes) => fileBytes,
+  fileBytes: (bytes) => bytes,
+  async *encode(_digest, _length, pieces) {
+    for await (const piece of pieces) yield [piece]
+  },
+  async *read(file, _digest, offset, length) {
+    const end = offset + length
+    for (let at = offset; at < end; ) {
+      const piece = await readFully(file, new Uint8Array(Math.min(READ_CHUNK_BYTES, end - at)), at)
+      if (piece.byteLength === 0) return
+      yield piece
+      at += piece.byteLength
+    }
+  },
+}
 
 /** Reads from `position` until `into` is full or the file ends, and returns the filled part. */
 export async function readFully(file: FileHandle, into: Uint8Array, position: number): Promise<Uint8Array> {

@@ -45,7 +45,6 @@ async function hasSealedBlocks(directory: string): Promise<boolean> {
 }
 
 function wrongKey(path: string, why: string): AskeeError {
-  return new AskeeError('store/wrong-key', `${path}: ${why}. Use the key that they were sealed with.`, {
-    path,
-  })
+  const text = `${path}: ${why}. Use the key that they were sealed with.`
+  return new AskeeError('store/wrong-key', text, { path })
 }

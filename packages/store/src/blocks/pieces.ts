@@ -4,15 +4,6 @@ import { AskeeError, type Digest } from '@askee/core'
 /** A byte stream, in chunks of any size. */
 export type ByteChunkStream = Iterable<Uint8Array> | AsyncIterable<Uint8Array>
 
-/** Returns a function that copies successive chunks into `bytes`. */
-export function createBufferAppender(bytes: Uint8Array): (piece: Uint8Array) => void {
-  let at = 0
-  return (piece) => {
-    bytes.set(piece, at)
-    at += piece.byteLength
-  }
-}
-
 /**
  * Passes a stream through while verifying its length and digest.
  * @throws AskeeError `blocks/other-bytes` at the end, or as soon as it is too long
@@ -24,20 +15,16 @@ export async function* verifyStream(
 ): AsyncGenerator<Uint8Array> {
   const hash = createHash('sha256')
   let received = 0
-  const refuse = (what: string): never => {
-    throw new AskeeError(
-      'blocks/other-bytes',
-      `expected block ${digest} of ${length} bytes, received ${what}`,
-    )
-  }
+  const mismatch = (what: string): AskeeError =>
+    new AskeeError('blocks/other-bytes', `expected block ${digest} of ${length} bytes, received ${what}`)
   for await (const piece of pieces) {
     received += piece.byteLength
-    if (received > length) refuse('more')
+    if (received > length) throw mismatch('more')
     hash.update(piece)
     yield piece
   }
-  if (received < length) refuse(`${received}`)
-  if (hash.digest('hex') !== digest) refuse('other bytes')
+  if (received < length) throw mismatch(`${received}`)
+  if (hash.digest('hex') !== digest) throw mismatch('other bytes')
 }
 
 /** Splits a stream into chunks of `size` bytes. The last may be shorter, and an empty stream gives one empty chunk. */

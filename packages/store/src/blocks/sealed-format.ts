@@ -57,10 +57,7 @@ export function createEncryptedBlockFormat(storeKey: Uint8Array, random: Random)
       const end = Math.min(size, offset + length)
       for (let at = offset; at < end || (size === 0 && at === 0); ) {
         const first = Math.floor(at / CHUNK_BYTES)
-        const count = Math.min(
-          READ_CHUNK_BYTES / CHUNK_BYTES,
-          Math.floor(Math.max(end - 1, 0) / CHUNK_BYTES) - first + 1,
-        )
+        const count = Math.min(CHUNKS_AT_ONCE, Math.floor(Math.max(end - 1, 0) / CHUNK_BYTES) - first + 1)
         const position = HEADER_BYTES + first * SEALED_CHUNK_BYTES
         const sealed = await readFully(file, Buffer.allocUnsafeSlow(count * SEALED_CHUNK_BYTES), position)
         for (let i = 0; i < count; i++) {

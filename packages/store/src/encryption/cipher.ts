@@ -9,7 +9,6 @@ const CIPHER = 'aegis'
 const ALGORITHM = 'aegis-256'
 const SALT_BYTES = 16
 
-/** The key of one database, with its key check value. */
 export interface DatabaseKey {
   readonly key: Uint8Array
   /** The expected first 16 bytes of the database file, by which a wrong key is detected before any page is read. */
@@ -24,29 +23,15 @@ export function deriveDatabaseKey(storeKey: Uint8Array, name: string): DatabaseK
   }
 }
 
-/** Sets the key of a connection. It must be called before any other use. */
-export function setConnectionKey(database: SQLite, key: DatabaseKey): void {
-  configure(database)
-  withMaterial(key, (material) => database.key(material))
-}
-
-/** Encrypts every page of an open plaintext database in one transaction. */
-export function encryptAllPages(database: SQLite, key: DatabaseKey): void {
-  configure(database)
-  withMaterial(key, (material) => database.rekey(material))
-}
-
-function configure(database: SQLite): void {
+/**
+ * Sets the key of a connection, which must be done before any other use. `rekey` instead encrypts every page of an open
+ * plaintext database in one transaction.
+ */
+export function setConnectionKey(database: SQLite, key: DatabaseKey, method: 'key' | 'rekey' = 'key'): void {
   database.pragma(`cipher = '${CIPHER}'`)
   database.pragma(`algorithm = '${ALGORITHM}'`)
-}
-
-/**
- * Calls `use` with a buffer that holds the key and salt, and then zeroes the buffer. The buffer has the SQLite driver's raw key
- * format, for which the driver skips key stretching.
- */
-function withMaterial(key: DatabaseKey, use: (material: Buffer) => void): void {
+  // The driver's raw format of key and salt, for which it skips key stretching.
   const material = Buffer.concat([Buffer.from('raw:'), key.key, key.check])
-  use(material)
+  database[method](material)
   material.fill(0)
 }

@@ -12,10 +12,10 @@ import {
 import { dirname } from 'node:path'
 import { AskeeError } from '@askee/core'
 import SQLite from 'better-sqlite3-multiple-ciphers'
-import { syncDirectory } from '../durable-file.ts'
-import { type DatabaseKey, encryptAllPages, setConnectionKey } from './cipher.ts'
+import { syncDirectory, withDescriptor } from '../durable-file.ts'
+import { checkIntegrity } from '../pragmas.ts'
+import { type DatabaseKey, setConnectionKey } from './cipher.ts'
 import { PAGE_BYTES } from './file-header.ts'
-import { checkIntegrity } from './integrity.ts'
 
 const ZEROS = new Uint8Array(1024 * 1024)
 
@@ -42,7 +42,7 @@ export function encryptPlaintextDatabase(path: string, key: DatabaseKey): void {
       database.pragma(`page_size = ${PAGE_BYTES}`)
       database.exec('VACUUM')
     }
-    encryptAllPages(database, key)
+    setConnectionKey(database, key, 'rekey')
   })
   const after = inspect(copy, (database) => {
     setConnectionKey(database, key)
@@ -51,13 +51,8 @@ export function encryptPlaintextDatabase(path: string, key: DatabaseKey): void {
   })
   if (before !== after) {
     discardPartialEncryptedCopy(path)
-    throw new AskeeError(
-      'store/damaged',
-      `the encrypted copy of ${path} differs from the original: nothing was changed`,
-      {
-        path,
-      },
-    )
+    const text = `the encrypted copy of ${path} differs from the original: nothing was changed`
+    throw new AskeeError('store/damaged', text, { path })
   }
   replace(path, copy)
 }
@@ -79,13 +74,8 @@ function inspect<T>(path: string, body: (database: SQLite) => T): T {
 /** A digest of the schema and of every row of every table. */
 function contents(database: SQLite): string {
   const hash = createHash('sha256')
-  const schema = database
-    .prepare('SELECT type, name, tbl_name, sql FROM sqlite_master ORDER BY name')
-    .all() as {
-    type: string
-    name: string
-    sql: string | null
-  }[]
+  const select = database.prepare('SELECT type, name, tbl_name, sql FROM sqlite_master ORDER BY name')
+  const schema = select.all() as { type: string; name: string; sql: string | null }[]
   hash.update(JSON.stringify([database.pragma('user_version'), schema]))
   for (const { type, name, sql } of schema) {
     if (type !== 'table' || sql === null || /^CREATE VIRTUAL/i.test(sql)) continue
@@ -98,7 +88,7 @@ function contents(database: SQLite): string {
 }
 
 function replace(path: string, copy: string): void {
-  sync(copy)
+  withDescriptor(openSync(copy, 'r+'), fsyncSync)
   // Windows cannot rename over an open file, so there the plaintext is only unlinked.
   const plain = process.platform === 'win32' ? undefined : openSync(path, 'r+')
   try {
@@ -107,15 +97,6 @@ function replace(path: string, copy: string): void {
     if (plain !== undefined) overwrite(plain)
   } finally {
     if (plain !== undefined) closeSync(plain)
-  }
-}
-
-function sync(path: string): void {
-  const file = openSync(path, 'r+')
-  try {
-    fsyncSync(file)
-  } finally {
-    closeSync(file)
   }
 }
 

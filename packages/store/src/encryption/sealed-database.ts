@@ -2,11 +2,9 @@ import { existsSync } from 'node:fs'
 import { basename } from 'node:path'
 import { AskeeError } from '@askee/core'
 import SQLite from 'better-sqlite3-multiple-ciphers'
-import { enableDurableCommits } from '../durability.ts'
-import { ACCEPT_RESTORED_COMMAND } from '../generations/accept.ts'
+import { ACCEPT_RESTORED_COMMAND, asStoreError, damagedFileError, pathError } from '../errors.ts'
 import {
   appendGeneration,
-  assertDescendsFromFingerprint,
   createGenerationTables,
   type DatabaseFingerprint,
   hasGenerationTables,
@@ -14,11 +12,10 @@ import {
   readGenerationsFileWriteCount,
 } from '../generations/fingerprint.ts'
 import type { GenerationsFile, RecordedGeneration } from '../generations/generations.ts'
+import { checkIntegrity, checkpointWal, enableDurableCommits } from '../pragmas.ts'
 import { type DatabaseKey, deriveDatabaseKey, setConnectionKey } from './cipher.ts'
 import { discardPartialEncryptedCopy, encryptPlaintextDatabase } from './encrypt-plain.ts'
-import { digestOfFile, type FileDigest } from './file-digest.ts'
-import { assertHeaderMatchesKey, detectFileKind } from './file-header.ts'
-import { asStoreError, checkIntegrity, damagedFileError } from './integrity.ts'
+import { assertHeaderMatchesKey, detectFileKind, digestOfFile } from './file-header.ts'
 import { countCommittedWalFrames, hasJournal } from './wal.ts'
 
 export interface DatabaseEncryptionOptions {
@@ -42,21 +39,20 @@ export interface DatabaseEncryptionOptions {
  * generation and records the file's digest.
  */
 export class SealedDatabase extends SQLite {
-  readonly #path: string
+  readonly path: string
   readonly #name: string
   readonly #generations: GenerationsFile | undefined
 
   private constructor(path: string, name: string, generations: GenerationsFile | undefined) {
     super(path)
-    this.#path = path
+    this.path = path
     this.#name = name
     this.#generations = generations
   }
 
   /**
    * Opens or creates a database file.
-   * @throws AskeeError `store/wrong-key`, `store/swapped`, `store/damaged`, `store/rolled-back`,
-   * `store/not-encrypted`
+   * @throws AskeeError `store/wrong-key`, `store/swapped`, `store/damaged`, `store/rolled-back`, `store/not-encrypted`
    */
   static openFile(path: string, sealing: DatabaseEncryptionOptions): SealedDatabase {
     const { generations, name = basename(path) } = sealing
@@ -81,15 +77,7 @@ export class SealedDatabase extends SQLite {
     }
   }
 
-  fingerprint(): DatabaseFingerprint {
-    return readFingerprint(this)
-  }
-
-  /**
-   * Increments the generation.
-   * @returns the new fingerprint, which identifies the state after all earlier commits
-   * @throws AskeeError `store/in-transaction`
-   */
+  /** Increments the generation, and returns the fingerprint that identifies the state after all earlier commits. */
   advance(): DatabaseFingerprint {
     if (this.inTransaction) {
       // A rollback of the transaction would undo a generation that is already recorded.
@@ -101,14 +89,6 @@ export class SealedDatabase extends SQLite {
   }
 
   /**
-   * Checks that this database has not been rolled back or replaced since the fingerprint `expected` was taken.
-   * @throws AskeeError `store/rolled-back`, `store/swapped`
-   */
-  checkNotOlder(expected: DatabaseFingerprint): void {
-    assertDescendsFromFingerprint(this, this.#path, expected)
-  }
-
-  /**
    * Closes the database and records the file's digest. If a transaction is still open, no digest is recorded, and the next open
    * treats the database as crashed.
    */
@@ -116,9 +96,7 @@ export class SealedDatabase extends SQLite {
     const last = this.open && !this.inTransaction ? this.#checkpointForClose() : undefined
     super.close()
     // A remaining log belongs to another connection, which records the digest when it closes.
-    if (last !== undefined && !existsSync(`${this.#path}-wal`)) {
-      this.#recordClosed(last)
-    }
+    if (last !== undefined && !existsSync(`${this.path}-wal`)) this.#recordClosed(last)
     return this
   }
 
@@ -129,17 +107,14 @@ export class SealedDatabase extends SQLite {
     enableDurableCommits(this)
     const frames = (this.pragma('wal_checkpoint(PASSIVE)') as { log: number }[])[0]?.log ?? 0
     if (inspection.frames > 0 && frames < inspection.frames) {
-      throw damagedFileError(
-        `${this.#path}-wal`,
-        `${inspection.frames} frames were committed, ${frames} can be read`,
-      )
+      const why = `${inspection.frames} frames were committed, ${frames} can be read`
+      throw damagedFileError(`${this.path}-wal`, why)
     }
-    if (inspection.digest === 'unknown') checkIntegrity(this, this.#path)
+    if (inspection.digest === 'unknown') checkIntegrity(this, this.path)
     if (hasGenerationTables(this)) this.#compare(recorded)
-    else if (recorded !== undefined && recorded.epoch !== '')
-      throw rolledBack(this.#path, 'has lost its generations')
+    else if (recorded?.epoch) throw rolledBack(this.path, 'has lost its generations')
     if (inspection.digest === 'differs')
-      throw damagedFileError(this.#path, 'it has changed since it was closed')
+      throw damagedFileError(this.path, 'it has changed since it was closed')
     createGenerationTables(this, this.#name)
     this.advance()
   }
@@ -147,15 +122,13 @@ export class SealedDatabase extends SQLite {
   #compare(recorded: RecordedGeneration | undefined): void {
     if (this.#generations === undefined || recorded?.epoch === '') return
     if (recorded === undefined) {
-      throw rolledBack(
-        this.#path,
-        'is not in the generations file, which is missing or older than the database',
-      )
+      const why = 'is not in the generations file, which is missing or older than the database'
+      throw rolledBack(this.path, why)
     }
     const found = readFingerprint(this)
-    if (found.epoch !== recorded.epoch) throw rolledBack(this.#path, 'was recreated since it was last seen')
+    if (found.epoch !== recorded.epoch) throw rolledBack(this.path, 'was recreated since it was last seen')
     if (found.generation < recorded.generation) {
-      throw rolledBack(this.#path, `is at generation ${found.generation}, older than ${recorded.generation}`)
+      throw rolledBack(this.path, `is at generation ${found.generation}, older than ${recorded.generation}`)
     }
     const counted = readGenerationsFileWriteCount(this)
     if (counted > this.#generations.count()) {
@@ -167,8 +140,7 @@ export class SealedDatabase extends SQLite {
   #checkpointForClose(): DatabaseFingerprint | undefined {
     try {
       const last = appendGeneration(this, this.#generations?.count())
-      const [busy] = this.pragma('wal_checkpoint(TRUNCATE)') as { busy: number }[]
-      return busy?.busy === 0 ? last : undefined
+      return checkpointWal(this, 'TRUNCATE') ? last : undefined
     } catch {
       // Closing must not fail. The next open detects and reports a damaged file or a full disk.
       return undefined
@@ -179,7 +151,7 @@ export class SealedDatabase extends SQLite {
   #recordClosed(last: DatabaseFingerprint): void {
     if (this.#generations === undefined) return
     try {
-      this.#record(last, digestOfFile(this.#path))
+      this.#record(last, digestOfFile(this.path))
     } catch {}
   }
 
@@ -187,7 +159,7 @@ export class SealedDatabase extends SQLite {
     super.close()
   }
 
-  #record({ epoch, generation }: DatabaseFingerprint, file: FileDigest | null): void {
+  #record({ epoch, generation }: DatabaseFingerprint, file: RecordedGeneration['file']): void {
     this.#generations?.record(this.#name, { epoch, generation, file })
   }
 }
@@ -232,17 +204,11 @@ function inspectFile(
 }
 
 function rolledBack(path: string, why: string): AskeeError {
-  return new AskeeError(
-    'store/rolled-back',
-    `${path} ${why}. Put the newest copy back; if you put this one there yourself: ${ACCEPT_RESTORED_COMMAND}`,
-    { path },
-  )
+  const remedy = `Put the newest copy back; if you put this one there yourself: ${ACCEPT_RESTORED_COMMAND}`
+  return pathError('store/rolled-back', path, `${why}. ${remedy}`)
 }
 
 function notEncrypted(path: string, why: string): AskeeError {
-  return new AskeeError(
-    'store/not-encrypted',
-    `${path} ${why}. Put the encrypted one back, or remove this one; if it is your own, from an earlier version: ${ACCEPT_RESTORED_COMMAND}`,
-    { path },
-  )
+  const remedy = 'Put the encrypted one back, or remove this one; if it is your own, from an earlier version'
+  return pathError('store/not-encrypted', path, `${why}. ${remedy}: ${ACCEPT_RESTORED_COMMAND}`)
 }

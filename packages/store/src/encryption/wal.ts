@@ -24,7 +24,7 @@ export function countCommittedWalFrames(path: string, late: boolean): number {
   const view = new DataView(header.buffer, header.byteOffset, header.byteLength)
   const little = endianness() === 'LE'
   if (view.getUint32(0, little) !== INDEX_VERSION || header[12] !== 1) return 0
-  const log = readIfThere(`${path}-wal`, WAL_HEADER_BYTES)
+  const log = readIfThere(`${path}-wal`)
   const salts = header.subarray(32, 40)
   if (log !== undefined && hasValidHeader(log) && !bytesEqual(salts, log.subarray(16, 24))) return 0
   return view.getUint32(16, little)
@@ -40,14 +40,8 @@ export function hasJournal(path: string): boolean {
   return ['-wal', '-journal'].some((end) => existsSync(path + end) && statSync(path + end).size > 0)
 }
 
-function readIfThere(path: string, length?: number): Uint8Array | undefined {
-  if (!existsSync(path)) return undefined
-  const bytes = readFileSync(path)
-  return new Uint8Array(
-    bytes.buffer,
-    bytes.byteOffset,
-    Math.min(bytes.byteLength, length ?? bytes.byteLength),
-  )
+function readIfThere(path: string): Uint8Array | undefined {
+  return existsSync(path) ? readFileSync(path) : undefined
 }
 
 /** Verifies the checksum of the WAL header. */

@@ -12,10 +12,7 @@ export interface DatabaseFingerprint {
   readonly epoch: string
   /** A counter that every open, close and `advanceGeneration` increments. */
   readonly generation: number
-  /**
-   * SHA-256 over the previous generation's digest and new random bytes. The random bytes give two copies of a database different
-   * digests once they are used separately.
-   */
+  /** SHA-256 over the previous digest and new random bytes, so that two copies differ once they are used separately. */
   readonly digest: string
 }
 
@@ -40,12 +37,10 @@ export function hasGenerationTables(database: SQLite): boolean {
 }
 
 export function readFingerprint(database: SQLite): DatabaseFingerprint {
-  const row = database
-    .prepare(
-      `SELECT name, epoch, generation, digest FROM store_identity, store_generations
-       ORDER BY generation DESC LIMIT 1`,
-    )
-    .get() as { name: string; epoch: Uint8Array; generation: number; digest: Uint8Array }
+  const select =
+    database.prepare(`SELECT name, epoch, generation, digest FROM store_identity, store_generations
+    ORDER BY generation DESC LIMIT 1`)
+  const row = select.get() as { name: string; epoch: Uint8Array; generation: number; digest: Uint8Array }
   return { ...row, epoch: toHex(row.epoch), digest: toHex(row.digest) }
 }
 
@@ -73,9 +68,8 @@ export function appendGeneration(database: SQLite, count: number | undefined): D
       .update(entropy)
       .digest()
     database.prepare('INSERT INTO store_generations VALUES (?, ?)').run(generation, digest)
-    database
-      .prepare('DELETE FROM store_generations WHERE generation <= ?')
-      .run(generation - RETAINED_GENERATIONS)
+    const deleteUpTo = database.prepare('DELETE FROM store_generations WHERE generation <= ?')
+    deleteUpTo.run(generation - RETAINED_GENERATIONS)
     if (count !== undefined) database.prepare('REPLACE INTO store_seen VALUES (1, ?)').run(count)
     return { ...last, generation, digest: toHex(digest) }
   })()
@@ -91,22 +85,16 @@ export function assertDescendsFromFingerprint(
   expected: DatabaseFingerprint,
 ): void {
   const found = readFingerprint(database)
-  const refuse = (code: 'store/rolled-back' | 'store/swapped', why: string): never => {
-    throw new AskeeError(code, `${path} ${why}. Put the newest copy back.`, { path, expected, found })
-  }
-  if (found.name !== expected.name) refuse('store/swapped', `is "${found.name}", not "${expected.name}"`)
-  if (found.epoch !== expected.epoch) refuse('store/rolled-back', 'was recreated since it was last seen')
-  if (found.generation < expected.generation) {
-    refuse('store/rolled-back', `is at generation ${found.generation}, older than ${expected.generation}`)
-  }
-  const digest = database
-    .prepare('SELECT digest FROM store_generations WHERE generation = ?')
-    .pluck()
-    .get(expected.generation) as Uint8Array | undefined
+  const { name, epoch, generation } = expected
+  const refusal = (why: string, code = 'store/rolled-back'): AskeeError =>
+    new AskeeError(code, `${path} ${why}. Put the newest copy back.`, { path, expected, found })
+  if (found.name !== name) throw refusal(`is "${found.name}", not "${name}"`, 'store/swapped')
+  if (found.epoch !== epoch) throw refusal('was recreated since it was last seen')
+  if (found.generation < generation)
+    throw refusal(`is at generation ${found.generation}, older than ${generation}`)
+  const select = database.prepare('SELECT digest FROM store_generations WHERE generation = ?').pluck()
+  const digest = select.get(generation) as Uint8Array | undefined
   if (digest !== undefined && toHex(digest) !== expected.digest) {
-    refuse(
-      'store/rolled-back',
-      `diverged from the history that was seen at generation ${expected.generation}`,
-    )
+    throw refusal(`diverged from the history that was seen at generation ${generation}`)
   }
 }

@@ -1,7 +1,6 @@
-import { createHash } from 'node:crypto'
-import { AskeeError } from '@askee/core'
+import { type AskeeError, digestOf } from '@askee/core'
 import { z } from 'zod'
-import { ACCEPT_RESTORED_COMMAND } from './accept.ts'
+import { ACCEPT_RESTORED_COMMAND, pathError } from '../errors.ts'
 
 /**
  * Maximum number of digests that are accepted for one file at the same time. Each failed write in a row adds a digest, because
@@ -26,7 +25,7 @@ export type FolderFileDigests = z.output<typeof folderFileDigestsSchema>
  */
 export interface FolderRollbackRecord {
   /**
-   * Tells which folder the stored record describes:
+   * Returns which folder the stored record describes:
    * - `this`: the current folder
    * - `none`: no record is stored
    * - `another`: an earlier folder at the same path. The caller must verify that the folder was really recreated.
@@ -48,10 +47,7 @@ export interface FolderRollbackRecord {
   check(found: ReadonlyMap<string, Uint8Array>): string[]
   /** The files that do not match the record, sorted by name. */
   differing(found: ReadonlyMap<string, Uint8Array>): string[]
-  /**
-   * Durably clears the record, so that the next `check` accepts the folder as it is. Call it only on the user's
-   * command.
-   */
+  /** Durably clears the record, so that the next `check` accepts the folder as it is. Call it only on the user's command. */
   forget(): void
 }
 
@@ -106,7 +102,7 @@ export function createFolderRollbackRecord(
   return {
     known: () => (storage.get() === undefined ? 'none' : known() === undefined ? 'another' : 'this'),
     changing(file, next) {
-      const state = digest(next ?? undefined)
+      const state = digest(next)
       // A new change supersedes a removal that could not be recorded.
       const before = (pending.get(file) ?? []).filter((earlier) => earlier !== null)
       pending.set(file, [...before, state])
@@ -122,7 +118,7 @@ export function createFolderRollbackRecord(
         const rest = pending.get(file) ?? []
         const own = rest.indexOf(state)
         if (own >= 0) rest.splice(own, 1)
-        settled.set(file, digest(now ?? undefined))
+        settled.set(file, digest(now))
         note(file)
         // A new file's completion can wait for the next write of the record. The first start creates dozens of keys.
         if (!isFirst) storage.persist()
@@ -150,15 +146,12 @@ export function createFolderRollbackRecord(
   }
 }
 
-function digest(bytes: Uint8Array | undefined): State {
-  return bytes === undefined ? null : createHash('sha256').update(bytes).digest('hex')
+function digest(bytes: Uint8Array | null = null): State {
+  return bytes === null ? null : digestOf(bytes)
 }
 
 function rolledBack(path: string, isThere: boolean): AskeeError {
   const what = isThere ? 'differs from what was last written' : 'has disappeared'
-  return new AskeeError(
-    'store/rolled-back',
-    `${path} ${what}: an older copy was put back, or somebody removed it. Put the newest copy of the folder back; if you put this one there yourself: ${ACCEPT_RESTORED_COMMAND}`,
-    { path },
-  )
+  const text = `${what}: an older copy was put back, or somebody removed it. Put the newest copy of the folder back; if you put this one there yourself: ${ACCEPT_RESTORED_COMMAND}`
+  return pathError('store/rolled-back', path, text)
 }

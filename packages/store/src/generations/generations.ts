@@ -10,7 +10,6 @@ import {
   folderFileDigestsSchema,
 } from './folder-record.ts'
 
-/** The file kind that is passed to `createFileCipher` to encrypt the generations file. */
 const KIND = 'generations'
 const NAME = ''
 const MAX_BYTES = 1024 * 1024
@@ -27,10 +26,7 @@ const ENTRY = z.strictObject({
 const DATABASES = z.record(z.string().max(255), ENTRY)
 const CONTENT = z.strictObject({
   v: z.literal(2),
-  /**
-   * How many times the generations file has been written. Each database stores a copy of this number, which reveals a rollback of
-   * the generations file.
-   */
+  /** How many times this file has been written. Each database stores a copy, which reveals a rollback of this file. */
   count: z.int().min(0),
   databases: DATABASES,
   folders: z.record(z.string().max(255), folderFileDigestsSchema),
@@ -132,11 +128,7 @@ function read(path: string, sealing: FileCipher): z.output<typeof CONTENT> {
     if (errorCode(cause) === 'store/wrong-key') {
       throw new AskeeError('store/wrong-key', `${path} was encrypted with another key`, { path }, { cause })
     }
-    throw new AskeeError(
-      'store/damaged',
-      `${path}, which says how new the databases must be, is damaged. Restore it with the databases from one backup.`,
-      { path },
-      { cause },
-    )
+    const text = `${path}, which says how new the databases must be, is damaged. Restore it with the databases from one backup.`
+    throw new AskeeError('store/damaged', text, { path }, { cause })
   }
 }

@@ -22,44 +22,24 @@ export interface DamagedVaultKey {
   readonly at: Timestamp
 }
 
-export class DamagedKeyTable {
-  readonly #database: Database
-
-  constructor(database: Database) {
-    database.exec(TABLE)
-    this.#database = database
-  }
-
-  quarantine(kid: Uint8Array, at: Timestamp): void {
-    this.#database
-      .prepare(
-        `INSERT OR REPLACE INTO vault_damaged (kid, subject, epoch, wrapped, at)
-         SELECT kid, subject, epoch, wrapped, ? FROM vault_keys WHERE kid = ?`,
-      )
-      .run(at, kid)
-    this.#database.prepare('DELETE FROM vault_keys WHERE kid = ?').run(kid)
-  }
-
-  /** The oldest damaged keys that have not been reported yet. */
-  unreported(limit: number): DamagedVaultKey[] {
-    return this.#database
-      .prepare('SELECT kid, subject, at FROM vault_damaged WHERE told = 0 ORDER BY at, kid LIMIT ?')
-      .all(limit) as DamagedVaultKey[]
-  }
-
-  markReported(kid: Uint8Array): void {
-    this.#database.prepare('UPDATE vault_damaged SET told = 1 WHERE kid = ?').run(kid)
-  }
-
-  has(kid: Uint8Array): boolean {
-    return this.#database.prepare('SELECT 1 FROM vault_damaged WHERE kid = ?').get(kid) !== undefined
-  }
-
-  /** Deletes a subject's damaged keys and returns their IDs. */
-  erase(subject: string): Uint8Array[] {
-    return this.#database
-      .prepare('DELETE FROM vault_damaged WHERE subject = ? RETURNING kid')
-      .pluck()
-      .all(subject) as Uint8Array[]
+/** Creates the table of damaged keys if it is missing, and returns its operations. */
+export function openDamagedKeyTable(database: Database) {
+  database.exec(TABLE)
+  return {
+    quarantine(kid: Uint8Array, at: Timestamp): void {
+      const copy = `INSERT OR REPLACE INTO vault_damaged (kid, subject, epoch, wrapped, at)
+        SELECT kid, subject, epoch, wrapped, ? FROM vault_keys WHERE kid = ?`
+      database.prepare(copy).run(at, kid)
+      database.prepare('DELETE FROM vault_keys WHERE kid = ?').run(kid)
+    },
+    unreported(limit: number): DamagedVaultKey[] {
+      const sql = 'SELECT kid, subject, at FROM vault_damaged WHERE told = 0 ORDER BY at, kid LIMIT ?'
+      return database.prepare(sql).all(limit) as DamagedVaultKey[]
+    },
+    markReported(kid: Uint8Array): void {
+      database.prepare('UPDATE vault_damaged SET told = 1 WHERE kid = ?').run(kid)
+    },
+    has: (kid: Uint8Array): boolean =>
+      database.prepare('SELECT 1 FROM vault_damaged WHERE kid = ?').get(kid) !== undefined,
   }
 }

@@ -20,11 +20,8 @@ const contextOf = (id: string): string => `askee/store/epoch/${id}`
 
 /** Unwraps all stored master (epoch) keys of a vault, the newest last. There are several only during a rotation. */
 export async function loadEpochKeys(database: Database, device: KeyWrapper): Promise<EpochKey[]> {
-  const rows = database.prepare('SELECT id, sequence, wrapped FROM vault_epochs ORDER BY sequence').all() as {
-    id: string
-    sequence: number
-    wrapped: Uint8Array
-  }[]
+  const select = database.prepare('SELECT id, sequence, wrapped FROM vault_epochs ORDER BY sequence')
+  const rows = select.all() as { id: string; sequence: number; wrapped: Uint8Array }[]
   const epochs: EpochKey[] = []
   for (const { id, sequence, wrapped } of rows) {
     epochs.push({ id, sequence, key: await device.unwrap(Uint8Array.from(wrapped), contextOf(id)) })
@@ -41,20 +38,12 @@ export async function createEpochKey(
   const id = toHex(random.bytes(16))
   const key = random.bytes(KEY_BYTES)
   const wrapped = await device.wrap(key, contextOf(id))
-  const sequence = database
-    .prepare(
-      `INSERT INTO vault_epochs (id, sequence, created, wrapped)
-       SELECT ?, 1 + coalesce(max(sequence), 0), ?, ? FROM vault_epochs RETURNING sequence`,
-    )
-    .pluck()
-    .get(id, clock.now(), wrapped) as number
-  return { id, sequence, key }
+  const insert = database.prepare(`INSERT INTO vault_epochs (id, sequence, created, wrapped)
+    SELECT ?, 1 + coalesce(max(sequence), 0), ?, ? FROM vault_epochs RETURNING sequence`)
+  return { id, sequence: insert.pluck().get(id, clock.now(), wrapped) as number, key }
 }
 
-/**
- * Encrypts a data key with the vault's master (epoch) key, and returns nonce ‖ ciphertext. The subject, key ID and epoch are
- * authenticated too.
- */
+/** Encrypts a data key with an epoch key, and returns nonce ‖ ciphertext. Subject, key ID and epoch are authenticated too. */
 export function wrapDataKey(
   epoch: EpochKey,
   row: { subject: string; kid: Uint8Array },
@@ -65,10 +54,7 @@ export function wrapDataKey(
   return concat(nonce, aeadEncrypt(epoch.key, nonce, rowContext(epoch, row), dataKey))
 }
 
-/**
- * Unwraps a data key.
- * @throws AskeeError `store/vault-damaged`
- */
+/** @throws AskeeError `store/vault-damaged` */
 export function unwrapDataKey(
   epoch: EpochKey,
   row: { subject: string; kid: Uint8Array; wrapped: Uint8Array },

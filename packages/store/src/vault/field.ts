@@ -43,17 +43,11 @@ export function encryptField(
   return concat(Uint8Array.of(FORMAT), kid, nonce, body)
 }
 
-/**
- * The data key ID of an encrypted field.
- * @throws AskeeError `store/field-format`
- */
+/** The data key ID of an encrypted field. @throws AskeeError `store/field-format` */
 export function readFieldKeyId(sealed: Uint8Array): Uint8Array {
   const { byteLength } = sealed
-  if (
-    sealed[0] !== FORMAT ||
-    byteLength < HEADER_BYTES + TAG_BYTES ||
-    byteLength > HEADER_BYTES + TAG_BYTES + MAX_FIELD_BYTES
-  ) {
+  const plainBytes = byteLength - HEADER_BYTES - TAG_BYTES
+  if (sealed[0] !== FORMAT || plainBytes < 0 || plainBytes > MAX_FIELD_BYTES) {
     throw new AskeeError(
       'store/field-format',
       `expected a sealed field of format ${FORMAT}, received ${byteLength} bytes of something else`,
@@ -70,12 +64,8 @@ export function decryptField(
 ): Uint8Array | undefined {
   const kid = readFieldKeyId(sealed)
   const nonce = sealed.subarray(1 + DATA_KEY_ID_BYTES, HEADER_BYTES)
-  return aeadDecrypt(
-    fieldKey(dataKey, location.path),
-    nonce,
-    contextOf(kid, location),
-    sealed.subarray(HEADER_BYTES),
-  )
+  const key = fieldKey(dataKey, location.path)
+  return aeadDecrypt(key, nonce, contextOf(kid, location), sealed.subarray(HEADER_BYTES))
 }
 
 function fieldKey(dataKey: Uint8Array, path: string): Uint8Array {

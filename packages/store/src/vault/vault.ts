@@ -11,15 +11,9 @@ import {
 import { NONCE_BYTES } from '../aead.ts'
 import type { Database } from '../database.ts'
 import { KEY_BYTES } from '../derive-key.ts'
-import { DamagedKeyTable, type DamagedVaultKey } from './damaged.ts'
-import {
-  createEpochKey,
-  type EpochKey,
-  type KeyWrapper,
-  loadEpochKeys,
-  unwrapDataKey,
-  wrapDataKey,
-} from './epochs.ts'
+import { checkpointWal } from '../pragmas.ts'
+import { type DamagedVaultKey, openDamagedKeyTable } from './damaged.ts'
+import { createEpochKey, type KeyWrapper, loadEpochKeys, unwrapDataKey, wrapDataKey } from './epochs.ts'
 import { DATA_KEY_ID_BYTES, decryptField, encryptField, type FieldLocation, readFieldKeyId } from './field.ts'
 
 /** Size of the cache of unwrapped data keys. A miss costs a few microseconds. */
@@ -86,17 +80,6 @@ export interface Vault {
   close(): void
 }
 
-/** Opens a vault and completes any interrupted key rotation. Errors from the device key are passed on to the caller. */
-export async function createVault(components: VaultComponents): Promise<Vault> {
-  const { database, deviceKey } = components
-  database.pragma('secure_delete = ON')
-  const epochs = await loadEpochKeys(database, deviceKey)
-  if (epochs.length === 0) epochs.push(await createEpochKey(database, deviceKey, components))
-  const vault = new DatabaseVault(components, epochs)
-  if (epochs.length > 1) await vault.finishRotation()
-  return vault
-}
-
 interface DataKey {
   readonly kid: Uint8Array
   readonly key: Uint8Array
@@ -109,237 +92,185 @@ interface KeyRow {
   readonly wrapped: Uint8Array
 }
 
-class DatabaseVault implements Vault {
-  readonly #components: VaultComponents
-  readonly #epochs: Map<string, EpochKey>
+/** Opens a vault and completes any interrupted key rotation. Errors from the device key are passed on to the caller. */
+export async function createVault(components: VaultComponents): Promise<Vault> {
+  const { database, deviceKey, clock, random, timers } = components
+  database.pragma('secure_delete = ON')
+  const loaded = await loadEpochKeys(database, deviceKey)
+  let current = loaded.at(-1) ?? (await createEpochKey(database, deviceKey, components))
+  const epochs = new Map([...loaded, current].map((epoch) => [epoch.id, epoch]))
+  const damaged = openDamagedKeyTable(database)
+  const selectKey = database.prepare('SELECT kid, subject, epoch, wrapped FROM vault_keys WHERE subject = ?')
   /** Cached data keys by subject, least recently used first. */
-  readonly #keys = new Map<string, DataKey>()
-  readonly #damaged: DamagedKeyTable
-  readonly #selectKey: ReturnType<Database['prepare']>
-  #current: EpochKey
-  readonly #rotations = new SerialQueue()
+  const keys = new Map<string, DataKey>()
+  const rotations = new SerialQueue()
 
-  constructor(components: VaultComponents, epochs: readonly EpochKey[]) {
-    this.#components = components
-    this.#damaged = new DamagedKeyTable(components.database)
-    this.#selectKey = components.database.prepare(
-      'SELECT kid, subject, epoch, wrapped FROM vault_keys WHERE subject = ?',
-    )
-    this.#epochs = new Map(epochs.map((epoch) => [epoch.id, epoch]))
-    this.#current = epochs.at(-1) as EpochKey
-  }
-
-  seal(subject: string, location: FieldLocation, plain: Uint8Array): Uint8Array {
-    const { key, kid } = this.#find(subject) ?? this.#create(subject)
-    return encryptField(key, kid, this.#components.random.bytes(NONCE_BYTES), location, plain)
-  }
-
-  open(subject: string, location: FieldLocation, sealed: Uint8Array): Uint8Array {
-    const kid = readFieldKeyId(sealed)
-    const dataKey = this.#find(subject)
-    if (dataKey === undefined || !bytesEqual(dataKey.kid, kid)) throw this.#explainMissing(kid)
-    const plain = decryptField(dataKey.key, location, sealed)
-    if (plain !== undefined) return plain
-    throw new AskeeError(
-      'store/field-refused',
-      `the field ${location.path} of ${location.record}, version ${location.version}, was changed or sealed for another place`,
-      { ...location },
-    )
-  }
-
-  has(subject: string): boolean {
-    return this.#find(subject) !== undefined
-  }
-
-  setAside(subject: string): boolean {
-    this.#evict(subject)
-    const row = this.#row(subject)
-    if (row === undefined || this.#tryUnwrap(row) !== undefined) return false
-    this.#damaged.quarantine(row.kid, this.#components.clock.now())
-    return true
-  }
-
-  damaged(limit: number): readonly DamagedVaultKey[] {
-    return this.#damaged.unreported(limit)
-  }
-
-  told(kid: Uint8Array): void {
-    this.#damaged.markReported(kid)
-  }
-
-  reread(): void {
-    for (const subject of [...this.#keys.keys()]) this.#evict(subject)
-  }
-
-  erase(subject: string): boolean {
-    const { database, clock } = this.#components
-    if (database.inTransaction) {
-      throw new AskeeError('store/in-transaction', 'a key can be destroyed only outside of a transaction')
-    }
-    this.#evict(subject)
-    const erased = database.transaction(() => {
-      const kid = database
-        .prepare('DELETE FROM vault_keys WHERE subject = ? RETURNING kid')
-        .pluck()
-        .get(subject)
-      // A damaged key may be partly recoverable, so destroy quarantined keys too.
-      const kids = [...(kid === undefined ? [] : [kid]), ...this.#damaged.erase(subject)]
-      const insert = database.prepare('INSERT OR IGNORE INTO vault_erased (kid, erased) VALUES (?, ?)')
-      for (const gone of kids) insert.run(gone, clock.now())
-      return kids.length > 0
-    })()
-    this.#clearOldPages()
-    return erased
-  }
-
-  rotate(): Promise<{ rewrapped: number }> {
-    return this.#rotations.run(async () => {
-      const epoch = await createEpochKey(
-        this.#components.database,
-        this.#components.deviceKey,
-        this.#components,
-      )
-      this.#epochs.set(epoch.id, epoch)
-      this.#current = epoch
-      return { rewrapped: await this.finishRotation() }
-    })
-  }
-
-  /** Rewraps all data keys with the current master key, in batches, then destroys the older master keys. */
-  async finishRotation(): Promise<number> {
-    const { database, timers } = this.#components
-    let rewrapped = 0
-    for (;;) {
-      const batch = this.#rewrapBatch()
-      rewrapped += batch
-      if (batch === 0) break
-      await timers.sleep(0)
-    }
-    database.prepare('DELETE FROM vault_epochs WHERE id <> ?').run(this.#current.id)
-    this.#clearOldPages()
-    for (const [id, epoch] of this.#epochs) {
-      if (epoch === this.#current) continue
-      epoch.key.fill(0)
-      this.#epochs.delete(id)
-    }
-    return rewrapped
-  }
-
-  close(): void {
-    for (const { key } of this.#epochs.values()) key.fill(0)
-    for (const { key } of this.#keys.values()) key.fill(0)
-    this.#epochs.clear()
-    this.#keys.clear()
-  }
-
-  #find(subject: string): DataKey | undefined {
-    const cached = this.#keys.get(subject)
+  function find(subject: string): DataKey | undefined {
+    const cached = keys.get(subject)
     if (cached !== undefined) {
-      this.#keys.delete(subject)
-      this.#keys.set(subject, cached)
+      keys.delete(subject)
+      keys.set(subject, cached)
       return cached
     }
-    const row = this.#row(subject)
-    if (row === undefined) return undefined
-    return this.#cache(subject, { kid: Uint8Array.from(row.kid), key: this.#unwrap(row) })
+    const row = selectKey.get(subject) as KeyRow | undefined
+    return row && cache(subject, { kid: Uint8Array.from(row.kid), key: unwrap(row) })
   }
 
-  #row(subject: string): KeyRow | undefined {
-    return this.#selectKey.get(subject) as KeyRow | undefined
-  }
-
-  #create(subject: string): DataKey {
+  function create(subject: string): DataKey {
     if (subject.length === 0 || subject.length > MAX_SUBJECT) {
-      throw new AskeeError(
-        'store/subject',
-        `expected a subject of 1 to ${MAX_SUBJECT} characters, received ${subject.length}`,
-      )
+      const text = `expected a subject of 1 to ${MAX_SUBJECT} characters, received ${subject.length}`
+      throw new AskeeError('store/subject', text)
     }
-    const { database, random } = this.#components
     const made = { kid: random.bytes(DATA_KEY_ID_BYTES), key: random.bytes(KEY_BYTES) }
-    const wrapped = wrapDataKey(this.#current, { subject, kid: made.kid }, made.key, random)
-    database
-      .prepare('INSERT INTO vault_keys (kid, subject, epoch, wrapped) VALUES (?, ?, ?, ?)')
-      .run(made.kid, subject, this.#current.id, wrapped)
-    return this.#cache(subject, made)
+    const wrapped = wrapDataKey(current, { subject, kid: made.kid }, made.key, random)
+    const insert = database.prepare(
+      'INSERT INTO vault_keys (kid, subject, epoch, wrapped) VALUES (?, ?, ?, ?)',
+    )
+    insert.run(made.kid, subject, current.id, wrapped)
+    return cache(subject, made)
   }
 
-  #cache(subject: string, key: DataKey): DataKey {
+  function cache(subject: string, key: DataKey): DataKey {
     // Do not cache within a transaction: if it rolls back, a key that is not on disk would encrypt later fields.
-    if (this.#components.database.inTransaction) return key
-    this.#keys.set(subject, key)
-    if (this.#keys.size > CACHED_KEYS) this.#evict(this.#keys.keys().next().value as string)
+    if (database.inTransaction) return key
+    keys.set(subject, key)
+    if (keys.size > CACHED_KEYS) evict(keys.keys().next().value as string)
     return key
   }
 
-  #evict(subject: string): void {
-    this.#keys.get(subject)?.key.fill(0)
-    this.#keys.delete(subject)
+  function evict(subject: string): void {
+    keys.get(subject)?.key.fill(0)
+    keys.delete(subject)
   }
 
-  #unwrap(row: KeyRow): Uint8Array {
-    const epoch = this.#epochs.get(row.epoch)
+  function evictAll(): void {
+    for (const subject of keys.keys()) evict(subject)
+  }
+
+  function unwrap(row: KeyRow): Uint8Array {
+    const epoch = epochs.get(row.epoch)
     if (epoch === undefined) throw new AskeeError('store/vault-damaged', `the epoch ${row.epoch} is missing`)
     return unwrapDataKey(epoch, row)
   }
 
-  #tryUnwrap(row: KeyRow): Uint8Array | undefined {
+  /** Returns the row's data key. If it cannot be decrypted, moves the row to the table of damaged keys instead. */
+  function unwrapOrQuarantine(row: KeyRow): Uint8Array | undefined {
     try {
-      return this.#unwrap(row)
+      return unwrap(row)
     } catch (error) {
-      if (errorCode(error) === 'store/vault-damaged') return undefined
-      throw error
+      if (errorCode(error) !== 'store/vault-damaged') throw error
+      damaged.quarantine(row.kid, clock.now())
+      return undefined
     }
   }
 
-  #rewrapBatch(): number {
-    const { database, random, clock } = this.#components
-    return database.transaction(() => {
-      const rows = database
-        .prepare('SELECT kid, subject, epoch, wrapped FROM vault_keys WHERE epoch <> ? LIMIT ?')
-        .all(this.#current.id, REWRAP_BATCH) as KeyRow[]
-      const update = database.prepare('UPDATE vault_keys SET epoch = ?, wrapped = ? WHERE kid = ?')
-      for (const row of rows) {
-        const key = this.#tryUnwrap(row)
-        if (key === undefined) {
-          // A damaged key must not keep the old epoch key alive.
-          this.#damaged.quarantine(row.kid, clock.now())
-          continue
-        }
-        update.run(this.#current.id, wrapDataKey(this.#current, row, key, random), row.kid)
-        key.fill(0)
-      }
-      return rows.length
-    })()
+  function rewrapBatch(): number {
+    const sql = 'SELECT kid, subject, epoch, wrapped FROM vault_keys WHERE epoch <> ? LIMIT ?'
+    const rows = database.prepare(sql).all(current.id, REWRAP_BATCH) as KeyRow[]
+    const update = database.prepare('UPDATE vault_keys SET epoch = ?, wrapped = ? WHERE kid = ?')
+    for (const row of rows) {
+      // A damaged key must not keep the old epoch key alive.
+      const key = unwrapOrQuarantine(row)
+      if (key === undefined) continue
+      update.run(current.id, wrapDataKey(current, row, key, random), row.kid)
+      key.fill(0)
+    }
+    return rows.length
+  }
+
+  /** Rewraps all data keys with the current master key, in batches, then destroys the older master keys. */
+  async function finishRotation(): Promise<number> {
+    let rewrapped = 0
+    for (;;) {
+      const batch = database.transaction(rewrapBatch)()
+      if (batch === 0) break
+      rewrapped += batch
+      await timers.sleep(0)
+    }
+    database.prepare('DELETE FROM vault_epochs WHERE id <> ?').run(current.id)
+    clearOldPages()
+    for (const [id, epoch] of epochs) {
+      if (epoch === current) continue
+      epoch.key.fill(0)
+      epochs.delete(id)
+    }
+    return rewrapped
   }
 
   /** Checkpoints and truncates the write-ahead log, so that no copy of a deleted key remains in the database files. */
-  #clearOldPages(): void {
-    const [result] = this.#components.database.pragma('wal_checkpoint(TRUNCATE)') as { busy: number }[]
-    if (result?.busy === 0) return
-    throw new AskeeError(
-      'store/not-settled',
-      'the key is destroyed, but another connection still reads: close it and erase again',
-    )
+  function clearOldPages(): void {
+    if (checkpointWal(database, 'TRUNCATE')) return
+    const text = 'the key is destroyed, but another connection still reads: close it and erase again'
+    throw new AskeeError('store/not-settled', text)
   }
 
-  #explainMissing(kid: Uint8Array): AskeeError {
-    const { database } = this.#components
+  function explainMissing(kid: Uint8Array): AskeeError {
     const erased = database.prepare('SELECT erased FROM vault_erased WHERE kid = ?').pluck().get(kid)
     if (erased !== undefined) {
-      return new AskeeError('store/erased', 'the key of this field was destroyed: nobody can read it again', {
-        erased,
-      })
+      const text = 'the key of this field was destroyed: nobody can read it again'
+      return new AskeeError('store/erased', text, { erased })
     }
-    if (this.#damaged.has(kid)) {
-      return new AskeeError(
-        'store/vault-damaged',
-        `the data key ${toHex(kid)} was damaged and set aside: data sealed with it cannot be read`,
-      )
+    if (damaged.has(kid)) {
+      const text = `the data key ${toHex(kid)} was damaged and set aside: data sealed with it cannot be read`
+      return new AskeeError('store/vault-damaged', text)
     }
     if (database.prepare('SELECT 1 FROM vault_keys WHERE kid = ?').get(kid) !== undefined) {
       return new AskeeError('store/field-refused', 'the field was sealed for another subject')
     }
     return new AskeeError('store/unknown-key', `no data key ${toHex(kid)} is known here`)
+  }
+
+  if (loaded.length > 1) await finishRotation()
+  return {
+    seal(subject, location, plain) {
+      const { key, kid } = find(subject) ?? create(subject)
+      return encryptField(key, kid, random.bytes(NONCE_BYTES), location, plain)
+    },
+    open(subject, location, sealed) {
+      const kid = readFieldKeyId(sealed)
+      const dataKey = find(subject)
+      if (dataKey === undefined || !bytesEqual(dataKey.kid, kid)) throw explainMissing(kid)
+      const plain = decryptField(dataKey.key, location, sealed)
+      if (plain !== undefined) return plain
+      const text = `the field ${location.path} of ${location.record}, version ${location.version}, was changed or sealed for another place`
+      throw new AskeeError('store/field-refused', text, { ...location })
+    },
+    has: (subject) => find(subject) !== undefined,
+    setAside(subject) {
+      evict(subject)
+      const row = selectKey.get(subject) as KeyRow | undefined
+      return row !== undefined && unwrapOrQuarantine(row) === undefined
+    },
+    damaged: damaged.unreported,
+    told: damaged.markReported,
+    reread: evictAll,
+    erase(subject) {
+      if (database.inTransaction) {
+        throw new AskeeError('store/in-transaction', 'a key can be destroyed only outside of a transaction')
+      }
+      evict(subject)
+      const erased = database.transaction(() => {
+        // A damaged key may be partly recoverable, so destroy quarantined keys too.
+        const kids = ['vault_keys', 'vault_damaged'].flatMap((table) =>
+          database.prepare(`DELETE FROM ${table} WHERE subject = ? RETURNING kid`).pluck().all(subject),
+        )
+        const insert = database.prepare('INSERT OR IGNORE INTO vault_erased (kid, erased) VALUES (?, ?)')
+        for (const kid of kids) insert.run(kid, clock.now())
+        return kids.length > 0
+      })()
+      clearOldPages()
+      return erased
+    },
+    rotate: () =>
+      rotations.run(async () => {
+        current = await createEpochKey(database, deviceKey, components)
+        epochs.set(current.id, current)
+        return { rewrapped: await finishRotation() }
+      }),
+    close() {
+      for (const { key } of epochs.values()) key.fill(0)
+      epochs.clear()
+      evictAll()
+    },
   }
 }
