@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import { AskeeError, bytesEqual, concat, type NodeId, type Timestamp, utf8 } from '@askee/core'
+import { AskeeError, bytesEqual, concat, type NodeId, type Timestamp, toBase64, utf8 } from '@askee/core'
 import { publicKeyFromNodeId, verifySignature } from '@askee/keys'
 import type { Hash } from './merkle.ts'
 
@@ -67,14 +67,12 @@ export function signCheckpoint(
   if (state.extensions.length > MAX_EXTENSIONS) throw malformed(`at most ${MAX_EXTENSIONS} extensions`)
   if (log !== '' && !LOG_NAME_PATTERN.test(log)) throw malformed('a log named by 32 hexadecimal digits')
   const origin = ORIGIN_PREFIX + signer.id + (log === '' ? '' : `/${log}`)
-  const lines = [origin, state.size, base64(state.root), ...state.extensions]
+  const lines = [origin, state.size, toBase64(state.root), ...state.extensions]
   const text = lines.map((line) => `${line}\n`).join('')
   return `${text}\n${signatureLine(origin, signer.id, ED25519, signer.sign(utf8(text)))}`
 }
 
-/**
- * Returns a witness's cosignature line, which attests that the witness has seen nothing that contradicts the checkpoint `text`.
- */
+/** Returns a witness's cosignature line, which attests that it has seen nothing that contradicts the checkpoint `text`. */
 export function cosign(witness: NoteSigner, text: string, now: Timestamp): string {
   const seconds = Math.floor(now / 1000)
   const time = new Uint8Array(8)
@@ -96,7 +94,7 @@ export function verifyAuditCheckpoint(note: string): SignedCheckpoint {
   const [origin = '', size = '', root = '', ...extensions] = text.slice(0, -1).split('\n')
   const hash = new Uint8Array(Buffer.from(root, 'base64'))
   if (!/^(0|[1-9]\d{0,15})$/.test(size) || !Number.isSafeInteger(Number(size))) throw malformed('a size')
-  if (hash.byteLength !== 32 || base64(hash) !== root) throw malformed('a root of 32 bytes')
+  if (hash.byteLength !== 32 || toBase64(hash) !== root) throw malformed('a root of 32 bytes')
   if (extensions.length > MAX_EXTENSIONS || extensions.includes('')) throw malformed('extensions')
   const [, owner = '', log = ''] = /^([^/]*\/[^/]*\/[^/]*)(?:\/([0-9a-f]{32}))?$/.exec(origin) ?? []
   const node = nodeOf(owner)
@@ -105,23 +103,13 @@ export function verifyAuditCheckpoint(note: string): SignedCheckpoint {
   if (lines.length > MAX_SIGNATURES) throw malformed(`at most ${MAX_SIGNATURES} signatures`)
   const signatures = lines.map(parseSignature)
   if (!signatures.some((line) => line.name === origin && verifies(line, node, ED25519, text))) {
-    throw new AskeeError('audit/signature', `${node} did not sign this checkpoint of its log`, {
-      origin: node,
-    })
+    const message = `${node} did not sign this checkpoint of its log`
+    throw new AskeeError('audit/signature', message, { origin: node })
   }
-  return {
-    origin: node,
-    log,
-    size: Number(size),
-    root: hash,
-    extensions,
-    text,
-    note,
-    // An owner cannot witness its own log.
-    cosignatures: signatures
-      .flatMap((line) => cosignatureOf(line, text))
-      .filter(({ witness }) => witness !== node),
-  }
+  const cosigned = signatures.flatMap((line) => cosignatureOf(line, text))
+  // An owner cannot witness its own log.
+  const cosignatures = cosigned.filter(({ witness }) => witness !== node)
+  return { origin: node, log, size: Number(size), root: hash, extensions, text, note, cosignatures }
 }
 
 interface SignatureLine {
@@ -133,9 +121,11 @@ interface SignatureLine {
 function cosignatureOf(line: SignatureLine, text: string): Cosignature[] {
   const witness = nodeOf(line.name)
   if (witness === undefined || !verifies(line, witness, COSIGNATURE_V1, text)) return []
-  return [
-    { witness, at: Number(new DataView(line.body.buffer, line.body.byteOffset).getBigUint64(0)) * 1000 },
-  ]
+  return [{ witness, at: Number(secondsOf(line)) * 1000 }]
+}
+
+function secondsOf({ body }: SignatureLine): bigint {
+  return new DataView(body.buffer, body.byteOffset).getBigUint64(0)
 }
 
 function verifies(line: SignatureLine, node: NodeId, kind: number, text: string): boolean {
@@ -145,20 +135,17 @@ function verifies(line: SignatureLine, node: NodeId, kind: number, text: string)
     return line.body.byteLength === SIGNATURE_BYTES && verifySignature(key, utf8(text), line.body)
   }
   if (line.body.byteLength !== 8 + SIGNATURE_BYTES) return false
-  const seconds = new DataView(line.body.buffer, line.body.byteOffset).getBigUint64(0)
-  const message = utf8(`cosignature/v1\ntime ${seconds}\n${text}`)
-  return verifySignature(key, message, line.body.subarray(8))
+  return verifySignature(key, utf8(`cosignature/v1\ntime ${secondsOf(line)}\n${text}`), line.body.subarray(8))
 }
 
 function signatureLine(name: string, node: NodeId, kind: number, body: Uint8Array): string {
-  const bytes = concat(keyHash(name, kind, publicKeyFromNodeId(node)), body)
-  return `\u2014 ${name} ${base64(bytes)}\n`
+  return `\u2014 ${name} ${toBase64(concat(keyHash(name, kind, publicKeyFromNodeId(node)), body))}\n`
 }
 
 function parseSignature(line: string): SignatureLine {
   const [, name = '', encoded = ''] = /^\u2014 ([^\s+]{1,255}) ([A-Za-z0-9+/]+={0,2})$/.exec(line) ?? []
   const bytes = new Uint8Array(Buffer.from(encoded, 'base64'))
-  if (bytes.byteLength <= KEY_HASH_BYTES || base64(bytes) !== encoded) throw malformed('signature lines')
+  if (bytes.byteLength <= KEY_HASH_BYTES || toBase64(bytes) !== encoded) throw malformed('signature lines')
   return { name, keyHash: bytes.slice(0, KEY_HASH_BYTES), body: bytes.slice(KEY_HASH_BYTES) }
 }
 
@@ -177,10 +164,6 @@ function nodeOf(origin: string): NodeId | undefined {
   } catch {
     return undefined
   }
-}
-
-function base64(bytes: Uint8Array): string {
-  return Buffer.from(bytes).toString('base64')
 }
 
 function malformed(expected: string): AskeeError {

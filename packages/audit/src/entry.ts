@@ -1,15 +1,5 @@
 import { createHash } from 'node:crypto'
-import {
-  AskeeError,
-  type AuditEvent,
-  concat,
-  decode,
-  encode,
-  parse,
-  type Timestamp,
-  toHex,
-  utf8,
-} from '@askee/core'
+import { AskeeError, type AuditEvent, bytesEqual, decode, encode, parse, type Timestamp } from '@askee/core'
 import { z } from 'zod'
 
 /** Maximum size of an event's content, in canonical encoding. */
@@ -17,7 +7,7 @@ export const MAX_CONTENT_BYTES = 16 * 1024
 export const MAX_ENTRY_BYTES = 1024
 /** Maximum size of a decrypted content, including its salt and subject. */
 export const MAX_DECRYPTED_CONTENT_BYTES = MAX_CONTENT_BYTES + 1024
-const SALT_BYTES = 16
+export const SALT_BYTES = 16
 const ENTRY_VERSION = 1
 
 const action = z
@@ -48,10 +38,7 @@ const contentSchema = z.strictObject({
   content: z.record(z.string(), scalar),
 })
 
-/**
- * A leaf of the audit log's Merkle tree. Action, outcome and time are plaintext; the event's other fields are present only as a
- * hash.
- */
+/** A leaf of the log's Merkle tree. Action, outcome and time are plaintext; the event's other fields are only hashed. */
 export interface LogEntry {
   readonly at: Timestamp
   readonly action: string
@@ -83,17 +70,9 @@ export function composeLogEntry(
   salt: Uint8Array,
 ): { entry: Uint8Array; content: Uint8Array } {
   const content = encode({ salt, subject: event.subject, content: event.content })
-  const entry = encode({
-    v: ENTRY_VERSION,
-    at,
-    action: event.action,
-    outcome: event.outcome,
-    content: commitment(content),
-  })
-  return { entry, content }
+  const { action, outcome } = event
+  return { entry: encode({ v: ENTRY_VERSION, at, action, outcome, content: commitment(content) }), content }
 }
-
-export { SALT_BYTES }
 
 /** @throws AskeeError `codec/*` if the bytes are not a valid entry */
 export function parseEntry(bytes: Uint8Array): LogEntry {
@@ -106,7 +85,7 @@ export function parseEntry(bytes: Uint8Array): LogEntry {
  * @throws AskeeError `codec/*`, or `audit/content` on a mismatch
  */
 export function parseEventContent(bytes: Uint8Array, entry: LogEntry): AuditEvent {
-  if (toHex(commitment(bytes)) !== toHex(entry.content)) {
+  if (!bytesEqual(commitment(bytes), entry.content)) {
     throw new AskeeError('audit/content', 'the content is not the one that the log committed to')
   }
   const { subject, content } = decode(bytes, contentSchema, MAX_DECRYPTED_CONTENT_BYTES)
@@ -114,9 +93,5 @@ export function parseEventContent(bytes: Uint8Array, entry: LogEntry): AuditEven
 }
 
 function commitment(content: Uint8Array): Uint8Array {
-  return new Uint8Array(
-    createHash('sha256')
-      .update(concat(utf8('askee/audit/content/1\0'), content))
-      .digest(),
-  )
+  return new Uint8Array(createHash('sha256').update('askee/audit/content/1\0').update(content).digest())
 }

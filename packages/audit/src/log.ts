@@ -25,8 +25,7 @@ import {
   leafHash,
   merkleRootHash,
 } from './merkle.ts'
-import { SubtreeHashStore } from './stored-subtrees.ts'
-import { createSubjectHasher, type SubjectHasher } from './subject.ts'
+import { createSubjectHasher } from './subject.ts'
 
 /** Maximum events per transaction. A batch shares one disk sync. */
 const MAX_BATCH = 500
@@ -87,10 +86,7 @@ export interface AuditLog extends AuditSink {
    * @throws AskeeError `audit/range`, `store/*`
    */
   content(index: number): Uint8Array | 'erased' | 'purged'
-  /**
-   * The indexes of a subject's entries, in ascending order. Only entries before index `before` count, and only the newest `limit`
-   * of those are returned.
-   */
+  /** The indexes of the subject's newest `limit` entries before index `before`, in ascending order. */
   about(subject: string, limit?: number, before?: number): readonly number[]
   /**
    * Proves that entry `index` is in the Merkle tree of the first `size` entries, by default all.
@@ -104,8 +100,6 @@ export interface AuditLog extends AuditSink {
   proveGrowth(first: number, second?: number): readonly Hash[]
 }
 
-type Statement = ReturnType<Database['prepare']>
-
 interface PendingEvent {
   readonly event: AuditEvent
   readonly resolve: (receipt: AuditReceipt) => void
@@ -113,77 +107,54 @@ interface PendingEvent {
 }
 
 export function createAuditLog(components: AuditLogComponents, init: AuditLogInit): AuditLog {
-  return new DatabaseLog(components, init)
-}
+  const { database, vault, clock, random } = components
+  const tagOf = createSubjectHasher(init.subjectKey)
+  const selectHash = database.prepare('SELECT hash FROM audit_nodes WHERE level = ? AND idx = ?').pluck()
+  const insertHash = database.prepare('INSERT INTO audit_nodes VALUES (?, ?, ?)')
+  const insertEntry = database.prepare('INSERT INTO audit_entries VALUES (?, ?)')
+  const insertContent = database.prepare('INSERT INTO audit_contents VALUES (?, ?, ?, ?, ?)')
+  const selectEntry = database.prepare('SELECT entry FROM audit_entries WHERE idx = ?').pluck()
+  const selectContent = database.prepare('SELECT subject, sealed FROM audit_contents WHERE idx = ?')
+  const waiting: PendingEvent[] = []
+  let isScheduled = false
+  let logSize = database.prepare('SELECT count(*) FROM audit_entries').pluck().get() as number
 
-class DatabaseLog implements AuditLog {
-  readonly #components: AuditLogComponents
-  readonly #subtrees: SubtreeHashStore
-  readonly #tag: SubjectHasher
-  readonly #insertEntry: Statement
-  readonly #insertContent: Statement
-  readonly #selectEntry: Statement
-  readonly #selectContent: Statement
-  #waiting: PendingEvent[] = []
-  #writing = false
-  #size: number
-
-  constructor(components: AuditLogComponents, init: AuditLogInit) {
-    this.#components = components
-    this.#tag = createSubjectHasher(init.subjectKey)
-    this.#subtrees = new SubtreeHashStore(components.database)
-    this.#insertEntry = components.database.prepare('INSERT INTO audit_entries VALUES (?, ?)')
-    this.#insertContent = components.database.prepare('INSERT INTO audit_contents VALUES (?, ?, ?, ?, ?)')
-    this.#selectEntry = components.database.prepare('SELECT entry FROM audit_entries WHERE idx = ?').pluck()
-    this.#selectContent = components.database.prepare(
-      'SELECT subject, sealed FROM audit_contents WHERE idx = ?',
-    )
-    this.#size = components.database.prepare('SELECT count(*) FROM audit_entries').pluck().get() as number
+  /** Caches the subtree hashes written in the current transaction. */
+  const newHashes = new Map<string, Hash>()
+  const subtrees = {
+    at(level: number, index: number): Hash {
+      const hash = newHashes.get(`${level}/${index}`) ?? (selectHash.get(level, index) as Hash | undefined)
+      if (hash !== undefined) return Uint8Array.from(hash)
+      const text = `the log lacks the hash ${index} of level ${level}`
+      throw new AskeeError('audit/damaged', text, { level, index })
+    },
   }
 
-  append(event: AuditEvent): Promise<AuditReceipt> {
-    return new Promise((resolve, reject) => {
-      assertValidAuditEvent(event)
-      this.#waiting.push({ event, resolve, reject })
-      if (this.#writing) return
-      this.#writing = true
-      // Defer, so that events appended in the same turn share a transaction.
-      queueMicrotask(() => this.#drain())
-    })
-  }
-
-  #drain(): void {
-    this.#writing = false
-    while (this.#waiting.length > 0) this.#write(this.#waiting.splice(0, MAX_BATCH))
-  }
-
-  #write(batch: readonly PendingEvent[]): void {
-    const { database, vault } = this.#components
-    const before = this.#size
+  function write(batch: readonly PendingEvent[]): void {
+    const before = logSize
     try {
-      const tags = batch.map(({ event }) => this.#tag(event.subject))
+      const tags = batch.map(({ event }) => tagOf(event.subject))
       const damaged = tags.filter((tag) => !isKeyUsable(vault, tag))
       const receipts = database.transaction(() => {
         for (const tag of damaged) vault.setAside(tag)
-        this.#logDamagedKeys()
-        return batch.map(({ event }, i) => this.#add(event, tags[i] as string))
+        logDamagedKeys()
+        return batch.map(({ event }, i) => add(event, tags[i] as string))
       })()
-      this.#subtrees.written()
+      newHashes.clear()
       for (const [i, { resolve }] of batch.entries()) resolve(receipts[i] as AuditReceipt)
     } catch (error) {
-      this.#size = before
-      this.#subtrees.written()
+      logSize = before
+      newHashes.clear()
       // Retry one by one, so that a bad event does not fail the others. A disk error fails them all.
-      if (error instanceof AskeeError && batch.length > 1) for (const one of batch) this.#write([one])
+      if (error instanceof AskeeError && batch.length > 1) for (const one of batch) write([one])
       else for (const { reject } of batch) reject(error)
     }
   }
 
   /** Logs the damage to each vault key whose damage is not in the log yet, so that no data loss goes unrecorded. */
-  #logDamagedKeys(): void {
-    const { vault, database } = this.#components
+  function logDamagedKeys(): void {
     if (vault.damaged(1).length === 0) return
-    const own = this.#tag(DAMAGE_SUBJECT)
+    const own = tagOf(DAMAGE_SUBJECT)
     if (!isKeyUsable(vault, own)) vault.setAside(own)
     const damaged = vault.damaged(MAX_DAMAGED_KEYS_PER_BATCH)
     const about = database.prepare(
@@ -192,91 +163,88 @@ class DatabaseLog implements AuditLog {
     for (const { kid, subject, at } of damaged) {
       const concerned = about.get(subject) as { contents: number; first: number | null; last: number | null }
       const content = { key: toHex(kid), found: at, ...concerned }
-      this.#add({ action: KEY_DAMAGED, subject: DAMAGE_SUBJECT, outcome: 'failed', content }, own)
+      add({ action: KEY_DAMAGED, subject: DAMAGE_SUBJECT, outcome: 'failed', content }, own)
       vault.told(kid)
     }
   }
 
-  #add(event: AuditEvent, subject: string): AuditReceipt {
-    const { vault, clock, random } = this.#components
-    const index = this.#size
+  function add(event: AuditEvent, subject: string): AuditReceipt {
+    const index = logSize
     const at = clock.now()
     const { entry, content } = composeLogEntry(event, at, random.bytes(SALT_BYTES))
     const sealed = vault.seal(subject, eventContentAssociatedData(index), content)
     const leaf = leafHash(entry)
-    this.#insertEntry.run(index, entry)
-    this.#insertContent.run(index, subject, event.action, at, sealed)
-    this.#subtrees.add(index, hashNewlyCompletedSubtrees(index, leaf, this.#subtrees))
-    this.#size++
+    insertEntry.run(index, entry)
+    insertContent.run(index, subject, event.action, at, sealed)
+    for (const [level, hash] of hashNewlyCompletedSubtrees(index, leaf, subtrees).entries()) {
+      const position = Math.floor(index / 2 ** level)
+      insertHash.run(level, position, hash)
+      newHashes.set(`${level}/${position}`, hash)
+    }
+    logSize++
     return { index, leaf: toHex(leaf) }
   }
 
-  size(): number {
-    return this.#size
-  }
-
-  root(size = this.#size): Hash {
-    this.#checkSize(size)
-    return merkleRootHash(size, this.#subtrees)
-  }
-
-  read(index: number): DecryptedLogEntry {
-    const entry = parseEntry(this.#entryBytes(index))
-    const content = this.content(index)
-    return { index, entry, event: typeof content === 'string' ? content : parseEventContent(content, entry) }
-  }
-
-  content(index: number): Uint8Array | 'erased' | 'purged' {
-    const { vault } = this.#components
-    const row = this.#selectContent.get(index) as { subject: string; sealed: Uint8Array } | undefined
-    if (row === undefined) {
-      this.#entryBytes(index)
-      return 'purged'
-    }
-    try {
-      return vault.open(row.subject, eventContentAssociatedData(index), Uint8Array.from(row.sealed))
-    } catch (error) {
-      if (errorCode(error) === 'store/erased') return 'erased'
-      throw error
-    }
-  }
-
-  about(subject: string, limit = MAX_ABOUT, before = Number.MAX_SAFE_INTEGER): readonly number[] {
-    const newest = this.#components.database
-      .prepare('SELECT idx FROM audit_contents WHERE subject = ? AND idx < ? ORDER BY idx DESC LIMIT ?')
-      .pluck()
-      .all(this.#tag(subject), before, limit) as number[]
-    return newest.reverse()
-  }
-
-  prove(index: number, size = this.#size): InclusionProof {
-    this.#checkSize(size)
-    const entry = this.#entryBytes(index)
-    return { index, size, entry, hashes: inclusionProof(index, size, this.#subtrees) }
-  }
-
-  proveGrowth(first: number, second = this.#size): readonly Hash[] {
-    this.#checkSize(second)
-    return consistencyProof(first, second, this.#subtrees)
-  }
-
-  #entryBytes(index: number): Uint8Array {
-    const entry = this.#selectEntry.get(index)
+  function entryBytes(index: number): Uint8Array {
+    const entry = selectEntry.get(index)
     if (entry !== undefined) return Uint8Array.from(entry as Uint8Array)
-    const there = this.#size === 0 ? 'no entry yet' : `the entries 0 to ${this.#size - 1}`
+    const there = logSize === 0 ? 'no entry yet' : `the entries 0 to ${logSize - 1}`
     throw new AskeeError('audit/range', `there is no entry ${index}: the log has ${there}`)
   }
 
-  #checkSize(size: number): void {
-    if (Number.isSafeInteger(size) && size >= 0 && size <= this.#size) return
-    throw new AskeeError('audit/range', `the log has ${this.#size} entries, received a size of ${size}`)
+  function checkedSize(size: number): number {
+    if (Number.isSafeInteger(size) && size >= 0 && size <= logSize) return size
+    throw new AskeeError('audit/range', `the log has ${logSize} entries, received a size of ${size}`)
   }
+
+  const log: AuditLog = {
+    append: (event) =>
+      new Promise((resolve, reject) => {
+        assertValidAuditEvent(event)
+        waiting.push({ event, resolve, reject })
+        if (isScheduled) return
+        isScheduled = true
+        // Defer, so that events appended in the same turn share a transaction.
+        queueMicrotask(() => {
+          isScheduled = false
+          while (waiting.length > 0) write(waiting.splice(0, MAX_BATCH))
+        })
+      }),
+    size: () => logSize,
+    root: (size = logSize) => merkleRootHash(checkedSize(size), subtrees),
+    read(index) {
+      const entry = parseEntry(entryBytes(index))
+      const content = log.content(index)
+      const event = typeof content === 'string' ? content : parseEventContent(content, entry)
+      return { index, entry, event }
+    },
+    content(index) {
+      const row = selectContent.get(index) as { subject: string; sealed: Uint8Array } | undefined
+      if (row === undefined) {
+        entryBytes(index)
+        return 'purged'
+      }
+      try {
+        return vault.open(row.subject, eventContentAssociatedData(index), Uint8Array.from(row.sealed))
+      } catch (error) {
+        if (errorCode(error) === 'store/erased') return 'erased'
+        throw error
+      }
+    },
+    about(subject, limit = MAX_ABOUT, before = Number.MAX_SAFE_INTEGER) {
+      const sql = 'SELECT idx FROM audit_contents WHERE subject = ? AND idx < ? ORDER BY idx DESC LIMIT ?'
+      return database.prepare(sql).pluck().all(tagOf(subject), before, limit).reverse() as number[]
+    },
+    prove(index, size = logSize) {
+      checkedSize(size)
+      return { index, size, entry: entryBytes(index), hashes: inclusionProof(index, size, subtrees) }
+    },
+    proveGrowth: (first, second = logSize) => consistencyProof(first, checkedSize(second), subtrees),
+  }
+  return log
 }
 
-/**
- * Returns false if the subject's vault key is damaged. Call it outside a transaction: only then does the vault cache the key that
- * it reads.
- */
+/** Whether the subject's vault key is undamaged. Call it outside a transaction: only then does the vault cache the key. */
 function isKeyUsable(vault: Vault, tag: string): boolean {
   try {
     vault.has(tag)

@@ -64,15 +64,14 @@ export function inclusionProof(index: number, size: number, subtrees: SubtreeHas
   if (!(Number.isSafeInteger(index) && index >= 0 && index < size)) {
     throw new AskeeError('audit/range', `expected an entry below ${size}, received ${index}`)
   }
-  return path(index, 0, size, subtrees)
-}
-
-function path(index: number, start: number, count: number, subtrees: SubtreeHashSource): Hash[] {
-  if (count === 1) return []
-  const left = greatestPowerBelow(count)
-  return index < left
-    ? [...path(index, start, left, subtrees), rangeHash(start + left, count - left, subtrees)]
-    : [...path(index - left, start + left, count - left, subtrees), rangeHash(start, left, subtrees)]
+  const path = (start: number, count: number): Hash[] => {
+    if (count === 1) return []
+    const left = greatestPowerBelow(count)
+    return index < start + left
+      ? [...path(start, left), rangeHash(start + left, count - left, subtrees)]
+      : [...path(start + left, count - left), rangeHash(start, left, subtrees)]
+  }
+  return path(0, size)
 }
 
 /**
@@ -84,28 +83,15 @@ export function consistencyProof(first: number, second: number, subtrees: Subtre
   if (!(Number.isSafeInteger(first) && first >= 0 && first <= second)) {
     throw new AskeeError('audit/range', `expected a size of at most ${second}, received ${first}`)
   }
-  return first === 0 || first === second ? [] : subproof(first, 0, second, subtrees, 'known')
-}
-
-/**
- * SUBPROOF of RFC 6962, section 2.1.2.
- * @param root `known` if the verifier already has the root hash of these `first` leaves
- */
-function subproof(
-  first: number,
-  start: number,
-  count: number,
-  subtrees: SubtreeHashSource,
-  root: 'known' | 'unknown',
-): Hash[] {
-  if (first === count) return root === 'known' ? [] : [rangeHash(start, count, subtrees)]
-  const left = greatestPowerBelow(count)
-  return first <= left
-    ? [...subproof(first, start, left, subtrees, root), rangeHash(start + left, count - left, subtrees)]
-    : [
-        ...subproof(first - left, start + left, count - left, subtrees, 'unknown'),
-        rangeHash(start, left, subtrees),
-      ]
+  const subproof = (start: number, count: number): Hash[] => {
+    // The verifier already has the hash of the range that starts at 0: it is the first tree's root.
+    if (first === start + count) return start === 0 ? [] : [rangeHash(start, count, subtrees)]
+    const left = greatestPowerBelow(count)
+    return first <= start + left
+      ? [...subproof(start, left), rangeHash(start + left, count - left, subtrees)]
+      : [...subproof(start + left, count - left), rangeHash(start, left, subtrees)]
+  }
+  return first === 0 ? [] : subproof(0, second)
 }
 
 /** Maximum number of hashes in a Merkle proof, enough for a tree of 2^53 leaves. */
@@ -137,10 +123,7 @@ export function verifyInclusion(
   return last === 0 && bytesEqual(hash, root)
 }
 
-/**
- * Whether `proof` shows that the tree with `first` leaves is a prefix of the tree with `second` leaves (RFC 9162, section
- * 2.1.4.2).
- */
+/** Whether `proof` shows that the tree of `first` leaves is a prefix of the tree of `second` (RFC 9162, section 2.1.4.2). */
 export function verifyConsistency(
   first: number,
   firstRoot: Hash,
@@ -151,8 +134,7 @@ export function verifyConsistency(
   if (!isSize(first) || !isSize(second) || first > second || proof.length > MAX_PROOF_HASHES) return false
   if (first === second) return proof.length === 0 && bytesEqual(firstRoot, secondRoot)
   if (first === 0) return proof.length === 0 && bytesEqual(firstRoot, EMPTY_TREE_ROOT_HASH)
-  const whole = Number.isInteger(Math.log2(first)) ? [firstRoot, ...proof] : [...proof]
-  const [begin, ...rest] = whole
+  const [begin, ...rest] = Number.isInteger(Math.log2(first)) ? [firstRoot, ...proof] : proof
   if (begin === undefined) return false
   let at = first - 1
   let last = second - 1

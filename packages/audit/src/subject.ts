@@ -1,10 +1,7 @@
-import { createHmac, createSecretKey, type KeyObject } from 'node:crypto'
+import { createHmac, createSecretKey } from 'node:crypto'
 
-/** Maps an audit subject to the HMAC that stands for it in the database. */
-export type SubjectHasher = (subject: string) => string
-
-/** Returns a function that pseudonymizes subjects with HMAC-SHA-256 under the 32-byte `key`. */
-export function createSubjectHasher(key: Uint8Array): SubjectHasher {
-  const secret: KeyObject = createSecretKey(key)
+/** Returns a function that pseudonymizes subjects for the database, with HMAC-SHA-256 under the 32-byte `key`. */
+export function createSubjectHasher(key: Uint8Array): (subject: string) => string {
+  const secret = createSecretKey(key)
   return (subject) => createHmac('sha256', secret).update(subject).digest('hex')
 }

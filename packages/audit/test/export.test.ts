@@ -1,9 +1,8 @@
-import { systemRandom } from '@askee/core'
+import { digestOf, systemRandom } from '@askee/core'
 import { chooseCaseCount } from '@askee/core/testing'
 import { createIdentity, type Identity } from '@askee/keys'
 import fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { hashExportFile } from '../src/export/format.ts'
 import { listRemovals, type PurgeResult, signCheckpoint, verifyExport } from '../src/index.ts'
 import { alterExport, setupExporter } from './support/exports.ts'
 import {
@@ -65,11 +64,11 @@ describe('exports', () => {
     )
     const third = verifyExport(file(2))
     expect(third.previous).toMatchObject([
-      { number: 1, digest: hashExportFile(file(0)), previous: null, index: 15, content: 'included' },
+      { number: 1, digest: digestOf(file(0)), previous: null, index: 15, content: 'included' },
       {
         number: 2,
-        digest: hashExportFile(file(1)),
-        previous: hashExportFile(file(0)),
+        digest: digestOf(file(1)),
+        previous: digestOf(file(0)),
         index: 16,
         content: 'withheld',
       },
@@ -80,7 +79,7 @@ describe('exports', () => {
   it('AUD-3 are logged with their digests', () => {
     expect(fixture.log.read(17).event).toMatchObject({
       action: 'audit.exported',
-      content: { number: 3, digest: hashExportFile(file(2)), reason: request.reason },
+      content: { number: 3, digest: digestOf(file(2)), reason: request.reason },
     })
   })
 

@@ -1,13 +1,8 @@
-import { concat, encode, systemRandom } from '@askee/core'
+import { concat, digestOf, encode, systemRandom } from '@askee/core'
 import { createIdentity, signDocument } from '@askee/keys'
 import { afterEach, describe, expect, it } from 'vitest'
 import { composeLogEntry } from '../src/entry.ts'
-import {
-  EXPORT_MAGIC_BYTES,
-  EXPORT_SIGNATURE_DOMAIN,
-  encodeExportFilePart,
-  hashExportFile,
-} from '../src/export/format.ts'
+import { EXPORT_MAGIC_BYTES, EXPORT_SIGNATURE_DOMAIN, encodeExportFilePart } from '../src/export/format.ts'
 import { leafHash, signCheckpoint, verifyExport } from '../src/index.ts'
 import { hashInteriorNode } from '../src/merkle.ts'
 import { setupExporter } from './support/exports.ts'
@@ -32,7 +27,7 @@ function forged(event: Parameters<typeof composeLogEntry>[0], index: number): Ui
   const body = {
     ...{ v: 2, node: forger.id, exporter: 'x', reason: 'x', at: 1, from: index, to: index + 1, number: 1 },
     note: signCheckpoint(forger, { size: index + 1, root, extensions: [] }),
-    items: hashExportFile(begin),
+    items: digestOf(begin),
   }
   return concat(begin, encodeExportFilePart('end', signDocument(forger, EXPORT_SIGNATURE_DOMAIN, body)))
 }

@@ -1,23 +1,15 @@
 import { AskeeError } from '@askee/core'
 import type { Database } from '@askee/store'
 import type { AuditLog } from '../log.ts'
-import type { EventLoopYielder } from '../yielder.ts'
-import { tryReadEvent } from './scan.ts'
+import { type Scan, tryReadEvent } from './scan.ts'
 
 /** Placeholder index for a hold whose log event is not written yet. */
 const UNWRITTEN = -1
 
-/** Whether a subject is under legal hold, which overrides all retention rules and erasure requests. */
-export function isUnderLegalHold(database: Database, tag: string): boolean {
-  return holdsOn(database, tag).length > 0
-}
-
-/** The IDs of a subject's active legal holds, oldest first. */
-function holdsOn(database: Database, tag: string): number[] {
-  return database
-    .prepare('SELECT number FROM audit_legal_holds WHERE subject = ? AND released IS NULL ORDER BY number')
-    .pluck()
-    .all(tag) as number[]
+/** The IDs of a subject's active legal holds, oldest first. A hold overrides all retention rules and erasure requests. */
+export function holdsOn(database: Database, tag: string): number[] {
+  const sql = 'SELECT number FROM audit_legal_holds WHERE subject = ? AND released IS NULL ORDER BY number'
+  return database.prepare(sql).pluck().all(tag) as number[]
 }
 
 /** @throws AskeeError `audit/legal-hold` if the subject is under legal hold */
@@ -36,14 +28,10 @@ export function assertNoLegalHold(database: Database, tag: string): void {
  * disappeared.
  * @throws AskeeError `audit/not-held`
  */
-export async function assertHoldReleasable(
-  context: { log: AuditLog; database: Database; yielder: EventLoopYielder },
-  tag: string,
-  hold: number,
-): Promise<void> {
-  const holds = holdsOn(context.database, tag)
+export async function assertHoldReleasable(scan: Scan, tag: string, hold: number): Promise<void> {
+  const holds = holdsOn(scan.database, tag)
   if (holds.includes(hold)) return
-  if ((await findMissingHolds(context, tag)).some((missing) => missing.hold === hold)) return
+  if ((await findMissingHolds(scan, tag)).some((missing) => missing.hold === hold)) return
   throw new AskeeError(
     'audit/not-held',
     holds.length === 0
@@ -77,17 +65,12 @@ export function deleteUnloggedHold(database: Database, hold: number): void {
   database.prepare('DELETE FROM audit_legal_holds WHERE number = ? AND held = ?').run(hold, UNWRITTEN)
 }
 
-/**
- * Links legal holds to their audit events where a crash prevented `linkHoldToEvent` from doing so. If the crash came before the
- * event was logged, the hold stays active without a link.
- */
+/** Links legal holds to their events where a crash prevented that. A hold that was never logged stays active without a link. */
 export function relinkHoldsAfterCrash(log: AuditLog, database: Database): void {
-  const crashed = database
-    .prepare('SELECT number, subject FROM audit_legal_holds WHERE held = ?')
-    .all(UNWRITTEN) as { number: number; subject: string }[]
-  const events = database
-    .prepare("SELECT idx FROM audit_contents WHERE action = 'audit.held' AND subject = ? ORDER BY idx DESC")
-    .pluck()
+  const unlinked = database.prepare('SELECT number, subject FROM audit_legal_holds WHERE held = ?')
+  const crashed = unlinked.all(UNWRITTEN) as { number: number; subject: string }[]
+  const sql = "SELECT idx FROM audit_contents WHERE action = 'audit.held' AND subject = ? ORDER BY idx DESC"
+  const events = database.prepare(sql).pluck()
   for (const { number, subject } of crashed) {
     const index = (events.all(subject) as number[]).find((at) => holdNumberAt(log, at) === number)
     if (index !== undefined) linkHoldToEvent(database, number, index)
@@ -96,10 +79,8 @@ export function relinkHoldsAfterCrash(log: AuditLog, database: Database): void {
 
 /** The number of subjects under legal hold. */
 export function countHeldSubjects(database: Database): number {
-  const count = database.prepare(
-    'SELECT count(DISTINCT subject) FROM audit_legal_holds WHERE released IS NULL',
-  )
-  return count.pluck().get() as number
+  const sql = 'SELECT count(DISTINCT subject) FROM audit_legal_holds WHERE released IS NULL'
+  return database.prepare(sql).pluck().get() as number
 }
 
 /** A legal hold that should be active according to the audit log, but whose database row was deleted or changed. */
@@ -110,19 +91,14 @@ interface MissingHold {
   readonly hold: number | undefined
 }
 
-/**
- * Finds legal holds that are active according to the audit log but not in the database. `tag` limits the search to one subject.
- */
+/** Finds legal holds that are active according to the audit log but not in the database. `tag` selects one subject. */
 export async function findMissingHolds(
-  { log, database, yielder }: { log: AuditLog; database: Database; yielder: EventLoopYielder },
+  { log, database, yielder }: Scan,
   tag?: string,
 ): Promise<MissingHold[]> {
-  const events = database
-    .prepare(
-      `SELECT idx, subject FROM audit_contents
-       WHERE action = 'audit.held' AND subject = coalesce(?, subject) ORDER BY idx`,
-    )
-    .all(tag ?? null) as { idx: number; subject: string }[]
+  const sql = `SELECT idx, subject FROM audit_contents
+    WHERE action = 'audit.held' AND subject = coalesce(?, subject) ORDER BY idx`
+  const events = database.prepare(sql).all(tag ?? null) as { idx: number; subject: string }[]
   const inForce = database.prepare(
     `SELECT 1 FROM audit_legal_holds WHERE subject = ? AND released IS NULL
      AND (held = ? OR (held = ${UNWRITTEN} AND number = ?))`,

@@ -1,16 +1,13 @@
-import { AskeeError, errorText, parse } from '@askee/core'
+import { parse } from '@askee/core'
 import { z } from 'zod'
+import { withErrorCode } from '../errors.ts'
 
 /** The jurisdiction of the people whom an event concerns. It determines which retention rule applies to the event. */
 export const regionSchema = z.enum(['EU', 'US', 'other'])
 export type RetentionJurisdiction = z.output<typeof regionSchema>
 
-/** A list of patterns for audit event actions, such as `consent.used`, `consent.*` or `*`. */
-const actions = z
-  .array(
-    z.string().regex(/^(\*|[a-z][a-z0-9-]*\.(\*|[a-z][a-z0-9-]*))$/, 'expected consent.used, consent.* or *'),
-  )
-  .min(1)
+const ACTION_PATTERN = /^(\*|[a-z][a-z0-9-]*\.(\*|[a-z][a-z0-9-]*))$/
+const actions = z.array(z.string().regex(ACTION_PATTERN, 'expected consent.used, consent.* or *')).min(1)
 const days = z.int().min(0).max(36_500)
 const name = z.string().regex(/^[a-z][a-z0-9-]{0,63}$/)
 const text = z.string().min(1).max(300)
@@ -35,10 +32,7 @@ export type RetentionRule = z.output<typeof retentionSchema>
 const evidenceSchema = z.discriminatedUnion('kind', [
   /** A rule that each event whose action is `act` must follow an event about the same subject whose action is `needs`. */
   z.strictObject({ kind: z.literal('before'), name, act: z.string(), needs: z.string(), source: text }),
-  /**
-   * A rule that an event whose action is `act` must occur at least every `days` days. The rule does not apply until the log is
-   * `days` days old.
-   */
+  /** A rule that an event whose action is `act` must occur every `days` days. It applies once the log is that old. */
   z.strictObject({ kind: z.literal('every'), name, act: z.string(), days: days.min(1), source: text }),
   /** Every entry older than `days` days must be covered by a cosigned checkpoint. */
   z.strictObject({ kind: z.literal('cosigned'), name, days: days.min(1), source: text }),
@@ -64,16 +58,9 @@ const profileSchema = z
   )
 export type ComplianceProfile = z.output<typeof profileSchema>
 
-/**
- * Validates a compliance profile.
- * @throws AskeeError `audit/profile`
- */
+/** Validates a compliance profile. @throws AskeeError `audit/profile` */
 export function parseProfile(data: unknown): ComplianceProfile {
-  try {
-    return parse(data, profileSchema)
-  } catch (cause) {
-    throw new AskeeError('audit/profile', `invalid compliance rules: ${errorText(cause)}`, {}, { cause })
-  }
+  return withErrorCode('audit/profile', 'invalid compliance rules', () => parse(data, profileSchema))
 }
 
 /** The retention rule for an action and region, if any. */
@@ -90,9 +77,6 @@ export function findRetentionRule(
 }
 
 function matches(pattern: string, action: string): boolean {
-  return (
-    pattern === '*' ||
-    pattern === action ||
-    (pattern.endsWith('.*') && action.startsWith(pattern.slice(0, -1)))
-  )
+  if (pattern === '*' || pattern === action) return true
+  return pattern.endsWith('.*') && action.startsWith(pattern.slice(0, -1))
 }

@@ -1,4 +1,4 @@
-import { AskeeError, type AuditEvent, type AuditReceipt, SerialQueue } from '@askee/core'
+import { AskeeError, type AuditReceipt, SerialQueue } from '@askee/core'
 import { isReservedAuditSubject } from '../removals/removal-event.ts'
 import { createSubjectHasher } from '../subject.ts'
 import { createEventLoopYielder } from '../yielder.ts'
@@ -16,10 +16,10 @@ import {
   type PurgeResult,
   purgeExpiredContents,
   type RetentionComponents,
+  resumeInterruptedRemoval,
 } from './remove.ts'
-import { resumeInterruptedRemoval } from './resume.ts'
 
-export type { ErasureResult, PurgeResult, RetentionComponents } from './remove.ts'
+export type { PurgeResult, RetentionComponents } from './remove.ts'
 
 const MAX_REASON = 200
 
@@ -93,12 +93,6 @@ export function createRetentionService(
       return work()
     })
 
-  const write = (
-    action: 'audit.held' | 'audit.released',
-    subject: string,
-    content: AuditEvent['content'],
-  ): Promise<AuditReceipt> => log.append({ action, subject, outcome: 'done', content })
-
   return {
     purge: (profile, region) => remove(() => purgeExpiredContents(components, profile, region)),
     async hold(subject, reason) {
@@ -106,7 +100,12 @@ export function createRetentionService(
       const hold = insertLegalHold(database, tagOf(subject))
       let receipt: AuditReceipt
       try {
-        receipt = await write('audit.held', subject, { reason, hold })
+        receipt = await log.append({
+          action: 'audit.held',
+          subject,
+          outcome: 'done',
+          content: { reason, hold },
+        })
       } catch (error) {
         deleteUnloggedHold(database, hold)
         throw error
@@ -116,13 +115,11 @@ export function createRetentionService(
     },
     async release(subject, hold, reason) {
       checkReason(reason)
-      await assertHoldReleasable(
-        { ...components, yielder: createEventLoopYielder(components) },
-        tagOf(subject),
-        hold,
-      )
+      const scan = { ...components, yielder: createEventLoopYielder(components) }
+      await assertHoldReleasable(scan, tagOf(subject), hold)
       // Log first, so that a crash retains too much rather than too little.
-      const receipt = await write('audit.released', subject, { reason, hold })
+      const content = { reason, hold }
+      const receipt = await log.append({ action: 'audit.released', subject, outcome: 'done', content })
       markHoldReleased(database, hold, receipt.index)
       return receipt
     },

@@ -1,91 +1,87 @@
-import { AskeeError, type AuditEvent, type Timestamp } from '@askee/core'
+import type { AuditEvent, Timestamp } from '@askee/core'
 import type { Database } from '@askee/store'
+import { attemptOr } from '../errors.ts'
 import type { AuditLog } from '../log.ts'
 import { LEGAL_HOLD_SUBJECTS_SQL } from '../schema.ts'
 import type { EventLoopYielder } from '../yielder.ts'
+import {
+  type ComplianceProfile,
+  findRetentionRule,
+  type RetentionJurisdiction,
+  regionSchema,
+} from './profile.ts'
 
+export const DAY_MS = 86_400_000
 /** Rows per query. */
 const PAGE = 128
 /** The cost of scanning one page of rows without decrypting them, in the work units of `EventLoopYielder`. */
 const PAGE_UNITS = 8
 
-/** A row of the `audit_contents` table without its ciphertext. */
-export interface ContentMetadata {
-  readonly idx: number
-  readonly subject: string
-  readonly action: string
-  readonly at: Timestamp
-  /** 1 if the subject is under legal hold. */
-  readonly isHeld: number
+export interface Scan {
+  readonly log: AuditLog
+  readonly database: Database
+  readonly yielder: EventLoopYielder
 }
 
-/** Iterates over the metadata of all event contents in log order, yielding to the event loop between pages. */
-export async function* scanContentRows(
-  database: Database,
-  yielder: EventLoopYielder,
-): AsyncGenerator<ContentMetadata> {
-  const page = database.prepare(
-    `SELECT idx, subject, action, at, subject IN (${LEGAL_HOLD_SUBJECTS_SQL}) AS isHeld
-     FROM audit_contents WHERE idx > ? ORDER BY idx LIMIT ${PAGE}`,
-  )
-  let after = -1
-  for (;;) {
-    const rows = page.all(after) as ContentMetadata[]
-    yield* rows
+/** A scan that applies a profile at the time `now`. `region` is assumed for events that name no valid one. */
+export interface ProfileScan extends Scan {
+  readonly profile: ComplianceProfile
+  readonly now: Timestamp
+  readonly region: RetentionJurisdiction
+}
+
+/** Iterates over the rows of `select` in log order from index `from`, yielding to the event loop between pages. */
+async function* scanRows<Row>({ database, yielder }: Scan, select: string, from = 0) {
+  const page = database.prepare(`${select} WHERE idx > ? ORDER BY idx LIMIT ${PAGE}`)
+  for (let after: number | undefined = from - 1; after !== undefined; ) {
+    const rows = page.all(after) as (Row & { idx: number })[]
+    for (const row of rows) yield row
     await yielder.spend(PAGE_UNITS)
-    const last = rows.at(-1)
-    if (last === undefined) return
-    after = last.idx
+    after = rows.at(-1)?.idx
   }
 }
 
-/** An encoded log entry and the keyed hash of its subject. `subject` is null if the entry's content was purged. */
-export interface EntryRow {
-  readonly idx: number
-  readonly entry: Uint8Array
-  readonly subject: string | null
+/** Iterates over the metadata of all event contents. `isHeld` is 1 if the subject is under legal hold. */
+export function scanContentRows(
+  scan: Scan,
+): AsyncGenerator<{ idx: number; subject: string; action: string; at: Timestamp; isHeld: number }> {
+  const isHeld = `subject IN (${LEGAL_HOLD_SUBJECTS_SQL})`
+  return scanRows(scan, `SELECT idx, subject, action, at, ${isHeld} AS isHeld FROM audit_contents`)
 }
 
-/** Iterates over entries from index `from`, yielding to the event loop between pages. */
-export async function* scanEntryRows(
-  database: Database,
-  yielder: EventLoopYielder,
+/** Iterates over the encoded entries. `subject` is the keyed hash of the subject, or null if the content was purged. */
+export function scanEntryRows(
+  scan: Scan,
   from = 0,
-): AsyncGenerator<EntryRow> {
-  const page = database.prepare(
-    `SELECT idx, entry, subject FROM audit_entries LEFT JOIN audit_contents USING (idx)
-     WHERE idx >= ? ORDER BY idx LIMIT ${PAGE}`,
-  )
-  let next = from
-  for (;;) {
-    const rows = page.all(next) as EntryRow[]
-    yield* rows
-    await yielder.spend(PAGE_UNITS)
-    const last = rows.at(-1)
-    if (last === undefined) return
-    next = last.idx + 1
+): AsyncGenerator<{ idx: number; entry: Uint8Array; subject: string | null }> {
+  const select = 'SELECT idx, entry, subject FROM audit_entries LEFT JOIN audit_contents USING (idx)'
+  return scanRows(scan, select, from)
+}
+
+/** Yields, in log order, the expired contents with the name of their rule. Skips those that are erased or under legal hold. */
+export async function* findExpiredContents(
+  scan: ProfileScan,
+): AsyncGenerator<{ rule: string; index: number }> {
+  const { log, yielder, profile, now, region } = scan
+  const shortest = Math.min(...profile.retention.map(({ mostDays }) => mostDays ?? Number.POSITIVE_INFINITY))
+  if (shortest === Number.POSITIVE_INFINITY) return
+  for await (const { idx, action, at, isHeld } of scanContentRows(scan)) {
+    if (isHeld === 1 || at >= now - shortest * DAY_MS) continue
+    await yielder.spend(1)
+    const event = tryReadEvent(log, idx)
+    if (event === 'erased' || event === 'purged') continue
+    const stated = event === 'damaged' ? undefined : event.content.region
+    const rule = findRetentionRule(profile, action, regionSchema.safeParse(stated).data ?? region)
+    if (rule?.mostDays != null && at < now - rule.mostDays * DAY_MS) yield { rule: rule.name, index: idx }
   }
 }
 
-/**
- * Returns the event at `index`, or why it is unreadable. A damaged event gives `damaged` instead of throwing, so that a scan can
- * continue.
- */
+/** Returns the event at `index`, or why it is unreadable. A damaged event does not throw, so that a scan can continue. */
 export function tryReadEvent(log: AuditLog, index: number): AuditEvent | 'erased' | 'purged' | 'damaged' {
-  try {
-    return log.read(index).event
-  } catch (error) {
-    if (error instanceof AskeeError) return 'damaged'
-    throw error
-  }
+  return attemptOr(() => log.read(index).event, 'damaged')
 }
 
 /** Whether the key that encrypts an entry's content was destroyed. */
 export function isEventErased(log: AuditLog, index: number): boolean {
-  try {
-    return log.content(index) === 'erased'
-  } catch (error) {
-    if (error instanceof AskeeError) return false
-    throw error
-  }
+  return attemptOr(() => log.content(index) === 'erased', false)
 }

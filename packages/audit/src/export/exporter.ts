@@ -1,8 +1,9 @@
-import { createHash, type Hash as Hashing } from 'node:crypto'
+import { createHash } from 'node:crypto'
 import { AskeeError, type Clock, encode, errorText, type Logger, parse, SerialQueue } from '@askee/core'
 import { type Identity, signDocument } from '@askee/keys'
 import type { Database } from '@askee/store'
 import { parseEntry, parseEventContent } from '../entry.ts'
+import { attempt, attemptOr } from '../errors.ts'
 import type { AuditLog } from '../log.ts'
 import { scanRemovalEvents } from '../removals/list.ts'
 import type { CheckpointService } from '../witness/checkpointing.ts'
@@ -71,16 +72,14 @@ export function createAuditExporter(components: AuditExporterComponents): AuditE
 
 async function make(components: AuditExporterComponents, request: ExportRequest): Promise<Uint8Array> {
   const { log, checkpointing, identity, clock, logger } = components
-  const signError = trySign(checkpointing)
+  const signed = attempt(() => checkpointing.sign())
+  const signError = signed instanceof AskeeError ? signed : undefined
   // An open alarm prevents signing, but earlier signed entries are needed as evidence just then.
   const signedSize = signError === undefined ? log.size() : (checkpointing.latest()?.size ?? 0)
   const { from, to } = checkRequest(request, signedSize, signError)
+  const { exporter, reason, content } = request
   const yielder = createEventLoopYielder(components)
-  const found = await collect(
-    components,
-    { ...request, from, to, ...(signError && { signedSize, signError }) },
-    yielder,
-  )
+  const found = await collect(components, { from, to, content, signedSize, signError }, yielder)
   if (signError === undefined) {
     // Sign after collecting, so that the checkpoint covers every removal event.
     checkpointing.sign()
@@ -102,29 +101,18 @@ async function make(components: AuditExporterComponents, request: ExportRequest)
     const { entry, hashes } = log.prove(index, checkpoint.size)
     file.add({ kind, index, entry, proof: [...hashes], content })
   }
+  const number = (found.newest?.number ?? 0) + 1
+  const common = { number, from, to, reason, exporter }
   const body: Omit<ExportFileTrailer, 'items'> = {
     v: 2,
     node: identity.id,
-    exporter: request.exporter,
-    reason: request.reason,
+    ...common,
     at: clock.now(),
-    from,
-    to,
-    number: (found.newest?.number ?? 0) + 1,
     ...(signError === undefined || unproven === 0 ? {} : { unproven }),
     note: checkpoint.note,
   }
   const digest = file.end((items) => signDocument(identity, EXPORT_SIGNATURE_DOMAIN, { ...body, items }))
-  const exported: ExportEventContent = {
-    number: body.number,
-    digest,
-    previous: found.newest?.digest ?? null,
-    from,
-    to,
-    reason: request.reason,
-    exporter: request.exporter,
-    content: request.content,
-  }
+  const exported: ExportEventContent = { ...common, digest, previous: found.newest?.digest ?? null, content }
   const bytes = await file.bytes(yielder)
   await log.append({ action: EXPORT_EVENT_ACTION, subject: SUBJECT, outcome: 'done', content: exported })
   return bytes
@@ -133,7 +121,7 @@ async function make(components: AuditExporterComponents, request: ExportRequest)
 /** Builds an export file, hashing each item as it is added, so that no call blocks the event loop for long. */
 class ExportFile {
   readonly #parts: Uint8Array[] = []
-  readonly #hash: Hashing = createHash('sha256')
+  readonly #hash = createHash('sha256')
   #bytes = 0
 
   constructor() {
@@ -175,36 +163,18 @@ class ExportFile {
   }
 }
 
-/** Signs a checkpoint of the log. Returns the error instead of throwing if an alarm or damage prevents that. */
-function trySign(checkpointing: CheckpointService): AskeeError | undefined {
-  try {
-    checkpointing.sign()
-    return undefined
-  } catch (error) {
-    if (error instanceof AskeeError) return error
-    throw error
-  }
-}
-
 type CollectedItem = Pick<ExportFileItem, 'kind' | 'index' | 'content'>
 
-interface CollectOptions {
-  readonly from: number
-  readonly to: number
-  readonly content: ExportRequest['content']
-  /** The number of entries that the last signed checkpoint covers. */
-  readonly signedSize?: number
+interface CollectOptions extends Required<Pick<ExportRequest, 'from' | 'to' | 'content'>> {
+  readonly signedSize: number
   /** The error that prevented signing a new checkpoint. Entries from index `signedSize` on are then not covered by any. */
-  readonly signError?: AskeeError
+  readonly signError: AskeeError | undefined
 }
 
-/**
- * Reads the entries to export, without their inclusion proofs. Call it before signing the export's checkpoint, so that the
- * checkpoint covers all those entries.
- */
+/** Reads the entries to export, without inclusion proofs. Call it before signing the checkpoint that must cover them all. */
 async function collect(
   components: AuditExporterComponents,
-  { from, to, content, signedSize = Number.POSITIVE_INFINITY, signError }: CollectOptions,
+  { from, to, content, signedSize, signError }: CollectOptions,
   yielder: EventLoopYielder,
 ): Promise<{ items: CollectedItem[]; newest: ExportEventContent | undefined }> {
   const { log } = components
@@ -230,11 +200,12 @@ async function collect(
           if (removed[removal.kind].has(at)) covered.push(at)
         }
       }
-      if (index >= signedSize) {
+      if (signError !== undefined && index >= signedSize) {
         // Without its removal event, the file would suggest that the content was tampered with.
         const unexplained = covered.find((at) => !explained.has(at))
-        if (unexplained !== undefined) throw unproven(unexplained, removal.kind, index, signError)
-        continue
+        if (unexplained === undefined) continue
+        const text = `entry ${unexplained} was ${removal.kind} by entry ${index}, which cannot be signed now (${signError.code}): leave it out with --from and --to, export --without-content, or accept the state first with askee audit accept --reason WHY`
+        throw new AskeeError('audit/export-held', text, { index: unexplained }, { cause: signError })
       }
       for (const at of covered) explained.add(at)
       if (covered.length > 0) items.push({ kind: 'removal', index, content: contentOf(log, index) })
@@ -244,27 +215,8 @@ async function collect(
 }
 
 function contentOf(log: AuditLog, index: number): ExportFileItem['content'] {
-  try {
-    return log.content(index)
-  } catch (error) {
-    // A damaged content must not block the export that is needed to investigate it.
-    if (error instanceof AskeeError) return 'damaged'
-    throw error
-  }
-}
-
-function unproven(
-  index: number,
-  kind: 'purged' | 'erased',
-  eventIndex: number,
-  signError: AskeeError | undefined,
-): AskeeError {
-  return new AskeeError(
-    'audit/export-held',
-    `entry ${index} was ${kind} by entry ${eventIndex}, which cannot be signed now (${signError?.code}): leave it out with --from and --to, export --without-content, or accept the state first with askee audit accept --reason WHY`,
-    { index },
-    { cause: signError },
-  )
+  // A damaged content must not block the export that is needed to investigate it.
+  return attemptOr(() => log.content(index), 'damaged')
 }
 
 function tooLarge(): AskeeError {
@@ -314,20 +266,16 @@ async function previousExports(
   { log, database }: AuditExporterComponents,
   yielder: EventLoopYielder,
 ): Promise<{ index: number; exported: ExportEventContent }[]> {
-  const indices = database
-    .prepare('SELECT idx FROM audit_contents WHERE action = ? ORDER BY idx DESC LIMIT ?')
-    .pluck()
-    .all(EXPORT_EVENT_ACTION, MAX_PREVIOUS_EXPORTS) as number[]
+  const sql = 'SELECT idx FROM audit_contents WHERE action = ? ORDER BY idx DESC LIMIT ?'
+  const indices = database.prepare(sql).pluck().all(EXPORT_EVENT_ACTION, MAX_PREVIOUS_EXPORTS) as number[]
   const events: { index: number; exported: ExportEventContent }[] = []
   for (const index of indices) {
     await yielder.spend(ITEM_UNITS)
     const { entry } = log.prove(index)
     const content = contentOf(log, index)
     if (typeof content === 'string') break
-    events.unshift({
-      index,
-      exported: parse(parseEventContent(content, parseEntry(entry)).content, exportEventContentSchema),
-    })
+    const event = parseEventContent(content, parseEntry(entry))
+    events.unshift({ index, exported: parse(event.content, exportEventContentSchema) })
   }
   return events
 }

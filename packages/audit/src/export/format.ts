@@ -1,5 +1,4 @@
-import { createHash } from 'node:crypto'
-import { AskeeError, bytesEqual, toHex, utf8 } from '@askee/core'
+import { AskeeError, bytesEqual, digestOf, utf8 } from '@askee/core'
 import { z } from 'zod'
 import { MAX_NOTE_CHARACTERS } from '../checkpoint.ts'
 import { MAX_DECRYPTED_CONTENT_BYTES, MAX_ENTRY_BYTES } from '../entry.ts'
@@ -12,9 +11,7 @@ export const MAX_EXPORT_ENTRIES = 20_000
 /** Maximum number of earlier exports that an export file lists. The list shows who has exported the log before. */
 export const MAX_PREVIOUS_EXPORTS = 100
 export const MAX_EXPORT_REASON_LENGTH = 500
-/**
- * Maximum number of items in a file: the log entries, one purge or erasure event per entry, and the records of earlier exports.
- */
+/** Maximum number of items in a file: the entries, one purge or erasure event per entry, and the records of earlier exports. */
 const MAX_ITEMS = 2 * MAX_EXPORT_ENTRIES + MAX_PREVIOUS_EXPORTS
 
 /** Domain separation string for an export's signature. */
@@ -66,10 +63,7 @@ export const exportFileTrailerSchema = z.strictObject({
   to: position,
   /** This export's sequence number, starting at 1. */
   number: z.int().min(1),
-  /**
-   * The number of earlier exports that were logged after this file's checkpoint, so that the file has no proof of them. This
-   * happens when an alarm prevents the node from signing a new checkpoint.
-   */
+  /** How many earlier exports were logged after this file's checkpoint, because an alarm prevented signing a new one. */
   unproven: z.int().min(1).optional(),
   /** Signed checkpoint with its cosignatures. */
   note: z.string().max(MAX_NOTE_CHARACTERS),
@@ -93,11 +87,6 @@ export const exportEventContentSchema = z.strictObject({
 })
 export type ExportEventContent = z.output<typeof exportEventContentSchema>
 
-/** The SHA-256 of an export file, as recorded in the log. */
-export function hashExportFile(file: Uint8Array): string {
-  return toHex(new Uint8Array(createHash('sha256').update(file).digest()))
-}
-
 /** Prefixes an export file's item or signed trailer with its type and length. */
 export function encodeExportFilePart(kind: 'item' | 'end', body: Uint8Array): Uint8Array {
   const framed = new Uint8Array(FRAME_BYTES + body.byteLength)
@@ -107,20 +96,12 @@ export function encodeExportFilePart(kind: 'item' | 'end', body: Uint8Array): Ui
   return framed
 }
 
-/** An export file split into its items and its trailer, which are not decoded yet. */
-export interface ExportFileParts {
-  readonly items: readonly Uint8Array[]
-  /** The signed trailer. */
-  readonly end: Uint8Array
-  /** SHA-256 of everything before the trailer. */
-  readonly digest: string
-}
-
 /**
- * Splits an export file into its items and its trailer, without decoding them.
+ * Splits an export file into its items and its signed trailer (`end`), without decoding them. `digest` is the SHA-256 of
+ * everything before the trailer.
  * @throws AskeeError `audit/export-too-large`, `audit/export-format`, `audit/export-truncated`
  */
-export function splitExportFile(file: Uint8Array): ExportFileParts {
+export function splitExportFile(file: Uint8Array): { items: Uint8Array[]; end: Uint8Array; digest: string } {
   if (file.byteLength > MAX_EXPORT_BYTES) {
     throw new AskeeError(
       'audit/export-too-large',
@@ -144,7 +125,7 @@ export function splitExportFile(file: Uint8Array): ExportFileParts {
     const body = file.subarray(start, start + length)
     if (kind === END) {
       if (start + length < file.byteLength) throw malformed('something was added after the end of the export')
-      return { items, end: body, digest: hashExportFile(file.subarray(0, at)) }
+      return { items, end: body, digest: digestOf(file.subarray(0, at)) }
     }
     if (items.push(body) > MAX_ITEMS) throw malformed(`an export has at most ${MAX_ITEMS} items`)
     at = start + length

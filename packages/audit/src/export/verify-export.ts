@@ -2,6 +2,7 @@ import {
   AskeeError,
   type AuditEvent,
   decode,
+  digestOf,
   errorCode,
   errorText,
   type NodeId,
@@ -12,13 +13,13 @@ import { verifyDocument } from '@askee/keys'
 import { z } from 'zod'
 import { type SignedCheckpoint, verifyAuditCheckpoint } from '../checkpoint.ts'
 import { type LogEntry, parseEntry, parseEventContent } from '../entry.ts'
+import { attempt } from '../errors.ts'
 import { leafHash, verifyInclusion } from '../merkle.ts'
 import { RemovedEntryTracker } from '../removals/coverage.ts'
 import {
   type ContentRemoval,
-  ERASURE_EVENT_ACTION,
   isEventContentRemovable,
-  PURGE_EVENT_ACTION,
+  isRemovalAction,
   parseRemoval,
 } from '../removals/removal-event.ts'
 import {
@@ -30,7 +31,6 @@ import {
   exportEventContentSchema,
   exportFileItemSchema,
   exportFileTrailerSchema,
-  hashExportFile,
   MAX_EXPORT_ITEM_BYTES,
   splitExportFile,
 } from './format.ts'
@@ -50,19 +50,10 @@ export interface ExportedEntry {
   readonly event: AuditEvent | 'erased' | 'purged' | 'withheld' | 'damaged'
 }
 
-export interface VerifiedExport {
+export interface VerifiedExport
+  extends Readonly<Pick<ExportFileTrailer, 'exporter' | 'reason' | 'at' | 'from' | 'to' | 'number'>> {
   readonly node: NodeId
-  readonly exporter: string
-  readonly reason: string
-  readonly at: Timestamp
-  readonly from: number
-  readonly to: number
-  /** This export's sequence number, starting at 1. */
-  readonly number: number
-  /**
-   * The number of earlier exports that were logged after this file's checkpoint, so that the file has no proof of them. This
-   * happens when an alarm prevents the node from signing a new checkpoint.
-   */
+  /** The number of earlier exports that the file cannot prove, because an alarm prevented signing a new checkpoint. */
   readonly unproven: number
   /** SHA-256 of the file, which the node's log also records. */
   readonly digest: string
@@ -95,11 +86,16 @@ export interface ExportedRemovalEvent {
  */
 export function verifyExport(file: Uint8Array, node?: NodeId): VerifiedExport {
   const unframed = splitExportFile(file)
-  const { body, signer } = parseTrailer(unframed.end)
+  const { body, signer } = checked('format', 'this is not an audit log export', () => {
+    const { body, signer } = decode(unframed.end, envelopeSchema, MAX_BODY_BYTES)
+    return { body: decode(body, exportFileTrailerSchema, MAX_BODY_BYTES), signer }
+  })
   if (node !== undefined && body.node !== node) {
     throw exportError('node', `this is an export of ${body.node}'s log, not of ${node}'s`)
   }
-  const checkpoint = parseCheckpoint(body.note)
+  const checkpoint = checked('checkpoint', 'the checkpoint in this export is invalid', () =>
+    verifyAuditCheckpoint(body.note),
+  )
   if (signer !== body.node || checkpoint.origin !== body.node) {
     throw exportError('node', `some parts of this export are not from ${body.node}`)
   }
@@ -117,39 +113,13 @@ export function verifyExport(file: Uint8Array, node?: NodeId): VerifiedExport {
       `${body.node} did not sign these entries: something in the file was changed`,
     )
   }
-  try {
-    verifyDocument(unframed.end, EXPORT_SIGNATURE_DOMAIN, exportFileTrailerSchema, {
-      maxBytes: MAX_BODY_BYTES,
-      signer: checkpoint.origin,
-    })
-  } catch (cause) {
-    throw exportError('signature', `${body.node} did not sign this export: ${errorText(cause)}`, { cause })
-  }
+  const options = { maxBytes: MAX_BODY_BYTES, signer: checkpoint.origin }
+  checked('signature', `${body.node} did not sign this export`, () =>
+    verifyDocument(unframed.end, EXPORT_SIGNATURE_DOMAIN, exportFileTrailerSchema, options),
+  )
   const { exporter, reason, at, from, to, number, unproven = 0 } = body
-  return {
-    node: checkpoint.origin,
-    exporter,
-    reason,
-    at,
-    from,
-    to,
-    number,
-    unproven,
-    digest: hashExportFile(file),
-    checkpoint,
-    entries,
-    previous,
-    removals,
-  }
-}
-
-function parseTrailer(document: Uint8Array): { body: ExportFileTrailer; signer: string } {
-  try {
-    const { body, signer } = decode(document, envelopeSchema, MAX_BODY_BYTES)
-    return { body: decode(body, exportFileTrailerSchema, MAX_BODY_BYTES), signer }
-  } catch (cause) {
-    throw exportError('format', `this is not an audit log export: ${errorText(cause)}`, { cause })
-  }
+  const trailer = { node: checkpoint.origin, exporter, reason, at, from, to, number, unproven }
+  return { ...trailer, digest: digestOf(file), checkpoint, entries, previous, removals }
 }
 
 const KINDS = ['entry', 'export', 'removal'] as const
@@ -169,18 +139,14 @@ function readItems(parts: readonly Uint8Array[], { size, root }: SignedCheckpoin
   const items: Items = { entry: [], export: [], removal: [] }
   let reached = 0
   for (const [i, part] of parts.entries()) {
-    let item: ExportFileItem
-    try {
-      item = decode(part, exportFileItemSchema, MAX_EXPORT_ITEM_BYTES)
-    } catch (cause) {
-      throw exportError('format', `item ${i} of this export is invalid: ${errorText(cause)}`, { cause })
-    }
+    const read = () => decode(part, exportFileItemSchema, MAX_EXPORT_ITEM_BYTES)
+    const item = checked('format', `item ${i} of this export is invalid`, read)
     const kind = KINDS.indexOf(item.kind)
     if (kind < reached) throw exportError('order', `item ${i} of this export is out of order`)
     reached = kind
     const { index, entry, proof } = item
     const isIncluded = verifyInclusion(leafHash(entry), index, size, proof, root)
-    items[item.kind].push({ index, isIncluded, read: readItem(item) })
+    items[item.kind].push({ index, isIncluded, read: attempt(() => parseItem(item)) })
   }
   return items
 }
@@ -191,32 +157,16 @@ function entryOrThrow({ read }: ReadItem): ExportedEntry {
   return read
 }
 
-function parseCheckpoint(note: string): SignedCheckpoint {
-  try {
-    return verifyAuditCheckpoint(note)
-  } catch (cause) {
-    throw exportError('checkpoint', `the checkpoint in this export is invalid: ${errorText(cause)}`, {
-      cause,
-    })
-  }
-}
-
-function checkRange(
-  { from, to }: ExportFileTrailer,
-  items: readonly ReadItem[],
-  { size }: SignedCheckpoint,
-): void {
+function checkRange({ from, to }: ExportFileTrailer, items: ReadItem[], { size }: SignedCheckpoint): void {
   if (from >= to || to > size)
     throw exportError('missing', `the checkpoint covers ${size} entries, not ${from} to ${to - 1}`)
   const present = new Set(items.map(({ index }) => index))
   for (let index = from; index < to; index++) {
-    if (!present.has(index)) throw exportError('missing', `entry ${index} was left out`, { index })
+    if (!present.has(index)) throw exportError('missing', `entry ${index} was left out`, index)
   }
   const misplaced = items.findIndex(({ index }, i) => index !== from + i)
   if (misplaced >= 0 || items.length !== to - from) {
-    throw exportError('order', `the entries are not consecutive at ${from + misplaced}`, {
-      index: from + misplaced,
-    })
+    throw exportError('order', `the entries are not consecutive at ${from + misplaced}`, from + misplaced)
   }
 }
 
@@ -228,23 +178,14 @@ function checkInclusion(items: Items): void {
   if (all.length > 1 && outside.length === all.length) {
     throw exportError('root', 'none of the entries is in the tree that the checkpoint signed')
   }
-  throw exportError('entry', `entry ${first.index} is not the one in the log`, { index: first.index })
+  throw exportError('entry', `entry ${first.index} is not the one in the log`, first.index)
 }
 
-function readItem({ index, entry: bytes, content }: ExportFileItem): ExportedEntry | AskeeError {
-  let entry: LogEntry
-  try {
-    entry = parseEntry(bytes)
-  } catch (cause) {
-    return exportError('entry', `entry ${index} is invalid: ${errorText(cause)}`, { index, cause })
-  }
+function parseItem({ index, entry: bytes, content }: ExportFileItem): ExportedEntry {
+  const entry = checked('entry', `entry ${index} is invalid`, () => parseEntry(bytes), index)
   if (typeof content === 'string') return { index, entry, event: content }
-  try {
-    return { index, entry, event: parseEventContent(content, entry) }
-  } catch (cause) {
-    const text = `the content of entry ${index} is not what was written: ${errorText(cause)}`
-    return exportError('content', text, { index, cause })
-  }
+  const text = `the content of entry ${index} is not what was written`
+  return { index, entry, event: checked('content', text, () => parseEventContent(content, entry), index) }
 }
 
 /**
@@ -252,30 +193,18 @@ function readItem({ index, entry: bytes, content }: ExportFileItem): ExportedEnt
  * @param entries the entries that the export was asked for
  * @param added further events, which the exporter included to explain missing contents
  */
-function removalsOf(
-  entries: readonly ExportedEntry[],
-  added: readonly ExportedEntry[],
-): VerifiedExport['removals'] {
+function removalsOf(entries: ExportedEntry[], added: ExportedEntry[]): ExportedRemovalEvent[] {
   const events = new Map<number, ExportedRemovalEvent>()
   for (const [i, { index, entry, event }] of [...added, ...entries].entries()) {
-    const isRemoval =
-      typeof event !== 'string' &&
-      (entry.action === PURGE_EVENT_ACTION || entry.action === ERASURE_EVENT_ACTION)
+    const isRemoval = typeof event !== 'string' && isRemovalAction(entry.action)
     if (!isRemoval && i >= added.length) continue
-    try {
+    const read = (): ContentRemoval => {
       const removal = isRemoval ? parseRemoval(index, event) : undefined
       if (removal === undefined) throw new AskeeError('audit/removal', 'it is not a removal')
-      events.set(index, { index, at: entry.at, removal })
-    } catch (cause) {
-      throw exportError(
-        'removal',
-        `entry ${index} does not say which contents were removed: ${errorText(cause)}`,
-        {
-          index,
-          cause,
-        },
-      )
+      return removal
     }
+    const text = `entry ${index} does not say which contents were removed`
+    events.set(index, { index, at: entry.at, removal: checked('removal', text, read, index) })
   }
   return [...events.values()].sort((a, b) => a.index - b.index)
 }
@@ -299,9 +228,8 @@ function checkRemovedContents(
       event === 'damaged'
         ? 'it was damaged and cannot be read'
         : `it is marked as ${event}, but no act in this export records its removal`
-    throw new AskeeError('audit/content-missing', `the content of entry ${index} is missing: ${why}`, {
-      index,
-    })
+    const text = `the content of entry ${index} is missing: ${why}`
+    throw new AskeeError('audit/content-missing', text, { index })
   }
 }
 
@@ -313,16 +241,10 @@ function checkCustody(
 ): VerifiedExport['previous'] {
   const events = previous.map(({ entry, event, index }) => {
     if (typeof event === 'string' || entry.action !== EXPORT_EVENT_ACTION || index >= size) {
-      throw exportError('custody', `entry ${index} does not say that an export was made`, { index })
+      throw exportError('custody', `entry ${index} does not say that an export was made`, index)
     }
-    try {
-      return { index, ...parse(event.content, exportEventContentSchema) }
-    } catch (cause) {
-      throw exportError('custody', `entry ${index} is not a valid export record: ${errorText(cause)}`, {
-        index,
-        cause,
-      })
-    }
+    const read = () => parse(event.content, exportEventContentSchema)
+    return { index, ...checked('custody', `entry ${index} is not a valid export record`, read, index) }
   })
   const proven = number - unproven
   for (const [i, record] of events.entries()) {
@@ -330,26 +252,25 @@ function checkCustody(
     const follows =
       record.number === proven - events.length + i &&
       (before === undefined || record.previous === before.digest)
-    if (!follows)
-      throw exportError('custody', `export ${record.number} does not follow the one before it`, {
-        index: record.index,
-      })
+    if (follows) continue
+    throw exportError('custody', `export ${record.number} does not follow the one before it`, record.index)
   }
   if (events.length === 0 && proven !== 1)
     throw exportError('custody', `the exports before number ${number} are not named`)
   return events
 }
 
-function exportError(
-  what: string,
-  text: string,
-  { index, cause }: { index?: number; cause?: unknown } = {},
-): AskeeError {
-  const code = cause === undefined ? undefined : errorCode(cause)
-  return new AskeeError(
-    `audit/export-${what}`,
-    text,
-    { ...(index === undefined ? {} : { index }), ...(code === undefined ? {} : { code }) },
-    { cause },
-  )
+/** Runs one step of the verification, and wraps whatever it throws in an `audit/export-*` error that starts with `text`. */
+function checked<T>(what: string, text: string, step: () => T, index?: number): T {
+  try {
+    return step()
+  } catch (cause) {
+    throw exportError(what, `${text}: ${errorText(cause)}`, index, cause)
+  }
+}
+
+function exportError(what: string, text: string, index?: number, cause?: unknown): AskeeError {
+  const code = errorCode(cause)
+  const details = { ...(index === undefined ? {} : { index }), ...(code === undefined ? {} : { code }) }
+  return new AskeeError(`audit/export-${what}`, text, details, { cause })
 }

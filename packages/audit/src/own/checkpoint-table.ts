@@ -10,10 +10,7 @@ const PERIOD_MS = 30 * DAY_MS
 /** Pruning keeps the last checkpoint that each recent witness cosigned, for up to this many witnesses. */
 const WITNESSES_KEPT = 64
 
-/**
- * Selects only the newest cosignatures, for speed. Missing an older one is harmless: that witness tells the node which checkpoint
- * it last cosigned when the node next asks it to cosign.
- */
+/** Selects only the newest cosignatures, for speed. A witness whose older one is missed returns its checkpoint when asked. */
 const RECENT_COSIGNATURES = 'SELECT size, witness FROM audit_cosignatures ORDER BY size DESC LIMIT 1000'
 
 export interface CheckpointRow {
@@ -30,30 +27,19 @@ export class CheckpointTable {
   }
 
   newest(): CheckpointRow | undefined {
-    const select = this.#database.prepare(
-      'SELECT size, note FROM audit_checkpoints ORDER BY size DESC LIMIT 1',
-    )
-    return select.get() as CheckpointRow | undefined
+    return this.#row('ORDER BY size DESC LIMIT 1')
   }
 
   /** The newest checkpoint of at least `size` entries, preferring cosigned ones. */
   covering(size: number): SignedCheckpoint | undefined {
-    const row = this.#database
-      .prepare(
-        `SELECT size, note FROM audit_checkpoints WHERE size >= ?
-         ORDER BY size IN (SELECT size FROM audit_cosignatures) DESC, size DESC LIMIT 1`,
-      )
-      .get(size) as CheckpointRow | undefined
-    return row === undefined ? undefined : this.open(row)
+    const order = 'size IN (SELECT size FROM audit_cosignatures) DESC, size DESC'
+    const row = this.#row(`WHERE size >= ? ORDER BY ${order} LIMIT 1`, size)
+    return row && this.open(row)
   }
 
   cosigned(): SignedCheckpoint | undefined {
-    const row = this.#database
-      .prepare(
-        `SELECT size, note FROM audit_checkpoints WHERE size = (SELECT max(size) FROM audit_cosignatures)`,
-      )
-      .get() as CheckpointRow | undefined
-    const checkpoint = row === undefined ? undefined : this.open(row)
+    const row = this.#row('WHERE size = (SELECT max(size) FROM audit_cosignatures)')
+    const checkpoint = row && this.open(row)
     return checkpoint?.cosignatures.length === 0 ? undefined : checkpoint
   }
 
@@ -71,9 +57,8 @@ export class CheckpointTable {
   }
 
   addCosignature(size: number, witness: NodeId, line: string): void {
-    this.#database
-      .prepare('INSERT OR IGNORE INTO audit_cosignatures VALUES (?, ?, ?)')
-      .run(size, witness, line)
+    const insert = this.#database.prepare('INSERT OR IGNORE INTO audit_cosignatures VALUES (?, ?, ?)')
+    insert.run(size, witness, line)
   }
 
   witnessesOf(size: number): NodeId[] {
@@ -88,10 +73,8 @@ export class CheckpointTable {
 
   /** The log size of the newest checkpoint that the peer cosigned, or 0. */
   lastCosignedBy(peer: NodeId): number {
-    const select = this.#database
-      .prepare(`SELECT max(size) FROM (${RECENT_COSIGNATURES}) WHERE witness = ?`)
-      .pluck()
-    return (select.get(peer) as number | null) ?? 0
+    const select = this.#database.prepare(`SELECT max(size) FROM (${RECENT_COSIGNATURES}) WHERE witness = ?`)
+    return (select.pluck().get(peer) as number | null) ?? 0
   }
 
   /**
@@ -114,22 +97,19 @@ export class CheckpointTable {
       )`
     const database = this.#database
     const before = now - HOUR_MS
-    const count = database
-      .prepare(`SELECT count(*) FROM audit_checkpoints WHERE ${isSuperseded}`)
-      .pluck()
-      .get(before)
-    if (count === 0) return 0
+    const count = database.prepare(`SELECT count(*) FROM audit_checkpoints WHERE ${isSuperseded}`)
+    if (count.pluck().get(before) === 0) return 0
+    const purge = (table: string, where: string, ...parameters: number[]): number =>
+      purgeRows(database, { table, where, parameters, reason: 'superfluous checkpoints', at: now })
     return database.transaction(() => {
-      const order = { reason: 'superfluous checkpoints', at: now }
-      const rows = purgeRows(database, {
-        ...order,
-        table: 'audit_checkpoints',
-        where: isSuperseded,
-        parameters: [before],
-      })
-      const where = 'size NOT IN (SELECT size FROM audit_checkpoints)'
-      purgeRows(database, { ...order, table: 'audit_cosignatures', where, parameters: [] })
+      const rows = purge('audit_checkpoints', isSuperseded, before)
+      purge('audit_cosignatures', 'size NOT IN (SELECT size FROM audit_checkpoints)')
       return rows
     })()
+  }
+
+  #row(clauses: string, ...values: number[]): CheckpointRow | undefined {
+    const select = this.#database.prepare(`SELECT size, note FROM audit_checkpoints ${clauses}`)
+    return select.get(...values) as CheckpointRow | undefined
   }
 }

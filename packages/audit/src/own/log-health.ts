@@ -2,7 +2,8 @@ import { AskeeError, bytesEqual, type Clock, errorText, type Logger, type NodeId
 import type { Database } from '@askee/store'
 import { type SignedCheckpoint, verifyAuditCheckpoint } from '../checkpoint.ts'
 import type { AuditLog } from '../log.ts'
-import { type AlarmCode, AlarmStore, type AuditAlarm } from './alarms.ts'
+import { type AlarmCode, type AuditAlarm, createAlarmStore } from './alarms.ts'
+import { CheckpointTable } from './checkpoint-table.ts'
 import type { FormerLog, LogStartRecord } from './log-start-record.ts'
 import type { LogStartStore } from './log-start-store.ts'
 import { findStoreRollback } from './store-fingerprints.ts'
@@ -28,10 +29,7 @@ export interface LogHealthTracker {
   assertGood(): void
   /** @throws AskeeError `audit/nothing-to-accept` if no alarm is open */
   assertHeld(): void
-  /**
-   * Compares the log and the databases with the newest checkpoint that this node has stored. Also writes to the audit log any
-   * alarm that is missing there because of a crash.
-   */
+  /** Compares the log and the databases with the newest stored checkpoint, and logs any alarm that a crash left unlogged. */
   checkOwn(): void
   /** Retries storing the alarms whose writes failed. Call it periodically. */
   settle(): void
@@ -54,109 +52,20 @@ export interface LogHealthTracker {
 }
 
 export function createLogHealthTracker(components: LogHealthTrackerComponents): LogHealthTracker {
-  return new LogHealthMonitor(components)
-}
+  const { log, database, beginnings: startRecords, node, stores = [], clock, logger } = components
+  const store = createAlarmStore(components)
+  const listeners = new Set<(alarm: AuditAlarm) => void>()
+  const currentLog = (): string => startRecords.current().log
 
-class LogHealthMonitor implements LogHealthTracker {
-  readonly #components: LogHealthTrackerComponents
-  readonly #alarms: AlarmStore
-  readonly #listeners = new Set<(alarm: AuditAlarm) => void>()
-
-  constructor(components: LogHealthTrackerComponents) {
-    this.#components = components
-    this.#alarms = new AlarmStore(components)
-  }
-
-  alarms(): readonly AuditAlarm[] {
-    return this.#alarms.of(this.#components.beginnings.current().log)
-  }
-
-  isHeld(): boolean {
-    return this.alarms().length > 0
-  }
-
-  assertGood(): void {
-    const [first] = this.alarms()
-    if (first === undefined) return
-    throw new AskeeError(
-      first.code,
-      `${first.text}. Nothing new is granted or taken on, and nothing removed from the log. If you copied the data directory to set up another machine, stop that copy and give it a new, empty data directory: each machine needs its own. Otherwise put the newest copy back, or accept this state with askee audit accept --reason WHY.`,
-    )
-  }
-
-  assertHeld(): void {
-    if (this.isHeld()) return
-    throw new AskeeError('audit/nothing-to-accept', 'this log has no open alarm: there is nothing to accept')
-  }
-
-  settle(): void {
-    this.#alarms.settle()
-  }
-
-  checkOwn(): void {
-    const { database, beginnings, logger } = this.#components
-    try {
-      this.#alarms.logMissing(beginnings.current().log)
-    } catch (error) {
-      logger.error({ error: errorText(error) }, 'audit: the alarms in the log could not be read')
-    }
-    const note = database
-      .prepare('SELECT note FROM audit_checkpoints ORDER BY size DESC LIMIT 1')
-      .pluck()
-      .get()
-    if (note === undefined) return
-    try {
-      const checkpoint = verifyAuditCheckpoint(note as string)
-      if (checkpoint.log === beginnings.current().log) this.#compare(checkpoint, null)
-    } catch (error) {
-      // A damaged checkpoint must not prevent startup. `verifyLog` reports it.
-      logger.error({ error: errorText(error) }, 'audit: the newest checkpoint is damaged')
-    }
-  }
-
-  judge(note: string, witness: NodeId): boolean {
-    const { node, beginnings } = this.#components
-    const checkpoint = verifyAuditCheckpoint(note)
-    if (checkpoint.origin !== node) {
-      throw new AskeeError(
-        'audit/origin',
-        `${witness} showed a checkpoint of ${checkpoint.origin}, not of this node`,
-      )
-    }
-    if (checkpoint.log === beginnings.current().log) return this.#compare(checkpoint, witness)
-    if (beginnings.knows(checkpoint.log)) return true
-    this.#raise(
-      'audit/log-anew',
-      witness,
-      `this node had a log of ${checkpoint.size} entries that is not here: it was lost, or the data directory was recreated`,
-      note,
-    )
+  function raise(code: AlarmCode, witness: NodeId | null, text: string, note: string | null): false {
+    const alarm: AuditAlarm = { code, witness, text, note, at: clock.now() }
+    if (!store.add(currentLog(), alarm)) return false
+    logger.error({ code, witness }, `audit: ${text}`)
+    for (const listener of listeners) listener(alarm)
     return false
   }
 
-  convicted(log: string, from: NodeId, text: string): void {
-    if (log === this.#components.beginnings.current().log) this.#raise('audit/convicted', from, text, null)
-  }
-
-  async accept(reason: string): Promise<LogStartRecord> {
-    const { beginnings } = this.#components
-    this.assertHeld()
-    const alarms = this.alarms()
-    const former = alarms.flatMap(({ note }): FormerLog[] => {
-      if (note === null) return []
-      const { log, size } = verifyAuditCheckpoint(note)
-      return log === '' ? [] : [{ log, size }]
-    })
-    return beginnings.begin(reason, former)
-  }
-
-  onAlarm(listener: (alarm: AuditAlarm) => void): () => void {
-    this.#listeners.add(listener)
-    return () => this.#listeners.delete(listener)
-  }
-
-  #compare({ size, root, extensions, note }: SignedCheckpoint, witness: NodeId | null): boolean {
-    const { log, stores = [] } = this.#components
+  function compare({ size, root, extensions, note }: SignedCheckpoint, witness: NodeId | null): boolean {
     // A witness's checkpoint cannot distinguish a restored directory from a second copy that also ran.
     const cloned = 'either a copy of this data directory runs or ran elsewhere'
     if (size > log.size()) {
@@ -164,26 +73,81 @@ class LogHealthMonitor implements LogHealthTracker {
         witness === null
           ? `the log had ${size} entries and has ${log.size()} now: it was rolled back`
           : `another node has seen ${size} entries of this log, and this machine has ${log.size()}: ${cloned}, or an older copy was restored here`
-      return this.#raise('audit/rolled-back', witness, text, note)
+      return raise('audit/rolled-back', witness, text, note)
     }
     if (!bytesEqual(log.root(size), root)) {
       const text =
         witness === null
           ? `the log's first ${size} entries have changed`
           : `the first ${size} entries of this log differ from those that another node has seen: ${cloned}, or the log was changed`
-      return this.#raise('audit/forked', witness, text, note)
+      return raise('audit/forked', witness, text, note)
     }
     const older = findStoreRollback(stores, extensions)
-    if (older === undefined) return true
-    return this.#raise(older.code as AlarmCode, witness, older.message, note)
+    return older === undefined || raise(older.code as AlarmCode, witness, older.message, note)
   }
 
-  #raise(code: AlarmCode, witness: NodeId | null, text: string, note: string | null): false {
-    const { beginnings, clock, logger } = this.#components
-    const alarm: AuditAlarm = { code, witness, text, note, at: clock.now() }
-    if (!this.#alarms.add(beginnings.current().log, alarm)) return false
-    logger.error({ code, witness }, `audit: ${text}`)
-    for (const listener of this.#listeners) listener(alarm)
-    return false
+  const tracker: LogHealthTracker = {
+    alarms: () => store.of(currentLog()),
+    isHeld: () => tracker.alarms().length > 0,
+    assertGood() {
+      const [first] = tracker.alarms()
+      if (first === undefined) return
+      throw new AskeeError(
+        first.code,
+        `${first.text}. Nothing new is granted or taken on, and nothing removed from the log. If you copied the data directory to set up another machine, stop that copy and give it a new, empty data directory: each machine needs its own. Otherwise put the newest copy back, or accept this state with askee audit accept --reason WHY.`,
+      )
+    },
+    assertHeld() {
+      if (tracker.isHeld()) return
+      throw new AskeeError(
+        'audit/nothing-to-accept',
+        'this log has no open alarm: there is nothing to accept',
+      )
+    },
+    settle: store.settle,
+    checkOwn() {
+      try {
+        store.logMissing(currentLog())
+      } catch (error) {
+        logger.error({ error: errorText(error) }, 'audit: the alarms in the log could not be read')
+      }
+      const newest = new CheckpointTable(database).newest()
+      if (newest === undefined) return
+      try {
+        const checkpoint = verifyAuditCheckpoint(newest.note)
+        if (checkpoint.log === currentLog()) compare(checkpoint, null)
+      } catch (error) {
+        // A damaged checkpoint must not prevent startup. `verifyLog` reports it.
+        logger.error({ error: errorText(error) }, 'audit: the newest checkpoint is damaged')
+      }
+    },
+    judge(note, witness) {
+      const checkpoint = verifyAuditCheckpoint(note)
+      const { origin, size } = checkpoint
+      if (origin !== node) {
+        throw new AskeeError('audit/origin', `${witness} showed a checkpoint of ${origin}, not of this node`)
+      }
+      if (checkpoint.log === currentLog()) return compare(checkpoint, witness)
+      if (startRecords.knows(checkpoint.log)) return true
+      const text = `this node had a log of ${size} entries that is not here: it was lost, or the data directory was recreated`
+      return raise('audit/log-anew', witness, text, note)
+    },
+    convicted(name, from, text) {
+      if (name === currentLog()) raise('audit/convicted', from, text, null)
+    },
+    async accept(reason) {
+      tracker.assertHeld()
+      const former = tracker.alarms().flatMap(({ note }): FormerLog[] => {
+        if (note === null) return []
+        const { log, size } = verifyAuditCheckpoint(note)
+        return log === '' ? [] : [{ log, size }]
+      })
+      return startRecords.begin(reason, former)
+    },
+    onAlarm(listener) {
+      listeners.add(listener)
+      return () => listeners.delete(listener)
+    },
   }
+  return tracker
 }

@@ -1,7 +1,8 @@
-import { AskeeError, errorText, type NodeId, type Timestamp } from '@askee/core'
+import { AskeeError, type NodeId, type Timestamp } from '@askee/core'
 import { type Identity, publicKeyFromNodeId, signDocument, verifyDocument } from '@askee/keys'
 import { z } from 'zod'
 import { LOG_NAME_PATTERN } from '../checkpoint.ts'
+import { withErrorCode } from '../errors.ts'
 
 const DOMAIN = 'askee/audit/beginning/1'
 /** Maximum size of a signed start record. */
@@ -52,8 +53,7 @@ export function signLogStartRecord(
   owner: Identity,
   record: Omit<LogStartRecord, 'owner' | 'bytes'>,
 ): LogStartRecord {
-  const { success } = reason.safeParse(record.reason)
-  if (!success) {
+  if (!reason.safeParse(record.reason).success) {
     throw new AskeeError('audit/reason', `expected a reason of one line, 1 to ${MAX_REASON} characters`)
   }
   const { node, log, at, former } = record
@@ -61,24 +61,13 @@ export function signLogStartRecord(
   return verifyLogStartRecord(signDocument(owner, DOMAIN, body))
 }
 
-/**
- * Parses a log start record and verifies its signature.
- * @throws AskeeError `audit/beginning`
- */
+/** Parses a log start record and verifies its signature. @throws AskeeError `audit/beginning` */
 export function verifyLogStartRecord(bytes: Uint8Array): LogStartRecord {
-  try {
-    const { signer, value } = verifyDocument(bytes, DOMAIN, startRecordSchema, {
-      maxBytes: MAX_START_RECORD_BYTES,
-    })
+  return withErrorCode('audit/beginning', 'not a signed statement that a log begins', () => {
+    const options = { maxBytes: MAX_START_RECORD_BYTES }
+    const { signer, value } = verifyDocument(bytes, DOMAIN, startRecordSchema, options)
     publicKeyFromNodeId(value.node)
     const { node, log, at, reason, former } = value
     return { owner: signer, node: node as NodeId, log, at, reason, former, bytes }
-  } catch (cause) {
-    throw new AskeeError(
-      'audit/beginning',
-      `not a signed statement that a log begins: ${errorText(cause)}`,
-      {},
-      { cause },
-    )
-  }
+  })
 }

@@ -48,15 +48,19 @@ export async function openLogStartStore(components: LogStartStoreComponents): Pr
   const { database, log, owner, node, clock, random } = components
   const rows = database.prepare('SELECT statement FROM audit_beginnings ORDER BY number').pluck()
   const all = (rows.all() as Uint8Array[]).map((bytes) => verifyLogStartRecord(Uint8Array.from(bytes)))
-  const ended = new FormerLogs(database)
+  const markEnded = (former: readonly FormerLog[]): void => {
+    const insert = database.prepare('INSERT OR IGNORE INTO audit_former VALUES (?, ?)')
+    for (const { log, size } of former) insert.run(log, size)
+  }
+  const endedSize = (name: string) =>
+    database.prepare('SELECT size FROM audit_former WHERE log = ?').pluck().get(name) as number | undefined
   // Backfill from records that predate the table of former logs.
-  for (const { former } of all) ended.add(former)
+  for (const { former } of all) markEnded(former)
   const begin = async (reason: string, more: readonly FormerLog[]): Promise<LogStartRecord> => {
     const name = toHex(random.bytes(NAME_BYTES))
-    const former = merge(
-      all.map((own) => ({ log: own.log, size: log.size() })),
-      more,
-    )
+    const own = all.map((record) => ({ log: record.log, size: log.size() }))
+    // Put the latest log last, so that it is never truncated away: up-to-date witnesses track it.
+    const former = deduplicate([...own, ...more, ...own.slice(-1)])
     const named = former.slice(-MAX_FORMER_LOGS)
     const record = signLogStartRecord(owner, { node, log: name, at: clock.now(), reason, former: named })
     await log.append({
@@ -66,7 +70,7 @@ export async function openLogStartStore(components: LogStartStoreComponents): Pr
       content: { log: name, reason, former: named.map((one) => `${one.log}:${one.size}`).join(' ') },
     })
     database.transaction(() => {
-      ended.add(former)
+      markEnded(former)
       database.prepare('INSERT INTO audit_beginnings (statement) VALUES (?)').run(record.bytes)
     })()
     all.push(record)
@@ -76,57 +80,24 @@ export async function openLogStartStore(components: LogStartStoreComponents): Pr
   const current = (): LogStartRecord => all.at(-1) as LogStartRecord
   return {
     current,
-    knows: (name) => name === '' || all.some((own) => own.log === name) || ended.has(name),
+    knows: (name) => name === '' || all.some((own) => own.log === name) || endedSize(name) !== undefined,
     naming(name) {
       const { log: own, at, reason, former, bytes } = current()
       if (name === '' || name === own || former.some((one) => one.log === name)) return bytes
-      const named = [...former.slice(1 - MAX_FORMER_LOGS), { log: name, size: ended.sizeOf(name) }]
+      const named = [...former.slice(1 - MAX_FORMER_LOGS), { log: name, size: endedSize(name) ?? 0 }]
       return signLogStartRecord(owner, { node, log: own, at, reason, former: named }).bytes
     },
     begin,
   }
 }
 
-/** The table of all logs that the owner has ended. */
-class FormerLogs {
-  readonly #database: Database
-
-  constructor(database: Database) {
-    this.#database = database
-  }
-
-  add(former: readonly FormerLog[]): void {
-    const insert = this.#database.prepare('INSERT OR IGNORE INTO audit_former VALUES (?, ?)')
-    for (const { log, size } of former) insert.run(log, size)
-  }
-
-  has(log: string): boolean {
-    return this.#database.prepare('SELECT 1 FROM audit_former WHERE log = ?').get(log) !== undefined
-  }
-
-  sizeOf(log: string): number {
-    const size = this.#database.prepare('SELECT size FROM audit_former WHERE log = ?').pluck().get(log)
-    return (size as number | undefined) ?? 0
-  }
-}
-
-/**
- * Merges two lists of ended logs. A log that is in both lists keeps the larger of its two sizes. The log that this node used last
- * is placed at the end.
- */
-function merge(own: readonly FormerLog[], more: readonly FormerLog[]): FormerLog[] {
+/** Lists each log once, at its last position and with its largest size. */
+function deduplicate(logs: readonly FormerLog[]): FormerLog[] {
   const sizes = new Map<string, number>()
-  for (const { log, size } of [...own, ...more]) {
+  for (const { log, size } of logs) {
     const known = sizes.get(log) ?? 0
     sizes.delete(log)
     sizes.set(log, Math.max(size, known))
-  }
-  // Put the latest log last, so that it is never truncated away: up-to-date witnesses track it.
-  const last = own.at(-1)
-  if (last !== undefined) {
-    const size = sizes.get(last.log) ?? last.size
-    sizes.delete(last.log)
-    sizes.set(last.log, size)
   }
   return [...sizes].map(([log, size]) => ({ log, size }))
 }

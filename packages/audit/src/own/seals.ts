@@ -1,9 +1,9 @@
-import { AskeeError, type Clock, errorText, type NodeId, type Timestamp } from '@askee/core'
+import type { Clock, NodeId } from '@askee/core'
 import { computeKeyId, type Identity, publicKeyFromNodeId, signDocument, verifyDocument } from '@askee/keys'
 import type { Database } from '@askee/store'
 import { z } from 'zod'
+import { withErrorCode } from '../errors.ts'
 import type { AuditLog } from '../log.ts'
-import type { Hash } from '../merkle.ts'
 
 const DOMAIN = 'askee/audit/seal/1'
 const MAX_SEAL_BYTES = 512
@@ -22,14 +22,9 @@ const sealSchema = z.strictObject({
  * Anyone who wrote down the destroyed key's ID can detect later changes to the signed entries, even by an attacker who has all
  * current keys.
  */
-export interface LogSeal {
-  readonly node: NodeId
+export interface LogSeal extends Readonly<z.output<typeof sealSchema>> {
   /** The ID of the audit key that signed this seal. */
   readonly key: string
-  readonly at: Timestamp
-  readonly size: number
-  readonly root: Hash
-  readonly next: string
 }
 
 export interface LogSealingComponents {
@@ -40,11 +35,8 @@ export interface LogSealingComponents {
 }
 
 /** Signs and stores the log's current size and root with an audit key. `next` is the ID of that key's successor. */
-export function sealLog(
-  { log, database, node, clock }: LogSealingComponents,
-  key: Identity,
-  next: string,
-): void {
+export function sealLog(components: LogSealingComponents, key: Identity, next: string): void {
+  const { log, database, node, clock } = components
   const size = log.size()
   const statement = signDocument(key, DOMAIN, {
     v: 1,
@@ -57,23 +49,10 @@ export function sealLog(
   database.prepare('INSERT INTO audit_seals (size, statement) VALUES (?, ?)').run(size, statement)
 }
 
-/**
- * Parses a seal of the audit log and verifies its signature.
- * @throws AskeeError `audit/seal`
- */
+/** Parses a seal of the audit log and verifies its signature. @throws AskeeError `audit/seal` */
 export function verifyLogSeal(bytes: Uint8Array): LogSeal {
-  try {
+  return withErrorCode('audit/seal', 'not a seal of a log', () => {
     const { signer, value } = verifyDocument(bytes, DOMAIN, sealSchema, { maxBytes: MAX_SEAL_BYTES })
-    const { node, at, size, root, next } = value
-    return {
-      node: node as NodeId,
-      key: computeKeyId('audit', publicKeyFromNodeId(signer)),
-      at,
-      size,
-      root,
-      next,
-    }
-  } catch (cause) {
-    throw new AskeeError('audit/seal', `not a seal of a log: ${errorText(cause)}`, {}, { cause })
-  }
+    return { ...value, key: computeKeyId('audit', publicKeyFromNodeId(signer)) }
+  })
 }

@@ -5,6 +5,7 @@ import {
   type DatabaseFingerprint,
   getDatabaseFingerprint,
 } from '@askee/store'
+import { attempt } from '../errors.ts'
 
 /** Builds the extra checkpoint lines (C2SP extensions) that record each database's current state, for rollback detection. */
 export function buildFingerprintLines(databases: readonly Database[]): string[] {
@@ -26,12 +27,8 @@ export function findStoreRollback(
   for (const database of databases) {
     const { name } = getDatabaseFingerprint(database)
     for (const expected of seen.filter((line) => line.name === name)) {
-      try {
-        assertNotRolledBack(database, expected)
-      } catch (error) {
-        if (error instanceof AskeeError) return error
-        throw error
-      }
+      const result = attempt(() => assertNotRolledBack(database, expected))
+      if (result instanceof AskeeError) return result
     }
   }
   return undefined

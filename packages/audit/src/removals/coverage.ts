@@ -19,15 +19,12 @@ export class EntryIndexSet {
   }
 }
 
-type EffectiveRemoval = Exclude<ContentRemoval, { kind: 'cancelled' }>
+export type EffectiveRemoval = Exclude<ContentRemoval, { kind: 'cancelled' }>
 
 /** Tracks which log entries are listed by a purge or erasure event, using two bits per entry. */
 export class RemovedEntryTracker {
   readonly #covered = { purged: new EntryIndexSet(), erased: new EntryIndexSet() }
-  /**
-   * The events of the newest purge or erasure. The entries that they list do not count as removed yet, because a later event may
-   * still cancel that purge or erasure.
-   */
+  /** The events of the newest purge or erasure. Their entries do not count as removed yet: a later event may cancel them. */
   #newest: { index: number; removal: EffectiveRemoval }[] = []
   readonly #from: number
   readonly #to: number

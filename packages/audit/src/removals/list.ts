@@ -2,14 +2,9 @@ import type { Timestamp } from '@askee/core'
 import type { Database } from '@askee/store'
 import type { AuditLog } from '../log.ts'
 import { createEventLoopYielder, type EventLoopYielder, type YielderComponents } from '../yielder.ts'
-import { isSameRemoval } from './coverage.ts'
-import { formatRanges } from './positions.ts'
-import {
-  type ContentRemoval,
-  ERASURE_EVENT_ACTION,
-  PURGE_EVENT_ACTION,
-  parseRemoval,
-} from './removal-event.ts'
+import { type EffectiveRemoval, isSameRemoval } from './coverage.ts'
+import { expandRanges, formatRanges } from './positions.ts'
+import { IS_REMOVAL_EVENT_SQL, readRemoval } from './removal-event.ts'
 
 /** Events per query. */
 const PAGE = 64
@@ -24,7 +19,7 @@ export interface RemovalListComponents extends YielderComponents {
 export interface RemovalEvent {
   readonly index: number
   readonly at: Timestamp
-  readonly removal: Exclude<ContentRemoval, { kind: 'cancelled' }>
+  readonly removal: EffectiveRemoval
 }
 
 /** A summary of one purge or erasure event, for display. */
@@ -40,20 +35,14 @@ export interface RemovalSummary {
   readonly left: number
 }
 
-/**
- * Yields purge and erasure events from index `from`, oldest first, skipping cancelled, malformed and unreadable ones.
- */
+/** Yields purge and erasure events from index `from`, oldest first, skipping cancelled, malformed and unreadable ones. */
 export async function* scanRemovalEvents(
-  { log, database }: { log: AuditLog; database: Database },
+  { log, database }: RemovalListComponents,
   yielder: EventLoopYielder,
   from = 0,
 ): AsyncGenerator<RemovalEvent> {
-  const page = database
-    .prepare(
-      `SELECT idx FROM audit_contents WHERE action IN ('${PURGE_EVENT_ACTION}', '${ERASURE_EVENT_ACTION}') AND idx >= ?
-       ORDER BY idx LIMIT ${PAGE}`,
-    )
-    .pluck()
+  const sql = `SELECT idx FROM audit_contents WHERE ${IS_REMOVAL_EVENT_SQL} AND idx >= ? ORDER BY idx LIMIT ${PAGE}`
+  const page = database.prepare(sql).pluck()
   /** The audit events of the newest purge or erasure, held back because a later event may cancel them. */
   let newest: RemovalEvent[] = []
   let next = from
@@ -61,20 +50,16 @@ export async function* scanRemovalEvents(
     const indices = page.all(next) as number[]
     for (const index of indices) {
       await yielder.spend(EVENT_UNITS)
-      const removal = read(log, index)
+      const found = ignoreErrors(() => readRemoval(log, index))
       next = index + 1
-      if (removal?.removal.kind === 'cancelled') {
-        const { cancels } = removal.removal
-        if (newest.some((event) => event.index === cancels)) newest = []
+      if (found === undefined) continue
+      const { at, removal } = found
+      if (removal.kind === 'cancelled') {
+        if (newest.some((event) => event.index === removal.cancels)) newest = []
         continue
       }
-      if (removal === undefined) continue
-      const event = { ...removal, removal: removal.removal }
-      if (!isSameRemoval(newest[0]?.removal, event.removal)) {
-        yield* newest
-        newest = []
-      }
-      newest.push(event)
+      if (!isSameRemoval(newest[0]?.removal, removal)) yield* newest.splice(0)
+      newest.push({ index, at, removal })
     }
     if (indices.length < PAGE) break
   }
@@ -88,42 +73,21 @@ export async function listRemovals(components: RemovalListComponents): Promise<R
   const found: RemovalSummary[] = []
   for await (const { index, at, removal } of scanRemovalEvents(components, yielder)) {
     let left = 0
-    for (const { first, last } of removal.ranges) {
-      for (let position = first; position <= last; position++) {
-        await yielder.spend(1)
-        if (isReadable(log, position)) left++
-      }
+    for (const position of expandRanges(removal.ranges)) {
+      await yielder.spend(1)
+      if (typeof ignoreErrors(() => log.content(position)) === 'object') left++
     }
-    found.push({
-      index,
-      at,
-      kind: removal.kind,
-      because: removal.kind === 'purged' ? removal.rule : `asked for in entry ${removal.request}`,
-      count: removal.count,
-      positions: formatRanges(removal.ranges),
-      left,
-    })
+    const { kind, count, ranges } = removal
+    const cause = kind === 'purged' ? removal.rule : `asked for in entry ${removal.request}`
+    found.push({ index, at, kind, because: cause, count, positions: formatRanges(ranges), left })
   }
   return found
 }
 
-function read(
-  log: AuditLog,
-  index: number,
-): { index: number; at: Timestamp; removal: ContentRemoval } | undefined {
+function ignoreErrors<T>(read: () => T): T | undefined {
   try {
-    const { entry, event } = log.read(index)
-    const removal = typeof event === 'string' ? undefined : parseRemoval(index, event)
-    return removal === undefined ? undefined : { index, at: entry.at, removal }
+    return read()
   } catch {
     return undefined
-  }
-}
-
-function isReadable(log: AuditLog, index: number): boolean {
-  try {
-    return typeof log.content(index) !== 'string'
-  } catch {
-    return false
   }
 }

@@ -41,11 +41,10 @@ export function parseEntryIndexes(text: string): EntryIndexRange[] {
     const [first, last = first] = part.split('-').map(Number) as [number, number?]
     return { first, last }
   })
-  let count = 0
   for (const [i, { first, last }] of ranges.entries()) {
-    count += last - first + 1
     if (last < first || first <= (ranges[i - 1]?.last ?? -2) + 1) throw malformed('ascending positions')
   }
+  const count = countEntryIndexes(ranges)
   if (count > MAX_INDEXES_PER_EVENT) throw malformed(`at most ${MAX_INDEXES_PER_EVENT} positions`)
   if (formatRanges(ranges) !== text) throw malformed('positions in canonical form')
   return ranges

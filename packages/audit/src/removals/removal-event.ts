@@ -1,5 +1,7 @@
-import { AskeeError, type AuditEvent, errorText, parse } from '@askee/core'
+import { AskeeError, type AuditEvent, parse, type Timestamp } from '@askee/core'
 import { z } from 'zod'
+import { withErrorCode } from '../errors.ts'
+import type { AuditLog } from '../log.ts'
 import {
   countEntryIndexes,
   type EntryIndexRange,
@@ -11,6 +13,7 @@ import {
 export const PURGE_EVENT_ACTION = 'audit.purged'
 /** The action logged when an erasure request destroys a subject's key. */
 export const ERASURE_EVENT_ACTION = 'audit.erased'
+export const IS_REMOVAL_EVENT_SQL = `action IN ('${PURGE_EVENT_ACTION}', '${ERASURE_EVENT_ACTION}')`
 
 /** The audit subject of purge and erasure events. It cannot be erased, because those events prove what was removed. */
 export const REMOVAL_EVENT_SUBJECT = 'audit-retention'
@@ -21,13 +24,11 @@ const purgedSchema = z.strictObject({ rule: z.string().min(1).max(160), ...which
 const erasedSchema = z.strictObject({ request: position, ...which })
 const cancelledSchema = z.strictObject({ cancels: position })
 
-/** The log entries whose contents a purge or erasure removed. */
-export interface RemovedContentsSummary {
-  readonly count: number
-  readonly first: number
-  readonly last: number
-  readonly ranges: readonly EntryIndexRange[]
-}
+/** The fields with which a purge or erasure event lists the entries whose contents it removed. */
+type ListedEntries = { count: number; first: number; last: number; positions: string }
+type RemovedContentsSummary = Readonly<
+  Omit<ListedEntries, 'positions'> & { ranges: readonly EntryIndexRange[] }
+>
 
 export type ContentRemoval =
   | (RemovedContentsSummary & { readonly kind: 'purged'; readonly rule: string })
@@ -36,18 +37,23 @@ export type ContentRemoval =
   /** Cancels a failed purge or erasure. `cancels` is the log index of that removal's first event. */
   | { readonly kind: 'cancelled'; readonly cancels: number }
 
-/** Builds the content of the log event that records a purge or erasure. */
-export function buildRemovalEventContent(
-  why: { rule: string } | { request: number },
-  positions: readonly number[],
-): AuditEvent['content'] {
-  return {
-    ...why,
-    count: positions.length,
-    first: positions[0] as number,
-    last: positions.at(-1) as number,
-    positions: formatEntryIndexes(positions),
-  }
+export function describeRemovedEntries(indices: readonly number[]): ListedEntries {
+  const [first, last] = [indices[0] as number, indices.at(-1) as number]
+  return { count: indices.length, first, last, positions: formatEntryIndexes(indices) }
+}
+
+export function isRemovalAction(action: string): boolean {
+  return action === PURGE_EVENT_ACTION || action === ERASURE_EVENT_ACTION
+}
+
+/** Reads the purge or erasure event at `index`. Returns undefined if its content is gone or it is another kind of event. */
+export function readRemoval(
+  log: AuditLog,
+  index: number,
+): { at: Timestamp; removal: ContentRemoval } | undefined {
+  const { entry, event } = log.read(index)
+  const removal = typeof event === 'string' ? undefined : parseRemoval(index, event)
+  return removal && { at: entry.at, removal }
 }
 
 /**
@@ -55,38 +61,26 @@ export function buildRemovalEventContent(
  * kind of event.
  * @throws AskeeError `audit/removal`
  */
-export function parseRemoval(
-  index: number,
-  { action, outcome, content }: AuditEvent,
-): ContentRemoval | undefined {
-  if (action !== PURGE_EVENT_ACTION && action !== ERASURE_EVENT_ACTION) return undefined
-  try {
+export function parseRemoval(index: number, event: AuditEvent): ContentRemoval | undefined {
+  const { action, outcome, content } = event
+  if (!isRemovalAction(action)) return undefined
+  const read = (): ContentRemoval => {
     if (outcome !== 'done') return { kind: 'cancelled', ...parse(content, cancelledSchema) }
-    if (action === PURGE_EVENT_ACTION) {
-      const { positions, ...fields } = parse(content, purgedSchema)
-      return { kind: 'purged', ...fields, ranges: checkedRanges(index, fields, positions) }
-    }
-    const { positions, ...fields } = parse(content, erasedSchema)
-    return { kind: 'erased', ...fields, ranges: checkedRanges(index, fields, positions) }
-  } catch (cause) {
-    throw new AskeeError(
-      'audit/removal',
-      `entry ${index} does not say which contents were removed: ${errorText(cause)}`,
-      { index },
-      { cause },
-    )
+    return action === PURGE_EVENT_ACTION
+      ? { kind: 'purged', ...withRanges(index, parse(content, purgedSchema)) }
+      : { kind: 'erased', ...withRanges(index, parse(content, erasedSchema)) }
   }
+  const text = `entry ${index} does not say which contents were removed`
+  return withErrorCode('audit/removal', text, read, { index })
 }
 
-function checkedRanges(
-  index: number,
-  { count, first, last }: { count: number; first: number; last: number },
-  positions: string,
-): EntryIndexRange[] {
+/** Replaces `positions` with the parsed ranges, which must match the other fields and lie before `index`. */
+function withRanges<T extends ListedEntries>(index: number, { positions, ...fields }: T) {
+  const { count, first, last } = fields
   const ranges = parseEntryIndexes(positions)
   const fits =
     ranges[0]?.first === first && ranges.at(-1)?.last === last && countEntryIndexes(ranges) === count
-  if (fits && last < index) return ranges
+  if (fits && last < index) return { ...fields, ranges }
   throw new AskeeError('audit/removal', 'its count, first and last do not match its positions')
 }
 

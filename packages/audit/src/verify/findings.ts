@@ -1,3 +1,15 @@
+import type { NodeId } from '@askee/core'
+import type { Database } from '@askee/store'
+import type { MerkleFrontier } from '../frontier.ts'
+
+/** What the verifiers of one log share. `tree` is the Merkle tree of the entries that have been read so far. */
+export interface VerificationState {
+  readonly database: Database
+  readonly origin: NodeId
+  readonly tree: MerkleFrontier
+  readonly findings: FindingCollector
+}
+
 export interface VerificationFinding {
   readonly code:
     | 'audit/entry-changed'
@@ -22,50 +34,48 @@ export interface VerificationFinding {
 /** Maximum number of findings that are listed. Further ones are only counted. */
 export const MAX_FINDINGS = 100
 
-interface Found {
-  readonly code: VerificationFinding['code']
-  readonly from: number
+interface Found extends VerificationFinding {
   to: number
-  readonly why: string
+  readonly needsPrefix: boolean
 }
 
 /** Collects up to `MAX_FINDINGS` verification findings, merging those of adjacent entries with the same problem. */
 export class FindingCollector {
-  readonly #listed: { found: Found; says: 'which' | 'all' }[] = []
+  readonly #listed: Found[] = []
   readonly #last = new Map<VerificationFinding['code'], Found>()
-  #count = 0
-
-  get count(): number {
-    return this.#count
-  }
+  count = 0
 
   has(code: VerificationFinding['code']): boolean {
     return this.#last.has(code)
   }
 
-  /** Reports a problem with one entry. The finding's text is `why`, prefixed with the entry's index. */
-  at(code: VerificationFinding['code'], index: number, why: string): void {
+  /** Reports a problem with one entry. The finding's text is prefixed with the entry's index. */
+  at(code: VerificationFinding['code'], index: number, text: string): void {
     const last = this.#last.get(code)
-    if (last?.why === why && last.to === index - 1) last.to = index
-    else this.#add({ code, from: index, to: index, why }, 'which')
+    if (last?.text === text && last.to === index - 1) last.to = index
+    else this.#add({ code, from: index, to: index, text, needsPrefix: true })
   }
 
   /** Reports a problem with the entries `from` to `to`. Unlike `at`, it adds no prefix to the text. */
   over(code: VerificationFinding['code'], from: number, to: number, text: string): void {
-    this.#add({ code, from, to, why: text }, 'all')
+    this.#add({ code, from, to, text, needsPrefix: false })
   }
 
-  #add(found: Found, says: 'which' | 'all'): void {
-    this.#count++
+  /** Reports that the log has only `size` entries, although `evidence` shows that it had `expected`. */
+  cutOff(evidence: string, expected: number, size: number): void {
+    this.over('audit/cut-off', size, expected - 1, `${evidence}, the log has ${size}: its end was cut off`)
+  }
+
+  #add(found: Found): void {
+    this.count++
     this.#last.set(found.code, found)
-    if (this.#listed.length < MAX_FINDINGS) this.#listed.push({ found, says })
+    if (this.#listed.length < MAX_FINDINGS) this.#listed.push(found)
   }
 
   list(): VerificationFinding[] {
-    return this.#listed.map(({ found: { why, ...where }, says }) => ({
-      ...where,
-      text: says === 'all' ? why : `${formatRange(where)}: ${why}`,
-    }))
+    return this.#listed.map(({ needsPrefix, ...found }) =>
+      needsPrefix ? { ...found, text: `${formatRange(found)}: ${found.text}` } : found,
+    )
   }
 }
 

@@ -1,9 +1,7 @@
 import type { Milliseconds, NodeId, Timestamp } from '@askee/core'
 
-const DAY: Milliseconds = 86_400_000
-
-/** Once a witness has cosigned a node's log for this long, it no longer evicts that node to make room for an unknown peer. */
-export const EVICTION_PROTECTION_AGE_MS: Milliseconds = DAY
+/** Once a witness has cosigned a node's log for this long, it no longer evicts that node in favor of an unknown peer. */
+export const EVICTION_PROTECTION_AGE_MS: Milliseconds = 86_400_000
 
 export interface WitnessedNode {
   readonly node: NodeId
@@ -40,9 +38,7 @@ export function decideWitnessAdmission(
   return victim === undefined ? { state: 'refused' } : { state: 'admitted', evict: victim.node }
 }
 
-function witnessedFor({ first, last }: WitnessedNode): Milliseconds {
-  return last - first
-}
+const witnessedFor = ({ first, last }: WitnessedNode): Milliseconds => last - first
 
 function evictsBefore(a: WitnessedNode, b: WitnessedNode): boolean {
   return witnessedFor(a) === witnessedFor(b) ? a.last < b.last : witnessedFor(a) < witnessedFor(b)

@@ -33,10 +33,7 @@ const SIGN_PERIOD_MS = 1_000
 /** Interval between cosignature requests. It is longer than the interval between checkpoints, to reduce the load on witnesses. */
 const COSIGN_PERIOD_MS = 10_000
 const PRUNE_PERIOD_MS = 3_600_000
-/**
- * How many cosignatures a checkpoint should get. With three, one honest witness remains if another is offline and the third
- * colludes with the log's owner.
- */
+/** Cosignatures per checkpoint. With three, an honest witness remains if one is offline and one colludes with the owner. */
 const WITNESSES = 3
 /** Maximum number of peers that are asked to cosign in one round. */
 const ASKED_PER_ROUND = 8
@@ -89,182 +86,139 @@ export function createCheckpointService(
   components: CheckpointServiceComponents,
   init: CheckpointServiceInit = {},
 ): CheckpointService {
-  return new LogCheckpointing(components, init)
-}
-
-class LogCheckpointing implements CheckpointService {
-  readonly #components: CheckpointServiceComponents
-  readonly #init: CheckpointServiceInit
-  readonly #checkpoints: CheckpointTable
+  const { log, database, identity, mesh, clock, timers, logger, stores = [] } = components
+  const { beginnings: startRecords, standing: health, inquiry: rollbackDetector } = components
+  const { signPeriod = SIGN_PERIOD_MS, cosignPeriod = COSIGN_PERIOD_MS, witnesses = WITNESSES } = init
+  const table = new CheckpointTable(database)
   /** The peers whose copies of this node's checkpoints have been compared with the local log since startup. */
-  readonly #checkedPeers = new Set<NodeId>()
-  #cancels: (() => void)[] = []
-  #round: Promise<number> | undefined
-  readonly #stopped = new AbortController()
+  const checkedPeers = new Set<NodeId>()
+  const stopped = new AbortController()
+  let cancels: (() => void)[] = []
+  let round: Promise<number> | undefined
 
-  constructor(components: CheckpointServiceComponents, init: CheckpointServiceInit) {
-    this.#components = components
-    this.#init = init
-    this.#checkpoints = new CheckpointTable(components.database)
-  }
-
-  async start(): Promise<void> {
-    const { timers, logger } = this.#components
-    const prune = this.#guarded('superfluous checkpoints could not be deleted', () => this.#prune())
-    prune()
-    this.#cancels = [
-      timers.every(
-        this.#init.signPeriod ?? SIGN_PERIOD_MS,
-        this.#guarded('the audit log could not be signed', () => {
-          this.#components.standing.settle()
-          if (!this.#components.standing.isHeld()) this.#signNew()
-        }),
-      ),
-      timers.every(this.#init.cosignPeriod ?? COSIGN_PERIOD_MS, () => {
-        void this.cosign(this.#stopped.signal).catch((error: unknown) =>
-          logger.debug({ error: errorText(error) }, 'witnesses could not be asked'),
-        )
-      }),
-      timers.every(PRUNE_PERIOD_MS, prune),
-    ]
-  }
-
-  async stop(): Promise<void> {
-    for (const cancel of this.#cancels.splice(0)) cancel()
-    this.#stopped.abort()
-    await this.#round?.catch(() => undefined)
-    if (!this.#components.standing.isHeld()) this.#signNew()
-  }
-
-  latest(): SignedCheckpoint | undefined {
-    const newest = this.#checkpoints.newest()
-    return newest === undefined ? undefined : this.#checkpoints.open(newest)
-  }
-
-  cosigned(): SignedCheckpoint | undefined {
-    const seen = this.#checkpoints.cosigned()
-    return seen?.log === this.#components.beginnings.current().log ? seen : undefined
-  }
-
-  covering(size: number): SignedCheckpoint | undefined {
-    return this.#checkpoints.covering(size)
-  }
-
-  sign(): SignedCheckpoint {
-    const { log, identity, clock, beginnings, stores = [] } = this.#components
-    const size = log.size()
-    const newest = this.#checkpoints.newest()
-    if (newest?.size === size) return verifyAuditCheckpoint(newest.note)
-    this.#components.standing.assertGood()
-    const { log: name } = beginnings.current()
-    const extensions = buildFingerprintLines(stores)
-    const note = signCheckpoint(identity, { log: name, size, root: log.root(), extensions })
-    this.#checkpoints.add(size, clock.now(), note)
-    return verifyAuditCheckpoint(note)
-  }
-
-  cosign(signal?: AbortSignal): Promise<number> {
-    this.#round ??= this.#collectCosignatures(signal).finally(() => {
-      this.#round = undefined
-    })
-    return this.#round
-  }
-
-  async #collectCosignatures(signal: AbortSignal | undefined): Promise<number> {
-    const { mesh, logger, standing, beginnings } = this.#components
-    const newest = this.#checkpoints.newest()
-    if (newest === undefined || standing.isHeld()) return 0
+  async function collectCosignatures(signal: AbortSignal | undefined): Promise<number> {
+    const newest = table.newest()
+    if (newest === undefined || health.isHeld()) return 0
     // A new log has started but has no checkpoint yet, and the previous one has ended.
-    if (verifyAuditCheckpoint(newest.note).log !== beginnings.current().log) return 0
-    const wanted = this.#init.witnesses ?? WITNESSES
-    const cosigners = new Set(this.#checkpoints.witnessesOf(newest.size))
+    if (verifyAuditCheckpoint(newest.note).log !== startRecords.current().log) return 0
+    const cosigners = new Set(table.witnessesOf(newest.size))
     // Prefer earlier witnesses, because their records reach further back.
-    const known = new Set(this.#checkpoints.recentWitnesses())
+    const known = new Set(table.recentWitnesses())
     const peers = mesh.peers().filter((peer) => !cosigners.has(peer))
     const order = [...peers.filter((peer) => known.has(peer)), ...peers.filter((peer) => !known.has(peer))]
     for (const peer of order.slice(0, ASKED_PER_ROUND)) {
-      if (cosigners.size >= wanted || signal?.aborted) break
+      if (cosigners.size >= witnesses || signal?.aborted) break
       try {
-        if (await this.#cosignWith(peer, newest, signal)) cosigners.add(peer)
+        if (await cosignWith(peer, newest, signal)) cosigners.add(peer)
       } catch (error) {
         logger.debug({ peer, error: errorText(error) }, 'a witness did not cosign')
       }
-      if (standing.isHeld()) return 0
+      if (health.isHeld()) return 0
     }
     return cosigners.size
   }
 
-  async #cosignWith(peer: NodeId, newest: CheckpointRow, signal: AbortSignal | undefined): Promise<boolean> {
-    const { standing, inquiry, beginnings } = this.#components
-    // Check for a rollback first: a checkpoint of a rolled-back log would be evidence against its honest
-    // owner.
-    if (!this.#checkedPeers.has(peer)) {
-      if (!(await inquiry.ask(peer, signal))) return false
-      this.#checkedPeers.add(peer)
+  async function cosignWith(peer: NodeId, { note, size }: CheckpointRow, signal?: AbortSignal) {
+    const request = async (known: number, statement?: Uint8Array): Promise<WitnessResponse> => {
+      const from = Math.min(known, size)
+      const growth = { note, from, root: log.root(from), proof: log.proveGrowth(from, size) }
+      const claim = signConsistencyClaim(identity, growth)
+      const beginning = from === 0 ? (statement ?? startRecords.current().bytes) : null
+      const options = { maxResponseBytes: MAX_WITNESS_MESSAGE_BYTES, ...(signal && { signal }) }
+      const bytes = await mesh.request(peer, WITNESS_PROTOCOL, encode({ claim, beginning }), options)
+      return decode(bytes, witnessResponseSchema, MAX_WITNESS_MESSAGE_BYTES)
     }
-    let response = await this.#request(peer, newest, this.#checkpoints.lastCosignedBy(peer), signal)
-    if (response.state === 'unknown') response = await this.#request(peer, newest, 0, signal)
+    // Check for a rollback first: a checkpoint of a rolled-back log would be evidence against its honest owner.
+    if (!checkedPeers.has(peer)) {
+      if (!(await rollbackDetector.ask(peer, signal))) return false
+      checkedPeers.add(peer)
+    }
+    let response = await request(table.lastCosignedBy(peer))
+    if (response.state === 'unknown') response = await request(0)
     if (response.state === 'known') {
-      if (!standing.judge(response.note, peer)) return false
-      const { log } = verifyAuditCheckpoint(response.note)
-      if (log !== beginnings.current().log) {
-        // The witness still tracks a former log that the current start record does not list.
-        response = await this.#request(peer, newest, 0, signal, beginnings.naming(log))
-      } else {
-        if (response.size > newest.size) return false
-        response = await this.#request(peer, newest, response.size, signal)
-      }
+      if (!health.judge(response.note, peer)) return false
+      const tracked = verifyAuditCheckpoint(response.note).log
+      // The witness may still track a former log that the current start record does not list.
+      if (tracked !== startRecords.current().log) response = await request(0, startRecords.naming(tracked))
+      else if (response.size <= size) response = await request(response.size)
     }
     if (response.state !== 'cosigned') return false
-    const { cosignatures } = verifyAuditCheckpoint(newest.note + response.line)
+    const { cosignatures } = verifyAuditCheckpoint(note + response.line)
     if (!cosignatures.some(({ witness }) => witness === peer)) {
       throw new AskeeError('audit/cosignature', `${peer} sent an invalid cosignature`)
     }
-    this.#checkpoints.addCosignature(newest.size, peer, response.line)
+    table.addCosignature(size, peer, response.line)
     return true
   }
 
-  async #request(
-    peer: NodeId,
-    { note, size }: CheckpointRow,
-    known: number,
-    signal: AbortSignal | undefined,
-    statement?: Uint8Array,
-  ): Promise<WitnessResponse> {
-    const { mesh, log, identity, beginnings } = this.#components
-    const from = Math.min(known, size)
-    const claim = signConsistencyClaim(identity, {
-      note,
-      from,
-      root: log.root(from),
-      proof: log.proveGrowth(from, size),
-    })
-    const beginning = from === 0 ? (statement ?? beginnings.current().bytes) : null
-    const bytes = await mesh.request(peer, WITNESS_PROTOCOL, encode({ claim, beginning }), {
-      maxResponseBytes: MAX_WITNESS_MESSAGE_BYTES,
-      ...(signal === undefined ? {} : { signal }),
-    })
-    return decode(bytes, witnessResponseSchema, MAX_WITNESS_MESSAGE_BYTES)
-  }
-
-  #signNew(): void {
-    if (this.#components.log.size() > (this.#checkpoints.newest()?.size ?? 0)) this.sign()
-  }
-
-  #prune(): void {
-    const { clock, logger } = this.#components
-    const pruned = this.#checkpoints.prune(clock.now())
-    if (pruned > 0) logger.debug({ pruned }, 'superfluous checkpoints deleted')
+  function signIfGrown(): void {
+    if (!health.isHeld() && log.size() > (table.newest()?.size ?? 0)) service.sign()
   }
 
   /** Wraps a timer callback so that its errors, such as a full disk, are logged instead of crashing the agent. */
-  #guarded(what: string, action: () => void): () => void {
-    return () => {
-      try {
-        action()
-      } catch (error) {
-        this.#components.logger.error({ error: errorText(error) }, what)
-      }
+  const guarded = (message: string, action: () => void) => (): void => {
+    try {
+      action()
+    } catch (error) {
+      logger.error({ error: errorText(error) }, message)
     }
   }
+
+  const service: CheckpointService = {
+    async start() {
+      const prune = guarded('superfluous checkpoints could not be deleted', () => {
+        const pruned = table.prune(clock.now())
+        if (pruned > 0) logger.debug({ pruned }, 'superfluous checkpoints deleted')
+      })
+      const sign = guarded('the audit log could not be signed', () => {
+        health.settle()
+        signIfGrown()
+      })
+      prune()
+      cancels = [
+        timers.every(signPeriod, sign),
+        timers.every(cosignPeriod, () => {
+          void service
+            .cosign(stopped.signal)
+            .catch((error: unknown) =>
+              logger.debug({ error: errorText(error) }, 'witnesses could not be asked'),
+            )
+        }),
+        timers.every(PRUNE_PERIOD_MS, prune),
+      ]
+    },
+    async stop() {
+      for (const cancel of cancels.splice(0)) cancel()
+      stopped.abort()
+      await round?.catch(() => undefined)
+      signIfGrown()
+    },
+    latest() {
+      const newest = table.newest()
+      return newest && table.open(newest)
+    },
+    cosigned() {
+      const checkpoint = table.cosigned()
+      return checkpoint?.log === startRecords.current().log ? checkpoint : undefined
+    },
+    covering: (size) => table.covering(size),
+    sign() {
+      const size = log.size()
+      const newest = table.newest()
+      if (newest?.size === size) return verifyAuditCheckpoint(newest.note)
+      health.assertGood()
+      const { log: name } = startRecords.current()
+      const extensions = buildFingerprintLines(stores)
+      const note = signCheckpoint(identity, { log: name, size, root: log.root(), extensions })
+      table.add(size, clock.now(), note)
+      return verifyAuditCheckpoint(note)
+    },
+    cosign(signal) {
+      round ??= collectCosignatures(signal).finally(() => {
+        round = undefined
+      })
+      return round
+    },
+  }
+  return service
 }

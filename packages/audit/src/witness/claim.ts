@@ -1,7 +1,8 @@
-import { AskeeError, errorText } from '@askee/core'
+import { AskeeError } from '@askee/core'
 import { type Identity, signDocument, verifyDocument } from '@askee/keys'
 import { z } from 'zod'
 import { type SignedCheckpoint, verifyAuditCheckpoint } from '../checkpoint.ts'
+import { withErrorCode } from '../errors.ts'
 import { type Hash, MAX_PROOF_HASHES } from '../merkle.ts'
 
 const DOMAIN = 'askee/audit/growth/1'
@@ -48,19 +49,13 @@ export function signConsistencyClaim(
  * @throws AskeeError `audit/claim`, `audit/checkpoint`, `audit/signature`, `audit/origin`
  */
 export function verifyConsistencyClaim(bytes: Uint8Array): ConsistencyClaim {
-  const { signer, value } = verified(bytes)
+  const { signer, value } = withErrorCode('audit/claim', 'not a signed growth claim', () =>
+    verifyDocument(bytes, DOMAIN, claimSchema, { maxBytes: MAX_CONSISTENCY_CLAIM_BYTES }),
+  )
   const checkpoint = verifyAuditCheckpoint(value.note)
   if (checkpoint.origin !== signer) {
     throw new AskeeError('audit/origin', `${signer} signed a claim about the log of ${checkpoint.origin}`)
   }
   const { from, root, proof } = value
   return { checkpoint, from, root, proof, bytes }
-}
-
-function verified(bytes: Uint8Array) {
-  try {
-    return verifyDocument(bytes, DOMAIN, claimSchema, { maxBytes: MAX_CONSISTENCY_CLAIM_BYTES })
-  } catch (cause) {
-    throw new AskeeError('audit/claim', `not a signed growth claim: ${errorText(cause)}`, {}, { cause })
-  }
 }

@@ -10,6 +10,7 @@ import {
   type Startable,
   type Timers,
 } from '@askee/core'
+import { createBackgroundTasks } from './background.ts'
 import { evidenceDigest, type ForkEvidence, MAX_EVIDENCE_BYTES, verifyForkEvidence } from './evidence.ts'
 import type { EvidenceStore } from './evidence-store.ts'
 import { EVIDENCE_PROTOCOL, EVIDENCE_PROTOCOL_LIMITS, evidenceResponseSchema } from './protocol.ts'
@@ -28,22 +29,16 @@ export interface EvidenceExchangeComponents {
   readonly logger: Logger
 }
 
-export interface EvidenceExchangeInit {
-  readonly retryPeriod?: Milliseconds
-}
-
 /**
  * Exchanges fork evidence with connected peers, including the owner of the forked log. Received evidence is verified without any
  * other data. New evidence is forwarded, so that it reaches the log's other witnesses.
  */
 export function createEvidenceExchange(
   { mesh, book, timers, logger }: EvidenceExchangeComponents,
-  { retryPeriod = RETRY_MS }: EvidenceExchangeInit = {},
+  { retryPeriod = RETRY_MS }: { readonly retryPeriod?: Milliseconds } = {},
 ): Startable {
   const sent = new Set<string>()
-  const cleanup: (() => void)[] = []
-  const stopping = new AbortController()
-  const running = new Set<Promise<void>>()
+  const { cleanup, signal, track, stop } = createBackgroundTasks(logger, 'evidence could not be read')
 
   const send = async (peer: NodeId, evidence: ForkEvidence): Promise<void> => {
     const key = `${peer}/${evidenceDigest(evidence)}`
@@ -51,19 +46,12 @@ export function createEvidenceExchange(
     if (sent.size >= MAX_SENT) sent.clear()
     sent.add(key)
     try {
-      const { signal } = stopping
       const bytes = await mesh.request(peer, EVIDENCE_PROTOCOL, evidence.bytes, { signal })
       decode(bytes, evidenceResponseSchema, EVIDENCE_PROTOCOL_LIMITS.maxResponseBytes)
     } catch (error) {
       sent.delete(key)
       logger.debug({ peer, error: errorText(error) }, 'a peer did not accept evidence')
     }
-  }
-  const track = (work: Promise<void>): void => {
-    const done = work
-      .catch((error: unknown) => logger.error({ error: errorText(error) }, 'evidence could not be read'))
-      .finally(() => running.delete(done))
-    running.add(done)
   }
   const sendNewest = async (peers: readonly NodeId[]): Promise<void> => {
     const newest = peers.length === 0 ? [] : book.list(PROOFS_PER_PEER)
@@ -89,10 +77,6 @@ export function createEvidenceExchange(
       )
       track(sendNewest(mesh.peers()))
     },
-    async stop() {
-      for (const clean of cleanup.splice(0)) clean()
-      stopping.abort()
-      await Promise.all(running)
-    },
+    stop,
   }
 }

@@ -26,10 +26,6 @@ export interface EvidenceStoreComponents {
   readonly self?: NodeId
 }
 
-export interface EvidenceStoreInit {
-  readonly limit?: number
-}
-
 /** Persistent store of proofs that a log has two histories. */
 export interface EvidenceStore {
   /** Stores verified evidence, and notifies listeners if it is new. */
@@ -48,55 +44,38 @@ export interface EvidenceStore {
   onNew(listener: (evidence: StoredForkEvidence) => void): () => void
 }
 
-/**
- * Maximum pieces of fork evidence per node, so that no node can fill the table by forking many logs. At this limit all
- * of the node's logs are distrusted.
- */
+/** Maximum pieces of evidence per node, so that no node can fill the table. At this limit all its logs are distrusted. */
 const MAX_PER_NODE = 4
 
 export function createEvidenceStore(
   { database, clock, concerns, self }: EvidenceStoreComponents,
-  { limit = MAX_EVIDENCE }: EvidenceStoreInit = {},
+  { limit = MAX_EVIDENCE }: { readonly limit?: number } = {},
 ): EvidenceStore {
   const listeners = new Set<(evidence: StoredForkEvidence) => void>()
   const mayAdd = createTokenBucket(clock, UNRELATED_NODE_RATE)
   const countOf = (node: NodeId): number =>
-    (database.prepare('SELECT count(*) AS n FROM evidence WHERE node = ?').get(node) as { n: number }).n
+    database.prepare('SELECT count(*) FROM evidence WHERE node = ?').pluck().get(node) as number
   const exists = (node: NodeId, log: string): boolean =>
     database.prepare('SELECT 1 FROM evidence WHERE node = ? AND log = ?').get(node, log) !== undefined
   const has = (node: NodeId, log: string): boolean => exists(node, log) || countOf(node) >= MAX_PER_NODE
   const read = (where: string, ...values: readonly (string | number)[]): StoredForkEvidence[] => {
-    const rows = database.prepare(`SELECT bytes, source, at FROM evidence ${where}`).all(...values) as {
-      bytes: Uint8Array
-      source: NodeId
-      at: Timestamp
-    }[]
-    return rows.map(({ bytes, source, at }) => ({
-      ...verifyForkEvidence(Uint8Array.from(bytes)),
-      source,
-      at,
-    }))
+    const select = database.prepare(`SELECT bytes, source, at FROM evidence ${where}`)
+    const rows = select.all(...values) as Pick<StoredForkEvidence, 'bytes' | 'source' | 'at'>[]
+    return rows.map(({ bytes, ...row }) => ({ ...verifyForkEvidence(Uint8Array.from(bytes)), ...row }))
   }
-  /** Deletes the oldest evidence against this node itself, to make room for evidence against its current log. */
+  /** Deletes the oldest evidence against this node itself, so that evidence against its current log fits. */
   const deleteOldestOwn = (): void => {
-    database
-      .prepare(
-        `DELETE FROM evidence WHERE node = ? AND log =
-           (SELECT log FROM evidence WHERE node = ? ORDER BY at LIMIT 1)`,
-      )
-      .run(self, self)
+    const oldest = 'SELECT log FROM evidence WHERE node = ? ORDER BY at LIMIT 1'
+    database.prepare(`DELETE FROM evidence WHERE node = ? AND log = (${oldest})`).run(self, self)
   }
 
-  /** Evicts one item if the table is full, preferring evidence about unrelated nodes. Returns whether there is room. */
+  /** Evicts one item if the table is full, preferring evidence about unrelated nodes. Returns whether another fits. */
   const ensureCapacity = (isRelevant: boolean): boolean => {
-    const rows = database.prepare('SELECT node, log FROM evidence ORDER BY at').all() as {
-      node: NodeId
-      log: string
-    }[]
+    const select = database.prepare('SELECT node, log FROM evidence ORDER BY at')
+    const rows = select.all() as Pick<ForkEvidence, 'node' | 'log'>[]
     if (rows.length < limit) return true
     // Evict a node's second proof before any node's only one, so that forking again cannot clear others.
-    const spare = (): (typeof rows)[number] | undefined =>
-      rows.find(({ node }) => countOf(node) > 1) ?? rows[0]
+    const spare = () => rows.find(({ node }) => countOf(node) > 1) ?? rows[0]
     const victim = rows.find(({ node }) => !concerns(node)) ?? (isRelevant ? spare() : undefined)
     if (victim === undefined) return false
     database.prepare('DELETE FROM evidence WHERE node = ? AND log = ?').run(victim.node, victim.log)

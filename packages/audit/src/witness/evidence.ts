@@ -1,7 +1,7 @@
-import { createHash } from 'node:crypto'
-import { AskeeError, bytesEqual, decode, encode, errorText, type NodeId, toHex } from '@askee/core'
+import { AskeeError, bytesEqual, decode, digestOf, encode, type NodeId } from '@askee/core'
 import { z } from 'zod'
 import { type SignedCheckpoint, verifyAuditCheckpoint } from '../checkpoint.ts'
+import { withErrorCode } from '../errors.ts'
 import { verifyConsistency } from '../merkle.ts'
 import {
   type ConsistencyClaim,
@@ -17,10 +17,7 @@ const note = z.string().max(MAX_WITNESSED_CHECKPOINT_LENGTH)
 const evidenceSchema = z.discriminatedUnion('kind', [
   /** Two signed checkpoints with the same log size but different roots. */
   z.strictObject({ v: z.literal(1), kind: z.literal('fork'), kept: note, received: note }),
-  /**
-   * A false consistency claim. The log's node signed that a new checkpoint extends the checkpoint `kept`, but the proof that the
-   * node gave is invalid.
-   */
+  /** The log's node signed that a new checkpoint extends the checkpoint `kept`, but its proof is invalid. */
   z.strictObject({
     v: z.literal(1),
     kind: z.literal('false-growth'),
@@ -45,7 +42,7 @@ export interface ForkEvidence {
 
 /** SHA-256 of the evidence, hexadecimal. */
 export function evidenceDigest({ bytes }: ForkEvidence): string {
-  return toHex(new Uint8Array(createHash('sha256').update(bytes).digest()))
+  return digestOf(bytes)
 }
 
 /**
@@ -64,53 +61,36 @@ export function findForkEvidence(kept: string, claim: ConsistencyClaim): ForkEvi
   return evidenceOf(before, 'false-growth', encode({ v: 1, kind: 'false-growth', kept, claim: claim.bytes }))
 }
 
-/**
- * Verifies evidence from its bytes alone.
- * @throws AskeeError `audit/evidence` if it is invalid
- */
+/** Verifies evidence from its bytes alone. @throws AskeeError `audit/evidence` if it is invalid */
 export function verifyForkEvidence(bytes: Uint8Array): ForkEvidence {
-  const { document, kept, received, claim } = parseEvidence(bytes)
+  const { kept, received, claim } = withErrorCode('audit/evidence', 'not evidence', () => {
+    const document = decode(bytes, evidenceSchema, MAX_EVIDENCE_BYTES)
+    const kept = verifyAuditCheckpoint(document.kept)
+    if (document.kind === 'fork') return { kept, received: verifyAuditCheckpoint(document.received) }
+    const claim = verifyConsistencyClaim(document.claim)
+    return { kept, received: claim.checkpoint, claim }
+  })
   if (kept.origin !== received.origin || kept.log !== received.log) {
     throw invalidEvidence('the two checkpoints belong to different logs')
   }
   const proves = claim === undefined ? isFork(kept, received) : isFalseClaim(kept, claim)
   if (!proves) throw invalidEvidence('the two documents do not contradict each other')
-  return evidenceOf(kept, document.kind, bytes)
-}
-
-function parseEvidence(bytes: Uint8Array) {
-  try {
-    const document = decode(bytes, evidenceSchema, MAX_EVIDENCE_BYTES)
-    const kept = verifyAuditCheckpoint(document.kept)
-    if (document.kind === 'fork') {
-      return { document, kept, received: verifyAuditCheckpoint(document.received), claim: undefined }
-    }
-    const claim = verifyConsistencyClaim(document.claim)
-    return { document, kept, received: claim.checkpoint, claim }
-  } catch (cause) {
-    throw new AskeeError('audit/evidence', `not evidence: ${errorText(cause)}`, {}, { cause })
-  }
+  return evidenceOf(kept, claim === undefined ? 'fork' : 'false-growth', bytes)
 }
 
 function isFork(a: SignedCheckpoint, b: SignedCheckpoint): boolean {
   return a.size === b.size && !bytesEqual(a.root, b.root)
 }
 
-/**
- * Whether a consistency claim is false: it misstates the root hash of the checkpoint `kept`, or its proof is invalid. Returns
- * false for a claim that does not start at the size of `kept`.
- */
+/** Whether a claim starts at the size of the checkpoint `kept`, and misstates its root hash or has an invalid proof. */
 function isFalseClaim(kept: SignedCheckpoint, { from, root, proof, checkpoint }: ConsistencyClaim): boolean {
   if (from !== kept.size) return false
   if (!bytesEqual(root, kept.root)) return true
   return !verifyConsistency(kept.size, kept.root, checkpoint.size, checkpoint.root, proof)
 }
 
-function evidenceOf(
-  { origin, log, size }: SignedCheckpoint,
-  kind: ForkEvidence['kind'],
-  bytes: Uint8Array,
-): ForkEvidence {
+function evidenceOf(kept: SignedCheckpoint, kind: ForkEvidence['kind'], bytes: Uint8Array): ForkEvidence {
+  const { origin, log, size } = kept
   const text =
     kind === 'fork'
       ? `two histories of ${size} entries were signed`

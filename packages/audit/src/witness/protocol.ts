@@ -30,11 +30,8 @@ export const WITNESS_PROTOCOL_LIMITS: ProtocolLimits = {
 
 /** Limits for requests for stored checkpoints, which a node sends when it connects and when it verifies its log. */
 export const STORED_CHECKPOINTS_PROTOCOL_LIMITS: ProtocolLimits = {
+  ...WITNESS_PROTOCOL_LIMITS,
   maxRequestBytes: 256,
-  maxResponseBytes: MAX_WITNESS_MESSAGE_BYTES,
-  ratePerSecond: 0.5,
-  burst: 12,
-  concurrency: 2,
 }
 
 /** Limits for incoming fork evidence. Each request costs at most four signature verifications. */
@@ -47,25 +44,19 @@ export const EVIDENCE_PROTOCOL_LIMITS: ProtocolLimits = {
 }
 
 const size = z.int().min(0)
+const signed = (max: number) =>
+  z.instanceof(Uint8Array).refine((bytes) => bytes.byteLength <= max + ENVELOPE_BYTES)
 
 export const witnessRequestSchema = z.strictObject({
   /** The encoded `ConsistencyClaim`: the checkpoint to cosign and its consistency proof, signed by the log's node. */
-  claim: z
-    .instanceof(Uint8Array)
-    .refine((bytes) => bytes.byteLength <= MAX_CONSISTENCY_CLAIM_BYTES + ENVELOPE_BYTES),
+  claim: signed(MAX_CONSISTENCY_CLAIM_BYTES),
   /** The encoded `LogStartRecord`. It is sent only if the witness may not know the log yet. */
-  beginning: z
-    .instanceof(Uint8Array)
-    .refine((bytes) => bytes.byteLength <= MAX_START_RECORD_BYTES + ENVELOPE_BYTES)
-    .nullable(),
+  beginning: signed(MAX_START_RECORD_BYTES).nullable(),
 })
 
 export const witnessResponseSchema = z.discriminatedUnion('state', [
   z.strictObject({ state: z.literal('cosigned'), line: z.string().max(1000) }),
-  /**
-   * The witness has stored a different checkpoint than the sender assumed, and returns that checkpoint in `note`. The sender must
-   * retry with a proof that starts from that checkpoint.
-   */
+  /** The witness has stored `note`, not the checkpoint that the sender assumed. The sender must retry with a proof from it. */
   z.strictObject({ state: z.literal('known'), size, note: z.string().max(MAX_WITNESSED_CHECKPOINT_LENGTH) }),
   /** The witness does not know this log. The sender must retry with a proof from size 0, and attach the log start record. */
   z.strictObject({ state: z.literal('unknown') }),

@@ -11,6 +11,7 @@ import {
   type Timers,
 } from '@askee/core'
 import type { LogHealthTracker } from '../own/log-health.ts'
+import { createBackgroundTasks } from './background.ts'
 import {
   MAX_WITNESS_MESSAGE_BYTES,
   STORED_CHECKPOINTS_PROTOCOL,
@@ -26,11 +27,7 @@ const RETRY_MS = 2_000
 const MAX_QUERIED = 8
 
 /** The error codes with which `LogHealthTracker.judge` rejects a checkpoint that is malformed or belongs to another node. */
-const INVALID_NOTE_CODES: ReadonlySet<string> = new Set([
-  'audit/checkpoint',
-  'audit/signature',
-  'audit/origin',
-])
+const INVALID_NOTE_CODES = ['audit/checkpoint', 'audit/signature', 'audit/origin']
 
 /** The checkpoints of this node's logs that one witness has stored. */
 export interface CheckpointsAtWitness {
@@ -53,10 +50,6 @@ export interface RollbackDetectorComponents {
   readonly logger: Logger
 }
 
-export interface RollbackDetectorInit {
-  readonly retryPeriod?: Milliseconds
-}
-
 /**
  * When a peer connects, fetches that peer's copies of this node's checkpoints and compares them with the local state. This is the
  * only way to detect a rollback of the whole data directory (STO-1).
@@ -73,130 +66,25 @@ export interface RollbackDetector extends Startable {
    * @throws if the comparison fails, for example on a disk error; the peer is then queried again
    */
   ask(peer: NodeId, signal?: AbortSignal): Promise<boolean>
-  /**
-   * Queries connected peers and checks their stored checkpoints.
-   * @throws if the comparison fails, for example on a disk error
-   */
+  /** Queries connected peers and checks their stored checkpoints. It throws in the same cases as `ask`. */
   askAll(signal?: AbortSignal): Promise<WitnessSurveyResult>
 }
 
 export function createRollbackDetector(
-  components: RollbackDetectorComponents,
-  init: RollbackDetectorInit = {},
+  { mesh, standing: health, timers, logger }: RollbackDetectorComponents,
+  { retryPeriod = RETRY_MS }: { readonly retryPeriod?: Milliseconds } = {},
 ): RollbackDetector {
-  return new MeshRollbackDetector(components, init)
-}
-
-class MeshRollbackDetector implements RollbackDetector {
-  readonly #components: RollbackDetectorComponents
-  readonly #stopping = new AbortController()
-  readonly #running = new Set<Promise<unknown>>()
-  readonly #retryPeriod: Milliseconds
+  const tasks = createBackgroundTasks(logger, 'a witness could not be asked')
   /** Connected peers that have not responded, with the number of attempts. */
-  readonly #attempts = new Map<NodeId, number>()
-  readonly #cleanup: (() => void)[] = []
-  #answered = false
+  const attempts = new Map<NodeId, number>()
+  let isAnswered = false
 
-  constructor(components: RollbackDetectorComponents, { retryPeriod = RETRY_MS }: RollbackDetectorInit) {
-    this.#components = components
-    this.#retryPeriod = retryPeriod
-  }
-
-  async start(): Promise<void> {
-    const { mesh, standing, timers } = this.#components
-    standing.checkOwn()
-    this.#cleanup.push(
-      mesh.onPeer((peer, state) => {
-        this.#attempts.delete(peer)
-        if (state === 'connected') this.#track(this.ask(peer))
-      }),
-      timers.every(this.#retryPeriod, () => {
-        for (const peer of this.#attempts.keys()) this.#track(this.ask(peer))
-      }),
-    )
-    for (const peer of mesh.peers()) this.#track(this.ask(peer))
-  }
-
-  async stop(): Promise<void> {
-    for (const clean of this.#cleanup.splice(0)) clean()
-    this.#stopping.abort()
-    await Promise.all(this.#running)
-  }
-
-  isAnswered(): boolean {
-    return this.#answered
-  }
-
-  async ask(peer: NodeId, signal?: AbortSignal): Promise<boolean> {
-    const kept = await this.#fetch(peer, signal)
-    if (kept === undefined) {
-      this.#countFailure(peer)
-      return false
-    }
-    let isConsistent: boolean
-    try {
-      isConsistent = this.#check({ witness: peer, notes: kept })
-    } catch (error) {
-      // The response could not be checked, so retry without a limit.
-      if (!this.#attempts.has(peer) && this.#isConnected(peer)) this.#attempts.set(peer, 0)
-      throw error
-    }
-    this.#attempts.delete(peer)
-    this.#answered = true
-    return isConsistent
-  }
-
-  #countFailure(peer: NodeId): void {
-    const attempts = (this.#attempts.get(peer) ?? 0) + 1
-    if (attempts < ATTEMPTS && this.#isConnected(peer)) this.#attempts.set(peer, attempts)
-    else this.#attempts.delete(peer)
-    // A peer that never responds must not keep this node from working for others.
-    if (attempts >= ATTEMPTS) this.#answered = true
-  }
-
-  async askAll(signal?: AbortSignal): Promise<WitnessSurveyResult> {
-    const peers = this.#components.mesh.peers().slice(0, MAX_QUERIED)
-    const answers = await Promise.all(
-      peers.map(async (witness) => ({ witness, notes: await this.#fetch(witness, signal) })),
-    )
-    const answered = answers.flatMap(({ witness, notes }) =>
-      notes === undefined ? [] : [{ witness, notes }],
-    )
-    const kept = answered.filter(({ notes }) => notes.length > 0)
-    for (const answer of kept) this.#check(answer)
-    return { asked: peers.length, answered: answered.length, kept }
-  }
-
-  #isConnected(peer: NodeId): boolean {
-    return this.#components.mesh.peers().includes(peer)
-  }
-
-  #check({ witness, notes }: CheckpointsAtWitness): boolean {
-    const { standing, logger } = this.#components
-    let isConsistent = true
-    for (const note of notes) {
-      try {
-        // Check every note, so that all alarms are raised.
-        isConsistent = standing.judge(note, witness) && isConsistent
-      } catch (error) {
-        // A disk error is no verdict on the note, so the caller must not count it as a response.
-        if (!INVALID_NOTE_CODES.has(errorCode(error) ?? '')) throw error
-        // Another node's note, or a malformed one, is no evidence about this log.
-        logger.debug({ peer: witness, error: errorText(error) }, 'a witness sent an invalid checkpoint')
-        isConsistent = false
-      }
-    }
-    return isConsistent
-  }
-
-  async #fetch(peer: NodeId, signal: AbortSignal | undefined): Promise<string[] | undefined> {
-    const { mesh, logger } = this.#components
-    const stopping = this.#stopping.signal
+  async function fetchNotes(peer: NodeId, signal: AbortSignal | undefined): Promise<string[] | undefined> {
     try {
       const bytes = await mesh.request(peer, STORED_CHECKPOINTS_PROTOCOL, encode({ v: 1 }), {
         maxResponseBytes: MAX_WITNESS_MESSAGE_BYTES,
         timeout: TIMEOUT_MS,
-        signal: signal === undefined ? stopping : AbortSignal.any([signal, stopping]),
+        signal: signal === undefined ? tasks.signal : AbortSignal.any([signal, tasks.signal]),
       })
       return decode(bytes, storedCheckpointsResponseSchema, MAX_WITNESS_MESSAGE_BYTES).notes
     } catch (error) {
@@ -205,12 +93,71 @@ class MeshRollbackDetector implements RollbackDetector {
     }
   }
 
-  #track(work: Promise<unknown>): void {
-    const done = work
-      .catch((error: unknown) =>
-        this.#components.logger.error({ error: errorText(error) }, 'a witness could not be asked'),
+  function check({ witness, notes }: CheckpointsAtWitness): boolean {
+    let isConsistent = true
+    for (const note of notes) {
+      try {
+        // Check every note, so that all alarms are raised.
+        isConsistent = health.judge(note, witness) && isConsistent
+      } catch (error) {
+        // A disk error is no verdict on the note, so the caller must not count it as a response.
+        if (!INVALID_NOTE_CODES.includes(errorCode(error) ?? '')) throw error
+        // Another node's note, or a malformed one, is no evidence about this log.
+        logger.debug({ peer: witness, error: errorText(error) }, 'a witness sent an invalid checkpoint')
+        isConsistent = false
+      }
+    }
+    return isConsistent
+  }
+
+  async function ask(peer: NodeId, signal?: AbortSignal): Promise<boolean> {
+    const notes = await fetchNotes(peer, signal)
+    if (notes === undefined) {
+      const failures = (attempts.get(peer) ?? 0) + 1
+      if (failures < ATTEMPTS && mesh.peers().includes(peer)) attempts.set(peer, failures)
+      else attempts.delete(peer)
+      // A peer that never responds must not keep this node from working for others.
+      if (failures >= ATTEMPTS) isAnswered = true
+      return false
+    }
+    try {
+      const isConsistent = check({ witness: peer, notes })
+      attempts.delete(peer)
+      isAnswered = true
+      return isConsistent
+    } catch (error) {
+      // The response could not be checked, so retry without a limit.
+      if (!attempts.has(peer) && mesh.peers().includes(peer)) attempts.set(peer, 0)
+      throw error
+    }
+  }
+
+  return {
+    async start() {
+      health.checkOwn()
+      tasks.cleanup.push(
+        mesh.onPeer((peer, state) => {
+          attempts.delete(peer)
+          if (state === 'connected') tasks.track(ask(peer))
+        }),
+        timers.every(retryPeriod, () => {
+          for (const peer of attempts.keys()) tasks.track(ask(peer))
+        }),
       )
-      .finally(() => this.#running.delete(done))
-    this.#running.add(done)
+      for (const peer of mesh.peers()) tasks.track(ask(peer))
+    },
+    stop: tasks.stop,
+    isAnswered: () => isAnswered,
+    ask,
+    async askAll(signal) {
+      const peers = mesh.peers().slice(0, MAX_QUERIED)
+      const answers = await Promise.all(
+        peers.map(async (witness) => ({ witness, notes: await fetchNotes(witness, signal) })),
+      )
+      const answered = answers.flatMap(({ witness, notes }) => (notes ? [{ witness, notes }] : []))
+      const kept = answered.filter(({ notes }) => notes.length > 0)
+      for (const answer of kept) check(answer)
+      return { asked: peers.length, answered: answered.length, kept }
+    },
   }
 }

@@ -23,44 +23,35 @@ export class WitnessedLogStore {
   }
 
   of(node: NodeId): WitnessedLog[] {
-    return this.#database
-      .prepare(
-        `SELECT log, size, root, note, beginning, ended FROM witnessed_logs WHERE node = ?
-         ORDER BY ended IS NULL DESC, first DESC, last DESC`,
-      )
-      .all(node) as WitnessedLog[]
+    const sql = `SELECT log, size, root, note, beginning, ended FROM witnessed_logs WHERE node = ?
+      ORDER BY ended IS NULL DESC, first DESC, last DESC`
+    return this.#database.prepare(sql).all(node) as WitnessedLog[]
   }
 
   nodes(): WitnessedNode[] {
-    return this.#database
-      .prepare('SELECT node, min(first) AS first, max(last) AS last FROM witnessed_logs GROUP BY node')
-      .all() as WitnessedNode[]
+    const sql = 'SELECT node, min(first) AS first, max(last) AS last FROM witnessed_logs GROUP BY node'
+    return this.#database.prepare(sql).all() as WitnessedNode[]
   }
 
   /** The time between the first and last cosignature for a node, or 0 if there is none. */
   witnessedFor(node: NodeId): Milliseconds {
-    const duration = this.#database.prepare(
-      'SELECT max(last) - min(first) FROM witnessed_logs WHERE node = ?',
-    )
-    return (duration.pluck().get(node) as number | null) ?? 0
+    const sql = 'SELECT max(last) - min(first) FROM witnessed_logs WHERE node = ?'
+    return (this.#database.prepare(sql).pluck().get(node) as number | null) ?? 0
   }
 
   update({ origin, log, size, root, note }: SignedCheckpoint, now: Timestamp): void {
-    this.#database
-      .prepare('UPDATE witnessed_logs SET size = ?, root = ?, note = ?, last = ? WHERE node = ? AND log = ?')
-      .run(size, root, note, now, origin, log)
+    const sql = 'UPDATE witnessed_logs SET size = ?, root = ?, note = ?, last = ? WHERE node = ? AND log = ?'
+    this.#database.prepare(sql).run(size, root, note, now, origin, log)
   }
 
   /** Stores a new log's first checkpoint, and marks the node's other logs as ended. */
   add(checkpoint: SignedCheckpoint, beginning: Uint8Array, now: Timestamp): void {
     const { origin, log, size, root, note } = checkpoint
+    const end = this.#database.prepare('UPDATE witnessed_logs SET ended = ? WHERE node = ? AND ended IS NULL')
+    const insert = this.#database.prepare('INSERT INTO witnessed_logs VALUES (?, ?, ?, ?, ?, ?, ?, ?, NULL)')
     this.#database.transaction(() => {
-      this.#database
-        .prepare('UPDATE witnessed_logs SET ended = ? WHERE node = ? AND ended IS NULL')
-        .run(now, origin)
-      this.#database
-        .prepare('INSERT INTO witnessed_logs VALUES (?, ?, ?, ?, ?, ?, ?, ?, NULL)')
-        .run(origin, log, size, root, note, beginning, now, now)
+      end.run(now, origin)
+      insert.run(origin, log, size, root, note, beginning, now, now)
     })()
   }
 

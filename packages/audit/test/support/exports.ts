@@ -1,4 +1,4 @@
-import { concat, decode, encode, systemRandom } from '@askee/core'
+import { concat, decode, digestOf, encode, systemRandom } from '@askee/core'
 import { createIdentity, type Identity, signDocument } from '@askee/keys'
 import { z } from 'zod'
 import {
@@ -9,7 +9,6 @@ import {
   encodeExportFilePart,
   exportFileItemSchema,
   exportFileTrailerSchema,
-  hashExportFile,
   splitExportFile,
 } from '../../src/export/format.ts'
 import { createAuditExporter } from '../../src/index.ts'
@@ -65,6 +64,6 @@ export function alterExport(file: Uint8Array, change: (draft: Draft) => void, si
   const end =
     signer === undefined
       ? encode({ ...envelope, body: encode({ ...rest, items: digest }) })
-      : signDocument(signer, EXPORT_SIGNATURE_DOMAIN, { ...rest, items: hashExportFile(begin) })
+      : signDocument(signer, EXPORT_SIGNATURE_DOMAIN, { ...rest, items: digestOf(begin) })
   return concat(begin, encodeExportFilePart('end', end))
 }
