@@ -7,17 +7,11 @@ import type { VerifiedConsent } from './token/verify.ts'
 export interface WorkRequest {
   readonly requester: NodeId
   readonly kind: TaskKind
-  /**
-   * The purpose that the requester states for the work. It must equal one of the consent's purposes. Nobody can verify that
-   * the stated purpose is true.
-   */
+  /** The purpose that the requester states. It must equal one of the consent's purposes; its truth cannot be verified. */
   readonly purpose: string
   readonly memoryBytes: number
   readonly durationMs: number
-  /**
-   * The requester's reputation on this node, from 0 (unknown) to 1. If it is negative, no consent covers the requester's
-   * work.
-   */
+  /** The requester's reputation on this node, from 0 (unknown) to 1. If it is negative, no consent covers the work. */
   readonly requesterReputation: number
 }
 
@@ -46,10 +40,7 @@ export interface ConsentGate {
   check(consentId: string, question: WorkRequest): ConsentPermissions
   /** Whether the consent is revoked or expired, so that its data must be erased. */
   hasEnded(consentId: string): boolean
-  /**
-   * Returns the limits of the consent that the token `consentId` belongs to, even if that consent has ended. Returns
-   * undefined for an unknown token.
-   */
+  /** Returns the limits of the token's consent, even if that has ended, or undefined for an unknown token. */
   limitsOf(consentId: string): ConsentLimits | undefined
 }
 

@@ -4,7 +4,6 @@ import {
   CONSENT_LIMIT_DEFINITIONS,
   type ConsentLimitValues,
   type ConsentTerms,
-  type DataCategory,
   flattenLimits,
   LIMIT_NAMES,
   MONITORING_FLAG_NAMES,
@@ -14,13 +13,9 @@ import {
 } from './terms.ts'
 
 /** The terms that a user narrows or declines. Omitted fields stay unchanged. */
-export interface ConsentChoices extends Partial<ConsentLimitValues> {
+export interface ConsentChoices extends Partial<ConsentLimitValues & Omit<ConsentTerms, 'permissions'>> {
   readonly kinds?: readonly TaskKind[]
   readonly resourceMonitoring?: boolean
-  readonly purposes?: readonly string[]
-  readonly data?: readonly DataCategory[]
-  readonly lifetime?: number
-  readonly maxRenewals?: number
 }
 
 /** Every granted consent pauses tasks for the user and keeps an audit log, even if the manifest or an earlier token does not. */
@@ -38,12 +33,7 @@ export function intersectTerms(asked: ConsentTerms, chosen: ConsentChoices): Con
     choice === undefined ? own : own.filter((item) => choice.includes(item))
   const kinds = common(tasks.kinds, chosen.kinds)
   const purposes = common(asked.purposes, chosen.purposes)
-  if (kinds.length === 0 || purposes.length === 0) {
-    throw consentError(
-      'consent/limits',
-      'every kind of work or every purpose was declined: refuse it instead',
-    )
-  }
+  if (kinds.length === 0 || purposes.length === 0) throw allDeclined('refuse')
   const narrower = mapLimits((name) => {
     const [own, choice] = [limits[name], chosen[name] ?? limits[name]]
     return CONSENT_LIMIT_DEFINITIONS[name].bound === 'most' ? Math.min(own, choice) : Math.max(own, choice)
@@ -61,32 +51,31 @@ export function intersectTerms(asked: ConsentTerms, chosen: ConsentChoices): Con
 }
 
 /**
- * Overwrites the terms `held` with the user's choices, even with choices that allow more. The caller must check that the
- * result allows no more than `held`.
+ * Overwrites `terms` with the user's choices, even with choices that allow more: the caller must check the result.
  * @throws AskeeError `consent/limits` if no task kind or no purpose was chosen
  */
-export function applyChoicesToTerms(held: ConsentTerms, chosen: ConsentChoices): ConsentTerms {
-  const { tasks, monitoring } = held.permissions
-  const limits = flattenLimits(held.permissions)
+export function applyChoicesToTerms(terms: ConsentTerms, chosen: ConsentChoices): ConsentTerms {
+  const { tasks, monitoring } = terms.permissions
+  const before = flattenLimits(terms.permissions)
   const kinds = [...new Set(chosen.kinds ?? tasks.kinds)]
-  const purposes = [...new Set(chosen.purposes ?? held.purposes)]
-  if (kinds.length === 0 || purposes.length === 0) {
-    throw consentError(
-      'consent/limits',
-      'every kind of work or every purpose was declined: revoke it instead',
-    )
-  }
+  const purposes = [...new Set(chosen.purposes ?? terms.purposes)]
+  if (kinds.length === 0 || purposes.length === 0) throw allDeclined('revoke')
+  const limits = mapLimits((name) => chosen[name] ?? before[name])
+  const resourceMonitoring = chosen.resourceMonitoring ?? monitoring.resourceMonitoring
   return {
-    permissions: buildPermissions(
-      mapLimits((name) => chosen[name] ?? limits[name]),
-      kinds,
-      { ...PROTECTIONS, resourceMonitoring: chosen.resourceMonitoring ?? monitoring.resourceMonitoring },
-    ),
+    permissions: buildPermissions(limits, kinds, { ...PROTECTIONS, resourceMonitoring }),
     purposes,
-    data: [...new Set(chosen.data ?? held.data)],
-    lifetime: chosen.lifetime ?? held.lifetime,
-    maxRenewals: chosen.maxRenewals ?? held.maxRenewals,
+    data: [...new Set(chosen.data ?? terms.data)],
+    lifetime: chosen.lifetime ?? terms.lifetime,
+    maxRenewals: chosen.maxRenewals ?? terms.maxRenewals,
   }
+}
+
+function allDeclined(remedy: 'refuse' | 'revoke'): Error {
+  return consentError(
+    'consent/limits',
+    `every kind of work or every purpose was declined: ${remedy} it instead`,
+  )
 }
 
 /** One difference between two sets of terms. */

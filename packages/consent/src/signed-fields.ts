@@ -7,6 +7,11 @@ export const unixSecondsSchema = z.number().int().min(0).max(1e11)
 /** The id of a signed document: 128 random bits in hexadecimal. */
 export const idSchema = z.string().regex(/^[0-9a-f]{32}$/)
 export const digestSchema = z.string().regex(/^[0-9a-f]{64}$/)
+export const statusUriSchema = z.string().min(1).max(128)
+
+export const MAX_EPOCH = 2 ** 31
+/** Tolerated clock skew: a signed document is accepted this long before it becomes valid. */
+export const MAX_CLOCK_SKEW_MS = 300_000
 
 function isNodeId(text: string): boolean {
   try {

@@ -3,7 +3,8 @@ import { z } from 'zod'
 
 /**
  * This file is the single definition of a consent's terms, and also loads in a browser. Signed documents, the control API, the
- * command line and the dashboard derive from it. A new limit needs a row in `LIMITS` and a line in the consent text.
+ * command line and the dashboard derive from it.
+ * A new limit needs a row in `CONSENT_LIMIT_DEFINITIONS` and a line in the consent text.
  */
 
 export const TASK_KINDS = ['ml-training', 'data-processing', 'scientific-compute'] as const
@@ -169,13 +170,11 @@ export function mapLimits<T>(make: (name: LimitName) => T): { [Name in LimitName
   return Object.fromEntries(LIMIT_NAMES.map((name) => [name, make(name)])) as { [Name in LimitName]: T }
 }
 
+type PerFlag<T> = { [Name in MonitoringFlagName]: T }
+
 /** Builds an object with one value for each monitoring flag. */
-export function mapMonitoringFlags<T>(make: (name: MonitoringFlagName) => T): {
-  [Name in MonitoringFlagName]: T
-} {
-  return Object.fromEntries(MONITORING_FLAG_NAMES.map((name) => [name, make(name)])) as {
-    [Name in MonitoringFlagName]: T
-  }
+export function mapMonitoringFlags<T>(make: (name: MonitoringFlagName) => T): PerFlag<T> {
+  return Object.fromEntries(MONITORING_FLAG_NAMES.map((name) => [name, make(name)])) as PerFlag<T>
 }
 
 /** Flattens permissions into their numeric limits. */
@@ -190,13 +189,10 @@ export function buildPermissions(
   kinds: readonly TaskKind[],
   monitoring: ConsentPermissions['monitoring'],
 ): ConsentPermissions {
-  const of = (part: Limit['part']): object =>
-    Object.fromEntries(
-      LIMIT_NAMES.filter((name) => CONSENT_LIMIT_DEFINITIONS[name].part === part).map((name) => [
-        name,
-        limits[name],
-      ]),
-    )
+  const of = (part: Limit['part']): object => {
+    const names = LIMIT_NAMES.filter((name) => CONSENT_LIMIT_DEFINITIONS[name].part === part)
+    return Object.fromEntries(names.map((name) => [name, limits[name]]))
+  }
   return { resources: of('resources'), tasks: { kinds, ...of('tasks') }, monitoring } as ConsentPermissions
 }
 

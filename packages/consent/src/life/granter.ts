@@ -1,239 +1,158 @@
-import { type Clock, type NodeId, type Random, toHex } from '@askee/core'
-import type { Identity } from '@askee/keys'
+import { toHex } from '@askee/core'
 import { consentError } from '../errors.ts'
-import { applyChoicesToTerms, type ConsentChoices, diffTerms, intersectTerms } from '../intersect.ts'
+import { applyChoicesToTerms, diffTerms, intersectTerms } from '../intersect.ts'
 import type { ConsentTerms } from '../terms.ts'
 import { grantConsent, renewConsent } from '../token/grant.ts'
-import { type Consent, type ConsentIndex, getTokenIds, toConsentEntry } from './consents.ts'
+import { type Consent, getGrantedTerms, getTokenIds, toConsentEntry } from './consents.ts'
 import { toPreviousConsentText } from './earlier-text.ts'
-import type { EffectRunner } from './effect-runner.ts'
-import { allowsWork, INITIAL_CONSENT_STATE } from './machine.ts'
+import type { EffectRunner, RegistryContext } from './effect-runner.ts'
+import { allowsWork, INITIAL_CONSENT_STATE, transitionConsent } from './machine.ts'
 import { signConsentManifest, verifyConsentManifest } from './manifest.ts'
-import type { RevocationEpoch } from './own-epoch.ts'
-import type { ConsentEntry, ConsentReview } from './registry.ts'
-import type { StatusSigner } from './status-signer.ts'
-import {
-  type CpuLimitEnforcement,
-  type DomainConfirmation,
-  digestOfConsentText,
-  digestWithoutReliabilityReports,
-  renderConsentText,
-} from './text.ts'
+import type { ConsentEntry, ConsentRegistry } from './registry.ts'
+import type { ConsentAction } from './state.ts'
+import { digestOfConsentText, digestWithoutReliabilityReports, renderConsentText } from './text.ts'
 
 /** Maximum number of unanswered invitations. Beyond it the oldest is evicted. */
 const MAX_OPEN = 64
-/** When the owner writes the terms of a consent themselves, the resulting invitation expires after this time. */
+/** How long an invitation lasts whose terms the owner wrote. */
 const PROPOSAL_LIFETIME_MS = 24 * 3_600_000
 
-export interface ConsentGranterComponents {
-  readonly clock: Clock
-  readonly random: Random
-  readonly volunteer: Identity
-  /** This node's id. */
-  readonly subject: NodeId
-  readonly statusUri: string
-  readonly consents: ConsentIndex
-  readonly status: StatusSigner
-  readonly epoch: RevocationEpoch
-  readonly runner: EffectRunner
-}
+type Granter = Pick<ConsentRegistry, 'invite' | 'propose' | 'review' | 'grant' | 'refuse' | 'renew'>
 
-/** Rounds the lifetime down to whole seconds, so that terms can be compared with those of a signed document. */
-function inWholeSeconds(terms: ConsentTerms): ConsentTerms {
-  return { ...terms, lifetime: Math.floor(terms.lifetime / 1000) * 1000 }
-}
+/** Creates the part of the registry that opens invitations, and reviews, grants and renews consents. */
+export function createGranter(context: RegistryContext, { act }: EffectRunner): Granter {
+  const { clock, random, volunteer, subject, statusUri, consents, history, status, epoch } = context
+  /** The text that the user was last shown for each invitation, to recognize the hash of an older wording of it. */
+  const shownTexts = new WeakMap<Consent, string>()
+  const newId = (): string => toHex(random.bytes(16))
+  const openInvitations = (): Consent[] =>
+    consents.all().filter(({ state }) => state.phase === 'invited' || state.phase === 'reviewed')
 
-/** Opens invitations, and reviews, grants and renews consents. */
-export class ConsentGranter {
-  readonly #components: ConsentGranterComponents
-  /**
-   * The consent text that the user was last shown for each invitation. It is needed to recognize the hash of an older wording
-   * of that text.
-   */
-  readonly #shownTexts = new WeakMap<Consent, string>()
-
-  constructor(components: ConsentGranterComponents) {
-    this.#components = components
+  /** Throws an AskeeError, and records the attempt in the history, if the state machine would reject the action. */
+  function assertPossible({ id, state }: Consent, action: ConsentAction): void {
+    const rejected = transitionConsent(state, action).effects.find((effect) => effect.type === 'reject')
+    if (rejected === undefined) return
+    history.write(action.type === 'Renew' ? 'renewed' : 'granted', id, 'refused', { code: rejected.code })
+    throw consentError(rejected.code, rejected.text)
   }
 
-  invite(text: string): ConsentEntry {
-    const { manifest, digest } = verifyConsentManifest(text)
-    const { volunteer, clock, runner } = this.#components
-    if (manifest.author !== manifest.requester && manifest.author !== volunteer.id) {
-      throw consentError(
-        'consent/issuer',
-        `the terms are signed by ${manifest.author}, who is not the requester`,
+  /** Throws if the user has refused this manifest, so that a requester cannot wear the user down by sending it again. */
+  function assertNotRefused(manifestDigest: string): void {
+    for (const { id, state, digest } of consents.all()) {
+      if (digest !== manifestDigest || state.phase !== 'refused' || state.crowded === true) continue
+      const text = `you refused this very manifest on ${new Date(state.at).toISOString()} (consent ${id}), for good. If you have changed your mind, ask the requester to sign a new one.`
+      throw consentError('consent/refused', text, { consent: id })
+    }
+  }
+
+  function evictOldest(): void {
+    const open = openInvitations().sort((a, b) => a.changed - b.changed)
+    for (const consent of open.slice(0, Math.max(0, open.length - MAX_OPEN + 1))) {
+      act(
+        consent,
+        { type: 'Refuse', now: clock.now(), crowded: true },
+        { reason: 'too many open invitations' },
       )
     }
-    const known = this.#openInvitation(digest)
-    if (known !== undefined) return toConsentEntry(known, clock.now())
-    this.#assertNotRefused(digest)
-    this.#evictOldest()
-    const { until, terms } = manifest
-    const consent: Consent = {
-      id: this.#id(),
-      text,
-      manifest,
-      digest,
-      state: INITIAL_CONSENT_STATE,
-      statusIndex: null,
-      changed: clock.now(),
-      held: null,
-    }
-    return runner.act(consent, {
-      type: 'Invite',
-      now: clock.now(),
-      asked: { manifest: digest, terms, until },
-    })
   }
 
-  propose(requester: NodeId, proposed: ConsentTerms): ConsentEntry {
-    const terms = inWholeSeconds(proposed)
-    const { consents, volunteer, clock } = this.#components
-    const own = consents
-      .all()
-      .find(
-        ({ state, manifest }) =>
-          (state.phase === 'invited' || state.phase === 'reviewed') &&
+  function invite(text: string): ConsentEntry {
+    const { manifest, digest } = verifyConsentManifest(text)
+    const { author, requester, until, terms } = manifest
+    if (author !== requester && author !== volunteer.id) {
+      throw consentError('consent/issuer', `the terms are signed by ${author}, who is not the requester`)
+    }
+    const known = openInvitations().find((consent) => consent.digest === digest)
+    if (known !== undefined) return toConsentEntry(known, clock.now())
+    assertNotRefused(digest)
+    evictOldest()
+    const initial = { state: INITIAL_CONSENT_STATE, statusIndex: null, newest: null }
+    const consent = { ...initial, id: newId(), text, manifest, digest, changed: clock.now() }
+    return act(consent, { type: 'Invite', now: clock.now(), asked: { manifest: digest, terms, until } })
+  }
+
+  return {
+    invite,
+
+    propose(requester, proposed) {
+      const terms = inWholeSeconds(proposed)
+      const known = openInvitations().find(
+        ({ manifest }) =>
           manifest.author === volunteer.id &&
           manifest.requester === requester &&
           diffTerms(manifest.terms, terms).length === 0 &&
           clock.now() < manifest.until,
       )
-    if (own !== undefined) return toConsentEntry(own, clock.now())
-    const draft = { id: this.#id(), now: clock.now(), validFor: PROPOSAL_LIFETIME_MS, requester, terms }
-    return this.invite(signConsentManifest(volunteer, draft))
-  }
+      if (known !== undefined) return toConsentEntry(known, clock.now())
+      const draft = { id: newId(), now: clock.now(), validFor: PROPOSAL_LIFETIME_MS, requester, terms }
+      return invite(signConsentManifest(volunteer, draft))
+    },
 
-  review(
-    id: string,
-    choices: ConsentChoices,
-    containment: 'contained' | 'process',
-    processor: CpuLimitEnforcement,
-    domain: DomainConfirmation,
-  ): ConsentReview {
-    const { consents, clock, runner } = this.#components
-    const consent = consents.find(id)
-    const terms = intersectTerms(consent.manifest.terms, choices)
-    const text = renderConsentText(consent.manifest, terms, containment, processor, domain)
-    const shown = {
-      terms,
-      textDigest: digestOfConsentText(text),
-      untold: digestWithoutReliabilityReports(text),
-    }
-    runner.act(consent, { type: 'Review', now: clock.now(), shown })
-    this.#shownTexts.set(consent, text)
-    const live = consents
-      .all()
-      .find(
-        ({ state, manifest }) =>
-          manifest.requester === consent.manifest.requester && allowsWork(state, clock.now()),
-      )
-    return {
-      id: consent.id,
-      text,
-      textDigest: shown.textDigest,
-      terms,
-      differences: live === undefined ? null : diffTerms(toConsentEntry(live, clock.now()).terms, terms),
-    }
-  }
+    review(id, choices, containment, processor = 'not-held', domain = 'unconfirmed') {
+      const consent = consents.find(id)
+      const { manifest } = consent
+      const terms = intersectTerms(manifest.terms, choices)
+      const text = renderConsentText(manifest, terms, containment, processor, domain)
+      const textDigest = digestOfConsentText(text)
+      const shown = { terms, textDigest, untold: digestWithoutReliabilityReports(text) }
+      act(consent, { type: 'Review', now: clock.now(), shown })
+      shownTexts.set(consent, text)
+      const live = consents
+        .ofRequester(manifest.requester)
+        .find(({ state }) => allowsWork(state, clock.now()))
+      const differences = live ? diffTerms(toConsentEntry(live, clock.now()).terms, terms) : null
+      return { id: consent.id, text, textDigest, terms, differences }
+    },
 
-  grant(id: string, accepted: string): ConsentEntry {
-    const { consents, clock, volunteer, subject, status, statusUri, epoch, runner } = this.#components
-    const consent = consents.find(id)
-    const text = this.#shownTexts.get(consent)
-    const shown =
-      text !== undefined && accepted === digestOfConsentText(toPreviousConsentText(text))
-        ? digestOfConsentText(text)
-        : accepted
-    const now = clock.now()
-    const { state } = consent
-    const terms = state.phase === 'reviewed' ? state.shown.terms : consent.manifest.terms
-    const action = {
-      type: 'Grant',
-      now,
-      textDigest: shown,
-      token: consent.id,
-      expires: now + terms.lifetime,
-    } as const
-    runner.assertPossible(consent, action)
-    const index = status.freeIndex(consents.all())
-    const signed = grantConsent(volunteer, {
-      id: consent.id,
-      now,
-      subject,
-      audience: consent.manifest.requester,
-      terms,
-      textDigest: shown,
-      manifest: consent.digest,
-      epoch: epoch.current,
-      status: { list: statusUri, index },
-    })
-    consent.statusIndex = index
-    epoch.keepCertificate()
-    return runner.act(consent, { ...action, expires: signed.claims.expires }, { signed })
-  }
+    grant(id, accepted) {
+      const consent = consents.find(id)
+      const text = shownTexts.get(consent)
+      const isPrevious = text !== undefined && accepted === digestOfConsentText(toPreviousConsentText(text))
+      const textDigest = isPrevious ? digestOfConsentText(text) : accepted
+      const now = clock.now()
+      const { state, manifest, id: token } = consent
+      const terms = state.phase === 'reviewed' ? state.shown.terms : manifest.terms
+      const action = { type: 'Grant', now, textDigest, token, expires: now + terms.lifetime } as const
+      assertPossible(consent, action)
+      const index = status.freeIndex()
+      const signed = grantConsent(volunteer, {
+        id: token,
+        now,
+        subject,
+        audience: manifest.requester,
+        terms,
+        textDigest,
+        manifest: consent.digest,
+        epoch: epoch.current(),
+        status: { list: statusUri, index },
+      })
+      consent.statusIndex = index
+      epoch.presignCertificate()
+      return act(consent, { ...action, expires: signed.claims.expires }, {}, signed)
+    },
 
-  refuse(id: string, reason: string): ConsentEntry {
-    const { consents, clock, runner } = this.#components
-    return runner.act(consents.find(id), { type: 'Refuse', now: clock.now() }, { content: { reason } })
-  }
+    refuse: (id, reason) => act(consents.find(id), { type: 'Refuse', now: clock.now() }, { reason }),
 
-  renew(id: string, choices: ConsentChoices): ConsentEntry {
-    const { consents, clock, volunteer, runner } = this.#components
-    const consent = consents.find(id)
-    const now = clock.now()
-    const { state, held } = consent
-    const before = 'given' in state ? state.given : null
-    const asked = before === null ? consent.manifest.terms : before.terms
-    // Reject wider terms instead of capping them, which would use up a renewal.
-    const terms = inWholeSeconds(
-      applyChoicesToTerms({ ...asked, maxRenewals: asked.maxRenewals - 1 }, choices),
-    )
-    const token = this.#id()
-    const action = { type: 'Renew', now, terms, token, expires: now + terms.lifetime } as const
-    runner.assertPossible(consent, action)
-    if (held === null)
-      throw consentError('consent/unknown', 'the token of this consent is damaged: grant it again')
-    const signed = renewConsent(volunteer, held.claims, getTokenIds(state), { id: token, now, terms })
-    return runner.act(consent, { ...action, expires: signed.claims.expires }, { signed })
+    renew(id, choices = {}) {
+      const consent = consents.find(id)
+      const now = clock.now()
+      const { state, newest, manifest } = consent
+      const before = getGrantedTerms(state)?.terms ?? manifest.terms
+      // Reject wider terms instead of capping them, which would use up a renewal.
+      const chosen = applyChoicesToTerms({ ...before, maxRenewals: before.maxRenewals - 1 }, choices)
+      const terms = inWholeSeconds(chosen)
+      const token = newId()
+      const action = { type: 'Renew', now, terms, token, expires: now + terms.lifetime } as const
+      assertPossible(consent, action)
+      if (newest === null)
+        throw consentError('consent/unknown', 'the token of this consent is damaged: grant it again')
+      const signed = renewConsent(volunteer, newest.claims, getTokenIds(state), { id: token, now, terms })
+      return act(consent, { ...action, expires: signed.claims.expires }, {}, signed)
+    },
   }
+}
 
-  #openInvitation(digest: string): Consent | undefined {
-    return this.#components.consents
-      .all()
-      .find(
-        (consent) =>
-          consent.digest === digest &&
-          (consent.state.phase === 'invited' || consent.state.phase === 'reviewed'),
-      )
-  }
-
-  /** Throws if the user has refused this manifest, so that a requester cannot wear the user down by sending it again. */
-  #assertNotRefused(digest: string): void {
-    for (const { id, state, digest: own } of this.#components.consents.all()) {
-      if (own !== digest || state.phase !== 'refused' || state.crowded === true) continue
-      throw consentError(
-        'consent/refused',
-        `you refused this very manifest on ${new Date(state.at).toISOString()} (consent ${id}), for good. If you have changed your mind, ask the requester to sign a new one.`,
-        { consent: id },
-      )
-    }
-  }
-
-  #evictOldest(): void {
-    const { consents, clock, runner } = this.#components
-    const open = consents
-      .all()
-      .filter(({ state }) => state.phase === 'invited' || state.phase === 'reviewed')
-      .sort((a, b) => a.changed - b.changed)
-    for (const consent of open.slice(0, Math.max(0, open.length - MAX_OPEN + 1))) {
-      const content = { reason: 'too many open invitations' }
-      runner.act(consent, { type: 'Refuse', now: clock.now(), crowded: true }, { content })
-    }
-  }
-
-  #id(): string {
-    return toHex(this.#components.random.bytes(16))
-  }
+/** Rounds the lifetime down to whole seconds, so that terms can be compared with those of a signed document. */
+function inWholeSeconds(terms: ConsentTerms): ConsentTerms {
+  return { ...terms, lifetime: Math.floor(terms.lifetime / 1000) * 1000 }
 }

@@ -42,7 +42,7 @@ export interface ConsentHistory {
 }
 
 /** Diagnostics channel that publishes each event. It has no subscribers in production. */
-const acts = channel('askee:consent')
+const diagnostics = channel('askee:consent')
 
 /** Rows forwarded to the audit log per query. */
 const BATCH = 100
@@ -80,14 +80,14 @@ export function openConsentHistory(components: {
       const rows = unsent.all(sent) as Row[]
       if (rows.length === 0) return
       for (const row of rows) {
-        const { act, consent, outcome, content, sequence, at } = entryOf(row)
+        const { act, consent, outcome, content, sequence, at } = toEntry(row)
         const event: AuditEvent = {
           action: `consent.${act}`,
           subject: consent,
           outcome,
           content: { ...content, at, sequence },
         }
-        const { index, leaf } = await written(audit, event, sequence)
+        const { index, leaf } = await appendOrPlaceholder(audit, event, sequence)
         receive.run(sequence, index, leaf)
         sent = sequence
       }
@@ -110,7 +110,7 @@ export function openConsentHistory(components: {
   return {
     write(act, consent, outcome = 'done', content = {}) {
       insert.run(clock.now(), act, consent, outcome, JSON.stringify(content))
-      if (outcome === 'done') acts.publish({ consent, act })
+      if (outcome === 'done') diagnostics.publish({ consent, act })
       isBehind = true
       void settled()
     },
@@ -118,7 +118,7 @@ export function openConsentHistory(components: {
       (consent === undefined
         ? database.prepare(`${select} ORDER BY h.sequence`).all()
         : database.prepare(`${select} WHERE consent = ? ORDER BY h.sequence`).all(consent)
-      ).map((row) => entryOf(row as Row)),
+      ).map((row) => toEntry(row as Row)),
     settled,
   }
 }
@@ -127,44 +127,43 @@ export function openConsentHistory(components: {
  * Appends an event to the audit log. If the log rejects the event, this appends a placeholder that holds the event's row
  * number. That way a rejected event leaves a trace and does not block later events.
  */
-async function written(audit: AuditSink, event: AuditEvent, sequence: number): Promise<AuditReceipt> {
+async function appendOrPlaceholder(
+  audit: AuditSink,
+  event: AuditEvent,
+  sequence: number,
+): Promise<AuditReceipt> {
   try {
     return await audit.append(event)
   } catch (error) {
     // An I/O error affects all rows, so they wait for a retry.
     if (!(error instanceof AskeeError)) throw error
-    return audit.append({
-      action: 'consent.unrecorded',
-      subject: 'system',
-      outcome: 'failed',
-      content: { sequence, why: error.code },
-    })
+    const content = { sequence, why: error.code }
+    return audit.append({ action: 'consent.unrecorded', subject: 'system', outcome: 'failed', content })
   }
 }
 
-interface Row {
-  readonly sequence: number
-  readonly at: number
-  readonly act: string
-  readonly consent: string
-  readonly outcome: string
+interface Row extends Omit<HistoryEntry, 'content' | 'receipt'> {
   readonly content: string
   readonly log_index: number | null
   readonly leaf: string | null
 }
 
-function entryOf({ log_index: index, leaf, content, act, outcome, ...row }: Row): HistoryEntry {
-  return {
-    ...row,
-    act: act as HistoryEventType,
-    outcome: outcome as HistoryEntry['outcome'],
-    content: contentOf(content),
-    receipt: index === null || leaf === null ? null : { index, leaf },
-  }
+function toEntry({
+  sequence,
+  at,
+  consent,
+  act,
+  outcome,
+  content,
+  log_index: index,
+  leaf,
+}: Row): HistoryEntry {
+  const receipt = index === null || leaf === null ? null : { index, leaf }
+  return { sequence, at, consent, act, outcome, content: parseContent(content), receipt }
 }
 
 /** Parses a row's content. Invalid JSON yields `{ damaged: true }`, so that the other rows stay readable. */
-function contentOf(text: string): HistoryEntry['content'] {
+function parseContent(text: string): HistoryEntry['content'] {
   try {
     return JSON.parse(text)
   } catch {

@@ -109,9 +109,7 @@ export function createConsentInventory(database: Database): ConsentInventory {
     drop: (tokens, digest) => removeAll(tokens.map((token) => [token, digest])),
     digests: () => database.prepare('SELECT DISTINCT digest FROM holdings').pluck().all() as Digest[],
     areComplete: () => restoreMarker.get() === undefined,
-    complete: () => {
-      database.exec('DELETE FROM put_back')
-    },
+    complete: () => void database.exec('DELETE FROM put_back'),
     tokens: () => database.prepare('SELECT DISTINCT token FROM holdings').pluck().all() as string[],
   }
 }

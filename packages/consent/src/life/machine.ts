@@ -20,6 +20,8 @@ export const INITIAL_CONSENT_STATE: ConsentState = { phase: 'unknown' }
 
 type Of<Type extends ConsentAction['type']> = ConsentAction & { type: Type }
 
+const OPEN_AS_VALID: readonly ConsentEffect[] = [{ type: 'mark', status: 'valid' }, { type: 'open' }]
+
 /**
  * Applies an action to a consent's state machine:
  *
@@ -39,24 +41,18 @@ export function transitionConsent(state: ConsentState, action: ConsentAction): C
       return grant(state, action)
     case 'Refuse':
       if (state.phase !== 'invited' && state.phase !== 'reviewed') return wrongPhase(state, action)
-      return done(
-        { phase: 'refused', at: action.now, ...(action.crowded === true ? { crowded: true as const } : {}) },
-        'refused',
-      )
+      return done({ phase: 'refused', at: action.now, ...(action.crowded && { crowded: true }) }, 'refused')
     case 'Renew':
       return renew(state, action)
     case 'Suspend':
       if (!allowsWork(state, action.now)) return wrongPhase(state, action)
-      return ended(
-        { phase: 'suspended', given: state.given, before: state.phase },
-        state.given,
-        'consent/suspended',
-      )
+      return ended({ phase: 'suspended', given: state.given, before: state.phase }, 'consent/suspended')
     case 'Resume':
-      return resume(state, action)
+      if (state.phase !== 'suspended' || action.now >= state.given.expires) return wrongPhase(state, action)
+      return done({ phase: state.before, given: state.given }, 'resumed', ...OPEN_AS_VALID)
     case 'Revoke':
       if (!isGrantedOrSuspended(state)) return wrongPhase(state, action)
-      return ended({ phase: 'revoked', given: state.given, at: action.now }, state.given, 'consent/revoked')
+      return ended({ phase: 'revoked', given: state.given, at: action.now }, 'consent/revoked')
     case 'Expire':
       return expire(state, action)
     default:
@@ -98,7 +94,7 @@ function invite(state: ConsentState, { asked, now }: Of<'Invite'>): ConsentStep 
 function review(state: ConsentState, { shown, now }: Of<'Review'>): ConsentStep {
   if (state.phase !== 'invited' && state.phase !== 'reviewed') return wrongPhase(state, { type: 'Review' })
   if (now >= state.asked.until) return reject(state, 'consent/expired', 'the invitation has ended')
-  const wider = beyond(shown.terms, state.asked.terms)
+  const wider = describeWidening(shown.terms, state.asked.terms)
   if (wider !== null) return reject(state, 'consent/widened', wider)
   const again = state.phase === 'reviewed' && state.shown.textDigest === shown.textDigest
   const next: ConsentState = { phase: 'reviewed', asked: state.asked, shown }
@@ -106,64 +102,37 @@ function review(state: ConsentState, { shown, now }: Of<'Review'>): ConsentStep 
 }
 
 function grant(state: ConsentState, action: Of<'Grant'>): ConsentStep {
-  if (state.phase === 'invited') {
+  if (state.phase === 'invited')
     return reject(state, 'consent/unreviewed', 'nobody has been shown these terms yet')
-  }
   if (state.phase !== 'reviewed') return wrongPhase(state, action)
   const { asked, shown } = state
-  if (action.textDigest !== shown.textDigest && action.textDigest !== shown.untold) {
-    return reject(
-      state,
-      'consent/text',
-      `the text that was shown (${action.textDigest}) is not the one for these terms (${shown.textDigest})`,
-    )
+  const { now, textDigest, token, expires } = action
+  if (textDigest !== shown.textDigest && textDigest !== shown.untold) {
+    const text = `the text that was shown (${textDigest}) is not the one for these terms (${shown.textDigest})`
+    return reject(state, 'consent/text', text)
   }
-  if (action.now >= asked.until) return reject(state, 'consent/expired', 'the invitation has ended')
-  if (!isLifetime(shown.terms.lifetime) || action.expires > action.now + shown.terms.lifetime) {
+  if (now >= asked.until) return reject(state, 'consent/expired', 'the invitation has ended')
+  if (outlasts(action, shown.terms))
     return reject(state, 'consent/limits', 'it would last longer than was agreed')
-  }
-  const { token, expires } = action
-  const given: GrantedTerms = {
-    ...shown,
-    textDigest: action.textDigest,
-    manifest: asked.manifest,
-    tokens: [token],
-    expires,
-  }
-  return {
-    state: { phase: 'granted', given },
-    effects: [record('granted'), { type: 'mark', status: 'valid' }, { type: 'open' }],
-  }
+  const given = { ...shown, textDigest, manifest: asked.manifest, tokens: [token], expires }
+  return done({ phase: 'granted', given }, 'granted', ...OPEN_AS_VALID)
 }
 
 function renew(state: ConsentState, action: Of<'Renew'>): ConsentStep {
   if (!allowsWork(state, action.now)) return wrongPhase(state, action)
   const { given } = state
+  const { terms, token, expires } = action
   const left = given.terms.maxRenewals
   if (left < 1) {
     return reject(state, 'consent/renewals', 'it was renewed as often as was agreed: a new grant is needed')
   }
-  const wider = beyond(action.terms, { ...given.terms, maxRenewals: left - 1 })
+  const wider = describeWidening(terms, { ...given.terms, maxRenewals: left - 1 })
   if (wider !== null) {
     return reject(state, 'consent/widened', `a renewal cannot allow more; this needs a new grant: ${wider}`)
   }
-  if (!isLifetime(action.terms.lifetime) || action.expires > action.now + action.terms.lifetime) {
-    return reject(state, 'consent/limits', 'it would last longer than was agreed')
-  }
-  const { terms, token, expires } = action
-  const next: GrantedTerms = { ...given, terms, tokens: [token, ...given.tokens], expires }
-  return {
-    state: { phase: 'renewed', given: next },
-    effects: [record('renewed'), { type: 'open' }],
-  }
-}
-
-function resume(state: ConsentState, action: Of<'Resume'>): ConsentStep {
-  if (state.phase !== 'suspended' || action.now >= state.given.expires) return wrongPhase(state, action)
-  return {
-    state: { phase: state.before, given: state.given },
-    effects: [record('resumed'), { type: 'mark', status: 'valid' }, { type: 'open' }],
-  }
+  if (outlasts(action, terms)) return reject(state, 'consent/limits', 'it would last longer than was agreed')
+  const next = { ...given, terms, tokens: [token, ...given.tokens], expires }
+  return done({ phase: 'renewed', given: next }, 'renewed', { type: 'open' })
 }
 
 function expire(state: ConsentState, { now }: Of<'Expire'>): ConsentStep {
@@ -172,7 +141,7 @@ function expire(state: ConsentState, { now }: Of<'Expire'>): ConsentStep {
     return done({ phase: 'expired', given: null, at: now }, 'expired')
   }
   if (!isGrantedOrSuspended(state) || now < state.given.expires) return { state, effects: [] }
-  return ended({ phase: 'expired', given: state.given, at: now }, state.given, 'consent/expired')
+  return ended({ phase: 'expired', given: state.given, at: now }, 'consent/expired')
 }
 
 /** Whether the consent was granted and has been neither revoked nor marked as expired. It may be suspended. */
@@ -182,9 +151,7 @@ export function isGrantedOrSuspended(
   return state.phase === 'granted' || state.phase === 'renewed' || state.phase === 'suspended'
 }
 
-const CONSEQUENCES: Readonly<
-  Record<GateClosedErrorCode, (tokens: readonly string[]) => readonly ConsentEffect[]>
-> = {
+const CONSEQUENCES: Record<GateClosedErrorCode, (tokens: readonly string[]) => ConsentEffect[]> = {
   'consent/revoked': (tokens) => [
     { type: 'erase', tokens },
     { type: 'mark', status: 'invalid' },
@@ -196,18 +163,20 @@ const CONSEQUENCES: Readonly<
 }
 
 /** Builds the step that ends or suspends a consent. Closing the gate and killing work are its first effects (CON-5). */
-function ended(state: ConsentState, { tokens }: GrantedTerms, code: GateClosedErrorCode): ConsentStep {
+function ended(state: ConsentState & { given: GrantedTerms }, code: GateClosedErrorCode): ConsentStep {
+  const { tokens } = state.given
   return {
     state,
     effects: [{ type: 'close', tokens, code }, { type: 'kill', tokens, code }, ...CONSEQUENCES[code](tokens)],
   }
 }
 
-function isLifetime(lifetime: number): boolean {
-  return lifetime >= 1000 && lifetime <= MAX_CONSENT_LIFETIME_MS
+/** Whether the lifetime is out of range, or the new token would expire after it. */
+function outlasts({ now, expires }: Of<'Grant' | 'Renew'>, { lifetime }: ConsentTerms): boolean {
+  return !(lifetime >= 1000 && lifetime <= MAX_CONSENT_LIFETIME_MS) || expires > now + lifetime
 }
 
-function beyond(terms: ConsentTerms, limit: ConsentTerms): string | null {
+function describeWidening(terms: ConsentTerms, limit: ConsentTerms): string | null {
   try {
     assertTermsWithin(terms, limit)
     return null
@@ -216,8 +185,8 @@ function beyond(terms: ConsentTerms, limit: ConsentTerms): string | null {
   }
 }
 
-function done(state: ConsentState, act: ConsentEventType): ConsentStep {
-  return { state, effects: [record(act)] }
+function done(state: ConsentState, act: ConsentEventType, ...effects: ConsentEffect[]): ConsentStep {
+  return { state, effects: [record(act), ...effects] }
 }
 
 function record(act: ConsentEventType): ConsentEffect {
@@ -233,12 +202,9 @@ function describePhase({ phase }: ConsentState, type: ConsentAction['type']): st
   return type === 'Suspend' ? 'past its time' : 'granted already'
 }
 
-function wrongPhase(state: ConsentState, action: { readonly type: ConsentAction['type'] }): ConsentStep {
-  return reject(
-    state,
-    'consent/phase',
-    `${action.type.toLowerCase()} is not possible: the consent is ${describePhase(state, action.type)}`,
-  )
+function wrongPhase(state: ConsentState, { type }: Pick<ConsentAction, 'type'>): ConsentStep {
+  const text = `${type.toLowerCase()} is not possible: the consent is ${describePhase(state, type)}`
+  return reject(state, 'consent/phase', text)
 }
 
 function reject(state: ConsentState, code: ActionRejectionCode, text: string): ConsentStep {

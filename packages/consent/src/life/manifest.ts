@@ -1,15 +1,10 @@
-import { type AskeeError, type Milliseconds, type NodeId, parse, type Timestamp } from '@askee/core'
+import type { Milliseconds, NodeId, Timestamp } from '@askee/core'
 import type { Identity } from '@askee/keys'
 import { z } from 'zod'
-import { consentError } from '../errors.ts'
 import { idSchema, nodeIdSchema, unixSecondsSchema } from '../signed-fields.ts'
 import { type ConsentTerms, MAX_CONSENT_LIFETIME_MS, MAX_RENEWALS } from '../terms.ts'
-import { digestOfText } from '../token/grant.ts'
-import { parseJws, signJws } from '../token/jws.ts'
+import { digestOfText, parsePayload, signJws, verifyDocument } from '../token/jws.ts'
 import { decodePermissions, encodePermissions, permissionsShape } from '../token/terms-payload.ts'
-
-const MANIFEST_TYPE = 'consent-manifest+jwt'
-const MAX_MANIFEST_BYTES = 6144
 
 /** A requester's signed request for consent. It allows no work until the user has read its terms and agreed to them. */
 export interface ConsentManifest {
@@ -27,7 +22,9 @@ export interface ConsentManifest {
   readonly until: Timestamp
 }
 
-const payloadSchema = z.strictObject({
+const MAX_LIFETIME_SECONDS = MAX_CONSENT_LIFETIME_MS / 1000
+
+const schema = z.strictObject({
   ver: z.literal(1),
   jti: idSchema,
   iss: nodeIdSchema,
@@ -41,13 +38,11 @@ const payloadSchema = z.strictObject({
     .regex(/^[a-z0-9-]+(\.[a-z0-9-]+)+$/)
     .optional(),
   ...permissionsShape,
-  lifetime_s: z
-    .number()
-    .int()
-    .min(1)
-    .max(MAX_CONSENT_LIFETIME_MS / 1000),
+  lifetime_s: z.number().int().min(1).max(MAX_LIFETIME_SECONDS),
   max_renewals: z.number().int().min(0).max(MAX_RENEWALS),
 })
+
+const FORMAT = { name: 'manifest', type: 'consent-manifest+jwt', maxBytes: 6144, version: 1, schema }
 
 export interface ManifestDraft {
   readonly id: string
@@ -59,10 +54,7 @@ export interface ManifestDraft {
   readonly validFor: Milliseconds
 }
 
-/**
- * Signs a consent manifest and returns it as a compact JWS.
- * @throws AskeeError `consent/malformed` when a field is out of range
- */
+/** Signs a manifest and returns it as a compact JWS. @throws AskeeError `consent/malformed` if a field is out of range */
 export function signConsentManifest(author: Identity, draft: ManifestDraft): string {
   const { name, domain, terms } = draft
   const payload = {
@@ -78,22 +70,13 @@ export function signConsentManifest(author: Identity, draft: ManifestDraft): str
     lifetime_s: Math.floor(terms.lifetime / 1000),
     max_renewals: terms.maxRenewals,
   }
-  parsed(payload)
-  return signJws(author, MANIFEST_TYPE, payload)
+  parsePayload(payload, schema, FORMAT.name)
+  return signJws(author, FORMAT.type, payload)
 }
 
-/**
- * Verifies a manifest, and returns it with its SHA-256.
- * @throws AskeeError with a ConsentErrorCode
- */
+/** Verifies a manifest, and returns it with its SHA-256. @throws AskeeError with a ConsentErrorCode */
 export function verifyConsentManifest(text: string): { manifest: ConsentManifest; digest: string } {
-  const opened = parseJws(text, MANIFEST_TYPE, MAX_MANIFEST_BYTES)
-  const version = (opened.payload as { ver?: unknown }).ver
-  if (typeof version === 'number' && version !== 1) {
-    throw consentError('consent/version', `expected a manifest of version 1, received ${version}`)
-  }
-  const payload = parsed(opened.payload)
-  opened.verify()
+  const payload = verifyDocument(text, FORMAT)
   const { max_renewals: maxRenewals, lifetime_s: seconds } = payload
   return {
     digest: digestOfText(text),
@@ -107,13 +90,5 @@ export function verifyConsentManifest(text: string): { manifest: ConsentManifest
       issuedAt: payload.iat * 1000,
       until: payload.exp * 1000,
     },
-  }
-}
-
-function parsed(value: unknown): z.output<typeof payloadSchema> {
-  try {
-    return parse(value, payloadSchema)
-  } catch (cause) {
-    throw consentError('consent/malformed', `not a manifest: ${(cause as AskeeError).message}`, {}, cause)
   }
 }

@@ -1,9 +1,8 @@
-import type { Clock, Milliseconds, Random } from '@askee/core'
-import { toHex } from '@askee/core'
-import type { Identity } from '@askee/keys'
+import { type Milliseconds, toHex } from '@askee/core'
 import { signCertificate, verifyCertificate } from '../revocation/certificate.ts'
 import { MAX_CONSENT_LIFETIME_MS } from '../terms.ts'
 import type { ConsentTables } from './records.ts'
+import type { ConsentRegistryComponents } from './registry.ts'
 
 /**
  * After a database restore, the new epoch is the current Unix time in units of this interval. This number exceeds every
@@ -17,112 +16,83 @@ const EPOCH_MS: Milliseconds = 4000
  */
 const MAX_JUMP = 2 ** 30
 
-/** A certificate that revokes all tokens below its epoch. */
-export interface EpochRevocation {
-  readonly epoch: number
-  readonly certificate: string
-}
+/** Runs inside the transaction that stores a new epoch. */
+type OnStore = (epoch: number) => void
 
 /** The owner's epoch. Raising it revokes all of the owner's tokens, including those unknown to this database. */
-export class RevocationEpoch {
-  readonly #components: { readonly clock: Clock; readonly random: Random; readonly volunteer: Identity }
-  readonly #records: ConsentTables
-  /** A raised epoch that is not stored yet. */
-  #unwritten: (EpochRevocation & { readonly record: (epoch: number) => void }) | null = null
+export interface RevocationEpoch {
+  current(): number
+  /** Returns the revocation certificate of the last epoch increase, or null if there was none. */
+  lastCertificate(): string | null
+  /** Signs and stores the next epoch's certificate, so that all consents can be revoked even if the owner's key is lost. */
+  presignCertificate(): void
+  /** Raises the epoch in memory, and returns the certificate that revokes all tokens below it. */
+  raise(onStore: OnStore): string
+  /** Adopts `epoch` in memory if it is higher than the current one, which happens after a database restore. */
+  learn(epoch: number, certificate: string, onStore: OnStore): void
+  /** Stores the epoch from `raise` or `learn`, if one is pending. @throws if the write fails */
+  settle(): void
+  /** Stores an epoch above any that was used before a database restore. No token is revoked. @throws if the write fails */
+  jump(onStore: () => void): void
+}
 
-  constructor(
-    components: { readonly clock: Clock; readonly random: Random; readonly volunteer: Identity },
-    records: ConsentTables,
-  ) {
-    this.#components = components
-    this.#records = records
-  }
-
-  /** The revocation certificate of the last epoch increase, or null if there was none. */
-  get told(): string | null {
-    return this.#unwritten?.certificate ?? this.#records.epoch().told
-  }
-
-  get current(): number {
-    return this.#unwritten?.epoch ?? this.#records.epoch().epoch
-  }
-
-  /**
-   * Signs and stores the revocation certificate for the next epoch in advance, so that all consents can be revoked even if
-   * the owner's key is lost.
-   */
-  keepCertificate(): void {
-    this.settle()
-    const { epoch, certificate, told } = this.#records.epoch()
-    if (certificate !== null && this.#lasts(certificate)) return
-    this.#records.saveEpoch({ epoch, certificate: this.#certificate(epoch + 1), told })
-  }
-
-  /**
-   * Raises the epoch in memory; `settle` stores it.
-   * @param record runs inside the transaction that stores the new epoch
-   */
-  raise(record: (epoch: number) => void): EpochRevocation {
-    if (this.#unwritten === null) {
-      const { epoch, certificate } = this.#records.epoch()
-      const raised = epoch + 1
-      const usable =
-        certificate !== null && this.#lasts(certificate) ? certificate : this.#certificate(raised)
-      this.#unwritten = { epoch: raised, certificate: usable, record }
-    }
-    return this.#unwritten
-  }
-
-  /** Stores a raised epoch, if one is pending. @throws if the write fails */
-  settle(): void {
-    const unwritten = this.#unwritten
-    if (unwritten === null) return
-    this.#records.atomically(() => {
-      this.#records.saveEpoch({ epoch: unwritten.epoch, certificate: null, told: unwritten.certificate })
-      unwritten.record(unwritten.epoch)
-    })
-    this.#unwritten = null
-  }
-
-  /**
-   * Skips ahead to an epoch above any that was used before the database was restored. New grants get that epoch, and no token
-   * is revoked.
-   * @param record runs inside the transaction that stores the new epoch
-   * @throws if the write fails
-   */
-  jump(record: () => void): void {
-    this.settle()
-    const { epoch, told } = this.#records.epoch()
-    const jumped = Math.min(MAX_JUMP, Math.floor(this.#components.clock.now() / EPOCH_MS))
-    this.#records.atomically(() => {
-      this.#records.saveEpoch({ epoch: Math.max(epoch + 1, jumped), certificate: null, told })
-      record()
-    })
-  }
-
-  /**
-   * Adopts `epoch` if it is higher than the current one, which happens after the database is restored from a backup. The
-   * change stays in memory until `settle` stores it.
-   * @param record runs inside the transaction that stores the new epoch
-   */
-  learn(epoch: number, certificate: string, record: (epoch: number) => void): void {
-    if (epoch > this.current) this.#unwritten = { epoch, certificate, record }
-  }
+export function createRevocationEpoch(
+  components: ConsentRegistryComponents,
+  records: ConsentTables,
+): RevocationEpoch {
+  const { clock, random, volunteer } = components
+  let pending: { epoch: number; certificate: string; onStore: OnStore } | null = null
+  const current = (): number => pending?.epoch ?? records.epoch().epoch
 
   /** Whether a pre-signed certificate stays valid for longer than any token that it would revoke. */
-  #lasts(certificate: string): boolean {
-    return verifyCertificate(certificate).until >= this.#components.clock.now() + MAX_CONSENT_LIFETIME_MS
+  function isUsable(certificate: string): boolean {
+    return verifyCertificate(certificate).until >= clock.now() + MAX_CONSENT_LIFETIME_MS
   }
 
-  #certificate(minEpoch: number): string {
-    const { clock, random, volunteer } = this.#components
+  function sign(minEpoch: number): string {
     const now = clock.now()
-    return signCertificate(volunteer, {
-      id: toHex(random.bytes(16)),
-      now,
-      // Twice the maximum lifetime: it is signed at a grant, and may be used as late as that grant's expiry.
-      until: now + 2 * MAX_CONSENT_LIFETIME_MS,
-      minEpoch,
+    // Twice the maximum lifetime: it is signed at a grant, and may be used as late as that grant's expiry.
+    const until = now + 2 * MAX_CONSENT_LIFETIME_MS
+    return signCertificate(volunteer, { id: toHex(random.bytes(16)), now, until, minEpoch })
+  }
+
+  function settle(): void {
+    if (pending === null) return
+    const { epoch, certificate, onStore } = pending
+    records.atomically(() => {
+      records.saveEpoch({ epoch, next: null, last: certificate })
+      onStore(epoch)
     })
+    pending = null
+  }
+
+  return {
+    current,
+    settle,
+    lastCertificate: () => pending?.certificate ?? records.epoch().last,
+    presignCertificate() {
+      settle()
+      const { epoch, next, last } = records.epoch()
+      if (next === null || !isUsable(next)) records.saveEpoch({ epoch, next: sign(epoch + 1), last })
+    },
+    raise(onStore) {
+      if (pending !== null) return pending.certificate
+      const { epoch, next } = records.epoch()
+      const certificate = next !== null && isUsable(next) ? next : sign(epoch + 1)
+      pending = { epoch: epoch + 1, certificate, onStore }
+      return certificate
+    },
+    learn(epoch, certificate, onStore) {
+      if (epoch > current()) pending = { epoch, certificate, onStore }
+    },
+    jump(onStore) {
+      settle()
+      const { epoch, last } = records.epoch()
+      const jumped = Math.min(MAX_JUMP, Math.floor(clock.now() / EPOCH_MS))
+      records.atomically(() => {
+        records.saveEpoch({ epoch: Math.max(epoch + 1, jumped), next: null, last })
+        onStore()
+      })
+    },
   }
 }

@@ -5,26 +5,24 @@ import type { ConsentState } from './state.ts'
 
 export interface ConsentRow {
   readonly id: string
-  readonly state: ConsentState
   /** The signed manifest. */
-  readonly manifest: string
-  readonly statusIndex: number | null
-  readonly changed: Timestamp
+  readonly text: string
+  state: ConsentState
+  statusIndex: number | null
+  changed: Timestamp
 }
 
-export interface TokenRow {
-  readonly id: string
-  readonly token: string
-  readonly certificate: string
-}
+export type TokenRow = Readonly<Record<'id' | 'token' | 'certificate', string>>
 
-export interface EpochRow {
+interface EpochRow {
   readonly epoch: number
   /** The revocation certificate that was signed in advance for the next epoch increase. */
-  readonly certificate: string | null
+  readonly next: string | null
   /** The revocation certificate of the last epoch increase. */
-  readonly told: string | null
+  readonly last: string | null
 }
+
+type StoredConsentRow = Omit<ConsentRow, 'state'> & { state: string }
 
 /** Database access for the registry. It contains no consent logic. */
 export interface ConsentTables {
@@ -51,36 +49,22 @@ export function createConsentTables(database: Database): ConsentTables {
     `INSERT INTO own_epoch (one, epoch, certificate, told) VALUES (1, ?, ?, ?)
      ON CONFLICT (one) DO UPDATE SET epoch = excluded.epoch, certificate = excluded.certificate, told = excluded.told`,
   )
+  const selectEpoch = 'SELECT epoch, certificate AS next, told AS last FROM own_epoch'
   return {
-    consents: () =>
-      database
-        .prepare(
-          'SELECT id, state, manifest, status_index AS statusIndex, changed FROM lives ORDER BY changed, id',
-        )
-        .all()
-        .map((row) => {
-          const stored = row as Omit<ConsentRow, 'state'> & { state: string }
-          return { ...stored, state: JSON.parse(stored.state) as ConsentState }
-        }),
+    consents() {
+      const select = 'SELECT id, state, manifest AS text, status_index AS statusIndex, changed FROM lives'
+      const rows = database.prepare(`${select} ORDER BY changed, id`).all() as StoredConsentRow[]
+      return rows.map((row) => ({ ...row, state: JSON.parse(row.state) as ConsentState }))
+    },
     tokens: () => database.prepare('SELECT id, token, certificate FROM tokens').all() as TokenRow[],
-    saveConsent: ({ id, state, manifest, statusIndex, changed }) => {
-      upsert.run(id, JSON.stringify(state), manifest, statusIndex, changed)
-    },
-    saveToken: (consent, { claims, token, certificate }) => {
-      insert.run(claims.id, consent, token, certificate)
-    },
+    saveConsent: ({ id, state, text, statusIndex, changed }) =>
+      upsert.run(id, JSON.stringify(state), text, statusIndex, changed),
+    saveToken: (consent, { claims, token, certificate }) =>
+      insert.run(claims.id, consent, token, certificate),
     epoch: () =>
-      (database.prepare('SELECT epoch, certificate, told FROM own_epoch').get() as EpochRow | undefined) ?? {
-        epoch: 0,
-        certificate: null,
-        told: null,
-      },
-    saveEpoch: ({ epoch, certificate, told }) => {
-      upsertEpoch.run(epoch, certificate, told)
-    },
-    saveRestored: () => {
-      database.prepare('INSERT OR IGNORE INTO put_back (one) VALUES (1)').run()
-    },
+      (database.prepare(selectEpoch).get() as EpochRow | undefined) ?? { epoch: 0, next: null, last: null },
+    saveEpoch: ({ epoch, next, last }) => upsertEpoch.run(epoch, next, last),
+    saveRestored: () => database.prepare('INSERT OR IGNORE INTO put_back (one) VALUES (1)').run(),
     atomically: (body) => database.transaction(body)(),
   }
 }

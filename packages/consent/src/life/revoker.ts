@@ -1,170 +1,136 @@
-import { type Clock, errorText, type Timestamp } from '@askee/core'
-import type { Identity } from '@askee/keys'
+import { errorText, type Timestamp } from '@askee/core'
 import { consentError } from '../errors.ts'
 import { readUnverifiedIssuer, verifyCertificate } from '../revocation/certificate.ts'
 import { MAX_CONSENT_LIFETIME_MS } from '../terms.ts'
-import { type Consent, type ConsentIndex, getTokenIds, toConsentEntry } from './consents.ts'
-import type { EffectRunner } from './effect-runner.ts'
-import type { ConsentHistory } from './history.ts'
-import type { ListenerSet } from './listeners.ts'
+import { type Consent, getTokenIds, toConsentEntry } from './consents.ts'
+import { type EffectRunner, type RegistryContext, toOwnRevocation } from './effect-runner.ts'
 import { isGrantedOrSuspended, transitionConsent } from './machine.ts'
-import type { RevocationEpoch } from './own-epoch.ts'
-import type { ConsentTables } from './records.ts'
-import type { ConsentEntry, OwnRevocation } from './registry.ts'
-import type { ConsentUsageCounter } from './use-counter.ts'
+import type { ConsentRegistry, OwnRevocation } from './registry.ts'
 
-export interface ConsentRevokerComponents {
-  readonly clock: Clock
-  readonly volunteer: Pick<Identity, 'id'>
-  readonly records: ConsentTables
-  readonly history: ConsentHistory
-  readonly consents: ConsentIndex
-  readonly epoch: RevocationEpoch
-  readonly uses: ConsentUsageCounter
-  readonly revocationListeners: ListenerSet<OwnRevocation>
-  readonly runner: EffectRunner
-}
+type Suspending = 'suspend' | 'resume' | 'suspendAfterRestore'
+type Revoking = 'revoke' | 'revokeAll' | 'learn' | 'revocations'
+type Revoker = Pick<ConsentRegistry, Suspending | Revoking | 'settle' | 'sweep'>
 
-/** Suspends, revokes and expires consents. */
-export class ConsentRevoker {
-  readonly #components: ConsentRevokerComponents
+/** Creates the part of the registry that suspends, revokes and expires consents. */
+export function createRevoker(context: RegistryContext, { act, retries }: EffectRunner): Revoker {
+  const { clock, volunteer, records, history, consents, epoch, uses, revocationListeners } = context
   /** Consents suspended by a `suspendAfterRestore` call that has not succeeded yet. */
-  readonly #restored = new Set<Consent>()
+  const restored = new Set<Consent>()
+  const granted = (): Consent[] => consents.all().filter(({ state }) => isGrantedOrSuspended(state))
+  const recordEpoch = (reason: string) => (raised: number) =>
+    history.write('revoked', 'all', 'done', { reason, epoch: raised })
 
-  constructor(components: ConsentRevokerComponents) {
-    this.#components = components
-  }
-
-  suspend(id: string, reason: string): ConsentEntry {
-    const { consents, clock, runner } = this.#components
-    return runner.act(consents.find(id), { type: 'Suspend', now: clock.now() }, { content: { reason } })
-  }
-
-  resume(id: string): ConsentEntry {
-    const { consents, clock, runner } = this.#components
-    const consent = consents.find(id)
-    runner.settle(consent)
-    return runner.act(consent, { type: 'Resume', now: clock.now() })
-  }
-
-  revoke(id: string, reason: string): ConsentEntry {
-    const { consents, clock, runner } = this.#components
-    const consent = consents.find(id)
-    // Retry an unwritten revocation. Any other pending write is superseded, and must not block the revocation.
-    if (consent.state.phase === 'revoked' && runner.settle(consent))
-      return toConsentEntry(consent, clock.now())
-    return runner.act(consent, { type: 'Revoke', now: clock.now() }, { content: { reason } })
-  }
-
-  revokeAll(reason: string): readonly ConsentEntry[] {
-    const { consents, clock, runner, epoch, history, revocationListeners } = this.#components
-    const now = clock.now()
-    const given = consents.all().filter(({ state }) => isGrantedOrSuspended(state))
-    // Revoke and publish everything even if the disk fails. Running work is stopped first.
-    attemptAll([
-      ...given.map((consent) => () => runner.act(consent, { type: 'Revoke', now }, { content: { reason } })),
-      // Evaluated late, so that a superseded write does not overwrite a revocation.
-      () => attemptAll(runner.unwritten()),
-      () => {
-        const to = epoch.raise((raised) => history.write('revoked', 'all', 'done', { reason, epoch: raised }))
-        revocationListeners.emit(everything(to.certificate, now + MAX_CONSENT_LIFETIME_MS))
-      },
-      () => this.#settleEpoch(),
-    ])
-    return given.map((consent) => toConsentEntry(consent, clock.now()))
-  }
-
-  /** Suspends all live consents after a restore. Returns them, including those suspended by an earlier, failed call. */
-  suspendAfterRestore(reason: string): readonly ConsentEntry[] {
-    const { consents, clock, runner, epoch, records } = this.#components
-    // First expire consents, which a corrected clock could otherwise reopen, and retry pending writes.
-    this.sweep()
-    const open = consents.all().filter(({ state }) => state.phase === 'granted' || state.phase === 'renewed')
-    for (const consent of open) this.#restored.add(consent)
-    // No common transaction: a rollback would undo the suspensions on disk but not in memory.
-    attemptAll(
-      open.map((consent) => () => {
-        runner.act(consent, { type: 'Suspend', now: clock.now() }, { content: { reason } })
-      }),
-    )
+  function settleEpoch(): void {
     try {
-      epoch.jump(() => records.saveRestored())
+      epoch.settle()
     } catch (cause) {
-      const text = `every consent is suspended, but the restore could not be recorded (${errorText(cause)}). Free some space and try again`
+      const text = `every consent is revoked, but this could not be saved (${errorText(cause)}). Free some space before you stop the agent. It retries every second`
       throw consentError('consent/not-written', text, {}, cause)
     }
-    const suspended = [...this.#restored].filter(({ state }) => state.phase === 'suspended')
-    this.#restored.clear()
-    return suspended.map((consent) => toConsentEntry(consent, clock.now()))
   }
 
-  /** Applies a revocation that the owner made earlier, but that was lost when this database was restored from a backup. */
-  learn(text: string): void {
-    const { consents, clock, runner, epoch, history, volunteer } = this.#components
-    if (readUnverifiedIssuer(text) !== volunteer.id) return
-    const { minEpoch, consents: revoked, until } = verifyCertificate(text)
-    const now = clock.now()
-    if (now >= until) return
-    const isMeant = (consent: Consent): boolean =>
-      minEpoch === null
-        ? getTokenIds(consent.state).some((token) => revoked?.includes(token))
-        : consent.held !== null && consent.held.claims.epoch < minEpoch
-    const content = { reason: 'the mesh knows that it was revoked' }
+  function sweep(): void {
+    const action = { type: 'Expire', now: clock.now() } as const
+    const overdue = consents.all().filter(({ state }) => transitionConsent(state, action).effects.length > 0)
     attemptAll([
-      ...consents
-        .all()
-        .filter((consent) => isGrantedOrSuspended(consent.state) && isMeant(consent))
-        .map((consent) => () => runner.act(consent, { type: 'Revoke', now }, { content })),
-      () => {
-        if (minEpoch === null) return
-        epoch.learn(minEpoch, text, (raised) =>
-          history.write('revoked', 'all', 'done', { ...content, epoch: raised }),
-        )
-      },
-      () => this.#settleEpoch(),
-    ])
-  }
-
-  /** Returns the latest revocation made by `revokeAll`. Null if there is none, or if every token that it covers has expired. */
-  revokedAll(): OwnRevocation | null {
-    const { epoch, clock } = this.#components
-    if (epoch.told === null) return null
-    const { until } = verifyCertificate(epoch.told)
-    return clock.now() >= until ? null : everything(epoch.told, until)
-  }
-
-  settle(id: string): void {
-    const { consents, runner } = this.#components
-    runner.settle(consents.find(id))
-  }
-
-  sweep(): void {
-    const { consents, clock, runner, uses, history } = this.#components
-    const now = clock.now()
-    const ending = consents
-      .all()
-      .filter(({ state }) => transitionConsent(state, { type: 'Expire', now }).effects.length > 0)
-    attemptAll([
-      ...runner.unwritten(),
-      ...ending.map((consent) => () => runner.act(consent, { type: 'Expire', now })),
-      () => this.#settleEpoch(),
+      ...retries.values(),
+      ...overdue.map((consent) => () => act(consent, action)),
+      settleEpoch,
       () => uses.flush(),
       // Retry entries that the audit log did not accept.
       () => void history.settled(),
     ])
   }
 
-  #settleEpoch(): void {
-    try {
-      this.#components.epoch.settle()
-    } catch (cause) {
-      const text = `every consent is revoked, but this could not be saved (${errorText(cause)}). Free some space before you stop the agent. It retries every second`
-      throw consentError('consent/not-written', text, {}, cause)
-    }
+  return {
+    sweep,
+    settle: (id) => retries.get(consents.find(id))?.(),
+    suspend: (id, reason) => act(consents.find(id), { type: 'Suspend', now: clock.now() }, { reason }),
+
+    resume(id) {
+      const consent = consents.find(id)
+      retries.get(consent)?.()
+      return act(consent, { type: 'Resume', now: clock.now() })
+    },
+
+    revoke(id, reason) {
+      const consent = consents.find(id)
+      // Retry an unwritten revocation. Any other pending write is superseded, and must not block the revocation.
+      const retry = consent.state.phase === 'revoked' ? retries.get(consent) : undefined
+      if (retry === undefined) return act(consent, { type: 'Revoke', now: clock.now() }, { reason })
+      retry()
+      return toConsentEntry(consent, clock.now())
+    },
+
+    revokeAll(reason) {
+      const now = clock.now()
+      const ending = granted()
+      // Revoke and publish everything even if the disk fails. Running work is stopped first.
+      attemptAll([
+        ...ending.map((consent) => () => act(consent, { type: 'Revoke', now }, { reason })),
+        // Evaluated late, so that a superseded write does not overwrite a revocation.
+        () => attemptAll([...retries.values()]),
+        () => {
+          const certificate = epoch.raise(recordEpoch(reason))
+          revocationListeners.emit(revocationOfAll(certificate, now + MAX_CONSENT_LIFETIME_MS))
+        },
+        settleEpoch,
+      ])
+      return ending.map((consent) => toConsentEntry(consent, clock.now()))
+    },
+
+    suspendAfterRestore(reason) {
+      // First expire consents, which a corrected clock could otherwise reopen, and retry pending writes.
+      sweep()
+      const open = granted().filter(({ state }) => state.phase !== 'suspended')
+      for (const consent of open) restored.add(consent)
+      // No common transaction: a rollback would undo the suspensions on disk but not in memory.
+      attemptAll(open.map((consent) => () => act(consent, { type: 'Suspend', now: clock.now() }, { reason })))
+      try {
+        epoch.jump(records.saveRestored)
+      } catch (cause) {
+        const text = `every consent is suspended, but the restore could not be recorded (${errorText(cause)}). Free some space and try again`
+        throw consentError('consent/not-written', text, {}, cause)
+      }
+      const suspended = [...restored].filter(({ state }) => state.phase === 'suspended')
+      restored.clear()
+      return suspended.map((consent) => toConsentEntry(consent, clock.now()))
+    },
+
+    learn(text) {
+      if (readUnverifiedIssuer(text) !== volunteer.id) return
+      const { minEpoch, consents: tokens, until } = verifyCertificate(text)
+      const now = clock.now()
+      if (now >= until) return
+      const revoked = granted().filter(({ state, newest }) =>
+        minEpoch === null
+          ? getTokenIds(state).some((token) => tokens?.includes(token))
+          : newest !== null && newest.claims.epoch < minEpoch,
+      )
+      const reason = 'the mesh knows that it was revoked'
+      attemptAll([
+        ...revoked.map((consent) => () => act(consent, { type: 'Revoke', now }, { reason })),
+        () => {
+          if (minEpoch !== null) epoch.learn(minEpoch, text, recordEpoch(reason))
+        },
+        settleEpoch,
+      ])
+    },
+
+    revocations() {
+      const single = consents
+        .all()
+        .filter(({ state }) => state.phase === 'revoked' && clock.now() < state.given.expires)
+        .flatMap((consent) => toOwnRevocation(consent) ?? [])
+      const certificate = epoch.lastCertificate()
+      if (certificate === null) return single
+      const { until } = verifyCertificate(certificate)
+      return clock.now() >= until ? single : [...single, revocationOfAll(certificate, until)]
+    },
   }
 }
 
-function everything(certificate: string, until: Timestamp): OwnRevocation {
+function revocationOfAll(certificate: string, until: Timestamp): OwnRevocation {
   return { requester: null, tokens: [], certificate, until }
 }
 

@@ -1,10 +1,11 @@
-import type { Clock, Milliseconds, NodeId, Random, Timestamp } from '@askee/core'
+import type { Milliseconds, NodeId, Timestamp } from '@askee/core'
 import type { Identity } from '@askee/keys'
 import { consentError } from '../errors.ts'
 import { signStatusKeyDelegation } from '../revocation/status-key.ts'
 import { signStatusList } from '../revocation/status-list.ts'
 import { STATUS_LIST_CAPACITY } from '../token/claims.ts'
-import type { Consent } from './consents.ts'
+import type { ConsentIndex } from './consents.ts'
+import type { ConsentRegistryComponents } from './registry.ts'
 
 const LIST_LIFETIME_MS = 24 * 3_600_000
 /** A status list is signed again after this time, because consents for personal data are valid only with a recent list. */
@@ -12,87 +13,68 @@ const RESIGN_MS = 60_000
 /** The owner's delegation to a status key is renewed after this time. */
 const REDELEGATE_MS = 24 * 3_600_000
 
-/**
- * A cached, signed status list. Its age is measured on the monotonic clock, so that a wall clock that is set back does not
- * keep it in the cache.
- */
-interface CachedList {
-  readonly text: string
-  readonly at: Milliseconds
+/** Signs the status list of this node's consents on demand, and caches it until `invalidate` is called. */
+export interface StatusSigner {
+  /** Picks a free index at random, because sequential ones would reveal the number of consents. @throws `consent/full` */
+  freeIndex(): number
+  invalidate(): void
+  /** Returns the signed status list. @param key the delegated status key that signs; default: the owner's key */
+  sign(key?: Identity): string
 }
 
-/** Signs the status list of this node's consents on demand, and caches it until something changes. */
-export class StatusSigner {
-  readonly #components: { readonly clock: Clock; readonly random: Random; readonly volunteer: Identity }
-  readonly #uri: string
-  /** Cached lists by signer. */
-  readonly #lists = new Map<NodeId, CachedList>()
-  #grant: { readonly key: NodeId; readonly text: string; readonly from: Timestamp } | null = null
+export function createStatusSigner(
+  { clock, random, volunteer }: ConsentRegistryComponents,
+  consents: ConsentIndex,
+  uri: string,
+): StatusSigner {
+  /** Cached lists by signer. Their age is monotonic, so that a wall clock that is set back does not keep them in the cache. */
+  const lists = new Map<NodeId, { text: string; at: Milliseconds }>()
+  let delegation: { key: NodeId; text: string; from: Timestamp } | null = null
 
-  constructor(
-    components: { readonly clock: Clock; readonly random: Random; readonly volunteer: Identity },
-    uri: string,
-  ) {
-    this.#components = components
-    this.#uri = uri
-  }
-
-  /**
-   * Picks a free status list index at random, because sequential indexes would reveal the number of consents.
-   * @throws AskeeError `consent/full`
-   */
-  freeIndex(consents: readonly Consent[]): number {
-    const taken = new Set(consents.map(({ statusIndex }) => statusIndex))
-    const free = Array.from({ length: STATUS_LIST_CAPACITY }, (_, i) => i).filter(
-      (index) => !taken.has(index),
-    )
-    const index = free[this.#components.random.below(Math.max(1, free.length))]
-    if (index === undefined) {
-      throw consentError('consent/full', `all ${STATUS_LIST_CAPACITY} places of the status list are taken`)
-    }
-    return index
-  }
-
-  changed(): void {
-    this.#lists.clear()
-  }
-
-  /** Returns the signed status list. @param key the delegated status key that signs; default: the owner's key */
-  signed(consents: readonly Consent[], key?: Identity): string {
-    const list = this.#list(consents, key ?? this.#components.volunteer)
-    return key === undefined ? list : `${this.#granted(key.id)}~${list}`
-  }
-
-  #granted(key: NodeId): string {
-    const { clock, volunteer } = this.#components
+  function delegateTo(key: NodeId): string {
     const from = clock.now()
     // After a clock correction, the earlier delegation may be expired or not yet valid.
-    const age = this.#grant?.key === key ? from - this.#grant.from : -1
-    if (this.#grant === null || age < 0 || age >= REDELEGATE_MS) {
-      this.#grant = { key, from, text: signStatusKeyDelegation(volunteer, key, this.#uri, from) }
+    const age = delegation?.key === key ? from - delegation.from : -1
+    if (delegation === null || age < 0 || age >= REDELEGATE_MS) {
+      delegation = { key, from, text: signStatusKeyDelegation(volunteer, key, uri, from) }
     }
-    return this.#grant.text
+    return delegation.text
   }
 
-  #list(consents: readonly Consent[], signer: Identity): string {
-    const { clock } = this.#components
+  function signList(signer: Identity): string {
     const at = clock.monotonic()
-    const cached = this.#lists.get(signer.id)
+    const cached = lists.get(signer.id)
     if (cached !== undefined && at - cached.at < RESIGN_MS) return cached.text
     const statuses = new Map<number, 'invalid' | 'suspended'>()
-    for (const { statusIndex, state } of consents) {
+    for (const { statusIndex, state } of consents.all()) {
       if (statusIndex === null) continue
       if (state.phase === 'revoked') statuses.set(statusIndex, 'invalid')
       if (state.phase === 'suspended') statuses.set(statusIndex, 'suspended')
     }
-    const text = signStatusList(signer, {
-      uri: this.#uri,
+    const list = {
+      uri,
       now: clock.now(),
       lifetime: LIST_LIFETIME_MS,
       entries: STATUS_LIST_CAPACITY,
       statuses,
-    })
-    this.#lists.set(signer.id, { text, at })
+    }
+    const text = signStatusList(signer, list)
+    lists.set(signer.id, { text, at })
     return text
+  }
+
+  return {
+    freeIndex() {
+      const taken = new Set(consents.all().map(({ statusIndex }) => statusIndex))
+      const free = [...Array(STATUS_LIST_CAPACITY).keys()].filter((index) => !taken.has(index))
+      const index = free[random.below(Math.max(1, free.length))]
+      if (index !== undefined) return index
+      throw consentError('consent/full', `all ${STATUS_LIST_CAPACITY} places of the status list are taken`)
+    },
+    invalidate: () => lists.clear(),
+    sign(key) {
+      const list = signList(key ?? volunteer)
+      return key === undefined ? list : `${delegateTo(key.id)}~${list}`
+    },
   }
 }

@@ -1,5 +1,5 @@
-import { createHash } from 'node:crypto'
 import { type ConsentTerms, type DataCategory, flattenLimits, type TaskKind } from '../terms.ts'
+import { digestOfText } from '../token/jws.ts'
 import { toOldestConsentText, toPreviousConsentText } from './earlier-text.ts'
 import type { ConsentManifest } from './manifest.ts'
 
@@ -87,9 +87,8 @@ export function resolveAcceptedTextDigest(text: string, accepted: string): strin
   if ([text, toPreviousConsentText(text), earlier].map(digestOfConsentText).includes(accepted))
     return digestOfConsentText(text)
   const released = digestOfConsentText(earlier.slice(earlier.indexOf('\n\n') + 2))
-  return accepted === digestWithoutReliabilityReports(text) || accepted === released
-    ? digestWithoutReliabilityReports(text)
-    : undefined
+  const withoutReports = digestWithoutReliabilityReports(text)
+  return accepted === withoutReports || accepted === released ? withoutReports : undefined
 }
 
 const FILES_WORDS: Readonly<Record<Containment, string>> = {
@@ -102,7 +101,7 @@ function summary(
   terms: ConsentTerms,
   containment: Containment,
   processor: CpuLimitEnforcement,
-  priority: DomainConfirmation,
+  confirmation: DomainConfirmation,
 ): string {
   const { cpuPercentMax, ramMbMax, storageGbMax } = flattenLimits(terms.permissions)
   // A quotation mark in the requester's text could end the quotation.
@@ -111,10 +110,8 @@ function summary(
     author === requester && name !== null
       ? `${quoted(name)} (a name that nobody checked)`
       : `Node ${requester.slice(0, 8)}…${requester.slice(-6)}`
-  const home =
-    author === requester && domain !== null && priority === 'confirmed'
-      ? ` of ${domain} (confirmed by its website)`
-      : ''
+  const isConfirmed = author === requester && domain !== null && confirmation === 'confirmed'
+  const home = isConfirmed ? ` of ${domain} (confirmed by its website)` : ''
   const share =
     processor === 'held'
       ? `up to ${cpuPercentMax} % of the processor`
@@ -163,7 +160,7 @@ function details(
 
 /** Returns the hexadecimal SHA-256 of a consent text, as stored in a token. */
 export function digestOfConsentText(text: string): string {
-  return createHash('sha256').update(text).digest('hex')
+  return digestOfText(text)
 }
 
 function signerNote({ author, requester, name, domain }: Requester): string {

@@ -1,4 +1,6 @@
-/** Counts the tasks that one campaign has run under one consent since the count was last written to the consent history. */
+import type { ConsentHistory } from './history.ts'
+
+/** The tasks that one campaign has run under one consent since the count was last written to the consent history. */
 interface UseCount {
   readonly consent: string
   readonly campaign: string
@@ -6,49 +8,42 @@ interface UseCount {
   tasks: number
 }
 
-/**
- * Maximum number of campaigns whose tasks are counted. If an evicted campaign runs another task, that task is written at
- * once.
- */
+/** Maximum number of campaigns whose tasks are counted. The next task of an evicted campaign is written at once. */
 const MAX_CAMPAIGNS = 4096
 
 /**
  * Counts the tasks that run under each consent. A campaign's first task is written to the consent history at once. Later
  * tasks are written in batches, because writing a row would cost more than running a short task.
  */
-export class ConsentUsageCounter {
-  readonly #write: (use: Readonly<UseCount>) => void
-  readonly #counted = new Map<string, UseCount>()
-
-  constructor(write: (use: Readonly<UseCount>) => void) {
-    this.#write = write
-  }
-
-  add(consent: string, { campaign, purpose }: { readonly campaign: string; readonly purpose: string }): void {
-    const key = `${consent} ${campaign}`
-    const known = this.#counted.get(key)
-    if (known !== undefined) {
-      known.tasks++
-      return
-    }
-    this.#write({ consent, campaign, purpose, tasks: 1 })
-    this.#counted.set(key, { consent, campaign, purpose, tasks: 0 })
-    if (this.#counted.size <= MAX_CAMPAIGNS) return
-    const [oldest, counted] = this.#counted.entries().next().value as [string, UseCount]
-    this.#flush(counted)
-    this.#counted.delete(oldest)
-  }
-
+export interface UsageCounter {
+  add(consent: string, use: Pick<UseCount, 'campaign' | 'purpose'>): void
   /** Writes the pending counts of one consent, or of all consents. */
-  flush(consent?: string): void {
-    for (const counted of this.#counted.values()) {
-      if (consent === undefined || counted.consent === consent) this.#flush(counted)
-    }
-  }
+  flush(consent?: string): void
+}
 
-  #flush(counted: UseCount): void {
-    if (counted.tasks === 0) return
-    this.#write(counted)
-    counted.tasks = 0
+export function createUsageCounter(history: ConsentHistory): UsageCounter {
+  const counts = new Map<string, UseCount>()
+  const write = (count: UseCount): void => {
+    const { consent, campaign, purpose, tasks } = count
+    if (tasks > 0) history.write('used', consent, 'done', { campaign, purpose, tasks })
+    count.tasks = 0
+  }
+  return {
+    add(consent, { campaign, purpose }) {
+      const key = `${consent} ${campaign}`
+      const count = counts.get(key) ?? { consent, campaign, purpose, tasks: 0 }
+      count.tasks++
+      if (counts.has(key)) return
+      write(count)
+      counts.set(key, count)
+      if (counts.size <= MAX_CAMPAIGNS) return
+      const [oldestKey, oldest] = counts.entries().next().value as [string, UseCount]
+      write(oldest)
+      counts.delete(oldestKey)
+    },
+    flush(consent) {
+      for (const count of counts.values())
+        if (consent === undefined || count.consent === consent) write(count)
+    },
   }
 }

@@ -1,15 +1,14 @@
-import { type AskeeError, type NodeId, parse, type Timestamp } from '@askee/core'
+import type { NodeId, Timestamp } from '@askee/core'
 import type { Identity } from '@askee/keys'
 import { z } from 'zod'
-import { consentError } from '../errors.ts'
-import { idSchema, nodeIdSchema, unixSecondsSchema } from '../signed-fields.ts'
+import { idSchema, MAX_EPOCH, nodeIdSchema, unixSecondsSchema } from '../signed-fields.ts'
 import { MAX_RENEWALS } from '../terms.ts'
-import { parseJws, signJws } from '../token/jws.ts'
+import { parseJws, signJws, verifyDocument } from '../token/jws.ts'
 
-/** The JWS `typ` header of a revocation certificate. */
-export const CERTIFICATE_TYPE = 'consent-revocation+jwt'
-/** Maximum size of a certificate, enough to list a renewal chain of 32 tokens. */
+const TYPE = 'consent-revocation+jwt'
+/** Maximum size of a certificate, enough to list a renewal chain of `MAX_TOKENS` tokens. */
 export const MAX_CERTIFICATE_BYTES = 4096
+const MAX_TOKENS = MAX_RENEWALS + 1
 
 /**
  * A signed statement that revokes its issuer's tokens: one renewal chain, or all tokens below an epoch. It is public
@@ -26,36 +25,29 @@ export interface RevocationCertificate {
   readonly minEpoch: number | null
 }
 
-const payloadSchema = z
+const schema = z
   .strictObject({
     ver: z.literal(1),
     jti: idSchema,
     iss: nodeIdSchema,
     iat: unixSecondsSchema,
     exp: unixSecondsSchema,
-    revokes: z
-      .array(idSchema)
-      .min(1)
-      .max(MAX_RENEWALS + 1)
-      .optional(),
-    min_epoch: z
-      .number()
-      .int()
-      .min(1)
-      .max(2 ** 31)
-      .optional(),
+    revokes: z.array(idSchema).min(1).max(MAX_TOKENS).optional(),
+    min_epoch: z.number().int().min(1).max(MAX_EPOCH).optional(),
   })
   .refine(
     ({ revokes, min_epoch }) => (revokes === undefined) !== (min_epoch === undefined),
     'expected tokens or an epoch, one of them',
   )
 
+const FORMAT = { name: 'certificate', type: TYPE, maxBytes: MAX_CERTIFICATE_BYTES, version: 1, schema }
+
 /** Signs a revocation certificate for the listed tokens, or for all tokens below an epoch. */
 export function signCertificate(
   issuer: Identity,
   what: { id: string; now: Timestamp; until: Timestamp } & (
-    | { readonly consents: readonly string[] }
-    | { readonly minEpoch: number }
+    | { consents: readonly string[] }
+    | { minEpoch: number }
   ),
 ): string {
   const payload = {
@@ -66,34 +58,17 @@ export function signCertificate(
     exp: Math.ceil(what.until / 1000),
     ...('consents' in what ? { revokes: what.consents } : { min_epoch: what.minEpoch }),
   }
-  return signJws(issuer, CERTIFICATE_TYPE, payload)
+  return signJws(issuer, TYPE, payload)
 }
 
-/**
- * Returns a certificate's claimed issuer, without checking the signature.
- * @throws AskeeError with a ConsentErrorCode
- */
+/** Returns a certificate's claimed issuer, without checking the signature. @throws AskeeError with a ConsentErrorCode */
 export function readUnverifiedIssuer(text: string): string {
-  return parseJws(text, CERTIFICATE_TYPE, MAX_CERTIFICATE_BYTES).issuer
+  return parseJws(text, TYPE, MAX_CERTIFICATE_BYTES).issuer
 }
 
-/**
- * Verifies a certificate. It applies only to tokens of its own issuer.
- * @throws AskeeError with a ConsentErrorCode
- */
+/** Verifies a certificate. It applies only to tokens of its own issuer. @throws AskeeError with a ConsentErrorCode */
 export function verifyCertificate(text: string): RevocationCertificate {
-  const opened = parseJws(text, CERTIFICATE_TYPE, MAX_CERTIFICATE_BYTES)
-  const version = (opened.payload as { ver?: unknown }).ver
-  if (typeof version === 'number' && version !== 1) {
-    throw consentError('consent/version', `expected a certificate of version 1, received ${version}`)
-  }
-  let payload: z.output<typeof payloadSchema>
-  try {
-    payload = parse(opened.payload, payloadSchema)
-  } catch (cause) {
-    throw consentError('consent/malformed', `not a certificate: ${(cause as AskeeError).message}`, {}, cause)
-  }
-  opened.verify()
+  const payload = verifyDocument(text, FORMAT)
   return {
     id: payload.jti,
     issuer: payload.iss as NodeId,

@@ -52,16 +52,14 @@ export interface RevocationExchangeInit {
 
 /** How long to wait before publishing a revocation, so that the consent's tasks are killed first (CON-5). */
 const PUBLISH_DELAY_MS: Milliseconds = 100
-/**
- * How long after start-up this node searches the DHT for revocations of its own consents. The second search reaches peers
- * that connected after the first.
- */
+/** When this node searches the DHT for revocations of its own consents. The second search reaches peers that connected late. */
 const OWN_LOOKUP_DELAYS_MS: readonly Milliseconds[] = [15_000, 300_000]
 /** Maximum number of this node's own consents that are checked for a revocation in the DHT. */
 const MAX_OWN_LOOKUPS = 64
 const LOOKED_UP_PHASES: readonly ConsentPhase[] = ['granted', 'renewed', 'suspended']
 /** Responses that confirm that a node has stored the revocation. */
 const ACKNOWLEDGEMENTS: readonly string[] = ['new', 'known'] satisfies Verdict[]
+
 /**
  * Publishes and receives revocations in three ways (CON-5):
  * - Gossip reaches the nodes that are connected now.
@@ -69,13 +67,6 @@ const ACKNOWLEDGEMENTS: readonly string[] = ['new', 'known'] satisfies Verdict[]
  * - DHT records and status lists reach nodes that join later.
  */
 export interface RevocationExchange extends Startable, StatusListSource, RevocationSource {}
-
-export function createRevocationExchange(
-  components: RevocationExchangeComponents,
-  init: RevocationExchangeInit = {},
-): RevocationExchange {
-  return new MeshExchange(components, init)
-}
 
 type Verdict = ReturnType<RevocationStore['take']>
 
@@ -85,119 +76,55 @@ interface Publication {
   /** Whether the requester has acknowledged the revocation. */
   isAcknowledged: boolean
   /** Whether all revoked tokens had expired, by this node's clock, at the last check. */
-  wasOver: boolean
+  wasExpired: boolean
   record: 'to do' | 'under way' | 'done'
 }
 
-class MeshExchange implements RevocationExchange {
-  readonly #components: RevocationExchangeComponents
-  readonly #init: Required<RevocationExchangeInit>
-  readonly #publications = new Map<string, Publication>()
-  readonly #rebroadcaster: RevocationRebroadcaster
-  readonly #records: RevocationDhtRecords
-  readonly #cleanup: (() => void)[] = []
-  #abort = new AbortController()
+export function createRevocationExchange(
+  components: RevocationExchangeComponents,
+  init: RevocationExchangeInit = {},
+): RevocationExchange {
+  const { mesh, clock, timers, logger, registry, statusKey, book } = components
+  const {
+    retellFirst: firstDelay = 1000,
+    retellLongest: maxDelay = 300_000,
+    requestTimeout: timeout = 5000,
+  } = init
+  const publications = new Map<string, Publication>()
+  const rebroadcaster = new RevocationRebroadcaster(components, firstDelay)
+  const records = new RevocationDhtRecords(components)
+  const cleanup: (() => void)[] = []
+  let abort = new AbortController()
+  const isExpired = ({ revocation }: Publication): boolean => clock.now() >= revocation.until
 
-  constructor(components: RevocationExchangeComponents, init: RevocationExchangeInit) {
-    this.#components = components
-    this.#init = { retellFirst: 1000, retellLongest: 300_000, requestTimeout: 5000, ...init }
-    this.#rebroadcaster = new RevocationRebroadcaster(components, this.#init.retellFirst)
-    this.#records = new RevocationDhtRecords(components)
-  }
-
-  async start(signal?: AbortSignal): Promise<void> {
-    signal?.throwIfAborted()
-    if (this.#cleanup.length > 0) return
-    const { mesh, registry, statusKey, timers } = this.#components
-    this.#abort = new AbortController()
-    this.#cleanup.push(
-      mesh.subscribe(REVOCATION_TOPIC, ({ body }) => this.#take(body)),
-      mesh.handle(REVOCATION_PROTOCOL, REVOCATION_PROTOCOL_LIMITS, async ({ body }) =>
-        utf8(this.#receive(decodeLatin1(body))),
-      ),
-      mesh.handle(STATUS_PROTOCOL, STATUS_PROTOCOL_LIMITS, async () => utf8(registry.statusList())),
-      mesh.handle(DELEGATED_STATUS_PROTOCOL, DELEGATED_STATUS_PROTOCOL_LIMITS, async () =>
-        utf8(registry.statusList(await statusKey())),
-      ),
-      // Deferred, so that it does not delay killing the tasks.
-      registry.onRevoked((revocation) => this.#publishLater(revocation)),
-      mesh.onPeer((peer, state) => {
-        if (state === 'connected') this.#onConnected(peer)
-      }),
-      ...OWN_LOOKUP_DELAYS_MS.map((wait) => timers.after(wait, () => void this.#lookUpOwn())),
-    )
-    for (const revocation of registry.revocations()) this.#publish(revocation)
-  }
-
-  async stop(): Promise<void> {
-    for (const clean of this.#cleanup.splice(0)) clean()
-    for (const { cancel } of this.#publications.values()) cancel()
-    this.#publications.clear()
-    this.#rebroadcaster.stop()
-    this.#abort.abort(consentError('consent/phase', 'the exchange of revocations has stopped'))
-  }
-
-  async fetch(uri: string, subject: NodeId): Promise<string | undefined> {
-    const { mesh, registry } = this.#components
-    if (uri === registry.statusUri) return registry.statusList()
-    const { signal } = this.#abort
-    const options = { timeout: this.#init.requestTimeout, signal }
-    const ask = async (protocol: ProtocolName): Promise<string> =>
-      decodeLatin1(await mesh.request(subject, protocol, new Uint8Array(), options))
-    try {
-      return await ask(DELEGATED_STATUS_PROTOCOL).catch((error: unknown) => {
-        if (errorCode(error) === 'mesh/unsupported-protocol') return ask(STATUS_PROTOCOL)
-        throw error
-      })
-    } catch (error) {
-      if (signal.aborted) throw error
-      return this.#records.readList(subject, signal)
-    }
-  }
-
-  find(token: string, subject: NodeId): Promise<readonly string[]> {
-    return this.#records.find(token, subject, this.#abort.signal)
-  }
-
-  /**
-   * Adds a revocation made on this node to the local revocation store. A failed write is only logged, so that the revocation
-   * is still published.
-   */
-  #note(certificate: string): void {
-    try {
-      this.#components.book.take(certificate)
-    } catch (error) {
-      this.#components.logger.error({ error: errorText(error) }, 'a revocation of this node was not recorded')
-    }
-  }
-
-  /**
-   * Stores a revocation certificate from a peer. The certificate is also passed to the consent registry, because it may
-   * revoke one of this node's own consents that a database restore brought back.
-   */
-  #receive(text: string): Verdict {
-    const { book, registry, logger } = this.#components
+  /** Stores a peer's certificate. The registry gets it too: it may revoke a consent that a database restore brought back. */
+  function receive(text: string): Verdict {
     const verdict = book.take(text)
     try {
       registry.learn(text)
     } catch (error) {
-      logger.error(
-        { error: errorText(error) },
-        'a revocation of this node came from the mesh and could not be saved',
-      )
+      const fields = { error: errorText(error) }
+      logger.error(fields, 'a revocation of this node came from the mesh and could not be saved')
     }
     return verdict
   }
 
+  function receiveGossip(body: Uint8Array): void {
+    try {
+      if (receive(decodeLatin1(body)) === 'new') logger.info({}, 'a revocation was heard')
+    } catch (error) {
+      logger.debug({ error: errorText(error) }, 'a revocation was not understood')
+    }
+  }
+
   /** Searches the DHT for revocations of this node's own consents, which a database restored from a backup may lack. */
-  async #lookUpOwn(): Promise<void> {
-    const { registry, mesh, logger } = this.#components
-    const { signal } = this.#abort
-    const given = registry.list().filter(({ phase }) => LOOKED_UP_PHASES.includes(phase))
-    const names = given.flatMap(({ tokens }) => tokens.slice(0, 1)).slice(-MAX_OWN_LOOKUPS)
+  async function lookUpOwn(): Promise<void> {
+    const { signal } = abort
+    const granted = registry.list().filter(({ phase }) => LOOKED_UP_PHASES.includes(phase))
+    const names = granted.flatMap(({ tokens }) => tokens.slice(0, 1)).slice(-MAX_OWN_LOOKUPS)
     for (const name of [EPOCH_REVOCATION_RECORD_NAME, ...names]) {
       try {
-        for (const text of await this.#records.read(name, mesh.self, signal)) this.#receive(text)
+        for (const text of await records.read(name, mesh.self, signal)) receive(text)
       } catch (error) {
         if (signal.aborted) return
         logger.debug(
@@ -208,82 +135,64 @@ class MeshExchange implements RevocationExchange {
     }
   }
 
-  #take(body: Uint8Array): void {
-    const { logger } = this.#components
-    try {
-      if (this.#receive(decodeLatin1(body)) === 'new') logger.info({}, 'a revocation was heard')
-    } catch (error) {
-      logger.debug({ error: errorText(error) }, 'a revocation was not understood')
-    }
-  }
-
-  #publishLater(revocation: OwnRevocation): void {
-    const { timers } = this.#components
-    const { signal } = this.#abort
+  function publishLater(revocation: OwnRevocation): void {
+    const { signal } = abort
     // If the node stops first, the revocation is published after the next start.
     timers.after(PUBLISH_DELAY_MS, () => {
-      if (!signal.aborted) this.#publish(revocation)
+      if (!signal.aborted) publish(revocation)
     })
   }
 
-  #publish(revocation: OwnRevocation): void {
-    if (this.#publications.has(revocation.certificate)) return
+  function publish(revocation: OwnRevocation): void {
+    if (publications.has(revocation.certificate)) return
     const publication: Publication = {
       revocation,
       cancel: () => {},
       isAcknowledged: false,
-      wasOver: false,
+      wasExpired: false,
       record: 'to do',
     }
-    this.#publications.set(revocation.certificate, publication)
-    this.#spread(revocation)
-    this.#round(publication, this.#init.retellFirst)
+    publications.set(revocation.certificate, publication)
+    gossip(revocation)
+    runRound(publication, firstDelay)
   }
 
-  /** Stores a revocation locally and gossips it. */
-  #spread({ certificate }: OwnRevocation): void {
-    this.#note(certificate)
-    this.#rebroadcaster.add(certificate)
+  /** Stores a revocation locally and gossips it, even if the write fails. */
+  function gossip({ certificate }: OwnRevocation): void {
+    try {
+      book.take(certificate)
+    } catch (error) {
+      logger.error({ error: errorText(error) }, 'a revocation of this node was not recorded')
+    }
+    rebroadcaster.add(certificate)
   }
 
-  #round(publication: Publication, wait: Milliseconds): void {
+  function runRound(publication: Publication, delay: Milliseconds): void {
     // Keep the entry even after it expires, because the clock may be corrected later.
-    if (this.#isOver(publication)) publication.wasOver = true
-    else this.#repeat(publication)
-    publication.cancel = this.#components.timers.after(wait, () =>
-      this.#round(publication, Math.min(this.#init.retellLongest, wait * 2)),
-    )
+    if (isExpired(publication)) publication.wasExpired = true
+    else repeat(publication)
+    publication.cancel = timers.after(delay, () => runRound(publication, Math.min(maxDelay, delay * 2)))
   }
 
-  #repeat(publication: Publication): void {
+  function repeat(publication: Publication): void {
     const { revocation } = publication
-    if (publication.wasOver) {
-      publication.wasOver = false
-      this.#spread(revocation)
+    if (publication.wasExpired) {
+      publication.wasExpired = false
+      gossip(revocation)
       // The mesh does not republish an expired record.
       if (publication.record === 'done') publication.record = 'to do'
     }
     if (!publication.isAcknowledged && revocation.requester !== null)
-      void this.#request(publication, revocation.requester)
-    if (publication.record === 'to do') void this.#record(publication)
-    else if (publication.record === 'done' && this.#records.isListDue())
-      void this.#recordList().catch(() => undefined)
+      void send(publication, revocation.requester)
+    if (publication.record === 'to do') void putRecords(publication)
+    else if (publication.record === 'done' && records.isListDue()) void putList().catch(() => undefined)
   }
 
-  #isOver({ revocation }: Publication): boolean {
-    return this.#components.clock.now() >= revocation.until
-  }
-
-  async #request(publication: Publication, to: NodeId): Promise<void> {
-    const { mesh, registry } = this.#components
+  async function send(publication: Publication, to: NodeId): Promise<void> {
     const { certificate, tokens } = publication.revocation
     try {
-      const { signal } = this.#abort
-      const answer = await mesh.request(to, REVOCATION_PROTOCOL, utf8(certificate), {
-        timeout: this.#init.requestTimeout,
-        signal,
-        repeatable: true,
-      })
+      const options = { timeout, signal: abort.signal, repeatable: true }
+      const answer = await mesh.request(to, REVOCATION_PROTOCOL, utf8(certificate), options)
       // A node whose clock is ahead answers `over` and stores nothing, so it needs a retry.
       if (publication.isAcknowledged || !ACKNOWLEDGEMENTS.includes(decodeLatin1(answer))) return
       publication.isAcknowledged = true
@@ -293,29 +202,78 @@ class MeshExchange implements RevocationExchange {
     }
   }
 
-  async #record(publication: Publication): Promise<void> {
+  async function putRecords(publication: Publication): Promise<void> {
     const { certificate, tokens, until } = publication.revocation
     publication.record = 'under way'
     try {
-      await this.#records.put(certificate, tokens, until, this.#abort.signal)
+      await records.put(certificate, tokens, until, abort.signal)
       publication.record = 'done'
-      await this.#recordList()
+      await putList()
     } catch (error) {
       if (publication.record !== 'done') publication.record = 'to do'
-      this.#components.logger.debug({ error: errorText(error) }, 'a revocation was not recorded')
+      logger.debug({ error: errorText(error) }, 'a revocation was not recorded')
     }
   }
 
   /** Publishes the status list in the DHT. This fails if the owner's key is lost, because a list cannot be signed in advance. */
-  async #recordList(): Promise<void> {
-    await this.#records.putList(this.#components.registry.statusList(), this.#abort.signal)
+  async function putList(): Promise<void> {
+    await records.putList(registry.statusList(), abort.signal)
   }
 
   /** Sends unacknowledged revocations to a requester as soon as it reconnects. */
-  #onConnected(peer: NodeId): void {
-    for (const publication of this.#publications.values()) {
+  function onPeer(peer: NodeId, state: 'connected' | 'disconnected'): void {
+    if (state !== 'connected') return
+    for (const publication of publications.values()) {
       if (publication.isAcknowledged || publication.revocation.requester !== peer) continue
-      if (!this.#isOver(publication)) void this.#request(publication, peer)
+      if (!isExpired(publication)) void send(publication, peer)
     }
+  }
+
+  return {
+    async start(signal) {
+      signal?.throwIfAborted()
+      if (cleanup.length > 0) return
+      abort = new AbortController()
+      cleanup.push(
+        mesh.subscribe(REVOCATION_TOPIC, ({ body }) => receiveGossip(body)),
+        mesh.handle(REVOCATION_PROTOCOL, REVOCATION_PROTOCOL_LIMITS, async ({ body }) =>
+          utf8(receive(decodeLatin1(body))),
+        ),
+        mesh.handle(STATUS_PROTOCOL, STATUS_PROTOCOL_LIMITS, async () => utf8(registry.statusList())),
+        mesh.handle(DELEGATED_STATUS_PROTOCOL, DELEGATED_STATUS_PROTOCOL_LIMITS, async () =>
+          utf8(registry.statusList(await statusKey())),
+        ),
+        registry.onRevoked(publishLater),
+        mesh.onPeer(onPeer),
+        ...OWN_LOOKUP_DELAYS_MS.map((delay) => timers.after(delay, () => void lookUpOwn())),
+      )
+      for (const revocation of registry.revocations()) publish(revocation)
+    },
+
+    async stop() {
+      for (const clean of cleanup.splice(0)) clean()
+      for (const { cancel } of publications.values()) cancel()
+      publications.clear()
+      rebroadcaster.stop()
+      abort.abort(consentError('consent/phase', 'the exchange of revocations has stopped'))
+    },
+
+    async fetch(uri, subject) {
+      if (uri === registry.statusUri) return registry.statusList()
+      const { signal } = abort
+      const request = async (protocol: ProtocolName): Promise<string> =>
+        decodeLatin1(await mesh.request(subject, protocol, new Uint8Array(), { timeout, signal }))
+      try {
+        return await request(DELEGATED_STATUS_PROTOCOL).catch((error: unknown) => {
+          if (errorCode(error) === 'mesh/unsupported-protocol') return request(STATUS_PROTOCOL)
+          throw error
+        })
+      } catch (error) {
+        if (signal.aborted) throw error
+        return records.readList(subject, signal)
+      }
+    },
+
+    find: (token, subject) => records.find(token, subject, abort.signal),
   }
 }

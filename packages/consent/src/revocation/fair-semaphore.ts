@@ -1,5 +1,4 @@
-import { BoundedMap, type Milliseconds, type NodeId } from '@askee/core'
-import type { ConsentClaims } from '../token/claims.ts'
+import type { NodeId } from '@askee/core'
 
 /** Maximum queued lookups per node. Further lookups are dropped, and tried again when the token is next presented. */
 const MAX_QUEUED_PER_NODE = 64
@@ -7,12 +6,6 @@ const MAX_QUEUED_PER_NODE = 64
 const MAX_QUEUED = 4096
 /** Concurrent lookups reserved for tokens that were looked up before, so that a flood of new tokens cannot starve them. */
 const RESERVED_PERMITS = 2
-/** For how many nodes the times of past lookups are remembered. The tokens of a forgotten node are simply looked up again. */
-const NODES = 4096
-const TOKENS_OF_NODE = 64
-
-/** The priority of a token's lookup: `known` if the token was looked up before, otherwise `new`. */
-export type LookupPriority = 'known' | 'new'
 
 /** A round-robin queue by node, so that a node with many requests delays only itself. */
 class Queue {
@@ -52,14 +45,13 @@ export class FairSemaphore {
     this.#max = max
   }
 
-  /** Resolves when the caller may start its lookup; it must then call `release`. Returns undefined if the queue is full. */
-  acquire(node: NodeId, priority: LookupPriority): Promise<void> | undefined {
-    const queue = priority === 'known' ? this.#known : this.#new
-    let begin = (): void => {}
-    const permit = new Promise<void>((resolve) => {
-      begin = resolve
-    })
-    if (!queue.add(node, begin)) return undefined
+  /**
+   * Resolves when the caller may start its lookup; it must then call `release`. Returns undefined if the queue is full.
+   * @param isKnown whether the token was looked up before
+   */
+  acquire(node: NodeId, isKnown: boolean): Promise<void> | undefined {
+    const { promise: permit, resolve } = Promise.withResolvers<void>()
+    if (!(isKnown ? this.#known : this.#new).add(node, resolve)) return undefined
     this.#next()
     return permit
   }
@@ -77,24 +69,5 @@ export class FairSemaphore {
       this.#active++
       begin()
     }
-  }
-}
-
-type TokenKey = Pick<ConsentClaims, 'issuer' | 'id' | 'subject'>
-
-/** When each token's revocation was last looked up. Each node has its own quota and cannot evict another node's entries. */
-export class LastLookupTimes {
-  readonly #byNode = new BoundedMap<NodeId, Map<string, Milliseconds>>(NODES)
-
-  /** Monotonic time of the last lookup, if any. */
-  at({ issuer, id, subject }: TokenKey): Milliseconds | undefined {
-    return this.#byNode.get(subject)?.get(`${issuer} ${id}`)
-  }
-
-  note({ issuer, id, subject }: TokenKey, now: Milliseconds): void {
-    const own = this.#byNode.get(subject) ?? new BoundedMap<string, Milliseconds>(TOKENS_OF_NODE)
-    this.#byNode.set(subject, own)
-    // Issuers choose token ids, so an id is unique only for one issuer.
-    own.set(`${issuer} ${id}`, now)
   }
 }

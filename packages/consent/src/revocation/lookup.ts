@@ -1,8 +1,8 @@
-import { type Clock, errorText, type Logger, type Milliseconds, type NodeId } from '@askee/core'
+import { BoundedMap, type Clock, errorText, type Logger, type Milliseconds, type NodeId } from '@askee/core'
 import type { ConsentClaims } from '../token/claims.ts'
 import type { VerifiedConsent } from '../token/verify.ts'
 import { verifyCertificate } from './certificate.ts'
-import { FairSemaphore, LastLookupTimes } from './fair-semaphore.ts'
+import { FairSemaphore } from './fair-semaphore.ts'
 import type { RevocationStore } from './store.ts'
 
 /** Source of revocation certificates that gossip did not deliver, normally the DHT. */
@@ -28,21 +28,19 @@ export interface RevocationLookupComponents {
 }
 
 /** Minimum time between lookups of one token. A revocation that gossip missed can go unnoticed for this long. */
-export const MIN_LOOKUP_INTERVAL_MS: Milliseconds = 5 * 60_000
+const MIN_LOOKUP_INTERVAL_MS: Milliseconds = 5 * 60_000
 /** Maximum concurrent lookups. Each makes two DHT queries. */
 const MAX_CONCURRENT_LOOKUPS = 8
+/** For how many nodes the times of past lookups are remembered. The tokens of a forgotten node are simply looked up again. */
+const MAX_NODES = 4096
+const MAX_TOKENS_OF_NODE = 64
 
-type Link = Pick<ConsentClaims, 'id' | 'issuer' | 'subject'>
-
-export function createRevocationLookup({
-  clock,
-  book,
-  records,
-  logger,
-}: RevocationLookupComponents): RevocationLookup {
-  const looked = new LastLookupTimes()
+export function createRevocationLookup(components: RevocationLookupComponents): RevocationLookup {
+  const { clock, book, records, logger } = components
+  /** Monotonic time of each token's last lookup. Each node has its own quota and cannot evict another node's entries. */
+  const lookupTimes = new BoundedMap<NodeId, Map<string, Milliseconds>>(MAX_NODES)
   const semaphore = new FairSemaphore(MAX_CONCURRENT_LOOKUPS)
-  const ask = async ({ id, issuer, subject }: Link): Promise<void> => {
+  const lookUp = async ({ id, issuer, subject }: ConsentClaims): Promise<void> => {
     for (const text of await records.find(id, subject)) {
       // A record's owner controls its content. Accept only this issuer's certificates, and skip invalid ones.
       try {
@@ -57,22 +55,23 @@ export function createRevocationLookup({
   return {
     async look(consent) {
       const now = clock.monotonic()
-      const last = looked.at(consent)
+      const times = lookupTimes.get(consent.subject) ?? new BoundedMap(MAX_TOKENS_OF_NODE)
+      // Issuers choose token ids, so an id is unique only for one issuer.
+      const key = `${consent.issuer} ${consent.id}`
+      const last = times.get(key)
       if (last !== undefined && now - last < MIN_LOOKUP_INTERVAL_MS) return
       // Known tokens take priority, because new ones cost an attacker nothing to create.
-      const permit = semaphore.acquire(consent.subject, last === undefined ? 'new' : 'known')
+      const permit = semaphore.acquire(consent.subject, last !== undefined)
       if (permit === undefined) return
-      looked.note(consent, now)
+      lookupTimes.set(consent.subject, times.set(key, now))
       await permit
       try {
         for (const link of [consent, ...consent.ancestors]) {
           // A failed lookup must not skip the remaining ancestors.
-          await ask(link).catch((error: unknown) =>
-            logger.debug(
-              { token: link.id, error: errorText(error) },
-              'no record of a revocation could be read',
-            ),
-          )
+          await lookUp(link).catch((error: unknown) => {
+            const fields = { token: link.id, error: errorText(error) }
+            logger.debug(fields, 'no record of a revocation could be read')
+          })
         }
       } finally {
         semaphore.release()

@@ -9,10 +9,9 @@ import {
 } from '@askee/core'
 import { REVOCATION_TOPIC } from './topic.ts'
 
-/**
- * How many times a revocation is gossiped, over about four minutes. After that, only direct requests and DHT records deliver
- * it.
- */
+type Components = Readonly<{ mesh: Mesh; clock: Clock; timers: Timers; logger: Logger }>
+
+/** How often a revocation is gossiped, over about four minutes. After that, only requests and DHT records deliver it. */
 const ROUNDS = 8
 
 interface Broadcast {
@@ -27,27 +26,14 @@ interface Broadcast {
  * revocations go first and only one repeat is sent per round, so repeats never exhaust the topic's rate limit.
  */
 export class RevocationRebroadcaster {
-  readonly #components: {
-    readonly mesh: Mesh
-    readonly clock: Clock
-    readonly timers: Timers
-    readonly logger: Logger
-  }
+  readonly #components: Components
   readonly #first: Milliseconds
   readonly #broadcasts = new Map<string, Broadcast>()
   #end: (() => void) | null = null
   #isBusy = false
 
   /** @param first the initial backoff, which is also the interval between rounds */
-  constructor(
-    components: {
-      readonly mesh: Mesh
-      readonly clock: Clock
-      readonly timers: Timers
-      readonly logger: Logger
-    },
-    first: Milliseconds,
-  ) {
+  constructor(components: Components, first: Milliseconds) {
     this.#components = components
     this.#first = first
   }
@@ -88,10 +74,7 @@ export class RevocationRebroadcaster {
     for (const { certificate, rounds } of [...this.#broadcasts.values()]) {
       if (rounds >= ROUNDS) this.#broadcasts.delete(certificate)
     }
-    if (this.#broadcasts.size === 0) {
-      this.#end?.()
-      this.#end = null
-    }
+    if (this.#broadcasts.size === 0) this.stop()
     return [...this.#broadcasts.values()].filter(({ due }) => at >= due).sort((a, b) => a.due - b.due)[0]
   }
 

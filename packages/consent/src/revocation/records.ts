@@ -9,8 +9,10 @@ import {
   utf8,
 } from '@askee/core'
 import { verifyCertificate } from './certificate.ts'
-import { decodeLatin1, REVOCATION_RECORD_NAMESPACE, STATUS_RECORD_NAMESPACE } from './topic.ts'
+import { decodeLatin1 } from './topic.ts'
 
+const REVOCATION_NAMESPACE = 'consent-revocation'
+const STATUS_NAMESPACE = 'consent-status'
 /** Nodes that must store a record before it counts as published. */
 const QUORUM = 1
 /** Name of the DHT record that revokes all of an owner's tokens. Other records are named by token id. */
@@ -19,24 +21,15 @@ export const EPOCH_REVOCATION_RECORD_NAME = 'all'
 const LIST_RECORD_MS: Milliseconds = 24 * 3_600_000
 const RERECORD_LIST_MS: Milliseconds = LIST_RECORD_MS / 2
 
-interface RecordedList {
-  readonly text: string
-  /**
-   * When the status list was published, on the monotonic clock, so that setting the wall clock back does not delay
-   * republishing.
-   */
-  readonly at: Milliseconds
-}
-
-const NO_LIST: RecordedList = { text: '', at: Number.NEGATIVE_INFINITY }
+const NO_LIST = { text: '', at: Number.NEGATIVE_INFINITY }
 
 /** Writes and reads the DHT records of revocations and status lists. */
 export class RevocationDhtRecords {
   readonly #mesh: Mesh
   readonly #clock: Clock
   readonly #own: RecordPublisher
-  /** The status list that was published last. */
-  #list: RecordedList = NO_LIST
+  /** The last published status list. Its time is monotonic, so that setting the wall clock back does not delay republishing. */
+  #list = NO_LIST
 
   constructor({ mesh, clock }: { readonly mesh: Mesh; readonly clock: Clock }) {
     this.#mesh = mesh
@@ -49,26 +42,22 @@ export class RevocationDhtRecords {
    * @throws the mesh's error if a read failed and nothing was found
    */
   async find(token: string, subject: NodeId, signal: AbortSignal): Promise<readonly string[]> {
-    const looks = await Promise.allSettled(
-      [token, EPOCH_REVOCATION_RECORD_NAME].map((name) => this.read(name, subject, signal)),
-    )
-    const [failed] = looks.filter((look) => look.status === 'rejected')
-    const found = looks.flatMap((look) => (look.status === 'fulfilled' ? look.value : []))
+    const names = [token, EPOCH_REVOCATION_RECORD_NAME]
+    const reads = await Promise.allSettled(names.map((name) => this.read(name, subject, signal)))
+    const failed = reads.find((read) => read.status === 'rejected')
+    const found = reads.flatMap((read) => (read.status === 'fulfilled' ? read.value : []))
     if (failed !== undefined && found.length === 0) throw failed.reason
     return found
   }
 
   async read(name: string, owner: NodeId, signal: AbortSignal): Promise<readonly string[]> {
-    const record = await this.#mesh.getRecord(
-      { namespace: REVOCATION_RECORD_NAMESPACE, owner, name },
-      { signal },
-    )
+    const record = await this.#mesh.getRecord({ namespace: REVOCATION_NAMESPACE, owner, name }, { signal })
     return record === undefined ? [] : [decodeLatin1(record.value)]
   }
 
   async readList(owner: NodeId, signal: AbortSignal): Promise<string | undefined> {
     const record = await this.#mesh.getRecord(
-      { namespace: STATUS_RECORD_NAMESPACE, owner, name: 'list' },
+      { namespace: STATUS_NAMESPACE, owner, name: 'list' },
       { signal },
     )
     return record === undefined ? undefined : decodeLatin1(record.value)
@@ -90,7 +79,7 @@ export class RevocationDhtRecords {
     // A delayed certificate must not replace one with a higher epoch.
     const more = tokens.length === 0 ? { suffices: hasHigherEpochThan(certificate) } : {}
     for (const name of tokens.length === 0 ? [EPOCH_REVOCATION_RECORD_NAME] : tokens) {
-      const draft = { namespace: REVOCATION_RECORD_NAMESPACE, name, value, expires }
+      const draft = { namespace: REVOCATION_NAMESPACE, name, value, expires }
       await this.#own
         .putNext(draft, { quorum: QUORUM, signal, ...more })
         .catch((error: unknown) => errors.push(error))
@@ -103,16 +92,13 @@ export class RevocationDhtRecords {
     return this.#clock.monotonic() - this.#list.at >= RERECORD_LIST_MS
   }
 
-  /**
-   * Publishes the status list in the DHT, unless the same list was published recently. The mesh then keeps the record
-   * available until it expires.
-   */
+  /** Publishes the status list, unless the same one was published recently. The mesh keeps it available until it expires. */
   async putList(text: string, signal: AbortSignal): Promise<void> {
     if (text === this.#list.text && !this.isListDue()) return
     this.#list = { text, at: this.#clock.monotonic() }
     const expires = this.#clock.now() + LIST_RECORD_MS
     try {
-      const draft = { namespace: STATUS_RECORD_NAMESPACE, name: 'list', value: utf8(text), expires }
+      const draft = { namespace: STATUS_NAMESPACE, name: 'list', value: utf8(text), expires }
       await this.#own.putNext(draft, { quorum: QUORUM, signal })
     } catch (error) {
       // The next round tries again.
@@ -122,10 +108,7 @@ export class RevocationDhtRecords {
   }
 }
 
-/**
- * Returns a predicate that is true for a DHT record whose certificate has a higher epoch than `certificate`. It is false for
- * a record that cannot be read.
- */
+/** Returns a predicate for whether a DHT record holds a valid certificate with a higher epoch than `certificate`. */
 function hasHigherEpochThan(certificate: string): (stored: SignedRecord) => boolean {
   return ({ value }) => {
     try {

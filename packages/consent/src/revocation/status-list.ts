@@ -1,21 +1,13 @@
 import { deflateSync, inflateSync } from 'node:zlib'
-import { type AskeeError, type Milliseconds, parse, type Timestamp } from '@askee/core'
+import type { Milliseconds, Timestamp } from '@askee/core'
 import type { Identity } from '@askee/keys'
 import { z } from 'zod'
 import { consentError } from '../errors.ts'
-import { nodeIdSchema, unixSecondsSchema } from '../signed-fields.ts'
-import { parseJws, signJws } from '../token/jws.ts'
+import { MAX_CLOCK_SKEW_MS, nodeIdSchema, statusUriSchema, unixSecondsSchema } from '../signed-fields.ts'
+import { signJws, verifyDocument } from '../token/jws.ts'
 import { MAX_DELEGATION_BYTES, verifyStatusKeyDelegation } from './status-key.ts'
 
-/** Token Status List (IETF draft-ietf-oauth-status-list): one JWT with the status of many tokens. */
-
-/** Tolerated clock skew, the same as for tokens. */
-const MAX_AHEAD_MS = 5 * 60_000
-const LIST_TYPE = 'statuslist+jwt'
-/**
- * Maximum size of a status list, so that it fits in one DHT record. A list of 4,096 tokens, 1,000 of them revoked, takes
- * about 1 KiB.
- */
+/** Maximum size of a status list, to fit in one DHT record. A list of 4,096 tokens, 1,000 of them revoked, takes about 1 KiB. */
 export const MAX_STATUS_LIST_BYTES = 6144
 /** Maximum size of a status list together with the owner's delegation to the key that signed it. */
 export const MAX_DELEGATED_STATUS_LIST_BYTES = MAX_DELEGATION_BYTES + 1 + MAX_STATUS_LIST_BYTES
@@ -35,20 +27,22 @@ export interface StatusList {
   at(index: number): TokenStatus
 }
 
-const payloadSchema = z.strictObject({
+const BASE64URL = /^[A-Za-z0-9_-]+$/
+
+const schema = z.strictObject({
   iss: nodeIdSchema,
-  sub: z.string().min(1).max(128),
+  sub: statusUriSchema,
   iat: unixSecondsSchema,
   exp: unixSecondsSchema,
   ttl: z.number().int().positive(),
   status_list: z.strictObject({
     bits: z.union([z.literal(1), z.literal(2), z.literal(4), z.literal(8)]),
-    lst: z
-      .string()
-      .max(MAX_STATUS_LIST_BYTES)
-      .regex(/^[A-Za-z0-9_-]+$/),
+    lst: z.string().max(MAX_STATUS_LIST_BYTES).regex(BASE64URL),
   }),
 })
+
+/** Token Status List (IETF draft-ietf-oauth-status-list): one JWT with the status of many tokens. */
+const FORMAT = { name: 'status list', type: 'statuslist+jwt', maxBytes: MAX_STATUS_LIST_BYTES, schema }
 
 /** Signs the issuer's status list. Entries without a given status are valid. */
 export function signStatusList(
@@ -74,7 +68,7 @@ export function signStatusList(
     ttl: Math.max(1, Math.floor(list.lifetime / 2000)),
     status_list: { bits: BITS, lst: deflateSync(bytes, { level: 9 }).toString('base64url') },
   }
-  return signJws(issuer, LIST_TYPE, payload)
+  return signJws(issuer, FORMAT.type, payload)
 }
 
 /**
@@ -88,21 +82,14 @@ export function verifyStatusList(
 ): StatusList {
   const end = text.indexOf('~')
   const signer = end < 0 ? expected.issuer : verifyStatusKeyDelegation(text.slice(0, end), expected, now)
-  const opened = parseJws(text.slice(end + 1), LIST_TYPE, MAX_STATUS_LIST_BYTES)
-  let payload: z.output<typeof payloadSchema>
-  try {
-    payload = parse(opened.payload, payloadSchema)
-  } catch (cause) {
-    throw consentError('consent/malformed', `not a status list: ${(cause as AskeeError).message}`, {}, cause)
-  }
-  opened.verify()
+  const payload = verifyDocument(text.slice(end + 1), FORMAT)
   if (payload.iss !== signer) {
     throw consentError('consent/issuer', `expected a list of ${signer}, received one of ${payload.iss}`)
   }
   if (payload.sub !== expected.uri) {
     throw consentError('consent/subject', `expected the list ${expected.uri}, received ${payload.sub}`)
   }
-  if (payload.iat * 1000 > now + MAX_AHEAD_MS) {
+  if (payload.iat * 1000 > now + MAX_CLOCK_SKEW_MS) {
     // A future list would otherwise count as newer than every real one until that date.
     throw consentError('consent/not-yet-valid', 'the status list is dated in the future: a clock is wrong')
   }

@@ -2,14 +2,13 @@ import type { Clock, NodeId, Timestamp } from '@askee/core'
 import type { Database } from '@askee/store'
 import { consentError } from '../errors.ts'
 import type { RevocationNotifier } from '../gate.ts'
+import type { ConsentClaims } from '../token/claims.ts'
 import type { VerifiedConsent } from '../token/verify.ts'
 import { type RevocationCertificate, verifyCertificate } from './certificate.ts'
-import {
-  getTokenChain,
-  type PresentedToken,
-  PresentedTokenStore,
-  type TokenChainLink,
-} from './presented-tokens.ts'
+import { createPresentedTokenStore, type PresentedToken } from './presented-tokens.ts'
+
+/** How far the number of stored epochs may exceed `epochsOfStrangers` before the oldest are deleted. */
+const SLACK = 256
 
 /** Persistent store of the revocations that this node has received. */
 export interface RevocationStore extends RevocationNotifier {
@@ -28,15 +27,9 @@ export interface RevocationStore extends RevocationNotifier {
  * revocations cannot evict them.
  */
 export interface RevocationStoreInit {
-  /**
-   * How many revocations to keep for tokens that were never presented to this node. The newest are kept, and each takes 250
-   * bytes. Default 50,000.
-   */
+  /** How many of the newest revocations to keep for tokens that were never presented here, at 250 bytes each. Default 50,000. */
   readonly tokensOfStrangers?: number
-  /**
-   * How many minimum epochs to keep for issuers whose tokens were never presented to this node. The newest are kept, and each
-   * takes 150 bytes. Default 20,000.
-   */
+  /** How many of the newest epochs to keep for issuers with no token presented here, at 150 bytes each. Default 20,000. */
   readonly epochsOfStrangers?: number
   /** Maximum nodes whose presented tokens are tracked. Default 4,096. */
   readonly nodes?: number
@@ -51,7 +44,7 @@ export function createRevocationStore(
 ): RevocationStore {
   const { tokensOfStrangers = 50_000, epochsOfStrangers = 20_000, nodes = 4096, tokensOfNode = 64 } = init
   const listeners = new Set<Parameters<RevocationNotifier['onRevoked']>[0]>()
-  const shown = new PresentedTokenStore(database, clock, { nodes, tokensOfNode })
+  const presented = createPresentedTokenStore(database, clock, { nodes, tokensOfNode })
   const find = database.prepare('SELECT 1 FROM revocations WHERE issuer = ? AND token = ?').pluck()
   const insert = database.prepare('INSERT OR IGNORE INTO revocations (issuer, token, until) VALUES (?, ?, ?)')
   const trim = database.prepare(
@@ -69,7 +62,7 @@ export function createRevocationStore(
   )
   let epochCount = countEpochs.get() as number
 
-  const isRevoked = ({ issuer, id, epoch }: TokenChainLink): boolean =>
+  const isRevoked = ({ issuer, id, epoch }: ConsentClaims): boolean =>
     epoch < minimumOf(issuer) || find.get(issuer, id) !== undefined
   const minimumOf = (issuer: NodeId): number => (epochOf.get(issuer) as number | undefined) ?? 0
 
@@ -91,14 +84,12 @@ export function createRevocationStore(
     if (isNew) trim.run()
     return isNew
   }
-  const keep = database.transaction(
-    (
-      { issuer, consents, minEpoch, until }: RevocationCertificate,
-      affected: readonly PresentedToken[],
-    ): boolean => {
+  const store = database.transaction(
+    (certificate: RevocationCertificate, affected: readonly PresentedToken[]) => {
+      const { issuer, consents, minEpoch, until } = certificate
       const isNew =
         minEpoch === null ? storeTokens(issuer, consents ?? [], until) : storeEpoch(issuer, minEpoch)
-      shown.revoke(affected)
+      for (const token of affected) presented.revoke(token)
       return isNew || affected.length > 0
     },
   )
@@ -111,10 +102,10 @@ export function createRevocationStore(
       // Only the issuer's own tokens: ids are public, and anyone can sign a certificate for any id.
       const affected =
         minEpoch === null
-          ? (consents ?? []).flatMap((token) => shown.dependingOn(issuer, token))
-          : shown.belowEpoch(issuer, minEpoch)
+          ? (consents ?? []).flatMap((token) => presented.dependingOn(issuer, token))
+          : presented.belowEpoch(issuer, minEpoch)
       try {
-        return keep(certificate, affected) ? 'new' : 'known'
+        return store(certificate, affected) ? 'new' : 'known'
       } finally {
         // Notify even if the write failed, so that work under these tokens stops.
         const tokens = affected.map(({ id, subject }) => ({ id, subject }))
@@ -122,9 +113,9 @@ export function createRevocationStore(
       }
     },
     check(consent) {
-      const revoked = shown.isRevoked(consent) || getTokenChain(consent).some(isRevoked)
+      const revoked = presented.isRevoked(consent) || [consent, ...consent.ancestors].some(isRevoked)
       try {
-        shown.note(consent, revoked ? 'revoked' : 'good')
+        presented.record(consent, revoked)
       } catch {
         // The result does not depend on this write, which fails on a full disk.
       }
@@ -136,6 +127,3 @@ export function createRevocationStore(
     },
   }
 }
-
-/** How far the number of stored epochs may exceed `epochsOfStrangers` before the oldest are deleted. */
-const SLACK = 256

@@ -1,4 +1,5 @@
 import type { Clock, ProtocolLimits, ProtocolName, TopicName, TopicRules } from '@askee/core'
+import { MAX_CLOCK_SKEW_MS } from '../signed-fields.ts'
 import { MAX_CERTIFICATE_BYTES, verifyCertificate } from './certificate.ts'
 import { MAX_DELEGATED_STATUS_LIST_BYTES, MAX_STATUS_LIST_BYTES } from './status-list.ts'
 
@@ -40,37 +41,25 @@ export const DELEGATED_STATUS_PROTOCOL_LIMITS: ProtocolLimits = {
   maxResponseBytes: MAX_DELEGATED_STATUS_LIST_BYTES,
 }
 
-/** Namespace of the DHT records that hold revocation certificates. */
-export const REVOCATION_RECORD_NAMESPACE = 'consent-revocation'
-export const STATUS_RECORD_NAMESPACE = 'consent-status'
-
 /**
  * Returns the gossip topic for revocations and its rules. Pass them to the mesh when creating it.
  * The rules reject an invalid certificate and penalize its sender. They ignore a certificate that has expired or is dated in
  * the future. They forward a duplicate, because nodes behind a network partition may have missed the original.
  */
 export function createConsentTopicRules(clock: Clock): ReadonlyMap<TopicName, TopicRules> {
-  return new Map([
-    [
-      REVOCATION_TOPIC,
-      {
-        maxBytes: MAX_CERTIFICATE_BYTES,
-        expectedRatePerSecond: 1,
-        authorRatePerSecond: PER_SECOND,
-        authorBurst: BURST,
-        validate: ({ body }) => {
-          const certificate = verifyCertificate(decodeLatin1(body))
-          const now = clock.now()
-          const isOver = now >= certificate.until || certificate.issuedAt > now + MAX_AHEAD_MS
-          return isOver ? 'ignore' : 'accept'
-        },
-      },
-    ],
-  ])
+  const rules: TopicRules = {
+    maxBytes: MAX_CERTIFICATE_BYTES,
+    expectedRatePerSecond: 1,
+    authorRatePerSecond: PER_SECOND,
+    authorBurst: BURST,
+    validate: ({ body }) => {
+      const { until, issuedAt } = verifyCertificate(decodeLatin1(body))
+      const now = clock.now()
+      return now >= until || issuedAt > now + MAX_CLOCK_SKEW_MS ? 'ignore' : 'accept'
+    },
+  }
+  return new Map([[REVOCATION_TOPIC, rules]])
 }
-
-/** How far ahead the clock of an honest node may be. */
-const MAX_AHEAD_MS = 300_000
 
 /** Decodes a message body. A JWS is ASCII, so Latin-1 is enough. */
 export function decodeLatin1(body: Uint8Array): string {

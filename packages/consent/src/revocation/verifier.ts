@@ -38,14 +38,14 @@ const FETCH_PAUSE_MS = 10_000
  * checks that.
  */
 export function createTokenVerifier(components: TokenVerifierComponents): TokenVerifier {
-  const lists = new Lists(components)
+  const getList = createStatusListCache(components)
   const { clock, revocations, lookup } = components
   return async (token, expected) => {
     const consent = verifyConsent(token, expected, clock.now())
     revocations?.check(consent)
     void lookup?.look(consent)
     for (const link of [consent, ...consent.ancestors]) {
-      checkTokenStatus(link, await lists.of(link), clock.now())
+      checkTokenStatus(link, await getList(link), clock.now())
     }
     // A revocation may have arrived while the lists were fetched.
     revocations?.check(consent)
@@ -53,89 +53,64 @@ export function createTokenVerifier(components: TokenVerifierComponents): TokenV
   }
 }
 
-interface CachedList {
-  readonly list: StatusList | undefined
-  /**
-   * When the list was last fetched, on the monotonic clock, so that setting the wall clock back does not delay the next
-   * fetch.
-   */
-  readonly asked: Milliseconds
-}
-
-class Lists {
-  readonly #components: TokenVerifierComponents
-  readonly #cache = new Map<string, CachedList>()
-  readonly #semaphore = new FairSemaphore(MAX_FETCHES)
+/** Returns a function that gets the newest known status list of a token, and fetches one if that is due. */
+function createStatusListCache(components: TokenVerifierComponents) {
+  const { clock, statuses, logger } = components
+  /** `fetchedAt` is monotonic, so that setting the wall clock back does not delay the next fetch. */
+  const cache = new Map<string, { list: StatusList | undefined; fetchedAt: Milliseconds }>()
+  const semaphore = new FairSemaphore(MAX_FETCHES)
   /** Fetches in flight, shared by all tokens that name the same list. */
-  readonly #inFlight = new Map<string, Promise<StatusList | undefined>>()
+  const inFlight = new Map<string, Promise<StatusList | undefined>>()
 
-  constructor(components: TokenVerifierComponents) {
-    this.#components = components
-    components.onVoid?.((node, use) => {
-      if (use === 'status') this.#invalidate(node)
-    })
-  }
-
-  /** Marks a node's cached lists as stale, so that they are fetched again. The revocations in them still apply. */
-  #invalidate(node: NodeId): void {
-    for (const [key, { list }] of this.#cache) {
+  components.onVoid?.((node, use) => {
+    if (use !== 'status') return
+    // Mark the node's lists as stale, so that they are fetched again. The revocations in them still apply.
+    for (const [key, { list }] of cache) {
       if (list === undefined || key.split(' ')[1] !== node) continue
-      this.#cache.set(key, { list: { ...list, issuedAt: 0 }, asked: Number.NEGATIVE_INFINITY })
+      cache.set(key, { list: { ...list, issuedAt: 0 }, fetchedAt: Number.NEGATIVE_INFINITY })
     }
-  }
-
-  async of(claims: ConsentClaims): Promise<StatusList | undefined> {
-    const { clock, statuses } = this.#components
-    const key = `${claims.issuer} ${claims.subject} ${claims.status.list}`
-    const cached = this.#cache.get(key)
-    if (statuses === undefined || !needsNewStatusList(claims, cached?.list, clock.now())) return cached?.list
-    if (cached !== undefined && clock.monotonic() - cached.asked < FETCH_PAUSE_MS) return cached.list
-    const asking = this.#inFlight.get(key)
-    if (asking !== undefined) return asking
-    // As with lookups, a node that presents many tokens delays only itself.
-    const permit = this.#semaphore.acquire(claims.subject, cached === undefined ? 'new' : 'known')
-    if (permit === undefined) return cached?.list
-    const asked = permit.then(() => this.#ask(key, statuses, claims))
-    this.#inFlight.set(key, asked)
-    return asked
-  }
-
-  async #ask(
-    key: string,
-    statuses: StatusListSource,
-    claims: ConsentClaims,
-  ): Promise<StatusList | undefined> {
-    try {
-      const list = await this.#fetch(key, statuses, claims)
-      this.#cache.delete(key)
-      this.#cache.set(key, { list, asked: this.#components.clock.monotonic() })
-      if (this.#cache.size > MAX_CACHED_LISTS) this.#cache.delete(this.#cache.keys().next().value as string)
-      return list
-    } finally {
-      this.#inFlight.delete(key)
-      this.#semaphore.release()
-    }
-  }
+  })
 
   /** Fetches a status list and returns it, or the cached list if that is newer. */
-  async #fetch(
-    key: string,
-    statuses: StatusListSource,
-    claims: ConsentClaims,
-  ): Promise<StatusList | undefined> {
-    const { clock, logger } = this.#components
-    const { list: uri } = claims.status
-    const cached = (): StatusList | undefined => this.#cache.get(key)?.list
+  async function fetchList(key: string, claims: ConsentClaims): Promise<StatusList | undefined> {
+    const uri = claims.status.list
     try {
-      const text = await statuses.fetch(uri, claims.subject)
-      if (text === undefined) return cached()
+      const text = await statuses?.fetch(uri, claims.subject)
+      const cached = cache.get(key)?.list
+      if (text === undefined) return cached
       const list = verifyStatusList(text, { uri, issuer: claims.issuer }, clock.now())
-      const before = cached()
       // A replayed older list must not undo a revocation.
-      return before !== undefined && before.issuedAt > list.issuedAt ? before : list
+      return cached !== undefined && cached.issuedAt > list.issuedAt ? cached : list
     } catch (error) {
       logger?.debug({ uri, error: errorText(error) }, 'no status list of a consent')
-      return cached()
+      return cache.get(key)?.list
     }
+  }
+
+  async function refresh(key: string, claims: ConsentClaims): Promise<StatusList | undefined> {
+    try {
+      const list = await fetchList(key, claims)
+      cache.delete(key)
+      cache.set(key, { list, fetchedAt: clock.monotonic() })
+      if (cache.size > MAX_CACHED_LISTS) cache.delete(cache.keys().next().value as string)
+      return list
+    } finally {
+      inFlight.delete(key)
+      semaphore.release()
+    }
+  }
+
+  return async (claims: ConsentClaims): Promise<StatusList | undefined> => {
+    const key = `${claims.issuer} ${claims.subject} ${claims.status.list}`
+    const cached = cache.get(key)
+    if (statuses === undefined || !needsNewStatusList(claims, cached?.list, clock.now())) return cached?.list
+    if (cached !== undefined && clock.monotonic() - cached.fetchedAt < FETCH_PAUSE_MS) return cached.list
+    if (inFlight.has(key)) return inFlight.get(key)
+    // As with lookups, a node that presents many tokens delays only itself.
+    const permit = semaphore.acquire(claims.subject, cached !== undefined)
+    if (permit === undefined) return cached?.list
+    const fetching = permit.then(() => refresh(key, claims))
+    inFlight.set(key, fetching)
+    return fetching
   }
 }

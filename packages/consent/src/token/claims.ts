@@ -1,8 +1,16 @@
-import { type AskeeError, type NodeId, parse, type Timestamp } from '@askee/core'
+import type { NodeId, Timestamp } from '@askee/core'
 import { z } from 'zod'
 import { consentError } from '../errors.ts'
-import { digestSchema, idSchema, nodeIdSchema, unixSecondsSchema } from '../signed-fields.ts'
+import {
+  digestSchema,
+  idSchema,
+  MAX_EPOCH,
+  nodeIdSchema,
+  statusUriSchema,
+  unixSecondsSchema,
+} from '../signed-fields.ts'
 import { type ConsentPermissions, type ConsentTerms, type DataCategory, MAX_RENEWALS } from '../terms.ts'
+import { parsePayload } from './jws.ts'
 import { decodePermissions, encodePermissions, permissionsShape } from './terms-payload.ts'
 
 /** The JWS `typ` header of a token, so that no other signed document passes as a consent. */
@@ -15,6 +23,7 @@ export const MAX_TOKEN_BYTES = 8192
 export const MAX_TOKEN_CHAIN_LENGTH = 3
 /** Number of entries in a status list. */
 export const STATUS_LIST_CAPACITY = 4096
+const MAX_STATUS_INDEX = STATUS_LIST_CAPACITY - 1
 
 export interface ConsentClaims {
   /** The token's id: 128 random bits in hexadecimal. Every assignment and receipt contains it. */
@@ -67,20 +76,9 @@ const payloadSchema = z.strictObject({
   renew_of: idSchema.optional(),
   max_renewals: z.number().int().min(0).max(MAX_RENEWALS),
   cnf: z.strictObject({ kid: nodeIdSchema }),
-  epoch: z
-    .number()
-    .int()
-    .min(0)
-    .max(2 ** 31),
+  epoch: z.number().int().min(0).max(MAX_EPOCH),
   status: z.strictObject({
-    status_list: z.strictObject({
-      idx: z
-        .number()
-        .int()
-        .min(0)
-        .max(STATUS_LIST_CAPACITY - 1),
-      uri: z.string().min(1).max(128),
-    }),
+    status_list: z.strictObject({ idx: z.number().int().min(0).max(MAX_STATUS_INDEX), uri: statusUriSchema }),
   }),
   rvk: digestSchema,
   prf: z.array(z.string().max(MAX_TOKEN_BYTES)).max(1),
@@ -123,7 +121,7 @@ export function claimsFromPayload(value: unknown): ConsentClaims {
   if (typeof version === 'number' && version !== TOKEN_VERSION) {
     throw consentError('consent/version', `expected version ${TOKEN_VERSION}, received ${version}`)
   }
-  const payload = parsed(value)
+  const payload = parsePayload(value, payloadSchema, 'consent')
   const { idx: index, uri: list } = payload.status.status_list
   return {
     id: payload.jti,
@@ -143,14 +141,6 @@ export function claimsFromPayload(value: unknown): ConsentClaims {
     status: { list, index },
     revocation: payload.rvk,
     parents: payload.prf,
-  }
-}
-
-function parsed(value: unknown): ConsentPayload {
-  try {
-    return parse(value, payloadSchema)
-  } catch (cause) {
-    throw consentError('consent/malformed', `not a consent: ${(cause as AskeeError).message}`, {}, cause)
   }
 }
 

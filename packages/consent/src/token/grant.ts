@@ -1,4 +1,3 @@
-import { createHash } from 'node:crypto'
 import type { NodeId, Timestamp } from '@askee/core'
 import type { Identity } from '@askee/keys'
 import { consentError } from '../errors.ts'
@@ -13,7 +12,7 @@ import {
   TOKEN_TYPE,
   termsFromClaims,
 } from './claims.ts'
-import { signJws } from './jws.ts'
+import { digestOfText, signJws } from './jws.ts'
 import { verifyTokenChain } from './verify.ts'
 
 /** What the volunteer agreed to, and with whom. */
@@ -46,7 +45,7 @@ export interface SignedConsent {
  * @throws AskeeError `consent/malformed` if a field is out of range, `consent/limits` if the lifetime is too long
  */
 export function grantConsent(volunteer: Identity, grant: ConsentGrant): SignedConsent {
-  return sign(volunteer, grant, null, [grant.id])
+  return signRoot(volunteer, grant, null, [grant.id])
 }
 
 /**
@@ -63,11 +62,9 @@ export function renewConsent(
   if (previous.maxRenewals < 1) {
     throw consentError('consent/renewals', 'it was renewed as often as was agreed: a new grant is needed')
   }
+  assertTermsWithin(renewal.terms, { ...termsFromClaims(previous), maxRenewals: previous.maxRenewals - 1 })
   const { id, now, terms } = renewal
-  assertTermsWithin(terms, { ...termsFromClaims(previous), maxRenewals: previous.maxRenewals - 1 })
-  const { subject, audience, textDigest, manifest, epoch, status, holder } = previous
-  const grant = { id, now, subject, audience, terms, textDigest, manifest, epoch, status, holder }
-  return sign(volunteer, grant, previous.id, [id, ...line])
+  return signRoot(volunteer, { ...previous, id, now, terms }, previous.id, [id, ...line])
 }
 
 /**
@@ -87,96 +84,66 @@ export function deriveNarrowerToken(
     status: ConsentClaims['status']
   },
 ): SignedConsent {
-  const chain = verifyTokenChain(parent)
-  const own = chain[0] as ConsentClaims
+  const own = verifyTokenChain(parent)[0] as ConsentClaims
   if (own.holder !== holder.id) {
     throw consentError('consent/chain', `the token was given to ${own.holder}, not to ${holder.id}`)
   }
-  const { permissions, purposes, data, maxRenewals } = intersectTerms(termsFromClaims(own), child.choices)
-  const certificate = signCertificate(holder, {
-    id: child.id,
-    now: child.now,
-    consents: [child.id],
-    until: own.expires,
-  })
-  const claims: ConsentClaims = {
+  const { id, now } = child
+  const { lifetime: _, ...terms } = intersectTerms(termsFromClaims(own), child.choices)
+  const certificate = signCertificate(holder, { id, now, consents: [id], until: own.expires })
+  const signed = signClaims(holder, certificate, {
     ...own,
-    id: child.id,
-    issuer: holder.id,
-    issuedAt: child.now,
-    notBefore: Math.max(own.notBefore, child.now),
+    ...terms,
+    id,
+    issuedAt: now,
+    notBefore: Math.max(own.notBefore, now),
     expires: Math.min(own.expires, child.until ?? own.expires),
-    permissions,
-    purposes,
-    data,
     renewOf: null,
-    maxRenewals,
     holder: child.holder ?? holder.id,
     status: child.status,
-    revocation: digestOfText(certificate),
     parents: [parent],
-  }
-  const signed = finished(holder, claims, certificate)
+  })
   verifyTokenChain(signed.token)
   return signed
 }
 
-function sign(
+function signRoot(
   volunteer: Identity,
   grant: ConsentGrant,
   renewOf: string | null,
   line: readonly string[],
 ): SignedConsent {
-  const { id, now, terms } = grant
-  if (!(terms.lifetime >= 1000 && terms.lifetime <= MAX_CONSENT_LIFETIME_MS)) {
-    throw consentError(
-      'consent/limits',
-      `expected a lifetime of 1 s to 366 days, received ${terms.lifetime} ms`,
-    )
+  const { id, now } = grant
+  const { lifetime, permissions, purposes, data, maxRenewals } = grant.terms
+  if (!(lifetime >= 1000 && lifetime <= MAX_CONSENT_LIFETIME_MS)) {
+    throw consentError('consent/limits', `expected a lifetime of 1 s to 366 days, received ${lifetime} ms`)
   }
-  const expires = now + terms.lifetime
+  const expires = now + lifetime
   const certificate = signCertificate(volunteer, { id, now, consents: line, until: expires })
-  return finished(
-    volunteer,
-    {
-      id,
-      issuer: volunteer.id,
-      subject: grant.subject,
-      audience: grant.audience,
-      issuedAt: now,
-      notBefore: now,
-      expires,
-      permissions: terms.permissions,
-      purposes: terms.purposes,
-      data: terms.data,
-      textDigest: grant.textDigest,
-      manifest: grant.manifest,
-      renewOf,
-      maxRenewals: terms.maxRenewals,
-      holder: grant.holder ?? grant.subject,
-      epoch: grant.epoch,
-      status: grant.status,
-      revocation: digestOfText(certificate),
-      parents: [],
-    },
-    certificate,
-  )
+  return signClaims(volunteer, certificate, {
+    ...grant,
+    issuedAt: now,
+    notBefore: now,
+    expires,
+    permissions,
+    purposes,
+    data,
+    renewOf,
+    maxRenewals,
+    holder: grant.holder ?? grant.subject,
+    parents: [],
+  })
 }
 
-function finished(issuer: Identity, claims: ConsentClaims, certificate: string): SignedConsent {
-  const payload = claimsToPayload(claims)
-  const checked = claimsFromPayload(payload)
+type DraftClaims = Omit<ConsentClaims, 'issuer' | 'revocation'>
+
+function signClaims(issuer: Identity, certificate: string, draft: DraftClaims): SignedConsent {
+  const payload = claimsToPayload({ ...draft, issuer: issuer.id, revocation: digestOfText(certificate) })
+  const claims = claimsFromPayload(payload)
   const token = signJws(issuer, TOKEN_TYPE, payload)
-  if (token.length > MAX_TOKEN_BYTES) {
-    throw consentError(
-      'consent/malformed',
-      `the token would have ${token.length} characters of ${MAX_TOKEN_BYTES}`,
-    )
-  }
-  return { token, claims: checked, certificate }
-}
-
-/** SHA-256 of a document's text, hexadecimal. */
-export function digestOfText(text: string): string {
-  return createHash('sha256').update(text).digest('hex')
+  if (token.length <= MAX_TOKEN_BYTES) return { token, claims, certificate }
+  throw consentError(
+    'consent/malformed',
+    `the token would have ${token.length} characters of ${MAX_TOKEN_BYTES}`,
+  )
 }

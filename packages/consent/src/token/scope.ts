@@ -1,4 +1,4 @@
-import { AskeeError } from '@askee/core'
+import { consentError } from '../errors.ts'
 import type { WorkRequest } from '../gate.ts'
 import type { ConsentClaims } from './claims.ts'
 
@@ -10,44 +10,32 @@ const HOUR_MS = 3_600_000
  * @throws AskeeError `consent/audience`, `consent/kind`, `consent/purpose` or `consent/limits`
  */
 export function assertConsentCoversWork(claims: ConsentClaims, question: WorkRequest): void {
-  const { resources, tasks } = claims.permissions
-  if (claims.audience !== question.requester) {
-    throw new AskeeError(
-      'consent/audience',
-      `the consent is for ${claims.audience}, not ${question.requester}`,
-    )
+  const { requester, kind, purpose, memoryBytes, durationMs, requesterReputation } = question
+  const { audience, purposes, permissions } = claims
+  const { ramMbMax } = permissions.resources
+  const { kinds, maxDurationHours, minReputation } = permissions.tasks
+  if (audience !== requester) {
+    throw consentError('consent/audience', `the consent is for ${audience}, not ${requester}`)
   }
-  if (!tasks.kinds.includes(question.kind)) {
-    throw new AskeeError(
-      'consent/kind',
-      `${question.kind} is not among the allowed kinds: ${tasks.kinds.join(', ')}`,
-    )
+  if (!kinds.includes(kind)) {
+    throw consentError('consent/kind', `${kind} is not among the allowed kinds: ${kinds.join(', ')}`)
   }
   // The purpose cannot be verified, but a requester must at least sign the one that was agreed to.
-  if (!claims.purposes.includes(question.purpose)) {
-    throw new AskeeError(
-      'consent/purpose',
-      // Keep the purposes out of the message: messages are logged, and purposes are private.
-      'the work names a purpose that the consent does not allow',
-      { said: question.purpose, agreed: claims.purposes },
-    )
+  if (!purposes.includes(purpose)) {
+    // Keep the purposes out of the message: messages are logged, and purposes are private.
+    const details = { said: purpose, agreed: purposes }
+    throw consentError('consent/purpose', 'the work names a purpose that the consent does not allow', details)
   }
-  if (question.memoryBytes > resources.ramMbMax * MIB) {
-    throw new AskeeError(
-      'consent/limits',
-      `the task wants ${Math.ceil(question.memoryBytes / MIB)} MiB of memory, the consent allows ${resources.ramMbMax}`,
-    )
+  if (memoryBytes > ramMbMax * MIB) {
+    const text = `the task wants ${Math.ceil(memoryBytes / MIB)} MiB of memory, the consent allows ${ramMbMax}`
+    throw consentError('consent/limits', text)
   }
-  if (question.durationMs > tasks.maxDurationHours * HOUR_MS) {
-    throw new AskeeError(
-      'consent/limits',
-      `the task may run ${question.durationMs} ms, the consent allows ${tasks.maxDurationHours} h`,
-    )
+  if (durationMs > maxDurationHours * HOUR_MS) {
+    const text = `the task may run ${durationMs} ms, the consent allows ${maxDurationHours} h`
+    throw consentError('consent/limits', text)
   }
-  if (tasks.minReputation > question.requesterReputation) {
-    throw new AskeeError(
-      'consent/limits',
-      `the consent needs a reputation of ${tasks.minReputation}; the requester has ${question.requesterReputation}`,
-    )
+  if (minReputation > requesterReputation) {
+    const text = `the consent needs a reputation of ${minReputation}; the requester has ${requesterReputation}`
+    throw consentError('consent/limits', text)
   }
 }

@@ -2,7 +2,6 @@ import { z } from 'zod'
 import {
   buildPermissions,
   CONSENT_LIMIT_DEFINITIONS,
-  type ConsentPermissions,
   type ConsentTerms,
   dataCategoriesSchema,
   flattenLimits,
@@ -12,13 +11,13 @@ import {
   MONITORING_FLAG_NAMES,
   MONITORING_FLAGS,
   type MonitoringFlagName,
+  mapLimits,
   mapMonitoringFlags,
   purposeSchema,
   taskKindsSchema,
 } from '../terms.ts'
 
 /** A section of a token or manifest payload that contains limits. */
-
 type Part = (typeof CONSENT_LIMIT_DEFINITIONS)[LimitName]['part']
 type Claims<P extends Part, T> = {
   [Name in LimitName as (typeof CONSENT_LIMIT_DEFINITIONS)[Name]['part'] extends P
@@ -27,19 +26,15 @@ type Claims<P extends Part, T> = {
 }
 type Flags<T> = { [Name in MonitoringFlagName as (typeof MONITORING_FLAGS)[Name]['claim']]: T }
 
-const namesOf = (part: Part): readonly LimitName[] =>
-  LIMIT_NAMES.filter((name) => CONSENT_LIMIT_DEFINITIONS[name].part === part)
-
 function claims<P extends Part, T>(part: P, make: (name: LimitName) => T): Claims<P, T> {
-  return Object.fromEntries(
-    namesOf(part).map((name) => [CONSENT_LIMIT_DEFINITIONS[name].claim, make(name)]),
-  ) as Claims<P, T>
+  const names = LIMIT_NAMES.filter((name) => CONSENT_LIMIT_DEFINITIONS[name].part === part)
+  const entries = names.map((name) => [CONSENT_LIMIT_DEFINITIONS[name].claim, make(name)])
+  return Object.fromEntries(entries) as Claims<P, T>
 }
 
 function flags<T>(make: (name: MonitoringFlagName) => T): Flags<T> {
-  return Object.fromEntries(
-    MONITORING_FLAG_NAMES.map((name) => [MONITORING_FLAGS[name].claim, make(name)]),
-  ) as unknown as Flags<T>
+  const entries = MONITORING_FLAG_NAMES.map((name) => [MONITORING_FLAGS[name].claim, make(name)])
+  return Object.fromEntries(entries) as Flags<T>
 }
 
 const isDistinct = (items: readonly string[]): boolean => new Set(items).size === items.length
@@ -73,23 +68,10 @@ export function encodePermissions({ permissions, purposes, data }: Agreed): Perm
 }
 
 /** Decodes permissions, purposes and data categories from the fields of a token or manifest payload. */
-export function decodePermissions({
-  resources,
-  tasks,
-  monitoring,
-  purpose,
-  data,
-}: PermissionsPayload): Agreed {
-  const claims = { ...resources, ...tasks } as Record<string, unknown>
-  const limits = Object.fromEntries(
-    LIMIT_NAMES.map((name) => [name, claims[CONSENT_LIMIT_DEFINITIONS[name].claim]]),
-  )
-  const flagged: ConsentPermissions['monitoring'] = mapMonitoringFlags(
-    (name) => monitoring[MONITORING_FLAGS[name].claim],
-  )
-  return {
-    permissions: buildPermissions(limits as Record<LimitName, number>, tasks.kinds, flagged),
-    purposes: purpose,
-    data,
-  }
+export function decodePermissions(payload: PermissionsPayload): Agreed {
+  const { resources, tasks, monitoring, purpose, data } = payload
+  const values = { ...resources, ...tasks }
+  const limits = mapLimits((name) => values[CONSENT_LIMIT_DEFINITIONS[name].claim])
+  const flagged = mapMonitoringFlags((name) => monitoring[MONITORING_FLAGS[name].claim])
+  return { permissions: buildPermissions(limits, tasks.kinds, flagged), purposes: purpose, data }
 }

@@ -1,6 +1,7 @@
 import type { NodeId, Timestamp } from '@askee/core'
 import { consentError } from '../errors.ts'
 import { assertTermsWithin } from '../intersect.ts'
+import { MAX_CLOCK_SKEW_MS } from '../signed-fields.ts'
 import {
   type ConsentClaims,
   claimsFromPayload,
@@ -10,9 +11,6 @@ import {
   termsFromClaims,
 } from './claims.ts'
 import { parseJws } from './jws.ts'
-
-/** Tolerated clock skew: a token is accepted this long before it becomes valid. */
-export const MAX_CLOCK_SKEW_MS = 300_000
 
 export interface ExpectedTokenParties {
   readonly subject: NodeId
@@ -73,10 +71,8 @@ export function verifyTokenChain(token: string): readonly ConsentClaims[] {
   let next: string | undefined = token
   while (next !== undefined) {
     if (chain.length === MAX_TOKEN_CHAIN_LENGTH) {
-      throw consentError(
-        'consent/depth',
-        `expected at most ${MAX_TOKEN_CHAIN_LENGTH} tokens one inside the other`,
-      )
+      const text = `expected at most ${MAX_TOKEN_CHAIN_LENGTH} tokens one inside the other`
+      throw consentError('consent/depth', text)
     }
     const opened = parseJws(next, TOKEN_TYPE, MAX_TOKEN_BYTES)
     const claims = claimsFromPayload(opened.payload)
@@ -96,25 +92,18 @@ export function verifyTokenChain(token: string): readonly ConsentClaims[] {
  * Asserts that `child` was signed by its parent's holder and allows no more than the parent.
  * @throws AskeeError `consent/chain` | `consent/widened`
  */
-export function checkDerivedToken(child: ConsentClaims, parent: ConsentClaims): void {
+function checkDerivedToken(child: ConsentClaims, parent: ConsentClaims): void {
   if (child.issuer !== parent.holder) {
-    throw consentError(
-      'consent/chain',
-      `expected a child signed by the parent's holder ${parent.holder}, received one of ${child.issuer}`,
-    )
+    const text = `expected a child signed by the parent's holder ${parent.holder}, received one of ${child.issuer}`
+    throw consentError('consent/chain', text)
   }
-  const same: readonly (keyof ConsentClaims)[] = ['subject', 'audience', 'textDigest', 'manifest']
-  for (const field of same) {
-    if (child[field] !== parent[field]) {
-      throw consentError('consent/widened', `a child token must have the same ${field} as its parent`, {
-        fields: [field],
-      })
-    }
+  const widened = (field: string, text: string) => consentError('consent/widened', text, { fields: [field] })
+  for (const field of ['subject', 'audience', 'textDigest', 'manifest'] as const) {
+    if (child[field] === parent[field]) continue
+    throw widened(field, `a child token must have the same ${field} as its parent`)
   }
   if (child.notBefore < parent.notBefore || child.expires > parent.expires) {
-    throw consentError('consent/widened', 'a child token must not be valid outside the time of its parent', {
-      fields: ['time'],
-    })
+    throw widened('time', 'a child token must not be valid outside the time of its parent')
   }
   // The absolute times were compared above, which is stricter than comparing lifetimes.
   assertTermsWithin({ ...termsFromClaims(child), lifetime: 0 }, { ...termsFromClaims(parent), lifetime: 0 })
@@ -126,35 +115,25 @@ export function checkValidityPeriod(claims: ConsentClaims, now: Timestamp): void
     throw consentError('consent/expired', `the consent ended at ${new Date(claims.expires).toISOString()}`)
   }
   if (now < claims.notBefore - MAX_CLOCK_SKEW_MS) {
-    throw consentError(
-      'consent/not-yet-valid',
-      `the consent begins at ${new Date(claims.notBefore).toISOString()}; is this machine's clock right?`,
-    )
+    const text = `the consent begins at ${new Date(claims.notBefore).toISOString()}; is this machine's clock right?`
+    throw consentError('consent/not-yet-valid', text)
   }
 }
 
 function checkParties(consent: VerifiedConsent, expected: ExpectedTokenParties): void {
-  const { grantor } = consent
-  if (expected.issuer !== undefined && grantor !== expected.issuer) {
-    throw consentError('consent/issuer', `expected a grant of ${expected.issuer}, received one of ${grantor}`)
+  const { issuer, subject, audience } = expected
+  const holder = expected.holder ?? subject
+  if (issuer !== undefined && consent.grantor !== issuer) {
+    throw consentError('consent/issuer', `expected a grant of ${issuer}, received one of ${consent.grantor}`)
   }
-  if (consent.subject !== expected.subject) {
-    throw consentError(
-      'consent/subject',
-      `expected a grant for node ${expected.subject}, received ${consent.subject}`,
-    )
+  if (consent.subject !== subject) {
+    throw consentError('consent/subject', `expected a grant for node ${subject}, received ${consent.subject}`)
   }
-  if (consent.audience !== expected.audience) {
-    throw consentError(
-      'consent/audience',
-      `expected a grant to ${expected.audience}, received ${consent.audience}`,
-    )
+  if (consent.audience !== audience) {
+    throw consentError('consent/audience', `expected a grant to ${audience}, received ${consent.audience}`)
   }
-  const holder = expected.holder ?? expected.subject
   if (consent.holder !== holder) {
-    throw consentError(
-      'consent/holder',
-      `expected a token given to ${holder}, received one of ${consent.holder}`,
-    )
+    const text = `expected a token given to ${holder}, received one of ${consent.holder}`
+    throw consentError('consent/holder', text)
   }
 }
