@@ -35,10 +35,7 @@ export function toBase64(bytes: Uint8Array): string {
   return btoa(binary)
 }
 
-/**
- * Decodes base64 text.
- * @throws DOMException if the text is not valid base64
- */
+/** Decodes base64 text. @throws DOMException if the text is not valid base64 */
 export function fromBase64(text: string): Uint8Array {
   return Uint8Array.from(atob(text), (character) => character.charCodeAt(0))
 }

@@ -31,12 +31,8 @@ export function decode<S extends z.ZodType>(bytes: Uint8Array, schema: S, maxByt
   try {
     value = dagCbor.decode(bytes)
   } catch (cause) {
-    throw new AskeeError(
-      'codec/malformed',
-      'expected dag-cbor, received bytes that do not decode',
-      {},
-      { cause },
-    )
+    const text = 'expected dag-cbor, received bytes that do not decode'
+    throw new AskeeError('codec/malformed', text, {}, { cause })
   }
   let isCanonical: boolean
   try {
@@ -45,10 +41,8 @@ export function decode<S extends z.ZodType>(bytes: Uint8Array, schema: S, maxByt
     throw new AskeeError('codec/not-canonical', 'the value cannot be encoded again', {}, { cause })
   }
   if (!isCanonical) {
-    throw new AskeeError(
-      'codec/not-canonical',
-      'expected canonical dag-cbor, received another form of the same value',
-    )
+    const text = 'expected canonical dag-cbor, received another form of the same value'
+    throw new AskeeError('codec/not-canonical', text)
   }
   return parse(value, schema)
 }
@@ -59,12 +53,10 @@ export function decode<S extends z.ZodType>(bytes: Uint8Array, schema: S, maxByt
  */
 export function parse<S extends z.ZodType>(value: unknown, schema: S): z.output<S> {
   const result = schema.safeParse(value)
-  if (!result.success) {
-    const issue = result.error.issues[0]
-    const where = issue === undefined || issue.path.length === 0 ? 'the document' : issue.path.join('.')
-    throw new AskeeError('codec/schema', `${where}: ${issue?.message ?? 'does not fit the schema'}`)
-  }
-  return result.data
+  if (result.success) return result.data
+  const issue = result.error.issues[0]
+  const where = issue === undefined || issue.path.length === 0 ? 'the document' : issue.path.join('.')
+  throw new AskeeError('codec/schema', `${where}: ${issue?.message ?? 'does not fit the schema'}`)
 }
 
 /** Marks a number that was encoded as a float, since JavaScript does not distinguish 0.0 from 0. */

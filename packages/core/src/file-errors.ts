@@ -38,10 +38,7 @@ export function toFileError(error: unknown, path?: string): AskeeError | undefin
     : undefined
 }
 
-/**
- * Returns the cause of a file error without the path, for a message that already names the file. Falls back to the
- * system's error code.
- */
+/** Returns the cause of a file error, or else the system's error code, for a message that already names the file. */
 export function fileErrorReason(error: unknown): string {
   return classify(error)?.[2] ?? String((error as { code?: unknown } | undefined)?.code ?? error)
 }

@@ -5,27 +5,24 @@ export interface RecordPublicationOptions {
   /** Number of nodes that must acknowledge the record. */
   readonly quorum: number
   readonly signal?: AbortSignal
-  /**
-   * Decides whether the record that is already in the DHT is good enough. If so, nothing is published. Default: always
-   * publish.
-   */
+  /** Whether the record that is already in the DHT is good enough, so that nothing is published. Default: always publish. */
   readonly suffices?: (current: SignedRecord) => boolean
 }
+
+type RecordMesh = Pick<Mesh, 'self' | 'getRecord' | 'putRecord'>
+type RecordDraft = Omit<SignedRecord, 'owner' | 'sequence'>
 
 /**
  * Publishes this node's DHT records. Each new version gets a higher sequence number than the version that is in the DHT. The
  * clock alone cannot supply that number: a version written while the clock was ahead would hide all later versions.
  */
 export class RecordPublisher {
-  readonly #mesh: Pick<Mesh, 'self' | 'getRecord' | 'putRecord'>
+  readonly #mesh: RecordMesh
   readonly #clock: Clock
   /** The most recent write of each record. Writes are serialized, because concurrent ones would get the same sequence number. */
   readonly #queues = new Map<string, Promise<void>>()
 
-  constructor(components: {
-    readonly mesh: Pick<Mesh, 'self' | 'getRecord' | 'putRecord'>
-    readonly clock: Clock
-  }) {
+  constructor(components: { readonly mesh: RecordMesh; readonly clock: Clock }) {
     this.#mesh = components.mesh
     this.#clock = components.clock
   }
@@ -35,10 +32,7 @@ export class RecordPublisher {
    * sequence number taken from the clock. The read error is then thrown, so that the caller retries.
    * @throws any error of the mesh
    */
-  async putNext(
-    draft: Omit<SignedRecord, 'owner' | 'sequence'>,
-    options: RecordPublicationOptions,
-  ): Promise<void> {
+  async putNext(draft: RecordDraft, options: RecordPublicationOptions): Promise<void> {
     const queueKey = `${draft.namespace}/${draft.name}`
     const turn = (this.#queues.get(queueKey) ?? Promise.resolve()).then(() => this.#put(draft, options))
     const over = turn.catch(() => undefined)
@@ -50,16 +44,13 @@ export class RecordPublisher {
     }
   }
 
-  async #put(
-    draft: Omit<SignedRecord, 'owner' | 'sequence'>,
-    { quorum, signal, suffices = () => false }: RecordPublicationOptions,
-  ): Promise<void> {
+  async #put(draft: RecordDraft, { quorum, signal, suffices }: RecordPublicationOptions): Promise<void> {
     const key = { namespace: draft.namespace, owner: this.#mesh.self, name: draft.name }
     const within = signal === undefined ? {} : { signal }
     const [lookup] = await Promise.allSettled([this.#mesh.getRecord(key, within)])
     signal?.throwIfAborted()
     const current = lookup.status === 'fulfilled' ? lookup.value : undefined
-    if (current !== undefined && suffices(current)) return
+    if (current !== undefined && suffices?.(current)) return
     const sequence = Math.max(this.#clock.now(), (current?.sequence ?? -1) + 1)
     await this.#mesh.putRecord({ ...draft, sequence }, { quorum, ...within })
     if (lookup.status === 'rejected') throw lookup.reason

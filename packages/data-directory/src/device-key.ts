@@ -24,27 +24,16 @@ export type DeviceKeyChoice =
   | {
       readonly provider: 'passphrase'
       readonly passphraseFile: string
-      /**
-       * Called with a warning if the passphrase file unlocks the key only when it is decoded the way earlier versions of Askee
-       * did.
-       */
+      /** Receives a warning if the passphrase file unlocks the key only when it is decoded as earlier versions did. */
       readonly onWarning?: (warning: string) => void
     }
-  | {
-      readonly provider: 'pkcs11'
-      readonly module: string
-      readonly token: string
-      readonly pinFile: string
-    }
+  | { readonly provider: 'pkcs11'; readonly module: string; readonly token: string; readonly pinFile: string }
   /** A key that is never stored, so everything that it encrypts is unreadable once the process exits. */
   | { readonly provider: 'memory'; readonly key: Uint8Array }
 
 export type DeviceKeyPaths = Pick<AgentPaths, 'directory' | 'deviceKey' | 'passphraseKey' | 'secrets'>
 
-/**
- * Matches the names of temporary device key files that a crash left behind. Such a file may be a hard link to the real key
- * file.
- */
+/** Matches the temporary device key files that a crash left behind. */
 const PARTIAL = /^device\.(?:key|passphrase)\.[0-9a-f]+\.partial$/
 
 /**
@@ -57,12 +46,12 @@ export async function openDeviceKey(
   random: Random,
 ): Promise<DeviceKey> {
   await sweepPartials(paths)
-  if (choice.provider === 'software') await assertNotLost(paths.deviceKey, paths)
-  if (choice.provider === 'passphrase') await assertNotLost(paths.passphraseKey, paths)
   switch (choice.provider) {
     case 'software':
+      await assertNotLost(paths.deviceKey, paths)
       return openSoftwareDeviceKey({ path: paths.deviceKey, random })
     case 'passphrase':
+      await assertNotLost(paths.passphraseKey, paths)
       return openWithPassphrase(choice, paths, random)
     case 'keychain':
       return openKeychainDeviceKey({ service: 'askee', ...(await resolveKeychainAccounts(paths)), random })
@@ -162,22 +151,11 @@ async function holdsSecrets({ secrets }: Pick<DeviceKeyPaths, 'secrets'>): Promi
   return existsSync(secrets) && (await readdir(secrets)).some((name) => name.endsWith('.secret'))
 }
 
-/**
- * Throws if the device key's file is missing although encrypted secrets exist. A new device key could not decrypt those
- * secrets.
- */
+/** Throws if the device key's file is missing although encrypted secrets exist, which a new key could not decrypt. */
 async function assertNotLost(path: string, paths: DeviceKeyPaths): Promise<void> {
   if (existsSync(path) || !(await holdsSecrets(paths))) return
-  if (existsSync(paths.passphraseKey)) {
-    throw new AskeeError(
-      'agent/keys-missing',
-      `The keys in ${paths.directory} need a passphrase. Repeat the command with --device-key passphrase, and name the file that holds it.`,
-      { path },
-    )
-  }
-  throw new AskeeError(
-    'agent/keys-missing',
-    `${path} is missing, but ${paths.secrets} holds secrets that are wrapped with a device key. Put the file back, choose the kind of device key that was used, or restore a backup.`,
-    { path },
-  )
+  const text = existsSync(paths.passphraseKey)
+    ? `The keys in ${paths.directory} need a passphrase. Repeat the command with --device-key passphrase, and name the file that holds it.`
+    : `${path} is missing, but ${paths.secrets} holds secrets that are wrapped with a device key. Put the file back, choose the kind of device key that was used, or restore a backup.`
+  throw new AskeeError('agent/keys-missing', text, { path })
 }

@@ -64,7 +64,11 @@ export function eraseData(directory: string): string[] {
     release()
   }
   rmSync(join(directory, LOCK), { force: true })
-  if (links.length > 0) throw notErased(links)
+  if (links.length > 0) {
+    const paths = links.map((link) => realpathSync(link))
+    const text = `Data behind symbolic links was not erased: ${links.join(', ')}. Everything else was. Check that nothing else is stored there, then delete it: rm -r ${paths.map(shellQuote).join(' ')}`
+    throw new AskeeError('agent/not-erased', text, { paths })
+  }
   const left = readdirSync(directory)
   try {
     if (left.length === 0) rmdirSync(directory)
@@ -79,13 +83,4 @@ function holdsData(link: string): boolean {
   if (!existsSync(link)) return false
   const target = lstatSync(realpathSync(link))
   return target.isFile() || target.isDirectory()
-}
-
-function notErased(links: readonly string[]): AskeeError {
-  const targets = links.map((link) => realpathSync(link))
-  return new AskeeError(
-    'agent/not-erased',
-    `Data behind symbolic links was not erased: ${links.join(', ')}. Everything else was. Check that nothing else is stored there, then delete it: rm -r ${targets.map(shellQuote).join(' ')}`,
-    { paths: targets },
-  )
 }

@@ -11,10 +11,7 @@ const SUFFIX = '.secret'
 /** The name of the secret that holds the secrets folder's random ID. Restoring a key backup creates a new ID. */
 const EPOCH = 'epoch'
 const EPOCH_BYTES = 16
-/**
- * Matches the names under which rotating keys are stored. These names end in a key ID. A new secrets folder has no rotating
- * keys.
- */
+/** Matches the names of rotating keys, which end in a key ID. A new secrets folder has no rotating keys. */
 const ROTATING = /\.[0-9a-f]{32}$/
 
 export interface KeyRollbackGuardComponents {
@@ -68,7 +65,10 @@ export async function createKeyRollbackGuard(
       // Decrypt first, so that damage is reported as such and not as a rollback.
       for (const file of older(found)) if (found.has(file)) await store.read(nameOf(file))
       const [first] = record.known() === 'another' ? older(found) : []
-      if (first !== undefined) throw rolledBackError(secrets, first)
+      if (first !== undefined) {
+        const text = `${join(secrets, first)} does not match the keys that this data directory last used. Put the newest copy of the folder back. If you restored this copy yourself: askee data accept-restored`
+        throw new AskeeError('store/rolled-back', text, { path: secrets })
+      }
       for (const file of record.check(found)) await unlink(join(secrets, file))
       return openKeyStore({ directory: secrets, deviceKey, random, record })
     },
@@ -80,12 +80,4 @@ async function readAll(folder: string): Promise<Map<string, Uint8Array>> {
   const names = (await readdir(folder)).filter((name) => name.endsWith(SUFFIX))
   const read = async (name: string) => [name, new Uint8Array(await readFile(join(folder, name)))] as const
   return new Map(await Promise.all(names.map(read)))
-}
-
-function rolledBackError(folder: string, file: string): AskeeError {
-  return new AskeeError(
-    'store/rolled-back',
-    `${join(folder, file)} does not match the keys that this data directory last used. Put the newest copy of the folder back. If you restored this copy yourself: askee data accept-restored`,
-    { path: folder },
-  )
 }

@@ -4,10 +4,7 @@ import { AskeeError, errorCode, fileErrorReason, shellQuote } from '@askee/core'
 import { decodeFirstLine } from '@askee/keys'
 
 const MAX_SECRET_FILE_BYTES = 2048
-/**
- * Matches control characters other than tab. Such characters suggest that a file is UTF-32, or UTF-16 without a byte order
- * mark.
- */
+/** Matches control characters other than tab, which suggest that a file is UTF-32, or UTF-16 without a byte order mark. */
 const CONTROL_CHARACTER = /[^\P{Cc}\t]/u
 /** Error text that tells the user to keep the original passphrase file, because existing keys may need its exact bytes. */
 const KEEP_FILE_ADVICE =
@@ -19,17 +16,12 @@ const KEEP_FILE_ADVICE =
  */
 export async function readSecretFile(path: string): Promise<string> {
   const line = decodeFirstLine(await readPrivateFile(path))
-  if (line === undefined)
-    throw refusal(
-      path,
-      `is not text in UTF-8 or UTF-16, so some of its characters cannot be read. ${KEEP_FILE_ADVICE}`,
-    )
-  if (CONTROL_CHARACTER.test(line))
-    throw refusal(
-      path,
-      `has control characters, so it is probably UTF-32, or UTF-16 without a byte order mark. ${KEEP_FILE_ADVICE}`,
-    )
-  return line
+  if (line !== undefined && !CONTROL_CHARACTER.test(line)) return line
+  const problem =
+    line === undefined
+      ? 'is not text in UTF-8 or UTF-16, so some of its characters cannot be read'
+      : 'has control characters, so it is probably UTF-32, or UTF-16 without a byte order mark'
+  throw refusal(path, `${problem}. ${KEEP_FILE_ADVICE}`)
 }
 
 /**
@@ -91,9 +83,8 @@ export async function readPrivateFile(path: string): Promise<Buffer> {
     }
     return await readFile(path)
   } catch (cause) {
-    throw cause instanceof AskeeError
-      ? cause
-      : refusal(path, `cannot be read: ${fileErrorReason(cause)}`, cause)
+    if (cause instanceof AskeeError) throw cause
+    throw refusal(path, `cannot be read: ${fileErrorReason(cause)}`, cause)
   }
 }
 

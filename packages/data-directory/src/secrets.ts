@@ -24,10 +24,7 @@ export interface UnlockedNodeKeys {
   readonly subjectKey: Uint8Array
   /** Wraps the keys of the audit log's vault. */
   readonly vaultKey: VaultKey
-  /**
-   * The store key and the generations file, with which all databases and the block store are encrypted and checked for
-   * rollbacks.
-   */
+  /** The store key and the generations file, which encrypt all databases and the block store and detect their rollback. */
   readonly sealing: DatabaseEncryptionOptions & { readonly generations: GenerationsFile }
   /**
    * The key files that were rolled back. Empty unless the `olderKeys` option is `report`. While this list is not empty, changes
@@ -51,10 +48,7 @@ export interface SecretsInit {
    * a user who restored the databases on purpose. Default: `refuse`.
    */
   readonly lostGenerations?: 'refuse' | 'make'
-  /**
-   * What to do if key files were rolled back. `report` opens them anyway, so that the user can be asked. Default:
-   * `refuse`.
-   */
+  /** What to do if key files were rolled back. `report` opens them anyway, so that the user can be asked. Default: `refuse`. */
   readonly olderKeys?: 'refuse' | 'report'
 }
 
@@ -140,17 +134,11 @@ async function openWith(
 }
 
 function keysMissing(paths: AgentPaths, missing: readonly string[]): AskeeError {
-  return new AskeeError(
-    'agent/keys-missing',
-    `${paths.keys} lacks the keys ${missing.join(', ')} for the data in ${paths.directory}. Put them back, or restore them from a backup with askee keys restore. To start as a new node, use another data directory.`,
-    { missing },
-  )
+  const text = `${paths.keys} lacks the keys ${missing.join(', ')} for the data in ${paths.directory}. Put them back, or restore them from a backup with askee keys restore. To start as a new node, use another data directory.`
+  return new AskeeError('agent/keys-missing', text, { missing })
 }
 
 function generationsMissing({ generations, directory }: AgentPaths): AskeeError {
-  return new AskeeError(
-    'agent/generations-missing',
-    `${generations} is missing. This file detects a rollback of the databases in ${directory}. Somebody emptied the directory or restored an old copy of it. Put the file back. If you did this yourself and want to accept the data as it is: askee data accept-restored`,
-    { path: generations },
-  )
+  const text = `${generations} is missing. This file detects a rollback of the databases in ${directory}. Somebody emptied the directory or restored an old copy of it. Put the file back. If you did this yourself and want to accept the data as it is: askee data accept-restored`
+  return new AskeeError('agent/generations-missing', text, { path: generations })
 }

@@ -11,10 +11,7 @@ const MAX_BYTES = 4 * 1024 * 1024
 export interface StateFile<T> {
   /** Returns undefined if nothing was written yet, and `damaged` if the file is unreadable. */
   read(): T | undefined | 'damaged'
-  /**
-   * Writes the value durably before it returns.
-   * @throws AskeeError `agent/not-written`
-   */
+  /** Writes the value durably before it returns. @throws AskeeError `agent/not-written` */
   write(value: T): void
 }
 
@@ -40,12 +37,8 @@ export function openStateFile<S extends z.ZodType>(
       try {
         writeDurably(path, sealing.seal(name, encode(value)))
       } catch (cause) {
-        throw new AskeeError(
-          'agent/not-written',
-          `The change is in effect, but ${path} could not be written, so a restart of the agent would undo it: ${fileErrorReason(cause)}.`,
-          { path },
-          { cause },
-        )
+        const text = `The change is in effect, but ${path} could not be written, so a restart of the agent would undo it: ${fileErrorReason(cause)}.`
+        throw new AskeeError('agent/not-written', text, { path }, { cause })
       }
     },
   }

@@ -3,10 +3,7 @@ import type { Digest } from '../ids.ts'
 /** Local content-addressed storage with a size limit. */
 export interface BlockStore {
   has(digest: Digest): Promise<boolean>
-  /**
-   * Returns the block, verified against `digest`, or undefined if it is not stored. A corrupt block is deleted, not
-   * returned.
-   */
+  /** Returns the block, verified against `digest`, or undefined if it is not stored. A corrupt block is deleted, not returned. */
   get(digest: Digest): Promise<Uint8Array | undefined>
   /** Returns the size of a block without reading it, or undefined if it is not stored. */
   sizeOf(digest: Digest): Promise<number | undefined>

@@ -48,10 +48,7 @@ export interface RequestOptions {
   readonly timeout?: Milliseconds
   /** Maximum response size. Default: 1 MiB. */
   readonly maxResponseBytes?: number
-  /**
-   * Whether the request is idempotent. If so, it is resent over another relay when the first one stalls. Default:
-   * false.
-   */
+  /** Whether the request is idempotent. If so, it is resent over another relay when the first one stalls. Default: false. */
   readonly repeatable?: boolean
 }
 
@@ -76,10 +73,7 @@ export interface GetBlockOptions {
   readonly skipLocal?: boolean
   /** Whether the block travels compressed. Only for providers that are known to support it. Default: false. */
   readonly compressed?: boolean
-  /**
-   * Called with the block's size before the block is stored. If the returned promise rejects, the fetch is cancelled and
-   * nothing is stored.
-   */
+  /** Called with the block's size before it is stored. If the promise rejects, the fetch is cancelled and nothing is stored. */
   admit?(bytes: number): Promise<void>
   /**
    * Throttles the download. Before each request, the mesh calls this with the largest possible response size and waits for
@@ -121,11 +115,7 @@ export interface TopicRules {
  * A value in the DHT under a key that only its owner can write. The nodes closest to the key store it, and the owner's
  * signature covers every field.
  */
-export interface SignedRecord {
-  readonly namespace: string
-  /** The record's name, unique per owner within the namespace. */
-  readonly name: string
-  readonly owner: NodeId
+export interface SignedRecord extends RecordKey {
   readonly value: Uint8Array
   /** Version number. A lower one never replaces a higher one. */
   readonly sequence: number
@@ -136,6 +126,7 @@ export interface SignedRecord {
 export interface RecordKey {
   readonly namespace: string
   readonly owner: NodeId
+  /** The record's name, unique per owner within the namespace. */
   readonly name: string
 }
 

@@ -23,10 +23,8 @@ export function createMemoryBlockStore(maxBytes = 256 * 1024 * 1024): BlockStore
       if (!pins.has(digest)) drop(digest)
     }
     if (storedBytes + needed > maxBytes) {
-      throw new AskeeError(
-        'blocks/full',
-        `expected room for ${needed} bytes within ${maxBytes}, ${storedBytes} are held`,
-      )
+      const text = `expected room for ${needed} bytes within ${maxBytes}, ${storedBytes} are held`
+      throw new AskeeError('blocks/full', text)
     }
   }
 

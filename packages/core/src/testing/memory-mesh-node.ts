@@ -1,3 +1,4 @@
+import { hash } from 'node:crypto'
 import { digestOf } from '../adapters/hash.ts'
 import { bytesEqual, utf8 } from '../bytes.ts'
 import { encode } from '../codec.ts'
@@ -7,6 +8,7 @@ import type { BlockStore } from '../ports/blocks.ts'
 import type {
   GetBlockOptions,
   GossipMessage,
+  GossipVerdict,
   Mesh,
   ProtocolLimits,
   ProtocolName,
@@ -17,10 +19,10 @@ import type {
   TopicName,
   TopicRules,
 } from '../ports/mesh.ts'
-import { MAX_RECORD_BYTES } from '../ports/mesh.ts'
+import { getAuthorRateLimit, MAX_RECORD_BYTES } from '../ports/mesh.ts'
+import { createTokenBucket, type TokenBucketLimiter } from '../token-bucket.ts'
 import { createMemoryBlockStore } from './memory-block-store.ts'
-import { sortByXorDistance } from './memory-distance.ts'
-import { InMemoryGossipRateLimiter, InMemoryRequestService, validateMessage } from './memory-mesh-requests.ts'
+import { InMemoryRequestService, sizeError } from './memory-mesh-requests.ts'
 import type { MemoryTransport } from './memory-transport.ts'
 
 /** Number of nodes that store a record (Kademlia's k). */
@@ -64,7 +66,8 @@ export class MemoryMeshNode implements Mesh {
   readonly #mayFetch: (peer: NodeId, digest: Digest) => boolean
   readonly #network: MemoryNetworkView
   readonly #requests: InMemoryRequestService
-  readonly #authors: InMemoryGossipRateLimiter
+  /** Gossip rate limiters by topic and author. */
+  readonly #authorBuckets = new Map<string, TokenBucketLimiter>()
   readonly #records = new Map<string, SignedRecord>()
   readonly #subscribers = new Map<TopicName, Set<(message: GossipMessage) => void>>()
   readonly #peerListeners = new Set<PeerListener>()
@@ -77,7 +80,6 @@ export class MemoryMeshNode implements Mesh {
     this.#mayFetch = init.mayFetch ?? (() => true)
     this.#network = view
     this.#requests = new InMemoryRequestService(self, view)
-    this.#authors = new InMemoryGossipRateLimiter(view)
   }
 
   async start(signal?: AbortSignal): Promise<void> {
@@ -150,13 +152,14 @@ export class MemoryMeshNode implements Mesh {
   async publish(topic: TopicName, body: Uint8Array): Promise<void> {
     this.#assertStarted()
     const rules = this.#rules(topic)
-    if (body.byteLength > rules.maxBytes) {
+    const { maxBytes } = rules
+    if (body.byteLength > maxBytes) {
       throw new AskeeError(
         'mesh/too-large',
-        `expected at most ${rules.maxBytes} bytes, received ${body.byteLength}`,
+        `expected at most ${maxBytes} bytes, received ${body.byteLength}`,
       )
     }
-    if (!this.#authors.take(topic, rules, this.self)) {
+    if (!this.#isWithinRate(topic, rules, this.self)) {
       throw new AskeeError('mesh/rate-limited', `the rules of ${topic} allow no more messages now`)
     }
     const message: GossipMessage = { from: this.self, body: Uint8Array.from(body) }
@@ -190,7 +193,7 @@ export class MemoryMeshNode implements Mesh {
     if (!this.#store(key, record)) {
       throw new AskeeError('mesh/stale-record', `a newer version of ${record.name} is already known here`)
     }
-    const holders = sortByXorDistance(this.#network.reachable(this.self), utf8(key)).slice(0, REPLICATION)
+    const holders = this.#closest(utf8(key), REPLICATION)
     let acknowledged = 0
     for (const holder of holders) {
       this.#network.send(this.self, holder.self, 'record', () => {
@@ -199,11 +202,8 @@ export class MemoryMeshNode implements Mesh {
     }
     await this.#settle(holders)
     if (acknowledged < options.quorum) {
-      throw new AskeeError(
-        'mesh/no-quorum',
-        `expected ${options.quorum} acknowledgements, received ${acknowledged}`,
-        { acknowledged },
-      )
+      const text = `expected ${options.quorum} acknowledgements, received ${acknowledged}`
+      throw new AskeeError('mesh/no-quorum', text, { acknowledged })
     }
     return { acknowledged }
   }
@@ -212,7 +212,7 @@ export class MemoryMeshNode implements Mesh {
     this.#assertStarted()
     options.signal?.throwIfAborted()
     const name = keyOf(key)
-    const holders = sortByXorDistance(this.#network.reachable(this.self), utf8(name)).slice(0, REPLICATION)
+    const holders = this.#closest(utf8(name), REPLICATION)
     let best = this.#stored(name)
     for (const holder of holders) {
       this.#network.send(this.self, holder.self, 'record', () => {
@@ -235,8 +235,19 @@ export class MemoryMeshNode implements Mesh {
 
   closestKnown(key: Uint8Array, count: number): NodeId[] {
     this.#assertStarted()
-    const near = sortByXorDistance(this.#network.reachable(this.self), key)
-    return near.slice(0, count).map((node) => node.self)
+    return this.#closest(key, count).map((node) => node.self)
+  }
+
+  /** Returns reachable nodes by the XOR distance between the SHA-256 of their id and of the key, nearest first. */
+  #closest(key: Uint8Array, count: number): MemoryMeshNode[] {
+    const target = hash('sha256', key, 'buffer')
+    const distanceOf = (id: NodeId) =>
+      hash('sha256', id, 'buffer').map((byte, i) => byte ^ (target[i] as number))
+    const nodes = this.#network
+      .reachable(this.self)
+      .map((node) => ({ node, distance: distanceOf(node.self) }))
+    nodes.sort((a, b) => Buffer.compare(a.distance, b.distance))
+    return nodes.slice(0, count).map(({ node }) => node)
   }
 
   async putBlock(bytes: Uint8Array): Promise<Digest> {
@@ -258,7 +269,7 @@ export class MemoryMeshNode implements Mesh {
       const bytes = await provider?.serveBlock(this.self, digest)
       received?.(bytes?.byteLength ?? 0)
       if (bytes === undefined) continue
-      if (bytes.byteLength > maxBytes) throw tooLarge(digest, bytes, maxBytes)
+      if (bytes.byteLength > maxBytes) throw sizeError(`block ${digest}`, maxBytes, bytes)
       if (digestOf(bytes) === digest) {
         await options.admit?.(bytes.byteLength)
         found = Uint8Array.from(bytes)
@@ -269,7 +280,7 @@ export class MemoryMeshNode implements Mesh {
       throw new AskeeError('mesh/unreachable', `${unreachable} cannot be reached`)
     }
     if (found === undefined) throw new AskeeError('mesh/not-found', `no node asked holds ${digest}`)
-    if (found.byteLength > maxBytes) throw tooLarge(digest, found, maxBytes)
+    if (found.byteLength > maxBytes) throw sizeError(`block ${digest}`, maxBytes, found)
     return found
   }
 
@@ -281,8 +292,18 @@ export class MemoryMeshNode implements Mesh {
   async #receive(topic: TopicName, message: GossipMessage): Promise<void> {
     const rules = this.#topics.get(topic)
     if (rules === undefined || message.body.byteLength > rules.maxBytes) return
-    if (!this.#authors.take(topic, rules, message.from)) return
+    if (!this.#isWithinRate(topic, rules, message.from)) return
     if ((await validateMessage(rules, message)) === 'accept') this.#deliver(topic, message)
+  }
+
+  /** Counts one message against its author's rate limit. */
+  #isWithinRate(topic: TopicName, rules: TopicRules, author: NodeId): boolean {
+    const limit = getAuthorRateLimit(rules)
+    if (limit === undefined) return true
+    const key = `${topic} ${author}`
+    const take = this.#authorBuckets.get(key) ?? createTokenBucket(this.#network.clock, limit)
+    this.#authorBuckets.set(key, take)
+    return take()
   }
 
   #deliver(topic: TopicName, message: GossipMessage): void {
@@ -303,31 +324,24 @@ export class MemoryMeshNode implements Mesh {
   }
 
   #assertValid(record: SignedRecord): void {
-    if (!NAMESPACE.test(record.namespace) || !NAME.test(record.name)) {
-      throw new AskeeError('mesh/invalid-record', 'expected a namespace and a name that a key may have')
+    const { namespace, name, sequence, expires } = record
+    const invalid = (text: string): AskeeError => new AskeeError('mesh/invalid-record', text)
+    if (!NAMESPACE.test(namespace) || !NAME.test(name)) {
+      throw invalid('expected a namespace and a name that a key may have')
     }
-    if (!Number.isSafeInteger(record.sequence) || record.sequence < 0) {
-      throw new AskeeError('mesh/invalid-record', `expected a sequence from 0, received ${record.sequence}`)
+    if (!Number.isSafeInteger(sequence) || sequence < 0) {
+      throw invalid(`expected a sequence from 0, received ${sequence}`)
     }
     const size = encode(record).byteLength + SIGNATURE_BYTES
-    if (size > MAX_RECORD_BYTES) {
-      throw new AskeeError(
-        'mesh/invalid-record',
-        `expected at most ${MAX_RECORD_BYTES} bytes, received ${size}`,
-      )
-    }
-    if (record.expires <= this.#network.clock.now()) {
-      throw new AskeeError('mesh/invalid-record', 'the record has expired')
-    }
+    if (size > MAX_RECORD_BYTES) throw invalid(`expected at most ${MAX_RECORD_BYTES} bytes, received ${size}`)
+    if (expires <= this.#network.clock.now()) throw invalid('the record has expired')
   }
 
   /** Stores the record if it is newer than the stored version. Returns whether this node now holds the given version. */
   #store(key: string, record: SignedRecord): boolean {
     const existing = this.#stored(key)
     if (existing !== undefined && existing.sequence > record.sequence) return false
-    if (existing !== undefined && existing.sequence === record.sequence) {
-      return bytesEqual(encode(existing), encode(record))
-    }
+    if (existing?.sequence === record.sequence) return bytesEqual(encode(existing), encode(record))
     this.#records.set(key, record)
     return true
   }
@@ -347,9 +361,11 @@ function keyOf(key: RecordKey): string {
   return `/${key.namespace}/${key.owner}/${key.name}`
 }
 
-function tooLarge(digest: Digest, bytes: Uint8Array, maxBytes: number): AskeeError {
-  return new AskeeError(
-    'mesh/too-large',
-    `block ${digest}: expected at most ${maxBytes} bytes, received ${bytes.byteLength}`,
-  )
+/** Runs the topic's validator. An exception counts as `reject`. */
+async function validateMessage(rules: TopicRules, message: GossipMessage): Promise<GossipVerdict> {
+  try {
+    return await rules.validate(message)
+  } catch {
+    return 'reject'
+  }
 }

@@ -1,16 +1,6 @@
 import { AskeeError } from '../errors.ts'
 import type { NodeId } from '../ids.ts'
-import type {
-  GossipMessage,
-  GossipVerdict,
-  ProtocolLimits,
-  ProtocolName,
-  RequestHandler,
-  RequestOptions,
-  TopicName,
-  TopicRules,
-} from '../ports/mesh.ts'
-import { getAuthorRateLimit } from '../ports/mesh.ts'
+import type { ProtocolLimits, ProtocolName, RequestHandler, RequestOptions } from '../ports/mesh.ts'
 import { createTokenBucket, type TokenBucketLimiter } from '../token-bucket.ts'
 import type { MemoryTransport } from './memory-transport.ts'
 
@@ -93,7 +83,7 @@ export class InMemoryRequestService {
     try {
       const received = await answer.promise
       const limit = options.maxResponseBytes ?? DEFAULT_RESPONSE_BYTES
-      if (received.byteLength > limit) throw sizeError('answer', limit, received.byteLength)
+      if (received.byteLength > limit) throw sizeError('answer', limit, received)
       return received
     } finally {
       cancelTimer()
@@ -129,9 +119,8 @@ export class InMemoryRequestService {
         error: new AskeeError('mesh/unsupported-protocol', `${this.#self} does not speak ${protocol}`),
       }
     }
-    if (body.byteLength > entry.limits.maxRequestBytes) {
-      return { error: sizeError('request', entry.limits.maxRequestBytes, body.byteLength) }
-    }
+    const { maxRequestBytes, maxResponseBytes: limit } = entry.limits
+    if (body.byteLength > maxRequestBytes) return { error: sizeError('request', maxRequestBytes, body) }
     const use = this.#spend(entry, from)
     if (use === undefined)
       return { error: new AskeeError('mesh/rate-limited', `${this.#self} limits ${protocol}`) }
@@ -139,10 +128,7 @@ export class InMemoryRequestService {
     this.#serving.set(deadline, from)
     try {
       const answer = await entry.handler({ from, body, signal: deadline.signal })
-      const limit = entry.limits.maxResponseBytes
-      return answer.byteLength > limit
-        ? { error: sizeError('answer', limit, answer.byteLength) }
-        : { body: answer }
+      return answer.byteLength > limit ? { error: sizeError('answer', limit, answer) } : { body: answer }
     } catch (error) {
       const code = error instanceof AskeeError ? error.code : 'internal'
       return { error: new AskeeError('mesh/refused', `${this.#self} refused ${protocol}: ${code}`, { code }) }
@@ -163,34 +149,6 @@ export class InMemoryRequestService {
   }
 }
 
-/** Rate-limits gossip messages per topic and author. */
-export class InMemoryGossipRateLimiter {
-  readonly #transport: MemoryTransport
-  readonly #buckets = new Map<string, TokenBucketLimiter>()
-
-  constructor(transport: MemoryTransport) {
-    this.#transport = transport
-  }
-
-  /** Takes a token for one message. Returns false if the author is over its rate. */
-  take(topic: TopicName, rules: TopicRules, author: NodeId): boolean {
-    const bucket = getAuthorRateLimit(rules)
-    if (bucket === undefined) return true
-    const take = this.#buckets.get(`${topic} ${author}`) ?? createTokenBucket(this.#transport.clock, bucket)
-    this.#buckets.set(`${topic} ${author}`, take)
-    return take()
-  }
-}
-
-/** Runs the topic's validator. An exception counts as `reject`. */
-export async function validateMessage(rules: TopicRules, message: GossipMessage): Promise<GossipVerdict> {
-  try {
-    return await rules.validate(message)
-  } catch {
-    return 'reject'
-  }
-}
-
-function sizeError(what: string, expected: number, received: number): AskeeError {
-  return new AskeeError('mesh/too-large', `${what}: expected at most ${expected} bytes, received ${received}`)
+export function sizeError(what: string, limit: number, { byteLength }: Uint8Array): AskeeError {
+  return new AskeeError('mesh/too-large', `${what}: expected at most ${limit} bytes, received ${byteLength}`)
 }

@@ -3,12 +3,13 @@ import { AskeeError } from '../errors.ts'
 import type { Mesh, ProtocolLimits, ProtocolName, TopicName, TopicRules } from '../ports/mesh.ts'
 import {
   captureRejection,
+  codeOf,
   eventually,
   type MeshTestNetwork,
   setUpSuiteNodes,
   type VitestFunctions,
 } from './mesh-nodes.ts'
-import { defineStorageAcceptanceTests } from './mesh-storage-acceptance.ts'
+import { blockTests, recordTests } from './mesh-storage-acceptance.ts'
 
 const ECHO: ProtocolName = '/askee/test/echo/1'
 const TOPIC: TopicName = '/askee/topic/test/1'
@@ -33,7 +34,8 @@ export function defineMeshAcceptanceTests(
 ): void {
   test.describe(`${name}: requests`, () => requestTests(test, makeNetwork))
   test.describe(`${name}: topics`, () => topicTests(test, makeNetwork))
-  defineStorageAcceptanceTests(test, name, makeNetwork)
+  test.describe(`${name}: records and closest peers`, () => recordTests(test, makeNetwork))
+  test.describe(`${name}: blocks`, () => blockTests(test, makeNetwork))
   test.describe(`${name}: life cycle`, () => lifecycleTests(test, makeNetwork))
 }
 
@@ -72,29 +74,23 @@ function requestTests(test: VitestFunctions, makeNetwork: () => MeshTestNetwork)
     const [a] = pair()
     const stop = a.handle(ECHO, { ...GENEROUS_LIMITS, maxRequestBytes: 4 }, async ({ from }) => utf8(from))
     expect(await a.request(a.self, ECHO, utf8('hi'))).toEqual(utf8(a.self))
-    expect(await captureRejection(a.request(a.self, ECHO, utf8('too long')))).toMatchObject({
-      code: 'mesh/too-large',
-    })
+    expect(await codeOf(a.request(a.self, ECHO, utf8('too long')))).toBe('mesh/too-large')
     stop()
   })
 
   it('NET-5 refuses a protocol that has no handler or whose handler was removed', async () => {
     const [a, b] = pair()
-    expect((await captureRejection(a.request(b.self, ECHO, utf8('x')))).code).toBe(
-      'mesh/unsupported-protocol',
-    )
+    expect(await codeOf(a.request(b.self, ECHO, utf8('x')))).toBe('mesh/unsupported-protocol')
     b.handle(ECHO, GENEROUS_LIMITS, async ({ body }) => body)()
-    expect((await captureRejection(a.request(b.self, ECHO, utf8('x')))).code).toBe(
-      'mesh/unsupported-protocol',
-    )
+    expect(await codeOf(a.request(b.self, ECHO, utf8('x')))).toBe('mesh/unsupported-protocol')
   })
 
   it('NET-5 fails with mesh/unreachable for an unknown node or a bad address', async () => {
     const [a] = pair()
     const asked = a.request(network.strangerId(), ECHO, utf8('x'), { timeout: 5000 })
-    expect((await captureRejection(asked)).code).toBe('mesh/unreachable')
-    expect((await captureRejection(a.dial('/ip4/127.0.0.1/tcp/1'))).code).toBe('mesh/unreachable')
-    expect((await captureRejection(a.dial('no address'))).code).toBe('mesh/unreachable')
+    expect(await codeOf(asked)).toBe('mesh/unreachable')
+    expect(await codeOf(a.dial('/ip4/127.0.0.1/tcp/1'))).toBe('mesh/unreachable')
+    expect(await codeOf(a.dial('no address'))).toBe('mesh/unreachable')
   })
 
   it('NET-5 forwards a handler’s error code but hides unexpected errors', async () => {
@@ -126,10 +122,10 @@ function requestTests(test: VitestFunctions, makeNetwork: () => MeshTestNetwork)
     )
     const ask = (thousands: number, requestBytes: number, maxResponseBytes: number): Promise<unknown> =>
       a.request(b.self, ECHO, new Uint8Array(requestBytes).fill(thousands), { maxResponseBytes })
-    expect((await captureRejection(ask(1, 1000, 1000))).code).toBe('resolved')
-    expect((await captureRejection(ask(1, 1001, 5000))).code).toBe('mesh/too-large')
-    expect((await captureRejection(ask(3, 10, 5000))).code).toBe('mesh/too-large')
-    expect((await captureRejection(ask(2, 10, 1999))).code).toBe('mesh/too-large')
+    expect(await codeOf(ask(1, 1000, 1000))).toBe('resolved')
+    expect(await codeOf(ask(1, 1001, 5000))).toBe('mesh/too-large')
+    expect(await codeOf(ask(3, 10, 5000))).toBe('mesh/too-large')
+    expect(await codeOf(ask(2, 10, 1999))).toBe('mesh/too-large')
     stop()
   })
 
@@ -137,10 +133,9 @@ function requestTests(test: VitestFunctions, makeNetwork: () => MeshTestNetwork)
     const [a, b] = pair()
     const limits = { ...GENEROUS_LIMITS, ratePerSecond: 20, burst: 5 }
     const stop = b.handle(ECHO, limits, async ({ body }) => body)
-    const asked = await Promise.all(
-      Array.from({ length: 15 }, () => captureRejection(a.request(b.self, ECHO, utf8('x')))),
+    const codes = await Promise.all(
+      Array.from({ length: 15 }, () => codeOf(a.request(b.self, ECHO, utf8('x')))),
     )
-    const codes = asked.map(({ code }) => code)
     expect(codes.filter((code) => code === 'resolved').length).toBeGreaterThanOrEqual(5)
     expect(codes.filter((code) => code === 'mesh/rate-limited').length).toBeGreaterThanOrEqual(5)
     await eventually(() => a.request(b.self, ECHO, utf8('x')))
@@ -155,7 +150,7 @@ function requestTests(test: VitestFunctions, makeNetwork: () => MeshTestNetwork)
       return body
     })
     const pending = [a.request(b.self, ECHO, utf8('1')), a.request(b.self, ECHO, utf8('2'))]
-    expect((await captureRejection(a.request(b.self, ECHO, utf8('3')))).code).toBe('mesh/rate-limited')
+    expect(await codeOf(a.request(b.self, ECHO, utf8('3')))).toBe('mesh/rate-limited')
     gate.resolve()
     expect(await Promise.all(pending)).toEqual([utf8('1'), utf8('2')])
     stop()
@@ -194,11 +189,11 @@ function requestTests(test: VitestFunctions, makeNetwork: () => MeshTestNetwork)
     const asked = a.request(b.self, ECHO, utf8('x'), { signal: controller.signal })
     await started.promise
     controller.abort(new AskeeError('test/given-up', 'enough'))
-    expect((await captureRejection(asked)).code).toBe('test/given-up')
+    expect(await codeOf(asked)).toBe('test/given-up')
     await aborted.promise
-    expect(
-      (await captureRejection(a.request(b.self, ECHO, utf8('x'), { signal: controller.signal }))).code,
-    ).toBe('test/given-up')
+    expect(await codeOf(a.request(b.self, ECHO, utf8('x'), { signal: controller.signal }))).toBe(
+      'test/given-up',
+    )
     stop()
   })
 }
@@ -223,15 +218,8 @@ function topicTests(test: VitestFunctions, makeNetwork: () => MeshTestNetwork): 
       return 'accept'
     },
   }
-  const { nodes } = setUpSuiteNodes(
-    test,
-    makeNetwork,
-    3,
-    new Map([
-      [TOPIC, rules],
-      [SLOW_TOPIC, slowRules],
-    ]),
-  )
+  const topics = new Map<TopicName, TopicRules>().set(TOPIC, rules).set(SLOW_TOPIC, slowRules)
+  const { nodes } = setUpSuiteNodes(test, makeNetwork, 3, topics)
   const collect = (node: Mesh): { list: string[]; stop: () => void } => {
     const list: string[] = []
     return {
@@ -262,15 +250,15 @@ function topicTests(test: VitestFunctions, makeNetwork: () => MeshTestNetwork): 
   it('NET-3 refuses topics that were not declared', async () => {
     const [a] = nodes as [Mesh]
     const other: TopicName = '/askee/topic/other/1'
-    expect((await captureRejection(a.publish(other, utf8('x')))).code).toBe('mesh/unknown-topic')
+    expect(await codeOf(a.publish(other, utf8('x')))).toBe('mesh/unknown-topic')
     expect(() => a.subscribe(other, () => {})).toThrow(AskeeError)
   })
 
   it('NET-3 does not publish a message that is rejected, ignored or too large under the topic’s rules', async () => {
     const [a, b] = nodes as [Mesh, Mesh]
     const inbox = collect(b)
-    expect((await captureRejection(a.publish(TOPIC, utf8('! bad')))).code).toBe('mesh/refused')
-    expect((await captureRejection(a.publish(TOPIC, new Uint8Array(101)))).code).toBe('mesh/too-large')
+    expect(await codeOf(a.publish(TOPIC, utf8('! bad')))).toBe('mesh/refused')
+    expect(await codeOf(a.publish(TOPIC, new Uint8Array(101)))).toBe('mesh/too-large')
     await a.publish(TOPIC, utf8('? whatever'))
     await a.publish(TOPIC, utf8('good'))
     await eventually(() => inbox.list.includes(`${a.self} good`))
@@ -282,13 +270,11 @@ function topicTests(test: VitestFunctions, makeNetwork: () => MeshTestNetwork): 
 
   it('NET-3 refuses to publish above the author rate limit, before validation', async () => {
     const [a] = nodes as [Mesh]
-    const alone = (
-      await Promise.all([0, 1, 2].map(() => captureRejection(a.publish(SLOW_TOPIC, utf8('x')))))
-    ).map(({ code }) => code)
-    expect(alone).toEqual(['resolved', 'resolved', 'resolved'])
-    expect((await captureRejection(a.publish(SLOW_TOPIC, utf8('y')))).code).toBe('mesh/rate-limited')
+    const codes = await Promise.all([0, 1, 2].map(() => codeOf(a.publish(SLOW_TOPIC, utf8('x')))))
+    expect(codes).toEqual(['resolved', 'resolved', 'resolved'])
+    expect(await codeOf(a.publish(SLOW_TOPIC, utf8('y')))).toBe('mesh/rate-limited')
     expect([...validated]).toEqual(['x'])
-    expect((await captureRejection(a.publish(TOPIC, utf8('z')))).code).toBe('resolved')
+    expect(await codeOf(a.publish(TOPIC, utf8('z')))).toBe('resolved')
   })
 }
 
@@ -320,8 +306,8 @@ function lifecycleTests(test: VitestFunctions, makeNetwork: () => MeshTestNetwor
     expect((await waiting).code).toBe('mesh/unreachable')
     await eventually(() => !a.peers().includes(b.self))
     expect(events).toContain(`${b.self} disconnected`)
-    expect((await captureRejection(b.request(a.self, ECHO, utf8('x')))).code).toBe('mesh/stopped')
-    expect((await captureRejection(b.publish(TOPIC, utf8('x')))).code).toBe('mesh/stopped')
+    expect(await codeOf(b.request(a.self, ECHO, utf8('x')))).toBe('mesh/stopped')
+    expect(await codeOf(b.publish(TOPIC, utf8('x')))).toBe('mesh/stopped')
     await b.stop()
     c.handle(ECHO, GENEROUS_LIMITS, async ({ body }) => body)
     expect(await a.request(c.self, ECHO, utf8('still here'))).toEqual(utf8('still here'))

@@ -33,6 +33,11 @@ export async function captureRejection(
   return { code: 'resolved', details: {} }
 }
 
+/** Returns only the code from `captureRejection`. */
+export async function codeOf(promise: Promise<unknown>): Promise<string | undefined> {
+  return (await captureRejection(promise)).code
+}
+
 /** Polls until `check` neither throws nor returns false. After a minute it throws the last failure. */
 export async function eventually(check: () => unknown): Promise<void> {
   const giveUp = systemClock.monotonic() + 60_000

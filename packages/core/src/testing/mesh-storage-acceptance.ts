@@ -6,6 +6,7 @@ import type { Digest, NodeId } from '../ids.ts'
 import { MAX_RECORD_BYTES, type Mesh } from '../ports/mesh.ts'
 import {
   captureRejection,
+  codeOf,
   type MeshTestNetwork,
   setUpSuiteNodes,
   type VitestFunctions,
@@ -13,17 +14,7 @@ import {
 
 const HOUR_MS = 3_600_000
 
-/** Defines the acceptance tests for records and blocks. */
-export function defineStorageAcceptanceTests(
-  test: VitestFunctions,
-  name: string,
-  makeNetwork: () => MeshTestNetwork,
-): void {
-  test.describe(`${name}: records and closest peers`, () => recordTests(test, makeNetwork))
-  test.describe(`${name}: blocks`, () => blockTests(test, makeNetwork))
-}
-
-function recordTests(test: VitestFunctions, makeNetwork: () => MeshTestNetwork): void {
+export function recordTests(test: VitestFunctions, makeNetwork: () => MeshTestNetwork): void {
   const { it, expect } = test
   const { nodes } = setUpSuiteNodes(test, makeNetwork, 4)
   const draft = (name: string, sequence: number, text = 'value') => ({
@@ -49,9 +40,7 @@ function recordTests(test: VitestFunctions, makeNetwork: () => MeshTestNetwork):
     const [a, b] = nodes as [Mesh, Mesh]
     await a.putRecord(draft('version', 5, 'five'), { quorum: 2 })
     await a.putRecord(draft('version', 6, 'six'), { quorum: 2 })
-    expect((await captureRejection(a.putRecord(draft('version', 5, 'five'), { quorum: 1 }))).code).toBe(
-      'mesh/stale-record',
-    )
+    expect(await codeOf(a.putRecord(draft('version', 5, 'five'), { quorum: 1 }))).toBe('mesh/stale-record')
     expect((await read(b, a, 'version'))?.value).toEqual(utf8('six'))
   })
 
@@ -66,7 +55,7 @@ function recordTests(test: VitestFunctions, makeNetwork: () => MeshTestNetwork):
   it('NET-2 refuses records that are too large, expired or malformed', async () => {
     const [a] = nodes as [Mesh]
     const put = async (change: object): Promise<string | undefined> =>
-      (await captureRejection(a.putRecord({ ...draft('bad', 1), ...change }, { quorum: 0 }))).code
+      await codeOf(a.putRecord({ ...draft('bad', 1), ...change }, { quorum: 0 }))
     expect(await put({ value: new Uint8Array(MAX_RECORD_BYTES) })).toBe('mesh/invalid-record')
     expect(await put({ expires: systemClock.now() - 1 })).toBe('mesh/invalid-record')
     expect(await put({ sequence: -1 })).toBe('mesh/invalid-record')
@@ -103,7 +92,7 @@ function recordTests(test: VitestFunctions, makeNetwork: () => MeshTestNetwork):
   })
 }
 
-function blockTests(test: VitestFunctions, makeNetwork: () => MeshTestNetwork): void {
+export function blockTests(test: VitestFunctions, makeNetwork: () => MeshTestNetwork): void {
   const { it, expect } = test
   const { nodes, network } = setUpSuiteNodes(test, makeNetwork, 3)
   const block = (size: number, fill: number): Uint8Array =>
@@ -122,9 +111,9 @@ function blockTests(test: VitestFunctions, makeNetwork: () => MeshTestNetwork): 
   it('CMP-9 stores a block fetched from the given providers unless `keep` is false', async () => {
     const [a, b, c] = nodes as [Mesh, Mesh, Mesh]
     const digest = await a.putBlock(block(5000, 5))
-    expect((await captureRejection(c.getBlock(digest))).code).toBe('mesh/not-found')
+    expect(await codeOf(c.getBlock(digest))).toBe('mesh/not-found')
     await c.getBlock(digest, { providers: [a.self], keep: false })
-    expect((await captureRejection(c.getBlock(digest))).code).toBe('mesh/not-found')
+    expect(await codeOf(c.getBlock(digest))).toBe('mesh/not-found')
     await c.getBlock(digest, { providers: [b.self, a.self] })
     expect(digestOf(await c.getBlock(digest))).toBe(digest)
     expect(digestOf(await b.getBlock(digest, { providers: [c.self] }))).toBe(digest)
@@ -140,11 +129,11 @@ function blockTests(test: VitestFunctions, makeNetwork: () => MeshTestNetwork): 
       throw new AskeeError('test/full', 'no')
     }
     const providers = [a.self, c.self]
-    expect((await captureRejection(b.getBlock(digest, { providers, admit: refuse }))).code).toBe('test/full')
-    expect((await captureRejection(b.getBlock(digest))).code).toBe('mesh/not-found')
+    expect(await codeOf(b.getBlock(digest, { providers, admit: refuse }))).toBe('test/full')
+    expect(await codeOf(b.getBlock(digest))).toBe('mesh/not-found')
     const admit = async (size: number): Promise<void> => void asked.push(size)
     expect(digestOf(await b.getBlock(digest, { providers, admit }))).toBe(digest)
-    expect((await captureRejection(b.getBlock(digest, { admit: refuse }))).code).toBe('test/full')
+    expect(await codeOf(b.getBlock(digest, { admit: refuse }))).toBe('test/full')
     expect(asked).toEqual([bytes.byteLength, bytes.byteLength, bytes.byteLength])
   })
 
@@ -163,7 +152,7 @@ function blockTests(test: VitestFunctions, makeNetwork: () => MeshTestNetwork): 
       }
     }
     const pending = b.getBlock('ef'.repeat(32) as Digest, { providers: [a.self], pace })
-    expect((await captureRejection(pending)).code).toBe('mesh/not-found')
+    expect(await codeOf(pending)).toBe('mesh/not-found')
     expect([received, open]).toEqual([0, 0])
     await b.getBlock(digest, { providers: [a.self], pace })
     expect(received).toBeGreaterThanOrEqual(bytes.byteLength)
@@ -175,9 +164,7 @@ function blockTests(test: VitestFunctions, makeNetwork: () => MeshTestNetwork): 
       throw new AskeeError('test/closed', 'no')
     }
     const other = await a.putBlock(block(10, 12))
-    expect((await captureRejection(b.getBlock(other, { providers: [a.self], pace: closed }))).code).toBe(
-      'test/closed',
-    )
+    expect(await codeOf(b.getBlock(other, { providers: [a.self], pace: closed }))).toBe('test/closed')
   })
 
   it('NET-5 fetches many blocks concurrently', async () => {
@@ -192,18 +179,18 @@ function blockTests(test: VitestFunctions, makeNetwork: () => MeshTestNetwork): 
     const [a, b] = nodes as [Mesh, Mesh]
     const nowhere = 'cd'.repeat(32) as Digest
     for (const providers of [[network.strangerId()], [network.strangerId(), a.self]]) {
-      expect((await captureRejection(b.getBlock(nowhere, { providers }))).code).toBe('mesh/unreachable')
+      expect(await codeOf(b.getBlock(nowhere, { providers }))).toBe('mesh/unreachable')
     }
   })
 
   it('NET-2 fails to fetch a block if no provider has it or if it exceeds `maxBytes`', async () => {
     const [a, b] = nodes as [Mesh, Mesh]
-    expect(
-      (await captureRejection(b.getBlock('ab'.repeat(32) as Digest, { providers: [a.self] }))).code,
-    ).toBe('mesh/not-found')
+    expect(await codeOf(b.getBlock('ab'.repeat(32) as Digest, { providers: [a.self] }))).toBe(
+      'mesh/not-found',
+    )
     const digest = await a.putBlock(block(2000, 7))
     const wanted = { providers: [a.self], maxBytes: 1999 }
-    expect((await captureRejection(b.getBlock(digest, wanted))).code).toBe('mesh/too-large')
-    expect((await captureRejection(a.getBlock(digest, wanted))).code).toBe('mesh/too-large')
+    expect(await codeOf(b.getBlock(digest, wanted))).toBe('mesh/too-large')
+    expect(await codeOf(a.getBlock(digest, wanted))).toBe('mesh/too-large')
   })
 }
