@@ -108,7 +108,19 @@ describe('a proof of a broken commitment', () => {
     expect(encodeProof('broken-commitment', documents).byteLength).toBeLessThanOrEqual(MAX_PROOF_BYTES)
   })
 
-  it('TRU-3 cannot be made against an honest node that is assigned the same lease twice', async () => {
+  const entry = (task: number, bytes: Uint8Array) => ({
+    lease: 'ab'.repeat(16),
+    task,
+    input: digestOf(bytes),
+    bytes,
+    expiresIn: 60_000,
+  })
+  const first = entry(0, Uint8Array.of(1))
+
+  it.each([
+    ['for another task', [entry(1, first.bytes)]],
+    ['twice, with two inputs', [first, entry(1, Uint8Array.of(2))]],
+  ])('TRU-3 cannot be made against an honest node by assigning a lease again %s', async (_, again) => {
     const { id, consent, worker } = await cluster.volunteer()
     const mesh = await cluster.node(cluster.requesterIdentity)
     await mesh.putBlock(EMPTY_MODULE)
@@ -124,14 +136,10 @@ describe('a proof of a broken commitment', () => {
         return encode({ drop: ['ab'.repeat(16) as LeaseId] })
       },
     )
-    const input = Uint8Array.of(1)
     const { bytes: manifest } = signTestManifest(cluster.requesterIdentity, cluster.random)
-    for (const task of [0, 1]) {
-      const leases = [
-        { lease: 'ab'.repeat(16), task, input: digestOf(input), bytes: input, expiresIn: 60_000 },
-      ]
+    for (const [round, leases] of [[first], again].entries()) {
       await mesh.request(id, COMPUTE_PROTOCOL_IDS.assign, encode({ v: 1, manifest, consent, leases }))
-      await expect.poll(() => promised.length).toBe(task + 1)
+      await expect.poll(() => promised.length).toBe(round + 1)
       await expect.poll(() => worker.status().leases).toEqual([])
     }
     expect(promised[1]).toBe(promised[0])

@@ -16,6 +16,9 @@ export function acceptLeases(
 ): AssignmentResponse {
   const { clock, leases, leaseData, storage, isPaused } = context
   const { manifest, id: campaign } = signed
+  // Only a lease's first entry counts. Otherwise a refused entry could supply the data of an accepted one.
+  const firstIndex = new Map(assigned.map(({ lease }, i) => [lease, i] as const).reverse())
+  const firstEntries = assigned.flatMap((entry, i) => (firstIndex.get(entry.lease) === i ? [entry] : []))
   const now = clock.now()
   const known = new Set(leases.state.leases.keys())
   const outputBytes = reservedOutputBytes(manifest)
@@ -38,11 +41,11 @@ export function acceptLeases(
     module: manifest.module,
     wallTime: manifest.resources.wallTime,
     outputBytes,
-    leases: assigned.map((offered) => ({ ...offered, inputBytes: offered.bytes?.byteLength ?? 0 })),
+    leases: firstEntries.map((offered) => ({ ...offered, inputBytes: offered.bytes?.byteLength ?? 0 })),
   })
   const answer = effects.find((effect) => effect.type === 'answer')
   const accepted = new Set(answer?.accepted)
-  for (const { lease, task, input, bytes, ...more } of assigned) {
+  for (const { lease, task, input, bytes, ...more } of firstEntries) {
     if (!accepted.has(lease) || known.has(lease)) continue
     storage.promise(lease, consent, disk.each)
     const agreed = 'checkpoint' in more ? more.checkpoint : null
