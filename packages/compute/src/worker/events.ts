@@ -2,14 +2,13 @@ import type { CampaignId, Digest, Fuel, LeaseId, NodeId, Timestamp } from '@aske
 import type { Settlement } from '../protocol/documents.ts'
 
 /** Inputs of the worker's state machine, named after the actions of the TLA+ specification. */
-export type WorkerEvent = {
-  readonly now: Timestamp
-} /** A campaign was announced. `consent` is the live consent that covers it, or null if there is none. */ & (
+export type WorkerEvent = { readonly now: Timestamp } & (
   | {
       readonly type: 'announced'
       readonly campaign: CampaignId
       readonly requester: NodeId
       readonly deadline: Timestamp
+      /** The live consent that covers the announced campaign, or null if there is none. */
       readonly consent: string | null
       readonly capable: 'capable' | 'incapable'
     }
