@@ -148,16 +148,8 @@ interface Row extends Omit<HistoryEntry, 'content' | 'receipt'> {
   readonly leaf: string | null
 }
 
-function toEntry({
-  sequence,
-  at,
-  consent,
-  act,
-  outcome,
-  content,
-  log_index: index,
-  leaf,
-}: Row): HistoryEntry {
+function toEntry(row: Row): HistoryEntry {
+  const { sequence, at, consent, act, outcome, content, log_index: index, leaf } = row
   const receipt = index === null || leaf === null ? null : { index, leaf }
   return { sequence, at, consent, act, outcome, content: parseContent(content), receipt }
 }

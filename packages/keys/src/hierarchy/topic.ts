@@ -54,7 +54,7 @@ export function decodeAnnouncement(bytes: Uint8Array): KeyAnnouncement {
 export function createKeyTopicRules(clock: Clock): ReadonlyMap<TopicName, TopicRules> {
   const isCurrent = ({ kind, document }: KeyAnnouncement, from: NodeId): boolean => {
     if (kind === 'bundle') return verifyKeyBundle(document, from).bundle.expires > clock.now()
-    // It carries both signatures, so anyone may relay it; the node itself may be lost.
+    // An identity revocation carries both signatures, so anyone may relay it; the node itself may be lost.
     if (kind === 'void') return verifyIdentityRevocation(document).at <= clock.now() + CLOCK_SKEW
     return verifyKeyRevocation(document, from).revocation.revokedAt <= clock.now() + CLOCK_SKEW
   }

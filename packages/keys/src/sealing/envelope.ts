@@ -65,12 +65,8 @@ export interface ParsedEnvelope extends Readonly<z.output<typeof envelopeSchema>
  * The signed bytes: domain, header, encapsulated key and ciphertext. The concatenation is unambiguous, because the
  * header is one CBOR value and `enc` has a fixed length.
  */
-export function envelopeSigningInput({
-  hdr,
-  enc,
-  ct,
-}: Pick<ParsedEnvelope, 'hdr' | 'enc' | 'ct'>): Uint8Array {
-  return concat(SIGNATURE_DOMAIN, hdr, enc, ct)
+export function envelopeSigningInput(parts: Pick<ParsedEnvelope, 'hdr' | 'enc' | 'ct'>): Uint8Array {
+  return concat(SIGNATURE_DOMAIN, parts.hdr, parts.enc, parts.ct)
 }
 
 /** @throws AskeeError `envelope/conversation` if `typ`, `conv` or `seq` is invalid */

@@ -47,8 +47,9 @@ export function createHandshakeSecrets(layers: EncryptionLayers, random: Random)
 }
 
 /**
- * Replaces the end of a handshake secret with the marker, which looks random to older Askee versions. The secret keeps 192
- * random bits. TLS 1.3 hides its downgrade marker in a similar way (RFC 8446, 4.1.3).
+ * Replaces the end of a handshake secret with a marker that signals support for negotiated message encodings. The secret keeps
+ * 192 random bits, and the marker looks random to older Askee versions.
+ * TLS 1.3 hides its downgrade marker in a similar way (RFC 8446, 4.1.3).
  */
 export function withEncodingMarker(secrets: HandshakeSecrets, sid: string): HandshakeSecrets {
   const secret = Uint8Array.from(secrets.secret)

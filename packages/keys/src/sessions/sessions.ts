@@ -149,14 +149,13 @@ export function createSessionService(
   }
 
   function sweep(): void {
-    for (const {
-      peer,
-      context: { conv },
-      ended: why,
-    } of table.sweep()) {
+    for (const { peer, context, ended: why } of table.sweep()) {
       // These reasons suggest stolen session keys.
       if (!why?.startsWith('session/')) continue
-      logger.warn({ peer, conv, why }, 'a session ended with messages that the peer did not sign')
+      logger.warn(
+        { peer, conv: context.conv, why },
+        'a session ended with messages that the peer did not sign',
+      )
     }
     for (const session of table.all()) {
       if (session.role === 'initiator' && session.wantsFlush) inBackground(session, flush(session))

@@ -13,7 +13,7 @@ export type Pkcs11TokenCall =
       readonly associated: Uint8Array
       readonly data: Uint8Array
     }
-  /** Returns the 65-byte public point of a non-extractable P-256 key, which is created with the ID `newId` if `wanted` allows. */
+  /** Returns the 65-byte public point of a non-extractable P-256 key. A missing key is created as `newId` if `wanted` allows. */
   | {
       readonly op: 'ec-key'
       readonly label: string
