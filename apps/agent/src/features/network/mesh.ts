@@ -1,5 +1,4 @@
-import type { Requester, Worker } from '@askee/compute'
-import { createCampaignTopicRules } from '@askee/compute'
+import { createCampaignTopicRules, type Requester, type Worker } from '@askee/compute'
 import { createConsentTopicRules } from '@askee/consent'
 import { createKeyTopicRules } from '@askee/keys'
 import { type Libp2pMesh, type Libp2pMeshInit, proxyFromEnvironment } from '@askee/network'

@@ -20,6 +20,7 @@ import {
   toFileError,
 } from '@askee/core'
 import { writeDurably } from '@askee/store'
+import envPaths from 'env-paths'
 import { z } from 'zod'
 import { normalizePath } from '../../paths.ts'
 import { formatCount } from '../../terminal/count.ts'
@@ -132,8 +133,6 @@ function printPoll({ events, tooLate, sources, damages }: Poll): void {
   if (sources.length === 0) printToStdout(events === 0 ? 'no events' : 'no change')
   for (const source of sources) for (const line of formatSourceReport(source)) printToStdout(line)
 }
-
-import envPaths from 'env-paths'
 
 /** What persists between runs: how far each telemetry file was read, and each source's learned normal behavior. */
 const stateSchema = z.object({
