@@ -49,10 +49,10 @@ export const call = (index: number): number[] => [0x10, ...u32(index)]
 
 /** Encodes valid and invalid modules for tests, without validation. Add imports before functions. */
 export class ModuleBuilder {
-  readonly #types: string[] = []
-  readonly #typeBytes: number[][] = []
+  readonly #typeKeys: string[] = []
+  readonly #types: number[][] = []
   readonly #imports: number[][] = []
-  readonly #functions: number[] = []
+  readonly #functions: number[][] = []
   readonly #bodies: number[][] = []
   readonly #globals: number[][] = []
   readonly #exports: number[][] = []
@@ -66,12 +66,10 @@ export class ModuleBuilder {
 
   type(params: readonly number[], results: readonly number[]): number {
     const bytes = [0x60, ...u32(params.length), ...params, ...u32(results.length), ...results]
-    const key = bytes.join()
-    const found = this.#types.indexOf(key)
+    const found = this.#typeKeys.indexOf(bytes.join())
     if (found >= 0) return found
-    this.#types.push(key)
-    this.#typeBytes.push(bytes)
-    return this.#types.length - 1
+    this.#typeKeys.push(bytes.join())
+    return this.#types.push(bytes) - 1
   }
 
   importFunction(
@@ -80,8 +78,7 @@ export class ModuleBuilder {
     params: readonly number[],
     results: readonly number[],
   ): number {
-    const bytes = new ByteWriter(64).name(module).name(name).u8(0).u32(this.type(params, results))
-    this.#imports.push([...bytes.view()])
+    this.importRaw(module, name, [0, u32(this.type(params, results))])
     return this.#importedFunctions++
   }
 
@@ -94,27 +91,21 @@ export class ModuleBuilder {
 
   /** Adds a function and appends the final `end`. `locals` has one type per local. */
   func(params: readonly number[], results: readonly number[], locals: readonly number[], code: Code): number {
-    const declared = locals.flatMap((local) => [1, local])
-    this.#functions.push(this.type(params, results))
-    this.#bodies.push([...u32(locals.length), ...declared, ...flattenCode(code), 0x0b])
-    return this.#importedFunctions + this.#functions.length - 1
+    const index = this.#importedFunctions + this.#functions.push(u32(this.type(params, results))) - 1
+    this.body(index, locals, code)
+    return index
   }
 
   /** Replaces the locals and code of a function that `func` has added. */
   body(index: number, locals: readonly number[], code: Code): this {
-    const declared = locals.flatMap((local) => [1, local])
-    this.#bodies[index - this.#importedFunctions] = [
-      ...u32(locals.length),
-      ...declared,
-      ...flattenCode(code),
-      0x0b,
-    ]
+    const declared = locals.map((local) => [1, local])
+    const body = flattenCode([u32(locals.length), declared, code, 0x0b])
+    this.#bodies[index - this.#importedFunctions] = [...u32(body.length), ...body]
     return this
   }
 
   memory(min: number, max: number | null): this {
-    this.#memory = max === null ? [0, ...u32(min)] : [1, ...u32(min), ...u32(max)]
-    return this
+    return this.memoryRaw(max === null ? [0, u32(min)] : [1, u32(min), u32(max)])
   }
 
   /** Adds a memory from raw limit bytes, for testing invalid memories. */
@@ -124,8 +115,7 @@ export class ModuleBuilder {
   }
 
   table(min: number, max: number | null = null): this {
-    this.#table = max === null ? [0x70, 0, ...u32(min)] : [0x70, 1, ...u32(min), ...u32(max)]
-    return this
+    return this.tableRaw(max === null ? [0x70, 0, u32(min)] : [0x70, 1, u32(min), u32(max)])
   }
 
   tableRaw(bytes: Code): this {
@@ -134,8 +124,7 @@ export class ModuleBuilder {
   }
 
   global(valueType: number, mutable: 'mutable' | 'constant', init: Code): number {
-    this.#globals.push([valueType, mutable === 'mutable' ? 1 : 0, ...flattenCode(init), 0x0b])
-    return this.#globals.length - 1
+    return this.#globals.push(flattenCode([valueType, mutable === 'mutable' ? 1 : 0, init, 0x0b])) - 1
   }
 
   exportFunction(name: string, index: number): this {
@@ -162,8 +151,7 @@ export class ModuleBuilder {
 
   /** Adds an active element segment at a constant offset. */
   elements(at: number, functions: readonly number[]): this {
-    const items = functions.flatMap((index) => u32(index))
-    return this.elementsRaw([0, i32(at), 0x0b, u32(functions.length), items])
+    return this.elementsRaw([0, i32(at), 0x0b, u32(functions.length), functions.map(u32)])
   }
 
   elementsRaw(bytes: Code): this {
@@ -172,15 +160,13 @@ export class ModuleBuilder {
   }
 
   data(at: number, bytes: readonly number[]): this {
-    this.#data.push(flattenCode([0, i32(at), 0x0b, u32(bytes.length), bytes]))
-    return this
+    return this.dataRaw([0, i32(at), 0x0b, u32(bytes.length), bytes])
   }
 
   /** Adds a passive data segment, and the data count section that it requires. */
   passiveData(bytes: readonly number[]): this {
     this.#dataCount = true
-    this.#data.push(flattenCode([1, u32(bytes.length), bytes]))
-    return this
+    return this.dataRaw([1, u32(bytes.length), bytes])
   }
 
   dataRaw(bytes: Code): this {
@@ -196,12 +182,9 @@ export class ModuleBuilder {
       for (const entry of entries) content.bytes(entry)
       out.section(id, content.view())
     }
-    vector(1, this.#typeBytes)
+    vector(1, this.#types)
     vector(2, this.#imports)
-    vector(
-      3,
-      this.#functions.map((index) => u32(index)),
-    )
+    vector(3, this.#functions)
     vector(4, this.#table === null ? [] : [this.#table])
     vector(5, this.#memory === null ? [] : [this.#memory])
     vector(6, this.#globals)
@@ -209,10 +192,7 @@ export class ModuleBuilder {
     if (this.#start !== null) out.section(8, Uint8Array.from(u32(this.#start)))
     vector(9, this.#elements)
     if (this.#dataCount) out.section(12, Uint8Array.from(u32(this.#data.length)))
-    vector(
-      10,
-      this.#bodies.map((body) => [...u32(body.length), ...body]),
-    )
+    vector(10, this.#bodies)
     vector(11, this.#data)
     return out.view().slice()
   }

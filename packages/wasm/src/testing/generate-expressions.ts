@@ -1,45 +1,25 @@
 import { NUMERIC_SIGNATURES, SATURATING_SIGNATURES } from '../opcodes/numeric.ts'
-import type { InstructionSignature } from '../opcodes/signature.ts'
+import type { SignatureTable } from '../opcodes/signature.ts'
 import { LANE_INSTRUCTIONS, SIMD_SIGNATURES, VECTOR_MAX_ALIGNMENT } from '../opcodes/simd.ts'
-import {
-  type Code,
-  call,
-  f32Bits,
-  f64Bits,
-  get,
-  globalGet,
-  i32,
-  i64,
-  set,
-  type as t,
-  tee,
-  u32,
-} from './builder.ts'
+import type { Code } from './builder.ts'
+import { call, f32Bits, f64Bits, get, globalGet, i32, i64, set, type as t, tee, u32 } from './builder.ts'
 import type { FunctionScope, GeneratedFunction } from './generate-scope.ts'
 
-interface PlainOperation {
-  readonly bytes: readonly number[]
-  readonly signature: InstructionSignature
+function operationsOf(table: SignatureTable, prefix?: number) {
+  return table.flatMap((signature, opcode) =>
+    signature ? [{ signature, bytes: prefix === undefined ? [opcode] : [prefix, ...u32(opcode)] }] : [],
+  )
 }
 
-const OPERATIONS: ReadonlyMap<number, readonly PlainOperation[]> = collect()
-
-function collect(): Map<number, PlainOperation[]> {
-  const byResult = new Map<number, PlainOperation[]>()
-  const add = (prefix: number[], table: readonly (InstructionSignature | undefined)[]): void => {
-    table.forEach((signature, opcode) => {
-      if (signature === undefined) return
-      const list = byResult.get(signature.result) ?? []
-      const bytes = prefix.length === 0 ? [opcode] : [...prefix, ...u32(opcode)]
-      list.push({ bytes, signature })
-      byResult.set(signature.result, list)
-    })
-  }
-  add([], NUMERIC_SIGNATURES)
-  add([0xfc], SATURATING_SIGNATURES)
-  add([0xfd], SIMD_SIGNATURES)
-  return byResult
-}
+/** The numeric and vector instructions without immediates, by result type. */
+const OPERATIONS = Map.groupBy(
+  [
+    ...operationsOf(NUMERIC_SIGNATURES),
+    ...operationsOf(SATURATING_SIGNATURES, 0xfc),
+    ...operationsOf(SIMD_SIGNATURES, 0xfd),
+  ],
+  ({ signature }) => signature.result,
+)
 
 const INTERESTING_32 = [0, 1, -1, 2, 7, 31, 255, 65_535, 0x7fffffff, -0x80000000, 0x5555]
 const INTERESTING_F32 = [
@@ -70,7 +50,7 @@ function leaf(scope: FunctionScope, valueType: number): Code {
   return generateConstant(scope, valueType)
 }
 
-export function generateConstant({ random }: FunctionScope, valueType: number): number[] {
+export function generateConstant({ random }: Pick<FunctionScope, 'random'>, valueType: number): number[] {
   switch (valueType) {
     case t.i32:
       return i32(random.chance(60) ? random.pick(INTERESTING_32) : random.u32())
@@ -117,28 +97,14 @@ function select(scope: FunctionScope, valueType: number, depth: number): Code {
 
 function typedIf(scope: FunctionScope, valueType: number, depth: number): Code {
   const condition = generateExpression(scope, t.i32, depth - 1)
-  return scope.inside({ results: [valueType] }, () => [
-    condition,
-    0x04,
-    valueType,
-    generateExpression(scope, valueType, depth - 1),
-    0x05,
-    generateExpression(scope, valueType, depth - 1),
-    0x0b,
-  ])
+  const arm = () => generateExpression(scope, valueType, depth - 1)
+  return scope.inside([valueType], () => [condition, 0x04, valueType, arm(), 0x05, arm(), 0x0b])
 }
 
 /** Generates a block that has a result, and may be left early by a `br_if` with a value. */
 function typedBlock(scope: FunctionScope, valueType: number, depth: number): Code {
-  return scope.inside({ results: [valueType] }, () => [
-    0x02,
-    valueType,
-    generateExpression(scope, valueType, depth - 1),
-    generateExpression(scope, t.i32, depth - 1),
-    0x0d,
-    0,
-    0x0b,
-  ])
+  const operand = (type: number) => generateExpression(scope, type, depth - 1)
+  return scope.inside([valueType], () => [0x02, valueType, operand(valueType), operand(t.i32), 0x0d, 0, 0x0b])
 }
 
 function extractLane(scope: FunctionScope, valueType: number, depth: number): Code {
@@ -160,13 +126,8 @@ function vectorSpecial(scope: FunctionScope, depth: number): Code {
     return [generateAddress(scope, depth), vector, 0xfd, 84 + exponent, 0, 0, lane]
   }
   const [code, { lanes, type }] = random.pick([...LANE_INSTRUCTIONS].filter(([, lane]) => lane.replaces))
-  return [
-    vector,
-    scope.observable(type, generateExpression(scope, type, depth - 1)),
-    0xfd,
-    code,
-    random.below(lanes),
-  ]
+  const value = scope.observable(type, generateExpression(scope, type, depth - 1))
+  return [vector, value, 0xfd, code, random.below(lanes)]
 }
 
 /** Generates an arbitrary numeric or vector instruction. */
@@ -198,10 +159,8 @@ function callFor(scope: FunctionScope, type: number, depth: number): Code | null
   const target = scope.random.pick(found)
   const kept = target.results.indexOf(type)
   const home = scope.newLocal(type)
-  const stores = target.results
-    .map((result, index) => set(index === kept ? home : scope.local(result)))
-    .reverse()
-  return [generateCall(scope, target, depth), ...stores, get(home)]
+  const stores = target.results.map((result, index) => set(index === kept ? home : scope.local(result)))
+  return [generateCall(scope, target, depth), stores.reverse(), get(home)]
 }
 
 export function generateCall(scope: FunctionScope, target: GeneratedFunction, depth: number): Code {

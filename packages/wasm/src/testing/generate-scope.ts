@@ -21,29 +21,26 @@ export interface ModuleScope {
   readonly imports: ReadonlyMap<string, number>
 }
 
-const TYPES: readonly number[] = [t.i32, t.i64, t.f32, t.f64, t.v128]
+export const VALUE_TYPES: readonly number[] = [t.i32, t.i64, t.f32, t.f64, t.v128]
 const LOCALS_OF_EACH = 2
 
 /** The locals and labels of a function that is being generated. */
 export class FunctionScope {
   readonly module: ModuleScope
+  readonly random: Prng
   readonly params: readonly number[]
   readonly results: readonly number[]
-  readonly locals: number[]
+  readonly locals = VALUE_TYPES.flatMap((type) => new Array<number>(LOCALS_OF_EACH + 1).fill(type))
   /** Result types of the enclosing blocks, outermost first. */
-  readonly labels: { results: readonly number[] }[]
+  readonly labels: (readonly number[])[]
   loops = 0
 
   constructor(module: ModuleScope, params: readonly number[], results: readonly number[]) {
     this.module = module
+    this.random = module.random
     this.params = params
     this.results = results
-    this.locals = TYPES.flatMap((type) => Array.from({ length: LOCALS_OF_EACH + 1 }, () => type))
-    this.labels = [{ results }]
-  }
-
-  get random(): Prng {
-    return this.module.random
+    this.labels = [results]
   }
 
   /** Picks a random local of the type, never the scratch local. */
@@ -54,13 +51,11 @@ export class FunctionScope {
   }
 
   #scratch(type: number): number {
-    return this.params.length + TYPES.indexOf(type) * (LOCALS_OF_EACH + 1)
+    return this.params.length + VALUE_TYPES.indexOf(type) * (LOCALS_OF_EACH + 1)
   }
 
-  /** Allocates a new local. */
   newLocal(type: number): number {
-    this.locals.push(type)
-    return this.params.length + this.locals.length - 1
+    return this.params.length + this.locals.push(type) - 1
   }
 
   globalOf(type: number): number | null {
@@ -68,13 +63,12 @@ export class FunctionScope {
     return found.length === 0 ? null : this.random.pick(found).index
   }
 
-  inside<T>(label: { results: readonly number[] }, make: () => T): T {
-    this.labels.push(label)
-    try {
-      return make()
-    } finally {
-      this.labels.pop()
-    }
+  /** Generates the code of a block that has these results. */
+  inside(results: readonly number[], generate: () => Code): Code {
+    this.labels.push(results)
+    const code = generate()
+    this.labels.pop()
+    return code
   }
 
   /** If the module must not observe the bits of NaNs, extends `code` so that a NaN result is replaced by 0. */

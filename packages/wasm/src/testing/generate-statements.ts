@@ -1,9 +1,8 @@
 import { type Code, get, globalSet, i32, set, type as t, tee, u32 } from './builder.ts'
 import { generateAddress, generateExpression } from './generate-expressions.ts'
-import type { FunctionScope } from './generate-scope.ts'
+import { type FunctionScope, VALUE_TYPES } from './generate-scope.ts'
 
-const VALUE_TYPES = [t.i32, t.i64, t.f32, t.f64, t.v128]
-const MOST_LOOPS = 3
+const MAX_NESTED_LOOPS = 3
 
 /** Generates `count` statements, which leave the operand stack unchanged. */
 export function generateStatements(scope: FunctionScope, count: number, depth: number): Code {
@@ -29,7 +28,7 @@ function statement(scope: FunctionScope, depth: number): Code {
   return [generateExpression(scope, type, depth), 0x1a]
 }
 
-const STORES: ReadonlyMap<number, readonly number[]> = new Map([
+export const STORES: ReadonlyMap<number, readonly number[]> = new Map([
   [t.i32, [0x36, 0x3a, 0x3b]],
   [t.i64, [0x37, 0x3c, 0x3d, 0x3e]],
   [t.f32, [0x38]],
@@ -52,7 +51,7 @@ function store(scope: FunctionScope, depth: number): Code {
 
 function ifStatement(scope: FunctionScope, depth: number): Code {
   const condition = generateExpression(scope, t.i32, depth - 1)
-  return scope.inside({ results: [] }, () => {
+  return scope.inside([], () => {
     const first = generateStatements(scope, 1 + scope.random.below(2), depth - 1)
     const second = scope.random.chance(50) ? [0x05, generateStatements(scope, 1, depth - 1)] : []
     return [condition, 0x04, 0x40, first, second, 0x0b]
@@ -61,12 +60,12 @@ function ifStatement(scope: FunctionScope, depth: number): Code {
 
 /** Generates a loop whose iteration count is bounded, whatever branches it contains. */
 function loop(scope: FunctionScope, depth: number): Code {
-  if (scope.loops >= MOST_LOOPS) return []
+  if (scope.loops >= MAX_NESTED_LOOPS) return []
   scope.loops++
   const counter = scope.newLocal(t.i32)
   const header = [get(counter), i32(1), 0x6b, tee(counter), i32(0), 0x48, 0x0d, 1]
-  const body = scope.inside({ results: [] }, () =>
-    scope.inside({ results: [] }, () => [
+  const body = scope.inside([], () =>
+    scope.inside([], () => [
       generateStatements(scope, 1 + scope.random.below(3), depth - 1),
       scope.random.chance(70) ? [0x0c, 0] : [generateExpression(scope, t.i32, depth - 1), 0x0d, 0],
     ]),
@@ -77,18 +76,14 @@ function loop(scope: FunctionScope, depth: number): Code {
 }
 
 function blockStatement(scope: FunctionScope, depth: number): Code {
-  return scope.inside({ results: [] }, () => [
-    0x02,
-    0x40,
-    generateStatements(scope, 1 + scope.random.below(3), depth - 1),
-    0x0b,
-  ])
+  const count = 1 + scope.random.below(3)
+  return scope.inside([], () => [0x02, 0x40, generateStatements(scope, count, depth - 1), 0x0b])
 }
 
 /** Labels without results that can be branched to, as relative depths. */
 function openLabels(scope: FunctionScope): number[] {
   const last = scope.labels.length - 1
-  return scope.labels.flatMap(({ results }, index) => (results.length === 0 ? [last - index] : []))
+  return scope.labels.flatMap((results, index) => (results.length === 0 ? [last - index] : []))
 }
 
 function branchOut(scope: FunctionScope, depth: number): Code {
@@ -101,20 +96,11 @@ function branchOut(scope: FunctionScope, depth: number): Code {
 }
 
 function branchTable(scope: FunctionScope, depth: number): Code {
-  return scope.inside({ results: [] }, () => {
+  return scope.inside([], () => {
     const labels = openLabels(scope)
-    const inner = scope.inside({ results: [] }, () => [
-      0x02,
-      0x40,
-      generateExpression(scope, t.i32, depth - 1),
-      i32(7),
-      0x71,
-      0x0e,
-      5,
-      [0, 1, 0, 1, scope.random.chance(20) ? scope.random.pick(labels) + 1 : 0],
-      1,
-      0x0b,
-    ])
+    const selector = scope.inside([], () => [generateExpression(scope, t.i32, depth - 1), i32(7), 0x71])
+    const targets = [0, 1, 0, 1, scope.random.chance(20) ? scope.random.pick(labels) + 1 : 0]
+    const inner = [0x02, 0x40, selector, 0x0e, targets.length, targets, 1, 0x0b]
     return [0x02, 0x40, inner, generateStatements(scope, 1, depth - 1), 0x0b]
   })
 }
@@ -143,22 +129,9 @@ function writeGlobal(scope: FunctionScope, type: number, depth: number): Code {
 function blockWithParameters(scope: FunctionScope, depth: number): Code {
   const type = scope.module.typeOf([t.i32, t.i64], [t.i64, t.i32])
   const [first, second] = [scope.local(t.i32), scope.local(t.i64)]
-  return [
-    generateExpression(scope, t.i32, depth - 1),
-    generateExpression(scope, t.i64, depth - 1),
-    0x02,
-    u32(type),
-    set(second),
-    set(first),
-    get(second),
-    get(first),
-    get(first),
-    0x0d,
-    0,
-    0x0b,
-    set(first),
-    set(second),
-  ]
+  const args = [generateExpression(scope, t.i32, depth - 1), generateExpression(scope, t.i64, depth - 1)]
+  const swap = [set(second), set(first), get(second), get(first)]
+  return [args, 0x02, u32(type), swap, get(first), 0x0d, 0, 0x0b, set(first), set(second)]
 }
 
 function hostCall(scope: FunctionScope, depth: number): Code {
@@ -180,5 +153,5 @@ function leave(scope: FunctionScope, depth: number): Code {
   const way = scope.random.chance(10)
     ? [0x00]
     : [...scope.results.map((type) => generateExpression(scope, type, 1)), 0x0f]
-  return scope.inside({ results: [] }, () => [condition, 0x04, 0x40, way, 0x0b])
+  return [condition, 0x04, 0x40, way, 0x0b]
 }

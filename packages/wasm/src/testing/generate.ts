@@ -1,7 +1,7 @@
 import { type Code, call, globalGet, globalSet, i32, ModuleBuilder, type as t } from './builder.ts'
 import { generateCall, generateConstant, generateExpression } from './generate-expressions.ts'
-import { FunctionScope, type GeneratedFunction, type ModuleScope } from './generate-scope.ts'
-import { generateStatements } from './generate-statements.ts'
+import { FunctionScope, type GeneratedFunction, type ModuleScope, VALUE_TYPES } from './generate-scope.ts'
+import { generateStatements, STORES } from './generate-statements.ts'
 import { Prng } from './prng.ts'
 
 export interface ModuleGeneratorOptions {
@@ -9,14 +9,10 @@ export interface ModuleGeneratorOptions {
   readonly entry?: 'run' | 'step' | 'main'
   /** With `hidden`, results never depend on the bits of a NaN, so the module is deterministic even without the pass. */
   readonly nan?: 'hidden' | 'seen'
-  /**
-   * Maximum number of calls that the module makes at run time. Default 40. Use millions to reach fuel and stack limits.
-   */
+  /** Maximum number of calls that the module makes at run time. Default 40. Use millions to reach fuel and stack limits. */
   readonly calls?: number
 }
 
-const VALUE_TYPES = [t.i32, t.i64, t.f32, t.f64, t.v128]
-const CALLS = 40
 const TABLE_SIZE = 8
 
 /**
@@ -24,12 +20,12 @@ const TABLE_SIZE = 8
  * calls, recursion, all numeric instructions, memory, bulk memory, multiple results, globals and occasional traps.
  */
 export function generateModule(seed: number, options: ModuleGeneratorOptions = {}): Uint8Array {
-  const { entry = 'run', nan = 'seen', calls: most = CALLS } = options
+  const { entry = 'run', nan = 'seen', calls: maxCalls = 40 } = options
   const random = new Prng(seed)
   const builder = new ModuleBuilder()
   const imports = entry === 'main' ? new Map<string, number>() : importAll(builder)
   builder.memory(1, 3).exportMemory().table(TABLE_SIZE)
-  const calls = builder.global(t.i32, 'mutable', i32(most))
+  const calls = builder.global(t.i32, 'mutable', i32(maxCalls))
   const functions = declare(builder, random)
   const scope: ModuleScope = {
     random,
@@ -37,7 +33,7 @@ export function generateModule(seed: number, options: ModuleGeneratorOptions = {
     functions,
     globals: VALUE_TYPES.filter((type) => entry !== 'step' || type !== t.v128).map((type) => ({
       type,
-      index: builder.global(type, 'mutable', generateConstant({ random } as FunctionScope, type)),
+      index: builder.global(type, 'mutable', generateConstant({ random }, type)),
     })),
     tableSize: TABLE_SIZE,
     typeOf: (params, results) => builder.type(params, results),
@@ -45,14 +41,10 @@ export function generateModule(seed: number, options: ModuleGeneratorOptions = {
     imports,
   }
   builder.passiveData([1, 2, 3, 4, 5, 6, 7])
-  builder.data(
-    random.below(1000),
-    Array.from({ length: 64 }, () => random.below(256)),
-  )
-  builder.elements(
-    0,
-    functions.map(({ index }) => index),
-  )
+  const address = random.below(1000)
+  const data = Array.from({ length: 64 }, () => random.below(256))
+  const elements = functions.map(({ index }) => index)
+  builder.data(address, data).elements(0, elements)
   for (const target of functions) define(builder, scope, target, calls)
   defineEntry(builder, scope, entry)
   for (const { index, type } of scope.globals) {
@@ -101,9 +93,7 @@ function zeroOf(type: number): number[] {
   return [0xfd, 12, ...new Array<number>(16).fill(0)]
 }
 
-/**
- * Adds the entry point, which calls every function and stores the results. In a task, it also outputs the first KiB of memory.
- */
+/** Adds the entry point, which calls every function and stores the results. A task also outputs the first KiB of memory. */
 function defineEntry(builder: ModuleBuilder, scope: ModuleScope, entry: 'run' | 'step' | 'main'): void {
   const results = entry === 'step' ? [t.i32] : []
   const inner = new FunctionScope(scope, [], results)
@@ -113,7 +103,7 @@ function defineEntry(builder: ModuleBuilder, scope: ModuleScope, entry: 'run' | 
     const stored = locals.map(({ type, local }, index) => [
       i32(64 + index * 16 + target.index * 64),
       inner.observable(type, [0x20, local]),
-      storeOf(type),
+      type === t.v128 ? [0xfd, 11, 0, 0] : [STORES.get(type)![0]!, 0, 0],
     ])
     return [generateCall(inner, target, 2), taken, stored]
   })
@@ -124,9 +114,4 @@ function defineEntry(builder: ModuleBuilder, scope: ModuleScope, entry: 'run' | 
     body.push([globalGet(left), i32(1), 0x6b, globalSet(left), globalGet(left)])
   }
   builder.exportFunction(entry, builder.func([], results, inner.locals, body))
-}
-
-function storeOf(type: number): number[] {
-  if (type === t.v128) return [0xfd, 11, 0, 0]
-  return [{ [t.i32]: 0x36, [t.i64]: 0x37, [t.f32]: 0x38, [t.f64]: 0x39 }[type] ?? 0x36, 0, 0]
 }
