@@ -68,11 +68,7 @@ async function loadAdapter(shared: boolean): Promise<Uint8Array> {
   try {
     return new Uint8Array(await readFile(url))
   } catch (cause) {
-    throw new AskeeError(
-      'wasi/not-built',
-      'the adapter for WASI is missing: run npm run build',
-      {},
-      { cause },
-    )
+    const message = 'the adapter for WASI is missing: run npm run build'
+    throw new AskeeError('wasi/not-built', message, {}, { cause })
   }
 }

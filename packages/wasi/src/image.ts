@@ -104,14 +104,8 @@ export function computeImageLayout(files: readonly ImageFile[]): ImageLayout {
 }
 
 function buildTree(files: readonly ImageFile[]): Entry {
-  const root: Entry = {
-    name: utf8(''),
-    children: new Map(),
-    position: 0,
-    hidden: false,
-    firstChild: 0,
-    size: 0,
-  }
+  const name = utf8('')
+  const root: Entry = { name, children: new Map(), position: 0, hidden: false, firstChild: 0, size: 0 }
   files.forEach(({ path, size, sameAs }, position) => {
     const refuse = (expected: string): never => {
       throw new AskeeError('wasi/input', `expected ${expected}, received the shared file ${path}`)

@@ -89,8 +89,7 @@ function entriesOf(files: readonly ProgramFile[]): Entry[] {
     const known = folders.get(path)
     if (known !== undefined) return known
     const parent = folderOf(parts.slice(0, -1))
-    entries.push({ parent, name: utf8(parts.at(-1) ?? ''), content: null })
-    folders.set(path, entries.length)
+    folders.set(path, entries.push({ parent, name: utf8(parts.at(-1) ?? ''), content: null }))
     return entries.length
   }
   for (const { path, bytes } of files) {
@@ -106,9 +105,7 @@ function entriesOf(files: readonly ProgramFile[]): Entry[] {
 }
 
 function zeroEnded(texts: readonly string[]): Uint8Array {
-  const found = texts.find((text) => text.includes('\0'))
-  if (found !== undefined) {
+  if (texts.some((text) => text.includes('\0')))
     throw new AskeeError('wasi/input', 'expected arguments and environment without a zero character')
-  }
   return utf8(texts.map((text) => `${text}\0`).join(''))
 }

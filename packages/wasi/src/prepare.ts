@@ -18,10 +18,7 @@ export interface PrepareOptions {
   readonly input?: InputFormat
   /** Whether a WASI program mounts the campaign's shared files (`computeImageLayout`). Older nodes reject such tasks. */
   readonly shared?: boolean
-  /**
-   * `deep` gives the task eight times the default stack budget. WASI programs always get a deep stack. Older nodes reject tasks
-   * with a deep stack.
-   */
+  /** `deep` gives eight times the default stack budget, which WASI programs always get. Older nodes reject such tasks. */
   readonly stack?: 'usual' | 'deep'
 }
 
@@ -65,14 +62,8 @@ export async function prepareTask(
     }
     const networkFunctions = survey.imports.map(({ name }) => name).filter((name) => /^sock_/.test(name))
     const kind = isProgram ? 'program' : 'task'
-    return {
-      module,
-      source: digestOf(bytes),
-      admission,
-      kind,
-      networkFunctions,
-      warnings: linked?.warnings ?? [],
-    }
+    const warnings = linked?.warnings ?? []
+    return { module, source: digestOf(bytes), admission, kind, networkFunctions, warnings }
   } catch (error) {
     throw explained(error, reasons)
   }

@@ -9,38 +9,41 @@ const HOW =
 
 /** Toolchains recognized by their imports, with advice for each. The first match wins. */
 const TOOLCHAINS: readonly {
-  readonly fits: (module: string, name: string) => boolean
-  readonly says: string
+  readonly matches: (module: string, name: string) => boolean
+  readonly advice: string
 }[] = [
   {
-    fits: (module) => module === 'wasi_unstable',
-    says: 'It is a program for an old WASI (wasi_unstable). Build it with a newer compiler, for preview 1',
+    matches: (module) => module === 'wasi_unstable',
+    advice: 'It is a program for an old WASI (wasi_unstable). Build it with a newer compiler, for preview 1',
   },
   {
-    fits: (module) => module === 'wasi' || module === 'wasi_thread',
-    says: 'It starts threads, but a task has only one. Build it with askee cc, whose threads take turns, or not for wasm32-wasi-threads',
+    matches: (module) => module === 'wasi' || module === 'wasi_thread',
+    advice:
+      'It starts threads, but a task has only one. Build it with askee cc, whose threads take turns, or not for wasm32-wasi-threads',
   },
   {
-    fits: (module) => module === 'gojs' || module === 'go',
-    says: 'It is a Go program for a browser. Build it with GOOS=wasip1 GOARCH=wasm go build',
+    matches: (module) => module === 'gojs' || module === 'go',
+    advice: 'It is a Go program for a browser. Build it with GOOS=wasip1 GOARCH=wasm go build',
   },
   {
-    fits: (module) => module === 'wbg' || module.startsWith('__wbindgen'),
-    says: 'It is made for a browser (wasm-bindgen). Build a program with cargo build --target wasm32-wasip1',
+    matches: (module) => module === 'wbg' || module.startsWith('__wbindgen'),
+    advice:
+      'It is made for a browser (wasm-bindgen). Build a program with cargo build --target wasm32-wasip1',
   },
   {
-    fits: (module, name) =>
+    matches: (module, name) =>
       module === 'env' &&
       /^(?:emscripten_|_emscripten|invoke_|__syscall_|__cxa_|_embind|_abort_js)/.test(name),
-    says: 'It was built by Emscripten for a web page. Build it with askee cc',
+    advice: 'It was built by Emscripten for a web page. Build it with askee cc',
   },
   {
-    fits: (module, name) => module === 'env' && (name === 'abort' || name === 'seed'),
-    says: 'It needs functions of a web page, as AssemblyScript does by default. Build that with asc --use abort= and without JavaScript random numbers; link C or C++ with its library',
+    matches: (module, name) => module === 'env' && (name === 'abort' || name === 'seed'),
+    advice:
+      'It needs functions of a web page, as AssemblyScript does by default. Build that with asc --use abort= and without JavaScript random numbers; link C or C++ with its library',
   },
   {
-    fits: (module) => module === 'env',
-    says: 'It declares functions that are not defined. Link the library that has them',
+    matches: (module) => module === 'env',
+    advice: 'It declares functions that are not defined. Link the library that has them',
   },
 ]
 
@@ -54,11 +57,12 @@ export function reasonsToRefuse({ form, imports, sharedMemory }: ModuleSurvey): 
   const foreign = imports.filter(({ module }) => module !== 'askee' && module !== WASI_IMPORT_MODULE_NAME)
   const byReason = Map.groupBy(
     foreign.filter(({ name }) => name !== 'memory'),
-    ({ module, name }) => TOOLCHAINS.find(({ fits }) => fits(module, name))?.says ?? OTHERS,
+    ({ module, name }) => TOOLCHAINS.find(({ matches }) => matches(module, name))?.advice ?? OTHERS,
   )
-  const reasons = [...byReason].map(([says, of]) => {
-    const names = of.slice(0, MAX_LISTED_NAMES).map(({ module, name }) => `${module}.${name}`)
-    return `${says} (it imports ${names.join(', ')}${of.length > MAX_LISTED_NAMES ? ` and ${of.length - MAX_LISTED_NAMES} more` : ''}).`
+  const reasons = [...byReason].map(([advice, group]) => {
+    const names = group.slice(0, MAX_LISTED_NAMES).map(({ module, name }) => `${module}.${name}`)
+    const more = group.length > MAX_LISTED_NAMES ? ` and ${group.length - MAX_LISTED_NAMES} more` : ''
+    return `${advice} (it imports ${names.join(', ')}${more}).`
   })
   const startsThreads = foreign.some(({ module }) => module.startsWith('wasi') && module !== 'wasi_unstable')
   if (sharedMemory && !startsThreads) {
