@@ -18,10 +18,7 @@ export const FUEL_PER_STEP = 2 ** 30
  * form. Those functions are mostly library code, which linkers put last.
  */
 export const COMPACT_CODE_THRESHOLD_BYTES = 8 * 1024 * 1024
-/**
- * Exported i32 global with the remaining stack budget in bytes. If it is negative when execution ends, the trap is
- * `stack-overflow`.
- */
+/** Exported i32 global with the remaining stack budget in bytes. If it ends up negative, the trap is `stack-overflow`. */
 export const STACK_BUDGET_EXPORT = 'askee_stack'
 /**
  * The value to which the global `askee_stack` is set when memory.grow fails because the host is out of memory. The executor

@@ -14,8 +14,8 @@ export interface ResultDigestFields {
 }
 
 /**
- * The digest that replicas vote on. Two results have the same digest if and only if their module, `INSTRUMENTATION_PASS_VERSION`, input, output,
- * trap and fuel are all equal.
+ * The digest that replicas vote on. Two results have the same digest if and only if their module, input, output, trap, fuel and
+ * `INSTRUMENTATION_PASS_VERSION` are all equal.
  */
 export function resultDigest({ module, input, output, trap, fuel }: ResultDigestFields): Digest {
   const version = new Uint8Array(4)

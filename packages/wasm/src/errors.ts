@@ -52,10 +52,12 @@ export function quoteName(name: string): string {
  * invisible characters are escaped.
  */
 export function refuseModule(code: WasmErrorCode, offset: number, offence: string): never {
+  const escaped = (character: string): string => `\\u{${(character.codePointAt(0) ?? 0).toString(16)}}`
   const text = `${offence} at byte ${offset}`.replace(INVISIBLE, escaped)
   throw new AskeeError<WasmErrorCode, WasmErrorDetails>(code, text, { offset })
 }
 
-function escaped(character: string): string {
-  return `\\u{${(character.codePointAt(0) ?? 0).toString(16)}}`
+/** Rejects a reference to something that the module does not define. */
+export function refuseMissing(offset: number, reference: string): never {
+  refuseModule('wasm/invalid', offset, `${reference}, which does not exist,`)
 }

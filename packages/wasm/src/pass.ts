@@ -6,7 +6,7 @@ import { writeInstrumentedModule } from './instrument/module.ts'
 import { planInstrumentation } from './instrument/plan.ts'
 import { type Abi, type AdmittedModuleInfo, admitModule } from './module/admission.ts'
 import { decodeModule } from './module/decode.ts'
-import type { Module } from './module/model.ts'
+import { type Module, PAGE_BYTES } from './module/model.ts'
 import { makeResumable } from './resumable/module.ts'
 
 export interface InstrumentationOptions {
@@ -50,19 +50,14 @@ export function checkAdmissible(bytes: Uint8Array, options: InstrumentationOptio
 
 /**
  * Adds fuel metering, a stack limit and NaN canonicalization to a module, as specified in docs/reference/determinism.md. The
- * output is deterministic and within the sizes of `LIMITS`.
+ * output is deterministic and within the sizes of `ADMISSION_LIMITS`.
  *
  * @throws AskeeError `wasm/*` ({@link WasmErrorCode}) with the violation and its byte offset
  */
 export function instrument(bytes: Uint8Array, options: InstrumentationOptions = {}): InstrumentationResult {
   const decoded = decodeModule(bytes)
-  const {
-    maxMemoryBytes,
-    abi = 'askee',
-    checkpoints = false,
-    sliceFuel = FUEL_PER_STEP,
-    compactFrom = COMPACT_CODE_THRESHOLD_BYTES,
-  } = options
+  const { maxMemoryBytes, abi = 'askee', checkpoints = false } = options
+  const { sliceFuel = FUEL_PER_STEP, compactFrom = COMPACT_CODE_THRESHOLD_BYTES } = options
   const module = maxMemoryBytes === undefined ? decoded : withinMemory(decoded, maxMemoryBytes)
   const admission = admitModule(module, abi)
   if (!checkpoints || admission.entry !== 'run') return { bytes: meteredModule(module, admission), admission }
@@ -81,18 +76,12 @@ function meteredModule(module: Module, admission: AdmittedModuleInfo): Uint8Arra
   return writeInstrumentedModule(module, plan, code.view(), null)
 }
 
-const PAGE_BYTES = 65_536
-
 function withinMemory(module: Module, bytes: number): Module {
   const { memory } = module
   if (memory === null || memory.max === null) return module
   const pages = Math.floor(bytes / PAGE_BYTES)
-  if (memory.min > pages) {
-    refuseModule(
-      'wasm/memory-limit',
-      memory.offset,
-      `memory of ${memory.min} pages where ${pages} are allowed`,
-    )
-  }
+  const { min, offset } = memory
+  if (min > pages)
+    refuseModule('wasm/memory-limit', offset, `memory of ${min} pages where ${pages} are allowed`)
   return { ...module, memory: { ...memory, max: Math.min(memory.max, pages) } }
 }

@@ -87,9 +87,7 @@ export class ByteReader {
     this.pos += length
   }
 
-  /**
-   * Reads a vector's length. Rejects a length above `limit` or above the remaining bytes, since each item takes at least a byte.
-   */
+  /** Reads a vector's length. Rejects one above `limit` or above the remaining bytes, since each item takes at least a byte. */
   count(limit: number, what: string): number {
     const start = this.pos
     const count = this.u32()

@@ -9,11 +9,7 @@ export interface SectionRange {
   readonly end: number
 }
 
-/**
- * Iterates over the sections of a module without parsing their content.
- *
- * @throws AskeeError `wasm/malformed` if their lengths do not add up to the module's
- */
+/** Iterates over a module's sections. @throws AskeeError `wasm/malformed` if their lengths do not add up to the module's */
 export function* iterateSections(bytes: Uint8Array): Generator<SectionRange> {
   const reader = new ByteReader(bytes, 8)
   while (!reader.atEnd) {
@@ -26,17 +22,16 @@ export function* iterateSections(bytes: Uint8Array): Generator<SectionRange> {
   }
 }
 
-/**
- * Section ids in the order in which sections must appear. The ids of the tag (13) and data count (12) sections are out of
- * sequence, because those sections were added to the format later.
- */
-const ORDER = [1, 2, 3, 4, 5, 13, 6, 7, 8, 9, 12, 10, 11]
+/** Copies a module with new content in one section. */
+export function replaceSection(bytes: Uint8Array, section: SectionRange, content: ByteWriter): Uint8Array {
+  const out = new ByteWriter(bytes.byteLength + content.length).range(bytes, 0, section.offset)
+  return out.section(section.id, content.view()).range(bytes, section.end, bytes.byteLength).view().slice()
+}
 
-/**
- * Copies a module with some sections replaced, added, or removed (null). Custom sections are left out.
- *
- * @throws AskeeError `wasm/malformed`
- */
+/** The required order of section ids. The tag (13) and data count (12) sections were added to the format later. */
+export const SECTION_ORDER = [1, 2, 3, 4, 5, 13, 6, 7, 8, 9, 12, 10, 11]
+
+/** Copies a module with some sections replaced, added, or removed (null). Custom sections are left out. */
 export function withSections(
   bytes: Uint8Array,
   contents: ReadonlyMap<number, Uint8Array | null>,
@@ -45,7 +40,7 @@ export function withSections(
   const sections = [
     ...kept.map(({ id, start, end }) => ({ id, content: bytes.subarray(start, end) })),
     ...[...contents].flatMap(([id, content]) => (content === null ? [] : [{ id, content }])),
-  ].sort((a, b) => ORDER.indexOf(a.id) - ORDER.indexOf(b.id))
+  ].sort((a, b) => SECTION_ORDER.indexOf(a.id) - SECTION_ORDER.indexOf(b.id))
   const out = new ByteWriter(sections.reduce((sum, { content }) => sum + content.byteLength + 6, 16))
   out.range(bytes, 0, 8)
   for (const { id, content } of sections) out.section(id, content)

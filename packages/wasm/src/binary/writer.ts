@@ -94,13 +94,21 @@ export class ByteWriter {
     }
   }
 
-  name(text: string): this {
-    const bytes = new TextEncoder().encode(text)
-    return this.u32(bytes.byteLength).bytes(bytes)
+  /** Appends an instruction that has one unsigned immediate, such as an index. */
+  op(opcode: number, immediate: number): this {
+    return this.u8(opcode).u32(immediate)
   }
 
-  /** Appends a section: its id, length and content. */
+  /** Appends `content` with its length. */
+  sized(content: Uint8Array): this {
+    return this.u32(content.byteLength).bytes(content)
+  }
+
+  name(text: string): this {
+    return this.sized(new TextEncoder().encode(text))
+  }
+
   section(id: number, content: Uint8Array): this {
-    return this.u8(id).u32(content.byteLength).bytes(content)
+    return this.u8(id).sized(content)
   }
 }

@@ -2,15 +2,20 @@ import { ByteWriter } from '../binary/writer.ts'
 import { HOST_OOM_SENTINEL } from '../constants.ts'
 import type { Module } from '../module/model.ts'
 import { FUEL_COSTS_V1 } from '../opcodes/costs.ts'
-import { V128 } from '../opcodes/types.ts'
+import { I32, I64, V128 } from '../opcodes/types.ts'
 import { emitFrameWordAccess } from '../resumable/runtime.ts'
 import { LENGTH_OPERAND_UNIT } from './edits.ts'
 import type { AddedFunction, InstrumentationPlan } from './plan.ts'
-import { EMPTY_BLOCK_TYPE, emitFuelCharge, emitFuelChargeForLength, emitFuelCheck, OP } from './sequences.ts'
+import {
+  EMPTY_BLOCK_TYPE,
+  emitFuelCharge,
+  emitFuelChargeForLength,
+  emitFuelCheck,
+  type FuelLocation,
+  OP,
+} from './sequences.ts'
 import { emitValueToWord, emitWordToValue } from './words.ts'
 
-const I32_TYPE = 0x7f
-const I64_TYPE = 0x7e
 /** For each host function that takes a length, the index of that parameter. */
 const LENGTH_PARAMETER: ReadonlyMap<string, number> = new Map([
   ['input_read', 2],
@@ -26,82 +31,61 @@ export function encodeAddedFunction(
   module: Module,
 ): Uint8Array {
   const out = new ByteWriter(128)
-  switch (added.kind) {
-    case 'import':
-      importWrapper(out, added, plan)
-      break
-    case 'grow':
-      growWrapper(out, plan, module.memory?.max ?? 0)
-      break
-    case 'entry':
-      entryWrapper(out, added, plan)
-      break
-    default:
-      stateAccess(out, added.kind, plan)
-  }
-  return out.u8(OP.end).view().slice()
+  if (added.kind === 'import') importWrapper(out, added, plan)
+  else if (added.kind === 'grow') growWrapper(out, plan, module.memory?.max ?? 0)
+  else if (added.kind === 'entry') entryWrapper(out, added, plan)
+  else stateAccess(out, added.kind, plan)
+  return out.u8(OP.end).view()
 }
+
+type Added<Kind> = AddedFunction & { kind: Kind }
 
 /**
  * Writes a wrapper for the exported `run` or `step`. The wrapper charges and checks fuel before the call, and checks fuel again
  * afterwards. Without the wrapper, a task whose `step` has no calls or loops would never be checked and could run forever.
  */
-function entryWrapper(
-  out: ByteWriter,
-  added: AddedFunction & { kind: 'entry' },
-  plan: InstrumentationPlan,
-): void {
-  const globals = plan.counters
-  const place = { local: 0, kept: 'global' } as const
-  out.u8(1).u8(1).u8(I64_TYPE)
-  emitFuelCharge(out, globals, FUEL_COSTS_V1.taskEntry, place)
-  emitFuelCheck(out, globals, place)
-  if (added.start !== null && plan.startedGlobal !== null) {
-    out.u8(OP.globalGet).u32(plan.startedGlobal).u8(OP.i32Eqz).u8(OP.if).u8(EMPTY_BLOCK_TYPE)
-    out.u8(OP.i32Const).u8(1).u8(OP.globalSet).u32(plan.startedGlobal)
-    out.u8(OP.call).u32(added.start).u8(OP.end)
+function entryWrapper(out: ByteWriter, { start, target }: Added<'entry'>, plan: InstrumentationPlan): void {
+  const fuel: FuelLocation = { globals: plan.counters, local: 0, isCached: false }
+  out.u8(1).u8(1).u8(I64)
+  emitFuelCharge(out, fuel, FUEL_COSTS_V1.taskEntry)
+  emitFuelCheck(out, fuel)
+  if (start !== null && plan.startedGlobal !== null) {
+    out.op(OP.globalGet, plan.startedGlobal).u8(OP.i32Eqz).u8(OP.if).u8(EMPTY_BLOCK_TYPE)
+    out.u8(OP.i32Const).u8(1).op(OP.globalSet, plan.startedGlobal).op(OP.call, start).u8(OP.end)
   }
-  out.u8(OP.call).u32(added.target)
-  out.u8(OP.globalGet).u32(globals.fuel).u8(OP.localSet).u32(place.local)
-  emitFuelCheck(out, globals, place)
+  out.op(OP.call, target).op(OP.globalGet, plan.counters.fuel).op(OP.localSet, fuel.local)
+  emitFuelCheck(out, fuel)
 }
 
 /** Wraps a host function so that it charges fuel for the call, and for the length of the data if it takes a length. */
-function importWrapper(
-  out: ByteWriter,
-  added: AddedFunction & { kind: 'import' },
-  plan: InstrumentationPlan,
-): void {
+function importWrapper(out: ByteWriter, added: Added<'import'>, plan: InstrumentationPlan): void {
   const params = plan.types[added.type]?.params.length ?? 0
-  const globals = plan.counters
-  const local = params
-  out.u8(1).u8(1).u8(I64_TYPE)
-  const place = { local, kept: 'global' } as const
-  emitFuelCharge(out, globals, FUEL_COSTS_V1.hostCall, place)
+  const fuel: FuelLocation = { globals: plan.counters, local: params, isCached: false }
+  out.u8(1).u8(1).u8(I64)
+  emitFuelCharge(out, fuel, FUEL_COSTS_V1.hostCall)
   const length = LENGTH_PARAMETER.get(added.name)
-  if (length === undefined) emitFuelCheck(out, globals, place)
-  else emitFuelChargeForLength(out, globals, LENGTH_OPERAND_UNIT.memoryBytes, length, place)
-  for (let index = 0; index < params; index++) out.u8(OP.localGet).u32(index)
-  out.u8(OP.call).u32(added.target)
+  if (length === undefined) emitFuelCheck(out, fuel)
+  else emitFuelChargeForLength(out, fuel, LENGTH_OPERAND_UNIT.memoryBytes, length)
+  for (let index = 0; index < params; index++) out.op(OP.localGet, index)
+  out.op(OP.call, added.target)
 }
 
 /**
  * Writes a wrapper for memory.grow, so that a task never sees the host run out of memory. In that case the wrapper sets the stack
  * global to `HOST_OOM_SENTINEL` and traps.
  */
-function growWrapper(out: ByteWriter, plan: InstrumentationPlan, maximum: number): void {
-  const globals = plan.counters
-  const [delta, before, fuel] = [0, 1, 2]
-  out.u8(2).u8(1).u8(I32_TYPE).u8(1).u8(I64_TYPE)
-  const place = { local: fuel, kept: 'global' } as const
-  emitFuelCharge(out, globals, FUEL_COSTS_V1.memoryGrow, place)
-  emitFuelChargeForLength(out, globals, LENGTH_OPERAND_UNIT.pages, delta, place)
-  out.u8(OP.localGet).u32(delta).u8(0x40).u8(0).u8(OP.localTee).u32(before)
+function growWrapper(out: ByteWriter, { counters: globals }: InstrumentationPlan, maximum: number): void {
+  const [delta, before] = [0, 1]
+  const fuel: FuelLocation = { globals, local: 2, isCached: false }
+  out.u8(2).u8(1).u8(I32).u8(1).u8(I64)
+  emitFuelCharge(out, fuel, FUEL_COSTS_V1.memoryGrow)
+  emitFuelChargeForLength(out, fuel, LENGTH_OPERAND_UNIT.pages, delta)
+  out.op(OP.localGet, delta).op(OP.memoryGrow, 0).op(OP.localTee, before)
   out.u8(OP.i32Const).s32(-1).u8(OP.i32Eq).u8(OP.if).u8(EMPTY_BLOCK_TYPE)
-  out.u8(0x3f).u8(0).u8(OP.i64ExtendU).u8(OP.localGet).u32(delta).u8(OP.i64ExtendU).u8(OP.i64Add)
+  out.op(OP.memorySize, 0).u8(OP.i64ExtendU).op(OP.localGet, delta).u8(OP.i64ExtendU).u8(OP.i64Add)
   out.u8(OP.i64Const).s32(maximum).u8(OP.i64LeU).u8(OP.if).u8(EMPTY_BLOCK_TYPE)
-  out.u8(OP.i32Const).s32(HOST_OOM_SENTINEL).u8(OP.globalSet).u32(globals.stack)
-  out.u8(OP.unreachable).u8(OP.end).u8(OP.end).u8(OP.localGet).u32(before)
+  out.u8(OP.i32Const).s32(HOST_OOM_SENTINEL).op(OP.globalSet, globals.stack)
+  out.u8(OP.unreachable).u8(OP.end).u8(OP.end).op(OP.localGet, before)
 }
 
 /**
@@ -112,12 +96,12 @@ function stateAccess(out: ByteWriter, kind: 'state-get' | 'state-set', plan: Ins
   const hasFrames = plan.savedBytesGlobal !== null
   out.u8(0)
   plan.state.forEach(({ global, type, lane }, word) => {
-    out.u8(OP.localGet).u8(0).u8(OP.i32Const).s32(word).u8(OP.i32Eq).u8(OP.if).u8(EMPTY_BLOCK_TYPE)
-    if (kind === 'state-get') emitValueToWord(out.u8(OP.globalGet).u32(global), type, lane)
+    out.op(OP.localGet, 0).u8(OP.i32Const).s32(word).u8(OP.i32Eq).u8(OP.if).u8(EMPTY_BLOCK_TYPE)
+    if (kind === 'state-get') emitValueToWord(out.op(OP.globalGet, global), type, lane)
     else {
-      if (type === V128 && lane === 1) out.u8(OP.globalGet).u32(global)
-      emitWordToValue(out.u8(OP.localGet).u8(1), type, lane)
-      out.u8(OP.globalSet).u32(global)
+      if (type === V128 && lane === 1) out.op(OP.globalGet, global)
+      emitWordToValue(out.op(OP.localGet, 1), type, lane)
+      out.op(OP.globalSet, global)
     }
     if (kind === 'state-get' || hasFrames) out.u8(OP.return)
     out.u8(OP.end)

@@ -13,17 +13,11 @@ export const EDIT_KIND = {
   canonical: 3,
   /** Replaces the next `a` bytes with a call of function `b`. */
   call: 4,
-  /**
-   * Charges fuel in proportion to an instruction's length operand. `a` is the operand's `LENGTH_OPERAND_UNIT`. `b` is the innermost
-   * enclosing loop, or −1.
-   */
+  /** Charges fuel for a length operand in the `LENGTH_OPERAND_UNIT` `a`. `b` is the innermost enclosing loop, or −1. */
   length: 5,
   /** Replaces a `return` with a branch of depth `a` to the function's end, where its stack frame is released. */
   return: 6,
-  /**
-   * After loop `b`, copies the fuel counter from its local back to the global, unless the enclosing loop `c` also uses the
-   * local.
-   */
+  /** After loop `b`, copies the fuel counter from its local to the global, unless the enclosing loop `c` uses the local too. */
   afterLoop: 7,
   /** Copies the fuel counter from its local back to the global, before a branch from loop `b` to a target in loop `c`. */
   leave: 8,
@@ -41,17 +35,15 @@ export const EDIT_KIND = {
 /** What the length operand of an instruction counts: bytes of memory, table elements or pages. Each has its own fuel cost. */
 export const LENGTH_OPERAND_UNIT = { memoryBytes: 0, elements: 1, pages: 2 } as const
 
+/** The position of each field within an edit, and the number of fields. */
+const [AT, KIND, A, B, C, FIELDS] = [0, 1, 2, 3, 4, 5]
+
 /**
- * The edits of one function body, in the order of their offsets. They are stored in parallel arrays, because a module can have
+ * The edits of one function body, in the order of their offsets. They are stored in one typed array, because a module can have
  * millions of edits. Fuel charges and NaN edits are added first and adjusted once the instructions after them have been read.
  */
 export class EditList {
-  #at = new Int32Array(1024)
-  #kind = new Uint8Array(1024)
-  #a = new Int32Array(1024)
-  #b = new Int32Array(1024)
-  /** Operand `c` of each edit. For a `charge`, it is the index of an earlier `charge` that always runs before it. */
-  #c = new Int32Array(1024)
+  #fields = new Int32Array(1024 * FIELDS)
   length = 0
   /** For each loop, the index of its enclosing loop, or −1. */
   readonly loopParent: number[] = []
@@ -65,83 +57,71 @@ export class EditList {
   }
 
   add(at: number, kind: number, a: number, b: number, c = 0): number {
-    if (this.length === this.#at.length) this.#grow()
-    const index = this.length++
-    this.#at[index] = at
-    this.#kind[index] = kind
-    this.#a[index] = a
-    this.#b[index] = b
-    this.#c[index] = c
-    return index
+    const base = this.length * FIELDS
+    if (base === this.#fields.length) this.#fields = doubled(this.#fields)
+    const fields = this.#fields
+    fields[base + AT] = at
+    fields[base + KIND] = kind
+    fields[base + A] = a
+    fields[base + B] = b
+    fields[base + C] = c
+    return this.length++
   }
 
   at(index: number): number {
-    return this.#at[index] as number
+    return this.#fields[index * FIELDS + AT]!
   }
 
   kind(index: number): number {
-    return this.#kind[index] as number
+    return this.#fields[index * FIELDS + KIND]!
   }
 
   a(index: number): number {
-    return this.#a[index] as number
+    return this.#fields[index * FIELDS + A]!
   }
 
   b(index: number): number {
-    return this.#b[index] as number
+    return this.#fields[index * FIELDS + B]!
   }
 
+  /** For a `charge`, operand `c` is the index of an earlier `charge` that always runs before it. */
   c(index: number): number {
-    return this.#c[index] as number
+    return this.#fields[index * FIELDS + C]!
   }
 
   addCost(index: number, cost: number): void {
-    this.#a[index] = (this.#a[index] as number) + cost
+    this.#fields[index * FIELDS + A]! += cost
+  }
+
+  /** Sets operand `b` to 1, which enables an `exchangeArms` edit and disables a `canonical` edit. */
+  setFlag(index: number): void {
+    this.#fields[index * FIELDS + B] = 1
   }
 
   /**
-   * Enables the `exchangeArms` edit at `index`. Call it for an `if` that has no `else` and whose body branches back to a loop.
-   */
-  exchangeArms(index: number): void {
-    this.#b[index] = 1
-  }
-
-  /** Disables the NaN canonicalization at `index`. Call it if the program never observes the bits of that value. */
-  dismissCanonical(index: number): void {
-    this.#b[index] = 1
-  }
-
-  /**
-   * Merges small fuel charges into an earlier charge in the same loop, if that earlier charge always runs first. At most `most`
+   * Merges small fuel charges into an earlier charge in the same loop, if that earlier charge always runs first. At most `limit`
    * units are moved into any one charge. A short loop is then charged once per iteration instead of at every `if`.
    */
-  chargeInAdvance(most: number): void {
+  chargeInAdvance(limit: number): void {
     const taken = new Map<number, number>()
-    const home = new Map<number, number>()
+    const movedTo = new Map<number, number>()
     for (let index = 1; index < this.length; index++) {
-      const cost = this.#a[index] as number
-      if (this.#kind[index] !== EDIT_KIND.charge) continue
-      const before = this.#c[index] as number
-      const root = home.get(before) ?? before
+      if (this.kind(index) !== EDIT_KIND.charge) continue
+      const cost = this.a(index)
+      const root = movedTo.get(this.c(index)) ?? this.c(index)
       const sum = (taken.get(root) ?? 0) + cost
-      if (sum > most) continue
+      if (sum > limit) continue
       taken.set(root, sum)
-      home.set(index, root)
+      movedTo.set(index, root)
       this.addCost(root, cost)
-      this.#a[index] = 0
+      this.addCost(index, -cost)
     }
   }
+}
 
-  #grow(): void {
-    const size = this.#at.length * 2
-    const larger = <T extends Int32Array | Uint8Array>(from: T, to: T): T => {
-      to.set(from)
-      return to
-    }
-    this.#at = larger(this.#at, new Int32Array(size))
-    this.#kind = larger(this.#kind, new Uint8Array(size))
-    this.#a = larger(this.#a, new Int32Array(size))
-    this.#b = larger(this.#b, new Int32Array(size))
-    this.#c = larger(this.#c, new Int32Array(size))
-  }
+/** Copies an array into one of twice the length. */
+export function doubled(array: Int32Array): Int32Array<ArrayBuffer> {
+  const larger = new Int32Array(array.length * 2)
+  larger.set(array)
+  return larger
 }

@@ -1,31 +1,16 @@
 import { DEEP_STACK_BUDGET, STACK_BUDGET } from '../constants.ts'
 import { ABI_IMPORTS, type AdmittedModuleInfo } from '../module/admission.ts'
-import { EXTERNAL_KIND_FUNCTION, type FunctionType, type Module } from '../module/model.ts'
+import type { AddedGlobal } from '../module/extend.ts'
+import { type FunctionType, KIND, type Module } from '../module/model.ts'
 import { I32, I64 } from '../opcodes/types.ts'
-import type { InstrumentationGlobals } from './layout.ts'
+import type { InstrumentationGlobals } from './sequences.ts'
 import { checkpointWordCount } from './words.ts'
 
 /** A function that the pass appends. */
 export type AddedFunction =
   | { readonly kind: 'import'; readonly type: number; readonly name: string; readonly target: number }
-  | { readonly kind: 'grow'; readonly type: number }
   | { readonly kind: 'entry'; readonly type: number; readonly target: number; readonly start: number | null }
-  | { readonly kind: 'state-get'; readonly type: number }
-  | { readonly kind: 'state-set'; readonly type: number }
-
-/** A global that the pass appends. */
-export interface AddedGlobal {
-  readonly type: number
-  readonly mutable: boolean
-  readonly initial: bigint
-}
-
-/** One word of a checkpoint: a mutable global, or one half of a vector. */
-export interface CheckpointWord {
-  readonly global: number
-  readonly type: number
-  readonly lane: number
-}
+  | { readonly kind: 'grow' | 'state-get' | 'state-set'; readonly type: number }
 
 const MAX_FUEL = 0x7fff_ffff_ffff_ffffn
 
@@ -41,24 +26,18 @@ export interface InstrumentationPlan {
   readonly counters: InstrumentationGlobals
   /** Initial stack budget in bytes. */
   readonly stackBudget: number
-  /**
-   * Index of the global that records whether the module's start function has run. Null unless the wrapper of `run` or `step`
-   * calls the start function.
-   */
+  /** The global that records whether the start function has run. Null unless the wrapper of `run` or `step` calls it. */
   readonly startedGlobal: number | null
   readonly stateWordsGlobal: number | null
-  /** The mutable globals that a checkpoint saves, one entry for each 64-bit word. */
-  readonly state: readonly CheckpointWord[]
+  /** The 64-bit words that a checkpoint saves. Each is a mutable global, or one lane of a vector. */
+  readonly state: readonly { readonly global: number; readonly type: number; readonly lane: number }[]
   /** In a resumable task, the index of the global that holds the size of the saved stack frames. */
   readonly savedBytesGlobal: number | null
   /** Wrapper that is exported as `run` or `step`. Null for a module without the task interface. */
   readonly entryWrapper: number | null
 }
 
-/**
- * Decides which types, functions and globals the pass adds.
- * @param resumable whether a task with `run` is going to be converted to one with `step`
- */
+/** Decides what the pass adds. `resumable` is set if a task with `run` is going to be converted to one with `step`. */
 export function planInstrumentation(
   module: Module,
   admission: AdmittedModuleInfo,
@@ -69,33 +48,26 @@ export function planInstrumentation(
   const task = admission.abi === 'askee'
   const functions: AddedFunction[] = []
   const firstFunction = module.functions.length
+  const addFunction = (added: AddedFunction): number => firstFunction + functions.push(added) - 1
   const wrappers = new Map<number, number>()
-  let growWrapper: number | null = null
-  let entryWrapper: number | null = null
-  if (task) {
-    const imported = module.imports.filter(({ kind }) => kind === EXTERNAL_KIND_FUNCTION)
-    imported.forEach(({ name, typeIndex }, target) => {
-      if (!ABI_IMPORTS.has(name)) return
-      wrappers.set(target, firstFunction + functions.length)
-      functions.push({ kind: 'import', type: typeIndex, name, target })
-    })
-    growWrapper = firstFunction + functions.length
-    functions.push({ kind: 'grow', type: typeOf([I32], [I32]) })
-  }
-  const deferred = task ? module.start : null
-  const entry = module.exports.find(({ name }) => name === admission.entry)
-  if (entry !== undefined) {
-    entryWrapper = firstFunction + functions.length
-    const type = module.functions[entry.index] as number
-    // An entry point may be an imported function; call its metered wrapper then.
-    const charging = (index: number): number => wrappers.get(index) ?? index
-    const start = deferred === null ? null : charging(deferred.index)
-    functions.push({ kind: 'entry', type, target: charging(entry.index), start })
-  }
+  const imported = module.imports.filter(({ kind }) => kind === KIND.function)
+  imported.forEach(({ name, typeIndex: type }, target) => {
+    if (task && ABI_IMPORTS.has(name))
+      wrappers.set(target, addFunction({ kind: 'import', type, name, target }))
+  })
+  const growWrapper = task ? addFunction({ kind: 'grow', type: typeOf([I32], [I32]) }) : null
+  // An entry point may be an imported function; call its metered wrapper then.
+  const metered = (index: number): number => wrappers.get(index) ?? index
+  const start = task && module.start !== null ? metered(module.start) : null
+  const entry = module.exports.find(({ name }) => name === admission.entry)?.index
+  const entryWrapper =
+    entry === undefined
+      ? null
+      : addFunction({ kind: 'entry', type: module.functions[entry]!, target: metered(entry), start })
   const stepwise = resumable || admission.entry === 'step'
   if (stepwise) {
-    functions.push({ kind: 'state-get', type: typeOf([I32], [I64]) })
-    functions.push({ kind: 'state-set', type: typeOf([I32, I64], []) })
+    addFunction({ kind: 'state-get', type: typeOf([I32], [I64]) })
+    addFunction({ kind: 'state-set', type: typeOf([I32, I64], []) })
   }
   internResultTypes(module, types)
 
@@ -105,14 +77,10 @@ export function planInstrumentation(
     module.globals.length + globals.push({ type, mutable, initial }) - 1
   const fuel = addGlobal(I64, MAX_FUEL)
   const stack = addGlobal(I32, BigInt(stackBudget))
-  const startedGlobal = deferred === null ? null : addGlobal(I32)
+  const startedGlobal = start === null ? null : addGlobal(I32)
+  const yieldMarker = firstFunction + functions.length
   const slices = resumable
-    ? {
-        reserve: addGlobal(I64),
-        globalCredit: addGlobal(I64),
-        loopCredit: addGlobal(I64),
-        yieldMarker: firstFunction + functions.length,
-      }
+    ? { reserve: addGlobal(I64), globalCredit: addGlobal(I64), loopCredit: addGlobal(I64), yieldMarker }
     : null
   const savedBytesGlobal = resumable ? addGlobal(I32) : null
   const allGlobals = [...module.globals, ...globals]
@@ -147,8 +115,7 @@ export function internType(types: FunctionType[], params: number[], results: num
   const same = (a: Uint8Array, b: number[]): boolean => a.length === b.length && b.every((x, i) => a[i] === x)
   const found = types.findIndex((type) => same(type.params, params) && same(type.results, results))
   if (found >= 0) return found
-  types.push({ params: Uint8Array.from(params), results: Uint8Array.from(results) })
-  return types.length - 1
+  return types.push({ params: Uint8Array.from(params), results: Uint8Array.from(results) }) - 1
 }
 
 /** Adds a block type for each distinct result list of the functions that return several values. */
@@ -171,9 +138,5 @@ export function createBlockTypeLookup(plan: InstrumentationPlan): (type: Functio
   plan.types.forEach((type, index) => {
     if (type.params.length === 0 && type.results.length > 1) byResults.set(type.results.join(), index)
   })
-  return ({ results }) => {
-    if (results.length === 0) return 0x40 - 0x80
-    if (results.length === 1) return (results[0] as number) - 0x80
-    return byResults.get(results.join()) as number
-  }
+  return ({ results }) => (results.length > 1 ? byResults.get(results.join())! : (results[0] ?? 0x40) - 0x80)
 }

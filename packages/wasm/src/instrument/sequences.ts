@@ -1,8 +1,7 @@
 import type { ByteWriter } from '../binary/writer.ts'
 import { FUEL_COSTS_V1 } from '../opcodes/costs.ts'
-import { NAN_KIND_F32, NAN_KIND_F32X4, NAN_KIND_F64 } from '../opcodes/types.ts'
+import { NAN_KIND_F32, NAN_KIND_F32X4, NAN_KIND_F64, NAN_KIND_F64X2 } from '../opcodes/types.ts'
 import { LENGTH_OPERAND_UNIT } from './edits.ts'
-import type { InstrumentationGlobals, ResumableFuelGlobals, ScratchLocals } from './layout.ts'
 
 /** Opcodes that the pass itself writes. */
 export const OP = {
@@ -31,8 +30,12 @@ export const OP = {
   i32Load16U: 0x2f,
   i32Store: 0x36,
   i64Store: 0x37,
+  memorySize: 0x3f,
+  memoryGrow: 0x40,
   i32Const: 0x41,
   i64Const: 0x42,
+  f32Const: 0x43,
+  f64Const: 0x44,
   i32Eqz: 0x45,
   i32Eq: 0x46,
   i32LtS: 0x48,
@@ -41,6 +44,7 @@ export const OP = {
   i32LeU: 0x4d,
   i64Eqz: 0x50,
   i64LtS: 0x53,
+  i64LeS: 0x57,
   i64LeU: 0x58,
   f32Ge: 0x60,
   f64Ge: 0x66,
@@ -69,94 +73,121 @@ export const EMPTY_BLOCK_TYPE = 0x40
 /** Opens an `if` that resumable/branch-hints.ts marks as unlikely to be taken. */
 export const UNLIKELY_IF_BYTES = [OP.if, EMPTY_BLOCK_TYPE, OP.nop]
 
-const F32_NAN = [0x43, 0x00, 0x00, 0xc0, 0x7f]
-const F64_NAN = [0x44, 0, 0, 0, 0, 0, 0, 0xf8, 0x7f]
-const V128 = [0xfd, 0x0c]
-const F32X4_NAN = [...V128, ...Array.from({ length: 4 }, () => F32_NAN.slice(1)).flat()]
-const F64X2_NAN = [...V128, ...F64_NAN.slice(1), ...F64_NAN.slice(1)]
-const F32X4_EQ = [0xfd, 0x41]
-const F64X2_EQ = [0xfd, 0x47]
-const F32X4_NE = [0xfd, 0x42]
-const F64X2_NE = [0xfd, 0x48]
+const F32_NAN = [0x00, 0x00, 0xc0, 0x7f]
+const F64_NAN = [0, 0, 0, 0, 0, 0, 0xf8, 0x7f]
+const V128_CONST = [0xfd, 0x0c]
 const BITSELECT = [0xfd, 0x52]
 const ANY_TRUE = [0xfd, 0x53]
 
 /**
- * Replaces a NaN on the stack with the canonical NaN. Scalars are tested with x ≥ x: like x = x it is false only for
- * NaN, but on x86 it takes one branch instead of two.
+ * The code for each float type: `nan` pushes the canonical NaN. Given two copies of a value, `select` chooses between that value
+ * and the NaN, and `isNaN` tests it. Scalars are tested with x ≥ x: like x = x it is false only for NaN, but on x86 it takes one
+ * branch instead of two. Vectors are tested with `eq` and `ne`.
  */
-export function emitCanonicalNaN(out: ByteWriter, shape: number, scratch: ScratchLocals): void {
-  const scalar = shape === NAN_KIND_F32 || shape === NAN_KIND_F64
-  const local = shape === NAN_KIND_F32 ? scratch.f32 : shape === NAN_KIND_F64 ? scratch.f64 : scratch.v128
-  out.u8(OP.localTee).u32(local)
-  if (scalar) out.bytes(shape === NAN_KIND_F32 ? F32_NAN : F64_NAN)
-  else out.bytes(shape === NAN_KIND_F32X4 ? F32X4_NAN : F64X2_NAN)
-  out.u8(OP.localGet).u32(local).u8(OP.localGet).u32(local)
-  if (scalar) out.u8(shape === NAN_KIND_F32 ? OP.f32Ge : OP.f64Ge).u8(OP.select)
-  else out.bytes(shape === NAN_KIND_F32X4 ? F32X4_EQ : F64X2_EQ).bytes(BITSELECT)
+const NAN_CODE: Readonly<Record<number, Record<'nan' | 'select' | 'isNaN', number[]>>> = {
+  [NAN_KIND_F32]: {
+    nan: [OP.f32Const, ...F32_NAN],
+    select: [OP.f32Ge, OP.select],
+    isNaN: [OP.f32Ge, OP.i32Eqz],
+  },
+  [NAN_KIND_F64]: {
+    nan: [OP.f64Const, ...F64_NAN],
+    select: [OP.f64Ge, OP.select],
+    isNaN: [OP.f64Ge, OP.i32Eqz],
+  },
+  [NAN_KIND_F32X4]: {
+    nan: [...V128_CONST, ...F32_NAN, ...F32_NAN, ...F32_NAN, ...F32_NAN],
+    select: [0xfd, 0x41, ...BITSELECT],
+    isNaN: [0xfd, 0x42, ...ANY_TRUE],
+  },
+  [NAN_KIND_F64X2]: {
+    nan: [...V128_CONST, ...F64_NAN, ...F64_NAN],
+    select: [0xfd, 0x47, ...BITSELECT],
+    isNaN: [0xfd, 0x48, ...ANY_TRUE],
+  },
+}
+
+/** Replaces a NaN on the stack with the canonical NaN. `local` is a scratch local of the value's type. */
+export function emitCanonicalNaN(out: ByteWriter, kind: number, local: number): void {
+  const { nan, select } = NAN_CODE[kind]!
+  out.op(OP.localTee, local).bytes(nan).op(OP.localGet, local).op(OP.localGet, local).bytes(select)
 }
 
 /** Like {@link emitCanonicalNaN}, but with a branch hinted as unlikely, which keeps the replacement off the hot path. */
-export function emitCanonicalNaNBranch(out: ByteWriter, shape: number, scratch: ScratchLocals): void {
-  const scalar = shape === NAN_KIND_F32 || shape === NAN_KIND_F64
-  const local = shape === NAN_KIND_F32 ? scratch.f32 : shape === NAN_KIND_F64 ? scratch.f64 : scratch.v128
-  out.u8(OP.localTee).u32(local).u8(OP.localGet).u32(local)
-  if (scalar) out.u8(shape === NAN_KIND_F32 ? OP.f32Ge : OP.f64Ge).u8(OP.i32Eqz)
-  else out.bytes(shape === NAN_KIND_F32X4 ? F32X4_NE : F64X2_NE).bytes(ANY_TRUE)
-  out.bytes(UNLIKELY_IF_BYTES)
-  if (scalar) out.bytes(shape === NAN_KIND_F32 ? F32_NAN : F64_NAN)
-  else emitCanonicalNaN(out.u8(OP.localGet).u32(local), shape, scratch)
-  out.u8(OP.localSet).u32(local).u8(OP.end).u8(OP.localGet).u32(local)
+export function emitCanonicalNaNBranch(out: ByteWriter, kind: number, local: number): void {
+  const code = NAN_CODE[kind]!
+  out.op(OP.localTee, local).op(OP.localGet, local).bytes(code.isNaN).bytes(UNLIKELY_IF_BYTES)
+  if (kind === NAN_KIND_F32 || kind === NAN_KIND_F64) out.bytes(code.nan)
+  else emitCanonicalNaN(out.op(OP.localGet, local), kind, local)
+  out.op(OP.localSet, local).u8(OP.end).op(OP.localGet, local)
 }
 
-/**
- * Where the generated code keeps the fuel counter. If `kept` is `global`, the counter is in the fuel global, and each charge also
- * copies it to the local variable with index `local` (−1 for no copy). If `kept` is `local`, the counter is only in that local
- * variable, as inside a loop without calls.
- */
+/** Indices of the globals that the pass adds. */
+export interface InstrumentationGlobals {
+  readonly fuel: number
+  readonly stack: number
+  /** Null unless the task is resumable. In a resumable task, `fuel` holds only the current step's fuel. */
+  readonly slices: ResumableFuelGlobals | null
+}
+
+/** Indices of the i64 globals that the fuel checks of a resumable task use. */
+export interface ResumableFuelGlobals {
+  /** The task's fuel beyond the current step. */
+  readonly reserve: number
+  /** The fuel to refund when the task resumes: to the global counter, and to a loop that counts its fuel in a local. */
+  readonly globalCredit: number
+  readonly loopCredit: number
+  /** Index of a placeholder function. When the task is made resumable, code that suspends the task replaces each call to it. */
+  readonly yieldMarker: number
+}
+
+/** Where the generated code keeps the fuel counter. */
 export interface FuelLocation {
+  readonly globals: InstrumentationGlobals
+  /** The local to which each charge copies the counter, or −1 for no copy. */
   readonly local: number
-  readonly kept: 'global' | 'local'
+  /** Whether the counter is only in the local and not in the fuel global, as inside a loop without calls. */
+  readonly isCached: boolean
 }
 
 /** Writes code that subtracts `cost` from the fuel counter. */
-export function emitFuelCharge(
-  out: ByteWriter,
-  globals: InstrumentationGlobals,
-  cost: number,
-  place: FuelLocation,
-): void {
-  readFuel(out, globals, place)
-  out.u8(OP.i64Const).s32(cost).u8(OP.i64Sub)
-  writeFuel(out, globals, place)
+export function emitFuelCharge(out: ByteWriter, fuel: FuelLocation, cost: number): void {
+  writeFuel(readFuel(out, fuel).u8(OP.i64Const).s32(cost).u8(OP.i64Sub), fuel)
 }
 
-function readFuel(out: ByteWriter, globals: InstrumentationGlobals, place: FuelLocation): void {
-  if (place.kept === 'local') out.u8(OP.localGet).u32(place.local)
-  else out.u8(OP.globalGet).u32(globals.fuel)
+function readFuel(out: ByteWriter, { globals, local, isCached }: FuelLocation): ByteWriter {
+  return isCached ? out.op(OP.localGet, local) : out.op(OP.globalGet, globals.fuel)
 }
 
-function writeFuel(out: ByteWriter, globals: InstrumentationGlobals, place: FuelLocation): void {
-  if (place.kept === 'local') {
-    out.u8(OP.localSet).u32(place.local)
-    return
-  }
-  if (place.local >= 0) out.u8(OP.localTee).u32(place.local)
-  out.u8(OP.globalSet).u32(globals.fuel)
+function writeFuel(out: ByteWriter, { globals, local, isCached }: FuelLocation): void {
+  if (local >= 0) out.op(isCached ? OP.localSet : OP.localTee, local)
+  if (!isCached) out.op(OP.globalSet, globals.fuel)
 }
 
 /** Writes fuel back to the global. */
-export function emitFuelStore(out: ByteWriter, globals: InstrumentationGlobals, local: number): void {
-  out.u8(OP.localGet).u32(local).u8(OP.globalSet).u32(globals.fuel)
+export function emitFuelStore(out: ByteWriter, { globals, local }: FuelLocation): void {
+  out.op(OP.localGet, local).op(OP.globalSet, globals.fuel)
 }
 
 /** Writes code that traps, leaving the fuel global negative, when the task's total fuel is used up. */
-export function emitFuelCheck(out: ByteWriter, globals: InstrumentationGlobals, place: FuelLocation): void {
-  out.u8(OP.localGet).u32(place.local)
-  if (globals.slices !== null) out.u8(OP.globalGet).u32(globals.slices.reserve).u8(OP.i64Add)
+export function emitFuelCheck(out: ByteWriter, fuel: FuelLocation): void {
+  const { slices } = fuel.globals
+  out.op(OP.localGet, fuel.local)
+  if (slices !== null) out.op(OP.globalGet, slices.reserve).u8(OP.i64Add)
   out.u8(OP.i64Const).u8(0).u8(OP.i64LtS).u8(OP.if).u8(EMPTY_BLOCK_TYPE)
-  if (place.kept === 'local') emitFuelStore(out, globals, place.local)
+  if (fuel.isCached) emitFuelStore(out, fuel)
   out.u8(OP.unreachable).u8(OP.end)
+}
+
+/** Writes code that charges `cost`, and traps or suspends the task if the fuel is used up. */
+export function emitLoopHeader(out: ByteWriter, fuel: FuelLocation, cost: number): void {
+  emitFuelCharge(out, fuel, cost)
+  if (fuel.globals.slices === null) emitFuelCheck(out, fuel)
+  else {
+    out.op(OP.localGet, fuel.local).u8(OP.i64Const).u8(0).u8(OP.i64LtS).bytes(UNLIKELY_IF_BYTES)
+    emitYieldPoint(out, fuel, fuel.globals.slices, cost)
+    out.u8(OP.end)
+  }
 }
 
 /**
@@ -166,18 +197,16 @@ export function emitFuelCheck(out: ByteWriter, globals: InstrumentationGlobals, 
  */
 export function emitYieldPoint(
   out: ByteWriter,
-  globals: InstrumentationGlobals,
+  fuel: FuelLocation,
   slices: ResumableFuelGlobals,
   cost: number,
-  place: FuelLocation,
 ): void {
   out.u8(OP.i64Const).s32(cost)
-  if (place.kept === 'local') {
-    out.u8(OP.globalSet).u32(slices.loopCredit)
-    out.u8(OP.globalGet).u32(globals.fuel).u8(OP.localGet).u32(place.local).u8(OP.i64Sub)
-    emitFuelStore(out, globals, place.local)
+  if (fuel.isCached) {
+    out.op(OP.globalSet, slices.loopCredit)
+    emitFuelStore(out.op(OP.globalGet, fuel.globals.fuel).op(OP.localGet, fuel.local).u8(OP.i64Sub), fuel)
   }
-  out.u8(OP.globalSet).u32(slices.globalCredit).u8(OP.call).u32(slices.yieldMarker)
+  out.op(OP.globalSet, slices.globalCredit).op(OP.call, slices.yieldMarker)
 }
 
 export function emitTrapIfTrue(out: ByteWriter): void {
@@ -187,24 +216,17 @@ export function emitTrapIfTrue(out: ByteWriter): void {
 /** Writes code that charges fuel for the length in the local `length`, and traps if the fuel is used up. */
 export function emitFuelChargeForLength(
   out: ByteWriter,
-  globals: InstrumentationGlobals,
-  how: number,
+  fuel: FuelLocation,
+  unit: number,
   length: number,
-  place: FuelLocation,
 ): void {
-  readFuel(out, globals, place)
-  out.u8(OP.localGet).u32(length)
-  if (how === LENGTH_OPERAND_UNIT.pages) {
-    const most = FUEL_COSTS_V1.memoryGrowPages
-    out.u8(OP.i32Const).s32(most).u8(OP.localGet).u32(length).u8(OP.i32Const).s32(most)
-    out.u8(OP.i32LtU).u8(OP.select)
-  }
-  out.u8(OP.i64ExtendU)
-  if (how === LENGTH_OPERAND_UNIT.memoryBytes)
-    out.u8(OP.i64Const).s32(FUEL_COSTS_V1.bulkBytesShift).u8(OP.i64ShrU)
-  else if (how === LENGTH_OPERAND_UNIT.pages)
-    out.u8(OP.i64Const).s32(FUEL_COSTS_V1.memoryGrowPage).u8(OP.i64Mul)
-  out.u8(OP.i64Sub)
-  writeFuel(out, globals, place)
-  emitFuelCheck(out, globals, place)
+  const { memoryGrowPages: maxPages, memoryGrowPage, bulkBytesShift } = FUEL_COSTS_V1
+  readFuel(out, fuel).op(OP.localGet, length)
+  if (unit === LENGTH_OPERAND_UNIT.pages) {
+    out.u8(OP.i32Const).s32(maxPages).op(OP.localGet, length).u8(OP.i32Const).s32(maxPages)
+    out.u8(OP.i32LtU).u8(OP.select).u8(OP.i64ExtendU).u8(OP.i64Const).s32(memoryGrowPage).u8(OP.i64Mul)
+  } else out.u8(OP.i64ExtendU)
+  if (unit === LENGTH_OPERAND_UNIT.memoryBytes) out.u8(OP.i64Const).s32(bulkBytesShift).u8(OP.i64ShrU)
+  writeFuel(out.u8(OP.i64Sub), fuel)
+  emitFuelCheck(out, fuel)
 }

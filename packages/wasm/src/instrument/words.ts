@@ -27,3 +27,8 @@ export function emitWordToValue(out: ByteWriter, type: number, lane: number): vo
   if (type === F32) out.u8(OP.f32ReinterpretI32)
   if (type === F64) out.u8(OP.f64ReinterpretI64)
 }
+
+/** Writes code that pushes a zero of each type. */
+export function emitZeros(out: ByteWriter, types: Iterable<number>): void {
+  for (const type of types) emitWordToValue(out.u8(OP.i64Const).u8(0), type, 0)
+}

@@ -1,28 +1,17 @@
 import type { ByteReader } from '../binary/reader.ts'
 import { refuseModule } from '../errors.ts'
+import { OP } from '../instrument/sequences.ts'
 import { refuseInstruction } from '../opcodes/refused.ts'
-
-/** Instructions that contain a module-level index, which linking must remap. */
-export const OPCODES_WITH_INDEX = {
-  call: 0x10,
-  callIndirect: 0x11,
-  globalGet: 0x23,
-  globalSet: 0x24,
-  memorySize: 0x3f,
-  memoryGrow: 0x40,
-} as const
 
 /** Called for each instruction, before its immediates are read. Returns true if it has read them itself. */
 export type InstructionVisitor = (opcode: number, offset: number) => boolean
 
 /**
  * Iterates over the instructions of a function body, which starts with its local declarations, without validating them.
- *
  * @throws AskeeError `wasm/*` for instructions that no task may contain
  */
 export function walkBody(reader: ByteReader, visit: InstructionVisitor): void {
-  const groups = reader.u32()
-  for (let group = 0; group < groups; group++) {
+  for (let groups = reader.u32(); groups > 0; groups--) {
     reader.u32()
     reader.u8()
   }
@@ -38,69 +27,32 @@ export function walkInstructions(reader: ByteReader, visit: InstructionVisitor):
   }
 }
 
+/** Returns a table by opcode in which the entries of `opcodes` are true. */
+function opcodeSet(...opcodes: number[]): readonly boolean[] {
+  return Array.from({ length: 256 }, (_, opcode) => opcodes.includes(opcode))
+}
+
+const NO_IMMEDIATE = opcodeSet(OP.unreachable, OP.nop, OP.else, OP.end, OP.return, OP.drop, OP.select)
+const ONE_INDEX = opcodeSet(OP.br, OP.brIf, OP.call, OP.memorySize, OP.memoryGrow)
+
 export function skipImmediates(reader: ByteReader, opcode: number, offset: number): void {
-  // Arithmetic, comparisons, conversions; unreachable, nop, else, end, return, drop and select.
-  if (opcode >= 0x45 && opcode <= 0xc4) return
-  if (opcode >= 0x28 && opcode <= 0x3e) {
+  // The range holds arithmetic, comparisons and conversions.
+  if ((opcode >= 0x45 && opcode <= 0xc4) || NO_IMMEDIATE[opcode]) return
+  if ((opcode >= OP.localGet && opcode <= OP.globalSet) || ONE_INDEX[opcode]) reader.u32()
+  else if (opcode === OP.i32Const) reader.s32()
+  else if ((opcode >= OP.i32Load && opcode <= 0x3e) || opcode === OP.callIndirect) {
     reader.u32()
     reader.u32()
-    return
-  }
-  switch (opcode) {
-    case 0x00:
-    case 0x01:
-    case 0x05:
-    case 0x0b:
-    case 0x0f:
-    case 0x1a:
-    case 0x1b:
-      return
-    // Block types are one byte, or a signed number of at most five.
-    case 0x02:
-    case 0x03:
-    case 0x04:
-      while (reader.u8() >= 0x80);
-      return
-    case 0x0c:
-    case 0x0d:
-    case OPCODES_WITH_INDEX.call:
-    case 0x20:
-    case 0x21:
-    case 0x22:
-    case OPCODES_WITH_INDEX.globalGet:
-    case OPCODES_WITH_INDEX.globalSet:
-    case OPCODES_WITH_INDEX.memorySize:
-    case OPCODES_WITH_INDEX.memoryGrow:
-      reader.u32()
-      return
-    case 0x0e:
-      for (let left = reader.u32() + 1; left > 0; left--) reader.u32()
-      return
-    case OPCODES_WITH_INDEX.callIndirect:
-      reader.u32()
-      reader.u32()
-      return
-    case 0x41:
-      reader.s32()
-      return
-    case 0x42:
-      reader.skipS64()
-      return
-    case 0x43:
-      reader.skip(4)
-      return
-    case 0x44:
-      reader.skip(8)
-      return
-    case 0xfc:
-      skipBulk(reader, offset)
-      return
-    case 0xfd:
-      skipVector(reader)
-      return
-    default:
-      refuseInstruction(opcode, offset)
-  }
+  } else if (opcode >= OP.block && opcode <= OP.if) {
+    // A block type is one byte, or a signed number of at most five.
+    while (reader.u8() >= 0x80);
+  } else if (opcode === OP.brTable) for (let left = reader.u32() + 1; left > 0; left--) reader.u32()
+  else if (opcode === OP.i64Const) reader.skipS64()
+  else if (opcode === OP.f32Const) reader.skip(4)
+  else if (opcode === OP.f64Const) reader.skip(8)
+  else if (opcode === 0xfc) skipBulk(reader, offset)
+  else if (opcode === 0xfd) skipVector(reader)
+  else refuseInstruction(opcode, offset)
 }
 
 function skipBulk(reader: ByteReader, offset: number): void {
@@ -114,14 +66,11 @@ function skipBulk(reader: ByteReader, offset: number): void {
 
 function skipVector(reader: ByteReader): void {
   const opcode = reader.u32()
-  if (opcode <= 11 || opcode === 92 || opcode === 93) {
+  const isLaneAccess = opcode >= 84 && opcode <= 91
+  if (opcode <= 11 || opcode === 92 || opcode === 93 || isLaneAccess) {
     reader.u32()
     reader.u32()
-  } else if (opcode === 12 || opcode === 13) reader.skip(16)
-  else if (opcode >= 21 && opcode <= 34) reader.u8()
-  else if (opcode >= 84 && opcode <= 91) {
-    reader.u32()
-    reader.u32()
-    reader.u8()
   }
+  if (opcode === 12 || opcode === 13) reader.skip(16)
+  else if ((opcode >= 21 && opcode <= 34) || isLaneAccess) reader.u8()
 }

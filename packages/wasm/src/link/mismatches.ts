@@ -4,7 +4,8 @@ import { ByteWriter } from '../binary/writer.ts'
 import { OP } from '../instrument/sequences.ts'
 import { emitWordToValue } from '../instrument/words.ts'
 import { lowerSections } from '../lower/sections.ts'
-import { type FunctionType, SECTION_ID } from '../module/model.ts'
+import { encodeBodies } from '../module/extend.ts'
+import { type FunctionType, SECTION_ID, typeOfFunction } from '../module/model.ts'
 import { I32, I64 } from '../opcodes/types.ts'
 
 /** Name prefix of the trapping stubs to which wasm-ld redirects calls with a wrong signature. */
@@ -22,7 +23,7 @@ const MAX_NAME_BYTES = 1 << 20
  */
 export function repairCallSignatures(bytes: Uint8Array): { module: Uint8Array; unrepaired: string[] } {
   const { module } = lowerSections(bytes)
-  const typeOf = (index: number) => module.types[module.functions[index] as number] as FunctionType
+  const typeOf = (index: number) => typeOfFunction(module, index)!
   const exported = new Map(module.exports.map(({ name, index }) => [name, index]))
   const bodies = new Map<number, Uint8Array>()
   const unrepaired = new Set<string>()
@@ -34,24 +35,14 @@ export function repairCallSignatures(bytes: Uint8Array): { module: Uint8Array; u
     if (body === undefined) unrepaired.add(name)
     else bodies.set(stub, body)
   }
-  const code = new ByteWriter(bytes.byteLength).u32(module.bodies.length)
-  module.bodies.forEach(({ start, end }, at) => {
-    const body = bodies.get(module.importedFunctions + at) ?? module.bytes.subarray(start, end)
-    code.u32(body.byteLength).bytes(body)
-  })
-  return {
-    module: withSections(bytes, new Map([[SECTION_ID.code, code.view()]])),
-    unrepaired: [...unrepaired],
-  }
+  const code = encodeBodies(module, bodies, new ByteWriter(bytes.byteLength).u32(module.bodies.length))
+  return { module: withSections(bytes, new Map([[SECTION_ID.code, code]])), unrepaired: [...unrepaired] }
 }
 
 /** Encodes a function of type `declared` that calls `target`. Returns undefined if a float would have to be converted. */
 function forward(declared: FunctionType, real: FunctionType, target: number): Uint8Array | undefined {
   const out = new ByteWriter().u8(0)
-  /**
-   * Writes code that converts the value on the stack from type `from` to type `to`. An undefined type stands for a missing value.
-   * Returns false if the conversion is not supported.
-   */
+  /** Converts the value on the stack, or returns false if that is not supported. An undefined type means a missing value. */
   const convert = (from: number | undefined, to: number | undefined): boolean => {
     if (from === to) return true
     if (to === undefined) out.u8(OP.drop)
@@ -62,10 +53,10 @@ function forward(declared: FunctionType, real: FunctionType, target: number): Ui
     return true
   }
   for (const [local, type] of real.params.entries()) {
-    if (local < declared.params.length) out.u8(OP.localGet).u32(local)
+    if (local < declared.params.length) out.op(OP.localGet, local)
     if (!convert(declared.params[local], type)) return undefined
   }
-  out.u8(OP.call).u32(target)
+  out.op(OP.call, target)
   return convert(real.results[0], declared.results[0]) ? out.u8(OP.end).view() : undefined
 }
 

@@ -3,7 +3,7 @@ import { ByteWriter } from '../binary/writer.ts'
 import { refuseModule } from '../errors.ts'
 import { OP } from '../instrument/sequences.ts'
 import { skipImmediates } from '../link/instructions.ts'
-import { readLoweredType } from './types.ts'
+import { EXTENSION_OP, readLoweredType } from './instructions.ts'
 
 /** The result of evaluating a constant expression: one equivalent instruction, and the value if that is an integer. */
 export interface FoldedConstant {
@@ -11,7 +11,6 @@ export interface FoldedConstant {
   readonly value?: bigint
 }
 
-const REF_NULL = 0xd0
 const ARITHMETIC: ReadonlyMap<number, (a: bigint, b: bigint) => FoldedConstant> = new Map([
   [0x6a, (a, b) => integer(OP.i32Const, a + b)],
   [0x6b, (a, b) => integer(OP.i32Const, a - b)],
@@ -38,7 +37,7 @@ export function foldConstant(reader: ByteReader, globals: readonly FoldedConstan
       const [b, a] = [stack.pop()?.value ?? invalid(), stack.pop()?.value ?? invalid()]
       stack.push(apply(a, b))
     } else if (opcode === OP.globalGet) stack.push(globals[reader.u32()] ?? invalid())
-    else if (opcode === REF_NULL) {
+    else if (opcode === EXTENSION_OP.refNull) {
       readLoweredType(reader)
       stack.push(integer(OP.i64Const, 0n))
     } else {

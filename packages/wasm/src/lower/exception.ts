@@ -1,5 +1,5 @@
 import type { ByteWriter } from '../binary/writer.ts'
-import { refuseModule } from '../errors.ts'
+import { refuseMissing, refuseModule } from '../errors.ts'
 import { emitTrapIfTrue, OP } from '../instrument/sequences.ts'
 import { emitValueToWord, emitWordToValue } from '../instrument/words.ts'
 import { F32, I32, V128 } from '../opcodes/types.ts'
@@ -10,10 +10,7 @@ import { F32, I32, V128 } from '../opcodes/types.ts'
  */
 const EXITED = 1
 const FIRST_TAG = 2
-/**
- * Maximum number of values in one exception. The limit bounds the size of the code for throws and handlers. In practice,
- * compilers throw a single pointer.
- */
+/** Maximum number of values in one exception, which bounds the code for throws and handlers. Compilers throw one pointer. */
 const MAX_WORDS = 16
 
 /**
@@ -42,14 +39,14 @@ export class PendingException {
   raise(out: ByteWriter, tag: number): void {
     for (const [index, type] of [...this.#typesOf(tag).entries()].reverse()) {
       emitValueToWord(out, type, 0)
-      out.u8(OP.globalSet).u32(this.flag + 1 + index)
+      out.op(OP.globalSet, this.flag + 1 + index)
     }
     this.#setFlag(out, tag + FIRST_TAG)
   }
 
   /** Writes code that tests whether an exception with this tag is pending. A null tag matches any exception. */
   matches(out: ByteWriter, tag: number | null): void {
-    out.u8(OP.globalGet).u32(this.flag).u8(OP.i32Const)
+    out.op(OP.globalGet, this.flag).u8(OP.i32Const)
     if (tag === null) out.s32(EXITED).u8(OP.i32GtU)
     else out.s32(tag + FIRST_TAG).u8(OP.i32Eq)
   }
@@ -58,16 +55,12 @@ export class PendingException {
   receive(out: ByteWriter, tag: number | null, withReference: boolean): void {
     const types = tag === null ? [] : this.#typesOf(tag)
     for (const [index, type] of types.entries())
-      emitWordToValue(out.u8(OP.globalGet).u32(this.flag + 1 + index), type, 0)
+      emitWordToValue(out.op(OP.globalGet, this.flag + 1 + index), type, 0)
     if (withReference) {
       this.#expectReferences()
-      out.u8(OP.globalGet).u32(this.flag).u8(OP.i64ExtendU).u8(OP.i64Const).s32(32).u8(OP.i64Shl)
-      out
-        .u8(OP.globalGet)
-        .u32(this.flag + 1)
-        .u8(OP.i32WrapI64)
-        .u8(OP.i64ExtendU)
-        .u8(OP.i64Or)
+      out.op(OP.globalGet, this.flag).u8(OP.i64ExtendU).u8(OP.i64Const).s32(32).u8(OP.i64Shl)
+      out.op(OP.globalGet, this.flag + 1)
+      out.u8(OP.i32WrapI64).u8(OP.i64ExtendU).u8(OP.i64Or)
     }
     this.#setFlag(out, 0)
   }
@@ -75,13 +68,9 @@ export class PendingException {
   /** Writes code that pops an exception reference and makes it the pending exception. A null reference traps. */
   raiseReference(out: ByteWriter): void {
     this.#expectReferences()
-    out
-      .u8(OP.globalSet)
-      .u32(this.flag + 1)
-      .u8(OP.globalGet)
-      .u32(this.flag + 1)
-    out.u8(OP.i64Const).s32(32).u8(OP.i64ShrU).u8(OP.i32WrapI64).u8(OP.globalSet).u32(this.flag)
-    emitTrapIfTrue(out.u8(OP.globalGet).u32(this.flag).u8(OP.i32Eqz))
+    out.op(OP.globalSet, this.flag + 1).op(OP.globalGet, this.flag + 1)
+    out.u8(OP.i64Const).s32(32).u8(OP.i64ShrU).u8(OP.i32WrapI64).op(OP.globalSet, this.flag)
+    emitTrapIfTrue(out.op(OP.globalGet, this.flag).u8(OP.i32Eqz))
   }
 
   /**
@@ -90,26 +79,26 @@ export class PendingException {
    */
   save(out: ByteWriter, local: number): void {
     for (let index = 0; index <= this.words; index++) {
-      out.u8(OP.globalGet).u32(this.flag + index)
+      out.op(OP.globalGet, this.flag + index)
       if (index === 0) out.u8(OP.i64ExtendU)
-      out.u8(OP.localSet).u32(local + index)
+      out.op(OP.localSet, local + index)
     }
   }
 
   raiseSaved(out: ByteWriter, local: number): void {
     for (let index = 0; index <= this.words; index++) {
-      out.u8(OP.localGet).u32(local + index)
+      out.op(OP.localGet, local + index)
       if (index === 0) out.u8(OP.i32WrapI64)
-      out.u8(OP.globalSet).u32(this.flag + index)
+      out.op(OP.globalSet, this.flag + index)
     }
   }
 
   #setFlag(out: ByteWriter, value: number): void {
-    out.u8(OP.i32Const).s32(value).u8(OP.globalSet).u32(this.flag)
+    out.u8(OP.i32Const).s32(value).op(OP.globalSet, this.flag)
   }
 
   #typesOf(tag: number): Uint8Array {
-    return this.#tags[tag] ?? refuseModule('wasm/invalid', 0, `tag ${tag}, which does not exist,`)
+    return this.#tags[tag] ?? refuseMissing(0, `tag ${tag}`)
   }
 
   #expectReferences(): void {

@@ -1,16 +1,16 @@
 import { ByteReader } from '../binary/reader.ts'
 import { ByteWriter } from '../binary/writer.ts'
-import { refuseModule } from '../errors.ts'
+import { refuseMissing, refuseModule } from '../errors.ts'
 import { EMPTY_BLOCK_TYPE, OP } from '../instrument/sequences.ts'
-import { emitWordToValue } from '../instrument/words.ts'
-import { ADMISSION_LIMITS } from '../limits.ts'
+import { emitZeros } from '../instrument/words.ts'
+import { ADMISSION_LIMITS as LIMITS } from '../limits.ts'
 import { walkInstructions } from '../link/instructions.ts'
-import type { FunctionType, Module } from '../module/model.ts'
+import { type Module, NO_TYPES, typeOfFunction } from '../module/model.ts'
 import { I64 } from '../opcodes/types.ts'
 import type { PendingException } from './exception.ts'
 import {
   type CatchClause,
-  EXCEPTION_AND_REF_OPCODES,
+  EXTENSION_OP,
   readBlockType,
   readCatchClauses,
   readLocalGroups,
@@ -37,8 +37,6 @@ interface Scope {
   /** In a legacy handler, the first of the locals that hold its exception. */
   saved: number
 }
-
-const NONE = new Uint8Array(0)
 
 /**
  * Rewrites function bodies so that they use no exception or reference instructions.
@@ -67,7 +65,7 @@ export class FunctionLowerer {
   /** Appends the body of the function `index`, with its length. @throws AskeeError `wasm/*` */
   write(out: ByteWriter, index: number): void {
     const { module, throwing } = this.#context
-    const { params, results } = module.types[module.functions[index] as number] as FunctionType
+    const { params, results } = typeOfFunction(module, index)!
     const { start, end } = module.bodies[index - module.importedFunctions]!
     const [reader, code] = [this.#reader, this.#code]
     Object.assign(reader, { pos: start, end })
@@ -81,42 +79,33 @@ export class FunctionLowerer {
     const mayThrow = throwing.direct(index)
     if (mayThrow) {
       this.#open(OP.block)
-      this.#open(OP.block, this.#context.blockType(NONE, results))
+      this.#open(OP.block, this.#context.blockType(NO_TYPES, results))
     }
-    this.#scopes.push({
-      label: this.#depth,
-      handler: mayThrow ? 1 : -1,
-      kind: 'plain',
-      catches: [],
-      saved: 0,
-    })
+    this.#pushPlainScope(mayThrow ? 1 : -1)
     walkInstructions(reader, this.#visit)
     if (this.#scopes.length > 0) refuseModule('wasm/malformed', end, 'function without its end')
     if (mayThrow) {
-      code.u8(OP.return).u8(OP.end)
-      for (const type of results) emitWordToValue(code.u8(OP.i64Const).u8(0), type, 0)
+      emitZeros(code.u8(OP.return).u8(OP.end), results)
       code.u8(OP.end)
     }
     if (this.#locals > declared) groups.push({ count: this.#locals - declared, type: I64 })
     const header = new ByteWriter(groups.length * 6 + 8).u32(groups.length)
     for (const { count, type } of groups) header.u32(count).u8(type)
-    out
-      .u32(header.length + code.length)
-      .bytes(header.view())
-      .bytes(code.view())
-    if (out.length > ADMISSION_LIMITS.moduleBytes)
+    out.u32(header.length + code.length)
+    out.bytes(header.view()).bytes(code.view())
+    if (out.length > LIMITS.moduleBytes)
       refuseModule('wasm/too-large', start, 'module whose code grows too much')
   }
 
+  #pushPlainScope(handler: number): void {
+    this.#scopes.push({ label: this.#depth, handler, kind: 'plain', catches: [], saved: 0 })
+  }
+
   readonly #visit = (opcode: number, offset: number): boolean => {
-    if (
-      opcode > EXCEPTION_AND_REF_OPCODES.tryTable &&
-      opcode !== EXCEPTION_AND_REF_OPCODES.refNull &&
-      opcode !== EXCEPTION_AND_REF_OPCODES.refIsNull
-    )
-      return false
+    const { tryTable, refNull, refIsNull } = EXTENSION_OP
+    if (opcode > tryTable && opcode !== refNull && opcode !== refIsNull) return false
     this.#code.range(this.#reader.bytes, this.#copied, offset)
-    if (this.#code.length > ADMISSION_LIMITS.bodyBytes)
+    if (this.#code.length > LIMITS.bodyBytes)
       refuseModule('wasm/too-large', offset, 'function body that grows too much')
     const isReplaced = this.#control(opcode) || this.#exception(opcode) || this.#reference(opcode)
     this.#copied = isReplaced ? this.#reader.pos : offset
@@ -131,7 +120,7 @@ export class FunctionLowerer {
       case OP.if: {
         const { handler } = this.#scope(0)
         this.#open(opcode, readBlockType(reader))
-        this.#scopes.push({ label: this.#depth, handler, kind: 'plain', catches: [], saved: 0 })
+        this.#pushPlainScope(handler)
         return true
       }
       case OP.end:
@@ -142,7 +131,7 @@ export class FunctionLowerer {
         this.#branch(code.u8(opcode), this.#scope(reader.u32()).label)
         return true
       case OP.brTable: {
-        const count = reader.count(ADMISSION_LIMITS.branchTargets, 'branch targets')
+        const count = reader.count(LIMITS.branchTargets, 'branch targets')
         code.u8(opcode).u32(count)
         for (let index = 0; index <= count; index++) this.#branch(code, this.#scope(reader.u32()).label)
         return true
@@ -154,7 +143,7 @@ export class FunctionLowerer {
         code.u8(opcode).u32(index)
         if (opcode === OP.callIndirect) code.u32(reader.u32())
         if (opcode === OP.call ? throwing.direct(index) : throwing.indirect(index)) {
-          this.#branch(code.u8(OP.globalGet).u32(pending.flag).u8(OP.brIf), this.#scope(0).handler)
+          this.#branch(code.op(OP.globalGet, pending.flag).u8(OP.brIf), this.#scope(0).handler)
         }
         return true
       }
@@ -167,27 +156,24 @@ export class FunctionLowerer {
     const [reader, code] = [this.#reader, this.#code]
     const { pending } = this.#context
     switch (opcode) {
-      case EXCEPTION_AND_REF_OPCODES.try:
-      case EXCEPTION_AND_REF_OPCODES.tryTable:
-        this.#try(
-          readBlockType(reader),
-          opcode === EXCEPTION_AND_REF_OPCODES.try ? [] : readCatchClauses(reader),
-        )
+      case EXTENSION_OP.try:
+      case EXTENSION_OP.tryTable:
+        this.#try(readBlockType(reader), opcode === EXTENSION_OP.try ? [] : readCatchClauses(reader))
         return true
-      case EXCEPTION_AND_REF_OPCODES.catch:
-      case EXCEPTION_AND_REF_OPCODES.catchAll:
-        this.#catch(opcode === EXCEPTION_AND_REF_OPCODES.catch ? reader.u32() : null)
+      case EXTENSION_OP.catch:
+      case EXTENSION_OP.catchAll:
+        this.#catch(opcode === EXTENSION_OP.catch ? reader.u32() : null)
         return true
-      case EXCEPTION_AND_REF_OPCODES.delegate:
+      case EXTENSION_OP.delegate:
         this.#end(reader.u32())
         return true
-      case EXCEPTION_AND_REF_OPCODES.throw:
+      case EXTENSION_OP.throw:
         pending.raise(code, reader.u32())
         break
-      case EXCEPTION_AND_REF_OPCODES.throwRef:
+      case EXTENSION_OP.throwRef:
         pending.raiseReference(code)
         break
-      case EXCEPTION_AND_REF_OPCODES.rethrow: {
+      case EXTENSION_OP.rethrow: {
         const { kind, saved } = this.#scope(reader.u32())
         if (kind !== 'catch') refuseModule('wasm/invalid', reader.pos, 'rethrow outside a handler')
         pending.raiseSaved(code, saved)
@@ -201,20 +187,17 @@ export class FunctionLowerer {
   }
 
   #reference(opcode: number): boolean {
-    if (opcode === EXCEPTION_AND_REF_OPCODES.typedSelect) this.#code.u8(OP.select)
-    else if (opcode === EXCEPTION_AND_REF_OPCODES.refNull) this.#code.u8(OP.i64Const).u8(0)
-    else if (opcode === EXCEPTION_AND_REF_OPCODES.refIsNull) this.#code.u8(OP.i64Eqz)
+    if (opcode === EXTENSION_OP.typedSelect) this.#code.u8(OP.select)
+    else if (opcode === EXTENSION_OP.refNull) this.#code.u8(OP.i64Const).u8(0)
+    else if (opcode === EXTENSION_OP.refIsNull) this.#code.u8(OP.i64Eqz)
     return skipExtensionImmediates(this.#reader, opcode)
   }
 
-  /**
-   * Opens a `try` as two nested blocks. Branches to the `try` target the outer block, and its handlers follow the inner
-   * block.
-   */
+  /** Opens a `try` as two nested blocks. Branches to the `try` target the outer one, and its handlers follow the inner one. */
   #try(blockType: number, catches: readonly CatchClause[]): void {
-    const params = this.#context.module.types[blockType]?.params ?? NONE
+    const params = this.#context.module.types[blockType]?.params ?? NO_TYPES
     this.#open(OP.block, blockType)
-    this.#open(OP.block, this.#context.blockType(params, NONE))
+    this.#open(OP.block, this.#context.blockType(params, NO_TYPES))
     this.#scopes.push({ label: this.#depth - 1, handler: this.#depth, kind: 'try', catches, saved: 0 })
   }
 
@@ -266,19 +249,13 @@ export class FunctionLowerer {
   }
 
   #scope(label: number): Scope {
-    const scope = this.#scopes[this.#scopes.length - 1 - label]
-    return scope ?? refuseModule('wasm/invalid', this.#reader.pos, `label ${label}, which does not exist,`)
+    return this.#scopes[this.#scopes.length - 1 - label] ?? refuseMissing(this.#reader.pos, `label ${label}`)
   }
 
   #open(opcode: number, blockType = EMPTY_BLOCK_TYPE - 0x80): void {
     this.#code.u8(opcode).s32(blockType)
-    if (++this.#depth > ADMISSION_LIMITS.nesting) {
-      refuseModule(
-        'wasm/too-large',
-        this.#reader.pos,
-        `blocks nested deeper than ${ADMISSION_LIMITS.nesting}`,
-      )
-    }
+    if (++this.#depth > LIMITS.nesting)
+      refuseModule('wasm/too-large', this.#reader.pos, `blocks nested deeper than ${LIMITS.nesting}`)
   }
 
   #close(): void {

@@ -2,10 +2,11 @@ import type { ByteReader } from '../binary/reader.ts'
 import { refuseModule } from '../errors.ts'
 import { EMPTY_BLOCK_TYPE, OP } from '../instrument/sequences.ts'
 import { ADMISSION_LIMITS } from '../limits.ts'
-import { readLoweredType } from './types.ts'
+import { refuseType } from '../opcodes/refused.ts'
+import { I64, isValueType } from '../opcodes/types.ts'
 
 /** Instructions of the exception handling and reference types proposals. The first six are the legacy encoding. */
-export const EXCEPTION_AND_REF_OPCODES = {
+export const EXTENSION_OP = {
   try: 0x06,
   catch: 0x07,
   throw: 0x08,
@@ -26,6 +27,19 @@ export interface CatchClause {
   /** Whether the label also receives a reference to the exception. */
   readonly withReference: boolean
   readonly label: number
+}
+
+/** Encodings of the heap types `exn`, `noexn`, `extern` and `noextern`. A task's external references are always null. */
+const HEAP_TYPES: ReadonlySet<number> = new Set([0x69, 0x74, 0x6f, 0x72])
+/** Prefix bytes of the reference types `(ref null T)` and `(ref T)`. */
+const LONG_FORMS: ReadonlySet<number> = new Set([0x63, 0x64])
+
+/** Reads a value type and returns the type that replaces it. A reference becomes an i64, in which 0 is null. */
+export function readLoweredType(reader: ByteReader): number {
+  const offset = reader.pos
+  const byte = reader.u8()
+  if (isValueType(byte)) return byte
+  return HEAP_TYPES.has(LONG_FORMS.has(byte) ? reader.u8() : byte) ? I64 : refuseType(byte, offset)
 }
 
 export function readLocalGroups(reader: ByteReader): { count: number; type: number }[] {
@@ -54,31 +68,29 @@ export function skipExtensionImmediates(reader: ByteReader, opcode: number): boo
     case OP.block:
     case OP.loop:
     case OP.if:
-    case EXCEPTION_AND_REF_OPCODES.try:
+    case EXTENSION_OP.try:
+    case EXTENSION_OP.tryTable:
       readBlockType(reader)
+      if (opcode === EXTENSION_OP.tryTable) readCatchClauses(reader)
       return true
-    case EXCEPTION_AND_REF_OPCODES.tryTable:
-      readBlockType(reader)
-      readCatchClauses(reader)
-      return true
-    case EXCEPTION_AND_REF_OPCODES.catch:
-    case EXCEPTION_AND_REF_OPCODES.throw:
-    case EXCEPTION_AND_REF_OPCODES.rethrow:
-    case EXCEPTION_AND_REF_OPCODES.delegate:
+    case EXTENSION_OP.catch:
+    case EXTENSION_OP.throw:
+    case EXTENSION_OP.rethrow:
+    case EXTENSION_OP.delegate:
       reader.u32()
       return true
-    case EXCEPTION_AND_REF_OPCODES.typedSelect:
+    case EXTENSION_OP.typedSelect:
       if (reader.u32() !== 1) refuseModule('wasm/invalid', reader.pos - 1, 'select of several values')
       readLoweredType(reader)
       return true
-    case EXCEPTION_AND_REF_OPCODES.refNull:
+    case EXTENSION_OP.refNull:
       readLoweredType(reader)
       return true
     default:
       return (
-        opcode === EXCEPTION_AND_REF_OPCODES.catchAll ||
-        opcode === EXCEPTION_AND_REF_OPCODES.throwRef ||
-        opcode === EXCEPTION_AND_REF_OPCODES.refIsNull
+        opcode === EXTENSION_OP.catchAll ||
+        opcode === EXTENSION_OP.throwRef ||
+        opcode === EXTENSION_OP.refIsNull
       )
   }
 }

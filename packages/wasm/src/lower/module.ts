@@ -1,7 +1,7 @@
 import { ByteWriter } from '../binary/writer.ts'
 import { EMPTY_BLOCK_TYPE, emitTrapIfTrue, OP } from '../instrument/sequences.ts'
 import { extendModule } from '../module/extend.ts'
-import { EXTERNAL_KIND_FUNCTION, type FunctionType, type Module } from '../module/model.ts'
+import { type FunctionType, KIND, type Module, signatureKey, typeOfFunction } from '../module/model.ts'
 import { I32, I64 } from '../opcodes/types.ts'
 import { PendingException } from './exception.ts'
 import { FunctionLowerer } from './function.ts'
@@ -34,7 +34,7 @@ export function lowerCode({ module, tags }: PartlyLoweredModule, exits: readonly
   const typeIndices = new Map<string, number>()
   const blockType = (params: Uint8Array, results: Uint8Array): number => {
     if (params.length === 0 && results.length <= 1) return (results[0] ?? EMPTY_BLOCK_TYPE) - 0x80
-    const key = `${params}>${results}`
+    const key = signatureKey({ params, results })
     if (!typeIndices.has(key)) typeIndices.set(key, module.types.length + types.push({ params, results }) - 1)
     return typeIndices.get(key) as number
   }
@@ -53,9 +53,9 @@ export function lowerCode({ module, tags }: PartlyLoweredModule, exits: readonly
     types,
     globals: [I32, ...new Array<number>(pending.words).fill(I64)],
     exports: module.exports.map((one) =>
-      one.kind === EXTERNAL_KIND_FUNCTION ? { ...one, index: guarded(one.index) } : one,
+      one.kind === KIND.function ? { ...one, index: guarded(one.index) } : one,
     ),
-    ...(module.start === null ? {} : { start: guarded(module.start.index) }),
+    ...(module.start === null ? {} : { start: guarded(module.start) }),
     functions,
     code: code.view(),
   })
@@ -63,10 +63,9 @@ export function lowerCode({ module, tags }: PartlyLoweredModule, exits: readonly
 
 /** Encodes a wrapper for an entry point, which traps if the function ends with an uncaught exception. */
 function entryBody(module: Module, index: number, pending: PendingException): Uint8Array {
-  const { params } = module.types[module.functions[index] as number] as FunctionType
   const out = new ByteWriter(32).u8(0)
-  for (const local of params.keys()) out.u8(OP.localGet).u32(local)
-  pending.matches(out.u8(OP.call).u32(index), null)
+  for (const local of typeOfFunction(module, index)!.params.keys()) out.op(OP.localGet, local)
+  pending.matches(out.op(OP.call, index), null)
   emitTrapIfTrue(out)
   return out.u8(OP.end).view()
 }

@@ -3,11 +3,11 @@ import { iterateSections, withSections } from '../binary/sections.ts'
 import { ByteWriter } from '../binary/writer.ts'
 import { refuseModule } from '../errors.ts'
 import { OP } from '../instrument/sequences.ts'
-import { ADMISSION_LIMITS } from '../limits.ts'
-import { assertModuleSize, decodeModule, readHeader } from '../module/decode.ts'
-import { type Module, SECTION_ID } from '../module/model.ts'
+import { ADMISSION_LIMITS as LIMITS } from '../limits.ts'
+import { decodeModule, readHeader } from '../module/decode.ts'
+import { KIND, type Module, SECTION_ID } from '../module/model.ts'
 import { type FoldedConstant, foldConstant } from './constants.ts'
-import { readLoweredType } from './types.ts'
+import { readLoweredType } from './instructions.ts'
 
 /** A module in which only the function bodies may still use exceptions and references. */
 export interface PartlyLoweredModule {
@@ -16,20 +16,14 @@ export interface PartlyLoweredModule {
   readonly tags: readonly Uint8Array[]
 }
 
-const TAG_SECTION = 13
-const EXTERNAL_TAG = 4
 const FUNCTION_TYPE = 0x60
 
 /** Rewrites one entry of a section, or returns false to drop it. */
 type Rewrite = (reader: ByteReader, out: ByteWriter) => unknown
 
-/**
- * Removes tags, replaces reference types and evaluates extended constants, in everything but the code.
- * @throws AskeeError `wasm/*`
- */
+/** Removes tags, replaces reference types and evaluates extended constants, in everything but the code. */
 export function lowerSections(bytes: Uint8Array): PartlyLoweredModule {
-  assertModuleSize(bytes)
-  readHeader(new ByteReader(bytes))
+  readHeader(bytes)
   const globals: FoldedConstant[] = []
   const tagTypes: number[] = []
   const constant = (reader: ByteReader, out: ByteWriter): FoldedConstant => {
@@ -37,19 +31,15 @@ export function lowerSections(bytes: Uint8Array): PartlyLoweredModule {
     out.bytes(folded.code).u8(OP.end)
     return folded
   }
+  const lowerGlobal: Rewrite = (reader, out) =>
+    globals.push(constant(reader, out.u8(readLoweredType(reader)).u8(reader.u8())))
   const rewrites: Readonly<Record<number, readonly [limit: number, rewrite: Rewrite]>> = {
-    [SECTION_ID.type]: [ADMISSION_LIMITS.types, lowerType],
-    [TAG_SECTION]: [ADMISSION_LIMITS.types, (reader) => tagTypes.push(reader.u8() === 0 ? reader.u32() : -1)],
-    [SECTION_ID.global]: [
-      ADMISSION_LIMITS.globals,
-      (reader, out) => globals.push(constant(reader, out.u8(readLoweredType(reader)).u8(reader.u8()))),
-    ],
-    [SECTION_ID.export]: [ADMISSION_LIMITS.exports, keepExport],
-    [SECTION_ID.element]: [
-      ADMISSION_LIMITS.elementSegments,
-      (reader, out) => lowerElements(reader, out, constant),
-    ],
-    [SECTION_ID.data]: [ADMISSION_LIMITS.dataSegments, (reader, out) => lowerData(reader, out, constant)],
+    [SECTION_ID.type]: [LIMITS.types, lowerType],
+    [SECTION_ID.tag]: [LIMITS.types, (reader) => tagTypes.push(reader.u8() === 0 ? reader.u32() : -1)],
+    [SECTION_ID.global]: [LIMITS.globals, lowerGlobal],
+    [SECTION_ID.export]: [LIMITS.exports, keepExport],
+    [SECTION_ID.element]: [LIMITS.elementSegments, (reader, out) => lowerElements(reader, out, constant)],
+    [SECTION_ID.data]: [LIMITS.dataSegments, (reader, out) => lowerData(reader, out, constant)],
   }
   const contents = new Map<number, Uint8Array | null>()
   for (const { id, offset, start, end } of iterateSections(bytes)) {
@@ -58,12 +48,10 @@ export function lowerSections(bytes: Uint8Array): PartlyLoweredModule {
     if (contents.has(id)) refuseModule('wasm/malformed', offset, `section ${id} twice`)
     contents.set(id, rewriteEntries(new ByteReader(bytes, start, end), limit, rewrite))
   }
-  const module = decodeModule(withSections(bytes, contents.set(TAG_SECTION, null)))
-  const tags = tagTypes.map(
-    (type) =>
-      module.types[type]?.params ?? refuseModule('wasm/invalid', 0, `tag of the unknown type ${type}`),
-  )
-  return { module, tags }
+  const module = decodeModule(withSections(bytes, contents.set(SECTION_ID.tag, null)))
+  const paramsOf = (type: number): Uint8Array =>
+    module.types[type]?.params ?? refuseModule('wasm/invalid', 0, `tag of the unknown type ${type}`)
+  return { module, tags: tagTypes.map(paramsOf) }
 }
 
 function rewriteEntries(reader: ByteReader, limit: number, rewrite: Rewrite): Uint8Array {
@@ -80,16 +68,16 @@ function lowerType(reader: ByteReader, out: ByteWriter): void {
   if (reader.u8() !== FUNCTION_TYPE) refuseModule('wasm/gc', reader.pos - 1, 'type that is not a function')
   out.u8(FUNCTION_TYPE)
   for (const what of ['parameters', 'results']) {
-    const count = reader.count(ADMISSION_LIMITS.params, what)
+    const count = reader.count(LIMITS.params, what)
     out.u32(count)
     for (let index = 0; index < count; index++) out.u8(readLoweredType(reader))
   }
 }
 
 function keepExport(reader: ByteReader, out: ByteWriter): boolean {
-  const [name, kind, index] = [reader.name(ADMISSION_LIMITS.nameBytes), reader.u8(), reader.u32()]
-  if (kind !== EXTERNAL_TAG) out.name(name).u8(kind).u32(index)
-  return kind !== EXTERNAL_TAG
+  const [name, kind, index] = [reader.name(LIMITS.nameBytes), reader.u8(), reader.u32()]
+  if (kind !== KIND.tag) out.name(name).u8(kind).u32(index)
+  return kind !== KIND.tag
 }
 
 function lowerElements(reader: ByteReader, out: ByteWriter, constant: Rewrite): void {
@@ -100,7 +88,7 @@ function lowerElements(reader: ByteReader, out: ByteWriter, constant: Rewrite): 
   const start = reader.pos
   if ((flags & 3) !== 0) reader.u8()
   // An item is a function index, or `ref.func` or `ref.null` with its immediate and `end`.
-  const numbers = reader.count(ADMISSION_LIMITS.elementItems, 'elements') * ((flags & 4) === 0 ? 1 : 3)
+  const numbers = reader.count(LIMITS.elementItems, 'elements') * ((flags & 4) === 0 ? 1 : 3)
   for (let index = 0; index < numbers; index++) {
     if ((flags & 4) !== 0 && index % 3 === 0) reader.u8()
     else reader.u32()

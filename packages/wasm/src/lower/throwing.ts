@@ -1,8 +1,8 @@
 import { ByteReader } from '../binary/reader.ts'
 import { OP } from '../instrument/sequences.ts'
 import { walkInstructions } from '../link/instructions.ts'
-import type { Module } from '../module/model.ts'
-import { EXCEPTION_AND_REF_OPCODES, readLocalGroups, skipExtensionImmediates } from './instructions.ts'
+import { type Module, signatureKey } from '../module/model.ts'
+import { EXTENSION_OP, readLocalGroups, skipExtensionImmediates } from './instructions.ts'
 
 /** The calls after which an exception or an exit can be pending. */
 export interface ThrowingCalls {
@@ -13,14 +13,18 @@ export interface ThrowingCalls {
 /**
  * Finds the functions that may throw or may call an imported function listed in `exits`, either themselves or through their
  * callees. An indirect call is assumed to reach every function in the table that has a matching signature.
+ * @param boundaries functions that never count as throwing because of their callees
  * @throws AskeeError `wasm/*`
  */
-export function findThrowingCalls(module: Module, exits: readonly number[]): ThrowingCalls {
+export function findThrowingCalls(
+  module: Module,
+  exits: readonly number[],
+  boundaries?: ReadonlySet<number | undefined>,
+): ThrowingCalls {
   const { functions, types } = module
   // The call graph has a node for each function, followed by one for each distinct signature.
   const signatures = new Map<string, number>()
-  const nodeOfType = types.map(({ params, results }) => {
-    const key = `${params}>${results}`
+  const nodeOfType = types.map(signatureKey).map((key) => {
     if (!signatures.has(key)) signatures.set(key, functions.length + signatures.size)
     return signatures.get(key) as number
   })
@@ -35,20 +39,20 @@ export function findThrowingCalls(module: Module, exits: readonly number[]): Thr
   const open = [...exits]
   module.bodies.forEach(({ start, end }, body) => {
     const own = module.importedFunctions + body
+    if (boundaries?.has(own)) return
     const reader = new ByteReader(module.bytes, start, end)
     readLocalGroups(reader)
     walkInstructions(reader, (opcode) => {
-      if (opcode === EXCEPTION_AND_REF_OPCODES.throw || opcode === EXCEPTION_AND_REF_OPCODES.throwRef) {
-        if (open.at(-1) !== own) open.push(own)
-      } else if (opcode === OP.call) {
-        addCall(own, reader.u32())
-        return true
-      } else if (opcode === OP.callIndirect) {
+      if (opcode === OP.call) addCall(own, reader.u32())
+      else if (opcode === OP.callIndirect) {
         addCall(own, nodeOfType[reader.u32()])
         reader.u32()
-        return true
+      } else {
+        const isThrow = opcode === EXTENSION_OP.throw || opcode === EXTENSION_OP.throwRef
+        if (isThrow && open.at(-1) !== own) open.push(own)
+        return skipExtensionImmediates(reader, opcode)
       }
-      return skipExtensionImmediates(reader, opcode)
+      return true
     })
   })
   const throws = new Uint8Array(callers.length)
@@ -57,8 +61,5 @@ export function findThrowingCalls(module: Module, exits: readonly number[]): Thr
     throws[next] = 1
     for (const caller of callers[next] as number[]) open.push(caller)
   }
-  return {
-    direct: (index) => throws[index] === 1,
-    indirect: (type) => throws[nodeOfType[type] ?? -1] === 1,
-  }
+  return { direct: (index) => throws[index] === 1, indirect: (type) => throws[nodeOfType[type] ?? -1] === 1 }
 }

@@ -2,11 +2,13 @@ import { DEEP_STACK_EXPORT } from '../constants.ts'
 import { quoteName, refuseModule } from '../errors.ts'
 import { I32, I64, V128 } from '../opcodes/types.ts'
 import {
-  EXTERNAL_KIND_FUNCTION,
-  EXTERNAL_KIND_MEMORY,
-  type FunctionType,
+  findExport,
+  KIND,
   type Module,
-  type ModuleExport,
+  PAGE_BYTES,
+  SECTION_ID,
+  signatureKey,
+  typeOfFunction,
 } from './model.ts'
 
 /** The interface that a module must implement: the task interface, or none (`--no-abi`). */
@@ -27,34 +29,21 @@ export interface AdmittedModuleInfo {
   readonly deepStack: boolean
 }
 
-export const RESERVED_NAME_PREFIX = 'askee_'
-export const ABI_MODULE_NAME = 'askee'
-const PAGE_BYTES = 65_536
-
-interface Signature {
-  readonly params: readonly number[]
-  readonly results: readonly number[]
-}
-
-/** Functions that a task may import. */
-export const ABI_IMPORTS: ReadonlyMap<string, Signature> = new Map([
-  ['input_size', { params: [], results: [I32] }],
-  ['input_read', { params: [I32, I32, I32], results: [I32] }],
-  ['shared_read', { params: [I32, I64, I32], results: [I32] }],
-  ['output_write', { params: [I32, I32], results: [] }],
-  ['log', { params: [I32, I32], results: [] }],
+/** The functions that a task may import from the module `askee`, each with its `signatureKey`. */
+export const ABI_IMPORTS: ReadonlyMap<string, string> = new Map([
+  ['input_size', `>${I32}`],
+  ['input_read', `${[I32, I32, I32]}>${I32}`],
+  ['shared_read', `${[I32, I64, I32]}>${I32}`],
+  ['output_write', `${[I32, I32]}>`],
+  ['log', `${[I32, I32]}>`],
 ])
 
 /** Checks a decoded module against the interface `abi`. @throws AskeeError `wasm/*` */
 export function admitModule(module: Module, abi: Abi): AdmittedModuleInfo {
   for (const { name, offset } of module.exports) {
-    if (name.startsWith(RESERVED_NAME_PREFIX) && name !== DEEP_STACK_EXPORT) {
-      refuseModule(
-        'wasm/reserved-export',
-        offset,
-        `export ${quoteName(name)}, a name reserved for instrumentation,`,
-      )
-    }
+    if (!name.startsWith('askee_') || name === DEEP_STACK_EXPORT) continue
+    const text = `export ${quoteName(name)}, a name reserved for instrumentation,`
+    refuseModule('wasm/reserved-export', offset, text)
   }
   const { memory } = module
   const shape = {
@@ -68,7 +57,7 @@ export function admitModule(module: Module, abi: Abi): AdmittedModuleInfo {
   if (memory !== null && memory.max === null) {
     refuseModule('wasm/memory-unbounded', memory.offset, 'memory without a maximum')
   }
-  if (!module.exports.some(({ name, kind }) => name === 'memory' && kind === EXTERNAL_KIND_MEMORY)) {
+  if (findExport(module, 'memory', KIND.memory) === undefined) {
     refuseModule('wasm/missing-export', module.bytes.byteLength, 'no memory exported as "memory"')
   }
   const entry = admitEntry(module)
@@ -80,19 +69,13 @@ export function admitModule(module: Module, abi: Abi): AdmittedModuleInfo {
 function admitImports(module: Module): string[] {
   const names = new Set<string>()
   for (const { module: from, name, kind, offset, typeIndex } of module.imports) {
-    const expected = from === ABI_MODULE_NAME ? ABI_IMPORTS.get(name) : undefined
-    const type = module.types[typeIndex]
-    const known = expected !== undefined && kind === EXTERNAL_KIND_FUNCTION && type !== undefined
-    if (!known || !hasSignature(type, expected)) {
+    const isAbiFunction = from === 'askee' && kind === KIND.function
+    if (!isAbiFunction || ABI_IMPORTS.get(name) !== signatureKey(module.types[typeIndex]!)) {
       refuseModule('wasm/unknown-import', offset, `import ${quoteName(`${from}.${name}`)}`)
     }
     names.add(name)
   }
   return [...names]
-}
-
-function hasSignature(type: FunctionType, { params, results }: Signature): boolean {
-  return type.params.join() === params.join() && type.results.join() === results.join()
 }
 
 function admitEntry(module: Module): 'run' | 'step' {
@@ -101,35 +84,24 @@ function admitEntry(module: Module): 'run' | 'step' {
   if (run !== undefined && step !== undefined) {
     refuseModule('wasm/ambiguous-entry', step.offset, 'both run and step exported, one is allowed,')
   }
-  const found = run ?? step
-  if (found === undefined)
-    return refuseModule('wasm/missing-export', module.bytes.byteLength, 'neither run nor step')
-  admitEntryType(module, found, found === step ? [I32] : [])
-  return found === step ? 'step' : 'run'
-}
-
-function admitEntryType(module: Module, found: ModuleExport, results: readonly number[]): void {
-  const type = module.types[module.functions[found.index] ?? -1]
-  if (
-    found.kind !== EXTERNAL_KIND_FUNCTION ||
-    type === undefined ||
-    !hasSignature(type, { params: [], results })
-  ) {
+  const found =
+    run ?? step ?? refuseModule('wasm/missing-export', module.bytes.byteLength, 'neither run nor step')
+  const expected = found === step ? `>${I32}` : '>'
+  if (found.kind !== KIND.function || signatureKey(typeOfFunction(module, found.index)!) !== expected) {
     refuseModule('wasm/missing-export', found.offset, `export ${found.name} of the wrong type`)
   }
+  return found === step ? 'step' : 'run'
 }
 
 /** Checks that active segments are in bounds. Engines write them at instantiation, before any fuel is charged. */
 function admitSegments(module: Module): void {
   for (const { at, items, offset } of module.elements) {
-    if (at === null) continue
-    if (((at.i32 ?? 0) >>> 0) + items.length > (module.table?.min ?? 0)) {
+    if (at !== null && ((at.i32 ?? 0) >>> 0) + items.length > (module.table?.min ?? 0)) {
       refuseModule('wasm/segment-out-of-bounds', offset, 'element segment outside of the table')
     }
   }
   for (const { at, length, offset } of module.data) {
-    if (at === null) continue
-    if (((at.i32 ?? 0) >>> 0) + length > (module.memory?.min ?? 0) * PAGE_BYTES) {
+    if (at !== null && ((at.i32 ?? 0) >>> 0) + length > (module.memory?.min ?? 0) * PAGE_BYTES) {
       refuseModule('wasm/segment-out-of-bounds', offset, 'data segment outside of the initial memory')
     }
   }
@@ -138,11 +110,6 @@ function admitSegments(module: Module): void {
 /** Rejects a module that has a mutable vector global, because a checkpoint must be able to save all state between two steps. */
 function admitCheckpoint(module: Module): void {
   const vector = module.globals.findIndex(({ mutable, type }) => mutable && type === V128)
-  if (vector >= 0) {
-    refuseModule(
-      'wasm/not-checkpointable',
-      module.raw.get(6)?.start ?? 0,
-      `mutable vector in global ${vector}`,
-    )
-  }
+  const offset = module.raw.get(SECTION_ID.global)?.start ?? 0
+  if (vector >= 0) refuseModule('wasm/not-checkpointable', offset, `mutable vector in global ${vector}`)
 }

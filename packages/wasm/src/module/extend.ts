@@ -4,6 +4,8 @@ import { OP } from '../instrument/sequences.ts'
 import { I64 } from '../opcodes/types.ts'
 import { type FunctionType, type Module, type ModuleExport, SECTION_ID } from './model.ts'
 
+const NO_ENTRIES: Entries = { count: 0, bytes: new Uint8Array(0) }
+
 /** Additions and replacements that {@link extendModule} applies to a module. */
 export interface ModuleExtension {
   readonly types: readonly FunctionType[]
@@ -20,46 +22,96 @@ export interface ModuleExtension {
 
 export function extendModule(module: Module, extension: ModuleExtension): Uint8Array {
   const { types, globals, functions, exports, start, code } = extension
-  const contents = new Map<number, Uint8Array>()
-  /** Writes a section with the module's existing entries, followed by the new ones. */
-  const append = <T>(
-    id: number,
-    entries: readonly T[],
-    write: (out: ByteWriter, entry: T) => void,
-    own = rawEntries(module, id),
-  ): void => {
-    const out = new ByteWriter(own.bytes.byteLength + 4096).u32(own.count + entries.length).bytes(own.bytes)
-    for (const entry of entries) write(out, entry)
-    contents.set(id, out.view())
-  }
-  append(SECTION_ID.type, types, (out, { params, results }) =>
-    out.u8(0x60).u32(params.length).bytes(params).u32(results.length).bytes(results),
-  )
-  append(SECTION_ID.global, globals, (out, type) =>
-    out.bytes([type, 1, type === I64 ? OP.i64Const : OP.i32Const, 0, OP.end]),
-  )
-  append(SECTION_ID.function, functions, (out, { type }) => out.u32(type))
-  append(
-    SECTION_ID.export,
-    exports,
-    (out, { name, kind, index }) => out.name(name).u8(kind).u32(index),
-    NO_ENTRIES,
-  )
-  append(
-    SECTION_ID.code,
-    functions,
-    (out, { body }) => out.u32(body.byteLength).bytes(body),
-    code && { count: module.bodies.length, bytes: code },
-  )
+  const own = (id: number): Entries => rawEntries(module, id)
+  const ownCode = code === undefined ? own(SECTION_ID.code) : { count: module.bodies.length, bytes: code }
+  const contents = new Map<number, Uint8Array>([
+    [SECTION_ID.type, encodeEntries(types, writeType, own(SECTION_ID.type))],
+    [SECTION_ID.global, encodeEntries(globals.map(zeroGlobal), writeGlobal, own(SECTION_ID.global))],
+    [
+      SECTION_ID.function,
+      encodeEntries(functions, (out, { type }) => out.u32(type), own(SECTION_ID.function)),
+    ],
+    [SECTION_ID.export, encodeEntries(exports, writeExport)],
+    [SECTION_ID.code, encodeEntries(functions, (out, { body }) => out.sized(body), ownCode)],
+  ])
   if (start !== undefined) contents.set(SECTION_ID.start, new ByteWriter(8).u32(start).view())
   return withSections(module.bytes, contents)
 }
 
-const NO_ENTRIES = { count: 0, bytes: new Uint8Array(0) }
+/** The encoded entries of a section. */
+interface Entries {
+  readonly count: number
+  readonly bytes: Uint8Array
+}
 
-function rawEntries({ raw, bytes }: Module, id: number): { count: number; bytes: Uint8Array } {
+export function rawEntries({ raw, bytes }: Module, id: number): Entries {
   const section = raw.get(id)
-  return section === undefined
-    ? NO_ENTRIES
-    : { count: section.count, bytes: bytes.subarray(section.start, section.end) }
+  return section ? { count: section.count, bytes: bytes.subarray(section.start, section.end) } : NO_ENTRIES
+}
+
+/** Encodes the content of a section: the entries `own`, followed by the `added` ones. */
+export function encodeEntries<T>(
+  added: readonly T[],
+  write: (out: ByteWriter, entry: T) => void,
+  own = NO_ENTRIES,
+): Uint8Array {
+  const out = new ByteWriter(own.bytes.byteLength + 4096).u32(own.count + added.length).bytes(own.bytes)
+  for (const entry of added) write(out, entry)
+  return out.view()
+}
+
+export function writeType(out: ByteWriter, { params, results }: FunctionType): void {
+  out.u8(0x60).sized(params).sized(results)
+}
+
+export function writeExport(out: ByteWriter, { name, kind, index }: Omit<ModuleExport, 'offset'>): void {
+  out.name(name).u8(kind).u32(index)
+}
+
+/** An integer global that is appended to a module. */
+export interface AddedGlobal {
+  readonly type: number
+  readonly mutable: boolean
+  readonly initial: bigint
+}
+
+export function zeroGlobal(type: number): AddedGlobal {
+  return { type, mutable: true, initial: 0n }
+}
+
+export function writeGlobal(out: ByteWriter, { type, mutable, initial }: AddedGlobal): void {
+  out.bytes([type, Number(mutable), type === I64 ? OP.i64Const : OP.i32Const])
+  out.s64(initial).u8(OP.end)
+}
+
+/** Appends the module's bodies to `code`, each with its length. `replaced` has new bodies by function index. */
+export function encodeBodies(
+  module: Module,
+  replaced: Map<number, Uint8Array>,
+  code: ByteWriter,
+): Uint8Array {
+  for (const [at, { start, end }] of module.bodies.entries())
+    code.sized(replaced.get(module.importedFunctions + at) ?? module.bytes.subarray(start, end))
+  return code.view()
+}
+
+/** Encodes the element section with each function index mapped through `indexOf`. */
+export function encodeElementSection(module: Module, indexOf: (index: number) => number): Uint8Array {
+  const content = new ByteWriter().u32(module.elements.length)
+  for (const { flags, at, items } of module.elements) {
+    content.u32(flags)
+    if (at !== null) {
+      if ((flags & 2) !== 0) content.u32(0)
+      content.range(module.bytes, at.start, at.end)
+    }
+    const expressions = (flags & 4) !== 0
+    if ((flags & 3) !== 0) content.u8(expressions ? 0x70 : 0)
+    content.u32(items.length)
+    for (const item of items) {
+      if (!expressions) content.u32(indexOf(item))
+      else if (item < 0) content.u8(0xd0).u8(0x70).u8(0x0b)
+      else content.u8(0xd2).u32(indexOf(item)).u8(0x0b)
+    }
+  }
+  return content.view()
 }

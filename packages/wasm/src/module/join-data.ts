@@ -1,5 +1,5 @@
 import { ByteReader } from '../binary/reader.ts'
-import { iterateSections, type SectionRange } from '../binary/sections.ts'
+import { iterateSections, replaceSection, type SectionRange } from '../binary/sections.ts'
 import { ByteWriter } from '../binary/writer.ts'
 import { ADMISSION_LIMITS } from '../limits.ts'
 import { SECTION_ID } from './model.ts'
@@ -45,12 +45,7 @@ export function withMergedDataSegments(module: Uint8Array): Uint8Array {
 
   const content = new ByteWriter(data.end - data.start + zeros).u32(groups.length)
   for (const group of groups) writeJoined(content, module, group)
-  const out = new ByteWriter(module.byteLength + zeros).range(module, 0, data.offset)
-  return out
-    .section(SECTION_ID.data, content.view())
-    .range(module, data.end, module.byteLength)
-    .view()
-    .slice()
+  return replaceSection(module, data, content)
 }
 
 /** Returns the data segments sorted by address, or none if they overlap or an address is not constant. */
@@ -75,12 +70,8 @@ export function readDisjointSegments(module: Uint8Array, { start, end }: Section
 
 function writeJoined(out: ByteWriter, module: Uint8Array, group: readonly Segment[]): void {
   const [first, last] = [group[0], group.at(-1)] as [Segment, Segment]
-  out
-    .u8(0)
-    .u8(0x41)
-    .s32(first.at)
-    .u8(0x0b)
-    .u32(last.to - first.at)
+  const length = last.to - first.at
+  out.u8(0).u8(0x41).s32(first.at).u8(0x0b).u32(length)
   let at = first.at
   for (const segment of group) {
     out.bytes(new Uint8Array(segment.at - at)).range(module, segment.start, segment.end)

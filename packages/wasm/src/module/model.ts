@@ -1,15 +1,20 @@
-/**
- * The decoded form of a module. Indices are validated, function bodies are not. Offsets are byte offsets in the module.
- */
+export const MODULE_HEADER = [0x00, 0x61, 0x73, 0x6d, 0x01, 0x00, 0x00, 0x00]
+export const PAGE_BYTES = 65_536
+
+export interface ByteRange {
+  readonly start: number
+  readonly end: number
+}
+
 export interface FunctionType {
   readonly params: Uint8Array
   readonly results: Uint8Array
 }
 
-export const EXTERNAL_KIND_FUNCTION = 0
-export const EXTERNAL_KIND_TABLE = 1
-export const EXTERNAL_KIND_MEMORY = 2
-export const EXTERNAL_KIND_GLOBAL = 3
+export const NO_TYPES = new Uint8Array(0)
+
+/** The kinds of import and export. */
+export const KIND = { function: 0, table: 1, memory: 2, global: 3, tag: 4 } as const
 
 export interface ModuleImport {
   readonly module: string
@@ -41,9 +46,7 @@ export interface GlobalType {
 }
 
 /** A constant expression: its bytes with the final `end`, and its value when it is one `i32.const`. */
-export interface ConstantExpression {
-  readonly start: number
-  readonly end: number
+export interface ConstantExpression extends ByteRange {
   readonly i32: number | null
 }
 
@@ -63,16 +66,11 @@ export interface DataSegment {
   readonly length: number
 }
 
-/** The byte range of a section's entries, so that they can be copied without decoding. */
-export interface RawSection {
-  readonly count: number
-  readonly start: number
-  readonly end: number
-}
-
+/** The decoded form of a module. Indices are validated, function bodies are not. Offsets are byte offsets in the module. */
 export interface Module {
   readonly bytes: Uint8Array
-  readonly raw: ReadonlyMap<number, RawSection>
+  /** The encoded entries of each section, so that they can be copied without decoding. */
+  readonly raw: ReadonlyMap<number, { readonly count: number; readonly start: number; readonly end: number }>
   readonly types: readonly FunctionType[]
   readonly imports: readonly ModuleImport[]
   /** Type index of every function, imported ones first. */
@@ -82,11 +80,30 @@ export interface Module {
   readonly memory: SizeLimits | null
   readonly globals: readonly GlobalType[]
   readonly exports: readonly ModuleExport[]
-  readonly start: { readonly index: number; readonly offset: number } | null
+  /** Index of the start function. */
+  readonly start: number | null
   readonly elements: readonly ElementSegment[]
+  /** Null if the module has no data count section. */
   readonly dataCount: number | null
-  readonly bodies: readonly { readonly start: number; readonly end: number }[]
+  readonly bodies: readonly ByteRange[]
   readonly data: readonly DataSegment[]
+}
+
+/** Returns the type of a function, or undefined if there is no such function. */
+export function typeOfFunction(
+  module: Pick<Module, 'types' | 'functions'>,
+  index: number,
+): FunctionType | undefined {
+  return module.types[module.functions[index] ?? -1]
+}
+
+/** Returns a key that is equal for equal function types. */
+export function signatureKey({ params, results }: FunctionType): string {
+  return `${params}>${results}`
+}
+
+export function findExport(module: Module, name: string, kind: number = KIND.function): number | undefined {
+  return module.exports.find((one) => one.name === name && one.kind === kind)?.index
 }
 
 export const SECTION_ID = {
@@ -103,4 +120,5 @@ export const SECTION_ID = {
   code: 10,
   data: 11,
   dataCount: 12,
+  tag: 13,
 } as const

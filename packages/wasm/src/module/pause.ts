@@ -3,9 +3,8 @@ import { iterateSections } from '../binary/sections.ts'
 import { ByteWriter } from '../binary/writer.ts'
 import { FUEL_COUNTER_EXPORT } from '../constants.ts'
 import { refuseModule } from '../errors.ts'
+import { EMPTY_BLOCK_TYPE, OP } from '../instrument/sequences.ts'
 import { SECTION_ID } from './model.ts'
-
-const EMPTY = 0x40
 
 /**
  * Rewrites an instrumented task so that it pauses at the first step boundary at which at most `left` fuel remains. The first
@@ -13,9 +12,7 @@ const EMPTY = 0x40
  * state at that boundary, however late it is requested. The rewrite changes neither the task's fuel use nor its state.
  *
  * @param task a module from `instrument` that exports `step`
- *
  * @param left the remaining fuel at which to pause; with a negative value, the task runs out of fuel instead of pausing
- *
  * @throws AskeeError `wasm/*`
  */
 export function withPauseAtFuel(task: Uint8Array, left: bigint): Uint8Array {
@@ -43,11 +40,10 @@ export function withPauseAtFuel(task: Uint8Array, left: bigint): Uint8Array {
   for (const { id, offset, start, end } of sections) {
     const reader = new ByteReader(task, start, end)
     const content = new ByteWriter(end - start + 128)
-    if (id === SECTION_ID.function) {
-      content
-        .u32(reader.u32() + 1)
-        .range(task, reader.pos, end)
-        .u32(types[step - imported] ?? 0)
+    if (id === SECTION_ID.function || id === SECTION_ID.code) {
+      content.u32(reader.u32() + 1).range(task, reader.pos, end)
+      if (id === SECTION_ID.code) content.sized(pausingBody(step, fuel, left))
+      else content.u32(types[step - imported] ?? 0)
     } else if (id === SECTION_ID.export) {
       const count = reader.u32()
       content.u32(count)
@@ -57,13 +53,6 @@ export function withPauseAtFuel(task: Uint8Array, left: bigint): Uint8Array {
         const own = reader.u32()
         content.u32(name === 'step' ? imported + types.length : own)
       }
-    } else if (id === SECTION_ID.code) {
-      const body = pausingBody(step, fuel, left)
-      content
-        .u32(reader.u32() + 1)
-        .range(task, reader.pos, end)
-        .u32(body.byteLength)
-        .bytes(body)
     } else {
       out.range(task, offset, end)
       continue
@@ -73,11 +62,10 @@ export function withPauseAtFuel(task: Uint8Array, left: bigint): Uint8Array {
   return out.view().slice()
 }
 
-/**
- * Encodes a function that calls `step` until the task ends (returning 0) or at most `left` fuel remains (returning 1).
- */
+/** Encodes a function that calls `step` until the task ends (returning 0) or at most `left` fuel remains (returning 1). */
 function pausingBody(step: number, fuel: number, left: bigint): Uint8Array {
-  const out = new ByteWriter(64).u8(0).u8(0x03).u8(EMPTY)
-  out.u8(0x23).u32(fuel).u8(0x42).s64(left).u8(0x57).u8(0x04).u8(EMPTY).u8(0x41).u8(1).u8(0x0f).u8(0x0b)
-  return out.u8(0x10).u32(step).u8(0x0d).u8(0).u8(0x0b).u8(0x41).u8(0).u8(0x0b).view().slice()
+  const out = new ByteWriter(64).u8(0).u8(OP.loop).u8(EMPTY_BLOCK_TYPE)
+  out.op(OP.globalGet, fuel).u8(OP.i64Const).s64(left).u8(OP.i64LeS)
+  out.u8(OP.if).u8(EMPTY_BLOCK_TYPE).u8(OP.i32Const).u8(1).u8(OP.return).u8(OP.end)
+  return out.op(OP.call, step).op(OP.brIf, 0).u8(OP.end).u8(OP.i32Const).u8(0).u8(OP.end).view()
 }

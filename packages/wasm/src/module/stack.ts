@@ -2,9 +2,8 @@ import { ByteReader } from '../binary/reader.ts'
 import { iterateSections, type SectionRange } from '../binary/sections.ts'
 import { ByteWriter } from '../binary/writer.ts'
 import { readDisjointSegments } from './join-data.ts'
-import { SECTION_ID } from './model.ts'
+import { PAGE_BYTES, SECTION_ID } from './model.ts'
 
-const PAGE_BYTES = 65_536
 /**
  * Prologue of a function that uses the shadow stack, with global 0 as the stack pointer: global.get 0, i32.const,
  * i32.sub, local.tee, global.set 0. It matches stripped modules too. Linkers may encode 0 in several bytes.
@@ -20,10 +19,7 @@ interface ExposedStack {
   readonly globalCount: number
   /** Byte offset in the module of the global that follows the stack pointer. */
   readonly otherGlobals: number
-  /**
-   * Number of bytes between the end of the data segments and the top of the stack. This is an upper bound on the stack's size,
-   * because zero-initialized variables lie in the same range.
-   */
+  /** Bytes from the end of the data segments to the stack's top. Zero-initialized variables share them with the stack. */
   readonly gap: number
 }
 
@@ -39,7 +35,6 @@ export function canStackOverwriteData(program: Uint8Array): boolean {
  * Adds `pages` pages to the program's initial memory and moves its stack there. The program must not use these pages for
  * anything else.
  * @returns undefined if the stack needs no move (it cannot overwrite data, or may already be that large) or cannot be located
- *
  * @throws AskeeError `wasm/malformed`
  */
 export function withRelocatedStack(program: Uint8Array, pages: number): Uint8Array | undefined {
@@ -59,11 +54,9 @@ export function withRelocatedStack(program: Uint8Array, pages: number): Uint8Arr
 
 function exposedStackOf(program: Uint8Array): ExposedStack | undefined {
   const sections = [...iterateSections(program)]
-  const places = [SECTION_ID.memory, SECTION_ID.global, SECTION_ID.code, SECTION_ID.data].map((wanted) =>
-    sections.find(({ id }) => id === wanted),
-  )
-  if (!places.every((place) => place !== undefined)) return undefined
-  const [memory, globals, code, data] = places as [SectionRange, SectionRange, SectionRange, SectionRange]
+  const ids = [SECTION_ID.memory, SECTION_ID.global, SECTION_ID.code, SECTION_ID.data]
+  const [memory, globals, code, data] = ids.map((wanted) => sections.find(({ id }) => id === wanted))
+  if (!memory || !globals || !code || !data) return undefined
 
   const reader = new ByteReader(program, globals.start, globals.end)
   const globalCount = reader.u32()

@@ -1,21 +1,24 @@
-import { FUEL_COSTS_V1 } from './costs.ts'
-import type { InstructionSignature, SignatureTable } from './signature.ts'
+import { FUEL_COSTS_V1 as C } from './costs.ts'
+import type { InstructionSignature, SignatureOverrides, SignatureTable } from './signature.ts'
 import { F32, F64, I32, I64, NAN_KIND_F32, NAN_KIND_F64 } from './types.ts'
 
-const C = FUEL_COSTS_V1
+function signature(params: number[], result: number, rest?: SignatureOverrides): InstructionSignature {
+  return { params, result, canonical: 0, ignores: 0, cost: C.simple, ...rest }
+}
 
 function build(): SignatureTable {
   const table: SignatureTable = new Array(256).fill(undefined)
-  const put = (
-    from: number,
-    to: number,
-    params: number[],
-    result: number,
-    rest: Partial<InstructionSignature> = {},
-  ) => {
-    for (let code = from; code <= to; code++) {
-      table[code] = { params, result, canonical: 0, ignores: 0, cost: C.simple, ...rest }
-    }
+  const put = (from: number, to: number, params: number[], result: number, rest?: SignatureOverrides) =>
+    table.fill(signature(params, result, rest), from, to + 1)
+  /** Adds one float type's 14 arithmetic instructions, from `abs` at opcode `base` to `copysign`. */
+  const floats = (base: number, type: number, nan: number): void => {
+    const arithmetic = { canonical: nan, ignores: nan }
+    put(base, base + 1, [type], type)
+    put(base + 2, base + 5, [type], type, arithmetic)
+    put(base + 6, base + 6, [type], type, { ...arithmetic, cost: C.squareRoot })
+    put(base + 7, base + 12, [type, type], type, arithmetic)
+    put(base + 10, base + 10, [type, type], type, { ...arithmetic, cost: C.floatDivision })
+    put(base + 13, base + 13, [type, type], type)
   }
   put(0x45, 0x45, [I32], I32)
   put(0x46, 0x4f, [I32, I32], I32)
@@ -29,8 +32,8 @@ function build(): SignatureTable {
   put(0x79, 0x7b, [I64], I64)
   put(0x7c, 0x8a, [I64, I64], I64)
   put(0x7f, 0x82, [I64, I64], I64, { cost: C.integerDivision })
-  floats(put, 0x8b, F32, NAN_KIND_F32)
-  floats(put, 0x99, F64, NAN_KIND_F64)
+  floats(0x8b, F32, NAN_KIND_F32)
+  floats(0x99, F64, NAN_KIND_F64)
   put(0xa7, 0xa7, [I64], I32)
   put(0xa8, 0xa9, [F32], I32, { ignores: NAN_KIND_F32 })
   put(0xaa, 0xab, [F64], I32, { ignores: NAN_KIND_F64 })
@@ -52,39 +55,12 @@ function build(): SignatureTable {
   return table
 }
 
-type Put = (
-  from: number,
-  to: number,
-  params: number[],
-  result: number,
-  rest?: Partial<InstructionSignature>,
-) => void
-
-/** Adds the signatures of one float type's 14 arithmetic instructions, from `abs` at opcode `base` to `copysign`. */
-function floats(put: Put, base: number, type: number, nan: number): void {
-  const arithmetic = { canonical: nan, ignores: nan }
-  put(base, base + 1, [type], type)
-  put(base + 2, base + 5, [type], type, arithmetic)
-  put(base + 6, base + 6, [type], type, { ...arithmetic, cost: C.squareRoot })
-  put(base + 7, base + 12, [type, type], type, arithmetic)
-  put(base + 10, base + 10, [type, type], type, { ...arithmetic, cost: C.floatDivision })
-  put(base + 13, base + 13, [type, type], type)
-}
-
 /** Signatures of the numeric instructions, by opcode (0x45 to 0xc4). */
 export const NUMERIC_SIGNATURES: SignatureTable = build()
 
 /** Signatures of the saturating float-to-integer conversions (0xfc 0x00 to 0x07). */
-export const SATURATING_SIGNATURES: SignatureTable = [I32, I32, I64, I64].flatMap(
-  (result, index): InstructionSignature[] => {
-    const wide = index % 2 === 1
-    const one: InstructionSignature = {
-      params: [wide ? F64 : F32],
-      result,
-      canonical: 0,
-      ignores: wide ? NAN_KIND_F64 : NAN_KIND_F32,
-      cost: C.simple,
-    }
-    return [one, one]
-  },
-)
+export const SATURATING_SIGNATURES: SignatureTable = [I32, I64].flatMap((result) => {
+  const narrow = signature([F32], result, { ignores: NAN_KIND_F32 })
+  const wide = signature([F64], result, { ignores: NAN_KIND_F64 })
+  return [narrow, narrow, wide, wide]
+})

@@ -10,4 +10,5 @@ export interface InstructionSignature {
   readonly cost: number
 }
 
+export type SignatureOverrides = Partial<InstructionSignature>
 export type SignatureTable = (InstructionSignature | undefined)[]

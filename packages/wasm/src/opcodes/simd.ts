@@ -1,27 +1,19 @@
-import { FUEL_COSTS_V1 } from './costs.ts'
-import type { InstructionSignature, SignatureTable } from './signature.ts'
+import { FUEL_COSTS_V1 as C } from './costs.ts'
+import type { SignatureOverrides, SignatureTable } from './signature.ts'
 import { F32, F64, I32, I64, NAN_KIND_F32X4, NAN_KIND_F64X2, V128 } from './types.ts'
 
-const C = FUEL_COSTS_V1
 const RESERVED = [
   154, 162, 165, 166, 175, 176, 178, 179, 180, 187, 194, 197, 198, 207, 208, 210, 211, 212, 226, 238,
 ]
 
 function build(): SignatureTable {
   const table: SignatureTable = new Array(256).fill(undefined)
-  const put = (
-    codes: readonly number[],
-    params: number[],
-    result: number,
-    rest: Partial<InstructionSignature> = {},
-  ) => {
+  const put = (codes: number[], params: number[], result: number, rest?: SignatureOverrides) => {
     for (const code of codes)
       table[code] = { params, result, canonical: 0, ignores: 0, cost: C.simd, ...rest }
   }
-  const unary = (codes: readonly number[], rest?: Partial<InstructionSignature>) =>
-    put(codes, [V128], V128, rest)
-  const binary = (codes: readonly number[], rest?: Partial<InstructionSignature>) =>
-    put(codes, [V128, V128], V128, rest)
+  const unary = (codes: number[], rest?: SignatureOverrides) => put(codes, [V128], V128, rest)
+  const binary = (codes: number[], rest?: SignatureOverrides) => put(codes, [V128, V128], V128, rest)
   const narrow = { canonical: NAN_KIND_F32X4, ignores: NAN_KIND_F32X4 }
   const wide = { canonical: NAN_KIND_F64X2, ignores: NAN_KIND_F64X2 }
 
@@ -66,29 +58,22 @@ function range(from: number, to: number): number[] {
 /** Signatures of the vector instructions that have no immediates, by the opcode after the 0xfd prefix. */
 export const SIMD_SIGNATURES: SignatureTable = build()
 
+type Lane = { lanes: number; type: number; replaces: boolean }
+
+/** The instructions for one shape of vector. The last of `codes` replaces a lane, and the others extract one. */
+function laneInstructions(lanes: number, type: number, ...codes: number[]): [number, Lane][] {
+  return codes.map((code) => [code, { lanes, type, replaces: code === codes.at(-1) }])
+}
+
 /** Lane count and lane type of the extract_lane and replace_lane instructions, by opcode. */
-export const LANE_INSTRUCTIONS: ReadonlyMap<number, { lanes: number; type: number; replaces: boolean }> =
-  new Map(
-    [
-      [21, 16, I32],
-      [22, 16, I32],
-      [23, 16, I32],
-      [24, 8, I32],
-      [25, 8, I32],
-      [26, 8, I32],
-      [27, 4, I32],
-      [28, 4, I32],
-      [29, 2, I64],
-      [30, 2, I64],
-      [31, 4, F32],
-      [32, 4, F32],
-      [33, 2, F64],
-      [34, 2, F64],
-    ].map(([code = 0, lanes = 0, type = 0]) => [
-      code,
-      { lanes, type, replaces: [23, 26, 28, 30, 32, 34].includes(code) },
-    ]),
-  )
+export const LANE_INSTRUCTIONS: ReadonlyMap<number, Lane> = new Map([
+  ...laneInstructions(16, I32, 21, 22, 23),
+  ...laneInstructions(8, I32, 24, 25, 26),
+  ...laneInstructions(4, I32, 27, 28),
+  ...laneInstructions(2, I64, 29, 30),
+  ...laneInstructions(4, F32, 31, 32),
+  ...laneInstructions(2, F64, 33, 34),
+])
 
 /** Maximum alignment exponent of each vector load and store, by opcode. */
 export const VECTOR_MAX_ALIGNMENT: ReadonlyMap<number, number> = new Map([

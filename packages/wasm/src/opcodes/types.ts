@@ -6,17 +6,10 @@ export const F64 = 0x7c
 export const V128 = 0x7b
 export const ANY_TYPE = 0
 
-const NAMES: ReadonlyMap<number, string> = new Map([
-  [I32, 'i32'],
-  [I64, 'i64'],
-  [F32, 'f32'],
-  [F64, 'f64'],
-  [V128, 'v128'],
-  [ANY_TYPE, 'any'],
-])
+const NAMES = { [I32]: 'i32', [I64]: 'i64', [F32]: 'f32', [F64]: 'f64', [V128]: 'v128', [ANY_TYPE]: 'any' }
 
 export function typeName(type: number): string {
-  return NAMES.get(type) ?? `0x${type.toString(16)}`
+  return NAMES[type as keyof typeof NAMES] ?? `0x${type.toString(16)}`
 }
 
 export function isValueType(byte: number): boolean {

@@ -30,9 +30,6 @@ export function encodeBranchHints(code: Uint8Array, firstFunction: number): Uint
     functions.u32(index).u32(offsets.length)
     for (const offset of offsets) functions.u32(offset).u8(1).u8(0)
   }
-  return new ByteWriter(functions.length + 64)
-    .name('metadata.code.branch_hint')
-    .u32(count)
-    .bytes(functions.view())
-    .view()
+  const section = new ByteWriter(functions.length + 64).name('metadata.code.branch_hint')
+  return section.u32(count).bytes(functions.view()).view()
 }

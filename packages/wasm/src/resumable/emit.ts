@@ -1,7 +1,7 @@
 import type { ByteWriter } from '../binary/writer.ts'
 import { refuseModule } from '../errors.ts'
 import { EMPTY_BLOCK_TYPE, OP, UNLIKELY_IF_BYTES } from '../instrument/sequences.ts'
-import { emitWordToValue } from '../instrument/words.ts'
+import { emitZeros } from '../instrument/words.ts'
 import { ADMISSION_LIMITS } from '../limits.ts'
 import { I32 } from '../opcodes/types.ts'
 import {
@@ -9,18 +9,12 @@ import {
   emitLocalsToGlobals,
   localsToSave,
   planSharedFrame,
-  type SharedStackFrameLayout,
+  type SharedFrame,
 } from './frames.ts'
 import { isLive } from './liveness.ts'
-import {
-  type ControlAction,
-  type Label,
-  type LoopOrFunctionBody,
-  type LoweredFunction,
-  newLabel,
-  type SuspensionPoint,
-} from './model.ts'
-import { MAX_FRAME_WORDS, type ResumeRuntimeIndices } from './runtime.ts'
+import type { ControlAction, Label, LoopOrFunctionBody, LoweredFunction, SuspensionPoint } from './model.ts'
+import { newLabel } from './model.ts'
+import { type FrameRuntime, MAX_FRAME_WORDS } from './runtime.ts'
 
 /**
  * The variants in which a resumable function is written:
@@ -29,31 +23,14 @@ import { MAX_FRAME_WORDS, type ResumeRuntimeIndices } from './runtime.ts'
  * - `resume` restores a saved frame and continues. It has no parameters, and returns its results in globals.
  * - `compact` does the work of both `normal` and `resume` with less code, and runs slower. Its calls share one frame layout.
  */
-export type FunctionVariant = 'normal' | 'resume' | 'compact'
+type FunctionVariant = 'normal' | 'resume' | 'compact'
 
-export interface FunctionEmitContext {
-  readonly runtime: ResumeRuntimeIndices
+interface EmitContext {
+  readonly runtime: FrameRuntime
   /** Index of the function among the resumable ones. Saved frames identify their function by it. */
   readonly ordinal: number
-  /**
-   * Index of the local that caches the fuel counter, or −1 if there is none. Saved frames omit this local, because a resumed
-   * loop gets the new step's fuel.
-   */
+  /** The local that caches the fuel counter, or −1. Saved frames omit it, because a resumed loop gets the new step's fuel. */
   readonly fuelLocal: number
-}
-
-/**
- * Writes one variant of a resumable function, without the length prefix.
- * @returns the size of its largest saved frame, in 64-bit words
- * @throws AskeeError `wasm/not-checkpointable` when it exceeds a limit
- */
-export function emitFunctionVariant(
-  out: ByteWriter,
-  lowered: LoweredFunction,
-  copy: FunctionVariant,
-  context: FunctionEmitContext,
-): number {
-  return new Emitter(out, lowered, copy, context).run()
 }
 
 /** Writes the wrapper through which `step` resumes a `compact` function, without the length prefix. */
@@ -61,56 +38,49 @@ export function emitResumeWrapper(
   out: ByteWriter,
   { type }: LoweredFunction,
   index: number,
-  runtime: ResumeRuntimeIndices,
+  runtime: FrameRuntime,
 ): void {
   const results = [...type.results.keys()]
   out.u32(results.length)
   for (const result of type.results) out.u8(1).u8(result)
-  pushZeros(out, type.params)
-  out.u8(OP.call).u32(index)
-  for (const local of results.toReversed()) out.u8(OP.localSet).u32(local)
+  emitZeros(out, type.params)
+  out.op(OP.call, index)
+  for (const local of results.toReversed()) out.op(OP.localSet, local)
   emitLocalsToGlobals(out, type.results, results, runtime.firstResult)
   out.u8(OP.end)
 }
 
-function pushZeros(out: ByteWriter, types: Uint8Array): void {
-  for (const type of types) emitWordToValue(out.u8(OP.i64Const).u8(0), type, 0)
-}
+const NOTHING_SHARED: SharedFrame = { sites: new Set(), others: [], locals: [], results: [] }
 
-const NOTHING_SHARED: SharedStackFrameLayout = { sites: new Set(), others: [], locals: [], results: [] }
-
-class Emitter {
+/** Writes one variant of a resumable function, without the length prefix. */
+export class VariantEmitter {
   readonly #out: ByteWriter
   readonly #function: LoweredFunction
   readonly #canResume: boolean
   /** Whether this variant has the original function's signature. */
   readonly #isCallable: boolean
-  readonly #shared: SharedStackFrameLayout
-  readonly #context: FunctionEmitContext
+  readonly #shared: SharedFrame
+  readonly #context: EmitContext
   /** Label of the code that saves a stack frame and returns. A branch to it passes the frame's header. */
   readonly #unwind = newLabel()
-  /**
-   * Label of the code that saves the locals of the shared stack frame layout. A branch to it passes the suspension point's
-   * id.
-   */
+  /** Label of the code that saves the locals of the shared frame layout. A branch to it passes the suspension point's id. */
   readonly #saveShared = newLabel()
   #depth = 0
   #largestFrame = 0
 
-  constructor(
-    out: ByteWriter,
-    lowered: LoweredFunction,
-    copy: FunctionVariant,
-    context: FunctionEmitContext,
-  ) {
+  constructor(out: ByteWriter, lowered: LoweredFunction, variant: FunctionVariant, context: EmitContext) {
     this.#out = out
     this.#function = lowered
-    this.#canResume = copy !== 'normal'
-    this.#isCallable = copy !== 'resume'
-    this.#shared = copy === 'compact' ? planSharedFrame(lowered, context.fuelLocal) : NOTHING_SHARED
+    this.#canResume = variant !== 'normal'
+    this.#isCallable = variant !== 'resume'
+    this.#shared = variant === 'compact' ? planSharedFrame(lowered, context.fuelLocal) : NOTHING_SHARED
     this.#context = context
   }
 
+  /**
+   * @returns the size of the largest saved frame, in 64-bit words
+   * @throws AskeeError `wasm/not-checkpointable` when the function exceeds a limit
+   */
   run(): number {
     const out = this.#out
     const { code, controls, top, exit, results, type, locals } = this.#function
@@ -128,15 +98,15 @@ class Emitter {
       copied = codeEnd
       this.#control(action)
     }
-    if (this.#isCallable) for (const local of results) out.u8(OP.localGet).u32(local)
+    if (this.#isCallable) for (const local of results) out.op(OP.localGet, local)
     else emitLocalsToGlobals(out, locals, results, runtime.firstResult)
     out.u8(OP.return).u8(OP.end)
     if (isSharing) {
       const header = this.#saveFrame(this.#shared.locals)
       out.u8(OP.i32Const).s32(header).u8(OP.i32Or).u8(OP.end)
     }
-    out.u8(OP.i32Const).s32(ordinal).u8(OP.call).u32(runtime.pushFrame)
-    if (this.#isCallable) pushZeros(out, type.results)
+    out.u8(OP.i32Const).s32(ordinal).op(OP.call, runtime.pushFrame)
+    if (this.#isCallable) emitZeros(out, type.results)
     out.u8(OP.end)
     return this.#largestFrame
   }
@@ -203,12 +173,12 @@ class Emitter {
     const out = this.#out
     const { unwinding } = this.#context.runtime
     if (this.#shared.sites.has(site)) {
-      out.u8(OP.i32Const).s32(site.id).u8(OP.globalGet).u32(unwinding)
+      out.u8(OP.i32Const).s32(site.id).op(OP.globalGet, unwinding)
       this.#branch(out.u8(OP.brIf), this.#saveShared)
       out.u8(OP.drop)
       return
     }
-    out.u8(OP.globalGet).u32(unwinding)
+    out.op(OP.globalGet, unwinding)
     this.#openUnlikely()
     this.#save(site)
     this.#close()
@@ -228,15 +198,9 @@ class Emitter {
     for (const entry of level.entries) {
       const { label, lastSite, site } = entry
       if (site === undefined) {
+        const span = lastSite - first
         this.#getSite().u8(OP.i32Const).s32(first).u8(OP.i32Sub)
-        this.#branch(
-          out
-            .u8(OP.i32Const)
-            .s32(lastSite - first)
-            .u8(OP.i32LeU)
-            .u8(OP.brIf),
-          label,
-        )
+        this.#branch(out.u8(OP.i32Const).s32(span).u8(OP.i32LeU).u8(OP.brIf), label)
       } else if (this.#shared.sites.has(site)) sharing.push(entry)
       else {
         this.#getSite().u8(OP.i32Const).s32(site.id).u8(OP.i32Eq)
@@ -268,21 +232,15 @@ class Emitter {
     if (sites.size === 0) return
     const [out, types, { runtime }] = [this.#out, this.#function.locals, this.#context]
     out.u8(OP.block).u8(EMPTY_BLOCK_TYPE)
-    for (const { id } of others) this.#getSite().u8(OP.i32Const).s32(id).u8(OP.i32Eq).u8(OP.brIf).u8(0)
+    for (const { id } of others) this.#getSite().u8(OP.i32Const).s32(id).u8(OP.i32Eq).op(OP.brIf, 0)
     emitGlobalsToLocals(out, types, locals, runtime.firstSlot)
     for (const local of results) emitGlobalsToLocals(out, types, [local], runtime.firstResult)
     out.u8(OP.end)
   }
 
   #save(site: SuspensionPoint): void {
-    const header = this.#saveFrame(localsToSave(site, this.#context.fuelLocal))
-    this.#branch(
-      this.#out
-        .u8(OP.i32Const)
-        .s32(header | site.id)
-        .u8(OP.br),
-      this.#unwind,
-    )
+    const header = this.#saveFrame(localsToSave(site, this.#context.fuelLocal)) | site.id
+    this.#branch(this.#out.u8(OP.i32Const).s32(header).u8(OP.br), this.#unwind)
   }
 
   /**
@@ -290,12 +248,8 @@ class Emitter {
    * @returns the frame's header, without the suspension point's id
    */
   #saveFrame(locals: readonly number[]): number {
-    const words = emitLocalsToGlobals(
-      this.#out,
-      this.#function.locals,
-      locals,
-      this.#context.runtime.firstSlot,
-    )
+    const { firstSlot } = this.#context.runtime
+    const words = emitLocalsToGlobals(this.#out, this.#function.locals, locals, firstSlot)
     this.#largestFrame = Math.max(this.#largestFrame, words)
     this.#checkSize()
     return words << 16
@@ -307,9 +261,7 @@ class Emitter {
     this.#checkSize()
     emitGlobalsToLocals(this.#out, locals, localsToSave(site, fuelLocal), runtime.firstSlot)
     emitGlobalsToLocals(this.#out, locals, site.results, runtime.firstResult)
-    if (isLive(site.state, fuelLocal)) {
-      this.#out.u8(OP.globalGet).u32(runtime.loopFuel).u8(OP.localSet).u32(fuelLocal)
-    }
+    if (isLive(site.state, fuelLocal)) this.#out.op(OP.globalGet, runtime.loopFuel).op(OP.localSet, fuelLocal)
   }
 
   #checkSize(): void {
@@ -319,11 +271,11 @@ class Emitter {
   }
 
   #getSite(): ByteWriter {
-    return this.#out.u8(OP.globalGet).u32(this.#context.runtime.site)
+    return this.#out.op(OP.globalGet, this.#context.runtime.site)
   }
 
   #clearSite(): ByteWriter {
-    return this.#out.u8(OP.i32Const).u8(0).u8(OP.globalSet).u32(this.#context.runtime.site)
+    return this.#out.u8(OP.i32Const).u8(0).op(OP.globalSet, this.#context.runtime.site)
   }
 
   #isHoisted(label: Label): boolean {

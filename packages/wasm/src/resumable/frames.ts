@@ -1,12 +1,13 @@
 import type { ByteWriter } from '../binary/writer.ts'
 import { OP } from '../instrument/sequences.ts'
 import { checkpointWordCount, emitValueToWord, emitWordToValue } from '../instrument/words.ts'
+import type { Module } from '../module/model.ts'
 import { I32, I64 } from '../opcodes/types.ts'
 import { addLiveLocals, emptyLocalSet, liveLocals, markLive } from './liveness.ts'
 import type { LoweredFunction, SuspensionPoint } from './model.ts'
 
 /** A stack frame layout that several calls in a function share, so that the code to save and restore it is written once. */
-export interface SharedStackFrameLayout {
+export interface SharedFrame {
   readonly sites: ReadonlySet<SuspensionPoint>
   /** The suspension points that have their own frame layout. */
   readonly others: readonly SuspensionPoint[]
@@ -28,7 +29,7 @@ export function localsToSave({ state, results }: SuspensionPoint, fuelLocal: num
  * - Calls with a float operand on the stack. At the other calls, the local for that operand could hold a non-canonical NaN,
  *   which would make checkpoints differ between engines.
  */
-export function planSharedFrame(lowered: LoweredFunction, fuelLocal: number): SharedStackFrameLayout {
+export function planSharedFrame(lowered: LoweredFunction, fuelLocal: number): SharedFrame {
   const { controls, locals, declaredLocals } = lowered
   const calls: SuspensionPoint[] = []
   const others: SuspensionPoint[] = []
@@ -54,43 +55,36 @@ export function planSharedFrame(lowered: LoweredFunction, fuelLocal: number): Sh
       addLiveLocals(live, site.state)
     }
   }
-  return {
-    sites,
-    others,
-    locals: liveLocals({ live }).filter((local) => !results.has(local)),
-    results: [...results],
-  }
+  const saved = liveLocals({ live }).filter((local) => !results.has(local))
+  return { sites, others, locals: saved, results: [...results] }
 }
 
+/** The number of 64-bit words that hold the results of any of the module's functions. */
+export function maxResultWords({ types }: Module): number {
+  const words = types.map(({ results }) => results.reduce((sum, type) => sum + checkpointWordCount(type), 0))
+  return Math.max(0, ...words)
+}
+
+type Numbers = readonly number[] | Uint8Array
+
 /** Writes code that copies locals to consecutive i64 globals. Returns the number of globals used. */
-export function emitLocalsToGlobals(
-  out: ByteWriter,
-  types: ArrayLike<number>,
-  locals: readonly number[],
-  first: number,
-): number {
+export function emitLocalsToGlobals(out: ByteWriter, types: Numbers, locals: Numbers, first: number): number {
   let global = first
   for (const local of locals) {
     const type = types[local] as number
     for (let lane = 0; lane < checkpointWordCount(type); lane++) {
-      emitValueToWord(out.u8(OP.localGet).u32(local), type, lane)
-      out.u8(OP.globalSet).u32(global++)
+      emitValueToWord(out.op(OP.localGet, local), type, lane)
+      out.op(OP.globalSet, global++)
     }
   }
   return global - first
 }
 
-export function emitGlobalsToLocals(
-  out: ByteWriter,
-  types: ArrayLike<number>,
-  locals: readonly number[],
-  first: number,
-): void {
-  let global = first
+export function emitGlobalsToLocals(out: ByteWriter, types: Numbers, locals: Numbers, global: number): void {
   for (const local of locals) {
     const type = types[local] as number
     for (let lane = 0; lane < checkpointWordCount(type); lane++)
-      emitWordToValue(out.u8(OP.globalGet).u32(global++), type, lane)
-    out.u8(OP.localSet).u32(local)
+      emitWordToValue(out.op(OP.globalGet, global++), type, lane)
+    out.op(OP.localSet, local)
   }
 }

@@ -8,10 +8,8 @@ import type { ControlAction, Label, LocalSet, LoweredFunction } from './model.ts
 export function analyzeLiveness(lowered: LoweredFunction, spend: (work: number) => void): void {
   const { controls, accesses, locals, results, top } = lowered
   const live = emptyLocalSet(locals.length)
-  const edges = controls.reduce(
-    (sum, { action }) => sum + (action.kind === 'br-table' ? action.labels.length : 1),
-    0,
-  )
+  let edges = 0
+  for (const { action } of controls) edges += action.kind === 'br-table' ? action.labels.length : 1
   for (let isGrowing = true; isGrowing; ) {
     spend(edges * live.length + accesses.length)
     isGrowing = false
@@ -104,8 +102,7 @@ export function addLiveLocals(live: LocalSet, label: Label): void {
 
 /** Stores a copy of `live` as the label's live set, and returns whether that set changed. */
 function record(label: Label, live: LocalSet): boolean {
-  const known = label.live
-  if (known?.every((word, index) => word === live[index])) return false
+  if (label.live?.every((word, index) => word === live[index])) return false
   label.live = live.slice()
   return true
 }

@@ -2,21 +2,19 @@ import { ByteReader } from '../binary/reader.ts'
 import { ByteWriter } from '../binary/writer.ts'
 import { refuseModule } from '../errors.ts'
 import { OP } from '../instrument/sequences.ts'
-import type { FunctionType } from '../module/model.ts'
+import type { ByteRange, FunctionType } from '../module/model.ts'
 import { I32 } from '../opcodes/types.ts'
-import type { BodyValidator } from '../validate/body.ts'
-import { FRAME_KIND } from '../validate/frame.ts'
+import { type BodyValidator, labelTypes } from '../validate/body.ts'
 import { validateInstruction } from '../validate/function.ts'
-import {
-  type ControlAction,
-  type ControlInstruction,
-  type Label,
-  type LoopOrFunctionBody,
-  type LoweredFunction,
-  newLabel,
-  newLoopOrFunctionBody,
-  type SuspensionPoint,
+import type {
+  ControlAction,
+  ControlInstruction,
+  Label,
+  LoopOrFunctionBody,
+  LoweredFunction,
+  SuspensionPoint,
 } from './model.ts'
+import { newLabel, newLoopOrFunctionBody } from './model.ts'
 
 export interface LoweringContext {
   /** Whether a call of this function may return by unwinding. */
@@ -60,7 +58,7 @@ interface Scope {
 export function lowerFunction(
   body: BodyValidator,
   type: FunctionType,
-  range: { readonly start: number; readonly end: number },
+  range: ByteRange,
   context: LoweringContext,
 ): LoweredFunction {
   body.begin(type, range.start, range.end)
@@ -94,7 +92,7 @@ class Lowering {
   run(): LoweredFunction {
     const body = this.#body
     const exit = newLabel()
-    this.#scopes.push(this.#scope(exit, null, [], null))
+    this.#pushScope(exit, [])
     hoist(this.#top, this.#top.before)
     /** While unreachable code is being skipped, the nesting depth of its block; otherwise 0. */
     let deadAt = 0
@@ -189,18 +187,18 @@ class Lowering {
     if (opcode === OP.if) {
       const otherwise = newLabel()
       this.#belowCondition([...spilled, ...values], [])
-      this.#scopes.push(this.#scope(label, otherwise, spilled, null))
+      this.#pushScope(label, spilled, otherwise)
       this.#add({ kind: 'if', label, otherwise })
     } else if (opcode === OP.loop) {
       const level = newLoopOrFunctionBody(label)
       this.#store([...spilled, ...values])
-      this.#scopes.push(this.#scope(label, null, spilled, level))
+      this.#pushScope(label, spilled, null, level)
       this.#add({ kind: 'loop', level })
       level.before.position = this.#controls.length
       this.#level = level
     } else {
       this.#store([...spilled, ...values])
-      this.#scopes.push(this.#scope(label, null, spilled, null))
+      this.#pushScope(label, spilled)
       this.#add({ kind: 'block', label })
     }
     this.#load(values)
@@ -250,9 +248,7 @@ class Lowering {
       this.#code.range(context.bytes, offset, reader.pos)
       return
     }
-    const type = context.types[
-      opcode === OP.call ? (context.functions[index] as number) : index
-    ] as FunctionType
+    const type = context.types[opcode === OP.call ? context.functions[index]! : index]!
     const below = pending.length - type.params.length - (opcode === OP.call ? 0 : 1)
     const spilled = this.#spillSlots(pending, below, operands.floor)
     if (below > 0) {
@@ -285,14 +281,15 @@ class Lowering {
     return site
   }
 
-  #scope(
+  #pushScope(
     label: Label,
-    otherwise: Label | null,
-    spilled: readonly number[],
-    inner: LoopOrFunctionBody | null,
-  ): Scope {
+    spilled: number[],
+    otherwise: Label | null = null,
+    inner: Scope['inner'] = null,
+  ): void {
     const outer = this.#level
-    return { label, otherwise, spilled, outer, targetsBefore: outer.targets.length, inner, hasElse: false }
+    const targetsBefore = outer.targets.length
+    this.#scopes.push({ label, otherwise, spilled, outer, targetsBefore, inner, hasElse: false })
   }
 
   #labelAt(depth: number): Label {
@@ -300,8 +297,7 @@ class Lowering {
   }
 
   #branchValues(depth: number): number[] {
-    const frame = this.#body.target(depth, 0)
-    return this.#transfers(frame.kind === FRAME_KIND.loop ? frame.params : frame.results)
+    return this.#transfers(labelTypes(this.#body.target(depth, 0)))
   }
 
   #add(action: ControlAction): void {
@@ -320,22 +316,19 @@ class Lowering {
   #store(locals: readonly number[]): void {
     for (let index = locals.length - 1; index >= 0; index--) {
       const local = locals[index] as number
-      this.#code.u8(OP.localSet).u32(local)
+      this.#code.op(OP.localSet, local)
       this.#accesses.push(~local)
     }
   }
 
   #load(locals: readonly number[]): void {
     for (const local of locals) {
-      this.#code.u8(OP.localGet).u32(local)
+      this.#code.op(OP.localGet, local)
       this.#accesses.push(local)
     }
   }
 
-  /**
-   * Returns the temporary locals that carry values to a branch target, or that receive the results of a call. All labels reuse
-   * the same locals.
-   */
+  /** Returns the temporary locals that carry values to a branch target or receive a call's results. All labels reuse them. */
   #transfers(types: ArrayLike<number>, from = 0): number[] {
     const locals: number[] = []
     for (let index = from; index < types.length; index++)

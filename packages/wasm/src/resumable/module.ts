@@ -1,48 +1,28 @@
 import { ByteWriter } from '../binary/writer.ts'
 import { refuseModule } from '../errors.ts'
-import {
-  appendInstrumentedBody,
-  createBodyValidationContext,
-  maxInstrumentedBytes,
-  meterFunctions,
-} from '../instrument/meter.ts'
+import { appendBody, maxInstrumentedBytes, meterFunctions, validationContext } from '../instrument/meter.ts'
 import { writeInstrumentedModule } from '../instrument/module.ts'
-import {
-  type AddedGlobal,
-  type InstrumentationPlan,
-  internType,
-  planInstrumentation,
-} from '../instrument/plan.ts'
-import { checkpointWordCount } from '../instrument/words.ts'
+import { type InstrumentationPlan, internType, planInstrumentation } from '../instrument/plan.ts'
 import type { AdmittedModuleInfo } from '../module/admission.ts'
-import type { FunctionType, Module } from '../module/model.ts'
+import { zeroGlobal } from '../module/extend.ts'
+import { type Module, PAGE_BYTES } from '../module/model.ts'
 import { I32, I64 } from '../opcodes/types.ts'
 import { BodyValidator } from '../validate/body.ts'
-import { emitFunctionVariant, emitResumeWrapper } from './emit.ts'
+import { emitResumeWrapper, VariantEmitter } from './emit.ts'
+import { maxResultWords } from './frames.ts'
 import { analyzeLiveness } from './liveness.ts'
 import { lowerFunction } from './lower.ts'
 import {
-  DISPATCHER_INDEX_BITS,
-  encodeDispatcher,
-  encodePopFrameFunction,
-  encodePushFrameFunction,
-  encodeStepFunction,
-  type ResumeRuntimeIndices,
+  encodeDispatchers,
+  encodePopFrame,
+  encodePushFrame,
+  encodeStep,
+  type StepRuntime,
 } from './runtime.ts'
 
-const PAGE_BYTES = 65_536
 /** Maximum estimated work of one pass of the liveness analysis, which can be quadratic. The limit also bounds memory use. */
 const MAX_PASS_WORK = 2 ** 24
 const MAX_TOTAL_WORK = 2 ** 30
-/** Indices of the runtime's helper functions, relative to the first one. */
-const HELPER = { pushFrame: 0, popFrame: 1, dispatch: 2, step: 3, count: 4 } as const
-
-export interface ResumableOptions {
-  /** Fuel of one step. */
-  readonly sliceFuel: number
-  /** Functions that start at or after this byte offset in the instrumented code get the smaller but slower `compact` variant. */
-  readonly compactFrom: number
-}
 
 /**
  * Converts a task with `run` into a metered task with `step`. Each step runs one slice of fuel and then unwinds the call stack into
@@ -52,7 +32,7 @@ export interface ResumableOptions {
 export function makeResumable(
   module: Module,
   admission: AdmittedModuleInfo,
-  { sliceFuel, compactFrom }: ResumableOptions,
+  { sliceFuel, compactFrom }: { sliceFuel: number; compactFrom: number },
 ): Uint8Array {
   const basePlan = planInstrumentation(module, admission, true)
   const types = [...basePlan.types]
@@ -61,70 +41,13 @@ export function makeResumable(
   const resultType = internType(types, [], [I32])
   const helperTypes = [internType(types, [I32, I32], []), resultType, dispatchType, resultType]
   const plan = { ...basePlan, types }
-  const firstHelper = plan.firstFunction + plan.functions.length
-  const firstCopy = firstHelper + HELPER.count
-  const { runtime, globals } = planRuntime(module, plan, firstHelper + HELPER.pushFrame)
-  const { code, resumeCode, copies, slots, hasCompact } = convertFunctions(
-    module,
-    plan,
-    runtime,
-    voidType,
-    compactFrom,
-  )
-
-  // The stack accounting bounds the saved frames, but a shared frame may hold each operand both as i32 and as i64. The extra page is
-  // for the two frames that the accounting leaves out: the entry and a leaf.
-  const framePages = ((hasCompact ? 2 : 1) * plan.stackBudget) / PAGE_BYTES + 1
-  const memoryBytes = framePages * PAGE_BYTES
-  const group = 1 << DISPATCHER_INDEX_BITS
-  const leaves = Array.from({ length: Math.ceil(copies / group) }, (_, leaf) =>
-    encodeDispatcher('leaf', firstCopy + leaf * group, Math.min(group, copies - leaf * group)),
-  )
-  const helpers = [
-    encodePushFrameFunction(runtime, slots, memoryBytes),
-    encodePopFrameFunction(runtime, slots),
-    encodeDispatcher('root', firstCopy + copies, leaves.length),
-    encodeStepFunction(runtime, {
-      sliceFuel,
-      memoryBytes,
-      run: plan.entryWrapper as number,
-      popFrame: firstHelper + HELPER.popFrame,
-      dispatch: firstHelper + HELPER.dispatch,
-      stateWords: plan.stateWordsGlobal as number,
-      globalWords: plan.state.length,
-    }),
-  ]
-  const limit = maxInstrumentedBytes(module, plan)
-  for (const body of helpers) appendInstrumentedBody(code, body, 0, limit)
-  code.bytes(resumeCode)
-  for (const body of leaves) appendInstrumentedBody(code, body, 0, limit)
-  return writeInstrumentedModule(module, plan, code.view(), {
-    functionTypes: [...helperTypes, ...repeat(copies, voidType), ...repeat(leaves.length, dispatchType)],
-    globals: [...globals, ...repeat(slots, zeroGlobal(I64))],
-    step: firstHelper + HELPER.step,
-    framePages,
-  })
-}
-
-function planRuntime(
-  module: Module,
-  plan: InstrumentationPlan,
-  pushFrame: number,
-): { runtime: ResumeRuntimeIndices; globals: AddedGlobal[] } {
-  const { fuel, slices } = plan.counters
-  const resultWords = module.types.reduce(
-    (largest, { results }) =>
-      Math.max(
-        largest,
-        results.reduce((sum, type) => sum + checkpointWordCount(type), 0),
-      ),
-    0,
-  )
+  const pushFrame = plan.firstFunction + plan.functions.length
+  const [popFrame, dispatch, step, firstCopy] = [pushFrame + 1, pushFrame + 2, pushFrame + 3, pushFrame + 4]
   const first = module.globals.length + plan.globals.length
-  const globals = [I64, I32, I32, I32, ...repeat(resultWords, I64)].map(zeroGlobal)
-  const runtime = {
-    ...slices!,
-    fuel,
+  const globals = [I64, I32, I32, I32, ...repeat(maxResultWords(module), I64)]
+  const runtime: StepRuntime = {
+    ...plan.counters.slices!,
+    fuel: plan.counters.fuel,
     stackBytes: plan.savedBytesGlobal as number,
     loopFuel: first,
     unwinding: first + 1,
@@ -132,39 +55,60 @@ function planRuntime(
     unwoundBytes: first + 3,
     firstResult: first + 4,
     firstSlot: first + globals.length,
+    stateWords: plan.stateWordsGlobal as number,
+    globalWords: plan.state.length,
+    run: plan.entryWrapper as number,
     pushFrame,
+    popFrame,
+    dispatch,
   }
-  return { runtime, globals }
+  const converted = convertFunctions(module, plan, runtime, voidType, compactFrom)
+  const { code, resumeCode, copies, slots, hasCompact } = converted
+
+  // The stack accounting bounds the saved frames, but a shared frame may hold each operand both as i32 and as i64. The extra page
+  // is for the two frames that the accounting leaves out: the entry and a leaf.
+  const framePages = ((hasCompact ? 2 : 1) * plan.stackBudget) / PAGE_BYTES + 1
+  const memoryBytes = framePages * PAGE_BYTES
+  const { root, leaves } = encodeDispatchers(firstCopy, copies)
+  const limit = maxInstrumentedBytes(module, plan)
+  const append = (body: Uint8Array) => appendBody(code, body, 0, limit)
+  append(encodePushFrame(runtime, slots, memoryBytes))
+  append(encodePopFrame(runtime, slots))
+  append(root)
+  append(encodeStep(runtime, sliceFuel, memoryBytes))
+  code.bytes(resumeCode.view())
+  leaves.forEach(append)
+  return writeInstrumentedModule(module, plan, code.view(), {
+    functionTypes: [...helperTypes, ...repeat(copies, voidType), ...repeat(leaves.length, dispatchType)],
+    globals: [...globals, ...repeat(slots, I64)].map(zeroGlobal),
+    step,
+    framePages,
+  })
 }
 
-interface Converted {
-  /** The bodies of all instrumented functions. `resumeCode` has those of their `resume` variants. */
-  readonly code: ByteWriter
-  readonly resumeCode: Uint8Array
-  readonly copies: number
-  /** Size of the largest saved frame, in 64-bit words. */
-  readonly slots: number
-  readonly hasCompact: boolean
-}
-
+/**
+ * Meters the functions and makes them resumable. `code` receives all bodies, and `resumeCode` their `resume` variants, of which
+ * there are `copies`. `slots` is the size of the largest saved frame, in 64-bit words.
+ */
 function convertFunctions(
   module: Module,
   plan: InstrumentationPlan,
-  runtime: ResumeRuntimeIndices,
+  runtime: StepRuntime,
   voidType: number,
   compactFrom: number,
-): Converted {
+) {
   const meteredCode = new ByteWriter(module.bytes.byteLength * 2 + 1024)
   const metered = meterFunctions(module, plan, meteredCode)
   const bytes = meteredCode.view()
   // The last entry is the yield marker.
   const functions = [...module.functions, ...plan.functions.map(({ type }) => type), voidType]
+  const globals = [...module.globals, ...plan.globals.map((global) => ({ ...global, imported: false }))]
   const body = new BodyValidator({
-    ...createBodyValidationContext(module, plan),
+    ...validationContext(module, plan),
     bytes,
     types: plan.types,
     functions,
-    globals: [...module.globals, ...plan.globals.map((global) => ({ ...global, imported: false }))],
+    globals,
   })
   const context = {
     mayUnwind: (index: number) => metered[index - module.importedFunctions]?.mayUnwind === true,
@@ -173,9 +117,8 @@ function convertFunctions(
   let totalWork = 0
   const spend = (work: number): void => {
     totalWork += work
-    if (work > MAX_PASS_WORK || totalWork > MAX_TOTAL_WORK) {
+    if (work > MAX_PASS_WORK || totalWork > MAX_TOTAL_WORK)
       refuseModule('wasm/not-checkpointable', 0, 'function with too many locals and branches')
-    }
   }
 
   const code = new ByteWriter(bytes.byteLength * 2)
@@ -184,33 +127,28 @@ function convertFunctions(
   const one = new ByteWriter(4096)
   let copies = 0
   let slots = 0
-  metered.forEach((meteredFunction, index) => {
-    const { start, end, mayUnwind, fuelLocal } = meteredFunction
-    const offset = module.bodies[index]?.start ?? 0
+  for (const [at, { start, end, mayUnwind, fuelLocal }] of metered.entries()) {
+    const offset = module.bodies[at]?.start ?? 0
     if (!mayUnwind) {
-      appendInstrumentedBody(code, bytes.subarray(start, end), offset, limit)
-      return
+      appendBody(code, bytes.subarray(start, end), offset, limit)
+      continue
     }
-    const type = plan.types[functions[module.importedFunctions + index] as number] as FunctionType
-    const lowered = lowerFunction(body, type, meteredFunction, context)
+    const index = module.importedFunctions + at
+    const lowered = lowerFunction(body, plan.types[functions[index]!]!, { start, end }, context)
     analyzeLiveness(lowered, spend)
     const emitContext = { runtime, ordinal: copies++, fuelLocal }
-    const isCompact = start >= compactFrom
+    const variant = start >= compactFrom ? 'compact' : 'normal'
     one.clear()
-    slots = Math.max(slots, emitFunctionVariant(one, lowered, isCompact ? 'compact' : 'normal', emitContext))
-    appendInstrumentedBody(code, one.view(), offset, limit)
+    slots = Math.max(slots, new VariantEmitter(one, lowered, variant, emitContext).run())
+    appendBody(code, one.view(), offset, limit)
     one.clear()
-    if (isCompact) emitResumeWrapper(one, lowered, module.importedFunctions + index, runtime)
-    else emitFunctionVariant(one, lowered, 'resume', emitContext)
-    appendInstrumentedBody(resumeCode, one.view(), offset, limit)
-  })
-  return { code, resumeCode: resumeCode.view(), copies, slots, hasCompact: bytes.byteLength > compactFrom }
+    if (variant === 'compact') emitResumeWrapper(one, lowered, index, runtime)
+    else new VariantEmitter(one, lowered, 'resume', emitContext).run()
+    appendBody(resumeCode, one.view(), offset, limit)
+  }
+  return { code, resumeCode, copies, slots, hasCompact: bytes.byteLength > compactFrom }
 }
 
-function zeroGlobal(type: number): AddedGlobal {
-  return { type, mutable: true, initial: 0n }
-}
-
-function repeat<T>(count: number, value: T): T[] {
-  return new Array<T>(count).fill(value)
+function repeat(count: number, value: number): number[] {
+  return new Array<number>(count).fill(value)
 }

@@ -1,20 +1,18 @@
 import { Worker } from 'node:worker_threads'
 import { AskeeError, errorText, type Milliseconds, systemTimers, type Timers } from '@askee/core'
+import type { WasmError } from '../errors.ts'
 import { ADMISSION_LIMITS } from '../limits.ts'
 import { type InstrumentationOptions, type InstrumentationResult, instrument } from '../pass.ts'
-import type { InstrumentationReply, InstrumentationRequest } from './messages.ts'
+
+/** The worker's reply. Errors lose their class between threads, so an admission error is sent as its fields. */
+export type InstrumentationReply = InstrumentationResult | Pick<WasmError, 'code' | 'message' | 'details'>
 
 /** Modules up to this size are instrumented on the calling thread, which is about as fast as starting a worker. */
 const IN_PLACE_BYTES = 256 * 1024
-/**
- * Default timeout per MiB of module. An idle CPU needs under a second; the rest is margin for slow or busy machines.
- */
+/** Default timeout per MiB of module. An idle CPU needs under a second; the rest is margin for slow or busy machines. */
 const TIME_PER_MIB: Milliseconds = 15_000
 const MIN_TIME: Milliseconds = 120_000
-/**
- * Heap limits of the worker. No admissible module needs half of them. Byte buffers are not counted; LIMITS bounds
- * those.
- */
+/** Heap limits of the worker. No admissible module needs half of them. `ADMISSION_LIMITS` bounds the byte buffers. */
 const RESOURCES = { maxOldGenerationSizeMb: 512, maxYoungGenerationSizeMb: 64, stackSizeMb: 4 } as const
 
 export interface InstrumentationThreadOptions extends InstrumentationOptions {
@@ -30,7 +28,6 @@ export interface InstrumentationThreadOptions extends InstrumentationOptions {
  * concurrency.
  *
  * @param signal aborting it terminates the thread and rejects the promise with the abort reason
- *
  * @throws AskeeError `wasm/*` as {@link instrument} does. `fault/pass-time` and `fault/pass-thread` mean that this machine
  * failed, not that the module is invalid.
  */
@@ -45,21 +42,11 @@ export async function instrumentInThread(
   // An oversized module is rejected by its length, before it is copied.
   if (bytes.byteLength <= IN_PLACE_BYTES || bytes.byteLength > ADMISSION_LIMITS.moduleBytes)
     return instrument(bytes, pass)
-  const answer = await answerOfThread({ bytes: bytes.slice(), options: pass }, timers, timeLimit, signal)
-  if (answer.kind === 'instrumented') return answer.instrumented
-  throw new AskeeError(answer.code, answer.message, answer.details)
-}
-
-async function answerOfThread(
-  task: InstrumentationRequest,
-  timers: Timers,
-  timeLimit: Milliseconds,
-  signal: AbortSignal | undefined,
-): Promise<InstrumentationReply> {
+  const copy = bytes.slice()
   const { promise, resolve, reject } = Promise.withResolvers<InstrumentationReply>()
   const thread = new Worker(new URL('./main.ts', import.meta.url), {
-    workerData: task,
-    transferList: [task.bytes.buffer as ArrayBuffer],
+    workerData: { bytes: copy, options: pass },
+    transferList: [copy.buffer],
     resourceLimits: RESOURCES,
     execArgv: [],
     env: {},
@@ -73,7 +60,9 @@ async function answerOfThread(
   thread.once('error', (error) => reject(threadFault(errorText(error), error)))
   thread.once('exit', (code) => reject(threadFault(`it ended with code ${code} and no answer`)))
   try {
-    return await promise
+    const reply = await promise
+    if ('bytes' in reply) return reply
+    throw new AskeeError(reply.code, reply.message, reply.details)
   } finally {
     cancelTimer()
     signal?.removeEventListener('abort', abort)
@@ -82,10 +71,6 @@ async function answerOfThread(
 }
 
 function threadFault(text: string, cause?: unknown): AskeeError {
-  return new AskeeError(
-    'fault/pass-thread',
-    `the thread that instruments a module failed: ${text}`,
-    {},
-    { cause },
-  )
+  const message = `the thread that instruments a module failed: ${text}`
+  return new AskeeError('fault/pass-thread', message, {}, { cause })
 }

@@ -4,19 +4,15 @@
  */
 import { parentPort, workerData } from 'node:worker_threads'
 import { isAdmissionError } from '../errors.ts'
-import { instrument } from '../pass.ts'
-import type { InstrumentationReply, InstrumentationRequest } from './messages.ts'
+import { type InstrumentationOptions, instrument } from '../pass.ts'
+import type { InstrumentationReply } from './instrument-in-thread.ts'
 
-const { bytes, options } = workerData as InstrumentationRequest
-let answer: InstrumentationReply
-const handOver: ArrayBuffer[] = []
+const { bytes, options } = workerData as { bytes: Uint8Array; options: InstrumentationOptions }
 try {
-  const instrumented = instrument(bytes, options)
-  handOver.push(instrumented.bytes.buffer as ArrayBuffer)
-  answer = { kind: 'instrumented', instrumented }
+  const result = instrument(bytes, options)
+  parentPort?.postMessage(result satisfies InstrumentationReply, [result.bytes.buffer as ArrayBuffer])
 } catch (error) {
   if (!isAdmissionError(error)) throw error
   const { code, message, details } = error
-  answer = { kind: 'refused', code, message, details }
+  parentPort?.postMessage({ code, message, details } satisfies InstrumentationReply)
 }
-parentPort?.postMessage(answer, handOver)

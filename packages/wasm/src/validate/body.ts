@@ -1,16 +1,57 @@
 import { ByteReader } from '../binary/reader.ts'
-import { refuseModule } from '../errors.ts'
+import { refuseMissing, refuseModule } from '../errors.ts'
 import { EDIT_KIND, EditList } from '../instrument/edits.ts'
-import { ADMISSION_LIMITS } from '../limits.ts'
+import { ADMISSION_LIMITS as LIMITS } from '../limits.ts'
+import { readValueType } from '../module/decode.ts'
+import { type FunctionType, type Module, NO_TYPES } from '../module/model.ts'
 import { FUEL_COSTS_V1 } from '../opcodes/costs.ts'
 import { refuseType } from '../opcodes/refused.ts'
 import type { InstructionSignature } from '../opcodes/signature.ts'
-import { isValueType, V128 } from '../opcodes/types.ts'
-import type { BodyValidationContext } from './body-context.ts'
-import { type ControlFrame, FRAME_KIND, NO_TYPES, newControlFrame } from './frame.ts'
+import { F32, F64, I32, I64, V128 } from '../opcodes/types.ts'
 import { NO_CANONICALIZATION_EDIT, OperandStack } from './operands.ts'
 
-const SINGLE = new Map([0x7f, 0x7e, 0x7d, 0x7c, 0x7b].map((type) => [type, new Uint8Array([type])]))
+/** The module-level information needed to validate and instrument a function body. */
+export interface BodyValidationContext extends Module {
+  /** Maps an imported function's index to the index of the wrapper that is called in its place. */
+  readonly wrappers: ReadonlyMap<number, number>
+  /** Index of the wrapper for memory.grow, or null. */
+  readonly growWrapper: number | null
+  /** Whether code may modify the table and drop segments. Checkpoints do not save such changes, so they need `constant`. */
+  readonly tables: 'constant' | 'mutable'
+  /** Whether a checkpoint may save operands at calls and loops. NaNs must then be canonical there, so that engines agree. */
+  readonly savesOperands: boolean
+}
+
+/** The kinds of control frame in the validation algorithm. Those of `block`, `loop`, `if` and `else` equal their opcodes. */
+export const FRAME_KIND = { function: 0, block: 2, loop: 3, if: 4, else: 5 } as const
+
+interface ControlFrame extends FunctionType {
+  kind: number
+  /** Number of operands on the stack when the block began. `bytes` is their total size. */
+  readonly height: number
+  readonly bytes: number
+  polymorphic: boolean
+  /** Whether reachable code branches to the block's label. */
+  targeted: boolean
+  /** Index of the outermost control frame that reachable code in this block branches to. */
+  lowestTarget: number
+  /** Index of the edit that charges fuel for the block's first instructions; −1 if the block is unreachable. */
+  readonly entryRegion: number
+  /** Index of the innermost loop that contains the block's instructions, or −1 outside any loop. */
+  loop: number
+  /** For an `if` in a loop, the edit that swaps its arms; otherwise −1. */
+  exchange: number
+}
+
+/** The types of the values that a branch to the frame's label carries. */
+export function labelTypes(frame: ControlFrame): Uint8Array {
+  return frame.kind === FRAME_KIND.loop ? frame.params : frame.results
+}
+
+/** The block types that are encoded in one byte. */
+const SHORT_BLOCK_TYPES = new Map<number, FunctionType>(
+  [I32, I64, F32, F64, V128].map((type) => [type, { params: NO_TYPES, results: Uint8Array.of(type) }]),
+).set(0x40, { params: NO_TYPES, results: NO_TYPES })
 
 /**
  * State of one function body under validation: its operand stack, its control frames, and the edits that will instrument it.
@@ -27,7 +68,7 @@ export class BodyValidator {
   readonly reader: ByteReader
   readonly operands = new OperandStack()
   readonly tape = new EditList()
-  localTypes = new Uint8Array(256)
+  readonly localTypes = new Uint8Array(LIMITS.locals)
   localCount = 0
   /** Size of the declared locals in bytes, for stack accounting. */
   localBytes = 0
@@ -55,7 +96,7 @@ export class BodyValidator {
     this.reader = new ByteReader(context.bytes)
   }
 
-  begin(type: { params: Uint8Array; results: Uint8Array }, start: number, end: number): void {
+  begin(type: FunctionType, start: number, end: number): void {
     this.reader.pos = start
     this.reader.end = end
     this.operands.reset()
@@ -76,8 +117,6 @@ export class BodyValidator {
   }
 
   #readLocals(params: Uint8Array): void {
-    if (this.localTypes.length < ADMISSION_LIMITS.locals)
-      this.localTypes = new Uint8Array(ADMISSION_LIMITS.locals)
     this.localTypes.set(params)
     this.localCount = params.length
     const { reader } = this
@@ -86,12 +125,9 @@ export class BodyValidator {
     for (let group = 0; group < this.localGroups; group++) {
       const offset = reader.pos
       const count = reader.u32()
-      if (count > ADMISSION_LIMITS.locals - this.localCount) {
-        refuseModule('wasm/too-large', offset, `more than ${ADMISSION_LIMITS.locals} locals in one function`)
-      }
-      const at = reader.pos
-      const type = reader.u8()
-      if (!isValueType(type)) refuseType(type, at)
+      if (count > LIMITS.locals - this.localCount)
+        refuseModule('wasm/too-large', offset, `more than ${LIMITS.locals} locals in one function`)
+      const type = readValueType(reader)
       this.localTypes.fill(type, this.localCount, this.localCount + count)
       this.localCount += count
       this.localBytes += count * (type === V128 ? 16 : 8)
@@ -104,8 +140,7 @@ export class BodyValidator {
 
   /** Returns the control frame that `label` refers to, or rejects the module. */
   target(label: number, offset: number): ControlFrame {
-    if (label >= this.depth)
-      refuseModule('wasm/invalid', offset, `branch to label ${label}, which does not exist,`)
+    if (label >= this.depth) refuseMissing(offset, `branch to label ${label}`)
     return this.#frames[this.depth - 1 - label] as ControlFrame
   }
 
@@ -113,8 +148,7 @@ export class BodyValidator {
   noteBranch(label: number): void {
     if (this.region < 0) return
     const index = this.depth - 1 - label
-    const frame = this.#frames[index] as ControlFrame
-    frame.targeted = true
+    this.#frames[index]!.targeted = true
     const top = this.frame
     if (index < top.lowestTarget) top.lowestTarget = index
   }
@@ -125,8 +159,8 @@ export class BodyValidator {
    */
   noteLeave(offset: number, edit: number, label: number): void {
     const { loop } = this.frame
-    if (this.region < 0 || loop < 0) return
-    this.tape.add(offset, edit, label, loop, this.target(label, offset).loop)
+    if (this.region >= 0 && loop >= 0)
+      this.tape.add(offset, edit, label, loop, this.target(label, offset).loop)
   }
 
   /** Records an unconditional trap, before which a loop's cached fuel must be written back to the global. */
@@ -139,50 +173,48 @@ export class BodyValidator {
     if (this.region >= 0) this.tape.addCost(this.region, cost)
   }
 
-  /**
-   * Starts a fuel region (code with one fuel charge) at byte offset `at`.
-   * @param before a region in the same loop that always runs before the new region
-   */
+  /** Charges fuel for an instruction that computes a value of `type`, and pushes that value. */
+  produce(type: number, cost: number, producer = NO_CANONICALIZATION_EDIT): void {
+    this.charge(cost)
+    this.operands.push(type, producer)
+    this.computedBytes += type === V128 ? 8 : 4
+  }
+
+  /** Starts a fuel region at byte offset `at`. `before` is a region in the same loop that always runs before the new one. */
   beginRegion(at: number, before: number): void {
     this.region = this.tape.add(at, EDIT_KIND.charge, 0, this.frame.loop, before)
   }
 
-  readBlockType(): { params: Uint8Array; results: Uint8Array } {
+  readBlockType(): FunctionType {
     const { reader } = this
     const offset = reader.pos
     const byte = reader.bytes[offset] as number
-    if (offset < reader.end && byte >= 0x40 && byte < 0x80) {
-      reader.pos++
-      if (byte === 0x40) return { params: NO_TYPES, results: NO_TYPES }
-      const single = SINGLE.get(byte)
-      return single === undefined ? refuseType(byte, offset) : { params: NO_TYPES, results: single }
-    }
+    if (offset < reader.end && byte >= 0x40 && byte < 0x80)
+      return SHORT_BLOCK_TYPES.get(reader.u8()) ?? refuseType(byte, offset)
     const index = reader.blockTypeIndex()
-    const type = this.context.types[index]
-    return type ?? refuseModule('wasm/invalid', offset, `block of type ${index}, which does not exist,`)
+    return this.context.types[index] ?? refuseMissing(offset, `block of type ${index}`)
   }
 
   /** Enters a block. The caller must have popped its parameters. */
   pushFrame(kind: number, params: Uint8Array, results: Uint8Array): void {
-    if (this.depth >= ADMISSION_LIMITS.nesting) {
-      refuseModule('wasm/too-large', this.reader.pos, `blocks nested deeper than ${ADMISSION_LIMITS.nesting}`)
+    const { operands, depth } = this
+    if (depth >= LIMITS.nesting)
+      refuseModule('wasm/too-large', this.reader.pos, `blocks nested deeper than ${LIMITS.nesting}`)
+    if (depth > 0) this.frame.polymorphic = operands.polymorphic
+    this.#frames[depth] = {
+      kind,
+      params,
+      results,
+      height: operands.height,
+      bytes: operands.bytes,
+      polymorphic: false,
+      targeted: false,
+      lowestTarget: depth,
+      entryRegion: this.region,
+      loop: depth === 0 ? -1 : this.frame.loop,
+      exchange: -1,
     }
-    const outer = this.depth === 0 ? -1 : this.frame.loop
-    if (this.#frames.length === this.depth) this.#frames.push(newControlFrame())
-    const frame = this.#frames[this.depth++] as ControlFrame
-    const { operands } = this
-    frame.kind = kind
-    frame.params = params
-    frame.results = results
-    frame.height = operands.height
-    frame.bytes = operands.bytes
-    frame.targeted = false
-    frame.lowestTarget = this.depth - 1
-    frame.entryRegion = this.region
-    frame.loop = outer
-    frame.exchange = -1
-    frame.polymorphic = false
-    if (this.depth > 1) (this.#frames[this.depth - 2] as ControlFrame).polymorphic = operands.polymorphic
+    this.depth++
     operands.floor = operands.height
     operands.polymorphic = false
     operands.pushAll(params)
@@ -225,8 +257,7 @@ export class BodyValidator {
     const { frame, tape } = this
     if (this.region < 0) return
     this.#noteSavePoint()
-    const loop = tape.loopParent.length
-    tape.loopParent.push(frame.loop)
+    const loop = tape.loopParent.push(frame.loop) - 1
     tape.loopCalls.push(false)
     tape.add(start, EDIT_KIND.beforeLoop, 0, loop)
     frame.loop = loop
@@ -258,29 +289,21 @@ export class BodyValidator {
 
   /** Validates a pure instruction's operand types and records any NaN canonicalization. */
   plain(signature: InstructionSignature, offset: number): void {
-    const { operands } = this
-    const { params, ignores } = signature
+    const { operands, tape } = this
+    const { params, ignores, canonical } = signature
     for (let index = params.length - 1; index >= 0; index--) {
       operands.pop(params[index] as number, offset)
       const { producer } = operands
-      if (ignores !== 0 && producer >= this.#firstUnsaved && this.tape.a(producer) === ignores) {
-        this.tape.dismissCanonical(producer)
-      }
+      // The program never observes the bits of this operand, so its NaN need not be canonical.
+      if (ignores !== 0 && producer >= this.#firstUnsaved && tape.a(producer) === ignores)
+        tape.setFlag(producer)
     }
-    this.computedBytes += signature.result === V128 ? 8 : 4
-    let producer = NO_CANONICALIZATION_EDIT
-    if (this.region >= 0) {
-      this.tape.addCost(this.region, signature.cost)
-      if (signature.canonical !== 0) {
-        producer = this.tape.add(this.reader.pos, EDIT_KIND.canonical, signature.canonical, 0)
-      }
-    }
-    operands.push(signature.result, producer)
+    const needsEdit = this.region >= 0 && canonical !== 0
+    const edit = needsEdit ? tape.add(this.reader.pos, EDIT_KIND.canonical, canonical, 0) : undefined
+    this.produce(signature.result, signature.cost, edit)
   }
 }
 
 function bytesOf(types: Uint8Array): number {
-  let bytes = 0
-  for (let index = 0; index < types.length; index++) bytes += types[index] === V128 ? 16 : 8
-  return bytes
+  return types.reduce((sum, type) => sum + (type === V128 ? 16 : 8), 0)
 }

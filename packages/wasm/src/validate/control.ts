@@ -1,84 +1,55 @@
-import { refuseModule } from '../errors.ts'
+import { refuseMissing, refuseModule } from '../errors.ts'
 import { EDIT_KIND } from '../instrument/edits.ts'
+import { OP } from '../instrument/sequences.ts'
 import { ADMISSION_LIMITS } from '../limits.ts'
-import type { FunctionType } from '../module/model.ts'
+import { type FunctionType, typeOfFunction } from '../module/model.ts'
 import { FUEL_COSTS_V1 as C } from '../opcodes/costs.ts'
 import { refuseInstruction } from '../opcodes/refused.ts'
 import { I32 } from '../opcodes/types.ts'
-import type { BodyValidator } from './body.ts'
-import { type ControlFrame, FRAME_KIND } from './frame.ts'
+import { type BodyValidator, FRAME_KIND, labelTypes } from './body.ts'
 
 /** Validates a control instruction (opcodes 0x00–0x11), and returns whether it was the function's last `end`. */
 export function validateControlInstruction(body: BodyValidator, opcode: number, offset: number): boolean {
-  switch (opcode) {
-    case 0x00:
-      body.charge(C.simple)
-      body.noteTrap(offset)
-      body.unreachable()
-      return false
-    case 0x01:
-      return false
-    case 0x02:
-    case 0x03:
-    case 0x04:
-      enterBlock(body, opcode, offset)
-      return false
-    case 0x05:
-      elseArm(body, offset)
-      return false
-    case 0x0b:
-      return endBlock(body, offset)
-    case 0x0c:
-    case 0x0d:
-      branch(body, opcode, offset)
-      return false
-    case 0x0e:
-      branchTable(body, offset)
-      return false
-    case 0x0f:
-      returnFromFunction(body, offset)
-      return false
-    case 0x10:
-      callDirect(body, offset)
-      return false
-    case 0x11:
-      callIndirect(body, offset)
-      return false
-    default:
-      return refuseInstruction(opcode, offset)
-  }
+  if (opcode === OP.end) return endBlock(body, offset)
+  if (opcode >= OP.block && opcode <= OP.if) enterBlock(body, opcode, offset)
+  else if (opcode === OP.br || opcode === OP.brIf) branch(body, opcode, offset)
+  else if (opcode === OP.call) callDirect(body, offset)
+  else if (opcode === OP.callIndirect) callIndirect(body, offset)
+  else if (opcode === OP.else) elseArm(body, offset)
+  else if (opcode === OP.brTable) branchTable(body, offset)
+  else if (opcode === OP.return) returnFromFunction(body, offset)
+  else if (opcode === OP.unreachable) {
+    body.charge(C.simple)
+    body.noteTrap(offset)
+    body.unreachable()
+  } else if (opcode !== OP.nop) refuseInstruction(opcode, offset)
+  return false
 }
 
 function enterBlock(body: BodyValidator, opcode: number, offset: number): void {
   const { params, results } = body.readBlockType()
-  const { operands, reader } = body
-  if (opcode === 0x04) {
+  const { operands, reader, tape } = body
+  if (opcode === OP.if) {
     operands.pop(I32, offset)
     body.charge(C.simple)
   }
   operands.popAll(params, offset)
-  body.pushFrame(
-    opcode === 0x02 ? FRAME_KIND.block : opcode === 0x03 ? FRAME_KIND.loop : FRAME_KIND.if,
-    params,
-    results,
-  )
-  if (opcode === 0x03) body.enterLoop(offset)
-  else if (opcode === 0x04 && body.region >= 0) {
+  body.pushFrame(opcode, params, results)
+  if (opcode === OP.loop) body.enterLoop(offset)
+  else if (opcode === OP.if && body.region >= 0) {
     const { frame } = body
-    if (frame.loop >= 0)
-      frame.exchange = body.tape.add(offset, EDIT_KIND.exchangeArms, reader.pos - offset, 0)
+    if (frame.loop >= 0) frame.exchange = tape.add(offset, EDIT_KIND.exchangeArms, reader.pos - offset, 0)
     body.beginRegion(reader.pos, body.region)
   }
 }
 
 function elseArm(body: BodyValidator, offset: number): void {
-  const { frame } = body
+  const { frame, operands } = body
   if (frame.kind !== FRAME_KIND.if) refuseModule('wasm/invalid', offset, 'else without if')
   body.closeFrame(offset)
   // A reachable first arm falls through to the end, like a branch to it.
   if (body.region >= 0) frame.targeted = true
   frame.kind = FRAME_KIND.else
-  const { operands } = body
   operands.polymorphic = false
   operands.bytes = frame.bytes
   operands.pushAll(frame.params)
@@ -88,11 +59,11 @@ function elseArm(body: BodyValidator, offset: number): void {
 
 function endBlock(body: BodyValidator, offset: number): boolean {
   const { frame } = body
-  if (frame.kind === FRAME_KIND.if && !sameTypes(frame.params, frame.results)) {
-    refuseModule('wasm/invalid', offset, 'if without else whose parameters and results differ')
-  }
-  if (frame.kind === FRAME_KIND.if && frame.exchange >= 0 && body.wentBack === offset) {
-    body.tape.exchangeArms(frame.exchange)
+  if (frame.kind === FRAME_KIND.if) {
+    if (!sameTypes(frame.params, frame.results))
+      refuseModule('wasm/invalid', offset, 'if without else whose parameters and results differ')
+    // The arms are exchanged if the body ends with a branch back to a loop.
+    if (frame.exchange >= 0 && body.wentBack === offset) body.tape.setFlag(frame.exchange)
   }
   return body.popFrame(offset)
 }
@@ -101,27 +72,24 @@ function sameTypes(a: Uint8Array, b: Uint8Array): boolean {
   return a.length === b.length && a.every((type, index) => type === b[index])
 }
 
-function labelTypes(frame: ControlFrame): Uint8Array {
-  return frame.kind === FRAME_KIND.loop ? frame.params : frame.results
-}
-
 function branch(body: BodyValidator, opcode: number, offset: number): void {
   const { operands, reader } = body
   const label = reader.u32()
   const target = body.target(label, offset)
   const types = labelTypes(target)
-  if (opcode === 0x0d) operands.pop(I32, offset)
+  const isConditional = opcode === OP.brIf
+  if (isConditional) operands.pop(I32, offset)
   operands.popAll(types, offset)
   body.charge(C.simple)
-  body.noteLeave(offset, opcode === 0x0d && types.length === 0 ? EDIT_KIND.leaveIf : EDIT_KIND.leave, label)
+  body.noteLeave(offset, isConditional && types.length === 0 ? EDIT_KIND.leaveIf : EDIT_KIND.leave, label)
   body.noteBranch(label)
-  if (opcode === 0x0c) {
+  if (isConditional) {
+    operands.pushAll(types)
+    if (body.region >= 0) body.beginRegion(reader.pos, body.region)
+  } else {
     if (target.kind === FRAME_KIND.loop) body.wentBack = reader.pos
     body.unreachable()
-    return
   }
-  operands.pushAll(types)
-  if (body.region >= 0) body.beginRegion(reader.pos, body.region)
 }
 
 function branchTable(body: BodyValidator, offset: number): void {
@@ -161,12 +129,10 @@ function returnFromFunction(body: BodyValidator, offset: number): void {
 function callDirect(body: BodyValidator, offset: number): void {
   const { context, reader } = body
   const index = reader.u32()
-  const type = context.types[context.functions[index] ?? -1]
-  if (type === undefined)
-    refuseModule('wasm/invalid', offset, `call of function ${index}, which does not exist,`)
+  const type = typeOfFunction(context, index) ?? refuseMissing(offset, `call of function ${index}`)
   body.charge(C.call)
-  const standIn = context.wrappers.get(index)
-  if (standIn !== undefined) body.tape.add(offset, EDIT_KIND.call, reader.pos - offset, standIn)
+  const wrapper = context.wrappers.get(index)
+  if (wrapper !== undefined) body.tape.add(offset, EDIT_KIND.call, reader.pos - offset, wrapper)
   applyCall(body, type, offset)
 }
 
@@ -175,10 +141,8 @@ function callIndirect(body: BodyValidator, offset: number): void {
   const typeIndex = reader.u32()
   const at = reader.pos
   const table = reader.u32()
-  const type = context.types[typeIndex]
-  if (type === undefined)
-    refuseModule('wasm/invalid', offset, `call of type ${typeIndex}, which does not exist,`)
-  if (!context.hasTable) refuseModule('wasm/invalid', offset, 'call_indirect without a table')
+  const type = context.types[typeIndex] ?? refuseMissing(offset, `call of type ${typeIndex}`)
+  if (context.table === null) refuseModule('wasm/invalid', offset, 'call_indirect without a table')
   if (table !== 0) refuseModule('wasm/reference-types', at, `call through table ${table}`)
   operands.pop(I32, offset)
   body.charge(C.callIndirect)

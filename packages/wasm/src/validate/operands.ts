@@ -1,4 +1,5 @@
 import { refuseModule } from '../errors.ts'
+import { doubled } from '../instrument/edits.ts'
 import { ANY_TYPE, typeName, V128 } from '../opcodes/types.ts'
 
 /** The value of `producer` for an operand that needs no NaN canonicalization. */
@@ -9,15 +10,12 @@ export const NO_CANONICALIZATION_EDIT = -1
  * canonicalization, and the stack's peak size in bytes.
  */
 export class OperandStack {
-  #types = new Uint8Array(256)
+  #types = new Int32Array(256)
   #producers = new Int32Array(256)
   height = 0
   /** Height below which the current block may not pop. */
   floor = 0
-  /**
-   * Whether the stack is polymorphic, as in unreachable code: once the current block's operands are used up, any type can be
-   * popped.
-   */
+  /** Whether any type can be popped once the current block's operands are used up, as in unreachable code. */
   polymorphic = false
   /** Index of the edit that canonicalizes the operand popped last, or `NO_CANONICALIZATION_EDIT`. */
   producer = NO_CANONICALIZATION_EDIT
@@ -33,7 +31,10 @@ export class OperandStack {
   }
 
   push(type: number, producer: number = NO_CANONICALIZATION_EDIT): void {
-    if (this.height === this.#types.length) this.#grow()
+    if (this.height === this.#types.length) {
+      this.#types = doubled(this.#types)
+      this.#producers = doubled(this.#producers)
+    }
     this.#types[this.height] = type
     this.#producers[this.height++] = producer
     this.bytes += type === V128 ? 16 : 8
@@ -43,17 +44,14 @@ export class OperandStack {
   /** Pops an operand, checks it against the type `expected`, and returns its type. */
   pop(expected: number, offset: number): number {
     if (this.height === this.floor) {
-      if (!this.polymorphic)
-        refuseModule('wasm/invalid', offset, `missing operand of type ${typeName(expected)}`)
+      if (!this.polymorphic) refuseMissingOperand(expected, offset)
       this.producer = NO_CANONICALIZATION_EDIT
       return expected
     }
     const type = this.#types[--this.height] as number
     this.producer = this.#producers[this.height] as number
     this.bytes -= type === V128 ? 16 : 8
-    if (type !== expected && type !== ANY_TYPE && expected !== ANY_TYPE) {
-      refuseOperand(type, expected, offset)
-    }
+    if (type !== expected && type !== ANY_TYPE && expected !== ANY_TYPE) refuseOperand(type, expected, offset)
     return type === ANY_TYPE ? expected : type
   }
 
@@ -67,8 +65,7 @@ export class OperandStack {
     for (let index = types.length - 1; index >= 0; index--) {
       const expected = types[index] as number
       if (at === this.floor) {
-        if (!this.polymorphic)
-          refuseModule('wasm/invalid', offset, `missing operand of type ${typeName(expected)}`)
+        if (!this.polymorphic) refuseMissingOperand(expected, offset)
         return
       }
       const type = this.#types[--at] as number
@@ -93,15 +90,10 @@ export class OperandStack {
     this.bytes = bytesAtFloor
     this.polymorphic = true
   }
+}
 
-  #grow(): void {
-    const types = new Uint8Array(this.#types.length * 2)
-    types.set(this.#types)
-    this.#types = types
-    const producers = new Int32Array(this.#producers.length * 2)
-    producers.set(this.#producers)
-    this.#producers = producers
-  }
+function refuseMissingOperand(expected: number, offset: number): never {
+  refuseModule('wasm/invalid', offset, `missing operand of type ${typeName(expected)}`)
 }
 
 function refuseOperand(type: number, expected: number, offset: number): never {
