@@ -3,9 +3,7 @@ import type { CampaignId, Milliseconds, NodeId } from '@askee/core'
 /** Time from the exposure of a coalition member until it returns with a new identity. */
 export const NEW_IDENTITY_DELAY: Milliseconds = 60_000
 
-/**
- * What the coalition knows about its requester's state. The coalition has exact knowledge, which real attackers would not have.
- */
+/** What the coalition knows about its requester's state. This knowledge is exact, unlike that of real attackers. */
 export interface AttackerViewOfRequester {
   /** Returns the nodes that hold a replica of the task, or whose finished replica still counts. */
   holdersOf(campaign: CampaignId, task: number): readonly NodeId[]
@@ -20,11 +18,7 @@ export class AttackerCoalition {
   /** For each task of the current campaign, whether the first member that answered it lied. */
   readonly #lied = new Map<number, boolean>()
 
-  /**
-   * Whether a member lies about this task. It lies only if both conditions hold:
-   * - members hold all replicas of the task;
-   * - when the first member answered, the requester trusted every node that held a replica.
-   */
+  /** A member lies only if members hold all replicas, and the requester trusted every holder when the first one answered. */
   lies(view: AttackerViewOfRequester, campaign: CampaignId, task: number): boolean {
     if (campaign !== this.#campaign) this.#lied.clear()
     this.#campaign = campaign

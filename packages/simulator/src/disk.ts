@@ -10,28 +10,28 @@ export interface JournalGroupCommit {
 /** A simulated journal whose commits are atomic, even if the process is killed. */
 export class SimulatedDisk {
   readonly #records = new Map<StateRecordKey, StateRecord>()
-  #under: JournalGroupCommit | null = null
+  #writing: JournalGroupCommit | null = null
 
   get isWriting(): boolean {
-    return this.#under !== null
+    return this.#writing !== null
   }
 
   begin(commit: JournalGroupCommit): void {
-    this.#under = commit
+    this.#writing = commit
   }
 
   /** Completes a commit and returns its effects, or none if the process was killed meanwhile. */
   end(commit: JournalGroupCommit): readonly CoordinatorEffect[] {
-    if (commit !== this.#under) return []
-    this.#under = null
-    this.#keep(commit)
+    if (commit !== this.#writing) return []
+    this.#writing = null
+    this.#persist(commit)
     return commit.effects
   }
 
   /** Simulates killing the process. A commit in progress survives with probability 1/2, but its effects are never executed. */
   crash(random: SeededRandom): void {
-    if (this.#under !== null && random.below(2) === 0) this.#keep(this.#under)
-    this.#under = null
+    if (this.#writing !== null && random.below(2) === 0) this.#persist(this.#writing)
+    this.#writing = null
   }
 
   clear(): void {
@@ -42,7 +42,7 @@ export class SimulatedDisk {
     return this.#records.values()
   }
 
-  #keep({ records }: JournalGroupCommit): void {
+  #persist({ records }: JournalGroupCommit): void {
     for (const record of records) this.#records.set(record.key, record)
   }
 }

@@ -13,10 +13,7 @@ export class CheckpointDownloads {
   readonly #votes = new CheckpointVotes()
   readonly #running = new Map<LeaseId, { readonly lease: LeaseRecord; readonly agreed: ReportedCheckpoint }>()
 
-  /**
-   * Records a checkpoint that the worker of `lease` reported. Returns whether the requester now starts to download that
-   * checkpoint from the worker. A download starts only once enough replicas agree on the checkpoint.
-   */
+  /** Records a reported checkpoint. Returns whether its download starts, which requires that enough replicas agree on it. */
   report(
     state: CoordinatorState,
     lease: LeaseRecord,
@@ -28,10 +25,7 @@ export class CheckpointDownloads {
     return agreed !== undefined
   }
 
-  /**
-   * Finishes the download from the worker of this lease. Returns the event that tells the coordinator that the checkpoint is
-   * stored, or undefined if no download was running.
-   */
+  /** Finishes the download for this lease, if there is one, and returns the event for the coordinator. */
   end(
     id: LeaseId,
     now: Milliseconds,

@@ -9,16 +9,14 @@ const HEARTBEAT: Milliseconds = 1000
 /** Timeout for a message that a partition delays. */
 const TIMEOUT: Milliseconds = 1_800_000
 
-/** The region of each online node. */
-export type NodeRegions = Uint8Array
-
 /**
  * Simulates gossip of one message. Each node forwards it to a few peers at once, and nodes that missed it learn of it
  * from a peer's heartbeat.
+ * @param regions the region of each online node
  * @returns the time until the last node has it, or infinity on timeout
  */
 export function simulateGossipDuration(
-  regions: NodeRegions,
+  regions: Uint8Array,
   network: SimulatedNetwork,
   random: SeededRandom,
   begin: Milliseconds,

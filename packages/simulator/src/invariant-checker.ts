@@ -7,47 +7,32 @@ import { correctResultDigest } from './task-results.ts'
 const CONFIDENCE_FIELDS = ['audited', 'lies', 'recomputed', 'wrongAtMost', 'refereed'] as const
 
 /** The counters of a run, from which its report is built. */
-export interface SimulationCounters {
-  tasks: number
-  accepted: number
+export class SimulationCounters {
+  tasks = 0
+  accepted = 0
   /** Number of accepted results that were still wrong when their campaign ended. */
-  wrongAccepted: number
+  wrongAccepted = 0
   /** The confidence counters of all campaigns, summed. */
-  readonly confidence: Record<(typeof CONFIDENCE_FIELDS)[number] | 'corrected', number>
-  undecided: number
+  readonly confidence = { audited: 0, lies: 0, recomputed: 0, corrected: 0, wrongAtMost: 0, refereed: 0 }
   /** Number of replicas started. */
-  replicas: number
+  replicas = 0
   /** Number of replicas that produced no result, because their machines were off, in use or unreachable for too long. */
-  lost: number
+  lost = 0
   /** Tasks and replicas of the campaigns that ended in the last quarter of the run. */
-  late: { tasks: number; replicas: number }
-  revocations: number
+  readonly late = { tasks: 0, replicas: 0 }
+  revocations = 0
   /** For each revocation, the time until its requester learned of it. */
-  readonly revocationDelays: Milliseconds[]
+  readonly revocationDelays: Milliseconds[] = []
   /** Samples of the time that a revocation takes to reach all online nodes. */
-  readonly spread: Milliseconds[]
+  readonly spread: Milliseconds[] = []
   /** Number of requests and responses, and their total size. */
-  messages: number
-  bytes: number
+  messages = 0
+  bytes = 0
 }
 
 /** Observes all nodes, collects statistics, and ends the run when an invariant is violated. */
 export class InvariantChecker {
-  readonly counters: SimulationCounters = {
-    tasks: 0,
-    accepted: 0,
-    wrongAccepted: 0,
-    confidence: { audited: 0, lies: 0, recomputed: 0, corrected: 0, wrongAtMost: 0, refereed: 0 },
-    undecided: 0,
-    replicas: 0,
-    lost: 0,
-    late: { tasks: 0, replicas: 0 },
-    revocations: 0,
-    revocationDelays: [],
-    spread: [],
-    messages: 0,
-    bytes: 0,
-  }
+  readonly counters = new SimulationCounters()
   readonly donatedTime = new DonatedTimeTracker()
   readonly accusedNodes = new Set<NodeId>()
   readonly liars = new Set<NodeId>()
@@ -68,10 +53,7 @@ export class InvariantChecker {
     this.#lastQuarter = lastQuarter
   }
 
-  /**
-   * Ends the run because an invariant is violated.
-   * @throws AskeeError `simulate/violated`
-   */
+  /** Ends the run because an invariant is violated. */
   violated(what: string): never {
     throw new AskeeError('simulate/violated', what)
   }
@@ -104,10 +86,6 @@ export class InvariantChecker {
     this.#results.get(campaign)?.delete(task)
   }
 
-  accused(node: NodeId): void {
-    this.accusedNodes.add(node)
-  }
-
   /** Checks that accepted results survived a restart. */
   restored({ config, tasks }: CoordinatorState): void {
     for (const [task, output] of this.#results.get(config.campaign) ?? []) {
@@ -123,17 +101,15 @@ export class InvariantChecker {
     const { config, tasks } = state
     const { counters } = this
     const { begun, done } = this.#computations.get(config.campaign) ?? { begun: 0, done: 0 }
-    const accepted = tasks.filter(({ outcome }) => outcome?.kind === 'accepted').length
-    counters.wrongAccepted += tasks.filter(
-      ({ outcome }, task) =>
-        outcome?.kind === 'accepted' && outcome.vote.output !== correctResultDigest(task),
-    ).length
+    for (const [task, { outcome }] of tasks.entries()) {
+      if (outcome?.kind !== 'accepted') continue
+      counters.accepted++
+      if (outcome.vote.output !== correctResultDigest(task)) counters.wrongAccepted++
+    }
     const confidence = computeVerificationStats(state)
     for (const field of CONFIDENCE_FIELDS) counters.confidence[field] += confidence?.[field] ?? 0
     counters.confidence.corrected += confidence?.corrected.length ?? 0
     counters.tasks += tasks.length
-    counters.accepted += accepted
-    counters.undecided += tasks.length - accepted
     counters.replicas += begun
     counters.lost += begun - done
     if (now >= this.#lastQuarter) {

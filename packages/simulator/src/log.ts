@@ -8,11 +8,14 @@ const ENTRIES = 4096
 const RECENT_EVENTS = 24
 const NAMES = Object.keys(EVENT_KINDS)
 
+type LoggedEvent = readonly [at: number, kind: number, nodeIndex: NodeIndex, detail: unknown]
+
 /** Hashes all events of a run, and keeps the most recent ones for error messages. */
 export class EventLog {
   readonly #hash = createHash('sha256')
   readonly #buffer = Buffer.alloc(ENTRY * ENTRIES)
-  readonly #details: unknown[] = new Array(RECENT_EVENTS)
+  /** A ring buffer. */
+  readonly #recent: LoggedEvent[] = []
   #used = 0
   count = 0
 
@@ -22,7 +25,7 @@ export class EventLog {
     this.#buffer.writeUInt8(kind, this.#used + 8)
     this.#buffer.writeInt32LE(nodeIndex, this.#used + 9)
     this.#used += ENTRY
-    this.#details[this.count++ % RECENT_EVENTS] = [at, kind, nodeIndex, detail]
+    this.#recent[this.count++ % RECENT_EVENTS] = [at, kind, nodeIndex, detail]
   }
 
   digest(): string {
@@ -32,16 +35,11 @@ export class EventLog {
 
   /** The most recent events as text, oldest first. */
   last(): string[] {
-    const begin = Math.max(0, this.count - RECENT_EVENTS)
-    return Array.from({ length: this.count - begin }, (_, i) => {
-      const [at, kind, nodeIndex, detail] = this.#details[(begin + i) % RECENT_EVENTS] as [
-        number,
-        number,
-        NodeIndex,
-        unknown,
-      ]
-      return `${(at / 1000).toFixed(3)} s  n${nodeIndex} ${NAMES[kind]}${describe(kind, detail)}`
-    })
+    const oldest = this.count % RECENT_EVENTS
+    return [...this.#recent.slice(oldest), ...this.#recent.slice(0, oldest)].map(
+      ([at, kind, node, detail]) =>
+        `${(at / 1000).toFixed(3)} s  n${node} ${NAMES[kind]}${describe(kind, detail)}`,
+    )
   }
 
   #flush(): void {

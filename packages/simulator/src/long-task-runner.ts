@@ -17,22 +17,14 @@ import {
 
 const POLICY = resolveWorkerInit({})
 
-/** A task's local checkpoint. */
-interface Saved {
+interface TaskProgress {
+  readonly lease: WorkerLease
   readonly fuel: number
   readonly cpuTime: Milliseconds
-  readonly lease: WorkerLease
-  /** Whether the lease is resumed after a restart. */
-  isHeld: boolean
 }
 
-/** The part of a task between two checkpoints that is being computed. */
-interface Segment {
-  readonly lease: WorkerLease
-  readonly fuel: number
-  readonly cpuTime: Milliseconds
-  readonly target: number
-}
+/** The part of a task that is being computed, up to the checkpoint at the fuel count `target`. */
+type Segment = TaskProgress & { readonly target: number }
 
 /** Simulates long tasks on one machine, with the real checkpoint policy. Its checkpoints survive restarts. */
 export class LongTaskRunner {
@@ -40,7 +32,8 @@ export class LongTaskRunner {
   readonly #donated: DonatedTimeTracker
   /** Fuel per millisecond of CPU time. */
   readonly #rate: number
-  readonly #saved = new Map<string, Saved>()
+  /** The local checkpoint of each task, and whether its lease is resumed after a restart. */
+  readonly #saved = new Map<string, TaskProgress & { isResumable: boolean }>()
   #segment: Segment | null = null
 
   /** @param speed this machine's speed, relative to the median machine */
@@ -51,8 +44,8 @@ export class LongTaskRunner {
   }
 
   /** Leases to resume after a restart. */
-  held(): WorkerLease[] {
-    return [...this.#saved.values()].filter(({ isHeld }) => isHeld).map(({ lease }) => lease)
+  resumableLeases(): WorkerLease[] {
+    return [...this.#saved.values()].filter(({ isResumable }) => isResumable).map(({ lease }) => lease)
   }
 
   /**
@@ -66,10 +59,7 @@ export class LongTaskRunner {
     return CHECKPOINT_TRANSFER_TIME + this.#plan(lease, Number(offered.fuel), offered.cpuTime)
   }
 
-  /**
-   * Advances the task to its next checkpoint.
-   * @returns the progress report, and the time until the following checkpoint, which is null if the task is complete
-   */
+  /** Advances the task to its next checkpoint. `next` is the time until the one after that, or null if the task is complete. */
   advance(): { readonly report: ReportedCheckpoint; readonly next: Milliseconds | null } {
     const { lease, target } = this.#segment as Segment
     const cpuTime = this.#account(target)
@@ -82,10 +72,7 @@ export class LongTaskRunner {
     return { report, next: saving + this.#plan(lease, target, cpuTime) }
   }
 
-  /**
-   * Stops the running task early, if there is one.
-   * @param left the time remaining until its next checkpoint
-   */
+  /** Stops the running task, if there is one, at the time `left` before its next checkpoint. */
   interrupt(left: Milliseconds, how: 'saved' | 'killed'): void {
     if (this.#segment === null) return
     const { lease, fuel, target } = this.#segment
@@ -99,7 +86,7 @@ export class LongTaskRunner {
     for (const [key, saved] of this.#saved) {
       if (saved.lease.id !== id) continue
       if (reason === 'cancelled') this.#saved.delete(key)
-      else saved.isHeld = false
+      else saved.isResumable = false
     }
   }
 
@@ -132,7 +119,7 @@ export class LongTaskRunner {
   /** Saves a checkpoint, and returns the time that this takes. */
   #save(lease: WorkerLease, fuel: number, cpuTime: Milliseconds): Milliseconds {
     if (this.#init.checkpoints === 'off') return 0
-    this.#saved.set(keyOf(lease), { fuel, cpuTime, lease, isHeld: true })
+    this.#saved.set(keyOf(lease), { fuel, cpuTime, lease, isResumable: true })
     this.#donated.checkpointed()
     return CHECKPOINT_CPU_TIME / INVITATION_CPU_SHARE
   }

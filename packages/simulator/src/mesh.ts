@@ -1,6 +1,6 @@
 import type { AssuranceMode } from '@askee/compute'
 import { DEFAULT_REFEREE_SHARE } from '@askee/compute/machines'
-import type { Milliseconds } from '@askee/core'
+import { type Milliseconds, shuffled } from '@askee/core'
 import type { FaultKind } from './fault-kinds.ts'
 import { simulateGossipDuration } from './gossip.ts'
 import { InvariantChecker } from './invariant-checker.ts'
@@ -42,56 +42,43 @@ const PERIOD_PER_TASK: Milliseconds = 1_200_000
 const MAX_TASKS_EACH = 10
 
 /** All nodes of a simulation and the network between them. */
-export class VirtualMesh {
+export interface VirtualMesh {
   readonly checker: InvariantChecker
-  readonly log = new EventLog()
+  readonly log: EventLog
   readonly groups: readonly RequesterGroup[]
-  readonly #network: SimulatedNetwork
-  readonly #random: SeededRandom
-
-  constructor(init: MeshInit) {
-    const { nodes, faulty, faults, f, assurance, seed, span: faultsEnd, longTasks, refereeBudget } = init
-    const share = refereeBudget === undefined ? DEFAULT_REFEREE_SHARE : refereeBudget / 100
-    const refereeShare = init.referee === false ? null : share
-    const random = new SeededRandom(seed)
-    this.checker = new InvariantChecker(f, assurance, 0.75 * faultsEnd)
-    this.#random = random
-    this.#network = new SimulatedNetwork(random, faultsEnd)
-    const shared = { checker: this.checker, log: this.log, network: this.#network, longTasks }
-    const isFaulty = drawn(faulty, nodes, random)
-    let given = 0
-    const conducts = Array.from(isFaulty, (is) =>
-      is === 1 ? (faults[given++ % faults.length] ?? null) : null,
-    )
-    const tasksEach = longTasks ? 1 : Math.min(MAX_TASKS_EACH, Math.ceil(faultsEnd / PERIOD_PER_TASK))
-    const massRevocationAt = faultsEnd * (0.4 + 0.2 * random.unit())
-    this.groups = Array.from({ length: Math.ceil(nodes / GROUP_SIZE) }, (_, i) => {
-      const journal = i % KILLED_ONE_IN === 0 ? 'kept' : 'none'
-      return new RequesterGroup(shared, {
-        first: i * (GROUP_SIZE + 1),
-        faults: conducts.slice(i * GROUP_SIZE, (i + 1) * GROUP_SIZE),
-        seed: random.below(SEEDS),
-        ...{ f, assurance, refereeShare, tasksEach, journal, faultsEnd, massRevocationAt },
-      })
-    })
-  }
-
   /** Returns how long gossip would take to bring a revocation to all online nodes if it were published at `now`. */
-  spread(now: Milliseconds): Milliseconds {
-    const present = this.groups.flatMap(({ volunteers }) => volunteers.filter(({ isOn }) => isOn))
-    const regions = Uint8Array.from(present, ({ region }) => region)
-    return regions.length === 0 ? 0 : simulateGossipDuration(regions, this.#network, this.#random, now)
-  }
+  spread(now: Milliseconds): Milliseconds
 }
 
-/** Selects `count` of `total` indexes at random, and marks them with 1. */
-function drawn(count: number, total: number, random: SeededRandom): Uint8Array {
-  const isDrawn = new Uint8Array(total).fill(1, 0, count)
-  for (let i = total - 1; i > 0; i--) {
-    const j = random.below(i + 1)
-    const held = isDrawn[i] as number
-    isDrawn[i] = isDrawn[j] as number
-    isDrawn[j] = held
+export function createVirtualMesh(init: MeshInit): VirtualMesh {
+  const { nodes, faulty, faults, f, assurance, seed, span: faultsEnd, longTasks, refereeBudget } = init
+  const share = refereeBudget === undefined ? DEFAULT_REFEREE_SHARE : refereeBudget / 100
+  const refereeShare = init.referee === false ? null : share
+  const random = new SeededRandom(seed)
+  const checker = new InvariantChecker(f, assurance, 0.75 * faultsEnd)
+  const log = new EventLog()
+  const network = new SimulatedNetwork(random, faultsEnd)
+  const isFaulty = Array.from({ length: nodes }, (_, i) => i < faulty)
+  let given = 0
+  const nodeFaults = shuffled(isFaulty, random).map((is) =>
+    is ? (faults[given++ % faults.length] ?? null) : null,
+  )
+  const tasksEach = longTasks ? 1 : Math.min(MAX_TASKS_EACH, Math.ceil(faultsEnd / PERIOD_PER_TASK))
+  const massRevocationAt = faultsEnd * (0.4 + 0.2 * random.unit())
+  const settings = { f, assurance, refereeShare, tasksEach, faultsEnd, massRevocationAt, longTasks }
+  const groups = Array.from({ length: Math.ceil(nodes / GROUP_SIZE) }, (_, i) => {
+    const group = {
+      first: i * (GROUP_SIZE + 1),
+      faults: nodeFaults.slice(i * GROUP_SIZE, (i + 1) * GROUP_SIZE),
+      seed: random.below(SEEDS),
+      hasJournal: i % KILLED_ONE_IN === 0,
+    }
+    return new RequesterGroup({ ...settings, ...group, checker, log, network })
+  })
+  const spread = (now: Milliseconds): Milliseconds => {
+    const present = groups.flatMap(({ volunteers }) => volunteers.filter(({ isOn }) => isOn))
+    const regions = Uint8Array.from(present, ({ region }) => region)
+    return regions.length === 0 ? 0 : simulateGossipDuration(regions, network, random, now)
   }
-  return isDrawn
+  return { checker, log, groups, spread }
 }

@@ -1,58 +1,38 @@
 import type { CoordinatorEffect, CoordinatorState } from '@askee/compute/machines'
-import type { NodeId } from '@askee/core'
+import type { Fuel, NodeId } from '@askee/core'
 import type { Message } from './world.ts'
 
-type Of<Type extends Message['type']> = Message & { readonly type: Type }
-type Writable<T> = { -readonly [Key in keyof T]: T[Key] extends readonly (infer Item)[] ? Item[] : T[Key] }
-
-interface Lanes {
-  assign?: Writable<Of<'assign'>>
-  reveal?: Writable<Of<'reveal'>>
-  settle?: Writable<Of<'settle'>>
-}
-
-/** Batches the effects of one coordinator step into messages for each node. */
-export class MessageBatch {
-  readonly #state: CoordinatorState
-  readonly #nodes = new Map<NodeId, Lanes>()
-
-  constructor(state: CoordinatorState) {
-    this.#state = state
-  }
-
-  add(effect: CoordinatorEffect): void {
-    const { config, tasks, leases } = this.#state
-    const { campaign, deadline } = config
-    if (effect.type === 'assign') {
-      const { consent, lease, task, expiresIn } = effect
-      const lanes = this.#lanes(effect.node)
-      lanes.assign ??= { type: 'assign', campaign, consent, deadline, leases: [] }
+/** Batches the effects of one coordinator step into at most one message of each type for each node. */
+export function* batchMessages(
+  { config: { campaign, deadline }, tasks, leases }: CoordinatorState,
+  effects: readonly CoordinatorEffect[],
+): Iterable<readonly [NodeId, Message]> {
+  const sent = effects.filter(
+    (one) => one.type === 'assign' || one.type === 'reveal' || one.type === 'settle',
+  )
+  for (const [node, batch] of Map.groupBy(sent, ({ node }) => node)) {
+    const assignments = batch.filter((effect) => effect.type === 'assign')
+    const assigned = assignments.map(({ lease, task, expiresIn }) => {
       const agreed = leases.get(lease)?.isAuditor ? undefined : tasks[task]?.agreedCheckpoint
-      const checkpoint = agreed && { ...agreed, fuel: BigInt(agreed.fuel) }
-      lanes.assign.leases.push({ lease, task, expiresIn, ...(checkpoint && { checkpoint }) })
-    } else if (effect.type === 'reveal') {
-      const lanes = this.#lanes(effect.node)
-      lanes.reveal ??= { type: 'reveal', campaign, leases: [] }
-      lanes.reveal.leases.push(effect.lease)
-    } else if (effect.type === 'settle') {
-      const { lease, outcome, credit, receipt } = effect
-      const lanes = this.#lanes(effect.node)
-      lanes.settle ??= { type: 'settle', campaign, settlements: [] }
-      lanes.settle.settlements.push({ lease, outcome, credit: BigInt(credit) as never, receipt })
-    }
-  }
-
-  *messages(): Iterable<readonly [NodeId, Message]> {
-    for (const [node, { assign, reveal, settle }] of this.#nodes) {
-      if (assign !== undefined) yield [node, assign]
-      if (reveal !== undefined) yield [node, reveal]
-      if (settle !== undefined) yield [node, settle]
-    }
-  }
-
-  #lanes(node: NodeId): Lanes {
-    const lanes = this.#nodes.get(node) ?? {}
-    this.#nodes.set(node, lanes)
-    return lanes
+      return {
+        lease,
+        task,
+        expiresIn,
+        ...(agreed && { checkpoint: { ...agreed, fuel: BigInt(agreed.fuel) } }),
+      }
+    })
+    const reveals = batch.filter(({ type }) => type === 'reveal').map(({ lease }) => lease)
+    const settlements = batch
+      .filter((effect) => effect.type === 'settle')
+      .map(({ lease, outcome, credit, receipt }) => ({
+        lease,
+        outcome,
+        credit: BigInt(credit) as Fuel,
+        receipt,
+      }))
+    const [first] = assignments
+    if (first) yield [node, { type: 'assign', campaign, consent: first.consent, deadline, leases: assigned }]
+    if (reveals.length > 0) yield [node, { type: 'reveal', campaign, leases: reveals }]
+    if (settlements.length > 0) yield [node, { type: 'settle', campaign, settlements }]
   }
 }

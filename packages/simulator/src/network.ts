@@ -1,15 +1,8 @@
 import type { Milliseconds } from '@askee/core'
 import type { SeededRandom } from './random.ts'
 
-interface Region {
-  /** The fraction of all nodes in this region. */
-  readonly share: number
-  /** UTC offset in hours. */
-  readonly zone: number
-}
-
-/** The regions, in this order: Europe, North America, Asia, South America, Africa. */
-export const REGIONS: readonly Region[] = [
+/** Europe, North America, Asia, South America and Africa, each with its fraction of all nodes and its UTC offset in hours. */
+export const REGIONS: readonly { readonly share: number; readonly zone: number }[] = [
   { share: 0.35, zone: 1 },
   { share: 0.3, zone: -6 },
   { share: 0.2, zone: 8 },
@@ -50,17 +43,14 @@ export class SimulatedNetwork {
 
   constructor(random: SeededRandom, faultsEnd: Milliseconds) {
     this.#faultsEnd = faultsEnd
-    for (
-      let begins = random.wait(PARTITION_EVERY);
-      begins < faultsEnd;
-      begins += random.wait(PARTITION_EVERY)
-    ) {
+    let begins = random.wait(PARTITION_EVERY)
+    while (begins < faultsEnd) {
       const [from, to] = [random.below(REGIONS.length), random.below(REGIONS.length)]
       const ends = Math.min(faultsEnd, begins + random.wait(PARTITION))
       this.#cuts.push({ from, to, begins, ends })
       // Half of the partitions are symmetric, and the others one-way.
       if (random.below(2) === 0) this.#cuts.push({ from: to, to: from, begins, ends })
-      begins = ends
+      begins = ends + random.wait(PARTITION_EVERY)
     }
   }
 
@@ -81,11 +71,9 @@ export class SimulatedNetwork {
 
 export function pickRandomRegion(random: SeededRandom): number {
   let left = random.unit()
-  return Math.max(
-    0,
-    REGIONS.findIndex(({ share }) => {
-      left -= share
-      return left < 0
-    }),
-  )
+  for (const [region, { share }] of REGIONS.entries()) {
+    left -= share
+    if (left < 0) return region
+  }
+  return 0
 }

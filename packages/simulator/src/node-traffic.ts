@@ -6,10 +6,7 @@ export interface NodeTraffic {
   readonly bytesPerTask: number
 }
 
-/**
- * Averages the traffic over nodes and tasks.
- * @param sent the totals of all nodes
- */
+/** Averages `sent`, the totals of all nodes, over nodes and tasks. */
 export function computeAverageTraffic(
   sent: { readonly messages: number; readonly bytes: number },
   nodes: number,

@@ -29,10 +29,7 @@ export function onlineDuration(random: SeededRandom): Milliseconds {
   return Math.max(MINUTE, random.logNormal(SESSION, SPREAD))
 }
 
-/**
- * How long a machine stays off.
- * @param zone UTC offset in hours; null for a machine without a daily cycle
- */
+/** How long a machine stays off. `zone` is the UTC offset in hours, or null for a machine without a daily cycle. */
 export function offlineDuration(random: SeededRandom, now: Milliseconds, zone: number | null): Milliseconds {
   if (zone === null) return random.wait(2 * ABSENCE)
   let wait = random.wait(ABSENCE)
@@ -59,15 +56,16 @@ const TERMS: ConsentTerms = {
   maxRenewals: 0,
 }
 const TEXT = digestOf(utf8('the terms of the simulation'))
-const SHOWN = ((): ConsentState => {
-  const asked = { manifest: TEXT, terms: TERMS, until: Number.MAX_SAFE_INTEGER }
-  const invited = transitionConsent({ phase: 'unknown' }, { type: 'Invite', now: START_TIME, asked })
-  return transitionConsent(invited.state, {
-    type: 'Review',
+const INVITED = transitionConsent(
+  { phase: 'unknown' },
+  {
+    type: 'Invite',
     now: START_TIME,
-    shown: { terms: TERMS, textDigest: TEXT },
-  }).state
-})()
+    asked: { manifest: TEXT, terms: TERMS, until: Number.MAX_SAFE_INTEGER },
+  },
+).state
+const shown = { terms: TERMS, textDigest: TEXT }
+const SHOWN = transitionConsent(INVITED, { type: 'Review', now: START_TIME, shown }).state
 
 /** Grants a consent, usually for a month and sometimes for less than an hour. */
 export function grantConsent(random: SeededRandom, now: number, token: string): ConsentState {

@@ -1,28 +1,26 @@
-import type { Milliseconds } from '@askee/core'
+import type { Milliseconds, Random } from '@askee/core'
 import { seededRandom } from '@askee/core/testing'
 
 const WORDS = 2 ** 32
 
 /** The seeded source of all randomness in a run. Changing the order of draws changes the run's outcome. */
-export class SeededRandom {
-  readonly #below: (bound: number) => number
+export class SeededRandom implements Random {
+  readonly below: Random['below']
+  readonly bytes: Random['bytes']
 
   constructor(seed: number) {
-    this.#below = seededRandom(seed).below
-  }
-
-  /** A uniform integer in [0, bound). */
-  below(bound: number): number {
-    return this.#below(bound)
+    const { below, bytes } = seededRandom(seed)
+    this.below = below
+    this.bytes = bytes
   }
 
   /** A uniform number in [0, 1). */
   unit(): number {
-    return this.#below(WORDS) / WORDS
+    return this.below(WORDS) / WORDS
   }
 
   happens(probability: number): boolean {
-    return this.#below(WORDS) < probability * WORDS
+    return this.below(WORDS) < probability * WORDS
   }
 
   /** An exponentially distributed waiting time with this mean. */
@@ -39,7 +37,7 @@ export class SeededRandom {
   /** 128 random bits in hexadecimal. */
   hex(): string {
     let text = ''
-    for (let i = 0; i < 4; i++) text += this.#below(WORDS).toString(16).padStart(8, '0')
+    for (let i = 0; i < 4; i++) text += this.below(WORDS).toString(16).padStart(8, '0')
     return text
   }
 }

@@ -1,4 +1,5 @@
 import type { CampaignId, Milliseconds, NodeId } from '@askee/core'
+import type { CampaignSettings } from './campaign.ts'
 import { AttackerCoalition, NEW_IDENTITY_DELAY } from './coalition.ts'
 import type { FaultKind } from './fault-kinds.ts'
 import type { InvariantChecker } from './invariant-checker.ts'
@@ -8,7 +9,7 @@ import { pickRandomRegion, REGIONS, type SimulatedNetwork } from './network.ts'
 import { hasNoDailyCycle } from './owner-model.ts'
 import { EventQueue } from './queue.ts'
 import { SeededRandom } from './random.ts'
-import { Requester, type RequesterInit } from './requester.ts'
+import { Requester } from './requester.ts'
 import { messageSizeInBytes } from './traffic.ts'
 import { Volunteer } from './volunteer.ts'
 import {
@@ -34,8 +35,8 @@ const REVOKE_EVERY: Milliseconds = 144_000_000
 /** The fraction of volunteers that revoke their consent in the mass revocation, and the period in which they do so. */
 const MASS_REVOCATION_SHARE = 0.05
 const MASS_REVOCATION_PERIOD: Milliseconds = 10_000
-/** The sender is not told when a message of these types is lost, because the next message of the same type replaces it. */
-const UNANSWERED: ReadonlySet<Message['type']> = new Set([
+/** Losing a message of these types goes unnoticed, because the next message of the same type replaces it. */
+const UNANSWERED = new Set<Message['type']>([
   'campaign',
   'closed',
   'heartbeat',
@@ -44,8 +45,8 @@ const UNANSWERED: ReadonlySet<Message['type']> = new Set([
   'progress',
 ])
 
-export interface RequesterGroupInit
-  extends Pick<RequesterInit, 'f' | 'assurance' | 'refereeShare' | 'tasksEach' | 'journal'> {
+export interface RequesterGroupInit extends CampaignSettings {
+  readonly hasJournal: boolean
   /** Node index of the group's first volunteer. The other volunteers and then the requester have the next indexes. */
   readonly first: NodeIndex
   /** How each volunteer misbehaves; null for honest ones. */
@@ -54,75 +55,61 @@ export interface RequesterGroupInit
   /** When fault injection stops, and when the mass revocation starts. */
   readonly faultsEnd: Milliseconds
   readonly massRevocationAt: Milliseconds
-}
-
-/** The state that all groups share. */
-export interface StateSharedByGroups {
   readonly network: SimulatedNetwork
   readonly checker: InvariantChecker
   readonly log: EventLog
-  readonly longTasks?: LongTasksInit | undefined
+  readonly longTasks: LongTasksInit | undefined
 }
 
 /** A requester and the volunteers that consented to help it. Each group has its own event queue, for cache locality. */
 export class RequesterGroup implements NodeEnvironment {
   now: Milliseconds = 0
   readonly random: SeededRandom
+  readonly checker: InvariantChecker
   readonly faultsEnd: Milliseconds
   readonly longTasks: LongTasksInit | undefined
   readonly volunteers: readonly Volunteer[]
   readonly requester: Requester
-  readonly #first: NodeIndex
-  readonly #shared: StateSharedByGroups
+  readonly #init: RequesterGroupInit
   readonly #queue = new EventQueue()
   readonly #coalition = new AttackerCoalition()
-  readonly #f: number
   #stall = { decisions: 0, time: 0 }
 
-  constructor(
-    shared: StateSharedByGroups,
-    { first, faults, seed, faultsEnd, massRevocationAt, ...init }: RequesterGroupInit,
-  ) {
-    const random = new SeededRandom(seed)
-    const { checker } = shared
-    this.#shared = shared
-    this.#first = first
-    this.#f = init.f
+  constructor(init: RequesterGroupInit) {
+    const { first, faults } = init
+    const random = new SeededRandom(init.seed)
+    this.#init = init
     this.random = random
-    this.faultsEnd = faultsEnd
-    this.longTasks = shared.longTasks
+    this.checker = init.checker
+    this.faultsEnd = init.faultsEnd
+    this.longTasks = init.longTasks
     const requester = first + faults.length
     this.volunteers = faults.map((fault, i) => {
       const region = pickRandomRegion(random)
       const nodeIndex = first + i
       const zone = hasNoDailyCycle(nodeIndex) ? null : (REGIONS[region]?.zone ?? 0)
       const ahead = random.below(10) > 0 ? 0 : (2 * random.unit() - 1) * MAX_CLOCK_OFFSET
-      return new Volunteer(this, checker, { nodeIndex, requester, region, zone, fault, ahead })
+      return new Volunteer(this, { nodeIndex, requester, region, zone, fault, ahead })
     })
     const volunteers = faults.map((_, i) => first + i)
     const region = pickRandomRegion(random)
-    this.requester = new Requester(this, checker, { ...init, nodeIndex: requester, region, volunteers })
+    this.requester = new Requester(this, { ...init, nodeIndex: requester, region, volunteers })
     for (const node of [...this.volunteers, this.requester]) node.begin()
     for (const { nodeIndex } of this.volunteers) {
-      if (random.happens(MASS_REVOCATION_SHARE))
-        this.schedule(
-          massRevocationAt + random.unit() * MASS_REVOCATION_PERIOD,
-          EVENT_KINDS.consent,
-          nodeIndex,
-          'revoked',
-        )
+      if (!random.happens(MASS_REVOCATION_SHARE)) continue
+      const at = init.massRevocationAt + random.unit() * MASS_REVOCATION_PERIOD
+      this.schedule(at, EVENT_KINDS.consent, nodeIndex, 'revoked')
     }
-    if (init.journal === 'kept') this.#killLater()
+    if (init.hasJournal) this.#killLater()
     this.#revokeLater()
   }
 
   /** Processes all events that are due by `until`. */
   run(until: Milliseconds): void {
-    const { log } = this.#shared
     while (this.#queue.next(until)) {
       const { at, kind, subject, detail } = this.#queue
       this.now = at
-      log.add(at, kind, subject, detail)
+      this.#init.log.add(at, kind, subject, detail)
       this.#dispatch(kind as EventKind, subject, detail)
     }
     this.now = until
@@ -134,23 +121,22 @@ export class RequesterGroup implements NodeEnvironment {
    * @param elapsed time since the previous call
    */
   stalledFor(elapsed: Milliseconds): Milliseconds {
-    const { requester } = this
-    if (requester.decisions !== this.#stall.decisions)
-      this.#stall = { decisions: requester.decisions, time: 0 }
+    const { decisions } = this.requester
+    if (decisions !== this.#stall.decisions) this.#stall = { decisions, time: 0 }
     const ready = this.volunteers.filter(
       (node) =>
         node.fault === null &&
         node.isOn &&
         node.admitted === 'all' &&
         node.openConsent() !== null &&
-        !this.#shared.checker.accusedNodes.has(node.id),
+        !this.checker.accusedNodes.has(node.id),
     )
-    if (ready.length > this.#f) this.#stall.time += elapsed
+    if (ready.length > this.#init.f) this.#stall.time += elapsed
     return this.#stall.time
   }
 
   nameOf(nodeIndex: NodeIndex): NodeId {
-    const { id, fault } = this.volunteers[nodeIndex - this.#first] as Volunteer
+    const { id, fault } = this.volunteers[nodeIndex - this.#init.first] as Volunteer
     // A member can get a task only under a name that the requester has looked up here.
     if (fault === 'coalition') this.#coalition.members.add(id)
     return id
@@ -162,9 +148,9 @@ export class RequesterGroup implements NodeEnvironment {
 
   exposed(node: NodeId): void {
     // Only the first accusation under a name has an effect.
-    if (this.#coalition.members.has(node) && !this.#shared.checker.accusedNodes.has(node))
+    if (this.#coalition.members.has(node) && !this.checker.accusedNodes.has(node))
       this.schedule(NEW_IDENTITY_DELAY, EVENT_KINDS.renamed, parseNodeIndex(node))
-    this.#shared.checker.accused(node)
+    this.checker.accusedNodes.add(node)
   }
 
   schedule(after: Milliseconds, event: EventKind, nodeIndex: NodeIndex, detail?: unknown): void {
@@ -174,15 +160,15 @@ export class RequesterGroup implements NodeEnvironment {
   send(from: NodeIndex, to: NodeIndex, message: Message, since = this.now): void {
     const bytes = messageSizeInBytes(message)
     // Every request has a response, usually just an acknowledgement.
-    if (bytes > 0) this.#shared.checker.counters.messages += 2
-    this.#shared.checker.counters.bytes += bytes
+    if (bytes > 0) this.checker.counters.messages += 2
+    this.checker.counters.bytes += bytes
     this.#post({ from, to, message, since })
   }
 
   answer(request: Envelope, message: Message | null): void {
     const { from: to, to: from } = request
     if (message !== null) {
-      this.#shared.checker.counters.bytes += messageSizeInBytes(message)
+      this.checker.counters.bytes += messageSizeInBytes(message)
       this.#post({ from, to, message, since: this.now, request })
     } else if (this.#delay(from, to) === null) this.#fail(request, TIMEOUT)
   }
@@ -193,24 +179,23 @@ export class RequesterGroup implements NodeEnvironment {
     if (delay === null) this.#fail(envelope, TIMEOUT)
     else {
       this.schedule(delay, EVENT_KINDS.arrived, to, envelope)
-      if (this.#shared.network.isDuplicated(this.now, this.random))
+      if (this.#init.network.isDuplicated(this.now, this.random))
         this.schedule(delay + this.random.wait(delay), EVENT_KINDS.arrived, to, envelope)
     }
   }
 
-  /** Tells the sender of a request, after the delay `after`, that the request failed. */
+  /** Notifies the sender of a request, after the delay `after`, that the request failed. */
   #fail(envelope: Envelope, after: Milliseconds): void {
     const asked = envelope.request ?? envelope
     if (!UNANSWERED.has(asked.message.type)) this.schedule(after, EVENT_KINDS.returned, asked.from, asked)
   }
 
   #delay(from: NodeIndex, to: NodeIndex): Milliseconds | null {
-    const { network } = this.#shared
-    return network.delay(this.#node(from).region, this.#node(to).region, this.now, this.random)
+    return this.#init.network.delay(this.#node(from).region, this.#node(to).region, this.now, this.random)
   }
 
   #node(nodeIndex: NodeIndex): Volunteer | Requester {
-    return this.volunteers[nodeIndex - this.#first] ?? this.requester
+    return this.volunteers[nodeIndex - this.#init.first] ?? this.requester
   }
 
   #dispatch(kind: EventKind, nodeIndex: NodeIndex, detail: unknown): void {

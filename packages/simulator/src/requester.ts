@@ -1,6 +1,4 @@
-import type { AssuranceMode } from '@askee/compute'
 import {
-  type CoordinatorConfig,
   type CoordinatorEffect,
   type CoordinatorEvent,
   type CoordinatorState,
@@ -9,14 +7,12 @@ import {
   initialLivenessState,
   isInContact,
   type LivenessState,
-  MAX_CAMPAIGN_DURATION,
   monitorLease,
   recordContact,
   recordFrozenLeases,
   recordHeartbeat,
   renewLease,
   reportLeasesToRouter,
-  resolveRequesterInit,
   restoreState,
   runGeneratorToEnd,
   type StateRecordKey,
@@ -26,15 +22,19 @@ import {
 } from '@askee/compute/machines'
 import type { CampaignId, LeaseId, Milliseconds, NodeId, Timestamp } from '@askee/core'
 import type { CampaignRouter } from '@askee/routing'
+import {
+  type CampaignSettings,
+  createCampaignConfig,
+  REQUESTER_DEFAULTS,
+  simulateRefereeRun,
+} from './campaign.ts'
 import type { AttackerViewOfRequester } from './coalition.ts'
 import { type JournalGroupCommit, SimulatedDisk } from './disk.ts'
 import { CheckpointDownloads } from './downloads.ts'
-import type { InvariantChecker } from './invariant-checker.ts'
 import { CHECKPOINT_TRANSFER_TIME } from './long-tasks.ts'
-import { MessageBatch } from './message-batch.ts'
-import { simulateRefereeRun } from './referee.ts'
+import { batchMessages } from './message-batch.ts'
 import { createRequesterTrust, type RequesterTrust } from './requester-trust.ts'
-import { HEARTBEAT_INTERVAL, taskTimeLimit } from './simulated-worker.ts'
+import { HEARTBEAT_INTERVAL } from './simulated-worker.ts'
 import {
   type Envelope,
   EVENT_KINDS,
@@ -46,36 +46,27 @@ import {
   START_TIME,
 } from './world.ts'
 
-const { policy, retryFor } = resolveRequesterInit({ journal: '' })
+const { policy, retryFor } = REQUESTER_DEFAULTS
 /** Events within this time are processed as a batch. The real requester waits 5 ms, but tasks here take minutes. */
 const BATCH_WINDOW: Milliseconds = 250
 /** A volunteer counts as unreachable after this long without a message: five heartbeats, as in the real requester. */
 const SILENCE_TIMEOUT: Milliseconds = 5 * HEARTBEAT_INTERVAL
-/** Interval between checks for timeouts. */
+/** Interval between checks for timeouts, and the number of checks after which the campaign is announced again. */
 const SWEEP_INTERVAL: Milliseconds = 10_000
-/** The requester checks for timeouts periodically. After this many checks it announces the campaign again. */
 const ANNOUNCE_EVERY = 30
 /** Mean duration of a group commit. */
 const COMMIT_DURATION: Milliseconds = 8
 /** Minimum time until a killed process restarts. */
 const RESTART_DELAY: Milliseconds = 5000
-const LONGEST_CAMPAIGN: Milliseconds = 48 * 3_600_000
 
-type Timeless = CoordinatorEvent extends infer E ? (E extends unknown ? Omit<E, 'now'> : never) : never
+type Timeless<Event = CoordinatorEvent> = Event extends unknown ? Omit<Event, 'now'> : never
 
-export interface RequesterInit {
+export interface RequesterInit extends CampaignSettings {
   readonly nodeIndex: NodeIndex
   readonly region: number
-  /** Indexes of the volunteers that consented to help this requester. */
   readonly volunteers: readonly NodeIndex[]
-  readonly f: number
-  readonly assurance: AssuranceMode
-  /** The referee's share of the computations, from 0 to 1; null without a referee. */
-  readonly refereeShare: number | null
-  /** Number of tasks per volunteer in each campaign. */
-  readonly tasksEach: number
-  /** Whether the requester keeps a journal. Only such requesters are killed. */
-  readonly journal: 'kept' | 'none'
+  /** Only requesters with a journal are killed. */
+  readonly hasJournal: boolean
 }
 
 /** A requester that runs one campaign after another, with the real coordinator, routing and trust rules. */
@@ -84,27 +75,25 @@ export class Requester implements AttackerViewOfRequester {
   readonly nodeIndex: NodeIndex
   /** Number of times that a task was decided. */
   decisions = 0
+  isOn = true
   readonly #init: RequesterInit
   readonly #world: NodeEnvironment
-  readonly #checker: InvariantChecker
   readonly #trust: RequesterTrust
   readonly #revoked = new Set<string>()
   #campaigns = 0
   #state!: CoordinatorState
   #liveness!: LivenessState
   #campaignRoutes!: CampaignRouter
-  #downloads = new CheckpointDownloads()
+  #downloads!: CheckpointDownloads
   #pending: CoordinatorEvent[] = []
   #isTurnDue = false
   readonly #disk = new SimulatedDisk()
-  #isUp = true
   #sweeps = 0
   /** The event that will end the referee's current computation. It is lost if the requester crashes. */
   #refereeing: Timeless | null = null
 
-  constructor(world: NodeEnvironment, checker: InvariantChecker, init: RequesterInit) {
+  constructor(world: NodeEnvironment, init: RequesterInit) {
     this.#world = world
-    this.#checker = checker
     this.#init = init
     this.#trust = createRequesterTrust(world)
     this.region = init.region
@@ -113,11 +102,7 @@ export class Requester implements AttackerViewOfRequester {
 
   begin(): void {
     this.#open()
-    this.#world.schedule(this.#world.random.unit() * SWEEP_INTERVAL, EVENT_KINDS.sweep, this.#init.nodeIndex)
-  }
-
-  get isOn(): boolean {
-    return this.#isUp
+    this.#schedule(this.#world.random.unit() * SWEEP_INTERVAL, EVENT_KINDS.sweep)
   }
 
   /** Whether the current campaign has ended. */
@@ -135,11 +120,8 @@ export class Requester implements AttackerViewOfRequester {
   holdersOf(campaign: CampaignId, index: number): readonly NodeId[] {
     const { config, tasks, leases } = this.#state
     const task = config.campaign === campaign ? tasks[index] : undefined
-    const holders = [
-      ...(task?.witnesses ?? []),
-      ...(task?.leases ?? []).flatMap((id) => leases.get(id) ?? []),
-    ]
-    return holders.map(({ node }) => node)
+    const leased = (task?.leases ?? []).flatMap((id) => leases.get(id) ?? [])
+    return [...(task?.witnesses ?? []), ...leased].map(({ node }) => node)
   }
 
   trusts(node: NodeId): boolean {
@@ -148,7 +130,7 @@ export class Requester implements AttackerViewOfRequester {
 
   handleEvent(what: EventKind, detail: unknown): void {
     if (what === EVENT_KINDS.crash) this.#restart()
-    else if (!this.#isUp) return
+    else if (!this.isOn) return
     else if (what === EVENT_KINDS.turn) this.#turn()
     else if (what === EVENT_KINDS.written) this.#written(detail as JournalGroupCommit)
     else if (what === EVENT_KINDS.sweep) this.#sweep()
@@ -164,9 +146,8 @@ export class Requester implements AttackerViewOfRequester {
     const { message, from } = envelope
     const node = this.#world.nameOf(from)
     if (message.type === 'hello') this.#announce(from)
-    else if (message.type === 'closed') {
-      this.#feed({ type: 'departed', node, reason: 'disconnected' })
-    } else if (message.type === 'revoked') this.#revoke(message.tokens, node)
+    else if (message.type === 'closed') this.#feed({ type: 'departed', node, reason: 'disconnected' })
+    else if (message.type === 'revoked') this.#revoke(message.tokens, node)
     else if ('campaign' in message && message.campaign !== this.#state.config.campaign) {
       if (message.type === 'heartbeat' || message.type === 'frozen')
         this.#world.answer(envelope, { type: 'drop', leases: message.leases })
@@ -178,8 +159,7 @@ export class Requester implements AttackerViewOfRequester {
   /** Handles a request that this requester sent and that got no response. */
   returned({ message, to, since }: Envelope): void {
     const node = this.#world.nameOf(to)
-    const { campaign } = this.#state.config
-    if (!('campaign' in message) || message.campaign !== campaign) return
+    if (!('campaign' in message) || message.campaign !== this.#state.config.campaign) return
     const waited = this.#world.now - since
     if (message.type === 'assign') {
       const losses = message.leases.map(({ lease }) => ({ lease, node, reason: 'mesh/timeout' }))
@@ -188,10 +168,7 @@ export class Requester implements AttackerViewOfRequester {
     else if (message.type === 'reveal') {
       const isThere = isInContact(this.#liveness, node, this.#world.now)
       if (waited < (isThere ? policy.revealTimeout : retryFor)) this.#send(to, message, since)
-      else {
-        const reason = isThere ? 'withheld' : 'mesh/unreachable'
-        this.#feed({ type: 'lost', losses: message.leases.map((lease) => ({ lease, node, reason })) })
-      }
+      else this.#lose(message.leases, node, isThere ? 'withheld' : 'mesh/unreachable')
     } else if (message.type === 'settle') {
       if (waited < retryFor) this.#send(to, message, since)
       else this.#feed({ type: 'settled', leases: message.settlements.map(({ lease }) => lease) })
@@ -200,24 +177,20 @@ export class Requester implements AttackerViewOfRequester {
 
   /** Kills the process. A commit in progress is either complete or lost. */
   crash(): void {
-    if (!this.#isUp) return
-    const { random } = this.#world
-    this.#isUp = false
-    this.#disk.crash(random)
+    if (!this.isOn) return
+    this.isOn = false
+    this.#disk.crash(this.#world.random)
     this.#pending = []
     this.#refereeing = null
-    this.#world.schedule(RESTART_DELAY + random.wait(RESTART_DELAY), EVENT_KINDS.crash, this.#init.nodeIndex)
+    this.#schedule(RESTART_DELAY + this.#world.random.wait(RESTART_DELAY), EVENT_KINDS.crash)
   }
 
   #restart(): void {
-    this.#isUp = true
+    this.isOn = true
     this.#isTurnDue = false
-    const config = this.#state.config
-    this.#state = runGeneratorToEnd(restoreState(config, [this.#disk.records()]))
-    this.#checker.restored(this.#state)
-    this.#downloads = new CheckpointDownloads()
-    this.#liveness = initialLivenessState(SILENCE_TIMEOUT)
-    this.#campaignRoutes = this.#trust.routes.open('scientific-compute')
+    const { config } = this.#state
+    this.#load(runGeneratorToEnd(restoreState(config, [this.#disk.records()])))
+    this.#world.checker.restored(this.#state)
     const { now } = this.#world
     for (const { id, node, stage, away } of this.#state.leases.values()) {
       if (stage !== 'live' && !away) continue
@@ -225,7 +198,7 @@ export class Requester implements AttackerViewOfRequester {
     }
     this.#feed({ type: 'resumed' })
     this.#announceAll()
-    this.#world.schedule(SWEEP_INTERVAL, EVENT_KINDS.sweep, this.#init.nodeIndex)
+    this.#schedule(SWEEP_INTERVAL, EVENT_KINDS.sweep)
   }
 
   #now(): Timestamp {
@@ -234,31 +207,19 @@ export class Requester implements AttackerViewOfRequester {
 
   /** Starts the next campaign. */
   #open(): void {
-    const { f, assurance, refereeShare, volunteers, tasksEach, nodeIndex } = this.#init
-    const config: CoordinatorConfig = {
-      campaign: `c${nodeIndex}/${this.#campaigns++}` as CampaignId,
-      f,
-      count: tasksEach * volunteers.length,
-      deadline: this.#now() + (this.#world.longTasks ? MAX_CAMPAIGN_DURATION : LONGEST_CAMPAIGN),
-      // As with `askee run`, the limits of long tasks are ceilings.
-      ...(this.#world.longTasks && {
-        base: { deadline: this.#now() + LONGEST_CAMPAIGN, hasLessMemory: false },
-      }),
-      minReputation: 0,
-      wallTime: taskTimeLimit(this.#world),
-      ...(assurance === 'adaptive' && {
-        adaptive: { secret: this.#world.random.hex(), provisional: 1000 },
-      }),
-      ...(assurance === 'audited' && { audited: true }),
-      ...(refereeShare !== null && { referee: { secret: this.#world.random.hex(), share: refereeShare } }),
-      policy,
-    }
-    this.#state = initialCoordinatorState(config)
+    const campaign = `c${this.nodeIndex}/${this.#campaigns++}` as CampaignId
+    const config = createCampaignConfig(this.#world, this.#init, campaign, this.#init.volunteers.length)
+    this.#load(initialCoordinatorState(config))
+    this.#disk.clear()
+    this.#announceAll()
+  }
+
+  /** Adopts a campaign's state, and resets what is not journaled. */
+  #load(state: CoordinatorState): void {
+    this.#state = state
     this.#liveness = initialLivenessState(SILENCE_TIMEOUT)
     this.#campaignRoutes = this.#trust.routes.open('scientific-compute')
-    this.#disk.clear()
     this.#downloads = new CheckpointDownloads()
-    this.#announceAll()
   }
 
   #announceAll(): void {
@@ -271,97 +232,72 @@ export class Requester implements AttackerViewOfRequester {
   }
 
   #send(to: NodeIndex, message: Message, since?: Milliseconds): void {
-    this.#world.send(this.#init.nodeIndex, to, message, since)
+    this.#world.send(this.nodeIndex, to, message, since)
+  }
+
+  #schedule(after: Milliseconds, kind: EventKind, detail?: unknown): void {
+    this.#world.schedule(after, kind, this.nodeIndex, detail)
+  }
+
+  #lose(leases: readonly LeaseId[], node: NodeId, reason: string): void {
+    this.#feed({ type: 'lost', losses: leases.map((lease) => ({ lease, node, reason })) })
   }
 
   #revoke(tokens: readonly string[], node: NodeId): void {
-    this.#checker.revocationReceived(tokens, this.#world.now)
+    this.#world.checker.revocationReceived(tokens, this.#world.now)
     for (const token of tokens) this.#revoked.add(token)
-    const isOver = (consent: string): boolean => tokens.includes(consent)
     const reason = 'consent/revoked'
     const known = this.#state.nodes[node]
-    if (known !== undefined && isOver(known.consent)) this.#feed({ type: 'departed', node, reason })
-    const losses = [...this.#state.leases.values()]
-      .filter((lease) => lease.node === node && isOver(lease.consent))
-      .map(({ id }) => ({ lease: id, node, reason }))
-    if (losses.length > 0) this.#feed({ type: 'lost', losses })
+    if (known !== undefined && tokens.includes(known.consent)) this.#feed({ type: 'departed', node, reason })
+    const lost = [...this.#state.leases.values()]
+      .filter((lease) => lease.node === node && tokens.includes(lease.consent))
+      .map(({ id }) => id)
+    if (lost.length > 0) this.#lose(lost, node, reason)
   }
 
-  /** Handles a message about the current campaign. */
   #handleCampaignMessage(envelope: Envelope, node: NodeId): void {
     const { message } = envelope
     const { leases, unsettled } = this.#state
-    switch (message.type) {
-      case 'offer':
-        this.#offered(node, message)
-        return
-      case 'refusals':
-        this.#feed({ type: 'refused', node, refusals: message.refusals })
-        return
-      case 'commit': {
-        const { lease, hash } = message
-        this.#feed({ type: 'committed', node, document: node as never, commits: [{ lease, hash }] })
-        this.#world.answer(envelope, null)
-        return
-      }
-      case 'failure':
-        this.#feed({ type: 'lost', losses: [{ lease: message.lease, node, reason: message.code }] })
-        return
-      case 'heartbeat':
-      case 'frozen': {
-        const isFrozen = message.type === 'frozen'
-        const take = isFrozen ? recordFrozenLeases : recordHeartbeat
-        take(this.#liveness, node, message.leases, this.#world.now)
-        const away = (lease: LeaseId): boolean => leases.get(lease)?.away === true
-        const news = message.leases.filter((lease) => away(lease) !== isFrozen)
-        if (news.length > 0 && isFrozen)
-          this.#feed({ type: 'lost', losses: news.map((lease) => ({ lease, node, reason: 'frozen' })) })
-        else if (news.length > 0) this.#feed({ type: 'returned', node, leases: news })
-        const drop = message.leases.filter(
-          (id) => leases.get(id)?.node !== node && unsettled[id]?.node !== node,
-        )
-        if (drop.length > 0) this.#world.answer(envelope, { type: 'drop', leases: drop })
-        return
-      }
-      case 'receipts':
-        if (message.reveals.length > 0)
-          this.#feed({ type: 'revealed', node, document: node as never, reveals: message.reveals })
-        if (message.lost.length > 0) {
-          const losses = message.lost.map(({ lease, code }) => ({ lease, node, reason: code }))
-          this.#feed({ type: 'lost', losses })
-        }
-        return
-      case 'progress':
-        this.#progressed(envelope, node, message)
-        return
-      case 'chunk': {
-        const stored = this.#downloads.end(message.lease, this.#world.now)
-        if (stored !== undefined) this.#feed(stored)
-        return
-      }
-      case 'settled':
-        this.#feed({ type: 'settled', leases: message.leases })
-        return
-      default:
-    }
-  }
-
-  #progressed(
-    envelope: Envelope,
-    node: NodeId,
-    { lease: id, reached, isSaved }: Message & { type: 'progress' },
-  ): void {
-    const lease = this.#state.leases.get(id)
-    if (lease?.node !== node) return
-    this.#feed({ type: 'advanced', node, lease: id, cpuTime: reached.cpuTime, fuel: `${reached.fuel}` })
-    if (isSaved && this.#downloads.report(this.#state, lease, reached, this.#world.now)) {
-      this.#world.schedule(CHECKPOINT_TRANSFER_TIME, EVENT_KINDS.downloaded, this.#init.nodeIndex, envelope)
+    const { now } = this.#world
+    if (message.type === 'offer') this.#offered(node, message)
+    else if (message.type === 'refusals') this.#feed({ type: 'refused', node, refusals: message.refusals })
+    else if (message.type === 'failure') this.#lose([message.lease], node, message.code)
+    else if (message.type === 'settled') this.#feed({ type: 'settled', leases: message.leases })
+    else if (message.type === 'commit') {
+      const { lease, hash } = message
+      this.#feed({ type: 'committed', node, document: node as never, commits: [{ lease, hash }] })
+      this.#world.answer(envelope, null)
+    } else if (message.type === 'heartbeat' || message.type === 'frozen') {
+      const isFrozen = message.type === 'frozen'
+      const record = isFrozen ? recordFrozenLeases : recordHeartbeat
+      record(this.#liveness, node, message.leases, now)
+      const changed = message.leases.filter((id) => (leases.get(id)?.away === true) !== isFrozen)
+      if (changed.length > 0 && isFrozen) this.#lose(changed, node, 'frozen')
+      else if (changed.length > 0) this.#feed({ type: 'returned', node, leases: changed })
+      const drop = message.leases.filter(
+        (id) => leases.get(id)?.node !== node && unsettled[id]?.node !== node,
+      )
+      if (drop.length > 0) this.#world.answer(envelope, { type: 'drop', leases: drop })
+    } else if (message.type === 'receipts') {
+      const { reveals, lost } = message
+      if (reveals.length > 0) this.#feed({ type: 'revealed', node, document: node as never, reveals })
+      if (lost.length > 0)
+        this.#feed({ type: 'lost', losses: lost.map(({ lease, code }) => ({ lease, node, reason: code })) })
+    } else if (message.type === 'progress') {
+      const { lease: id, reached, isSaved } = message
+      const lease = leases.get(id)
+      if (lease?.node !== node) return
+      this.#feed({ type: 'advanced', node, lease: id, cpuTime: reached.cpuTime, fuel: `${reached.fuel}` })
+      if (isSaved && this.#downloads.report(this.#state, lease, reached, now))
+        this.#schedule(CHECKPOINT_TRANSFER_TIME, EVENT_KINDS.downloaded, envelope)
+    } else if (message.type === 'chunk') {
+      const stored = this.#downloads.end(message.lease, now)
+      if (stored !== undefined) this.#feed(stored)
     }
   }
 
   #offered(node: NodeId, { consent, expires }: Message & { type: 'offer' }): void {
-    const now = this.#now()
-    if (this.#revoked.has(consent) || expires <= now || !this.#trust.mayWork(node)) return
+    if (this.#revoked.has(consent) || expires <= this.#now() || !this.#trust.mayWork(node)) return
     if (this.#state.nodes[node]?.accused) return
     recordContact(this.#liveness, node, this.#world.now)
     const failures = this.#trust.routes.met(node)
@@ -384,23 +320,20 @@ export class Requester implements AttackerViewOfRequester {
     this.#pending.push({ ...event, now: this.#now() } as CoordinatorEvent)
     if (this.#isTurnDue || this.#disk.isWriting) return
     this.#isTurnDue = true
-    this.#world.schedule(BATCH_WINDOW, EVENT_KINDS.turn, this.#init.nodeIndex)
+    this.#schedule(BATCH_WINDOW, EVENT_KINDS.turn)
   }
 
   /** Like the real requester's loop: applies the pending events, writes the changes, then executes the effects. */
   #turn(): void {
     this.#isTurnDue = false
-    const events = this.#pending
-    this.#pending = []
     const effects: CoordinatorEffect[] = []
     const changes = new Set<StateRecordKey>()
-    const isKept = this.#init.journal === 'kept'
     const apply = (event: CoordinatorEvent): void => {
       const step = stepCoordinator(this.#state, event)
       effects.push(...step.effects)
-      if (isKept) for (const key of step.changes) changes.add(key)
+      if (this.#init.hasJournal) for (const key of step.changes) changes.add(key)
     }
-    for (const event of events) apply(event)
+    for (const event of this.#pending.splice(0)) apply(event)
     if (this.#state.phase === 'running') {
       const { trusted, familiar, stopped } = this.#trust
       const route = this.#campaignRoutes.next()
@@ -408,59 +341,46 @@ export class Requester implements AttackerViewOfRequester {
       apply({ type: 'assign', now: this.#now(), entropy, trusted, familiar, stopped, route })
     }
     reportLeasesToRouter(this.#campaignRoutes, effects, this.#now())
-    if (!isKept || changes.size === 0) {
-      this.#execute(effects)
-      return
+    if (changes.size === 0) this.#execute(effects)
+    else {
+      const commit = { records: serializeStateRecords(this.#state, changes), effects }
+      this.#disk.begin(commit)
+      this.#schedule(this.#world.random.wait(COMMIT_DURATION), EVENT_KINDS.written, commit)
     }
-    const commit: JournalGroupCommit = { records: serializeStateRecords(this.#state, changes), effects }
-    this.#disk.begin(commit)
-    this.#world.schedule(
-      this.#world.random.wait(COMMIT_DURATION),
-      EVENT_KINDS.written,
-      this.#init.nodeIndex,
-      commit,
-    )
   }
 
   #written(commit: JournalGroupCommit): void {
     this.#execute(this.#disk.end(commit))
     if (this.#pending.length === 0 || this.#isTurnDue) return
     this.#isTurnDue = true
-    this.#world.schedule(0, EVENT_KINDS.turn, this.#init.nodeIndex)
+    this.#schedule(0, EVENT_KINDS.turn)
   }
 
   #execute(effects: readonly CoordinatorEffect[]): void {
-    const { now } = this.#world
+    const { now, checker } = this.#world
     const { campaign } = this.#state.config
-    const outgoing = new MessageBatch(this.#state)
-    let isOver = false
     for (const effect of effects) {
-      outgoing.add(effect)
       this.#trust.observe(campaign, effect)
       if (effect.type === 'accepted' || effect.type === 'undecidable') this.decisions++
-      if (effect.type === 'assign') {
-        const { lease, node, expiresIn } = effect
-        monitorLease(this.#liveness, lease, node, now, now + expiresIn)
-      } else if (effect.type === 'watch')
-        monitorLease(this.#liveness, effect.lease, effect.node, now, Number.POSITIVE_INFINITY)
-      else if (effect.type === 'renew') renewLease(this.#liveness, effect.lease, effect.by, now)
+      if (effect.type === 'assign' || effect.type === 'watch') {
+        const expires = effect.type === 'assign' ? now + effect.expiresIn : Number.POSITIVE_INFINITY
+        monitorLease(this.#liveness, effect.lease, effect.node, now, expires)
+      } else if (effect.type === 'renew') renewLease(this.#liveness, effect.lease, effect.by, now)
       else if (effect.type === 'unwatch') stopMonitoring(this.#liveness, effect.lease)
-      else if (effect.type === 'accepted') this.#checker.accepted(campaign, effect.task, effect.output)
+      else if (effect.type === 'accepted') checker.accepted(campaign, effect.task, effect.output)
       else if (effect.type === 'accused') this.#world.exposed(effect.accusation.node)
-      else if (effect.type === 'reopened') this.#checker.reopened(campaign, effect.task)
-      else if (effect.type === 'referee') this.#referee(effect)
-      else if (effect.type === 'finished') isOver = true
+      else if (effect.type === 'reopened') checker.reopened(campaign, effect.task)
+      else if (effect.type === 'referee') {
+        const event = simulateRefereeRun(this.#world, effect)
+        this.#refereeing = event
+        this.#schedule(event.cpuTime, EVENT_KINDS.refereed, event)
+      }
     }
-    for (const [node, message] of outgoing.messages()) this.#send(parseNodeIndex(node), message)
-    if (!isOver) return
-    this.#checker.ended(this.#state, now)
+    for (const [node, message] of batchMessages(this.#state, effects))
+      this.#send(parseNodeIndex(node), message)
+    if (!effects.some(({ type }) => type === 'finished')) return
+    checker.ended(this.#state, now)
     if (now < this.#world.faultsEnd) this.#open()
-  }
-
-  #referee(effect: CoordinatorEffect & { type: 'referee' }): void {
-    const { takes, event } = simulateRefereeRun(this.#world, effect)
-    this.#refereeing = event
-    this.#world.schedule(takes, EVENT_KINDS.refereed, this.#init.nodeIndex, event)
   }
 
   #sweep(): void {
@@ -469,6 +389,6 @@ export class Requester implements AttackerViewOfRequester {
     if (losses.length > 0) this.#feed({ type: 'lost', losses })
     this.#feed({ type: 'sweep' })
     if (++this.#sweeps % ANNOUNCE_EVERY === 0) this.#announceAll()
-    this.#world.schedule(SWEEP_INTERVAL, EVENT_KINDS.sweep, this.#init.nodeIndex)
+    this.#schedule(SWEEP_INTERVAL, EVENT_KINDS.sweep)
   }
 }

@@ -1,7 +1,7 @@
 import { MAX_CAMPAIGN_DURATION } from '@askee/compute/machines'
 import { AskeeError, type Milliseconds } from '@askee/core'
 import type { SimulationCounters } from './invariant-checker.ts'
-import { type MeshInit, VirtualMesh } from './mesh.ts'
+import { createVirtualMesh, type MeshInit, type VirtualMesh } from './mesh.ts'
 import { computeAverageTraffic, type NodeTraffic } from './node-traffic.ts'
 
 /**
@@ -23,10 +23,7 @@ export interface MeshReport {
   readonly accepted: number
   /** Results that were still wrong when their campaign ended. */
   readonly wrongAccepted: number
-  /**
-   * The verification statistics, summed over all campaigns. All are 0 without a referee. `corrected` counts the results that were
-   * changed after they had been delivered.
-   */
+  /** Summed over all campaigns, and 0 without a referee. `corrected` counts results that changed after their delivery. */
   readonly confidence: Readonly<SimulationCounters['confidence']>
   readonly undecided: number
   /** Started replicas per task. */
@@ -57,7 +54,6 @@ interface Quantiles {
   readonly p99: number
 }
 
-/** The progress of a run. */
 export interface MeshProgress {
   readonly now: Milliseconds
   readonly events: number
@@ -68,11 +64,8 @@ export interface MeshProgress {
  * Runs the mesh with faults for `span`, then without faults until every started campaign is decided.
  * @throws AskeeError `simulate/violated` with the seed, time and last events if an invariant is violated
  */
-export function simulateMesh(
-  init: MeshInit,
-  onProgress: (progress: MeshProgress) => void = () => undefined,
-): MeshReport {
-  const mesh = new VirtualMesh(init)
+export function simulateMesh(init: MeshInit, onProgress?: (progress: MeshProgress) => void): MeshReport {
+  const mesh = createVirtualMesh(init)
   const { checker, log, groups } = mesh
   let now = 0
   let running = groups
@@ -80,7 +73,7 @@ export function simulateMesh(
     for (const group of running) {
       now = group.now
       group.run(until)
-      onProgress({ now, events: log.count, accepted: checker.counters.accepted })
+      onProgress?.({ now, events: log.count, accepted: checker.counters.accepted })
     }
     now = until
   }
@@ -106,30 +99,16 @@ export function simulateMesh(
     throw new AskeeError(error.code, `${error.message}\n${about}\n${log.last().join('\n')}`)
   }
   if (init.longTasks === undefined) return reportOf(mesh)
-  const { donated, lost } = checker.donatedTime.totals(
-    init.assurance === 'strict' ? 2 * init.f + 1 : init.f + 1,
-  )
-  return {
-    ...reportOf(mesh),
-    donated: { hours: ratio(donated, 3_600_000), lostPercent: ratio(100 * lost, donated) },
-  }
+  const replicas = init.assurance === 'strict' ? 2 * init.f + 1 : init.f + 1
+  const { donated, lost } = checker.donatedTime.totals(replicas)
+  const hours = ratio(donated, 3_600_000)
+  return { ...reportOf(mesh), donated: { hours, lostPercent: ratio(100 * lost, donated) } }
 }
 
 function reportOf({ checker, log, groups }: VirtualMesh): MeshReport {
   const volunteers = groups.flatMap((group) => group.volunteers)
   const { counters, accusedNodes, liars } = checker
-  const {
-    tasks,
-    accepted,
-    wrongAccepted,
-    undecided,
-    replicas,
-    lost,
-    late,
-    revocations,
-    revocationDelays,
-    spread,
-  } = counters
+  const { tasks, accepted, wrongAccepted, replicas, lost, late, revocations } = counters
   const honest = volunteers.filter(({ fault, id }) => fault === null && accusedNodes.has(id))
   return {
     events: log.count,
@@ -138,17 +117,17 @@ function reportOf({ checker, log, groups }: VirtualMesh): MeshReport {
     accepted,
     wrongAccepted,
     confidence: counters.confidence,
-    undecided,
+    undecided: tasks - accepted,
     replicasPerTask: ratio(replicas, tasks),
     replicasAtEnd: ratio(late.replicas, late.tasks),
     lostPerTask: ratio(lost, tasks),
     liars: liars.size,
-    liarsFound: [...liars].filter((node) => accusedNodes.has(node)).length,
+    liarsFound: liars.intersection(accusedNodes).size,
     accused: accusedNodes.size,
     honestAccused: honest.length,
     revocations,
-    revocationKnown: quantiles(revocationDelays),
-    revocationSpread: quantiles(spread),
+    revocationKnown: quantiles(counters.revocationDelays),
+    revocationSpread: quantiles(counters.spread),
     traffic: computeAverageTraffic(counters, volunteers.length + groups.length, tasks),
   }
 }

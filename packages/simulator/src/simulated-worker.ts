@@ -17,7 +17,6 @@ import {
   type CampaignId,
   type Digest,
   digestOf,
-  type Fuel,
   fromHex,
   type LeaseId,
   type Milliseconds,
@@ -33,29 +32,21 @@ import {
   correctResultDigest,
   reportedResult,
   sharedWrongResultDigest,
+  TASK_FUEL,
   taskDuration,
+  taskTimeLimit,
 } from './task-results.ts'
 import { type Envelope, EVENT_KINDS, type Message, type NodeEnvironment, type NodeIndex } from './world.ts'
 
 type Admitted = GovernorState['verdict']['admitted']
 
-/** The time limit that campaigns set for a task. */
-export function taskTimeLimit({ longTasks }: NodeEnvironment): Milliseconds {
-  return longTasks === undefined ? 600_000 : 3 * longTasks.cpuTime
-}
-/**
- * The heartbeat interval. It is five times the real interval, so that fewer events need to be simulated. The difference matters
- * only when a machine goes silent.
- */
+/** Five times the real interval, which saves events. The difference matters only when a machine goes silent. */
 export const HEARTBEAT_INTERVAL: Milliseconds = 5000
 /** How long after the start of a task a node with the fault `crasher` goes down. */
 const CRASH_AFTER: Milliseconds = 40
-export const TASK_FUEL = 1_000_000n as Fuel
 const MODULE = digestOf(utf8('module'))
-const { slots, queue, held, heldBytes, share, leaseSlack, retention, queueTimeout } = resolveWorkerInit({})
-const WORKER = { slots, queue, held, heldBytes, share, leaseSlack, retention, queueTimeout }
+const WORKER = resolveWorkerInit({})
 
-/** A running task. */
 export interface RunningTask {
   readonly lease: LeaseId
   /** When the task finishes. Infinite while it is frozen. */
@@ -67,6 +58,7 @@ export interface RunningTask {
 /** The interface through which a worker reaches its volunteer's consent and governor. */
 export interface WorkerHost {
   readonly id: NodeId
+  readonly nodeIndex: NodeIndex
   readonly fault: FaultKind | null
   /** The runner of long tasks; null unless they are simulated. */
   readonly longRunner: LongTaskRunner | null
@@ -78,35 +70,26 @@ export interface WorkerHost {
   refusal(consent: string): string | null
   /** Reports that a task started or stopped. */
   runs(running: 0 | 1): void
-  /** Reports that a replica started or produced its result. */
-  computes(campaign: CampaignId, what: 'begun' | 'done'): void
-  /** Reports a wrong result. */
-  lied(campaign: CampaignId, answer: Digest): void
 }
 
-/**
- * The real worker state machine on one simulated machine. Tasks are not run: a made-up result appears after a realistic
- * delay.
- */
+/** The real worker state machine on one machine. Tasks are not run: a made-up result appears after a realistic delay. */
 export class SimulatedWorker {
   readonly #world: NodeEnvironment
   readonly #owner: WorkerHost
-  readonly #nodeIndex: NodeIndex
   readonly #requester: NodeIndex
   readonly #requesterId: NodeId
   #state: WorkerState = initialWorkerState(WORKER)
   #run: RunningTask | null = null
-  readonly #held = new Map<LeaseId, { readonly output: Digest; readonly claim: Digest }>()
+  readonly #results = new Map<LeaseId, { readonly output: Digest; readonly claim: Digest }>()
   /** Checkpoints that came with assignments. */
   readonly #offered = new Map<LeaseId, ReportedCheckpoint>()
   #answers = 0
   /** Identifies the next scheduled heartbeat; null if there is none. */
   #nextBeat: object | null = null
 
-  constructor(world: NodeEnvironment, owner: WorkerHost, nodeIndex: NodeIndex, requester: NodeIndex) {
+  constructor(world: NodeEnvironment, owner: WorkerHost, requester: NodeIndex) {
     this.#world = world
     this.#owner = owner
-    this.#nodeIndex = nodeIndex
     this.#requester = requester
     this.#requesterId = `n${requester}` as NodeId
   }
@@ -133,7 +116,7 @@ export class SimulatedWorker {
 
   /** Resends a commitment or failure report that did not arrive. */
   returned(message: Message & { type: 'commit' | 'failure' }, since: Milliseconds): void {
-    if (message.type === 'failure' || this.#held.has(message.lease)) this.#send(message, since)
+    if (message.type === 'failure' || this.#results.has(message.lease)) this.#send(message, since)
   }
 
   computed(run: RunningTask): void {
@@ -148,11 +131,11 @@ export class SimulatedWorker {
     const output = conspires
       ? sharedWrongResultDigest(task)
       : reportedResult(fault, id, task, this.#answers++)
-    this.#owner.computes(campaign, 'done')
+    this.#world.checker.computes(campaign, 'done')
     const input = correctResultDigest(task)
-    if (output !== input) this.#owner.lied(campaign, output)
+    if (output !== input) this.#world.checker.lied(campaign, output, id)
     const claim = digestOfResultClaim({ module: MODULE, input, output, trap: null, fuel: TASK_FUEL })
-    this.#held.set(lease, { output, claim })
+    this.#results.set(lease, { output, claim })
     this.#stop()
     this.#step({ type: 'computed', now: this.#owner.now(), lease, outputBytes: 8, fuel: TASK_FUEL })
   }
@@ -160,7 +143,7 @@ export class SimulatedWorker {
   /** Resumes the leases that have a checkpoint, after a restart. */
   resume(leases: readonly WorkerLease[]): void {
     for (const { id: lease, campaign, consent, deadline, task } of leases) {
-      const offered = [{ lease, task, expiresIn: taskTimeLimit(this.#world) }]
+      const offered = [{ lease, task, expiresIn: taskTimeLimit(this.#world.longTasks) }]
       const refusals = this.#take({ type: 'assign', campaign, consent, deadline, leases: offered })
       if (refusals.length > 0) this.#owner.longRunner?.release(lease, 'refused')
     }
@@ -172,9 +155,7 @@ export class SimulatedWorker {
     if (run !== null) this.#owner.longRunner?.interrupt(run.left || run.ends - this.#world.now, how)
   }
 
-  /**
-   * Whether the task is complete. If a long task has only reached a checkpoint, reports the checkpoint and continues the task.
-   */
+  /** Whether the task is complete. A long task that has only reached a checkpoint reports it and continues. */
   #isComplete(run: RunningTask, campaign: CampaignId): boolean {
     const { longRunner, fault } = this.#owner
     if (longRunner === null || !computesTasksDespiteFault(fault)) return true
@@ -183,7 +164,7 @@ export class SimulatedWorker {
     this.#send({ type: 'progress', campaign, lease: run.lease, reached, isSaved })
     if (next === null) return true
     run.ends = this.#world.now + next
-    this.#world.schedule(next, EVENT_KINDS.computed, this.#nodeIndex, run)
+    this.#world.schedule(next, EVENT_KINDS.computed, this.#owner.nodeIndex, run)
     return false
   }
 
@@ -213,12 +194,10 @@ export class SimulatedWorker {
 
   /** Ends all leases that were accepted under these consent tokens, including leases whose task has finished. */
   kill(tokens: readonly string[], code: string): void {
-    const ended = [...this.#state.leases.values()].filter(({ consent }) => tokens.includes(consent))
-    if (ended.length > 0)
-      this.#endConsent(
-        ended.map(({ id }) => id),
-        code,
-      )
+    const ended = [...this.#state.leases.values()]
+      .filter(({ consent }) => tokens.includes(consent))
+      .map(({ id }) => id)
+    if (ended.length > 0) this.#endConsent(ended, code)
   }
 
   sleep(): void {
@@ -235,11 +214,11 @@ export class SimulatedWorker {
   #keepBeating(): void {
     if (this.#nextBeat !== null || this.#state.leases.size === 0) return
     this.#nextBeat = {}
-    this.#world.schedule(HEARTBEAT_INTERVAL, EVENT_KINDS.beat, this.#nodeIndex, this.#nextBeat)
+    this.#world.schedule(HEARTBEAT_INTERVAL, EVENT_KINDS.beat, this.#owner.nodeIndex, this.#nextBeat)
   }
 
   #send(message: Message, since?: Milliseconds): void {
-    this.#world.send(this.#nodeIndex, this.#requester, message, since)
+    this.#world.send(this.#owner.nodeIndex, this.#requester, message, since)
   }
 
   #step(event: WorkerEvent): readonly WorkerEffect[] {
@@ -252,7 +231,7 @@ export class SimulatedWorker {
     if (effect.type === 'start') this.#begin(effect.lease)
     else if (effect.type === 'commit') {
       const { lease, campaign } = effect
-      const claim = this.#held.get(lease)?.claim
+      const claim = this.#results.get(lease)?.claim
       if (claim === undefined) return
       const hash = computeResultCommitment(claim, fromHex(lease + lease), this.#owner.id, lease)
       this.#send({ type: 'commit', campaign, lease, hash })
@@ -260,7 +239,7 @@ export class SimulatedWorker {
       const { lease, campaign, code } = effect
       this.#send({ type: 'failure', campaign, lease, code })
     } else if (effect.type === 'forget') {
-      this.#held.delete(effect.lease)
+      this.#results.delete(effect.lease)
       this.#offered.delete(effect.lease)
       const isRunning = this.#run?.lease === effect.lease
       if (isRunning) this.shutDown(effect.reason === WORKER_PAUSED_CODE ? 'saved' : 'killed')
@@ -270,8 +249,7 @@ export class SimulatedWorker {
   }
 
   #announced({ campaign, deadline }: Message & { type: 'campaign' }): void {
-    const { admitted } = this.#owner
-    if (admitted !== 'all') return
+    if (this.#owner.admitted !== 'all') return
     const open = this.#owner.openConsent()
     const about = { campaign, requester: this.#requesterId, deadline, consent: open?.token ?? null } as const
     const effects = this.#step({ type: 'announced', now: this.#owner.now(), ...about, capable: 'capable' })
@@ -287,12 +265,8 @@ export class SimulatedWorker {
   }
 
   /** Accepts an assignment, and returns the leases that are refused. */
-  #take({
-    campaign,
-    consent,
-    deadline,
-    leases,
-  }: Message & { type: 'assign' }): (WorkerEffect & { type: 'answer' })['refused'] {
+  #take(message: Message & { type: 'assign' }): (WorkerEffect & { type: 'answer' })['refused'] {
+    const { campaign, consent, deadline, leases } = message
     const from = this.#requesterId
     for (const { lease, checkpoint } of leases) if (checkpoint) this.#offered.set(lease, checkpoint)
     const effects = this.#step({
@@ -307,13 +281,12 @@ export class SimulatedWorker {
       refusal: this.#owner.admitted === 'all' ? this.#owner.refusal(consent) : WORKER_PAUSED_CODE,
       disk: { room: 1e9, each: 0 },
       module: MODULE,
-      wallTime: taskTimeLimit(this.#world),
+      wallTime: taskTimeLimit(this.#world.longTasks),
       outputBytes: 64,
       leases: leases.map((lease) => ({ ...lease, inputBytes: 8 })),
     })
-    if (this.#owner.longRunner !== null) {
+    if (this.#owner.longRunner !== null)
       this.#step({ type: 'renewable', now: this.#owner.now(), leases: leases.map(({ lease }) => lease) })
-    }
     return effects.find((effect) => effect.type === 'answer')?.refused ?? []
   }
 
@@ -329,10 +302,10 @@ export class SimulatedWorker {
     this.#step({ type: 'started', now: this.#owner.now(), lease })
     this.#owner.runs(1)
     const { campaign } = this.#state.leases.get(lease) ?? {}
-    if (campaign !== undefined) this.#owner.computes(campaign, 'begun')
-    if (this.#owner.fault === 'crasher' && random.below(2) === 0)
-      this.#world.schedule(CRASH_AFTER, EVENT_KINDS.crash, this.#nodeIndex, run)
-    if (Number.isFinite(takes)) this.#world.schedule(takes, EVENT_KINDS.computed, this.#nodeIndex, run)
+    if (campaign !== undefined) this.#world.checker.computes(campaign, 'begun')
+    if (fault === 'crasher' && random.below(2) === 0)
+      this.#world.schedule(CRASH_AFTER, EVENT_KINDS.crash, this.#owner.nodeIndex, run)
+    if (Number.isFinite(takes)) this.#world.schedule(takes, EVENT_KINDS.computed, this.#owner.nodeIndex, run)
   }
 
   isCurrent(run: RunningTask): boolean {
@@ -349,24 +322,19 @@ export class SimulatedWorker {
   }
 
   #reveal(envelope: Envelope, { campaign, leases }: Message & { type: 'reveal' }): void {
-    const { id } = this.#owner
     const now = this.#owner.now()
     const effects = this.#step({ type: 'reveal-asked', now, from: this.#requesterId, campaign, leases })
     const asked = effects.find((effect) => effect.type === 'reveal')
     const reveals = (asked?.leases ?? []).flatMap((lease): RevealedResult[] => {
-      const held = this.#held.get(lease)
+      const held = this.#results.get(lease)
       if (held === undefined) return []
       const vote = { output: held.output, trap: null, fuel: `${TASK_FUEL}` }
       return [{ lease, vote, claim: held.claim, nonce: lease + lease }]
     })
     const lost = (asked?.unknown ?? []).map((lease) => ({ lease, code: 'unknown-to-worker' }))
     // In the simulation, a signed document is represented by its signer's id.
-    this.#step({
-      type: 'shown',
-      now,
-      leases: reveals.map(({ lease }) => lease),
-      document: id as string as Digest,
-    })
+    const document = this.#owner.id as string as Digest
+    this.#step({ type: 'shown', now, leases: reveals.map(({ lease }) => lease), document })
     this.#world.answer(envelope, { type: 'receipts', campaign, reveals, lost })
   }
 
@@ -396,7 +364,7 @@ export class SimulatedWorker {
     const run = this.#run
     if (run === null || run.left === 0) return
     run.ends = this.#world.now + run.left
-    this.#world.schedule(run.left, EVENT_KINDS.computed, this.#nodeIndex, run)
+    this.#world.schedule(run.left, EVENT_KINDS.computed, this.#owner.nodeIndex, run)
     run.left = 0
   }
 }

@@ -1,7 +1,9 @@
-import type { Digest, Milliseconds, NodeId } from '@askee/core'
+import type { Digest, Fuel, Milliseconds, NodeId } from '@askee/core'
 import { type FaultKind, isNextResultALie, SLOW_NODE_DELAY } from './fault-kinds.ts'
+import type { LongTasksInit } from './long-tasks.ts'
 import type { SeededRandom } from './random.ts'
 
+export const TASK_FUEL = 1_000_000n as Fuel
 /** Median duration of a task on an honest machine. */
 const MEDIAN_TASK_DURATION: Milliseconds = 120_000
 const TASK_SPREAD = 0.4
@@ -10,6 +12,11 @@ const INVENTING: Milliseconds = 5
 const STEALING: Milliseconds = 1000
 
 const INVENTORS: ReadonlySet<FaultKind | null> = new Set(['liar', 'copier', 'colluder'])
+
+/** The time limit that campaigns set for a task. */
+export function taskTimeLimit(longTasks: LongTasksInit | undefined): Milliseconds {
+  return longTasks === undefined ? 600_000 : 3 * longTasks.cpuTime
+}
 
 /** Returns the correct result of a simulated task, which is derived from its index. */
 export function correctResultDigest(task: number): Digest {
@@ -34,10 +41,7 @@ export function sharedWrongResultDigest(task: number): Digest {
   return `not ${correctResultDigest(task)}` as Digest
 }
 
-/**
- * The result that a node with this fault returns.
- * @param before the number of results it has already returned
- */
+/** The result that a node with this fault returns, after it has already returned `before` results. */
 export function reportedResult(fault: FaultKind | null, node: NodeId, task: number, before: number): Digest {
   const right = correctResultDigest(task)
   if (!INVENTORS.has(fault) && !isNextResultALie(fault, before)) return right

@@ -47,26 +47,15 @@ const BODIES: Readonly<Record<Type, (leases: readonly string[]) => object>> = {
   }),
   heartbeat: (leases) => ({ v: 1, campaigns: [{ campaign: DIGEST, leases }] }),
   frozen: (leases) => ({ v: 1, campaigns: [{ campaign: DIGEST, leases }] }),
-  progress: () => ({
-    v: 1,
-    campaign: DIGEST,
-    lease: LEASE,
-    cpuTime: FUEL,
-    fuel: FUEL,
-    checkpoint: { index: DIGEST, fuel: FUEL, cpuTime: FUEL },
-  }),
+  progress: () => {
+    const reached = { fuel: FUEL, cpuTime: FUEL }
+    return { v: 1, campaign: DIGEST, lease: LEASE, ...reached, checkpoint: { index: DIGEST, ...reached } }
+  },
   drop: (leases) => ({ drop: leases }),
   reveal: (leases) => ({ v: 1, campaign: DIGEST, leases }),
   receipts: (leases) => {
-    const receipt = {
-      task: TASK,
-      input: DIGEST,
-      output: DIGEST,
-      trap: null,
-      fuel: FUEL,
-      nonce: new Uint8Array(32),
-    }
-    const receipts = leases.map((lease) => ({ ...receipt, lease }))
+    const receipt = { task: TASK, input: DIGEST, output: DIGEST, trap: null, fuel: FUEL }
+    const receipts = leases.map((lease) => ({ ...receipt, nonce: new Uint8Array(32), lease }))
     const document = signed({ v: 1, campaign: DIGEST, node: NODE, consent: LEASE, module: DIGEST, receipts })
     return { document, reveals: leases.map((lease) => ({ lease, output: SMALL })), unknown: [], refused: [] }
   },
@@ -82,9 +71,9 @@ const BODIES: Readonly<Record<Type, (leases: readonly string[]) => object>> = {
 /** For each message type, the size of a body without leases and the size that each lease adds. */
 const SIZES = new Map(
   Object.entries(BODIES).map(([type, bodyOf]) => {
-    const [one, two] = [[LEASE], [LEASE, LEASE]].map((leases) => encode(bodyOf(leases)).byteLength)
-    const each = (two as number) - (one as number)
-    return [type as Message['type'], { rest: (one as number) - each, each }]
+    const one = encode(bodyOf([LEASE])).byteLength
+    const each = encode(bodyOf([LEASE, LEASE])).byteLength - one
+    return [type, { rest: one - each, each }]
   }),
 )
 
@@ -95,20 +84,8 @@ export function messageSizeInBytes(message: Message): number {
 }
 
 function leasesIn(message: Message): number {
-  switch (message.type) {
-    case 'assign':
-    case 'heartbeat':
-    case 'frozen':
-    case 'drop':
-    case 'reveal':
-      return message.leases.length
-    case 'refusals':
-      return message.refusals.length
-    case 'receipts':
-      return message.reveals.length
-    case 'settle':
-      return message.settlements.length
-    default:
-      return 1
-  }
+  if (message.type === 'refusals') return message.refusals.length
+  if (message.type === 'receipts') return message.reveals.length
+  if (message.type === 'settle') return message.settlements.length
+  return 'leases' in message ? message.leases.length : 1
 }

@@ -6,10 +6,9 @@ import {
   isGrantedOrSuspended,
   transitionConsent as stepConsent,
 } from '@askee/consent/machine'
-import type { CampaignId, Digest, Milliseconds, NodeId, Timestamp } from '@askee/core'
+import type { Milliseconds, NodeId, Timestamp } from '@askee/core'
 import { type GovernorEvent, initialGovernorState, stepGovernorState as stepGovernor } from '@askee/governor'
 import type { FaultKind } from './fault-kinds.ts'
-import type { InvariantChecker } from './invariant-checker.ts'
 import { LongTaskRunner } from './long-task-runner.ts'
 import {
   grantConsent,
@@ -49,24 +48,20 @@ const DAY: Milliseconds = 86_400_000
 /** Connections are pinged at this interval, and closed if no answer arrives within `PING_TIMEOUT`, as in `packages/network`. */
 const PING_EVERY: Milliseconds = 20_000
 const PING_TIMEOUT: Milliseconds = 10_000
-/**
- * Both constants matter only for long tasks. `SPEED_SPREAD` is the log-normal spread of the machines' speeds. `CRASHES` is the
- * fraction of shutdowns that kill the running task before it is saved.
- */
+/** With long tasks: the log-normal spread of the machines' speeds. */
 const SPEED_SPREAD = 0.3
+/** With long tasks: the fraction of shutdowns that kill the running task before it is saved. */
 const CRASHES = 0.25
 const IDLE = initialGovernorState(null, START_TIME)
 
 /** A scheduled change of a consent. */
-type ConsentChange = 'ends' | 'asked' | 'revoked' | { readonly told: readonly string[] }
+type ConsentChange = 'ends' | 'asked' | 'revoked' | { readonly publish: readonly string[] }
 
-export interface VolunteerInit {
-  readonly nodeIndex: NodeIndex
+export interface VolunteerInit extends Pick<WorkerHost, 'nodeIndex' | 'fault'> {
   readonly requester: NodeIndex
   readonly region: number
   /** UTC offset in hours; null for a machine without a daily cycle. */
   readonly zone: number | null
-  readonly fault: FaultKind | null
   /** How far the volunteer's clock is ahead. */
   readonly ahead: Milliseconds
 }
@@ -74,49 +69,37 @@ export interface VolunteerInit {
 /** A volunteer for one requester, with the real consent, governor and worker state machines. */
 export class Volunteer implements WorkerHost {
   id: NodeId
+  isOn = false
+  readonly fault: FaultKind | null
+  readonly nodeIndex: NodeIndex
+  readonly region: number
   readonly longRunner: LongTaskRunner | null
   readonly #init: VolunteerInit
   readonly #world: NodeEnvironment
-  readonly #checker: InvariantChecker
   #consent: ConsentState
   #grants = 0
   #names = 1
   #governor = IDLE
   /** The worker, which is created when the first work arrives. */
   #work: SimulatedWorker | null = null
-  #isOn = false
   /** Incremented whenever the machine is switched on or off, to invalidate earlier timers. */
   #session = 0
   /** When the machine went to sleep with its work in memory; null while it is awake or shut down. */
   #asleepSince: Milliseconds | null = null
   #unsent: Envelope[] = []
 
-  constructor(world: NodeEnvironment, checker: InvariantChecker, init: VolunteerInit) {
+  constructor(world: NodeEnvironment, init: VolunteerInit) {
     this.#world = world
-    this.#checker = checker
     this.#init = init
+    this.fault = init.fault
+    this.nodeIndex = init.nodeIndex
+    this.region = init.region
     this.id = `n${init.nodeIndex}` as NodeId
-    this.#consent = this.#agreed()
-    const { longTasks, random } = world
+    this.#consent = this.#grant()
+    const { longTasks, random, checker } = world
     this.longRunner = longTasks
       ? new LongTaskRunner(longTasks, checker.donatedTime, random.logNormal(1, SPEED_SPREAD))
       : null
-  }
-
-  get fault(): FaultKind | null {
-    return this.#init.fault
-  }
-
-  get nodeIndex(): NodeIndex {
-    return this.#init.nodeIndex
-  }
-
-  get region(): number {
-    return this.#init.region
-  }
-
-  get isOn(): boolean {
-    return this.#isOn
   }
 
   get admitted(): WorkerHost['admitted'] {
@@ -142,16 +125,8 @@ export class Volunteer implements WorkerHost {
     this.#govern({ type: 'Run', now: this.now(), running })
   }
 
-  computes(campaign: CampaignId, what: 'begun' | 'done'): void {
-    this.#checker.computes(campaign, what)
-  }
-
-  lied(campaign: CampaignId, answer: Digest): void {
-    this.#checker.lied(campaign, answer, this.id)
-  }
-
   receive(envelope: Envelope): void {
-    this.#work ??= new SimulatedWorker(this.#world, this, this.#init.nodeIndex, this.#init.requester)
+    this.#work ??= new SimulatedWorker(this.#world, this, this.#init.requester)
     this.#work.receive(envelope)
     this.#check()
   }
@@ -159,7 +134,7 @@ export class Volunteer implements WorkerHost {
   /** Handles a request that got no response. If the machine is off, the request may be resent once it is back. */
   returned(envelope: Envelope): void {
     const { message, since } = envelope
-    if (!this.#isOn) {
+    if (!this.isOn) {
       if (message.type === 'revoked' || this.#asleepSince !== null) this.#unsent.push(envelope)
     } else if (message.type === 'hello' || message.type === 'revoked') this.#send(message, since)
     else if (message.type === 'commit' || message.type === 'failure') this.#work?.returned(message, since)
@@ -172,7 +147,7 @@ export class Volunteer implements WorkerHost {
     else if (what === EVENT_KINDS.renamed) this.#rename()
     else if (what === EVENT_KINDS.missed) {
       if (detail === this.#session) this.#send({ type: 'closed' })
-    } else if (!this.#isOn) return
+    } else if (!this.isOn) return
     else if (what === EVENT_KINDS.computed) this.#work?.computed(detail as RunningTask)
     else if (what === EVENT_KINDS.beat) this.#work?.beat(detail as object)
     else if (what === EVENT_KINDS.crash) {
@@ -183,17 +158,15 @@ export class Volunteer implements WorkerHost {
 
   #switchOn(): void {
     const { now, random } = this.#world
-    this.#isOn = true
+    this.isOn = true
     this.#session++
     this.#schedule(onlineDuration(random), EVENT_KINDS.switched)
-    this.#schedule(
-      this.admitted === 'frozen' ? ownerActiveDuration(random) : timeUntilOwnerActive(random),
-      EVENT_KINDS.person,
-    )
+    const untilToggle = this.admitted === 'frozen' ? ownerActiveDuration : timeUntilOwnerActive
+    this.#schedule(untilToggle(random), EVENT_KINDS.person)
     if (this.#asleepSince !== null) this.#work?.wake(now - this.#asleepSince)
     else if (this.longRunner !== null) {
-      this.#work = new SimulatedWorker(this.#world, this, this.#init.nodeIndex, this.#init.requester)
-      this.#work.resume(this.longRunner.held())
+      this.#work = new SimulatedWorker(this.#world, this, this.#init.requester)
+      this.#work.resume(this.longRunner.resumableLeases())
     }
     this.#asleepSince = null
     this.#send({ type: 'hello' })
@@ -211,7 +184,7 @@ export class Volunteer implements WorkerHost {
   /** Takes the machine offline. `sleep` keeps its work in memory; `stop` and `crash` lose it. */
   #goDown(how: 'sleep' | 'stop' | 'crash'): void {
     const { now, random } = this.#world
-    this.#isOn = false
+    this.isOn = false
     this.#session++
     if (how === 'sleep') {
       this.#work?.sleep()
@@ -230,56 +203,55 @@ export class Volunteer implements WorkerHost {
     this.#schedule(away, EVENT_KINDS.switched)
   }
 
-  /** Revokes the consent. */
   revoke(): void {
     if (!isGrantedOrSuspended(this.#consent)) return
     const { tokens } = this.#consent.given
     this.#applyConsentStep(stepConsent(this.#consent, { type: 'Revoke', now: this.now() }))
-    this.#checker.revoked(tokens, this.#world.now)
-    this.#world.schedule(PUBLISH_DELAY, EVENT_KINDS.consent, this.#init.nodeIndex, { told: tokens })
+    this.#world.checker.revoked(tokens, this.#world.now)
+    this.#schedule(PUBLISH_DELAY, EVENT_KINDS.consent, { publish: tokens })
     this.#check()
   }
 
   /** Discards the node's identity and work, and joins again with a new identity. */
   #rename(): void {
-    this.id = `n${this.#init.nodeIndex}.${this.#names++}` as NodeId
+    this.id = `n${this.nodeIndex}.${this.#names++}` as NodeId
     this.#work = null
     this.#unsent = []
     this.longRunner?.erase()
     this.runs(0)
-    if (this.#isOn) this.#send({ type: 'hello' })
+    if (this.isOn) this.#send({ type: 'hello' })
   }
 
   #switch(): void {
-    if (!this.#isOn) this.#switchOn()
+    if (!this.isOn) this.#switchOn()
     else this.#goDown(this.#world.random.below(2) === 0 ? 'sleep' : 'stop')
   }
 
-  #schedule(after: Milliseconds, what: EventKind): void {
-    this.#world.schedule(after, what, this.#init.nodeIndex, this.#session)
+  /** By default the event carries the current session, so that it is ignored once the machine has been switched. */
+  #schedule(after: Milliseconds, what: EventKind, detail: number | ConsentChange = this.#session): void {
+    this.#world.schedule(after, what, this.nodeIndex, detail)
   }
 
   #send(message: Message, since?: Milliseconds): void {
-    this.#world.send(this.#init.nodeIndex, this.#init.requester, message, since)
+    this.#world.send(this.nodeIndex, this.#init.requester, message, since)
   }
 
-  #agreed(): ConsentState {
-    const { random } = this.#world
-    const consent = grantConsent(random, this.now(), `${this.id}/${this.#grants++}`)
+  #grant(): ConsentState {
+    const consent = grantConsent(this.#world.random, this.now(), `${this.id}/${this.#grants++}`)
     const left = isGrantedOrSuspended(consent) ? consent.given.expires - this.now() : 0
-    if (left < DAY) this.#world.schedule(left, EVENT_KINDS.consent, this.#init.nodeIndex, 'ends')
+    if (left < DAY) this.#schedule(left, EVENT_KINDS.consent, 'ends')
     return consent
   }
 
-  #changeConsent(turn: ConsentChange): void {
-    if (turn === 'ends')
+  #changeConsent(change: ConsentChange): void {
+    if (change === 'ends')
       this.#applyConsentStep(stepConsent(this.#consent, { type: 'Expire', now: this.now() }))
-    else if (turn === 'asked') {
+    else if (change === 'asked') {
       if (isGrantedOrSuspended(this.#consent)) return
-      this.#consent = this.#agreed()
-      if (this.#isOn) this.#send({ type: 'hello' })
-    } else if (turn === 'revoked') this.revoke()
-    else this.#send({ type: 'revoked', tokens: turn.told })
+      this.#consent = this.#grant()
+      if (this.isOn) this.#send({ type: 'hello' })
+    } else if (change === 'revoked') this.revoke()
+    else this.#send({ type: 'revoked', tokens: change.publish })
   }
 
   #applyConsentStep({ state, effects }: ConsentStep): void {
@@ -288,7 +260,7 @@ export class Volunteer implements WorkerHost {
       if (effect.type !== 'kill') continue
       this.#work?.kill(effect.tokens, effect.code)
       this.longRunner?.erase()
-      this.#world.schedule(REGRANT_DELAY, EVENT_KINDS.consent, this.#init.nodeIndex, 'asked')
+      this.#schedule(REGRANT_DELAY, EVENT_KINDS.consent, 'asked')
     }
   }
 
@@ -309,6 +281,6 @@ export class Volunteer implements WorkerHost {
   /** CON-1: checks that no task runs without a live consent. */
   #check(): void {
     if (this.#work?.isRunning === true && !allowsWork(this.#consent, this.now() - CLOCK_TICK))
-      this.#checker.violated(`a task runs at ${this.id} under a consent that is ${this.#consent.phase}`)
+      this.#world.checker.violated(`a task runs at ${this.id} under a consent that is ${this.#consent.phase}`)
   }
 }

@@ -1,5 +1,6 @@
 import type { ReportedCheckpoint, RevealedResult } from '@askee/compute/machines'
 import type { CampaignId, Digest, Fuel, LeaseId, Milliseconds, NodeId, Timestamp } from '@askee/core'
+import type { InvariantChecker } from './invariant-checker.ts'
 import type { LongTasksInit } from './long-tasks.ts'
 import type { SeededRandom } from './random.ts'
 
@@ -11,78 +12,48 @@ export function parseNodeIndex(node: NodeId): NodeIndex {
   return Number.parseInt(node.slice(1), 10)
 }
 
-/** The requests of docs/reference/protocol.md, without signatures and encodings. */
-export type Message =
-  /** A volunteer came online and connected to its requester. */
-  | { readonly type: 'hello' }
-  /** A volunteer's connections closed. */
-  | { readonly type: 'closed' }
-  | { readonly type: 'campaign'; readonly campaign: CampaignId; readonly deadline: Timestamp }
-  | {
-      readonly type: 'offer'
-      readonly campaign: CampaignId
-      readonly consent: string
-      readonly expires: Timestamp
-    }
-  | {
-      readonly type: 'assign'
-      readonly campaign: CampaignId
-      readonly consent: string
-      readonly deadline: Timestamp
-      readonly leases: readonly {
-        readonly lease: LeaseId
-        readonly task: number
-        readonly expiresIn: Milliseconds
-        readonly checkpoint?: ReportedCheckpoint
-      }[]
-    }
-  | {
-      readonly type: 'refusals'
-      readonly campaign: CampaignId
-      readonly refusals: readonly { readonly lease: LeaseId; readonly code: string }[]
-    }
-  | { readonly type: 'commit'; readonly campaign: CampaignId; readonly lease: LeaseId; readonly hash: Digest }
-  | {
-      readonly type: 'failure'
-      readonly campaign: CampaignId
-      readonly lease: LeaseId
-      readonly code: string
-    }
-  | {
-      readonly type: 'heartbeat' | 'frozen'
-      readonly campaign: CampaignId
-      readonly leases: readonly LeaseId[]
-    }
-  | {
-      readonly type: 'progress'
-      readonly campaign: CampaignId
-      readonly lease: LeaseId
-      readonly reached: ReportedCheckpoint
-      /** Whether the worker saved a checkpoint at the reported progress. */
-      readonly isSaved: boolean
-    }
+type LeaseError = Readonly<{ lease: LeaseId; code: string }>
+type Assignment = Readonly<{
+  lease: LeaseId
+  task: number
+  expiresIn: Milliseconds
+  checkpoint?: ReportedCheckpoint
+}>
+type Settlement = Readonly<{
+  lease: LeaseId
+  outcome: 'accepted' | 'rejected' | 'cancelled'
+  credit: Fuel
+  receipt: Digest | null
+}>
+
+type CampaignMessage = { campaign: CampaignId } & (
+  | { type: 'campaign'; deadline: Timestamp }
+  | { type: 'offer'; consent: string; expires: Timestamp }
+  | { type: 'assign'; consent: string; deadline: Timestamp; leases: readonly Assignment[] }
+  | { type: 'refusals'; refusals: readonly LeaseError[] }
+  | { type: 'commit'; lease: LeaseId; hash: Digest }
+  | { type: 'failure'; lease: LeaseId; code: string }
+  | { type: 'heartbeat' | 'frozen'; leases: readonly LeaseId[] }
+  /** `isSaved` is whether the worker saved a checkpoint at the reported progress. */
+  | { type: 'progress'; lease: LeaseId; reached: ReportedCheckpoint; isSaved: boolean }
   /** The request for the last chunk of a checkpoint, and its answer. */
-  | { readonly type: 'fetch' | 'chunk'; readonly campaign: CampaignId; readonly lease: LeaseId }
-  | { readonly type: 'drop'; readonly leases: readonly LeaseId[] }
-  | { readonly type: 'reveal'; readonly campaign: CampaignId; readonly leases: readonly LeaseId[] }
-  | {
-      readonly type: 'receipts'
-      readonly campaign: CampaignId
-      readonly reveals: readonly RevealedResult[]
-      readonly lost: readonly { readonly lease: LeaseId; readonly code: string }[]
-    }
-  | {
-      readonly type: 'settle'
-      readonly campaign: CampaignId
-      readonly settlements: readonly {
-        readonly lease: LeaseId
-        readonly outcome: 'accepted' | 'rejected' | 'cancelled'
-        readonly credit: Fuel
-        readonly receipt: Digest | null
-      }[]
-    }
-  | { readonly type: 'settled'; readonly campaign: CampaignId; readonly leases: readonly LeaseId[] }
-  | { readonly type: 'revoked'; readonly tokens: readonly string[] }
+  | { type: 'fetch' | 'chunk'; lease: LeaseId }
+  | { type: 'reveal'; leases: readonly LeaseId[] }
+  | { type: 'receipts'; reveals: readonly RevealedResult[]; lost: readonly LeaseError[] }
+  | { type: 'settle'; settlements: readonly Settlement[] }
+  | { type: 'settled'; leases: readonly LeaseId[] }
+)
+
+/** The requests of docs/reference/protocol.md, without signatures and encodings. */
+export type Message = Readonly<
+  | CampaignMessage
+  /** A volunteer came online and connected to its requester. */
+  | { type: 'hello' }
+  /** A volunteer's connections closed. */
+  | { type: 'closed' }
+  | { type: 'drop'; leases: readonly LeaseId[] }
+  | { type: 'revoked'; tokens: readonly string[] }
+>
 
 /** A message in transit. */
 export interface Envelope {
@@ -100,6 +71,7 @@ export interface NodeEnvironment {
   /** Time since the start of the run. */
   readonly now: Milliseconds
   readonly random: SeededRandom
+  readonly checker: InvariantChecker
   /** From this time on, no faults are injected and no campaign starts. Owners still come and go. */
   readonly faultsEnd: Milliseconds
   /** Undefined unless long tasks are simulated. */

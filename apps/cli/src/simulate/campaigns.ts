@@ -1,12 +1,11 @@
 import type { CampaignView, ControlClient } from '@askee/client'
-import type { AssuranceMode, EnginePolicy } from '@askee/compute'
 import type { TaskKind } from '@askee/consent'
 import type { Fuel } from '@askee/core'
 import type { ExecutionLimits, TaskResult } from '@askee/sandbox'
 import { isTrapCode } from '@askee/wasm'
 import { inputFromBytes } from '../commands/inputs.ts'
-import type { RefereeOptions } from '../commands/options.ts'
 import { sendCampaign } from '../commands/send-campaign.ts'
+import type { SimulationOptions } from './options.ts'
 import type { ExpectedResultSource } from './reference.ts'
 import type { EndedTask, TaskWithExpectedResult } from './verdict.ts'
 
@@ -24,19 +23,19 @@ const DEFAULT_PROVISIONAL = 1000
 /** The purpose that simulated volunteers consent to, and that every simulated campaign states. */
 export const SIMULATION_PURPOSE = 'local simulation of Askee'
 
-export interface SimulationRoundPlan extends RefereeOptions {
-  readonly kind: TaskKind
+/** A built-in workload or a user's module to compute. */
+export interface Job {
+  readonly name: string
+  /** The expected answer; null for a user's module. */
+  readonly expected: string | null
+  readonly reference: ExpectedResultSource
+  /** Calls `round` for each batch of inputs, and returns the final answer; null for a user's module. */
+  run(round: (inputs: readonly Uint8Array[]) => Promise<readonly Uint8Array[]>): Promise<string | null>
   readonly module: Uint8Array
   /** A checker module that replaces voting. It is not used with adaptive assurance, or if two different engines must agree. */
-  readonly checker: Uint8Array | null
+  readonly checker?: Uint8Array | undefined
   readonly limits: ExecutionLimits
-  readonly f: number
-  /** Number of faulty nodes in the simulation. */
-  readonly faulty: number
-  readonly engines: EnginePolicy
-  readonly assurance: AssuranceMode
-  /** How many times each input is submitted. */
-  readonly rounds: number
+  readonly kind: TaskKind
 }
 
 export interface SimulationRound {
@@ -46,31 +45,26 @@ export interface SimulationRound {
   readonly references: Promise<readonly TaskResult[]>
 }
 
-/**
- * Submits one campaign with each input repeated `rounds` times, starts computing the expected results locally, and waits for
- * the campaign to end.
- */
+/** Submits a campaign with each input `rounds` times, starts computing the expected results, and waits for the campaign. */
 export async function runRound(
   client: ControlClient,
-  reference: ExpectedResultSource,
-  plan: SimulationRoundPlan,
+  { module, checker, kind, limits, reference }: Job,
+  options: SimulationOptions,
   inputs: readonly Uint8Array[],
   onSubmitted: (id: string) => void,
   signal: AbortSignal,
 ): Promise<SimulationRound> {
-  const { module, kind, limits, f, engines, assurance, referee, rounds } = plan
-  const factor = plan.faulty > f && referee === false ? DEADLINE_FACTOR_BEYOND_BOUND : DEADLINE_FACTOR
-  const deadlineMinutes = Math.min(
-    MAX_DEADLINE_MINUTES,
-    Math.ceil((rounds * factor * limits.wallTime) / 60_000),
-  )
+  const { f, faulty, engines, assurance, referee, rounds } = options
+  const factor = faulty > f && referee === false ? DEADLINE_FACTOR_BEYOND_BOUND : DEADLINE_FACTOR
+  const minutes = Math.ceil((rounds * factor * limits.wallTime) / 60_000)
+  const deadlineMinutes = Math.min(MAX_DEADLINE_MINUTES, minutes)
   const draft = {
     task: { module },
-    checker: assurance !== 'adaptive' && engines === 'any' ? (plan.checker ?? undefined) : undefined,
+    checker: assurance !== 'adaptive' && engines === 'any' ? checker : undefined,
     work: { purpose: SIMULATION_PURPOSE, kind },
     limits,
     areCeilings: false,
-    options: { ...plan, provisional: DEFAULT_PROVISIONAL, minReputation: 0, deadlineMinutes },
+    options: { ...options, provisional: DEFAULT_PROVISIONAL, minReputation: 0, deadlineMinutes },
   }
   const id = await sendCampaign(client, draft, Array(rounds).fill(inputs.map(inputFromBytes)).flat())
   onSubmitted(id)
@@ -87,13 +81,9 @@ export async function runRound(
   return { campaign, tasks, references }
 }
 
-/** Pairs each task of a round with its expected result, which was computed locally. */
-export async function pairWithExpectedResults({
-  tasks,
-  references,
-}: SimulationRound): Promise<TaskWithExpectedResult[]> {
-  const expected = await references
-  return tasks.map((task, i) => {
+export async function pairWithExpectedResults(round: SimulationRound): Promise<TaskWithExpectedResult[]> {
+  const expected = await round.references
+  return round.tasks.map((task, i) => {
     const reference = expected[i % expected.length]
     if (reference === undefined) throw new RangeError(`the campaign has a task ${i} that was not asked for`)
     return { ...task, reference }

@@ -4,9 +4,10 @@ import { availableParallelism, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
-import { type ControlClient, createControlClient } from '@askee/client'
+import { createControlClient } from '@askee/client'
 import { AskeeError } from '@askee/core'
 import type { ExecutorPolicy } from '@askee/sandbox'
+import type { FleetAgent as LaunchedAgent } from '@askee/scenarios/launcher'
 import type { FaultKind } from '@askee/simulator/faults'
 import { z } from 'zod'
 
@@ -27,14 +28,8 @@ const FAULTY_AGENT = fileURLToPath(new URL('../../bin/faulty-agent.js', import.m
 
 const readySchema = z.object({ node: z.string(), addresses: z.array(z.string()), socket: z.string() })
 
-export interface FleetAgent {
-  readonly name: string
-  readonly node: string
-  readonly addresses: readonly string[]
-  readonly client: ControlClient
-  readonly directory: string
-  /** The process id at the first start. */
-  readonly pid: number
+/** The `pid` is that of the first start. */
+export interface FleetAgent extends LaunchedAgent {
   readonly faults: readonly FaultKind[]
   /** Number of unexpected exits. */
   crashes: number
@@ -56,10 +51,7 @@ export interface AgentPlan {
   readonly onRenamed?: (agent: FleetAgent) => Promise<void>
 }
 
-/**
- * A set of real agents that run in child processes and share a temporary folder. The agents exit when the fleet is stopped or
- * this process dies.
- */
+/** Real agents in child processes that share a temporary folder. They exit when the fleet is stopped or this process dies. */
 export class SimulatedFleet {
   readonly #directory: string
   readonly #children = new Map<string, ChildProcess>()
@@ -106,53 +98,25 @@ export class SimulatedFleet {
     return agents
   }
 
-  /** The total number of crashes of agents that have no injected faults. */
-  honestCrashes(): number {
-    return this.agents.filter((a) => a.faults.length === 0).reduce((sum, a) => sum + a.crashes, 0)
-  }
-
   async stop(): Promise<void> {
     this.#stopping = true
     await Promise.all([...this.#children.values()].map(endProcess))
     await rm(this.#directory, { recursive: true, force: true, maxRetries: 5, retryDelay: 100 })
   }
 
-  #spawn(plan: AgentPlan): ChildProcess {
-    const entry = plan.faults.length === 0 ? [AGENT, 'agent'] : [FAULTY_AGENT]
-    const args = [
-      '--data',
-      join(this.#directory, plan.name),
-      '--executor',
-      plan.executor,
-      ...(plan.faults.length === 0
-        ? [
-            '--listen',
-            '/ip4/127.0.0.1/tcp/0',
-            '--network',
-            'local',
-            '--no-mdns',
-            ...(plan.attended === undefined ? ['--unattended'] : []),
-            // Many agents share this machine, so each runs one task by default.
-            '--slots',
-            String(plan.attended?.slots ?? 1),
-            '--log-level',
-            'error',
-            '--lifeline',
-            '--json',
-          ]
-        : [
-            '--seed',
-            String(plan.seed),
-            '--faults',
-            plan.faults.join(','),
-            '--replicas',
-            `${plan.replicas ?? 1}`,
-          ]),
-      ...plan.bootstrap.flatMap((address) => ['--bootstrap', address]),
-    ]
+  #spawn({ name, executor, faults, attended, seed, replicas = 1, bootstrap }: AgentPlan): ChildProcess {
+    const args = faults.length === 0 ? [AGENT, 'agent'] : [FAULTY_AGENT]
+    args.push('--data', join(this.#directory, name), '--executor', executor)
+    if (faults.length === 0) {
+      args.push('--listen', '/ip4/127.0.0.1/tcp/0', '--network', 'local', '--no-mdns')
+      if (attended === undefined) args.push('--unattended')
+      // Many agents share this machine, so each runs one task by default.
+      args.push('--slots', `${attended?.slots ?? 1}`, '--log-level', 'error', '--lifeline', '--json')
+    } else args.push('--seed', `${seed}`, '--faults', faults.join(','), '--replicas', `${replicas}`)
+    for (const address of bootstrap) args.push('--bootstrap', address)
     const { ASKEE_UNATTENDED: _, ...env } = process.env
-    const child = spawn(process.execPath, [...entry, ...args], { env, stdio: ['pipe', 'pipe', 'inherit'] })
-    this.#children.set(plan.name, child)
+    const child = spawn(process.execPath, args, { env, stdio: ['pipe', 'pipe', 'inherit'] })
+    this.#children.set(name, child)
     return child
   }
 
@@ -173,15 +137,11 @@ export class SimulatedFleet {
 }
 
 /** Records the node ID of a restarted agent if the ID has changed. Does nothing if the agent exits before it is ready. */
-async function recordIdentity(
-  child: ChildProcess,
-  { name, onRenamed }: AgentPlan,
-  agent: FleetAgent,
-): Promise<void> {
-  const ready = await firstLine(child, name).catch(() => undefined)
+async function recordIdentity(child: ChildProcess, plan: AgentPlan, agent: FleetAgent): Promise<void> {
+  const ready = await firstLine(child, plan.name).catch(() => undefined)
   if (ready === undefined || agent.names.has(ready.node)) return
   agent.names.add(ready.node)
-  await onRenamed?.(agent).catch(() => undefined)
+  await plan.onRenamed?.(agent).catch(() => undefined)
 }
 
 async function firstLine(child: ChildProcess, name: string): Promise<z.output<typeof readySchema>> {

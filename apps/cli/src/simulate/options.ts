@@ -12,10 +12,7 @@ const MAX_AGENTS = 64
 /** The number of faulty nodes, as a count or a percentage. */
 export type FaultyNodesOption = number | { readonly percent: number }
 
-/**
- * Resolves the number of faulty nodes.
- * @throws AskeeError `cli/usage` if it exceeds `nodes`
- */
+/** @throws AskeeError `cli/usage` if there are more faulty nodes than `nodes` */
 export function resolveFaultyNodeCount(nodes: number, faulty: FaultyNodesOption): number {
   if (typeof faulty === 'object') return Math.round((nodes * faulty.percent) / 100)
   if (faulty > nodes) throw usageError(`--faulty ${faulty} is more than --nodes ${nodes}`)
@@ -40,10 +37,7 @@ export interface SimulationOptions extends RefereeOptions {
   readonly workloads: readonly string[]
   readonly modules?: UserSuppliedModules
   readonly seed: number
-  /**
-   * The executor that computes the expected results. The agents use the same executor, unless two different engines must
-   * agree.
-   */
+  /** The executor of the expected results. The agents use it too, unless two different engines must agree. */
   readonly executor: ExecutorPolicy
   readonly engines: EnginePolicy
   readonly assurance: AssuranceMode
@@ -95,29 +89,19 @@ export function parseSimulationOptions(
       `--engines diverse needs nodes with different engines, but --executor ${executor} gives them all the same one; leave it out`,
     )
   }
-  if (given.module !== undefined && given.workload !== undefined) {
+  if (given.module !== undefined && given.workload !== undefined)
     throw usageError('--module and --workload cannot be combined')
-  }
   if (given.input !== undefined && given.module === undefined) throw usageError('--input needs --module')
-  for (const name of given.workload ?? []) {
+  for (const name of given.workload ?? [])
     if (!known.includes(name)) throw usageError(`no workload "${name}"; there are: ${known.join(', ')}`)
-  }
+  const stack = given.deepStack === true ? 'deep' : 'usual'
   return {
     nodes,
     faulty,
     f,
     faults: given.faults ?? DEFAULT_FAULTS,
     workloads: given.module === undefined ? (given.workload ?? known) : [],
-    ...(given.module === undefined
-      ? {}
-      : {
-          modules: {
-            files: given.module,
-            inputs: given.input ?? [],
-            limits,
-            stack: given.deepStack === true ? 'deep' : 'usual',
-          },
-        }),
+    ...(given.module && { modules: { files: given.module, inputs: given.input ?? [], limits, stack } }),
     seed,
     executor,
     engines,
@@ -128,15 +112,11 @@ export function parseSimulationOptions(
   }
 }
 
-/**
- * Returns a warning if there are too few honest nodes to decide a task. This is not an error, because some kinds of faulty
- * nodes still return correct results.
- */
-export function honestNodeShortageWarning({
-  nodes,
-  faulty,
-  f,
-}: Pick<SimulationOptions, 'nodes' | 'faulty' | 'f'>): string | null {
+/** Warns if too few nodes are honest to decide a task. It is not an error, because some faulty nodes return correct results. */
+export function honestNodeShortageWarning(
+  options: Pick<SimulationOptions, 'nodes' | 'faulty' | 'f'>,
+): string | null {
+  const { nodes, faulty, f } = options
   if (nodes - faulty > f) return null
   return (
     `warning: f = ${f} needs ${f + 1} equal answers, but only ${nodes - faulty} of ${nodes} nodes are honest. ` +

@@ -36,13 +36,7 @@ export class ReferenceRunner {
       if (outcome.kind === 'completed') return outcome.result
       throw new AskeeError('simulate/reference', `the reference run failed: ${JSON.stringify(outcome)}`)
     }
-    return {
-      run: async (inputs) => {
-        const results: TaskResult[] = []
-        for (const input of inputs) results.push(await this.#withSlot(() => runOne(input)))
-        return results
-      },
-    }
+    return { run: (inputs) => Array.fromAsync(inputs, (input) => this.#withSlot(() => runOne(input))) }
   }
 
   async #withSlot<T>(run: () => Promise<T>): Promise<T> {

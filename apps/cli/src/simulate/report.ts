@@ -3,7 +3,12 @@ import { formatOutputCell } from '../terminal/output-cell.ts'
 import { formatTable, type TableColumn } from '../terminal/table.ts'
 import { explainTraps } from '../terminal/traps.ts'
 import { formatTrafficLine } from './traffic.ts'
-import { isSimulationCorrect, type SimulationReport } from './verdict.ts'
+import {
+  isSimulationCorrect,
+  isWorkloadCorrect,
+  type SimulationReport,
+  type WorkloadVerdict,
+} from './verdict.ts'
 
 const COLUMNS: readonly TableColumn[] = [
   { title: '', align: 'left' },
@@ -24,13 +29,9 @@ const NODE_COLUMNS: readonly TableColumn[] = [
 /** Maximum widths of an answer and a name in the table, so that it fits 100 columns. `--json` prints the full text. */
 const MAX_ANSWER = 26
 const MAX_NAME = 18
-/**
- * Width of the output column for a user-supplied module if no task trapped. The trap column is then omitted, which leaves more
- * room.
- */
+/** Width of the output column for a user's module if no task trapped, in which case the trap column is omitted. */
 const WIDE_OUTPUT = 70
 
-/** A description of each executor. */
 const EXECUTORS: Readonly<Record<string, string>> = {
   native: 'tasks ran on wasmtime, contained by the operating system',
   portable: 'tasks ran on V8 in Node processes; askee doctor says what is missing here for more protection',
@@ -38,12 +39,11 @@ const EXECUTORS: Readonly<Record<string, string>> = {
   mixed: 'tasks did not run on the same engine on all nodes',
 }
 
-/** Formats the simulation's report for the terminal. */
 export function formatReport(report: SimulationReport): string {
   // The results of user modules are listed below the table, per input.
   const hasAnswers = report.workloads.some((w) => w.expected !== null)
   const rows = report.workloads.map((w) => [
-    isRight(w) ? '✓' : '✗',
+    isWorkloadCorrect(w) ? '✓' : '✗',
     w.name.length > MAX_NAME ? `…${w.name.slice(1 - MAX_NAME)}` : w.name,
     `${w.accepted}/${w.tasks}`,
     ...(hasAnswers ? [shorten(w.actual ?? '—')] : []),
@@ -51,9 +51,15 @@ export function formatReport(report: SimulationReport): string {
     enginesCell(w),
     `${w.seconds.toFixed(1)} s`,
   ])
+  const nodeRows = report.workers.map(({ node, faults }) => [
+    `…${node.slice(-8)}`,
+    faults.length === 0 ? 'honest' : faults.join(', '),
+    report.credit[node] ?? '0',
+    report.accused.includes(node) ? 'proven wrong' : '',
+  ])
   const tasks = report.workloads.reduce((sum, w) => sum + w.tasks, 0)
   const atEnd = report.assurance === 'adaptive' ? ` (${report.replicasAtEnd} in the last quarter)` : ''
-  const lines = [
+  return [
     formatTable(hasAnswers ? COLUMNS : COLUMNS.filter(({ title }) => title !== 'answer'), rows),
     ...report.workloads.flatMap((w) => faultLines(w, report.engines)),
     '',
@@ -64,31 +70,19 @@ export function formatReport(report: SimulationReport): string {
     formatTrafficLine(report.traffic),
     ...(report.confidence ? [report.confidence.summary] : []),
     '',
-    formatTable(NODE_COLUMNS, report.workers.map(nodeRow(report))),
+    formatTable(NODE_COLUMNS, nodeRows),
     ...(report.honestAccused > 0
       ? [`✗ ${formatCount(report.honestAccused, 'honest node')} outvoted by more cheats than f allows`]
       : []),
     '',
     conclusion(report),
-  ]
-  return lines.join('\n')
+  ].join('\n')
 }
-
-type Workload = SimulationReport['workloads'][number]
 
 /** Describes the rule by which the simulation's campaigns accept a result. */
 function decisionRule({ f, engines, assurance }: SimulationReport): string {
   const answers = `${formatCount(f + 1, 'equal answer')}${engines === 'diverse' ? ' of two engines' : ''}`
   return `${answers} decide${f === 0 ? 's' : ''} a task (f = ${f})${assurance === 'adaptive' ? ', or one answer from a trusted node' : ''}`
-}
-
-function nodeRow({ credit, accused }: SimulationReport) {
-  return ({ node, faults }: SimulationReport['workers'][number]): string[] => [
-    `…${node.slice(-8)}`,
-    faults.length === 0 ? 'honest' : faults.join(', '),
-    credit[node] ?? '0',
-    accused.includes(node) ? 'proven wrong' : '',
-  ]
 }
 
 function conclusion(report: SimulationReport): string {
@@ -109,29 +103,20 @@ function flaw(report: SimulationReport): string {
   return 'Every accepted result is right, but not all tasks were decided in time. Is this machine busy? Fewer agents need less: --nodes 4'
 }
 
-function isRight({ wrongAccepted, actual, expected, undecided }: Workload): boolean {
-  return wrongAccepted === 0 && actual === expected && undecided === 0
-}
-
 /** Formats a workload's problems as lines below the table, because they are rare and too long for a cell. */
-function faultLines(
-  { name, wrongAccepted, actual, expected, undecided, singleEngine }: Workload,
-  engines: SimulationReport['engines'],
-): string[] {
+function faultLines(workload: WorkloadVerdict, engines: SimulationReport['engines']): string[] {
+  const { name, wrongAccepted, actual, expected, undecided, singleEngine } = workload
   return [
-    ...(undecided > 0 ? [`✗ ${name}: ${formatCount(undecided, 'task')} undecided`] : []),
-    ...(wrongAccepted > 0 ? [`✗ ${name}: ${formatCount(wrongAccepted, 'wrong result')} accepted`] : []),
-    ...(actual !== expected && actual !== null
-      ? [`✗ ${name}: the answer is ${actual}, expected ${expected}`]
-      : []),
-    ...(engines === 'diverse' && singleEngine > 0
-      ? [`✗ ${name}: ${formatCount(singleEngine, 'accepted result')} from only one engine`]
-      : []),
-  ]
+    undecided > 0 && `${formatCount(undecided, 'task')} undecided`,
+    wrongAccepted > 0 && `${formatCount(wrongAccepted, 'wrong result')} accepted`,
+    actual !== expected && actual !== null && `the answer is ${actual}, expected ${expected}`,
+    engines === 'diverse' &&
+      singleEngine > 0 &&
+      `${formatCount(singleEngine, 'accepted result')} from only one engine`,
+  ].flatMap((problem) => (problem ? `✗ ${name}: ${problem}` : []))
 }
 
-/** The votes per engine, omitting engines without votes. */
-function enginesCell({ engines }: Workload): string {
+function enginesCell({ engines }: WorkloadVerdict): string {
   return Object.entries(engines)
     .filter(([, votes]) => votes > 0)
     .map(([engine, votes]) => `${engine} ${votes}`)
@@ -143,7 +128,7 @@ function shorten(text: string): string {
 }
 
 /** The output and trap of a user module for each input. */
-function resultLines({ results }: SimulationReport['workloads'][number]): string[] {
+function resultLines({ results }: WorkloadVerdict): string[] {
   if (results === undefined) return []
   const traps = results.map((result) => (result === null ? 'undecided' : result.trap))
   const isClean = traps.every((trap) => trap === null)

@@ -1,6 +1,6 @@
-import type { EventView } from '@askee/client'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { digestOfConsentText, TASK_KINDS } from '@askee/consent'
-import { AskeeError, type Fuel, silentLogger, systemClock, systemTimers } from '@askee/core'
+import { AskeeError, errorText, type Fuel, silentLogger, systemClock, systemTimers } from '@askee/core'
 import { chooseExecutor, type ExecutionLimits, type Executor } from '@askee/sandbox'
 import { computeAverageTraffic } from '@askee/simulator/traffic'
 import { loadModule, runWorkloadPlan, WORKLOADS } from '@askee/workloads'
@@ -8,17 +8,17 @@ import { readFileArgument } from '../commands/files.ts'
 import { expandInputs } from '../commands/input-files.ts'
 import { readAndPrepareModule } from '../commands/task-module.ts'
 import { formatCount } from '../terminal/count.ts'
-import { pairWithExpectedResults, runRound, SIMULATION_PURPOSE, type SimulationRound } from './campaigns.ts'
-import { assertTwoEngines } from './engines.ts'
-import { type AgentPlan, type FleetAgent, SimulatedFleet } from './fleet.ts'
 import {
-  faultsByNode,
-  type SimulationOptions,
-  selectNodeExecutor,
-  type UserSuppliedModules,
-} from './options.ts'
+  type Job,
+  pairWithExpectedResults,
+  runRound,
+  SIMULATION_PURPOSE,
+  type SimulationRound,
+} from './campaigns.ts'
+import { type AgentPlan, type FleetAgent, SimulatedFleet } from './fleet.ts'
+import { faultsByNode, type SimulationOptions, selectNodeExecutor } from './options.ts'
 import { SimulationProgress } from './progress.ts'
-import { type ExpectedResultSource, ReferenceRunner } from './reference.ts'
+import { ReferenceRunner } from './reference.ts'
 import { buildSimulationReport, type SimulationReport, type WorkloadRun } from './verdict.ts'
 
 /** Time limit of a workload's task. It is generous because all nodes share the machine. */
@@ -28,19 +28,7 @@ const MEET_TIMEOUT_MS = 240_000
 const INTERRUPTION_MS = 1000
 const MEET_POLL_MS = 50
 const HOUR_MS = 3_600_000
-
-/** A built-in workload or a user's module to compute. */
-interface Job {
-  readonly name: string
-  readonly expected: string | null
-  readonly reference: ExpectedResultSource
-  /** Calls `round` for each batch of inputs, and returns the workload's final answer. Returns null for a user-supplied module. */
-  run(round: (inputs: readonly Uint8Array[]) => Promise<readonly Uint8Array[]>): Promise<string | null>
-  readonly module: Uint8Array
-  readonly checker: Uint8Array | null
-  readonly limits: ExecutionLimits
-  readonly kind: 'ml-training' | 'data-processing' | 'scientific-compute'
-}
+const EXECUTOR_COMPONENTS = { clock: systemClock, timers: systemTimers, logger: silentLogger }
 
 /**
  * Starts real agents in child processes, one requester and several workers, and compares every accepted result with a
@@ -54,26 +42,27 @@ export async function runSimulation(
   signal: AbortSignal,
   emit: (event: object) => void = () => undefined,
 ): Promise<SimulationReport> {
-  if (options.engines === 'diverse') await assertTwoEngines()
-  const localExecutor = chooseExecutor(
-    { clock: systemClock, timers: systemTimers, logger: silentLogger },
-    { policy: options.executor },
-  )
+  const { nodes, faulty, f, seed, engines, assurance, rounds } = options
+  if (engines === 'diverse') await assertTwoEngines()
+  const localExecutor = chooseExecutor(EXECUTOR_COMPONENTS, { policy: options.executor })
   const jobs = await prepareJobs(options, localExecutor)
   const progress = new SimulationProgress(jobs.map((job) => job.name))
   const fleet = await SimulatedFleet.create()
   const begun = performance.now()
   try {
     signal.throwIfAborted()
-    progress.phase(`starting ${formatCount(options.nodes + 1, 'agent')}`)
-    const [requester] = await Promise.all([startRequester(fleet, options), localExecutor.start(signal)])
+    progress.phase(`starting ${formatCount(nodes + 1, 'agent')}`)
+    const [requester] = await Promise.all([
+      fleet.launch({ name: 'requester', bootstrap: [], faults: [], seed, executor: options.executor }),
+      localExecutor.start(signal),
+    ])
     const workers: FleetAgent[] = []
     const join = async (upTo: number): Promise<void> => {
       const plans = workerPlans(options, requester).slice(workers.length, upTo)
       if (plans.length === 0) return
-      workers.push(...(await fleet.launchAll(plans)))
+      const joined = await fleet.launchAll(plans)
+      workers.push(...joined)
       progress.phase('meeting and granting consent')
-      const joined = workers.slice(-plans.length)
       await Promise.all(
         joined.map((worker) => grantSimulationConsent(worker, requester.node, options.modules?.limits)),
       )
@@ -82,48 +71,43 @@ export async function runSimulation(
       emit({ type: 'workers', nodes: workers.map(({ node }) => node) })
     }
     // For a fast first result, start only the workers that one task needs. With faulty nodes, start all at once.
-    await join(options.faulty === 0 ? 2 * options.f + 1 : options.nodes)
+    await join(faulty === 0 ? 2 * f + 1 : nodes)
     const decided = Promise.withResolvers<void>()
-    if (workers.length === options.nodes) decided.resolve()
-    const everybody = decided.promise.then(() => join(options.nodes))
+    if (workers.length === nodes) decided.resolve()
+    const allJoined = decided.promise.then(() => join(nodes))
     // A failure is reported where the promise is awaited.
-    everybody.catch(() => undefined)
-    const events = followEvents(requester, signal, (event) => {
-      progress.event(event)
-      emit(event)
-      if (event.type === 'accepted') decided.resolve()
-    })
+    allJoined.catch(() => undefined)
+    const followEvents = async (): Promise<void> => {
+      for await (const event of requester.client.events(signal)) {
+        progress.event(event)
+        emit(event)
+        if (event.type === 'accepted') decided.resolve()
+      }
+    }
+    // The stream ends when the requester stops. It only feeds the progress display.
+    followEvents().catch(() => undefined)
     const onCampaign = (campaign: string, workload: string, tasks: number): void => {
       progress.campaign(campaign, workload, tasks)
       emit({ type: 'campaign', campaign, workload, tasks })
     }
     const run = async (job: Job): Promise<WorkloadRun> => {
-      if (job !== jobs[0]) await everybody
+      if (job !== jobs[0]) await allJoined
       return runJob(job, requester, options, progress, onCampaign, signal).finally(decided.resolve)
     }
     // Adaptive campaigns run sequentially, because each builds on the trust that earlier ones established.
-    const runs =
-      options.assurance !== 'adaptive' ? await Promise.all(jobs.map(run)) : await mapSequentially(jobs, run)
-    await everybody
-    void events
+    const runs = await (assurance === 'adaptive' ? Array.fromAsync(jobs, run) : Promise.all(jobs.map(run)))
+    await allJoined
     const members = workers.flatMap(({ names, faults }) => [...names].map((node) => ({ node, faults })))
     const honest = new Set(members.filter(({ faults }) => faults.length === 0).map(({ node }) => node))
-    const { nodes, faulty, f, seed, engines, assurance, rounds } = options
     const executor = await commonExecutorName(workers)
     const known = await requester.client.trust()
     const shutOut = known.filter(({ zone }) => zone === 'quarantined' || zone === 'isolated')
     const honestQuarantined = shutOut.filter(({ node }) => honest.has(node)).length
-    const traffic = computeAverageTraffic(
-      await exchangedBy([requester, ...workers]),
-      nodes + 1,
-      tasksOf(runs),
-    )
+    const taskCount = runs.reduce((sum, { tasks }) => sum + tasks.length, 0)
+    const traffic = computeAverageTraffic(await exchangedBy([requester, ...workers]), nodes + 1, taskCount)
     const setting = { nodes, faulty, f, seed, executor, engines, assurance, rounds, honestQuarantined }
-    return buildSimulationReport(
-      { ...setting, traffic, workers: members },
-      runs,
-      (performance.now() - begun) / 1000,
-    )
+    const seconds = (performance.now() - begun) / 1000
+    return buildSimulationReport({ ...setting, traffic, workers: members }, runs, seconds)
   } catch (error) {
     throw (await isInterrupted(signal)) ? signal.reason : error
   } finally {
@@ -134,76 +118,51 @@ export async function runSimulation(
 
 /** Whether a failure was caused by Ctrl-C. The signal reaches the agents too, so their exit may be noticed first. */
 export async function isInterrupted(signal: AbortSignal): Promise<boolean> {
-  if (signal.aborted) return true
-  return new Promise((resolve) => {
-    const late = setTimeout(() => resolve(false), INTERRUPTION_MS)
-    signal.addEventListener('abort', () => {
-      clearTimeout(late)
-      resolve(true)
-    })
-  })
+  return signal.aborted || sleep(INTERRUPTION_MS, false, { signal }).catch(() => true)
 }
 
-async function mapSequentially<T, R>(items: readonly T[], act: (item: T) => Promise<R>): Promise<R[]> {
-  const results: R[] = []
-  for (const item of items) results.push(await act(item))
-  return results
+/** Checks that this machine has a second engine besides V8, which is always available. */
+async function assertTwoEngines(): Promise<void> {
+  const wasmtime = chooseExecutor(EXECUTOR_COMPONENTS, { policy: 'native' })
+  try {
+    await wasmtime.start()
+  } catch (cause) {
+    const message = `--engines diverse needs two engines, but this machine has only v8: ${errorText(cause)}. Build the other one with: npm run build:native`
+    throw new AskeeError('simulate/engines', message, {}, { cause })
+  } finally {
+    await wasmtime.stop()
+  }
 }
 
-async function prepareJobs(options: SimulationOptions, localExecutor: Executor): Promise<Job[]> {
-  const references = new ReferenceRunner(localExecutor)
+async function prepareJobs({ modules, workloads }: SimulationOptions, executor: Executor): Promise<Job[]> {
+  const references = new ReferenceRunner(executor)
   const jobs: Job[] = []
-  const { modules } = options
-  for (const file of modules?.files ?? [])
-    jobs.push(await moduleJob(file, modules as UserSuppliedModules, references))
-  for (const name of options.workloads) {
+  if (modules !== undefined) {
+    const { limits, stack } = modules
+    for (const file of modules.files) {
+      const { module } = await readAndPrepareModule(file, { memoryBytes: limits.memoryBytes, stack })
+      const inputs = await Array.fromAsync(await expandInputs(modules.inputs), (path) =>
+        readFileArgument(path),
+      )
+      const reference = references.of(module, limits)
+      const run: Job['run'] = (round) =>
+        round(inputs.length === 0 ? [new Uint8Array()] : inputs).then(() => null)
+      jobs.push({ name: file, expected: null, reference, run, module, limits, kind: 'scientific-compute' })
+    }
+  }
+  for (const name of workloads) {
     const workload = WORKLOADS.get(name)
     if (workload === undefined) throw new AskeeError('cli/usage', `no workload "${name}"`)
-    const module = await loadModule(workload.moduleName)
-    const limits: ExecutionLimits = {
-      ...workload.resources,
-      fuel: workload.resources.fuel as Fuel,
-      wallTime: WORKLOAD_WALL_MS,
-    }
-    jobs.push({
-      name,
-      expected: workload.expected('default'),
-      reference: references.of(module, limits),
-      run: (round) => runWorkloadPlan(workload.plan('default'), round),
-      module,
-      checker: workload.checkerName === undefined ? null : await loadModule(workload.checkerName),
-      limits,
-      kind: workload.kind,
-    })
+    const { resources, moduleName, checkerName, kind } = workload
+    const module = await loadModule(moduleName)
+    const limits = { ...resources, fuel: resources.fuel as Fuel, wallTime: WORKLOAD_WALL_MS }
+    const expected = workload.expected('default')
+    const reference = references.of(module, limits)
+    const checker = checkerName === undefined ? undefined : await loadModule(checkerName)
+    const run: Job['run'] = (round) => runWorkloadPlan(workload.plan('default'), round)
+    jobs.push({ name, expected, reference, run, module, checker, limits, kind })
   }
   return jobs
-}
-
-async function moduleJob(
-  file: string,
-  { inputs: inputFiles, limits, stack }: UserSuppliedModules,
-  references: ReferenceRunner,
-): Promise<Job> {
-  const { module } = await readAndPrepareModule(file, { memoryBytes: limits.memoryBytes, stack })
-  const inputs: Uint8Array[] = []
-  for (const path of await expandInputs(inputFiles)) inputs.push(await readFileArgument(path))
-  return {
-    name: file,
-    expected: null,
-    reference: references.of(module, limits),
-    run: async (round) => {
-      await round(inputs.length === 0 ? [new Uint8Array()] : inputs)
-      return null
-    },
-    module,
-    checker: null,
-    limits,
-    kind: 'scientific-compute',
-  }
-}
-
-function startRequester(fleet: SimulatedFleet, { seed, executor }: SimulationOptions): Promise<FleetAgent> {
-  return fleet.launch({ name: 'requester', bootstrap: [], faults: [], seed, executor })
 }
 
 function workerPlans(options: SimulationOptions, requester: FleetAgent): AgentPlan[] {
@@ -217,10 +176,6 @@ function workerPlans(options: SimulationOptions, requester: FleetAgent): AgentPl
     executor: selectNodeExecutor(options, i),
     onRenamed: (worker) => grantSimulationConsent(worker, requester.node, options.modules?.limits),
   }))
-}
-
-function tasksOf(runs: readonly WorkloadRun[]): number {
-  return runs.reduce((sum, { tasks }) => sum + tasks.length, 0)
 }
 
 /** The total network traffic of the agents. Traffic from before an agent's crash is not counted. */
@@ -282,22 +237,9 @@ export async function waitForWorkers(
     signal.throwIfAborted()
     const { peers } = await requester.client.status()
     if (peers.length >= nodes) return
-    if (performance.now() > deadline) {
+    if (performance.now() > deadline)
       throw new AskeeError('simulate/start', `only ${peers.length} of ${nodes} nodes met the requester`)
-    }
-    await new Promise((resolve) => setTimeout(resolve, MEET_POLL_MS))
-  }
-}
-
-async function followEvents(
-  requester: FleetAgent,
-  signal: AbortSignal,
-  onEvent: (event: EventView) => void,
-): Promise<void> {
-  try {
-    for await (const event of requester.client.events(signal)) onEvent(event)
-  } catch {
-    // The stream ends when the requester stops. It only feeds the progress display.
+    await sleep(MEET_POLL_MS)
   }
 }
 
@@ -313,10 +255,8 @@ async function runJob(
   const ended: SimulationRound[] = []
   const round = async (inputs: readonly Uint8Array[]): Promise<readonly Uint8Array[]> => {
     signal.throwIfAborted()
-    const { kind, module, checker, limits } = job
-    const plan = { ...options, kind, module, checker, limits }
     const onSubmitted = (id: string): void => onCampaign(id, job.name, options.rounds * inputs.length)
-    const result = await runRound(requester.client, job.reference, plan, inputs, onSubmitted, signal)
+    const result = await runRound(requester.client, job, options, inputs, onSubmitted, signal)
     ended.push(result)
     if (job.expected !== null && result.tasks.some((task) => !task.accepted)) throw new Undecided()
     return result.tasks.slice(0, inputs.length).map((task) => task.result?.output ?? new Uint8Array())

@@ -1,24 +1,22 @@
 import { type CampaignView, type ConfidenceView, mergeConfidenceReports } from '@askee/client'
-import type { AssuranceMode, EngineName, EnginePolicy } from '@askee/compute'
+import type { EngineName } from '@askee/compute'
 import type { TaskResult } from '@askee/sandbox'
 import type { FaultKind } from '@askee/simulator/faults'
 import type { NodeTraffic } from '@askee/simulator/traffic'
+import type { SimulationOptions } from './options.ts'
 
 export interface EndedTask {
   readonly accepted: boolean
   readonly result: TaskResult | null
   readonly replicas: number
-  /** Votes for the accepted result by engine. */
-  readonly engines: VotesByEngine
+  /** Votes for the accepted result, by each node's self-reported engine. */
+  readonly engines: Readonly<Partial<Record<EngineName, number>>>
 }
 
 /** A task's outcome, with the expected result that was computed locally. */
 export interface TaskWithExpectedResult extends EndedTask {
   readonly reference: TaskResult
 }
-
-/** Vote counts by each node's self-reported engine. */
-export type VotesByEngine = Readonly<Partial<Record<EngineName, number>>>
 
 export interface WorkloadRun {
   readonly name: string
@@ -30,14 +28,11 @@ export interface WorkloadRun {
   readonly seconds: number
 }
 
-export interface WorkloadVerdict {
-  readonly name: string
+export interface WorkloadVerdict extends Omit<WorkloadRun, 'tasks' | 'campaigns'> {
   readonly tasks: number
   readonly accepted: number
   readonly wrongAccepted: number
   readonly undecided: number
-  readonly expected: string | null
-  readonly actual: string | null
   /** Total fuel of all accepted tasks, as a decimal string. */
   readonly fuel: string
   readonly replicasPerTask: number
@@ -45,30 +40,17 @@ export interface WorkloadVerdict {
   readonly engines: Readonly<Record<EngineName, number>>
   /** Number of accepted results whose votes all came from one engine. */
   readonly singleEngine: number
-  readonly seconds: number
   readonly results?: readonly ({ output: string; trap: string | null; fuel: string } | null)[]
 }
 
-/** A worker in the report. A worker that changed its identity is listed once for each identity. */
-interface SimulatedWorker {
-  readonly node: string
-  /** The faults injected into this worker; empty if it is honest. */
-  readonly faults: readonly FaultKind[]
-}
-
-interface Setting {
-  readonly nodes: number
-  readonly faulty: number
-  readonly f: number
-  readonly seed: number
+interface Setting
+  extends Pick<SimulationOptions, 'nodes' | 'faulty' | 'f' | 'seed' | 'engines' | 'assurance' | 'rounds'> {
   /** `native`, `portable`, or `mixed` when the workers differ. */
   readonly executor: string
-  readonly engines: EnginePolicy
-  readonly assurance: AssuranceMode
-  readonly rounds: number
   /** Number of honest nodes that the requester has quarantined or isolated by the end. */
   readonly honestQuarantined: number
-  readonly workers: readonly SimulatedWorker[]
+  /** Each worker with its injected faults, listed once for each identity that it used. */
+  readonly workers: readonly { readonly node: string; readonly faults: readonly FaultKind[] }[]
   readonly traffic: NodeTraffic
 }
 
@@ -92,9 +74,8 @@ export function isSameTaskResult(a: TaskResult, b: TaskResult): boolean {
 
 export function evaluateWorkload(run: WorkloadRun): WorkloadVerdict {
   const accepted = run.tasks.filter((task) => task.accepted)
-  const wrong = accepted.filter(
-    (task) => task.result === null || !isSameTaskResult(task.result, task.reference),
-  )
+  const wrong = accepted.filter(({ result, reference }) => !result || !isSameTaskResult(result, reference))
+  const votes = (name: EngineName) => accepted.reduce((sum, { engines }) => sum + (engines[name] ?? 0), 0)
   return {
     name: run.name,
     tasks: run.tasks.length,
@@ -105,7 +86,7 @@ export function evaluateWorkload(run: WorkloadRun): WorkloadVerdict {
     actual: run.actual,
     fuel: accepted.reduce((sum, task) => sum + (task.result?.fuel ?? 0n), 0n).toString(),
     replicasPerTask: perTask(run.tasks),
-    engines: votesByEngine(accepted),
+    engines: { wasmtime: votes('wasmtime'), v8: votes('v8') },
     singleEngine: accepted.filter(({ engines }) => Object.keys(engines).length < 2).length,
     seconds: round(run.seconds),
     ...(run.expected === null ? { results: run.tasks.map(resultText) } : {}),
@@ -122,10 +103,8 @@ export function buildSimulationReport(
   const faulty = new Set(setting.workers.flatMap(({ node, faults }) => (faults.length > 0 ? [node] : [])))
   const accused = [...new Set(campaigns.flatMap((campaign) => campaign.accused.map((a) => a.node)))].sort()
   const credit = new Map<string, bigint>()
-  for (const campaign of campaigns) {
-    for (const [node, fuel] of Object.entries(campaign.credit))
-      credit.set(node, (credit.get(node) ?? 0n) + BigInt(fuel))
-  }
+  for (const [node, fuel] of campaigns.flatMap((campaign) => Object.entries(campaign.credit)))
+    credit.set(node, (credit.get(node) ?? 0n) + BigInt(fuel))
   const confidence = mergeConfidenceReports(campaigns.map((campaign) => campaign.confidence))
   return {
     ...setting,
@@ -146,29 +125,21 @@ export function isSimulationCorrect(report: SimulationReport): boolean {
   return (
     report.honestAccused + report.honestQuarantined === 0 &&
     (report.engines === 'any' || report.workloads.every((w) => w.singleEngine === 0)) &&
-    report.workloads.every((w) => w.wrongAccepted === 0 && w.undecided === 0 && w.actual === w.expected)
+    report.workloads.every(isWorkloadCorrect)
   )
 }
 
-function votesByEngine(tasks: readonly TaskWithExpectedResult[]): Record<EngineName, number> {
-  const votes = { wasmtime: 0, v8: 0 }
-  for (const { engines } of tasks) {
-    votes.wasmtime += engines.wasmtime ?? 0
-    votes.v8 += engines.v8 ?? 0
-  }
-  return votes
+export function isWorkloadCorrect({ wrongAccepted, actual, expected, undecided }: WorkloadVerdict): boolean {
+  return wrongAccepted === 0 && undecided === 0 && actual === expected
 }
 
 function perTask(tasks: readonly TaskWithExpectedResult[]): number {
   return tasks.length === 0 ? 0 : round(tasks.reduce((sum, task) => sum + task.replicas, 0) / tasks.length)
 }
 
-function resultText(
-  task: TaskWithExpectedResult,
-): { output: string; trap: string | null; fuel: string } | null {
-  if (task.result === null) return null
-  const { output, trap, fuel } = task.result
-  return { output: Buffer.from(output).toString('hex'), trap, fuel: fuel.toString() }
+function resultText({ result }: EndedTask) {
+  if (result === null) return null
+  return { output: Buffer.from(result.output).toString('hex'), trap: result.trap, fuel: `${result.fuel}` }
 }
 
 function round(value: number): number {

@@ -21,10 +21,7 @@ const TAKES_VALUE =
   /^-(?:[DUIoxLluz]|M[FTQ]|include|imacros|isystem|iquote|idirafter|isysroot|arch|mllvm|X(?:linker|clang|preprocessor)|-param)$/
 const SOURCE = /\.(?:c|i|cc|cp|cpp|cxx|c\+\+|C|CPP|ii|s|S|h|hh|hpp)$|^-$/
 
-/**
- * Matches the flags to drop because they do not affect results: those for a particular CPU, hardening, dynamic linking or
- * parallel execution.
- */
+/** Flags to drop because they do not affect results: those for a particular CPU, hardening, dynamic linking or parallelism. */
 const IGNORED_FLAGS = new RegExp(
   `^-(?:${[
     'm(?:arch|tune|cpu|fpmath|fpu|float-abi|cmodel|branch-protection|macosx-version-min)=.*',
@@ -49,7 +46,7 @@ const SSE_LEVELS = ['sse', 'sse2', 'sse3', 'ssse3', 'sse4.1']
 export function parseCommandLine(args: readonly string[]): CompilerCommandLine {
   const compilerFlags: string[] = []
   const inputs: (SourceFile | string)[] = []
-  const linkerFlags = new LinkerFlags()
+  const filterLinkerFlags = createLinkerFlagFilter()
   let [output, language]: (string | undefined)[] = []
   let hasFiles = false
   const words = args.values()
@@ -66,9 +63,9 @@ export function parseCommandLine(args: readonly string[]): CompilerCommandLine {
       inputs.push(language !== undefined || SOURCE.test(word) ? { path: word, language } : word)
     } else if (word.startsWith('-o')) output = joined.slice(2)
     else if (word.startsWith('-x')) language = joined === '-xnone' ? undefined : joined.slice(2)
-    else if (word.startsWith('-Wl,')) inputs.push(...linkerFlags.filter(word.split(',').slice(1)))
-    else if (word === '-Xlinker') inputs.push(...linkerFlags.filter([value as string]))
-    else if (word === '-z' || word === '-u') inputs.push(...linkerFlags.filter([word, value as string]))
+    else if (word.startsWith('-Wl,')) inputs.push(...filterLinkerFlags(word.split(',').slice(1)))
+    else if (word === '-Xlinker') inputs.push(...filterLinkerFlags([value as string]))
+    else if (word === '-z' || word === '-u') inputs.push(...filterLinkerFlags([word, value as string]))
     else if (/^-[lL]/.test(word)) inputs.push(...(BUILT_IN_LIBRARIES.test(joined) ? [] : [joined]))
     else if (!IGNORED_FLAGS.test(word)) compilerFlags.push(word, ...(value === undefined ? [] : [value]))
   }
@@ -76,28 +73,19 @@ export function parseCommandLine(args: readonly string[]): CompilerCommandLine {
   return { links, compilerFlags: [...sseMacros(args), ...compilerFlags], inputs, output }
 }
 
-/**
- * Drops the flags that only a Linux or macOS linker understands. It keeps state, because a flag and its value may arrive in
- * separate calls of `filter`.
- */
-class LinkerFlags {
-  #pending: string | undefined
-
-  filter(flags: readonly string[]): string[] {
-    return flags.flatMap((flag) => {
-      const pending = this.#pending
-      this.#pending = pending === undefined && IGNORED_WITH_VALUE.test(flag) ? flag : undefined
-      if (pending === '-z' && flag.startsWith('stack-size=')) return ['-z', flag]
-      return pending !== undefined || this.#pending !== undefined || IGNORED_LINKER_FLAGS.test(flag)
-        ? []
-        : [flag]
+/** Drops the flags of Linux and macOS linkers. The filter has state, because a flag and its value may arrive in separate calls. */
+function createLinkerFlagFilter(): (flags: readonly string[]) => string[] {
+  let pending: string | undefined
+  return (flags) =>
+    flags.flatMap((flag) => {
+      const previous = pending
+      pending = previous === undefined && IGNORED_WITH_VALUE.test(flag) ? flag : undefined
+      if (previous === '-z' && flag.startsWith('stack-size=')) return ['-z', flag]
+      return previous !== undefined || pending !== undefined || IGNORED_LINKER_FLAGS.test(flag) ? [] : [flag]
     })
-  }
 }
 
-/**
- * Returns the `-D` flags for the requested SSE version. The runtime's headers implement SSE with WebAssembly vectors.
- */
+/** Returns the `-D` flags for the requested SSE version. The runtime's headers implement SSE with WebAssembly vectors. */
 function sseMacros(args: readonly string[]): string[] {
   let count = 0
   for (const word of args) {

@@ -48,20 +48,10 @@ export async function runCompilerCommand(given: readonly string[], driverIsCxx: 
   const clang = async (source: SourceFile | undefined, ...more: string[]): Promise<void> => {
     const isCxx = source === undefined ? driverIsCxx : isCxxSource(source, driverIsCxx)
     const language = source?.language ?? (isCxx ? 'c++' : 'none')
-    run(zig, [
-      ...[
-        'clang',
-        ...(await resolveCompilerFlags(zig, isCxx)),
-        ...DEFAULT_FLAGS,
-        ...(isCxx ? CXX_FLAGS : []),
-      ],
-      ...(zlib === undefined ? [] : ['-idirafter', join(zlib, 'include')]),
-      ...[
-        ...commandLine.compilerFlags,
-        ...(source === undefined ? [] : ['-x', language, source.path]),
-        ...more,
-      ],
-    ])
+    const flags = [...(await resolveCompilerFlags(zig, isCxx)), ...DEFAULT_FLAGS, ...(isCxx ? CXX_FLAGS : [])]
+    if (zlib !== undefined) flags.push('-idirafter', join(zlib, 'include'))
+    const input = source === undefined ? [] : ['-x', language, source.path]
+    run(zig, ['clang', ...flags, ...commandLine.compilerFlags, ...input, ...more])
   }
 
   const { links, inputs, output } = commandLine
@@ -105,15 +95,12 @@ export async function runCompilerCommand(given: readonly string[], driverIsCxx: 
     for (const source of sources) await compileObject(source, objectOf(source))
     const files = inputs.map((input) => (typeof input === 'string' ? input : objectOf(input)))
     const isCxx = driverIsCxx || files.some(isLibcxx) || sources.some((source) => isCxxSource(source, false))
-    const libraries = [
-      ...files.filter((file) => !isLibcxx(file)),
-      ...(zlib === undefined ? [] : [`-L${zlib}`]),
-    ]
+    const libraries = files.filter((file) => !isLibcxx(file))
+    if (zlib !== undefined) libraries.push(`-L${zlib}`)
     // Imported lazily, because most calls only compile.
     const { linkProgram } = await import('./link.ts')
-    return (await linkProgram(zig, libraries, { isCxx, wantsLto, output: output ?? 'a.out', scratch }))
-      ? 0
-      : 1
+    const options = { isCxx, wantsLto, output: output ?? 'a.out', scratch }
+    return (await linkProgram(zig, libraries, options)) ? 0 : 1
   } catch (error) {
     if (error instanceof ToolFailure) return 1
     throw error

@@ -9,10 +9,7 @@ import { digestOf, systemClock } from '@askee/core'
 import { printNote } from '../terminal/output.ts'
 import { ensureCachedFolder, toolchainCachePath } from './cache.ts'
 
-/**
- * If a module has at least this size, its conversion to a task is cached. Converting a smaller module takes only a second or
- * two.
- */
+/** Conversions of modules of at least this size are cached. A smaller module takes only a second or two. */
 export const LARGE_MODULE_THRESHOLD_BYTES = 16 * 2 ** 20
 const PREFIX = 'converted-'
 /** Maximum number of converted modules in the cache. Each takes about as much disk space as the original module. */

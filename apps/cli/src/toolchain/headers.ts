@@ -8,20 +8,13 @@ import type { ZigInstallation } from './zig.ts'
  * unimplemented functions, so that the linker can name such a function when a program uses it.
  */
 const DISABLED = /^#ifdef __wasilibc_unmodified_upstream (?=\/\* WASI has no )/gm
-const WITH_DISABLED_PARTS = [
-  'sched.h',
-  'signal.h',
-  'stdio.h',
-  'stdlib.h',
-  'sys/stat.h',
-  'sys/time.h',
-  'time.h',
-  'unistd.h',
-]
+const WITH_DISABLED_PARTS = ['sched', 'signal', 'stdio', 'stdlib', 'sys/stat', 'sys/time', 'time', 'unistd']
 /** Matches the duplicate declarations of memcpy and others in sched.h, which C++ rejects as conflicting. */
 const REDECLARATIONS = /^void \*memcpy\(.*\n(?:.+\n)+/m
+const REDECLARATIONS_REPLACEMENT =
+  '#include <__functions_malloc.h>\n#include <__functions_memcpy.h>\nint memcmp(const void *, const void *, size_t);\n'
 /** Headers that are taken from musl instead of wasi-libc. */
-const FROM_MUSL = ['sys/resource.h']
+const FROM_MUSL = ['sys/resource']
 
 export function libcIncludeFolders({ lib }: ZigInstallation): [wasi: string, musl: string] {
   return [join(lib, 'libc/include/wasm-wasi-musl'), join(lib, 'libc/include/generic-musl')]
@@ -31,16 +24,12 @@ export function libcIncludeFolders({ lib }: ZigInstallation): [wasi: string, mus
 export async function writeHeaders(zig: ZigInstallation, folder: string): Promise<void> {
   const [wasi, musl] = libcIncludeFolders(zig)
   for (const name of [...WITH_DISABLED_PARTS, ...FROM_MUSL]) {
-    const text = await readFile(join(FROM_MUSL.includes(name) ? musl : wasi, name), 'utf8')
-    await mkdir(dirname(join(folder, name)), { recursive: true })
+    const text = await readFile(join(FROM_MUSL.includes(name) ? musl : wasi, `${name}.h`), 'utf8')
+    const path = join(folder, `${name}.h`)
+    await mkdir(dirname(path), { recursive: true })
     await writeFile(
-      join(folder, name),
-      text
-        .replace(DISABLED, '#if 1 ')
-        .replace(
-          REDECLARATIONS,
-          '#include <__functions_malloc.h>\n#include <__functions_memcpy.h>\nint memcmp(const void *, const void *, size_t);\n',
-        ),
+      path,
+      text.replace(DISABLED, '#if 1 ').replace(REDECLARATIONS, REDECLARATIONS_REPLACEMENT),
     )
   }
 }

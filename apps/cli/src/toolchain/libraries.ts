@@ -22,15 +22,8 @@ const REVISION = `${ZIG_WHEEL.version}-1`
 export const LIBC_FILES: readonly string[] = ['crt1-command.o', 'libc.a', 'libzigc.a', 'libcompiler_rt.a']
 
 const TARGET_FLAGS = [
-  ...[
-    '--no-default-config',
-    '--target=wasm32-wasi',
-    '-mcpu=lime1',
-    '-msimd128',
-    '-mbulk-memory',
-    '-nostdinc',
-  ],
-  ...['-mllvm', '-wasm-enable-sjlj', '-D_REENTRANT'],
+  ...['--no-default-config', '--target=wasm32-wasi', '-mcpu=lime1', '-msimd128', '-mbulk-memory'],
+  ...['-nostdinc', '-mllvm', '-wasm-enable-sjlj', '-D_REENTRANT'],
   ...['SIGNAL', 'MMAN', 'GETPID', 'PROCESS_CLOCKS'].map((feature) => `-D_WASI_EMULATED_${feature}`),
 ]
 
@@ -38,27 +31,20 @@ const TARGET_FLAGS = [
 const LIBCXX_CONFIGURATION = [
   ...['ABI_VERSION=1', 'ABI_NAMESPACE=__1', 'PSTL_BACKEND_SERIAL', 'DISABLE_VISIBILITY_ANNOTATIONS'],
   'HARDENING_MODE_DEFAULT=_LIBCPP_HARDENING_MODE_NONE',
-  ...['THREADS', 'THREAD_API_PTHREAD', 'MONOTONIC_CLOCK', 'MUSL_LIBC', 'FILESYSTEM', 'RANDOM_DEVICE'].map(
-    (name) => `HAS_${name}=1`,
-  ),
-  ...['LOCALIZATION', 'UNICODE', 'WIDE_CHARACTERS', 'TERMINAL'].map((name) => `HAS_${name}=1`),
+  ...['THREADS', 'THREAD_API_PTHREAD', 'MONOTONIC_CLOCK', 'MUSL_LIBC'].map((name) => `HAS_${name}=1`),
+  ...['FILESYSTEM', 'RANDOM_DEVICE', 'LOCALIZATION', 'UNICODE'].map((name) => `HAS_${name}=1`),
+  ...['WIDE_CHARACTERS', 'TERMINAL'].map((name) => `HAS_${name}=1`),
 ].map((setting) => `-D_LIBCPP_${setting}`)
 
 /** The flags that every compilation for a task needs. */
 export async function resolveCompilerFlags(zig: ZigInstallation, isCxx: boolean): Promise<string[]> {
   const headers = await ensureCachedFolder(`headers-${REVISION}`, (folder) => writeHeaders(zig, folder))
   const cxx = isCxx ? [join(zig.lib, 'libcxx/include'), join(zig.lib, 'libcxxabi/include')] : []
-  const folders = [
-    ...cxx,
-    join(RUNTIME, 'include'),
-    join(zig.lib, 'include'),
-    headers,
-    ...libcIncludeFolders(zig),
-  ]
+  const c = [join(RUNTIME, 'include'), join(zig.lib, 'include'), headers, ...libcIncludeFolders(zig)]
   return [
     ...TARGET_FLAGS,
     ...(isCxx ? ['-fwasm-exceptions', ...LIBCXX_CONFIGURATION] : []),
-    ...folders.flatMap((folder) => ['-isystem', folder]),
+    ...[...cxx, ...c].flatMap((folder) => ['-isystem', folder]),
   ]
 }
 
@@ -68,25 +54,11 @@ export function buildLibc(zig: ZigInstallation): Promise<string> {
     printNote('Building the C library. This happens only once, and takes up to a minute.')
     const zigCache = join(folder, 'zig-cache')
     await writeFile(join(folder, 'empty.c'), 'int main(void) {}\n')
-    const args = [
-      'cc',
-      '-target',
-      'wasm32-wasi',
-      '-mcpu=lime1+simd128+bulk_memory',
-      '-O2',
-      'empty.c',
-      '-o',
-      'empty.wasm',
-    ]
-    await runSetupCommand(zig.command, args, folder, {
-      ...process.env,
-      ZIG_GLOBAL_CACHE_DIR: zigCache,
-      ZIG_LOCAL_CACHE_DIR: zigCache,
-    })
-    for (const path of globSync(
-      LIBC_FILES.map((name) => `o/*/${name}`),
-      { cwd: zigCache },
-    ))
+    const target = ['-target', 'wasm32-wasi', '-mcpu=lime1+simd128+bulk_memory']
+    const env = { ...process.env, ZIG_GLOBAL_CACHE_DIR: zigCache, ZIG_LOCAL_CACHE_DIR: zigCache }
+    await runSetupCommand(zig.command, ['cc', ...target, '-O2', 'empty.c', '-o', 'empty.wasm'], folder, env)
+    const built = LIBC_FILES.map((name) => `o/*/${name}`)
+    for (const path of globSync(built, { cwd: zigCache }))
       await copyFile(join(zigCache, path), join(folder, basename(path)))
     await rm(zigCache, { recursive: true })
   })
@@ -98,12 +70,8 @@ export function buildRuntimeLibrary(zig: ZigInstallation): Promise<string> {
   for (const path of filesIn(RUNTIME, '**/*.{c,cpp,h}')) hash.update(readFileSync(path))
   return ensureCachedFolder(`runtime-${REVISION}-${hash.digest('hex').slice(0, 12)}`, async (folder) => {
     const [c, cxx] = [await resolveCompilerFlags(zig, false), await resolveCompilerFlags(zig, true)]
-    await buildLibrary(zig, folder, 'askee', filesIn(RUNTIME, '*.c'), () => [
-      ...c,
-      '-O2',
-      '-std=gnu23',
-      '-D_GNU_SOURCE',
-    ])
+    const cFlags = [...c, '-O2', '-std=gnu23', '-D_GNU_SOURCE']
+    await buildLibrary(zig, folder, 'askee', filesIn(RUNTIME, '*.c'), () => cFlags)
     await buildLibrary(zig, folder, 'askee++', filesIn(RUNTIME, '*.cpp'), () => [...cxx, '-O2'])
   })
 }
@@ -121,25 +89,15 @@ export function buildLibcxx(zig: ZigInstallation): Promise<string> {
       join(zig.lib, 'libunwind/src/Unwind-wasm.c'),
     ].filter((path) => !unused.includes(basename(path)))
     const common = [
-      ...[
-        '-O2',
-        '-DNDEBUG',
-        '-D__WASM_EXCEPTIONS__',
-        '-D_LIBCPP_BUILDING_LIBRARY',
-        '-D_LIBUNWIND_HIDE_SYMBOLS',
-      ],
+      ...['-O2', '-DNDEBUG', '-D__WASM_EXCEPTIONS__'],
+      ...['-D_LIBCPP_BUILDING_LIBRARY', '-D_LIBUNWIND_HIDE_SYMBOLS'],
       ...['libcxx/src', 'libcxx/libc', 'libunwind/include'].map((path) => `-I${join(zig.lib, path)}`),
     ]
     await buildLibrary(zig, folder, 'c++', sources, (source) => {
       if (source.endsWith('.c')) return [...c, ...common]
       const isAbi = source.startsWith(join(zig.lib, 'libcxxabi'))
-      return [
-        ...cxx,
-        ...common,
-        '-std=c++23',
-        '-DLIBC_NAMESPACE=__llvm_libc',
-        isAbi ? '-D_LIBCXXABI_BUILDING_LIBRARY' : '-DLIBCXX_BUILDING_LIBCXXABI',
-      ]
+      const role = isAbi ? '-D_LIBCXXABI_BUILDING_LIBRARY' : '-DLIBCXX_BUILDING_LIBCXXABI'
+      return [...cxx, ...common, '-std=c++23', '-DLIBC_NAMESPACE=__llvm_libc', role]
     })
   })
 }
@@ -153,10 +111,8 @@ export function buildZlib(zig: ZigInstallation): Promise<string> {
     await mkdir(join(folder, 'include'))
     await copyFile(join(folder, 'zlib.h'), join(folder, 'include/zlib.h'))
     // As zlib's configure script does, so that programs and the library agree on the size of file offsets.
-    await writeFile(
-      join(folder, 'include/zconf.h'),
-      `#define Z_HAVE_UNISTD_H\n${readFileSync(join(folder, 'zconf.h'))}`,
-    )
+    const config = `#define Z_HAVE_UNISTD_H\n${readFileSync(join(folder, 'zconf.h'))}`
+    await writeFile(join(folder, 'include/zconf.h'), config)
   })
 }
 

@@ -1,7 +1,4 @@
-/**
- * Links a program with Askee's libraries. Also repairs calls that do not match the callee's signature, and adds thread
- * support.
- */
+/** Links a program with Askee's libraries, repairs calls that do not match the callee's signature, and adds thread support. */
 import { spawnSync } from 'node:child_process'
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -52,9 +49,7 @@ const LINK_HINTS: readonly (readonly [RegExp, string])[] = [
 
 const MISMATCH_WARNING = /^wasm-ld: warning: function signature mismatch: (.*)\n(?:>>> .*\n)*\n?/gm
 
-/**
- * LLVM and its linker replace a call that has the wrong signature with a stub that traps. A stub's name contains one of these.
- */
+/** LLVM and its linker replace a call with the wrong signature by a stub that traps. A stub's name contains one of these. */
 const MISMATCH_STUBS = ['_bitcast_invalid', 'signature_mismatch:']
 
 interface LinkOptions {
@@ -77,15 +72,11 @@ export async function linkProgram(
     ? ['--wrap=__main_void', join(runtime, 'exceptions.cpp.o'), join(await buildLibcxx(zig), 'libc++.a')]
     : []
   const [linked, mapFile] = [join(scratch, 'linked'), join(scratch, 'map')]
-  const args = [
-    ...[...LINKER_FLAGS, ...inputs, ...cxx, join(runtime, 'libaskee.a')],
-    ...LIBC_FILES.map((name) => join(libc, name)),
-  ]
+  const libcFiles = LIBC_FILES.map((name) => join(libc, name))
+  const args = [...LINKER_FLAGS, ...inputs, ...cxx, join(runtime, 'libaskee.a'), ...libcFiles]
   const runLinker = (all: readonly string[]) => {
-    const result = spawnSync(zig.command, ['wasm-ld', ...all, '-o', linked], {
-      encoding: 'utf8',
-      maxBuffer: 1 << 28,
-    })
+    const options = { encoding: 'utf8', maxBuffer: 1 << 28 } as const
+    const result = spawnSync(zig.command, ['wasm-ld', ...all, '-o', linked], options)
     if (result.error !== undefined) throw result.error
     return result
   }
@@ -100,10 +91,8 @@ export async function linkProgram(
     linkWith(...names.map((name) => `--export-if-defined=${name}`))
   // The linker also warns about calls in code that it has dropped.
   const first = await readFile(linked).catch(() => Buffer.alloc(0))
-  const mismatched = Array.from(
-    result.stderr.matchAll(MISMATCH_WARNING),
-    ([, name]) => name as string,
-  ).filter((name) => first.includes(`signature_mismatch:${name}`))
+  const warned = Array.from(result.stderr.matchAll(MISMATCH_WARNING), ([, name]) => name as string)
+  const mismatched = warned.filter((name) => first.includes(`signature_mismatch:${name}`))
   if (mismatched.length > 0) result = linkExporting(mismatched)
   // The map lists each function that the program contains as `archive(object):(name)`.
   const map = await readFile(mapFile, 'utf8').catch(() => '')

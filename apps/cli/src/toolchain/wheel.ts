@@ -39,10 +39,8 @@ export function fetchWheel({ name, version, sha256, description }: PinnedWheel):
     }
     printNote(`Downloading ${description} with pip: ${name} ${version}. This happens only once.`)
     const requirements = join(folder, 'requirements.txt')
-    await writeFile(
-      requirements,
-      `${name}==${version} ${sha256.map((hash) => `--hash=sha256:${hash}`).join(' ')}\n`,
-    )
+    const hashes = sha256.map((hash) => `--hash=sha256:${hash}`)
+    await writeFile(requirements, `${name}==${version} ${hashes.join(' ')}\n`)
     const args = [
       ...[...pip, 'install', '--require-hashes', '--requirement', requirements, '--target', folder],
       ...['--only-binary', ':all:', '--no-deps', '--no-compile', '--ignore-requires-python'],

@@ -68,16 +68,13 @@ export async function buildLibrary(
   sources: readonly string[],
   flags: (source: string) => readonly string[],
 ): Promise<void> {
-  const objects = sources.map((source) => `${basename(source)}.o`)
-  const pending = sources.entries()
+  const objectOf = (source: string): string => `${basename(source)}.o`
+  const run = (...args: string[]): Promise<void> => runSetupCommand(zig.command, args, folder)
+  const pending = sources.values()
   const worker = async (): Promise<void> => {
-    for (const [index, source] of pending)
-      await runSetupCommand(
-        zig.command,
-        ['clang', ...flags(source), '-w', '-c', source, '-o', objects[index] as string],
-        folder,
-      )
+    for (const source of pending)
+      await run('clang', ...flags(source), '-w', '-c', source, '-o', objectOf(source))
   }
   await Promise.all(Array.from({ length: availableParallelism() }, worker))
-  await runSetupCommand(zig.command, ['ar', 'rcs', `lib${name}.a`, ...objects], folder)
+  await run('ar', 'rcs', `lib${name}.a`, ...sources.map(objectOf))
 }

@@ -16,10 +16,7 @@ const POLL_INTERVAL_MS = 500
 /** How long to wait for the agent to restart. This includes the new version's trial run of up to five minutes. */
 const RESTART_TIMEOUT_MS = 600_000
 
-/**
- * Whether this command runs as root while the agent's data belongs to another user. That user's agent has no permission to
- * replace the installed program.
- */
+/** Whether root runs this command on another user's data. That user's agent may not replace the installed program. */
 export function isRootUpdatingOtherUser(data: string): boolean {
   return process.geteuid?.() === 0 && existsSync(data) && statSync(data).uid !== 0
 }

@@ -91,12 +91,8 @@ async function fetchDependencies(draft: string, version: string): Promise<void> 
   } catch (cause) {
     const { stderr = '', message } = cause as { stderr?: string; message: string }
     const why = /^npm error (?!code|errno|syscall)(.+)/m.exec(stderr)?.[1] ?? message
-    throw new AskeeError(
-      'update/not-fetched',
-      `npm could not fetch the Node runtime and the libraries that version ${version} needs (${why.slice(0, 300)}). Check your connection, then repeat the command. Nothing was changed.`,
-      {},
-      { cause },
-    )
+    const text = `npm could not fetch the Node runtime and the libraries that version ${version} needs (${why.slice(0, 300)}). Check your connection, then repeat the command. Nothing was changed.`
+    throw new AskeeError('update/not-fetched', text, {}, { cause })
   }
 }
 
@@ -107,23 +103,19 @@ async function fetchDependencies(draft: string, version: string): Promise<void> 
  * @throws AskeeError `update/does-not-run`; the installed version and the data are unchanged
  */
 export async function activateNextVersion(
-  folders: VersionFolders,
+  { installed, next, before }: VersionFolders,
   data: string,
   args: readonly string[] | null,
 ): Promise<void> {
-  const { installed, next, before } = folders
   if (args !== null) {
     const trial = join(data, 'updates/trial')
     rmSync(trial, { recursive: true, force: true })
     try {
       // Entry by entry, because Node refuses to copy a folder into itself.
       for (const name of readdirSync(data).filter((entry) => existsSync(join(data, entry)))) {
+        const isWanted = (path: string): boolean => !NOT_COPIED.test(join(name, path).replaceAll(sep, '/'))
         // Through a copied symbolic link, the trial would upgrade the real data.
-        copy(
-          realpathSync(join(data, name)),
-          join(trial, name),
-          (path) => !NOT_COPIED.test(join(name, path).replaceAll(sep, '/')),
-        )
+        copy(realpathSync(join(data, name)), join(trial, name), isWanted)
       }
       await runNext(next, ['agent', ...args, '--try', trial])
     } catch (error) {
@@ -152,8 +144,7 @@ async function runNext(next: string, args: readonly string[]): Promise<string> {
     return stdout
   } catch (error) {
     const { stderr = '', message } = error as { stderr?: string; message: string }
-    const lines = stderr.split('\n')
-    throw doesNotRun(lines.find((line) => /^askee: |Error: /.test(line)) ?? message)
+    throw doesNotRun(stderr.split('\n').find((line) => /^askee: |Error: /.test(line)) ?? message)
   }
 }
 
@@ -167,10 +158,8 @@ function commandOf(folder: string): readonly string[] {
 }
 
 function doesNotRun(why: string): AskeeError {
-  return new AskeeError(
-    'update/does-not-run',
-    `The new version does not run here, so the previous one stays: ${why.slice(0, 500)}`,
-  )
+  const message = `The new version does not run here, so the previous one stays: ${why.slice(0, 500)}`
+  return new AskeeError('update/does-not-run', message)
 }
 
 const failureSchema = z.strictObject({ message: z.string().max(2000) })
@@ -179,19 +168,15 @@ const failureSchema = z.strictObject({ message: z.string().max(2000) })
 export const updateFailureReportFile = {
   path: (data: string): string => join(data, 'updates/failure.json'),
   write(data: string, error: unknown): void {
-    writeFileSync(
-      updateFailureReportFile.path(data),
-      JSON.stringify({ message: (error as Error).message.slice(0, 2000) }),
-    )
+    const message = (error as Error).message.slice(0, 2000)
+    writeFileSync(updateFailureReportFile.path(data), JSON.stringify({ message }))
   },
   forget: (data: string): void => rmSync(updateFailureReportFile.path(data), { force: true }),
   /** Returns the last update's error, if any. The file remains until the next attempt, for the dashboard to show. */
   read(data: string): AskeeError | undefined {
-    if (!existsSync(updateFailureReportFile.path(data))) return undefined
-    const { message } = parse(
-      JSON.parse(readFileSync(updateFailureReportFile.path(data), 'utf8')),
-      failureSchema,
-    )
+    const path = updateFailureReportFile.path(data)
+    if (!existsSync(path)) return undefined
+    const { message } = parse(JSON.parse(readFileSync(path, 'utf8')), failureSchema)
     return new AskeeError('update/does-not-run', message)
   },
 }

@@ -34,9 +34,7 @@ export function execAskeeCommand(args: readonly string[]): never {
   return process.execve(program, [program, ...args], process.env)
 }
 
-/**
- * Writes an update's error to the failure file. If writing fails, the error is only printed, so that the agent still restarts.
- */
+/** A failure to write the file is only printed, so that the agent still restarts. */
 function recordFailure(data: string, error: unknown): void {
   try {
     updateFailureReportFile.write(data, error)

@@ -1,6 +1,6 @@
 import type { Milliseconds, Timestamp } from '@askee/core'
 import type { Rules } from '@askee/governor/rules'
-import { DAY, type DayScript, HOUR, MINUTE, type TimeSpan } from './script.ts'
+import { DAY, type DayScript, HOUR, MINUTE } from './script.ts'
 
 /** The delay before work resumes after a blocking condition has ended. */
 const CLEAR: Milliseconds = MINUTE
@@ -11,15 +11,15 @@ const CLEAR: Milliseconds = MINUTE
  * - only the game exceeds the CPU threshold of the rules.
  */
 export function allowedWorkTime(day: DayScript, rules: Rules): Milliseconds {
-  const { works, plays, game, hot } = day
-  const closed: TimeSpan[] = [...works, plays].map(({ from, to }) => ({
-    from,
-    to: to + rules.awayAfter * MINUTE,
-  }))
+  const { works, plays, game, hot, unplugged } = day
+  const closed = [...works, plays].map(({ from, to }) => ({ from, to: to + rules.awayAfter * MINUTE }))
   if (rules.processor !== null) closed.push({ from: plays.from, to: plays.to + rules.processorFor * MINUTE })
   if (rules.programs.length > 0) closed.push({ from: game.from, to: game.to + CLEAR })
   if (rules.temperature !== null) closed.push({ from: hot.from, to: hot.to + CLEAR })
-  if (rules.battery !== null) closed.push(...lowBattery(day, rules.battery))
+  if (rules.battery !== null) {
+    const low = unplugged.from + (Math.max(0, unplugged.charge - rules.battery) / unplugged.drain) * HOUR
+    if (low < unplugged.to) closed.push({ from: low, to: unplugged.to + CLEAR })
+  }
   let open = 0
   let at: Timestamp = day.midnight
   for (const { from, to } of closed.sort((a, b) => a.from - b.from)) {
@@ -27,10 +27,4 @@ export function allowedWorkTime(day: DayScript, rules: Rules): Milliseconds {
     at = Math.max(at, to)
   }
   return open + Math.max(0, day.midnight + DAY - at)
-}
-
-function lowBattery({ unplugged }: DayScript, limit: number): readonly TimeSpan[] {
-  const { from, to, charge, drain } = unplugged
-  const low = from + (Math.max(0, charge - limit) / drain) * HOUR
-  return low < to ? [{ from: low, to: to + CLEAR }] : []
 }

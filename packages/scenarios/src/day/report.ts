@@ -15,13 +15,8 @@ const NAMES: Readonly<Record<string, string>> = {
 }
 
 /** Formats the day as a timeline of when the machine computed and which rules blocked work. */
-export function formatDayTimeline({
-  seed,
-  computedHours,
-  expectedHours,
-  passed,
-  intervals,
-}: DayReport): string {
+export function formatDayTimeline(report: DayReport): string {
+  const { seed, computedHours, expectedHours, passed, intervals } = report
   const day = generateDayScript(seed)
   const working = intervals.filter(({ state }) => state === 'working')
   const objecting = intervals.filter(({ state }) => state !== 'working')
@@ -43,17 +38,12 @@ export function formatDayTimeline({
   ].join('\n')
 }
 
-/**
- * Formats one row of the timeline.
- * @param signs the characters for a fully and a partly covered cell
- */
+/** Formats one row of the timeline. `signs` has the characters for a fully and a partly covered cell. */
 function row(name: string, spans: readonly TimeSpan[], signs: string, { midnight }: DayScript): string {
   const cells = Array.from({ length: DAY / CELL_DURATION }, (_, index) => {
     const [from, to] = [midnight + index * CELL_DURATION, midnight + (index + 1) * CELL_DURATION]
-    const time = spans.reduce(
-      (sum, span) => sum + Math.max(0, Math.min(to, span.to) - Math.max(from, span.from)),
-      0,
-    )
+    const overlaps = spans.map((span) => Math.max(0, Math.min(to, span.to) - Math.max(from, span.from)))
+    const time = overlaps.reduce((sum, overlap) => sum + overlap, 0)
     return time === 0 ? ' ' : signs[time === CELL_DURATION ? 0 : 1]
   })
   return (name.padEnd(NAME) + cells.join('')).trimEnd()

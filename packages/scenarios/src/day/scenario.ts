@@ -1,4 +1,4 @@
-import type { Milliseconds, Timestamp } from '@askee/core'
+import type { Milliseconds } from '@askee/core'
 import {
   createGovernor,
   evaluateRules,
@@ -8,16 +8,22 @@ import {
 } from '@askee/governor'
 import type { Rules } from '@askee/governor/rules'
 import { allowedWorkTime } from './expected.ts'
-import { DAY, type DayScript, generateDayScript, HOUR, OWNER_RULES, signalsAt } from './script.ts'
+import {
+  DAY,
+  type DayScript,
+  generateDayScript,
+  HOUR,
+  OWNER_RULES,
+  signalsAt,
+  type TimeSpan,
+} from './script.ts'
 
 /** The interval at which signals are sampled, the same as in the agent. */
 const SAMPLE_PERIOD: Milliseconds = 10_000
 /** Tolerance in hours, because each start or stop of work may be one sample late. */
 const TOLERANCE = 0.05
 
-export interface DayInterval {
-  readonly from: Timestamp
-  readonly to: Timestamp
+export interface DayInterval extends TimeSpan {
   readonly state: GovernorVerdict['state']
   /** The codes of the governor's reasons for this state, with the deciding reason first. */
   readonly reasons: readonly string[]
@@ -36,10 +42,8 @@ export interface DayReport {
 export function simulateDay(seed: number, rules: Rules = OWNER_RULES): DayReport {
   const day = generateDayScript(seed)
   const intervals = runGovernor(day, rules)
-  const computed = intervals.reduce(
-    (sum, { from, to, state }) => (state === 'working' ? sum + to - from : sum),
-    0,
-  )
+  const working = intervals.filter(({ state }) => state === 'working')
+  const computed = working.reduce((sum, { from, to }) => sum + to - from, 0)
   const [computedHours, expectedHours] = [hours(computed), hours(allowedWorkTime(day, rules))]
   const passed = Math.abs(computedHours - expectedHours) <= TOLERANCE
   return { scenario: 'day', seed, computedHours, expectedHours, passed, intervals }

@@ -45,11 +45,8 @@ process.once('disconnect', () => {
 })
 process.send?.('ready')
 
-async function measure({
-  foregrounds,
-  span,
-  watcherPid,
-}: MeasurementRequest): Promise<Partial<WorkloadTimings>> {
+async function measure(request: MeasurementRequest): Promise<Partial<WorkloadTimings>> {
+  const { foregrounds, span, watcherPid } = request
   const times: Partial<Record<ForegroundWorkload, number[]>> = {}
   for (const name of foregrounds) {
     const iterate = iterations[name]

@@ -134,10 +134,10 @@ async function network(): Promise<TimedIteration> {
   return async () => {
     const begun = performance.now()
     await new Promise<void>((resolve, reject) => {
-      get({ host: '127.0.0.1', port, agent }, (answer) => answer.resume().once('end', resolve)).once(
-        'error',
-        reject,
+      const request = get({ host: '127.0.0.1', port, agent }, (answer) =>
+        answer.resume().once('end', resolve),
       )
+      request.once('error', reject)
     })
     return performance.now() - begun
   }

@@ -6,18 +6,8 @@ import {
 } from '@askee/behavior/markers'
 import { errorCode, type Random } from '@askee/core'
 import { seededRandom, VirtualTime } from '@askee/core/testing'
-import {
-  createMarkerNode,
-  type MarkedMessageChannel,
-  type MarkerSimulationNode,
-  openChannels,
-} from './node.ts'
-import {
-  CHANGED_TRAFFIC_PROFILE,
-  NORMAL_TRAFFIC_PROFILE,
-  randomMessage,
-  type TrafficProfile,
-} from './work.ts'
+import { createMarkerNode, MarkedMessageChannel, type MarkerSimulationNode } from './node.ts'
+import { CHANGED_TRAFFIC, NORMAL_TRAFFIC, randomMessage, type TrafficProfile } from './work.ts'
 
 const HOUR = 3_600_000
 /** An impostor that is not detected within this many messages counts as undetected. */
@@ -50,55 +40,44 @@ export const ATTACKERS = {
   /** This attacker replays recorded messages. */
   async replay(pair) {
     const [channel] = openSession(pair)
-    const recorded = Array.from({ length: 10 }, () =>
-      channel.send(randomMessage(NORMAL_TRAFFIC_PROFILE, pair.random).content),
-    )
+    const recorded = Array.from({ length: 10 }, () => sendMessage(pair, channel))
     return messagesUntilDetected(pair, (i) => {
-      const { place, bytes } = recorded[i % recorded.length] as (typeof recorded)[number]
-      channel.deliver(place, bytes)
+      const { metadata, bytes } = recorded[i % recorded.length] as (typeof recorded)[number]
+      channel.deliver(metadata, bytes)
     })
   },
   /** This attacker has the session keys, and imitates the markers of a thousand messages that it observed. */
   async mimic(pair) {
     const [channel] = openSession(pair)
     const styles = Array.from({ length: OBSERVED }, () => {
-      const { place, bytes } = channel.send(randomMessage(NORMAL_TRAFFIC_PROFILE, pair.random).content)
-      return decodeMessageSections(bytes, place).style
+      const { metadata, bytes } = sendMessage(pair, channel)
+      return decodeMessageSections(bytes, metadata).style
     })
     return messagesUntilDetected(pair, () =>
-      forge(pair, channel, styles[pair.random.below(OBSERVED)] as (typeof styles)[number]),
+      forge(pair, channel, styles[pair.random.below(OBSERVED)] as MessageStyle),
     )
   },
   /** This attacker has the victim's identity key, and opens sessions with the real software. */
   async 'stolen-key'(pair) {
-    const thief = await createMarkerNode(pair.victim.id, pair.time, pair.random.below(2 ** 32))
+    const thief = await createMarkerNode(pair.victim.id, pair)
     const [channel] = openSession({ ...pair, victim: thief })
-    return messagesUntilDetected(pair, () =>
-      channel.send(randomMessage(NORMAL_TRAFFIC_PROFILE, pair.random).content),
-    )
+    return messagesUntilDetected(pair, () => sendMessage(pair, channel))
   },
   /** This attacker has a copy of all the victim's files. The attacker and the victim take turns, each turn in a new session. */
   async clone(pair) {
-    const copy = await createMarkerNode(
-      pair.victim.id,
-      pair.time,
-      pair.random.below(2 ** 32),
-      pair.victim.disk(),
-    )
+    const copy = await createMarkerNode(pair.victim.id, pair, pair.victim.disk())
     return messagesUntilDetected(pair, (i) => {
-      const [there, back] = openSession({ ...pair, victim: i % 2 === 0 ? copy : pair.victim })
-      there.send(randomMessage(NORMAL_TRAFFIC_PROFILE, pair.random).content)
-      back.send(randomMessage(NORMAL_TRAFFIC_PROFILE, pair.random).content)
+      const victim = i % 2 === 0 ? copy : pair.victim
+      for (const channel of openSession({ ...pair, victim })) sendMessage(pair, channel)
     })
   },
   /** This attacker has all keys and files, and replaces the victim. Only its workload differs. */
   async 'changed-workload'(pair) {
     const [channel] = openSession(pair)
-    for (let minute = 0; minute < HOURS_OF_WORK * 60; minute++)
-      await simulateTraffic(pair, channel, NORMAL_TRAFFIC_PROFILE)
+    for (let minute = 0; minute < HOURS_OF_WORK * 60; minute++) await simulateTraffic(pair, channel)
     let messages = 0
     while (messages < MAX_MESSAGES) {
-      messages += await simulateTraffic(pair, channel, CHANGED_TRAFFIC_PROFILE, 1 / 6)
+      messages += await simulateTraffic(pair, channel, CHANGED_TRAFFIC, 1 / 6)
       if (pair.partner.markers.partners().some(({ odd }) => odd !== null)) return messages
     }
     return null
@@ -110,33 +89,33 @@ export type AttackerKind = keyof typeof ATTACKERS
 export async function createEstablishedPartnerPair(seed: number): Promise<Pair> {
   const time = new VirtualTime()
   const random = seededRandom(seed)
-  const victim = await createMarkerNode('victim', time, random.below(2 ** 32))
-  const partner = await createMarkerNode('partner', time, random.below(2 ** 32))
+  const victim = await createMarkerNode('victim', { time, random })
+  const partner = await createMarkerNode('partner', { time, random })
   const pair = { time, random, victim, partner }
-  const [there, back] = openSession(pair)
-  for (let i = 0; i < 5; i++) {
-    there.send(randomMessage(NORMAL_TRAFFIC_PROFILE, random).content)
-    back.send(randomMessage(NORMAL_TRAFFIC_PROFILE, random).content)
-  }
+  const channels = openSession(pair)
+  for (let i = 0; i < 5; i++) for (const channel of channels) sendMessage(pair, channel)
   await time.advance(25 * HOUR)
   return pair
 }
 
-/** Opens a session from the victim, or its impostor, to the partner. */
-export function openSession({
-  time,
-  victim,
-  partner,
-  random,
-}: Pair): readonly [MarkedMessageChannel, MarkedMessageChannel] {
-  return openChannels(time, victim, partner, random.bytes(32))
+/** Opens a session from the victim, or its impostor, to the partner, and returns its two directions. */
+export function openSession(pair: Pair): readonly [MarkedMessageChannel, MarkedMessageChannel] {
+  const { time, victim, partner, random } = pair
+  const session = { conv: 'compute', layers: 'single', secret: random.bytes(32), isMutual: true } as const
+  const own = victim.markers.formOf({ ...session, peer: partner.id, role: 'initiator' })
+  const theirs = partner.markers.formOf({ ...session, peer: victim.id, role: 'responder' })
+  return [new MarkedMessageChannel(time, own, theirs), new MarkedMessageChannel(time, theirs, own)]
+}
+
+function sendMessage({ random }: Pair, channel: MarkedMessageChannel) {
+  return channel.send(randomMessage(NORMAL_TRAFFIC, random).content)
 }
 
 /** Simulates `minutes` of a workload, and returns the number of messages. */
 export async function simulateTraffic(
   { time, random }: Pair,
   channel: MarkedMessageChannel,
-  workload: TrafficProfile,
+  workload: TrafficProfile = NORMAL_TRAFFIC,
   minutes = 1,
 ): Promise<number> {
   const mean = workload.perMinute * minutes
@@ -152,18 +131,12 @@ export async function simulateTraffic(
 }
 
 function forge({ time, random }: Pair, channel: MarkedMessageChannel, style: MessageStyle): void {
-  const place = channel.next()
-  const { content } = randomMessage(NORMAL_TRAFFIC_PROFILE, random)
-  channel.deliver(
-    place,
-    encodeMessageSections({ content, mode: 'normal', told: new Uint8Array(0) }, time.now(), style, TRAITS),
-  )
+  const { content } = randomMessage(NORMAL_TRAFFIC, random)
+  const sections = { content, mode: 'normal', told: new Uint8Array(0) } as const
+  channel.deliver(channel.next(), encodeMessageSections(sections, time.now(), style, TRAITS))
 }
 
-async function messagesUntilDetected(
-  { partner }: Pair,
-  send: (i: number) => unknown,
-): Promise<number | null> {
+async function messagesUntilDetected({ partner }: Pair, send: (i: number) => void): Promise<number | null> {
   for (let i = 0; i < MAX_MESSAGES; i++) {
     try {
       send(i)

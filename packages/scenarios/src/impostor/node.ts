@@ -1,5 +1,5 @@
 import { createMarkerService, type MarkerService, type MarkerServiceComponents } from '@askee/behavior'
-import { type NodeId, silentLogger } from '@askee/core'
+import { type NodeId, type Random, silentLogger } from '@askee/core'
 import { seededRandom, type VirtualTime } from '@askee/core/testing'
 import {
   FRAME_KINDS,
@@ -20,16 +20,13 @@ export interface MarkerSimulationNode {
   disk(): PersistedMarkerState | undefined
 }
 
-/**
- * Creates a node that only writes and verifies markers.
- * @param persisted the persisted state of an earlier run
- */
+/** @param persisted the state of an earlier run */
 export async function createMarkerNode(
   id: string,
-  time: VirtualTime,
-  seed: number,
+  { time, random }: { readonly time: VirtualTime; readonly random: Random },
   persisted?: PersistedMarkerState,
 ): Promise<MarkerSimulationNode> {
+  const seed = random.below(2 ** 32)
   let disk = persisted
   const [paranoia = 0, patience = 0, formality = 0] = seededRandom(seed)
     .bytes(3)
@@ -61,12 +58,12 @@ export class MarkedMessageChannel {
   readonly #time: VirtualTime
   readonly #to: MessageEncoding
   readonly #window = new ReplayWindow(1024)
-  readonly from: MessageEncoding
+  readonly #from: MessageEncoding
   #seq = 0
 
   constructor(time: VirtualTime, from: MessageEncoding, to: MessageEncoding) {
     this.#time = time
-    this.from = from
+    this.#from = from
     this.#to = to
   }
 
@@ -75,35 +72,16 @@ export class MarkedMessageChannel {
     return { kind, seq: ++this.#seq, ts: this.#time.now(), checkpoint: false }
   }
 
-  /**
-   * Delivers a message.
-   * @throws AskeeError for a replayed message, as a real session does
-   */
+  /** @throws AskeeError for a replayed message, as a real session does */
   deliver(metadata: FrameMetadata, bytes: Uint8Array): void {
     this.#window.claim(metadata.seq)
     this.#to.read(metadata, bytes)
   }
 
-  send(
-    content: FrameContent,
-    kind?: FrameKind,
-  ): { readonly place: FrameMetadata; readonly bytes: Uint8Array } {
+  send(content: FrameContent, kind?: FrameKind): { metadata: FrameMetadata; bytes: Uint8Array } {
     const metadata = this.next(kind)
-    const bytes = this.from.write(content, metadata)
+    const bytes = this.#from.write(content, metadata)
     this.deliver(metadata, bytes)
-    return { place: metadata, bytes }
+    return { metadata, bytes }
   }
-}
-
-/** Opens a session, and returns its two directions. */
-export function openChannels(
-  time: VirtualTime,
-  from: MarkerSimulationNode,
-  to: MarkerSimulationNode,
-  secret: Uint8Array,
-): readonly [MarkedMessageChannel, MarkedMessageChannel] {
-  const session = { conv: 'compute', layers: 'single', secret, isMutual: true } as const
-  const own = from.markers.formOf({ ...session, peer: to.id, role: 'initiator' })
-  const theirs = to.markers.formOf({ ...session, peer: from.id, role: 'responder' })
-  return [new MarkedMessageChannel(time, own, theirs), new MarkedMessageChannel(time, theirs, own)]
 }

@@ -5,8 +5,7 @@ import {
   openSession,
   simulateTraffic,
 } from './attackers.ts'
-import { createMarkerNode, type MarkedMessageChannel, type MarkerSimulationNode } from './node.ts'
-import { NORMAL_TRAFFIC_PROFILE } from './work.ts'
+import { createMarkerNode, type MarkerSimulationNode } from './node.ts'
 
 export interface AttackerReport {
   readonly kind: AttackerKind
@@ -42,19 +41,15 @@ const MAX_MEDIAN_MESSAGES: Partial<Record<AttackerKind, number>> = { replay: 1, 
 const MAX_FALSE_ALARM_RATE = 1e-6
 
 /** Runs impostors and genuine partners against the behavioral checks that every agent uses. */
-export async function simulateImpostors({
-  seed,
-  trials,
-  messages,
-}: ImpostorSimulationInit): Promise<ImpostorReport> {
+export async function simulateImpostors(init: ImpostorSimulationInit): Promise<ImpostorReport> {
+  const { seed, trials, messages } = init
   const attackers: AttackerReport[] = []
   for (const kind of Object.keys(ATTACKERS) as AttackerKind[]) {
     const count = Math.ceil(trials * (TRIAL_FRACTION[kind] ?? 1))
     const noticed: number[] = []
     for (let trial = 0; trial < count; trial++) {
-      const took = await ATTACKERS[kind](
-        await createEstablishedPartnerPair(seed * 1_000_003 + attackers.length * trials + trial),
-      )
+      const pair = await createEstablishedPartnerPair(seed * 1_000_003 + attackers.length * trials + trial)
+      const took = await ATTACKERS[kind](pair)
       if (took !== null) noticed.push(took)
     }
     const medianMessages = noticed.sort((a, b) => a - b)[noticed.length >> 1] ?? null
@@ -77,27 +72,21 @@ async function simulateGenuinePartners(
 ): Promise<Pick<ImpostorReport, 'messages' | 'falseAlarms'>> {
   let pair = await createEstablishedPartnerPair(seed)
   let [messages, falseAlarms] = [0, 0]
-  let [there, back]: readonly MarkedMessageChannel[] = openSession(pair)
+  let channels = openSession(pair)
   let wasOdd = false
   const alarms = ({ markers }: MarkerSimulationNode): number => markers.counts().alarms
   for (let minute = 1; messages < minMessages; minute++) {
-    const channel = minute % 2 === 0 ? there : back
-    if (channel !== undefined) messages += await simulateTraffic(pair, channel, NORMAL_TRAFFIC_PROFILE)
-    const { markers }: MarkerSimulationNode = pair.partner
-    const isOdd = markers.partners().some(({ odd }) => odd !== null)
+    messages += await simulateTraffic(pair, channels[minute % 2 === 0 ? 0 : 1])
+    const isOdd: boolean = pair.partner.markers.partners().some(({ odd }) => odd !== null)
     if (isOdd && !wasOdd) falseAlarms++
     wasOdd = isOdd
     if (minute % 60 !== 0) continue
     // The victim's computer crashes, and keeps only its persisted state.
     if (pair.random.below(10) === 0) {
       falseAlarms += alarms(pair.victim)
-      const { time, random, victim } = pair
-      pair = {
-        ...pair,
-        victim: await createMarkerNode(victim.id, time, random.below(2 ** 32), victim.disk()),
-      }
+      pair = { ...pair, victim: await createMarkerNode(pair.victim.id, pair, pair.victim.disk()) }
     }
-    ;[there, back] = openSession(pair)
+    channels = openSession(pair)
   }
   return { messages, falseAlarms: falseAlarms + alarms(pair.victim) + alarms(pair.partner) }
 }

@@ -10,14 +10,14 @@ export interface TrafficProfile {
 }
 
 /** The traffic of a worker that computes one task after another. */
-export const NORMAL_TRAFFIC_PROFILE: TrafficProfile = {
+export const NORMAL_TRAFFIC: TrafficProfile = {
   perMinute: 60,
   messages: { assign: 20, commit: 20, reveal: 20, settle: 20, heartbeat: 15, offer: 5 },
   refused: 2,
 }
 
 /** The traffic of a node whose keys and files are used for a different purpose. */
-export const CHANGED_TRAFFIC_PROFILE: TrafficProfile = {
+export const CHANGED_TRAFFIC: TrafficProfile = {
   perMinute: 240,
   messages: { offer: 70, assign: 20, reveal: 10 },
   refused: 30,
@@ -28,14 +28,11 @@ export function randomMessage(
   random: Random,
 ): { readonly content: FrameContent; readonly kind: FrameKind } {
   let left = random.below(100)
-  const found = Object.entries(messages).find(([, share]) => {
-    left -= share
-    return left < 0
-  })
-  const content = {
-    typ: found?.[0] ?? 'offer',
-    checkpoint: undefined,
-    body: new Uint8Array(random.below(200)),
-  }
+  const [typ = 'offer'] =
+    Object.entries(messages).find(([, share]) => {
+      left -= share
+      return left < 0
+    }) ?? []
+  const content = { typ, checkpoint: undefined, body: new Uint8Array(random.below(200)) }
   return { content, kind: random.below(100) < refused ? FRAME_KINDS.refusal : FRAME_KINDS.request }
 }

@@ -11,6 +11,7 @@ import {
   estimateSlowdown,
   type InterferenceVerdict,
   judgeSlowdown,
+  mean,
   quantile,
   type Slowdown,
 } from './statistics.ts'
@@ -41,20 +42,14 @@ export interface SlowdownRow extends Slowdown {
 export interface ConditionReport {
   readonly condition: Exclude<InterferenceCondition, 'alone'>
   readonly verdict: InterferenceVerdict
-  /**
-   * The percentage of all CPUs used by the agent and its tasks (`own`), and by unrelated processes (`others`); null if
-   * unknown.
-   */
+  /** The mean CPU percentages of {@link ConditionSample}. */
   readonly own: number | null
   readonly others: number | null
   readonly rows: readonly SlowdownRow[]
 }
 
 export interface InterferenceReport {
-  /**
-   * The verdict for the default rules. It is `inconclusive` if the busy loops of a control condition caused no slowdown, or if
-   * the tasks got hardly any CPU time.
-   */
+  /** The verdict for the default rules. */
   readonly verdict: InterferenceVerdict
   /** Why the verdict is `inconclusive`; otherwise null. */
   readonly reason: string | null
@@ -83,20 +78,15 @@ export function judgeInterference(
   const ineffective = of(controls).filter(({ verdict }) => verdict !== 'fail')
   const verdict = combineVerdicts(of(CONDITIONS_UNDER_DEFAULT_RULES).map((one) => one.verdict))
   const own = of(['returning'])[0]?.own ?? null
-  const reason =
-    ineffective.length > 0
-      ? `${ineffective.map(({ condition }) => condition).join(' and ')} should have caused a slowdown, but did not, so the measurement is not reliable`
-      : own !== null && own < MIN_TASK_CPU_PERCENT
-        ? 'the tasks got hardly any processor time: other programs used it'
-        : verdict === 'inconclusive'
-          ? 'the two baseline measurements differ too much: other programs are running, or the run was too short'
-          : null
-  return {
-    verdict: reason === null ? verdict : 'inconclusive',
-    reason,
-    limit: LIMIT,
-    conditions,
-  }
+  let reason: string | null = null
+  if (ineffective.length > 0)
+    reason = `${ineffective.map(({ condition }) => condition).join(' and ')} should have caused a slowdown, but did not, so the measurement is not reliable`
+  else if (own !== null && own < MIN_TASK_CPU_PERCENT)
+    reason = 'the tasks got hardly any processor time: other programs used it'
+  else if (verdict === 'inconclusive')
+    reason =
+      'the two baseline measurements differ too much: other programs are running, or the run was too short'
+  return { verdict: reason === null ? verdict : 'inconclusive', reason, limit: LIMIT, conditions }
 }
 
 type Comparison = Omit<SlowdownRow, 'verdict'>
@@ -107,10 +97,10 @@ function compareWithBaseline(
   condition: InterferenceCondition,
   random: Random,
 ): readonly Comparison[] {
-  const samples = (name: InterferenceCondition, foreground: ForegroundWorkload) =>
-    rounds.map((round) => round[name].times[foreground])
+  const median = (values: readonly number[]): number => quantile(values, 0.5)
   return FOREGROUND_WORKLOADS.flatMap((foreground) => {
-    const [alone, beside] = [samples('alone', foreground), samples(condition, foreground)]
+    const alone = rounds.map((round) => round.alone.times[foreground])
+    const beside = rounds.map((round) => round[condition].times[foreground])
     return STATISTICS.map((statistic) => ({
       foreground,
       statistic,
@@ -121,10 +111,7 @@ function compareWithBaseline(
   })
 }
 
-/**
- * Reports the slowdowns under one condition, with their verdicts.
- * @param noise the measurement noise: the apparent slowdown between two runs without load
- */
+/** @param noise the apparent slowdown between two runs without load */
 function conditionReport(
   rounds: readonly MeasurementRound[],
   condition: Exclude<InterferenceCondition, 'alone'>,
@@ -133,32 +120,16 @@ function conditionReport(
 ): ConditionReport {
   const compared = condition === 'alone-again' ? noise : compareWithBaseline(rounds, condition, random)
   const rows = compared.map((row, index): SlowdownRow => {
-    const slowest = quantile(
-      rounds.flatMap((round) => round.alone.times[row.foreground]),
-      0.99,
-    )
-    const limit = row.statistic === 'p99' ? Math.max(LIMIT, P99_ALLOWANCE / slowest) : LIMIT
+    const baseline = rounds.flatMap((round) => round.alone.times[row.foreground])
+    const limit = row.statistic === 'p99' ? Math.max(LIMIT, P99_ALLOWANCE / quantile(baseline, 0.99)) : LIMIT
     return { ...row, verdict: judgeSlowdown(row, noise[index] as Comparison, limit) }
   })
   const average = (key: 'own' | 'others'): number | null => {
     const shares = rounds.map((round) => round[condition][key]).filter((share) => share !== null)
-    return shares.length === 0 ? null : shares.reduce((sum, share) => sum + share, 0) / shares.length
+    return shares.length === 0 ? null : mean(shares)
   }
-  return {
-    condition,
-    verdict: verdictOfRows(rows),
-    own: average('own'),
-    others: average('others'),
-    rows,
-  }
-}
-
-function median(samples: readonly number[]): number {
-  return quantile(samples, 0.5)
-}
-
-/** Combines the rows' verdicts. An inconclusive 99th percentile is ignored, because it rests on few samples. */
-function verdictOfRows(rows: readonly SlowdownRow[]): InterferenceVerdict {
+  // An inconclusive 99th percentile is ignored, because it rests on few samples.
   const judged = rows.filter(({ statistic, verdict }) => statistic === 'median' || verdict === 'fail')
-  return combineVerdicts(judged.map(({ verdict }) => verdict))
+  const verdict = combineVerdicts(judged.map((row) => row.verdict))
+  return { condition, verdict, own: average('own'), others: average('others'), rows }
 }

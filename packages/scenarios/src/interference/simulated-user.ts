@@ -15,7 +15,8 @@ export class SimulatedUser {
   #agent = 0
   /** The pid of the agent's input watcher. */
   #watcher = 0
-  #lastInput: Milliseconds = Number.NEGATIVE_INFINITY
+  /** The time of the last simulated input, on the clock of `performance.now()`. */
+  lastInput: Milliseconds = Number.NEGATIVE_INFINITY
 
   private constructor(programs: ChildProcess) {
     this.#programs = programs
@@ -33,13 +34,7 @@ export class SimulatedUser {
     return this.#programs.pid ?? 0
   }
 
-  /** The time of the last simulated input, on the clock of `performance.now()`. */
-  get lastInput(): Milliseconds {
-    return this.#lastInput
-  }
-
   /**
-   * Connects the simulated user to an agent.
    * @param agent the pid of the agent whose input watcher receives the simulated input
    * @param stoppedPids processes that must be resumed if this process is killed
    */
@@ -50,7 +45,7 @@ export class SimulatedUser {
   }
 
   touch(): void {
-    this.#lastInput = performance.now()
+    this.lastInput = performance.now()
     try {
       process.kill(this.#watcher, SIMULATED_INPUT_SIGNAL)
     } catch {
@@ -70,7 +65,7 @@ export class SimulatedUser {
     // The watcher exits after a while without tasks, and a new one starts with the next task.
     this.#watcher = await watcherOf(this.#agent)
     const times = await this.work({ ...request, watcherPid: this.#watcher })
-    this.#lastInput = performance.now() - request.span
+    this.lastInput = performance.now() - request.span
     return times
   }
 
@@ -85,17 +80,12 @@ export class SimulatedUser {
 
 function messageOf(child: ChildProcess): Promise<unknown> {
   return new Promise((resolve, reject) => {
-    const ended = (): void =>
-      reject(
-        new AskeeError(
-          'interference/foreground',
-          'the process that simulates the foreground programs has exited',
-        ),
-      )
+    const message = 'the process that simulates the foreground programs has exited'
+    const ended = (): void => reject(new AskeeError('interference/foreground', message))
     child.once('exit', ended)
-    child.once('message', (message) => {
+    child.once('message', (received) => {
       child.off('exit', ended)
-      resolve(message)
+      resolve(received)
     })
   })
 }

@@ -70,8 +70,7 @@ export function estimateP99Slowdown(
     for (const _ of baseline) weights[random.below(baseline.length)]!++
     return ratio(weights)
   })
-  const middle = ratio(baseline.map(() => 1))
-  return slowdownFrom(middle, ratios)
+  return slowdownFrom(ratio(baseline.map(() => 1)), ratios)
 }
 
 /** Returns a function that computes the 99th percentile of the pooled samples, given a weight for each round. */
@@ -109,6 +108,6 @@ export function combineVerdicts(verdicts: readonly InterferenceVerdict[]): Inter
   return verdicts.every((one) => one === 'pass') ? 'pass' : 'inconclusive'
 }
 
-function mean(values: readonly number[]): number {
+export function mean(values: readonly number[]): number {
   return values.reduce((sum, value) => sum + value, 0) / values.length
 }

@@ -55,10 +55,7 @@ function whenAwayRules(away: Milliseconds): string {
 
 export interface ConditionSample {
   readonly times: WorkloadTimings
-  /**
-   * The percentage of all CPUs used by the agent and its tasks (`own`), and by unrelated processes (`others`); null except
-   * on Linux.
-   */
+  /** The percentage of all CPUs used by the agent and its tasks, and by unrelated processes; null except on Linux. */
   readonly own: number | null
   readonly others: number | null
 }
@@ -112,10 +109,8 @@ export class InterferenceTestbed {
       const { name } = (await volunteer.client.status()).executor
       const testbed = new InterferenceTestbed(fleet, user, { idle, requester, volunteer }, name)
       await testbed.#untilComputing(START_TIMEOUT, signal)
-      await user.attach(
-        volunteer.pid,
-        fleet.agents.map(({ pid }) => pid),
-      )
+      const pids = fleet.agents.map(({ pid }) => pid)
+      await user.attach(volunteer.pid, pids)
       await testbed.#rest()
       process.kill(idle.pid, 'SIGSTOP')
       return testbed
@@ -198,14 +193,10 @@ export class InterferenceTestbed {
           for (const one of hogs) one.kill('SIGKILL')
         }
       }
-      default:
-        return condition satisfies never
     }
   }
 
-  /**
-   * Times each workload right after the user returns, that is, after simulated input that arrives while all tasks are running.
-   */
+  /** Times each workload right after the user returns: simulated input arrives while all tasks are running. */
   async #measureReturn(span: Milliseconds, signal: AbortSignal): Promise<Partial<WorkloadTimings>> {
     const away = Math.ceil(span + AWAY_MARGIN)
     const times: Partial<WorkloadTimings>[] = []
@@ -218,12 +209,8 @@ export class InterferenceTestbed {
     return Object.assign({}, ...times) as Partial<WorkloadTimings>
   }
 
-  get #mesh(): readonly FleetAgent[] {
-    return [this.#volunteer, this.#requester]
-  }
-
   #wake(): void {
-    for (const { pid } of this.#mesh) process.kill(pid, 'SIGCONT')
+    for (const { pid } of [this.#volunteer, this.#requester]) process.kill(pid, 'SIGCONT')
   }
 
   async #compute(text: string, signal: AbortSignal): Promise<void> {
@@ -233,7 +220,7 @@ export class InterferenceTestbed {
 
   async #rest(): Promise<void> {
     await this.#volunteer.client.setRules({ text: FREEZE_RULES })
-    for (const { pid } of this.#mesh) process.kill(pid, 'SIGSTOP')
+    for (const { pid } of [this.#volunteer, this.#requester]) process.kill(pid, 'SIGSTOP')
   }
 
   async #untilComputing(timeout: Milliseconds, signal: AbortSignal): Promise<void> {
@@ -284,10 +271,9 @@ async function submitPrimes({ client }: FleetAgent, slots: number, purpose: stri
  * volunteer's agent and of the foreground process. It is empty if the system does not report ticks.
  */
 function cpuPercentages(
-  before: readonly CpuTicks[],
-  after: readonly CpuTicks[],
+  [agent, foreground]: readonly CpuTicks[],
+  [agentNow, foregroundNow]: readonly CpuTicks[],
 ): Pick<ConditionSample, 'own' | 'others'> {
-  const [[agent, foreground], [agentNow, foregroundNow]] = [before, after]
   if (!agent || !foreground || !agentNow || !foregroundNow) return { own: null, others: null }
   const all = agentNow.all - agent.all
   const own = agentNow.own - agent.own

@@ -1,36 +1,36 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
-import { join } from 'node:path'
-import type { ControlClient } from '@askee/client'
+import { basename, join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 
 /** Interval between two samples of CPU use. */
 const WINDOW_MS = 60
 /** Timeout of a probe. It is generous, because a busy machine may not schedule a task for a while. */
 const TIMEOUT_MS = 5_000
 
+function listFiles(directory: string): string[] {
+  return readdirSync(directory, { recursive: true, withFileTypes: true })
+    .filter((entry) => entry.isFile())
+    .map((entry) => join(entry.parentPath, entry.name))
+}
+
 /** Files of blocks and compiled code below an agent's directory. */
 export function listDataFiles(directory: string): string[] {
-  return ['blocks', 'compiled'].flatMap((folder) => {
-    const path = join(directory, folder)
-    if (!existsSync(path)) return []
-    return readdirSync(path, { recursive: true, withFileTypes: true })
-      .filter((entry) => entry.isFile() && entry.name !== 'key-check')
-      .map((entry) => join(entry.parentPath, entry.name))
-  })
+  const folders = ['blocks', 'compiled']
+    .map((name) => join(directory, name))
+    .filter((path) => existsSync(path))
+  return folders.flatMap(listFiles).filter((path) => basename(path) !== 'key-check')
 }
 
 /** Files anywhere below a directory that contain these bytes. */
 export function findFilesContaining(directory: string, part: Buffer): string[] {
-  return readdirSync(directory, { recursive: true, withFileTypes: true })
-    .filter((entry) => entry.isFile())
-    .map((entry) => join(entry.parentPath, entry.name))
-    .filter((path) => {
-      try {
-        return readFileSync(path).includes(part)
-      } catch {
-        // The file was deleted during the scan.
-        return false
-      }
-    })
+  return listFiles(directory).filter((path) => {
+    try {
+      return readFileSync(path).includes(part)
+    } catch {
+      // The file was deleted during the scan.
+      return false
+    }
+  })
 }
 
 /** The ids of the descendants of `root` that are using CPU time, or null on a system without /proc. */
@@ -39,7 +39,7 @@ export async function listBusyProcesses(root: number): Promise<number[] | null> 
   const deadline = performance.now() + TIMEOUT_MS
   for (;;) {
     const before = usageBelow(root)
-    await new Promise((resolve) => setTimeout(resolve, WINDOW_MS))
+    await sleep(WINDOW_MS)
     const busy = [...usageBelow(root)].filter(([pid, used]) => used > (before.get(pid) ?? used))
     if (busy.length > 0 || performance.now() > deadline) return busy.map(([pid]) => pid)
   }
@@ -56,7 +56,7 @@ export async function countBusyProcesses(pids: readonly number[]): Promise<numbe
   for (;;) {
     const before = ticks()
     if (before.size === 0) return 0
-    await new Promise((resolve) => setTimeout(resolve, 3 * WINDOW_MS))
+    await sleep(3 * WINDOW_MS)
     const busy = [...ticks()].filter(([pid, used]) => used > (before.get(pid) ?? used))
     if (busy.length === 0 || performance.now() > deadline) return busy.length
   }
@@ -84,20 +84,8 @@ function stateOf(pid: number): { parent: number; used: number } | null {
     const text = readFileSync(`/proc/${pid}/stat`, 'utf8')
     // The process name in parentheses may contain anything, so parse from the last one.
     const fields = text.slice(text.lastIndexOf(')') + 2).split(' ')
-    return {
-      parent: Number(fields[1]),
-      used: Number(fields[11]) + Number(fields[12]),
-    }
+    return { parent: Number(fields[1]), used: Number(fields[11]) + Number(fields[12]) }
   } catch {
     return null
   }
-}
-
-/** Counts the nodes that currently accept the token. */
-export async function countNodesAcceptingToken(
-  clients: readonly ControlClient[],
-  token: string,
-): Promise<number> {
-  const verdicts = await Promise.all(clients.map((client) => client.verifyConsent({ token })))
-  return verdicts.filter(({ valid }) => valid).length
 }

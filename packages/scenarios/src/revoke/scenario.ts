@@ -1,15 +1,10 @@
 import { randomBytes } from 'node:crypto'
 import { loadavg } from 'node:os'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { AskeeError } from '@askee/core'
 import type { ExecutorPolicy } from '@askee/sandbox'
 import type { FleetAgent, FleetLauncher } from '../launcher.ts'
-import {
-  countBusyProcesses,
-  countNodesAcceptingToken,
-  findFilesContaining,
-  listBusyProcesses,
-  listDataFiles,
-} from './probes.ts'
+import { countBusyProcesses, findFilesContaining, listBusyProcesses, listDataFiles } from './probes.ts'
 import {
   createInterruptedError,
   judgeRevocations,
@@ -58,16 +53,11 @@ export async function simulateRevocations(
   const rounds: RevocationRound[] = []
   try {
     printNote(`starting ${options.nodes + 1} agents`)
-    const { seed, executor } = options
-    const requester = await fleet.launch({ name: 'requester', bootstrap: [], faults: [], seed, executor })
+    const plan = { bootstrap: [], faults: [], seed: options.seed, executor: options.executor }
+    const requester = await fleet.launch({ ...plan, name: 'requester' })
+    const names = Array.from({ length: options.nodes }, (_, i) => `worker-${i + 1}`)
     const workers = await fleet.launchAll(
-      Array.from({ length: options.nodes }, (_, i) => ({
-        name: `worker-${i + 1}`,
-        bootstrap: requester.addresses,
-        faults: [],
-        seed,
-        executor,
-      })),
+      names.map((name) => ({ ...plan, name, bootstrap: requester.addresses })),
     )
     printNote('meeting and granting consent')
     await Promise.all(workers.map((worker) => grantTo(worker, requester.node)))
@@ -84,9 +74,8 @@ export async function simulateRevocations(
       const worker = workers[rounds.length % workers.length] as FleetAgent
       const round = await revokeOnce(worker, [requester, ...workers], signal)
       if (round !== null) rounds.push(round)
-      else if (++idle > MAX_IDLE) {
+      else if (++idle > MAX_IDLE)
         throw new AskeeError('simulate/revoke', `${idle} times a task ended before it was revoked`)
-      }
       await grantTo(worker, requester.node)
       if (performance.now() - printedAt >= PROGRESS_MS) {
         printedAt = performance.now()
@@ -142,8 +131,7 @@ async function revokeOnce(
   const { client, directory, pid } = worker
   const consent = await runningConsent(worker, signal)
   const token = await client.consentToken(consent)
-  const clients = nodes.map((node) => node.client)
-  const acceptedBefore = await countNodesAcceptingToken(clients, token)
+  const acceptedBefore = await countNodesAcceptingToken(nodes, token)
   const processes = await listBusyProcesses(pid)
   const filesBefore = listDataFiles(directory).length
 
@@ -151,7 +139,8 @@ async function revokeOnce(
   const { killMs, eraseMs } = await client.revoke(consent, 'a simulation')
   const filesAfter = listDataFiles(directory).length
   // Polling starts only now, because it would slow the kill that is being timed.
-  const meshMs = await refusedByAll(clients, token, begun, signal)
+  await untilRefusedByAll(nodes, token, signal)
+  const meshMs = performance.now() - begun
   const traces = findFilesContaining(directory, MARK).length
   const processesAfter = processes === null ? null : await countBusyProcesses(processes)
   const history = await client.consentHistory(consent)
@@ -173,57 +162,44 @@ async function revokeOnce(
 
 /** Waits until a task is running, and returns its consent. */
 async function runningConsent({ client, name }: FleetAgent, signal: AbortSignal): Promise<string> {
-  return poll(
-    () => `${name} runs a task`,
-    signal,
-    async () => {
-      const [live] = (await client.consents()).filter((consent) => consent.live)
-      const { worker } = await client.status()
-      const isRunning = worker.leases.some(
-        ({ state, consent }) => state === 'running' && live?.tokens.includes(consent),
-      )
-      return isRunning ? live?.id : undefined
-    },
-  )
+  const what = () => `${name} runs a task`
+  return poll(what, signal, async () => {
+    const live = (await client.consents()).find((consent) => consent.live)
+    const { leases } = (await client.status()).worker
+    const isRunning = leases.some(
+      ({ state, consent }) => state === 'running' && live?.tokens.includes(consent),
+    )
+    return isRunning ? live?.id : undefined
+  })
 }
 
-async function refusedByAll(
-  clients: Parameters<typeof countNodesAcceptingToken>[0],
-  token: string,
-  begun: number,
-  signal: AbortSignal,
-): Promise<number> {
-  let left = clients.length
-  const what = () => `every node refuses the token (${left} of ${clients.length} still take it)`
+async function countNodesAcceptingToken(nodes: readonly FleetAgent[], token: string): Promise<number> {
+  const verdicts = await Promise.all(nodes.map(({ client }) => client.verifyConsent({ token })))
+  return verdicts.filter(({ valid }) => valid).length
+}
+
+async function untilRefusedByAll(nodes: readonly FleetAgent[], token: string, signal: AbortSignal) {
+  let left = nodes.length
+  const what = () => `every node refuses the token (${left} of ${nodes.length} still take it)`
   await poll(what, signal, async () => {
-    left = await countNodesAcceptingToken(clients, token)
+    left = await countNodesAcceptingToken(nodes, token)
     return left === 0 ? true : undefined
   })
-  return performance.now() - begun
 }
 
-async function poll<T>(
-  what: () => string,
-  signal: AbortSignal,
-  probe: () => Promise<T | undefined>,
-): Promise<T> {
+async function poll<T>(what: () => string, signal: AbortSignal, probe: () => Promise<T | undefined>) {
   const deadline = performance.now() + TIMEOUT_MS
   for (;;) {
     signal.throwIfAborted()
     const seen = await probe()
     if (seen !== undefined) return seen
-    if (performance.now() > deadline) {
+    if (performance.now() > deadline)
       throw new AskeeError('simulate/revoke', `${what()}: not within ${TIMEOUT_MS / 1000} s`)
-    }
-    await new Promise((resolve) => setTimeout(resolve, POLL_MS))
+    await sleep(POLL_MS)
   }
 }
 
-async function countLosses(
-  requester: FleetAgent,
-  losses: Record<string, number>,
-  signal: AbortSignal,
-): Promise<void> {
+async function countLosses(requester: FleetAgent, losses: Record<string, number>, signal: AbortSignal) {
   try {
     for await (const event of requester.client.events(signal)) {
       const { reason } = event as { reason?: unknown }

@@ -7,16 +7,10 @@ export interface FaultConfig {
   readonly seed: number
 }
 
-/**
- * Picks the fault to inject into the task with this input. The choice is deterministic, so that the node's faulty executor and
- * its faulty mesh pick the same fault.
- */
-export function faultForInput(config: FaultConfig, input: Digest): FaultKind {
-  const draw = Number.parseInt(
-    domainHash('askee/simulate/fault', utf8(`${config.seed}`), utf8(input)).slice(0, 8),
-    16,
-  )
-  return config.kinds[draw % config.kinds.length] as FaultKind
+/** Picks the fault for the task with this input. It is deterministic, so that the faulty executor and mesh pick the same one. */
+export function faultForInput({ kinds, seed }: FaultConfig, input: Digest): FaultKind {
+  const hash = domainHash('askee/simulate/fault', utf8(`${seed}`), utf8(input))
+  return kinds[Number.parseInt(hash.slice(0, 8), 16) % kinds.length] as FaultKind
 }
 
 /** 32 bytes of fake output. */

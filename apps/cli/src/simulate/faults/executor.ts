@@ -1,7 +1,9 @@
+import { mkdir, readdir, rm, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { type Digest, digestOf, type Fuel, type NodeId } from '@askee/core'
 import type { ExecutionOutcome, ExecutionRequest, Executor, RunningTaskHandle } from '@askee/sandbox'
-import { type FaultKind, isNextResultALie, SLOW_NODE_DELAY } from '@askee/simulator/faults'
-import type { CoalitionAssignments } from './coalition.ts'
+import { isNextResultALie, SLOW_NODE_DELAY } from '@askee/simulator/faults'
 import { createFakeOutput, type FaultConfig, faultForInput } from './draw.ts'
 import type { ResultStealer } from './mesh.ts'
 
@@ -28,6 +30,7 @@ const CLAIMED_FUEL = 1_000_000n
  * - coalition: is honest until trusted, lies only when its members hold every replica, and then takes a new identity
  * - silent: accepts the task and never responds
  * - slow: is honest but late
+ * @param coalition the folder in which members share their assignments, and the number of replicas of each task
  */
 export function createFaultyExecutor(
   honest: Executor,
@@ -35,28 +38,20 @@ export function createFaultyExecutor(
   self: () => NodeId,
   stolen: ResultStealer,
   restartWithNewIdentity: () => void,
-  assignments?: CoalitionAssignments,
+  coalition?: { readonly directory: string; readonly replicas: number },
 ): Executor {
   let answers = 0
-  /** Computes the correct result, but falsifies its output once the node has switched from being honest to lying. */
-  const honestUntilTrusted = async (
-    kind: FaultKind,
-    request: ExecutionRequest,
-    salt: string,
-  ): Promise<RunningTaskHandle> => {
-    const execution = await honest.execute(request)
-    if (!isNextResultALie(kind, answers++)) return execution
-    return withOutcome(execution, (outcome) => falsified(outcome, salt, digestOf(request.input)))
-  }
   let isExposed = false
   const conspire = async (request: ExecutionRequest, input: Digest): Promise<RunningTaskHandle> => {
-    if (assignments === undefined || !isNextResultALie('conspirator', answers++))
-      return honest.execute(request)
-    await assignments.record(input, self(), true)
+    if (coalition === undefined || !isNextResultALie('conspirator', answers++)) return honest.execute(request)
+    // The folder has a file for each member that currently holds the task.
+    const holders = join(coalition.directory, input)
+    await mkdir(holders, { recursive: true })
+    await writeFile(join(holders, self()), '')
     return withOutcome(await honest.execute(request), async (outcome) => {
-      await new Promise((resolve) => setTimeout(resolve, CONFER_MS))
-      if (!(await assignments.holdsAll(input))) {
-        await assignments.record(input, self(), false)
+      await sleep(CONFER_MS)
+      if ((await readdir(holders)).length < coalition.replicas) {
+        await rm(join(holders, self()), { force: true })
         return outcome
       }
       if (!isExposed) setTimeout(restartWithNewIdentity, IDENTITY_LIFETIME_MS)
@@ -68,42 +63,43 @@ export function createFaultyExecutor(
     start: (signal) => honest.start(signal),
     stop: () => honest.stop(),
     describe: () => honest.describe(),
-    execute(request: ExecutionRequest): Promise<RunningTaskHandle> {
+    async execute(request) {
       const input = digestOf(request.input)
       const kind = faultForInput(config, input)
+      const invent = (salt: string): ExecutionOutcome => claimed(createFakeOutput(salt, input))
       switch (kind) {
         case 'liar':
-          return Promise.resolve(fakeExecution(claimed(createFakeOutput(`liar ${self()}`, input))))
+          return fakeExecution(invent(`liar ${self()}`))
         case 'colluder':
-          return Promise.resolve(fakeExecution(claimed(createFakeOutput(`colluders ${config.seed}`, input))))
+          return fakeExecution(invent(`colluders ${config.seed}`))
         case 'copier':
-          return Promise.resolve(
-            fakeExecution(
-              stolen
-                .steal(input)
-                .then((answer) => claimed(answer ?? createFakeOutput(`copier ${self()}`, input))),
-            ),
+          return fakeExecution(
+            stolen.steal(input).then((output) => (output ? claimed(output) : invent(`copier ${self()}`))),
           )
         case 'crasher':
-          if (Number.parseInt(input.slice(-2), 16) % 2 === 0) {
+          if (Number.parseInt(input.slice(-2), 16) % 2 === 0)
             setTimeout(() => process.kill(process.pid, 'SIGKILL'), CRASH_AFTER_MS)
-          }
           return honest.execute(request)
         case 'silent':
-          return Promise.resolve(fakeExecution(new Promise(() => {})))
+          return fakeExecution(new Promise(() => {}))
         case 'slow':
-          return honest.execute(request).then((execution) => withOutcome(execution, late))
+          return withOutcome(await honest.execute(request), (outcome) =>
+            outcome.kind === 'killed' ? outcome : sleep(SLOW_NODE_DELAY, outcome),
+          )
         case 'turncoat':
         case 'sneak':
         case 'oscillator':
-          return honestUntilTrusted(kind, request, self())
-        case 'conspirator':
-          return honestUntilTrusted(kind, request, `conspirators ${config.seed}`)
+        case 'conspirator': {
+          const salt = kind === 'conspirator' ? `conspirators ${config.seed}` : self()
+          const execution = await honest.execute(request)
+          if (!isNextResultALie(kind, answers++)) return execution
+          return withOutcome(execution, (outcome) => falsified(outcome, salt, input))
+        }
         case 'coalition':
           return conspire(request, input)
         case 'returner':
           if (answers++ === 0) setTimeout(restartWithNewIdentity, IDENTITY_LIFETIME_MS)
-          return Promise.resolve(fakeExecution(claimed(createFakeOutput(`returner ${self()}`, input))))
+          return fakeExecution(invent(`returner ${self()}`))
       }
     },
   }
@@ -113,28 +109,19 @@ function claimed(output: Uint8Array): ExecutionOutcome {
   return { kind: 'completed', result: { output, trap: null, fuel: CLAIMED_FUEL as Fuel } }
 }
 
-/** A fake execution that runs nothing. */
 function fakeExecution(answer: ExecutionOutcome | Promise<ExecutionOutcome>): RunningTaskHandle {
-  let kill = (_reason: string): void => {}
-  const killed = new Promise<ExecutionOutcome>((resolve) => {
-    kill = (reason) => resolve({ kind: 'killed', reason })
-  })
+  const killed = Promise.withResolvers<ExecutionOutcome>()
   return {
-    outcome: Promise.race([killed, answer]),
+    outcome: Promise.race([killed.promise, answer]),
     freeze: async () => {},
     thaw: async () => {},
-    kill: async (reason) => kill(reason),
+    kill: async (reason) => killed.resolve({ kind: 'killed', reason }),
     checkpoint: async () => {},
     usage: async () => ({ cpuTime: 0, wallTime: 0, frozenTime: 0, peakMemoryBytes: 0 }),
   }
 }
 
-async function late(outcome: ExecutionOutcome): Promise<ExecutionOutcome> {
-  if (outcome.kind !== 'killed') await new Promise((resolve) => setTimeout(resolve, SLOW_NODE_DELAY))
-  return outcome
-}
-
-async function falsified(outcome: ExecutionOutcome, salt: string, input: Digest): Promise<ExecutionOutcome> {
+function falsified(outcome: ExecutionOutcome, salt: string, input: Digest): ExecutionOutcome {
   if (outcome.kind !== 'completed') return outcome
   return { ...outcome, result: { ...outcome.result, output: createFakeOutput(salt, input) } }
 }
@@ -142,7 +129,7 @@ async function falsified(outcome: ExecutionOutcome, salt: string, input: Digest)
 /** Wraps an honest execution to alter its outcome. */
 function withOutcome(
   execution: RunningTaskHandle,
-  change: (outcome: ExecutionOutcome) => Promise<ExecutionOutcome>,
+  change: (outcome: ExecutionOutcome) => ExecutionOutcome | Promise<ExecutionOutcome>,
 ): RunningTaskHandle {
   return {
     outcome: execution.outcome.then(change),

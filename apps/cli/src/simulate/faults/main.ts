@@ -17,7 +17,6 @@ import {
   createIntegerParser,
 } from '../../commands/options.ts'
 import { printJson } from '../../terminal/output.ts'
-import { CoalitionAssignments } from './coalition.ts'
 import type { FaultConfig } from './draw.ts'
 import { createFaultyExecutor } from './executor.ts'
 import { createFaultyMesh, type ResultStealer } from './mesh.ts'
@@ -41,7 +40,8 @@ const options = new Command()
 
 const config: FaultConfig = { kinds: options.faults, seed: options.seed }
 let self = '' as NodeId
-let stolen: ResultStealer = { steal: async () => undefined }
+const stolen: ResultStealer = { steal: async () => undefined }
+const coalition = { directory: join(options.data, '..', 'coalition'), replicas: options.replicas }
 
 const agent = await startAgent(
   {
@@ -58,18 +58,11 @@ const agent = await startAgent(
     workerMesh(mesh) {
       self = mesh.self
       const faulty = createFaultyMesh(mesh, config)
-      stolen = faulty.stolen
+      stolen.steal = faulty.steal
       return faulty.mesh
     },
     executor: (executor) =>
-      createFaultyExecutor(
-        executor,
-        config,
-        () => self,
-        { steal: (input) => stolen.steal(input) },
-        restartWithNewIdentity,
-        new CoalitionAssignments(join(options.data, '..', 'coalition'), options.replicas),
-      ),
+      createFaultyExecutor(executor, config, () => self, stolen, restartWithNewIdentity, coalition),
   },
 )
 /** Deletes the agent's data and kills it, so that it restarts with a new identity. */

@@ -1,8 +1,6 @@
 import {
-  type AssignmentMessage,
   assignmentMessageSchema,
   assignmentResponseSchema,
-  type Heartbeat,
   heartbeatSchema,
   revealResponseSchema,
 } from '@askee/compute/protocol/messages'
@@ -19,12 +17,6 @@ export interface ResultStealer {
   steal(input: Digest): Promise<Uint8Array | undefined>
 }
 
-interface Seen {
-  readonly input: Digest
-  readonly campaign: Digest
-  readonly lease: LeaseId
-}
-
 /**
  * Wraps the mesh of a faulty worker to inject two faults. With `silent`, the worker omits a task's lease from its heartbeats.
  * With `copier`, the worker poses as the requester and asks other workers to reveal their results.
@@ -32,15 +24,8 @@ interface Seen {
  * Lease IDs are random, so the copier can only ask with the IDs of its own leases. A worker also refuses a peer that knows the
  * right ID; packages/compute/test/protocol-handlers.test.ts tests that.
  */
-export function createFaultyMesh(mesh: Mesh, config: FaultConfig): { mesh: Mesh; stolen: ResultStealer } {
-  const seen = new Map<LeaseId, Seen>()
-
-  const note = (assign: AssignmentMessage, accepted: readonly LeaseId[]): void => {
-    for (const lease of assign.leases) {
-      if (!accepted.includes(lease.lease)) continue
-      seen.set(lease.lease, { input: lease.input, campaign: digestOf(assign.manifest), lease: lease.lease })
-    }
-  }
+export function createFaultyMesh(mesh: Mesh, config: FaultConfig): ResultStealer & { mesh: Mesh } {
+  const seen = new Map<LeaseId, { readonly input: Digest; readonly campaign: Digest }>()
 
   const isSilent = (lease: LeaseId): boolean => {
     const known = seen.get(lease)
@@ -51,22 +36,27 @@ export function createFaultyMesh(mesh: Mesh, config: FaultConfig): { mesh: Mesh;
     request: (to, protocol, body, options) => {
       if (protocol !== COMPUTE_PROTOCOL_IDS.heartbeat) return mesh.request(to, protocol, body, options)
       const message = decode(body, heartbeatSchema, MAX_BYTES)
-      return mesh.request(to, protocol, encode(withoutSilent(message, isSilent)), options)
+      const campaigns = message.campaigns.map((entry) => ({
+        ...entry,
+        leases: entry.leases.filter((lease) => !isSilent(lease)),
+      }))
+      return mesh.request(to, protocol, encode({ ...message, campaigns }), options)
     },
     handle: (protocol, limits, handler) =>
       mesh.handle(protocol, limits, async (request) => {
         const answer = await handler(request)
         if (protocol === COMPUTE_PROTOCOL_IDS.assign) {
           const { accepted } = decode(answer, assignmentResponseSchema, MAX_BYTES)
-          note(decode(request.body, assignmentMessageSchema, MAX_BYTES), accepted)
+          const { leases, manifest } = decode(request.body, assignmentMessageSchema, MAX_BYTES)
+          for (const { lease, input } of leases)
+            if (accepted.includes(lease)) seen.set(lease, { input, campaign: digestOf(manifest) })
         }
         return answer
       }),
   })
 
   const steal = async (input: Digest): Promise<Uint8Array | undefined> => {
-    const own = [...seen.values()].filter((lease) => lease.input === input)
-    for (const { campaign, lease } of own) {
+    for (const [lease, { campaign }] of [...seen].filter(([, known]) => known.input === input)) {
       const question = encode({ v: 1, campaign, leases: [lease] })
       for (const peer of mesh.peers()) {
         const answer = await mesh
@@ -79,15 +69,5 @@ export function createFaultyMesh(mesh: Mesh, config: FaultConfig): { mesh: Mesh;
     }
     return undefined
   }
-  return { mesh: wrapped, stolen: { steal } }
-}
-
-function withoutSilent(message: Heartbeat, isSilent: (lease: LeaseId) => boolean): Heartbeat {
-  return {
-    ...message,
-    campaigns: message.campaigns.map((entry) => ({
-      ...entry,
-      leases: entry.leases.filter((lease) => !isSilent(lease)),
-    })),
-  }
+  return { mesh: wrapped, steal }
 }

@@ -22,16 +22,8 @@ export function parseVirtualMeshOptions(given: {
   referee?: boolean
   refereeBudget?: number
 }): MeshInit {
-  const {
-    nodes,
-    hours,
-    seed,
-    assurance,
-    f = 1,
-    faults = DEFAULT_FAULTS,
-    referee = true,
-    refereeBudget,
-  } = given
+  const { nodes, hours, seed, assurance, refereeBudget } = given
+  const { f = 1, faults = DEFAULT_FAULTS, referee = true } = given
   if (2 * f + 1 > nodes) throw usageError(`f = ${f} needs at least ${2 * f + 1} nodes; --nodes is ${nodes}`)
   if (faults.includes('returner'))
     throw usageError(

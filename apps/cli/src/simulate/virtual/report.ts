@@ -3,7 +3,6 @@ import { formatTable } from '../../terminal/table.ts'
 import { formatTrafficLine } from '../traffic.ts'
 import type { VirtualReport } from './run.ts'
 
-/** Formats the report of a virtual simulation for the terminal. */
 export function formatVirtualReport(report: VirtualReport): string {
   const {
     nodes,
@@ -15,29 +14,17 @@ export function formatVirtualReport(report: VirtualReport): string {
     revocationKnown: known,
     revocationSpread: spread,
   } = report
-  const columns = [
-    '',
-    'accepted',
-    'wrong',
-    'replicas',
-    'of them lost',
-    'in the last quarter',
-    'liars found',
-  ].map((title, i) => ({
-    title,
-    align: i === 0 ? ('left' as const) : ('right' as const),
-  }))
-  const row = [
-    '✓',
-    `${report.accepted}/${report.tasks}`,
-    `${report.wrongAccepted}`,
-    `${report.replicasPerTask}`,
-    `${report.lostPerTask}`,
-    `${report.replicasAtEnd}`,
-    `${report.liarsFound}/${report.liars}`,
-  ]
+  const cells = {
+    accepted: `${report.accepted}/${report.tasks}`,
+    wrong: report.wrongAccepted,
+    replicas: report.replicasPerTask,
+    'of them lost': report.lostPerTask,
+    'in the last quarter': report.replicasAtEnd,
+    'liars found': `${report.liarsFound}/${report.liars}`,
+  }
+  const columns = Object.keys(cells).map((title) => ({ title, align: 'right' }) as const)
   return [
-    formatTable(columns, [row]),
+    formatTable([{ title: '', align: 'left' }, ...columns], [['✓', ...Object.values(cells).map(String)]]),
     '',
     `${formatCount(nodes, 'virtual node')}, ${faulty} faulty, f = ${f}, ${assurance}${report.referee === false ? ' without a referee' : ''}, seed ${seed}, ${hours} h`,
     `${formatCount(report.revocations, 'consent')} revoked; the requester knew after ${known.p50} ms in the median, 99 % after ${known.p99} ms`,
