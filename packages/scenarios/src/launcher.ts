@@ -31,7 +31,7 @@ export interface Fleet {
 
 /** The port through which scenarios start real agents. The command line implements it. */
 export interface FleetLauncher {
-  /** The purpose named in the consents that `grantSimulationConsent` gives. */
+  /** The purpose named in the consents that `grantTo` gives. */
   readonly purpose: string
   /** The script that runs `foreground/main.ts`. */
   readonly foreground: string

@@ -42,7 +42,7 @@ export interface SlowdownRow extends Slowdown {
 export interface ConditionReport {
   readonly condition: Exclude<InterferenceCondition, 'alone'>
   readonly verdict: InterferenceVerdict
-  /** The mean CPU percentages of {@link ConditionSample}. */
+  /** The mean CPU percentages of the samples; null if unknown. */
   readonly own: number | null
   readonly others: number | null
   readonly rows: readonly SlowdownRow[]

@@ -60,31 +60,20 @@ export interface ConditionSample {
   readonly others: number | null
 }
 
-/**
- * The processes of the benchmark: a simulated user and three real agents. The agents are a requester, an idle agent and a
- * volunteer that runs one task on each CPU.
- */
+type Agents = Readonly<Record<'idle' | 'requester' | 'volunteer', FleetAgent>>
+
+/** The benchmark's processes: a simulated user, a requester, an idle agent and a volunteer that runs one task on each CPU. */
 export class InterferenceTestbed {
   readonly #fleet: Fleet
   readonly #user: SimulatedUser
-  readonly #idle: FleetAgent
-  readonly #volunteer: FleetAgent
-  readonly #requester: FleetAgent
-
+  readonly #agents: Agents
   /** The name of the volunteer's executor. */
   readonly executor: string
 
-  private constructor(
-    fleet: Fleet,
-    user: SimulatedUser,
-    agents: { idle: FleetAgent; requester: FleetAgent; volunteer: FleetAgent },
-    executor: string,
-  ) {
+  private constructor(fleet: Fleet, user: SimulatedUser, agents: Agents, executor: string) {
     this.#fleet = fleet
     this.#user = user
-    this.#idle = agents.idle
-    this.#requester = agents.requester
-    this.#volunteer = agents.volunteer
+    this.#agents = agents
     this.executor = executor
   }
 
@@ -131,9 +120,9 @@ export class InterferenceTestbed {
     try {
       await sleep(SETTLE, undefined, { signal })
       // A real requester runs on another machine, so it must not use CPU time here.
-      process.kill(this.#requester.pid, 'SIGSTOP')
+      process.kill(this.#agents.requester.pid, 'SIGSTOP')
       const readTicks = (): readonly CpuTicks[] =>
-        [this.#volunteer.pid, this.#user.pid].map(readCpuTicks).filter((ticks) => ticks !== null)
+        [this.#agents.volunteer.pid, this.#user.pid].map(readCpuTicks).filter((ticks) => ticks !== null)
       const before = readTicks()
       const each = span / FOREGROUND_WORKLOADS.length
       const times =
@@ -165,12 +154,12 @@ export class InterferenceTestbed {
       case 'alone-again':
         return async () => undefined
       case 'idle':
-        process.kill(this.#idle.pid, 'SIGCONT')
-        return async () => void process.kill(this.#idle.pid, 'SIGSTOP')
+        process.kill(this.#agents.idle.pid, 'SIGCONT')
+        return async () => void process.kill(this.#agents.idle.pid, 'SIGSTOP')
       case 'frozen': {
         this.#wake()
         this.#user.touch()
-        await this.#volunteer.client.setRules({ text: DEFAULTS })
+        await this.#agents.volunteer.client.setRules({ text: DEFAULTS })
         const touches = setInterval(() => this.#user.touch(), INPUT_INTERVAL)
         return () => {
           clearInterval(touches)
@@ -210,23 +199,23 @@ export class InterferenceTestbed {
   }
 
   #wake(): void {
-    for (const { pid } of [this.#volunteer, this.#requester]) process.kill(pid, 'SIGCONT')
+    for (const { pid } of [this.#agents.volunteer, this.#agents.requester]) process.kill(pid, 'SIGCONT')
   }
 
   async #compute(text: string, signal: AbortSignal): Promise<void> {
-    await this.#volunteer.client.setRules({ text })
+    await this.#agents.volunteer.client.setRules({ text })
     await this.#untilComputing(RESUME_TIMEOUT, signal)
   }
 
   async #rest(): Promise<void> {
-    await this.#volunteer.client.setRules({ text: FREEZE_RULES })
-    for (const { pid } of [this.#volunteer, this.#requester]) process.kill(pid, 'SIGSTOP')
+    await this.#agents.volunteer.client.setRules({ text: FREEZE_RULES })
+    for (const { pid } of [this.#agents.volunteer, this.#agents.requester]) process.kill(pid, 'SIGSTOP')
   }
 
   async #untilComputing(timeout: Milliseconds, signal: AbortSignal): Promise<void> {
     const deadline = performance.now() + timeout
     while (performance.now() < deadline) {
-      const { state, running } = await this.#volunteer.client.state()
+      const { state, running } = await this.#agents.volunteer.client.state()
       if (state === 'working' && running.length >= availableParallelism()) return
       await sleep(POLL, undefined, { signal })
     }

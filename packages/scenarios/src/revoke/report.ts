@@ -47,10 +47,7 @@ export interface RevocationReport {
   /** The number of leases that the requester gave up and reassigned, for each reason. */
   readonly lostLeases: Readonly<Record<string, number>>
   readonly accused: number
-  /**
-   * The lowest counts measured just before a revocation. Counts above zero show that the checks can detect files, processes and
-   * nodes that accept the token.
-   */
+  /** The lowest counts just before a revocation. Counts above zero show that the checks can detect what they search for. */
   readonly control: {
     readonly files: number
     readonly processes: number | null
@@ -135,7 +132,7 @@ export function createInterruptedError(rounds: readonly RevocationRound[], asked
 
 /** Nearest-rank quantiles: the 99th percentile of 50 values is the largest. */
 export function quantiles(values: readonly number[]): Quantiles {
-  const sorted = [...values].sort((a, b) => a - b)
+  const sorted = values.toSorted((a, b) => a - b)
   const at = (share: number): number =>
     round1(sorted[Math.max(0, Math.ceil(share * sorted.length) - 1)] ?? Number.NaN)
   return { p50: at(0.5), p99: at(0.99), max: at(1) }
