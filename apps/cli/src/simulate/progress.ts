@@ -20,19 +20,16 @@ export class SimulationProgress {
   readonly #begun = performance.now()
   readonly #fancy = supportsAnsi(process.stderr)
   #phase = ''
-  #hasResult = false
   #drawn = 0
   #assigned = 0
   #accused = 0
   #lost = 0
   readonly #timer: NodeJS.Timeout
-
   readonly #accepted = new Set<unknown>()
 
   constructor(workloads: readonly string[]) {
     for (const name of workloads) this.#rows.set(name, { planned: 0, accepted: 0, undecided: 0, mark: ' ' })
-    this.#timer = setInterval(() => this.#draw(), this.#fancy ? REDRAW_MS : LINE_EVERY_MS)
-    this.#timer.unref()
+    this.#timer = setInterval(() => this.#draw(), this.#fancy ? REDRAW_MS : LINE_EVERY_MS).unref()
   }
 
   phase(text: string): void {
@@ -60,8 +57,7 @@ export class SimulationProgress {
       this.#accepted.add(event.task)
       row.accepted++
       // Show the first result at once, because a new user is waiting for it.
-      if (!this.#hasResult) this.#draw()
-      this.#hasResult = true
+      if (this.#accepted.size === 1) this.#draw()
     }
     if (event.type === 'undecidable' && row !== undefined) row.undecided++
     if (event.type === 'assigned') this.#assigned++

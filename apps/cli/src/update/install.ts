@@ -16,6 +16,11 @@ const POLL_INTERVAL_MS = 500
 /** How long to wait for the agent to restart. This includes the new version's trial run of up to five minutes. */
 const RESTART_TIMEOUT_MS = 600_000
 
+interface UpdatedAgent {
+  readonly client: ControlClient
+  readonly data: string
+}
+
 /** Whether root runs this command on another user's data. That user's agent may not replace the installed program. */
 export function isRootUpdatingOtherUser(data: string): boolean {
   return process.geteuid?.() === 0 && existsSync(data) && statSync(data).uid !== 0
@@ -40,7 +45,7 @@ export function canInstallUpdate({ kind, command }: AskeeInstallation, data: str
 export async function installVerifiedUpdate(
   { command }: AskeeInstallation,
   next: { readonly file: string; readonly version: string },
-  agent: { readonly client: ControlClient; readonly data: string; readonly deviceKey: string },
+  agent: UpdatedAgent & { readonly deviceKey: string },
 ): Promise<void> {
   const folders = resolveVersionFolders(command)
   // An update started from the dashboard inherits the agent's private umask, but all users must be able to run the program.
@@ -55,7 +60,8 @@ export async function installVerifiedUpdate(
     updateFailureReportFile.forget(agent.data)
     await agent.client.restart()
   } catch (error) {
-    if (errorCode(error) === 'client/unreachable') return await withoutAgent(folders, agent)
+    if (errorCode(error) === 'client/unreachable')
+      return await withoutAgent(folders, agent.data, agent.deviceKey)
     rmSync(folders.next, { recursive: true, force: true })
     throw errorCode(error) === 'control/not-found' ? olderAgent() : error
   }
@@ -76,7 +82,7 @@ export async function installVerifiedUpdate(
  */
 export async function restartOutdatedAgent(
   { command }: AskeeInstallation,
-  agent: { readonly client: ControlClient; readonly data: string },
+  agent: UpdatedAgent,
   version: string,
 ): Promise<boolean> {
   const { compareVersions } = await import('@askee/updates')
@@ -104,10 +110,7 @@ function olderAgent(): AskeeError {
   )
 }
 
-async function withoutAgent(
-  folders: VersionFolders,
-  { data, deviceKey }: { readonly data: string; readonly deviceKey: string },
-): Promise<void> {
+async function withoutAgent(folders: VersionFolders, data: string, deviceKey: string): Promise<void> {
   const { lockDirectory } = await import('@askee/store')
   // Without a device key file, only the user can unlock the data, so the trial run is skipped.
   if (!existsSync(deviceKey)) return await activateNextVersion(folders, data, null)
@@ -119,10 +122,7 @@ async function withoutAgent(
   }
 }
 
-async function waitForRestart(
-  { client, data }: { readonly client: ControlClient; readonly data: string },
-  version: string,
-): Promise<void> {
+async function waitForRestart({ client, data }: UpdatedAgent, version: string): Promise<void> {
   let lastResponse = systemClock.monotonic()
   let reportedTasks = 0
   while (systemClock.monotonic() - lastResponse < RESTART_TIMEOUT_MS) {
