@@ -5,7 +5,7 @@ import {
   isLearningBaseline,
   isUnusuallySilent,
 } from '../src/monitor/index.ts'
-import { riskTierForScore } from '../src/monitor/tiers.ts'
+import { riskTierForScore } from '../src/monitor/profile.ts'
 import { DAY, generateEvents, MINUTE, SHOP_TRAFFIC, START_TIME } from './events.ts'
 
 function monitorOf(events: ReturnType<typeof generateEvents>, init = {}) {

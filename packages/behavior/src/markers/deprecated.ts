@@ -4,7 +4,7 @@ export type { MessageStyle as Style } from './style.ts'
 /** @deprecated Use {@link MESSAGE_SECTION_COUNT}. */
 export { MESSAGE_SECTION_COUNT as SECTIONS } from './style.ts'
 /** @deprecated Use {@link MarkerTraits}. */
-export type { MarkerTraits as Manner } from './traits.ts'
+export type { MarkerTraits as Manner } from './style.ts'
 /** @deprecated Use {@link encodeMessageSections}. */
 export { encodeMessageSections as writeSections } from './sections.ts'
 /** @deprecated Use {@link decodeMessageSections}. */

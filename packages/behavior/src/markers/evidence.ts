@@ -2,10 +2,7 @@ import { type MarkerMode, type MessageStyle, PADDING_LENGTHS, SECTION_PERMUTATIO
 
 /** How well a message's markers match those expected of its claimed sender. */
 export interface MarkerVerificationResult {
-  /**
-   * The score, from 0 (no marker matches) to 1 (all match). The order of the message's sections makes up half of the score,
-   * and the other markers make up the other half.
-   */
+  /** From 0 (no marker matches) to 1 (all match). The order of the sections makes up one half, the other markers the rest. */
   readonly score: number
   /** Log-likelihood ratio, in nats, that an impostor wrote the message. Negative values favor the real partner. */
   readonly evidence: number
@@ -54,23 +51,9 @@ function logRatio(isRight: boolean, guessed: number): number {
 }
 
 /**
- * The intended mean number of messages between two false alarms, for each marker mode. At one message per second, that is one
- * false alarm a year, or one a day in `attacked` mode.
+ * The sum of evidence that raises an alarm (CUSUM, E. S. Page, 1954). A threshold of ln n gives on average one false alarm per n
+ * messages. At one message per second, that is one false alarm a year, or one a day in `attacked` mode.
  */
-const BETWEEN_ALARMS: Readonly<Record<MarkerMode, number>> = {
-  normal: 3.15e7,
-  stealth: 3.15e7,
-  attacked: 86_400,
-}
-
-/**
- * Adds a message's evidence of an impostor to the running sum, which never falls below zero (CUSUM, E. S. Page, 1954). An
- * alarm threshold of ln n gives on average one false alarm per n messages.
- */
-export function updateCumulativeSuspicion(suspicion: number, evidence: number): number {
-  return Math.max(0, suspicion + evidence)
-}
-
 export function alarmThreshold(mode: MarkerMode): number {
-  return Math.log(BETWEEN_ALARMS[mode])
+  return Math.log(mode === 'attacked' ? 86_400 : 3.15e7)
 }

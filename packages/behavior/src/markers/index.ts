@@ -1,5 +1,4 @@
-export * from './deprecated.ts'
 /** Low-level encoding of single messages, for simulating impostors. */
+export * from './deprecated.ts'
 export { decodeMessageSections, encodeMessageSections, type MarkedMessage } from './sections.ts'
-export { MESSAGE_SECTION_COUNT, type MessageStyle } from './style.ts'
-export type { MarkerTraits } from './traits.ts'
+export { type MarkerTraits, MESSAGE_SECTION_COUNT, type MessageStyle } from './style.ts'

@@ -15,10 +15,9 @@ import { z } from 'zod'
 import { createBehaviorMonitor } from '../monitor/monitor.ts'
 import type { AnomalyEpisode, RiskTier } from '../monitor/records.ts'
 import { UNUSUAL_SCORE_THRESHOLD } from './evidence.ts'
-import { createImpostorError, MarkerCodec, type PartnerSuspicion } from './marker-codec.ts'
+import { createMarkerCodec, type MarkerCodecComponents, type PartnerSuspicion } from './marker-codec.ts'
 import {
   type AlarmCause,
-  createPartnerMarkerState,
   discardPairSecret,
   isSilentSinceAlarm,
   type PartnerMarkerState,
@@ -26,7 +25,7 @@ import {
   partnerMarkerStateSchema,
   partnershipPhase,
 } from './partner.ts'
-import { alertDuration, type MarkerTraits } from './traits.ts'
+import type { MarkerTraits } from './style.ts'
 
 /** Maximum number of partners whose state is stored. The partners whose messages were verified longest ago are dropped first. */
 const MAX_PARTNERS = 10_000
@@ -60,10 +59,7 @@ export interface PartnerStatus {
   readonly phase: PartnershipPhase
   readonly since: Timestamp | null
   readonly alarm: { readonly at: Timestamp; readonly cause: AlarmCause } | null
-  /**
-   * The ongoing period in which the partner's message types or rates are unusual, or null if there is none. Such a period
-   * raises no alarm, because workloads vary.
-   */
+  /** The ongoing period of unusual message types or rates, if any. It raises no alarm, because workloads vary. */
   readonly odd: AnomalyEpisode | null
   readonly tier: RiskTier
 }
@@ -86,13 +82,10 @@ export interface MarkerCounters {
 export interface MarkerService extends Startable {
   readonly formOf: EncodingSelector
   partners(): readonly PartnerStatus[]
-  /**
-   * Returns a peer's risk tier. The tier is 3 for an hour after an impostor used the peer's keys, 2 while the peer's message
-   * types or rates are unusual, and otherwise 1.
-   */
+  /** A peer's risk tier: 3 for an hour after an impostor used its keys, 2 while its messages are unusual, otherwise 1. */
   tierOf(peer: NodeId): RiskTier
   /**
-   * Registers a listener that is called for each message from a detected impostor. A stranger cannot trigger the listener,
+   * Registers a listener that is called for each message from a detected impostor. An unknown peer cannot trigger the listener,
    * because sending such a message requires the partner's keys.
    * @returns a function that removes the listener
    */
@@ -110,16 +103,19 @@ export interface MarkerService extends Startable {
 /** Delay between a change and writing it to disk. */
 const WRITE_DELAY: Milliseconds = 30_000
 /**
- * How long a node stays alert after an alarm, before its paranoia trait scales that time. An alert node needs less evidence
- * for further alarms, and renews its keys more often.
+ * How long a node stays alert after an alarm: from half of this to twice this, as its paranoia trait rises. An alert node needs
+ * less evidence for further alarms, and renews its keys more often.
  */
 const ALERT_DURATION: Milliseconds = 3_600_000
 /** Minimum interval between logs of the same alarm. */
 const ALARM_LOG_INTERVAL: Milliseconds = 86_400_000
-
 /** How often partners' buffered messages are evaluated for unusual workloads. */
 const EVALUATION_INTERVAL: Milliseconds = 600_000
 const NEVER = Number.NEGATIVE_INFINITY
+const ALARM_MESSAGES: Readonly<Record<AlarmCause, string>> = {
+  copy: 'two peers use the keys and the behavior of this partner',
+  impostor: 'the peer has the keys of a partner but behaves differently',
+}
 
 export function createMarkerService(
   components: MarkerServiceComponents,
@@ -135,15 +131,12 @@ export function createMarkerService(
   let cancelEvaluation = (): void => undefined
   let cancelWrite: (() => void) | undefined
 
-  /**
-   * Selects the partners to persist. Established partners have priority, because an attacker can create new identities
-   * cheaply.
-   */
+  /** Selects the partners to persist. Established partners have priority, because new identities are cheap for an attacker. */
   const partnersToRetain = (): PartnerMarkerState[] => {
-    const isActive = ({ since }: PartnerMarkerState): number =>
-      Number(partnershipPhase({ since }, clock.now()) === 'active')
+    const isActive = (partner: PartnerMarkerState) =>
+      Number(partnershipPhase(partner, clock.now()) === 'active')
     return [...partners.values()]
-      .filter(isRemembered)
+      .filter(shouldPersist)
       .sort((a, b) => isActive(b) - isActive(a) || b.right - a.right)
       .slice(0, MAX_PARTNERS)
   }
@@ -166,17 +159,17 @@ export function createMarkerService(
     if (lastLogged === undefined || lastLogged.cause !== cause || now - lastLogged.at > ALARM_LOG_INTERVAL) {
       evidence.lastLogged = { at: now, cause }
       counts.alarms++
-      logger.warn({ peer: partner.peer, cause }, createImpostorError(cause).message)
+      logger.warn({ peer: partner.peer, cause }, ALARM_MESSAGES[cause])
     }
     // Record only the first alarm since the genuine partner's last message.
     if (partner.alarm === null || partner.alarm.cause !== cause || partner.right > partner.alarm.at) {
       partner.alarm = { at, cause }
       changed()
     }
-    attackedUntil = now + alertDuration(traits(), ALERT_DURATION)
+    attackedUntil = now + ALERT_DURATION * 2 ** (2 * traits().paranoia - 1)
     evidence.alarmedAt = now
     for (const listener of listeners) listener(partner.peer as NodeId)
-    if (policy === 'enforce') throw createImpostorError(cause)
+    if (policy === 'enforce') throw new AskeeError('session/unusual', ALARM_MESSAGES[cause])
   }
   const tierOf = (peer: string): RiskTier => {
     const alarmedAt = shared.get(peer)?.alarmedAt ?? NEVER
@@ -195,48 +188,47 @@ export function createMarkerService(
     formOf(session) {
       const { peer } = session
       evictPartners()
-      const partner = partners.get(peer) ?? createPartnerMarkerState(peer)
+      const partner = partners.get(peer) ?? {
+        peer,
+        secret: null,
+        since: null,
+        right: 0,
+        alarm: null,
+        tokens: [],
+      }
       const evidence = shared.get(peer) ?? emptyEvidence()
       partners.set(peer, partner)
       shared.set(peer, evidence)
-      return new MarkerCodec(
-        {
-          partner,
-          makesSecret: self < peer,
-          isKnown: () => isKnown(peer),
-          manner: traits,
-          clock,
-          random,
-          shared: evidence,
-          isAttacked: () => clock.monotonic() < attackedUntil,
-          changed,
-          marked() {
-            counts.marked++
-          },
-          verified({ score }, took) {
-            counts.verified++
-            if (score < UNUSUAL_SCORE_THRESHOLD) counts.unusual++
-            counts.seconds += took / 1000
-          },
-          received: (type, failed) => workload.record({ agent: peer, type, at: clock.now(), failed }),
-          alarm: (cause) => alarm(partner, evidence, cause),
+      const codecComponents: MarkerCodecComponents = {
+        partner,
+        makesSecret: self < peer,
+        isKnown: () => isKnown(peer),
+        traits,
+        clock,
+        random,
+        shared: evidence,
+        isAttacked: () => clock.monotonic() < attackedUntil,
+        changed,
+        marked: () => counts.marked++,
+        verified({ score }, took) {
+          counts.verified++
+          if (score < UNUSUAL_SCORE_THRESHOLD) counts.unusual++
+          counts.seconds += took / 1000
         },
-        session,
-      )
+        received: (type, failed) => workload.record({ agent: peer, type, at: clock.now(), failed }),
+        alarm: (cause) => alarm(partner, evidence, cause),
+      }
+      return createMarkerCodec(codecComponents, session)
     },
     partners() {
       workload.judge()
-      const odd = new Map(workload.profiles().map(({ agent, episodes }) => [agent, episodes.at(-1)]))
-      return [...partners.values()].filter(isRemembered).map(({ peer, since, alarm: noticed }) => {
-        const last = odd.get(peer)
-        return {
-          peer: peer as NodeId,
-          phase: partnershipPhase({ since }, clock.now()),
-          since,
-          alarm: noticed,
-          odd: last === undefined || last.isOver ? null : last,
-          tier: tierOf(peer),
-        }
+      const episodes = new Map(workload.profiles().map(({ agent, episodes }) => [agent, episodes.at(-1)]))
+      return [...partners.values()].filter(shouldPersist).map((partner) => {
+        const { peer, since, alarm } = partner
+        const last = episodes.get(peer)
+        const odd = last === undefined || last.isOver ? null : last
+        const phase = partnershipPhase(partner, clock.now())
+        return { peer: peer as NodeId, phase, since, alarm, odd, tier: tierOf(peer) }
       })
     },
     tierOf,
@@ -278,6 +270,6 @@ function emptyEvidence(): PartnerSuspicion {
   return { suspicion: 0, ...since, lastLogged: undefined, expectedTokens: new Map() }
 }
 
-function isRemembered({ secret, alarm }: PartnerMarkerState): boolean {
+function shouldPersist({ secret, alarm }: PartnerMarkerState): boolean {
   return secret !== null || alarm !== null
 }

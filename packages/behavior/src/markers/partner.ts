@@ -2,10 +2,7 @@ import type { Milliseconds, Timestamp } from '@askee/core'
 import { z } from 'zod'
 
 const DAY: Milliseconds = 86_400_000
-/**
- * The grace period after two partners first share a secret. If one of them loses the secret in this period, they exchange a
- * new secret and no alarm is raised.
- */
+/** The grace period after partners first share a secret. If one loses it in this period, they exchange a new one silently. */
 const BASELINE_PERIOD = DAY
 /** If all messages in a partner's name have had wrong markers for this long, their sender is accepted as a new partner. */
 const REPLACEMENT_DELAY: Milliseconds = 7 * DAY
@@ -15,10 +12,7 @@ export const CLONE_DETECTION_TOKEN_BYTES = 8
 const bytes = (length: number): z.ZodType<Uint8Array> =>
   z.instanceof(Uint8Array).refine((value) => value.byteLength === length)
 
-/**
- * Why an alarm was raised. `impostor`: messages in the partner's name have wrong markers. `copy`: two nodes use the partner's
- * secret.
- */
+/** Why an alarm was raised. `impostor`: the partner's messages have wrong markers. `copy`: two nodes use its secret. */
 const causeSchema = z.enum(['impostor', 'copy'])
 export type AlarmCause = z.output<typeof causeSchema>
 
@@ -45,14 +39,7 @@ export type PartnerMarkerState = z.output<typeof partnerMarkerStateSchema>
  */
 export type PartnershipPhase = 'genesis' | 'baseline' | 'active'
 
-export function createPartnerMarkerState(peer: string): PartnerMarkerState {
-  return { peer, secret: null, since: null, right: 0, alarm: null, tokens: [] }
-}
-
-export function partnershipPhase(
-  { since }: Pick<PartnerMarkerState, 'since'>,
-  now: Timestamp,
-): PartnershipPhase {
+export function partnershipPhase({ since }: PartnerMarkerState, now: Timestamp): PartnershipPhase {
   if (since === null) return 'genesis'
   return now - since < BASELINE_PERIOD ? 'baseline' : 'active'
 }
@@ -67,10 +54,7 @@ export function isSilentSinceAlarm({ alarm, right }: PartnerMarkerState): boolea
   return alarm !== null && alarm.cause === 'impostor' && right < alarm.at
 }
 
-/**
- * Whether the suspected impostor may be accepted as the new partner. That is allowed once no correctly marked message has
- * arrived for `REPLACEMENT_DELAY` after the alarm.
- */
+/** Whether to accept the suspected impostor as the partner: no correct marker came for `REPLACEMENT_DELAY` after the alarm. */
 export function mayReplaceSilentPartner(partner: PartnerMarkerState, now: Timestamp): boolean {
   return isSilentSinceAlarm(partner) && now - (partner.alarm?.at ?? now) > REPLACEMENT_DELAY
 }

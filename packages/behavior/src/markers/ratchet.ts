@@ -38,10 +38,7 @@ export class MarkerKeyRatchet {
     this.#window = window
   }
 
-  /**
-   * Returns the secret bytes for message `seq`, or undefined if it is older than the reordering window. Skipping ahead takes
-   * linear time.
-   */
+  /** Returns the bytes for message `seq`, or undefined if it is before the reordering window. Skipping takes linear time. */
   at(seq: number): Uint8Array | undefined {
     const epoch = Math.floor(seq / MESSAGES_PER_KEY)
     while (this.#next <= epoch) this.#advance()

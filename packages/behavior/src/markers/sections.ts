@@ -3,11 +3,11 @@ import type { FrameContent, FrameMetadata } from '@askee/keys'
 import {
   MARKER_MODES,
   type MarkerMode,
+  type MarkerTraits,
   MESSAGE_SECTION_COUNT,
   type MessageStyle,
   PADDING_LENGTHS,
 } from './style.ts'
-import { type MarkerTraits, timestampGranularity, timestampOffset } from './traits.ts'
 
 /**
  * A message with markers. It is encoded as eight sections in any order, each as `u8 number | u32 length | bytes`.
@@ -21,14 +21,14 @@ export interface MarkedMessage {
   readonly told: Uint8Array
 }
 
+/** The sections of a complete message, by number. */
+type Sections = Uint8Array[] & Record<0 | 1 | 2 | 3 | 4 | 5 | 6 | 7, Uint8Array>
+
 const HEAD_BYTES = 5
 const TIME_BYTES = 6
 /** Maximum length of a message's type name. It equals the limit for unmarked messages, which store that length in one byte. */
 const MAX_TYPE_BYTES = 255
-/**
- * For each marker mode, the minimum difference in milliseconds between a message's two timestamps: the one in its time section
- * and the one in its header.
- */
+/** For each mode, the minimum difference in milliseconds between the timestamps in a message's time section and its header. */
 const OFFSETS: Readonly<Record<MarkerMode, number>> = { normal: 20, attacked: 40, stealth: 20 }
 const HUNDREDTH = 10
 const EMPTY = new Uint8Array(0)
@@ -75,36 +75,25 @@ export function decodeMessageSections(
   let at = 0
   while (at < bytes.byteLength) {
     const number = bytes[at] as number
-    if (
-      at + HEAD_BYTES > bytes.byteLength ||
-      number >= MESSAGE_SECTION_COUNT ||
-      sections[number] !== undefined
-    )
-      throw malformed()
+    const isCutOff = at + HEAD_BYTES > bytes.byteLength
+    if (isCutOff || number >= MESSAGE_SECTION_COUNT || sections[number] !== undefined) throw malformed()
     const end = at + HEAD_BYTES + view.getUint32(at + 1)
     if (end > bytes.byteLength) throw malformed()
     order.push(number)
     sections[number] = bytes.subarray(at + HEAD_BYTES, end)
     at = end
   }
-  const [typ, document, leaves, body, time, modeByte, told, filling] = sections
-  const mode = MARKER_MODES[modeByte?.[0] ?? MARKER_MODES.length]
-  const padding = PADDING_LENGTHS.indexOf(filling?.byteLength as (typeof PADDING_LENGTHS)[number])
-  const isComplete = order.length === MESSAGE_SECTION_COUNT && time?.byteLength === TIME_BYTES
-  if (!isComplete || (typ?.byteLength ?? 0) > MAX_TYPE_BYTES || mode === undefined || padding < 0) {
-    throw malformed()
-  }
+  if (order.length !== MESSAGE_SECTION_COUNT) throw malformed()
+  const [typ, document, leaves, body, time, modeByte, told, filling] = sections as Sections
+  const mode = MARKER_MODES[modeByte[0] ?? MARKER_MODES.length]
+  const padding = PADDING_LENGTHS.indexOf(filling.byteLength as (typeof PADDING_LENGTHS)[number])
+  const hasValidSizes = time.byteLength === TIME_BYTES && typ.byteLength <= MAX_TYPE_BYTES
+  if (!hasValidSizes || mode === undefined || padding < 0) throw malformed()
   const markerTime = Buffer.from(time.buffer, time.byteOffset, TIME_BYTES).readUIntBE(0, TIME_BYTES)
   return {
-    content: {
-      typ: textOf(typ as Uint8Array),
-      checkpoint: header.checkpoint
-        ? { document: document as Uint8Array, leaves: leaves as Uint8Array }
-        : undefined,
-      body: body as Uint8Array,
-    },
+    content: { typ: textOf(typ), checkpoint: header.checkpoint ? { document, leaves } : undefined, body },
     mode,
-    told: told as Uint8Array,
+    told,
     style: {
       order,
       padding,
@@ -121,8 +110,9 @@ function timeBytes(
   traits: MarkerTraits,
 ): Uint8Array {
   const isEarly = timing === 'early'
-  const offset = mode === 'stealth' ? OFFSETS[mode] : timestampOffset(traits, OFFSETS[mode])
-  const unit = mode === 'stealth' ? HUNDREDTH : timestampGranularity(traits)
+  // Patience stretches the offset to at most twice its minimum, and formal personalities round to 100 ms.
+  const offset = mode === 'stealth' ? OFFSETS[mode] : Math.round(OFFSETS[mode] * (1 + traits.patience))
+  const unit = mode === 'stealth' || traits.formality < 0.5 ? HUNDREDTH : 100
   const shifted = isEarly ? ts - offset : ts + offset
   const coarse = unit * (isEarly ? Math.floor(shifted / unit) : Math.ceil(shifted / unit))
   // A fine timestamp that ends in zero would be mistaken for a coarse one.

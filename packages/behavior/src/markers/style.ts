@@ -11,11 +11,21 @@ export const SECTION_PERMUTATION_COUNT = 40_320
 /** The possible padding lengths, in bytes. */
 export const PADDING_LENGTHS = [0, 24, 48, 96] as const
 
+/**
+ * The personality traits that affect markers, each from 0 to 1. An observer can learn the traits, so they only adjust details.
+ * Authentication relies on secrets alone.
+ */
+export interface MarkerTraits {
+  readonly paranoia: number
+  readonly patience: number
+  readonly formality: number
+}
+
 /** The markers of one message. */
 export interface MessageStyle {
   /** The section numbers, in the order written. */
   readonly order: readonly number[]
-  /** Index into PADDINGS. */
+  /** Index into `PADDING_LENGTHS`. */
   readonly padding: number
   /** Whether the marker timestamp is exact to the millisecond or rounded to at least 10 ms. */
   readonly precision: 'fine' | 'coarse'

@@ -5,7 +5,7 @@ import {
   probabilityToAnomalyScore,
   updateStats,
 } from './running-stats.ts'
-import { addEventTypeCount, estimateEntropy, type WindowEventTotals } from './window.ts'
+import { addEventTypeCount, estimateEntropy, sumOf, type WindowEventTotals } from './window.ts'
 
 export const EMPTY_BASELINE: BehaviorBaseline = {
   rate: EMPTY_STATS,
@@ -28,10 +28,7 @@ export const DEFAULT_SCORE_WEIGHTS: ScoreWeights = { rate: 40, mixture: 30, fail
 export const WARMUP_WINDOWS = 12
 /** Fraction by which the accumulated counts decay with each window. */
 const DECAY = 1 / 2016
-/**
- * The baseline learns from at most this multiple of a window's expected event count, so that a flood of events cannot distort
- * it.
- */
+/** The baseline learns from at most this multiple of a window's expected event count, so that a flood cannot distort it. */
 const MAX_WINDOW_WEIGHT = 3
 
 export function computeWindowAnomalyScores(
@@ -76,12 +73,12 @@ export function expectedEventCount({ rate }: BehaviorBaseline): number {
 
 /** The expected fraction of failed events. */
 export function expectedFailureRate({ types }: BehaviorBaseline): number {
-  const events = types.reduce((sum, one) => sum + one.events, 0)
-  return events === 0 ? 0 : types.reduce((sum, one) => sum + one.failed, 0) / events
+  const events = sumOf(types, 'events')
+  return events === 0 ? 0 : sumOf(types, 'failed') / events
 }
 
 /** Returns the event types in the window that the baseline has never seen. */
-export function unseenEventTypes({ types }: BehaviorBaseline, window: WindowEventTotals): readonly string[] {
+export function unseenEventTypes({ types }: BehaviorBaseline, window: WindowEventTotals): string[] {
   return window.types.filter(({ type }) => !types.some((one) => one.type === type)).map(({ type }) => type)
 }
 
@@ -114,6 +111,6 @@ function learnTypes(baseline: BehaviorBaseline, window: WindowEventTotals): Even
     failed: failed * (1 - DECAY),
   }))
   for (const { type, events, failed } of window.types)
-    addEventTypeCount(types, type, events * scale, failed * scale)
+    addEventTypeCount(types, { type, events: events * scale, failed: failed * scale })
   return types
 }

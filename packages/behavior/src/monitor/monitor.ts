@@ -3,7 +3,7 @@ import { z } from 'zod'
 import { DEFAULT_SCORE_WEIGHTS, type ScoreWeights } from './baseline.ts'
 import {
   addEventToProfile,
-  createBehavioralProfile,
+  createProfile,
   type EvaluationOptions,
   evaluateWindows,
   STEPS_PER_WINDOW,
@@ -29,10 +29,7 @@ export type BehaviorMonitorState = z.output<typeof behaviorMonitorStateSchema>
 
 /** Learns each agent's baseline and detects deviations from it, using the events' own timestamps. */
 export interface BehaviorMonitor {
-  /**
-   * Records an event, and creates a profile if its agent has none. Returns false if the event's time window was already
-   * evaluated.
-   */
+  /** Records an event, and creates a profile if its agent has none. Returns false if its window was already evaluated. */
   record(event: BehavioralEvent): boolean
   /** Evaluates events up to `now`. Later events stay buffered, so that a future-dated event cannot hide an attack. */
   judge(now?: Timestamp): void
@@ -67,7 +64,7 @@ export function createBehaviorMonitor(
       let profile = profiles.get(event.agent)
       if (profile === undefined) {
         if (profiles.size >= MAX_MONITORED_AGENTS) profiles.delete(longestSilent(profiles.values()))
-        profile = createBehavioralProfile(event.agent, event.at, step)
+        profile = createProfile(event.agent, event.at, step)
         profiles.set(event.agent, profile)
       }
       return addEventToProfile(profile, event, step)

@@ -16,8 +16,7 @@ import type {
   BehavioralEvent,
   RiskTier,
 } from './records.ts'
-import { riskTierForScore } from './tiers.ts'
-import { addEventTypeCount, findOrInsertStep, sumWindow, type WindowEventTotals } from './window.ts'
+import { addEventTypeCount, findOrInsertStep, sumOf, sumWindow, type WindowEventTotals } from './window.ts'
 
 /** Steps per window. The window slides by one step at a time. */
 export const STEPS_PER_WINDOW = 5
@@ -29,6 +28,8 @@ const LONG_PAUSE = 1440
 const MAX_STEPS = 14_400
 const MAX_EPISODES = 20
 const HOUR: Milliseconds = 3_600_000
+const TIER_2_THRESHOLD = 0.5
+const TIER_3_THRESHOLD = 0.8
 
 export interface EvaluationOptions {
   /** How far the window slides at a time. */
@@ -41,11 +42,7 @@ export interface EvaluationOptions {
   readonly prognose?: ((profile: Readonly<AgentBehavioralProfile>) => number) | undefined
 }
 
-export function createBehavioralProfile(
-  agent: string,
-  at: Timestamp,
-  step: Milliseconds,
-): AgentBehavioralProfile {
+export function createProfile(agent: string, at: Timestamp, step: Milliseconds): AgentBehavioralProfile {
   return {
     agent,
     first: at,
@@ -74,7 +71,11 @@ export function addEventToProfile(
     profile.judged = number - 1
   }
   profile.first = Math.min(profile.first, at)
-  addEventTypeCount(findOrInsertStep(profile.steps, number).types, type, 1, failed ? 1 : 0)
+  addEventTypeCount(findOrInsertStep(profile.steps, number).types, {
+    type,
+    events: 1,
+    failed: failed ? 1 : 0,
+  })
   if (profile.steps.length > MAX_STEPS) profile.judged = profile.steps.shift()?.at ?? number
   profile.events++
   if (at > profile.last) {
@@ -118,6 +119,11 @@ export function isLearningBaseline({ baseline }: AgentBehavioralProfile): boolea
 /** Whether the agent has had no events for much longer than its typical pause. */
 export function isUnusuallySilent(profile: AgentBehavioralProfile, now: Timestamp): boolean {
   return !isLearningBaseline(profile) && now - profile.last > Math.max(HOUR, 3 * profile.pause)
+}
+
+export function riskTierForScore(score: number): RiskTier {
+  if (score >= TIER_3_THRESHOLD) return 3
+  return score > TIER_2_THRESHOLD ? 2 : 1
 }
 
 function evaluateWindow(
@@ -165,7 +171,7 @@ function evidenceOf(
   window: WindowEventTotals,
   found: AnomalyScores,
 ): AnomalyEvidence {
-  const baselineEvents = baseline.types.reduce((sum, one) => sum + one.events, 0)
+  const baselineEvents = sumOf(baseline.types, 'events')
   const shares = window.types.map(({ type, events }) => ({
     type,
     share: events / window.events,
@@ -178,7 +184,7 @@ function evidenceOf(
     usualEvents: expectedEventCount(baseline),
     failed: window.events === 0 ? 0 : window.failed / window.events,
     usualFailed: expectedFailureRate(baseline),
-    newTypes: [...unseenEventTypes(baseline, window)],
+    newTypes: unseenEventTypes(baseline, window),
     mostly: mostly ?? null,
   }
 }

@@ -9,10 +9,7 @@ const CLAMP_SIGMAS = 3
 /** Outliers are clamped only after this many samples. With fewer, normal values would be clamped too. */
 const MIN_SAMPLES = 12
 
-/**
- * Adds a value to the exponentially weighted mean and variance.
- * @param noise the value's sampling variance
- */
+/** Adds a value, whose sampling variance is `noise`, to the exponentially weighted mean and variance. */
 export function updateStats(stats: RunningStats, value: number, noise: number): RunningStats {
   const { count, mean, variance } = stats
   const reach = CLAMP_SIGMAS * Math.sqrt(Math.max(variance, noise))
@@ -34,15 +31,9 @@ export function probabilityToAnomalyScore(chance: number): number {
   return Math.min(1, Math.max(0, -Math.log10(chance) / DECADES))
 }
 
-/**
- * Scores a value from 0 to 1 by its two-sided tail probability under Student's t-distribution.
- * @param noise the value's sampling variance
- */
-export function computeDeviationScore(
-  { count, mean, variance }: RunningStats,
-  value: number,
-  noise: number,
-): number {
+/** Scores a value, whose sampling variance is `noise`, from 0 to 1 by its two-sided tail probability under Student's t. */
+export function computeDeviationScore(stats: RunningStats, value: number, noise: number): number {
+  const { count, mean, variance } = stats
   if (count < 2) return 0
   const distance = Math.abs(value - mean) / Math.sqrt(Math.max(variance, noise) * (1 + 1 / count))
   return probabilityToAnomalyScore(tailProbability(studentToNormal(distance, count - 1)))

@@ -4,18 +4,13 @@ import type { EventTypeCount, WindowStepEvents } from './records.ts'
 export const MAX_EVENT_TYPES = 200
 const OTHERS = '(others)'
 
-export function addEventTypeCount(
-  types: EventTypeCount[],
-  type: string,
-  events: number,
-  failed: number,
-): void {
+export function addEventTypeCount(types: EventTypeCount[], { type, events, failed }: EventTypeCount): void {
   const known = types.find((one) => one.type === type)
   if (known !== undefined) {
     known.events += events
     known.failed += failed
   } else if (types.length < MAX_EVENT_TYPES || type === OTHERS) types.push({ type, events, failed })
-  else addEventTypeCount(types, OTHERS, events, failed)
+  else addEventTypeCount(types, { type: OTHERS, events, failed })
 }
 
 /** Finds the step with this index, inserting it in order if it is missing. */
@@ -42,22 +37,20 @@ export interface WindowEventTotals {
 
 export function sumWindow(steps: readonly WindowStepEvents[]): WindowEventTotals {
   const types: EventTypeCount[] = []
-  for (const step of steps)
-    for (const { type, events, failed } of step.types) addEventTypeCount(types, type, events, failed)
-  const total = (of: (one: EventTypeCount) => number): number => types.reduce((sum, one) => sum + of(one), 0)
-  return { events: total((one) => one.events), failed: total((one) => one.failed), types }
+  for (const step of steps) for (const count of step.types) addEventTypeCount(types, count)
+  return { events: sumOf(types, 'events'), failed: sumOf(types, 'failed'), types }
 }
 
-/** The entropy of a distribution of event types. */
-export interface EventTypeEntropy {
-  /** Shannon entropy in nats, with the small-sample correction of G. A. Miller (1955). */
-  readonly entropy: number
-  /** Variance of the entropy estimate for one event. Divide by n for n events. */
-  readonly variance: number
+export function sumOf(types: readonly EventTypeCount[], field: 'events' | 'failed'): number {
+  return types.reduce((sum, one) => sum + one[field], 0)
 }
 
-export function estimateEntropy(types: readonly Pick<EventTypeCount, 'events'>[]): EventTypeEntropy {
-  const total = types.reduce((sum, { events }) => sum + events, 0)
+/**
+ * Estimates the Shannon entropy of the event types in nats, with the small-sample correction of G. A. Miller (1955). `variance`
+ * is that of the estimate for one event: divide it by n for n events.
+ */
+export function estimateEntropy(types: readonly EventTypeCount[]): { entropy: number; variance: number } {
+  const total = sumOf(types, 'events')
   if (total === 0) return { entropy: 0, variance: 0 }
   let [entropy, square] = [0, 0]
   for (const { events } of types) {

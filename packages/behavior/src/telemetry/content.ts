@@ -23,17 +23,15 @@ export function isJsonLines(text: string): boolean {
   if (bare.startsWith('[')) return false
   // A multi-line document may contain an event on a line of its own.
   if (bare.includes('\n') && (tryParse(bare) !== undefined || isTruncated(bare))) return false
-  return text
-    .split('\n')
-    .some((line) =>
-      parseJsonLine(line).values.some(
-        (value) => typeof value === 'object' && value !== null && Object.keys(value).some(isEventField),
-      ),
-    )
+  return text.split('\n').some((line) => parseJsonLine(line).values.some(hasEventField))
 }
 
-function isEventField(name: string): boolean {
-  return /^(?:type|timestamp)$/i.test(name)
+function hasEventField(value: unknown): boolean {
+  return isObject(value) && Object.keys(value).some((name) => /^(?:type|timestamp)$/i.test(name))
+}
+
+export function isObject(value: unknown): value is Record<string, unknown> {
+  return typeof value === 'object' && value !== null
 }
 
 /** Parses a document: an array (possibly unterminated), a single event, or an object containing the array. */
@@ -42,9 +40,8 @@ export function parseJsonDocument(text: string): ParsedJsonValues {
   const document = tryParse(bare) ?? tryParse(`${bare}]`)
   if (document === undefined) return { values: [], why: syntaxErrorOf(bare) }
   if (Array.isArray(document)) return { values: document }
-  const holdsEvents =
-    typeof document === 'object' && document !== null && !Object.keys(document).some(isEventField)
-  const list = holdsEvents ? Object.values(document).find(Array.isArray) : undefined
+  const isWrapper = isObject(document) && !hasEventField(document)
+  const list = isWrapper ? Object.values(document).find(Array.isArray) : undefined
   return { values: list ?? [document] }
 }
 

@@ -1,6 +1,7 @@
 import type { Timestamp } from '@askee/core'
 import { z } from 'zod'
 import type { BehavioralEvent } from '../monitor/records.ts'
+import { isObject } from './content.ts'
 import { parseTimestamp } from './time.ts'
 
 const MAX_NAME = 200
@@ -28,7 +29,7 @@ const FIRST_HTTP_ERROR = 400
  * @returns the event, or the reason why it is invalid
  */
 export function parseEvent(value: unknown, source: string, now: Timestamp): BehavioralEvent | string {
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) {
+  if (!isObject(value) || Array.isArray(value)) {
     return 'an event is an object like {"type":"login","source":"shop","timestamp":"2026-12-20T10:00:05Z"}'
   }
   const fields = Object.fromEntries(Object.entries(value).map(([key, item]) => [key.toLowerCase(), item]))
@@ -47,8 +48,8 @@ export function parseEvent(value: unknown, source: string, now: Timestamp): Beha
 
 /** Whether an event's `data` indicates a failure, by one of the conventions that are common among servers. */
 function hasFailed(data: unknown): boolean {
-  if (typeof data !== 'object' || data === null) return false
-  const { ok, success, status, level, outcome, result } = data as Record<string, unknown>
+  if (!isObject(data)) return false
+  const { ok, success, status, level, outcome, result } = data
   return (
     ok === false ||
     success === false ||

@@ -15,12 +15,9 @@ export const telemetryFileStateSchema = z.object({
   /** For JSON Lines: the bytes and lines read so far. */
   position: z.int().min(0),
   lines: z.int().min(0),
-  /**
-   * This field and the next two apply only to a file that is one JSON document, not JSON Lines. `version` is the file's size
-   * and modification time at the last read. `newest` is the time of the file's newest event, and `atNewest` is the number of
-   * events with that time.
-   */
+  /** For a file that is one JSON document: its size and modification time at the last read. */
   version: z.string(),
+  /** For such a file: the time of its newest event, and the number of events with that time. */
   newest: z.number(),
   atNewest: z.int().min(0),
 })
@@ -42,7 +39,7 @@ export interface FileReader {
   readonly onError: (damage: ParseError) => void
 }
 
-/** The file id shared by all files that hold one JSON document. Such files are told apart by their path. */
+/** The file id shared by all files that hold one JSON document. Such files are distinguished by their path. */
 export const JSON_DOCUMENT_FILE_ID = 'whole'
 const HEAD_BYTES = 65_536
 const ID_CHARACTERS = 4096
@@ -50,10 +47,7 @@ const CHUNK_BYTES = 4 * 1024 * 1024
 /** Size limit for single-document files, which must be read whole. */
 const MAX_DOCUMENT_BYTES = 64 * 1024 * 1024
 
-/**
- * Reads the events added to a file since the last read.
- * @param known returns the earlier read position for a file id
- */
+/** Reads the events added to a file since the last read. `known` returns the earlier read position for a file id. */
 export async function readNewEvents(
   reader: FileReader,
   file: FileHandle,

@@ -49,18 +49,16 @@ export async function readFolder(
       if (++errors.count <= MAX_SHOWN) errors.first.push(one)
     }
     const source = relative(folder, path).replaceAll(sep, '/').replace(TELEMETRY, '')
-    const find = (id: string): TelemetryFileState | undefined => {
-      // Rotation renames and copies files, so the same first line means the same log.
-      return byPathAndId.get(keyOf(path, id)) ?? (id === JSON_DOCUMENT_FILE_ID ? undefined : logs.get(id))
-    }
+    // Rotation renames and copies files, so the same first line means the same log.
+    const find = (id: string) =>
+      byPathAndId.get(keyOf(path, id)) ?? (id === JSON_DOCUMENT_FILE_ID ? undefined : logs.get(id))
     try {
       const file = await open(path, 'r')
+      const reader = { path, source, now, onEvent, onError }
       try {
-        const state = await readNewEvents({ path, source, now, onEvent, onError }, file, find)
-        if (state !== undefined) {
-          files.set(path, state)
-          if (!logs.has(state.id)) logs.set(state.id, state)
-        }
+        const state = await readNewEvents(reader, file, find)
+        if (state !== undefined) files.set(path, state)
+        if (state !== undefined && !logs.has(state.id)) logs.set(state.id, state)
       } finally {
         await file.close()
       }
@@ -79,15 +77,8 @@ async function telemetryIn(folder: string): Promise<readonly string[]> {
   try {
     const names = await readdir(folder, { recursive: true })
     const paths = names.filter((name) => TELEMETRY.test(name)).map((name) => join(folder, name))
-    const isFile = await Promise.all(
-      paths.map((path) =>
-        stat(path).then(
-          (entry) => entry.isFile(),
-          () => false,
-        ),
-      ),
-    )
-    return paths.filter((_, i) => isFile[i]).sort()
+    const entries = await Promise.all(paths.map((path) => stat(path).catch(() => undefined)))
+    return paths.filter((_, i) => entries[i]?.isFile()).sort()
   } catch (error) {
     throw toFileError(error, folder) ?? error
   }

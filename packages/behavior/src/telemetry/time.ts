@@ -70,8 +70,6 @@ function utc(year: number, month: number, day: number, rest: readonly (string | 
 }
 
 function offsetOf(zone: string): Milliseconds {
-  const found = /^([+-])(\d{2}):?(\d{2})?$/.exec(zone)
-  if (found === null) return 0
-  const [, sign, hours, minutes = '0'] = found
+  const [, sign, hours = '0', minutes = '0'] = /^([+-])(\d{2}):?(\d{2})?$/.exec(zone) ?? []
   return (sign === '-' ? -1 : 1) * (Number(hours) * 60 + Number(minutes)) * 60_000
 }
