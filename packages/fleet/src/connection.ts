@@ -31,18 +31,13 @@ export async function callFleetServer<S extends z.ZodType>(
   schema: S,
   stopping?: AbortSignal,
 ): Promise<z.output<S>> {
-  const signal = AbortSignal.any([
-    AbortSignal.timeout(TIMEOUT),
-    ...(stopping === undefined ? [] : [stopping]),
-  ])
+  const timeout = AbortSignal.timeout(TIMEOUT)
+  const signal = AbortSignal.any(stopping === undefined ? [timeout] : [timeout, stopping])
   const { status, text } = await exchange(to, path, JSON.stringify(body), signal).catch((cause: unknown) => {
     if (cause instanceof AskeeError) throw cause
-    throw new AskeeError(
-      'fleet/unreachable',
-      `The fleet's service at ${to.at} does not answer: ${signal.aborted ? 'no answer in time' : errorText(cause)}.`,
-      {},
-      { cause },
-    )
+    const why = signal.aborted ? 'no answer in time' : errorText(cause)
+    const message = `The fleet's service at ${to.at} does not answer: ${why}.`
+    throw new AskeeError('fleet/unreachable', message, {}, { cause })
   })
   const response: unknown = JSON.parse(text)
   if (status === 200) return parse(response, schema)
@@ -50,12 +45,7 @@ export async function callFleetServer<S extends z.ZodType>(
   throw new AskeeError(code, detail)
 }
 
-async function exchange(
-  to: FleetServerConnection,
-  path: string,
-  body: string,
-  signal: AbortSignal,
-): Promise<{ readonly status: number; readonly text: string }> {
+async function exchange(to: FleetServerConnection, path: string, body: string, signal: AbortSignal) {
   const socket = await open(to, signal)
   try {
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
@@ -82,10 +72,8 @@ async function exchange(
  * Connects to the fleet's server over TLS. Before anything is sent, the server's key is checked against the expected node ID.
  * No host name or certificate authority is checked.
  */
-async function open(
-  { at, service, identity, certificate }: FleetServerConnection,
-  signal: AbortSignal,
-): Promise<TLSSocket> {
+async function open(to: FleetServerConnection, signal: AbortSignal): Promise<TLSSocket> {
+  const { at, service, identity, certificate } = to
   const credentials = certificate === null ? {} : { key: await privateKeyPem(identity), cert: certificate }
   signal.throwIfAborted()
   const end = at.lastIndexOf(':')

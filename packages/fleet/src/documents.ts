@@ -1,8 +1,7 @@
+/** The messages between a fleet's server and its machines. */
 import { AskeeError, decode, encode, type NodeId } from '@askee/core'
 import { type Identity, signDocument, verifyDocument } from '@askee/keys'
 import { z } from 'zod'
-
-/** The messages between a fleet's server and its machines. */
 
 const CODE_PREFIX = 'askee-fleet-'
 const MAX_CODE_BYTES = 512
@@ -16,24 +15,20 @@ const addressSchema = z
   .string()
   .max(261)
   .regex(/^(?:[a-z0-9.-]+|\[[0-9a-f:.]+\]):\d{1,5}$/i)
-const nodeSchema = z.string().max(64)
 
+/** The contents of a join code, which admits a machine to a fleet. */
 const codeSchema = z.strictObject({
   v: z.literal(1),
   name: z.string().max(64),
   at: addressSchema,
-  service: nodeSchema,
+  /** The ID of the key that authenticates the server and signs policies. */
+  service: z
+    .string()
+    .max(64)
+    .transform((id) => id as NodeId),
   secret: z.instanceof(Uint8Array).refine(({ byteLength }) => byteLength === JOIN_SECRET_BYTES),
 })
-
-/** The contents of a join code, which admits a machine to a fleet. */
-export interface JoinCode {
-  readonly name: string
-  readonly at: string
-  /** The ID of the key that authenticates the server and signs policies. */
-  readonly service: NodeId
-  readonly secret: Uint8Array
-}
+export type JoinCode = Readonly<Omit<z.output<typeof codeSchema>, 'v' | 'secret'> & { secret: Uint8Array }>
 
 export function isHostAndPort(text: string): boolean {
   return addressSchema.safeParse(text).success && Number(text.slice(text.lastIndexOf(':') + 1)) <= 65_535
@@ -51,14 +46,11 @@ export function parseJoinCode(text: string): JoinCode {
   const [, body = ''] = /^askee-fleet-([\w-]+)$/.exec(text.replace(/[\s<>()[\]`'"]/g, '')) ?? []
   try {
     const { v: _, ...code } = decode(Buffer.from(body, 'base64url'), codeSchema, MAX_CODE_BYTES)
-    return { ...code, service: code.service as NodeId }
+    return code
   } catch (cause) {
-    throw new AskeeError(
-      'fleet/code',
-      'This is not a fleet code, or part of it is missing. Copy the whole code again: it begins with askee-fleet-.',
-      {},
-      { cause },
-    )
+    const message =
+      'This is not a fleet code, or part of it is missing. Copy the whole code again: it begins with askee-fleet-.'
+    throw new AskeeError('fleet/code', message, {}, { cause })
   }
 }
 

@@ -21,7 +21,6 @@ import {
   systemRandom,
   systemTimers,
   toFileError,
-  toHex,
   utf8,
 } from '@askee/core'
 import type { Identity } from '@askee/keys'
@@ -57,10 +56,7 @@ const lastReport = {
   seen: z.number().nullable(),
   report: machineReportSchema.nullable(),
 }
-/**
- * The schema of a machine's registration file. Earlier versions also stored the machine's last status report in this file, so
- * the report's fields are still accepted.
- */
+/** A machine's registration file. Earlier versions also stored its last status report here, so those fields are accepted. */
 const machineSchema = z.strictObject({ node: z.string(), joined: z.number(), ...lastReport })
 const lastReportSchema = z.strictObject(lastReport)
 export interface FleetMachine extends z.output<typeof machineSchema> {
@@ -81,10 +77,7 @@ export interface FleetFolder {
   machine(node: string): FleetMachine | undefined
   /** The address to which machines should switch, or undefined if the server has not moved. */
   movedTo(): string | undefined
-  /**
-   * Stores a machine's status report. This cannot undo the removal of a machine, because removals are recorded in a separate
-   * file.
-   */
+  /** Stores a machine's status report. This cannot undo a removal, which is recorded in a separate file. */
   keepReport(node: string, report: MachineReport): void
   /** Registers a machine that joined with a join code, even if that machine was removed from the fleet earlier. */
   letIn(node: NodeId): void
@@ -106,15 +99,13 @@ export async function initFleet(
   const { directory, name, at } = init
   // Both are part of every join code, and machines reject a code with invalid values.
   if (name.length > MAX_NAME_LENGTH) {
-    throw new AskeeError(
-      'fleet/name',
-      `The name has ${name.length} characters. Shorten it to ${MAX_NAME_LENGTH}.`,
-    )
+    const message = `The name has ${name.length} characters. Shorten it to ${MAX_NAME_LENGTH}.`
+    throw new AskeeError('fleet/name', message)
   }
   assertAddress(at)
   await initAuthority(init)
   const service = await withServerIdentity(init, async ({ id }) => id)
-  writeJson(settingsPath(directory), { name, at, service })
+  writeJson(fleetPaths(directory).settings, { name, at, service })
 }
 
 /** Calls `use` with the server's key, which also signs policies. */
@@ -156,7 +147,8 @@ function assertNotRootForOtherUser(directory: string): void {
 
 /** @throws AskeeError `fleet/none`, `fleet/owner` */
 export function openFleetFolder(directory: string): FleetFolder {
-  const settings = readJson(settingsPath(directory), settingsSchema)
+  const paths = fleetPaths(directory)
+  const settings = readJson(paths.settings, settingsSchema)
   if (settings === undefined) {
     throw new AskeeError(
       'fleet/none',
@@ -165,38 +157,37 @@ export function openFleetFolder(directory: string): FleetFolder {
   }
   assertNotRootForOtherUser(directory)
   const service = settings.service as NodeId
-  const machineFile = (node: string): string => join(directory, 'fleet', 'machines', `${node}.json`)
-  const reportFile = (node: string): string => join(directory, 'fleet', 'reports', `${node}.json`)
   const machine = (node: string): FleetMachine | undefined => {
-    const known = readJson(machineFile(node), machineSchema)
-    const removed = existsSync(removalPath(directory, node))
-    return known && { ...known, ...readReport(reportFile(node)), removed }
+    const known = readJson(paths.machine(node), machineSchema)
+    const removed = existsSync(paths.removal(node))
+    return known && { ...known, ...readReport(paths.report(node)), removed }
   }
   return {
     name: settings.name,
     at: settings.at,
     service,
     movedTo() {
-      const { at, moved } = readJson(settingsPath(directory), settingsSchema) ?? settings
+      const { at, moved } = readJson(paths.settings, settingsSchema) ?? settings
       return moved ? at : undefined
     },
     policy() {
-      const path = policyPath(directory)
-      if (!existsSync(path)) return undefined
-      const bytes = new Uint8Array(readFileSync(path))
+      if (!existsSync(paths.policy)) return undefined
+      const bytes = new Uint8Array(readFileSync(paths.policy))
       return { bytes, policy: verifyFleetPolicy(bytes, service) }
     },
     machines: () =>
-      filesIn(join(directory, 'fleet', 'machines')).flatMap((file) => machine(file.slice(0, -5)) ?? []),
+      (existsSync(paths.machines) ? readdirSync(paths.machines) : [])
+        .filter((file) => file.endsWith('.json'))
+        .flatMap((file) => machine(file.slice(0, -5)) ?? []),
     machine,
-    keepReport: (node, report) => writeReport(reportFile(node), { seen: systemClock.now(), report }),
+    keepReport: (node, report) => writeReport(paths.report(node), { seen: systemClock.now(), report }),
     letIn(node) {
-      writeJson(machineFile(node), { node, joined: systemClock.now(), seen: null, report: null })
-      rmSync(reportFile(node), { force: true })
-      rmSync(removalPath(directory, node), { force: true })
+      writeJson(paths.machine(node), { node, joined: systemClock.now(), seen: null, report: null })
+      rmSync(paths.report(node), { force: true })
+      rmSync(paths.removal(node), { force: true })
     },
     useCode(secret, use) {
-      const path = codePath(directory, secret)
+      const path = paths.code(secret)
       const code = readJson(path, codeSchema)
       if (code === undefined || code.until <= systemClock.now()) {
         throw new AskeeError(
@@ -218,7 +209,7 @@ export function openFleetFolder(directory: string): FleetFolder {
 export function changeFleetAddress(directory: string, at: string): void {
   const { name, service } = openFleetFolder(directory)
   assertAddress(at)
-  writeJson(settingsPath(directory), { name, at, service, moved: true })
+  writeJson(fleetPaths(directory).settings, { name, at, service, moved: true })
 }
 
 function assertAddress(at: string): void {
@@ -230,7 +221,7 @@ function assertAddress(at: string): void {
 export function createJoinCode(directory: string, machines: number, hours: number): string {
   const { name, at, service } = openFleetFolder(directory)
   const secret = systemRandom.bytes(JOIN_SECRET_BYTES)
-  writeJson(codePath(directory, secret), { left: machines, until: systemClock.now() + hours * HOUR })
+  writeJson(fleetPaths(directory).code(secret), { left: machines, until: systemClock.now() + hours * HOUR })
   return encodeJoinCode({ name, at, service, secret })
 }
 
@@ -250,14 +241,10 @@ export async function publishPolicy(
     try {
       verifyFleetPolicy(bytes, fleet.service)
     } catch (cause) {
-      throw new AskeeError(
-        'fleet/too-large',
-        `No machine would accept this policy: ${errorText(cause)}. Name fewer invitations or peers, or shorten the rules.`,
-        {},
-        { cause },
-      )
+      const message = `No machine would accept this policy: ${errorText(cause)}. Name fewer invitations or peers, or shorten the rules.`
+      throw new AskeeError('fleet/too-large', message, {}, { cause })
     }
-    writeDurably(policyPath(init.directory), bytes)
+    writeDurably(fleetPaths(init.directory).policy, bytes)
     return policy
   })
 }
@@ -267,8 +254,8 @@ export async function publishPolicy(
  * @throws AskeeError `fleet/unknown-machine`
  */
 export function removeMachine(directory: string, node: string): FleetMachine {
-  const fleet = openFleetFolder(directory)
-  const found = fleet.machines().filter((one) => one.node === node || one.node.endsWith(node))
+  const machines = openFleetFolder(directory).machines()
+  const found = machines.filter((one) => one.node.endsWith(node))
   const [machine] = found
   if (machine === undefined || found.length > 1) {
     throw new AskeeError(
@@ -276,37 +263,23 @@ export function removeMachine(directory: string, node: string): FleetMachine {
       `${found.length === 0 ? 'No machine' : 'More than one machine'} of this fleet has the id ${node}. To list them: askee fleet machines ${shellQuote(directory)}`,
     )
   }
-  writeJson(removalPath(directory, machine.node), { at: systemClock.now() })
+  writeJson(fleetPaths(directory).removal(machine.node), { at: systemClock.now() })
   return { ...machine, removed: true }
 }
 
-function settingsPath(directory: string): string {
-  return join(directory, 'fleet', 'fleet.json')
-}
-
-function removalPath(directory: string, node: string): string {
-  return join(directory, 'fleet', 'removed', `${node}.json`)
-}
-
-function policyPath(directory: string): string {
-  return join(directory, 'fleet', 'policy.signed')
-}
-
-/**
- * The path of a join code's file. The file is named after the hash of the code's secret, so a directory listing reveals no
- * code.
- */
-function codePath(directory: string, secret: Uint8Array): string {
-  return join(
-    directory,
-    'fleet',
-    'codes',
-    `${toHex(createHash('sha256').update(secret).digest()).slice(0, 32)}.json`,
-  )
-}
-
-function filesIn(directory: string): string[] {
-  return existsSync(directory) ? readdirSync(directory).filter((name) => name.endsWith('.json')) : []
+function fleetPaths(directory: string) {
+  const path = (...names: string[]): string => join(directory, 'fleet', ...names)
+  return {
+    settings: path('fleet.json'),
+    policy: path('policy.signed'),
+    machines: path('machines'),
+    machine: (node: string) => path('machines', `${node}.json`),
+    report: (node: string) => path('reports', `${node}.json`),
+    removal: (node: string) => path('removed', `${node}.json`),
+    /** A join code's file is named after the hash of its secret, so that a directory listing reveals no code. */
+    code: (secret: Uint8Array) =>
+      path('codes', `${createHash('sha256').update(secret).digest('hex').slice(0, 32)}.json`),
+  }
 }
 
 function readJson<S extends z.ZodType>(path: string, schema: S): z.output<S> | undefined {
@@ -314,14 +287,8 @@ function readJson<S extends z.ZodType>(path: string, schema: S): z.output<S> | u
     return schema.parse(JSON.parse(readFileSync(path, 'utf8')))
   } catch (cause) {
     if ((cause as NodeJS.ErrnoException).code === 'ENOENT') return undefined
-    const fileProblem = toFileError(cause, path)
-    if (fileProblem !== undefined) throw fileProblem
-    throw new AskeeError(
-      'fleet/damaged',
-      `${path} cannot be read. Put it back from a copy, or remove it.`,
-      { path },
-      { cause },
-    )
+    const message = `${path} cannot be read. Put it back from a copy, or remove it.`
+    throw toFileError(cause, path) ?? new AskeeError('fleet/damaged', message, { path }, { cause })
   }
 }
 

@@ -14,8 +14,7 @@ import {
   type Startable,
   toHex,
 } from '@askee/core'
-import type { NodeContext } from '@askee/data-directory'
-import { openStateFile } from '@askee/data-directory'
+import { type NodeContext, openStateFile } from '@askee/data-directory'
 import type { InvitationService } from '@askee/discovery'
 import { parseRulesFile, type Rules } from '@askee/governor/rules'
 import { decodeTextFile } from '@askee/keys'
@@ -34,10 +33,7 @@ import {
 const HOUR = 3_600_000
 const CHECK_IN_INTERVAL: Milliseconds = 60_000
 const CERTIFICATE_HOURS = 72
-/**
- * How long before its expiry a consent is renewed. This applies to consents that the fleet's policy granted and that allow
- * renewal.
- */
+/** How long before its expiry a renewable consent that the fleet's policy granted is renewed. */
 const RENEW_BEFORE: Milliseconds = 24 * HOUR
 
 const stateSchema = z.strictObject({
@@ -60,21 +56,15 @@ const stateSchema = z.strictObject({
   seen: z.number().nullable(),
   problems: z.array(z.string()),
 })
-type MembershipState = z.output<typeof stateSchema>
+type Membership = z.output<typeof stateSchema>
 
 /** The state that this machine keeps after it leaves a fleet. */
 const historySchema = z.strictObject({
-  /**
-   * The join code that was in `codeFile` when this machine left its fleet. The machine does not automatically rejoin with this
-   * code.
-   */
+  /** The join code that was in `codeFile` when this machine left its fleet. It does not rejoin with it automatically. */
   left: z.string().nullable(),
   /** The IDs of consents that a fleet, not the user, revoked. A later policy may grant them again. */
   ended: z.array(z.string()),
-  /**
-   * The IDs of consents that were granted by a fleet's policy rather than by the user. A policy can revoke only these consents.
-   * Files of earlier versions lack this field.
-   */
+  /** The IDs of consents that a policy, not the user, granted. A policy can revoke only these. Absent in older files. */
   given: z.array(z.string()).optional(),
 })
 const MAX_HISTORY = 1000
@@ -121,8 +111,8 @@ export function createFleetMembership(base: NodeContext, parts: FleetMembershipC
   const { clock, timers, logger, secrets } = base
   const { consents, audit, mesh, invitations, executor, governorService, version, codeFile } = parts
   const file = openStateFile(base, 'fleet', stateSchema.nullable())
-  const read = file.read()
-  let current: MembershipState | null = read === undefined || read === 'damaged' ? null : read
+  const stored = file.read()
+  let current = stored === 'damaged' ? null : (stored ?? null)
   const historyFile = openStateFile(base, 'fleet-past', historySchema)
   const storedHistory = historyFile.read()
   const givenBefore = current?.given.map(({ consent }) => consent) ?? []
@@ -134,7 +124,7 @@ export function createFleetMembership(base: NodeContext, parts: FleetMembershipC
   const queue = new SerialQueue()
   let stopPolling = (): void => {}
 
-  const save = (next: MembershipState | null): void => {
+  const save = (next: Membership | null): void => {
     current = next
     file.write(next)
   }
@@ -155,29 +145,22 @@ export function createFleetMembership(base: NodeContext, parts: FleetMembershipC
     await parts.revoke(consent, reason)
   }
 
-  const ensureCertificate = async (fleet: MembershipState, secret?: Uint8Array): Promise<MembershipState> => {
+  const call = <S extends z.ZodType>(fleet: Membership, path: string, body: unknown, schema: S) => {
+    const certificate = fleet.certificate?.pem ?? null
+    const to = { at: fleet.at, service: fleet.service as NodeId, identity: secrets.node, certificate }
+    return callFleetServer(to, path, body, schema, stopping.signal)
+  }
+
+  const ensureCertificate = async (fleet: Membership, secret?: Uint8Array): Promise<Membership> => {
     const now = clock.now()
     if (fleet.certificate !== null && now < fleet.certificate.renew) return fleet
     // Imported lazily, because it takes a twentieth of the start-up time and only fleet members need it.
     const { createCertificateRequest } = await import('@askee/keys/authority')
-    const request = createCertificateRequest(secrets.node, {
-      capabilities: ['compute'],
-      hours: CERTIFICATE_HOURS,
-      now,
-    })
-    const to = { at: fleet.at, service: fleet.service as NodeId, identity: secrets.node, certificate: null }
-    const body = {
-      request: Buffer.from(request).toString('base64'),
-      ...(secret && { secret: toHex(secret) }),
-    }
-    const { signal } = stopping
-    const { certificate: pem } = await callFleetServer(
-      to,
-      '/v1/certificate',
-      body,
-      certificateResponseSchema,
-      signal,
-    )
+    const options = { capabilities: ['compute' as const], hours: CERTIFICATE_HOURS, now }
+    const request = Buffer.from(createCertificateRequest(secrets.node, options)).toString('base64')
+    const body = { request, ...(secret && { secret: toHex(secret) }) }
+    const uncertified = { ...fleet, certificate: null }
+    const { certificate: pem } = await call(uncertified, '/v1/certificate', body, certificateResponseSchema)
     return { ...fleet, certificate: { pem, renew: now + (CERTIFICATE_HOURS / 2) * HOUR } }
   }
 
@@ -195,9 +178,9 @@ export function createFleetMembership(base: NodeContext, parts: FleetMembershipC
     const entry = known ?? consents.invite(manifest)
     if (entry.phase !== 'invited' && entry.phase !== 'reviewed') return entry
     parts.assertMayGrant()
-    const { tier, ...description } = executor.describe()
-    const processor = enforcesCpuLimit({ tier, ...description }) ? 'held' : 'not-held'
-    const { textDigest } = consents.review(entry.id, {}, tier, processor)
+    const sandbox = executor.describe()
+    const processor = enforcesCpuLimit(sandbox) ? 'held' : 'not-held'
+    const { textDigest } = consents.review(entry.id, {}, sandbox.tier, processor)
     invitations.remember(entry.id, peers, entry.manifest.until)
     // Record it before granting, so that after a crash it is not mistaken for the user's own consent.
     saveHistory({ ...history, given: [...history.given, entry.id].slice(-MAX_HISTORY) })
@@ -225,7 +208,7 @@ export function createFleetMembership(base: NodeContext, parts: FleetMembershipC
   }
 
   /** Grants, renews and revokes consents to match the policy. */
-  const reconcileConsents = async (fleet: MembershipState): Promise<MembershipState> => {
+  const reconcileConsents = async (fleet: Membership): Promise<Membership> => {
     const { number = 0, invitations: links = [], peers = [] } = fleet.policy ?? {}
     void dialPeers(peers)
     const problems: string[] = []
@@ -256,14 +239,8 @@ export function createFleetMembership(base: NodeContext, parts: FleetMembershipC
     }
   }
 
-  /**
-   * Applies a policy's rules once, when the policy is new. The user may then change the rules until the next policy replaces
-   * them.
-   */
-  const applyPolicy = async (
-    fleet: MembershipState,
-    { rules, ...policy }: FleetPolicy,
-  ): Promise<MembershipState> => {
+  /** Applies a new policy's rules once. The user may then change the rules until the next policy replaces them. */
+  const applyPolicy = async (fleet: Membership, { rules, ...policy }: FleetPolicy): Promise<Membership> => {
     const problems: string[] = []
     try {
       // Earlier releases signed policies with lines that are now refused as ambiguous.
@@ -275,7 +252,7 @@ export function createFleetMembership(base: NodeContext, parts: FleetMembershipC
     return { ...fleet, policy: { ...policy, problems } }
   }
 
-  const report = (fleet: MembershipState): MachineReport => {
+  const report = (fleet: Membership): MachineReport => {
     const { state, reasons } = governorService.state()
     return {
       host: hostname().slice(0, 255),
@@ -287,17 +264,14 @@ export function createFleetMembership(base: NodeContext, parts: FleetMembershipC
     }
   }
 
-  const sendReport = ({ at, service, certificate }: MembershipState, status: MachineReport) => {
-    const identity = secrets.node
-    const to = { at, service: service as NodeId, identity, certificate: certificate?.pem ?? null }
-    return callFleetServer(to, '/v1/check-in', status, checkInResponseSchema, stopping.signal)
-  }
+  const sendReport = (fleet: Membership, status = report(fleet)) =>
+    call(fleet, '/v1/check-in', status, checkInResponseSchema)
 
   /** Switches to the server's new address `at`, provided that the server responds there. */
-  const followMove = async (fleet: MembershipState, at: string): Promise<MembershipState> => {
+  const followMove = async (fleet: Membership, at: string): Promise<Membership> => {
     const moved = { ...fleet, at }
     try {
-      await sendReport(moved, report(moved))
+      await sendReport(moved)
       return moved
     } catch (error) {
       const problem = `The fleet has moved to ${at}, and this machine still asks at ${fleet.at}. ${errorText(error)}`
@@ -305,9 +279,9 @@ export function createFleetMembership(base: NodeContext, parts: FleetMembershipC
     }
   }
 
-  const checkIn = async (start: MembershipState, secret?: Uint8Array): Promise<void> => {
+  const checkIn = async (start: Membership, secret?: Uint8Array): Promise<void> => {
     let fleet = await ensureCertificate(start, secret)
-    const { policy: bytes, at } = await sendReport(fleet, report(fleet))
+    const { policy: bytes, at } = await sendReport(fleet)
     const policy = bytes === null ? null : verifyFleetPolicy(bytes, fleet.service as NodeId)
     // Compare times, because numbers repeat after the operator restores an old copy of the folder.
     const isNew = policy !== null && policy.at > (fleet.policy?.at ?? 0)
@@ -317,7 +291,7 @@ export function createFleetMembership(base: NodeContext, parts: FleetMembershipC
     save(fleet)
     if (!isNew) return
     // Report again, so that the operator sees the outcome at once.
-    await sendReport(fleet, report(fleet)).catch((error: unknown) => {
+    await sendReport(fleet).catch((error: unknown) => {
       logger.info({ error: errorText(error) }, 'the fleet hears in a minute what came of its policy')
     })
   }
@@ -325,7 +299,7 @@ export function createFleetMembership(base: NodeContext, parts: FleetMembershipC
   const codeInFile = async (): Promise<string | null> =>
     codeFile === undefined ? null : decodeTextFile(await readFile(codeFile)).trim()
 
-  const leave = async (fleet: MembershipState): Promise<void> => {
+  const leave = async (fleet: Membership): Promise<void> => {
     for (const { consent } of fleet.given) await revokeGranted(consent, `left ${fleet.name}`)
     saveHistory({ ...history, left: await codeInFile().catch(() => null) })
     save(null)

@@ -24,7 +24,7 @@ import { openFleetFolder, retryWhileLocked, withServerIdentity } from './folder.
 const HOUR = 3_600_000
 /** How often the server renews its revocation lists (valid for one day) and its certificate (valid for three days). */
 const RENEWAL_INTERVAL = 8 * HOUR
-const SERVER_CERTIFICATE_HOURS = 72
+const CERTIFICATE_HOURS = 72
 
 export interface RunningFleetServer {
   readonly port: number
@@ -104,14 +104,10 @@ export async function serveFleet(
 
   const { host, port } = init
   await server.listen({ host, port }).catch((cause: unknown) => {
-    throw new AskeeError(
-      'fleet/cannot-listen',
-      `The service cannot listen at ${host}:${port} (${fileErrorReason(cause)}): another program uses this port, or you cannot bind this address. Choose another with --listen.`,
-      {},
-      { cause },
-    )
+    const message = `The service cannot listen at ${host}:${port} (${fileErrorReason(cause)}): another program uses this port, or you cannot bind this address. Choose another with --listen.`
+    throw new AskeeError('fleet/cannot-listen', message, {}, { cause })
   })
-  const renewal = systemTimers.every(RENEWAL_INTERVAL, () => {
+  const stopRenewing = systemTimers.every(RENEWAL_INTERVAL, () => {
     tlsOptions().then(
       (context) => server.server.setSecureContext(context),
       (error: unknown) => logger.error({ error: errorText(error) }, 'certificates could not be renewed'),
@@ -121,7 +117,7 @@ export async function serveFleet(
   return {
     port: typeof address === 'object' && address !== null ? address.port : init.port,
     async close() {
-      renewal()
+      stopRenewing()
       await server.close()
     },
   }
@@ -135,7 +131,7 @@ async function issueServerCertificate(init: AuthorityInit, identity: Identity): 
       const now = systemClock.now()
       const request = createCertificateRequest(identity, {
         capabilities: ['operate'],
-        hours: SERVER_CERTIFICATE_HOURS,
+        hours: CERTIFICATE_HOURS,
         now,
       })
       return authority.issue(request, ['operate'])
@@ -151,11 +147,7 @@ async function issueServerCertificate(init: AuthorityInit, identity: Identity): 
 function sharedAuthority(
   init: AuthorityInit,
 ): <T>(work: (authority: UnlockedAuthority) => Promise<T>) => Promise<T> {
-  interface Waiting {
-    work(authority: UnlockedAuthority): Promise<void>
-    fail(error: unknown): void
-  }
-  const waiting: Waiting[] = []
+  const waiting: { work(authority: UnlockedAuthority): Promise<void>; fail(error: unknown): void }[] = []
   let isOpen = false
   const serve = async (): Promise<void> => {
     if (isOpen) return
