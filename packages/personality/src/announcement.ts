@@ -23,10 +23,7 @@ export interface PersonalityAnnouncement {
   /** The node that the personality runs on. If announcements conflict, the one with the latest `since` wins. */
   readonly node: NodeId
   readonly since: Timestamp
-  /**
-   * The recipient, or null if the announcement is public. The recipient can later show the announcement to prove that it has met
-   * this personality.
-   */
+  /** The recipient, who can later show the announcement as proof of having met this personality. Null if it is public. */
   readonly to: NodeId | null
   readonly birth: Timestamp | null
   /** The personality's `genesisHash`. */
@@ -34,11 +31,8 @@ export interface PersonalityAnnouncement {
   readonly bytes: Uint8Array
 }
 
-export function signAnnouncement(
-  { seed, birth, since }: PersonalityGenesis,
-  node: NodeId,
-  to: NodeId | null,
-): Uint8Array {
+export function signAnnouncement(genesis: PersonalityGenesis, node: NodeId, to: NodeId | null): Uint8Array {
+  const { seed, birth, since } = genesis
   const hash = genesisHash(seed)
   return signDocument(deriveSigningIdentity(seed), DOMAIN, { v: 1, node, to, birth, hash, since })
 }

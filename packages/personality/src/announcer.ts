@@ -19,9 +19,7 @@ export interface PersonalityAnnouncerComponents {
 
 /** Publishes and looks up DHT records that map nodes to personalities. */
 export interface PersonalityAnnouncer {
-  /**
-   * Publishes this node's DHT record, unless the last one has over half its lifetime left. Never throws; call it periodically.
-   */
+  /** Publishes this node's record, unless the last one has over half its lifetime left. Never throws; call it periodically. */
   announce(genesis: PersonalityGenesis): Promise<void>
   /**
    * Looks up a node's announcement.
@@ -37,11 +35,8 @@ const LIFETIME: Milliseconds = 48 * 3_600_000
 /** Minimum delay between attempts to publish the record. */
 const RETRY_DELAY: Milliseconds = 60_000
 
-export function createPersonalityAnnouncer({
-  mesh,
-  clock,
-  logger,
-}: PersonalityAnnouncerComponents): PersonalityAnnouncer {
+export function createPersonalityAnnouncer(components: PersonalityAnnouncerComponents): PersonalityAnnouncer {
+  const { mesh, clock, logger } = components
   const records = new RecordPublisher({ mesh, clock })
   let publishedUntil = 0
   let notBefore = Number.NEGATIVE_INFINITY

@@ -100,10 +100,7 @@ export function deriveQuirks(seed: Uint8Array): PersonalityQuirks {
   return Object.fromEntries(chosen) as PersonalityQuirks
 }
 
-/**
- * Returns a hash of the personality's traits and habits. The hash is safe to publish: the traits have 160 bits of entropy, so
- * they cannot be guessed from it.
- */
+/** Hashes the traits and habits. The hash is safe to publish: the traits have 160 bits of entropy, too many to guess. */
 export function genesisHash(seed: Uint8Array): string {
   const content = encode({ v: 1, traits: deriveTraits(seed), quirks: deriveQuirks(seed) })
   return createHash('sha256').update(content).digest('hex')

@@ -34,34 +34,20 @@ const LIMITS: ProtocolLimits = {
 }
 /** This agent shares its record of a partner with that partner only if the trust in the partner (0 to 1) exceeds this value. */
 const MIN_TRUST = 0.5
-/**
- * When this agent withholds its record of a partner, it writes the refusal to the audit log. Within this period it does so at
- * most once per partner, and for at most `MAX_REFUSALS` partners.
- */
+/** Withholding a partner's record is audited at most once per partner in this period, for at most `MAX_REFUSALS` partners. */
 const REFUSAL_PERIOD: Milliseconds = 3_600_000
 const MAX_REFUSALS = 100
 
+const count = z.number().int().min(0)
 const announcement = z.instanceof(Uint8Array).refine((bytes) => bytes.byteLength <= MAX_ANNOUNCEMENT_BYTES)
 const requestSchema = z.strictObject({ v: z.literal(1), announcement })
 const responseSchema = z.strictObject({
   v: z.literal(1),
   announcement,
-  /** What the greeted node remembers of the greeting node. */
-  known: z
-    .strictObject({
-      since: z.number().int().min(0),
-      interactions: z.number().int().min(0),
-      /** An announcement that the greeting node's personality signed earlier, as proof that the two have met. */
-      announcement,
-    })
-    .nullable(),
+  /** The responder's record of the requester, with an announcement that the requester signed earlier as proof that they met. */
+  known: z.strictObject({ since: count, interactions: count, announcement }).nullable(),
   /** The responder's behavior summary. It is sent only to requesters that the responder works for. */
-  behavior: z
-    .strictObject({
-      interactions: z.number().int().min(0),
-      patience: z.number().min(0).max(1),
-    })
-    .nullable(),
+  behavior: z.strictObject({ interactions: count, patience: z.number().min(0).max(1) }).nullable(),
 })
 
 /** The only data about this agent's behavior that a requester may see. */
@@ -88,10 +74,7 @@ export interface PartnerGreeterComponents {
 /** What a partner remembers of this agent's personality. */
 export interface PartnerReportedRelationship extends PartnerInteractionReport {
   readonly since: Timestamp
-  /**
-   * This personality's creation time, from an earlier announcement that the partner kept. Null if the partner showed no valid
-   * announcement.
-   */
+  /** This personality's creation time, from an earlier announcement that the partner showed. Null without a valid one. */
   readonly birth: Timestamp | null
 }
 
@@ -124,10 +107,7 @@ export function createPartnerGreeter(components: PartnerGreeterComponents): Part
     const content = { asked: 'relationship' }
     await audit.append({ action: 'personality.asked', subject: partner, outcome: 'refused', content })
   }
-  /**
-   * Returns this agent's record of a partner for a greeting response, or null if there is none or it is withheld.
-   * @param earlier the relationship as it was before this greeting
-   */
+  /** Returns the record of a partner as it was before this greeting, or null if there is none or it is withheld. */
   const recordFor = async (partner: NodeId, earlier: PartnerRelationship | undefined): Promise<unknown> => {
     if (earlier?.announcement == null) return null
     if (computePartnerTrust(earlier, clock.now()) > MIN_TRUST) {
@@ -140,9 +120,7 @@ export function createPartnerGreeter(components: PartnerGreeterComponents): Part
   return {
     async start() {
       unregister = mesh.handle(GREET, LIMITS, async ({ from, body }) => {
-        const announced = verifyAnnouncement(decode(body, requestSchema, MAX_BYTES).announcement)
-        if (announced.node !== from)
-          throw new AskeeError('personality/foreign', `${from} sent the announcement of ${announced.node}`)
+        const announced = verifyAnnouncementFrom(from, decode(body, requestSchema, MAX_BYTES).announcement)
         const earlier = relationships.of(announced.personality)
         if (!components.mayAnswer((earlier ?? relationships.get(from)) !== undefined))
           throw new AskeeError('personality/silent', 'this agent does not tell you who it is')
@@ -160,27 +138,29 @@ export function createPartnerGreeter(components: PartnerGreeterComponents): Part
     },
     async greet(partner) {
       const own = components.announcement(partner)
-      const response = await mesh.request(partner, GREET, encode({ v: 1, announcement: own }), {
-        maxResponseBytes: MAX_BYTES,
-      })
+      const request = encode({ v: 1, announcement: own })
+      const response = await mesh.request(partner, GREET, request, { maxResponseBytes: MAX_BYTES })
       const { announcement: theirs, known, behavior } = decode(response, responseSchema, MAX_BYTES)
-      const announced = verifyAnnouncement(theirs)
-      if (announced.node !== partner)
-        throw new AskeeError('personality/foreign', `${partner} sent the announcement of ${announced.node}`)
+      const announced = verifyAnnouncementFrom(partner, theirs)
       if (known === null) {
         relationships.recognise(announced)
         return { known, behavior }
       }
       const shown = verifyAnnouncement(known.announcement)
       const isProven = isEarlierAnnouncement(shown, verifyAnnouncement(own))
-      if (isProven)
-        relationships.recall(rebuildRelationship(partner, known.since, known.interactions, clock.now()))
-      relationships.recognise(announced)
       const { since, interactions } = known
+      if (isProven) relationships.recall(rebuildRelationship(partner, since, interactions, clock.now()))
+      relationships.recognise(announced)
       const birth = isProven ? shown.birth : null
       return { known: { partner, since, interactions, isProven, birth }, behavior }
     },
   }
+}
+
+function verifyAnnouncementFrom(sender: NodeId, bytes: Uint8Array): PersonalityAnnouncement {
+  const announced = verifyAnnouncement(bytes)
+  if (announced.node === sender) return announced
+  throw new AskeeError('personality/foreign', `${sender} sent the announcement of ${announced.node}`)
 }
 
 /** Whether this personality signed `shown` before it moved to this node, and addressed it to the same partner as `own`. */

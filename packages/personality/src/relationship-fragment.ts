@@ -13,22 +13,19 @@ const time = z.number().int().min(0)
 const evidence = z.number().min(0)
 const interaction = z.enum(Object.keys(INTERACTION_WEIGHTS) as [InteractionKind, ...InteractionKind[]])
 
+const partnerSchema = z.strictObject({
+  partner: id,
+  personality: id.nullable(),
+  since: time,
+  seen: time,
+  counts: z.partialRecord(interaction, z.number().int().min(0)),
+})
+const weightSchema = z.strictObject({ met: evidence, good: evidence, bad: evidence })
+
 /** The content of the `relationships` fragment. The list of partners and the trust in them are encrypted separately. */
 export const relationshipFragmentSchema = z.strictObject({
-  partners: z
-    .array(
-      z.strictObject({
-        partner: id,
-        personality: id.nullable(),
-        since: time,
-        seen: time,
-        counts: z.partialRecord(interaction, z.number().int().min(0)),
-      }),
-    )
-    .max(MAX_FRAGMENT_RELATIONSHIPS),
-  trust: z
-    .array(z.strictObject({ met: evidence, good: evidence, bad: evidence }))
-    .max(MAX_FRAGMENT_RELATIONSHIPS),
+  partners: z.array(partnerSchema).max(MAX_FRAGMENT_RELATIONSHIPS),
+  trust: z.array(weightSchema).max(MAX_FRAGMENT_RELATIONSHIPS),
 })
 
 export function encodeRelationshipFragment(

@@ -60,18 +60,17 @@ export function openRelationshipTable(database: Database): RelationshipTable {
     `SELECT at, interaction, count FROM interactions
       WHERE relationship = (SELECT number FROM relationships WHERE partner = ?) ORDER BY number`,
   )
-  const purgeHistory = (
-    where: string,
-    parameters: readonly unknown[],
-    reason: string,
-    at: Timestamp,
-  ): void => {
-    purgeRows(database, { table: 'interactions', where, parameters, reason, at })
-  }
-  const trimHistory = (relationship: unknown, now: Timestamp): void => {
+  const trimHistory = (relationship: unknown, at: Timestamp): void => {
     const newest = `SELECT number FROM interactions WHERE relationship = ? ORDER BY number DESC`
     const where = `relationship = ? AND number <= (${newest} LIMIT 1 OFFSET ${MAX_HISTORY / 2})`
-    purgeHistory(where, [relationship, relationship], 'the history of one partner is bounded', now)
+    const reason = 'the history of one partner is bounded'
+    purgeRows(database, {
+      table: 'interactions',
+      where,
+      parameters: [relationship, relationship],
+      reason,
+      at,
+    })
   }
   const one = (row: unknown): PartnerRelationship | undefined =>
     row == null ? undefined : relationshipOf(row as Row)
@@ -97,10 +96,11 @@ export function openRelationshipTable(database: Database): RelationshipTable {
       database.prepare('DELETE FROM relationships WHERE partner = ?').run(to)
       database.prepare('UPDATE relationships SET partner = ? WHERE partner = ?').run(to, from)
     }),
-    prune(before, now) {
+    prune(before, at) {
       const { changes } = database.prepare('DELETE FROM relationships WHERE seen < ?').run(before)
       const where = 'relationship NOT IN (SELECT number FROM relationships)'
-      if (changes > 0) purgeHistory(where, [], 'partners who were not seen for long', now)
+      const reason = 'partners who were not seen for long'
+      if (changes > 0) purgeRows(database, { table: 'interactions', where, parameters: [], reason, at })
     },
   }
 }

@@ -19,12 +19,7 @@ export const INTERACTION_WEIGHTS = {
   returned: { met: 0, good: 0, bad: 0 },
 } as const satisfies Record<string, Weight>
 
-interface Weight {
-  readonly met: number
-  readonly good: number
-  readonly bad: number
-}
-
+type Weight = Readonly<Record<'met' | 'good' | 'bad', number>>
 export type InteractionKind = keyof typeof INTERACTION_WEIGHTS
 export type InteractionCounts = Readonly<Partial<Record<InteractionKind, number>>>
 
@@ -38,10 +33,7 @@ export interface PartnerRelationship {
   readonly since: Timestamp
   readonly seen: Timestamp
   readonly counts: InteractionCounts
-  /**
-   * Weighted counts of contacts with the partner and of good and bad outcomes, as they were at the time `seen`. The counts halve
-   * every thirty days.
-   */
+  /** Weighted counts of contacts and of good and bad outcomes, as of the time `seen`. They halve every thirty days. */
   readonly weight: Weight
 }
 
@@ -61,24 +53,29 @@ export function applyInteraction(
   before: PartnerRelationship,
   interaction: InteractionKind,
   now: Timestamp,
-  temper: PenaltyScalingTraits,
+  traits: PenaltyScalingTraits,
 ): PartnerRelationship {
   const decay = decayFactor(before, now)
   const { met, good } = INTERACTION_WEIGHTS[interaction]
-  const bad = INTERACTION_WEIGHTS[interaction].bad * penaltyFactor(interaction, temper)
+  const bad = INTERACTION_WEIGHTS[interaction].bad * penaltyFactor(interaction, traits)
   const weight = {
     met: before.weight.met * decay + met,
     good: before.weight.good * decay + good,
     bad: before.weight.bad * decay + bad,
   }
-  const counts = { ...before.counts, [interaction]: (before.counts[interaction] ?? 0) + 1 }
-  return { ...before, seen: Math.max(before.seen, now), counts, weight }
+  return {
+    ...before,
+    seen: Math.max(before.seen, now),
+    counts: addInteraction(before.counts, interaction),
+    weight,
+  }
 }
 
-/**
- * Returns the factor by which this agent's traits scale a penalty. For a wrong result, the factor rises from 1 to 2 as paranoia
- * grows. For a late task, the factor falls from 2 to 0 as patience grows.
- */
+export function addInteraction(counts: InteractionCounts, interaction: InteractionKind): InteractionCounts {
+  return { ...counts, [interaction]: (counts[interaction] ?? 0) + 1 }
+}
+
+/** Scales a penalty: from 1 to 2 as paranoia grows for a wrong result, and from 2 to 0 as patience grows for a late task. */
 function penaltyFactor(interaction: InteractionKind, { paranoia, patience }: PenaltyScalingTraits): number {
   if (interaction === 'wrong') return 1 + paranoia
   return interaction === 'late' ? 2 * (1 - patience) : 1
@@ -96,13 +93,8 @@ export function mergeRelationships(
   for (const [name, count] of Object.entries(newer.counts) as [InteractionKind, number][]) {
     counts[name] = (counts[name] ?? 0) + count
   }
-  return {
-    ...newer,
-    since: Math.min(older.since, newer.since),
-    seen: now,
-    counts,
-    weight: { met: both('met'), good: both('good'), bad: both('bad') },
-  }
+  const weight = { met: both('met'), good: both('good'), bad: both('bad') }
+  return { ...newer, since: Math.min(older.since, newer.since), seen: now, counts, weight }
 }
 
 /**

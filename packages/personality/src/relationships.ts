@@ -8,10 +8,11 @@ import {
   type Startable,
   type Timers,
 } from '@askee/core'
-import { createDeferredSync, type Database, type DeferredSync } from '@askee/store'
+import { createDeferredSync, type Database } from '@askee/store'
 import { type PersonalityAnnouncement, verifyAnnouncement } from './announcement.ts'
 import { type CacheStats, TieredCache } from './cache.ts'
 import {
+  addInteraction,
   applyInteraction,
   type InteractionCounts,
   type InteractionKind,
@@ -20,7 +21,7 @@ import {
   type PartnerRelationship,
   type PenaltyScalingTraits,
 } from './relationship.ts'
-import { openRelationshipTable, type PastInteraction, type RelationshipTable } from './relationship-table.ts'
+import { openRelationshipTable, type PastInteraction } from './relationship-table.ts'
 
 export interface RelationshipStoreComponents {
   /** A database that was opened with `PERSONALITY_MIGRATIONS`. */
@@ -66,143 +67,102 @@ const DAY: Milliseconds = 24 * 3_600_000
 const RETENTION: Milliseconds = 90 * DAY
 
 export function createRelationshipStore(components: RelationshipStoreComponents): RelationshipStore {
-  return new StoredRelationships(components)
-}
-
-class StoredRelationships implements RelationshipStore {
-  readonly #components: RelationshipStoreComponents
-  readonly #table: RelationshipTable
-  readonly #log: DeferredSync
-  readonly #cache: TieredCache<NodeId, PartnerRelationship>
+  const { database, temper: traits, clock, timers, logger } = components
+  const table = openRelationshipTable(database)
+  const deferredSync = createDeferredSync(database)
   /** Relationships that are not yet written to disk, each with its interactions since the last write. */
-  readonly #changed = new Map<NodeId, readonly [PartnerRelationship, InteractionCounts]>()
-  readonly #listeners = new Set<(partner: NodeId) => void>()
-  #cancelWrite: (() => void) | null = null
-  #cancelPruning = (): void => {}
-
-  constructor(components: RelationshipStoreComponents) {
-    this.#components = components
-    this.#table = openRelationshipTable(components.database)
-    this.#log = createDeferredSync(components.database)
-    this.#cache = new TieredCache(
-      components.clock,
-      (partner) => this.#changed.get(partner)?.[0] ?? this.#table.read(partner),
-    )
-  }
-
-  async start(): Promise<void> {
-    const { clock, timers } = this.#components
-    const prune = (): void => this.#tryWrite(() => this.#table.prune(clock.now() - RETENTION, clock.now()))
-    prune()
-    this.#cancelPruning = timers.every(DAY, prune)
-  }
-
-  async stop(): Promise<void> {
-    this.#cancelPruning()
-    this.#flush()
-  }
-
-  observe(partner: NodeId, interaction: InteractionKind): void {
-    const { clock, temper } = this.#components
-    const now = clock.now()
-    const before = this.#cache.get(partner)
-    this.#put(
-      applyInteraction(before ?? newRelationship(partner, now), interaction, now, temper()),
-      interaction,
-    )
-    if (before?.personality == null) for (const listener of this.#listeners) listener(partner)
-  }
-
-  get(partner: NodeId): PartnerRelationship | undefined {
-    return this.#cache.get(partner)
-  }
-
-  of(personality: NodeId): PartnerRelationship | undefined {
-    this.#flush()
-    return this.#table.of(personality)
-  }
-
-  recognise({ node, personality, since, bytes }: PersonalityAnnouncement): void {
-    const { clock, temper } = this.#components
-    const now = clock.now()
-    const before = this.of(personality)
-    // Ignore a replayed older announcement.
-    if (before?.announcement != null && verifyAnnouncement(before.announcement).since > since) return
-    const here = this.#cache.get(node)
-    const known = { partner: node, personality, announcement: bytes }
-    if (before === undefined || before.partner === node) {
-      if (here !== undefined) this.#put({ ...here, ...known })
-      return
-    }
-    this.#table.move(before.partner, node)
-    this.#cache.delete(before.partner)
-    const both = here === undefined ? before : mergeRelationships(before, here, now)
-    this.#put({ ...applyInteraction(both, 'returned', now, temper()), ...known }, 'returned')
-  }
-
-  recall(relationship: PartnerRelationship): void {
-    if (this.#cache.get(relationship.partner) === undefined) this.#put(relationship)
-  }
-
-  recent(count: number): readonly PartnerRelationship[] {
-    this.#flush()
-    return this.#table.recent(count)
-  }
-
-  find(id: string): PartnerRelationship {
-    this.#flush()
-    const found = this.#table.like(id)
-    const [first, second] = found
-    if (first === undefined) {
-      throw new AskeeError('personality/unknown-partner', `this agent has no relationship with ${id}`)
-    }
-    if (second === undefined) return first
-    throw new AskeeError(
-      'personality/ambiguous-partner',
-      `${id} matches several partners: ${first.partner}, ${second.partner}${found.length > 2 ? ' …' : ''}`,
-    )
-  }
-
-  history(partner: NodeId): readonly PastInteraction[] {
-    this.#flush()
-    return this.#table.history(partner)
-  }
-
-  use(): CacheStats {
-    return this.#cache.use()
-  }
-
-  onStranger(listener: (partner: NodeId) => void): () => void {
-    this.#listeners.add(listener)
-    return () => this.#listeners.delete(listener)
-  }
-
-  #put(relationship: PartnerRelationship, interaction?: InteractionKind): void {
-    const { partner } = relationship
-    const happened: InteractionCounts = this.#changed.get(partner)?.[1] ?? {}
-    const more = interaction === undefined ? {} : { [interaction]: (happened[interaction] ?? 0) + 1 }
-    this.#cache.set(partner, relationship)
-    this.#changed.set(partner, [relationship, { ...happened, ...more }])
-    this.#cancelWrite ??= this.#components.timers.after(WRITE_PERIOD, () => this.#flush())
-  }
-
-  #flush(): void {
-    this.#cancelWrite?.()
-    this.#cancelWrite = null
-    if (this.#changed.size === 0) return
-    this.#tryWrite(() => {
-      // A power loss may drop the last 30 seconds of these writes.
-      this.#log.late(() => this.#table.write(this.#changed.values(), this.#components.clock.now()))
-      this.#changed.clear()
-    })
-  }
+  const changed = new Map<NodeId, readonly [PartnerRelationship, InteractionCounts]>()
+  const cache = new TieredCache(clock, (partner: NodeId) => changed.get(partner)?.[0] ?? table.read(partner))
+  const listeners = new Set<(partner: NodeId) => void>()
+  let cancelWrite: (() => void) | null = null
+  let cancelPruning = (): void => {}
 
   /** Logs a write error instead of throwing. On a full disk, changes stay in memory. */
-  #tryWrite(write: () => void): void {
+  const tryWrite = (write: () => void): void => {
     try {
       write()
     } catch (error) {
-      this.#components.logger.warn({ error: errorText(error) }, 'relationships could not be written')
+      logger.warn({ error: errorText(error) }, 'relationships could not be written')
     }
+  }
+  const flush = (): void => {
+    cancelWrite?.()
+    cancelWrite = null
+    if (changed.size === 0) return
+    tryWrite(() => {
+      // A power loss may drop the last 30 seconds of these writes.
+      deferredSync.late(() => table.write(changed.values(), clock.now()))
+      changed.clear()
+    })
+  }
+  /** Returns the table after writing pending changes to it, so that a query sees them. */
+  const flushedTable = (): typeof table => {
+    flush()
+    return table
+  }
+  const put = (relationship: PartnerRelationship, interaction?: InteractionKind): void => {
+    const { partner } = relationship
+    const pending = changed.get(partner)?.[1] ?? {}
+    cache.set(partner, relationship)
+    changed.set(partner, [
+      relationship,
+      interaction === undefined ? pending : addInteraction(pending, interaction),
+    ])
+    cancelWrite ??= timers.after(WRITE_PERIOD, flush)
+  }
+
+  return {
+    get: (partner) => cache.get(partner),
+    of: (personality) => flushedTable().of(personality),
+    recent: (count) => flushedTable().recent(count),
+    history: (partner) => flushedTable().history(partner),
+    use: () => cache.use(),
+    observe(partner, interaction) {
+      const now = clock.now()
+      const before = cache.get(partner)
+      put(applyInteraction(before ?? newRelationship(partner, now), interaction, now, traits()), interaction)
+      if (before?.personality == null) for (const listener of listeners) listener(partner)
+    },
+    recognise({ node, personality, since, bytes }) {
+      const now = clock.now()
+      const before = flushedTable().of(personality)
+      // Ignore a replayed older announcement.
+      if (before?.announcement != null && verifyAnnouncement(before.announcement).since > since) return
+      const here = cache.get(node)
+      const known = { partner: node, personality, announcement: bytes }
+      if (before === undefined || before.partner === node) {
+        if (here !== undefined) put({ ...here, ...known })
+        return
+      }
+      table.move(before.partner, node)
+      cache.delete(before.partner)
+      const both = here === undefined ? before : mergeRelationships(before, here, now)
+      put({ ...applyInteraction(both, 'returned', now, traits()), ...known }, 'returned')
+    },
+    recall(relationship) {
+      if (cache.get(relationship.partner) === undefined) put(relationship)
+    },
+    find(id) {
+      const [first, second, third] = flushedTable().like(id)
+      if (first === undefined) {
+        throw new AskeeError('personality/unknown-partner', `this agent has no relationship with ${id}`)
+      }
+      if (second === undefined) return first
+      const partners = `${first.partner}, ${second.partner}${third === undefined ? '' : ' …'}`
+      throw new AskeeError('personality/ambiguous-partner', `${id} matches several partners: ${partners}`)
+    },
+    onStranger(listener) {
+      listeners.add(listener)
+      return () => listeners.delete(listener)
+    },
+    async start() {
+      const prune = (): void => tryWrite(() => table.prune(clock.now() - RETENTION, clock.now()))
+      prune()
+      cancelPruning = timers.every(DAY, prune)
+    },
+    async stop() {
+      cancelPruning()
+      flush()
+    },
   }
 }

@@ -1,33 +1,37 @@
 import type { PersonalityView } from '@askee/client'
-import { AskeeError, errorText, type Mesh, type Milliseconds, type NodeId } from '@askee/core'
-import type { NodeContext } from '@askee/data-directory'
-import { PERSONALITY_SECRET_NAME } from '@askee/data-directory'
+import { AskeeError, errorText, type Mesh, type Milliseconds } from '@askee/core'
+import { type NodeContext, PERSONALITY_SECRET_NAME } from '@askee/data-directory'
 import { createFragmentPublisher, type FragmentPlacement } from '@askee/fragments'
 import { z } from 'zod'
+import { createPersonalityAnnouncer, type PersonalityAnnouncer } from '../announcer.ts'
 import {
-  type BehaviorSummary,
   CONTINENTS,
-  countInteractions,
   createGenesis,
-  createPersonalityAnnouncer,
   decodeGenesis,
-  decodeRelationshipFragment,
   deriveKey,
   deriveQuirks,
   deriveSigningIdentity,
   deriveTraits,
   encodeGenesis,
-  encodeRelationshipFragment,
   genesisHash,
-  type InteractionKind,
-  MAX_FRAGMENT_RELATIONSHIPS,
-  type PartnerRelationship,
-  type PersonalityAnnouncement,
   type PersonalityGenesis,
   type PersonalityTraits,
-  type RelationshipStore,
+} from '../genesis.ts'
+import type { BehaviorSummary } from '../greeting.ts'
+import {
+  addInteraction,
+  countInteractions,
+  type InteractionCounts,
+  type InteractionKind,
+  type PartnerRelationship,
+} from '../relationship.ts'
+import {
+  decodeRelationshipFragment,
+  encodeRelationshipFragment,
+  MAX_FRAGMENT_RELATIONSHIPS,
   relationshipFragmentSchema,
-} from '../index.ts'
+} from '../relationship-fragment.ts'
+import type { RelationshipStore } from '../relationships.ts'
 
 export interface OwnPersonalityComponents
   extends Pick<NodeContext, 'clock' | 'timers' | 'random' | 'logger'> {
@@ -35,12 +39,6 @@ export interface OwnPersonalityComponents
   readonly relationships: RelationshipStore
   /** Whether fragments may leave this machine. */
   readonly isActive: () => boolean
-}
-
-/** The data that was recovered from fragments after a loss. */
-export interface RecoveredPersonalityData {
-  readonly life: Partial<Pick<PersonalityGenesis, 'birth' | 'place'>>
-  readonly relationships: readonly PartnerRelationship[]
 }
 
 /** This node's own personality, with the fragments of it that peers store. */
@@ -55,12 +53,15 @@ export interface OwnPersonality {
   acted(interaction: InteractionKind): void
   /** Returns the summary of this agent's behavior that a requester may see. */
   behavior(): BehaviorSummary
-  announcementOf(node: NodeId): Promise<PersonalityAnnouncement | undefined>
+  readonly announcementOf: PersonalityAnnouncer['find']
   /**
    * Fetches the fragments that peers still store.
    * @throws AskeeError `personality/alive` if the personality is active on another node
    */
-  recall(): Promise<RecoveredPersonalityData>
+  recall(): Promise<{
+    life: Partial<z.output<typeof lifeSchema>>
+    relationships: readonly PartnerRelationship[]
+  }>
   start(): Promise<void>
   stop(): Promise<void>
 }
@@ -79,9 +80,7 @@ const behaviorSchema = z.strictObject({ now: z.looseObject({ node: z.string().ma
  * Loads the genesis record, the permanent part of the personality, or creates it at the first start.
  * @throws AskeeError `codec/*`, `keys/*`
  */
-export async function loadOrCreateGenesis(
-  base: Pick<NodeContext, 'secrets' | 'random' | 'clock'>,
-): Promise<PersonalityGenesis> {
+export async function loadOrCreateGenesis(base: NodeContext): Promise<PersonalityGenesis> {
   const stored = await base.secrets.keyStore.read(PERSONALITY_SECRET_NAME)
   if (stored !== undefined) return decodeGenesis(stored)
   const genesis = createGenesis(base.random, base.clock.now())
@@ -89,10 +88,7 @@ export async function loadOrCreateGenesis(
   return genesis
 }
 
-export async function storeGenesis(
-  { secrets }: Pick<NodeContext, 'secrets'>,
-  genesis: PersonalityGenesis,
-): Promise<void> {
+export async function storeGenesis({ secrets }: NodeContext, genesis: PersonalityGenesis): Promise<void> {
   await secrets.keyStore.replace(PERSONALITY_SECRET_NAME, encodeGenesis(genesis))
 }
 
@@ -102,18 +98,17 @@ export function createOwnPersonality(
 ): OwnPersonality {
   const { mesh, relationships, isActive, clock, logger } = components
   const { seed, birth, place } = genesis
-  const voice = deriveSigningIdentity(seed)
+  const identity = deriveSigningIdentity(seed)
   const traits = deriveTraits(seed)
   const quirks = deriveQuirks(seed)
   const announcer = createPersonalityAnnouncer({ mesh, clock, logger })
-  let recent: { readonly since: number; readonly counts: Partial<Record<InteractionKind, number>> } | null =
-    null
+  let recent: { readonly since: number; readonly counts: InteractionCounts } | null = null
   const currentActivity = (): typeof recent =>
     recent !== null && clock.now() - recent.since <= RECENT_WINDOW ? recent : null
 
   const fragments = createFragmentPublisher({
     ...components,
-    owner: voice,
+    owner: identity,
     secret: deriveKey(seed, 'fragments'),
     fields: {
       core: () => (isActive() ? { traits, quirks, life: { birth, place } } : null),
@@ -124,16 +119,15 @@ export function createOwnPersonality(
       behavior() {
         const done = currentActivity()
         if (!isActive() || done === null) return null
-        const now = { node: mesh.self, ...done }
         recent = null
-        return { now }
+        return { now: { node: mesh.self, ...done } }
       },
     },
   })
   return {
     genesis,
     traits,
-    view: () => ({ id: voice.id, hash: genesisHash(seed), birth, place, traits, quirks }),
+    view: () => ({ id: identity.id, hash: genesisHash(seed), birth, place, traits, quirks }),
     placements: () => fragments.placements(),
     refresh() {
       fragments.changed('core')
@@ -143,21 +137,16 @@ export function createOwnPersonality(
     acted(interaction) {
       // Discard stale activity that was never published, as after a sleep. It would otherwise block later activity.
       const { since, counts } = currentActivity() ?? { since: clock.now(), counts: {} }
-      recent = { since, counts: { ...counts, [interaction]: (counts[interaction] ?? 0) + 1 } }
+      recent = { since, counts: addInteraction(counts, interaction) }
       fragments.changed('behavior')
     },
-    behavior() {
-      return {
-        interactions: countInteractions(currentActivity() ?? { counts: {} }),
-        patience: Math.round(4 * traits.patience) / 4,
-      }
-    },
+    behavior: () => ({
+      interactions: countInteractions(currentActivity() ?? { counts: {} }),
+      patience: Math.round(4 * traits.patience) / 4,
+    }),
     announcementOf: (node) => announcer.find(node),
     async recall() {
-      const found = async <S extends z.ZodType>(
-        kind: FragmentPlacement['kind'],
-        schema: S,
-      ): Promise<z.output<S> | undefined> =>
+      const found = <S extends z.ZodType>(kind: FragmentPlacement['kind'], schema: S) =>
         fragments.find(kind, schema).catch((error: unknown) => {
           logger.info({ kind, error: errorText(error) }, 'a fragment was not found again')
           return undefined
@@ -174,10 +163,7 @@ export function createOwnPersonality(
         found('core', coreSchema),
         found('relationships', relationshipFragmentSchema),
       ])
-      return {
-        life: core?.life ?? {},
-        relationships: known === undefined ? [] : decodeRelationshipFragment(known),
-      }
+      return { life: core?.life ?? {}, relationships: known ? decodeRelationshipFragment(known) : [] }
     },
     start: () => fragments.start(),
     stop: () => fragments.stop(),

@@ -7,8 +7,7 @@ import {
   type Startable,
   type Timestamp,
 } from '@askee/core'
-import type { NodeContext } from '@askee/data-directory'
-import { openStateFile } from '@askee/data-directory'
+import { type NodeContext, openStateFile } from '@askee/data-directory'
 import { z } from 'zod'
 import { assessRecovery, type PartnerGreeter } from '../index.ts'
 
@@ -26,10 +25,7 @@ export interface PersonalityRecovery extends Startable {
   view(): PersonalityView['recovery']
 }
 
-/**
- * How long this node keeps contacting partners after a restore. A partner that is not reached in this time learns of the restore
- * at its next interaction with this node.
- */
+/** How long this node contacts partners after a restore. Any other partner learns of the restore at its next interaction. */
 const RECOVERY_DURATION: Milliseconds = 24 * 3_600_000
 const RETRY_INTERVAL: Milliseconds = 60_000
 const MAX_OBSERVATIONS = 1000
@@ -52,9 +48,8 @@ export function createPersonalityRecovery(components: PersonalityRecoveryCompone
   let subscriptions: readonly (() => void)[] = []
 
   const ask = async (partner: NodeId): Promise<void> => {
-    const isOver = state === null || clock.now() - state.since > RECOVERY_DURATION
-    if (state === null || isOver || asked.has(partner) || state.observations.length >= MAX_OBSERVATIONS)
-      return
+    if (state === null || clock.now() - state.since > RECOVERY_DURATION) return
+    if (asked.has(partner) || state.observations.length >= MAX_OBSERVATIONS) return
     asked.add(partner)
     try {
       const { known } = await greeting.greet(partner).catch((error: unknown) => {

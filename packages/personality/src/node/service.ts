@@ -9,8 +9,7 @@ import {
 } from '@askee/client'
 import type { ConsentRegistry } from '@askee/consent'
 import { AskeeError, errorText, type Mesh, type Milliseconds, type NodeId, type Startable } from '@askee/core'
-import type { NodeContext } from '@askee/data-directory'
-import { openStateFile } from '@askee/data-directory'
+import { type NodeContext, openStateFile } from '@askee/data-directory'
 import { createFragmentHolder, FRAGMENT_KINDS, MAX_STORED_FRAGMENT_BYTES } from '@askee/fragments'
 import {
   identityFromSeed,
@@ -19,20 +18,18 @@ import {
   splitSeedIntoShares,
 } from '@askee/keys'
 import { openDatabase } from '@askee/store'
+import { signAnnouncement } from '../announcement.ts'
+import type { CacheStats } from '../cache.ts'
+import { type Continent, deriveTraits, type PersonalityGenesis, type PersonalityTraits } from '../genesis.ts'
+import { createPartnerGreeter } from '../greeting.ts'
 import {
-  type Continent,
   computePartnerFamiliarity,
   computePartnerTrust,
-  createPartnerGreeter,
-  createRelationshipStore,
-  deriveTraits,
   type InteractionKind,
   type PartnerRelationship,
-  PERSONALITY_MIGRATIONS,
-  type PersonalityTraits,
-  type RelationshipStore,
-  signAnnouncement,
-} from '../index.ts'
+} from '../relationship.ts'
+import { createRelationshipStore } from '../relationships.ts'
+import { PERSONALITY_MIGRATIONS } from '../schema.ts'
 import { createOwnPersonality, loadOrCreateGenesis, storeGenesis } from './own-personality.ts'
 import { createPersonalityRecovery } from './recovery.ts'
 
@@ -78,7 +75,7 @@ export interface PersonalityService extends Startable {
 /** Metrics since the agent started. */
 export interface PersonalityMetrics {
   /** Relationship lookups, by the storage tier that answered them. */
-  readonly found: ReturnType<RelationshipStore['use']>
+  readonly found: CacheStats
   /** The number of updates to relationships. */
   readonly changes: number
   /** How long loading the personality took, in seconds. */
@@ -122,19 +119,16 @@ export async function openPersonalityService(
     setting === 'on' || (setting === 'with-consent' && consents.list().some(({ live }) => live))
 
   const holder = createFragmentHolder({ mesh, clock, timers, mayKeep: isActive })
-  const fromGenesis = (genesis: typeof first) =>
+  const fromGenesis = (genesis: PersonalityGenesis) =>
     createOwnPersonality({ ...base, mesh, relationships, isActive }, genesis)
   let own = fromGenesis(first)
   const loading = (clock.monotonic() - begun) / 1000
   let changes = 0
   /** Whether the node is a requester whose live consent permits resource monitoring. */
-  const isCoordinator = (node: NodeId): boolean =>
-    consents
-      .list()
-      .some(
-        ({ live, manifest, terms }) =>
-          live && manifest.requester === node && terms.permissions.monitoring.resourceMonitoring,
-      )
+  const isCoordinator = (node: NodeId): boolean => {
+    const granted = consents.list().filter(({ live, manifest }) => live && manifest.requester === node)
+    return granted.some(({ terms }) => terms.permissions.monitoring.resourceMonitoring)
+  }
   const greeting = createPartnerGreeter({
     mesh,
     relationships,
@@ -150,7 +144,7 @@ export async function openPersonalityService(
     mesh,
     greeting,
     async onBirth(birth) {
-      if (own.genesis.birth === null) await updateGenesis({ birth })
+      if (own.genesis.birth === null) await setGenesis({ ...own.genesis, birth })
     },
   })
   /** When to greet each partner again whose personality may still be unknown, and the current retry delay. */
@@ -170,19 +164,22 @@ export async function openPersonalityService(
     })
   }
 
-  /** Updates the birth time or continent. The seed stays the same. */
-  const updateGenesis = async (
-    known: Partial<Pick<typeof own.genesis, 'birth' | 'place'>>,
-  ): Promise<void> => {
-    const genesis = { ...own.genesis, ...known }
+  /** Stores a genesis record and the relationships recovered with it, and restarts the personality from that record. */
+  const setGenesis = async (genesis: PersonalityGenesis, recovered: readonly PartnerRelationship[] = []) => {
     await storeGenesis(base, genesis)
-    await replace(fromGenesis(genesis))
-  }
-  const replace = async (next: typeof own): Promise<void> => {
+    for (const relationship of recovered) relationships.recall(relationship)
+    const next = fromGenesis(genesis)
     await own.stop()
     own = next
     traits = next.traits
     await own.start()
+  }
+  const viewOf = (relationship: PartnerRelationship): PartnerView => {
+    const { partner, personality, since, seen, counts } = relationship
+    const now = clock.now()
+    const comfort = computePartnerFamiliarity(relationship, now)
+    const trust = computePartnerTrust(relationship, now)
+    return { node: partner, personality, since, seen, counts, comfort, trust }
   }
 
   let credit = (): ReadonlyMap<NodeId, bigint> => new Map()
@@ -240,12 +237,9 @@ export async function openPersonalityService(
       }
       const { personality: id, hash, birth } = found
       // The node may be offline or refuse to answer.
-      const response = await greeting.greet(node).catch(() => ({ known: null, behavior: null }))
-      const remembers =
-        response.known === null
-          ? null
-          : { since: response.known.since, interactions: response.known.interactions }
-      return { id, node, hash, birth, remembers, behavior: response.behavior }
+      const { known, behavior } = await greeting.greet(node).catch(() => ({ known: null, behavior: null }))
+      const remembers = known && { since: known.since, interactions: known.interactions }
+      return { id, node, hash, birth, remembers, behavior }
     },
     async exchange(next) {
       const content = { setting: next }
@@ -254,19 +248,15 @@ export async function openPersonalityService(
       poll()
       file.write({ setting })
     },
-    settle: (place) => updateGenesis({ place }),
+    settle: async (place) => setGenesis({ ...own.genesis, place }),
     partners: () => relationships.recent(MAX_LISTED).map(viewOf),
     partner(id) {
       const relationship = relationships.find(id)
       return { ...viewOf(relationship), history: [...relationships.history(relationship.partner)] }
     },
     async split(count) {
-      const shares = await splitSeedIntoShares(
-        'personality',
-        identityFromSeed(own.genesis.seed),
-        count,
-        random,
-      )
+      const root = identityFromSeed(own.genesis.seed)
+      const shares = await splitSeedIntoShares('personality', root, count, random)
       const content = { total: count.total, threshold: count.threshold }
       await audit.append({ action: 'personality.split', subject: 'system', outcome: 'done', content })
       return shares
@@ -283,10 +273,7 @@ export async function openPersonalityService(
       const found = await next.recall()
       const content = { personality: next.view().id }
       await audit.append({ action: 'personality.restored', subject: 'system', outcome: 'done', content })
-      const genesis = { ...next.genesis, ...found.life }
-      await storeGenesis(base, genesis)
-      for (const relationship of found.relationships) relationships.recall(relationship)
-      await replace(fromGenesis(genesis))
+      await setGenesis({ ...next.genesis, ...found.life }, found.relationships)
       recovery.begin()
     },
     async start(signal) {
@@ -310,15 +297,5 @@ export async function openPersonalityService(
       await holder.stop()
       await relationships.stop()
     },
-  }
-
-  function viewOf(relationship: PartnerRelationship): PartnerView {
-    const { partner, personality, since, seen, counts } = relationship
-    const now = clock.now()
-    const [comfort, trust] = [
-      computePartnerFamiliarity(relationship, now),
-      computePartnerTrust(relationship, now),
-    ]
-    return { node: partner, personality, since, seen, counts, comfort, trust }
   }
 }
