@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path'
 import { AskeeError, decode, encode, type Mesh, type MeshRequest, type NodeId } from '@askee/core'
 import { readDocumentSigner } from '@askee/keys'
 import { fileDiskBytes, measureAllocationUnit } from '@askee/store'
-import { keyIdFromFolderName, openFolderTarget } from './folder-target.ts'
+import { type FolderTarget, keyIdFromFolderName, openFolderTarget } from './folder-target.ts'
 import {
   BACKUP_HOSTING_LIMITS,
   BACKUP_HOSTING_PROTOCOL,
@@ -36,10 +36,7 @@ export interface BackupHostComponents {
  * may write backups. The node's standby may write only failover records.
  */
 export interface BackupHost {
-  /**
-   * Starts serving.
-   * @param allowed the quota in bytes for each node
-   */
+  /** Starts serving, with the given quota in bytes for each node. */
   start(allowed: ReadonlyMap<NodeId, number>): Promise<void>
   /** Sets the quota of a node. A quota of 0 deletes its backups. */
   allow(node: NodeId, maxBytes: number): Promise<void>
@@ -79,9 +76,8 @@ export function createBackupHost({ mesh, folder }: BackupHostComponents): Backup
     const quota = owner === undefined ? undefined : quotas.get(owner)
     if (owner === undefined || quota === undefined || !isValidBackupTicket(ticket, from, mesh.self))
       throw notHosted()
-    if (act.do === 'sees-owner') {
+    if (act.do === 'sees-owner')
       return Uint8Array.from(owner !== from && mesh.peers().includes(owner) ? [1] : [])
-    }
     const isWriting = act.do === 'remove' || (act.do === 'put' && !isFailoverRecordName(act.name))
     if (isWriting && owner !== from) throw notHosted()
     if (act.do === 'put') quota.keys.add(key)
@@ -118,7 +114,7 @@ export function createBackupHost({ mesh, folder }: BackupHostComponents): Backup
 
 async function execute(
   act: Exclude<HostingOperation, { do: 'sees-owner' }>,
-  target: ReturnType<typeof openFolderTarget>,
+  target: FolderTarget,
   quota: Quota,
 ): Promise<Uint8Array> {
   const nothing = new Uint8Array(0)
@@ -171,12 +167,8 @@ async function contentsOf(folder: string): Promise<Omit<Quota, 'maxBytes'>> {
     if (entry.isDirectory()) directories.add(path)
     bytes += entry.isDirectory() ? fileDiskBytes(1, allocationUnit) : await diskBytesOf(path, allocationUnit)
   }
-  return {
-    bytes,
-    keys: new Set((await readdir(folder)).map(keyIdFromFolderName)),
-    directories,
-    allocationUnit,
-  }
+  const keys = new Set((await readdir(folder)).map(keyIdFromFolderName))
+  return { bytes, keys, directories, allocationUnit }
 }
 
 /** The disk space of a file, or 0 if it does not exist. */

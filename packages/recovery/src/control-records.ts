@@ -1,10 +1,10 @@
-import { AskeeError, decode, encode, type Milliseconds, type Timestamp, toHex } from '@askee/core'
+import { AskeeError, decode, encode, type Milliseconds, toHex } from '@askee/core'
 import { z } from 'zod'
+import { dataDirectoryIdentitySchema } from './generation.ts'
 import { type BackupCipher, PIECE_BYTES } from './sealing.ts'
 import { type BackupTarget, FAILOVER_RECORD_NAMES } from './target.ts'
 
 const MAX_LEASE: Milliseconds = 3_600_000
-const machine = z.strictObject({ id: z.string().max(64), since: z.number().min(0) })
 
 /** The failover settings that the primary and its standbys share. They stay fixed until the user dismisses the standby. */
 export const appointmentSchema = z.strictObject({
@@ -19,12 +19,9 @@ export type FailoverAppointment = z.output<typeof appointmentSchema>
 
 const leaseRecordSchema = z.strictObject({
   appointment: appointmentSchema,
-  /**
-   * The index in `appointment.places` of the backup target that stores this record. The index keeps a target that is reachable
-   * under two names from being counted twice.
-   */
+  /** The index in `appointment.places` of the target that stores this record, so that a target with two names counts once. */
   at: z.int().min(0),
-  machine,
+  machine: dataDirectoryIdentitySchema,
   /** True if the primary wrote this record, false if a machine that is trying to become the primary wrote it. */
   isNode: z.boolean(),
 })
@@ -34,10 +31,7 @@ export type LeaseRecord = z.output<typeof leaseRecordSchema>
 const dismissalSchema = z.strictObject({ appointment: z.string().max(64) })
 const heartbeatSchema = z.strictObject({ name: z.string().max(255), at: z.number().min(0) })
 /** The last heartbeat of a standby. */
-export interface StandbyHeartbeat {
-  readonly name: string
-  readonly at: Timestamp
-}
+export type StandbyHeartbeat = Readonly<z.output<typeof heartbeatSchema>>
 
 /** A lease record as read from a backup target. `mark` is a fingerprint that changes with every write. */
 export interface StoredLeaseRecord {
@@ -49,92 +43,70 @@ export interface StoredLeaseRecord {
 }
 
 /**
- * Writes a lease record.
- * @returns its fingerprint
+ * Writes a lease record and returns its fingerprint.
  * @throws AskeeError `recovery/place`
  */
-export async function writeLeaseRecord(
+export function writeLeaseRecord(
   target: BackupTarget,
-  sealing: BackupCipher,
-  word: LeaseRecord,
+  cipher: BackupCipher,
+  record: LeaseRecord,
 ): Promise<string> {
-  return write(target, sealing, FAILOVER_RECORD_NAMES.word, word)
+  return write(target, cipher, FAILOVER_RECORD_NAMES.word, record)
 }
 
 /**
- * Reads a target's lease record.
- * @returns undefined if there is none
+ * Reads a target's lease record, if it has one.
  * @throws AskeeError `recovery/place`
  */
 export async function readLeaseRecord(
   target: BackupTarget,
-  sealing: BackupCipher,
+  cipher: BackupCipher,
 ): Promise<StoredLeaseRecord | undefined> {
-  const object = await target.get(FAILOVER_RECORD_NAMES.word)
-  if (object === undefined) return undefined
-  const word = await open(sealing, FAILOVER_RECORD_NAMES.word, object, leaseRecordSchema)
-  const dismissal = await find(target, sealing, FAILOVER_RECORD_NAMES.dismissal, dismissalSchema)
-  return { word, mark: fingerprintOf(object), dismissed: dismissal?.appointment }
+  const lease = await read(target, cipher, FAILOVER_RECORD_NAMES.word, leaseRecordSchema)
+  if (lease === undefined) return undefined
+  const dismissal = await read(target, cipher, FAILOVER_RECORD_NAMES.dismissal, dismissalSchema)
+  return { word: lease.value, mark: lease.mark, dismissed: dismissal?.value?.appointment }
 }
 
 /** Records on a backup target that the user has ended the appointment `id`, so that no standby takes over under it. */
 export async function writeStandbyDismissal(
   target: BackupTarget,
-  sealing: BackupCipher,
+  cipher: BackupCipher,
   id: string,
 ): Promise<void> {
-  await write(target, sealing, FAILOVER_RECORD_NAMES.dismissal, { appointment: id })
+  await write(target, cipher, FAILOVER_RECORD_NAMES.dismissal, { appointment: id })
 }
 
 export async function writeHeartbeat(
   target: BackupTarget,
-  sealing: BackupCipher,
-  presence: StandbyHeartbeat,
+  cipher: BackupCipher,
+  heartbeat: StandbyHeartbeat,
 ): Promise<void> {
-  await write(target, sealing, FAILOVER_RECORD_NAMES.presence, presence)
+  await write(target, cipher, FAILOVER_RECORD_NAMES.presence, heartbeat)
 }
 
 export async function readHeartbeat(
   target: BackupTarget,
-  sealing: BackupCipher,
+  cipher: BackupCipher,
 ): Promise<StandbyHeartbeat | undefined> {
-  return find(target, sealing, FAILOVER_RECORD_NAMES.presence, heartbeatSchema)
+  return (await read(target, cipher, FAILOVER_RECORD_NAMES.presence, heartbeatSchema))?.value
 }
 
-async function write(
-  target: BackupTarget,
-  sealing: BackupCipher,
-  name: string,
-  value: object,
-): Promise<string> {
-  const object = await sealing.seal(name, encode(value))
+async function write(target: BackupTarget, cipher: BackupCipher, name: string, value: object) {
+  const object = await cipher.seal(name, encode(value))
   await target.put(name, object)
   return fingerprintOf(object)
 }
 
-async function find<S extends z.ZodType>(
-  target: BackupTarget,
-  sealing: BackupCipher,
-  name: string,
-  schema: S,
-): Promise<z.output<S> | undefined> {
+/** Reads a failover record, if it exists. Its `value` is undefined if another key encrypted it or a newer version wrote it. */
+async function read<T>(target: BackupTarget, cipher: BackupCipher, name: string, schema: z.ZodType<T>) {
   const object = await target.get(name)
-  return object === undefined ? undefined : open(sealing, name, object, schema)
-}
-
-/**
- * Decrypts and parses a failover record. Returns undefined if it was encrypted with another key or written by a newer version.
- */
-async function open<S extends z.ZodType>(
-  sealing: BackupCipher,
-  name: string,
-  object: Uint8Array,
-  schema: S,
-): Promise<z.output<S> | undefined> {
+  if (object === undefined) return undefined
+  const mark = fingerprintOf(object)
   try {
-    return decode(await sealing.open(name, object), schema, PIECE_BYTES)
+    return { mark, value: decode(await cipher.open(name, object), schema, PIECE_BYTES) }
   } catch (error) {
-    if (error instanceof AskeeError) return undefined
+    if (error instanceof AskeeError) return { mark, value: undefined }
     throw error
   }
 }

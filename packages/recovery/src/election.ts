@@ -63,12 +63,9 @@ export async function findAppointment(
   return { ...newest, places: names }
 }
 
-/**
- * Resolves when the primary's lease has expired. That is the case once the lease record has stayed unchanged for a whole lease
- * period on a majority of the backup targets.
- */
+/** Resolves when the primary's lease record has stayed unchanged for a whole lease period on a majority of the targets. */
 export async function awaitLeaseExpiry(init: ElectionInit): Promise<void> {
-  await contend(init, undefined)
+  await contend(init)
 }
 
 /**
@@ -77,27 +74,24 @@ export async function awaitLeaseExpiry(init: ElectionInit): Promise<void> {
  * @throws AskeeError `recovery/elsewhere` if another machine is the primary, `recovery/dismissed` if the appointment was ended,
  * `recovery/replaced` if there is a newer appointment. The first of these has `since` in its details.
  */
-export async function acquireLease(
-  init: ElectionInit,
-  machine: DataDirectoryIdentity,
-): Promise<Milliseconds> {
+export function acquireLease(init: ElectionInit, machine: DataDirectoryIdentity): Promise<Milliseconds> {
   return contend(init, machine)
 }
 
-async function contend(
-  init: ElectionInit,
-  machine: DataDirectoryIdentity | undefined,
-): Promise<Milliseconds> {
+async function contend(init: ElectionInit, machine?: DataDirectoryIdentity): Promise<Milliseconds> {
   const { appointment, places, sealing, awake, timers, signal } = init
   const terms: LeaseTerms = { lease: appointment.lease, places: places.length }
-  /** Timeout for the response of a target. */
-  const responseTimeout = appointment.lease / 4
+  /** Runs `work` on all targets, and returns the results that arrive within a quarter of the lease, by target index. */
   const ask = async <T>(work: (target: BackupTarget, at: number) => Promise<T>): Promise<Map<number, T>> => {
     const answers = new Map<number, T>()
-    const asked = places.map(async (target, at) => {
-      answers.set(at, await work(target, at))
+    const asked = places.map(async (target, at) => answers.set(at, await work(target, at)))
+    await new Promise<void>((resolve) => {
+      const cancel = timers.after(appointment.lease / 4, resolve)
+      void Promise.allSettled(asked).then(() => {
+        cancel()
+        resolve()
+      })
     })
-    await settleWithin(asked, timers, responseTimeout)
     // Copy the map, so that late responses are ignored.
     return new Map(answers)
   }
@@ -116,18 +110,17 @@ async function contend(
     for (const [at, { found: one, since }] of records) {
       // A target without a record may be an unmounted disk, so it is no evidence about the primary.
       if (one === undefined) continue
+      const { word } = one
       // Check this first, because a machine that took over may have ended the appointment since.
       if (machine !== undefined) assertNoOtherPrimary(one, machine, observations.get(at))
       if (one.dismissed === appointment.id) dismissed++
-      else if (isFromOtherAppointment(one, appointment, machine)) replaced++
+      else if (word && word.appointment.id !== appointment.id && word.machine.id !== machine?.id) replaced++
       else found.set(at, { mark: one.mark, since })
     }
     if (isMajority(dismissed, terms)) throw new AskeeError('recovery/dismissed', 'the standby was dismissed')
     if (isMajority(dismissed + replaced, terms)) {
-      throw new AskeeError(
-        'recovery/replaced',
-        'a new standby has been appointed since, maybe by another machine',
-      )
+      const message = 'a new standby has been appointed since, maybe by another machine'
+      throw new AskeeError('recovery/replaced', message)
     }
     const decision = nextElectionStep(terms, observations, { began, found }, own)
     observations = decision.observations
@@ -144,15 +137,6 @@ async function contend(
   }
 }
 
-/** Whether another machine wrote the lease record under a different appointment. */
-function isFromOtherAppointment(
-  { word }: StoredLeaseRecord,
-  { id }: FailoverAppointment,
-  machine: DataDirectoryIdentity | undefined,
-): boolean {
-  return word !== undefined && word.appointment.id !== id && word.machine.id !== machine?.id
-}
-
 /**
  * Throws if the lease record shows that another machine is the primary. The other machine counts as the primary if it was
  * restored later than this machine, or if it is still renewing the record.
@@ -167,19 +151,4 @@ function assertNoOtherPrimary(
   const { since } = word.machine
   if (since <= machine.since && !isRenewing) return
   throw new AskeeError('recovery/elsewhere', 'this node now runs on another machine', { since })
-}
-
-/** Resolves when all promises have settled, or when the timeout expires. */
-async function settleWithin(
-  work: readonly Promise<unknown>[],
-  timers: Timers,
-  timeout: Milliseconds,
-): Promise<void> {
-  await new Promise<void>((resolve) => {
-    const cancel = timers.after(timeout, resolve)
-    void Promise.allSettled(work).then(() => {
-      cancel()
-      resolve()
-    })
-  })
 }

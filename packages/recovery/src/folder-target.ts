@@ -4,9 +4,9 @@ import { fileErrorReason, type NodeId } from '@askee/core'
 import {
   type BackupTarget,
   backupTargetError,
+  isBackupObjectName,
   isFailoverRecordName,
   PIECE_NAME_PATTERN,
-  parseGenerationTime,
 } from './target.ts'
 
 const PREFIX = 'askee-'
@@ -47,9 +47,7 @@ export function openFolderTarget(folder: string, owner: string): FolderTarget {
     if (!(await stat(folder)).isDirectory()) throw new Error('it is not a folder')
     const entries = (await readdir(own, { recursive, withFileTypes: true }).catch(ignoreMissing)) ?? []
     const files = entries.filter((entry) => entry.isFile()).map(({ name }) => name)
-    return new Set(
-      files.filter((name) => PIECE_NAME_PATTERN.test(name) || parseGenerationTime(name) !== undefined),
-    )
+    return new Set(files.filter(isBackupObjectName))
   }
   return {
     name: folder,

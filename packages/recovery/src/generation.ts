@@ -4,34 +4,28 @@ import { type BackupCipher, MAX_OBJECT_BYTES, PIECE_BYTES } from './sealing.ts'
 import { type BackupTarget, generationName, parseGenerationTime } from './target.ts'
 
 const NAME_BYTES = 32
-/**
- * Size limit of a backup's table of contents, which takes 32 bytes per piece. The limit is enough for the databases and the
- * results of 100,000 campaigns.
- */
+/** Size limit of a table of contents. At 32 bytes per piece, it fits the databases and the results of 100,000 campaigns. */
 const MAX_CONTENTS_BYTES = 64 * 1024 * 1024
 const MAX_ENTRIES = 1_000_000
+
+/** Identifies one data directory of a node. Each restore creates a new directory, and an agent may run only on the newest. */
+export const dataDirectoryIdentitySchema = z.strictObject({
+  id: z.string().max(64),
+  since: z.number().min(0),
+})
+export type DataDirectoryIdentity = Readonly<z.output<typeof dataDirectoryIdentitySchema>>
 
 const names = z.instanceof(Uint8Array).refine((bytes) => bytes.byteLength % NAME_BYTES === 0)
 /** The header of a backup. The header always fits in one stored object, because the table of contents is stored separately. */
 const HEAD = z.strictObject({
   v: z.literal(1),
   node: z.string().max(128),
-  machine: z.strictObject({ id: z.string().max(64), since: z.number().min(0) }),
+  machine: dataDirectoryIdentitySchema,
   at: z.int().min(0),
   contents: names,
 })
-const ENTRY = z.strictObject({
-  name: z.string().min(1).max(255),
-  bytes: z.int().min(0),
-  pieces: names,
-})
+const ENTRY = z.strictObject({ name: z.string().min(1).max(255), bytes: z.int().min(0), pieces: names })
 const CONTENTS = z.array(ENTRY).max(MAX_ENTRIES)
-
-/** Identifies one data directory of a node. Each restore creates a new directory, and an agent may run only on the newest. */
-export interface DataDirectoryIdentity {
-  readonly id: string
-  readonly since: Timestamp
-}
 
 /** One backed-up file, with the pieces that it was split into. */
 export interface BackupEntry {
@@ -60,10 +54,6 @@ export function packPieceNames(all: readonly string[]): Uint8Array {
   return fromHex(all.join(''))
 }
 
-export function encodeTableOfContents(entries: readonly BackupEntry[]): Uint8Array {
-  return encode(entries)
-}
-
 export function encodeGenerationHeader(
   about: Pick<BackupGeneration, 'node' | 'machine' | 'at'>,
   contents: readonly string[],
@@ -86,14 +76,14 @@ export function parseGenerationTimes(names: Iterable<string>): Timestamp[] {
  */
 export async function readPiece(
   target: BackupTarget,
-  sealing: BackupCipher,
+  cipher: BackupCipher,
   name: string,
 ): Promise<Uint8Array> {
   const object = await target.get(name)
   if (object === undefined) throw damagedBackupError(target, `${name} is missing`)
   if (object.byteLength > MAX_OBJECT_BYTES) throw damagedBackupError(target, `${name} is too large`)
   try {
-    return await sealing.open(name, object)
+    return await cipher.open(name, object)
   } catch (cause) {
     throw damagedBackupError(target, `${name} was changed`, cause)
   }
@@ -141,11 +131,8 @@ export async function readGeneration(
 }
 
 function notUnderstood(target: BackupTarget, name: string, cause: unknown): AskeeError {
-  return damagedBackupError(
-    target,
-    `${name} cannot be understood: a newer version of Askee may have written it`,
-    cause,
-  )
+  const what = `${name} cannot be understood: a newer version of Askee may have written it`
+  return damagedBackupError(target, what, cause)
 }
 
 export function damagedBackupError(target: BackupTarget, what: string, cause?: unknown): AskeeError {

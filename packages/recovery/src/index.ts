@@ -21,11 +21,7 @@ export {
   writeStandbyDismissal,
 } from './control-records.ts'
 export * from './deprecated.ts'
-export {
-  acquireLease,
-  awaitLeaseExpiry,
-  findAppointment,
-} from './election.ts'
+export { acquireLease, awaitLeaseExpiry, findAppointment } from './election.ts'
 export { openFolderTarget } from './folder-target.ts'
 export type { BackupEntry, BackupGeneration, DataDirectoryIdentity } from './generation.ts'
 export { isMajority, type LeaseTerms, renewedLeaseExpiry } from './lease.ts'

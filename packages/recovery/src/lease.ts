@@ -14,10 +14,7 @@ export interface LeaseTerms {
   readonly lease: Milliseconds
 }
 
-/**
- * The fingerprint of a target's lease record, and when this machine first saw that fingerprint. Every write changes the
- * fingerprint.
- */
+/** The fingerprint of a target's lease record, which every write changes, and when this machine first saw it. */
 export interface LeaseObservation {
   readonly mark: string
   readonly since: Milliseconds
@@ -26,10 +23,8 @@ export interface LeaseObservation {
 /** The lease record last observed on each backup target, by the target's index. */
 export type LeaseObservations = ReadonlyMap<number, LeaseObservation>
 
-/** The lease duration plus a safety margin for 1 % clock drift and for clock granularity. */
-export function leaseDurationWithMargin({ lease }: LeaseTerms): Milliseconds {
-  return lease * 1.05
-}
+/** The lease duration plus a safety margin for 1 % clock drift and for clock granularity, in lease periods. */
+const EXPIRY_LEASES = 1.05
 
 export function isMajority(count: number, { places }: LeaseTerms): boolean {
   return 2 * count > places
@@ -75,15 +70,13 @@ export function nextElectionStep(
     const before = known.get(at)
     observations.set(at, before?.mark === observation.mark ? before : observation)
   }
-  const quietFor = (span: Milliseconds) => [...observations].filter(([, { since }]) => began - since >= span)
-  const quiet = quietFor(leaseDurationWithMargin(terms))
-  const isOwn = ([at, { mark }]: readonly [number, LeaseObservation]): boolean => own.get(at) === mark
+  const quietFor = (leases: number) =>
+    [...observations].filter(([, { since }]) => began - since >= terms.lease * leases)
+  const quiet = quietFor(EXPIRY_LEASES)
+  const quietOwn = quiet.filter(([at, { mark }]) => own.get(at) === mark)
   if (!isMajority(quiet.length, terms)) return { observations, step: 'wait' }
-  if (isMajority(quiet.filter(isOwn).length, terms)) return { observations, step: 'live' }
-  return {
-    observations,
-    step: isMajority(quietFor(terms.lease * CLAIM_DELAY_LEASES).length, terms) ? 'ask' : 'silent',
-  }
+  if (isMajority(quietOwn.length, terms)) return { observations, step: 'live' }
+  return { observations, step: isMajority(quietFor(CLAIM_DELAY_LEASES).length, terms) ? 'ask' : 'silent' }
 }
 
 /**

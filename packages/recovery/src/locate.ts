@@ -21,20 +21,17 @@ export async function locateBackupFolder(folder: string, owner: string): Promise
   }
   if (names.some((name) => parseGenerationTime(name) !== undefined)) {
     const rename = `mv ${shellQuote(folder)} ${shellQuote(join(dirname(folder), own))}`
-    throw backupTargetError(
-      folder,
-      `holds backups of another recovery key, or was renamed. If it was renamed: ${rename}`,
-    )
+    const why = `holds backups of another recovery key, or was renamed. If it was renamed: ${rename}`
+    throw backupTargetError(folder, why)
   }
   const below: string[] = []
   for (const name of names)
     if ((await namesIn(join(folder, name))).includes(own)) below.push(join(folder, name))
-  if (below.length > 1)
-    throw backupTargetError(
-      folder,
-      `has backups in several folders. Name them: ${below.map(shellQuote).join(' ')}`,
-    )
-  return below[0] ?? folder
+  if (below.length <= 1) return below[0] ?? folder
+  throw backupTargetError(
+    folder,
+    `has backups in several folders. Name them: ${below.map(shellQuote).join(' ')}`,
+  )
 }
 
 function namesIn(folder: string): Promise<string[]> {

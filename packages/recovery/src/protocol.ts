@@ -2,7 +2,7 @@ import type { NodeId, ProtocolLimits, ProtocolName } from '@askee/core'
 import { type Identity, signDocument, verifyDocument } from '@askee/keys'
 import { z } from 'zod'
 import { MAX_OBJECT_BYTES } from './sealing.ts'
-import { FAILOVER_RECORD_NAMES, PIECE_NAME_PATTERN, parseGenerationTime } from './target.ts'
+import { FAILOVER_RECORD_NAMES, isBackupObjectName } from './target.ts'
 
 /** The protocol for storing backups on a peer. */
 export const BACKUP_HOSTING_PROTOCOL: ProtocolName = '/askee/recovery/objects/1'
@@ -22,13 +22,8 @@ export const BACKUP_HOSTING_LIMITS: ProtocolLimits = {
   concurrency: 4,
 }
 
-const name = z
-  .string()
-  .max(64)
-  .refine(
-    (text) => PIECE_NAME_PATTERN.test(text) || parseGenerationTime(text) !== undefined,
-    'expected the name of an object',
-  )
+const name = z.string().max(64).refine(isBackupObjectName, 'expected the name of an object')
+export const objectNamesSchema = z.array(name).max(MAX_NAMES_PER_MESSAGE)
 const objectName = z.union([name, z.enum(FAILOVER_RECORD_NAMES)])
 const bytes = z.custom<Uint8Array>((value) => value instanceof Uint8Array)
 
@@ -44,14 +39,12 @@ export const hostingRequestSchema = z.strictObject({
       name: objectName,
       bytes: bytes.refine((b) => b.byteLength <= MAX_OBJECT_BYTES),
     }),
-    z.strictObject({ do: z.literal('remove'), names: z.array(name).max(MAX_NAMES_PER_MESSAGE) }),
+    z.strictObject({ do: z.literal('remove'), names: objectNamesSchema }),
     /** Asks whether the node that owns the backups is connected to the host. */
     z.strictObject({ do: z.literal('sees-owner') }),
   ]),
 })
 export type HostingOperation = z.input<typeof hostingRequestSchema>['act']
-
-export const objectNamesSchema = z.array(name).max(MAX_NAMES_PER_MESSAGE)
 
 const TICKET = 'askee/backup-access/1'
 const ticketSchema = z.strictObject({ from: z.string().max(64), to: z.string().max(64) })

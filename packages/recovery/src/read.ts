@@ -80,7 +80,7 @@ export async function* readBackupEntry(
 /** Reads a target's newest backup completely and returns the names of missing or damaged pieces. */
 export async function findDamagedPieces(target: BackupTarget, sealing: BackupCipher): Promise<string[]> {
   const wrong: string[] = []
-  const look = async (names: Iterable<string>): Promise<void> => {
+  const check = async (names: Iterable<string>): Promise<void> => {
     for (const name of names) {
       await readAnywhere([target], sealing, name, () => wrong.push(name)).catch((error: unknown) => {
         if (errorCode(error) !== 'recovery/damaged') throw error
@@ -91,8 +91,8 @@ export async function findDamagedPieces(target: BackupTarget, sealing: BackupCip
   if (newest === undefined) return wrong
   const { contents } = await readGenerationHeader(target, sealing, newest)
   // Check the table of contents first, because it lists all other pieces.
-  await look(unpackPieceNames(contents))
-  if (wrong.length === 0) await look((await readGeneration(target, sealing, newest)).pieces)
+  await check(unpackPieceNames(contents))
+  if (wrong.length === 0) await check((await readGeneration(target, sealing, newest)).pieces)
   return wrong
 }
 

@@ -5,10 +5,7 @@ import { concat, type Random } from '@askee/core'
 import type { Identity } from '@askee/keys'
 import { createFileCipher, deriveKey } from '@askee/store'
 
-/**
- * The size of the pieces that backups are split into. Smaller pieces would deduplicate better, but there would be too many of
- * them.
- */
+/** The size of the pieces of a backup. Smaller pieces would deduplicate better, but there would be too many of them. */
 export const PIECE_BYTES = 128 * 1024
 /** Maximum size of a stored object: a piece plus its header, nonce, tag and compression flag. */
 export const MAX_OBJECT_BYTES = PIECE_BYTES + 256
@@ -20,10 +17,7 @@ const COMPRESSED = Uint8Array.of(1)
 
 /** Compresses, encrypts and names backup objects, with keys derived from the recovery key. */
 export interface BackupCipher {
-  /**
-   * Returns the piece's name, a keyed hash of its content. Equal pieces get the same name and so are stored only once. The name
-   * reveals nothing without the key.
-   */
+  /** Returns a keyed hash of the piece, so that equal pieces are stored only once. It reveals nothing without the key. */
   nameOf(piece: Uint8Array): string
   seal(name: string, piece: Uint8Array): Promise<Uint8Array>
   /**

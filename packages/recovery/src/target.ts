@@ -31,6 +31,11 @@ export function isFailoverRecordName(name: string): boolean {
   return Object.values<string>(FAILOVER_RECORD_NAMES).includes(name)
 }
 
+/** Whether this is the name of a piece or a generation. */
+export function isBackupObjectName(name: string): boolean {
+  return PIECE_NAME_PATTERN.test(name) || GENERATION_NAME.test(name)
+}
+
 export function generationName(at: number): string {
   return `generation-${String(at).padStart(15, '0')}`
 }

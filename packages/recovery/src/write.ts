@@ -1,10 +1,9 @@
-import { AskeeError, errorCode, type NodeId, type Timestamp } from '@askee/core'
+import { AskeeError, encode, errorCode, type NodeId, type Timestamp } from '@askee/core'
 import { splitStream } from '@askee/store'
 import {
   type BackupEntry,
   type DataDirectoryIdentity,
   encodeGenerationHeader,
-  encodeTableOfContents,
   packPieceNames,
   parseGenerationTimes,
   readGeneration,
@@ -58,7 +57,7 @@ export async function writeGeneration(init: WriteGenerationInit): Promise<Backup
   let sent = 0
   const used = new Set<string>()
   let hasPruned = false
-  const keep = async (name: string, plain: Uint8Array): Promise<void> => {
+  const store = async (name: string, plain: Uint8Array): Promise<void> => {
     used.add(name)
     if (existing.has(name)) return
     signal?.throwIfAborted()
@@ -68,50 +67,42 @@ export async function writeGeneration(init: WriteGenerationInit): Promise<Backup
       hasPruned = true
       await assertNotSuperseded(init)
       const times = parseGenerationTimes(existing)
-      const retained = retainedGenerations([...times, init.at])
+      const recent = retainedGenerations([...times, init.at])
       // The newest generation stays until its successor is complete.
-      await prune(
-        init,
-        existing,
-        times.filter((at, i) => i === 0 || retained.has(at)),
-        used,
-      )
+      const retained = times.filter((at, i) => i === 0 || recent.has(at))
+      await prune(init, existing, retained, used)
       await place.put(name, object)
     })
     existing.add(name)
     sent += object.byteLength
   }
-  const keepPieces = async (pieces: AsyncIterable<Uint8Array>): Promise<string[]> => {
+  /** Stores a stream in pieces, and returns their names and total size. */
+  const storeStream = async (stream: AsyncIterable<Uint8Array> | Iterable<Uint8Array>) => {
     const names: string[] = []
-    for await (const piece of pieces) {
+    let size = 0
+    for await (const piece of splitStream(stream, PIECE_BYTES)) {
       const name = sealing.nameOf(piece)
-      await keep(name, piece)
+      await store(name, piece)
       names.push(name)
+      size += piece.byteLength
     }
-    return names
+    return { names, size }
   }
 
   const entries: BackupEntry[] = []
   for (const source of sources) {
-    let size = 0
-    const counted = async function* () {
-      for await (const piece of splitStream(source.read(), PIECE_BYTES)) {
-        size += piece.byteLength
-        yield piece
-      }
-    }
-    const pieces = await keepPieces(counted())
-    entries.push({ name: source.name, bytes: size, pieces: packPieceNames(pieces) })
+    const { names, size } = await storeStream(source.read())
+    entries.push({ name: source.name, bytes: size, pieces: packPieceNames(names) })
     bytes += size
   }
-  const contents = await keepPieces(splitStream([encodeTableOfContents(entries)], PIECE_BYTES))
+  const contents = await storeStream([encode(entries)])
   // Check again, because the upload may have taken days. If the node was restored elsewhere meanwhile, pruning would
   // delete its pieces.
   await assertNotSuperseded(init)
   const times = parseGenerationTimes(existing)
   // Later than every existing generation, even if the clock was set back.
   const at = Math.max(init.at, (times[0] ?? 0) + 1)
-  await keep(generationName(at), encodeGenerationHeader({ node, machine, at }, contents))
+  await store(generationName(at), encodeGenerationHeader({ node, machine, at }, contents.names))
   const unreadable = await prune(init, existing, retainedGenerations(parseGenerationTimes(existing)), used)
   return { at, bytes, sent, unreadable }
 }
@@ -149,7 +140,7 @@ export async function assertNotSuperseded({
  * @returns the read error if a retained generation is unreadable. Nothing is deleted in that case.
  */
 async function prune(
-  { place, sealing }: Pick<WriteGenerationInit, 'place' | 'sealing'>,
+  { place, sealing }: WriteGenerationInit,
   existing: Set<string>,
   retained: Iterable<Timestamp>,
   used: ReadonlySet<string>,

@@ -1,6 +1,6 @@
 import { existsSync, rmSync, statSync } from 'node:fs'
 import { basename } from 'node:path'
-import { AUDIT_MIGRATIONS, createAuditLog, type LogStartStore, openLogStartStore } from '@askee/audit'
+import { AUDIT_MIGRATIONS, createAuditLog, openLogStartStore } from '@askee/audit'
 import { CONSENT_MIGRATIONS, createConsentRegistry } from '@askee/consent'
 import {
   AskeeError,
@@ -12,8 +12,13 @@ import {
   systemRandom,
   systemTimers,
 } from '@askee/core'
-import type { DeviceKeyChoice } from '@askee/data-directory'
-import { type AgentPaths, agentPaths, openSecrets, type UnlockedNodeKeys } from '@askee/data-directory'
+import {
+  type AgentPaths,
+  agentPaths,
+  type DeviceKeyChoice,
+  openSecrets,
+  type UnlockedNodeKeys,
+} from '@askee/data-directory'
 import { revokeKeysAfterRestore } from '@askee/keys'
 import { checkDatabase, createVault, lockDirectory, openDatabase } from '@askee/store'
 
@@ -41,11 +46,11 @@ export interface AcceptRestoredDataInit {
 export interface AcceptRestoredDataResult {
   readonly node: NodeId
   readonly databases: readonly DatabaseMismatch[]
-  /**
-   * The consents that were live in the restored data. They are suspended, because they may have been revoked after the backup.
-   */
+  /** The consents that were live in the restored data. They are suspended: they may have been revoked after the backup. */
   readonly suspended: readonly string[]
 }
+
+const system = { clock: systemClock, random: systemRandom }
 
 /** The fixed explanation that peers receive after a restore. The reason that the user typed stays on this machine. */
 const PUBLIC_REASON = 'its owner restored older databases'
@@ -67,11 +72,8 @@ export async function acceptRestoredData(
 ): Promise<AcceptRestoredDataResult | null> {
   const paths = agentPaths(init.dataDirectory, 'control.sock')
   if (!existsSync(paths.secrets)) {
-    throw new AskeeError(
-      'agent/no-keys',
-      `${paths.keys} holds no keys: restore them first, with askee keys restore or by hand`,
-      { path: paths.keys },
-    )
+    const message = `${paths.keys} holds no keys: restore them first, with askee keys restore or by hand`
+    throw new AskeeError('agent/no-keys', message, { path: paths.keys })
   }
   const release = lockDirectory(init.dataDirectory)
   try {
@@ -102,29 +104,46 @@ async function acceptWith(
   if (secrets.olderKeys.length > 0) found.unshift({ name: 'keys', finding: 'older' })
   if (found.length === 0) return { node: node.id, databases: [], suspended: [] }
   if (!(await confirm(found))) return null
+  const findingOf = (path: string) => found.find(({ name }) => name === basename(path))?.finding
+  const plainOption = (path: string) => (findingOf(path) === 'plain' ? 'encrypt' : 'refuse')
+  /** Accepts the current state of a database that an agent would refuse to open. If that fails, it stays refused. */
+  const acceptDatabase = (path: string): void => {
+    if (findingOf(path) === undefined) return
+    const undo = sealing.generations?.accept(basename(path))
+    try {
+      checkDatabase(path, { ...sealing, plain: plainOption(path), late: isRecordedLate(path, paths) })
+    } catch (error) {
+      undo?.()
+      throw error
+    }
+  }
   sealing.generations?.persist()
-  acceptDatabase(secrets, paths.audit, paths, found)
+  acceptDatabase(paths.audit)
   const audit = await openAudit(secrets, paths)
   const write = (outcome: 'done' | 'failed', content: Record<string, string>) =>
     audit.log.append({ action: 'state.accepted', subject: 'system', outcome, content })
   try {
     const what = found.map(({ name, finding }) => `${name} ${finding}`).join(', ')
     await write('done', { reason, found: what })
-    if (secrets.olderKeys.length > 0) await acceptKeys(secrets)
+    if (secrets.olderKeys.length > 0) {
+      // The folder may hold keys that were destroyed after the backup, so all rotating keys are revoked as lost and replaced.
+      await revokeKeysAfterRestore(secrets.keyStore, systemClock.now())
+      secrets.takeOlderKeys()
+    }
     let suspended: readonly string[] = []
     for (const path of databases.slice(1)) {
       try {
         // Suspend before accepting, so that after a crash no agent starts with live consents.
-        if (path === paths.consents) suspended = await suspendAfterRestore(secrets, paths, found, audit.log)
-        acceptDatabase(secrets, path, paths, found)
+        if (path === paths.consents && findingOf(path) !== undefined)
+          suspended = await suspendAfterRestore(secrets, paths, plainOption(path), audit.log)
+        acceptDatabase(path)
       } catch (error) {
         await write('failed', { database: basename(path), code: errorCode(error) ?? 'internal' })
         throw error
       }
     }
     // Start a new log, or earlier checkpoints of newer databases would raise an alarm at the next start.
-    const signed = records.map((path) => basename(path))
-    if (found.some(({ name }) => signed.includes(name))) await audit.beginnings.begin(PUBLIC_REASON, [])
+    if (records.some((path) => findingOf(path) !== undefined)) await audit.logStarts.begin(PUBLIC_REASON, [])
     return { node: node.id, databases: found, suspended }
   } finally {
     audit.close()
@@ -146,67 +165,34 @@ function inspect({ sealing }: UnlockedNodeKeys, path: string, paths: AgentPaths)
     checkDatabase(path, { ...sealing, late: isRecordedLate(path, paths) })
     return []
   } catch (error) {
-    switch (errorCode(error)) {
-      case 'store/not-encrypted':
-        return [{ name, finding: 'plain' }]
-      case 'store/damaged':
-        return [{ name, finding: 'changed' }]
-      case 'store/rolled-back':
-        return [{ name, finding: isThere ? (seen === undefined ? 'unknown' : 'older') : 'missing' }]
-      default:
-        throw error
-    }
+    const code = errorCode(error)
+    if (code === 'store/not-encrypted') return [{ name, finding: 'plain' }]
+    if (code === 'store/damaged') return [{ name, finding: 'changed' }]
+    if (code !== 'store/rolled-back') throw error
+    if (!isThere) return [{ name, finding: 'missing' }]
+    return [{ name, finding: seen === undefined ? 'unknown' : 'older' }]
   }
-}
-
-/**
- * Accepts a database's current state as valid, if an agent would otherwise refuse to open that database.
- * @throws AskeeError if that fails; the database then stays refused
- */
-function acceptDatabase(
-  { sealing }: UnlockedNodeKeys,
-  path: string,
-  paths: AgentPaths,
-  found: readonly DatabaseMismatch[],
-): void {
-  const finding = found.find(({ name }) => name === basename(path))?.finding
-  if (finding === undefined) return
-  const undo = sealing.generations?.accept(basename(path))
-  try {
-    const plain = finding === 'plain' ? 'encrypt' : 'refuse'
-    checkDatabase(path, { ...sealing, plain, late: isRecordedLate(path, paths) })
-  } catch (error) {
-    undo?.()
-    throw error
-  }
-}
-
-/**
- * Accepts a restored keys folder. The folder may hold keys that were destroyed after the backup, so all rotating keys are revoked
- * as lost and are replaced.
- */
-async function acceptKeys({ keyStore, takeOlderKeys }: UnlockedNodeKeys): Promise<void> {
-  await revokeKeysAfterRestore(keyStore, systemClock.now())
-  takeOlderKeys()
 }
 
 async function openAudit(
   { sealing, vaultKey, subjectKey, node, owner }: UnlockedNodeKeys,
   paths: AgentPaths,
-): Promise<{ readonly log: AuditSink; readonly beginnings: LogStartStore; readonly close: () => void }> {
-  const [clock, random, timers] = [systemClock, systemRandom, systemTimers]
+) {
   const database = openDatabase(paths.audit, AUDIT_MIGRATIONS, sealing)
   try {
-    const vault = await createVault({ database, deviceKey: vaultKey.wrapping, clock, random, timers })
-    const log = createAuditLog({ database, vault, clock, random }, { subjectKey })
-    return {
-      log,
-      beginnings: await openLogStartStore({ log, database, node: node.id, owner, clock, random }),
-      close: () => {
-        database.close()
-        vault.close()
-      },
+    const vault = await createVault({
+      ...system,
+      database,
+      deviceKey: vaultKey.wrapping,
+      timers: systemTimers,
+    })
+    const log = createAuditLog({ ...system, database, vault }, { subjectKey })
+    const logStarts = await openLogStartStore({ ...system, log, database, node: node.id, owner })
+    const close = (): void => {
+      database.close()
+      vault.close()
     }
+    return { log, logStarts, close }
   } catch (error) {
     database.close()
     throw error
@@ -220,27 +206,15 @@ async function openAudit(
 async function suspendAfterRestore(
   { sealing, owner, node }: UnlockedNodeKeys,
   paths: AgentPaths,
-  found: readonly DatabaseMismatch[],
+  plain: 'encrypt' | 'refuse',
   audit: AuditSink,
 ): Promise<readonly string[]> {
-  const finding = found.find(({ name }) => name === basename(paths.consents))?.finding
-  if (finding === undefined) return []
   // Compiled code is rebuilt from the modules that remain.
   rmSync(paths.compiled, { recursive: true, force: true })
-  const plain = finding === 'plain' ? 'encrypt' : 'refuse'
   const database = openDatabase(paths.consents, CONSENT_MIGRATIONS, { key: sealing.key, plain })
   try {
-    const registry = createConsentRegistry(
-      {
-        database,
-        clock: systemClock,
-        random: systemRandom,
-        logger: silentLogger,
-        volunteer: owner,
-        audit,
-      },
-      { subject: node.id },
-    )
+    const components = { ...system, database, logger: silentLogger, volunteer: owner, audit }
+    const registry = createConsentRegistry(components, { subject: node.id })
     const suspended = registry.suspendAfterRestore('its record was restored from a copy')
     await registry.history.settled()
     return suspended.map(({ id }) => id)

@@ -1,11 +1,11 @@
 import type { AuditLog } from '@askee/audit'
 import type { RecoveryStatusView } from '@askee/client'
 import { AskeeError, type Mesh, type NodeId, type Startable } from '@askee/core'
-import type { NodeContext } from '@askee/data-directory'
-import { openStateFile } from '@askee/data-directory'
+import { type NodeContext, openStateFile } from '@askee/data-directory'
 import { publicKeyFromNodeId } from '@askee/keys'
 import { z } from 'zod'
-import { createBackupHost } from '../index.ts'
+import { createBackupHost } from '../backup-host.ts'
+import { readIfIntact } from './backup-state.ts'
 
 /** Stores the backups of other nodes, as far as the user allows. */
 export interface BackupHostingService extends Startable {
@@ -32,7 +32,7 @@ export function openBackupHosting(
   const file = openStateFile(base, BACKUP_HOSTING_FILE, stateSchema)
   const host = createBackupHost({ mesh, folder: base.paths.kept })
   return {
-    list: () => host.list().map((hosted) => ({ ...hosted })),
+    list: () => [...host.list()],
     async allow(id, maxBytes) {
       // Throws if it is not a valid ID.
       publicKeyFromNodeId(id)
@@ -46,9 +46,8 @@ export function openBackupHosting(
       file.write({ nodes: host.list().map((hosted) => ({ node: hosted.node, maxBytes: hosted.maxBytes })) })
     },
     async start() {
-      const hosted = file.read()
       // If the state file is damaged, accept no backups until the user allows them again.
-      const nodes = hosted === undefined || hosted === 'damaged' ? [] : hosted.nodes
+      const nodes = readIfIntact(file)?.nodes ?? []
       await host.start(new Map(nodes.map(({ node, maxBytes }) => [node as NodeId, maxBytes])))
     },
     stop: async () => host.stop(),

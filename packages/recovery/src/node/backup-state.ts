@@ -1,7 +1,7 @@
 import { AskeeError, type Random, shellQuote, type Timestamp, toHex } from '@askee/core'
-import type { NodeContext } from '@askee/data-directory'
-import { openStateFile, type StateFile } from '@askee/data-directory'
+import { type NodeContext, openStateFile, type StateFile } from '@askee/data-directory'
 import { z } from 'zod'
+import { dataDirectoryIdentitySchema } from '../generation.ts'
 
 export const MAX_BACKUP_TARGETS = 16
 
@@ -18,8 +18,7 @@ const targetStateSchema = z.strictObject({
   drill: z.strictObject({ at: time, problem: z.string().nullable() }).nullable(),
 })
 const backupStateSchema = z.strictObject({
-  /** Identifies this data directory. Each restore of the node creates a directory with another `id`. */
-  machine: z.strictObject({ id: z.string().max(64), since: time }),
+  machine: dataDirectoryIdentitySchema,
   /** The time at which this node was restored on another machine, or null if that has not happened. */
   superseded: time.nullable(),
   places: z.array(targetStateSchema).max(MAX_BACKUP_TARGETS),
@@ -28,17 +27,20 @@ const backupStateSchema = z.strictObject({
 export type BackupTargetState = z.output<typeof targetStateSchema>
 export type BackupState = z.output<typeof backupStateSchema>
 
+export type StateFileContext = Pick<NodeContext, 'paths' | 'secrets' | 'random' | 'logger'>
+
 /** The state file of this machine's backups. */
-export function openBackupStateFile(
-  base: Pick<NodeContext, 'paths' | 'secrets' | 'random' | 'logger'>,
-): StateFile<BackupState> {
+export function openBackupStateFile(base: StateFileContext): StateFile<BackupState> {
   return openStateFile(base, 'backups', backupStateSchema)
 }
 
-/**
- * The initial backup state.
- * @param since when the data directory was created or restored
- */
+/** Reads a state file. Returns undefined if it is missing or damaged. */
+export function readIfIntact<T>(file: StateFile<T>): T | undefined {
+  const stored = file.read()
+  return stored === 'damaged' ? undefined : stored
+}
+
+/** The state of a data directory that was created or restored at `since`. */
 export function initialBackupState(random: Random, since: Timestamp): BackupState {
   return { machine: { id: toHex(random.bytes(16)), since }, superseded: null, places: [] }
 }

@@ -14,7 +14,6 @@ import {
 } from '@askee/data-directory'
 import {
   backUpKeys,
-  type DeviceKey,
   type KeyStore,
   openKeyStore,
   PUBLISHED_REVOCATIONS_ENTRY_NAME,
@@ -114,18 +113,15 @@ async function restoreInto(folder: string, init: KeyRestoreInit): Promise<NodeId
   const deviceKey = await openDeviceKey(init.deviceKey, paths, systemRandom)
   try {
     const store = await openKeyStore({ directory: paths.secrets, deviceKey, random: systemRandom })
-    await restoreKeys(
-      withStoreKeyFile(store, deviceKey, paths.storeKey),
-      init.backup,
-      init.passphrase,
-      systemRandom,
-    )
-    const missing = await missingOf(store)
+    // The store key is written to its own file.
+    const replace: KeyStore['replace'] = (name, bytes) =>
+      name === STORE ? saveStoreKey(deviceKey, paths.storeKey, bytes) : store.replace(name, bytes)
+    await restoreKeys({ ...store, replace }, init.backup, init.passphrase, systemRandom)
+    const present = await store.names()
+    const missing = REQUIRED_SECRETS.filter((name) => name !== STORE && !present.includes(name))
     if (missing.length > 0) {
-      throw new AskeeError(
-        'agent/backup-incomplete',
-        `the backup lacks ${missing.join(', ')}; nothing was restored`,
-      )
+      const message = `the backup lacks ${missing.join(', ')}; nothing was restored`
+      throw new AskeeError('agent/backup-incomplete', message)
     }
     // Read the store key back, to detect an incomplete write.
     const key = await openStoreKey({ deviceKey, random: systemRandom }, { path: paths.storeKey })
@@ -139,18 +135,4 @@ async function restoreInto(folder: string, init: KeyRestoreInit): Promise<NodeId
   } finally {
     await deviceKey.close()
   }
-}
-
-/** Wraps a key store so that the store key is written to its own file. */
-function withStoreKeyFile(store: KeyStore, deviceKey: DeviceKey, path: string): KeyStore {
-  return {
-    ...store,
-    replace: (name, bytes) =>
-      name === STORE ? saveStoreKey(deviceKey, path, bytes) : store.replace(name, bytes),
-  }
-}
-
-async function missingOf(store: KeyStore): Promise<string[]> {
-  const present = new Set([...(await store.names()), STORE])
-  return REQUIRED_SECRETS.filter((name) => !present.has(name))
 }

@@ -1,29 +1,35 @@
 import { existsSync, rmSync, writeFileSync } from 'node:fs'
 import type { RecoveryStatusView } from '@askee/client'
 import { AskeeError, errorCode, errorText, type Mesh, type Milliseconds, type Timestamp } from '@askee/core'
-import type { NodeContext } from '@askee/data-directory'
-import { RECOVERY_KEY_SECRET_NAME } from '@askee/data-directory'
+import { type NodeContext, RECOVERY_KEY_SECRET_NAME } from '@askee/data-directory'
 import type { Identity } from '@askee/keys'
 import {
-  acquireLease,
-  type BackupTarget,
-  createBackupCipher,
-  type DataDirectoryIdentity,
   type FailoverAppointment,
-  findAppointment,
-  getTargetNodeId,
-  isMajority,
-  type LeaseTerms,
   readHeartbeat,
   readLeaseRecord,
-  renewedLeaseExpiry,
   type StandbyHeartbeat,
   writeLeaseRecord,
   writeStandbyDismissal,
-} from '../index.ts'
-import { openBackupStateFile, supersededDataDirectoryError, waitingForLeaseError } from './backup-state.ts'
+} from '../control-records.ts'
+import { acquireLease, findAppointment } from '../election.ts'
+import type { DataDirectoryIdentity } from '../generation.ts'
+import { isMajority, type LeaseTerms, renewedLeaseExpiry } from '../lease.ts'
+import { getTargetNodeId } from '../peer-target.ts'
+import { createBackupCipher } from '../sealing.ts'
+import type { BackupTarget } from '../target.ts'
+import {
+  openBackupStateFile,
+  readIfIntact,
+  supersededDataDirectoryError,
+  waitingForLeaseError,
+} from './backup-state.ts'
 import { bootId, type LeaseState, openLeaseFile, timeSinceBoot } from './lease-file.ts'
-import { type BackupTargetConnections, connectToBackupTargets, openBackupTarget } from './targets.ts'
+import {
+  type BackupTargetConnections,
+  connectToBackupTargets,
+  openBackupTarget,
+  withBackupTargets,
+} from './targets.ts'
 
 /**
  * Decides whether this machine is the primary. If no standby is appointed, this machine always is the primary. Otherwise this
@@ -57,10 +63,9 @@ export interface LeaderLease {
 
 interface ActiveLease {
   readonly appointment: FailoverAppointment
-  readonly terms: LeaseTerms
   readonly machine: DataDirectoryIdentity
-  readonly visited: BackupTargetConnections
-  readonly endTicking: () => void
+  readonly targets: BackupTargetConnections
+  readonly stopTicking: () => void
 }
 
 /** How long to wait before trying again to reach the backup targets on which the standby appointment is stored. */
@@ -89,12 +94,11 @@ export function openLeaderLease(base: NodeContext, end: () => void): LeaderLease
   const closed = new AbortController()
   let mesh: Mesh | undefined
 
-  const sealingOf = async () => createBackupCipher(await keyStore.identity(RECOVERY_KEY_SECRET_NAME), random)
-  const openByName = async (names: readonly string[]) =>
-    connectToBackupTargets(names, await keyStore.identity(RECOVERY_KEY_SECRET_NAME))
+  const recoveryKey = () => keyStore.identity(RECOVERY_KEY_SECRET_NAME)
+  const sealingOf = async () => createBackupCipher(await recoveryKey(), random)
   const readBackupState = () => {
-    const stored = openBackupStateFile(base).read()
-    if (stored !== undefined && stored !== 'damaged') return stored
+    const stored = readIfIntact(openBackupStateFile(base))
+    if (stored !== undefined) return stored
     throw new AskeeError(
       'recovery/place',
       'the file that says where the backups are is damaged. Once the agent runs, name the places again: askee recovery use PLACE',
@@ -115,14 +119,9 @@ export function openLeaderLease(base: NodeContext, end: () => void): LeaderLease
     return false
   }
 
-  const renew = async (
-    target: BackupTarget,
-    at: number,
-    sent: Milliseconds,
-    count: () => number,
-  ): Promise<void> => {
+  const renew = async (target: BackupTarget, at: number, sent: Milliseconds, count: () => number) => {
     if (active === null || renewing.has(target)) return
-    const { appointment, terms, machine } = active
+    const { appointment, machine } = active
     renewing.add(target)
     try {
       const sealing = await sealingOf()
@@ -130,12 +129,12 @@ export function openLeaderLease(base: NodeContext, end: () => void): LeaderLease
       await writeLeaseRecord(target, sealing, record).catch(async (error: unknown) => {
         // Only the agent's own mesh can find a peer whose address has changed.
         if (mesh === undefined || getTargetNodeId(target.name) === undefined) throw error
-        const key = await keyStore.identity(RECOVERY_KEY_SECRET_NAME)
+        const key = await recoveryKey()
         await writeLeaseRecord(openBackupTarget(target.name, key, { mesh, clock, timers }), sealing, record)
       })
       // The appointment was replaced meanwhile, possibly with another lease period.
       if (active?.appointment !== appointment) return
-      until = renewedLeaseExpiry(terms, until, { sent, taken: count(), now: timeSinceBoot() })
+      until = renewedLeaseExpiry(termsOf(appointment), until, { sent, taken: count(), now: timeSinceBoot() })
       problems.delete(target.name)
       const heartbeat = await readHeartbeat(target, sealing)
       // An older heartbeat is this machine's own, from when it was the standby.
@@ -151,38 +150,22 @@ export function openLeaderLease(base: NodeContext, end: () => void): LeaderLease
     if (active === null || !isPrimary() || now < nextRenewal) return
     nextRenewal = now + active.appointment.lease / 5
     let taken = 0
-    for (const [at, place] of active.visited.places.entries()) void renew(place, at, now, () => ++taken)
+    for (const [at, target] of active.targets.places.entries()) void renew(target, at, now, () => ++taken)
   }
-  const activate = (
-    appointment: FailoverAppointment,
-    targets: BackupTargetConnections,
-    to: Milliseconds,
-  ): void => {
+  const activate = (appointment: FailoverAppointment, targets: BackupTargetConnections, to: Milliseconds) => {
     until = to
     nextRenewal = 0
-    const endTicking = timers.every(appointment.lease / 20, tick)
-    active = {
-      appointment,
-      terms: termsOf(appointment),
-      machine: readBackupState().machine,
-      visited: targets,
-      endTicking,
-    }
+    const stopTicking = timers.every(appointment.lease / 20, tick)
+    active = { appointment, machine: readBackupState().machine, targets, stopTicking }
     tick()
   }
   const deactivate = async (): Promise<void> => {
-    active?.endTicking()
-    await active?.visited.close()
+    active?.stopTicking()
+    await active?.targets.close()
     active = null
   }
-  /**
-   * Writes a dismissal to the targets, and returns the number of targets on which that succeeded.
-   * @param ended the appointment to dismiss. Default: the one that each target records, if any
-   */
-  const dismissAt = async (
-    targets: readonly BackupTarget[],
-    ended?: FailoverAppointment,
-  ): Promise<number> => {
+  /** Dismisses `ended`, or else the appointment that each target records. Returns on how many targets that succeeded. */
+  const dismissAt = async (targets: readonly BackupTarget[], ended?: FailoverAppointment) => {
     const sealing = await sealingOf()
     const outcome = await Promise.allSettled(
       targets.map(async (target) => {
@@ -192,20 +175,14 @@ export function openLeaderLease(base: NodeContext, end: () => void): LeaderLease
         await writeStandbyDismissal(target, sealing, (ended ?? known)?.id ?? 'none')
       }),
     )
-    const [failed] = outcome.filter(({ status }) => status === 'rejected')
-    const problem = failed?.status === 'rejected' ? errorText(failed.reason) : ''
+    const failed = outcome.find((one) => one.status === 'rejected')
+    const problem = failed === undefined ? '' : errorText(failed.reason)
     if (problem !== '' && problem !== lastProblem) logger.warn({ error: problem }, 'a place was not told')
     lastProblem = problem
     return outcome.filter(({ status }) => status === 'fulfilled').length
   }
-  /**
-   * Writes the dismissal again and again until a majority of the targets has stored it. Otherwise a standby could take over while
-   * this machine is still running.
-   */
-  const publishDismissal = async (
-    appointment: FailoverAppointment,
-    targets: BackupTargetConnections,
-  ): Promise<void> => {
+  /** Writes the dismissal until a majority of the targets has it. Otherwise a standby could take over from a running machine. */
+  const publishDismissal = async (appointment: FailoverAppointment, targets: BackupTargetConnections) => {
     try {
       file.write({ appointment, renewed: null, isOver: true })
       while (!isMajority(await dismissAt(targets.places, appointment), termsOf(appointment))) {
@@ -233,26 +210,19 @@ export function openLeaderLease(base: NodeContext, end: () => void): LeaderLease
     // Needed in any case, because it also holds this machine's ID.
     const { places } = readBackupState()
     if (stored !== 'damaged') return stored.appointment
-    const targets = await openByName(places.map(({ place }) => place))
-    try {
+    const names = places.map(({ place }) => place)
+    return withBackupTargets(names, await recoveryKey(), async (targets) => {
       const sealing = await sealingOf()
-      const records = await Promise.allSettled(
-        targets.places.map((target) => readLeaseRecord(target, sealing)),
-      )
+      const records = await Promise.allSettled(targets.map((target) => readLeaseRecord(target, sealing)))
       const found = records.filter((one) => one.status === 'fulfilled' && one.value !== undefined)
       // An unmounted target has no record, and one that was offline has an old one. The appointment covers all targets, or all
       // but one.
       if (2 * found.length < records.length) throw noMajority()
-      return (await findAppointment(targets.places, sealing)) ?? null
-    } finally {
-      await targets.close()
-    }
+      return (await findAppointment(targets, sealing)) ?? null
+    })
   }
   /** Resolves with the result of `wait`, or with undefined as soon as the user confirms that no standby is running. */
-  const waitUnlessOverridden = async <T>(
-    wait: (signal: AbortSignal) => Promise<T>,
-    signal: AbortSignal | undefined,
-  ): Promise<T | undefined> => {
+  const waitUnlessOverridden = async <T>(wait: (signal: AbortSignal) => Promise<T>, signal?: AbortSignal) => {
     const outcome = new AbortController()
     // A confirmation from before this wait does not count.
     rmSync(paths.alone, { force: true })
@@ -285,8 +255,8 @@ export function openLeaderLease(base: NodeContext, end: () => void): LeaderLease
       }
     }, signal)
     if (found !== undefined) return found
-    const stored = file.read()
-    file.write(stored === undefined || stored === 'damaged' ? NONE : { ...stored, isOver: true })
+    const stored = readIfIntact(file)
+    file.write(stored === undefined ? NONE : { ...stored, isOver: true })
     rmSync(paths.alone, { force: true })
     return readAppointment()
   }
@@ -298,10 +268,8 @@ export function openLeaderLease(base: NodeContext, end: () => void): LeaderLease
   ): Promise<Milliseconds> => {
     const stored = readBackupState()
     const sealing = await sealingOf()
-    logger.warn(
-      { minutes: Math.ceil((2.6 * appointment.lease) / 60_000) },
-      waitingForLeaseError(paths.directory).message,
-    )
+    const minutes = Math.ceil((2.6 * appointment.lease) / 60_000)
+    logger.warn({ minutes }, waitingForLeaseError(paths.directory).message)
     const until = await waitUnlessOverridden(async (ended) => {
       try {
         const contest = { appointment, places, sealing, awake: timeSinceBoot, timers, signal: ended }
@@ -319,8 +287,9 @@ export function openLeaderLease(base: NodeContext, end: () => void): LeaderLease
 
   const dismiss = async (): Promise<void> => {
     if (active === null) throw new AskeeError('recovery/no-standby', 'no standby is appointed')
-    const { terms, visited: targets, appointment } = active
-    if (!isMajority(await dismissAt(targets.places, appointment), terms) || !isPrimary()) throw noMajority()
+    const { targets, appointment } = active
+    const dismissed = await dismissAt(targets.places, appointment)
+    if (!isMajority(dismissed, termsOf(appointment)) || !isPrimary()) throw noMajority()
     until = Number.POSITIVE_INFINITY
     await deactivate()
     file.write(NONE)
@@ -342,11 +311,9 @@ export function openLeaderLease(base: NodeContext, end: () => void): LeaderLease
     async begin(signal) {
       const appointment = await awaitAppointment(signal)
       if (appointment === null) return
-      const stored = file.read()
-      const renewed = stored === undefined || stored === 'damaged' ? null : stored.renewed
-      const targets = await openByName(appointment.places)
-      const wasEnded = stored !== undefined && stored !== 'damaged' && stored.isOver
-      if (wasEnded) return void publishDismissal(appointment, targets)
+      const { renewed, isOver } = readIfIntact(file) ?? NONE
+      const targets = await connectToBackupTargets(appointment.places, await recoveryKey())
+      if (isOver) return void publishDismissal(appointment, targets)
       try {
         const isSame = renewed?.boot === bootId() && renewed?.machine === readBackupState().machine.id
         // A restarted container may reset its uptime and keep the same boot ID.
@@ -364,7 +331,7 @@ export function openLeaderLease(base: NodeContext, end: () => void): LeaderLease
     async appoint(appointment) {
       // Dismiss the old appointment first, or its standby would keep watching the old targets.
       if (active !== null) await dismiss()
-      const targets = await openByName(appointment.places)
+      const targets = await connectToBackupTargets(appointment.places, await recoveryKey())
       // This tests write access, and stops a standby from following an earlier appointment until the new one is written.
       if (!isMajority(await dismissAt(targets.places), termsOf(appointment))) {
         await targets.close()
@@ -383,10 +350,7 @@ export function openLeaderLease(base: NodeContext, end: () => void): LeaderLease
       const found = await readLeaseRecord(target, await sealingOf()).catch(() => undefined)
       if (found !== undefined) await dismissAt([target])
     },
-    view: () =>
-      active === null
-        ? null
-        : { places: [...active.appointment.places], leaseMs: active.appointment.lease, seen },
+    view: () => active && { places: [...active.appointment.places], leaseMs: active.appointment.lease, seen },
     async close() {
       closed.abort()
       const boot = bootId()

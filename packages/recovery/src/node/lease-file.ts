@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs'
 import { uptime } from 'node:os'
 import type { Milliseconds } from '@askee/core'
-import type { NodeContext } from '@askee/data-directory'
 import { openStateFile, type StateFile } from '@askee/data-directory'
 import { z } from 'zod'
-import { appointmentSchema } from '../index.ts'
+import { appointmentSchema } from '../control-records.ts'
+import type { StateFileContext } from './backup-state.ts'
 
 const leaseStateSchema = z.strictObject({
   /** The current standby appointment, or null if the standby was dismissed. */
@@ -19,9 +19,7 @@ const leaseStateSchema = z.strictObject({
 export type LeaseState = z.output<typeof leaseStateSchema>
 
 /** The state file of the standby appointment and lease. */
-export function openLeaseFile(
-  base: Pick<NodeContext, 'paths' | 'secrets' | 'random' | 'logger'>,
-): StateFile<LeaseState> {
+export function openLeaseFile(base: StateFileContext): StateFile<LeaseState> {
   return openStateFile(base, 'standby', leaseStateSchema)
 }
 

@@ -3,7 +3,6 @@ import { mkdir, open, readdir } from 'node:fs/promises'
 import { basename, join, resolve } from 'node:path'
 import {
   AskeeError,
-  type BlockStore,
   isDigest,
   type NodeId,
   silentLogger,
@@ -11,19 +10,20 @@ import {
   systemRandom,
   type Timestamp,
 } from '@askee/core'
-import type { DeviceKeyChoice } from '@askee/data-directory'
-import { type AgentPaths, agentPaths, eraseData, openSecrets } from '@askee/data-directory'
+import {
+  type AgentPaths,
+  agentPaths,
+  type DeviceKeyChoice,
+  eraseData,
+  openSecrets,
+} from '@askee/data-directory'
 import { encodePaperKey, type Identity } from '@askee/keys'
 import { createBlockStore, lockDirectory } from '@askee/store'
-import {
-  type BackupEntry,
-  createBackupCipher,
-  type FailoverAppointment,
-  type FoundBackup,
-  findAppointment,
-  findNewestBackup,
-  readBackupEntry,
-} from '../index.ts'
+import type { FailoverAppointment } from '../control-records.ts'
+import { findAppointment } from '../election.ts'
+import type { BackupEntry } from '../generation.ts'
+import { type FoundBackup, findNewestBackup, readBackupEntry } from '../read.ts'
+import { createBackupCipher } from '../sealing.ts'
 import { type AcceptRestoredDataResult, acceptRestoredData } from './accept-restored.ts'
 import { BACKUP_HOSTING_FILE } from './backup-hosting.ts'
 import {
@@ -31,16 +31,14 @@ import {
   initialTargetState,
   MAX_BACKUP_TARGETS,
   openBackupStateFile,
+  readIfIntact,
 } from './backup-state.ts'
 import { restoreKeyBackup } from './key-backup.ts'
 import { openLeaseFile } from './lease-file.ts'
 import { databasePaths, KEYS_ENTRY_NAME, type SnapshotSection } from './snapshot.ts'
-import { connectToBackupTargets } from './targets.ts'
+import { withBackupTargets } from './targets.ts'
 
-/**
- * The backup entry that holds the quotas for hosting other nodes' backups. This entry is not restored, because the user may have
- * withdrawn a quota after the backup.
- */
+/** The quotas for hosting other nodes' backups. They are not restored, because the user may have withdrawn one since. */
 const HOSTING_STATE_ENTRY = `remembered/${BACKUP_HOSTING_FILE}.sealed`
 
 export interface RestoreNodeInit {
@@ -73,12 +71,11 @@ export interface RestoredNode {
  */
 export async function restoreNode(init: RestoreNodeInit): Promise<RestoredNode> {
   await assertEmptyFolder(init.dataDirectory)
-  const visited = await connectToBackupTargets(init.places, init.key)
-  try {
+  return withBackupTargets(init.places, init.key, async (targets) => {
     const sealing = createBackupCipher(init.key, systemRandom)
-    const found = await findNewestBackup(visited.places, sealing)
+    const found = await findNewestBackup(targets, sealing)
     // A standby needs no liveness check, because the lease already excludes other machines.
-    if (init.appointment !== undefined) return await restoreFromBackup(found, init)
+    if (init.appointment !== undefined) return restoreFromBackup(found, init)
     for (const target of found.places) {
       if (!(await target.seesOwner())) continue
       throw new AskeeError(
@@ -89,10 +86,8 @@ export async function restoreNode(init: RestoreNodeInit): Promise<RestoredNode> 
     // Adopt the appointment, so that this machine competes for the lease with any standby. A host with an older
     // version does not support that request.
     const appointment = await findAppointment(found.places, sealing).catch(() => undefined)
-    return await restoreFromBackup(found, { ...init, ...(appointment && { appointment }) })
-  } finally {
-    await visited.close()
-  }
+    return restoreFromBackup(found, { ...init, ...(appointment && { appointment }) })
+  })
 }
 
 /**
@@ -136,8 +131,7 @@ export async function restoreFromBackup(
       reason: `restored from the backup of ${new Date(found.generation.at).toISOString()}`,
       confirm: async () => true,
     })
-    const suspended = accepted?.suspended ?? []
-    return { node, at: found.generation.at, suspended, problems: [...problems] }
+    return { node, at: found.generation.at, suspended: accepted?.suspended ?? [], problems: [...problems] }
   } catch (error) {
     // The directory was empty, so erase the partial restore. This is refused if an agent has locked it since.
     eraseData(resolve(dataDirectory))
@@ -169,13 +163,10 @@ function assertDiskSpace(folder: string, found: FoundBackup): void {
 
 type Read = (entry: BackupEntry) => AsyncIterable<Uint8Array>
 
-function* partsOf(
-  { generation }: FoundBackup,
-  part: SnapshotSection,
-): Generator<readonly [name: string, entry: BackupEntry]> {
-  for (const entry of generation.entries) {
-    if (entry.name.startsWith(`${part}/`)) yield [entry.name.slice(part.length + 1), entry]
-  }
+/** The entries of one section of a backup, each with its name within that section. */
+function partsOf({ generation }: FoundBackup, part: SnapshotSection): [name: string, entry: BackupEntry][] {
+  const entries = generation.entries.filter(({ name }) => name.startsWith(`${part}/`))
+  return entries.map((entry) => [entry.name.slice(part.length + 1), entry])
 }
 
 /** Writes the databases and state files, which are still encrypted with the store key. */
@@ -214,14 +205,9 @@ async function writeRest(
   const secrets = await openSecrets(deviceKey, paths, systemRandom)
   try {
     for (const part of ['blocks', 'results'] as const) {
-      const store: BlockStore = await createBlockStore(
-        { clock: systemClock },
-        {
-          directory: paths[part],
-          maxBytes: Number.POSITIVE_INFINITY,
-          sealing: { key: secrets.sealing.key, random: systemRandom },
-        },
-      )
+      const sealing = { key: secrets.sealing.key, random: systemRandom }
+      const options = { directory: paths[part], maxBytes: Number.POSITIVE_INFINITY, sealing }
+      const store = await createBlockStore({ clock: systemClock }, options)
       for (const [digest, entry] of partsOf(found, part)) {
         // An empty entry was deleted during the backup, because its campaign had ended.
         if (!isDigest(digest) || entry.bytes === 0) continue
@@ -232,15 +218,12 @@ async function writeRest(
     const base = { paths, secrets, random: systemRandom, logger: silentLogger }
     if (appointment !== undefined) openLeaseFile(base).write({ appointment, renewed: null, isOver: false })
     const file = openBackupStateFile(base)
-    const before = file.read()
-    const known = before === undefined || before === 'damaged' ? [] : before.places.map(({ place }) => place)
+    const known = readIfIntact(file)?.places.map(({ place }) => place) ?? []
     const all = [...new Set([...places, ...known])].slice(0, MAX_BACKUP_TARGETS)
     // Later than the lost machine, even if its clock was ahead.
     const since = Math.max(systemClock.now(), found.generation.machine.since + 1)
-    file.write({
-      ...initialBackupState(systemRandom, since),
-      places: all.map((target) => initialTargetState(target, since)),
-    })
+    const targets = all.map((target) => initialTargetState(target, since))
+    file.write({ ...initialBackupState(systemRandom, since), places: targets })
   } finally {
     await secrets.deviceKey.close()
   }

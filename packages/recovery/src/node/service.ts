@@ -4,7 +4,6 @@ import type { RecoveryStatusView } from '@askee/client'
 import type { Requester } from '@askee/compute'
 import {
   AskeeError,
-  type BlockStore,
   errorCode,
   errorText,
   type Mesh,
@@ -15,8 +14,7 @@ import {
   type Timestamp,
   toHex,
 } from '@askee/core'
-import type { NodeContext } from '@askee/data-directory'
-import { RECOVERY_KEY_SECRET_NAME } from '@askee/data-directory'
+import { type NodeContext, RECOVERY_KEY_SECRET_NAME } from '@askee/data-directory'
 import { encodePaperKey, type Identity } from '@askee/keys'
 import { assertNotSuperseded, createBackupCipher, getTargetNodeId, writeGeneration } from '../index.ts'
 import { listBackupAlarms, listStandbyAlarms } from './alarms.ts'
@@ -31,7 +29,7 @@ import {
 import { runRestoreDrill } from './drill.ts'
 import { backUpSecrets } from './key-backup.ts'
 import type { LeaderLease } from './leader-lease.ts'
-import { takeSnapshot } from './snapshot.ts'
+import { type SnapshotComponents, takeSnapshot } from './snapshot.ts'
 import { openBackupTarget } from './targets.ts'
 
 /** Backs up this agent's data to its backup targets, and verifies those backups. */
@@ -66,6 +64,8 @@ export interface BackupService extends Startable {
   drill(): Promise<void>
 }
 
+type AuditDetails = Record<string, string | number | null>
+
 /** The interval for checking whether a backup or drill is due, and whether the node was restored on another machine. */
 const POLL_INTERVAL: Milliseconds = 300_000
 const HOUR: Milliseconds = 3_600_000
@@ -78,11 +78,7 @@ const DAY: Milliseconds = 24 * HOUR
  */
 export function openBackupService(
   base: NodeContext,
-  {
-    audit,
-    blocks,
-    results,
-  }: { readonly audit: AuditLog; readonly blocks: BlockStore; readonly results: BlockStore },
+  { audit, blocks, results }: Pick<SnapshotComponents, 'blocks' | 'results'> & { readonly audit: AuditLog },
   requester: Pick<Requester, 'needs' | 'list'>,
   mesh: Mesh,
   leaderLease: Pick<LeaderLease, 'appoint' | 'clear' | 'dismiss' | 'view'>,
@@ -100,23 +96,17 @@ export function openBackupService(
   /** When each reachable target last rejected a backup. */
   const refused = new Map<string, Timestamp>()
 
+  const recoveryKey = () => keyStore.identity(RECOVERY_KEY_SECRET_NAME)
   const save = (changes: Partial<typeof state>): void => {
     state = { ...state, ...changes }
     file.write(state)
   }
   const updateTarget = (target: string, changes: Partial<BackupTargetState>): void =>
     save({ places: state.places.map((one) => (one.place === target ? { ...one, ...changes } : one)) })
-  const logEvent = (
-    action: `recovery.${string}`,
-    problem: string | null,
-    content: Record<string, string | number | null>,
-  ) =>
-    audit.append({
-      action,
-      subject: 'system',
-      outcome: problem === null ? 'done' : 'failed',
-      content: problem === null ? content : { ...content, problem: problem.slice(0, 1000) },
-    })
+  const logEvent = (action: `recovery.${string}`, problem: string | null, details: AuditDetails = {}) => {
+    const content = problem === null ? details : { ...details, problem: problem.slice(0, 1000) }
+    return audit.append({ action, subject: 'system', outcome: problem === null ? 'done' : 'failed', content })
+  }
   /**
    * Runs an operation on a backup target.
    * @returns the error message, or null on success
@@ -139,8 +129,10 @@ export function openBackupService(
       return error instanceof AskeeError ? error.message : 'see the agent log'
     }
   }
+  const openTarget = (target: string, key: Identity) =>
+    openBackupTarget(target, key, { mesh, clock, timers }, stopping.signal)
   const targetContext = (target: string, key: Identity) => ({
-    place: openBackupTarget(target, key, { mesh, clock, timers }, stopping.signal),
+    place: openTarget(target, key),
     sealing: createBackupCipher(key, random),
     machine: state.machine,
   })
@@ -149,7 +141,7 @@ export function openBackupService(
   const checkTargets = async (targets: readonly BackupTargetState[]): Promise<BackupTargetState[]> => {
     const checked: BackupTargetState[] = []
     for (const one of targets) {
-      const key = await keyStore.identity(RECOVERY_KEY_SECRET_NAME)
+      const key = await recoveryKey()
       const problem = await attempt(one.place, async () => {
         const newest = await assertNotSuperseded(targetContext(one.place, key))
         const isFolder = getTargetNodeId(one.place) === undefined
@@ -159,10 +151,7 @@ export function openBackupService(
     }
     return checked
   }
-  const record = async (
-    place: string,
-    changes: Partial<BackupTargetState> & Pick<BackupTargetState, 'problem'>,
-  ) => {
+  const record = async (place: string, changes: Partial<BackupTargetState> & { problem: string | null }) => {
     const before = state.places.find((one) => one.place === place)?.problem
     // Log a persistent problem, such as an unplugged disk, only once.
     const isKnown = changes.problem !== null && changes.problem === before
@@ -175,8 +164,9 @@ export function openBackupService(
     for (const { place, problem } of checked) if (problem !== null) await record(place, { problem })
     const usable = checked.filter(({ problem }) => problem === null)
     if (usable.length === 0) return
-    const key = await keyStore.identity(RECOVERY_KEY_SECRET_NAME)
+    const key = await recoveryKey()
     const at = Math.floor(clock.now())
+    const backUpKeys = () => backUpSecrets(keyStore, sealing.key, encodePaperKey(key))
     const snapshot = await takeSnapshot({
       paths,
       key: sealing.key,
@@ -184,7 +174,7 @@ export function openBackupService(
       blocks,
       results,
       timers,
-      backUpKeys: () => backUpSecrets(keyStore, sealing.key, encodePaperKey(key)),
+      backUpKeys,
     })
     try {
       for (const { place, last: before } of usable) {
@@ -205,19 +195,16 @@ export function openBackupService(
   }
 
   const drillFrom = async ({ place, last }: BackupTargetState): Promise<void> => {
-    const key = await keyStore.identity(RECOVERY_KEY_SECRET_NAME)
+    const key = await recoveryKey()
     const report = await runRestoreDrill({ key, place, directory: paths.drill }, stopping.signal)
-    const isOld = report.backup !== null && last !== null && report.backup < last.at
+    const { backup, damaged } = report
+    const isOld = backup !== null && last !== null && backup < last.at
     const problem = isOld ? 'it gives back an older backup than it was given' : report.problem
     updateTarget(place, { drill: { at: clock.now(), problem } })
-    await logEvent('recovery.drilled', problem, {
-      place,
-      backup: report.backup,
-      damaged: report.damaged.length,
-    })
-    if (report.damaged.length === 0) return
+    await logEvent('recovery.drilled', problem, { place, backup, damaged: damaged.length })
+    if (damaged.length === 0) return
     // Delete the damaged pieces, because a backup skips pieces that exist.
-    await openBackupTarget(place, key, { mesh, clock, timers }, stopping.signal).remove(report.damaged)
+    await openTarget(place, key).remove(damaged)
     await backUpTo(await checkTargets(state.places.filter((one) => one.place === place)))
   }
   const drillAll = async (which: (target: BackupTargetState) => boolean): Promise<void> => {
@@ -230,30 +217,28 @@ export function openBackupService(
 
   const hasElapsed = (at: Timestamp | undefined, period: Milliseconds): boolean =>
     at === undefined || Math.abs(clock.now() - at) >= period
+  const runDueWork = async (): Promise<void> => {
+    const checked = await checkTargets(state.places)
+    const reachable = checked.filter(({ problem }) => problem === null)
+    // Back up more often while campaigns run: there is more to lose, and a standby resumes from the last backup.
+    const busy = leaderLease.view() === null ? HOUR : POLL_INTERVAL
+    const period = requester.list().some((campaign) => campaign.state === 'running') ? busy : DAY
+    const isDue = ({ last }: BackupTargetState): boolean => hasElapsed(last?.at, period)
+    const accepting = reachable.filter(({ place }) => hasElapsed(refused.get(place), HOUR))
+    const unreachable = checked.filter((one) => one.problem !== null && isDue(one))
+    // Back up to all targets together, so that each can replace another.
+    await backUpTo([...unreachable, ...(accepting.some(isDue) ? accepting : [])])
+    await drillAll(
+      ({ place, last, drill: past }) =>
+        last !== null &&
+        reachable.some((one) => one.place === place) &&
+        hasElapsed(past?.at, past?.problem === null ? 7 * DAY : DAY),
+    )
+  }
   const poll = (): void => {
-    queue
-      .run(async () => {
-        const checked = await checkTargets(state.places)
-        const reachable = checked.filter(({ problem }) => problem === null)
-        // Back up more often while campaigns run: there is more to lose, and a standby resumes from the last backup.
-        const busy = leaderLease.view() === null ? HOUR : POLL_INTERVAL
-        const period = requester.list().some((campaign) => campaign.state === 'running') ? busy : DAY
-        const isDue = ({ last }: BackupTargetState): boolean => hasElapsed(last?.at, period)
-        const accepting = reachable.filter(({ place }) => hasElapsed(refused.get(place), HOUR))
-        const unreachable = checked.filter((one) => one.problem !== null && isDue(one))
-        // Back up to all targets together, so that each can replace another.
-        await backUpTo([...unreachable, ...(accepting.some(isDue) ? accepting : [])])
-        await drillAll(
-          ({ place, last, drill: past }) =>
-            last !== null &&
-            reachable.some((one) => one.place === place) &&
-            hasElapsed(past?.at, past?.problem === null ? 7 * DAY : DAY),
-        )
-      })
-      .catch((error: unknown) => {
-        if (!stopping.signal.aborted)
-          logger.warn({ error: errorText(error) }, 'backups were not looked after')
-      })
+    queue.run(runDueWork).catch((error: unknown) => {
+      if (!stopping.signal.aborted) logger.warn({ error: errorText(error) }, 'backups were not looked after')
+    })
   }
 
   return {
@@ -269,30 +254,28 @@ export function openBackupService(
       standby: leaderLease.view(),
     }),
     async paperKey() {
-      await logEvent('recovery.key-shown', null, {})
-      return encodePaperKey(await keyStore.identity(RECOVERY_KEY_SECRET_NAME))
+      await logEvent('recovery.key-shown', null)
+      return encodePaperKey(await recoveryKey())
     },
     use: (named) =>
       queue.run(async () => {
         const place = await knownSpelling(named, state.places)
-        const why =
-          getTargetNodeId(place) === place
-            ? 'by its id alone a new machine could not find it. Name its address, which askee recovery keep-for prints there'
-            : state.places.length >= MAX_BACKUP_TARGETS
-              ? `there are ${MAX_BACKUP_TARGETS} places already: forget one first`
-              : null
-        if (why !== null) throw new AskeeError('recovery/place', why)
+        if (getTargetNodeId(place) === place) {
+          throw placeError(
+            'by its id alone a new machine could not find it. Name its address, which askee recovery keep-for prints there',
+          )
+        }
+        if (state.places.length >= MAX_BACKUP_TARGETS)
+          throw placeError(`there are ${MAX_BACKUP_TARGETS} places already: forget one first`)
         const checked = await checkTargets([initialTargetState(place, clock.now())])
-        for (const { problem } of checked)
-          if (problem !== null) throw new AskeeError('recovery/place', problem)
+        for (const { problem } of checked) if (problem !== null) throw placeError(problem)
         // Save the target before the first backup, which may take days, so that a retry resumes it.
         save({ places: [...state.places.filter((one) => one.place !== place), ...checked] })
         await logEvent('recovery.place-used', null, { place })
-        await leaderLease.clear(targetContext(place, await keyStore.identity(RECOVERY_KEY_SECRET_NAME)).place)
+        await leaderLease.clear(openTarget(place, await recoveryKey()))
         await backUpTo(checked)
         const used = state.places.find((one) => one.place === place)
-        if (used?.last !== null) return
-        throw new AskeeError('recovery/place', `${used.problem}. It is tried again every hour`)
+        if (used?.last === null) throw placeError(`${used.problem}. It is tried again every hour`)
       }),
     forget: (named) =>
       queue.run(async () => {
@@ -301,10 +284,7 @@ export function openBackupService(
           throw new AskeeError('recovery/unknown-place', `nothing is backed up to ${place}`)
         }
         if (leaderLease.view()?.places.includes(place) === true) {
-          throw new AskeeError(
-            'recovery/place',
-            'the standby watches this place. First dismiss it: askee recovery dismiss',
-          )
+          throw placeError('the standby watches this place. First dismiss it: askee recovery dismiss')
         }
         save({ places: state.places.filter((one) => one.place !== place) })
         await logEvent('recovery.place-forgotten', null, { place })
@@ -315,8 +295,7 @@ export function openBackupService(
         // Use an odd number: a majority of two needs both, which is less available than one.
         const places = all.slice(0, all.length - ((all.length + 1) % 2))
         if (places.length === 0) {
-          throw new AskeeError(
-            'recovery/place',
+          throw placeError(
             'a standby needs a place with a backup. First name one that both machines reach: askee recovery use PLACE',
           )
         }
@@ -328,7 +307,7 @@ export function openBackupService(
     dismissStandby: () =>
       queue.run(async () => {
         await leaderLease.dismiss()
-        await logEvent('recovery.standby-dismissed', null, {})
+        await logEvent('recovery.standby-dismissed', null)
       }),
     backUp: () => queue.run(async () => backUpTo(await checkTargets(state.places))),
     drill: () => queue.run(() => drillAll(() => true)),
@@ -360,8 +339,11 @@ async function knownSpelling(target: string, known: readonly BackupTargetState[]
 
 /** Creates the error for a backup folder whose disk is not mounted. Writing there would fill the disk that is being backed up. */
 function notMounted(folder: string): AskeeError {
-  return new AskeeError(
-    'recovery/place',
+  return placeError(
     `${folder} held backups and holds none now. Is the disk mounted? To begin anew there: askee recovery use ${shellQuote(folder)}`,
   )
+}
+
+function placeError(message: string): AskeeError {
+  return new AskeeError('recovery/place', message)
 }

@@ -2,15 +2,14 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { open } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import type { Requester } from '@askee/compute'
-import { AskeeError, type BlockStore, type Digest, type Milliseconds, type Timers } from '@askee/core'
+import { type BlockStore, type Digest, errorCode, type Milliseconds, type Timers } from '@askee/core'
 import type { AgentPaths } from '@askee/data-directory'
 import { type FrozenDatabase, freezeDatabaseFiles } from '@askee/store'
-import type { BackupSourceFile } from '../index.ts'
+import type { BackupSourceFile } from '../write.ts'
 
 /** The file name under which a backup stores the node's keys. */
 export const KEYS_ENTRY_NAME = 'keys'
-export const SNAPSHOT_SECTIONS = ['database', 'remembered', 'peers', 'blocks', 'results'] as const
-export type SnapshotSection = (typeof SNAPSHOT_SECTIONS)[number]
+export type SnapshotSection = 'database' | 'remembered' | 'peers' | 'blocks' | 'results'
 
 const READ_BYTES = 1024 * 1024
 const RETRY_AFTER: Milliseconds = 200
@@ -49,29 +48,24 @@ export function databasePaths(paths: AgentPaths): string[] {
 export async function takeSnapshot(components: SnapshotComponents): Promise<BackupSnapshot> {
   const { paths, requester, blocks, results, backUpKeys } = components
   const keys = await backUpKeys()
-  const databases = await holdDatabases(components)
+  const databases = await freezeDatabases(components)
   // Read without awaiting, so that these match the frozen journal.
   const needed = requester.needs()
   const release = (): void => {
     for (const database of databases) database.release()
   }
-  const files = (part: SnapshotSection, folder: string): BackupSourceFile[] =>
-    existsSync(folder)
-      ? readdirSync(folder)
-          // Other names are temporary files.
-          .filter((name) => name.endsWith('.sealed'))
-          .map((name) => {
-            // These small files may be rewritten at any time, so read them now and every target gets the same bytes.
-            const bytes = new Uint8Array(readFileSync(join(folder, name)))
-            return { name: `${part}/${name}`, read: () => once(bytes) }
-          })
-      : []
+  // These small files may be rewritten at any time, so read them now and every target gets the same bytes.
+  const files = (part: 'remembered' | 'peers'): BackupSourceFile[] =>
+    (existsSync(paths[part]) ? readdirSync(paths[part]) : [])
+      // Other names are temporary files.
+      .filter((name) => name.endsWith('.sealed'))
+      .map((name) => memorySource(`${part}/${name}`, new Uint8Array(readFileSync(join(paths[part], name)))))
   try {
     const sources = [
-      { name: KEYS_ENTRY_NAME, read: () => once(keys) },
+      memorySource(KEYS_ENTRY_NAME, keys),
       ...databases.map(({ path }) => databaseSource(path)),
-      ...files('remembered', paths.remembered),
-      ...files('peers', paths.peers),
+      ...files('remembered'),
+      ...files('peers'),
       ...needed.blocks.map((digest) => blockSource('blocks', blocks, digest)),
       ...needed.results.map((digest) => blockSource('results', results, digest)),
     ]
@@ -82,21 +76,29 @@ export async function takeSnapshot(components: SnapshotComponents): Promise<Back
   }
 }
 
-async function holdDatabases({ paths, key, timers }: SnapshotComponents): Promise<readonly FrozenDatabase[]> {
+async function freezeDatabases({
+  paths,
+  key,
+  timers,
+}: SnapshotComponents): Promise<readonly FrozenDatabase[]> {
   for (let attempt = 1; ; attempt++) {
     try {
       return freezeDatabaseFiles(databasePaths(paths).filter(existsSync), key)
     } catch (error) {
       // A paged query is in progress.
-      const isBusy = error instanceof AskeeError && error.code === 'store/busy'
-      if (!isBusy || attempt === ATTEMPTS) throw error
+      if (errorCode(error) !== 'store/busy' || attempt === ATTEMPTS) throw error
       await timers.sleep(RETRY_AFTER)
     }
   }
 }
 
-async function* once(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
-  yield bytes
+function memorySource(name: string, bytes: Uint8Array): BackupSourceFile {
+  return {
+    name,
+    async *read() {
+      yield bytes
+    },
+  }
 }
 
 function databaseSource(path: string): BackupSourceFile {

@@ -10,19 +10,14 @@ import {
   systemTimers,
 } from '@askee/core'
 import { agentPaths, eraseData, openSecrets } from '@askee/data-directory'
-import {
-  acquireLease,
-  awaitLeaseExpiry,
-  createBackupCipher,
-  type FailoverAppointment,
-  findAppointment,
-  isMajority,
-  writeHeartbeat,
-} from '../index.ts'
-import { openBackupStateFile } from './backup-state.ts'
+import { writeHeartbeat } from '../control-records.ts'
+import { acquireLease, awaitLeaseExpiry, type ElectionInit, findAppointment } from '../election.ts'
+import { isMajority } from '../lease.ts'
+import { createBackupCipher } from '../sealing.ts'
+import { openBackupStateFile, readIfIntact } from './backup-state.ts'
 import { bootId, openLeaseFile, timeSinceBoot } from './lease-file.ts'
 import { assertEmptyFolder, type RestoredNode, type RestoreNodeInit, restoreNode } from './restore.ts'
-import { type BackupTargetConnections, connectToBackupTargets } from './targets.ts'
+import { withBackupTargets } from './targets.ts'
 
 export interface RunAsStandbyInit extends Omit<RestoreNodeInit, 'appointment'> {
   /** This machine's name, which is shown on the primary. */
@@ -32,7 +27,7 @@ export interface RunAsStandbyInit extends Omit<RestoreNodeInit, 'appointment'> {
   readonly tell: (news: string) => void
 }
 
-const PRESENCE_PERIOD: Milliseconds = 300_000
+const HEARTBEAT_INTERVAL: Milliseconds = 300_000
 const RETRY_AFTER: Milliseconds = 10_000
 
 /**
@@ -43,98 +38,76 @@ const RETRY_AFTER: Milliseconds = 10_000
  */
 export async function runAsStandby(init: RunAsStandbyInit): Promise<RestoredNode> {
   await assertEmptyFolder(init.dataDirectory)
-  let last = ''
-  const tell = (news: string): void => {
-    if (news !== last) init.tell(news)
-    last = news
+  const { key, signal } = init
+  const sealing = createBackupCipher(key, systemRandom)
+  let lastStatus = ''
+  const report = (status: string): void => {
+    if (status !== lastStatus) init.tell(status)
+    lastStatus = status
   }
   for (;;) {
     try {
-      const appointment = await pollFor(init)
-      if (appointment !== undefined) return await standByFor(appointment, { ...init, tell })
-      tell('no standby is appointed yet. On the node’s machine, run: askee recovery appoint')
+      const appointment = await withBackupTargets(init.places, key, (targets) =>
+        findAppointment(targets, sealing),
+      )
+      if (appointment !== undefined) {
+        const election = { appointment, sealing, awake: timeSinceBoot, timers: systemTimers, signal }
+        return await withBackupTargets(appointment.places, key, (places) =>
+          standBy({ ...init, tell: report }, { ...election, places }),
+        )
+      }
+      report('no standby is appointed yet. On the node’s machine, run: askee recovery appoint')
     } catch (error) {
-      init.signal.throwIfAborted()
+      signal.throwIfAborted()
       if (errorCode(error) === 'agent/restore-occupied') throw error
-      tell(`still standing by: ${errorText(error)}`)
+      report(`still standing by: ${errorText(error)}`)
     }
-    await systemTimers.sleep(RETRY_AFTER, init.signal)
+    await systemTimers.sleep(RETRY_AFTER, signal)
   }
 }
 
-async function pollFor({ places, key }: RunAsStandbyInit): Promise<FailoverAppointment | undefined> {
-  const visited = await connectToBackupTargets(places, key)
-  try {
-    return await findAppointment(visited.places, createBackupCipher(key, systemRandom))
-  } finally {
-    await visited.close()
-  }
-}
-
-async function standByFor(appointment: FailoverAppointment, init: RunAsStandbyInit): Promise<RestoredNode> {
-  const { key, name, signal, tell } = init
-  const sealing = createBackupCipher(key, systemRandom)
-  const visited = await connectToBackupTargets(appointment.places, key)
-  const show = async (): Promise<void> => {
-    const presence = { name, at: systemClock.now() }
-    const left = await Promise.allSettled(
-      visited.places.map((target) => writeHeartbeat(target, sealing, presence)),
+async function standBy(init: RunAsStandbyInit, election: ElectionInit): Promise<RestoredNode> {
+  const { name, tell: report } = init
+  const { appointment, places, sealing } = election
+  const sendHeartbeat = async (): Promise<void> => {
+    const heartbeat = { name, at: systemClock.now() }
+    const writes = await Promise.allSettled(
+      places.map((target) => writeHeartbeat(target, sealing, heartbeat)),
     )
-    const failed = left.filter((one) => one.status === 'rejected')
-    const terms = { lease: appointment.lease, places: left.length }
-    tell(
-      isMajority(left.length - failed.length, terms)
+    const failed = writes.filter((one) => one.status === 'rejected')
+    report(
+      isMajority(places.length - failed.length, { lease: appointment.lease, places: places.length })
         ? 'standing by'
-        : `this machine cannot take over, because it cannot write to ${failed.length} of ${left.length} places: ${errorText(failed[0]?.reason)}`,
+        : `this machine cannot take over, because it cannot write to ${failed.length} of ${places.length} places: ${errorText(failed[0]?.reason)}`,
     )
   }
-  const endShowing = systemTimers.every(PRESENCE_PERIOD, show)
+  const stopHeartbeats = systemTimers.every(HEARTBEAT_INTERVAL, sendHeartbeat)
+  void sendHeartbeat()
+  await awaitLeaseExpiry(election).finally(stopHeartbeats)
+  report('the node is silent: restoring its newest backup')
+  const restored = await restoreNode({ ...init, appointment })
   try {
-    void show()
-    const contest = {
-      appointment,
-      places: visited.places,
-      sealing,
-      awake: timeSinceBoot,
-      timers: systemTimers,
-      signal,
-    }
-    await awaitLeaseExpiry(contest)
-    endShowing()
-    tell('the node is silent: restoring its newest backup')
-    const restored = await restoreNode({ ...init, appointment })
-    try {
-      await takeOver(init, appointment, visited)
-      return restored
-    } catch (error) {
-      // This machine did not get the lease, so its copy must not remain.
-      eraseData(resolve(init.dataDirectory))
-      throw error
-    }
-  } finally {
-    endShowing()
-    await visited.close()
+    await takeOver(init, election)
+    return restored
+  } catch (error) {
+    // This machine did not get the lease, so its copy must not remain.
+    eraseData(resolve(init.dataDirectory))
+    throw error
   }
 }
 
 /** Acquires the lease, and stores it in the data directory for the agent that starts next. */
-async function takeOver(
-  { dataDirectory, deviceKey, key, signal }: RunAsStandbyInit,
-  appointment: FailoverAppointment,
-  { places }: BackupTargetConnections,
-): Promise<void> {
+async function takeOver({ dataDirectory, deviceKey }: RunAsStandbyInit, election: ElectionInit) {
+  const { appointment } = election
   const paths = agentPaths(dataDirectory, 'control.sock')
   const secrets = await openSecrets(deviceKey, paths, systemRandom)
   try {
     const base = { paths, secrets, random: systemRandom, logger: silentLogger }
-    const kept = openBackupStateFile(base).read()
-    if (kept === undefined || kept === 'damaged')
-      throw new AskeeError('recovery/damaged', 'nothing was restored')
-    const sealing = createBackupCipher(key, systemRandom)
-    const contest = { appointment, places, sealing, awake: timeSinceBoot, timers: systemTimers, signal }
-    const at = (await acquireLease(contest, kept.machine)) - appointment.lease
+    const machine = readIfIntact(openBackupStateFile(base))?.machine
+    if (machine === undefined) throw new AskeeError('recovery/damaged', 'nothing was restored')
+    const at = (await acquireLease(election, machine)) - appointment.lease
     const boot = bootId()
-    const renewed = boot === undefined ? null : { at, boot, machine: kept.machine.id }
+    const renewed = boot === undefined ? null : { at, boot, machine: machine.id }
     openLeaseFile(base).write({ appointment, renewed, isOver: false })
   } finally {
     await secrets.deviceKey.close()

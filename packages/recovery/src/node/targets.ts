@@ -5,13 +5,9 @@ import { AskeeError, silentLogger, systemClock, systemRandom, systemTimers } fro
 import { createIdentity, type Identity } from '@askee/keys'
 import { createLibp2pMesh } from '@askee/network'
 import { createBlockStore } from '@askee/store'
-import {
-  type BackupTarget,
-  getTargetNodeId,
-  openFolderTarget,
-  openPeerTarget,
-  type PeerTargetComponents,
-} from '../index.ts'
+import { openFolderTarget } from '../folder-target.ts'
+import { getTargetNodeId, openPeerTarget, type PeerTargetComponents } from '../peer-target.ts'
+import type { BackupTarget } from '../target.ts'
 
 /**
  * Opens a backup target from a peer's ID or address, or from an absolute folder path.
@@ -65,5 +61,19 @@ export async function connectToBackupTargets(
   } catch (error) {
     await close()
     throw error
+  }
+}
+
+/** Connects to backup targets for the duration of `use`. */
+export async function withBackupTargets<T>(
+  names: readonly string[],
+  key: Identity,
+  use: (targets: readonly BackupTarget[]) => Promise<T>,
+): Promise<T> {
+  const { places, close } = await connectToBackupTargets(names, key)
+  try {
+    return await use(places)
+  } finally {
+    await close()
   }
 }
