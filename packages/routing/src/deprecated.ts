@@ -4,7 +4,7 @@ export type { StrategyStats as Experience } from './policy.ts'
 /** @deprecated Use {@link addStrategyReward}. */
 export { addStrategyReward as learned } from './policy.ts'
 /** @deprecated Use {@link RankReason}. */
-export type { RankReason as Reason } from './reasons.ts'
+export type { RankReason as Reason } from './score.ts'
 /** @deprecated Use {@link CampaignRouter}. */
 export type { CampaignRouter as CampaignRoutes } from './router.ts'
 /** @deprecated Use {@link FailureStreak}. */

@@ -3,7 +3,6 @@
 export * from './deprecated.ts'
 export { chooseDisjointPaths, type PathCandidate } from './paths.ts'
 export { addStrategyReward, nextStrategy, type StrategyStats } from './policy.ts'
-export type { RankReason } from './reasons.ts'
 export {
   type CampaignRouter,
   createRouter,
@@ -15,6 +14,7 @@ export {
 export {
   combinedScore,
   type NodeScoreFactors,
+  type RankReason,
   ROUTING_STRATEGIES,
   type RoutingStrategy,
   scoreByStrategy,

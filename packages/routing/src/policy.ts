@@ -14,10 +14,7 @@ const DISCOUNT = 0.999
 /** Weight of the exploration term in the UCB1 bound. It is about as large as the variation in one strategy's rewards. */
 const EXPLORATION = 0.2
 
-/**
- * Updates the statistics with one trial of a strategy.
- * @param reward from 0 to 1
- */
+/** Updates the statistics with one trial of a strategy, whose reward is from 0 to 1. */
 export function addStrategyReward(
   stats: StrategyStats,
   strategy: RoutingStrategy,

@@ -1,8 +1,14 @@
 import { BoundedMap, type LeaseId, type Milliseconds, type NodeId, type Timestamp } from '@askee/core'
 import { chooseDisjointPaths, type PathCandidate } from './paths.ts'
 import { addStrategyReward, nextStrategy, type StrategyStats } from './policy.ts'
-import { explainRank, type RankReason } from './reasons.ts'
-import { combinedScore, type NodeScoreFactors, type RoutingStrategy, scoreByStrategy } from './score.ts'
+import {
+  combinedScore,
+  explainRank,
+  type NodeScoreFactors,
+  type RankReason,
+  type RoutingStrategy,
+  scoreByStrategy,
+} from './score.ts'
 
 /** The current strategy, with a function that scores nodes by it. */
 export interface NodeRankingPolicy {
@@ -53,9 +59,7 @@ export interface NodeRank {
 
 /** Ranks nodes for one campaign, whose tasks take roughly equal time. */
 export interface CampaignRouter {
-  /**
-   * Chooses a strategy and returns its ranking. Leases that are assigned before the next call count as trials of that strategy.
-   */
+  /** Chooses a strategy and returns its ranking. Leases assigned before the next call count as trials of that strategy. */
   next(): NodeRankingPolicy
   /** Records the round-trip time of a request to the node. */
   reached(node: NodeId, latency: Milliseconds): void
@@ -76,10 +80,7 @@ export interface FailureStreak {
 /** A node's reputation and anomaly score. */
 export type TrustScores = Pick<NodeScoreFactors, 'trust' | 'anomaly'>
 
-/**
- * The strategies used to assign tasks. `redundant` is left out, because the replicas of a task already go to different operators
- * where possible.
- */
+/** The strategies that assign tasks. `redundant` is left out: replicas already go to different operators where possible. */
 const WORK_STRATEGIES = [
   'semantic',
   'trust-first',
@@ -186,24 +187,15 @@ export function createRouter(
       return {
         next() {
           strategy = nextStrategy(strategyStats.get(content) ?? {}, WORK_STRATEGIES)
-          const by = strategy
-          return {
-            strategy: by,
-            worthOf(node, load) {
-              const { judged, latency, skills } = statsOf(node)
-              const { affinity, capability } = skills.get(content) ?? UNTRIED
-              // Avoid object spread: this runs for up to 64 nodes per replica, and spreading costs more than
-              // scoring.
-              return scoreByStrategy(by, {
-                affinity,
-                capability,
-                trust: judged.trust,
-                anomaly: judged.anomaly,
-                latency,
-                load,
-              })
-            },
+          const chosen = strategy
+          const worthOf = (node: NodeId, load: number): number => {
+            const { judged, latency, skills } = statsOf(node)
+            const { trust, anomaly } = judged
+            const { affinity, capability } = skills.get(content) ?? UNTRIED
+            // Avoid object spread: this runs for up to 64 nodes per replica, and spreading costs more than scoring.
+            return scoreByStrategy(chosen, { affinity, capability, trust, anomaly, latency, load })
           }
+          return { strategy, worthOf }
         },
         reached(node, latency) {
           const stats = statsOf(node)

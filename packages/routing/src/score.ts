@@ -46,22 +46,43 @@ export function combinedScore({ affinity, trust, load, capability, anomaly }: No
   return weighted * (1 - anomaly * ANOMALY_PENALTY)
 }
 
-/** Scores a candidate from 0 to 1 by one strategy. The anomaly penalty applies to all strategies. */
-export function scoreByStrategy(strategy: RoutingStrategy, candidate: NodeScoreFactors): number {
-  const anomalyFactor = 1 - candidate.anomaly * ANOMALY_PENALTY
+/** Scores a node from 0 to 1 by one strategy. The anomaly penalty applies to all strategies. */
+export function scoreByStrategy(strategy: RoutingStrategy, node: NodeScoreFactors): number {
+  const anomalyFactor = 1 - node.anomaly * ANOMALY_PENALTY
   switch (strategy) {
     case 'semantic':
     case 'redundant':
-      return combinedScore(candidate)
+      return combinedScore(node)
     case 'trust-first':
-      return candidate.trust * anomalyFactor
+      return node.trust * anomalyFactor
     case 'least-loaded':
-      return (1 - candidate.load) * anomalyFactor
+      return (1 - node.load) * anomalyFactor
     case 'lowest-latency':
-      return (
-        (REFERENCE_LATENCY / (REFERENCE_LATENCY + (candidate.latency ?? REFERENCE_LATENCY))) * anomalyFactor
-      )
+      return (REFERENCE_LATENCY / (REFERENCE_LATENCY + (node.latency ?? REFERENCE_LATENCY))) * anomalyFactor
     case 'capability-match':
-      return candidate.capability * anomalyFactor
+      return node.capability * anomalyFactor
   }
+}
+
+/**
+ * A reason for a node's high or low rank.
+ * - `reliable`: the node nearly always returns a result. `unreliable`: it often does not.
+ * - `reputable`: the node has returned many right results. `unproven`: few of its results have been judged.
+ * - `quick`, `slow`: the node's speed compared with other nodes on the same kind of task.
+ */
+export type RankReason = 'reliable' | 'unreliable' | 'reputable' | 'unproven' | 'quick' | 'slow'
+
+/** A factor of a node's score is reported as a reason only if it differs from the neutral 0.5 by at least this much. */
+const MIN_DEVIATION = 0.15
+
+export function explainRank({ affinity, trust, capability }: NodeScoreFactors): RankReason[] {
+  const factors = [
+    [affinity, 'reliable', 'unreliable'],
+    [trust, 'reputable', 'unproven'],
+    [capability, 'quick', 'slow'],
+  ] as const
+  return factors.flatMap(([share, good, bad]) => {
+    if (Math.abs(share - 0.5) < MIN_DEVIATION) return []
+    return share > 0.5 ? good : bad
+  })
 }

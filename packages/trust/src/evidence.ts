@@ -35,15 +35,20 @@ export const EVIDENCE_HALF_LIFE: Milliseconds = 4 * 24 * 3_600_000
 
 export const EMPTY_TALLY: GoodBadTally = { good: 0, bad: 0 }
 
-/** Empty evidence, for a node that has not been observed. */
-export function createEmptyEvidence(at: Timestamp): Evidence {
+/** Builds evidence from the tally of each criterion. */
+export function buildEvidence(at: Timestamp, of: (criterion: ReputationCriterion) => GoodBadTally): Evidence {
   return {
     at,
-    completion: EMPTY_TALLY,
-    accuracy: EMPTY_TALLY,
-    uptime: EMPTY_TALLY,
-    participation: EMPTY_TALLY,
+    completion: of('completion'),
+    accuracy: of('accuracy'),
+    uptime: of('uptime'),
+    participation: of('participation'),
   }
+}
+
+/** Empty evidence, for a node that has not been observed. */
+export function createEmptyEvidence(at: Timestamp): Evidence {
+  return buildEvidence(at, () => EMPTY_TALLY)
 }
 
 /** Decays evidence to the time `now`. A clock that went backwards changes nothing. */
@@ -60,6 +65,9 @@ export function decayEvidence(evidence: Evidence, now: Timestamp): Evidence {
     participation: of(participation),
   }
 }
+
+const addGood = ({ good, bad }: GoodBadTally): GoodBadTally => ({ good: good + 1, bad })
+const addBad = ({ good, bad }: GoodBadTally): GoodBadTally => ({ good, bad: bad + 1 })
 
 /** Adds an observation. A wrong result cancels all earlier right ones. */
 export function withObservation(evidence: Evidence, observation: Observation, now: Timestamp): Evidence {
@@ -85,12 +93,4 @@ export function withObservation(evidence: Evidence, observation: Observation, no
     default:
       return observation satisfies never
   }
-}
-
-function addGood({ good, bad }: GoodBadTally): GoodBadTally {
-  return { good: good + 1, bad }
-}
-
-function addBad({ good, bad }: GoodBadTally): GoodBadTally {
-  return { good, bad: bad + 1 }
 }

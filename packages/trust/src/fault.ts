@@ -39,9 +39,6 @@ export function applyMisbehavior(
   // A node that is already excluded keeps its original accuser.
   const isNew = mayWork(standing)
   const word = (isNew ? fault.judges.find((judge) => !hasQuarantined(judge)) : earlier) ?? null
-  const isBelieved = word !== null || !isNew
-  return {
-    standing: isBelieved ? applyObservation(standing, 'wrong', now) : resetAccuracy(standing, now),
-    word,
-  }
+  if (isNew && word === null) return { standing: resetAccuracy(standing, now), word }
+  return { standing: applyObservation(standing, 'wrong', now), word }
 }

@@ -51,12 +51,7 @@ export interface NodeTable {
   prune(before: Timestamp, now: Timestamp): void
 }
 
-interface Row {
-  readonly node: NodeId
-  readonly standing: string
-  readonly counts: string
-  readonly word: NodeId | null
-}
+type Row = Pick<KnownNode, 'node' | 'word'> & { readonly standing: string; readonly counts: string }
 
 /** Opens the node table in a database that was opened with `TRUST_MIGRATIONS`. */
 export function openNodeTable(database: Database): NodeTable {

@@ -1,19 +1,8 @@
 import { betaQuantile } from './beta.ts'
-import {
-  createEmptyEvidence,
-  type Evidence,
-  type GoodBadTally,
-  REPUTATION_CRITERIA,
-  type ReputationCriterion,
-} from './evidence.ts'
+import { createEmptyEvidence, type Evidence, type GoodBadTally, REPUTATION_CRITERIA } from './evidence.ts'
 
 /** The weight of each criterion. They sum to 1. */
-const WEIGHTS: Readonly<Record<ReputationCriterion, number>> = {
-  completion: 0.4,
-  accuracy: 0.3,
-  uptime: 0.2,
-  participation: 0.1,
-}
+const WEIGHTS = { completion: 0.4, accuracy: 0.3, uptime: 0.2, participation: 0.1 }
 /** One minus the confidence level of 95 %. */
 const ALPHA = 0.05
 

@@ -80,13 +80,9 @@ export function applyObservation(
  */
 export function isolateAfterProof(before: TrustState, now: Timestamp, at = now): TrustState {
   const { evidence, zone, since, until } = applyObservation(before, 'wrong', now)
-  const isLonger = zone === 'isolated' && until !== null && until > isolatedUntil(at)
-  return {
-    evidence,
-    zone: 'isolated',
-    since: zone === 'isolated' ? since : now,
-    until: isLonger ? until : isolatedUntil(at),
-  }
+  const end = isolatedUntil(at)
+  if (zone !== 'isolated') return { evidence, zone: 'isolated', since: now, until: end }
+  return { evidence, zone, since, until: Math.max(until ?? end, end) }
 }
 
 /** How long a suspected impostor stays quarantined after the last alarm. */
@@ -104,10 +100,7 @@ export function quarantineSuspectedImpostor(before: TrustState, now: Timestamp):
 
 /** Lifts an impostor quarantine. The node's results alone decide its zone again. */
 export function liftImpostorQuarantine({ evidence }: TrustState, now: Timestamp): TrustState {
-  return updateZone(
-    { evidence: decayEvidence(evidence, now), zone: 'monitored', since: now, until: null },
-    now,
-  )
+  return updateZone({ ...initialTrustState(now), evidence: decayEvidence(evidence, now) }, now)
 }
 
 /**
@@ -115,22 +108,13 @@ export function liftImpostorQuarantine({ evidence }: TrustState, now: Timestamp)
  * outvoted, but the nodes that outvoted it cannot be believed either.
  */
 export function resetAccuracy({ evidence }: TrustState, now: Timestamp): TrustState {
-  return {
-    evidence: { ...decayEvidence(evidence, now), accuracy: { good: 0, bad: 0 } },
-    zone: 'monitored',
-    since: now,
-    until: null,
-  }
+  return { ...initialTrustState(now), evidence: { ...decayEvidence(evidence, now), accuracy: EMPTY_TALLY } }
 }
 
 function updateZone(state: TrustState, now: Timestamp): TrustState {
   const { accuracy } = state.evidence
   const zone = nextZone(state.zone, anomalyScore(accuracy))
   const since = zone === state.zone ? state.since : now
-  return {
-    ...state,
-    zone,
-    since,
-    until: zone === 'quarantined' ? now + quarantineDuration(accuracy.bad) : null,
-  }
+  const until = zone === 'quarantined' ? now + quarantineDuration(accuracy.bad) : null
+  return { ...state, zone, since, until }
 }

@@ -23,7 +23,7 @@ import {
 import type { Proof } from './proofs/proof.ts'
 import { openProofTable, type ProofTable } from './proofs/proof-table.ts'
 import { combineEvidence } from './reports/aggregate.ts'
-import { openReportStore, type ReportStore } from './reports/report-store.ts'
+import { openReportStore, type ReportSnapshot, type ReportStore } from './reports/report-store.ts'
 import { reputationOf } from './reputation.ts'
 import {
   applyObservation,
@@ -113,12 +113,12 @@ const MAX_CAMPAIGN_DURATION: Milliseconds = 2 * DAY + 300_000
 const RETENTION: Milliseconds = 90 * DAY
 
 export function createTrustStore({ database, ...components }: TrustStoreComponents): TrustStore {
-  const log = createDeferredSync(database)
-  return new TableTrustStore(components, {
+  return createTableTrustStore({
+    ...components,
+    writeLate: createDeferredSync(database).late,
     nodes: openNodeTable(database),
     proofs: openProofTable(database),
-    reports: (trusted) => openReportStore(database, components.clock, trusted),
-    writeLate: (write) => log.late(write),
+    openReports: (trusted) => openReportStore(database, components.clock, trusted),
   })
 }
 
@@ -126,306 +126,259 @@ export function createTrustStore({ database, ...components }: TrustStoreComponen
 export function createMemoryTrustStore(clock: Pick<Clock, 'now'>): CampaignTrustStore {
   const never = () => () => {}
   const unreported = { of: () => createEmptyEvidence(clock.now()) }
-  return new TableTrustStore(
-    { clock, timers: { after: never, every: never }, logger: silentLogger },
-    {
-      nodes: createMemoryNodeTable(),
-      proofs: { has: () => false, hasCapacity: () => false, put() {}, nodes: () => [], read: () => [] },
-      reports: () => ({ heard: () => unreported }),
-      writeLate: (write) => write(),
-    },
-  )
+  return createTableTrustStore({
+    clock,
+    timers: { after: never, every: never },
+    logger: silentLogger,
+    writeLate: (write) => write(),
+    nodes: createMemoryNodeTable(),
+    proofs: { has: () => false, hasCapacity: () => false, put() {}, nodes: () => [], read: () => [] },
+    openReports: () => ({ heard: () => unreported }),
+  })
 }
 
-interface ReportSource {
-  heard(): { of(node: NodeId): Evidence }
-}
-
-interface Tables<Reports> {
-  readonly nodes: NodeTable
-  readonly proofs: ProofTable
-  reports(trusted: ReadonlySet<NodeId>): Reports
-  /** Runs a write without waiting for the disk to sync. */
-  writeLate(write: () => void): void
-}
-
-interface Ports {
+function createTableTrustStore<Reports extends { heard(): Pick<ReportSnapshot, 'of'> }>(components: {
   readonly clock: Pick<Clock, 'now'>
   readonly timers: Pick<Timers, 'after' | 'every'>
   readonly logger: Logger
-}
+  /** Runs a write without waiting for the disk to sync. */
+  readonly writeLate: (write: () => void) => void
+  readonly nodes: NodeTable
+  readonly proofs: ProofTable
+  readonly openReports: (trusted: ReadonlySet<NodeId>) => Reports
+}): Omit<TrustStore, 'reports'> & { readonly reports: Reports } {
+  const { clock, timers, logger, writeLate, nodes, proofs, openReports } = components
+  const trusted = new Set<NodeId>()
+  const familiar = new Set<NodeId>()
+  const stopped = new Set<NodeId>()
+  const reports = openReports(trusted)
+  const stopListeners: ((node: NodeId) => void)[] = []
+  /** Records that are not yet written to disk. */
+  const dirty = new Map<NodeId, KnownNode>()
+  let changes: (ZoneChange & { readonly node: NodeId })[] = []
+  let cancelRefresh = (): void => {}
+  let cancelWrite: (() => void) | null = null
 
-class TableTrustStore<Reports extends ReportSource> implements Omit<TrustStore, 'reports'> {
-  readonly #components: Ports
-  readonly #nodeTable: NodeTable
-  readonly #proofTable: ProofTable
-  readonly #writeLate: Tables<Reports>['writeLate']
-  /** Changes that are not yet written to disk. */
-  readonly #dirty = new Map<NodeId, KnownNode>()
-  readonly reports: Reports
-  readonly trusted = new Set<NodeId>()
-  readonly familiar = new Set<NodeId>()
-  readonly stopped = new Set<NodeId>()
-  readonly #stopListeners: ((node: NodeId) => void)[] = []
-  #changes: (ZoneChange & { readonly node: NodeId })[] = []
-  #cancelRefresh = (): void => {}
-  #cancelWrite: (() => void) | null = null
-
-  constructor(components: Ports, tables: Tables<Reports>) {
-    this.#components = components
-    this.#nodeTable = tables.nodes
-    this.#proofTable = tables.proofs
-    this.#writeLate = tables.writeLate
-    this.reports = tables.reports(this.trusted)
-  }
-
-  async start(): Promise<void> {
-    const { clock, timers } = this.#components
-    const refresh = (): void => {
-      this.#tryWrite(() => this.#nodeTable.prune(clock.now() - RETENTION, clock.now()))
-      this.trusted.clear()
-      this.familiar.clear()
-      this.stopped.clear()
-      for (const known of this.list()) this.#updateIndexes(known)
-    }
-    refresh()
-    this.#cancelRefresh = timers.every(DAY, refresh)
-  }
-
-  async stop(): Promise<void> {
-    this.#cancelRefresh()
-    this.#flush()
-  }
-
-  observe(node: NodeId, observation: Exclude<Observation, 'wrong'>): void {
-    const now = this.#components.clock.now()
-    const before = this.#current(node)
-    const isWaiting = observation === 'right' && before.standing.zone === 'monitored'
-    const reported = isWaiting ? this.reports.heard().of(node).accuracy : undefined
-    const after = applyObservation(before.standing, observation, now, reported)
-    if (after.zone !== before.standing.zone) this.#recordChange(node, after, 'right-results')
-    this.#recordObservation(before, after, observation)
-  }
-
-  accuse(node: NodeId, fault: NodeMisbehavior): void {
-    const now = this.#components.clock.now()
-    const before = this.#current(node)
-    const { standing: after, word } = applyMisbehavior(
-      before,
-      fault,
-      (judge) => this.#hasQuarantined(judge),
-      now,
-    )
-    const { offence, task, judges } = fault
-    const about = { task, against: isProvenMisbehavior(fault) ? null : judges.length }
-    this.#changes.push({ node, at: now, zone: after.zone, cause: offence, ...about })
-    this.#recordObservation({ ...before, word }, after, 'wrong')
-    this.#flush()
-    if (!mayWork(after)) this.#pardonQuarantinedBy(node)
-  }
-
-  wants({ node, at }: Proof): boolean {
-    const now = this.#components.clock.now()
-    const left = isolatedUntil(at) - now
-    if (at > now + MAX_CAMPAIGN_DURATION || left <= 0 || this.#proofTable.has(node, now)) return false
-    // Reject nearly expired proofs about unknown nodes: they would free their slot at once and allow
-    // unbounded churn.
-    return (left > DAY && this.#proofTable.hasCapacity(now)) || this.#hasWorked(node)
-  }
-
-  isolate(proof: Proof): boolean {
-    if (!this.wants(proof)) return false
-    const { node, at } = proof
-    const now = this.#components.clock.now()
-    const known = this.#read(node)
-    const before = known?.standing ?? initialTrustState(now)
-    const standing = isolateAfterProof(before, now, at)
-    if (trustStateAt(before, now).zone !== 'isolated') this.#recordChange(node, standing, 'broken-commitment')
-    this.#dirty.set(node, { node, counts: known?.counts ?? {}, standing, word: null })
-    this.#updateIndexes({ node, counts: {}, standing, word: null })
-    this.#tryWrite(() => this.#proofTable.put(proof, isolatedUntil(at), now))
-    this.#flush()
-    this.#pardonQuarantinedBy(node)
-    return true
-  }
-
-  convicted(): readonly NodeId[] {
-    return this.#proofTable.nodes(this.#components.clock.now())
-  }
-
-  proofsOf(nodes: readonly NodeId[]): readonly Uint8Array[] {
-    return this.#proofTable.read(nodes)
-  }
+  const read = (node: NodeId): KnownNode | undefined => dirty.get(node) ?? nodes.read(node)
 
   /** Whether the node has worked for this one, as opposed to being known only from a proof. */
-  #hasWorked(node: NodeId): boolean {
-    const known = this.#read(node)
-    return known !== undefined && Object.keys(known.counts).length > 0
-  }
+  const hasWorked = (node: NodeId): boolean => Object.keys(read(node)?.counts ?? {}).length > 0
 
-  /** Releases the nodes that `node` put in quarantine with its vote. Called when `node` is itself found faulty. */
-  #pardonQuarantinedBy(node: NodeId): void {
-    for (const stopped of this.#quarantinedBy(node)) this.#pardon(stopped)
-    this.#flush()
-  }
-
-  #hasQuarantined(judge: NodeId): boolean {
-    return this.#quarantinedBy(judge).length > 0
-  }
-
-  #quarantinedBy(node: NodeId): readonly KnownNode[] {
-    return this.#nodeTable
-      .quarantinedBy(node)
-      .filter(({ standing }) => trustStateAt(standing, this.#components.clock.now()).zone === 'quarantined')
-  }
-
-  /** Releases a node whose accuser turned out to be faulty. */
-  #pardon(stopped: KnownNode): void {
-    const standing = resetAccuracy(stopped.standing, this.#components.clock.now())
-    this.#recordChange(stopped.node, standing, 'pardoned')
-    this.#dirty.set(stopped.node, { ...stopped, standing, word: null })
-  }
-
-  suspect(node: NodeId): void {
-    if (this.#read(node) === undefined) return
-    const now = this.#components.clock.now()
-    const before = this.#current(node)
-    const standing = quarantineSuspectedImpostor(before.standing, now)
-    const isNew = standing.zone !== before.standing.zone
-    // Every message of an impostor repeats the alarm, so write at most once a minute.
-    if (!isNew && (standing.until ?? 0) - (before.standing.until ?? 0) < MINUTE) return
-    if (isNew) this.#recordChange(node, standing, 'unlike-itself')
-    this.#put({ ...before, standing })
-  }
-
-  acquit(node: NodeId): void {
-    if (this.standing(node).zone !== 'quarantined') return
-    const known = this.#current(node)
-    const standing = liftImpostorQuarantine(known.standing, this.#components.clock.now())
-    if (!mayWork(standing)) return
-    this.#recordChange(node, standing, 'accepted')
-    this.#put({ ...known, standing, word: null })
-  }
-
-  standing(node: NodeId): TrustState {
-    const now = this.#components.clock.now()
-    const known = this.#read(node)
+  function stateOf(node: NodeId): TrustState {
+    const now = clock.now()
+    const known = read(node)
     return known === undefined ? initialTrustState(now) : trustStateAt(known.standing, now)
   }
 
-  reputation(node: NodeId, reported = this.reports.heard().of(node)): number {
-    const own = decayEvidence(this.standing(node).evidence, this.#components.clock.now())
-    // Reports are cheap to make, so they may raise a reputation but never lower it.
-    return Math.max(reputationOf(own), reputationOf(combineEvidence(own, reported)))
-  }
-
-  mayWork(node: NodeId): boolean {
-    const may = mayWork(this.standing(node))
-    if (may) this.stopped.delete(node)
-    return may
-  }
-
-  #read(node: NodeId): KnownNode | undefined {
-    return this.#dirty.get(node) ?? this.#nodeTable.read(node)
-  }
-
-  list(): readonly KnownNode[] {
-    this.#flush()
-    const now = this.#components.clock.now()
-    return this.#nodeTable.all().map((known) => ({ ...known, standing: trustStateAt(known.standing, now) }))
-  }
-
-  find(id: string): KnownNode {
-    const found = this.list().filter(({ node }) => node.includes(id))
-    const [first, second] = found
-    if (first === undefined)
-      throw new AskeeError('trust/unknown-node', `no node ${id} has computed for this one`)
-    if (second === undefined) return first
-    throw new AskeeError(
-      'trust/ambiguous-node',
-      `${id} matches ${found.length} nodes: ${first.node}, ${second.node}${found.length > 2 ? ' …' : ''}`,
-    )
-  }
-
-  history(node: NodeId): readonly ZoneChange[] {
-    this.#flush()
-    const known = this.#nodeTable.read(node)
-    if (known === undefined) return []
-    const { zone, since } = trustStateAt(known.standing, this.#components.clock.now())
-    const written = this.#nodeTable.changes(node)
-    if (zone === known.standing.zone) return written
-    return [...written, { at: since, zone, cause: 'time', task: null, against: null }]
-  }
-
-  onStopped(listener: (node: NodeId) => void): void {
-    this.#stopListeners.push(listener)
-  }
-
   /** Returns the node's current record, and logs any zone change caused by the passage of time. */
-  #current(node: NodeId): KnownNode {
-    const now = this.#components.clock.now()
-    const known = this.#read(node)
+  function current(node: NodeId): KnownNode {
+    const now = clock.now()
+    const known = read(node)
     if (known === undefined) {
       const standing = initialTrustState(now)
-      this.#recordChange(node, standing, 'first-seen')
+      recordChange(node, standing, 'first-seen')
       return { node, standing, counts: {}, word: null }
     }
     const standing = trustStateAt(known.standing, now)
     if (standing.zone === known.standing.zone) return { ...known, standing }
-    this.#recordChange(node, standing, 'time')
+    recordChange(node, standing, 'time')
     return { ...known, standing, word: null }
   }
 
-  #recordChange(node: NodeId, { zone, since }: TrustState, cause: ZoneChangeCause): void {
-    this.#changes.push({ node, at: since, zone, cause, task: null, against: null })
+  function list(): readonly KnownNode[] {
+    flush()
+    const now = clock.now()
+    return nodes.all().map((known) => ({ ...known, standing: trustStateAt(known.standing, now) }))
   }
 
-  #recordObservation(
+  function wants({ node, at }: Proof): boolean {
+    const now = clock.now()
+    const left = isolatedUntil(at) - now
+    if (at > now + MAX_CAMPAIGN_DURATION || left <= 0 || proofs.has(node, now)) return false
+    // Reject nearly expired proofs about unknown nodes: they would free their slot at once and allow unbounded churn.
+    return (left > DAY && proofs.hasCapacity(now)) || hasWorked(node)
+  }
+
+  function quarantinedBy(accuser: NodeId): readonly KnownNode[] {
+    const accused = nodes.quarantinedBy(accuser)
+    return accused.filter(({ standing }) => trustStateAt(standing, clock.now()).zone === 'quarantined')
+  }
+
+  /** Releases the nodes that `accuser` put in quarantine with its vote. Called when `accuser` is itself found faulty. */
+  function pardonQuarantinedBy(accuser: NodeId): void {
+    for (const known of quarantinedBy(accuser)) {
+      const standing = resetAccuracy(known.standing, clock.now())
+      recordChange(known.node, standing, 'pardoned')
+      dirty.set(known.node, { ...known, standing, word: null })
+    }
+    flush()
+  }
+
+  function recordChange(node: NodeId, { zone, since }: TrustState, cause: ZoneChangeCause): void {
+    changes.push({ node, at: since, zone, cause, task: null, against: null })
+  }
+
+  function recordObservation(
     { node, counts, word }: KnownNode,
     standing: TrustState,
-    observation: Observation,
+    seen: Observation,
   ): void {
-    const count = (counts[observation] ?? 0) + 1
-    this.#put({ node, standing, counts: { ...counts, [observation]: count }, word })
+    put({ node, standing, counts: { ...counts, [seen]: (counts[seen] ?? 0) + 1 }, word })
   }
 
-  #put(known: KnownNode): void {
-    this.#dirty.set(known.node, known)
-    this.#updateIndexes(known)
-    this.#cancelWrite ??= this.#components.timers.after(WRITE_PERIOD, () =>
-      // A power loss may drop the last 30 seconds of observations. Faults are written immediately instead.
-      this.#tryWrite(() => this.#writeLate(() => this.#flush())),
-    )
+  function put(known: KnownNode): void {
+    dirty.set(known.node, known)
+    updateIndexes(known)
+    // A power loss may drop the last 30 seconds of observations. Faults are written immediately instead.
+    cancelWrite ??= timers.after(WRITE_PERIOD, () => tryWrite(() => writeLate(flush)))
   }
 
-  #updateIndexes({ node, standing, counts }: KnownNode): void {
-    if (standing.zone === 'trusted') this.trusted.add(node)
-    else this.trusted.delete(node)
-    if (mayWork(standing)) this.stopped.delete(node)
-    else if (!this.stopped.has(node)) {
-      this.stopped.add(node)
-      for (const listener of this.#stopListeners) listener(node)
+  function updateIndexes({ node, standing, counts }: KnownNode): void {
+    if (standing.zone === 'trusted') trusted.add(node)
+    else trusted.delete(node)
+    if (mayWork(standing)) stopped.delete(node)
+    else if (!stopped.has(node)) {
+      stopped.add(node)
+      for (const listener of stopListeners) listener(node)
     }
-    if ((counts.right ?? 0) + (counts.wrong ?? 0) >= NEWCOMER_RESULT_THRESHOLD) this.familiar.add(node)
+    if ((counts.right ?? 0) + (counts.wrong ?? 0) >= NEWCOMER_RESULT_THRESHOLD) familiar.add(node)
   }
 
-  #flush(): void {
-    this.#cancelWrite?.()
-    this.#cancelWrite = null
-    if (this.#dirty.size === 0) return
-    this.#tryWrite(() => {
-      this.#nodeTable.write(this.#dirty.values(), this.#changes, this.#components.clock.now())
-      this.#dirty.clear()
-      this.#changes = []
+  function flush(): void {
+    cancelWrite?.()
+    cancelWrite = null
+    if (dirty.size === 0) return
+    tryWrite(() => {
+      nodes.write(dirty.values(), changes, clock.now())
+      dirty.clear()
+      changes = []
     })
   }
 
   /** Logs a write error instead of throwing, so that work continues on a full disk with changes held in memory. */
-  #tryWrite(write: () => void): void {
+  function tryWrite(write: () => void): void {
     try {
       write()
     } catch (error) {
-      this.#components.logger.warn({ error: errorText(error) }, 'the trust book could not be written')
+      logger.warn({ error: errorText(error) }, 'the trust book could not be written')
     }
+  }
+
+  return {
+    reports,
+    trusted,
+    familiar,
+    stopped,
+    list,
+    wants,
+    standing: stateOf,
+    convicted: () => proofs.nodes(clock.now()),
+    proofsOf: proofs.read,
+    onStopped: (listener) => void stopListeners.push(listener),
+
+    async start() {
+      const refresh = (): void => {
+        tryWrite(() => nodes.prune(clock.now() - RETENTION, clock.now()))
+        for (const index of [trusted, familiar, stopped]) index.clear()
+        for (const known of list()) updateIndexes(known)
+      }
+      refresh()
+      cancelRefresh = timers.every(DAY, refresh)
+    },
+
+    async stop() {
+      cancelRefresh()
+      flush()
+    },
+
+    observe(node, observation) {
+      const now = clock.now()
+      const before = current(node)
+      const isWaiting = observation === 'right' && before.standing.zone === 'monitored'
+      const reported = isWaiting ? reports.heard().of(node).accuracy : undefined
+      const after = applyObservation(before.standing, observation, now, reported)
+      if (after.zone !== before.standing.zone) recordChange(node, after, 'right-results')
+      recordObservation(before, after, observation)
+    },
+
+    accuse(node, fault) {
+      const now = clock.now()
+      const before = current(node)
+      const hasQuarantined = (judge: NodeId): boolean => quarantinedBy(judge).length > 0
+      const { standing: after, word } = applyMisbehavior(before, fault, hasQuarantined, now)
+      const against = isProvenMisbehavior(fault) ? null : fault.judges.length
+      changes.push({ node, at: now, zone: after.zone, cause: fault.offence, task: fault.task, against })
+      recordObservation({ ...before, word }, after, 'wrong')
+      flush()
+      if (!mayWork(after)) pardonQuarantinedBy(node)
+    },
+
+    isolate(proof) {
+      if (!wants(proof)) return false
+      const { node, at } = proof
+      const now = clock.now()
+      const known = read(node)
+      const before = known?.standing ?? initialTrustState(now)
+      const standing = isolateAfterProof(before, now, at)
+      if (trustStateAt(before, now).zone !== 'isolated') recordChange(node, standing, 'broken-commitment')
+      dirty.set(node, { node, counts: known?.counts ?? {}, standing, word: null })
+      updateIndexes({ node, counts: {}, standing, word: null })
+      tryWrite(() => proofs.put(proof, isolatedUntil(at), now))
+      flush()
+      pardonQuarantinedBy(node)
+      return true
+    },
+
+    suspect(node) {
+      if (read(node) === undefined) return
+      const now = clock.now()
+      const before = current(node)
+      const standing = quarantineSuspectedImpostor(before.standing, now)
+      const isNew = standing.zone !== before.standing.zone
+      // Every message of an impostor repeats the alarm, so write at most once a minute.
+      if (!isNew && (standing.until ?? 0) - (before.standing.until ?? 0) < MINUTE) return
+      if (isNew) recordChange(node, standing, 'unlike-itself')
+      put({ ...before, standing })
+    },
+
+    acquit(node) {
+      if (stateOf(node).zone !== 'quarantined') return
+      const known = current(node)
+      const standing = liftImpostorQuarantine(known.standing, clock.now())
+      if (!mayWork(standing)) return
+      recordChange(node, standing, 'accepted')
+      put({ ...known, standing, word: null })
+    },
+
+    reputation(node, reported = reports.heard().of(node)) {
+      const own = decayEvidence(stateOf(node).evidence, clock.now())
+      // Reports are cheap to make, so they may raise a reputation but never lower it.
+      return Math.max(reputationOf(own), reputationOf(combineEvidence(own, reported)))
+    },
+
+    mayWork(node) {
+      const may = mayWork(stateOf(node))
+      if (may) stopped.delete(node)
+      return may
+    },
+
+    find(id) {
+      const found = list().filter(({ node }) => node.includes(id))
+      const [first, second] = found
+      if (!first) throw new AskeeError('trust/unknown-node', `no node ${id} has computed for this one`)
+      if (!second) return first
+      const examples = `${first.node}, ${second.node}${found.length > 2 ? ' …' : ''}`
+      throw new AskeeError('trust/ambiguous-node', `${id} matches ${found.length} nodes: ${examples}`)
+    },
+
+    history(node) {
+      flush()
+      const known = nodes.read(node)
+      if (known === undefined) return []
+      const { zone, since } = trustStateAt(known.standing, clock.now())
+      const written = nodes.changes(node)
+      if (zone === known.standing.zone) return written
+      return [...written, { at: since, zone, cause: 'time', task: null, against: null }]
+    },
   }
 }

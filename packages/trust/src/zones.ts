@@ -46,9 +46,7 @@ const RELEASE_WEIGHT = Math.log(1 - QUARANTINE_THRESHOLD) / Math.log(TOLERATED_E
 
 const MINUTE = 60_000
 
-/**
- * Returns the quarantine duration for a time-decayed count of wrong results, rounded up to minutes. A count of 1 gives a week.
- */
+/** The quarantine duration for a time-decayed count of wrong results, rounded up to minutes. A count of 1 gives a week. */
 export function quarantineDuration(bad: number): Milliseconds {
   return Math.ceil((EVIDENCE_HALF_LIFE * Math.log2(bad / RELEASE_WEIGHT)) / MINUTE) * MINUTE
 }

@@ -14,6 +14,7 @@ import {
   type Timers,
   type TopicName,
   type TopicRules,
+  toHex,
 } from '@askee/core'
 import { z } from 'zod'
 import type { TrustStore } from '../trust-store.ts'
@@ -29,10 +30,7 @@ export const PROOFS_PROTOCOL: ProtocolName = '/askee/trust/proofs/1'
 const MAX_PROOFS_PER_RESPONSE = 16
 /** Number of responses needed to transfer a full proof table. */
 const MAX_RESPONSES = Math.ceil(MAX_PROOFS / MAX_PROOFS_PER_RESPONSE)
-/**
- * Length of the hashed node ids by which a request lists the proofs that its sender already has. The hashes are short so that the
- * whole list fits into one request.
- */
+/** Length of the hashed node ids that list a requester's known proofs. They are short so that all fit into one request. */
 const SHORT_ID_BYTES = 8
 const LIMITS: ProtocolLimits = {
   maxRequestBytes: 64 + MAX_PROOFS * (SHORT_ID_BYTES + 1),
@@ -48,12 +46,8 @@ const MAX_RETRY_DELAY: Milliseconds = 32_000
 const AUTHOR_RATE = 0.05
 const AUTHOR_BURST = 20
 
-const requestSchema = z.strictObject({
-  v: z.literal(1),
-  known: z
-    .array(z.instanceof(Uint8Array).refine((name) => name.byteLength === SHORT_ID_BYTES))
-    .max(MAX_PROOFS),
-})
+const shortIdSchema = z.instanceof(Uint8Array).refine((id) => id.byteLength === SHORT_ID_BYTES)
+const requestSchema = z.strictObject({ v: z.literal(1), known: z.array(shortIdSchema).max(MAX_PROOFS) })
 const responseSchema = z.strictObject({
   proofs: z.array(z.instanceof(Uint8Array)).max(MAX_PROOFS_PER_RESPONSE),
 })
@@ -67,10 +61,8 @@ export interface ProofTopicComponents {
  * Returns the gossip topic for proofs with its validation rules, to pass to the mesh when the mesh is created. The sender of an
  * invalid proof is penalized. A proof that is already known, expired or of an unknown kind is dropped without penalty.
  */
-export function createProofTopicRules({
-  book: store,
-  kinds,
-}: ProofTopicComponents): ReadonlyMap<TopicName, TopicRules> {
+export function createProofTopicRules(components: ProofTopicComponents): ReadonlyMap<TopicName, TopicRules> {
+  const { book: store, kinds } = components
   const rules: TopicRules = {
     maxBytes: MAX_PROOF_BYTES,
     expectedRatePerSecond: 0.1,
@@ -128,11 +120,8 @@ export function createProofExchange(components: ProofExchangeComponents): ProofE
     }
   }
   const fetchWithRetry = async (peer: NodeId): Promise<void> => {
-    for (
-      let delay = INITIAL_RETRY_DELAY;
-      delay <= MAX_RETRY_DELAY && mesh.peers().includes(peer);
-      delay *= 2
-    ) {
+    const isConnected = (): boolean => mesh.peers().includes(peer)
+    for (let delay = INITIAL_RETRY_DELAY; delay <= MAX_RETRY_DELAY && isConnected(); delay *= 2) {
       try {
         return await fetchProofs(peer)
       } catch (error) {
@@ -154,10 +143,8 @@ export function createProofExchange(components: ProofExchangeComponents): ProofE
         mesh.subscribe(PROOFS_TOPIC, ({ body }) => void accept(body)),
         mesh.handle(PROOFS_PROTOCOL, LIMITS, async ({ body }) => {
           const { known } = decode(body, requestSchema, LIMITS.maxRequestBytes)
-          const names = new Set(known.map((name) => Buffer.from(name).toString('hex')))
-          const missing = store
-            .convicted()
-            .filter((node) => !names.has(Buffer.from(shortIdOf(node)).toString('hex')))
+          const knownIds = new Set(known.map(toHex))
+          const missing = store.convicted().filter((node) => !knownIds.has(toHex(shortIdOf(node))))
           return encode({ proofs: [...store.proofsOf(missing.slice(0, MAX_PROOFS_PER_RESPONSE))] })
         }),
         mesh.onPeer((peer, state) => {
@@ -175,18 +162,14 @@ export function createProofExchange(components: ProofExchangeComponents): ProofE
       try {
         const bytes = encodeProof(kind, documents)
         if (!store.wants(decodeAndVerifyProof(bytes, kinds))) return
-        await mesh.publish(PROOFS_TOPIC, bytes).catch((error: unknown) => {
-          logger.debug(
-            { error: errorText(error) },
-            'a proof could not be published; peers can still request it',
-          )
+        await mesh.publish(PROOFS_TOPIC, bytes).catch((cause: unknown) => {
+          const error = errorText(cause)
+          logger.debug({ error }, 'a proof could not be published; peers can still request it')
         })
         accept(bytes)
-      } catch (error) {
-        logger.debug(
-          { kind, error: errorText(error) },
-          'the documents are not a proof that others can verify',
-        )
+      } catch (cause) {
+        const error = errorText(cause)
+        logger.debug({ kind, error }, 'the documents are not a proof that others can verify')
       }
     },
   }

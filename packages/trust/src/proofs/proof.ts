@@ -36,8 +36,7 @@ export function encodeProof(kind: string, documents: readonly Uint8Array[]): Uin
 
 /**
  * Decodes and verifies a proof.
- * @throws AskeeError `trust/unknown-proof` for a kind from a newer version, `codec/*`, or the verifier's
- * error
+ * @throws AskeeError `trust/unknown-proof` for a kind from a newer version, `codec/*`, or the verifier's error
  */
 export function decodeAndVerifyProof(bytes: Uint8Array, kinds: ProofVerifiers): Proof {
   const { kind, documents } = decode(bytes, proofSchema, MAX_PROOF_BYTES)

@@ -1,12 +1,6 @@
 import type { NodeId, Timestamp } from '@askee/core'
 import { lowerMedianInPlace } from '../committees.ts'
-import {
-  createEmptyEvidence,
-  decayEvidence,
-  type Evidence,
-  type GoodBadTally,
-  REPUTATION_CRITERIA,
-} from '../evidence.ts'
+import { buildEvidence, createEmptyEvidence, decayEvidence, type Evidence } from '../evidence.ts'
 import type { Report } from './report.ts'
 
 /** Reports are ignored unless at least this many observers have published one. Among two observers, one liar would be half. */
@@ -36,21 +30,16 @@ export function aggregateReports(node: NodeId, reports: readonly Report[], now: 
     })
     return Math.min(MAX_REPORTED_WEIGHT, lowerMedianInPlace(values))
   }
-  const tallies = REPUTATION_CRITERIA.map((criterion): [string, GoodBadTally] => [
-    criterion,
-    { good: median((one) => one[criterion].good), bad: median((one) => one[criterion].bad) },
-  ])
-  return { ...none, ...Object.fromEntries(tallies) }
+  return buildEvidence(now, (criterion) => ({
+    good: median((one) => one[criterion].good),
+    bad: median((one) => one[criterion].bad),
+  }))
 }
 
 /** Adds reported evidence to this node's own. */
 export function combineEvidence(own: Evidence, reported: Evidence): Evidence {
-  const tallies = REPUTATION_CRITERIA.map((criterion): [string, GoodBadTally] => [
-    criterion,
-    {
-      good: own[criterion].good + reported[criterion].good,
-      bad: own[criterion].bad + reported[criterion].bad,
-    },
-  ])
-  return { ...own, ...Object.fromEntries(tallies) }
+  return buildEvidence(own.at, (criterion) => ({
+    good: own[criterion].good + reported[criterion].good,
+    bad: own[criterion].bad + reported[criterion].bad,
+  }))
 }

@@ -59,17 +59,13 @@ export interface ReportExchangeComponents {
 
 /** Publishes this node's observations of consenting volunteers, and stores the reports of others. */
 export interface ReportExchange extends Startable {
-  /**
-   * Tells the exchange that this node has new observations. The exchange publishes a report at once, unless its last report is
-   * less than an hour old.
-   */
+  /** Publishes a report of this node's new observations at once, unless the last report is less than an hour old. */
   news(): void
 }
 
 export function createReportExchange(components: ReportExchangeComponents): ReportExchange {
   const { mesh, identity, book: store, proofs, clock, timers, logger } = components
   const cleanup: (() => void)[] = []
-
   let last = Number.NEGATIVE_INFINITY
 
   const publish = async (): Promise<void> => {

@@ -38,10 +38,8 @@ export interface ReportStore {
 }
 
 /**
- * Opens the report store.
- * @param database opened with `TRUST_MIGRATIONS`
- * @param trusted the nodes whose reports count. A node becomes trusted only by computing correct results, so an attacker cannot
- *   add reporters cheaply.
+ * Opens the report store in a database that was opened with `TRUST_MIGRATIONS`.
+ * @param trusted the nodes whose reports count. Only correct results make a node trusted, so reporters are costly to add.
  */
 export function openReportStore(database: Database, clock: Clock, trusted: ReadonlySet<NodeId>): ReportStore {
   const selectAll = database.prepare('SELECT bytes FROM reports').pluck()

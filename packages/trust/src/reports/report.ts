@@ -1,8 +1,7 @@
-import type { NodeId, Timestamp } from '@askee/core'
-import { AskeeError } from '@askee/core'
+import { AskeeError, bytesEqual, type NodeId, type Timestamp } from '@askee/core'
 import { type Identity, readDocumentSigner, signDocument, verifyDocument } from '@askee/keys'
 import { z } from 'zod'
-import { type Evidence, type GoodBadTally, REPUTATION_CRITERIA } from '../evidence.ts'
+import { buildEvidence, type Evidence, REPUTATION_CRITERIA } from '../evidence.ts'
 import type { ProvenOffender } from '../proofs/proof.ts'
 
 const DOMAIN = 'askee/report/1'
@@ -14,17 +13,14 @@ export const MAX_REPORT_BYTES = 30 * 1024
 const MAX_COUNT = 65_535
 
 const count = z.number().int().min(0).max(MAX_COUNT)
+const entrySchema = z.strictObject({
+  node: z.string().max(64),
+  counts: z.array(count).length(2 * REPUTATION_CRITERIA.length),
+})
 const reportSchema = z.strictObject({
   v: z.literal(1),
   at: z.number().int().min(0).max(Number.MAX_SAFE_INTEGER),
-  nodes: z
-    .array(
-      z.strictObject({
-        node: z.string().max(64),
-        counts: z.array(count).length(2 * REPUTATION_CRITERIA.length),
-      }),
-    )
-    .max(MAX_REPORTED_NODES),
+  nodes: z.array(entrySchema).max(MAX_REPORTED_NODES),
 })
 
 /** One observer's evidence about other nodes. A later report of the same observer replaces it. */
@@ -43,10 +39,7 @@ export function signReport(
   const whole = (value: number): number => Math.min(MAX_COUNT, Math.round(value))
   const nodes = seen.slice(0, MAX_REPORTED_NODES).map(({ node, evidence }) => ({
     node,
-    counts: REPUTATION_CRITERIA.flatMap((criterion) => [
-      whole(evidence[criterion].good),
-      whole(evidence[criterion].bad),
-    ]),
+    counts: REPUTATION_CRITERIA.flatMap((name) => [whole(evidence[name].good), whole(evidence[name].bad)]),
   }))
   return signDocument(identity, DOMAIN, { v: 1, at, nodes })
 }
@@ -57,19 +50,13 @@ export function verifyReport(bytes: Uint8Array, observer?: NodeId): Report {
   const { signer, value } = verifyDocument(bytes, DOMAIN, reportSchema, options)
   const nodes = new Map<NodeId, Evidence>()
   for (const { node, counts } of value.nodes) {
-    const tally = (criterion: number): GoodBadTally => ({
-      good: counts[2 * criterion] as number,
-      bad: counts[2 * criterion + 1] as number,
-    })
     // Ignore self-reports.
     if (node === signer) continue
-    nodes.set(node as NodeId, {
-      at: value.at,
-      completion: tally(0),
-      accuracy: tally(1),
-      uptime: tally(2),
-      participation: tally(3),
+    const evidence = buildEvidence(value.at, (criterion) => {
+      const index = 2 * REPUTATION_CRITERIA.indexOf(criterion)
+      return { good: counts[index] as number, bad: counts[index + 1] as number }
     })
+    nodes.set(node as NodeId, evidence)
   }
   return { observer: signer, at: value.at, nodes }
 }
@@ -85,7 +72,7 @@ export function verifyConflictingReports(documents: readonly Uint8Array[]): Prov
   }
   const node = readDocumentSigner(first)
   const { at } = verifyReport(first, node)
-  if (verifyReport(second, node).at !== at || Buffer.compare(first, second) === 0) {
+  if (verifyReport(second, node).at !== at || bytesEqual(first, second)) {
     throw new AskeeError('trust/no-proof', 'the two reports do not contradict each other')
   }
   return { node, at }
