@@ -77,16 +77,13 @@ async function prove(o1js: O1js, task: CircuitTask & { do: 'prove' }): Promise<s
   if (String(verificationKey.hash) !== task.keyHash) {
     throw new Error(`expected the verification key ${task.keyHash}, this o1js makes ${verificationKey.hash}`)
   }
-  const [smaller, larger] = task.factors
-  const claim = [field(task.number), field(task.binding)]
-  const { proof } = await program.prove(claim, field(smaller), field(larger))
+  const claim = [task.number, task.binding].map(field)
+  const { proof } = await program.prove(claim, ...task.factors.map(field))
   return proof.toJSON().proof
 }
 
-async function verify(
-  o1js: O1js,
-  { number, binding, proof, key }: CircuitTask & { do: 'verify' },
-): Promise<string> {
+async function verify(o1js: O1js, task: CircuitTask & { do: 'verify' }): Promise<string> {
+  const { number, binding, proof, key } = task
   const claimed = { publicInput: [number, binding], publicOutput: [], maxProofsVerified: 0, proof }
   // An exception here does not mean that the proof is wrong: the caller retries.
   return (await o1js.verify(claimed, key)) ? 'right' : 'wrong'
@@ -101,8 +98,7 @@ function programOf({ Field, ZkProgram, Provable }: O1js): Program {
       prove: {
         privateInputs: [Field, Field],
         async method([number]: readonly [Field, Field], smaller: Field, larger: Field) {
-          // Both factors are at least 2, and small enough that their product cannot overflow the 254-bit
-          // field.
+          // Both factors are at least 2, and small enough that their product cannot overflow the 254-bit field.
           smaller.sub(2).toBits(64)
           larger.sub(2).toBits(128)
           smaller.mul(larger).assertEquals(number)

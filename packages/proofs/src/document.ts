@@ -22,16 +22,12 @@ const documentSchema = z.strictObject({
 })
 
 /** Encodes a proof and its claim as readable JSON, to be a task's output. */
-export function encodeProof(
-  { campaign, task, input, node, deadline }: ProofClaim,
-  proof: string,
-): Uint8Array {
+export function encodeProof(claim: ProofClaim, proof: string): Uint8Array {
+  const { campaign, task, input, node, deadline } = claim
   const number = String(parseCompositeNumber(input))
   const document = { statement: FACTORS_PROOF_FEATURE, number, campaign, task, node, deadline, proof }
   return utf8(`${JSON.stringify(document, null, 2)}\n`)
 }
-
-type Document = z.output<typeof documentSchema>
 
 /**
  * Returns the claim in a proof document, which names the task and the node. Meant for a verifier that has only the document.
@@ -46,29 +42,23 @@ export function readProofClaim(answer: Uint8Array): ProofClaim {
  * Checks that a document is for this claim and returns its proof, still unverified.
  * @throws AskeeError `proofs/refused` with the reason
  */
-export function decodeProof(
-  { campaign, task, input, node, deadline }: ProofClaim,
-  answer: Uint8Array,
-): string {
-  if (answer.byteLength === 0) {
-    return refuse('the module found no factor greater than 1 and smaller than the number: check the module')
-  }
+export function decodeProof(claim: ProofClaim, answer: Uint8Array): string {
+  const { campaign, task, input, node, deadline } = claim
+  if (answer.byteLength === 0)
+    refuse('the module found no factor greater than 1 and smaller than the number: check the module')
   const found = documentOf(answer)
-  if (found.statement !== FACTORS_PROOF_FEATURE) {
-    return refuse(
-      `it proves ${found.statement}, expected ${FACTORS_PROOF_FEATURE}: one side has another version`,
-    )
-  }
-  if (found.node !== node) return refuse(`it is the proof of another worker: ${found.node}`)
+  if (found.statement !== FACTORS_PROOF_FEATURE)
+    refuse(`it proves ${found.statement}, expected ${FACTORS_PROOF_FEATURE}: one side has another version`)
+  if (found.node !== node) refuse(`it is the proof of another worker: ${found.node}`)
   const isOfTask = found.campaign === campaign && found.task === task && found.deadline === deadline
   if (!isOfTask || found.number !== String(parseCompositeNumber(input)))
-    return refuse('it is the proof of another task')
+    refuse('it is the proof of another task')
   return found.proof
 }
 
-function documentOf(answer: Uint8Array): Document {
+function documentOf(answer: Uint8Array): z.output<typeof documentSchema> {
   if (answer.byteLength > MAX_PROOF_DOCUMENT_BYTES)
-    return refuse(`expected at most ${MAX_PROOF_DOCUMENT_BYTES} bytes`)
+    refuse(`expected at most ${MAX_PROOF_DOCUMENT_BYTES} bytes`)
   try {
     return parse(JSON.parse(Buffer.from(answer).toString()), documentSchema)
   } catch {

@@ -31,8 +31,7 @@ export interface Prover {
   /** Why proofs are unavailable on this machine and how to fix it, or null if they are available. */
   hindrance(): string | null
   /**
-   * Proves knowledge of the factors of the claim's number. Returns an empty output if `factor` is not a
-   * factor.
+   * Proves knowledge of the factors of the claim's number. Returns an empty output if `factor` is not a factor.
    * @param factor the task's result, in decimal digits
    * @param follow supervises the proving process until that process ends, and returns the process's output
    * @throws AskeeError `proofs/unavailable`, `proofs/number`, `sandbox/start`, or the error of `follow`
@@ -45,8 +44,7 @@ export interface Prover {
   ): Promise<Uint8Array>
   /**
    * Resolves if the answer proves the claim.
-   * @throws AskeeError `proofs/refused` if it does not; `proofs/unavailable` or `proofs/failed` if
-   * verification could not run
+   * @throws AskeeError `proofs/refused` if it does not; `proofs/unavailable` or `proofs/failed` if verification could not run
    */
   verifyZKProof(claim: ProofClaim, answer: Uint8Array, signal: AbortSignal): Promise<void>
 }
@@ -68,18 +66,13 @@ export function createProver(components: PortableExecutorComponents, folder: str
     return `${found}. It takes 193 MB of disk. A proof takes up to two minutes of processor time and 1 GB of memory. To install it: npm install --prefix ${shellQuote(folder)} o1js@${O1JS_VERSION}`
   }
 
-  const startCircuit = (
-    claim: ProofClaim,
-    task: CircuitOperation,
-    limits: BuiltinProgramLimits,
-  ): Promise<RunningTaskHandle> => {
+  const startCircuit = (claim: ProofClaim, task: CircuitOperation, limits: BuiltinProgramLimits) => {
     const problem = unavailableReason()
     if (problem !== null) throw new AskeeError('proofs/unavailable', problem)
     mkdirSync(cache, { recursive: true, mode: 0o700 })
     const o1js = pathToFileURL(join(o1jsFolder, 'dist/node/index.js')).href
-    const [number, binding] = [parseCompositeNumber(claim.input), hashClaimWithoutInput(claim)].map(
-      String,
-    ) as [string, string]
+    const number = String(parseCompositeNumber(claim.input))
+    const binding = String(hashClaimWithoutInput(claim))
     const module = new URL('./circuit.ts', import.meta.url)
     const reads = [fileURLToPath(new URL('.', module)), join(folder, 'node_modules/')]
     const program = { module: module.href, reads, writes: [join(cache, '/')] }
@@ -90,25 +83,18 @@ export function createProver(components: PortableExecutorComponents, folder: str
   return {
     hindrance: unavailableReason,
     async generateZKProof(claim, factor, limits, follow) {
-      const factors = parseFactors(parseCompositeNumber(claim.input), factor)?.map(String)
-      if (factors === undefined) return new Uint8Array()
-      const task = {
-        do: 'prove',
-        factors: factors as [string, string],
-        cache,
-        keyHash: VERIFICATION_KEY.hash,
-      } as const
+      const pair = parseFactors(parseCompositeNumber(claim.input), factor)
+      if (pair === null) return new Uint8Array()
+      const factors = [String(pair[0]), String(pair[1])] as const
+      const task = { do: 'prove', factors, cache, keyHash: VERIFICATION_KEY.hash } as const
       const execution = await startCircuit(claim, task, { ...limits, outputBytes: MAX_PROOF_DOCUMENT_BYTES })
       return encodeProof(claim, Buffer.from(await follow(execution)).toString())
     },
     async verifyZKProof(claim, answer, signal) {
       const proof = decodeProof(claim, answer)
       signal.throwIfAborted()
-      const execution = await startCircuit(
-        claim,
-        { do: 'verify', proof, key: VERIFICATION_KEY.data },
-        VERIFYING_LIMITS,
-      )
+      const task = { do: 'verify', proof, key: VERIFICATION_KEY.data } as const
+      const execution = await startCircuit(claim, task, VERIFYING_LIMITS)
       const kill = (): void => void execution.kill('nobody waits for it').catch(() => undefined)
       signal.addEventListener('abort', kill, { once: true })
       const outcome = await execution.outcome

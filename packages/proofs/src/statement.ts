@@ -24,20 +24,16 @@ export interface ProofClaim {
  * @throws AskeeError `proofs/number` if it is malformed, too large or not composite
  */
 export function parseCompositeNumber(input: Uint8Array): bigint {
-  const refuse = (why: string): never => {
-    throw new AskeeError('proofs/number', why)
-  }
+  const invalid = (why: string) => new AskeeError('proofs/number', why)
   const digits = digitsOf(input)
-  if (digits === null) return refuse('expected a whole number in decimal digits, and nothing else')
+  if (digits === null) throw invalid('expected a whole number in decimal digits, and nothing else')
   const number = BigInt(digits)
   if (number >= 1n << MAX_BITS)
-    return refuse(`expected a number of at most ${MAX_BITS} bits, received ${digits}`)
-  if (number < 4n || checkPrimeSync(number)) {
-    return refuse(
-      `${digits} is not a product of two numbers greater than 1, so it has no factors to prove. Leave it out`,
-    )
-  }
-  return number
+    throw invalid(`expected a number of at most ${MAX_BITS} bits, received ${digits}`)
+  if (number >= 4n && !checkPrimeSync(number)) return number
+  throw invalid(
+    `${digits} is not a product of two numbers greater than 1, so it has no factors to prove. Leave it out`,
+  )
 }
 
 /**
@@ -57,10 +53,7 @@ export function hashClaimWithoutInput({ campaign, task, node, deadline }: Omit<P
   return BigInt(`0x${digest.slice(0, 62)}`)
 }
 
-/**
- * Returns the decimal digits in `bytes`. Returns null unless `bytes` is a number without leading zeros, optionally followed by a
- * line ending.
- */
+/** Returns the digits of a decimal number without leading zeros and with an optional line ending, or null for other bytes. */
 function digitsOf(bytes: Uint8Array): string | null {
   if (bytes.byteLength > MAX_INPUT_BYTES) return null
   return /^(0|[1-9]\d*)\r?\n?$/.exec(Buffer.from(bytes).toString('latin1'))?.[1] ?? null

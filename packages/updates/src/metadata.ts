@@ -1,11 +1,5 @@
-import {
-  Metadata,
-  type MetadataKind,
-  type Root,
-  type Snapshot,
-  type Targets,
-  type Timestamp,
-} from '@tufjs/models'
+import type { MetadataKind, Root, Snapshot, Targets, Timestamp } from '@tufjs/models'
+import { Metadata } from '@tufjs/models'
 import { createUpdateError } from './errors.ts'
 
 export interface MetadataTypeByRole {
@@ -15,6 +9,7 @@ export interface MetadataTypeByRole {
   readonly targets: Targets
 }
 export type RoleName = keyof MetadataTypeByRole
+export type RoleMetadata = Metadata<MetadataTypeByRole[RoleName]>
 
 /**
  * Parses a role's metadata without verifying its signatures.
@@ -27,13 +22,10 @@ export function parseMetadata<R extends RoleName>(role: R, text: string): Metada
     // The library accepts any version number, and treats an invalid date as never expiring.
     if (!Number.isSafeInteger(version) || version < 1 || Number.isNaN(Date.parse(expires)))
       throw new RangeError(`version ${version}, expires ${expires}`)
-    return metadata as Metadata<Root | Timestamp | Snapshot | Targets> as Metadata<MetadataTypeByRole[R]>
+    return metadata as RoleMetadata as Metadata<MetadataTypeByRole[R]>
   } catch (cause) {
-    throw createUpdateError(
-      'update/damaged',
-      `The file of the role ${role} is damaged, or is not TUF metadata.`,
-      cause,
-    )
+    const message = `The file of the role ${role} is damaged, or is not TUF metadata.`
+    throw createUpdateError('update/damaged', message, cause)
   }
 }
 
@@ -41,11 +33,7 @@ export function parseMetadata<R extends RoleName>(role: R, text: string): Metada
  * Checks that the metadata meets the signature threshold that `root` sets for the role.
  * @throws AskeeError `update/signatures`, `update/wrong-role`
  */
-export function assertSigned(
-  root: Metadata<Root>,
-  role: RoleName,
-  metadata: Metadata<MetadataTypeByRole[RoleName]>,
-): void {
+export function assertSigned(root: Metadata<Root>, role: RoleName, metadata: RoleMetadata): void {
   const { keys, roles } = root.signed
   const { keyIDs = [], threshold } = roles[role] ?? {}
   try {

@@ -1,7 +1,8 @@
-import { createHash } from 'node:crypto'
-import type { Metadata, MetaFile, Root, Snapshot, Targets, Timestamp } from '@tufjs/models'
+import { digestOf, utf8 } from '@askee/core'
+import type { Metadata, MetaFile, Root, Targets } from '@tufjs/models'
+import { z } from 'zod'
 import { createUpdateError } from './errors.ts'
-import { assertSigned, parseMetadata, type RoleName } from './metadata.ts'
+import { assertSigned, parseMetadata, type RoleMetadata, type RoleName } from './metadata.ts'
 import type { ReleaseRepository } from './repository.ts'
 
 /** Maximum size of each role's metadata, as in TUF's reference clients. */
@@ -13,15 +14,18 @@ const MAX_BYTES: Readonly<Record<RoleName, number>> = {
 }
 const MAX_ROOTS = 256
 const ONLINE_ROLES = ['timestamp', 'snapshot'] as const
+type OnlineRole = (typeof ONLINE_ROLES)[number]
 
 /** The signed metadata that this computer already trusts. It is stored to prevent rollback to an older release. */
-export interface TrustedMetadata {
+export const trustedSchema = z.strictObject({
   /** Digests of all versions of the root metadata up to the current one. An installed release may ship with any of them. */
-  readonly line: readonly string[]
-  readonly root: string
-  readonly timestamp?: string | undefined
-  readonly snapshot?: string | undefined
-}
+  line: z.array(z.string().length(64)).max(10_000),
+  root: z.string(),
+  timestamp: z.string().optional(),
+  snapshot: z.string().optional(),
+})
+export type TrustedMetadata = z.output<typeof trustedSchema>
+const NO_ONLINE_METADATA = { timestamp: undefined, snapshot: undefined }
 
 /**
  * Returns the metadata from which an update check starts. That is the stored metadata `known` if its root is `root` or a
@@ -29,7 +33,7 @@ export interface TrustedMetadata {
  * @param root the root metadata that ships with the installed release
  */
 export function initialTrustedMetadata(root: string, known: TrustedMetadata | undefined): TrustedMetadata {
-  const digest = createHash('sha256').update(root).digest('hex')
+  const digest = digestOf(utf8(root))
   // The stored timestamp and snapshot of another chain are used only if the new root's keys signed them.
   return known?.line.includes(digest) === true ? known : { ...known, line: [digest], root }
 }
@@ -55,12 +59,25 @@ export async function refreshMetadata(
     const path = `metadata/${version === undefined ? '' : `${version}.`}${role}.json`
     const bytes = await repository.read(path, MAX_BYTES[role])
     if (bytes !== undefined) return bytes
-    throw createUpdateError(
-      'update/unreachable',
-      `There is no ${path}: this place has no releases, or a part of it is missing.`,
-    )
+    const text = `There is no ${path}: this place has no releases, or a part of it is missing.`
+    throw createUpdateError('update/unreachable', text)
   }
-  const assertFresh = (role: RoleName, { signed }: Metadata<Root | Timestamp | Snapshot | Targets>): void => {
+  /** Reads and verifies the file that the timestamp or snapshot metadata lists as `meta`. */
+  const readListed = async <R extends 'snapshot' | 'targets'>(role: R, meta: MetaFile) => {
+    const bytes = await read(role, meta.version)
+    const mixed = `The file of the role ${role} is not the one that was published with the others: somebody is mixing releases, or one is being copied there just now.`
+    try {
+      meta.verify(bytes)
+    } catch (cause) {
+      throw createUpdateError('update/mix-and-match', mixed, cause)
+    }
+    const text = bytes.toString()
+    const metadata = parseMetadata(role, text)
+    assertSigned(root, role, metadata)
+    if (metadata.signed.version !== meta.version) throw createUpdateError('update/mix-and-match', mixed)
+    return { metadata, text }
+  }
+  const assertFresh = (role: RoleName, { signed }: RoleMetadata): void => {
     if (!signed.isExpired(new Date(now))) return
     const text = `The metadata at this place expired at ${signed.expires} (${role}): somebody may be hiding newer releases from you. Check your computer's clock, and try again later or from another place.`
     throw createUpdateError('update/freeze', text)
@@ -80,13 +97,9 @@ export async function refreshMetadata(
       throw createUpdateError('update/rollback', text)
     }
     // Step 5.3.11. It is stored together with the root, so that a refresh that fails later cannot skip it.
-    const discarded = hasOtherOnlineKeys(root.signed, next.signed) && {
-      timestamp: undefined,
-      snapshot: undefined,
-    }
+    const discarded = hasOtherOnlineKeys(root.signed, next.signed) && NO_ONLINE_METADATA
     root = next
-    const digest = createHash('sha256').update(bytes).digest('hex')
-    trust({ root: bytes.toString(), line: [...trusted.line, digest], ...discarded })
+    trust({ root: bytes.toString(), line: [...trusted.line, digestOf(bytes)], ...discarded })
   }
   assertFresh('root', root)
 
@@ -96,7 +109,7 @@ export async function refreshMetadata(
     snapshot: storedIfSigned(root, 'snapshot', trusted.snapshot),
   }
   const isStale = ONLINE_ROLES.some((role) => trusted[role] !== undefined && stored[role] === undefined)
-  if (isStale) trust({ timestamp: undefined, snapshot: undefined })
+  if (isStale) trust(NO_ONLINE_METADATA)
   const previous = isStale ? undefined : stored
 
   const timestampBytes = await read('timestamp')
@@ -109,23 +122,15 @@ export async function refreshMetadata(
   assertFresh('timestamp', timestamp)
   trust({ timestamp: timestampBytes.toString() })
 
-  const snapshotBytes = await read('snapshot', snapshotMeta.version)
-  assertPublishedTogether('snapshot', snapshotMeta, snapshotBytes)
-  const snapshot = parseMetadata('snapshot', snapshotBytes.toString())
-  assertSigned(root, 'snapshot', snapshot)
-  assertPublishedTogether('snapshot', snapshotMeta, snapshotBytes, snapshot.signed.version)
+  const { metadata: snapshot, text: snapshotText } = await readListed('snapshot', snapshotMeta)
   const meta = snapshot.signed.meta['targets.json']
   if (meta === undefined)
     throw createUpdateError('update/damaged', 'The file of the role snapshot names no releases.')
   assertNotOlder('targets', meta.version, previous?.snapshot?.signed.meta['targets.json']?.version)
   assertFresh('snapshot', snapshot)
-  trust({ snapshot: snapshotBytes.toString() })
+  trust({ snapshot: snapshotText })
 
-  const list = await read('targets', meta.version)
-  assertPublishedTogether('targets', meta, list)
-  const targets = parseMetadata('targets', list.toString())
-  assertSigned(root, 'targets', targets)
-  assertPublishedTogether('targets', meta, list, targets.signed.version)
+  const { metadata: targets } = await readListed('targets', meta)
   assertFresh('targets', targets)
   return targets.signed
 }
@@ -139,11 +144,7 @@ function hasOtherOnlineKeys(before: Root, after: Root): boolean {
   return ONLINE_ROLES.some((role) => keysOf(before, role) !== keysOf(after, role))
 }
 
-function storedIfSigned<R extends (typeof ONLINE_ROLES)[number]>(
-  root: Metadata<Root>,
-  role: R,
-  text: string | undefined,
-) {
+function storedIfSigned<R extends OnlineRole>(root: Metadata<Root>, role: R, text: string | undefined) {
   if (text === undefined) return undefined
   try {
     const metadata = parseMetadata<R>(role, text)
@@ -154,31 +155,8 @@ function storedIfSigned<R extends (typeof ONLINE_ROLES)[number]>(
   }
 }
 
-function assertNotOlder(role: RoleName, version: number, least = 0): void {
-  if (version >= least) return
-  const text = `This place offers version ${version} of the role ${role}, and this computer has seen version ${least}: somebody is serving you an older release.`
+function assertNotOlder(role: RoleName, version: number, seen = 0): void {
+  if (version >= seen) return
+  const text = `This place offers version ${version} of the role ${role}, and this computer has seen version ${seen}: somebody is serving you an older release.`
   throw createUpdateError('update/rollback', text)
-}
-
-/**
- * Checks a metadata file against `meta`, the hash and version that the timestamp or snapshot metadata lists for that file.
- * @param version the version that the file states; omit it to check a file before parsing
- */
-function assertPublishedTogether(
-  role: RoleName,
-  meta: MetaFile,
-  bytes: Buffer,
-  version = meta.version,
-): void {
-  try {
-    meta.verify(bytes)
-    if (version === meta.version) return
-  } catch (cause) {
-    throw createUpdateError('update/mix-and-match', mixed(role), cause)
-  }
-  throw createUpdateError('update/mix-and-match', mixed(role))
-}
-
-function mixed(role: RoleName): string {
-  return `The file of the role ${role} is not the one that was published with the others: somebody is mixing releases, or one is being copied there just now.`
 }

@@ -1,4 +1,4 @@
-import { existsSync, readFileSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { Readable } from 'node:stream'
 import { type Clock, compareVersions, parse, type Timers } from '@askee/core'
 import { writeDurably } from '@askee/store'
@@ -6,7 +6,7 @@ import type { TargetFile } from '@tufjs/models'
 import { z } from 'zod'
 import { createUpdateError } from './errors.ts'
 import { parseMetadata } from './metadata.ts'
-import { initialTrustedMetadata, refreshMetadata, type TrustedMetadata } from './refresh.ts'
+import { initialTrustedMetadata, refreshMetadata, type TrustedMetadata, trustedSchema } from './refresh.ts'
 import { openRepository } from './repository.ts'
 
 /** Maximum size of a release file: about four times the size of the desktop package. */
@@ -21,13 +21,6 @@ export const releaseSchema = z.strictObject({
   /** Release notes in plain text. */
   notes: z.string().max(2000),
 })
-
-const trustedSchema = z.strictObject({
-  line: z.array(z.string().length(64)).max(10_000),
-  root: z.string(),
-  timestamp: z.string().optional(),
-  snapshot: z.string().optional(),
-}) satisfies z.ZodType<TrustedMetadata>
 
 export interface ReleaseFile {
   readonly name: string
@@ -73,10 +66,8 @@ export function openReleaseClient(
   // A newer stored root may have moved the repository.
   const place = named ?? locationOf(initialTrustedMetadata(root, loadTrusted(memory)).root)
   if (place === undefined) {
-    throw createUpdateError(
-      'update/unreachable',
-      'No source of releases is set: name the folder or address with --from.',
-    )
+    const text = 'No source of releases is set: name the folder or address with --from.'
+    throw createUpdateError('update/unreachable', text)
   }
   const repository = openRepository(place, timers)
   let targets: Readonly<Record<string, TargetFile>> = {}
@@ -116,7 +107,6 @@ function locationOf(root: string): string | undefined {
 
 /** Loads the stored trust state. An unreadable file is ignored; signatures are still verified from the bundled root. */
 function loadTrusted(path: string): TrustedMetadata | undefined {
-  if (!existsSync(path)) return undefined
   try {
     return parse(JSON.parse(readFileSync(path, 'utf8')), trustedSchema)
   } catch {
@@ -125,21 +115,15 @@ function loadTrusted(path: string): TrustedMetadata | undefined {
 }
 
 function newestOf(targets: readonly TargetFile[]): Release {
-  const files = targets.flatMap((target) => {
-    const about = releaseSchema.safeParse(target.custom)
-    return about.success && isFileName(target.path)
-      ? [{ ...about.data, name: target.path, bytes: target.length }]
-      : []
+  const files = targets.flatMap(({ custom, path: name, length: bytes }) => {
+    const about = releaseSchema.safeParse(custom)
+    return about.success && isFileName(name) ? [{ ...about.data, name, bytes }] : []
   })
   const [first] = files.toSorted((a, b) => compareVersions(b.version, a.version))
-  if (first === undefined)
-    throw createUpdateError('update/unreachable', 'No release was published there yet.')
+  if (!first) throw createUpdateError('update/unreachable', 'No release was published there yet.')
   const { version, notes } = first
-  return {
-    version,
-    notes,
-    files: files.filter((file) => file.version === version).map(({ name, bytes }) => ({ name, bytes })),
-  }
+  const newest = files.filter((file) => file.version === version)
+  return { version, notes, files: newest.map(({ name, bytes }) => ({ name, bytes })) }
 }
 
 /** Whether the name is a plain file name, without separators or special characters. */

@@ -3,10 +3,7 @@ import { join } from 'node:path'
 import { AskeeError, type Timers, toFileError } from '@askee/core'
 import { createUpdateError } from './errors.ts'
 
-/**
- * A download is aborted if it receives fewer bytes than this in `PROGRESS_INTERVAL_MS`. At that speed, downloading a release
- * would take over a day.
- */
+/** A download is aborted if it receives fewer bytes per interval. At that speed, a release would take over a day. */
 const MIN_PROGRESS_BYTES = 10_000
 const PROGRESS_INTERVAL_MS = 10_000
 
@@ -20,10 +17,7 @@ export interface ReleaseRepository {
   read(path: string, maxBytes: number): Promise<Buffer | undefined>
 }
 
-/**
- * Opens a repository.
- * @param from an HTTP or HTTPS URL, or the path of a folder
- */
+/** Opens the repository at an HTTP or HTTPS URL, or in a folder. */
 export function openRepository(from: string, timers: Pick<Timers, 'every'>): ReleaseRepository {
   const isWebsite = /^https?:\/\//i.test(from)
   return {
@@ -44,10 +38,8 @@ export function openRepository(from: string, timers: Pick<Timers, 'every'>): Rel
           received += piece.byteLength
           // Leaving the loop closes the file or the connection.
           if (received > maxBytes) {
-            throw createUpdateError(
-              'update/endless-data',
-              `${place} is larger than allowed (${maxBytes} bytes). Nothing of it was kept.`,
-            )
+            const text = `${place} is larger than allowed (${maxBytes} bytes). Nothing of it was kept.`
+            throw createUpdateError('update/endless-data', text)
           }
           pieces.push(piece)
         }
@@ -66,27 +58,22 @@ export function openRepository(from: string, timers: Pick<Timers, 'every'>): Rel
   }
 }
 
-async function download(
-  address: string,
-  signal: AbortSignal,
-): Promise<AsyncIterable<Uint8Array> | undefined> {
-  const { status, body } = await fetch(address, { signal, redirect: 'manual' })
+async function download(url: string, signal: AbortSignal): Promise<AsyncIterable<Uint8Array> | undefined> {
+  const { status, body } = await fetch(url, { signal, redirect: 'manual' })
   if (status === 200 && body !== null) return body
   await body?.cancel()
   if (status === 404 || status === 403 || status === 410) return undefined
   const hint = status >= 300 && status < 400 ? ': it redirects. Name the address that it redirects to' : ''
-  throw createUpdateError('update/unreachable', `${address} answers with status ${status}${hint}.`)
+  throw createUpdateError('update/unreachable', `${url} answers with status ${status}${hint}.`)
 }
 
 async function readFile(path: string): Promise<AsyncIterable<Uint8Array> | undefined> {
-  let file: FileHandle
   try {
-    file = await open(path)
+    return chunksOf(await open(path))
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined
     throw toFileError(error, path) ?? error
   }
-  return chunksOf(file)
 }
 
 /** Yields a file's chunks and closes it before finishing, because Windows cannot remove a folder with an open file. */

@@ -1,15 +1,6 @@
-import {
-  closeSync,
-  mkdirSync,
-  openSync,
-  readdirSync,
-  readFileSync,
-  renameSync,
-  writeFileSync,
-  writeSync,
-} from 'node:fs'
+import { mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { AskeeError, errorCode, parse, type Random } from '@askee/core'
+import { AskeeError, errorCode, parse, type Random, toBase64, toHex } from '@askee/core'
 import { createIdentity, identityFromSeed, lockWithPassphrase, unlockWithPassphrase } from '@askee/keys'
 import { z } from 'zod'
 import type { RoleName } from '../metadata.ts'
@@ -42,15 +33,10 @@ export async function generateReleaseKeyFiles(
   for (const [role, count] of Object.entries(COUNTS)) {
     for (let number = 1; number <= count; number++) {
       const identity = createIdentity(random)
-      const locked = await lockWithPassphrase(identity.exportSeed(), passphrase, CONTEXT, random)
-      const publicKey = Buffer.from(identity.publicKey).toString('hex')
+      const locked = toBase64(await lockWithPassphrase(identity.exportSeed(), passphrase, CONTEXT, random))
+      const text = `${JSON.stringify({ role, publicKey: toHex(identity.publicKey), locked })}\n`
       const path = join(folder, `${role}-${number}${SUFFIX}`)
-      const file = openSync(path, 'wx', 0o600)
-      writeSync(
-        file,
-        `${JSON.stringify({ role, publicKey, locked: Buffer.from(locked).toString('base64') })}\n`,
-      )
-      closeSync(file)
+      writeFileSync(path, text, { flag: 'wx', mode: 0o600 })
       paths.push(path)
     }
   }
@@ -72,8 +58,7 @@ export async function unlockReleaseKeys(
   passphrase: string,
   random: Random,
 ): Promise<UnlockedReleaseKeys> {
-  const files = readKeyFiles(folder)
-  const unlocked = await unlockAll(folder, files, passphrase, random)
+  const { files, unlocked } = await unlockFolder(folder, passphrase, random)
   return {
     publicKeys: files.map(({ role, publicKey }) => ({ role, publicKey: Buffer.from(publicKey, 'hex') })),
     keys: unlocked.map(({ role, seed }) => ({ role, identity: identityFromSeed(seed) })),
@@ -92,34 +77,22 @@ export async function changeKeysPassphrase(
   next: string,
   random: Random,
 ): Promise<string[]> {
-  const unlocked = await unlockAll(folder, readKeyFiles(folder), passphrase, random)
+  const { unlocked } = await unlockFolder(folder, passphrase, random)
   for (const { path, role, publicKey, seed } of unlocked) {
-    const locked = Buffer.from(await lockWithPassphrase(seed, next, CONTEXT, random)).toString('base64')
-    writeFileSync(`${path}.tmp`, `${JSON.stringify({ role, publicKey, locked })}\n`, {
-      mode: 0o600,
-      flush: true,
-    })
+    const locked = toBase64(await lockWithPassphrase(seed, next, CONTEXT, random))
+    const text = `${JSON.stringify({ role, publicKey, locked })}\n`
+    writeFileSync(`${path}.tmp`, text, { mode: 0o600, flush: true })
     renameSync(`${path}.tmp`, path)
   }
   return unlocked.map(({ path }) => path)
 }
 
-type KeyFile = z.output<typeof fileSchema> & { readonly path: string }
-
-function readKeyFiles(folder: string): KeyFile[] {
-  return readdirSync(folder)
+/** Reads all key files, and unlocks those that the passphrase opens. The others belong to other maintainers. */
+async function unlockFolder(folder: string, passphrase: string, random: Random) {
+  const files = readdirSync(folder)
     .filter((name) => name.endsWith(SUFFIX))
     .map((name) => join(folder, name))
     .map((path) => ({ path, ...parse(JSON.parse(readFileSync(path, 'utf8')), fileSchema) }))
-}
-
-/** Unlocks the key files that the passphrase opens, and skips those of other maintainers. */
-async function unlockAll(
-  folder: string,
-  files: readonly KeyFile[],
-  passphrase: string,
-  random: Random,
-): Promise<(KeyFile & { readonly seed: Uint8Array })[]> {
   const unlocked = []
   for (const file of files) {
     try {
@@ -129,9 +102,7 @@ async function unlockAll(
       if (errorCode(error) !== 'keys/wrong-passphrase') throw error
     }
   }
-  if (unlocked.length > 0) return unlocked
-  throw new AskeeError(
-    'keys/wrong-passphrase',
-    `This passphrase opens none of the ${files.length} keys in ${folder}.`,
-  )
+  if (unlocked.length > 0) return { files, unlocked }
+  const text = `This passphrase opens none of the ${files.length} keys in ${folder}.`
+  throw new AskeeError('keys/wrong-passphrase', text)
 }

@@ -1,10 +1,9 @@
-import { createHash } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { basename, join } from 'node:path'
-import { AskeeError, compareVersions, errorCode, parse } from '@askee/core'
+import { AskeeError, compareVersions, digestOf, errorCode, parse } from '@askee/core'
 import { writeDurably } from '@askee/store'
 import { Metadata, Root, Snapshot, Targets, Timestamp } from '@tufjs/models'
-import { assertSigned, type MetadataTypeByRole, parseMetadata, type RoleName } from '../metadata.ts'
+import { assertSigned, parseMetadata, type RoleMetadata, type RoleName } from '../metadata.ts'
 import { isFileName, REPOSITORY_LOCATION_FIELD, releaseSchema } from '../releases.ts'
 import { type RoleKey, signMetadata, toTufKey } from './role-key.ts'
 
@@ -68,20 +67,14 @@ export function proposeRelease(
   const versions = new Set(files.map((path) => /[-_](\d+\.\d+\.\d+)/.exec(basename(path))?.[1]))
   const [version] = versions
   if (files.length > 0 && (version === undefined || versions.size > 1)) {
-    throw new AskeeError(
-      'update/version',
-      'The package names must all have the same version, like askee-1.2.3.tgz.',
-    )
+    const text = 'The package names must all have the same version, like askee-1.2.3.tgz.'
+    throw new AskeeError('update/version', text)
   }
-  const published = Object.values(before?.targets ?? {}).map(
-    ({ custom }) => releaseSchema.parse(custom).version,
-  )
-  const taken = published.find((one) => version !== undefined && compareVersions(one, version) >= 0)
+  const published = Object.values(before?.targets ?? {}).map(({ custom }) => releaseSchema.parse(custom))
+  const taken = published.find((one) => version !== undefined && compareVersions(one.version, version) >= 0)
   if (taken !== undefined) {
-    throw new AskeeError(
-      'update/version',
-      `Version ${taken} is published already: ${version} has to be newer.`,
-    )
+    const text = `Version ${taken.version} is published already: ${version} has to be newer.`
+    throw new AskeeError('update/version', text)
   }
   const custom = version === undefined ? undefined : parse({ version, notes }, releaseSchema)
   const targets = files.map((path) => {
@@ -89,7 +82,7 @@ export function proposeRelease(
     if (!isFileName(name))
       throw new AskeeError('update/name', `${name}: only letters, digits and . _ + - are allowed`)
     const bytes = readFileSync(path)
-    const sha256 = createHash('sha256').update(bytes).digest('hex')
+    const sha256 = digestOf(bytes)
     writeDurably(join(folder, 'targets', `${sha256}.${name}`), bytes)
     return [name, { length: bytes.length, hashes: { sha256 }, custom }]
   })
@@ -104,29 +97,21 @@ export function proposeRelease(
  * Signs the proposals with the available keys, and publishes those that reach their threshold.
  * @returns the roles that still need signatures
  */
-export function signAndPublish({ folder, keys, now }: PublishingContext): RoleName[] {
-  const waiting = (['root', 'targets'] as const).filter((role) => !signProposal({ folder, keys, now }, role))
+export function signAndPublish(context: PublishingContext): RoleName[] {
+  const { folder, keys, now } = context
+  const waiting = (['root', 'targets'] as const).filter((role) => !signProposal(context, role))
   const root = latest(folder, 'root')
-  if (root === undefined) return waiting
-  const targets = latest(folder, 'targets')
-  if (targets === undefined) return waiting
+  const targets = root && latest(folder, 'targets')
+  if (root === undefined || targets === undefined) return waiting
   const version = (latest(folder, 'snapshot')?.signed.version ?? 0) + 1
-  const snapshot = new Metadata(
-    Snapshot.fromJSON({
-      ...common('snapshot', version, now),
-      meta: { 'targets.json': metaOf(folder, 'targets', targets.signed.version) },
-    }),
-  )
+  const ofTargets = metaOf(folder, 'targets', targets.signed.version)
+  const snapshot = new Metadata(Snapshot.fromJSON({ ...common('snapshot', version, now), meta: ofTargets }))
   signMetadata(keys, root, 'snapshot', snapshot)
   const stamped = readMetadata(folder, 'timestamp', 'timestamp.json')?.signed.version ?? 0
   if (!isSigned(root, 'snapshot', snapshot)) return [...waiting, 'snapshot']
   write(folder, `${version}.snapshot.json`, snapshot)
-  const timestamp = new Metadata(
-    Timestamp.fromJSON({
-      ...common('timestamp', stamped + 1, now),
-      meta: { 'snapshot.json': metaOf(folder, 'snapshot', version) },
-    }),
-  )
+  const meta = metaOf(folder, 'snapshot', version)
+  const timestamp = new Metadata(Timestamp.fromJSON({ ...common('timestamp', stamped + 1, now), meta }))
   signMetadata(keys, root, 'timestamp', timestamp)
   if (!isSigned(root, 'timestamp', timestamp)) return [...waiting, 'timestamp']
   // Write the timestamp last, so that clients see the complete previous release until then.
@@ -134,18 +119,14 @@ export function signAndPublish({ folder, keys, now }: PublishingContext): RoleNa
   return waiting
 }
 
-/**
- * Signs a role's proposal and publishes it if possible.
- * @returns false if it still needs signatures
- */
+/** Signs a role's proposal and publishes it if possible. Returns false if it still needs signatures. */
 function signProposal({ folder, keys, now }: PublishingContext, role: 'root' | 'targets'): boolean {
   const proposal = readMetadata(folder, role, `../proposed/${role}.json`)
   if (proposal === undefined) return true
   const before = latest(folder, 'root')
+  const roots = before === undefined ? [] : [before]
   // A new root must be signed by its own keys and by those of the previous root.
-  const roots = [before, role === 'root' ? (proposal as Metadata<Root>) : undefined].filter(
-    (one) => one !== undefined,
-  )
+  if (role === 'root') roots.push(proposal as Metadata<Root>)
   for (const root of roots) signMetadata(keys, root, role, proposal)
   if (roots.length === 0 || !roots.every((root) => isSigned(root, role, proposal))) {
     propose(folder, role, proposal)
@@ -160,11 +141,7 @@ function signProposal({ folder, keys, now }: PublishingContext, role: 'root' | '
   return true
 }
 
-function isSigned(
-  root: Metadata<Root>,
-  role: RoleName,
-  metadata: Metadata<MetadataTypeByRole[RoleName]>,
-): boolean {
+function isSigned(root: Metadata<Root>, role: RoleName, metadata: RoleMetadata): boolean {
   try {
     assertSigned(root, role, metadata)
     return true
@@ -179,10 +156,10 @@ function common(role: RoleName, version: number, now: number) {
   return { _type: role, spec_version: '1.0.31', version, expires }
 }
 
+/** Returns the `meta` field that lists a published metadata file. */
 function metaOf(folder: string, role: RoleName, version: number) {
   const bytes = readFileSync(join(folder, 'metadata', `${version}.${role}.json`))
-  const sha256 = createHash('sha256').update(bytes).digest('hex')
-  return { version, length: bytes.length, hashes: { sha256 } }
+  return { [`${role}.json`]: { version, length: bytes.length, hashes: { sha256: digestOf(bytes) } } }
 }
 
 /** Returns the highest-numbered published metadata of a role. */
@@ -200,10 +177,10 @@ function readMetadata<R extends RoleName>(folder: string, role: R, name: string)
   return existsSync(path) ? parseMetadata(role, readFileSync(path, 'utf8')) : undefined
 }
 
-function propose(folder: string, role: RoleName, metadata: Metadata<MetadataTypeByRole[RoleName]>): void {
+function propose(folder: string, role: RoleName, metadata: RoleMetadata): void {
   write(folder, `../proposed/${role}.json`, metadata)
 }
 
-function write(folder: string, name: string, metadata: Metadata<MetadataTypeByRole[RoleName]>): void {
+function write(folder: string, name: string, metadata: RoleMetadata): void {
   writeDurably(join(folder, 'metadata', name), Buffer.from(JSON.stringify(metadata.toJSON(), null, 1)))
 }

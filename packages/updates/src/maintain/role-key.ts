@@ -1,7 +1,7 @@
-import { createHash } from 'node:crypto'
+import { digestOf, toHex, utf8 } from '@askee/core'
 import type { Identity } from '@askee/keys'
 import { Key, type Metadata, type Root, Signature } from '@tufjs/models'
-import type { MetadataTypeByRole, RoleName } from '../metadata.ts'
+import type { RoleMetadata, RoleName } from '../metadata.ts'
 
 /** A maintainer's signing key for one TUF role. */
 export interface RoleKey {
@@ -11,9 +11,8 @@ export interface RoleKey {
 
 /** Converts an Ed25519 public key to TUF's key format. */
 export function toTufKey(publicKey: Uint8Array): Key {
-  const keyval = { public: Buffer.from(publicKey).toString('hex') }
-  const form = JSON.stringify({ keytype: 'ed25519', keyval, scheme: 'ed25519' })
-  const keyID = createHash('sha256').update(form).digest('hex')
+  const keyval = { public: toHex(publicKey) }
+  const keyID = digestOf(utf8(JSON.stringify({ keytype: 'ed25519', keyval, scheme: 'ed25519' })))
   return new Key({ keyID, keyType: 'ed25519', scheme: 'ed25519', keyVal: keyval })
 }
 
@@ -22,14 +21,11 @@ export function signMetadata(
   keys: readonly RoleKey[],
   root: Metadata<Root>,
   role: RoleName,
-  metadata: Metadata<MetadataTypeByRole[RoleName]>,
+  metadata: RoleMetadata,
 ): void {
   for (const { identity } of keys) {
     const { keyID } = toTufKey(identity.publicKey)
     if (root.signed.roles[role]?.keyIDs.includes(keyID) !== true) continue
-    metadata.sign((bytes) => {
-      const sig = Buffer.from(identity.sign(bytes)).toString('hex')
-      return new Signature({ keyID, sig })
-    })
+    metadata.sign((bytes) => new Signature({ keyID, sig: toHex(identity.sign(bytes)) }))
   }
 }
