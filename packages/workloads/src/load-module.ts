@@ -10,11 +10,7 @@ export async function loadModule(moduleName: string): Promise<Uint8Array> {
   try {
     return new Uint8Array(await readFile(url))
   } catch (cause) {
-    throw new AskeeError(
-      'workloads/not-built',
-      `expected the module ${moduleName} in the build folder of packages/workloads: run npm run build`,
-      { moduleName },
-      { cause },
-    )
+    const text = `expected the module ${moduleName} in the build folder of packages/workloads: run npm run build`
+    throw new AskeeError('workloads/not-built', text, { moduleName }, { cause })
   }
 }

@@ -44,32 +44,23 @@ export class InputWriter {
 
 /** Creates the error for an accepted output that a correct task cannot produce. */
 export function badOutputError(expected: string, output: Uint8Array): AskeeError<'workloads/bad-output'> {
-  return new AskeeError(
-    'workloads/bad-output',
-    `expected ${expected}, received ${output.byteLength} bytes of something else`,
-    { expected, outputBytes: output.byteLength },
-  )
+  const text = `expected ${expected}, received ${output.byteLength} bytes of something else`
+  return new AskeeError('workloads/bad-output', text, { expected, outputBytes: output.byteLength })
 }
 
-/** Decodes each output as text and matches it against `pattern`. Throws `workloads/bad-output` on a mismatch. */
-export function matchTextOutputs(
-  outputs: readonly Uint8Array[],
-  expected: string,
-  pattern: RegExp,
-): readonly RegExpExecArray[] {
+/** Decodes each output as text, which must match `pattern`. Throws `workloads/bad-output` on a mismatch. */
+export function readTexts(outputs: readonly Uint8Array[], expected: string, pattern: RegExp): string[] {
   return outputs.map((output) => {
-    const match = pattern.exec(decode(output, expected))
-    if (match === null) throw badOutputError(expected, output)
-    return match
+    const text = decode(output, expected)
+    if (!pattern.test(text)) throw badOutputError(expected, output)
+    return text
   })
 }
 
 /** Sums task outputs that each hold a decimal count. */
 export function sumOfCounts(outputs: readonly Uint8Array[]): string {
-  let sum = 0n
-  for (const [digits] of matchTextOutputs(outputs, 'a count in decimal digits', /^\d{1,20}$/))
-    sum += BigInt(digits)
-  return sum.toString()
+  const counts = readTexts(outputs, 'a count in decimal digits', /^\d{1,20}$/)
+  return String(counts.reduce((sum, digits) => sum + BigInt(digits), 0n))
 }
 
 /** Decodes a binary output that must hold exactly `count` doubles after `offset` bytes. */

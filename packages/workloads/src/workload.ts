@@ -45,6 +45,28 @@ export interface Workload {
 /** The maximum memory of every bundled module: 64 pages of 64 KiB. */
 export const MODULE_MEMORY_BYTES = 64 * 65_536
 
+interface WorkloadDefinition<Size> extends Pick<Workload, 'name' | 'kind' | 'purpose' | 'checkerName'> {
+  readonly limits: { readonly fuel: bigint; readonly outputBytes: number }
+  /** The parameters of each size, with its right answer. */
+  readonly sizes: Readonly<Record<WorkloadSize, Size & { readonly answer: string }>>
+  plan(size: Size): WorkloadPlan
+}
+
+/** Defines a bundled workload, whose module has the same name. */
+export function defineWorkload<Size>({ limits, sizes, plan, ...about }: WorkloadDefinition<Size>): Workload {
+  return {
+    ...about,
+    moduleName: about.name,
+    resources: {
+      fuel: limits.fuel as Fuel,
+      memoryBytes: MODULE_MEMORY_BYTES,
+      outputBytes: limits.outputBytes,
+    },
+    plan: (size) => plan(sizes[size]),
+    expected: (size) => sizes[size].answer,
+  }
+}
+
 /**
  * Runs a plan to completion. `runRound` receives each round's inputs and resolves to their outputs in the same order.
  * @throws whatever `runRound` rejects with; AskeeError `workloads/bad-output`

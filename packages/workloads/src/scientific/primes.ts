@@ -1,53 +1,35 @@
-import type { Fuel } from '@askee/core'
-import { splitRange } from '../ranges.ts'
-import { InputWriter, sumOfCounts } from '../wire.ts'
-import { MODULE_MEMORY_BYTES, type Workload, type WorkloadPlan, type WorkloadSize } from '../workload.ts'
+import { rangeInputs } from '../ranges.ts'
+import { sumOfCounts } from '../wire.ts'
+import { defineWorkload, type WorkloadPlan } from '../workload.ts'
 
-interface Bound {
-  readonly bound: number
-  readonly tasks: number
-  readonly answer: string
-}
-
-/** Campaign sizes. The answers are the numbers of primes below 10^6, 10^8 and 10^9 (OEIS A006880). */
-const PRIMES: Readonly<Record<WorkloadSize, Bound>> = {
-  small: { bound: 1e6, tasks: 4, answer: '78498' },
-  default: { bound: 1e8, tasks: 16, answer: '5761455' },
-  full: { bound: 1e9, tasks: 64, answer: '50847534' },
-}
-
-/** Campaign sizes. The answers are the numbers of twin prime pairs below 10^6, 10^8 and 10^9 (OEIS A007508). */
-const TWIN_PRIMES: Readonly<Record<WorkloadSize, Bound>> = {
-  small: { bound: 1e6, tasks: 4, answer: '8169' },
-  default: { bound: 1e8, tasks: 8, answer: '440312' },
-  full: { bound: 1e9, tasks: 64, answer: '3424506' },
-}
-
-const RESOURCES = { fuel: 2_000_000_000n as Fuel, memoryBytes: MODULE_MEMORY_BYTES, outputBytes: 64 }
-
-export const primesWorkload: Workload = {
+export const primesWorkload = defineWorkload({
   name: 'primes',
   kind: 'scientific-compute',
   purpose: 'Counts the prime numbers in a range.',
-  moduleName: 'primes',
-  resources: RESOURCES,
-  plan: (size) => countRanges(PRIMES[size]),
-  expected: (size) => PRIMES[size].answer,
-}
+  limits: { fuel: 2_000_000_000n, outputBytes: 64 },
+  // The answers are the numbers of primes below `bound` (OEIS A006880).
+  sizes: {
+    small: { bound: 1e6, tasks: 4, answer: '78498' },
+    default: { bound: 1e8, tasks: 16, answer: '5761455' },
+    full: { bound: 1e9, tasks: 64, answer: '50847534' },
+  },
+  plan: countRanges,
+})
 
-export const twinPrimesWorkload: Workload = {
+export const twinPrimesWorkload = defineWorkload({
   name: 'twin-primes',
   kind: 'scientific-compute',
   purpose: 'Counts the pairs of prime numbers in a range that differ by two.',
-  moduleName: 'twin-primes',
-  resources: RESOURCES,
-  plan: (size) => countRanges(TWIN_PRIMES[size]),
-  expected: (size) => TWIN_PRIMES[size].answer,
-}
+  limits: { fuel: 2_000_000_000n, outputBytes: 64 },
+  // The answers are the numbers of twin prime pairs below `bound` (OEIS A007508).
+  sizes: {
+    small: { bound: 1e6, tasks: 4, answer: '8169' },
+    default: { bound: 1e8, tasks: 8, answer: '440312' },
+    full: { bound: 1e9, tasks: 64, answer: '3424506' },
+  },
+  plan: countRanges,
+})
 
-function* countRanges({ bound, tasks }: Bound): WorkloadPlan {
-  const outputs = yield splitRange(0, bound, tasks).map(({ from, end }) =>
-    new InputWriter().u64(from).u64(end).finish(),
-  )
-  return sumOfCounts(outputs)
+function* countRanges({ bound, tasks }: { bound: number; tasks: number }): WorkloadPlan {
+  return sumOfCounts(yield rangeInputs(0, bound, tasks))
 }

@@ -1,8 +1,8 @@
-import { AskeeError, digestOf, type Fuel } from '@askee/core'
+import { AskeeError, digestOf } from '@askee/core'
 import { IRIS_CLASS_COUNT, type IrisSample, irisSamples } from '../data/iris.ts'
 import { splitItems } from '../ranges.ts'
 import { InputWriter, readDoubles } from '../wire.ts'
-import { MODULE_MEMORY_BYTES, type Workload, type WorkloadPlan, type WorkloadSize } from '../workload.ts'
+import { defineWorkload, type WorkloadPlan } from '../workload.ts'
 import { solvePositiveDefinite } from './cholesky.ts'
 
 export interface TrainingParameters {
@@ -19,9 +19,7 @@ export interface TrainingParameters {
 /** Round limit, after which training has failed. The largest size converges in 16 rounds. */
 const MAX_ROUNDS = 25
 
-export const TRAINING_PARAMETERS_BY_SIZE: Readonly<
-  Record<WorkloadSize, TrainingParameters & { readonly answer: string }>
-> = {
+export const TRAINING_PARAMETERS_BY_SIZE = {
   small: {
     shards: 2,
     ridge: 1e-2,
@@ -42,20 +40,16 @@ export const TRAINING_PARAMETERS_BY_SIZE: Readonly<
   },
 }
 
-export const softmaxRegression: Workload = {
+export const softmaxRegression = defineWorkload({
   name: 'softmax-regression',
   kind: 'ml-training',
   purpose: 'Trains a small model that tells three species of iris apart by the size of their flowers.',
-  moduleName: 'softmax-regression',
-  resources: { fuel: 200_000_000n as Fuel, memoryBytes: MODULE_MEMORY_BYTES, outputBytes: 65_536 },
-  plan: (size) => planTraining(irisSamples(), TRAINING_PARAMETERS_BY_SIZE[size]),
-  expected: (size) => TRAINING_PARAMETERS_BY_SIZE[size].answer,
-}
+  limits: { fuel: 200_000_000n, outputBytes: 65_536 },
+  sizes: TRAINING_PARAMETERS_BY_SIZE,
+  plan: (parameters) => planTraining(irisSamples(), parameters),
+})
 
-/**
- * Trains the model by Newton's method. Each round has one task per shard, which sums the gradient and the Hessian over the
- * shard's samples.
- */
+/** Trains the model by Newton's method. In each round, one task per shard sums the gradient and Hessian over its samples. */
 export function* planTraining(
   samples: readonly IrisSample[],
   { shards, ridge, gradientNorm }: TrainingParameters,
@@ -65,7 +59,8 @@ export function* planTraining(
   for (let round = 1; round <= MAX_ROUNDS; round++) {
     const outputs = yield parts.map((part) => inputOf(part, weights))
     const { correct, gradient, hessian } = combine(outputs, weights, samples.length, ridge)
-    if (norm(gradient) < gradientNorm) return summary(round, correct, samples.length, weights)
+    const norm = Math.sqrt(gradient.reduce((sum, value) => sum + value * value, 0))
+    if (norm < gradientNorm) return summary(round, correct, samples.length, weights)
     const direction = solvePositiveDefinite(hessian, gradient)
     if (direction === undefined) throw diverged(round)
     for (let i = 0; i < weights.length; i++) weights[i]! -= direction[i]!
@@ -109,15 +104,8 @@ function combine(outputs: readonly Uint8Array[], weights: Float64Array, samples:
   return { correct, gradient, hessian }
 }
 
-function norm(vector: Float64Array): number {
-  let sum = 0
-  for (const value of vector) sum += value * value
-  return Math.sqrt(sum)
-}
-
 /** Creates the error for training that did not converge. With the iris data, that happens only if a task's output was wrong. */
 function diverged(rounds: number): AskeeError<'workloads/bad-output'> {
-  return new AskeeError('workloads/bad-output', `training did not converge within ${rounds} rounds`, {
-    rounds,
-  })
+  const text = `training did not converge within ${rounds} rounds`
+  return new AskeeError('workloads/bad-output', text, { rounds })
 }
