@@ -1,8 +1,4 @@
-"""
-A client for the agent's control API.
-
-It speaks HTTP over a unix socket that only the agent's user can open, or over a named pipe on Windows.
-"""
+"""A client for the agent's control API: HTTP over a unix socket that only the agent's user can open, or a pipe on Windows."""
 
 from __future__ import annotations
 
@@ -104,20 +100,14 @@ class _Pipe:
 
 
 def pipe_name(path: str) -> str:
-    """
-    Returns the name of the Windows pipe that replaces the control socket at `path`.
-
-    This mirrors packages/client/src/control-address.ts.
-    """
+    """Returns the Windows pipe that replaces the control socket at `path`, as in packages/client/src/control-address.ts."""
     if re.match(r"[\\/]{2}[.?][\\/]pipe[\\/]", path, re.IGNORECASE):
         return path
     return rf"\\.\pipe\askee-{hashlib.sha256(ntpath.abspath(path).lower().encode()).hexdigest()[:32]}"
 
 
 def control_socket(data: os.PathLike[str] | str | None, control: os.PathLike[str] | str | None) -> Path:
-    """
-    Returns the path of the agent's socket. The arguments mean the same as `askee`'s --data and --control.
-    """
+    """Returns the path of the agent's socket. The arguments mean the same as `askee`'s --data and --control."""
     if control is not None:
         return local_path(control)
     return (local_path(data) if data is not None else _default_data()) / "control.sock"
@@ -133,8 +123,7 @@ def _default_data() -> Path:
         return Path(os.environ.get("LOCALAPPDATA") or Path.home() / "AppData" / "Local", "askee", "Data")
     if sys.platform == "darwin":
         return Path.home() / "Library" / "Application Support" / "askee"
-    shared = os.environ.get("XDG_DATA_HOME")
-    return (Path(shared) if shared else Path.home() / ".local" / "share") / "askee"
+    return Path(os.environ.get("XDG_DATA_HOME") or Path.home() / ".local" / "share", "askee")
 
 
 def _assert_own(path: Path) -> None:
@@ -146,8 +135,7 @@ def _assert_own(path: Path) -> None:
     except OSError as error:
         raise _unreachable(path, error) from error
     if stat.S_ISLNK(entry.st_mode) or entry.st_uid not in (0, os.geteuid()):
-        text = f"{path} is a link or belongs to another user: nothing was sent"
-        raise AskeeError("client/foreign-socket", text)
+        raise AskeeError("client/foreign-socket", f"{path} is a link or belongs to another user: nothing was sent")
 
 
 def _problem(response: http.client.HTTPResponse) -> AskeeError:

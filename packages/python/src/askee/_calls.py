@@ -6,7 +6,7 @@ import collections
 import hashlib
 import math
 import os
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
@@ -16,13 +16,12 @@ from ._answers import read_answers
 from ._campaign import Campaign, Result
 from ._errors import AskeeError
 from ._guest import ANSWER_FILE
-from ._inputs import listed, send_inputs
-from ._invitation import invited_work
+from ._inputs import same_name_error, send_inputs
 from ._limits import MAX_OUTPUT_KB, MIB
 from ._modules import Modules
 from ._program import describe_input
 from ._progress import Progress
-from ._request import MAX_TASKS, CampaignOptions, default_allowance
+from ._request import MAX_TASKS, Options, default_allowance, invited_work
 from ._runtime import CODE_FOLDER, SCRIPT, Files, find_runtime
 from ._shipping import Call, Parcel, Shipment
 
@@ -32,25 +31,6 @@ _BATCH_BYTES = 16 * MIB
 _TASKS_PER_VOLUNTEER = 4
 #: A batch that crashes or exceeds a limit is sent again in this many parts, at most twice.
 _PARTS, _MAX_SPLITS = 8, 2
-
-
-@dataclass(frozen=True)
-class Options(CampaignOptions):
-    """The options that `askee.map` and `Executor` share. See `askee.map` for their meaning."""
-
-    files: Sequence[str | os.PathLike[str]] = ()
-    modules: Sequence[Any] = ()
-    runtime: str | os.PathLike[str] | None = None
-    local: bool = False
-    batch_size: int | None = None
-    progress: bool = True
-
-    def __post_init__(self) -> None:
-        super().__post_init__()
-        for name in ("files", "modules"):
-            object.__setattr__(self, name, listed(name, getattr(self, name)))
-        if self.batch_size is not None and self.batch_size < 1:
-            raise AskeeError("askee/limit", f"batch_size: expected at least 1, received {self.batch_size}")
 
 
 @dataclass(frozen=True)
@@ -79,11 +59,7 @@ class _Round:
 
 
 class Calls:
-    """
-    A set of function calls in progress. The constructor submits the calls.
-
-    :raises AskeeError: if a problem is found before any call is sent
-    """
+    """A set of function calls in progress. The constructor submits them, and raises `AskeeError` if it cannot send them."""
 
     def __init__(self, items: Sequence[Item], options: Options, progress: Progress | None = None) -> None:
         #: The campaigns so far. Batches that fail add more.
@@ -92,7 +68,7 @@ class Calls:
         self._options = options
         self._is_cancelled = False
         self._agent = None if options.local else Agent(control_socket(options.data, options.control))
-        self._work = None if self._agent is None else invited_work(self._agent, options.invitation, options.purpose, options.kind)
+        self._work = None if self._agent is None else invited_work(self._agent, options)
         self._runtime = find_runtime(options.runtime)
         self._files = _user_files(options.files)
         modules = Modules(self._runtime, [path.removesuffix(".py") for path in self._files if path.endswith(".py")])
@@ -152,23 +128,22 @@ class Calls:
         peers = len(self._agent.ask("GET", "/v1/status")["peers"])
         return max(_TASKS_PER_VOLUNTEER, _TASKS_PER_VOLUNTEER * peers // self._options.replicas)
 
+    def _pack(self, items: Sequence[Item], size: int) -> list[_Batch]:
+        parts = (items[start : start + size] for start in range(0, len(items), size))
+        return [_Batch(part, self._shipment.pack([item.call for item in part])) for part in parts]
+
     def _batches(self, items: Sequence[Item], size: int) -> list[_Batch]:
-        parts = [items[start : start + size] for start in range(0, len(items), size)]
-        batches = [_Batch(part, self._shipment.pack([item.call for item in part])) for part in parts]
-        uses = collections.Counter(name for batch in batches for name in batch.parcel.values)
-
-        def fitted(batch: _Batch) -> list[_Batch]:
-            own = sum(len(self._shipment.values[name]) for name in batch.parcel.values if uses[name] <= 1)
+        """Packs batches of `size` items, and splits those with too much input of their own."""
+        batches = self._pack(items, size)
+        shared = _shared_values(batches)
+        fitted = []
+        for batch in batches:
+            own = sum(len(self._shipment.values[name]) for name in batch.parcel.values - shared)
             count = min(len(batch.items), math.ceil((own + len(batch.parcel.pickled)) / _BATCH_BYTES))
-            if count <= 1:
-                return [batch]
-            step = math.ceil(len(batch.items) / count)
-            pieces = [batch.items[start : start + step] for start in range(0, len(batch.items), step)]
-            return [_Batch(piece, self._shipment.pack([item.call for item in piece])) for piece in pieces]
+            fitted += [batch] if count <= 1 else self._pack(batch.items, math.ceil(len(batch.items) / count))
+        return fitted
 
-        return [part for batch in batches for part in fitted(batch)]
-
-    def _shared_files(self, values: Sequence[str]) -> Files:
+    def _shared_files(self, values: Iterable[str]) -> Files:
         code = {f"{CODE_FOLDER}/{path}": file for path, file in self._shipment.modules.files.items()}
         return {**self._files, **code, **{name: self._shipment.values[name] for name in sorted(values)}}
 
@@ -180,8 +155,7 @@ class Calls:
         defaults = default_allowance(work)
         limits = options.limits(work, options.memory_mb or defaults.memory_mb, defaults.seconds, MAX_OUTPUT_KB)
         limits.resources()
-        uses = collections.Counter(name for batch in batches for name in batch.parcel.values)
-        files = self._shared_files([name for name, count in uses.items() if count > 1])
+        files = self._shared_files(_shared_values(batches))
         inputs = send_inputs(agent, (self._input(batch, files) for batch in batches), 32 * MIB)
 
         def submit(refresh: bool) -> str:
@@ -219,11 +193,17 @@ class Calls:
         words = [word for name, value in limits.items() if value is not None for word in (name, str(value))]
         # Unpickling ignores what follows a pickle, but it seeds the random numbers.
         stdin = batch.parcel.pickled + str(batch.items[0].index).encode()
-        made, messages = self._runtime.run_locally(self._shared_files(list(batch.parcel.values)), stdin, words)
+        made, messages = self._runtime.run_locally(self._shared_files(batch.parcel.values), stdin, words)
         return self._results(batch, made) if ANSWER_FILE in made else _failures(batch, messages.strip()[-1000:])
 
     def _results(self, batch: _Batch, made: Any) -> list[Result]:
         return read_answers(made, [(item.index, item.value) for item in batch.items], self._shipment.classes)
+
+
+def _shared_values(batches: Sequence[_Batch]) -> set[str]:
+    """Returns the file names of the large values that several batches use."""
+    uses = collections.Counter(name for batch in batches for name in batch.parcel.values)
+    return {name for name, count in uses.items() if count > 1}
 
 
 def _failures(batch: _Batch, error: str) -> list[Result]:
@@ -232,11 +212,7 @@ def _failures(batch: _Batch, error: str) -> list[Result]:
 
 
 def _user_files(paths: Sequence[str | os.PathLike[str]]) -> dict[str, Path]:
-    """
-    Returns the user's files by the names that a task sees.
-
-    A file inside the current folder keeps its relative path. Any other file gets its base name.
-    """
+    """Returns the user's files by their names in a task: the relative path inside the current folder, else the base name."""
     files: dict[str, Path] = {}
     for given in paths:
         path = Path(os.path.abspath(local_path(given)))
@@ -245,7 +221,7 @@ def _user_files(paths: Sequence[str | os.PathLike[str]]) -> dict[str, Path]:
         for one in path.iterdir() if path == Path.cwd() else [path]:
             name = one.relative_to(Path.cwd()).as_posix() if one.is_relative_to(Path.cwd()) else one.name
             if files.setdefault(name, one) != one:
-                raise AskeeError("wasi/input", f"two files of one run are called {name}: rename one")
+                raise same_name_error(name)
     return dict(sorted(files.items()))
 
 

@@ -91,9 +91,7 @@ class Campaign(Iterator[Result]):
     remaining results. Call `cancel` to stop the work.
     """
 
-    def __init__(
-        self, agent: Agent, id: str, inputs: Sequence[Input], is_program: bool, needed: int, limits: Limits
-    ) -> None:
+    def __init__(self, agent: Agent, id: str, inputs: Sequence[Input], is_program: bool, needed: int, limits: Limits) -> None:
         self.id = id
         self._needed = needed
         self._limits = limits
@@ -139,9 +137,7 @@ class Campaign(Iterator[Result]):
                 self.progress.clear()
 
     def next_update(self) -> Result | None:
-        """
-        Waits for the next result, which may correct an earlier one. Returns None once the campaign has ended.
-        """
+        """Waits for the next result, which may correct an earlier one. Returns None once the campaign has ended."""
         if self._results is None:
             self._results = self._follow()
         try:
@@ -176,9 +172,7 @@ class Campaign(Iterator[Result]):
                     yield result
         finally:
             done.set()
-        raise AskeeError(
-            "client/cut", "the agent went away before all results arrived: loop again to continue"
-        )
+        raise AskeeError("client/cut", "the agent went away before all results arrived: loop again to continue")
 
     def _result(self, line: dict[str, Any]) -> Result:
         index = line["index"]
@@ -186,12 +180,10 @@ class Campaign(Iterator[Result]):
         if line["type"] == "undecidable":
             advice = f". {self._limits.advice(line['failure']['cause'])}" if "failure" in line else ""
             return Result(index, given, error=f"no result: {line['reason']}{advice}", _is_own_failure="failure" in line)
-        inline = line["output"]
-        output = (
-            base64.b64decode(inline)
-            if inline is not None
-            else self._agent.read("GET", f"/v1/campaigns/{self.id}/outputs/{line['digest']}")
-        )
+        if line["output"] is None:
+            output = self._agent.read("GET", f"/v1/campaigns/{self.id}/outputs/{line['digest']}")
+        else:
+            output = base64.b64decode(line["output"])
         trap = line["trap"]
         try:
             ending = read_output(output) if self._is_program else ProgramOutput(output, exit_code=0)

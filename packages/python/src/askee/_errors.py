@@ -11,9 +11,7 @@ class AskeeError(Exception):
         self.code = code
 
     def __reduce__(self) -> Any:
-        """
-        Supports pickling. Subclasses of `RemoteError` cannot be imported, so they become a `RemoteError`.
-        """
+        """Supports pickling. Subclasses of `RemoteError` cannot be imported, so they become a `RemoteError`."""
         kind = RemoteError if isinstance(self, RemoteError) else type(self)
         return kind, (self.code, str(self)), vars(self)
 

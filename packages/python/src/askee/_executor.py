@@ -8,10 +8,11 @@ from collections.abc import Callable
 from concurrent.futures import Future
 from typing import Any, TypeVar
 
-from ._calls import Calls, Item, Options
+from ._calls import Calls, Item
 from ._campaign import Result
 from ._errors import AskeeError, TaskFailed
 from ._progress import Progress
+from ._request import Options
 
 _LOG = logging.getLogger("askee")
 _T = TypeVar("_T")

@@ -39,16 +39,12 @@ class Invocation:
         if not is_named:
             return describe_input(words, content, self.files, seed)
         if name in self.files:
-            raise _same_name(name)
+            raise same_name_error(name)
         return describe_input(words, b"", {name: content, **self.files}, seed)
 
 
 def listed(name: str, values: Iterable[Any]) -> list[Any]:
-    """
-    Converts an option's value to a list.
-
-    Rejects a single string or path, because `list` would split a string into characters.
-    """
+    """Converts an option's value to a list. Rejects a single string or path, which `list` would split into characters."""
     if isinstance(values, (str, bytes, os.PathLike)):
         raise AskeeError("askee/not-a-list", f"{name}: expected a list, received a single value. Write {name}=[...]")
     return list(values)
@@ -78,17 +74,13 @@ def read_common(paths: Iterable[str | os.PathLike[str]]) -> dict[str, bytes]:
     for path in paths:
         name = Path(path).name
         if name in files:
-            raise _same_name(name)
+            raise same_name_error(name)
         files[name] = read_file(path)
     return files
 
 
 def send_inputs(agent: Agent, contents: Iterable[bytes], inline_bytes: int) -> list[Any]:
-    """
-    Returns the inputs for a campaign request.
-
-    Small inputs are included inline. The others are uploaded as blocks and listed by digest.
-    """
+    """Returns the inputs for a campaign request. Small ones are inline; the others are uploaded and listed by digest."""
     sent: list[Any] = []
     uploaded: set[str] = set()
     for content in contents:
@@ -104,5 +96,5 @@ def send_inputs(agent: Agent, contents: Iterable[bytes], inline_bytes: int) -> l
     return sent
 
 
-def _same_name(name: str) -> AskeeError:
+def same_name_error(name: str) -> AskeeError:
     return AskeeError("wasi/input", f"two files of one run are called {name}: rename one")

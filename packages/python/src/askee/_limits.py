@@ -43,8 +43,7 @@ def seconds_of(time: Duration) -> float:
     elif found := _DURATION.fullmatch(time.strip()):
         seconds = sum(float(amount or 0) * unit for amount, unit in zip(found.groups(), (86_400, 3600, 60, 1)))
     if not 1 <= seconds <= MAX_SECONDS:
-        text = f"time: expected 1s to 48h, such as '45s', '90m' or '1h30m'; received {time!r}"
-        raise AskeeError("askee/limit", text)
+        raise AskeeError("askee/limit", f"time: expected 1s to 48h, such as '45s', '90m' or '1h30m'; received {time!r}")
     return seconds
 
 
@@ -65,11 +64,7 @@ class Limits:
     invited: Allowance | None
 
     def resources(self) -> dict[str, Any]:
-        """
-        Returns the limits in the format of the agent's API.
-
-        :raises AskeeError: if they exceed what the invitation asks for
-        """
+        """Returns the limits in the format of the agent's API. Raises `AskeeError` if they exceed the invitation's."""
         invited = self.invited
         if invited is not None and self.memory_mb > invited.memory_mb:
             text = f"memory_mb={self.memory_mb}, but your invitation asks volunteers for only {invited.memory_mb} MiB"

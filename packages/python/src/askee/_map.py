@@ -1,21 +1,21 @@
 from __future__ import annotations
 
+import dataclasses
 import os
 import re
 import warnings
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from pathlib import Path
 from typing import Any, overload
 
 from ._agent import Agent, control_socket
-from ._calls import Item, Options, Results
+from ._calls import Item, Results
 from ._campaign import Campaign
 from ._errors import AskeeError
 from ._inputs import Input, Invocation, listed, read_common, read_file, read_input, send_inputs
-from ._invitation import invited_work
 from ._limits import DEFAULT_OUTPUT_KB, MIB, Allowance, Duration
 from ._progress import Progress
-from ._request import BASELINE, MAX_TASKS, default_allowance
+from ._request import BASELINE, MAX_TASKS, Options, default_allowance, invited_work
 
 #: How an agent of an earlier version refuses newer fields and large requests.
 _OLDER_AGENT = re.compile(r'unrecognized key|body is too large|"strict"\|"adaptive"', re.IGNORECASE)
@@ -98,30 +98,10 @@ def map(  # type: ignore[misc]
     :param data: the agent's data directory, if it is not the default one
     :raises AskeeError: if a problem is found before any work is sent
     """
-    options = Options(
-        invitation=invitation,
-        purpose=purpose,
-        kind=kind,
-        f=f,
-        engines=engines,
-        assurance=assurance,
-        referee=referee,
-        referee_budget=referee_budget,
-        time=time,
-        memory_mb=memory_mb,
-        output_kb=output_kb,
-        fuel=fuel,
-        wall_seconds=wall_seconds,
-        deadline_minutes=deadline_minutes,
-        data=data,
-        control=control,
-        files=listed("files", files),
-        modules=listed("modules", modules),
-        runtime=runtime,
-        local=local,
-        batch_size=batch_size,
-        progress=progress,
-    )
+    files, modules = listed("files", files), listed("modules", modules)
+    # Every field of `Options` is a parameter of this function.
+    arguments = locals()
+    options = Options(**{field.name: arguments[field.name] for field in dataclasses.fields(Options)})
     given, words = listed("inputs", inputs), listed("args", args)
     if callable(program):
         if words:
@@ -137,8 +117,9 @@ def _map_program(
     program: str | os.PathLike[str] | bytes, given: Sequence[Input], words: Sequence[str], placeholder: str, options: Options
 ) -> Campaign:
     agent = Agent(control_socket(options.data, options.control))
-    work = invited_work(agent, options.invitation, options.purpose, options.kind)
-    module, name = _read_program(program)
+    work = invited_work(agent, options)
+    module = program if isinstance(program, bytes) else read_file(program)
+    name = "program" if isinstance(program, bytes) else Path(program).name.removesuffix(".wasm")
     invocation = Invocation(name, words, placeholder, read_common(options.files))
     if not given:
         raise AskeeError("askee/no-inputs", "there are no inputs: the program would never run")
@@ -155,7 +136,7 @@ def _map_program(
             raise AskeeError("wasi/input", f"{name} is not a WASI program: it takes no arguments and no files")
         limits = options.limits(work, memory, defaults.seconds, DEFAULT_OUTPUT_KB)
         request = options.request(work, prepared["module"], limits, is_older_agent)
-        contents = _contents(given, invocation if is_program else None)
+        contents = (invocation.describe(one, read_input(one)) if is_program else read_input(one) for one in given)
         request["inputs"] = send_inputs(agent, contents, (3 if is_older_agent else 32) * MIB)
         campaign = Campaign(agent, agent.ask("POST", "/v1/campaigns", request)["id"], given, is_program, options.replicas, limits)
         campaign.progress = Progress(len(given), options.progress)
@@ -185,15 +166,3 @@ def _prepare(agent: Agent, module: bytes, memory_mb: int | None, default_mb: int
             if error.code != "wasm/memory-limit":
                 raise
     return prepared, size
-
-
-def _contents(inputs: Sequence[Input], invocation: Invocation | None) -> Iterator[bytes]:
-    for given in inputs:
-        content = read_input(given)
-        yield content if invocation is None else invocation.describe(given, content)
-
-
-def _read_program(program: str | os.PathLike[str] | bytes) -> tuple[bytes, str]:
-    if isinstance(program, bytes):
-        return program, "program"
-    return read_file(program), Path(program).name.removesuffix(".wasm")

@@ -58,9 +58,9 @@ class Modules:
         elif not is_optional:
             raise _missing(top, user, roots)
 
-    def require_imports(self, tree: ast.AST, user: str) -> None:
-        for name, is_optional in _imports(tree, is_optional=False, is_root=True):
-            self.require(name, user, is_optional)
+    def require_imports(self, tree: ast.AST, user: str, is_optional: bool = False) -> None:
+        for name, may_be_missing in _imports(tree, is_optional):
+            self.require(name, user, may_be_missing)
 
     def add_package(self, name: str) -> None:
         """Sends a module or package with its data files, and the pure-Python distributions that it requires."""
@@ -76,11 +76,7 @@ class Modules:
             self._add_distribution(distribution)
 
     def _add_distribution(self, distribution: importlib.metadata.Distribution) -> None:
-        """
-        Adds a distribution's pure-Python dependencies and its METADATA file to the files to send.
-
-        The METADATA file is needed because packages read their own version from it.
-        """
+        """Sends a distribution's pure-Python dependencies, and its METADATA file, from which packages read their version."""
         for file in distribution.files or ():
             if file.name == "METADATA" and len(file.parts) == 2:
                 self.files[file.as_posix()] = Path(file.locate())
@@ -109,8 +105,7 @@ class Modules:
                 tree = ast.parse(file.read_bytes())
             except SyntaxError:
                 continue
-            for name, is_optional in _imports(tree, not is_loaded, is_root=True):
-                self.require(name, path, is_optional)
+            self.require_imports(tree, path, not is_loaded)
 
     def _check_version(self, top: str) -> None:
         """Warns if the local scikit-learn version is not the runtime's: pickled objects may then not work."""
@@ -120,7 +115,7 @@ class Modules:
             warnings.warn(f"volunteers have scikit-learn {there}, and you have {here}. {advice}", stacklevel=2)
 
 
-def _imports(node: Any, is_optional: bool, is_root: bool = False) -> Iterator[tuple[str, bool]]:
+def _imports(node: Any, is_optional: bool, is_root: bool = True) -> Iterator[tuple[str, bool]]:
     """Yields each imported module name, and whether the code may run without that module."""
     if isinstance(node, ast.Import):
         yield from ((alias.name, is_optional) for alias in node.names)
@@ -128,7 +123,7 @@ def _imports(node: Any, is_optional: bool, is_root: bool = False) -> Iterator[tu
         yield node.module or "", is_optional
     is_conditional = not is_root and isinstance(node, (ast.Try, ast.If, ast.FunctionDef, ast.AsyncFunctionDef))
     for child in ast.iter_child_nodes(node):
-        yield from _imports(child, is_optional or is_conditional)
+        yield from _imports(child, is_optional or is_conditional, is_root=False)
 
 
 def _roots_of(top: str) -> list[Path]:
@@ -154,9 +149,7 @@ def _is_installed(root: Path) -> bool:
 
 
 def _files(roots: list[Path]) -> dict[str, Path]:
-    found = {
-        file.relative_to(root.parent): file for root in roots for file in (sorted(root.rglob("*")) if root.is_dir() else [root])
-    }
+    found = {file.relative_to(root.parent): file for root in roots for file in (sorted(root.rglob("*")) if root.is_dir() else [root])}
     return {
         path.as_posix(): file
         for path, file in found.items()
@@ -165,11 +158,7 @@ def _files(roots: list[Path]) -> dict[str, Path]:
 
 
 def _is_compiled(roots: list[Path], needs_all: bool = False) -> bool:
-    """
-    Whether a package contains compiled extension modules.
-
-    :param needs_all: if true, an extension is ignored if a `.py` file of the same name can replace it
-    """
+    """Whether a package has compiled extensions. With `needs_all`, those that a `.py` file can replace do not count."""
     compiled = [file for file in _files(roots).values() if file.suffix in _COMPILED and "__mypyc" not in file.name]
     return any(not needs_all or not file.with_name(f"{file.name.partition('.')[0]}.py").exists() for file in compiled)
 

@@ -61,11 +61,7 @@ def _raw(text: str) -> bytes:
 
 
 def read_output(output: bytes) -> ProgramOutput:
-    """
-    Decodes a program's output, which is a sequence of (kind, length, payload) records.
-
-    A trap may have truncated the last record.
-    """
+    """Decodes a program's output: a sequence of (kind, length, payload) records, of which a trap may have cut the last."""
     ending = ProgramOutput()
     stdout, stderr = [], []
     at = 0

@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import os
+from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Any
 
+from ._agent import Agent
 from ._errors import AskeeError
-from ._invitation import InvitedWork
+from ._inputs import listed
 from ._limits import FUEL_PER_SECOND, MAX_MEMORY_MB, MIB, Allowance, Duration, Limits, seconds_of
 
 MAX_TASKS = 100_000
@@ -21,8 +23,16 @@ _STALL_MINUTES = 7 * 24 * 60
 
 
 @dataclass(frozen=True)
-class CampaignOptions:
-    """The options of `askee.map` that configure the campaign. `askee.map` documents them."""
+class InvitedWork:
+    purpose: str
+    kind: str
+    #: The highest limits of the valid invitations to this work. None if there is no invitation or the agent is too old.
+    invited: Allowance | None
+
+
+@dataclass(frozen=True)
+class Options:
+    """The options that `askee.map` and `Executor` share. `askee.map` documents them."""
 
     invitation: str | None = None
     purpose: str | None = None
@@ -40,12 +50,22 @@ class CampaignOptions:
     deadline_minutes: int | None = None
     data: str | os.PathLike[str] | None = None
     control: str | os.PathLike[str] | None = None
+    files: Sequence[str | os.PathLike[str]] = ()
+    modules: Sequence[Any] = ()
+    runtime: str | os.PathLike[str] | None = None
+    local: bool = False
+    batch_size: int | None = None
+    progress: bool = True
 
     def __post_init__(self) -> None:
         if self.time is not None and self.wall_seconds is not None:
             raise AskeeError("askee/limit", "give time= or wall_seconds=, not both")
         if self.time is not None:
             seconds_of(self.time)
+        for name in ("files", "modules"):
+            object.__setattr__(self, name, listed(name, getattr(self, name)))
+        if self.batch_size is not None and self.batch_size < 1:
+            raise AskeeError("askee/limit", f"batch_size: expected at least 1, received {self.batch_size}")
 
     @property
     def seconds(self) -> float | None:
@@ -91,12 +111,33 @@ class CampaignOptions:
         return {**request, "limits": "ceilings", "baseline": baseline, "deadlineFrom": start}
 
 
-def default_allowance(work: InvitedWork) -> Allowance:
-    """
-    Returns a task's default limits on memory and CPU time.
+def invited_work(agent: Agent, options: Options) -> InvitedWork:
+    """Determines a campaign's purpose and kind. One that is not given comes from the valid invitations, which must agree."""
+    purpose, kind = options.purpose, options.kind
+    valid = [one for one in agent.ask("GET", "/v1/invitations") if one["id"].startswith(options.invitation or "")]
+    found = [one for one in valid if purpose in (None, one["purpose"])]
+    found = [one for one in found if kind in one["kinds"]] or found
+    kinds = list(dict.fromkeys(kind for one in found for kind in one["kinds"]))
+    if purpose is None:
+        if not found:
+            text = "say what the work is for with purpose=, or invite volunteers first: askee invite create"
+            raise AskeeError("askee/which-invitation", text)
+        if len({one["purpose"] for one in found}) > 1:
+            names = ", ".join(f"{one['id'][:8]} ({one['purpose']})" for one in found)
+            raise AskeeError("askee/which-invitation", f"there are several invitations: name one with invitation=. They are {names}")
+        if kind not in kinds and not (kind is None and len(kinds) == 1):
+            raise AskeeError("askee/which-kind", f"the invitation asks for {', '.join(kinds)}: choose one of these with kind=")
+        purpose = found[0]["purpose"]
+    kind = kind or (kinds[0] if len(kinds) == 1 else "scientific-compute")
+    limits = [one["limits"] for one in found if kind in one["kinds"] and "limits" in one]
+    if not limits:
+        return InvitedWork(purpose, kind, None)
+    hours = max(one["maxDurationHours"] for one in limits)
+    return InvitedWork(purpose, kind, Allowance(max(one["ramMbMax"] for one in limits), hours * 3600))
 
-    They are the invitation's limits, capped at the maximum that this kind of work may use.
-    """
+
+def default_allowance(work: InvitedWork) -> Allowance:
+    """Returns a task's default memory and CPU time: the invitation's limits, capped at the maximum for this kind of work."""
     if work.invited is None:
         return _DEFAULT_ALLOWANCE
     seconds = min(work.invited.seconds, _KIND_HOURS[work.kind] * 3600)

@@ -57,11 +57,7 @@ class Runtime:
         return self.modules is None or module in self.modules or (module.startswith("_") and module in _standard_modules())
 
     def store(self, control: Path, memory_mb: int, files: Files, refresh: bool = False) -> dict[str, Any]:
-        """
-        Uploads the runtime and files to the agent, unless that was already done.
-
-        Returns the fields `module` and `shared` of a campaign request.
-        """
+        """Uploads the runtime and files to the agent once. Returns the fields `module` and `shared` of a campaign request."""
         words = ["runtime", "--json", *self.options, "--store", "--control", str(control.absolute()), "--memory-mb", str(memory_mb)]
         key = repr([words, [(path, _state_of(source)) for path, source in files.items()]])
         with _lock:
@@ -127,12 +123,7 @@ def _staged(files: Files) -> Iterator[Path]:
 
 
 def _askee(words: Sequence[str], folder: Path | None, relays: bool = False) -> subprocess.CompletedProcess[str]:
-    """
-    Runs the `askee` command.
-
-    :param relays: if true, all of the command's messages are shown as they arrive. Otherwise only messages
-        about slow preparation steps are shown
-    """
+    """Runs the `askee` command. Shows its messages as they arrive: all if `relays`, else only those about slow preparation."""
     # The pip of this environment downloads the runtime, with its settings.
     env = {**os.environ, "NO_COLOR": "1", "PATH": os.pathsep.join((os.path.dirname(sys.executable), os.environ.get("PATH", "")))}
     # Notebooks set it, and Node then warns about NO_COLOR.

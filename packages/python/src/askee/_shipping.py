@@ -10,6 +10,7 @@ import __future__
 
 import ast
 import collections
+import contextlib
 import enum
 import functools
 import hashlib
@@ -61,11 +62,7 @@ class Shipment:
         self._stored: dict[int, tuple[Any, str]] = {}
 
     def pack(self, calls: Sequence[Call]) -> Parcel:
-        """
-        Pickles the calls of one task.
-
-        :raises AskeeError: `askee/missing-module`, `askee/no-source`, `askee/cannot-send`
-        """
+        """Pickles the calls of one task. Raises `askee/missing-module`, `askee/no-source` or `askee/cannot-send`."""
         file = io.BytesIO()
         pickler = _Pickler(file, self)
         try:
@@ -76,12 +73,7 @@ class Shipment:
         return Parcel(file.getvalue(), frozenset(pickler.values))
 
     def encode(self, value: Any) -> bytes | str:
-        """
-        Encodes a value and returns the bytes. A large value is stored as a file, and the file name is
-        returned.
-
-        :raises NotData: if the value cannot be encoded
-        """
+        """Returns the encoded value, or for a large value the name of the file that stores it. Raises `NotData`."""
         if id(value) not in self._stored:
             encoded = _codec.dumps(value)
             if len(encoded) < _LARGE_BYTES:
@@ -92,11 +84,7 @@ class Shipment:
         return self._stored[id(value)][1]
 
     def allow(self, kind: type) -> str | None:
-        """
-        Allows results to contain instances of `kind`, and returns the key that identifies `kind` in answers.
-
-        Returns None, and allows nothing, unless `kind` is a dataclass, a named tuple or an enum.
-        """
+        """Lets results hold instances of a dataclass, named tuple or enum, and returns its key. Other classes give None."""
         if not (_codec.field_names(kind) or issubclass(kind, enum.Enum)):
             return None
         known = next((key for key, one in self.classes.items() if one is kind), f"{len(self.classes)}:{kind.__name__}")
@@ -207,7 +195,7 @@ class _Pickler(pickle.Pickler):
     def _used(self, codes: Sequence[types.CodeType], scope: Any) -> dict[str, Any]:
         """The globals that the code reads."""
         attributes = {name for code in codes for name in code.co_names}
-        names = [name for code in codes for name in _global_names(code) if name in scope and name not in ("__name__", "__annotations__")]
+        names = [name for code in codes for name in global_names(code) if name in scope and name not in ("__name__", "__annotations__")]
         self.names.extend(names)
         return {
             name: _Import(value.__name__, list(_submodules(value.__name__, attributes))) if isinstance(value, types.ModuleType) else value
@@ -223,15 +211,8 @@ class _Import:
     submodules: list[str]
 
 
-_global_names = functools.lru_cache(maxsize=1024)(global_names)
-
-
 def _class_state(kind: type) -> tuple[dict[str, Any], dict[str, Any]]:
-    """
-    Returns a class's current attributes and the default arguments of its methods.
-
-    They are sent because running the `class` statement on a volunteer's computer may give other values.
-    """
+    """Returns a class's attributes and its methods' defaults. Running the `class` statement again may give other values."""
     if issubclass(kind, (enum.Enum, tuple)):
         return {}, {}
     members = vars(kind).items()
@@ -266,16 +247,12 @@ def _submodules(name: str, attributes: set[str]) -> Iterable[str]:
 
 
 def _closure_of(function: Any) -> dict[str, Any]:
-    cells = zip(function.__code__.co_freevars, function.__closure__ or ())
-    return {name: cell.cell_contents for name, cell in cells if not _is_empty(cell)}
-
-
-def _is_empty(cell: types.CellType) -> bool:
-    try:
-        _ = cell.cell_contents
-    except ValueError:
-        return True
-    return False
+    closure = {}
+    for name, cell in zip(function.__code__.co_freevars, function.__closure__ or ()):
+        # An empty cell raises ValueError.
+        with contextlib.suppress(ValueError):
+            closure[name] = cell.cell_contents
+    return closure
 
 
 def _is_importable(value: Any) -> bool:

@@ -28,34 +28,28 @@ class Source:
 
     @property
     def span(self) -> tuple[int, int] | None:
-        """
-        The byte offsets at which a lambda starts in its first line and ends in its last. None for other code.
-        """
+        """The byte offsets at which a lambda starts in its first line and ends in its last. None for other code."""
         return (self.node.col_offset, self.node.end_col_offset or 0) if isinstance(self.node, ast.Lambda) else None
 
 
 def function_source(code: CodeType, scope: dict[str, Any]) -> Source:
-    """
-    Finds the source text of a function.
-
-    :raises AskeeError: `askee/no-source`
-    """
+    """Finds the source text of a function, or raises `askee/no-source`."""
     text = _timed_text(code) if code.co_filename.startswith("<timed ") else _text_of(code.co_filename, scope)
     found = _definitions(text).get((code.co_name, code.co_firstlineno), [])
     if len(found) > 1:
         found = [node for node in found if _is_source_of(node, code)]
-    if not found:
-        raise _no_source(f"the function {code.co_name}", code.co_filename, bool(text))
-    # Of nested lambdas, the innermost one that covers the code comes last.
-    return _source(text, code.co_filename, found[-1])
+    if found:
+        # Of nested lambdas, the innermost one that covers the code comes last.
+        return _source(text, code.co_filename, found[-1])
+    if text:
+        why = f"{code.co_filename} has changed since it was loaded. Load it again"
+    else:
+        why = "Python keeps none for code from a pipe, the basic prompt or exec. Define it in a file or a notebook"
+    raise AskeeError("askee/no-source", f"volunteers need the source text of the function {code.co_name}, but {why}")
 
 
 def class_source(kind: type, scope: dict[str, Any]) -> Source | None:
-    """
-    Finds the source of the `class` statement that defined `kind`, preferring the newest definition.
-
-    It searches the files of the class's methods, then the class's module, then the notebook's cells.
-    """
+    """Finds the newest `class` statement of `kind`: in the files of its methods, then its module, then the notebook's cells."""
     methods = [one.__code__ for one in vars(kind).values() if hasattr(one, "__code__")]
     cells = [name for name in reversed(list(linecache.cache)) if "ipykernel" in name or name.startswith("<")]
     for filename in (*(code.co_filename for code in methods), scope.get("__file__", "<string>"), *cells):
@@ -76,6 +70,7 @@ def codes_in(code: CodeType) -> Iterator[CodeType]:
             yield from codes_in(constant)
 
 
+@functools.lru_cache(maxsize=1024)
 def global_names(code: CodeType) -> list[str]:
     """The global variables that the code itself reads, in order."""
     reads = ("LOAD_GLOBAL", "LOAD_NAME", "LOAD_FROM_DICT_OR_GLOBALS")
@@ -93,11 +88,7 @@ def _text_of(filename: str, scope: dict[str, Any]) -> str:
 
 
 def _timed_text(code: CodeType) -> str:
-    """
-    Finds the source of code that IPython ran under `%time` or `%%time`.
-
-    Returns the newest text in IPython's history that compiles to `code`.
-    """
+    """Finds the source of code that ran under `%time` or `%%time`: the newest text in IPython's history that compiles to it."""
     for cell in reversed(sys.modules["IPython"].get_ipython().history_manager.input_hist_raw):
         for text in re.findall(r"\A\s*%%time.*\n+((?s:.*))", cell) + re.findall(r"%time +(.*)", cell):
             with contextlib.suppress(SyntaxError):
@@ -149,12 +140,3 @@ def _source(text: str, filename: str, node: Any) -> Source:
     line = _first_line(node)
     lines = text.split("\n")[line - 1 : node.end_lineno]
     return Source("\n".join(lines), os.path.basename(filename), line, node)
-
-
-def _no_source(what: str, filename: str, has_text: bool) -> AskeeError:
-    why = (
-        f"{filename} has changed since it was loaded. Load it again"
-        if has_text
-        else "Python keeps none for code from a pipe, the basic prompt or exec. Define it in a file or a notebook"
-    )
-    return AskeeError("askee/no-source", f"volunteers need the source text of {what}, but {why}")
