@@ -1,6 +1,6 @@
 import { mergeThroughput, type ThroughputView, throughputSchema } from '@askee/client'
 import type { Requester } from '@askee/compute'
-import { errorText, type Startable } from '@askee/core'
+import { BoundedMap, errorText, type Startable } from '@askee/core'
 import { z } from 'zod'
 import type { AgentContext } from '../../runtime/context.ts'
 import { openDisposableStateFile } from '../../runtime/state-files.ts'
@@ -14,11 +14,12 @@ export interface ThroughputLog extends Startable {
   of(campaign: string): ThroughputView
 }
 
-/** Opens the log that counts each campaign's accepted results over time. Only the newest campaigns are kept. */
+/** Opens the log that counts each campaign's accepted results over time. Only the most recently active are kept. */
 export function openThroughputLog(base: AgentContext, requester: Pick<Requester, 'onEvent'>): ThroughputLog {
   const { clock, timers, logger } = base
   const file = openDisposableStateFile(base, 'throughput', z.array(z.tuple([z.string(), throughputSchema])))
-  const campaigns = new Map(file.read())
+  const campaigns = new BoundedMap<string, ThroughputView>(MAX_CAMPAIGNS)
+  for (const [campaign, throughput] of file.read() ?? []) campaigns.set(campaign, throughput)
   const cleanup: (() => void)[] = []
   /** The tasks already counted for each running campaign, so that a recomputed result is not counted twice. */
   const counted = new Map<string, Set<string>>()
@@ -30,8 +31,6 @@ export function openThroughputLog(base: AgentContext, requester: Pick<Requester,
     counted.set(campaign, tasks.add(task))
     const result: ThroughputView = { ...NONE, buckets: [[clock.now(), 1]] }
     campaigns.set(campaign, mergeThroughput([campaigns.get(campaign) ?? NONE, result]))
-    const [oldest = ''] = campaigns.keys()
-    if (campaigns.size > MAX_CAMPAIGNS) campaigns.delete(oldest)
     isSaved = false
   }
   const save = (): void => {
