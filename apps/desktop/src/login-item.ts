@@ -12,10 +12,7 @@ export interface LoginItem {
 /** The option that starts the app without its window. */
 export const START_HIDDEN_OPTION = '--hidden'
 
-/**
- * Returns an object that reads and changes whether the app starts at login. `command` is the command line that starts
- * the app.
- */
+/** @param command the command line that starts the app */
 export function createLoginItem(
   app: App,
   command: readonly string[],
@@ -34,10 +31,7 @@ export function createLoginItem(
   return {
     isSet: () => existsSync(file),
     set(isWanted) {
-      if (!isWanted) {
-        rmSync(file, { force: true })
-        return
-      }
+      if (!isWanted) return rmSync(file, { force: true })
       mkdirSync(folder, { recursive: true })
       // Start hidden: the window opens only when the user asks for it.
       writeFileSync(file, formatDesktopEntry([...command, START_HIDDEN_OPTION]))

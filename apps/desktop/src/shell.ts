@@ -36,10 +36,7 @@ export interface DesktopAppInit {
 /** Runs the app: the tray icon, its menu and the window. A second instance passes its link to the first. */
 export async function runDesktopApp(electron: ElectronApi, init: DesktopAppInit): Promise<void> {
   const { app, Tray, Menu, Notification, nativeImage } = electron
-  if (!app.requestSingleInstanceLock() || init.args.includes(QUIT)) {
-    app.quit()
-    return
-  }
+  if (!app.requestSingleInstanceLock() || init.args.includes(QUIT)) return app.quit()
   // Windows shows notifications only for an id that a shortcut in the Start menu has.
   if (process.platform === 'win32') app.setAppUserModelId(APP_ID)
   const client = createControlClient(init.socket)
@@ -47,10 +44,7 @@ export async function runDesktopApp(electron: ElectronApi, init: DesktopAppInit)
   const agent = monitorAgent(client, init.program)
   const window = createAgentWindow(electron, client, () => messages)
   let link = findLinkArgument(init.args)
-  /**
-   * Whether to show the window once the agent is ready. Initially true if the user started the app by hand or opened an
-   * invitation link.
-   */
+  /** Whether to show the window once the agent is ready, as when the user starts the app by hand or opens a link. */
   let shouldShow = link !== null || !init.args.includes(START_HIDDEN_OPTION)
 
   const show = (): void => {
@@ -112,11 +106,8 @@ export async function runDesktopApp(electron: ElectronApi, init: DesktopAppInit)
     for (const { consent, text, key } of listRenewalReminders(status, messages)) {
       if (announced.has(key)) continue
       announced.add(key)
-      notify(
-        text,
-        messages.renewal.because,
-        () => void perform({ type: 'open', screen: `consent/${consent}` }),
-      )
+      const open = (): void => void perform({ type: 'open', screen: `consent/${consent}` })
+      notify(text, messages.renewal.because, open)
     }
     const model = buildTrayModel(status, { messages, startsAtLogin: atLogin?.isSet() ?? null })
     // Replacing the menu would close it if it is open.

@@ -20,10 +20,7 @@ export interface AgentMonitor {
   status(): AgentStatus
   /** Calls the listener with the current status and with every change. */
   onChange(listener: (status: AgentStatus) => void): void
-  /**
-   * Calls the listener whenever the app reconnects to the agent, even if the agent restarted too quickly for its status
-   * to change.
-   */
+  /** Calls the listener on each reconnection, even if the agent restarted too quickly for its status to change. */
   onReconnect(listener: () => void): void
   /** Starts the agent if it is not running. */
   start(): void

@@ -1,4 +1,4 @@
-import { type ChildProcess, spawn } from 'node:child_process'
+import { spawn } from 'node:child_process'
 import { closeSync, fstatSync, mkdirSync, openSync, readSync } from 'node:fs'
 import { join } from 'node:path'
 
@@ -32,11 +32,8 @@ export function startAgentProcess(program: AgentLaunchSettings, onEnd: (why: str
     onEnd(why)
   }
   try {
-    const child: ChildProcess = spawn(
-      file,
-      [...first, 'agent', '--data', dataDirectory, '--log-level', 'warn', ...options],
-      { detached: true, stdio: ['ignore', 'ignore', log], env },
-    )
+    const args = [...first, 'agent', '--data', dataDirectory, '--log-level', 'warn', ...options]
+    const child = spawn(file, args, { detached: true, stdio: ['ignore', 'ignore', log], env })
     child.once('error', (error) => end(error.message))
     child.once('exit', (code, signal) => {
       if (code === 0) end(null)
@@ -49,7 +46,7 @@ export function startAgentProcess(program: AgentLaunchSettings, onEnd: (why: str
 }
 
 /** The last non-empty line of a file; null if there is none. */
-export function readLastLine(path: string): string | null {
+function readLastLine(path: string): string | null {
   let file: number
   try {
     file = openSync(path, 'r')

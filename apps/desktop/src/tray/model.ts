@@ -36,6 +36,10 @@ export interface TrayContext {
 
 const MINUTE_MS = 60_000
 
+function item(label: string, act: TrayAction): TrayItem {
+  return { type: 'act', label, act }
+}
+
 /** Computes the icon and menu for the agent's status. */
 export function buildTrayModel(status: AgentStatus, { messages, startsAtLogin }: TrayContext): TrayModel {
   const { say, because } = describeStatus(status, messages)
@@ -49,8 +53,8 @@ export function buildTrayModel(status: AgentStatus, { messages, startsAtLogin }:
   ]
   if (status.agent === 'answers') {
     items.push(
-      { type: 'act', label: messages.now.open, act: { type: 'open', screen: 'join' } },
-      { type: 'act', label: messages.tray.open, act: { type: 'open', screen: 'now' } },
+      item(messages.now.open, { type: 'open', screen: 'join' }),
+      item(messages.tray.open, { type: 'open', screen: 'now' }),
       { type: 'line' },
     )
   }
@@ -59,13 +63,8 @@ export function buildTrayModel(status: AgentStatus, { messages, startsAtLogin }:
     items.push({ type: 'act', label: messages.tray.atLogin, act, isChecked: startsAtLogin })
   }
   const runs = status.agent === 'answers' || status.agent === 'starting'
-  items.push({
-    type: 'act',
-    label: runs ? messages.tray.quit : messages.tray.quitAlone,
-    act: { type: 'quit' },
-  })
-  if (status.agent === 'answers')
-    items.push({ type: 'act', label: messages.tray.stop, act: { type: 'stop' } })
+  items.push(item(runs ? messages.tray.quit : messages.tray.quitAlone, { type: 'quit' }))
+  if (status.agent === 'answers') items.push(item(messages.tray.stop, { type: 'stop' }))
   return { icon: iconOf(status), tip: `${say}\n${because}`, items }
 }
 
@@ -90,8 +89,8 @@ export function listRenewalReminders(status: AgentStatus, messages: Messages): R
 
 function renewalItems({ consent, text }: RenewalReminder, messages: Messages): TrayItem[] {
   return [
-    { type: 'act', label: text, act: { type: 'open', screen: `consent/${consent}` } },
-    { type: 'act', label: messages.renewal.renew, act: { type: 'renew', consent } },
+    item(text, { type: 'open', screen: `consent/${consent}` }),
+    item(messages.renewal.renew, { type: 'renew', consent }),
     { type: 'line' },
   ]
 }
@@ -109,28 +108,25 @@ function actionItems(status: AgentStatus, messages: Messages): TrayItem[] {
   if (status.agent === 'starting') return []
   if (status.agent !== 'answers') {
     const label = status.agent === 'gone' ? messages.tray.startAgain : messages.tray.start
-    return [{ type: 'act', label, act: { type: 'start' } }]
+    return [item(label, { type: 'start' })]
   }
   const { state, consents } = status
   const live = consents.filter((consent) => consent.live)
   if (state.state === 'unused') return []
   const acts: TrayItem[] =
     state.state === 'paused' || state.state === 'finishing'
-      ? [{ type: 'act', label: messages.now.resume, act: { type: 'resume' } }]
-      : [{ type: 'act', label: messages.now.finish, act: { type: 'finish' } }]
+      ? [item(messages.now.resume, { type: 'resume' })]
+      : [item(messages.now.finish, { type: 'finish' })]
   if (state.reasons.some(({ code }) => code === 'person/run-anyway')) {
-    acts.unshift({ type: 'act', label: messages.why.helps.obey, act: { type: 'resume' } })
+    acts.unshift(item(messages.why.helps.obey, { type: 'resume' }))
   } else if (state.state === 'waiting' && state.reasons[0]?.source === 'rules') {
-    acts.unshift({ type: 'act', label: messages.why.anyway, act: { type: 'run-anyway' } })
+    acts.unshift(item(messages.why.anyway, { type: 'run-anyway' }))
   }
   if (state.state !== 'paused')
     acts.unshift({ type: 'more', label: messages.now.pause, items: pauses(messages) })
   if (live.length > 0) {
-    acts.push({
-      type: 'more',
-      label: messages.tray.allowed,
-      items: live.map((consent) => allowed(consent, messages)),
-    })
+    const items = live.map((consent) => allowed(consent, messages))
+    acts.push({ type: 'more', label: messages.tray.allowed, items })
   }
   return acts
 }
@@ -143,7 +139,7 @@ function pauses({ now: { pauses }, tray }: Messages): TrayItem[] {
     [pauses.tomorrow, { until: 'tomorrow' }],
     [tray.untilResumed, { until: 'resumed' }],
   ]
-  return requests.map(([label, request]) => ({ type: 'act', label, act: { type: 'pause', request } }))
+  return requests.map(([label, request]) => item(label, { type: 'pause', request }))
 }
 
 function allowed({ id, name, purpose }: ConsentView, messages: Messages): TrayItem {
@@ -151,8 +147,8 @@ function allowed({ id, name, purpose }: ConsentView, messages: Messages): TrayIt
     type: 'more',
     label: quoteRequesterName(name ?? purpose, messages),
     items: [
-      { type: 'act', label: messages.tray.show, act: { type: 'open', screen: `consent/${id}` } },
-      { type: 'act', label: messages.tray.end, act: { type: 'revoke', consent: id } },
+      item(messages.tray.show, { type: 'open', screen: `consent/${id}` }),
+      item(messages.tray.end, { type: 'revoke', consent: id }),
     ],
   }
 }
