@@ -3,6 +3,8 @@ import { useEffect, useState } from 'preact/hooks'
 import { useAgentQuery, useConnection } from './agent/connection.ts'
 import { usePolledQuery } from './agent/polling.ts'
 import { Icon, type IconName } from './components/basics.tsx'
+import { Button } from './components/controls.tsx'
+import { useWindowEvent } from './hooks.ts'
 import { messages } from './i18n/index.ts'
 import { getPreference, PREFERENCE_CHANGED_EVENT } from './preferences.ts'
 import { type Route, useRoute } from './routes.ts'
@@ -103,9 +105,7 @@ function Side({ route, shape }: { route: Route; shape: IconName }): JSX.Element 
   }, [route.screen, route.id])
   return (
     <header class="side">
-      <button type="button" class="skip" onClick={() => document.getElementById('main')?.focus()}>
-        {messages.skip}
-      </button>
+      <Button text={messages.skip} class="skip" onClick={() => document.getElementById('main')?.focus()} />
       <a class="mark" href="#now">
         <Icon name={shape} />
         Askee
@@ -146,11 +146,7 @@ function useResearcherMenu(screen: string): boolean {
     screen,
     () => false,
   )
-  useEffect(() => {
-    const follow = (): void => setChosen(getPreference('asking'))
-    addEventListener(PREFERENCE_CHANGED_EVENT, follow)
-    return () => removeEventListener(PREFERENCE_CHANGED_EVENT, follow)
-  }, [])
+  useWindowEvent(PREFERENCE_CHANGED_EVENT, () => setChosen(getPreference('asking')))
   return chosen === null ? value === true : chosen === 'always'
 }
 

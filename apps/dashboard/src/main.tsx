@@ -3,7 +3,7 @@ import './platform.ts'
 import { render } from 'preact'
 import { connectToAgent } from './agent/connection.ts'
 import { App } from './app.tsx'
-import { language } from './i18n/language.ts'
+import { language } from './i18n/index.ts'
 import { getPreference } from './preferences.ts'
 
 document.documentElement.lang = language

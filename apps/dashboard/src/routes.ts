@@ -1,4 +1,5 @@
 import { useEffect, useState } from 'preact/hooks'
+import { useWindowEvent } from './hooks.ts'
 
 /** A screen and its argument, parsed from the URL fragment: `#consent/ID` shows the consent with that ID. */
 export interface Route {
@@ -6,7 +7,7 @@ export interface Route {
   readonly id: string
 }
 
-export function parseRoute(hash: string): Route {
+function parseRoute(hash: string): Route {
   const [screen = '', ...rest] = hash.replace(/^#/, '').split('/')
   try {
     return { screen: screen || 'now', id: decodeURIComponent(rest.join('/')) }
@@ -17,13 +18,10 @@ export function parseRoute(hash: string): Route {
 
 export function useRoute(): Route {
   const [hash, setHash] = useState(location.hash)
-  useEffect(() => {
-    const follow = (): void => setHash(location.hash)
-    addEventListener('hashchange', follow)
-    // The hash may have changed since the first render, because a login code is removed at once.
-    follow()
-    return () => removeEventListener('hashchange', follow)
-  }, [])
+  const follow = (): void => setHash(location.hash)
+  useWindowEvent('hashchange', follow)
+  // The hash may have changed since the first render, because a login code is removed at once.
+  useEffect(follow, [])
   return parseRoute(hash)
 }
 

@@ -3,7 +3,7 @@ import type { SimulationEventView } from '@askee/client'
 /** A node's state for one task: it was assigned the task, has answered (`committed`), or was proven wrong (`accused`). */
 export type VoteState = 'assigned' | 'committed' | 'accused'
 
-export interface SimulatedTask {
+interface SimulatedTask {
   readonly id: string
   readonly workload: string
   readonly state: 'open' | 'accepted' | 'undecidable'
@@ -38,18 +38,15 @@ export function applySimulationEvent(
       return { ...simulation, report: event.report }
     case 'failed':
       return { ...simulation, failure: event.text }
-    default:
-      return { ...simulation, tasks: withTask(simulation.tasks, event) }
+    default: {
+      const { task: id, campaign } = event
+      const task = simulation.tasks.get(id) ?? { id, workload: campaign, state: 'open', votes: {} }
+      return { ...simulation, tasks: new Map(simulation.tasks).set(id, after(task, event)) }
+    }
   }
 }
 
 type TaskEvent = Exclude<SimulationEventView, { type: 'workers' | 'campaign' | 'report' | 'failed' }>
-
-function withTask(tasks: SimulationState['tasks'], event: TaskEvent): SimulationState['tasks'] {
-  const { task: id, campaign } = event
-  const task = tasks.get(id) ?? { id, workload: campaign, state: 'open', votes: {} }
-  return new Map(tasks).set(id, after(task, event))
-}
 
 function after(task: SimulatedTask, event: TaskEvent): SimulatedTask {
   if (!('node' in event)) return { ...task, state: event.type }

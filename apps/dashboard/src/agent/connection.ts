@@ -28,12 +28,17 @@ let connection: ConnectionState = { kind: 'connecting' }
 let agent: ControlClient | undefined
 let resumeSecret: ReloginCredential | null = null
 let isStopped = false
-let news = 0
+/** Counts the batches of events, so that queries notice when to fetch again. */
+let eventBatches = 0
 const listeners = new Set<() => void>()
 
 function notify(next: ConnectionState = connection): void {
   connection = next
   for (const listener of listeners) listener()
+}
+
+export function sleep(milliseconds: number): Promise<void> {
+  return new Promise((resolve) => setTimeout(resolve, milliseconds))
 }
 
 /** The control API client. Available only while connected. */
@@ -59,7 +64,7 @@ export async function connectToAgent(): Promise<void> {
     })
     document.removeEventListener('visibilitychange', hide)
     if (connection.kind === 'logged-out') return
-    if (!hidden.signal.aborted) await new Promise((resolve) => setTimeout(resolve, RETRY_MS))
+    if (!hidden.signal.aborted) await sleep(RETRY_MS)
   }
 }
 
@@ -112,16 +117,16 @@ async function follow(signal: AbortSignal): Promise<void> {
   // Avoid an unhandled rejection; the code below handles the outcome.
   first.catch(() => undefined)
   await agent.status(signal)
-  news++
+  eventBatches++
   isStopped = false
   notify({ kind: 'up' })
-  let isTold = true
+  let isBatching = false
   for (let next = await first; next.done !== true; next = await events.next()) {
-    if (!isTold) continue
-    isTold = false
+    if (isBatching) continue
+    isBatching = true
     setTimeout(() => {
-      isTold = true
-      news++
+      isBatching = false
+      eventBatches++
       notify()
     }, BATCH_MS)
   }
@@ -135,32 +140,20 @@ function lost(error: unknown): ConnectionState {
   return { kind: 'gone', since, error }
 }
 
-function whenVisible(): Promise<void> {
-  if (!document.hidden) return Promise.resolve()
-  return new Promise((resolve) => {
-    const show = (): void => {
-      if (document.hidden) return
-      document.removeEventListener('visibilitychange', show)
-      resolve()
-    }
-    document.addEventListener('visibilitychange', show)
-  })
+async function whenVisible(): Promise<void> {
+  while (document.hidden)
+    await new Promise((resolve) => document.addEventListener('visibilitychange', resolve, { once: true }))
 }
 
-function useAgentEvents(): void {
+/** Returns the state of the connection, and renders the component again after each batch of events. */
+export function useConnection(): ConnectionState {
   const [, draw] = useState(0)
   // Subscribe before the first paint, because a page without a token changes its state at once.
   useLayoutEffect(() => {
     const listener = (): void => draw((count) => count + 1)
     listeners.add(listener)
-    return () => {
-      listeners.delete(listener)
-    }
+    return () => void listeners.delete(listener)
   }, [])
-}
-
-export function useConnection(): ConnectionState {
-  useAgentEvents()
   return connection
 }
 
@@ -174,11 +167,10 @@ export interface AgentQuery<T> {
 
 /** Fetches data from the agent, and fetches it again after each agent event and whenever `key` changes. */
 export function useAgentQuery<T>(load: (agent: ControlClient) => Promise<T>, key = ''): AgentQuery<T> {
-  useAgentEvents()
+  useConnection()
   const [loaded, setLoaded] = useState<{ key: string; value?: T; error?: unknown }>({ key })
   const [asked, setAsked] = useState(0)
   const newest = useRef(0)
-  const seen = news
   useEffect(() => {
     if (agent === undefined || connection.kind !== 'up') return
     const turn = ++newest.current
@@ -189,7 +181,7 @@ export function useAgentQuery<T>(load: (agent: ControlClient) => Promise<T>, key
       (value) => take({ value }),
       (error: unknown) => take({ error }),
     )
-  }, [key, seen, asked])
+  }, [key, eventBatches, asked])
   const current = loaded.key === key ? loaded : undefined
   return { value: current?.value, error: current?.error, reload: () => setAsked((count) => count + 1) }
 }

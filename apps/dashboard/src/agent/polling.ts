@@ -1,15 +1,12 @@
 import type { ControlClient } from '@askee/client'
 import { useEffect, useState } from 'preact/hooks'
-import { type AgentQuery, getControlClient, useConnection } from './connection.ts'
+import { type AgentQuery, getControlClient, sleep, useConnection } from './connection.ts'
 
 const MIN_PAUSE_MS = 1000
 /** The delay between polls, as a multiple of the time that the last request took. This limits the load on the agent. */
 const PAUSE_FACTOR = 4
 
-/**
- * Polls the agent while the window is visible, one request at a time. Use this hook for data that changes without an agent
- * event.
- */
+/** Polls the agent while the window is visible, one request at a time. It is for data that changes without an event. */
 export function usePolledQuery<T>(
   load: (agent: ControlClient) => Promise<T>,
   key = '',
@@ -31,8 +28,7 @@ export function usePolledQuery<T>(
           if (isWanted) setLoaded(next)
           if ('value' in next && !mayChange(next.value)) return
         }
-        const pause = Math.max(MIN_PAUSE_MS, PAUSE_FACTOR * (performance.now() - started))
-        await new Promise((resolve) => setTimeout(resolve, pause))
+        await sleep(Math.max(MIN_PAUSE_MS, PAUSE_FACTOR * (performance.now() - started)))
       }
     }
     void poll()

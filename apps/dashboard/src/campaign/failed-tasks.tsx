@@ -1,7 +1,6 @@
 import type { JSX } from 'preact'
-import { ProgramOutputBlock, Section } from '../components/basics.tsx'
-import { duration } from '../i18n/format.ts'
-import { messages } from '../i18n/index.ts'
+import { ListSection, ProgramOutput } from '../components/basics.tsx'
+import { duration, messages } from '../i18n/index.ts'
 import { taskName } from './task-list.tsx'
 import type { Task, TaskFailure } from './work.ts'
 
@@ -30,19 +29,12 @@ export function FailedTasks({ tasks }: { tasks: readonly Task[] }): JSX.Element 
   }
   if (groups.size === 0) return null
   return (
-    <Section title={messages.campaigns.failures.title}>
-      <ul class="rows failures">
-        {[...groups].map(([key, group]) => (
-          <FailureGroup key={key} {...group} />
-        ))}
-      </ul>
-    </Section>
+    <ListSection title={messages.campaigns.failures.title} class="rows failures">
+      {[...groups].map(([key, group]) => (
+        <FailureGroup key={key} {...group} />
+      ))}
+    </ListSection>
   )
-}
-
-function causeText({ cause, code }: TaskFailure): string {
-  const text = messages.campaigns.failures
-  return cause === 'exit' ? text.exit(code) : (text.causes[cause][0] ?? '')
 }
 
 function FailureGroup({ failure, isFinal, tasks }: Group): JSX.Element {
@@ -56,7 +48,7 @@ function FailureGroup({ failure, isFinal, tasks }: Group): JSX.Element {
   const listed = tasks.slice(0, MAX_LISTED).map(({ name, index }) => name ?? index + 1)
   return (
     <li>
-      <b>{causeText(failure)}</b>
+      <b>{failure.cause === 'exit' ? text.exit(failure.code) : text.causes[failure.cause][0]}</b>
       <Advice failure={failure} isJob={tasks[0]?.name !== undefined} />
       <span class="quiet">
         {[
@@ -67,7 +59,7 @@ function FailureGroup({ failure, isFinal, tasks }: Group): JSX.Element {
         {failure.cause !== 'exit' && <code>{failure.code}</code>}
       </span>
       {[...samples].map(([stderr, task]) => (
-        <ProgramOutputBlock key={stderr} title={text.stderr(taskName(task))} text={stderr} />
+        <ProgramOutput key={stderr} title={text.stderr(taskName(task))} text={stderr} />
       ))}
     </li>
   )

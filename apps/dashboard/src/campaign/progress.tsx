@@ -2,10 +2,9 @@ import { mergeConfidenceReports } from '@askee/client'
 import type { JSX } from 'preact'
 import { usePolledQuery } from '../agent/polling.ts'
 import { BarChart } from '../components/bar-chart.tsx'
-import { ListRow, ScreenHeadline, Section } from '../components/basics.tsx'
+import { Headline, ListRow, Section } from '../components/basics.tsx'
 import { InvitationCard } from '../components/invitation.tsx'
-import { count, moment, span } from '../i18n/format.ts'
-import { messages } from '../i18n/index.ts'
+import { count, messages, moment, span } from '../i18n/index.ts'
 import { FailedTasks } from './failed-tasks.tsx'
 import { TaskList } from './task-list.tsx'
 import { VolunteerSummary } from './volunteers.tsx'
@@ -22,15 +21,12 @@ import {
 
 /** Shows the progress of a campaign or job, with the estimated time left or the reason why it is waiting. */
 export function ProgressHeadline({ name, work }: { name: string; work: CampaignsWithTasks }): JSX.Element {
-  const percent = Math.floor(
-    (100 * countTasksInStates(work, 'accepted', 'failed')) / Math.max(1, work.tasks.length),
-  )
-  return (
-    <ScreenHeadline say={messages.campaigns.done(messages.quoted(name), percent)} because={because(work)} />
-  )
+  const done = countTasksInStates(work, 'accepted', 'failed')
+  const percent = Math.floor((100 * done) / Math.max(1, work.tasks.length))
+  return <Headline say={messages.campaigns.done(messages.quoted(name), percent)} because={outlook(work)} />
 }
 
-function because(work: CampaignsWithTasks): string {
+function outlook(work: CampaignsWithTasks): string {
   const text = messages.campaigns
   const campaign = selectRepresentativeCampaign(work)
   if (campaign === undefined) return ''
@@ -39,8 +35,8 @@ function because(work: CampaignsWithTasks): string {
   if (campaign.state !== 'running') return text.over[campaign.state]
   const { ready, paused = 0, frozen = 0 } = campaign.volunteers
   if (ready === frozen) return paused + frozen > 0 ? text.waitsForPaused : text.waits
-  if (ready < requiredVolunteerCount(campaign))
-    return text.waitsForMore(requiredVolunteerCount(campaign) - ready)
+  const missing = requiredVolunteerCount(campaign) - ready
+  if (missing > 0) return text.waitsForMore(missing)
   if (countTasksInStates(work, 'running', 'pending') === 0) return text.auditing
   const left = estimateTimeLeft(work, Date.now())
   return left === undefined ? text.noPace : text.left(span(Math.max(1000, left)))
@@ -71,13 +67,14 @@ export function ProgressDetails({ work }: { work: CampaignsWithTasks }): JSX.Ele
         />
         <ul class="rows counts">
           {states.map((state) => (
-            <ListRow key={state} name={text.states[state]} note={noteOf(work, state)}>
-              {count(countTasksInStates(work, state))}
-            </ListRow>
+            <ListRow
+              key={state}
+              name={text.states[state]}
+              note={noteOf(work, state)}
+              value={count(countTasksInStates(work, state))}
+            />
           ))}
-          <ListRow name={<b>{text.all}</b>}>
-            <b>{count(work.tasks.length)}</b>
-          </ListRow>
+          <ListRow name={<b>{text.all}</b>} value={<b>{count(work.tasks.length)}</b>} />
         </ul>
         {work.campaigns.some(({ isComplete }) => !isComplete) && <p role="status">{text.reading}</p>}
         <FailedTasks tasks={work.tasks} />
@@ -117,19 +114,11 @@ function Throughput({ work }: { work: CampaignsWithTasks }): JSX.Element | null 
   if (bars.length === 0) return null
   const text = messages.campaigns
   const peak = Math.max(...bars.map(({ results }) => results))
+  const nameOf = (at: number): string =>
+    bucketMs < 60_000 ? `${moment(at)}:${String(new Date(at).getSeconds()).padStart(2, '0')}` : moment(at)
   return (
     <Section title={text.throughput} note={text.peak(peak, span(bucketMs))}>
-      <BarChart
-        bars={bars.map(({ at, results }) => ({
-          name: bucketMs < 60_000 ? formatTimeWithSeconds(at) : moment(at),
-          value: results,
-        }))}
-      />
+      <BarChart bars={bars.map(({ at, results }) => ({ name: nameOf(at), value: results }))} />
     </Section>
   )
-}
-
-/** Formats a time of day with seconds, such as "21:14:05". */
-function formatTimeWithSeconds(at: number): string {
-  return `${moment(at)}:${String(new Date(at).getSeconds()).padStart(2, '0')}`
 }

@@ -1,8 +1,7 @@
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
-import { Dropdown } from '../components/dropdown.tsx'
-import { duration } from '../i18n/format.ts'
-import { messages } from '../i18n/index.ts'
+import { Button, Dropdown } from '../components/controls.tsx'
+import { duration, messages } from '../i18n/index.ts'
 import { TASK_STATES, type Task, type TaskState } from './work.ts'
 
 const FIRST_ROWS = 10
@@ -49,9 +48,11 @@ export function TaskList({ tasks }: { tasks: readonly Task[] }): JSX.Element {
         ))}
       </ul>
       {shown.length > rows && (
-        <button type="button" class="link" onClick={() => setRows(rows + MORE_ROWS)}>
-          {text.list.more(Math.min(MORE_ROWS, shown.length - rows), shown.length - rows)}
-        </button>
+        <Button
+          text={text.list.more(Math.min(MORE_ROWS, shown.length - rows), shown.length - rows)}
+          class="link"
+          onClick={() => setRows(rows + MORE_ROWS)}
+        />
       )}
     </section>
   )

@@ -1,8 +1,7 @@
 import type { CampaignOverviewView } from '@askee/client'
 import type { JSX } from 'preact'
-import { Section } from '../components/basics.tsx'
-import { count } from '../i18n/format.ts'
-import { messages } from '../i18n/index.ts'
+import { Caption, ListSection } from '../components/basics.tsx'
+import { count, messages } from '../i18n/index.ts'
 import { requiredVolunteerCount } from './work.ts'
 
 const REASONS = [
@@ -30,27 +29,18 @@ export function VolunteerSummary({ campaign }: { campaign: CampaignOverviewView 
   if (volunteers.ready < needed)
     note = reasons.length + volunteers.ready > 0 ? text.idle.few(needed) : text.idle.none
   else if (isSurplus) note = text.idle.handedOut
-  const rows: [name: string, note: string | undefined, number: number][] = [
-    [text.ready, note, volunteers.ready],
-    ...reasons.map((reason): [string, string, number] => [
-      text[reason],
-      text.idle[reason],
-      volunteers[reason],
-    ]),
+  const rows = [
+    { name: text.ready, note, number: volunteers.ready },
+    ...reasons.map((reason) => ({ name: text[reason], note: text.idle[reason], number: volunteers[reason] })),
   ]
   return (
-    <Section title={text.volunteers}>
-      <ul class="tasks volunteers">
-        {rows.map(([name, note, number]) => (
-          <li key={name}>
-            <span>
-              {name}
-              {note !== undefined && <span class="quiet">{note}</span>}
-            </span>
-            <span class="number">{count(number)}</span>
-          </li>
-        ))}
-      </ul>
-    </Section>
+    <ListSection title={text.volunteers} class="tasks volunteers">
+      {rows.map(({ name, note, number }) => (
+        <li key={name}>
+          <Caption text={name} note={note} />
+          <span class="number">{count(number)}</span>
+        </li>
+      ))}
+    </ListSection>
   )
 }

@@ -7,6 +7,8 @@ import {
 } from '@askee/client'
 
 type TaskOverview = CampaignOverviewView['tasks'][number]
+type TaskError = CampaignProgressView['errors'][number]
+type Campaign = CampaignOverviewView & CampaignProgressView
 
 export const TASK_STATES = ['accepted', 'running', 'pending', 'failed', 'undecidable'] as const
 export type TaskState = (typeof TASK_STATES)[number]
@@ -31,7 +33,7 @@ export interface Task extends Pick<TaskOverview, 'index' | 'provisional' | 'corr
 /** The progress of one campaign, or of all campaigns of a job. */
 export interface CampaignsWithTasks {
   /** The campaigns, oldest first. */
-  readonly campaigns: readonly (CampaignOverviewView & CampaignProgressView)[]
+  readonly campaigns: readonly Campaign[]
   readonly tasks: readonly Task[]
 }
 
@@ -52,7 +54,7 @@ export async function loadCampaignsWithTasks(
   ids: readonly string[],
   names?: Readonly<Record<string, Readonly<Record<string, string>>>>,
 ): Promise<CampaignsWithTasks> {
-  const campaigns: CampaignsWithTasks['campaigns'][number][] = []
+  const campaigns: Campaign[] = []
   // The overview comes first, so that the errors cover all of its results.
   for (const id of ids)
     campaigns.push({ ...(await agent.overview(id)), ...(await agent.campaignProgress(id)) })
@@ -63,11 +65,7 @@ export async function loadCampaignsWithTasks(
   return { campaigns, tasks: tasks.filter(({ name }) => names === undefined || name !== undefined) }
 }
 
-function taskOf(
-  task: TaskOverview,
-  error: CampaignProgressView['errors'][number] | undefined,
-  name: string | undefined,
-): Task {
+function taskOf(task: TaskOverview, error: TaskError | undefined, name: string | undefined): Task {
   const trap = task.result?.trap ?? null
   const cpuTimeMs = task.cpuTimeMs ?? task.progress?.cpuTimeMs
   let failure: TaskFailure | undefined = task.failure
@@ -88,17 +86,12 @@ export function countTasksInStates({ tasks }: CampaignsWithTasks, ...states: Tas
 }
 
 /** The campaign that represents a job in the UI: the first running one, or else the last. */
-export function selectRepresentativeCampaign({
-  campaigns,
-}: CampaignsWithTasks): CampaignsWithTasks['campaigns'][number] | undefined {
+export function selectRepresentativeCampaign({ campaigns }: CampaignsWithTasks): Campaign | undefined {
   return campaigns.find(({ state }) => state === 'running') ?? campaigns[campaigns.length - 1]
 }
 
 /** How many volunteers must be ready for a task to be decided. */
-export function requiredVolunteerCount({
-  f,
-  assurance,
-}: Pick<CampaignOverviewView, 'f' | 'assurance'>): number {
+export function requiredVolunteerCount({ f, assurance }: CampaignOverviewView): number {
   return { strict: 2 * f + 1, audited: f + 1, adaptive: f + 1, checked: 1 }[assurance]
 }
 
@@ -112,10 +105,8 @@ export function countResultsPerInterval(
 ): { bucketMs: number; bars: { at: number; results: number }[] } {
   const start = Math.min(...campaigns.map(({ submitted }) => submitted))
   const covering = campaigns.some(({ state }) => state === 'running') ? [start, now] : [start]
-  const { bucketMs, buckets } = mergeThroughput(
-    campaigns.map(({ throughput }) => throughput),
-    covering,
-  )
+  const throughputs = campaigns.map(({ throughput }) => throughput)
+  const { bucketMs, buckets } = mergeThroughput(throughputs, covering)
   const results = new Map(buckets)
   const times = [...covering, ...results.keys()]
   const first = Math.floor(Math.min(...times) / bucketMs)

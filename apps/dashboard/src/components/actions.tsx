@@ -1,9 +1,16 @@
-import type { ComponentChildren, JSX } from 'preact'
+import type { ControlClient } from '@askee/client'
+import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
+import { getControlClient } from '../agent/connection.ts'
+import { messages } from '../i18n/index.ts'
+import { saveJson } from './basics.tsx'
+import { Button, type ButtonProps } from './controls.tsx'
+
+type Action = (agent: ControlClient) => Promise<unknown>
 
 export interface ActionRunner {
   /** Runs an action, even while others are pending. Never rejects; a failure appears in `error`. */
-  run(act: () => Promise<unknown>): Promise<void>
+  run(act: Action): Promise<void>
   readonly busy: boolean
   /** The last failure since an action was started. */
   readonly error: unknown
@@ -13,11 +20,11 @@ export interface ActionRunner {
 export function useActionRunner(): ActionRunner {
   const [running, setRunning] = useState(0)
   const [error, setError] = useState<unknown>()
-  const run = async (act: () => Promise<unknown>): Promise<void> => {
+  const run = async (act: Action): Promise<void> => {
     setRunning((count) => count + 1)
     setError(undefined)
     try {
-      await act()
+      await act(getControlClient())
     } catch (thrown) {
       setError(thrown)
     } finally {
@@ -28,15 +35,8 @@ export function useActionRunner(): ActionRunner {
 }
 
 /** A button that runs an action. It shows a busy state and ignores clicks until the action ends. */
-export function ActionButton(props: {
-  actions: ActionRunner
-  act: () => Promise<unknown>
-  class: string
-  label?: string
-  disabled?: boolean
-  children: ComponentChildren
-}): JSX.Element {
-  const { actions, act, label, disabled = false } = props
+export function ActionButton(props: ButtonProps & { actions: ActionRunner; act: Action }): JSX.Element {
+  const { actions, act, ...button } = props
   const [isWaiting, setWaiting] = useState(false)
   const press = async (): Promise<void> => {
     if (isWaiting) return
@@ -45,16 +45,13 @@ export function ActionButton(props: {
     setWaiting(false)
   }
   // A busy button stays enabled, because disabling it would move the focus.
-  return (
-    <button
-      type="button"
-      class={props.class}
-      aria-label={label}
-      aria-busy={isWaiting}
-      disabled={disabled}
-      onClick={() => void press()}
-    >
-      {props.children}
-    </button>
-  )
+  return <Button {...button} busy={isWaiting} onClick={press} />
+}
+
+/** A button that saves the proof of an entry in the audit log. */
+export function ProofButton({ index, actions }: { index: number; actions: ActionRunner }): JSX.Element {
+  const { proof, entry } = messages.consents
+  const label = `${proof}: ${entry(index)}`
+  const save: Action = async (agent) => saveJson(`askee-proof-${index}.json`, await agent.proveAudit(index))
+  return <ActionButton class="link small" text={proof} label={label} actions={actions} act={save} />
 }

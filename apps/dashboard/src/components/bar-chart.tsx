@@ -1,16 +1,12 @@
 import type { JSX } from 'preact'
-import { count } from '../i18n/format.ts'
+import { count } from '../i18n/index.ts'
 
 const HEIGHT = 64
 /** With more bars than this, they are too narrow to be labeled with their values. */
 const MAX_LABELED = 16
 
 /** A bar chart with a text alternative for each value. */
-export function BarChart({
-  bars,
-}: {
-  bars: readonly { readonly name: string; readonly value: number }[]
-}): JSX.Element {
+export function BarChart({ bars }: { bars: readonly { name: string; value: number }[] }): JSX.Element {
   const maxValue = Math.max(1, ...bars.map(({ value }) => value))
   return (
     <ol class="bars">

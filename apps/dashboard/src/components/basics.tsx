@@ -1,7 +1,7 @@
+import { errorCode } from '@askee/core'
 import type { ComponentChildren, JSX } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
 import { messages } from '../i18n/index.ts'
-import { explainError } from './errors.ts'
 
 export type IconName = 'working' | 'paused' | 'waiting' | 'unasked' | 'problem' | 'stopped' | 'same' | 'other'
 
@@ -16,7 +16,7 @@ export function Icon({ name, size = 16 }: { name: IconName; size?: 16 | 22 }): J
 }
 
 /** A screen's heading and explanation. The heading takes the keyboard focus when the screen opens. */
-export function ScreenHeadline({ say, because }: { say: string; because?: ComponentChildren }): JSX.Element {
+export function Headline({ say, because }: { say: string; because?: ComponentChildren }): JSX.Element {
   const heading = useRef<HTMLHeadingElement>(null)
   useEffect(() => {
     if (document.activeElement === document.body || document.activeElement === null) heading.current?.focus()
@@ -34,11 +34,13 @@ export function ScreenHeadline({ say, because }: { say: string; because?: Compon
   )
 }
 
-export function Section(props: {
+interface SectionProps {
   title: string
   note?: ComponentChildren
   children: ComponentChildren
-}): JSX.Element {
+}
+
+export function Section(props: SectionProps): JSX.Element {
   return (
     <section class="part">
       <div class="head">
@@ -50,11 +52,30 @@ export function Section(props: {
   )
 }
 
+/** A section that consists of one list. The default class is `rows`. */
+export function ListSection(props: SectionProps & { class?: string }): JSX.Element {
+  return (
+    <Section title={props.title} note={props.note}>
+      <ul class={props.class ?? 'rows'}>{props.children}</ul>
+    </Section>
+  )
+}
+
+/** The first cell of a row in a list of the class `tasks`: a text, which is a link if `href` is set, above a note. */
+export function Caption(props: { text: string; href?: string; note: string | undefined }): JSX.Element {
+  return (
+    <span>
+      {props.href === undefined ? props.text : <a href={props.href}>{props.text}</a>}
+      {props.note !== undefined && <span class="quiet">{props.note}</span>}
+    </span>
+  )
+}
+
 /** A list row with a name, an optional note and a right-aligned value. */
 export function ListRow(props: {
   name: ComponentChildren
-  note?: ComponentChildren
-  children?: ComponentChildren
+  note?: string | undefined
+  value?: ComponentChildren
 }): JSX.Element {
   return (
     <li>
@@ -66,9 +87,21 @@ export function ListRow(props: {
           <span class="quiet">{props.note}</span>
         </>
       )}
-      <span class="number">{props.children}</span>
+      <span class="number">{props.value}</span>
     </li>
   )
+}
+
+/** Returns the explanation and remedy for a known error, or undefined for an unexpected one. */
+export function explainError(error: unknown): readonly [what: string, next: string] | undefined {
+  const code = errorCode(error) ?? ''
+  const [what, next] = messages.jobs.faults[code] ?? []
+  if (what !== undefined) return [what, next ?? (error as Error).message]
+  return messages.join.faults[code] ?? messages.join.faults[code.replace('picture/', '')]
+}
+
+export function messageOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error)
 }
 
 /** An error alert. Unexpected errors show their raw message. */
@@ -79,22 +112,28 @@ export function ErrorAlert({ error }: { error: unknown }): JSX.Element | null {
     <div class="clash" role="alert">
       <Icon name="problem" size={22} />
       <p>
-        {what ?? messages.failed}{' '}
-        {next ?? <code>{error instanceof Error ? error.message : String(error)}</code>}
+        {what ?? messages.failed} {next ?? <code>{messageOf(error)}</code>}
       </p>
     </div>
   )
 }
 
+/** An untranslated error message. */
+export function RawError({ text, role }: { text: string; role?: 'alert' }): JSX.Element {
+  return (
+    <p class="error" role={role}>
+      <code>{text}</code>
+    </p>
+  )
+}
+
 /** Placeholder for a screen that is loading or failed to load. */
-export function LoadingPlaceholder({ error }: { error: unknown }): JSX.Element {
+export function Loading({ error }: { error: unknown }): JSX.Element {
   if (error === undefined) return <p role="status">{messages.loading}</p>
   return (
     <>
-      <ScreenHeadline say={messages.failed} />
-      <p class="error">
-        <code>{error instanceof Error ? error.message : String(error)}</code>
-      </p>
+      <Headline say={messages.failed} />
+      <RawError text={messageOf(error)} />
     </>
   )
 }
@@ -109,7 +148,7 @@ export function ShellCommand({ children }: { children: string }): JSX.Element {
 }
 
 /** Shows a program's standard output or standard error under a title. */
-export function ProgramOutputBlock({ title, text }: { title: string; text: string }): JSX.Element {
+export function ProgramOutput({ title, text }: { title: string; text: string }): JSX.Element {
   return (
     <figure class="output">
       <figcaption class="quiet small">{title}</figcaption>
@@ -126,4 +165,8 @@ export function saveFile(name: string, content: BlobPart, type: string): void {
   link.download = name
   link.click()
   setTimeout(() => URL.revokeObjectURL(link.href), 60_000)
+}
+
+export function saveJson(name: string, value: unknown): void {
+  saveFile(name, JSON.stringify(value, null, 2), 'application/json')
 }

@@ -1,20 +1,16 @@
 import type { JSX } from 'preact'
-import { clockTime } from '../i18n/format.ts'
-import { messages } from '../i18n/index.ts'
+import { DAY, HOUR } from '../i18n/formats.ts'
+import { clockTime, messages } from '../i18n/index.ts'
 
-export const HOUR = 3_600_000
-export const DAY = 24 * HOUR
 /** Hours between axis labels. */
 const LABEL_INTERVAL_HOURS = 6
 
-/**
- * What the machine does in an interval: it works, is expected to work (`soon`), is paused (`held`) or waits. `none`
- * marks time that is outside the allowed hours or has no recorded activity.
- */
-export type ChartIntervalKind = 'work' | 'soon' | 'held' | 'wait' | 'none'
-
 export interface ChartInterval {
-  readonly shape: ChartIntervalKind
+  /**
+   * What the machine does: it works, is expected to work (`soon`), is paused (`held`) or waits. `none` marks time that is
+   * outside the allowed hours or has no recorded activity.
+   */
+  readonly shape: 'work' | 'soon' | 'held' | 'wait' | 'none'
   /** The tooltip. */
   readonly name: string
   readonly at: number

@@ -1,8 +1,7 @@
 import type { ConsentPreviewView } from '@askee/client'
-import { CONSENT_LIMIT_DEFINITIONS, LIMIT_NAMES } from '@askee/consent/terms'
+import { CONSENT_LIMIT_DEFINITIONS, LIMIT_NAMES, type LimitName } from '@askee/consent/terms'
 import type { JSX } from 'preact'
-import { count, span } from '../i18n/format.ts'
-import { messages } from '../i18n/index.ts'
+import { count, messages, span } from '../i18n/index.ts'
 import { formatLimit } from '../invitation/choices.ts'
 import { Section } from './basics.tsx'
 
@@ -42,14 +41,18 @@ export function TermDifferencesTable({ of }: { of: readonly Difference[] }): JSX
   )
 }
 
-/** Returns the translated name of a consent term, which the agent identifies by its field name in the consent token. */
+/** The agent identifies a term by its field name in the consent token. */
+function limitOf(field: string): LimitName | undefined {
+  return LIMIT_NAMES.find((name) => CONSENT_LIMIT_DEFINITIONS[name].claim === field)
+}
+
 function nameOf(field: string): string {
-  const limit = LIMIT_NAMES.find((name) => CONSENT_LIMIT_DEFINITIONS[name].claim === field)
+  const limit = limitOf(field)
   return limit === undefined ? (messages.terms.names[field] ?? field) : messages.limits[limit].name
 }
 
 function shown(field: string, value: string): string {
-  const limit = LIMIT_NAMES.find((name) => CONSENT_LIMIT_DEFINITIONS[name].claim === field)
+  const limit = limitOf(field)
   if (limit !== undefined) return formatLimit(limit, Number(value))
   if (field === 'lifetime_ms') return span(Number(value))
   if (field === 'max_renewals') return count(Number(value))

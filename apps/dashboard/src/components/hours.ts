@@ -6,7 +6,7 @@ export interface HourOfWeek {
   readonly hour: number
 }
 
-export function hourOfWeekToSpan({ day, hour }: HourOfWeek): MinuteSpan {
+function hourOfWeekToSpan({ day, hour }: HourOfWeek): MinuteSpan {
   const from = day * MINUTES_PER_DAY + hour * MINUTES_PER_HOUR
   return { from, to: from + MINUTES_PER_HOUR }
 }

@@ -4,6 +4,7 @@ import { useState } from 'preact/hooks'
 import encodeQR from 'qr'
 import { messages } from '../i18n/index.ts'
 import { saveFile } from './basics.tsx'
+import { Button } from './controls.tsx'
 
 /** The width of the blank margin around a QR code, counted in the code's squares ("modules" in ISO/IEC 18004). */
 const QUIET = 4
@@ -32,12 +33,8 @@ export function InvitationCard({ invitation }: { invitation: OwnInvitationView }
         <path d={pathOf(modules)} />
       </svg>
       <p class="links">
-        <button type="button" class="link small" onClick={() => void copy()}>
-          {isCopied ? text.copied : text.copy}
-        </button>{' '}
-        <button type="button" class="link small" onClick={() => savePicture(modules)}>
-          {text.save}
-        </button>
+        <Button text={isCopied ? text.copied : text.copy} class="link small" onClick={() => void copy()} />{' '}
+        <Button text={text.save} class="link small" onClick={() => savePicture(modules)} />
       </p>
       <p class="quiet small">
         {text.until(invitation.expires)} {text.reach[invitation.reach]}

@@ -1,8 +1,9 @@
 import { isDueForRenewal } from '@askee/client'
 import type { JSX } from 'preact'
-import { getControlClient, useAgentQuery } from '../agent/connection.ts'
+import { useAgentQuery } from '../agent/connection.ts'
 import { messages } from '../i18n/index.ts'
 import { ActionButton, type ActionRunner } from './actions.tsx'
+import { Caption } from './basics.tsx'
 
 /** Asks for the renewal of each consent that is about to expire. */
 export function RenewalPrompts({ actions }: { actions: ActionRunner }): JSX.Element | null {
@@ -13,17 +14,16 @@ export function RenewalPrompts({ actions }: { actions: ActionRunner }): JSX.Elem
     <ul class="part tasks">
       {due.map(({ id, name, purpose, expires }) => (
         <li key={id}>
-          <span>
-            <a href={`#consent/${id}`}>{messages.renewal.say(messages.quoted(name ?? purpose), expires)}</a>
-            <span class="quiet">{messages.renewal.because}</span>
-          </span>
+          <Caption
+            href={`#consent/${id}`}
+            text={messages.renewal.say(messages.quoted(name ?? purpose), expires)}
+            note={messages.renewal.because}
+          />
           <ActionButton
-            class="plain"
+            text={messages.consents.renew}
             actions={actions}
-            act={() => getControlClient().renew(id, {}).then(reload)}
-          >
-            {messages.consents.renew}
-          </ActionButton>
+            act={(agent) => agent.renew(id, {}).then(reload)}
+          />
         </li>
       ))}
     </ul>

@@ -1,9 +1,8 @@
 import type { RunningTaskProgressView, RunningTaskView } from '@askee/client'
 import { Fragment, type JSX } from 'preact'
 import { usePolledQuery } from '../agent/polling.ts'
-import { duration } from '../i18n/format.ts'
-import { messages } from '../i18n/index.ts'
-import { Section } from './basics.tsx'
+import { duration, messages, requesterName } from '../i18n/index.ts'
+import { Caption, ListSection } from './basics.tsx'
 
 /** The cap on estimated progress, so that a running task never appears finished. */
 const MAX_PERCENT = 99
@@ -13,38 +12,34 @@ export function RunningTasks({ tasks }: { tasks: readonly RunningTaskView[] }): 
   const { value = [] } = usePolledQuery((agent) => agent.runningProgress())
   const progressOf = new Map(value.map((one) => [one.lease, one]))
   const text = messages.now
-  const firsts = tasks.filter(
-    (task, i) => tasks.findIndex(({ campaign }) => campaign === task.campaign) === i,
-  )
+  const firsts = tasks.filter((task) => task === tasks.find(({ campaign }) => campaign === task.campaign))
   return (
-    <Section title={text.running}>
-      <ul class="tasks meters">
-        {firsts.map(({ campaign, consent, name, purpose }) => {
-          const own = tasks.filter((task) => task.campaign === campaign)
-          const status = value.find((one) => one.campaign === campaign)?.status
-          return (
-            <Fragment key={campaign}>
-              <li>
-                <span>
-                  {/* The name is the requester's own claim. */}
-                  <a href={`#consent/${consent}`}>{name === null ? text.somebody : messages.quoted(name)}</a>
-                  <span class="quiet">{messages.quoted(purpose)}</span>
-                </span>
-                {status && (
-                  <>
-                    <progress max={status.tasks} value={status.decided} aria-label={text.campaignProgress} />
-                    <span class="number quiet">{text.campaignDone(status.decided, status.tasks)}</span>
-                  </>
-                )}
-              </li>
-              {own.map((task) => (
-                <RunningTask key={task.lease} task={task} progress={progressOf.get(task.lease)} />
-              ))}
-            </Fragment>
-          )
-        })}
-      </ul>
-    </Section>
+    <ListSection title={text.running} class="tasks meters">
+      {firsts.map(({ campaign, consent, name, purpose }) => {
+        const own = tasks.filter((task) => task.campaign === campaign)
+        const status = value.find((one) => one.campaign === campaign)?.status
+        return (
+          <Fragment key={campaign}>
+            <li>
+              <Caption
+                href={`#consent/${consent}`}
+                text={requesterName(name)}
+                note={messages.quoted(purpose)}
+              />
+              {status && (
+                <>
+                  <progress max={status.tasks} value={status.decided} aria-label={text.campaignProgress} />
+                  <span class="number quiet">{text.campaignDone(status.decided, status.tasks)}</span>
+                </>
+              )}
+            </li>
+            {own.map((task) => (
+              <RunningTask key={task.lease} task={task} progress={progressOf.get(task.lease)} />
+            ))}
+          </Fragment>
+        )
+      })}
+    </ListSection>
   )
 }
 
@@ -55,16 +50,10 @@ function RunningTask(props: {
   const { cpuTimeMs = 0, estimate = null, limitMs = props.task.limitMs ?? 0 } = props.progress ?? {}
   const text = messages.now
   const percent = Math.min(MAX_PERCENT, Math.floor(100 * (estimate ?? 0)))
+  const used = text.used(duration(cpuTimeMs), duration(limitMs), Math.floor((100 * cpuTimeMs) / limitMs))
   return (
     <li class="running-task">
-      <span>
-        {text.task(props.task.since)}
-        {limitMs > 0 && (
-          <span class="quiet">
-            {text.used(duration(cpuTimeMs), duration(limitMs), Math.floor((100 * cpuTimeMs) / limitMs))}
-          </span>
-        )}
-      </span>
+      <Caption text={text.task(props.task.since)} note={limitMs > 0 ? used : undefined} />
       {estimate !== null && estimate <= 1 && (
         <progress max={100} value={percent} aria-label={text.taskProgress} />
       )}

@@ -1,28 +1,20 @@
 import type { QuarterHourActivityView } from '@askee/client'
 import type { JSX } from 'preact'
-import { duration } from '../i18n/format.ts'
-import { messages } from '../i18n/index.ts'
-import { type ChartInterval, type ChartIntervalKind, DAY, DayChart } from './day-chart.tsx'
+import { DAY } from '../i18n/formats.ts'
+import { duration, messages } from '../i18n/index.ts'
+import { type ChartInterval, DayChart } from './day-chart.tsx'
 
 /** A chart of this computer's work and waits in the last 24 hours, with totals below it. */
-export function Timeline({
-  quarters,
-  now,
-}: {
-  quarters: readonly QuarterHourActivityView[]
-  now: number
-}): JSX.Element {
+export function Timeline({ quarters }: { quarters: readonly QuarterHourActivityView[] }): JSX.Element {
   const stretches = toChartIntervals(quarters)
   const sums = totalTimeByActivity(stretches)
   const known = sums.reduce((sum, { length }) => sum + length, 0)
+  const rest: Part = { shape: 'none', name: messages.timeline.rest, length: Math.max(0, DAY - known) }
   return (
     <>
-      <DayChart from={now - DAY} now="last" stretches={stretches} />
+      <DayChart from={Date.now() - DAY} now="last" stretches={stretches} />
       <dl class="key">
-        {[
-          ...sums,
-          { shape: 'none', name: messages.timeline.rest, length: Math.max(0, DAY - known) } as const,
-        ].map(({ shape, name, length }) => (
+        {[...sums, rest].map(({ shape, name, length }) => (
           <div key={name}>
             <dt>
               <i class={shape} />
@@ -39,7 +31,7 @@ export function Timeline({
 type Part = Pick<ChartInterval, 'shape' | 'name' | 'length'>
 
 /** Sums the time spent in each activity. Work is always listed first. The other activities follow, longest first. */
-export function totalTimeByActivity(stretches: readonly ChartInterval[]): readonly Part[] {
+function totalTimeByActivity(stretches: readonly ChartInterval[]): readonly Part[] {
   const sums = new Map<string, Part>()
   for (const { name, shape, length } of stretches) {
     sums.set(name, { name, shape, length: length + (sums.get(name)?.length ?? 0) })
@@ -50,11 +42,8 @@ export function totalTimeByActivity(stretches: readonly ChartInterval[]): readon
   return [worked, ...[...sums.values()].sort((a, b) => b.length - a.length)]
 }
 
-/**
- * Converts each quarter hour's activity totals to chart intervals. The totals do not say in which order the activities
- * happened, so work is drawn first.
- */
-export function toChartIntervals(quarters: readonly QuarterHourActivityView[]): readonly ChartInterval[] {
+/** The totals of a quarter hour do not say in which order the activities happened, so work is drawn first. */
+function toChartIntervals(quarters: readonly QuarterHourActivityView[]): readonly ChartInterval[] {
   const stretches: ChartInterval[] = []
   for (const quarter of quarters) {
     let { at } = quarter
@@ -71,9 +60,8 @@ export function toChartIntervals(quarters: readonly QuarterHourActivityView[]): 
 
 function partsOf({ worked, paused, waited, reasons = {} }: QuarterHourActivityView): readonly Part[] {
   const text = messages.timeline
-  const why = Object.entries(reasons).map(([code, length]) => {
-    const shape: ChartIntervalKind = code === 'rules/hours' ? 'none' : 'wait'
-    return { shape, name: text.waits[code] ?? text.waited, length }
+  const why = Object.entries(reasons).map(([code, length]): Part => {
+    return { shape: code === 'rules/hours' ? 'none' : 'wait', name: text.waits[code] ?? text.waited, length }
   })
   const explainedMs = why.reduce((sum, { length }) => sum + length, 0)
   const parts: readonly Part[] = [

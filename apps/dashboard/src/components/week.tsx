@@ -1,6 +1,7 @@
 import type { MinuteSpan } from '@askee/governor/rules'
 import type { JSX } from 'preact'
-import { useEffect, useRef, useState } from 'preact/hooks'
+import { useRef, useState } from 'preact/hooks'
+import { useWindowEvent } from '../hooks.ts'
 import { messages } from '../i18n/index.ts'
 import { classifyHourCoverage, type HourOfWeek, setHoursInRectangle } from './hours.ts'
 
@@ -34,19 +35,12 @@ export function WeekScheduleGrid(props: {
 }): JSX.Element {
   const { hours, onChange } = props
   const stroke = useRef<Stroke | null>(null)
-  /**
-   * True if pressing the pointer has already toggled a cell. The click event that follows must then not toggle the cell
-   * again.
-   */
+  /** Whether pressing the pointer has already toggled a cell, which the click that follows must not toggle again. */
   const isDrawn = useRef(false)
   const [active, setActive] = useState<HourOfWeek>({ day: 0, hour: 0 })
-  useEffect(() => {
-    const end = (): void => {
-      stroke.current = null
-    }
-    addEventListener('pointerup', end)
-    return () => removeEventListener('pointerup', end)
-  }, [])
+  useWindowEvent('pointerup', () => {
+    stroke.current = null
+  })
 
   const draw = (to: HourOfWeek): void => {
     if (stroke.current === null) return
@@ -65,10 +59,7 @@ export function WeekScheduleGrid(props: {
     if (right === 0 && down === 0) return
     event.preventDefault()
     const isUpright = matchMedia(NARROW_SCREEN_QUERY).matches
-    const to = {
-      day: from.day + (isUpright ? right : down),
-      hour: from.hour + (isUpright ? down : right),
-    }
+    const to = { day: from.day + (isUpright ? right : down), hour: from.hour + (isUpright ? down : right) }
     const next = document.getElementById(idOf(to))
     if (next === null) return
     if (event.shiftKey)

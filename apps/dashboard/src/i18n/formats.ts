@@ -1,7 +1,7 @@
 import type { Language } from './languages.ts'
 
-const HOUR = 3_600_000
-const DAY = 24 * HOUR
+export const HOUR = 3_600_000
+export const DAY = 24 * HOUR
 
 const UNITS = [
   ['day', DAY],
@@ -13,9 +13,15 @@ const UNITS = [
 /** Locale-aware formatters for numbers, times and sizes. */
 export function createFormatters(language: Language) {
   const number = new Intl.NumberFormat(language, { maximumFractionDigits: 2 })
-  const clock = dateFormat(language, { hour: '2-digit', minute: '2-digit', hourCycle: 'h23' })
+  const clockTime = dateFormat(language, { hour: '2-digit', minute: '2-digit', hourCycle: 'h23' })
   const date = dateFormat(language, { day: 'numeric', month: 'long' })
   const dateOfYear = dateFormat(language, { day: 'numeric', month: 'long', year: 'numeric' })
+
+  function withUnit(value: number, unit: string, options?: Intl.NumberFormatOptions): string {
+    return new Intl.NumberFormat(language, { style: 'unit', unit, unitDisplay: 'long', ...options }).format(
+      value,
+    )
+  }
 
   function count(value: number): string {
     return number.format(value)
@@ -28,17 +34,12 @@ export function createFormatters(language: Language) {
 
   /** Formats a time such as "21:14", with the date if it is not today. */
   function moment(at: number, now = Date.now()): string {
-    return isSameDay(at, now) ? clock.format(at) : `${day(at, now)}, ${clock.format(at)}`
-  }
-
-  /** Formats a time of day, such as "21:14". */
-  function clockTime(at: number): string {
-    return clock.format(at)
+    return isSameDay(at, now) ? clockTime(at) : `${day(at, now)}, ${clockTime(at)}`
   }
 
   /** Formats a date such as "31 March", with the year if it is not the current one. */
   function day(at: number, now = Date.now()): string {
-    return (new Date(at).getFullYear() === new Date(now).getFullYear() ? date : dateOfYear).format(at)
+    return new Date(at).getFullYear() === new Date(now).getFullYear() ? date(at) : dateOfYear(at)
   }
 
   /** Formats a duration in its two largest nonzero units, such as "9 hours 52 minutes". */
@@ -48,15 +49,9 @@ export function createFormatters(language: Language) {
     for (const [unit, length] of UNITS) {
       const whole = Math.floor(rest / length)
       rest -= whole * length
-      if (whole > 0 && parts.length < 2) {
-        const format = new Intl.NumberFormat(language, { style: 'unit', unit, unitDisplay: 'long' })
-        parts.push(format.format(whole))
-      }
+      if (whole > 0 && parts.length < 2) parts.push(withUnit(whole, unit))
     }
-    return (
-      parts.join(' ') ||
-      new Intl.NumberFormat(language, { style: 'unit', unit: 'second', unitDisplay: 'long' }).format(0)
-    )
+    return parts.join(' ') || withUnit(0, 'second')
   }
 
   /** Formats a duration with unit symbols, which are the same in every language: "9 h 52 min", "12 s". */
@@ -71,14 +66,7 @@ export function createFormatters(language: Language) {
   /** Formats a duration in hours: "41 hours", "1.5 hours". */
   function hours(milliseconds: number): string {
     const value = milliseconds / HOUR
-    const digits = value < 10 ? 1 : 0
-    const format = {
-      style: 'unit',
-      unit: 'hour',
-      unitDisplay: 'long',
-      maximumFractionDigits: digits,
-    } as const
-    return new Intl.NumberFormat(language, format).format(value)
+    return withUnit(value, 'hour', { maximumFractionDigits: value < 10 ? 1 : 0 })
   }
 
   /** Formats a short latency: "13 ms", "2.4 s". */
@@ -141,14 +129,12 @@ export function createFormatters(language: Language) {
 }
 
 /** Returns a date formatter that follows time zone changes, which a single `Intl.DateTimeFormat` does not. */
-function dateFormat(language: Language, options: Intl.DateTimeFormatOptions): { format(at: number): string } {
+function dateFormat(language: Language, options: Intl.DateTimeFormatOptions): (at: number) => string {
   let cached: { readonly offset: number; readonly format: Intl.DateTimeFormat } | undefined
-  return {
-    format(at) {
-      const offset = new Date(at).getTimezoneOffset()
-      if (cached?.offset !== offset) cached = { offset, format: new Intl.DateTimeFormat(language, options) }
-      return cached.format.format(at)
-    },
+  return (at) => {
+    const offset = new Date(at).getTimezoneOffset()
+    if (cached?.offset !== offset) cached = { offset, format: new Intl.DateTimeFormat(language, options) }
+    return cached.format.format(at)
   }
 }
 

@@ -34,11 +34,8 @@ export function describeWorkState(
   if (state === 'working') {
     const projects = new Map(running.map(({ name, requester }) => [name ?? requester, name]))
     const [name = null] = projects.values()
-    const say =
-      projects.size > 1
-        ? text.helpingMany(projects.size)
-        : text.helping(name === null ? text.somebody : shown(name))
-    return { say, because: text.working }
+    if (projects.size > 1) return { say: text.helpingMany(projects.size), because: text.working }
+    return { say: text.helping(name === null ? text.somebody : shown(name)), because: text.working }
   }
   const [reason] = reasons
   if (reason === undefined || reason.code === 'work/none') return { say: text.idle, because: text.idleWhy }
@@ -47,11 +44,7 @@ export function describeWorkState(
 }
 
 /** Describes when work resumes. The text has no countdown, because updating the tray's text would close its open menu. */
-function endOf(
-  { code, threshold }: StateReasonView,
-  next: number | null,
-  { why }: Messages,
-): readonly string[] {
+function endOf({ code, threshold }: StateReasonView, next: number | null, { why }: Messages): string[] {
   if (code === 'rules/user-active' && typeof threshold === 'number') return [why.afterLeaving(threshold)]
   return code === 'rules/hours' && next !== null ? [why.next(next)] : []
 }

@@ -2,19 +2,13 @@
 import '../polyfills.ts'
 import { errorCode } from '@askee/core'
 import { type JSX, render } from 'preact'
-import { day, span } from '../i18n/format.ts'
-import { messages } from '../i18n/index.ts'
-import { language } from '../i18n/language.ts'
+import { ListSection } from '../components/basics.tsx'
+import { day, language, messages, span } from '../i18n/index.ts'
 import { formatLimit, visibleLimitNames } from '../invitation/choices.ts'
 import { type Manifest, requestedLimits } from '../invitation/manifest.ts'
-import { invitationPageMessages } from './messages.ts'
-import { InstallationInstructions, type InstallerDownload } from './next-steps.tsx'
+import { invitationPageMessages as pageText } from './messages.ts'
+import { InstallationInstructions, type PageData } from './next-steps.tsx'
 import { verifyInvitation } from './verify.ts'
-
-interface PageData {
-  readonly link: string
-  readonly installers: readonly InstallerDownload[]
-}
 
 function Invitation({ manifest, data }: { manifest: Manifest; data: PageData }): JSX.Element {
   const text = messages.review
@@ -24,11 +18,7 @@ function Invitation({ manifest, data }: { manifest: Manifest; data: PageData }):
       ...messages.limits[name],
       value: formatLimit(name, limits[name]),
     })),
-    {
-      name: invitationPageMessages.duration,
-      note: invitationPageMessages.durationNote,
-      value: span(manifest.lifetime_s * 1000),
-    },
+    { name: pageText.duration, note: pageText.durationNote, value: span(manifest.lifetime_s * 1000) },
   ]
   return (
     <>
@@ -40,25 +30,19 @@ function Invitation({ manifest, data }: { manifest: Manifest; data: PageData }):
         <p>{text.nothing}</p>
       </div>
       <p class="quiet">
-        {invitationPageMessages.about} {invitationPageMessages.validUntil(day(manifest.exp * 1000))}
+        {pageText.about} {pageText.validUntil(day(manifest.exp * 1000))}
       </p>
       <InstallationInstructions {...data} />
-      <section class="part">
-        <div class="head">
-          <h2>{text.atMost}</h2>
-          <span class="quiet small">{text.less}</span>
-        </div>
-        <ul class="rows">
-          {rows.map(({ name, note, value }) => (
-            <li key={name}>
-              <span>
-                {name} <span class="quiet small note">{note}</span>
-              </span>
-              <span class="number">{value}</span>
-            </li>
-          ))}
-        </ul>
-      </section>
+      <ListSection title={text.atMost} note={text.less}>
+        {rows.map(({ name, note, value }) => (
+          <li key={name}>
+            <span>
+              {name} <span class="quiet small note">{note}</span>
+            </span>
+            <span class="number">{value}</span>
+          </li>
+        ))}
+      </ListSection>
       <Paragraphs title={text.work} texts={manifest.tasks.kinds.map((kind) => messages.kinds[kind])} />
       <Paragraphs
         title={text.learn}
@@ -66,7 +50,7 @@ function Invitation({ manifest, data }: { manifest: Manifest; data: PageData }):
       />
       <section class="part">
         <h2>{text.who}</h2>
-        <p>{invitationPageMessages.signed}</p>
+        <p>{pageText.signed}</p>
         <p>
           {text.key}: <code>{manifest.iss}</code>
         </p>
@@ -91,7 +75,7 @@ function Paragraphs({ title, texts }: { title: string; texts: readonly string[] 
 /** Explains why an invitation failed verification, without showing its text, link or installers. */
 function Refusal({ code }: { code: string }): JSX.Element {
   const { faults } = messages.join
-  const [what, next] = code === 'invitation/replaced' ? invitationPageMessages.replaced : (faults[code] ?? [])
+  const [what, next] = code === 'invitation/replaced' ? pageText.replaced : (faults[code] ?? [])
   return (
     <div class="say" role="alert">
       <h1>{what}</h1> <p>{next}</p>
@@ -111,7 +95,7 @@ function content(): JSX.Element {
 
 const main = document.querySelector('main') as HTMLElement
 document.documentElement.lang = language
-document.title = invitationPageMessages.title
+document.title = pageText.title
 main.textContent = ''
 render(content(), main)
 addEventListener('hashchange', () => render(content(), main))

@@ -1,4 +1,4 @@
-import { language } from '../i18n/language.ts'
+import { language } from '../i18n/index.ts'
 
 const en = {
   title: 'Invitation to Askee',

@@ -1,26 +1,26 @@
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
+import { Button, LinkButton } from '../components/controls.tsx'
 import { invitationPageMessages as text } from './messages.ts'
-import { detectVisitorPlatform } from './system.ts'
 
 const SYSTEM_NAMES = { windows: 'Windows', mac: 'macOS', linux: 'Linux', node: 'Node.js' }
 
-/** An installer that the invitation page offers. A `system` of `node` means the npm package, which runs on every system. */
-export interface InstallerDownload {
-  readonly system: keyof typeof SYSTEM_NAMES
-  readonly name: string
-  readonly href: string
+export interface PageData {
+  readonly link: string
+  /** A `system` of `node` means the npm package, which runs on every system. */
+  readonly installers: readonly { system: keyof typeof SYSTEM_NAMES; name: string; href: string }[]
+}
+
+/** Detects the visitor's system. Phones, tablets (even iPads, which report macOS) and Chromebooks count as `mobile`. */
+function detectSystem({ userAgent, maxTouchPoints }: Navigator): 'windows' | 'mac' | 'linux' | 'mobile' {
+  if (/Android|iPhone|iPad|Mobile|CrOS/.test(userAgent)) return 'mobile'
+  if (userAgent.includes('Macintosh')) return maxTouchPoints > 1 ? 'mobile' : 'mac'
+  return userAgent.includes('Windows') ? 'windows' : 'linux'
 }
 
 /** Shows visitors how to install Askee on their system and open the invitation. */
-export function InstallationInstructions({
-  link,
-  installers,
-}: {
-  link: string
-  installers: readonly InstallerDownload[]
-}): JSX.Element {
-  const system = detectVisitorPlatform(navigator)
+export function InstallationInstructions({ link, installers }: PageData): JSX.Element {
+  const system = detectSystem(navigator)
   if (system === 'mobile') return <OnPhone />
   const native = installers.filter((installer) => installer.system === system)
   const offered = native.length > 0 ? native : installers.filter((installer) => installer.system === 'node')
@@ -30,9 +30,7 @@ export function InstallationInstructions({
       <section class="part">
         <h2>{text.have}</h2>
         <div class="acts">
-          <a class="button" href={link}>
-            {text.open}
-          </a>
+          <LinkButton text={text.open} class="button" href={link} />
           <CopyButton value={link} />
         </div>
         <p class="quiet small">{text.paste}</p>
@@ -72,6 +70,7 @@ export function InstallationInstructions({
 
 function OnPhone(): JSX.Element {
   const canShare = typeof navigator.share === 'function'
+  const mail = `mailto:?subject=${encodeURIComponent(text.title)}&body=${encodeURIComponent(location.href)}`
   // The promise rejects when the user closes the share sheet.
   const share = (): void => void navigator.share({ title: text.title, url: location.href }).catch(() => {})
   return (
@@ -80,16 +79,9 @@ function OnPhone(): JSX.Element {
       <p>{text.mobile}</p>
       <div class="acts">
         {canShare ? (
-          <button type="button" class="button" onClick={share}>
-            {text.share}
-          </button>
+          <Button text={text.share} class="button" onClick={share} />
         ) : (
-          <a
-            class="button"
-            href={`mailto:?subject=${encodeURIComponent(text.title)}&body=${encodeURIComponent(location.href)}`}
-          >
-            {text.share}
-          </a>
+          <LinkButton text={text.share} class="button" href={mail} />
         )}
         <CopyButton value={location.href} />
       </div>

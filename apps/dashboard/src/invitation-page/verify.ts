@@ -4,10 +4,7 @@ import { base32 } from 'multiformats/bases/base32'
 import { type Manifest, verifyAndParseManifest } from '../invitation/manifest.ts'
 
 const LINK = /^askee:\/\/join\/1\/([\w.-]+)(?:\?[\w%&=/.:-]*)?$/
-/**
- * Captures the first 24 characters of a short invitation link's code. These characters encode 15 bytes of the
- * manifest's SHA-256.
- */
+/** Captures the first 24 characters of a short link's code, which encode 15 bytes of the manifest's SHA-256. */
 const CODE = /^#askee:\/\/join\/1\/([a-z2-7]{24})/i
 
 /**

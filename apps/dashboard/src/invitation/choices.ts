@@ -1,16 +1,10 @@
 import type { VolunteerChoices } from '@askee/client'
 import { type ConsentLimitValues, LIMIT_NAMES, type LimitName } from '@askee/consent/terms'
-import { count, megabytes, moment, span } from '../i18n/format.ts'
-import { messages } from '../i18n/index.ts'
+import { DAY, HOUR } from '../i18n/formats.ts'
+import { count, megabytes, messages, moment, span } from '../i18n/index.ts'
 import { type Manifest, requestedLimits } from './manifest.ts'
 
-const HOUR = 3_600_000
-const DAY = 24 * HOUR
-
-/**
- * A consent limit that the volunteer can lower. The first of `options` is the most permissive: it is the value that the
- * requester asked for.
- */
+/** A limit that the volunteer can lower. The first option is the most permissive: the value that the requester asked for. */
 export interface LimitChoice {
   readonly field: keyof VolunteerChoices
   readonly name: string
@@ -45,10 +39,8 @@ export function visibleLimitNames(limits: ConsentLimitValues): LimitName[] {
 export function listLimitChoices(manifest: Manifest, now: number): LimitChoice[] {
   const asked = requestedLimits(manifest)
   const { until, untilNote, renewals, renewalsNote, none, times } = messages.review
-  const less = (maximum: number, steps: readonly number[]): number[] => [
-    maximum,
-    ...steps.filter((step) => step < maximum),
-  ]
+  const less = (most: number, steps: readonly number[]) => [most, ...steps.filter((step) => step < most)]
+  const lifetimes = less(manifest.lifetime_s * 1000, [90 * DAY, 30 * DAY, 7 * DAY, DAY, HOUR])
   return [
     ...visibleLimitNames(asked).map((field): LimitChoice => {
       const { steps, show } = CHOICES[field]
@@ -59,10 +51,7 @@ export function listLimitChoices(manifest: Manifest, now: number): LimitChoice[]
       field: 'lifetimeMs',
       name: until,
       note: untilNote,
-      options: less(manifest.lifetime_s * 1000, [90 * DAY, 30 * DAY, 7 * DAY, DAY, HOUR]).map((value) => [
-        value,
-        moment(now + value),
-      ]),
+      options: lifetimes.map((value) => [value, moment(now + value)]),
     },
     {
       field: 'maxRenewals',

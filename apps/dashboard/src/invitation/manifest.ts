@@ -90,35 +90,35 @@ function damaged(): AskeeError {
   return new AskeeError('invitation/damaged', 'not a manifest')
 }
 
-function keyOf(node: string): Uint8Array {
+/** Runs a parser that reports bad input by throwing or by returning undefined. */
+function orDamaged<T>(parse: () => T | undefined): T {
   try {
-    const bytes = base58btc.baseDecode(node)
-    if (KEY_PREFIX.every((byte, at) => bytes[at] === byte)) return bytes.subarray(KEY_PREFIX.length)
+    const value = parse()
+    if (value !== undefined) return value
   } catch {
     // Falls through to the error below.
   }
   throw damaged()
+}
+
+function keyOf(node: string): Uint8Array {
+  const bytes = orDamaged(() => base58btc.baseDecode(node))
+  if (!KEY_PREFIX.every((byte, at) => bytes[at] === byte)) throw damaged()
+  return bytes.subarray(KEY_PREFIX.length)
 }
 
 /** Parses JSON, but accepts only its canonical form, because different parsers can read other forms differently. */
 function jsonOf(segment: string): unknown {
-  try {
-    const text = fromUtf8(bytesOf(segment))
+  const text = orDamaged(() => fromUtf8(bytesOf(segment)))
+  return orDamaged((): unknown => {
     const value: unknown = JSON.parse(text)
-    if (JSON.stringify(value) === text) return value
-  } catch {
-    // Falls through to the error below.
-  }
-  throw damaged()
+    return JSON.stringify(value) === text ? value : undefined
+  })
 }
 
 function bytesOf(segment: string): Uint8Array {
   const text = segment.replace(/-/g, '+').replace(/_/g, '/')
-  try {
-    const bytes = fromBase64(text)
-    if (toBase64(bytes).replace(/=+$/, '') === text && !/[+/=]/.test(segment)) return bytes
-  } catch {
-    // Falls through to the error below.
-  }
-  throw damaged()
+  const bytes = orDamaged(() => fromBase64(text))
+  if (toBase64(bytes).replace(/=+$/, '') !== text || /[+/=]/.test(segment)) throw damaged()
+  return bytes
 }

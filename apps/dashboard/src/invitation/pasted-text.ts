@@ -11,10 +11,7 @@ export function extractDomainIfUrl(text: string): string {
   return /^\s*https?:\/\/([^/?#\s]+)\/?\s*$/i.exec(text)?.[1] ?? text
 }
 
-/**
- * Appends `#askee` to an https address that the user typed. The suffix tells the agent to fetch the address as an
- * invitation page.
- */
+/** Appends `#askee` to a typed https address, which makes the agent fetch the address as an invitation page. */
 export function appendInvitationFragment(text: string): string {
   return /^\s*https:\/\/[^\s?#]+\s*$/i.test(text) ? `${text.trim()}#askee` : text
 }

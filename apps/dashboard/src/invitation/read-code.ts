@@ -13,11 +13,6 @@ const EFFORT = { effort: 8, timeLimit: 1500 }
 /** The size limit for SVG and text files, which are searched for an invitation link instead of being scanned for a QR code. */
 const MAX_TEXT_BYTES = 1024 * 1024
 
-/** Reads a text file. Zero bytes are dropped, so that an ASCII link in a UTF-16 file is found too. */
-async function textOf(file: Blob): Promise<string> {
-  return (await file.text()).replaceAll('\0', '')
-}
-
 /**
  * Returns the text of the QR code in an image, or the content of a text file that contains a link.
  * @throws AskeeError `picture/too-large`, `picture/not-a-picture`, `picture/no-code`
@@ -27,7 +22,8 @@ export async function readInvitationFile(file: Blob): Promise<string> {
   const pixels = await pixelsOf(file)
   if (pixels > MAX_PIXELS) throw new AskeeError('picture/too-large', `${pixels} pixels`)
   const picture = await createImageBitmap(file).catch(async (cause: unknown) => {
-    const text = file.size > MAX_TEXT_BYTES ? '' : await textOf(file)
+    // Zero bytes are dropped, so that an ASCII link in a UTF-16 file is found too.
+    const text = file.size > MAX_TEXT_BYTES ? '' : (await file.text()).replaceAll('\0', '')
     if (/askee:/i.test(text)) return text
     throw new AskeeError('picture/not-a-picture', 'the browser cannot read it', {}, { cause })
   })
@@ -49,17 +45,12 @@ export async function readInvitationFile(file: Blob): Promise<string> {
 async function pixelsOf(file: Blob): Promise<number> {
   const image = new Image()
   image.src = URL.createObjectURL(file)
-  try {
-    await new Promise((resolve, reject) => {
-      image.onload = resolve
-      image.onerror = reject
-    })
-    return image.naturalWidth * image.naturalHeight
-  } catch {
-    return 0
-  } finally {
-    URL.revokeObjectURL(image.src)
-  }
+  await new Promise((resolve) => {
+    image.onload = resolve
+    image.onerror = resolve
+  })
+  URL.revokeObjectURL(image.src)
+  return image.naturalWidth * image.naturalHeight
 }
 
 const canvas = document.createElement('canvas')

@@ -16,10 +16,7 @@ export function addFilesToSelection(selection: FileSelection, files: readonly Fi
   return new Map([...new Map([...selection, ...added])].sort(([a], [b]) => (a < b ? -1 : 1)))
 }
 
-/**
- * A job that the user is still setting up. The draft uploads the chosen files, because a browser cannot tell the agent
- * their paths.
- */
+/** A job that the user is still setting up. Its files are uploaded, because a browser cannot give the agent their paths. */
 export class JobDraft {
   #id: string | undefined
   #uploaded: Partial<Record<JobFileRole, FileSelection>> = {}

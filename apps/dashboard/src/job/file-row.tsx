@@ -1,8 +1,8 @@
 import type { JobFileRole } from '@askee/client'
 import type { JSX } from 'preact'
 import { useRef } from 'preact/hooks'
-import { bytes } from '../i18n/format.ts'
-import { messages } from '../i18n/index.ts'
+import { Button } from '../components/controls.tsx'
+import { bytes, messages } from '../i18n/index.ts'
 import { addFilesToSelection, type FileSelection } from './draft.ts'
 
 /** Maximum number of file names shown for a selection. */
@@ -33,14 +33,12 @@ export function FilePickerRow(props: {
       </span>
       <span class="choose">
         {selection.size > 0 && !isProgram && (
-          <button
-            type="button"
+          <Button
             class="link"
-            aria-label={`${text.remove}: ${title}`}
+            text={text.remove}
+            label={`${text.remove}: ${title}`}
             onClick={() => onChange(new Map())}
-          >
-            {text.remove}
-          </button>
+          />
         )}
         <Picker kind={isProgram ? 'file' : 'files'} title={title} onPick={add} />
         {!isProgram && <Picker kind="folder" title={title} onPick={add} />}
@@ -64,9 +62,7 @@ function Picker(props: {
   }
   return (
     <>
-      <button type="button" class="plain" aria-label={`${label}: ${title}`} onClick={open}>
-        {label}
-      </button>
+      <Button text={label} label={`${label}: ${title}`} onClick={open} />
       <input
         ref={input}
         type="file"

@@ -1,11 +1,11 @@
 import type { AuditVerificationView } from '@askee/client'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
-import { getControlClient, useAgentQuery } from '../agent/connection.ts'
-import { ActionButton, useActionRunner } from '../components/actions.tsx'
-import { ErrorAlert, LoadingPlaceholder, ScreenHeadline, Section, saveFile } from '../components/basics.tsx'
-import { moment } from '../i18n/format.ts'
-import { messages } from '../i18n/index.ts'
+import { useAgentQuery } from '../agent/connection.ts'
+import { ActionButton, ProofButton, useActionRunner } from '../components/actions.tsx'
+import { ErrorAlert, Headline, Loading, RawError, Section } from '../components/basics.tsx'
+import { Button } from '../components/controls.tsx'
+import { messages, moment } from '../i18n/index.ts'
 
 const PAGE = 50
 
@@ -26,32 +26,23 @@ export function AuditScreen(): JSX.Element {
   )
   const act = useActionRunner()
   const text = messages.audit
-  if (status.value === undefined) return <LoadingPlaceholder error={status.error} />
+  if (status.value === undefined) return <Loading error={status.error} />
   const { audit } = status.value
-  const save = async (index: number): Promise<void> => {
-    saveFile(
-      `askee-proof-${index}.json`,
-      JSON.stringify(await getControlClient().proveAudit(index), null, 2),
-      'application/json',
-    )
-  }
+  const older = page.value?.before ?? null
   return (
     <>
-      <ScreenHeadline say={text.say[audit.state]} because={text.because(audit.entries)} />
+      <Headline say={text.say[audit.state]} because={text.because(audit.entries)} />
       <div class="acts">
         <ActionButton
+          text={text.verify}
           class="button"
           actions={act}
-          act={() => getControlClient().verifyAudit().then(setChecked)}
-        >
-          {text.verify}
-        </ActionButton>
+          act={(agent) => agent.verifyAudit().then(setChecked)}
+        />
       </div>
       <p role="status">{checked === undefined ? '' : text.verdict[checked.verdict]}</p>
       {[...audit.alarms, ...(checked?.findings ?? [])].map((finding) => (
-        <p key={finding.text} class="error">
-          <code>{finding.text}</code>
-        </p>
+        <RawError key={finding.text} text={finding.text} />
       ))}
       <ErrorAlert error={act.error ?? page.error} />
       <Section title={text.newest}>
@@ -73,24 +64,15 @@ export function AuditScreen(): JSX.Element {
                 <th scope="row">{nameOf(action) ?? <code>{action}</code>}</th>
                 <td>{text.outcomes[outcome]}</td>
                 <td class="number">
-                  <ActionButton
-                    class="link small"
-                    label={`${messages.consents.proof}: ${messages.consents.entry(index)}`}
-                    actions={act}
-                    act={() => save(index)}
-                  >
-                    {messages.consents.proof}
-                  </ActionButton>
+                  <ProofButton index={index} actions={act} />
                 </td>
               </tr>
             ))}
           </tbody>
         </table>
-        {page.value != null && page.value.before !== null && (
+        {older !== null && (
           <div class="acts">
-            <button type="button" class="plain" onClick={() => setBefore(page.value?.before ?? undefined)}>
-              {text.older}
-            </button>
+            <Button text={text.older} onClick={() => setBefore(older)} />
           </div>
         )}
       </Section>

@@ -1,51 +1,37 @@
-import type { CampaignView } from '@askee/client'
+import type { CampaignView, ControlClient } from '@askee/client'
 import { fromBase64, fromUtf8 } from '@askee/core'
 import type { JSX } from 'preact'
-import { getControlClient } from '../agent/connection.ts'
 import { usePolledQuery } from '../agent/polling.ts'
 import { ProgressDetails, ProgressHeadline } from '../campaign/progress.tsx'
 import { loadCampaignsWithTasks, mayResultsStillChange } from '../campaign/work.ts'
 import { ActionButton, useActionRunner } from '../components/actions.tsx'
-import { ErrorAlert, LoadingPlaceholder, saveFile } from '../components/basics.tsx'
+import { ErrorAlert, Loading, saveFile } from '../components/basics.tsx'
 import { messages } from '../i18n/index.ts'
 
 const REASON = 'ended in the window'
 
 /** Shows a campaign that the command line or another client started. */
 export function CampaignScreen({ id }: { id: string }): JSX.Element {
-  const {
-    value: work,
-    error,
-    reload,
-  } = usePolledQuery((agent) => loadCampaignsWithTasks(agent, [id]), id, mayResultsStillChange)
+  const query = usePolledQuery((agent) => loadCampaignsWithTasks(agent, [id]), id, mayResultsStillChange)
+  const { value: work, error, reload } = query
   const act = useActionRunner()
   const campaign = work?.campaigns[0]
-  if (work === undefined || campaign === undefined) return <LoadingPlaceholder error={error} />
+  if (work === undefined || campaign === undefined) return <Loading error={error} />
   const text = messages.campaigns
   const results = campaign.tasks.filter(({ result }) => result !== null).length
-  const save = async (): Promise<void> =>
-    saveFile(
-      `askee-${campaign.id.slice(0, 8)}.jsonl`,
-      linesOf(await getControlClient().campaign(id)),
-      'application/jsonl',
-    )
+  const save = async (agent: ControlClient): Promise<void> =>
+    saveFile(`askee-${campaign.id.slice(0, 8)}.jsonl`, linesOf(await agent.campaign(id)), 'application/jsonl')
   return (
     <>
       <ProgressHeadline name={campaign.purpose} work={work} />
       <div class="acts">
-        {results > 0 && (
-          <ActionButton class="button" actions={act} act={save}>
-            {text.save(results)}
-          </ActionButton>
-        )}
+        {results > 0 && <ActionButton text={text.save(results)} class="button" actions={act} act={save} />}
         {campaign.state === 'running' && (
           <ActionButton
-            class="plain"
+            text={text.end}
             actions={act}
-            act={() => getControlClient().cancelled(id, REASON).then(reload)}
-          >
-            {text.end}
-          </ActionButton>
+            act={(agent) => agent.cancelled(id, REASON).then(reload)}
+          />
         )}
       </div>
       <ErrorAlert error={act.error} />

@@ -1,9 +1,9 @@
 import type { CampaignSummaryView, JobSummaryView } from '@askee/client'
 import type { JSX } from 'preact'
 import { usePolledQuery } from '../agent/polling.ts'
-import { LoadingPlaceholder, ScreenHeadline, Section } from '../components/basics.tsx'
-import { count, moment } from '../i18n/format.ts'
-import { messages } from '../i18n/index.ts'
+import { Caption, Headline, ListSection, Loading } from '../components/basics.tsx'
+import { LinkButton } from '../components/controls.tsx'
+import { count, messages, moment } from '../i18n/index.ts'
 
 interface Entry {
   readonly link: string
@@ -19,41 +19,32 @@ export function CampaignsScreen(): JSX.Element {
   const { value, error } = usePolledQuery(async (agent) =>
     entriesOf(await agent.jobs(), await agent.campaigns()),
   )
-  if (value === undefined) return <LoadingPlaceholder error={error} />
+  if (value === undefined) return <Loading error={error} />
   const text = messages.campaigns
+  const running = value.filter(({ state }) => state === 'running').length
   return (
     <>
-      <ScreenHeadline
-        say={text.say(value.filter(({ state }) => state === 'running').length)}
-        because={text.because}
-      />
+      <Headline say={text.say(running)} because={text.because} />
       <div class="acts">
-        <a class="button" href="#new-job">
-          {messages.nav['new-job']}
-        </a>
-        <a class="plain" href="#invite">
-          {messages.jobs.invite}
-        </a>
+        <LinkButton text={messages.nav['new-job']} class="button" href="#new-job" />
+        <LinkButton text={messages.jobs.invite} href="#invite" />
       </div>
       {value.length > 0 && (
-        <Section title={messages.nav.campaigns}>
-          <ul class="tasks meters">
-            {value.map(({ link, name, state, since, done, tasks }) => (
-              <li key={link}>
-                <span>
-                  <a href={link}>{messages.quoted(name)}</a>
-                  <span class="quiet">
-                    {moment(since)}, {text.state[state]}
-                  </span>
-                </span>
-                <progress max={Math.max(1, tasks)} value={done} aria-label={messages.quoted(name)} />
-                <span class="number">
-                  {count(done)} / {count(tasks)}
-                </span>
-              </li>
-            ))}
-          </ul>
-        </Section>
+        <ListSection title={messages.nav.campaigns} class="tasks meters">
+          {value.map(({ link, name, state, since, done, tasks }) => (
+            <li key={link}>
+              <Caption
+                href={link}
+                text={messages.quoted(name)}
+                note={`${moment(since)}, ${text.state[state]}`}
+              />
+              <progress max={Math.max(1, tasks)} value={done} aria-label={messages.quoted(name)} />
+              <span class="number">
+                {count(done)} / {count(tasks)}
+              </span>
+            </li>
+          ))}
+        </ListSection>
       )}
     </>
   )

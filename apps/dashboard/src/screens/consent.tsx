@@ -2,31 +2,27 @@ import type { ConsentWithUsageView } from '@askee/client'
 import type { JSX } from 'preact'
 import { useMemo } from 'preact/hooks'
 import { useAgentQuery } from '../agent/connection.ts'
-import { LoadingPlaceholder, ScreenHeadline } from '../components/basics.tsx'
+import { Headline, Loading } from '../components/basics.tsx'
+import { LinkButton } from '../components/controls.tsx'
 import { messages } from '../i18n/index.ts'
-import { tryParseManifest } from '../invitation/open.ts'
+import { type Manifest, verifyAndParseManifest } from '../invitation/manifest.ts'
 import { ConsentDetails } from './consent-details.tsx'
 import { InvitationConsentForm } from './review.tsx'
 
-/**
- * Shows an invitation for the user to accept or decline. Once the user has answered, shows the details of the consent
- * instead.
- */
+/** Shows an invitation for the user to accept or decline, and the details of the consent once the user has answered. */
 export function ConsentScreen({ id }: { id: string }): JSX.Element {
   const consent = useAgentQuery((agent) => agent.consent(id), id)
   const signed = consent.value?.manifest ?? null
   const manifest = useMemo(() => tryParseManifest(signed), [signed])
-  if (consent.value === undefined) return <LoadingPlaceholder error={consent.error} />
+  if (consent.value === undefined) return <Loading error={consent.error} />
   if (!isAwaitingConsentDecision(consent.value))
     return <ConsentDetails consent={consent.value} reload={consent.reload} />
   if (manifest === undefined) {
     return (
       <>
-        <ScreenHeadline say={messages.review.again} because={messages.review.againWhy} />
+        <Headline say={messages.review.again} because={messages.review.againWhy} />
         <div class="acts">
-          <a class="button" href="#join">
-            {messages.now.open}
-          </a>
+          <LinkButton text={messages.now.open} class="button" href="#join" />
         </div>
       </>
     )
@@ -36,4 +32,14 @@ export function ConsentScreen({ id }: { id: string }): JSX.Element {
 
 export function isAwaitingConsentDecision({ phase }: Pick<ConsentWithUsageView, 'phase'>): boolean {
   return phase === 'invited' || phase === 'reviewed'
+}
+
+/** Verifies and parses a signed manifest. Returns undefined if `text` is null, malformed or wrongly signed. */
+function tryParseManifest(text: string | null): Manifest | undefined {
+  if (text === null) return undefined
+  try {
+    return verifyAndParseManifest(text)
+  } catch {
+    return undefined
+  }
 }

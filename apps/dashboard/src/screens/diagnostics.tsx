@@ -1,28 +1,29 @@
 import type { NodeStatusView } from '@askee/client'
 import type { JSX } from 'preact'
 import { useAgentQuery } from '../agent/connection.ts'
-import { ListRow, LoadingPlaceholder, ScreenHeadline, Section, ShellCommand } from '../components/basics.tsx'
+import {
+  Headline,
+  ListRow,
+  ListSection,
+  Loading,
+  RawError,
+  Section,
+  ShellCommand,
+} from '../components/basics.tsx'
 import { messages } from '../i18n/index.ts'
 
 /** Shows how tasks are sandboxed on this machine. */
 export function DiagnosticsScreen(): JSX.Element {
   const { value, error } = useAgentQuery((agent) => agent.status())
-  if (value === undefined) return <LoadingPlaceholder error={error} />
+  if (value === undefined) return <Loading error={error} />
   const { executor, deviceKey, version } = value
   const text = messages.diagnostics
   const missing = executor.report.filter(({ state }) => state === 'missing')
   const enforced = executor.report.filter(({ state }) => state === 'enforced')
   return (
     <>
-      <ScreenHeadline
-        say={text.say}
-        because={executor.tier === 'contained' ? text.contained : text.process}
-      />
-      {executor.reason !== undefined && (
-        <p class="error">
-          <code>{executor.reason}</code>
-        </p>
-      )}
+      <Headline say={text.say} because={executor.tier === 'contained' ? text.contained : text.process} />
+      {executor.reason !== undefined && <RawError text={executor.reason} />}
       {missing.length > 0 && (
         <Section title={text.missing}>
           <Layers of={missing} />
@@ -36,17 +37,11 @@ export function DiagnosticsScreen(): JSX.Element {
           <Layers of={enforced} />
         </details>
       </div>
-      <Section title={messages.nav.machine}>
-        <ul class="rows">
-          <ListRow name={text.engine}>
-            {executor.engine} {executor.engineVersion}
-          </ListRow>
-          <ListRow name={text.keys} note={deviceKey.protects}>
-            {deviceKey.provider}
-          </ListRow>
-          <ListRow name={text.version}>{version}</ListRow>
-        </ul>
-      </Section>
+      <ListSection title={messages.nav.machine}>
+        <ListRow name={text.engine} value={`${executor.engine} ${executor.engineVersion}`} />
+        <ListRow name={text.keys} note={deviceKey.protects} value={deviceKey.provider} />
+        <ListRow name={text.version} value={version} />
+      </ListSection>
     </>
   )
 }

@@ -1,18 +1,14 @@
 import { errorCode, errorText } from '@askee/core'
 import type { JSX } from 'preact'
-import { ScreenHeadline, ShellCommand } from '../components/basics.tsx'
+import { Headline, RawError, ShellCommand } from '../components/basics.tsx'
 import { messages } from '../i18n/index.ts'
 
 /** Shown while the agent is unreachable. */
 export function DisconnectedScreen({ since, error }: { since: number; error: unknown }): JSX.Element {
   return (
     <div class="screen">
-      <ScreenHeadline say={messages.gone.say(since)} because={messages.gone.because} />
-      {errorCode(error) !== 'client/unreachable' && (
-        <p class="error">
-          <code>{errorText(error)}</code>
-        </p>
-      )}
+      <Headline say={messages.gone.say(since)} because={messages.gone.because} />
+      {errorCode(error) !== 'client/unreachable' && <RawError text={errorText(error)} />}
       <HowToStart />
     </div>
   )
@@ -22,7 +18,7 @@ export function DisconnectedScreen({ since, error }: { since: number; error: unk
 export function StoppedScreen(): JSX.Element {
   return (
     <div class="screen">
-      <ScreenHeadline say={messages.tray.stopped} because={messages.tray.stoppedWhy} />
+      <Headline say={messages.tray.stopped} because={messages.tray.stoppedWhy} />
       <HowToStart />
     </div>
   )
@@ -41,7 +37,7 @@ function HowToStart(): JSX.Element {
 export function LoggedOutScreen(): JSX.Element {
   return (
     <div class="screen">
-      <ScreenHeadline say={messages.login.say} because={messages.login.because} />
+      <Headline say={messages.login.say} because={messages.login.because} />
       <ShellCommand>askee ui</ShellCommand>
     </div>
   )

@@ -1,9 +1,8 @@
 import type { JSX } from 'preact'
 import { useAgentQuery } from '../agent/connection.ts'
 import { BarChart } from '../components/bar-chart.tsx'
-import { LoadingPlaceholder, ScreenHeadline, Section } from '../components/basics.tsx'
-import { day, duration, energy, work } from '../i18n/format.ts'
-import { messages } from '../i18n/index.ts'
+import { Caption, Headline, Loading, Section } from '../components/basics.tsx'
+import { day, duration, energy, messages, work } from '../i18n/index.ts'
 import { countCampaignsByDay } from '../impact.ts'
 
 const DAYS = 14
@@ -18,7 +17,7 @@ export function ImpactScreen(): JSX.Element {
   const status = useAgentQuery((agent) => agent.status())
   const consents = useAgentQuery((agent) => agent.consents())
   const history = useAgentQuery((agent) => agent.consentHistory())
-  if (status.value === undefined) return <LoadingPlaceholder error={status.error} />
+  if (status.value === undefined) return <Loading error={status.error} />
   const { completed, credit, worked = {} } = status.value.worker
   const nameOf = (requester: string): string => {
     const own = consents.value?.filter((consent) => consent.requester === requester) ?? []
@@ -35,7 +34,7 @@ export function ImpactScreen(): JSX.Element {
   const text = messages.impact
   return (
     <>
-      <ScreenHeadline
+      <Headline
         say={hasWorked ? text.say(duration(all)) : text.nothing}
         because={hasWorked ? text.because(completed) : text.nothingWhy}
       />
@@ -44,10 +43,7 @@ export function ImpactScreen(): JSX.Element {
         <ul class="tasks">
           {requesters.map((requester) => (
             <li key={requester}>
-              <span>
-                {nameOf(requester)}
-                <span class="quiet">{text.confirmed(work(credit[requester] ?? '0'))}</span>
-              </span>
+              <Caption text={nameOf(requester)} note={text.confirmed(work(credit[requester] ?? '0'))} />
               <span class="number">{duration(worked[requester] ?? 0)}</span>
             </li>
           ))}

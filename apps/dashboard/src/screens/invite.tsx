@@ -1,9 +1,10 @@
-import type { ConsentView } from '@askee/client'
+import type { ConsentView, ControlClient } from '@askee/client'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
-import { getControlClient, useAgentQuery } from '../agent/connection.ts'
+import { useAgentQuery } from '../agent/connection.ts'
 import { useActionRunner } from '../components/actions.tsx'
-import { ErrorAlert, ScreenHeadline, Section } from '../components/basics.tsx'
+import { ErrorAlert, Headline, Section } from '../components/basics.tsx'
+import { Checkboxes } from '../components/controls.tsx'
 import { InvitationCard } from '../components/invitation.tsx'
 import { messages } from '../i18n/index.ts'
 
@@ -15,23 +16,19 @@ export function InviteScreen(): JSX.Element {
   const invitations = useAgentQuery((agent) => agent.invitations())
   const [purpose, setPurpose] = useState('')
   const [name, setName] = useState('')
-  const [kinds, setKinds] = useState<readonly Kind[]>([])
+  const [kinds, setKinds] = useState<Kind[]>([])
   const act = useActionRunner()
   const text = messages.invite
-  const create = async (): Promise<void> => {
+  const create = async (agent: ControlClient): Promise<void> => {
     if (purpose.trim() === '' || kinds.length === 0) throw new Error(text.missing)
     if (name.trim() === '') throw new Error(text.missingName)
-    await getControlClient().createInvitation({
-      purpose: purpose.trim(),
-      kinds: [...kinds],
-      name: name.trim(),
-    })
+    await agent.createInvitation({ purpose: purpose.trim(), kinds, name: name.trim() })
     setPurpose('')
     invitations.reload()
   }
   return (
     <>
-      <ScreenHeadline say={text.say} because={text.because} />
+      <Headline say={text.say} because={text.because} />
       <form
         class="part fields"
         onSubmit={(event) => {
@@ -64,26 +61,7 @@ export function InviteScreen(): JSX.Element {
           <legend>
             <b>{text.kinds}</b>
           </legend>
-          <ul class="rows">
-            {KINDS.map((kind) => (
-              <li key={kind}>
-                <label>
-                  <input
-                    type="checkbox"
-                    checked={kinds.includes(kind)}
-                    onChange={(event) =>
-                      setKinds(
-                        KINDS.filter((one) =>
-                          one === kind ? event.currentTarget.checked : kinds.includes(one),
-                        ),
-                      )
-                    }
-                  />
-                  {messages.kinds[kind]}
-                </label>
-              </li>
-            ))}
-          </ul>
+          <Checkboxes all={KINDS} names={messages.kinds} chosen={kinds} onChange={setKinds} />
         </fieldset>
         <ErrorAlert error={act.error} />
         <div class="acts">

@@ -5,13 +5,7 @@ import { usePolledQuery } from '../agent/polling.ts'
 import { ProgressDetails, ProgressHeadline } from '../campaign/progress.tsx'
 import { type CampaignsWithTasks, loadCampaignsWithTasks, mayResultsStillChange } from '../campaign/work.ts'
 import { ActionButton, useActionRunner } from '../components/actions.tsx'
-import {
-  ErrorAlert,
-  LoadingPlaceholder,
-  ProgramOutputBlock,
-  ScreenHeadline,
-  saveFile,
-} from '../components/basics.tsx'
+import { ErrorAlert, Headline, Loading, ProgramOutput, saveFile } from '../components/basics.tsx'
 import { messages } from '../i18n/index.ts'
 import { navigateTo } from '../routes.ts'
 
@@ -28,18 +22,18 @@ export function JobScreen({ id }: { id: string }): JSX.Element {
     ({ job, work }) => job.state === 'running' || mayResultsStillChange(work),
   )
   const act = useActionRunner()
-  if (value === undefined) return <LoadingPlaceholder error={error} />
+  if (value === undefined) return <Loading error={error} />
   const { job, work } = value
   const { settings } = job
   const text = messages.jobs
   const name = job.program ?? ''
   const isSent = job.campaigns.length > 0
   const isRunning = job.state === 'running'
+  const accepted = work.tasks.filter(({ state }) => state === 'accepted').length
+  const saveText =
+    job.collected > job.failed ? messages.campaigns.save(job.collected - job.failed) : text.saveErrors
   // The command ended although its campaigns have more to collect, as it does on a full disk.
-  const isInterrupted =
-    !isRunning &&
-    job.collected < work.tasks.filter(({ state }) => state === 'accepted').length &&
-    job.log !== ''
+  const isInterrupted = !isRunning && job.collected < accepted
   const remove = async (): Promise<void> => {
     if (!confirm(text.confirmDelete(messages.quoted(name)))) return
     await getControlClient().deleteJob(id)
@@ -50,44 +44,34 @@ export function JobScreen({ id }: { id: string }): JSX.Element {
       {isSent ? (
         <ProgressHeadline name={name} work={work} />
       ) : (
-        <ScreenHeadline say={isRunning ? text.preparing : text.notStarted} />
+        <Headline say={isRunning ? text.preparing : text.notStarted} />
       )}
       <div class="acts">
         {job.collected > 0 && (
-          <ActionButton class="button" actions={act} act={() => saveResults(job)}>
-            {job.collected > job.failed
-              ? messages.campaigns.save(job.collected - job.failed)
-              : text.saveErrors}
-          </ActionButton>
+          <ActionButton text={saveText} class="button" actions={act} act={() => saveResults(job)} />
         )}
         {!isRunning && settings !== null && (!isSent || job.collected < job.tasks) && (
           <ActionButton
-            class="plain"
+            text={text.resume}
             actions={act}
-            act={() => getControlClient().startJob(id, settings).then(reload)}
-          >
-            {text.resume}
-          </ActionButton>
+            act={(agent) => agent.startJob(id, settings).then(reload)}
+          />
         )}
         {isRunning ? (
           <ActionButton
+            text={text.end}
             key="end"
-            class="plain"
             actions={act}
-            act={() => getControlClient().stopJob(id).then(reload)}
-          >
-            {text.end}
-          </ActionButton>
+            act={(agent) => agent.stopJob(id).then(reload)}
+          />
         ) : (
-          <ActionButton key="delete" class="plain" actions={act} act={remove}>
-            {text.delete}
-          </ActionButton>
+          <ActionButton text={text.delete} key="delete" actions={act} act={remove} />
         )}
       </div>
       <ErrorAlert error={act.error} />
-      {(isInterrupted || (!isSent && job.log !== '')) && (
+      {(isInterrupted || !isSent) && job.log !== '' && (
         <div role="alert">
-          <ProgramOutputBlock title={text.log} text={job.log} />
+          <ProgramOutput title={text.log} text={job.log} />
         </div>
       )}
       <ProgressDetails work={work} />

@@ -1,11 +1,17 @@
 import type { JSX } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
-import { Icon, ScreenHeadline } from '../components/basics.tsx'
-import { explainError } from '../components/errors.ts'
+import { getControlClient } from '../agent/connection.ts'
+import { explainError, Headline, Icon, messageOf } from '../components/basics.tsx'
+import { Button } from '../components/controls.tsx'
 import { QrScanner } from '../components/qr-scanner.tsx'
+import { useWindowEvent } from '../hooks.ts'
 import { messages } from '../i18n/index.ts'
-import { openInvitation } from '../invitation/open.ts'
-import { appendInvitationFragment, extractDomainIfUrl } from '../invitation/pasted-text.ts'
+import { verifyAndParseManifest } from '../invitation/manifest.ts'
+import {
+  appendInvitationFragment,
+  extractDomainIfUrl,
+  truncateAroundLink,
+} from '../invitation/pasted-text.ts'
 import { readInvitationFile } from '../invitation/read-code.ts'
 import { navigateTo } from '../routes.ts'
 
@@ -25,9 +31,7 @@ export function JoinScreen({ id }: { id: string }): JSX.Element {
       .then(
         (consent) => navigateTo('consent', consent),
         (error: unknown) => {
-          setFault(
-            explainError(error) ?? [messages.failed, error instanceof Error ? error.message : String(error)],
-          )
+          setFault(explainError(error) ?? [messages.failed, messageOf(error)])
           setDoing('nothing')
         },
       )
@@ -38,16 +42,12 @@ export function JoinScreen({ id }: { id: string }): JSX.Element {
   }
   useEffect(() => {
     if (id !== '') read(async () => id)
-    const paste = (event: ClipboardEvent): void => {
-      if (event.clipboardData?.files.length) readFiles(event.clipboardData.files)
-    }
-    addEventListener('paste', paste)
-    return () => removeEventListener('paste', paste)
   }, [])
+  useWindowEvent('paste', (event: ClipboardEvent) => readFiles(event.clipboardData?.files))
 
   return (
     <>
-      <ScreenHeadline say={messages.join.say} because={messages.join.because} />
+      <Headline say={messages.join.say} because={messages.join.because} />
       <section
         aria-label={messages.join.drop}
         class={`drop${doing === 'over' ? ' over' : ''}${fault === undefined ? '' : ' bad'}`}
@@ -77,13 +77,11 @@ export function JoinScreen({ id }: { id: string }): JSX.Element {
         )}
         <p role="status">{fault === undefined ? STATUS_TEXTS[doing] : <Fault fault={fault} />}</p>
         <div class="acts">
-          <button
-            type="button"
+          <Button
+            text={doing === 'camera' ? messages.join.stopCamera : messages.join.camera}
             class="button"
             onClick={() => setDoing(doing === 'camera' ? 'nothing' : 'camera')}
-          >
-            {doing === 'camera' ? messages.join.stopCamera : messages.join.camera}
-          </button>
+          />
           <PictureButton onFiles={readFiles} />
         </div>
       </section>
@@ -122,6 +120,13 @@ export function JoinScreen({ id }: { id: string }): JSX.Element {
   )
 }
 
+/** Opens an invitation, which grants no consent, and verifies its signature. Returns the ID of the consent. */
+async function openInvitation(text: string): Promise<string> {
+  const { id, manifest } = await getControlClient().join(truncateAroundLink(text))
+  verifyAndParseManifest(manifest)
+  return id
+}
+
 /**
  * Opens an invitation from text that the user typed. A web address without a path is first tried as a domain that lists
  * invitations. Otherwise, or if that fails, an https address is fetched as an invitation page.
@@ -153,9 +158,7 @@ function PictureButton({ onFiles }: { onFiles: (files: FileList | undefined) => 
   const input = useRef<HTMLInputElement>(null)
   return (
     <>
-      <button type="button" class="plain" onClick={() => input.current?.click()}>
-        {messages.join.choose}
-      </button>
+      <Button text={messages.join.choose} onClick={() => input.current?.click()} />
       <input
         ref={input}
         type="file"

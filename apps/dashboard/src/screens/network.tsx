@@ -2,9 +2,8 @@ import type { NodeStatusView, NodeTrustView } from '@askee/client'
 import type { JSX } from 'preact'
 import { useEffect } from 'preact/hooks'
 import { useAgentQuery } from '../agent/connection.ts'
-import { ListRow, LoadingPlaceholder, ScreenHeadline, Section } from '../components/basics.tsx'
-import { count } from '../i18n/format.ts'
-import { messages } from '../i18n/index.ts'
+import { Headline, ListRow, ListSection, Loading } from '../components/basics.tsx'
+import { count, messages } from '../i18n/index.ts'
 
 /** The interval for polling the peer list, because the agent emits no event when a peer connects or a dial fails. */
 const POLL_MS = 3000
@@ -16,12 +15,12 @@ export function NetworkScreen(): JSX.Element {
     return () => clearInterval(timer)
   }, [])
   const known = useAgentQuery((agent) => agent.trust())
-  if (value === undefined) return <LoadingPlaceholder error={error} />
+  if (value === undefined) return <Loading error={error} />
   const { peers, node, addresses, firstPeers = [] } = value
   const text = messages.network
   return (
     <>
-      <ScreenHeadline say={text.say(peers.length)} because={peers.length === 0 ? text.alone : text.because} />
+      <Headline say={text.say(peers.length)} because={peers.length === 0 ? text.alone : text.because} />
       {firstPeers.length > 0 && <FirstPeers peers={firstPeers} />}
       {known.value !== undefined && known.value.length > 0 && <Volunteers known={known.value} />}
       <Texts title={text.id} texts={[node]} />
@@ -35,27 +34,25 @@ export function NetworkScreen(): JSX.Element {
 function FirstPeers({ peers }: { peers: NonNullable<NodeStatusView['firstPeers']> }): JSX.Element {
   const text = messages.network.first
   return (
-    <Section title={text.title} note={text.note}>
-      <ul class="rows">
-        {peers.map(({ address, state, cause = '', error, remedy }) => (
-          <li key={address}>
-            <div class="lines">
+    <ListSection title={text.title} note={text.note}>
+      {peers.map(({ address, state, cause = '', error, remedy }) => (
+        <li key={address}>
+          <div class="lines">
+            <p>
+              <b>{text.states[state]}</b> {text.remedies[cause] ?? remedy}
+            </p>
+            {error !== undefined && (
               <p>
-                <b>{text.states[state]}</b> {text.remedies[cause] ?? remedy}
+                <code>{error}</code>
               </p>
-              {error !== undefined && (
-                <p>
-                  <code>{error}</code>
-                </p>
-              )}
-              <p class="quiet">
-                <code>{address}</code>
-              </p>
-            </div>
-          </li>
-        ))}
-      </ul>
-    </Section>
+            )}
+            <p class="quiet">
+              <code>{address}</code>
+            </p>
+          </div>
+        </li>
+      ))}
+    </ListSection>
   )
 }
 
@@ -68,37 +65,32 @@ function Volunteers({ known }: { known: readonly NodeTrustView[] }): JSX.Element
   const barred = known.filter(({ until }) => until !== null)
   const ordered = [...barred, ...known.filter(({ until }) => until === null)]
   return (
-    <Section title={text.title} note={text.note}>
-      <ul class="rows">
-        {ordered.slice(0, MAX_ROWS).map(({ node, zone, seen }) => (
-          <ListRow
-            key={node}
-            name={
-              <a href={`#volunteer/${node}`}>
-                <code>…{node.slice(-8)}</code>
-              </a>
-            }
-            note={text.results(seen.right, seen.wrong)}
-          >
-            {text.zones[zone]}
-          </ListRow>
-        ))}
-        {ordered.length > MAX_ROWS && <ListRow name="…">{count(ordered.length - MAX_ROWS)}</ListRow>}
-      </ul>
-    </Section>
+    <ListSection title={text.title} note={text.note}>
+      {ordered.slice(0, MAX_ROWS).map(({ node, zone, seen }) => (
+        <ListRow
+          key={node}
+          name={
+            <a href={`#volunteer/${node}`}>
+              <code>…{node.slice(-8)}</code>
+            </a>
+          }
+          note={text.results(seen.right, seen.wrong)}
+          value={text.zones[zone]}
+        />
+      ))}
+      {ordered.length > MAX_ROWS && <ListRow name="…" value={count(ordered.length - MAX_ROWS)} />}
+    </ListSection>
   )
 }
 
 function Texts({ title, texts }: { title: string; texts: readonly string[] }): JSX.Element {
   return (
-    <Section title={title}>
-      <ul class="rows">
-        {texts.map((text) => (
-          <li key={text}>
-            <code>{text}</code>
-          </li>
-        ))}
-      </ul>
-    </Section>
+    <ListSection title={title}>
+      {texts.map((text) => (
+        <li key={text}>
+          <code>{text}</code>
+        </li>
+      ))}
+    </ListSection>
   )
 }

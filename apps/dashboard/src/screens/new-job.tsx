@@ -2,10 +2,10 @@ import type { JobSettings, JobTrialRunView, OwnInvitationView } from '@askee/cli
 import { AskeeError } from '@askee/core'
 import type { JSX } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
-import { getControlClient, useAgentQuery } from '../agent/connection.ts'
+import { getControlClient, sleep, useAgentQuery } from '../agent/connection.ts'
 import { ActionButton, useActionRunner } from '../components/actions.tsx'
-import { ErrorAlert, ProgramOutputBlock, ScreenHeadline, Section } from '../components/basics.tsx'
-import { Dropdown } from '../components/dropdown.tsx'
+import { ErrorAlert, Headline, ProgramOutput, Section } from '../components/basics.tsx'
+import { Button, Choice } from '../components/controls.tsx'
 import { messages } from '../i18n/index.ts'
 import { splitArguments } from '../job/arguments.ts'
 import { type FileSelectionsByRole, JobDraft } from '../job/draft.ts'
@@ -24,6 +24,7 @@ interface Form extends FileSelectionsByRole {
   readonly trialInput: string
 }
 
+type Work = Pick<JobSettings, 'purpose' | 'kind'>
 type Outcome = { readonly trial: JobTrialRunView; readonly input: string } | { readonly refusal: string }
 
 /** The form's last state. It is kept so that the user can return from another screen, or correct a job that failed. */
@@ -99,7 +100,7 @@ export function NewJobScreen(): JSX.Element {
         const { state, campaigns, log } = await getControlClient().job(id)
         if (campaigns.length > 0) break
         if (state !== 'running') return setOutcome({ refusal: log })
-        await new Promise((resolve) => setTimeout(resolve, START_POLL_MS))
+        await sleep(START_POLL_MS)
       }
       if (!signal.aborted) navigateTo('job', id)
       else if (location.hash === '#new-job') await getControlClient().deleteJob(id)
@@ -108,7 +109,7 @@ export function NewJobScreen(): JSX.Element {
 
   return (
     <>
-      <ScreenHeadline say={text.say} because={text.because} />
+      <Headline say={text.say} because={text.because} />
       <ul class="part rows job-form">
         {(['program', 'inputs', 'shared'] as const).map((role) => (
           <FilePickerRow
@@ -144,25 +145,28 @@ export function NewJobScreen(): JSX.Element {
             <a href="#invite">{text.invite}</a>
           </li>
         ) : (
-          <ChoiceRow
+          <Choice
             id="purpose"
-            name={text.purpose}
+            label={text.purpose}
+            labelClass="name"
             value={purpose}
             options={[...purposes.keys()].map((one) => [one, one])}
             onChange={(next) => change({ purpose: next })}
           />
         )}
-        <ChoiceRow
+        <Choice
           id="agreement"
-          name={text.agreement}
+          label={text.agreement}
+          labelClass="name"
           value={form.f}
           options={text.agreements.map((one, f) => [f, one])}
           onChange={(f) => change({ f })}
         />
         {trialInput !== undefined && inputs.length > 1 && (
-          <ChoiceRow
+          <Choice
             id="trial-input"
-            name={text.trialInput}
+            label={text.trialInput}
+            labelClass="name"
             value={trialInput}
             options={inputs.map((one) => [one, one])}
             onChange={(next) => change({ trialInput: next })}
@@ -170,17 +174,14 @@ export function NewJobScreen(): JSX.Element {
         )}
       </ul>
       <div class="acts">
-        <ActionButton class="button" actions={act} act={start}>
-          {text.start(Math.max(1, form.inputs.size))}
-        </ActionButton>
-        <ActionButton class="plain" actions={act} act={tryOne}>
-          {text.try}
-        </ActionButton>
-        {status !== '' && (
-          <button type="button" class="plain" onClick={() => cancel.current?.abort()}>
-            {text.cancel}
-          </button>
-        )}
+        <ActionButton
+          text={text.start(Math.max(1, form.inputs.size))}
+          class="button"
+          actions={act}
+          act={start}
+        />
+        <ActionButton text={text.try} actions={act} act={tryOne} />
+        {status !== '' && <Button text={text.cancel} onClick={() => cancel.current?.abort()} />}
       </div>
       <p class="quiet" role="status">
         {status || text.visible}
@@ -192,30 +193,9 @@ export function NewJobScreen(): JSX.Element {
 }
 
 /** The purposes and kinds of work that this node's invitations state, keyed by their label in the form. */
-function purposesOf(
-  invitations: readonly OwnInvitationView[],
-): Map<string, Pick<JobSettings, 'purpose' | 'kind'>> {
-  return new Map(
-    invitations.flatMap(({ purpose, kinds }) =>
-      kinds.map(
-        (kind) => [`${messages.quoted(purpose)} (${messages.kinds[kind]})`, { purpose, kind }] as const,
-      ),
-    ),
-  )
-}
-
-function ChoiceRow<T extends string | number>({
-  name,
-  ...choice
-}: Parameters<typeof Dropdown<T>>[0] & { name: string }): JSX.Element {
-  return (
-    <li class="pick">
-      <label class="name" for={choice.id}>
-        {name}
-      </label>
-      <Dropdown {...choice} />
-    </li>
-  )
+function purposesOf(invitations: readonly OwnInvitationView[]): Map<string, Work> {
+  const works = invitations.flatMap(({ purpose, kinds }) => kinds.map((kind) => ({ purpose, kind })))
+  return new Map(works.map((one) => [`${messages.quoted(one.purpose)} (${messages.kinds[one.kind]})`, one]))
 }
 
 function OutcomeSection({ outcome }: { outcome: Outcome }): JSX.Element {
@@ -226,17 +206,15 @@ function OutcomeSection({ outcome }: { outcome: Outcome }): JSX.Element {
     <div role="alert" ref={section}>
       {'refusal' in outcome ? (
         <Section title={text.notStarted}>
-          <ProgramOutputBlock title={text.log} text={outcome.refusal} />
+          <ProgramOutput title={text.log} text={outcome.refusal} />
         </Section>
       ) : (
         <Section title={outcome.trial.succeeded ? text.worked : text.failed} note={outcome.input}>
-          {outcome.trial.output !== '' && (
-            <ProgramOutputBlock title={text.output} text={outcome.trial.output} />
-          )}
+          {outcome.trial.output !== '' && <ProgramOutput title={text.output} text={outcome.trial.output} />}
           {outcome.trial.files.length > 0 && (
-            <ProgramOutputBlock title={text.created} text={outcome.trial.files.join('\n')} />
+            <ProgramOutput title={text.created} text={outcome.trial.files.join('\n')} />
           )}
-          <ProgramOutputBlock title={text.log} text={outcome.trial.log} />
+          <ProgramOutput title={text.log} text={outcome.trial.log} />
         </Section>
       )}
     </div>

@@ -1,6 +1,6 @@
 import type { JSX } from 'preact'
 import { useEffect } from 'preact/hooks'
-import { getControlClient, useAgentQuery } from '../agent/connection.ts'
+import { useAgentQuery } from '../agent/connection.ts'
 import { ActionButton, useActionRunner } from '../components/actions.tsx'
 import { ErrorAlert, Section, ShellCommand } from '../components/basics.tsx'
 import { messages } from '../i18n/index.ts'
@@ -29,12 +29,10 @@ export function NewVersionNotice(): JSX.Element | null {
       {!isInstalling && newest.installs && (
         <div class="acts">
           <ActionButton
-            class="plain"
+            text={messages.now.install}
             actions={act}
-            act={() => getControlClient().installUpdate().then(reload)}
-          >
-            {messages.now.install}
-          </ActionButton>
+            act={(agent) => agent.installUpdate().then(reload)}
+          />
         </div>
       )}
       {!newest.installs && (

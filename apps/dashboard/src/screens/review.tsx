@@ -4,15 +4,15 @@ import type { JSX } from 'preact'
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { getControlClient, useAgentQuery } from '../agent/connection.ts'
 import { ActionButton, useActionRunner } from '../components/actions.tsx'
-import { ErrorAlert, ScreenHeadline, Section } from '../components/basics.tsx'
+import { ErrorAlert, Headline, Section } from '../components/basics.tsx'
+import { Checkboxes, Dropdown } from '../components/controls.tsx'
 import { TermDifferencesTable } from '../components/differences.tsx'
-import { Dropdown } from '../components/dropdown.tsx'
 import { messages } from '../i18n/index.ts'
 import { listLimitChoices } from '../invitation/choices.ts'
 import type { Manifest } from '../invitation/manifest.ts'
 import { navigateTo } from '../routes.ts'
 
-const TRY_MS = 10 * 60_000
+const TRIAL = { lifetimeMs: 10 * 60_000, maxRenewals: 0 }
 /** Delay before the Agree button is enabled. Without it, a link could swap in another invitation just as the user clicks. */
 const CLICK_GUARD_MS = 1000
 const DECLINED = 'declined in the window'
@@ -25,17 +25,16 @@ export function InvitationConsentForm({ id, manifest }: { id: string; manifest: 
   const act = useActionRunner()
   const isClickable = useClickGuard()
   const choose = (next: VolunteerChoices): void => setChoices({ ...choices, ...next })
-  const agree = async (more: VolunteerChoices = {}): Promise<void> => {
-    const shown =
-      more.lifetimeMs === undefined
-        ? await latest()
-        : await getControlClient().review(id, { ...choices, ...more })
-    await getControlClient().agree(id, shown.textDigest)
+  const agree = async (more?: VolunteerChoices): Promise<void> => {
+    const agent = getControlClient()
+    try {
+      const shown = await (more === undefined ? latest() : agent.review(id, { ...choices, ...more }))
+      await agent.agree(id, shown.textDigest)
+    } catch (error) {
+      // The invitation may have expired while the user was reading it.
+      throw Date.now() < manifest.exp * 1000 ? error : new AskeeError('invitation/expired', errorText(error))
+    }
     navigateTo('now')
-  }
-  /** Rethrows `error`. If the invitation expired while the user was reading it, throws `invitation/expired` instead. */
-  const explained = (error: unknown): never => {
-    throw Date.now() < manifest.exp * 1000 ? error : new AskeeError('invitation/expired', errorText(error))
   }
   const decline = async (): Promise<void> => {
     await getControlClient().refuseConsent(id, DECLINED)
@@ -43,10 +42,12 @@ export function InvitationConsentForm({ id, manifest }: { id: string; manifest: 
   }
   const name = manifest.name === undefined ? undefined : messages.quoted(manifest.name)
   const isEmpty = choices.kinds?.length === 0
+  const isConfirmed = review?.domainConfirmed === true
+  const agreeing = { actions: act, disabled: !isClickable || act.busy }
   return (
     <>
       <div class="three">
-        <ScreenHeadline say={name === undefined ? text.asksUnnamed : text.asks(name)} />
+        <Headline say={name === undefined ? text.asksUnnamed : text.asks(name)} />
         <p class="say">
           {text.purpose} {manifest.purpose.map(messages.quoted).join(' ')}
         </p>
@@ -56,7 +57,7 @@ export function InvitationConsentForm({ id, manifest }: { id: string; manifest: 
         <Domain
           domain={manifest.domain}
           node={manifest.aud}
-          isConfirmed={review?.domainConfirmed === true}
+          isConfirmed={isConfirmed}
           again={() => choose({})}
         />
       )}
@@ -78,7 +79,14 @@ export function InvitationConsentForm({ id, manifest }: { id: string; manifest: 
         <Disclosures manifest={manifest} choices={choices} choose={choose} />
       </Section>
       <div class="part">
-        <Who manifest={manifest} isConfirmed={review?.domainConfirmed === true} />
+        <details>
+          <summary>{text.who}</summary>
+          {!isConfirmed && <p>{text.unverified}</p>}
+          <p>{text.signed}</p>
+          <p>
+            {text.key} <code>{manifest.iss}</code>
+          </p>
+        </details>
         <details>
           <summary>{text.terms}</summary>
           <pre class="terms">{review?.text ?? messages.loading}</pre>
@@ -93,29 +101,13 @@ export function InvitationConsentForm({ id, manifest }: { id: string; manifest: 
       </div>
       <div class="answer">
         <ErrorAlert error={act.error ?? error} />
-        <ActionButton class="button" disabled={act.busy} actions={act} act={decline}>
-          {text.decline}
-        </ActionButton>
+        <ActionButton text={text.decline} class="button" disabled={act.busy} actions={act} act={decline} />
         {isEmpty ? (
           <p role="status">{text.nothingLeft}</p>
         ) : (
           <>
-            <ActionButton
-              class="button"
-              disabled={!isClickable || act.busy}
-              actions={act}
-              act={() => agree().catch(explained)}
-            >
-              {text.agree}
-            </ActionButton>
-            <ActionButton
-              class="plain"
-              disabled={!isClickable || act.busy}
-              actions={act}
-              act={() => agree({ lifetimeMs: TRY_MS, maxRenewals: 0 }).catch(explained)}
-            >
-              {text.try}
-            </ActionButton>
+            <ActionButton class="button" text={text.agree} {...agreeing} act={() => agree()} />
+            <ActionButton text={text.try} {...agreeing} act={() => agree(TRIAL)} />
           </>
         )}
       </div>
@@ -198,47 +190,13 @@ function Limits({ manifest, choices, choose }: Chosen): JSX.Element {
   )
 }
 
-/** A list of checkboxes, all checked at first. */
-function Checkboxes<T extends string>(props: {
-  all: readonly T[]
-  names: Readonly<Record<T, string>>
-  chosen: readonly T[] | undefined
-  onChange: (chosen: T[]) => void
-}): JSX.Element {
-  const chosen = props.chosen ?? props.all
-  return (
-    <ul class="rows">
-      {props.all.map((item) => (
-        <li key={item}>
-          <label>
-            <input
-              type="checkbox"
-              checked={chosen.includes(item)}
-              onChange={(event) =>
-                props.onChange(
-                  props.all.filter((one) =>
-                    one === item ? event.currentTarget.checked : chosen.includes(one),
-                  ),
-                )
-              }
-            />
-            {props.names[item]}
-          </label>
-        </li>
-      ))}
-    </ul>
-  )
-}
-
 function Disclosures({ manifest, choices, choose }: Chosen): JSX.Element {
   const status = useAgentQuery((agent) => agent.status())
   const tier = status.value?.executor.tier
   return (
     <>
       <ul class="rows">
-        {tier !== undefined && (
-          <li>{tier === 'contained' ? messages.review.files.contained : messages.review.files.process}</li>
-        )}
+        {tier !== undefined && <li>{messages.review.files[tier === 'contained' ? tier : 'process']}</li>}
         <li>{messages.review.address}</li>
         <li>{messages.review.conduct}</li>
         {/* No task can run without these two, so they cannot be declined. */}
@@ -259,10 +217,7 @@ function Disclosures({ manifest, choices, choose }: Chosen): JSX.Element {
   )
 }
 
-/**
- * A button that verifies the requester's domain. The user must ask for this, because the lookup reveals the user's IP
- * address.
- */
+/** A button that verifies the requester's domain. The user must ask for this, because the lookup reveals their IP address. */
 function Domain(props: {
   domain: string
   /** The node that the domain must confirm. */
@@ -284,24 +239,8 @@ function Domain(props: {
   return (
     <div>
       <p role="status">{answer === 'no' ? text.denied(domain) : text.domain(domain)}</p>
-      <ActionButton class="link" actions={act} act={ask}>
-        {text.askDomain(domain)}
-      </ActionButton>
+      <ActionButton text={text.askDomain(domain)} class="link" actions={act} act={ask} />
       <ErrorAlert error={act.error} />
     </div>
-  )
-}
-
-function Who({ manifest, isConfirmed }: { manifest: Manifest; isConfirmed: boolean }): JSX.Element {
-  const text = messages.review
-  return (
-    <details>
-      <summary>{text.who}</summary>
-      {!isConfirmed && <p>{text.unverified}</p>}
-      <p>{text.signed}</p>
-      <p>
-        {text.key} <code>{manifest.iss}</code>
-      </p>
-    </details>
   )
 }

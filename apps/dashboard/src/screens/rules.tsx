@@ -10,11 +10,10 @@ import type { JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { getControlClient, useAgentQuery } from '../agent/connection.ts'
 import { ActionButton, useActionRunner } from '../components/actions.tsx'
-import { ErrorAlert, Icon, LoadingPlaceholder, ScreenHeadline, Section } from '../components/basics.tsx'
-import { Dropdown } from '../components/dropdown.tsx'
+import { ErrorAlert, Headline, Icon, ListSection, Loading, Section } from '../components/basics.tsx'
+import { Button, Choice, optionsOf } from '../components/controls.tsx'
 import { WeekScheduleGrid } from '../components/week.tsx'
-import { count, megabytes } from '../i18n/format.ts'
-import { messages } from '../i18n/index.ts'
+import { count, megabytes, messages, requesterName } from '../i18n/index.ts'
 
 /** Debounce time before changed rules are previewed. */
 const DEBOUNCE_MS = 150
@@ -38,7 +37,7 @@ const CHOICES: Readonly<Record<Limit, readonly (number | null)[]>> = {
 /** The rule editor. @param id the rule to focus */
 export function RulesScreen({ id }: { id: string }): JSX.Element {
   const { value, error, reload } = useAgentQuery((agent) => agent.rules())
-  if (value === undefined) return <LoadingPlaceholder error={error} />
+  if (value === undefined) return <Loading error={error} />
   return <RulesForm saved={value} reload={reload} first={id} />
 }
 
@@ -83,7 +82,7 @@ function RulesForm(props: { saved: RulesView; reload: () => void; first: string 
   ].join(' ')
   return (
     <>
-      <ScreenHeadline say={text.say(totalMinutes(rules.hours))} because={because} />
+      <Headline say={text.say(totalMinutes(rules.hours))} because={because} />
       <section class="part">
         <div class="head">
           <h2 id="hours-name">{text.hours}</h2>
@@ -101,15 +100,13 @@ function RulesForm(props: { saved: RulesView; reload: () => void; first: string 
           {(Object.keys(CHOICES) as Limit[]).map((limit) => (
             <LimitRow key={limit} limit={limit} rules={rules} change={change} />
           ))}
-          <li class="pick">
-            <label for="rule-metered">{text.metered}</label>
-            <Dropdown
-              id="rule-metered"
-              value={rules.metered}
-              options={Object.entries(text.meteredChoices) as [Rules['metered'], string][]}
-              onChange={(metered) => change({ metered })}
-            />
-          </li>
+          <Choice
+            id="rule-metered"
+            label={text.metered}
+            value={rules.metered}
+            options={optionsOf(text.meteredChoices)}
+            onChange={(metered) => change({ metered })}
+          />
         </ul>
         <Programs programs={rules.programs} change={change} />
       </Section>
@@ -125,16 +122,8 @@ function RulesForm(props: { saved: RulesView; reload: () => void; first: string 
           <ErrorAlert error={act.error ?? tried.error} />
           {isChanged && (
             <>
-              <ActionButton class="button" actions={act} act={save}>
-                {text.save}
-              </ActionButton>
-              <button
-                type="button"
-                class="plain"
-                onClick={() => void act.run(async () => setDraft(undefined))}
-              >
-                {text.discard}
-              </button>
+              <ActionButton text={text.save} class="button" actions={act} act={save} />
+              <Button text={text.discard} onClick={() => void act.run(async () => setDraft(undefined))} />
             </>
           )}
           {isSaved && !isChanged && <p role="status">{text.saved}</p>}
@@ -169,11 +158,9 @@ function usePreview(rules: Rules | undefined): { view?: RulesView; error?: unkno
 
 function ProfilePicker({ away, change }: { away: number; change: Change }): JSX.Element {
   const text = messages.rules
-  const chosen = profileForPercent(away)
-  const profiles = [
-    ...(Object.keys(CPU_PERCENT_BY_PROFILE) as CpuUsageProfile[]),
-    ...(chosen === null ? (['own'] as const) : []),
-  ]
+  const chosen = profileForPercent(away) ?? 'own'
+  const profiles = Object.keys(CPU_PERCENT_BY_PROFILE) as (CpuUsageProfile | 'own')[]
+  if (chosen === 'own') profiles.push(chosen)
   return (
     <fieldset class="part">
       <legend class="head">
@@ -188,8 +175,8 @@ function ProfilePicker({ away, change }: { away: number; change: Change }): JSX.
                 <input
                   type="radio"
                   name="profile"
-                  id={profile === (chosen ?? 'own') ? 'rule-away' : undefined}
-                  checked={profile === (chosen ?? 'own')}
+                  id={profile === chosen ? 'rule-away' : undefined}
+                  checked={profile === chosen}
                   onChange={() =>
                     change({ away: profile === 'own' ? away : CPU_PERCENT_BY_PROFILE[profile] })
                   }
@@ -214,15 +201,13 @@ function LimitRow(props: { limit: Limit; rules: Rules; change: Change }): JSX.El
   const choices = CHOICES[limit]
   const all = choices.includes(value) ? choices : [value, ...choices]
   return (
-    <li class="pick">
-      <label for={`rule-${limit}`}>{messages.rules.limits[limit]}</label>
-      <Dropdown
-        id={`rule-${limit}`}
-        value={value}
-        options={all.map((one) => [one, valueText(limit, one)] as const)}
-        onChange={(next) => change({ [limit]: next })}
-      />
-    </li>
+    <Choice
+      id={`rule-${limit}`}
+      label={messages.rules.limits[limit]}
+      value={value}
+      options={all.map((one) => [one, valueText(limit, one)] as const)}
+      onChange={(next) => change({ [limit]: next })}
+    />
   )
 }
 
@@ -235,10 +220,7 @@ function valueText(limit: Limit, value: number | null): string {
   return `${count(value)} ${limit === 'temperature' ? '°C' : limit === 'network' ? 'Mbit/s' : '%'}`
 }
 
-/**
- * The input field for the names of programs that block work. It keeps the text as typed, so that a trailing comma is
- * not removed.
- */
+/** The field for the names of programs that block work. It keeps the text as typed, so that a trailing comma stays. */
 function Programs({ programs, change }: { programs: readonly string[]; change: Change }): JSX.Element {
   const [typed, setTyped] = useState('')
   const isTyped = String(namesIn(typed)) === String(programs)
@@ -276,18 +258,16 @@ function PerConsent(): JSX.Element | null {
   const live = consents.value?.filter((consent) => consent.live) ?? []
   if (live.length === 0) return null
   return (
-    <Section title={messages.rules.perConsent}>
-      <ul class="tasks">
-        {live.map(({ id, name, limits }) => (
-          <li key={id}>
-            <a href={`#consent/${id}`}>{name === null ? messages.now.somebody : messages.quoted(name)}</a>
-            <span class="number">
-              {count(limits.cpuPercentMax)} % · {megabytes(limits.ramMbMax)} ·{' '}
-              {count(limits.bandwidthMbpsMax)} Mbit/s
-            </span>
-          </li>
-        ))}
-      </ul>
-    </Section>
+    <ListSection title={messages.rules.perConsent} class="tasks">
+      {live.map(({ id, name, limits }) => (
+        <li key={id}>
+          <a href={`#consent/${id}`}>{requesterName(name)}</a>
+          <span class="number">
+            {count(limits.cpuPercentMax)} % · {megabytes(limits.ramMbMax)} · {count(limits.bandwidthMbpsMax)}{' '}
+            Mbit/s
+          </span>
+        </li>
+      ))}
+    </ListSection>
   )
 }

@@ -2,15 +2,14 @@ import type { JSX } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { getControlClient } from '../agent/connection.ts'
 import { useActionRunner } from '../components/actions.tsx'
-import { Icon, ScreenHeadline, Section, saveFile } from '../components/basics.tsx'
-import { Dropdown } from '../components/dropdown.tsx'
-import { count } from '../i18n/format.ts'
-import { messages } from '../i18n/index.ts'
+import { Headline, Icon, RawError, Section, saveJson } from '../components/basics.tsx'
+import { Button, Choice } from '../components/controls.tsx'
+import { count, messages } from '../i18n/index.ts'
 import {
   applySimulationEvent,
   EMPTY_SIMULATION,
-  type SimulatedTask,
   type SimulationState,
+  type VoteState,
 } from '../simulation.ts'
 
 const FAULTS = ['liar', 'copier', 'colluder', 'crasher', 'silent', 'slow'] as const
@@ -59,87 +58,62 @@ export function SimulationScreen(): JSX.Element {
       setSimulation(undefined)
     }
   }
-  const { say, because } = sentence(simulation)
   const failure = simulation?.failure ?? (act.error as Error | undefined)?.message
+  const report = simulation?.report
+  const maxFaulty = (nodes - 1) / 2
+  const numbers = (...values: number[]) => values.map((value) => [value, count(value)] as const)
   return (
     <>
-      <ScreenHeadline say={say} because={because} />
+      <Headline {...headlineOf(simulation)} />
       <div class="acts choices">
-        <Field id="nodes" name={text.nodes}>
-          <Dropdown
-            id="nodes"
-            value={nodes}
-            options={[3, 5, 7, 9].map((value) => [value, count(value)] as const)}
-            onChange={setNodes}
-          />
-        </Field>
-        <Field id="faulty" name={text.faulty}>
-          <Dropdown
-            id="faulty"
-            value={Math.min(faulty, (nodes - 1) / 2)}
-            options={[0, 1, 2]
-              .filter((value) => value <= (nodes - 1) / 2)
-              .map((value) => [value, count(value)] as const)}
-            onChange={setFaulty}
-          />
-        </Field>
-        <Field id="fault" name={text.fault}>
-          <Dropdown
-            id="fault"
-            value={fault}
-            options={[...FAULTS.map((name) => [name, text.faults[name]] as const), ['', text.everything]]}
-            onChange={setFault}
-          />
-        </Field>
-        <Field id="workload" name={text.workload}>
-          <Dropdown
-            id="workload"
-            value={workload}
-            options={[...WORKLOADS.map((name) => [name, name] as const), ['', text.everything]]}
-            onChange={setWorkload}
-          />
-        </Field>
+        <Choice
+          inline
+          id="nodes"
+          label={text.nodes}
+          value={nodes}
+          options={numbers(3, 5, 7, 9)}
+          onChange={setNodes}
+        />
+        <Choice
+          inline
+          id="faulty"
+          label={text.faulty}
+          value={Math.min(faulty, maxFaulty)}
+          options={numbers(0, 1, 2).filter(([value]) => value <= maxFaulty)}
+          onChange={setFaulty}
+        />
+        <Choice
+          inline
+          id="fault"
+          label={text.fault}
+          value={fault}
+          options={[...FAULTS.map((name) => [name, text.faults[name]] as const), ['', text.everything]]}
+          onChange={setFault}
+        />
+        <Choice
+          inline
+          id="workload"
+          label={text.workload}
+          value={workload}
+          options={[...WORKLOADS.map((name) => [name, name] as const), ['', text.everything]]}
+          onChange={setWorkload}
+        />
         {act.busy ? (
-          <button type="button" class="button" onClick={() => running.current?.abort()}>
-            {text.stop}
-          </button>
+          <Button class="button" text={text.stop} onClick={() => running.current?.abort()} />
         ) : (
-          <button type="button" class="button" onClick={() => act.run(run)}>
-            {text.run}
-          </button>
+          <Button class="button" text={text.run} onClick={() => act.run(run)} />
         )}
       </div>
-      {failure !== undefined && (
-        <p class="error" role="alert">
-          <code>{failure}</code>
-        </p>
-      )}
+      {failure !== undefined && <RawError role="alert" text={failure} />}
       {simulation !== undefined && simulation.nodes.length > 0 && <Votes simulation={simulation} />}
-      {simulation?.report !== undefined && (
-        <button
-          type="button"
-          class="plain"
-          onClick={() =>
-            saveFile('askee-simulation.json', JSON.stringify(simulation.report, null, 2), 'application/json')
-          }
-        >
-          {text.export}
-        </button>
+      {report !== undefined && (
+        <Button text={text.export} onClick={() => saveJson('askee-simulation.json', report)} />
       )}
     </>
   )
 }
 
-function Field({ id, name, children }: { id: string; name: string; children: JSX.Element }): JSX.Element {
-  return (
-    <span class="pick">
-      <label for={id}>{name}</label>
-      {children}
-    </span>
-  )
-}
-
-function sentence(simulation: SimulationState | undefined): { say: string; because: string } {
+function headlineOf(simulation: SimulationState | undefined): { say: string; because: string } {
   const text = messages.simulation
   if (simulation === undefined) return { say: text.say, because: text.because }
   const { report, tasks, planned } = simulation
@@ -155,6 +129,7 @@ function sentence(simulation: SimulationState | undefined): { say: string; becau
 function Votes({ simulation }: { simulation: SimulationState }): JSX.Element {
   const text = messages.simulation
   const { nodes, tasks, workloads } = simulation
+  const recent = [...tasks.values()].slice(-MAX_ROWS).reverse()
   const accused = new Set(
     [...tasks.values()].flatMap(({ votes }) => nodes.filter((node) => votes[node] === 'accused')),
   )
@@ -181,22 +156,19 @@ function Votes({ simulation }: { simulation: SimulationState }): JSX.Element {
           </tr>
         </thead>
         <tbody>
-          {[...tasks.values()]
-            .slice(-MAX_ROWS)
-            .reverse()
-            .map((task) => (
-              <tr key={task.id}>
-                <th scope="row">
-                  {workloads[task.workload]} {count(Number(task.id.split('/')[1]) + 1)}
-                </th>
-                {nodes.map((node) => (
-                  <td key={node}>
-                    <Cell vote={task.votes[node]} />
-                  </td>
-                ))}
-                <td class="number">{text.states[task.state]}</td>
-              </tr>
-            ))}
+          {recent.map((task) => (
+            <tr key={task.id}>
+              <th scope="row">
+                {workloads[task.workload]} {count(Number(task.id.split('/')[1]) + 1)}
+              </th>
+              {nodes.map((node) => (
+                <td key={node}>
+                  <Cell vote={task.votes[node]} />
+                </td>
+              ))}
+              <td class="number">{text.states[task.state]}</td>
+            </tr>
+          ))}
         </tbody>
       </table>
       <ul class="legend">
@@ -217,7 +189,7 @@ function Votes({ simulation }: { simulation: SimulationState }): JSX.Element {
   )
 }
 
-function Cell({ vote }: { vote: SimulatedTask['votes'][string] | undefined }): JSX.Element | null {
+function Cell({ vote }: { vote: VoteState | undefined }): JSX.Element | null {
   const text = messages.simulation
   if (vote === undefined) return null
   if (vote === 'assigned') return <span title={text.computing}>·</span>

@@ -5,18 +5,18 @@ import { getControlClient, useAgentQuery } from '../agent/connection.ts'
 import { ActionButton, type ActionRunner, useActionRunner } from '../components/actions.tsx'
 import {
   ErrorAlert,
+  Headline,
   ListRow,
-  LoadingPlaceholder,
-  ScreenHeadline,
+  ListSection,
+  Loading,
   Section,
   ShellCommand,
 } from '../components/basics.tsx'
-import { Dropdown } from '../components/dropdown.tsx'
+import { Choice, LinkButton, optionsOf } from '../components/controls.tsx'
 import { RenewalPrompts } from '../components/renewals.tsx'
 import { RunningTasks } from '../components/running-tasks.tsx'
 import { Timeline } from '../components/timeline.tsx'
-import { count } from '../i18n/format.ts'
-import { messages } from '../i18n/index.ts'
+import { count, messages } from '../i18n/index.ts'
 import { describeWorkState } from '../i18n/status-text.ts'
 import { NewVersionNotice } from './new-version.tsx'
 
@@ -34,124 +34,105 @@ export function StatusScreen(): JSX.Element {
   const status = useAgentQuery((agent) => agent.status())
   const activity = useAgentQuery((agent) => agent.activity())
   const act = useActionRunner()
-  if (state.value === undefined) return <LoadingPlaceholder error={state.error} />
-  const { say, because } = describeWorkState(state.value, messages)
-  const then = (what: () => Promise<WorkStateView>) => (): Promise<void> => what().then(state.reload)
+  if (state.value === undefined) return <Loading error={state.error} />
+  const { upgradedTo, keyAlarms = [], backups, peers, firstPeers } = status.value ?? {}
   return (
     <>
-      <ScreenHeadline say={say} because={because} />
-      {status.value?.upgradedTo !== undefined && (
+      <Headline {...describeWorkState(state.value, messages)} />
+      {upgradedTo !== undefined && (
         <p role="status">
-          {messages.now.upgraded(status.value.upgradedTo)} <a href="#settings">{messages.nav.settings}</a>
+          {messages.now.upgraded(upgradedTo)} <a href="#settings">{messages.nav.settings}</a>
         </p>
       )}
-      {(status.value?.keyAlarms ?? []).length > 0 && (
+      {keyAlarms.length > 0 && (
         <div role="alert">
           <p class="error">{messages.now.keyAlarm}</p>
-          {status.value?.keyAlarms?.map((text) => (
+          {keyAlarms.map((text) => (
             <p key={text}>{text}</p>
           ))}
           <ShellCommand>askee keys emergency</ShellCommand>
         </div>
       )}
-      {status.value?.backups !== undefined && status.value.backups.alarms.length > 0 && (
+      {backups !== undefined && backups.alarms.length > 0 && (
         <div role="alert">
           <p class="error">{messages.now.backupAlarm}</p>
           <ShellCommand>askee recovery status</ShellCommand>
         </div>
       )}
-      {status.value?.peers.length === 0 &&
-        status.value.firstPeers?.some((peer) => peer.state === 'failed') && (
-          <p class="error" role="status">
-            {messages.now.unreachable} <a href="#network">{messages.nav.network}</a>.
-          </p>
-        )}
-      <StateActions state={state.value} actions={act} then={then} />
+      {peers?.length === 0 && firstPeers?.some((peer) => peer.state === 'failed') && (
+        <p class="error" role="status">
+          {messages.now.unreachable} <a href="#network">{messages.nav.network}</a>.
+        </p>
+      )}
+      <StateActions work={state.value} actions={act} reload={state.reload} />
       <ErrorAlert error={act.error} />
       <NewVersionNotice />
       <RenewalPrompts actions={act} />
       {state.value.running.length > 0 && <RunningTasks tasks={state.value.running} />}
       {activity.value !== undefined && (
         <Section title={messages.timeline.title}>
-          <Timeline quarters={activity.value.quarters} now={Date.now()} />
+          <Timeline quarters={activity.value.quarters} />
         </Section>
       )}
       {status.value !== undefined && (
-        <Section title={messages.now.done}>
-          <ul class="rows">
-            <ListRow name={messages.now.completed}>{count(status.value.worker.completed)}</ListRow>
-            <ListRow name={messages.now.failed}>{count(status.value.worker.failed)}</ListRow>
-            <ListRow name={messages.now.refused} note={messages.now.refusedNote}>
-              {count(status.value.worker.refused)}
-            </ListRow>
-          </ul>
-        </Section>
+        <ListSection title={messages.now.done}>
+          <ListRow name={messages.now.completed} value={count(status.value.worker.completed)} />
+          <ListRow name={messages.now.failed} value={count(status.value.worker.failed)} />
+          <ListRow
+            name={messages.now.refused}
+            note={messages.now.refusedNote}
+            value={count(status.value.worker.refused)}
+          />
+        </ListSection>
       )}
     </>
   )
 }
 
-function StateActions({
-  state,
-  actions,
-  then,
-}: {
-  state: WorkStateView
-  actions: ActionRunner
-  then: (what: () => Promise<WorkStateView>) => () => Promise<void>
-}): JSX.Element {
+function StateActions(props: { work: WorkStateView; actions: ActionRunner; reload(): void }): JSX.Element {
+  const { state, until } = props.work
   const [pause, setPause] = useState<Pause>('hour')
+  const text = messages.now
+  if (state === 'unused') {
+    return (
+      <div class="acts">
+        <LinkButton text={text.open} class="button" href="#join" />
+        <LinkButton text={text.ask} href="#campaigns" />
+      </div>
+    )
+  }
   const agent = getControlClient()
-  if (state.state === 'unused') {
-    return (
-      <div class="acts">
-        <a class="button" href="#join">
-          {messages.now.open}
-        </a>
-        <a class="plain" href="#campaigns">
-          {messages.now.ask}
-        </a>
-      </div>
-    )
-  }
-  const stop = (
-    <ActionButton
-      class={state.state === 'working' ? 'button' : 'plain'}
-      actions={actions}
-      act={then(() => agent.pause({ until: 'resumed' }))}
-    >
-      {messages.now.stop}
-    </ActionButton>
+  const button = (name: string, act: () => Promise<WorkStateView>, style = 'plain'): JSX.Element => (
+    <ActionButton class={style} text={name} actions={props.actions} act={() => act().then(props.reload)} />
   )
-  if (state.state === 'paused' || state.state === 'finishing') {
+  const stop = button(
+    text.stop,
+    () => agent.pause({ until: 'resumed' }),
+    state === 'working' ? 'button' : 'plain',
+  )
+  if (state === 'paused' || state === 'finishing') {
     return (
       <div class="acts">
-        <ActionButton class="button" actions={actions} act={then(() => agent.resumeWork())}>
-          {messages.now.resume}
-        </ActionButton>
-        {(state.state === 'finishing' || state.until !== null) && stop}
+        {button(text.resume, () => agent.resumeWork(), 'button')}
+        {(state === 'finishing' || until !== null) && stop}
       </div>
     )
   }
-  const options = Object.entries(messages.now.pauses) as [Pause, string][]
   return (
     <div class="acts">
       {stop}
-      {state.state === 'working' && (
-        <ActionButton class="plain" actions={actions} act={then(() => agent.finish())}>
-          {messages.now.finish}
-        </ActionButton>
-      )}
+      {state === 'working' && button(text.finish, () => agent.finish())}
       <span class="pair-act">
-        <ActionButton class="plain" actions={actions} act={then(() => agent.pause(PAUSES[pause]))}>
-          {messages.now.pause}
-        </ActionButton>
-        <span class="pick">
-          <label class="unseen" for="pause">
-            {messages.now.pauseFor}
-          </label>
-          <Dropdown id="pause" value={pause} options={options} onChange={setPause} />
-        </span>
+        {button(text.pause, () => agent.pause(PAUSES[pause]))}
+        <Choice
+          inline
+          id="pause"
+          label={text.pauseFor}
+          labelClass="unseen"
+          value={pause}
+          options={optionsOf(text.pauses)}
+          onChange={setPause}
+        />
       </span>
     </div>
   )

@@ -1,47 +1,40 @@
 import type { TrustChangeView } from '@askee/client'
 import type { JSX } from 'preact'
 import { useAgentQuery } from '../agent/connection.ts'
-import { ListRow, LoadingPlaceholder, ScreenHeadline, Section } from '../components/basics.tsx'
-import { count, moment } from '../i18n/format.ts'
-import { messages } from '../i18n/index.ts'
+import { Headline, ListRow, ListSection, Loading, Section } from '../components/basics.tsx'
+import { count, messages, moment } from '../i18n/index.ts'
 
 /** One volunteer's trust zone and the evidence for it. */
 export function VolunteerScreen({ id }: { id: string }): JSX.Element {
   const { value, error } = useAgentQuery((agent) => agent.trustHistory(id), id)
-  if (value === undefined) return <LoadingPlaceholder error={error} />
+  if (value === undefined) return <Loading error={error} />
   const { node, zone, until, seen, changes, heard, proven } = value
   const text = messages.trust
   const last = changes.at(-1)
   return (
     <>
-      <ScreenHeadline
+      <Headline
         say={text.say[zone]}
         because={until === null ? last && causeOf(last) : `${last ? details(last) : ''} ${text.until(until)}`}
       />
-      <Section title={text.noted} note={text.note}>
-        <ul class="rows">
-          {(['right', 'wrong', 'finished', 'late', 'absent', 'declined'] as const).map((what) => (
-            <ListRow key={what} name={text.seen[what]}>
-              {count(seen[what])}
-            </ListRow>
-          ))}
-          {heard !== undefined && (
-            <ListRow name={text.heard}>
-              {text.results(Math.round(heard.right), Math.round(heard.wrong))}
-            </ListRow>
-          )}
-          {proven === true && <ListRow name={text.proof}>{text.signed}</ListRow>}
-        </ul>
-      </Section>
-      <Section title={text.history}>
-        <ul class="rows">
-          {[...changes].reverse().map((change) => (
-            <ListRow key={`${change.at}${change.cause}${change.task}`} name={causeOf(change)}>
-              {moment(change.at)}
-            </ListRow>
-          ))}
-        </ul>
-      </Section>
+      <ListSection title={text.noted} note={text.note}>
+        {(['right', 'wrong', 'finished', 'late', 'absent', 'declined'] as const).map((what) => (
+          <ListRow key={what} name={text.seen[what]} value={count(seen[what])} />
+        ))}
+        {heard !== undefined && (
+          <ListRow name={text.heard} value={text.results(Math.round(heard.right), Math.round(heard.wrong))} />
+        )}
+        {proven === true && <ListRow name={text.proof} value={text.signed} />}
+      </ListSection>
+      <ListSection title={text.history}>
+        {[...changes].reverse().map((change) => (
+          <ListRow
+            key={`${change.at}${change.cause}${change.task}`}
+            name={causeOf(change)}
+            value={moment(change.at)}
+          />
+        ))}
+      </ListSection>
       <Section title={text.id}>
         <code>{node}</code>
       </Section>

@@ -1,11 +1,11 @@
 import type { ForecastView, StateReasonView, WorkStateView } from '@askee/client'
 import type { JSX } from 'preact'
-import { getControlClient, useAgentQuery } from '../agent/connection.ts'
+import { useAgentQuery } from '../agent/connection.ts'
 import { ActionButton, type ActionRunner, useActionRunner } from '../components/actions.tsx'
-import { ErrorAlert, LoadingPlaceholder, ScreenHeadline, Section } from '../components/basics.tsx'
+import { Caption, ErrorAlert, Headline, ListSection, Loading, Section } from '../components/basics.tsx'
+import { LinkButton } from '../components/controls.tsx'
 import { type ChartInterval, DayChart } from '../components/day-chart.tsx'
-import { count, duration } from '../i18n/format.ts'
-import { messages } from '../i18n/index.ts'
+import { count, duration, messages } from '../i18n/index.ts'
 import { describeWorkState } from '../i18n/status-text.ts'
 
 const ANYWAY_MS = 30 * 60_000
@@ -15,41 +15,31 @@ export function IdleReasonsScreen(): JSX.Element {
   const { value, error, reload } = useAgentQuery((agent) => agent.state())
   const forecast = useAgentQuery((agent) => agent.forecast())
   const act = useActionRunner()
-  if (value === undefined) return <LoadingPlaceholder error={error} />
+  if (value === undefined) return <Loading error={error} />
   const { say, because } = describeWorkState(value, messages)
   const start = forecast.value === undefined ? null : probableStart(value, forecast.value)
-  const then = (what: () => Promise<WorkStateView>) => (): Promise<void> => what().then(reload)
   return (
     <>
-      <ScreenHeadline
-        say={say}
-        because={start === null ? because : `${because} ${messages.why.probably(start)}`}
-      />
+      <Headline say={say} because={start === null ? because : `${because} ${messages.why.probably(start)}`} />
       {value.reasons[0]?.source === 'rules' && value.state === 'waiting' && (
         <div class="acts">
           <ActionButton
+            text={messages.why.anyway}
             class="button"
             actions={act}
-            act={then(() => getControlClient().runAnyway({ forMs: ANYWAY_MS }))}
-          >
-            {messages.why.anyway}
-          </ActionButton>
+            act={(agent) => agent.runAnyway({ forMs: ANYWAY_MS }).then(reload)}
+          />
         </div>
       )}
       <ErrorAlert error={act.error} />
-      <Section title={messages.why.reasons}>
-        <ul class="tasks">
-          {value.reasons.map((reason) => (
-            <li key={reason.code}>
-              <span>
-                {messages.reasons[reason.code] ?? reason.code}
-                <span class="quiet">{factsOf(reason)}</span>
-              </span>
-              <Help reason={reason} actions={act} resume={then(() => getControlClient().resumeWork())} />
-            </li>
-          ))}
-        </ul>
-      </Section>
+      <ListSection title={messages.why.reasons} class="tasks">
+        {value.reasons.map((reason) => (
+          <li key={reason.code}>
+            <Caption text={messages.reasons[reason.code] ?? reason.code} note={factsOf(reason)} />
+            <Help reason={reason} actions={act} reload={reload} />
+          </li>
+        ))}
+      </ListSection>
       {forecast.value !== undefined && value.state !== 'unused' && <Next forecast={forecast.value} />}
     </>
   )
@@ -97,30 +87,21 @@ const SCREENS = {
 } as const
 
 /** The remedy for a reason, if it has one. */
-function Help({
-  reason,
-  actions,
-  resume,
-}: {
-  reason: StateReasonView
-  actions: ActionRunner
-  resume: () => Promise<void>
-}): JSX.Element | null {
+function Help(props: { reason: StateReasonView; actions: ActionRunner; reload(): void }): JSX.Element | null {
+  const { reason, actions, reload } = props
   const { code, source } = reason
   if (source === 'person') {
-    return (
-      <ActionButton class="plain" actions={actions} act={resume}>
-        {code === 'person/run-anyway' ? messages.why.helps.obey : messages.why.helps.resume}
-      </ActionButton>
-    )
+    const text = code === 'person/run-anyway' ? messages.why.helps.obey : messages.why.helps.resume
+    return <ActionButton text={text} actions={actions} act={(agent) => agent.resumeWork().then(reload)} />
   }
   const screen = SCREENS[code as keyof typeof SCREENS]
   const rule = RULES[code]
   if (screen === undefined && rule === undefined) return null
   return (
-    <a class="plain" href={screen === undefined ? `#rules/${rule}` : `#${screen}`}>
-      {messages.why.helps[screen ?? 'rules']}
-    </a>
+    <LinkButton
+      text={messages.why.helps[screen ?? 'rules']}
+      href={screen === undefined ? `#rules/${rule}` : `#${screen}`}
+    />
   )
 }
 

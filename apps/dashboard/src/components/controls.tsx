@@ -1,0 +1,105 @@
+import type { JSX } from 'preact'
+
+export interface ButtonProps {
+  text: string
+  /** The default is `plain`. */
+  class?: string
+  /** The name for screen readers, if it differs from the text. */
+  label?: string | undefined
+  disabled?: boolean
+}
+
+export function Button(props: ButtonProps & { busy?: boolean; onClick: () => unknown }): JSX.Element {
+  const { text, class: style = 'plain', label, busy, ...attributes } = props
+  return (
+    <button type="button" class={style} aria-label={label} aria-busy={busy} {...attributes}>
+      {text}
+    </button>
+  )
+}
+
+/** A link that looks like a button. */
+export function LinkButton(props: Pick<ButtonProps, 'text' | 'class'> & { href: string }): JSX.Element {
+  return (
+    <a class={props.class ?? 'plain'} href={props.href}>
+      {props.text}
+    </a>
+  )
+}
+
+interface DropdownProps<T> {
+  id: string
+  label: string
+  labelClass?: 'name' | 'unseen'
+  value: T
+  options: readonly (readonly [value: T, text: string])[]
+  onChange: (value: T) => void
+}
+type Value = string | number | null
+
+/** Turns a table of texts into the options of a drop-down list. */
+export function optionsOf<K extends string>(texts: Readonly<Record<K, string>>): [K, string][] {
+  return Object.entries(texts) as [K, string][]
+}
+
+/** A drop-down list styled like a plain value. */
+export function Dropdown<T extends Value>(props: Omit<DropdownProps<T>, 'label'>): JSX.Element {
+  const at = props.options.findIndex(([value]) => value === props.value)
+  return (
+    <select
+      id={props.id}
+      value={String(at)}
+      onChange={(event) => {
+        const chosen = props.options[Number(event.currentTarget.value)]
+        if (chosen !== undefined) props.onChange(chosen[0])
+      }}
+    >
+      {props.options.map(([value, text], index) => (
+        <option key={String(value)} value={String(index)}>
+          {text}
+        </option>
+      ))}
+    </select>
+  )
+}
+
+/** A drop-down list with its label. It is a list row unless `inline` is set. */
+export function Choice<T extends Value>(props: DropdownProps<T> & { inline?: boolean }): JSX.Element {
+  const Tag = props.inline ? 'span' : 'li'
+  return (
+    <Tag class="pick">
+      <label class={props.labelClass} for={props.id}>
+        {props.label}
+      </label>
+      <Dropdown {...props} />
+    </Tag>
+  )
+}
+
+/** A list of checkboxes. Without `chosen`, all are checked. */
+export function Checkboxes<T extends string>(props: {
+  all: readonly T[]
+  names: Readonly<Record<T, string>>
+  chosen: readonly T[] | undefined
+  onChange: (chosen: T[]) => void
+}): JSX.Element {
+  const { all, names, chosen = all, onChange } = props
+  const toggle = (item: T, isChecked: boolean): void =>
+    onChange(all.filter((one) => (one === item ? isChecked : chosen.includes(one))))
+  return (
+    <ul class="rows">
+      {all.map((item) => (
+        <li key={item}>
+          <label>
+            <input
+              type="checkbox"
+              checked={chosen.includes(item)}
+              onChange={(event) => toggle(item, event.currentTarget.checked)}
+            />
+            {names[item]}
+          </label>
+        </li>
+      ))}
+    </ul>
+  )
+}

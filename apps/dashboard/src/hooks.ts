@@ -1,0 +1,9 @@
+import { useEffect } from 'preact/hooks'
+
+/** Listens to an event of the window while the component is mounted. The listener of the first render is kept. */
+export function useWindowEvent<E extends Event>(type: string, listener: (event: E) => void): void {
+  useEffect(() => {
+    addEventListener(type, listener as EventListener)
+    return () => removeEventListener(type, listener as EventListener)
+  }, [])
+}
