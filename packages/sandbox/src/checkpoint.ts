@@ -20,9 +20,7 @@ const moduleDigests = new WeakMap<Uint8Array, Uint8Array>()
 
 /** Limits that a saved state must satisfy to be resumed. */
 export interface SavedStateLimits {
-  /**
-   * Number of 64-bit words that hold the task's globals in every saved state. A saved call stack adds at most `frameWords` words.
-   */
+  /** Number of 64-bit words that hold the task's globals. A saved call stack adds at most `frameWords` words. */
   readonly stateWords: number
   readonly frameWords: number
   readonly fuel: bigint
@@ -34,10 +32,9 @@ export interface SavedStateLimits {
 /** Wraps a runner's state in a checkpoint that binds it to the module and input. See FRAMES.md. */
 export function encodeTaskCheckpoint(module: Uint8Array, input: Uint8Array, state: Uint8Array): Checkpoint {
   const steps = sealing(module, input, state)
-  for (;;) {
-    const { done, value } = steps.next()
-    if (done) return value
-  }
+  let step = steps.next()
+  while (!step.done) step = steps.next()
+  return step.value
 }
 
 /** Like `encodeTaskCheckpoint`, but awaits `pause` between chunks, so that a large state does not block the event loop. */
@@ -48,14 +45,10 @@ export async function encodeCheckpointInChunks(
   pause: () => Promise<void>,
 ): Promise<Checkpoint> {
   const steps = sealing(module, input, state)
-  for (;;) {
-    const { done, value } = steps.next()
-    if (done) {
-      sealedHere.set(value, { module, input })
-      return value
-    }
-    await pause()
-  }
+  let step = steps.next()
+  for (; !step.done; step = steps.next()) await pause()
+  sealedHere.set(step.value, { module, input })
+  return step.value
 }
 
 function* sealing(module: Uint8Array, input: Uint8Array, state: Uint8Array): Generator<void, Checkpoint> {
@@ -74,7 +67,6 @@ function* sealing(module: Uint8Array, input: Uint8Array, state: Uint8Array): Gen
 
 /**
  * Validates a checkpoint and returns its state.
- *
  * @throws AskeeError `sandbox/checkpoint` if it is corrupt, not canonical, or for another module or input
  */
 export function validateAndDecodeCheckpoint(
@@ -122,73 +114,45 @@ export function readFuelUsed(state: Uint8Array): bigint {
  * @throws AskeeError `sandbox/checkpoint`
  */
 export function validateSavedState(state: Uint8Array, bounds: SavedStateLimits): void {
-  const cursor = new Cursor(state)
-  const fuel = cursor.u64()
+  const view = new DataView(state.buffer, state.byteOffset, state.byteLength)
+  let offset = 0
+  /** Moves past `length` bytes, and returns the offset of the first. */
+  const skip = (length: number): number => {
+    if (length > state.byteLength - offset) throw bad('it ends too early')
+    offset += length
+    return offset - length
+  }
+  const u32 = (): number => view.getUint32(skip(4), true)
+
+  const fuel = view.getBigUint64(skip(8), true)
   if (fuel > bounds.fuel) throw bad(`expected fuel up to ${bounds.fuel}, received ${fuel}`)
-  const words = cursor.u32()
+  const words = u32()
   if (words < bounds.stateWords || words > bounds.stateWords + bounds.frameWords)
     throw bad(`expected ${bounds.stateWords} words of state, received ${words}`)
-  cursor.take(words * WORD_BYTES)
-  const output = cursor.u32()
+  skip(words * WORD_BYTES)
+  const output = u32()
   if (output > bounds.outputBytes)
     throw bad(`expected output up to ${bounds.outputBytes}, received ${output}`)
-  cursor.take(output)
-  const pages = cursor.u32()
+  skip(output)
+  const pages = u32()
   const bytes = pages * PAGE_BYTES
-  if (bytes < bounds.minimumMemoryBytes || bytes > bounds.maximumMemoryBytes) {
+  if (bytes < bounds.minimumMemoryBytes || bytes > bounds.maximumMemoryBytes)
     throw bad(`the module cannot have a memory of ${pages} pages`)
-  }
-  checkRuns(cursor, pages * BLOCKS_PER_PAGE)
-  cursor.expectEnd()
-}
 
-function checkRuns(cursor: Cursor, blocks: number): void {
+  const blocks = pages * BLOCKS_PER_PAGE
   const zeroBlock = new Uint8Array(BLOCK_BYTES)
-  let seen = 0
-  while (seen < blocks) {
-    const zeros = cursor.u32()
-    const data = cursor.u32()
+  for (let seen = 0; seen < blocks; ) {
+    const [zeros, data] = [u32(), u32()]
     const isFirst = seen === 0
     seen += zeros + data
     if (seen > blocks) throw bad('its runs are longer than the memory')
     if ((zeros === 0 && !isFirst) || (data === 0 && seen !== blocks)) throw bad('its runs are not canonical')
-    const bytes = cursor.take(data * BLOCK_BYTES)
-    for (let at = 0; at < bytes.byteLength; at += BLOCK_BYTES) {
-      if (same(bytes.subarray(at, at + BLOCK_BYTES), zeroBlock))
+    for (let at = skip(data * BLOCK_BYTES); at < offset; at += BLOCK_BYTES) {
+      if (same(state.subarray(at, at + BLOCK_BYTES), zeroBlock))
         throw bad('it holds a block of zeros as data')
     }
   }
-}
-
-class Cursor {
-  readonly #bytes: Uint8Array
-  readonly #view: DataView
-  #offset = 0
-
-  constructor(bytes: Uint8Array) {
-    this.#bytes = bytes
-    this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
-  }
-
-  take(length: number): Uint8Array {
-    if (length > this.#bytes.byteLength - this.#offset) throw bad('it ends too early')
-    this.#offset += length
-    return this.#bytes.subarray(this.#offset - length, this.#offset)
-  }
-
-  u32(): number {
-    this.take(4)
-    return this.#view.getUint32(this.#offset - 4, true)
-  }
-
-  u64(): bigint {
-    this.take(8)
-    return this.#view.getBigUint64(this.#offset - 8, true)
-  }
-
-  expectEnd(): void {
-    if (this.#offset !== this.#bytes.byteLength) throw bad('bytes follow its end')
-  }
+  if (offset !== state.byteLength) throw bad('bytes follow its end')
 }
 
 function moduleDigest(module: Uint8Array): Uint8Array {

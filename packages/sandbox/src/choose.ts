@@ -1,11 +1,12 @@
-import { AskeeError, type Digest, errorText } from '@askee/core'
-import type { EngineDescription, ExecutionRequest, Executor, RunningTaskHandle } from './executor.ts'
-import { FastestEngineExecutor } from './fastest-engine.ts'
-import { listIsolatingLayers } from './isolation.ts'
+import { AskeeError, errorText } from '@askee/core'
+import type { EngineDescription, Executor } from './executor.ts'
+import { createFastestEngineExecutor } from './fastest-engine.ts'
+import { listIsolatingLayers } from './layers.ts'
 import type { CompiledModuleCacheInit } from './native/compiled-cache.ts'
 import { createNativeExecutor } from './native/executor.ts'
 import { locateNativeBinaries, type MissingNativeBinaries, type NativeBinaries } from './native/locate.ts'
 import { createPortableExecutor } from './portable/executor.ts'
+import { stoppedError } from './spare-pool.ts'
 import type { TaskExecutionComponents } from './task-execution.ts'
 import { createSandboxedV8Executor } from './v8/executor.ts'
 
@@ -14,11 +15,8 @@ import { createSandboxedV8Executor } from './v8/executor.ts'
  *
  * - `best`: wasmtime under the warden, with sandboxed V8 for tasks that run faster there, or V8 alone if wasmtime is missing or
  *   does not start. Falls back to `portable` only if neither engine can be sandboxed.
- *
  * - `native`: wasmtime at whatever tier it reaches. `start` fails if it is missing.
- *
  * - `v8`: V8 under the warden. Falls back to `portable` if the system does not isolate it.
- *
  * - `portable`: V8 in a plain Node process, tier `process`.
  */
 export type ExecutorPolicy = 'best' | 'native' | 'v8' | 'portable'
@@ -36,145 +34,98 @@ export interface ChooseExecutorInit {
   readonly native?: NativeBinaries | MissingNativeBinaries
 }
 
-/** Creates an executor that selects its implementation when it starts. */
+/** Creates an executor that picks its implementation in `start`, which may throw `sandbox/native-missing` or `sandbox/start`. */
 export function chooseExecutor(components: TaskExecutionComponents, init: ChooseExecutorInit): Executor {
-  return new ChosenExecutor(components, init)
+  let chosen: Executor | null = null
+  let fallbackReason: string | null = null
+  return {
+    async start(signal) {
+      if (chosen !== null) return
+      const sandboxed =
+        init.policy === 'portable' ? 'portable was asked for' : await startSandboxed(components, init, signal)
+      if (typeof sandboxed !== 'string') {
+        chosen = sandboxed
+        return
+      }
+      fallbackReason = sandboxed
+      const portable = createPortableExecutor(components)
+      await portable.start(signal)
+      chosen = portable
+    },
+    async stop() {
+      await chosen?.stop()
+      chosen = null
+    },
+    describe() {
+      const description = (chosen ?? createPortableExecutor(components)).describe()
+      const reason = chosen === null ? 'it was not started yet' : fallbackReason
+      return reason === null ? description : { ...description, reason }
+    },
+    execute: (request) => chosen?.execute(request) ?? Promise.reject(stoppedError()),
+    endSeries: (series) => chosen?.endSeries?.(series),
+    forget: async (module) => await chosen?.forget?.(module),
+    keptBytes: async (module) => (await chosen?.keptBytes?.(module)) ?? 0,
+    mostKeptBytes: () => chosen?.mostKeptBytes?.() ?? 0,
+  }
 }
 
-class ChosenExecutor implements Executor {
-  readonly #components: TaskExecutionComponents
-  readonly #init: ChooseExecutorInit
-  #chosen: Executor | null = null
-  #reason: string | null = null
-
-  constructor(components: TaskExecutionComponents, init: ChooseExecutorInit) {
-    this.#components = components
-    this.#init = init
+/** Starts a sandboxed executor. If none is available, returns the reason, or throws under the `native` policy. */
+async function startSandboxed(
+  components: TaskExecutionComponents,
+  { policy, cache, cgroup = process.env[CGROUP_VARIABLE], native }: ChooseExecutorInit,
+  signal?: AbortSignal,
+): Promise<Executor | string> {
+  const binaries = native ?? locateNativeBinaries()
+  const isMissing = 'missing' in binaries
+  if (isMissing && policy === 'native') {
+    throw new AskeeError('sandbox/native-missing', `expected native containment: ${binaries.missing}`)
   }
-
-  /** @throws AskeeError `sandbox/native-missing`, `sandbox/start` */
-  async start(signal?: AbortSignal): Promise<void> {
-    if (this.#chosen !== null) return
-    const sandboxed =
-      this.#init.policy === 'portable' ? 'portable was asked for' : await this.#startSandboxed(signal)
-    if (typeof sandboxed !== 'string') {
-      this.#chosen = sandboxed
-      return
+  const warden = isMissing ? binaries.wardenAlone : binaries.warden
+  if (warden === undefined) return `native containment is missing: ${isMissing && binaries.missing}`
+  const parent = cgroup === undefined ? {} : { cgroup }
+  const createV8 = () => createSandboxedV8Executor(components, { warden, ...parent })
+  const candidates: Executor[] = []
+  if (!isMissing && policy !== 'v8') {
+    const wasmtime = createNativeExecutor(components, { binaries, ...(cache && { cache }), ...parent })
+    if (policy === 'native') {
+      await wasmtime.start(signal)
+      return wasmtime
     }
-    this.#reason = sandboxed
-    const portable = createPortableExecutor(this.#components)
-    await portable.start(signal)
-    this.#chosen = portable
+    const startV8 = () => startV8Beside(components, createV8(), wasmtime.describe())
+    candidates.push(createFastestEngineExecutor(wasmtime, startV8))
   }
-
-  async stop(): Promise<void> {
-    await this.#chosen?.stop()
-    this.#chosen = null
-  }
-
-  describe(): EngineDescription {
-    const description = (this.#chosen ?? createPortableExecutor(this.#components)).describe()
-    const reason = this.#chosen === null ? 'it was not started yet' : this.#reason
-    return reason === null ? description : { ...description, reason }
-  }
-
-  execute(request: ExecutionRequest): Promise<RunningTaskHandle> {
-    if (this.#chosen === null) {
-      return Promise.reject(new AskeeError('sandbox/stopped', 'expected a started executor'))
-    }
-    return this.#chosen.execute(request)
-  }
-
-  endSeries(series: string): void {
-    this.#chosen?.endSeries?.(series)
-  }
-
-  async forget(module: Digest): Promise<void> {
-    await this.#chosen?.forget?.(module)
-  }
-
-  async keptBytes(module: Digest): Promise<number> {
-    return (await this.#chosen?.keptBytes?.(module)) ?? 0
-  }
-
-  mostKeptBytes(): number {
-    return this.#chosen?.mostKeptBytes?.() ?? 0
-  }
-
-  /**
-   * Starts a sandboxed executor. If none is available, returns the reason, or throws under the `native` policy.
-   */
-  async #startSandboxed(signal?: AbortSignal): Promise<Executor | string> {
-    const { policy } = this.#init
-    const binaries = this.#init.native ?? locateNativeBinaries()
-    const isMissing = 'missing' in binaries
-    if (isMissing && policy === 'native') {
-      throw new AskeeError('sandbox/native-missing', `expected native containment: ${binaries.missing}`)
-    }
-    const warden = isMissing ? binaries.wardenAlone : binaries.warden
-    if (warden === undefined) return `native containment is missing: ${isMissing && binaries.missing}`
-    if (!isMissing && policy === 'native') {
-      const native = this.#createNative(binaries)
-      await native.start(signal)
-      return native
-    }
-    const wasmtime = isMissing || policy === 'v8' ? [] : [this.#createFastest(binaries)]
-    const v8 = process.platform === 'linux' ? [this.#createV8(warden)] : []
-    let reason: string | undefined
-    for (const executor of [...wasmtime, ...v8]) {
-      try {
-        await startIsolated(executor, signal)
-        return executor
-      } catch (error) {
-        signal?.throwIfAborted()
-        reason ??= `native containment does not work here: ${errorText(error)}`
-      }
-    }
-    reason ??= `only Linux can seal V8${isMissing ? `, and ${binaries.missing}` : ''}`
-    this.#components.logger.warn({ reason }, 'tasks run on the portable executor')
-    return reason
-  }
-
-  #createV8(warden: string): Executor {
-    return createSandboxedV8Executor(this.#components, { warden, ...this.#below() })
-  }
-
-  #createNative(binaries: NativeBinaries): Executor {
-    const { cache } = this.#init
-    return createNativeExecutor(this.#components, { binaries, ...(cache && { cache }), ...this.#below() })
-  }
-
-  #createFastest(binaries: NativeBinaries): Executor {
-    const native = this.#createNative(binaries)
-    return new FastestEngineExecutor(native, () => this.#startV8(binaries.warden, native.describe()))
-  }
-
-  /**
-   * Starts sandboxed V8. Returns null if V8 would be less isolated than wasmtime, because the volunteer consented to the level of
-   * isolation that wasmtime has.
-   */
-  async #startV8(warden: string, wasmtime: EngineDescription): Promise<Executor | null> {
-    const v8 = this.#createV8(warden)
+  if (process.platform === 'linux') candidates.push(createV8())
+  let reason: string | undefined
+  for (const executor of candidates) {
     try {
-      await v8.start()
-      const own = v8.describe()
-      const isWeaker =
-        own.tier !== wasmtime.tier || listIsolatingLayers(own).length < listIsolatingLayers(wasmtime).length
-      if (isWeaker) throw missingLayers(own)
-      return v8
+      await startIsolated(executor, signal)
+      return executor
     } catch (error) {
-      await v8.stop()
-      this.#components.logger.info(
-        { error: errorText(error) },
-        'no task runs on V8: it cannot be contained here',
-      )
-      return null
+      signal?.throwIfAborted()
+      reason ??= `native containment does not work here: ${errorText(error)}`
     }
   }
+  reason ??= `only Linux can seal V8${isMissing ? `, and ${binaries.missing}` : ''}`
+  components.logger.warn({ reason }, 'tasks run on the portable executor')
+  return reason
+}
 
-  #below(): { readonly cgroup?: string } {
-    const { cgroup = process.env[CGROUP_VARIABLE] } = this.#init
-    return cgroup === undefined ? {} : { cgroup }
+/** Starts sandboxed V8. Returns null if it is less isolated than wasmtime, whose isolation the volunteer consented to. */
+async function startV8Beside(
+  { logger }: TaskExecutionComponents,
+  v8: Executor,
+  wasmtime: EngineDescription,
+): Promise<Executor | null> {
+  try {
+    await v8.start()
+    const own = v8.describe()
+    const hasFewerLayers = listIsolatingLayers(own).length < listIsolatingLayers(wasmtime).length
+    if (own.tier !== wasmtime.tier || hasFewerLayers) throw missingLayers(own)
+    return v8
+  } catch (error) {
+    await v8.stop()
+    logger.info({ error: errorText(error) }, 'no task runs on V8: it cannot be contained here')
+    return null
   }
 }
 

@@ -4,7 +4,7 @@ export { createSandboxedV8Executor as createHeldV8Executor } from './v8/executor
 /** @deprecated Use {@link SandboxedV8ExecutorInit}. */
 export type { SandboxedV8ExecutorInit as HeldV8ExecutorInit } from './v8/executor.ts'
 /** @deprecated Use {@link enforcesCpuLimit}. */
-export { enforcesCpuLimit as holdsProcessorShare } from './cpu-limit.ts'
+export { enforcesCpuLimit as holdsProcessorShare } from './layers.ts'
 /** @deprecated Use {@link INITIAL_THROTTLE_STATE}. */
 export { INITIAL_THROTTLE_STATE as FRESH_PACE } from './throttle.ts'
 /** @deprecated Use {@link nextThrottleState}. */

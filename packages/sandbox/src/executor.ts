@@ -5,7 +5,6 @@ import type { TrapCode } from '@askee/wasm'
  * How strongly the operating system isolates a task. A consent can require a tier.
  *
  * - `contained`: the kernel enforces isolation (namespaces, system call filter, limits), set up by the warden.
- *
  * - `process`: a separate process with only pipes. The engine alone protects files and the network.
  */
 export type ContainmentTier = 'contained' | 'process'
@@ -43,10 +42,7 @@ export interface ExecutionLimits {
    * Exceeding the limit is a fault of this node, never a result.
    */
   readonly wallTime: Milliseconds
-  /**
-   * CPU limit as a whole percentage of one core, 1 to 100; default 100. An executor that cannot enforce it reports that
-   * in `describe()`.
-   */
+  /** CPU limit as a whole percentage of one core, 1 to 100; default 100. `describe()` reports whether it is enforced. */
   readonly cpuPercent?: number
   /**
    * Limit on the bytes of memory that the task actually uses, including its input and output but not the engine's own memory
@@ -151,7 +147,6 @@ export interface Executor extends Startable {
   describe(): EngineDescription
   /**
    * Starts a task in its own process, or in a process reused from the same `series`.
-   *
    * @throws AskeeError `sandbox/limits` when a limit is out of range, `sandbox/stopped`
    */
   execute(request: ExecutionRequest): Promise<RunningTaskHandle>

@@ -1,4 +1,4 @@
-import { AskeeError } from '@askee/core'
+import { AskeeError, toHex } from '@askee/core'
 
 /** Bytes before every payload: magic `AK`, version, type, u32 length (little endian). See FRAMES.md. */
 const FRAME_HEADER_BYTES = 8
@@ -45,10 +45,7 @@ export function buildFrameHeader(name: FrameName, length: number): Uint8Array {
 /** Encodes a frame header from a numeric type. */
 export function encodeNumericFrameHeader(type: number, length: number): Uint8Array {
   const header = new Uint8Array(FRAME_HEADER_BYTES)
-  header[0] = MAGIC_0
-  header[1] = MAGIC_1
-  header[2] = FRAME_VERSION
-  header[3] = type
+  header.set([MAGIC_0, MAGIC_1, FRAME_VERSION, type])
   new DataView(header.buffer).setUint32(4, length, true)
   return header
 }
@@ -89,7 +86,6 @@ export class FrameReader<Name extends string = FrameName> {
   /**
    * Adds `chunk` to the stream and yields each frame that is now complete. Frames are parsed one at a time, so the consumer can
    * call `allow` between them.
-   *
    * @throws AskeeError `sandbox/frame` on any violation of FRAMES.md; the reader is unusable afterwards
    */
   *push(chunk: Uint8Array): Generator<Frame<Name>, void, void> {
@@ -124,16 +120,13 @@ export class FrameReader<Name extends string = FrameName> {
   #readHeader(): void {
     const header = this.#header
     if (header[0] !== MAGIC_0 || header[1] !== MAGIC_1 || header[2] !== FRAME_VERSION) {
-      throw violation(
-        `expected magic 41 4b 01, received ${Buffer.from(header.subarray(0, 3)).toString('hex')}`,
-      )
+      throw violation(`expected magic 41 4b 01, received ${toHex(header.subarray(0, 3))}`)
     }
     const name = this.#names.get(header[3]!)
     const cap = name === undefined ? undefined : this.#caps[name]
     if (name === undefined || cap === undefined) {
-      throw violation(
-        `expected one of ${Object.keys(this.#caps).join(', ')}, received type ${header[3]} (${name ?? 'unknown'})`,
-      )
+      const allowed = Object.keys(this.#caps).join(', ')
+      throw violation(`expected one of ${allowed}, received type ${header[3]} (${name ?? 'unknown'})`)
     }
     const length = new DataView(header.buffer).getUint32(4, true)
     if (length > cap)
@@ -147,9 +140,8 @@ export class FrameReader<Name extends string = FrameName> {
   #append(part: Uint8Array): void {
     const needed = this.#filled + part.byteLength
     if (needed > this.#payload.byteLength) {
-      const grown = new Uint8Array(
-        Math.min(this.#length, Math.max(needed, this.#payload.byteLength * GROWTH)),
-      )
+      const size = Math.min(this.#length, Math.max(needed, this.#payload.byteLength * GROWTH))
+      const grown = new Uint8Array(size)
       grown.set(this.#payload.subarray(0, this.#filled))
       this.#payload = grown
     }

@@ -3,20 +3,18 @@ import { decodeHelloFrame } from './messages.ts'
 import type { TaskProcess } from './task-process.ts'
 
 /** Default timeout for HELLO. A runner has the lowest priority, so on a busy machine it can take minutes to start. */
-export const RUNNER_START_TIMEOUT: Milliseconds = 180_000
+const RUNNER_START_TIMEOUT: Milliseconds = 180_000
 
 /**
  * Waits for the runner's HELLO frame. Any other frame, a fault or a timeout kills the runner.
- *
  * @param accept throws AskeeError if the reported configuration is not the expected one
- *
  * @throws AskeeError `sandbox/start`
  */
 export function awaitHelloFrame(
   timers: Timers,
   runner: Pick<TaskProcess, 'listen' | 'allow' | 'kill'>,
-  timeout: Milliseconds,
   accept: (configuration: string) => void,
+  timeout = RUNNER_START_TIMEOUT,
 ): Promise<void> {
   return new Promise((resolve, reject) => {
     const fail = (text: string) => {
@@ -38,10 +36,8 @@ export function awaitHelloFrame(
   })
 }
 
-/** Returns a function that throws unless the configuration in a runner's HELLO equals `expected`. */
-export function createConfigurationCheck(expected: string): (received: string) => void {
-  return (received) => {
-    if (received === expected) return
+/** Throws `sandbox/start` unless a runner's HELLO reported the expected configuration. */
+export function assertConfiguration(expected: string, received: string): void {
+  if (received !== expected)
     throw new AskeeError('sandbox/start', `expected "${expected}", received "${received}"`)
-  }
 }

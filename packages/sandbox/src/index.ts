@@ -6,10 +6,9 @@
  */
 export { encodeTaskCheckpoint, extractCheckpointState } from './checkpoint.ts'
 export { type ChooseExecutorInit, chooseExecutor, type ExecutorPolicy } from './choose.ts'
-export { enforcesCpuLimit } from './cpu-limit.ts'
 export * from './deprecated.ts'
 export * from './executor.ts'
-export { listIsolatingLayers } from './isolation.ts'
+export { enforcesCpuLimit, listIsolatingLayers } from './layers.ts'
 export { MAX_OUTPUT_BYTES } from './messages.ts'
 export type { CompiledModuleCacheInit } from './native/compiled-cache.ts'
 export {

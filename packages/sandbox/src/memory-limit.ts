@@ -19,11 +19,7 @@ export function linearMemoryLimit({ memoryBytes, processBytes = memoryBytes }: E
   return Math.max(MIN_PROCESS_BYTES, Math.min(memoryBytes, processBytes))
 }
 
-/**
- * Returns the memory limit for a task's process.
- *
- * @param overhead the engine's fixed memory use, independent of the module
- */
+/** Returns the memory limit for a task's process. `overhead` is the engine's fixed memory use, independent of the module. */
 export function runnerMemoryLimit(overhead: number, { module, input, limits }: ExecutionRequest): number {
   // The output buffer grows by doubling, so for a moment two copies exist.
   const task = limits.memoryBytes + input.byteLength + 2 * limits.outputBytes

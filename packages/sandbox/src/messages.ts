@@ -1,7 +1,8 @@
 import { AskeeError, type Fuel } from '@askee/core'
 import { TRAP_CODES } from '@askee/wasm'
-import type { FaultCode, TaskResult } from './executor.ts'
+import type { TaskResult } from './executor.ts'
 import type { FrameSizeLimits } from './frames.ts'
+import type { Fault, ProcessUsage } from './task-process.ts'
 
 /** Size limits from FRAMES.md, in bytes. */
 export const MAX_MODULE_BYTES = 512 * 1024 * 1024
@@ -37,18 +38,10 @@ export function frameLimitsWhileRunning(outputBytes: number): FrameSizeLimits {
   }
 }
 
-/** Resource usage as the runner reports it. These figures are used only if the operating system provides no measurements. */
-export interface SelfReportedUsage {
-  readonly cpuMilliseconds: number
-  readonly peakMemoryBytes: number
-}
-
 /** Returns the runner's configuration text from a HELLO frame. Throws `sandbox/frame` if it is malformed. */
 export function decodeHelloFrame(payload: Uint8Array): string {
-  const view = viewOf(payload, 2)
-  if (view.getUint16(0, true) !== 1) {
-    throw new AskeeError('sandbox/frame', `expected protocol 1, received ${view.getUint16(0, true)}`)
-  }
+  const version = viewOf(payload, 2).getUint16(0, true)
+  if (version !== 1) throw unexpected('protocol 1', version)
   return new TextDecoder().decode(payload.subarray(2))
 }
 
@@ -77,7 +70,7 @@ export function encodeGoFramePayload(stopAt: bigint | undefined): Uint8Array {
   return out
 }
 
-export function decodeProgress(payload: Uint8Array, limit: bigint): { fuel: Fuel; self: SelfReportedUsage } {
+export function decodeProgress(payload: Uint8Array, limit: bigint): { fuel: Fuel; self: ProcessUsage } {
   const view = viewOf(payload, PROGRESS_BYTES)
   return { fuel: fuelAt(view, 0, limit), self: selfReportAt(view, 8) }
 }
@@ -85,53 +78,44 @@ export function decodeProgress(payload: Uint8Array, limit: bigint): { fuel: Fuel
 export function decodeReadRequest(payload: Uint8Array): { offset: number; length: number } {
   const view = viewOf(payload, READ_BYTES)
   const length = view.getUint32(8, true)
-  if (length > MAX_DATA_BYTES) {
-    throw new AskeeError(
-      'sandbox/frame',
-      `expected a read of at most ${MAX_DATA_BYTES} bytes, received ${length}`,
-    )
-  }
+  if (length > MAX_DATA_BYTES) throw unexpected(`a read of at most ${MAX_DATA_BYTES} bytes`, length)
   return { offset: Number(view.getBigUint64(0, true)), length }
 }
 
-export function decodeResult(
-  payload: Uint8Array,
-  limit: bigint,
-): { result: TaskResult; self: SelfReportedUsage } {
+export function decodeResult(payload: Uint8Array, limit: bigint): { result: TaskResult; self: ProcessUsage } {
   const view = viewOf(payload, RESULT_HEADER_BYTES)
   const code = view.getUint8(0)
   const trap = code === 0 ? null : TRAP_CODES[code - 1]
-  if (trap === undefined) throw new AskeeError('sandbox/frame', `expected a trap code, received ${code}`)
+  if (trap === undefined) throw unexpected('a trap code', code)
   const result = { output: payload.subarray(RESULT_HEADER_BYTES), trap, fuel: fuelAt(view, 1, limit) }
   return { result, self: selfReportAt(view, 9) }
 }
 
-export function decodeFault(payload: Uint8Array): { code: FaultCode; message: string } {
+export function decodeFault(payload: Uint8Array): Fault {
   const index = viewOf(payload, 1).getUint8(0)
   const code = RUNNER_FAULTS[index]
-  if (code === undefined) throw new AskeeError('sandbox/frame', `expected a fault code, received ${index}`)
+  if (code === undefined) throw unexpected('a fault code', index)
   return { code, message: new TextDecoder().decode(payload.subarray(1)) }
 }
 
 function viewOf(payload: Uint8Array, atLeast: number): DataView {
-  if (payload.byteLength < atLeast) {
-    throw new AskeeError(
-      'sandbox/frame',
-      `expected at least ${atLeast} bytes, received ${payload.byteLength}`,
-    )
-  }
+  if (payload.byteLength < atLeast) throw unexpected(`at least ${atLeast} bytes`, payload.byteLength)
   return new DataView(payload.buffer, payload.byteOffset, payload.byteLength)
 }
 
 function fuelAt(view: DataView, offset: number, limit: bigint): Fuel {
   const fuel = view.getBigUint64(offset, true)
-  if (fuel > limit) throw new AskeeError('sandbox/frame', `expected fuel up to ${limit}, received ${fuel}`)
+  if (fuel > limit) throw unexpected(`fuel up to ${limit}`, fuel)
   return fuel as Fuel
 }
 
-function selfReportAt(view: DataView, offset: number): SelfReportedUsage {
+function selfReportAt(view: DataView, offset: number): ProcessUsage {
   return {
-    cpuMilliseconds: Number(view.getBigUint64(offset, true)) / 1000,
+    cpuTime: Number(view.getBigUint64(offset, true)) / 1000,
     peakMemoryBytes: Number(view.getBigUint64(offset + 8, true)),
   }
+}
+
+function unexpected(expected: string, received: number | bigint): AskeeError {
+  return new AskeeError('sandbox/frame', `expected ${expected}, received ${received}`)
 }

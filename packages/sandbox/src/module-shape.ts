@@ -21,17 +21,12 @@ export interface ModuleMetadata {
 }
 
 const PAGE_BYTES = 65_536
-const HOST_FUNCTIONS: ReadonlySet<string> = new Set([
-  'input_size',
-  'input_read',
-  'shared_read',
-  'output_write',
-  'log',
-])
+const HOST_FUNCTIONS = ['input_size', 'input_read', 'shared_read', 'output_write', 'log']
 /** Limit on the 64-bit words that hold a module's saved globals. No module that passes admission reaches it. */
 const MAX_STATE_WORDS = 65_536
-const I32 = 0x7f
-const I64 = 0x7e
+const VALUE_TYPES = { i32: 0x7f, i64: 0x7e }
+/** Kinds of imports and exports. */
+const [FUNCTION, MEMORY, GLOBAL] = [0, 2, 3]
 
 interface GlobalEntry {
   readonly type: number
@@ -43,129 +38,89 @@ interface GlobalEntry {
 interface Sections {
   readonly globals: GlobalEntry[]
   readonly exports: Map<string, { kind: number; index: number }>
-  minimumPages: number
-  maximumPages: number | null
-  memories: number
-  /** Size in pages of the second memory, which holds the saved call stack of a resumable task. */
-  framePages: number
+  /** Sizes in pages. The second memory holds the saved call stack of a resumable task. */
+  memories: { minimum: number; maximum: number | null }[]
   hasStart: boolean
 }
 
 /**
  * Parses enough of an instrumented module to enforce limits and save its state. The module has already passed
  * admission, and the engine validates the rest.
- *
  * @throws AskeeError `sandbox/module` if the module is not the output of `instrument` from @askee/wasm
  */
 export function readModuleMetadata(module: Uint8Array): ModuleMetadata {
-  const sections = readSections(module)
-  const memory = sections.exports.get('memory')
-  if (
-    memory?.kind !== 2 ||
-    memory.index !== 0 ||
-    sections.memories !== (sections.exports.has(FUEL_RESERVE_EXPORT) ? 2 : 1)
-  )
-    throw refused('expected one memory, exported as "memory"')
-  if (sections.maximumPages === null) throw refused('expected a memory with a declared maximum')
-  if (sections.hasStart) throw refused('expected no start section: it would run before its fuel is set')
-  expectCounter(sections, FUEL_COUNTER_EXPORT, I64)
-  expectCounter(sections, STACK_BUDGET_EXPORT, I32)
-  const hasRun = sections.exports.get('run')?.kind === 0
-  const hasStep = sections.exports.get('step')?.kind === 0
-  if (hasRun === hasStep) throw refused('expected exactly one of the functions "run" and "step"')
-  return {
-    entry: hasRun ? 'run' : 'step',
-    minimumMemoryBytes: sections.minimumPages * PAGE_BYTES,
-    maximumMemoryBytes: sections.maximumPages * PAGE_BYTES,
-    stateWords: hasStep ? readStateWords(sections) : 0,
-    frameWords: (sections.framePages * PAGE_BYTES) / 8,
+  const { globals, exports, memories, hasStart } = readSections(module)
+  const hasFunction = (name: string): boolean => exports.get(name)?.kind === FUNCTION
+  const globalOf = (name: string): GlobalEntry | undefined => {
+    const item = exports.get(name)
+    return item?.kind === GLOBAL ? globals[item.index] : undefined
   }
-}
+  const expectCounter = (name: string, type: keyof typeof VALUE_TYPES): void => {
+    const global = globalOf(name)
+    if (global?.type !== VALUE_TYPES[type] || !global.mutable)
+      throw refused(`expected an exported mutable global "${name}" of type ${type}`)
+  }
 
-function readStateWords(sections: Sections): number {
-  const item = sections.exports.get(STATE_WORD_COUNT_EXPORT)
-  const words = item?.kind === 3 ? sections.globals[item.index]?.initial : undefined
-  const hasAccess = [STATE_GETTER_EXPORT, STATE_SETTER_EXPORT].every(
-    (name) => sections.exports.get(name)?.kind === 0,
-  )
-  if (words === undefined || words === null || words > MAX_STATE_WORDS || !hasAccess) {
-    throw refused(
-      `expected ${STATE_WORD_COUNT_EXPORT}, ${STATE_GETTER_EXPORT} and ${STATE_SETTER_EXPORT} in a module with "step"`,
-    )
+  const [memory, frames] = memories
+  const exported = exports.get('memory')
+  const isExported = exported?.kind === MEMORY && exported.index === 0
+  if (!memory || !isExported || memories.length !== (exports.has(FUEL_RESERVE_EXPORT) ? 2 : 1))
+    throw refused('expected one memory, exported as "memory"')
+  if (memory.maximum === null) throw refused('expected a memory with a declared maximum')
+  if (hasStart) throw refused('expected no start section: it would run before its fuel is set')
+  expectCounter(FUEL_COUNTER_EXPORT, 'i64')
+  expectCounter(STACK_BUDGET_EXPORT, 'i32')
+  const hasStep = hasFunction('step')
+  if (hasFunction('run') === hasStep) throw refused('expected exactly one of the functions "run" and "step"')
+  const stateWords = hasStep ? (globalOf(STATE_WORD_COUNT_EXPORT)?.initial ?? null) : 0
+  const hasAccess = !hasStep || (hasFunction(STATE_GETTER_EXPORT) && hasFunction(STATE_SETTER_EXPORT))
+  if (stateWords === null || stateWords > MAX_STATE_WORDS || !hasAccess) {
+    const names = `${STATE_WORD_COUNT_EXPORT}, ${STATE_GETTER_EXPORT} and ${STATE_SETTER_EXPORT}`
+    throw refused(`expected ${names} in a module with "step"`)
   }
-  return words
+  return {
+    entry: hasStep ? 'step' : 'run',
+    minimumMemoryBytes: memory.minimum * PAGE_BYTES,
+    maximumMemoryBytes: memory.maximum * PAGE_BYTES,
+    stateWords,
+    frameWords: ((frames?.minimum ?? 0) * PAGE_BYTES) / 8,
+  }
 }
 
 function readSections(module: Uint8Array): Sections {
   const reader = new Reader(module, 0, module.byteLength)
   if (reader.u32() !== 0x6d736100 || reader.u32() !== 1) throw refused('expected WebAssembly version 1')
-  const sections: Sections = {
-    globals: [],
-    exports: new Map(),
-    minimumPages: 0,
-    maximumPages: null,
-    memories: 0,
-    framePages: 0,
-    hasStart: false,
-  }
+  const sections: Sections = { globals: [], exports: new Map(), memories: [], hasStart: false }
   while (!reader.atEnd()) {
     const id = reader.byte()
     const body = reader.slice(reader.leb())
-    if (id === 2) readImports(body)
-    else if (id === 5) readMemories(body, sections)
-    else if (id === 6) readGlobals(body, sections)
-    else if (id === 7) readExports(body, sections)
+    if (id === 2) body.each(checkImport)
+    else if (id === 5) {
+      sections.memories = []
+      body.each(() => sections.memories.push(readMemory(body)))
+    } else if (id === 6) body.each(() => sections.globals.push(readGlobal(body)))
+    else if (id === 7)
+      body.each(() => sections.exports.set(body.name(), { kind: body.byte(), index: body.leb() }))
     else if (id === 8) sections.hasStart = true
   }
   return sections
 }
 
-function readImports(reader: Reader): void {
-  for (let count = reader.leb(); count > 0; count--) {
-    const from = reader.name()
-    const name = reader.name()
-    const kind = reader.byte()
-    if (from !== 'askee' || kind !== 0 || !HOST_FUNCTIONS.has(name)) {
-      throw refused(`expected imports of ${[...HOST_FUNCTIONS].join(', ')} only, received ${from}.${name}`)
-    }
-    reader.leb()
-  }
+function checkImport(reader: Reader): void {
+  const [from, name, kind] = [reader.name(), reader.name(), reader.byte()]
+  if (from !== 'askee' || kind !== FUNCTION || !HOST_FUNCTIONS.includes(name))
+    throw refused(`expected imports of ${HOST_FUNCTIONS.join(', ')} only, received ${from}.${name}`)
+  reader.leb()
 }
 
-function readMemories(reader: Reader, sections: Sections): void {
-  sections.memories = reader.leb()
-  for (let index = 0; index < sections.memories; index++) {
-    const flags = reader.byte()
-    if (flags > 1) throw refused(`expected an unshared 32-bit memory, received flags ${flags}`)
-    const minimum = reader.leb()
-    const maximum = flags === 1 ? reader.leb() : null
-    if (index === 0) Object.assign(sections, { minimumPages: minimum, maximumPages: maximum })
-    else sections.framePages = minimum
-  }
+function readMemory(reader: Reader): Sections['memories'][number] {
+  const flags = reader.byte()
+  if (flags > 1) throw refused(`expected an unshared 32-bit memory, received flags ${flags}`)
+  return { minimum: reader.leb(), maximum: flags === 1 ? reader.leb() : null }
 }
 
-function readGlobals(reader: Reader, sections: Sections): void {
-  for (let count = reader.leb(); count > 0; count--) {
-    const type = reader.byte()
-    const mutable = reader.byte() === 1
-    sections.globals.push({ type, mutable, initial: reader.constantExpression() })
-  }
-}
-
-function readExports(reader: Reader, sections: Sections): void {
-  for (let count = reader.leb(); count > 0; count--) {
-    const name = reader.name()
-    const kind = reader.byte()
-    sections.exports.set(name, { kind, index: reader.leb() })
-  }
-}
-
-function expectCounter(sections: Sections, name: string, type: number): void {
-  const item = sections.exports.get(name)
-  const global = item?.kind === 3 ? sections.globals[item.index] : undefined
-  if (global?.type !== type || !global.mutable) {
-    throw refused(`expected an exported mutable global "${name}" of type ${type === I64 ? 'i64' : 'i32'}`)
-  }
+function readGlobal(reader: Reader): GlobalEntry {
+  return { type: reader.byte(), mutable: reader.byte() === 1, initial: reader.constantExpression() }
 }
 
 /** Reads a module's bytes sequentially, from `offset` to `end`. */
@@ -193,13 +148,13 @@ class Reader {
     return (this.byte() | (this.byte() << 8) | (this.byte() << 16) | (this.byte() << 24)) >>> 0
   }
 
-  /** Reads an unsigned LEB128 integer of at most 32 bits. */
-  leb(): number {
+  /** Reads a LEB128 integer of at most 32 bits. A negative one is returned as infinity. */
+  leb(sign: 'signed' | 'unsigned' = 'unsigned'): number {
     let value = 0
     for (let shift = 0; shift < 35; shift += 7) {
       const byte = this.byte()
       value += (byte & 0x7f) * 2 ** shift
-      if (byte < 0x80) return value
+      if (byte < 0x80) return sign === 'signed' && byte >= 0x40 ? Number.POSITIVE_INFINITY : value
     }
     throw refused(`has an overlong number at byte ${this.#offset}`)
   }
@@ -211,15 +166,14 @@ class Reader {
     return new Reader(this.#bytes, start, start + length)
   }
 
-  skip(length: number): void {
-    this.slice(length)
+  /** Reads the length of a vector, and calls `read` for each of its entries. */
+  each(read: (reader: Reader) => void): void {
+    for (let count = this.leb(); count > 0; count--) read(this)
   }
 
   name(): string {
-    const length = this.leb()
-    const start = this.#offset
-    this.skip(length)
-    return new TextDecoder().decode(this.#bytes.subarray(start, start + length))
+    const text = this.slice(this.leb())
+    return new TextDecoder().decode(this.#bytes.subarray(text.#offset, text.#end))
   }
 
   /**
@@ -231,27 +185,16 @@ class Reader {
     for (;;) {
       const opcode = this.byte()
       if (opcode === 0x0b) return constant
-      if (opcode === 0x41) constant ??= this.#nonNegative()
+      if (opcode === 0x41) constant ??= this.leb('signed')
       else if (opcode === 0x42 || opcode === 0x23 || opcode === 0xd2) this.#skipLeb()
-      else if (opcode === 0x43) this.skip(4)
-      else if (opcode === 0x44) this.skip(8)
+      else if (opcode === 0x43) this.slice(4)
+      else if (opcode === 0x44) this.slice(8)
       else if (opcode === 0xd0) this.byte()
-      else if (opcode === 0xfd && this.leb() === 0x0c) this.skip(16)
+      else if (opcode === 0xfd && this.leb() === 0x0c) this.slice(16)
       else if ((opcode < 0x6a || opcode > 0x6c) && (opcode < 0x7c || opcode > 0x7e)) {
         throw refused(`has opcode ${opcode} in a constant expression`)
       }
     }
-  }
-
-  /** Reads a signed LEB128 integer. Returns infinity if it is negative. */
-  #nonNegative(): number {
-    let value = 0
-    for (let shift = 0; shift < 35; shift += 7) {
-      const byte = this.byte()
-      value += (byte & 0x7f) * 2 ** shift
-      if (byte < 0x80) return byte >= 0x40 ? Number.POSITIVE_INFINITY : value
-    }
-    throw refused(`has an overlong number at byte ${this.#offset}`)
   }
 
   #skipLeb(): void {

@@ -1,18 +1,15 @@
 import { AskeeError, type Milliseconds, type Timers } from '@askee/core'
+import type { TaskProcess } from './task-process.ts'
+
+export const stoppedError = (): AskeeError => new AskeeError('sandbox/stopped', 'expected a started executor')
 
 /** A process that can be started in advance. */
-export interface SpareProcess {
-  readonly isGone: boolean
-  readonly exited: Promise<void>
-  kill(): Promise<void>
-}
+export type SpareProcess = Pick<TaskProcess, 'isGone' | 'exited' | 'kill'>
 
 /** A process that is starting up. */
 export interface StartingProcess<P> {
   readonly process: P
-  /**
-   * Resolves when the process is ready for a task. If start-up fails, it rejects with an AskeeError after the process has exited.
-   */
+  /** Resolves when the process is ready for a task. If start-up fails, it rejects with an AskeeError after the process exits. */
   readonly ready: Promise<void>
 }
 
@@ -54,11 +51,7 @@ export class SparePool<P extends SpareProcess> {
     this.#wanted = init.spares
   }
 
-  /**
-   * Returns a ready process of this kind: a spare if there is one, or else a new process.
-   *
-   * @throws AskeeError from `launch`, or `sandbox/stopped`
-   */
+  /** Returns a ready process of this kind, a spare if possible. Throws `sandbox/stopped`, or the error from `launch`. */
   async acquire(kind: string): Promise<P> {
     this.#isMixed = this.#latest !== null && this.#latest !== kind
     this.#latest = kind
@@ -71,7 +64,7 @@ export class SparePool<P extends SpareProcess> {
       if (isReady) return spare.process
     }
     // The pool may have been closed meanwhile.
-    if (this.#isClosed) throw new AskeeError('sandbox/stopped', 'expected a started executor')
+    if (this.#isClosed) throw stoppedError()
     const fresh = this.#launch(kind)
     await fresh.ready
     return fresh.process

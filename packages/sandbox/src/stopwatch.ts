@@ -1,44 +1,26 @@
 import type { Clock, Milliseconds } from '@askee/core'
 
+type State = 'running' | 'frozen' | 'stopped'
+
 /** Measures a task's running time and frozen time separately. */
-export class Stopwatch {
-  readonly #clock: Clock
-  #running = 0
-  #frozen = 0
-  #since: number
-  #state: 'running' | 'frozen' | 'stopped' = 'running'
+export interface Stopwatch {
+  /** Changes the state. A stopped stopwatch stays stopped. */
+  enter(state: State): void
+  timeIn(state: 'running' | 'frozen'): Milliseconds
+}
 
-  constructor(clock: Clock) {
-    this.#clock = clock
-    this.#since = clock.monotonic()
-  }
-
-  pause(): void {
-    this.#turn('frozen')
-  }
-
-  resume(): void {
-    this.#turn('running')
-  }
-
-  stop(): void {
-    this.#turn('stopped')
-  }
-
-  running(): Milliseconds {
-    return this.#running + (this.#state === 'running' ? this.#clock.monotonic() - this.#since : 0)
-  }
-
-  frozen(): Milliseconds {
-    return this.#frozen + (this.#state === 'frozen' ? this.#clock.monotonic() - this.#since : 0)
-  }
-
-  #turn(next: 'running' | 'frozen' | 'stopped'): void {
-    if (this.#state === 'stopped') return
-    const now = this.#clock.monotonic()
-    if (this.#state === 'running') this.#running += now - this.#since
-    else this.#frozen += now - this.#since
-    this.#since = now
-    this.#state = next
+export function startStopwatch(clock: Clock): Stopwatch {
+  const totals = { running: 0, frozen: 0 }
+  let current: State = 'running'
+  let since = clock.monotonic()
+  return {
+    enter(state) {
+      if (current === 'stopped') return
+      const now = clock.monotonic()
+      totals[current] += now - since
+      since = now
+      current = state
+    },
+    timeIn: (state) => totals[state] + (state === current ? clock.monotonic() - since : 0),
   }
 }

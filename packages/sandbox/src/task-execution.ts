@@ -21,19 +21,15 @@ import {
   frameLimitsWhileRunning,
   MAX_LOG_BYTES,
   MIN_BYTES_CHARGED_PER_LOG_LINE,
-  type SelfReportedUsage,
 } from './messages.ts'
-import { Stopwatch } from './stopwatch.ts'
-import type { TaskProcess } from './task-process.ts'
+import { type Stopwatch, startStopwatch } from './stopwatch.ts'
+import type { ProcessUsage, TaskProcess } from './task-process.ts'
 import type { PreparedTask } from './task-request.ts'
-import { CpuTimeLimiter } from './time-limit.ts'
+import { limitCpuTime } from './time-limit.ts'
 
 /** Minimum interval between `onProgress` calls, in milliseconds. */
 const PROGRESS_PERIOD = 100
-/**
- * The number of frames that a runner may send in a burst before it is rate-limited. This is enough for the maximum number of log
- * lines and for some progress reports.
- */
+/** Frames that a runner may send in a burst before it is rate-limited: the maximum of log lines, plus some progress reports. */
 const FRAMES_AT_ONCE = MAX_LOG_BYTES / MIN_BYTES_CHARGED_PER_LOG_LINE + 100
 const FRAMES_PER_SECOND = 20
 /**
@@ -58,16 +54,16 @@ export interface TaskExecutionInit extends PreparedTask {
 
 /** Runs one task in one process. The first result, fault or kill request decides the outcome, and the process is then killed. */
 export class TaskExecution implements RunningTaskHandle {
-  readonly outcome: Promise<ExecutionOutcome>
+  readonly #outcome = Promise.withResolvers<ExecutionOutcome>()
+  readonly outcome = this.#outcome.promise
   readonly #components: TaskExecutionComponents
   /** The constructor's options. The checkpoint state is left out, because it can take gigabytes and is needed only once. */
-  readonly #init: Omit<TaskExecutionInit, 'state'>
+  readonly #init: Omit<TaskExecutionInit, 'state' | 'process'>
   #state: Uint8Array | null
   readonly #process: TaskProcess
   readonly #stopwatch: Stopwatch
-  readonly #timeLimit: CpuTimeLimiter
   readonly #log: (bytes: Uint8Array) => void
-  #resolve: (outcome: ExecutionOutcome) => void = () => undefined
+  #stopTimeLimit = (): void => {}
   #decided = false
   /** Resolves once the task is frozen. Null while the task is running. */
   #freezing: Promise<void> | null = null
@@ -77,59 +73,51 @@ export class TaskExecution implements RunningTaskHandle {
   #readCost = 0
   #frames = 0
   #lastProgress: number
-  #self: SelfReportedUsage = { cpuMilliseconds: 0, peakMemoryBytes: 0 }
+  /** The runner's own report of its usage, which counts only if the operating system provides no measurements. */
+  #self: ProcessUsage = { cpuTime: 0, peakMemoryBytes: 0 }
 
   constructor(components: TaskExecutionComponents, init: TaskExecutionInit) {
     this.#components = components
     const { resumeFrom: _, ...request } = init.request
-    this.#init = { shape: init.shape, bounds: init.bounds, process: init.process, request }
+    this.#init = { shape: init.shape, bounds: init.bounds, request }
     this.#state = init.state
     this.#process = init.process
-    this.outcome = new Promise((resolve) => {
-      this.#resolve = resolve
-    })
     this.#log = createLimitedLogForwarder((line) => this.#emit(() => request.onLog?.(line)))
-    this.#stopwatch = new Stopwatch(components.clock)
-    this.#timeLimit = new CpuTimeLimiter(components.timers, {
-      limit: request.limits.wallTime,
-      // Where the system does not report CPU time, the time during which the task was not frozen stands in for it.
-      used: async () =>
-        ((await this.#process.usage())?.cpuTime ?? this.#stopwatch.running()) + this.#readCost,
-      isFrozen: () => this.#freezing !== null,
-      onExceeded: (message) => this.#fault('fault/wall-time', message),
-    })
+    this.#stopwatch = startStopwatch(components.clock)
     this.#lastProgress = components.clock.monotonic()
   }
 
   /** Hands the task to its process and starts the clock. */
   begin(): void {
-    const { request, shape, process } = this.#init
-    process.allow(frameLimitsWhileRunning(request.limits.outputBytes))
+    const { request, shape } = this.#init
+    const { limits } = request
+    const process = this.#process
+    process.allow(frameLimitsWhileRunning(limits.outputBytes))
     process.listen({
       onFrame: (frame) => this.#onFrame(frame),
       onFault: (code, message) => this.#fault(code, message),
     })
-    process.send(
-      'load',
-      encodeLoadHeader({
-        ...request.limits,
-        memoryBytes: linearMemoryLimit(request.limits),
-        stateWords: shape.stateWords,
-      }),
-      request.module,
-    )
+    const load = { ...limits, memoryBytes: linearMemoryLimit(limits), stateWords: shape.stateWords }
+    process.send('load', encodeLoadHeader(load), request.module)
     process.send('input', request.input)
     if (this.#state !== null) process.send('checkpoint', this.#state)
     this.#state = null
     process.send('go', encodeGoFramePayload(request.stopAt))
-    this.#timeLimit.start()
+    this.#stopTimeLimit = limitCpuTime(this.#components.timers, {
+      limit: limits.wallTime,
+      // Where the system does not report CPU time, the time during which the task was not frozen stands in for it.
+      used: async () =>
+        ((await process.usage())?.cpuTime ?? this.#stopwatch.timeIn('running')) + this.#readCost,
+      isFrozen: () => this.#freezing !== null,
+      onExceeded: (message) => this.#fault('fault/wall-time', message),
+    })
   }
 
   async freeze(): Promise<void> {
     if (this.#decided) return
     if (this.#freezing === null) {
       this.#freezing = this.#process.freeze()
-      this.#stopwatch.pause()
+      this.#stopwatch.enter('frozen')
     }
     await this.#freezing
   }
@@ -137,7 +125,7 @@ export class TaskExecution implements RunningTaskHandle {
   async thaw(): Promise<void> {
     if (this.#freezing === null || this.#decided) return
     this.#freezing = null
-    this.#stopwatch.resume()
+    this.#stopwatch.enter('running')
     await this.#process.thaw()
   }
 
@@ -156,12 +144,12 @@ export class TaskExecution implements RunningTaskHandle {
   }
 
   async usage(): Promise<TaskResourceUsage> {
-    const counted = await this.#process.usage()
+    const { cpuTime, peakMemoryBytes } = (await this.#process.usage()) ?? this.#self
     return {
-      cpuTime: (counted?.cpuTime ?? this.#self.cpuMilliseconds) + Math.floor(this.#readCost),
-      wallTime: this.#stopwatch.running(),
-      frozenTime: this.#stopwatch.frozen(),
-      peakMemoryBytes: counted?.peakMemoryBytes ?? this.#self.peakMemoryBytes,
+      cpuTime: cpuTime + Math.floor(this.#readCost),
+      wallTime: this.#stopwatch.timeIn('running'),
+      frozenTime: this.#stopwatch.timeIn('frozen'),
+      peakMemoryBytes,
     }
   }
 
@@ -173,7 +161,7 @@ export class TaskExecution implements RunningTaskHandle {
       return
     }
     this.#frames += 1
-    const seconds = (this.#stopwatch.running() + this.#stopwatch.frozen()) / 1000
+    const seconds = (this.#stopwatch.timeIn('running') + this.#stopwatch.timeIn('frozen')) / 1000
     if (this.#frames > FRAMES_AT_ONCE + FRAMES_PER_SECOND * seconds) {
       throw new AskeeError('sandbox/frame', `expected fewer frames than ${this.#frames} in ${seconds} s`)
     }
@@ -207,7 +195,7 @@ export class TaskExecution implements RunningTaskHandle {
     }
   }
 
-  #onProgress({ fuel, self }: { fuel: Fuel; self: SelfReportedUsage }): void {
+  #onProgress({ fuel, self }: { fuel: Fuel; self: ProcessUsage }): void {
     this.#self = self
     const now = this.#components.clock.monotonic()
     if (now - this.#lastProgress < PROGRESS_PERIOD) return
@@ -226,7 +214,7 @@ export class TaskExecution implements RunningTaskHandle {
     }
     // The runner may exit now, which is no longer a fault.
     this.#isSealing = true
-    this.#timeLimit.stop()
+    this.#stopTimeLimit()
     const pause = () => this.#components.timers.sleep(0)
     encodeCheckpointInChunks(request.module, request.input, state, pause).then(
       (checkpoint) => {
@@ -246,12 +234,11 @@ export class TaskExecution implements RunningTaskHandle {
   #decide(outcome: ExecutionOutcome): void {
     if (this.#decided) return
     this.#decided = true
-    this.#stopwatch.stop()
-    this.#timeLimit.stop()
+    this.#stopwatch.enter('stopped')
+    this.#stopTimeLimit()
     const gone = this.#process.kill()
-    const hasAnswer = outcome.kind === 'completed' || outcome.kind === 'checkpointed'
-    if (hasAnswer) this.#resolve(outcome)
-    else void gone.then(() => this.#resolve(outcome))
+    if (outcome.kind === 'completed' || outcome.kind === 'checkpointed') this.#outcome.resolve(outcome)
+    else void gone.then(() => this.#outcome.resolve(outcome))
   }
 
   /** Calls a listener and catches its exceptions, so that they cannot crash the agent or the task. */
@@ -261,17 +248,5 @@ export class TaskExecution implements RunningTaskHandle {
     } catch (error) {
       this.#components.logger.error({ error: errorText(error) }, 'a listener of a task failed')
     }
-  }
-}
-
-/** Returns an execution that failed before it was given a process. */
-export function createFailedExecution(code: FaultCode, message: string): RunningTaskHandle {
-  return {
-    outcome: Promise.resolve({ kind: 'fault', code, message }),
-    freeze: async () => undefined,
-    thaw: async () => undefined,
-    kill: async () => undefined,
-    checkpoint: async () => undefined,
-    usage: async () => ({ cpuTime: 0, wallTime: 0, frozenTime: 0, peakMemoryBytes: 0 }),
   }
 }

@@ -3,6 +3,12 @@ import type { Freezer, TaskProcess as FrozenProcess, TaskHandle } from '@askee/f
 import type { Checkpoint, FaultCode } from './executor.ts'
 import type { Frame, FrameName, FrameSizeLimits } from './frames.ts'
 
+/** Why this node could not run a task. */
+export interface Fault {
+  readonly code: FaultCode
+  readonly message: string
+}
+
 /** Receives a runner's frames and faults. No method is called after `onFault`. */
 export interface RunnerListener {
   /** May throw AskeeError `sandbox/frame`, which is treated as a protocol violation. */
@@ -13,7 +19,7 @@ export interface RunnerListener {
 
 export const NOOP_LISTENER: RunnerListener = { onFrame: () => undefined, onFault: () => undefined }
 
-/** A task's resource usage, as measured by the operating system. */
+/** A task's resource usage. */
 export interface ProcessUsage {
   readonly cpuTime: Milliseconds
   readonly peakMemoryBytes: number
@@ -37,13 +43,9 @@ export interface TaskProcess {
    */
   freeze(): Promise<void>
   thaw(): Promise<void>
-  /**
-   * Kills the process, even if it is frozen. Resolves when the task is gone; its warden may exit later (see `exited`).
-   */
+  /** Kills the process, even if it is frozen. Resolves when the task is gone; its warden may exit later (see `exited`). */
   kill(): Promise<void>
-  /**
-   * Called before `kill` if the task stopped at a checkpoint. The process may then be kept, so that the task can resume in it.
-   */
+  /** Called before `kill` if the task stopped at a checkpoint. The process may then be kept for the task to resume in. */
   stoppedAt?(checkpoint: Checkpoint): void
   /** Resolves to null if the system does not report usage. */
   usage(): Promise<ProcessUsage | null>

@@ -1,9 +1,10 @@
 import { AskeeError, type Fuel } from '@askee/core'
 import { type SavedStateLimits, validateAndDecodeCheckpoint } from './checkpoint.ts'
-import { type ExecutionLimits, type ExecutionRequest, type FaultCode, MIN_PROCESS_BYTES } from './executor.ts'
+import { type ExecutionRequest, MIN_PROCESS_BYTES } from './executor.ts'
 import { linearMemoryLimit } from './memory-limit.ts'
 import { MAX_INPUT_BYTES, MAX_MODULE_BYTES, MAX_OUTPUT_BYTES } from './messages.ts'
 import { type ModuleMetadata, readModuleMetadata } from './module-shape.ts'
+import type { Fault } from './task-process.ts'
 
 const MAX_MEMORY_BYTES = 65_536 * 65_536
 /** Longest delay that `setTimeout` supports. */
@@ -20,57 +21,41 @@ export interface PreparedTask {
 
 /** Checks that the request's limits are in range. @throws AskeeError `sandbox/limits` */
 export function assertValidLimits({ limits, input, stopAt = 0n as Fuel }: ExecutionRequest): void {
-  checkLimits(limits)
+  const { fuel, cpuPercent = 100, processBytes = MIN_PROCESS_BYTES } = limits
+  if (fuel < 1n || fuel > MAX_FUEL) throw outOfRange('fuel', fuel, 1, MAX_FUEL)
+  expectInteger('memoryBytes', limits.memoryBytes, 0, MAX_MEMORY_BYTES)
+  expectInteger('outputBytes', limits.outputBytes, 0, MAX_OUTPUT_BYTES)
+  expectInteger('wallTime', Math.ceil(limits.wallTime), 1, MAX_WALL_TIME)
+  expectInteger('cpuPercent', cpuPercent, 1, 100)
+  expectInteger('processBytes', processBytes, MIN_PROCESS_BYTES, Number.MAX_SAFE_INTEGER)
   if (stopAt < 0n || stopAt > MAX_FUEL) throw outOfRange('stopAt', stopAt, 0, MAX_FUEL)
   if (input.byteLength > MAX_INPUT_BYTES) throw outOfRange('input', input.byteLength, 0, MAX_INPUT_BYTES)
 }
 
 /** Parses the module and checkpoint. If either is invalid, returns the fault to report. */
-export function prepareTask(request: ExecutionRequest): PreparedTask | { code: FaultCode; message: string } {
+export function prepareTask(request: ExecutionRequest): PreparedTask | Fault {
   const { module, input, limits, resumeFrom } = request
   try {
-    if (module.byteLength > MAX_MODULE_BYTES) {
-      throw new AskeeError('sandbox/module', `expected a module of at most ${MAX_MODULE_BYTES} bytes`)
-    }
+    if (module.byteLength > MAX_MODULE_BYTES)
+      return { code: 'fault/module', message: `expected a module of at most ${MAX_MODULE_BYTES} bytes` }
     const shape = readModuleMetadata(module)
-    if (shape.maximumMemoryBytes > limits.memoryBytes) {
-      const text = `expected a memory of at most ${limits.memoryBytes} bytes, declared ${shape.maximumMemoryBytes}`
-      throw new AskeeError('sandbox/module', text)
+    const { minimumMemoryBytes: initial, maximumMemoryBytes: declared } = shape
+    if (declared > limits.memoryBytes) {
+      const message = `expected a memory of at most ${limits.memoryBytes} bytes, declared ${declared}`
+      return { code: 'fault/module', message }
     }
-    if (shape.minimumMemoryBytes > linearMemoryLimit(limits)) {
-      return {
-        code: 'fault/host-memory',
-        message: `the task starts with ${shape.minimumMemoryBytes} bytes of memory`,
-      }
-    }
+    if (initial > linearMemoryLimit(limits))
+      return { code: 'fault/host-memory', message: `the task starts with ${initial} bytes of memory` }
     const bounds = { ...shape, fuel: limits.fuel, outputBytes: limits.outputBytes }
     if (resumeFrom === undefined) return { shape, bounds, state: null }
-    if (shape.entry !== 'step') {
-      throw new AskeeError('sandbox/checkpoint', 'bad checkpoint: a module with run() has none')
-    }
+    if (shape.entry !== 'step')
+      return { code: 'fault/bad-checkpoint', message: 'bad checkpoint: a module with run() has none' }
     return { shape, bounds, state: validateAndDecodeCheckpoint(resumeFrom, module, input, bounds) }
   } catch (error) {
     if (!(error instanceof AskeeError)) throw error
     const code = error.code === 'sandbox/checkpoint' ? 'fault/bad-checkpoint' : 'fault/module'
     return { code, message: error.message }
   }
-}
-
-function checkLimits(limits: ExecutionLimits): void {
-  const {
-    fuel,
-    memoryBytes,
-    outputBytes,
-    wallTime,
-    cpuPercent = 100,
-    processBytes = MIN_PROCESS_BYTES,
-  } = limits
-  if (fuel < 1n || fuel > MAX_FUEL) throw outOfRange('fuel', fuel, 1, MAX_FUEL)
-  expectInteger('memoryBytes', memoryBytes, 0, MAX_MEMORY_BYTES)
-  expectInteger('outputBytes', outputBytes, 0, MAX_OUTPUT_BYTES)
-  expectInteger('wallTime', Math.ceil(wallTime), 1, MAX_WALL_TIME)
-  expectInteger('cpuPercent', cpuPercent, 1, 100)
-  expectInteger('processBytes', processBytes, MIN_PROCESS_BYTES, Number.MAX_SAFE_INTEGER)
 }
 
 function expectInteger(name: string, value: number, least: number, most: number): void {

@@ -1,9 +1,8 @@
 import type { Milliseconds, Timers } from '@askee/core'
 import { checkpointId } from './checkpoint.ts'
 import type { Checkpoint, ExecutionLimits } from './executor.ts'
-import type { FrameName, FrameSizeLimits } from './frames.ts'
 import { linearMemoryLimit } from './memory-limit.ts'
-import type { ProcessUsage, ReusableProcess, RunnerListener, TaskProcess } from './task-process.ts'
+import type { ProcessUsage, ReusableProcess, TaskProcess } from './task-process.ts'
 
 /** How long a runner waits for another task. Tasks of a campaign follow each other within some milliseconds. */
 const IDLE: Milliseconds = 1000
@@ -15,7 +14,7 @@ const LARGE_MODULE_BYTES = 64 * 1024 * 1024
 const MAX_IDLE_WHILE_STARTING = 2
 
 /** Identifies the tasks that can share a runner, one after another. */
-export interface RunnerReuseKey {
+interface RunnerReuseKey {
   readonly series: string
   readonly module: Uint8Array
   readonly limits: ExecutionLimits
@@ -24,13 +23,22 @@ export interface RunnerReuseKey {
 }
 
 interface Waiting {
-  readonly kind: RunnerReuseKey
+  readonly key: RunnerReuseKey
   readonly process: ReusableProcess
   readonly cancelEnd: () => void
   /** Id of the checkpoint at which the runner's task is paused. Undefined if the task has ended. */
   readonly pausedAt: string | undefined
   /** Whether the runner can take another task. This becomes true once the previous task's resource usage has been read. */
   isReady: boolean
+}
+
+interface WarmRunnerPool {
+  /** Wraps a newly started process for its first task. */
+  serve(process: ReusableProcess, key: RunnerReuseKey): TaskProcess
+  /** Returns the runner that is paused at `resumeFrom`, or else an idle runner for this kind of task. */
+  next(key: RunnerReuseKey, resumeFrom?: Checkpoint): TaskProcess | undefined
+  /** Ends the idle runners of this series, or all idle runners. */
+  end(series?: string): void
 }
 
 /**
@@ -40,69 +48,50 @@ interface Waiting {
  * A runner whose task stopped at the fuel count `stopAt` is kept too. Resuming the task in that runner reuses the compiled code,
  * which would take seconds to rebuild for a large program.
  */
-export class WarmRunnerPool {
-  readonly #timers: Timers
-  #waiting: Waiting[] = []
+export function createWarmRunnerPool(timers: Timers): WarmRunnerPool {
+  let waiting: Waiting[] = []
 
-  constructor(timers: Timers) {
-    this.#timers = timers
+  function drop(runner: Waiting): void {
+    runner.cancelEnd()
+    waiting = waiting.filter((one) => one !== runner)
   }
 
-  /** Wraps a newly started process for its first task. */
-  serve(process: ReusableProcess, kind: RunnerReuseKey): TaskProcess {
-    // These hold much memory, which the new task may need.
-    for (const one of this.#waiting.filter(({ kind, pausedAt }) => isCostly(kind, pausedAt))) this.#end(one)
-    for (const one of this.#waiting.slice(0, -MAX_IDLE_WHILE_STARTING)) this.#end(one)
-    return this.#turn(process, kind, 'first')
+  function end(runner: Waiting): void {
+    drop(runner)
+    void runner.process.kill()
   }
 
-  /** Returns the runner that is paused at `resumeFrom`, or else an idle runner for this kind of task. */
-  next(kind: RunnerReuseKey, resumeFrom?: Checkpoint): TaskProcess | undefined {
-    // The latest is taken, so that surplus runners time out.
-    const find = (pausedAt?: string): Waiting | undefined =>
-      this.#waiting.findLast((one) => one.isReady && one.pausedAt === pausedAt && isSame(one.kind, kind))
-    const found = (resumeFrom && find(checkpointId(resumeFrom))) ?? find()
-    if (found === undefined) return undefined
-    this.#drop(found)
-    return this.#turn(found.process, kind, found.pausedAt === undefined ? 'later' : 'continued')
-  }
-
-  /** Ends the idle runners of this series, or all idle runners. */
-  end(series?: string): void {
-    for (const one of [...this.#waiting]) {
-      if (series === undefined || one.kind.series === series) this.#end(one)
-    }
-  }
-
-  #turn(process: ReusableProcess, kind: RunnerReuseKey, start: Start): ProcessLease {
-    return new ProcessLease(process, start, (usage, pausedAt) => this.#keep(process, kind, usage, pausedAt))
-  }
-
-  #keep(
-    process: ReusableProcess,
-    kind: RunnerReuseKey,
-    usage: Promise<unknown>,
-    pausedAt: string | undefined,
-  ): void {
-    const end = () => this.#end(waiting)
-    const cancelEnd = this.#timers.after(isCostly(kind, pausedAt) ? PAUSED_IDLE : IDLE, end)
-    const waiting = { kind, process, pausedAt, cancelEnd, isReady: false }
-    void usage.then(() => {
-      waiting.isReady = !process.isGone
+  function lease(process: ReusableProcess, key: RunnerReuseKey, start: Start): TaskProcess {
+    return leaseProcess(process, start, (usage, pausedAt) => {
+      const endRunner = () => end(runner)
+      const cancelEnd = timers.after(isCostly(key, pausedAt) ? PAUSED_IDLE : IDLE, endRunner)
+      const runner = { key, process, pausedAt, cancelEnd, isReady: false }
+      void usage.then(() => {
+        runner.isReady = !process.isGone
+      })
+      waiting.push(runner)
+      // An idle runner must not send anything.
+      process.listen({ onFrame: endRunner, onFault: endRunner })
     })
-    this.#waiting.push(waiting)
-    // An idle runner must not send anything.
-    process.listen({ onFrame: end, onFault: end })
   }
 
-  #end(waiting: Waiting): void {
-    this.#drop(waiting)
-    void waiting.process.kill()
-  }
-
-  #drop(waiting: Waiting): void {
-    waiting.cancelEnd()
-    this.#waiting = this.#waiting.filter((one) => one !== waiting)
+  return {
+    serve(process, key) {
+      // These hold much memory, which the new task may need.
+      waiting.filter((one) => isCostly(one.key, one.pausedAt)).forEach(end)
+      waiting.slice(0, -MAX_IDLE_WHILE_STARTING).forEach(end)
+      return lease(process, key, 'first')
+    },
+    next(key, resumeFrom) {
+      // The latest is taken, so that surplus runners time out.
+      const find = (pausedAt?: string): Waiting | undefined =>
+        waiting.findLast((one) => one.isReady && one.pausedAt === pausedAt && isSame(one.key, key))
+      const found = (resumeFrom && find(checkpointId(resumeFrom))) ?? find()
+      if (found === undefined) return undefined
+      drop(found)
+      return lease(found.process, key, found.pausedAt === undefined ? 'later' : 'continued')
+    },
+    end: (series) => waiting.filter(({ key }) => series === undefined || key.series === series).forEach(end),
   }
 }
 
@@ -126,95 +115,65 @@ function isSame(one: RunnerReuseKey, other: RunnerReuseKey): boolean {
 type Start = 'first' | 'later' | 'continued'
 type OnFree = (usage: Promise<unknown>, pausedAt: string | undefined) => void
 
-/** One task's use of a reusable process. */
-class ProcessLease implements TaskProcess {
-  readonly #process: ReusableProcess
-  readonly #start: Start
-  readonly #onFree: OnFree
-  /** CPU time used by earlier tasks in this process. */
-  readonly #before: Milliseconds
-  #isClean = true
-  #hasResult = false
-  #pausedAt: string | undefined
-  #end: Promise<void> | null = null
+/** Returns one task's use of a reusable process. Its `kill` frees the process instead, after a result or a checkpoint. */
+function leaseProcess(process: ReusableProcess, start: Start, onFree: OnFree): TaskProcess {
+  const earlierCpuTime = start === 'first' ? 0 : (process.used?.cpuTime ?? 0)
+  let isClean = true
+  let hasResult = false
+  let pausedAt: string | undefined
+  let ended: Promise<void> | null = null
   /** This task's final usage, saved when the process is released for reuse. */
-  #used: ProcessUsage | null = null
+  let finalUsage: ProcessUsage | null = null
 
-  constructor(process: ReusableProcess, start: Start, onFree: OnFree) {
-    this.#process = process
-    this.#start = start
-    this.#onFree = onFree
-    this.#before = start === 'first' ? 0 : (process.used?.cpuTime ?? 0)
+  async function free(): Promise<void> {
+    const usage = hasResult ? process.usageAfterResult() : process.usage()
+    onFree(usage, pausedAt)
+    finalUsage = await usage
   }
 
-  get pid(): number | undefined {
-    return this.#process.pid
-  }
-
-  get isGone(): boolean {
-    return this.#process.isGone
-  }
-
-  get exited(): Promise<void> {
-    return this.#process.exited
-  }
-
-  listen({ onFrame, onFault }: RunnerListener): void {
-    this.#process.listen({
-      onFrame: (frame) => {
-        this.#hasResult = frame.name === 'result'
-        try {
-          onFrame(frame)
-        } catch (error) {
-          this.#isClean = false
-          throw error
-        }
-      },
-      onFault,
-    })
-  }
-
-  allow(caps: FrameSizeLimits): void {
-    this.#process.allow(caps)
-  }
-
-  send(name: FrameName, ...parts: readonly Uint8Array[]): void {
-    // The runner has already loaded the module.
-    if (name === 'load' && this.#start === 'later') return
-    if (this.#start === 'continued' && ['load', 'input', 'checkpoint'].includes(name)) return
-    if (name === 'suspend') this.#isClean = false
-    this.#process.send(name, ...parts)
-  }
-
-  async freeze(): Promise<void> {
-    this.#isClean = false
-    await this.#process.freeze()
-  }
-
-  thaw(): Promise<void> {
-    return this.#process.thaw()
-  }
-
-  stoppedAt(checkpoint: Checkpoint): void {
-    this.#pausedAt = checkpointId(checkpoint)
-  }
-
-  /** Kills the process. If the task ended with a result or a checkpoint, the process is kept for reuse instead. */
-  kill(): Promise<void> {
-    this.#end ??=
-      (this.#hasResult || this.#pausedAt !== undefined) && this.#isClean ? this.#free() : this.#process.kill()
-    return this.#end
-  }
-
-  async usage(): Promise<ProcessUsage | null> {
-    await this.#end
-    const used = this.#used ?? (await this.#process.usage())
-    return used === null ? null : { ...used, cpuTime: Math.max(0, used.cpuTime - this.#before) }
-  }
-
-  async #free(): Promise<void> {
-    const usage = this.#hasResult ? this.#process.usageAfterResult() : this.#process.usage()
-    this.#onFree(usage, this.#pausedAt)
-    this.#used = await usage
+  return {
+    pid: process.pid,
+    exited: process.exited,
+    get isGone() {
+      return process.isGone
+    },
+    listen: ({ onFrame, onFault }) =>
+      process.listen({
+        onFrame(frame) {
+          hasResult = frame.name === 'result'
+          try {
+            onFrame(frame)
+          } catch (error) {
+            isClean = false
+            throw error
+          }
+        },
+        onFault,
+      }),
+    allow: (caps) => process.allow(caps),
+    send(name, ...parts) {
+      // The runner has already loaded the module.
+      if (name === 'load' && start === 'later') return
+      if (start === 'continued' && ['load', 'input', 'checkpoint'].includes(name)) return
+      if (name === 'suspend') isClean = false
+      process.send(name, ...parts)
+    },
+    async freeze() {
+      isClean = false
+      await process.freeze()
+    },
+    thaw: () => process.thaw(),
+    stoppedAt(checkpoint) {
+      pausedAt = checkpointId(checkpoint)
+    },
+    kill() {
+      ended ??= (hasResult || pausedAt !== undefined) && isClean ? free() : process.kill()
+      return ended
+    },
+    async usage() {
+      await ended
+      const used = finalUsage ?? (await process.usage())
+      return used && { ...used, cpuTime: Math.max(0, used.cpuTime - earlierCpuTime) }
+    },
   }
 }

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { FastestEngineExecutor } from '../src/fastest-engine.ts'
+import { createFastestEngineExecutor } from '../src/fastest-engine.ts'
 import {
   createNativeExecutor,
   createPortableExecutor,
@@ -34,7 +34,7 @@ describe.skipIf('missing' in binaries)('the executor that picks the faster engin
     },
   }
   const create = () =>
-    new FastestEngineExecutor(
+    createFastestEngineExecutor(
       createNativeExecutor(testComponents, { binaries: binaries as never }),
       async () => {
         if (isV8Here) await v8.start()

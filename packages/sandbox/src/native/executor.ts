@@ -1,10 +1,10 @@
 import { resolve } from 'node:path'
-import { AskeeError, type Digest } from '@askee/core'
-import type { ExecutionRequest, Executor } from '../executor.ts'
+import { AskeeError } from '@askee/core'
+import type { Executor } from '../executor.ts'
 import type { TaskExecutionComponents } from '../task-execution.ts'
-import { CompiledModuleCache, type CompiledModuleCacheInit, MAX_CACHE_FILE_BYTES } from './compiled-cache.ts'
+import { CompiledModuleCache, type CompiledModuleCacheInit } from './compiled-cache.ts'
 import type { NativeBinaries } from './locate.ts'
-import { type SandboxedEngine, WardenExecutor, type WardenExecutorInit } from './warden-executor.ts'
+import { createWardenExecutor, type SandboxedEngine, type WardenExecutorInit } from './warden-executor.ts'
 
 export type NativeExecutorComponents = TaskExecutionComponents
 
@@ -23,57 +23,25 @@ export function createNativeExecutor(
   components: NativeExecutorComponents,
   init: NativeExecutorInit,
 ): Executor {
-  const cache = init.cache === undefined ? null : new CompiledModuleCache(components.clock, init.cache)
-  const engine = new HeldWasmtime(init.binaries.runner, cache, init.cache)
-  return new WardenExecutor(components, init.binaries.warden, engine, { mostSpares: MAX_SPARES, ...init })
-}
-
-class HeldWasmtime implements SandboxedEngine {
-  readonly name = 'native'
-  readonly engine = 'wasmtime'
-  readonly layers = ['WebAssembly (wasmtime) with four imported functions']
-  readonly overheadBytes = 64 * 1024 * 1024
-  readonly #cache: CompiledModuleCache | null
-  readonly #lines: readonly string[]
-  #hello = ''
-
-  constructor(runner: string, cache: CompiledModuleCache | null, init: CompiledModuleCacheInit | undefined) {
-    this.#cache = cache
-    const key = init === undefined ? '' : Buffer.from(init.key).toString('hex')
+  const { binaries, cache } = init
+  const lines = [`runner ${binaries.runner}`]
+  if (cache !== undefined) {
     // The warden accepts only absolute paths.
-    const kept = init === undefined ? [] : [`cache-directory ${resolve(init.directory)}`, `cache-key ${key}`]
-    this.#lines = [`runner ${runner}`, ...kept]
+    lines.push(`cache-directory ${resolve(cache.directory)}`)
+    lines.push(`cache-key ${Buffer.from(cache.key).toString('hex')}`)
   }
-
-  async open(): Promise<readonly string[]> {
-    await this.#cache?.open()
-    return this.#lines
+  const engine: SandboxedEngine = {
+    name: 'native',
+    engine: 'wasmtime',
+    layers: ['WebAssembly (wasmtime) with four imported functions'],
+    overheadBytes: 64 * 1024 * 1024,
+    ...(cache && { cache: new CompiledModuleCache(components.clock, cache) }),
+    policyLines: async () => lines,
+    versionOf(hello) {
+      const version = /^wasmtime (\S+)/.exec(hello)?.[1]
+      if (version !== undefined) return version
+      throw new AskeeError('sandbox/start', `expected wasmtime, received "${hello}"`)
+    },
   }
-
-  versionOf(hello: string): string {
-    const version = /^wasmtime (\S+)/.exec(hello)?.[1]
-    this.#hello = hello
-    if (version !== undefined) return version
-    throw new AskeeError('sandbox/start', `expected wasmtime, received "${hello}"`)
-  }
-
-  used(hello: string, { module }: ExecutionRequest): void {
-    this.#cache?.used(hello, module)
-  }
-
-  async forget(module: Digest): Promise<void> {
-    await this.#cache?.forget(this.#hello, module)
-  }
-
-  async keptBytes(module: Digest): Promise<number> {
-    return (await this.#cache?.bytesOf(this.#hello, module)) ?? 0
-  }
-
-  mostKeptBytes(): number {
-    return this.#cache === null ? 0 : MAX_CACHE_FILE_BYTES
-  }
-
-  async close(): Promise<void> {
-    await this.#cache?.close()
-  }
+  return createWardenExecutor(components, binaries.warden, engine, { mostSpares: MAX_SPARES, ...init })
 }

@@ -9,10 +9,7 @@ export interface NativeBinaries {
   readonly runner: string
 }
 
-/**
- * Why native containment is unavailable. If only the runner is missing, `wardenAlone` is the path of the warden, which can still
- * sandbox V8.
- */
+/** Why native containment is unavailable. If only the runner is missing, `wardenAlone` is the warden, which can sandbox V8. */
 export interface MissingNativeBinaries {
   readonly missing: string
   readonly wardenAlone?: string
@@ -56,17 +53,11 @@ export function locateNativeBinaries(
   const built = binariesIn(places.built)
   if (built !== null) return built
   const shipped = findPlatformPackage(places.shippedBeside)
-  if (shipped === null) {
-    return {
-      missing: `nothing was built (${BUILD}), and the package ${platformPackageName()} is not installed`,
-    }
-  }
+  const name = platformPackageName()
+  if (shipped === null)
+    return { missing: `nothing was built (${BUILD}), and the package ${name} is not installed` }
   if (typeof shipped !== 'string') return shipped
-  return (
-    binariesIn(shipped) ?? {
-      missing: `${platformPackageName()} has programs that cannot be run; install it again`,
-    }
-  )
+  return binariesIn(shipped) ?? { missing: `${name} has programs that cannot be run; install it again` }
 }
 
 function binariesIn(folder: string): NativeBinaries | MissingNativeBinaries | null {
@@ -74,9 +65,8 @@ function binariesIn(folder: string): NativeBinaries | MissingNativeBinaries | nu
   const warden = join(folder, `askee-warden${suffix}`)
   const runner = join(folder, `askee-runner${suffix}`)
   if (!isProgram(warden)) return null
-  return isProgram(runner)
-    ? { warden, runner }
-    : { missing: `wasmtime was not built: ${BUILD}`, wardenAlone: warden }
+  if (!isProgram(runner)) return { missing: `wasmtime was not built: ${BUILD}`, wardenAlone: warden }
+  return { warden, runner }
 }
 
 function isProgram(path: string): boolean {

@@ -16,13 +16,12 @@ export interface WardenPolicyInit {
   readonly engine: readonly string[]
   /** Memory in bytes for the engine, in addition to the task's own. */
   readonly overheadBytes: number
-  readonly cgroup?: string
+  readonly cgroup?: string | undefined
 }
 
 /**
  * Returns the lines of the warden's policy that all tasks of this executor share. These lines alone are a complete policy for a
  * warden that runs no task.
- *
  * @throws AskeeError `sandbox/policy` if a path or name contains a line break
  */
 export function buildBasePolicy({ tier, engine, cgroup }: WardenPolicyInit): string {
@@ -44,17 +43,15 @@ function hasLineBreak(line: string): boolean {
 
 /** Returns the warden's policy for one task. It omits the cache settings if the request forbids caching. */
 export function buildTaskPolicy(policy: WardenPolicyInit, request: ExecutionRequest): string {
-  const engine = policy.engine.filter(
-    (line) => request.compiled !== 'not-kept' || !line.startsWith(CACHE_LINE),
-  )
-  const init = { ...policy, engine }
+  const mayCache = request.compiled !== 'not-kept'
+  const engine = policy.engine.filter((line) => mayCache || !line.startsWith(CACHE_LINE))
   const { module, limits } = request
   const { cpuPercent = 100, outputBytes, processBytes = MAX_COMPILE_BYTES } = limits
   // The compiler has exited before the task begins, so it can use the task's memory too.
   const compileBytes = Math.min(MAX_COMPILE_BYTES, processBytes + engineMemoryAllowance(module))
   return [
-    buildBasePolicy(init),
-    `memory-bytes ${runnerMemoryLimit(init.overheadBytes, request)}`,
+    buildBasePolicy({ ...policy, engine }),
+    `memory-bytes ${runnerMemoryLimit(policy.overheadBytes, request)}`,
     `output-bytes ${outputBytes}`,
     `cpu-percent ${cpuPercent}`,
     `compile-memory-bytes ${compileBytes}`,

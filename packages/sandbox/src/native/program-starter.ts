@@ -105,34 +105,28 @@ export const startProgramWithoutHelper: StartProgramFunction = (program, { onSta
   return () => void child.kill('SIGKILL')
 }
 
-/**
- * Main function of the helper process. The helper gets only this function's source text, so the function must not refer to
- * anything outside itself.
- */
+/** Main function of the helper process, which gets only its source text. It must not refer to anything outside itself. */
 function serve(): void {
   const { spawn } = process.getBuiltinModule('node:child_process')
   const running = new Map<number, ChildProcess>()
-  const say = (message: HelperMessage, handle?: Socket | null): void => {
+  const report = (message: HelperMessage, handle?: Socket | null): void => {
     process.send?.(message, handle ?? undefined, {}, () => undefined)
   }
   process.on('message', (order: Order) => {
     const { id } = order
-    if ('end' in order) {
-      running.get(id)?.kill('SIGKILL')
-      return
-    }
+    if ('end' in order) return void running.get(id)?.kill('SIGKILL')
     const child = spawn(order.program, [], { env: {}, cwd: '/', stdio: ['pipe', 'pipe', 'ignore'] })
     child.once('error', (error) => {
-      if (child.pid === undefined) say({ id, how: error.message })
+      if (child.pid === undefined) report({ id, how: error.message })
     })
     if (child.pid === undefined) return
     running.set(id, child)
     child.once('exit', (code, signal) => {
       running.delete(id)
-      say({ id, how: signal === null ? `exit code ${code}` : `signal ${signal}` })
+      report({ id, how: signal === null ? `exit code ${code}` : `signal ${signal}` })
     })
-    say({ id, pid: child.pid }, child.stdin as Socket)
-    say({ id, stdout: true }, child.stdout as Socket)
+    report({ id, pid: child.pid }, child.stdin as Socket)
+    report({ id, stdout: true }, child.stdout as Socket)
   })
   // Node does not report a closed IPC channel while a pipe is being passed. Watch stdin too, or killing the parent at
   // that moment would leave orphans.

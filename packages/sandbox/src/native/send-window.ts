@@ -1,9 +1,6 @@
 import { MAX_FRAME_CHUNK_BYTES, SEND_WINDOW_BYTES } from './warden-frames.ts'
 
-/**
- * Credit-based flow control for bytes sent to a runner. It bounds the queued bytes, so that FREEZE or KILL is never delayed for
- * long.
- */
+/** Credit-based flow control for bytes sent to a runner. It bounds the queued bytes, so that FREEZE or KILL never waits long. */
 export class FlowControlWindow {
   readonly #write: (chunk: Uint8Array) => void
   readonly #waiting: Uint8Array[] = []

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { dirname, join } from 'node:path'
 import { errorText } from '@askee/core'
+import { isRecord } from './warden-frames.ts'
 
 /** The version that a native platform package must have. A test checks that it matches the root package.json. */
 export const NATIVE_VERSION = '0.1.0'
@@ -10,22 +11,16 @@ export const NATIVE_VERSION = '0.1.0'
 export const PLATFORM_PACKAGE_MANIFEST = 'askee-native.json'
 const SHA256 = /^[0-9a-f]{64}$/
 
-/** Returns the name of the optional npm package for a platform. */
-export function platformPackageName(
-  platform: string = process.platform,
-  arch: string = process.arch,
-): string {
-  return `@askee/native-${platform}-${arch}`
+/** Returns the name of the optional npm package for this platform. */
+export function platformPackageName(): string {
+  return `@askee/native-${process.platform}-${process.arch}`
 }
 
 /**
  * Returns the `bin` directory of the optional package with this platform's native binaries. The package's version and file
  * digests are checked, so that a partial, mixed or corrupt installation is not run.
- * The check does not detect tampering, because an attacker could also rewrite the digests. Detecting tampering is the package
- * manager's job.
- *
+ * Tampering is left to the package manager to detect, because an attacker could also rewrite the digests.
  * @param from a file or URL from which the package is resolved, as by `require`
- *
  * @returns the directory, null if the package is not installed, or the reason why the package is unusable
  */
 export function findPlatformPackage(from: string | URL): string | { readonly missing: string } | null {
@@ -67,8 +62,4 @@ function flawOf(root: string): string | null {
     if (received !== expected) return `is damaged: ${name} has SHA-256 ${received}, expected ${expected}`
   }
   return null
-}
-
-function isRecord(value: unknown): value is Record<string, unknown> {
-  return typeof value === 'object' && value !== null
 }

@@ -1,21 +1,14 @@
-import { AskeeError, type Digest, type Milliseconds } from '@askee/core'
-import type {
-  ContainmentTier,
-  EngineDescription,
-  ExecutionRequest,
-  Executor,
-  RunningTaskHandle,
-} from '../executor.ts'
-import { createConfigurationCheck, RUNNER_START_TIMEOUT } from '../hello.ts'
-import { SparePool } from '../spare-pool.ts'
+import type { Milliseconds } from '@askee/core'
+import type { ContainmentTier, EngineDescription, Executor } from '../executor.ts'
+import { assertConfiguration } from '../hello.ts'
+import { stoppedError } from '../spare-pool.ts'
 import type { TaskExecutionComponents } from '../task-execution.ts'
-import { TaskLauncher } from '../task-launcher.ts'
+import { createTaskLauncher, type TaskLauncher } from '../task-launcher.ts'
 import { registerWithFreezer } from '../task-process.ts'
-import { WarmRunnerPool } from '../warm-runners.ts'
+import { type CompiledModuleCache, MAX_CACHE_FILE_BYTES } from './compiled-cache.ts'
 import { buildBasePolicy, buildTaskPolicy, type WardenPolicyInit } from './policy.ts'
-import { ProgramStarter, type StartProgramFunction, startProgramWithoutHelper } from './program-starter.ts'
+import { ProgramStarter, startProgramWithoutHelper } from './program-starter.ts'
 import type { WardenContainmentReport } from './warden-frames.ts'
-import type { WardenProcess } from './warden-process.ts'
 import { assertContainmentTier, startWarden } from './warden-start.ts'
 
 /** Options common to all executors that run under a warden. */
@@ -36,139 +29,48 @@ export interface WardenExecutorInit {
   readonly overheadBytes?: number
 }
 
-/** An engine that runs under the warden. */
-export interface SandboxedEngine {
-  /** Name of the executor. */
-  readonly name: string
-  readonly engine: EngineDescription['engine']
-  /**
-   * The engine's own containment layers, named as in docs/security/containment.md. They are listed before the warden's layers.
-   */
-  readonly layers: readonly string[]
+/** An engine that runs under the warden. Its own `layers` are listed before the warden's. */
+export interface SandboxedEngine extends Pick<EngineDescription, 'name' | 'engine' | 'layers'> {
   readonly overheadBytes: number
+  readonly cache?: CompiledModuleCache
   /** Returns the engine's POLICY lines. Called once at start-up. */
-  open(): Promise<readonly string[]>
+  policyLines(): Promise<readonly string[]>
   /** Extracts the engine version from a runner's HELLO text. Throws AskeeError if it names another engine. */
   versionOf(hello: string): string
-  /** Called before each task. `hello` is the runner's HELLO text, which identifies the engine. */
-  used(hello: string, request: ExecutionRequest): void
-  /** Deletes a module's cached compiled code. */
-  forget?(module: Digest): Promise<void>
-  /** See {@link Executor.keptBytes}. */
-  keptBytes?(module: Digest): Promise<number>
-  mostKeptBytes?(): number
-  close(): Promise<void>
-}
-
-interface Started {
-  readonly warm: WarmRunnerPool
-  readonly launcher: TaskLauncher<WardenProcess>
-  readonly report: WardenContainmentReport
-  readonly engineVersion: string
 }
 
 /**
  * Runs each task in an engine under its own warden (native-sandbox/). The containment tier is determined at start-up, and a task
- * whose warden reports a weaker tier is not run.
+ * whose warden reports a weaker tier is not run. `start` may throw `sandbox/start`, `sandbox/tier` or `sandbox/policy`.
+ * @param warden path of the warden binary
  */
-export class WardenExecutor implements Executor {
-  readonly #components: TaskExecutionComponents
-  readonly #warden: string
-  readonly #engine: SandboxedEngine
-  readonly #init: WardenExecutorInit
-  readonly #start: StartProgramFunction =
-    process.platform === 'linux' ? new ProgramStarter().start : startProgramWithoutHelper
-  #started: Started | null = null
-
-  /** @param warden path of the warden binary */
-  constructor(
-    components: TaskExecutionComponents,
-    warden: string,
-    engine: SandboxedEngine,
-    init: WardenExecutorInit,
-  ) {
-    this.#components = components
-    this.#warden = warden
-    this.#engine = engine
-    this.#init = init
-  }
-
-  /** @throws AskeeError `sandbox/start`, `sandbox/tier`, `sandbox/policy` */
-  async start(signal?: AbortSignal): Promise<void> {
-    if (this.#started !== null) return
-    const lines = await this.#engine.open()
-    signal?.throwIfAborted()
-    const { report, hello } = await this.#probe(lines)
-    assertContainmentTier(report, this.#init.tier ?? 'process')
-    signal?.throwIfAborted()
-    const engineVersion = this.#engine.versionOf(hello)
-    const warm = new WarmRunnerPool(this.#components.timers)
-    const launcher = this.#launcher(this.#policyInit(report.tier, lines), hello, warm)
-    this.#started = { warm, launcher, report, engineVersion }
-  }
-
-  async stop(): Promise<void> {
-    const started = this.#started
-    this.#started = null
-    started?.warm.end()
-    await started?.launcher.close()
-    if (started !== null) await this.#engine.close()
-  }
-
-  describe(): EngineDescription {
-    const { report, engineVersion } = this.#started ?? { report: null, engineVersion: '' }
-    const { name, engine, layers } = this.#engine
-    const enforced = (report?.layers ?? []).filter((layer) => layer.state === 'enforced')
-    return {
-      name,
-      engine,
-      engineVersion,
-      tier: report?.tier ?? 'process',
-      layers: [
-        'a process of its own for every task, or for the tasks of one consent',
-        ...layers,
-        'time limit by the agent',
-        ...enforced.map((layer) => (layer.detail === '' ? layer.name : `${layer.name} (${layer.detail})`)),
-      ],
-      report: report?.layers ?? [],
-    }
-  }
-
-  execute(request: ExecutionRequest): Promise<RunningTaskHandle> {
-    if (this.#started === null) {
-      return Promise.reject(new AskeeError('sandbox/stopped', 'expected a started executor'))
-    }
-    return this.#started.launcher.execute(request)
-  }
-
-  endSeries(series: string): void {
-    this.#started?.warm.end(series)
-  }
-
-  async forget(module: Digest): Promise<void> {
-    await this.#engine.forget?.(module)
-  }
-
-  async keptBytes(module: Digest): Promise<number> {
-    return (await this.#engine.keptBytes?.(module)) ?? 0
-  }
-
-  mostKeptBytes(): number {
-    return this.#engine.mostKeptBytes?.() ?? 0
-  }
+export function createWardenExecutor(
+  components: TaskExecutionComponents,
+  warden: string,
+  engine: SandboxedEngine,
+  init: WardenExecutorInit,
+): Executor {
+  const { timers, freezer } = components
+  const { cache } = engine
+  const { cgroup, startTimeout, overheadBytes = engine.overheadBytes } = init
+  const start = process.platform === 'linux' ? new ProgramStarter().start : startProgramWithoutHelper
+  let started: { launcher: TaskLauncher; report: WardenContainmentReport; engineVersion: string } | null =
+    null
+  /** The runner's HELLO text at the last start. It identifies the engine in the cache. */
+  let engineHello = ''
 
   /** Starts a trial warden and runner to find out which containment layers are active. */
-  async #probe(lines: readonly string[]): Promise<{ report: WardenContainmentReport; hello: string }> {
+  async function probe(base: WardenPolicyInit): Promise<{ report: WardenContainmentReport; hello: string }> {
     let hello = ''
-    const { process, ready } = startWarden(this.#components.timers, {
+    const { process, ready } = startWarden(timers, {
       // Start it directly, because it may need to move its parent, the agent, into a separate cgroup. Later processes
       // inherit that.
       start: startProgramWithoutHelper,
-      warden: this.#warden,
+      warden,
       // Request less than one core, so that the report also covers the CPU limit.
-      policy: `${buildBasePolicy(this.#policyInit('process', lines))}\ncpu-percent 50`,
-      tier: 'process',
-      startTimeout: this.#startTimeout(),
+      policy: `${buildBasePolicy(base)}\ncpu-percent 50`,
+      tier: base.tier,
+      startTimeout,
       acceptHello: (configuration) => {
         hello = configuration
       },
@@ -181,43 +83,62 @@ export class WardenExecutor implements Executor {
     }
   }
 
-  #launcher(policyInit: WardenPolicyInit, hello: string, warm: WarmRunnerPool): TaskLauncher<WardenProcess> {
-    const { timers, freezer } = this.#components
-    const pool = new SparePool(timers, {
+  function createLauncher(base: WardenPolicyInit, hello: string): TaskLauncher {
+    const acceptHello = (received: string) => assertConfiguration(hello, received)
+    return createTaskLauncher(components, init, {
       launch: (policy) =>
-        startWarden(timers, {
-          start: this.#start,
-          warden: this.#warden,
-          policy,
-          tier: policyInit.tier,
-          startTimeout: this.#startTimeout(),
-          acceptHello: createConfigurationCheck(hello),
-        }),
-      spares: this.#init.spares ?? 1,
-      mostSpares: this.#init.mostSpares ?? 0,
-      spareIdle: this.#init.spareIdle ?? 30_000,
-    })
-    return new TaskLauncher(this.#components, {
-      pool,
-      kindOf: (request) => buildTaskPolicy(policyInit, request),
-      next: ({ series, module, limits, resumeFrom }, policy) =>
-        series === undefined ? undefined : warm.next({ series, module, limits, policy }, resumeFrom),
-      serve: (warden, request, policy) => {
-        this.#engine.used(hello, request)
-        registerWithFreezer(freezer, warden, 'warden')
-        const { series, module, limits } = request
-        if (series === undefined || !warden.isReusable) return warden
-        return warm.serve(warden, { series, module, limits, policy })
+        startWarden(timers, { start, warden, policy, tier: base.tier, startTimeout, acceptHello }),
+      kindOf: (request) => buildTaskPolicy(base, request),
+      isReusable: (process) => process.isReusable,
+      serve(process, { module }) {
+        cache?.used(hello, module)
+        registerWithFreezer(freezer, process, 'warden')
+        return process
       },
     })
   }
 
-  #policyInit(tier: ContainmentTier, engine: readonly string[]): WardenPolicyInit {
-    const { cgroup, overheadBytes = this.#engine.overheadBytes } = this.#init
-    return { tier, engine, overheadBytes, ...(cgroup === undefined ? {} : { cgroup }) }
-  }
-
-  #startTimeout(): Milliseconds {
-    return this.#init.startTimeout ?? RUNNER_START_TIMEOUT
+  return {
+    async start(signal) {
+      if (started !== null) return
+      await cache?.open()
+      const base = { engine: await engine.policyLines(), overheadBytes, cgroup }
+      signal?.throwIfAborted()
+      const { report, hello } = await probe({ ...base, tier: 'process' })
+      assertContainmentTier(report, init.tier ?? 'process')
+      signal?.throwIfAborted()
+      engineHello = hello
+      const engineVersion = engine.versionOf(hello)
+      started = { launcher: createLauncher({ ...base, tier: report.tier }, hello), report, engineVersion }
+    },
+    async stop() {
+      if (started === null) return
+      const { launcher } = started
+      started = null
+      await launcher.close()
+      await cache?.close()
+    },
+    describe() {
+      const report = started?.report.layers ?? []
+      const enforced = report.filter(({ state }) => state === 'enforced')
+      return {
+        name: engine.name,
+        engine: engine.engine,
+        engineVersion: started?.engineVersion ?? '',
+        tier: started?.report.tier ?? 'process',
+        layers: [
+          'a process of its own for every task, or for the tasks of one consent',
+          ...engine.layers,
+          'time limit by the agent',
+          ...enforced.map(({ name, detail }) => (detail === '' ? name : `${name} (${detail})`)),
+        ],
+        report,
+      }
+    },
+    execute: (request) => started?.launcher.execute(request) ?? Promise.reject(stoppedError()),
+    endSeries: (series) => started?.launcher.endSeries(series),
+    forget: async (module) => await cache?.forget(engineHello, module),
+    keptBytes: async (module) => (await cache?.bytesOf(engineHello, module)) ?? 0,
+    mostKeptBytes: () => (cache === undefined ? 0 : MAX_CACHE_FILE_BYTES),
   }
 }

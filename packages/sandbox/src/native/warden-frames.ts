@@ -1,6 +1,7 @@
 import { AskeeError } from '@askee/core'
-import type { ContainmentLayerStatus, ContainmentTier, FaultCode } from '../executor.ts'
+import type { ContainmentLayerStatus, ContainmentTier } from '../executor.ts'
 import type { FrameSizeLimits, FrameTypes } from '../frames.ts'
+import type { Fault, ProcessUsage } from '../task-process.ts'
 
 /** Type numbers of the frames exchanged with a warden (native-sandbox/PROTOCOL.md). */
 export const WARDEN_FRAME_TYPE_CODES = {
@@ -82,7 +83,7 @@ function layerOf(value: unknown): ContainmentLayerStatus {
   throw malformed('layers with name, state and detail')
 }
 
-function isRecord(value: unknown): value is Record<string, unknown> {
+export function isRecord(value: unknown): value is Record<string, unknown> {
   return typeof value === 'object' && value !== null
 }
 
@@ -90,13 +91,7 @@ export function decodeCreditFrame(payload: Uint8Array): number {
   return viewOf(payload, 4).getUint32(0, true)
 }
 
-export interface WardenUsageReport {
-  readonly cpuTime: number
-  readonly peakMemoryBytes: number
-}
-
-/** Decodes a USED frame. Times are in milliseconds and sizes in bytes. */
-export function decodeUsageReport(payload: Uint8Array): WardenUsageReport {
+export function decodeUsageReport(payload: Uint8Array): ProcessUsage {
   const view = viewOf(payload, USED_BYTES)
   return {
     cpuTime: Number(view.getBigUint64(0, true)) / 1000,
@@ -104,25 +99,24 @@ export function decodeUsageReport(payload: Uint8Array): WardenUsageReport {
   }
 }
 
+/** Why the warden ended a runner, by the cause in the EXIT frame. */
+const VIOLATIONS: Readonly<Record<number, string>> = {
+  2: 'it made a system call that the filter forbids',
+  4: 'it broke the rules of FRAMES.md',
+  6: 'it claimed a last filter that the kernel does not show',
+}
+const OUT_OF_MEMORY = 3
+
 /** Decodes an EXIT frame as a fault of this node, for a runner that exited without a result. */
-export function decodeExitFrame(payload: Uint8Array): { code: FaultCode; message: string } {
+export function decodeExitFrame(payload: Uint8Array): Fault {
   const view = viewOf(payload, EXIT_BYTES)
   const how = `${view.getUint8(0) === 0 ? 'exit code' : 'signal'} ${view.getUint32(1, true)}`
-  switch (view.getUint8(5)) {
-    case 2:
-      return engine(`it made a system call that the filter forbids (${how})`)
-    case 3:
-      return {
-        code: 'fault/host-memory',
-        message: `the task's process took more memory than its limit (${how})`,
-      }
-    case 4:
-      return engine(`it broke the rules of FRAMES.md (${how})`)
-    case 6:
-      return engine(`it claimed a last filter that the kernel does not show (${how})`)
-    default:
-      return { code: 'fault/child-died', message: `the runner ended without a result: ${how}` }
-  }
+  const cause = view.getUint8(5)
+  const violation = VIOLATIONS[cause]
+  if (violation) return { code: 'fault/engine', message: `the runner was ended: ${violation} (${how})` }
+  return cause === OUT_OF_MEMORY
+    ? { code: 'fault/host-memory', message: `the task's process took more memory than its limit (${how})` }
+    : { code: 'fault/child-died', message: `the runner ended without a result: ${how}` }
 }
 
 /** Converts a REFUSED frame to an error: `sandbox/policy`, `sandbox/tier` or `sandbox/start`. */
@@ -130,10 +124,6 @@ export function decodeRefusedFrame(payload: Uint8Array): AskeeError {
   const text = new TextDecoder().decode(payload)
   const what = /^(policy|tier): /.exec(text)?.[1] ?? 'start'
   return new AskeeError(`sandbox/${what}`, `the warden refused: ${text}`)
-}
-
-function engine(text: string): { code: FaultCode; message: string } {
-  return { code: 'fault/engine', message: `the runner was ended: ${text}` }
 }
 
 function viewOf(payload: Uint8Array, length: number): DataView {

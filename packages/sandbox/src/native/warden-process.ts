@@ -1,6 +1,5 @@
 import type { Socket } from 'node:net'
 import { AskeeError, errorText, type Timers } from '@askee/core'
-import type { FaultCode } from '../executor.ts'
 import {
   buildFrameHeader,
   encodeNumericFrameHeader,
@@ -11,6 +10,7 @@ import {
 } from '../frames.ts'
 import { HELLO_FRAME_LIMITS } from '../messages.ts'
 import {
+  type Fault,
   NOOP_LISTENER,
   type ProcessUsage,
   type ReusableProcess,
@@ -29,7 +29,6 @@ import {
   WARDEN_FRAME_TYPE_CODES,
   type WardenContainmentReport,
   type WardenFrameName,
-  type WardenUsageReport,
 } from './warden-frames.ts'
 
 /** Grace period after KILL before the warden itself is killed. The kernel then kills the task too. */
@@ -41,14 +40,20 @@ type Answer = 'frozen' | 'thawed' | 'used'
 
 /** A warden process and its runner. Runner frames (FRAMES.md) travel inside warden frames (PROTOCOL.md). */
 export class WardenProcess implements ReusableProcess {
-  readonly exited: Promise<void>
+  readonly #exited = Promise.withResolvers<void>()
+  readonly exited = this.#exited.promise
+  readonly #report = Promise.withResolvers<WardenContainmentReport>()
   /** The warden's containment report. Rejects with `sandbox/policy`, `sandbox/tier` or `sandbox/start`. */
-  readonly report: Promise<WardenContainmentReport>
+  readonly report = this.#report.promise
+  pid: number | undefined
+  isGone = false
+  /** Whether the runner can be reused for another task after it returns a result. */
+  isReusable = false
+  used: ProcessUsage | null = null
   readonly #timers: Timers
   readonly #endByForce: () => void
   /** Bytes for the warden's stdin that were queued before its process had started. */
   readonly #early: Uint8Array[] = []
-  #pid: number | undefined
   #stdin: Socket | null = null
   #stdout: Socket | null = null
   readonly #outer = new FrameReader<WardenFrameName>(STARTUP_FRAME_LIMITS, WARDEN_FRAME_TYPE_CODES)
@@ -56,46 +61,18 @@ export class WardenProcess implements ReusableProcess {
   readonly #window = new FlowControlWindow((chunk) => this.#sendOuter('task', chunk))
   readonly #waiting: Record<Answer, (() => void)[]> = { frozen: [], thawed: [], used: [] }
   #listener: RunnerListener = NOOP_LISTENER
-  #settle: { resolve(report: WardenContainmentReport): void; reject(error: AskeeError): void }
-  #used: WardenUsageReport | null = null
-  #end: { code: FaultCode; message: string } = { code: 'fault/child-died', message: 'the warden ended' }
+  #end: Fault = { code: 'fault/child-died', message: 'the warden ended' }
   /** Resolves when the task's process or the warden has exited. The warden may still be cleaning up. */
   readonly #ended = Promise.withResolvers<void>()
-  #isReusable = false
   #isKilled = false
-  #isGone = false
   #cancelGrace = (): void => {}
 
   constructor(timers: Timers, start: StartProgramFunction, warden: string, policy: string) {
     this.#timers = timers
-    this.#settle = { resolve: () => undefined, reject: () => undefined }
-    this.report = new Promise((resolve, reject) => {
-      this.#settle = { resolve, reject }
-    })
     // Avoid an unhandled rejection. Callers that do not await the report are notified through `onFault`.
     this.report.catch(() => undefined)
-    const exited = Promise.withResolvers<void>()
-    this.exited = exited.promise
-    this.#endByForce = this.#follow(start, warden, exited.resolve)
+    this.#endByForce = this.#follow(start, warden)
     this.#sendOuter('policy', Buffer.from(policy))
-  }
-
-  get pid(): number | undefined {
-    return this.#pid
-  }
-
-  get isGone(): boolean {
-    return this.#isGone
-  }
-
-  /** Whether the runner can be reused for another task after it returns a result. */
-  get isReusable(): boolean {
-    return this.#isReusable
-  }
-
-  /** The last resource usage that the warden reported. */
-  get used(): ProcessUsage | null {
-    return this.#used
   }
 
   listen(listener: RunnerListener): void {
@@ -126,48 +103,48 @@ export class WardenProcess implements ReusableProcess {
       this.#isKilled = true
       this.#sendOuter('kill')
       this.#cancelGrace = this.#timers.after(KILL_GRACE, () => this.#endByForce())
-      if (this.#isGone) this.#cancelGrace()
+      if (this.isGone) this.#cancelGrace()
     }
     await this.#ended.promise
   }
 
   /** Asks the warden for the task's resource usage. Once the task has ended, returns the last usage reported. */
   async usage(): Promise<ProcessUsage | null> {
-    if (this.#isKilled || this.#isGone) await this.#ended.promise
+    if (this.#isKilled || this.isGone) await this.#ended.promise
     else await this.#ask('usage', 'used')
-    return this.#used
+    return this.used
   }
 
   /** Waits for the usage report that the warden sends after each result of a reusable runner. */
   async usageAfterResult(): Promise<ProcessUsage | null> {
-    if (!this.#isGone) await new Promise<void>((resolve) => this.#waiting.used.push(resolve))
-    return this.#used
+    if (!this.isGone) await new Promise<void>((resolve) => this.#waiting.used.push(resolve))
+    return this.used
   }
 
   #ask(question: WardenFrameName, answer: Answer): Promise<void> {
-    if (this.#isGone || this.#isKilled) return Promise.resolve()
+    if (this.isGone || this.#isKilled) return Promise.resolve()
     return new Promise((resolve) => {
       this.#waiting[answer].push(resolve)
       this.#sendOuter(question)
     })
   }
 
-  #follow(start: StartProgramFunction, warden: string, exited: () => void): () => void {
+  #follow(start: StartProgramFunction, warden: string): () => void {
     // Resolves after the last byte has been read.
     const closed = Promise.withResolvers<void>()
     const gone = (how: string) => {
-      this.#isGone = true
+      this.isGone = true
       this.#stdin?.destroy()
       this.#cancelGrace()
       this.#ended.resolve()
-      this.#settle.reject(new AskeeError('sandbox/start', `the warden did not start a runner: ${how}`))
+      this.#report.reject(new AskeeError('sandbox/start', `the warden did not start a runner: ${how}`))
       for (const answer of Object.values(this.#waiting)) for (const done of answer.splice(0)) done()
-      exited()
-      this.#fault(this.#end.code, this.#end.message)
+      this.#exited.resolve()
+      this.#fault()
     }
     return start(warden, {
       onStart: (pid, stdin, stdout) => {
-        this.#pid = pid
+        this.pid = pid
         this.#stdin = stdin
         this.#stdout = stdout
         stdin.on('error', () => undefined)
@@ -192,10 +169,10 @@ export class WardenProcess implements ReusableProcess {
       // Any error, including a failure to allocate the runner's output, must end the task and not the agent.
       const message = errorText(error)
       this.#stdout?.removeAllListeners('data').resume()
-      this.#settle.reject(error instanceof AskeeError ? error : new AskeeError('sandbox/start', message))
+      this.#report.reject(error instanceof AskeeError ? error : new AskeeError('sandbox/start', message))
       // Remember the fault for a later listener: a spare can violate the protocol between two owners.
       this.#end = { code: 'fault/engine', message }
-      this.#fault(this.#end.code, this.#end.message)
+      this.#fault()
     }
   }
 
@@ -204,8 +181,8 @@ export class WardenProcess implements ReusableProcess {
       case 'report': {
         this.#outer.allow(RUNNING_FRAME_LIMITS)
         const report = decodeReport(payload)
-        this.#isReusable = report.again
-        this.#settle.resolve(report)
+        this.isReusable = report.again
+        this.#report.resolve(report)
         break
       }
       case 'runner':
@@ -215,7 +192,7 @@ export class WardenProcess implements ReusableProcess {
         this.#window.grant(decodeCreditFrame(payload))
         break
       case 'used':
-        this.#used = decodeUsageReport(payload)
+        this.used = decodeUsageReport(payload)
         this.#waiting.used.shift()?.()
         break
       case 'frozen':
@@ -229,20 +206,20 @@ export class WardenProcess implements ReusableProcess {
       case 'refused': {
         const error = decodeRefusedFrame(payload)
         this.#end = { code: 'fault/start', message: error.message }
-        this.#settle.reject(error)
+        this.#report.reject(error)
         break
       }
     }
   }
 
-  #fault(code: FaultCode, message: string): void {
+  #fault(): void {
     const listener = this.#listener
     this.#listener = NOOP_LISTENER
-    listener.onFault(code, message)
+    listener.onFault(this.#end.code, this.#end.message)
   }
 
   #sendOuter(name: WardenFrameName, payload: Uint8Array = new Uint8Array(0)): void {
-    if (this.#isGone) return
+    if (this.isGone) return
     const header = encodeNumericFrameHeader(WARDEN_FRAME_TYPE_CODES[name], payload.byteLength)
     const parts = payload.byteLength <= SMALL_BYTES ? [Buffer.concat([header, payload])] : [header, payload]
     const stdin = this.#stdin

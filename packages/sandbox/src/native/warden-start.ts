@@ -13,18 +13,15 @@ export interface WardenStartInit {
   readonly policy: string
   /** The required tier. A warden that reports a weaker one is not given a task. */
   readonly tier: ContainmentTier
-  readonly startTimeout: Milliseconds
+  readonly startTimeout: Milliseconds | undefined
   /** Throws AskeeError when the runner's configuration is not the expected one. */
   acceptHello(configuration: string): void
 }
 
-/**
- * Starts a warden and its runner. Both are ready once the warden has reported at least the required tier and the runner has sent
- * HELLO.
- */
+/** Starts a warden and its runner. They are ready once the warden reports the required tier and the runner sends HELLO. */
 export function startWarden(timers: Timers, init: WardenStartInit): StartingProcess<WardenProcess> {
   const process = new WardenProcess(timers, init.start, init.warden, init.policy)
-  const hello = awaitHelloFrame(timers, process, init.startTimeout, init.acceptHello)
+  const hello = awaitHelloFrame(timers, process, init.acceptHello, init.startTimeout)
   const report = process.report.then((reported) => assertContainmentTier(reported, init.tier))
   const ready = Promise.all([report, hello]).then(
     () => undefined,

@@ -1,10 +1,9 @@
 import { type Fuel, utf8 } from '@askee/core'
 import type { ExecutionLimits, RunningTaskHandle } from '../executor.ts'
-import { RUNNER_START_TIMEOUT } from '../hello.ts'
 import { TaskExecution, type TaskExecutionComponents } from '../task-execution.ts'
 import { expectedRunnerHello, RUNNER_SCRIPT_DIRECTORY } from '../v8/flags.ts'
 import { PortableProcess } from './portable-process.ts'
-import { startRunner } from './runner-start.ts'
+import { startRunner } from './runner-process.ts'
 
 const NICENESS = 19
 /** A dummy fuel limit for the request: built-in programs do not count fuel. */
@@ -27,7 +26,6 @@ export type BuiltinProgramLimits = Required<
  * Runs one of Askee's own JavaScript functions in a separate low-priority process. The function is treated like a task of the
  * portable executor: its limits are enforced, and it is frozen and killed along with other tasks. The function's return value
  * becomes the output, and an exception becomes a fault.
- *
  * @throws AskeeError `sandbox/start`
  */
 export async function runBuiltinProgram(
@@ -36,7 +34,6 @@ export async function runBuiltinProgram(
   input: Uint8Array,
   limits: BuiltinProgramLimits,
 ): Promise<RunningTaskHandle> {
-  const { timers } = components
   const flags = [
     '--no-warnings',
     '--permission',
@@ -46,23 +43,14 @@ export async function runBuiltinProgram(
     ...writes.flatMap((folder) => [`--allow-fs-read=${folder}*`, `--allow-fs-write=${folder}*`]),
   ]
   const args = [...flags, `${RUNNER_SCRIPT_DIRECTORY}program.cjs`, 'watch']
-  const started = startRunner(timers, {
-    command: { file: process.execPath, args, niceness: NICENESS },
-    configuration: expectedRunnerHello(flags),
-    startTimeout: RUNNER_START_TIMEOUT,
-  })
+  const command = { file: process.execPath, args, niceness: NICENESS }
+  const started = startRunner(components.timers, { command, configuration: expectedRunnerHello(flags) })
   await started.ready
   const { processBytes: bytes, cpuPercent } = limits
+  const sizes = { minimumMemoryBytes: 0, maximumMemoryBytes: 0, stateWords: 0, frameWords: 0 }
   const execution = new TaskExecution(components, {
-    shape: { entry: 'run', minimumMemoryBytes: 0, maximumMemoryBytes: 0, stateWords: 0, frameWords: 0 },
-    bounds: {
-      ...limits,
-      fuel: FUEL,
-      minimumMemoryBytes: 0,
-      maximumMemoryBytes: 0,
-      stateWords: 0,
-      frameWords: 0,
-    },
+    shape: { ...sizes, entry: 'run' },
+    bounds: { ...limits, ...sizes, fuel: FUEL },
     state: null,
     process: new PortableProcess(components, started.process, { bytes, cpuPercent }),
     request: { module: utf8(module), input, limits: { ...limits, fuel: FUEL, memoryBytes: 0 } },

@@ -1,12 +1,7 @@
 import { AskeeError, type Clock, type Timers } from '@askee/core'
-import {
-  type Freezer,
-  openProcess,
-  type ProcessControl,
-  type ProcessSample,
-  type TaskHandle,
-} from '@askee/freezer'
+import { openProcess, type ProcessControl, type ProcessSample, type TaskHandle } from '@askee/freezer'
 import type { FrameName, FrameSizeLimits } from '../frames.ts'
+import type { TaskExecutionComponents } from '../task-execution.ts'
 import {
   type ProcessUsage,
   type ReusableProcess,
@@ -29,6 +24,7 @@ export interface PortableProcessLimits {
 
 /** A runner that this process supervises, by suspending it and by polling its memory and CPU time. */
 export class PortableProcess implements ReusableProcess {
+  readonly pid: number | undefined
   readonly exited: Promise<void>
   readonly #timers: Timers
   readonly #clock: Clock
@@ -48,7 +44,7 @@ export class PortableProcess implements ReusableProcess {
   #cancelWatch = (): void => {}
 
   constructor(
-    { timers, clock, freezer }: { timers: Timers; clock: Clock; freezer?: Pick<Freezer, 'hold'> },
+    { timers, clock, freezer }: TaskExecutionComponents,
     runner: RunnerProcess,
     limits: PortableProcessLimits,
   ) {
@@ -57,6 +53,7 @@ export class PortableProcess implements ReusableProcess {
     this.#runner = runner
     this.#limits = limits
     this.#sampledAt = clock.monotonic()
+    this.pid = runner.pid
     this.exited = runner.exited
     this.#hold = registerWithFreezer(freezer, runner, 'runner')
     this.#control = runner.pid === undefined ? null : openProcess(runner.pid)
@@ -64,10 +61,6 @@ export class PortableProcess implements ReusableProcess {
     this.#baseline = this.#control?.sample() ?? null
     this.#sample = this.#baseline
     this.#counted = this.#baseline?.cpuTime ?? 0
-  }
-
-  get pid(): number | undefined {
-    return this.#runner.pid
   }
 
   get isGone(): boolean {
@@ -147,8 +140,7 @@ export class PortableProcess implements ReusableProcess {
     const { bytes } = this.#limits
     const resident = this.#sample?.residentBytes ?? 0
     if (resident <= bytes) return
-    const text = `expected a process of at most ${bytes} bytes, found ${resident}`
-    listener.onFault('fault/host-memory', text)
+    listener.onFault('fault/host-memory', `expected a process of at most ${bytes} bytes, found ${resident}`)
   }
 
   #keepShare(): void {

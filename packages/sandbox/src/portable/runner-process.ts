@@ -1,14 +1,11 @@
 import { type ChildProcess, spawn } from 'node:child_process'
-import { errorText, type Timers } from '@askee/core'
+import { errorText, type Milliseconds, type Timers } from '@askee/core'
 import { restorePriority } from '@askee/freezer'
-import {
-  buildFrameHeader,
-  encodeFrame,
-  type FrameName,
-  FrameReader,
-  type FrameSizeLimits,
-} from '../frames.ts'
+import type { FaultCode } from '../executor.ts'
+import { buildFrameHeader, type FrameName, FrameReader, type FrameSizeLimits } from '../frames.ts'
+import { assertConfiguration, awaitHelloFrame } from '../hello.ts'
 import { HELLO_FRAME_LIMITS } from '../messages.ts'
+import type { StartingProcess } from '../spare-pool.ts'
 import { NOOP_LISTENER, type RunnerListener } from '../task-process.ts'
 import { lowerPriority } from './priority.ts'
 
@@ -19,18 +16,31 @@ export interface RunnerCommand {
   readonly niceness: number
 }
 
-/** A runner process and its two pipes. The size of each frame is checked before it is read. */
+interface RunnerStartInit {
+  readonly command: RunnerCommand
+  /** The configuration that HELLO must report. */
+  readonly configuration: string
+  readonly startTimeout?: Milliseconds | undefined
+}
+
+/** Starts a runner. It is ready once it has sent HELLO. */
+export function startRunner(timers: Timers, init: RunnerStartInit): StartingProcess<RunnerProcess> {
+  const runner = new RunnerProcess(timers, init.command)
+  const accept = (received: string) => assertConfiguration(init.configuration, received)
+  return { process: runner, ready: awaitHelloFrame(timers, runner, accept, init.startTimeout) }
+}
+
+/** A runner process and its two pipes. Its members are documented in `TaskProcess`. */
 export class RunnerProcess {
-  /** Resolves when the process is gone. */
+  readonly pid: number | undefined
   readonly exited: Promise<void>
+  isGone = false
   readonly #child: ChildProcess
   readonly #reader = new FrameReader(HELLO_FRAME_LIMITS)
   #listener: RunnerListener = NOOP_LISTENER
-  #isGone = false
-  #how = 'it could not be started'
 
   constructor(timers: Timers, command: RunnerCommand) {
-    this.#child = spawn(command.file, [...command.args], {
+    const child = spawn(command.file, [...command.args], {
       env: {},
       cwd: '/',
       // In a separate session, Ctrl-C does not kill the task before the agent saves it, and Linux can nice the session.
@@ -38,53 +48,41 @@ export class RunnerProcess {
       stdio: ['pipe', 'pipe', 'ignore'],
       windowsHide: true,
     })
-    const child = this.#child
-    this.exited = new Promise((resolve) => {
-      const gone = (how: string) => {
-        this.#isGone = true
-        this.#how = how
-        resolve()
-      }
-      child.once('exit', (code, signal) => gone(signal === null ? `exit code ${code}` : `signal ${signal}`))
-      child.once('error', (error) => {
-        if (child.pid !== undefined) return
-        gone(errorText(error))
-        this.#close()
-      })
+    const exited = Promise.withResolvers<void>()
+    this.#child = child
+    this.pid = child.pid
+    this.exited = exited.promise
+    let how = 'it could not be started'
+    const gone = (reason: string) => {
+      this.isGone = true
+      how = reason
+      exited.resolve()
+    }
+    const close = () => this.#fault('fault/child-died', `the runner ended without a result: ${how}`)
+    child.once('exit', (code, signal) => gone(signal === null ? `exit code ${code}` : `signal ${signal}`))
+    child.once('error', (error) => {
+      if (child.pid !== undefined) return
+      gone(errorText(error))
+      close()
     })
-    child.once('close', () => this.#close())
+    child.once('close', close)
     child.stdin?.on('error', () => undefined)
     child.stdout?.on('error', () => undefined)
     child.stdout?.on('data', (chunk: Buffer) => this.#read(chunk))
     if (child.pid !== undefined && command.niceness > 0) lowerPriority(timers, child.pid, command.niceness)
   }
 
-  /** Undefined when the process could not be started. */
-  get pid(): number | undefined {
-    return this.#child.pid
-  }
-
-  get isGone(): boolean {
-    return this.#isGone
-  }
-
   listen(listener: RunnerListener): void {
     this.#listener = listener
   }
 
-  /** Sets the frames that are allowed from now on. */
   allow(caps: FrameSizeLimits): void {
     this.#reader.allow(caps)
   }
 
-  /** Sends one frame without concatenating the parts of its payload. */
   send(name: FrameName, ...parts: readonly Uint8Array[]): void {
     const stdin = this.#child.stdin
-    if (stdin === null || this.#isGone) return
-    if (parts.length === 0) {
-      stdin.write(encodeFrame(name))
-      return
-    }
+    if (stdin === null || this.isGone) return
     const length = parts.reduce((sum, part) => sum + part.byteLength, 0)
     stdin.cork()
     stdin.write(buildFrameHeader(name, length))
@@ -92,9 +90,8 @@ export class RunnerProcess {
     stdin.uncork()
   }
 
-  /** Kills the process, even if it is frozen, and resolves when it has exited. */
   async kill(): Promise<void> {
-    if (!this.#isGone && this.pid !== undefined) {
+    if (!this.isGone && this.pid !== undefined) {
       this.#child.kill('SIGKILL')
       restorePriority(this.pid)
     }
@@ -107,15 +104,13 @@ export class RunnerProcess {
     } catch (error) {
       // Any error, including a failure to allocate the runner's output, must end the task and not the agent.
       this.#child.stdout?.destroy()
-      const listener = this.#listener
-      this.#listener = NOOP_LISTENER
-      listener.onFault('fault/engine', errorText(error))
+      this.#fault('fault/engine', errorText(error))
     }
   }
 
-  #close(): void {
+  #fault(code: FaultCode, message: string): void {
     const listener = this.#listener
     this.#listener = NOOP_LISTENER
-    listener.onFault('fault/child-died', `the runner ended without a result: ${this.#how}`)
+    listener.onFault(code, message)
   }
 }

@@ -1,10 +1,7 @@
 import { spawn } from 'node:child_process'
 import { existsSync } from 'node:fs'
 
-/**
- * A command prefix, such as `prlimit`, that restricts a runner on Linux. `layers` names the containment layers that the prefix
- * adds (docs/security/containment.md).
- */
+/** A command prefix, such as `prlimit`, that restricts a runner, and the layers that it adds (docs/security/containment.md). */
 export interface CommandWrapper {
   readonly command: readonly string[]
   readonly layers: readonly string[]
@@ -12,7 +9,7 @@ export interface CommandWrapper {
   readonly diesWithParent: boolean
 }
 
-const NONE: CommandWrapper = { command: [], layers: [], diesWithParent: false }
+export const NO_WRAPPER: CommandWrapper = { command: [], layers: [], diesWithParent: false }
 const SETPRIV = ['/usr/bin/setpriv', '/bin/setpriv']
 const PRLIMIT = ['/usr/bin/prlimit', '/bin/prlimit']
 /** File descriptor limit of a runner. Only Node itself needs descriptors, because tasks cannot open files. */
@@ -27,10 +24,10 @@ export async function findWorkingCommandWrapper(stackKiB: number): Promise<Comma
     // libuv puts every child into a job object that ends with its parent.
     return { command: [], layers: ['killed with the agent (job object)'], diesWithParent: true }
   }
-  if (process.platform !== 'linux') return NONE
+  if (process.platform !== 'linux') return NO_WRAPPER
   const setpriv = SETPRIV.find((path) => existsSync(path))
   const prlimit = PRLIMIT.find((path) => existsSync(path))
-  if (setpriv === undefined) return NONE
+  if (setpriv === undefined) return NO_WRAPPER
   const basic: CommandWrapper = {
     command: [setpriv, '--pdeathsig', 'KILL', '--no-new-privs', '--'],
     layers: ['killed with the agent (parent death signal)', 'no new privileges'],
@@ -43,7 +40,7 @@ export async function findWorkingCommandWrapper(stackKiB: number): Promise<Comma
     diesWithParent: true,
   }
   if (prlimit !== undefined && (await runs(limited))) return limited
-  return (await runs(basic)) ? basic : NONE
+  return (await runs(basic)) ? basic : NO_WRAPPER
 }
 
 function runs(wrapper: CommandWrapper): Promise<boolean> {

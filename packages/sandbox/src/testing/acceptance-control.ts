@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, it } from 'vitest'
 import type { Executor, RunningTaskHandle } from '../executor.ts'
 import { buildCountdownTask } from './acceptance-stepwise.ts'
@@ -7,7 +8,6 @@ import { buildManuallyMeteredTask, buildTaskFromInstructions } from './wat.ts'
 export type TestExecutorFactory = () => Executor
 
 const FOREVER = '(loop $again (br $again))'
-const sleep = (span: number) => new Promise((resolve) => setTimeout(resolve, span))
 
 /** Waits until the task has used another `span` milliseconds of CPU time. That can take long, because tasks have low priority. */
 async function untilBusyFor(execution: RunningTaskHandle, span: number): Promise<void> {
@@ -103,19 +103,15 @@ export function registerTaskControlTests(executor: Executor, makeExecutor: TestE
 
   it('SBX-5 stopping the executor kills running tasks and rejects new ones', async () => {
     const own = makeExecutor()
-    const module = await buildManuallyMeteredTask(FOREVER)
-    await expect(own.execute(buildExecutionRequest(module))).rejects.toMatchObject({
-      code: 'sandbox/stopped',
-    })
+    const request = buildExecutionRequest(await buildManuallyMeteredTask(FOREVER))
+    await expect(own.execute(request)).rejects.toMatchObject({ code: 'sandbox/stopped' })
     await own.start()
-    const execution = await own.execute(buildExecutionRequest(module))
+    const execution = await own.execute(request)
     await execution.freeze()
     await own.stop()
     await own.stop()
     expect(['killed', 'fault/child-died']).toContain(formatOutcome(await execution.outcome))
-    await expect(own.execute(buildExecutionRequest(module))).rejects.toMatchObject({
-      code: 'sandbox/stopped',
-    })
+    await expect(own.execute(request)).rejects.toMatchObject({ code: 'sandbox/stopped' })
   })
 
   it('SBX-3 the executor describes its containment layers, tier and engine version', () => {

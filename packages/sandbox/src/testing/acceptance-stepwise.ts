@@ -4,7 +4,13 @@ import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { encodeTaskCheckpoint, extractCheckpointState } from '../checkpoint.ts'
 import type { Checkpoint, ExecutionOutcome, Executor } from '../executor.ts'
-import { buildExecutionRequest, DEFAULT_TEST_LIMITS, executeToOutcome, formatOutcome } from './run.ts'
+import {
+  buildExecutionRequest,
+  DEFAULT_TEST_LIMITS,
+  executeToOutcome,
+  formatOutcome,
+  type RequestOverrides,
+} from './run.ts'
 import { buildInstrumentedTask, buildTaskFromInstructions } from './wat.ts'
 
 /**
@@ -43,16 +49,11 @@ export function buildCountdownTask(pause: number): Promise<Uint8Array> {
 }
 
 /** Runs a task to its end, checkpointing and resuming it after each of the `delays` (in milliseconds). */
-async function runInPieces(
-  executor: Executor,
-  module: Uint8Array,
-  input: Uint8Array,
-  delays: readonly number[],
-) {
+async function runInPieces(executor: Executor, module: Uint8Array, delays: readonly number[]) {
   const seen: Checkpoint[] = []
   let resumeFrom: Checkpoint | undefined
   for (const delay of [...delays, null]) {
-    const changes = resumeFrom === undefined ? { input } : { input, resumeFrom }
+    const changes = { input: INPUT, ...(resumeFrom && { resumeFrom }) }
     const execution = await executor.execute(buildExecutionRequest(module, changes))
     if (delay !== null) {
       // With no delay the request is sent with the task; on a busy machine it could otherwise arrive too late.
@@ -68,22 +69,25 @@ async function runInPieces(
 }
 
 /** Returns a checkpoint taken partway through `module`. */
-async function interrupted(executor: Executor, module: Uint8Array, input: Uint8Array): Promise<Checkpoint> {
-  const { seen } = await runInPieces(executor, module, input, [0])
+async function interrupted(executor: Executor, module: Uint8Array): Promise<Checkpoint> {
+  const { seen } = await runInPieces(executor, module, [0])
   if (seen[0] === undefined) throw new Error('expected a checkpoint')
   return seen[0]
 }
 
 /** Loop iterations that slow each step down, so that even on a busy machine a checkpoint request arrives before the task ends. */
 const PAUSE = 3_000_000
-/** Timeout in milliseconds. Low-priority tasks are slow on a busy machine. */
-const TIMEOUT = 240_000
+/** Options of tests that take long on a busy machine, because tasks have low priority. */
+const SLOW = { timeout: 240_000 }
 const INPUT = Uint8Array.of(100)
 
 /** Tests the checkpoints of stepwise tasks. */
 export function registerStepwiseTaskTests(executor: Executor): void {
+  const run = (module: Uint8Array, changes: RequestOverrides = {}) =>
+    executeToOutcome(executor, module, { input: INPUT, ...changes })
+
   it('WSM-5 calls the step export of a stepwise task until it returns 0', async () => {
-    const outcome = await executeToOutcome(executor, await buildCountdownTask(1), { input: Uint8Array.of(3) })
+    const outcome = await run(await buildCountdownTask(1), { input: Uint8Array.of(3) })
     expect(outcome).toMatchObject({ kind: 'completed', result: { trap: null } })
     expect(outcome.kind === 'completed' && outcome.result.output.byteLength).toBe(3 * 12)
   })
@@ -91,8 +95,7 @@ export function registerStepwiseTaskTests(executor: Executor): void {
   it('WSM-7 checkpoints a task at the end of the step that reaches the fuel count stopAt', async () => {
     const module = await buildCountdownTask(10)
     const stopAt = async (fuel: bigint, resumeFrom?: Checkpoint) => {
-      const changes = { input: INPUT, stopAt: fuel as Fuel, ...(resumeFrom && { resumeFrom }) }
-      const outcome = await executeToOutcome(executor, module, changes)
+      const outcome = await run(module, { stopAt: fuel as Fuel, ...(resumeFrom && { resumeFrom }) })
       if (outcome.kind !== 'checkpointed')
         throw new Error(`expected a checkpoint, received ${formatOutcome(outcome)}`)
       return outcome
@@ -116,49 +119,34 @@ export function registerStepwiseTaskTests(executor: Executor): void {
     expect(await within(80)).toMatch(/^ null/)
   })
 
-  it(
-    'WSM-5 a task interrupted anywhere ends with the same result',
-    async () => {
-      const module = await buildCountdownTask(PAUSE)
-      const whole = formatOutcome(await executeToOutcome(executor, module, { input: INPUT }))
-      let interruptions = 0
-      const delays = fc.array(fc.integer({ min: 0, max: 60 }), { maxLength: 3 })
-      await fc.assert(
-        fc.asyncProperty(delays, async (pieces) => {
-          const { outcome, seen } = await runInPieces(executor, module, INPUT, [0, ...pieces])
-          interruptions += seen.length
-          expect(formatOutcome(outcome)).toBe(whole)
-        }),
-        { numRuns: 5 },
-      )
-      expect(interruptions).toBeGreaterThan(0)
-    },
-    TIMEOUT,
-  )
+  it('WSM-5 a task interrupted anywhere ends with the same result', SLOW, async () => {
+    const module = await buildCountdownTask(PAUSE)
+    const whole = formatOutcome(await run(module))
+    let interruptions = 0
+    const delays = fc.array(fc.integer({ min: 0, max: 60 }), { maxLength: 3 })
+    await fc.assert(
+      fc.asyncProperty(delays, async (pieces) => {
+        const { outcome, seen } = await runInPieces(executor, module, [0, ...pieces])
+        interruptions += seen.length
+        expect(formatOutcome(outcome)).toBe(whole)
+      }),
+      { numRuns: 5 },
+    )
+    expect(interruptions).toBeGreaterThan(0)
+  })
 
-  it(
-    'WSM-5 a resumed task traps exactly like an uninterrupted one',
-    async () => {
-      const module = await buildCountdownTask(PAUSE)
-      const limits = { outputBytes: 12 * 99 }
-      const checkpoint = await interrupted(executor, module, INPUT)
-      const resumed = await executeToOutcome(executor, module, {
-        input: INPUT,
-        limits,
-        resumeFrom: checkpoint,
-      })
-      const whole = await executeToOutcome(executor, await buildCountdownTask(PAUSE), {
-        input: INPUT,
-        limits,
-      })
-      expect(whole).toMatchObject({ result: { trap: 'output-too-large' } })
-      expect(formatOutcome(resumed)).toBe(formatOutcome(whole))
-    },
-    TIMEOUT,
-  )
+  it('WSM-5 a resumed task traps exactly like an uninterrupted one', SLOW, async () => {
+    const module = await buildCountdownTask(PAUSE)
+    const limits = { outputBytes: 12 * 99 }
+    const resumed = await run(module, { limits, resumeFrom: await interrupted(executor, module) })
+    const whole = await run(await buildCountdownTask(PAUSE), { limits })
+    expect(whole).toMatchObject({ result: { trap: 'output-too-large' } })
+    expect(formatOutcome(resumed)).toBe(formatOutcome(whole))
+  })
 
   it(
     'WSM-5 CMP-8 a task has the same state at a given fuel count, whether or not it was resumed earlier',
+    SLOW,
     async () => {
       const module = await buildCountdownTask(1)
       const input = Uint8Array.of(12)
@@ -185,62 +173,41 @@ export function registerStepwiseTaskTests(executor: Executor): void {
       expect(await stateAt(half, first.state)).toEqual(later)
       expect(formatOutcome(await pausedAt(used + 1n, later.state))).toBe(formatOutcome(whole))
     },
-    TIMEOUT,
   )
 
   it('WSM-5 refuses a checkpoint that is corrupt at any offset', async () => {
     const module = await buildCountdownTask(PAUSE)
-    const checkpoint = await interrupted(executor, module, INPUT)
+    const checkpoint = await interrupted(executor, module)
+    const expectRefused = async (resumeFrom: Checkpoint) => {
+      expect(formatOutcome(await run(module, { resumeFrom }))).toBe('fault/bad-checkpoint')
+    }
+    const offsets = fc.nat(checkpoint.byteLength - 1)
     await fc.assert(
-      fc.asyncProperty(
-        fc.nat(checkpoint.byteLength - 1),
-        fc.integer({ min: 1, max: 255 }),
-        async (at, change) => {
-          const damaged = checkpoint.slice()
-          damaged[at]! ^= change
-          const outcome = await executeToOutcome(executor, module, { input: INPUT, resumeFrom: damaged })
-          expect(formatOutcome(outcome)).toBe('fault/bad-checkpoint')
-        },
+      fc.asyncProperty(offsets, fc.integer({ min: 1, max: 255 }), (at, change) =>
+        expectRefused(checkpoint.with(at, checkpoint[at]! ^ change)),
       ),
       { numRuns: 20 },
     )
-    for (const part of [new Uint8Array(0), checkpoint.subarray(0, 100), checkpoint.subarray(1)]) {
-      const outcome = await executeToOutcome(executor, module, { input: INPUT, resumeFrom: part })
-      expect(formatOutcome(outcome)).toBe('fault/bad-checkpoint')
-    }
+    for (const part of [new Uint8Array(0), checkpoint.subarray(0, 100), checkpoint.subarray(1)])
+      await expectRefused(part)
   })
 
   it('WSM-5 refuses a checkpoint that does not match the module, input or limits', async () => {
     const module = await buildCountdownTask(PAUSE)
-    const checkpoint = await interrupted(executor, module, INPUT)
+    const resumeFrom = await interrupted(executor, module)
     const outcomes = await Promise.all([
-      executeToOutcome(executor, await buildCountdownTask(PAUSE + 1), {
-        input: INPUT,
-        resumeFrom: checkpoint,
-      }),
-      executeToOutcome(executor, module, { input: Uint8Array.of(101), resumeFrom: checkpoint }),
-      executeToOutcome(executor, module, {
-        input: INPUT,
-        resumeFrom: checkpoint,
-        limits: { fuel: 1n as never },
-      }),
-      executeToOutcome(executor, module, {
-        input: INPUT,
-        resumeFrom: checkpoint,
-        limits: { outputBytes: 1 },
-      }),
-      executeToOutcome(executor, await buildTaskFromInstructions(''), {
-        input: INPUT,
-        resumeFrom: checkpoint,
-      }),
+      run(await buildCountdownTask(PAUSE + 1), { resumeFrom }),
+      run(module, { resumeFrom, input: Uint8Array.of(101) }),
+      run(module, { resumeFrom, limits: { fuel: 1n as Fuel } }),
+      run(module, { resumeFrom, limits: { outputBytes: 1 } }),
+      run(await buildTaskFromInstructions(''), { resumeFrom }),
     ])
     expect(outcomes.map(formatOutcome)).toEqual(Array(5).fill('fault/bad-checkpoint'))
   })
 
   it('WSM-5 refuses to checkpoint a task that is not stepwise', async () => {
-    const execution = await executor.execute(
-      buildExecutionRequest(await buildTaskFromInstructions('(loop (br 0))')),
-    )
+    const module = await buildTaskFromInstructions('(loop (br 0))')
+    const execution = await executor.execute(buildExecutionRequest(module))
     await expect(execution.checkpoint()).rejects.toMatchObject({ code: 'sandbox/not-stepwise' })
     await execution.kill('test over')
   })

@@ -4,7 +4,7 @@ import { registerTaskControlTests, type TestExecutorFactory } from './acceptance
 import { registerLimitTests } from './acceptance-limits.ts'
 import { registerSharedDataTests } from './acceptance-shared.ts'
 import { registerStepwiseTaskTests } from './acceptance-stepwise.ts'
-import { buildExecutionRequest, executeToOutcome, formatOutcome } from './run.ts'
+import { executeToOutcome, formatOutcome, type RequestOverrides } from './run.ts'
 import { TRAP_CASES } from './trap-cases.ts'
 import { buildManuallyMeteredTask } from './wat.ts'
 
@@ -35,13 +35,13 @@ export function registerExecutorTests(
 }
 
 function describeResults(executor: Executor): void {
+  const run = async (module: Uint8Array, changes?: RequestOverrides) =>
+    formatOutcome(await executeToOutcome(executor, module, changes))
+
   for (const { name, trap, module, fuel } of TRAP_CASES) {
     it(`WSM-1 gives the trap ${trap} for ${name}`, async () => {
-      const outcome = await executeToOutcome(
-        executor,
-        await module(),
-        fuel === undefined ? {} : { limits: { fuel } },
-      )
+      const changes = fuel === undefined ? {} : { limits: { fuel } }
+      const outcome = await executeToOutcome(executor, await module(), changes)
       expect(outcome).toMatchObject({ kind: 'completed', result: { trap } })
     })
   }
@@ -51,8 +51,7 @@ function describeResults(executor: Executor): void {
       (drop (call $input_read (i32.const 0) (i32.const 1) (call $input_size)))
       (call $output_write (i32.const 0) (call $input_size))
       (call $output_write (i32.const 0) (i32.const 0))`)
-    const outcome = await executeToOutcome(executor, module, { input: Uint8Array.of(9, 8, 7) })
-    expect(formatOutcome(outcome)).toBe('080700 null 0')
+    expect(await run(module, { input: Uint8Array.of(9, 8, 7) })).toBe('080700 null 0')
   })
 
   it('WSM-1 input_read returns how many bytes it copied, even if asked for more than the input has', async () => {
@@ -61,52 +60,45 @@ function describeResults(executor: Executor): void {
     const module = await buildManuallyMeteredTask(`
       ${read(0, 0, 2)} ${read(1, 2, 5)} ${read(2, 3, 5)} ${read(3, -1, 5)}
       (call $output_write (i32.const 0) (i32.const 4))`)
-    const outcome = await executeToOutcome(executor, module, { input: Uint8Array.of(1, 2, 3) })
-    expect(formatOutcome(outcome)).toBe('02010000 null 0')
+    expect(await run(module, { input: Uint8Array.of(1, 2, 3) })).toBe('02010000 null 0')
   })
 
   it('WSM-1 keeps the output from before a trap', async () => {
     const module = await buildManuallyMeteredTask(`
       (i32.store (i32.const 0) (i32.const 0x04030201))
       (call $output_write (i32.const 0) (i32.const 4)) (call $burn (i64.const 5)) unreachable`)
-    expect(formatOutcome(await executeToOutcome(executor, module))).toBe('01020304 unreachable 5')
+    expect(await run(module)).toBe('01020304 unreachable 5')
   })
 
   it('WSM-1 discards a write that exceeds the output limit and keeps earlier output', async () => {
     const module = await buildManuallyMeteredTask(`
       (i32.store (i32.const 0) (i32.const 0x04030201))
       (call $output_write (i32.const 0) (i32.const 3)) (call $output_write (i32.const 0) (i32.const 3))`)
-    const outcome = await executeToOutcome(executor, module, { limits: { outputBytes: 5 } })
-    expect(formatOutcome(outcome)).toBe('010203 output-too-large 0')
+    expect(await run(module, { limits: { outputBytes: 5 } })).toBe('010203 output-too-large 0')
   })
 
   it('WSM-4 reports the exact fuel used, or the fuel limit if the task runs out of fuel', async () => {
     const burn = await buildManuallyMeteredTask('(call $burn (i64.const 1234))')
-    expect(formatOutcome(await executeToOutcome(executor, burn))).toBe(' null 1234')
-    expect(formatOutcome(await executeToOutcome(executor, burn, { limits: { fuel: 1234n as never } }))).toBe(
-      ' null 1234',
-    )
-    expect(formatOutcome(await executeToOutcome(executor, burn, { limits: { fuel: 1233n as never } }))).toBe(
-      ' out-of-fuel 1233',
-    )
+    expect(await run(burn)).toBe(' null 1234')
+    expect(await run(burn, { limits: { fuel: 1234n as never } })).toBe(' null 1234')
+    expect(await run(burn, { limits: { fuel: 1233n as never } })).toBe(' out-of-fuel 1233')
   })
 
   it('WSM-4 reports fuel between 0 and the limit, even if a module tampers with its fuel counter', async () => {
     const gains = await buildManuallyMeteredTask('(call $burn (i64.const -50))')
-    expect(formatOutcome(await executeToOutcome(executor, gains))).toBe(' null 0')
+    expect(await run(gains)).toBe(' null 0')
     const quiet = await buildManuallyMeteredTask('(global.set $fuel (i64.const -1))')
-    expect(formatOutcome(await executeToOutcome(executor, quiet))).toBe(' out-of-fuel 1000000000000')
+    expect(await run(quiet)).toBe(' out-of-fuel 1000000000000')
   })
 
   it('WSM-1 running out of host memory in memory.grow is a fault, not a result', async () => {
     const module = await buildManuallyMeteredTask('(global.set $stack (i32.const 0x80000000)) unreachable')
-    expect(formatOutcome(await executeToOutcome(executor, module))).toBe('fault/host-memory')
+    expect(await run(module)).toBe('fault/host-memory')
   })
 
   it('WSM-1 a native stack overflow is a fault, not a result', async () => {
     const module = await buildManuallyMeteredTask('(call $deep)', '(func $deep (call $deep) (call $deep))')
-    const outcome = await executeToOutcome(executor, module)
-    expect(['fault/engine', 'fault/child-died']).toContain(formatOutcome(outcome))
+    expect(['fault/engine', 'fault/child-died']).toContain(await run(module))
   })
 
   it('WSM-1 concurrent tasks are isolated from each other', async () => {
@@ -115,30 +107,23 @@ function describeResults(executor: Executor): void {
       (call $burn (i64.load32_u (i32.const 0))) (call $output_write (i32.const 0) (i32.const 4))`)
     const numbers = [1, 2, 3, 4, 5]
     const outcomes = await Promise.all(
-      numbers.map((number) => executeToOutcome(executor, module, { input: Uint8Array.of(number, 0, 0, 0) })),
+      numbers.map((one) => run(module, { input: Uint8Array.of(one, 0, 0, 0) })),
     )
-    expect(outcomes.map(formatOutcome)).toEqual(numbers.map((number) => `0${number}000000 null ${number}`))
+    expect(outcomes).toEqual(numbers.map((one) => `0${one}000000 null ${one}`))
   })
 
   it('WSM-2 reports a fault for a module that is not instrumented', async () => {
     const good = await buildManuallyMeteredTask('')
-    const bad = [
-      new Uint8Array(0),
-      Uint8Array.of(0, 0x61, 0x73, 0x6d),
-      good.subarray(0, -3),
-      good.map((byte) => byte ^ 1),
-    ]
-    for (const module of bad)
-      expect(formatOutcome(await executeToOutcome(executor, module))).toBe('fault/module')
+    const [magic, flipped] = [Uint8Array.of(0, 0x61, 0x73, 0x6d), good.map((byte) => byte ^ 1)]
+    for (const module of [new Uint8Array(0), magic, good.subarray(0, -3), flipped])
+      expect(await run(module)).toBe('fault/module')
   })
 
   it('WSM-2 refuses a module with a function body that fails validation', async () => {
     const module = await buildManuallyMeteredTask('(drop (i32.const 5))')
     // `i32.const 5; drop; end` becomes `i32.const 5; end; end`.
     const at = Buffer.from(module).lastIndexOf(Buffer.from([0x41, 5, 0x1a, 0x0b]))
-    const broken = module.slice()
-    broken[at + 2] = 0x0b
-    expect(formatOutcome(await executeToOutcome(executor, broken))).toBe('fault/module')
+    expect(await run(module.with(at + 2, 0x0b))).toBe('fault/module')
   })
 
   it('WSM-1 delivers log lines escaped and truncated, without affecting the result', async () => {
@@ -147,8 +132,7 @@ function describeResults(executor: Executor): void {
       '(data (i32.const 0) "a\\1b[2J\\0a\\c2\\9bz")',
     )
     const lines: string[] = []
-    const outcome = await executeToOutcome(executor, module, { onLog: (line) => lines.push(line) })
-    expect(formatOutcome(outcome)).toBe(' null 0')
+    expect(await run(module, { onLog: (line) => lines.push(line) })).toBe(' null 0')
     expect(lines[0]).toBe('a\\u{1b}[2J\\u{a}\\u{9b}z')
     expect(lines.length).toBe(3)
     expect(Math.max(...lines.map((line) => line.length))).toBeLessThanOrEqual(6 * 4096)
@@ -159,9 +143,7 @@ function describeResults(executor: Executor): void {
       (loop $again (call $log (i32.const 0) (i32.const 0))
         (br_if $again (i32.lt_u (local.tee 0 (i32.add (local.get 0) (i32.const 1))) (i32.const 100000))))`)
     let lines = 0
-    const request = buildExecutionRequest(module, { onLog: () => (lines += 1) })
-    const outcome = await (await executor.execute(request)).outcome
-    expect(formatOutcome(outcome)).toBe(' null 0')
+    expect(await run(module, { onLog: () => (lines += 1) })).toBe(' null 0')
     expect(lines).toBe(4096)
   })
 }

@@ -15,144 +15,69 @@ const TABLE = `
   (func $number_seven (type $number) (i32.const 7))
   (table 4 funcref) (elem (i32.const 0) $number_seven)`
 
-const instructions = (name: string, trap: TrapCode, text: string, rest = ''): TrapCase => ({
-  name,
-  trap,
-  module: () => buildTaskFromInstructions(text, rest),
-})
+/** Builds a test case whose task runs the instructions `text`. `rest` has the module's other fields. */
+const caseOf =
+  (trap: TrapCode, build = buildTaskFromInstructions) =>
+  (name: string, text: string, rest = ''): TrapCase => ({ name, trap, module: () => build(text, rest) })
 
-/** Builds a test case whose module traps at instantiation. Admission rejects such modules, but executors must handle them too. */
-const atStart = (name: string, trap: TrapCode, text: string, rest: string): TrapCase => ({
-  name,
-  trap,
-  module: () => buildManuallyMeteredTask(text, rest),
-})
+const memory = caseOf('memory-out-of-bounds')
+const table = caseOf('table-out-of-bounds')
+const mismatch = caseOf('indirect-call-mismatch')
+const byZero = caseOf('divide-by-zero')
+const overflow = caseOf('integer-overflow')
+const conversion = caseOf('invalid-conversion')
+// These modules trap at instantiation. Admission rejects them, but executors must handle them too.
+const memoryAtStart = caseOf('memory-out-of-bounds', buildManuallyMeteredTask)
+const tableAtStart = caseOf('table-out-of-bounds', buildManuallyMeteredTask)
 
 /** One test case for each trap that an admitted module can cause, with the trap code that all engines must report. */
 export const TRAP_CASES: readonly TrapCase[] = [
-  instructions('unreachable', 'unreachable', 'unreachable'),
-  instructions('a load past the memory', 'memory-out-of-bounds', '(drop (i32.load (i32.const 65533)))'),
-  instructions(
-    'a load near 4 GiB',
-    'memory-out-of-bounds',
-    '(drop (i64.load offset=4294967295 (i32.const -1)))',
-  ),
-  instructions('a store past the memory', 'memory-out-of-bounds', '(i64.store (i32.const -8) (i64.const 1))'),
-  instructions(
-    'a vector load past the memory',
-    'memory-out-of-bounds',
-    '(drop (v128.load (i32.const 65530)))',
-  ),
-  instructions(
-    'memory.fill past the memory',
-    'memory-out-of-bounds',
-    '(memory.fill (i32.const 65535) (i32.const 1) (i32.const 2))',
-  ),
-  instructions(
-    'memory.copy past the memory',
-    'memory-out-of-bounds',
-    '(memory.copy (i32.const 0) (i32.const 65535) (i32.const 2))',
-  ),
-  instructions(
+  caseOf('unreachable')('unreachable', 'unreachable'),
+  memory('a load past the memory', '(drop (i32.load (i32.const 65533)))'),
+  memory('a load near 4 GiB', '(drop (i64.load offset=4294967295 (i32.const -1)))'),
+  memory('a store past the memory', '(i64.store (i32.const -8) (i64.const 1))'),
+  memory('a vector load past the memory', '(drop (v128.load (i32.const 65530)))'),
+  memory('memory.fill past the memory', '(memory.fill (i32.const 65535) (i32.const 1) (i32.const 2))'),
+  memory('memory.copy past the memory', '(memory.copy (i32.const 0) (i32.const 65535) (i32.const 2))'),
+  memory(
     'memory.init past its segment',
-    'memory-out-of-bounds',
     '(memory.init $bytes (i32.const 0) (i32.const 1) (i32.const 3))',
     '(data $bytes "abc")',
   ),
-  atStart(
-    'an active data segment past the memory',
-    'memory-out-of-bounds',
-    '',
-    '(data (i32.const 65535) "ab")',
-  ),
-  instructions(
+  memoryAtStart('an active data segment past the memory', '', '(data (i32.const 65535) "ab")'),
+  memory(
     'input_read past the memory',
-    'memory-out-of-bounds',
     '(drop (call $input_read (i32.const 65536) (i32.const 0) (i32.const 1)))',
   ),
-  instructions(
-    'output_write whose end is past 2^32',
-    'memory-out-of-bounds',
-    '(call $output_write (i32.const 16) (i32.const -1))',
-  ),
-  instructions('log at 4 GiB', 'memory-out-of-bounds', '(call $log (i32.const -1) (i32.const 1))'),
-  instructions(
-    'call_indirect past the table',
-    'table-out-of-bounds',
-    '(call_indirect (type $nothing) (i32.const 4))',
-    TABLE,
-  ),
-  instructions(
+  memory('output_write whose end is past 2^32', '(call $output_write (i32.const 16) (i32.const -1))'),
+  memory('log at 4 GiB', '(call $log (i32.const -1) (i32.const 1))'),
+  table('call_indirect past the table', '(call_indirect (type $nothing) (i32.const 4))', TABLE),
+  table(
     'table.init past the table',
-    'table-out-of-bounds',
     '(table.init $more (i32.const 4) (i32.const 0) (i32.const 1))',
     `${TABLE} (elem $more func $number_seven)`,
   ),
-  instructions(
-    'table.copy past the table',
-    'table-out-of-bounds',
-    '(table.copy (i32.const 3) (i32.const 0) (i32.const 2))',
-    TABLE,
-  ),
-  atStart(
-    'an active element segment past the table',
-    'table-out-of-bounds',
-    '',
-    `${TABLE} (elem (i32.const 4) $number_seven)`,
-  ),
-  instructions(
-    'call_indirect of an empty place',
-    'indirect-call-mismatch',
-    '(call_indirect (type $nothing) (i32.const 1))',
-    TABLE,
-  ),
-  instructions(
-    'call_indirect with another type',
-    'indirect-call-mismatch',
-    '(call_indirect (type $nothing) (i32.const 0))',
-    TABLE,
-  ),
-  instructions(
-    'division by zero',
-    'divide-by-zero',
-    '(drop (i32.div_s (i32.const 1) (i32.load (i32.const 0))))',
-  ),
-  instructions(
-    '64-bit unsigned division by zero',
-    'divide-by-zero',
-    '(drop (i64.div_u (i64.const 1) (i64.load (i32.const 0))))',
-  ),
-  instructions(
-    'remainder by zero',
-    'divide-by-zero',
-    '(drop (i32.rem_u (i32.const 1) (i32.load (i32.const 0))))',
-  ),
-  instructions(
+  table('table.copy past the table', '(table.copy (i32.const 3) (i32.const 0) (i32.const 2))', TABLE),
+  tableAtStart('an active element segment past the table', '', `${TABLE} (elem (i32.const 4) $number_seven)`),
+  mismatch('call_indirect of an empty place', '(call_indirect (type $nothing) (i32.const 1))', TABLE),
+  mismatch('call_indirect with another type', '(call_indirect (type $nothing) (i32.const 0))', TABLE),
+  byZero('division by zero', '(drop (i32.div_s (i32.const 1) (i32.load (i32.const 0))))'),
+  byZero('64-bit unsigned division by zero', '(drop (i64.div_u (i64.const 1) (i64.load (i32.const 0))))'),
+  byZero('remainder by zero', '(drop (i32.rem_u (i32.const 1) (i32.load (i32.const 0))))'),
+  overflow(
     'the least integer by minus one',
-    'integer-overflow',
     '(drop (i32.div_s (i32.const 0x80000000) (i32.sub (i32.load (i32.const 0)) (i32.const 1))))',
   ),
-  instructions(
+  overflow(
     'the least 64-bit integer by minus one',
-    'integer-overflow',
     '(drop (i64.div_s (i64.const 0x8000000000000000) (i64.sub (i64.load (i32.const 0)) (i64.const 1))))',
   ),
-  instructions('NaN to integer', 'invalid-conversion', '(drop (i32.trunc_f32_s (f32.const nan)))'),
-  instructions(
-    'a float too large for an integer',
-    'invalid-conversion',
-    '(drop (i64.trunc_f64_u (f64.const 1e300)))',
-  ),
-  instructions(
-    'no stack left',
-    'stack-overflow',
-    '(call $deeper)',
-    '(func $deeper (call $deeper) (call $deeper))',
-  ),
-  { ...instructions('no fuel left', 'out-of-fuel', '(loop $again (br $again))'), fuel: 1_000_000n as Fuel },
-  instructions(
+  conversion('NaN to integer', '(drop (i32.trunc_f32_s (f32.const nan)))'),
+  conversion('a float too large for an integer', '(drop (i64.trunc_f64_u (f64.const 1e300)))'),
+  caseOf('stack-overflow')('no stack left', '(call $deeper)', '(func $deeper (call $deeper) (call $deeper))'),
+  { ...caseOf('out-of-fuel')('no fuel left', '(loop $again (br $again))'), fuel: 1_000_000n as Fuel },
+  caseOf('output-too-large')(
     'one byte of output too many',
-    'output-too-large',
     '(call $output_write (i32.const 0) (i32.const 2049))',
   ),
 ]

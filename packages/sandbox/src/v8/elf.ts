@@ -1,4 +1,4 @@
-import { type FileHandle, open } from 'node:fs/promises'
+import { open } from 'node:fs/promises'
 import { AskeeError } from '@askee/core'
 
 /** The load-time dependencies of an ELF executable or library. */
@@ -29,93 +29,73 @@ interface Segment {
   readonly bytes: number
 }
 
+/** An open ELF file. */
+interface ElfFile {
+  read(offset: number, length: number): Promise<Buffer>
+  bad(expected: string): AskeeError
+}
+
 /**
  * Parses the headers of a 64-bit little-endian ELF file (System V ABI, chapters 4 and 5) without executing it.
- *
  * @throws AskeeError `sandbox/elf` if the file is not ELF or is corrupt
  */
 export async function readElfDependencies(path: string): Promise<ElfDependencies> {
   const file = await open(path)
+  const bad = (expected: string) => new AskeeError('sandbox/elf', `expected ${expected} in ${path}`)
+  const read = async (offset: number, length: number): Promise<Buffer> => {
+    if (!Number.isSafeInteger(offset)) throw bad('an offset inside the file')
+    const { buffer, bytesRead } = await file.read(Buffer.alloc(length), 0, length, offset)
+    if (bytesRead !== length) throw bad(`${length} bytes at ${offset}`)
+    return buffer
+  }
   try {
-    return await new ElfFile(file, path).needs()
+    const segments = await readSegments({ read, bad })
+    const needs = await readDynamicSegment({ read, bad }, segments)
+    const loader = segments.find(({ type }) => type === INTERPRETER)
+    const interpreter = loader ? textAt(await read(loader.offset, Math.min(loader.bytes, 4096)), 0) : null
+    return { interpreter, ...needs }
   } finally {
     await file.close()
   }
 }
 
-class ElfFile {
-  readonly #file: FileHandle
-  readonly #path: string
+async function readSegments({ read, bad }: ElfFile): Promise<Segment[]> {
+  const header = await read(0, HEADER_BYTES)
+  const isElf64 = header.readUInt32BE(0) === 0x7f454c46 && header[4] === 2 && header[5] === 1
+  if (!isElf64) throw bad('a 64-bit little endian ELF file')
+  const [start, size, count] = [integer(header, 32), header.readUInt16LE(54), header.readUInt16LE(56)]
+  if (size < 56 || count > MAX_SEGMENTS) throw bad(`at most ${MAX_SEGMENTS} program headers of 56 bytes`)
+  const table = await read(start, size * count)
+  return Array.from({ length: count }, (_, index) => {
+    const row = table.subarray(index * size)
+    const type = row.readUInt32LE(0)
+    return { type, offset: integer(row, 8), address: integer(row, 16), bytes: integer(row, 32) }
+  })
+}
 
-  constructor(file: FileHandle, path: string) {
-    this.#file = file
-    this.#path = path
+async function readDynamicSegment(
+  { read, bad }: ElfFile,
+  segments: readonly Segment[],
+): Promise<Omit<ElfDependencies, 'interpreter'>> {
+  const dynamic = segments.find(({ type }) => type === DYNAMIC)
+  if (dynamic === undefined) return { libraries: [], folders: [] }
+  const table = await read(dynamic.offset, Math.min(dynamic.bytes, MAX_DYNAMIC_BYTES))
+  const entries: (readonly [bigint, number])[] = []
+  for (let at = 0; at + ENTRY_BYTES <= table.byteLength; at += ENTRY_BYTES) {
+    const tag = table.readBigUInt64LE(at)
+    if (tag === 0n) break
+    entries.push([tag, integer(table, at + 8)])
   }
-
-  async needs(): Promise<ElfDependencies> {
-    const segments = await this.#segments()
-    const interpreter = segments.find(({ type }) => type === INTERPRETER)
-    const dynamic = segments.find(({ type }) => type === DYNAMIC)
-    const needs =
-      dynamic === undefined ? { libraries: [], folders: [] } : await this.#dynamic(dynamic, segments)
-    if (interpreter === undefined) return { interpreter: null, ...needs }
-    const path = await this.#read(interpreter.offset, Math.min(interpreter.bytes, 4096))
-    return { interpreter: textAt(path, 0), ...needs }
-  }
-
-  async #segments(): Promise<Segment[]> {
-    const header = await this.#read(0, HEADER_BYTES)
-    const isElf64 = header.readUInt32BE(0) === 0x7f454c46 && header[4] === 2 && header[5] === 1
-    if (!isElf64) throw this.#bad('a 64-bit little endian ELF file')
-    const [start, size, count] = [integer(header, 32), header.readUInt16LE(54), header.readUInt16LE(56)]
-    if (size < 56 || count > MAX_SEGMENTS)
-      throw this.#bad(`at most ${MAX_SEGMENTS} program headers of 56 bytes`)
-    const table = await this.#read(start, size * count)
-    return Array.from({ length: count }, (_, index) => {
-      const row = table.subarray(index * size)
-      return {
-        type: row.readUInt32LE(0),
-        offset: integer(row, 8),
-        address: integer(row, 16),
-        bytes: integer(row, 32),
-      }
-    })
-  }
-
-  async #dynamic(
-    { offset, bytes }: Segment,
-    segments: readonly Segment[],
-  ): Promise<Pick<ElfDependencies, 'libraries' | 'folders'>> {
-    const table = await this.#read(offset, Math.min(bytes, MAX_DYNAMIC_BYTES))
-    const entries: (readonly [bigint, number])[] = []
-    for (let at = 0; at + ENTRY_BYTES <= table.byteLength; at += ENTRY_BYTES) {
-      const tag = table.readBigUInt64LE(at)
-      if (tag === 0n) break
-      entries.push([tag, integer(table, at + 8)])
-    }
-    const all = (...tags: bigint[]) => entries.filter(([tag]) => tags.includes(tag)).map(([, value]) => value)
-    const [address = 0, size = 0] = [all(TAGS.strings)[0], all(TAGS.stringsBytes)[0]]
-    const holder = segments.find(
-      (one) => one.type === LOADED && address >= one.address && address < one.address + one.bytes,
-    )
-    if (holder === undefined || size > MAX_STRINGS_BYTES) throw this.#bad('a table of names')
-    const strings = await this.#read(holder.offset + address - holder.address, size)
-    const name = (at: number) => textAt(strings, at)
-    return {
-      libraries: all(TAGS.needed).map(name),
-      folders: all(TAGS.rpath, TAGS.runpath).flatMap((at) => name(at).split(':')),
-    }
-  }
-
-  async #read(offset: number, length: number): Promise<Buffer> {
-    if (!Number.isSafeInteger(offset)) throw this.#bad('an offset inside the file')
-    const { buffer, bytesRead } = await this.#file.read(Buffer.alloc(length), 0, length, offset)
-    if (bytesRead !== length) throw this.#bad(`${length} bytes at ${offset}`)
-    return buffer
-  }
-
-  #bad(expected: string): AskeeError {
-    return new AskeeError('sandbox/elf', `expected ${expected} in ${this.#path}`)
+  const all = (...tags: bigint[]) => entries.filter(([tag]) => tags.includes(tag)).map(([, value]) => value)
+  const [address = 0, size = 0] = [all(TAGS.strings)[0], all(TAGS.stringsBytes)[0]]
+  const holder = segments.find(
+    (one) => one.type === LOADED && address >= one.address && address < one.address + one.bytes,
+  )
+  if (holder === undefined || size > MAX_STRINGS_BYTES) throw bad('a table of names')
+  const strings = await read(holder.offset + address - holder.address, size)
+  return {
+    libraries: all(TAGS.needed).map((at) => textAt(strings, at)),
+    folders: all(TAGS.rpath, TAGS.runpath).flatMap((at) => textAt(strings, at).split(':')),
   }
 }
 

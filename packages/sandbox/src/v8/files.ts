@@ -32,32 +32,27 @@ const MOST_LIBRARIES = 24
 
 /**
  * Lists the files that the runner needs, following the ELF headers of Node and its libraries.
- *
  * @throws AskeeError `sandbox/elf` if one is missing or corrupt
  */
 export async function listV8RuntimeFiles(init: V8RuntimeFilesInit): Promise<V8RuntimeFiles> {
-  const program = await readElfDependencies(init.program)
+  const { interpreter } = await readElfDependencies(init.program)
   const scripts = (await readdir(init.child)).filter((name) => name.endsWith('.cjs'))
   const files = [
-    ...(await librariesOf(init.program, program.interpreter)),
+    ...(await librariesOf(init.program, interpreter)),
     ...scripts.map((name) => ({ inside: RUNNER_FOLDER_IN_SANDBOX + name, outside: join(init.child, name) })),
     { inside: `${RUNNER_FOLDER_IN_SANDBOX}seal.node`, outside: init.seal },
   ]
-  const { interpreter } = program
   return { interpreter: interpreter === null ? null : { inside: interpreter, outside: interpreter }, files }
 }
 
-/**
- * Lists the libraries that a program needs, directly or indirectly. Inside the sandbox they are all placed in one directory,
- * which the dynamic loader searches.
- */
+/** Lists the libraries that a program needs, directly or not. The sandbox has them all in one directory on the loader's path. */
 async function librariesOf(program: string, interpreter: string | null): Promise<SandboxFileMapping[]> {
   const mapped = await mappedLibraries()
   const found = new Map<string, string>()
   const queue = [program]
-  for (let path = queue.shift(); path !== undefined; path = queue.shift()) {
+  for (const path of queue) {
     const { libraries, folders } = await readElfDependencies(path)
-    const own = folders.map((folder) => folder.replace(/\$ORIGIN|\$\{ORIGIN\}/g, () => dirname(path!)))
+    const own = folders.map((folder) => folder.replace(/\$ORIGIN|\$\{ORIGIN\}/g, () => dirname(path)))
     for (const name of libraries) {
       // The loader is already mapped when it resolves dependencies.
       if (found.has(name) || name === basename(interpreter ?? '')) continue
@@ -85,21 +80,17 @@ async function findLibrary(
   mapped: ReadonlySet<string>,
 ): Promise<string> {
   const loaded = [...mapped].map((path) => dirname(path))
-  const candidates = [...new Set([...folders, ...loaded, ...USUAL_FOLDERS])].map((folder) =>
-    join(folder, name),
-  )
-  const there: string[] = []
-  for (const path of candidates) {
-    const isThere = await access(path).then(
+  let first: string | undefined
+  for (const folder of new Set([...folders, ...loaded, ...USUAL_FOLDERS])) {
+    const path = join(folder, name)
+    const exists = await access(path).then(
       () => true,
       () => false,
     )
-    if (!isThere) continue
+    if (!exists) continue
     if (mapped.has(await realpath(path))) return path
-    there.push(path)
+    first ??= path
   }
-  const [first] = there
-  if (first === undefined)
-    throw new AskeeError('sandbox/elf', `expected the library ${name}, but did not find it`)
-  return first
+  if (first !== undefined) return first
+  throw new AskeeError('sandbox/elf', `expected the library ${name}, but did not find it`)
 }

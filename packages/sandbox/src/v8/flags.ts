@@ -30,13 +30,8 @@ export function runnerFlags(folder: string, more: readonly string[]): string[] {
 /** Node flags for a runner under a warden. Extra V8 threads would only compete for the task's CPU share. */
 export function sandboxedRunnerNodeFlags(more: readonly string[]): string[] {
   // The script stays in its own folder where the warden cannot build a root.
-  const own = [
-    `--allow-fs-read=${RUNNER_SCRIPT_DIRECTORY}*`,
-    '--allow-addons',
-    '--v8-pool-size=1',
-    '--disable-sigusr1',
-  ]
-  return runnerFlags(RUNNER_FOLDER_IN_SANDBOX, [...own, ...more])
+  const own = [`--allow-fs-read=${RUNNER_SCRIPT_DIRECTORY}*`, '--allow-addons', '--v8-pool-size=1']
+  return runnerFlags(RUNNER_FOLDER_IN_SANDBOX, [...own, '--disable-sigusr1', ...more])
 }
 
 /** The configuration that a runner with these flags must report in HELLO. */

@@ -28,12 +28,8 @@ export function formatV8PolicyLines(
   { interpreter, files }: V8RuntimeFiles,
 ): string[] {
   // Without a root of its own, the warden replaces the paths of listed files by those on the host.
-  const args = [
-    ...flags,
-    `${RUNNER_FOLDER_IN_SANDBOX}main.cjs`,
-    'held',
-    `${RUNNER_FOLDER_IN_SANDBOX}seal.node`,
-  ]
+  const folder = RUNNER_FOLDER_IN_SANDBOX
+  const args = [...flags, `${folder}main.cjs`, 'held', `${folder}seal.node`]
   return [
     'profile v8',
     `runner ${program}`,
