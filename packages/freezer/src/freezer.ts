@@ -38,10 +38,7 @@ export interface Freezer extends Startable {
   thaw(): void
   /** Subscribes to user input. The listener is called at most once per second, after tasks have been frozen. */
   onInput(listener: (at: Timestamp) => void): () => void
-  /**
-   * Subscribes to reports of wake-up latency, which is how late the system wakes a sleeping process. A report arrives every
-   * five seconds while tasks run.
-   */
+  /** Subscribes to reports of how late the system wakes a sleeping process. One arrives every five seconds while tasks run. */
   onLate(listener: (late: Milliseconds) => void): () => void
   /** Returns the status of each input source, or null while the watcher process is not running. */
   sights(): readonly InputSourceStatus[] | null
@@ -66,152 +63,129 @@ const DISPLAY_VARIABLES = [
 const THREADS = '64'
 
 /** Creates a freezer. Its watcher process runs only while there are tasks, so it costs an idle agent nothing. */
-export function createFreezer(components: FreezerComponents, init: FreezerInit = {}): Freezer {
-  return new ProcessFreezer(components, init.idle ?? IDLE)
-}
+export function createFreezer({ timers, logger }: FreezerComponents, init: FreezerInit = {}): Freezer {
+  const tasks = new Map<number, RegisteredTask>()
+  const inputListeners = new Set<(at: Timestamp) => void>()
+  const lateListeners = new Set<(late: Milliseconds) => void>()
+  let watcher: ChildProcess | null = null
+  let statuses: readonly InputSourceStatus[] | null = null
+  let freezesOnInput = true
+  let allFrozen = false
+  let seen: Timestamp = 0
+  let cancelTimer = (): void => {}
 
-class ProcessFreezer implements Freezer {
-  readonly #components: FreezerComponents
-  readonly #idle: Milliseconds
-  readonly #tasks = new Map<number, RegisteredTask>()
-  readonly #listeners = new Set<(at: Timestamp) => void>()
-  readonly #lateListeners = new Set<(late: Milliseconds) => void>()
-  #process: ChildProcess | null = null
-  #statuses: readonly InputSourceStatus[] | null = null
-  #freezesOnInput = true
-  #allFrozen = false
-  #seen: Timestamp = 0
-  #cancelTimer = (): void => {}
-
-  constructor(components: FreezerComponents, idle: Milliseconds) {
-    this.#components = components
-    this.#idle = idle
+  function send(command: WatcherCommand): void {
+    if (watcher?.connected) watcher.send(command, () => undefined)
   }
 
-  async start(): Promise<void> {}
-
-  async stop(): Promise<void> {
-    this.#cancelTimer()
-    this.#tasks.clear()
-    this.#end()
-  }
-
-  hold(process: TaskProcess): TaskHandle {
-    const task: RegisteredTask = { process, isFrozen: false }
-    this.#cancelTimer()
-    this.#tasks.set(process.pid, task)
-    if (this.#process === null) this.#spawn()
-    else this.#send({ type: 'hold', process })
-    return {
-      freeze: () => this.#setFrozen(task, true),
-      thaw: () => this.#setFrozen(task, false),
-      release: () => this.#release(task),
-    }
-  }
-
-  heed(input: boolean): void {
-    this.#freezesOnInput = input
-    this.#send({ type: 'heed', input })
-  }
-
-  freeze(): void {
-    this.#allFrozen = true
-    this.#send({ type: 'stand' })
-  }
-
-  thaw(): void {
-    this.#allFrozen = false
-    this.#send({ type: 'go-on', seen: this.#seen })
-  }
-
-  onInput(listener: (at: Timestamp) => void): () => void {
-    this.#listeners.add(listener)
-    return () => this.#listeners.delete(listener)
-  }
-
-  onLate(listener: (late: Milliseconds) => void): () => void {
-    this.#lateListeners.add(listener)
-    return () => this.#lateListeners.delete(listener)
-  }
-
-  sights(): readonly InputSourceStatus[] | null {
-    return this.#statuses
-  }
-
-  #setFrozen(task: RegisteredTask, isFrozen: boolean): void {
+  function setFrozen(task: RegisteredTask, isFrozen: boolean): void {
     task.isFrozen = isFrozen
-    this.#send({ type: isFrozen ? 'freeze' : 'thaw', pid: task.process.pid })
+    send({ type: isFrozen ? 'freeze' : 'thaw', pid: task.process.pid })
   }
 
-  #release(task: RegisteredTask): void {
+  function release(task: RegisteredTask): void {
     const { pid } = task.process
-    if (this.#tasks.get(pid) !== task) return
-    this.#tasks.delete(pid)
-    this.#send({ type: 'release', pid })
-    if (this.#tasks.size > 0) return
-    this.#cancelTimer()
-    this.#cancelTimer = this.#components.timers.after(this.#idle, () => this.#end())
+    if (tasks.get(pid) !== task) return
+    tasks.delete(pid)
+    send({ type: 'release', pid })
+    if (tasks.size > 0) return
+    cancelTimer()
+    cancelTimer = timers.after(init.idle ?? IDLE, endWatcher)
   }
 
-  #spawn(): void {
-    const child = spawn(process.execPath, [...FLAGS, PROGRAM], {
-      env: {
-        UV_THREADPOOL_SIZE: THREADS,
-        ...Object.fromEntries(
-          DISPLAY_VARIABLES.flatMap((name) => (process.env[name] ? [[name, process.env[name]]] : [])),
-        ),
-      },
-      cwd: '/',
-      // A separate session has its own scheduling group, so load in the agent's session cannot delay freezing.
-      detached: process.platform !== 'win32',
-      // On Windows, a process that inherits a stream shares the console, or opens one if the agent has none.
-      stdio: ['ignore', 'ignore', process.platform === 'win32' ? 'ignore' : 'inherit', 'ipc'],
-      windowsHide: true,
-    })
+  function startWatcher(): void {
+    const child = spawnWatcher()
     const gone = (why: string): void => {
-      if (this.#process !== child) return
-      this.#process = null
-      this.#statuses = null
-      this.#components.logger.warn({ why }, 'input is not being watched: the watcher process ended')
-      this.#cancelTimer()
-      this.#cancelTimer = this.#components.timers.after(RESTART_DELAY_MS, () => {
-        if (this.#tasks.size > 0 && this.#process === null) this.#spawn()
+      if (watcher !== child) return
+      watcher = null
+      statuses = null
+      logger.warn({ why }, 'input is not being watched: the watcher process ended')
+      cancelTimer()
+      cancelTimer = timers.after(RESTART_DELAY_MS, () => {
+        if (tasks.size > 0 && watcher === null) startWatcher()
       })
     }
     child.once('error', (error) => gone(errorText(error)))
     child.once('exit', (code, signal) => gone(`exit ${code ?? signal}`))
-    child.on('message', (event) => this.#onEvent(event as WatcherEvent))
-    this.#process = child
-    this.#send({ type: 'heed', input: this.#freezesOnInput })
-    if (this.#allFrozen) this.#send({ type: 'stand' })
-    for (const { process, isFrozen } of this.#tasks.values()) {
-      this.#send({ type: 'hold', process })
+    child.on('message', (event) => onEvent(event as WatcherEvent))
+    watcher = child
+    send({ type: 'heed', input: freezesOnInput })
+    if (allFrozen) send({ type: 'stand' })
+    for (const task of tasks.values()) {
+      send({ type: 'hold', process: task.process })
       // A task is still suspended if it was thawed while no watcher ran.
-      this.#send({ type: isFrozen ? 'freeze' : 'thaw', pid: process.pid })
+      setFrozen(task, task.isFrozen)
     }
   }
 
-  #end(): void {
-    const child = this.#process
-    this.#process = null
-    this.#statuses = null
+  function endWatcher(): void {
+    const child = watcher
+    watcher = null
+    statuses = null
     if (child?.connected) child.disconnect()
   }
 
-  #send(command: WatcherCommand): void {
-    if (this.#process?.connected) this.#process.send(command, () => undefined)
+  function onEvent(event: WatcherEvent): void {
+    if (event.type === 'sights') statuses = event.sights
+    else if (event.type === 'late') for (const listener of lateListeners) listener(event.late)
+    else {
+      seen = event.at
+      for (const listener of inputListeners) listener(event.at)
+    }
   }
 
-  #onEvent(event: WatcherEvent): void {
-    if (event.type === 'sights') {
-      this.#statuses = event.sights
-      return
-    }
-    if (event.type === 'late') {
-      for (const listener of this.#lateListeners) listener(event.late)
-      return
-    }
-    this.#seen = event.at
-    for (const listener of this.#listeners) listener(event.at)
+  return {
+    async start() {},
+    async stop() {
+      cancelTimer()
+      tasks.clear()
+      endWatcher()
+    },
+    hold(process) {
+      const task: RegisteredTask = { process, isFrozen: false }
+      cancelTimer()
+      tasks.set(process.pid, task)
+      if (watcher === null) startWatcher()
+      else send({ type: 'hold', process })
+      return {
+        freeze: () => setFrozen(task, true),
+        thaw: () => setFrozen(task, false),
+        release: () => release(task),
+      }
+    },
+    heed(input) {
+      freezesOnInput = input
+      send({ type: 'heed', input })
+    },
+    freeze() {
+      allFrozen = true
+      send({ type: 'stand' })
+    },
+    thaw() {
+      allFrozen = false
+      send({ type: 'go-on', seen })
+    },
+    onInput(listener) {
+      inputListeners.add(listener)
+      return () => inputListeners.delete(listener)
+    },
+    onLate(listener) {
+      lateListeners.add(listener)
+      return () => lateListeners.delete(listener)
+    },
+    sights: () => statuses,
   }
+}
+
+function spawnWatcher(): ChildProcess {
+  const display = DISPLAY_VARIABLES.flatMap((name) => (process.env[name] ? [[name, process.env[name]]] : []))
+  return spawn(process.execPath, [...FLAGS, PROGRAM], {
+    env: { UV_THREADPOOL_SIZE: THREADS, ...Object.fromEntries(display) },
+    cwd: '/',
+    // A separate session has its own scheduling group, so load in the agent's session cannot delay freezing.
+    detached: process.platform !== 'win32',
+    // On Windows, a process that inherits a stream shares the console, or opens one if the agent has none.
+    stdio: ['ignore', 'ignore', process.platform === 'win32' ? 'ignore' : 'inherit', 'ipc'],
+    windowsHide: true,
+  })
 }

@@ -29,10 +29,7 @@ export type WatcherCommand =
   | { readonly type: 'heed'; readonly input: boolean }
   /** Freezes all tasks. */
   | { readonly type: 'stand' }
-  /**
-   * Thaws all tasks, unless there was user input after `seen`. `seen` is the time of the last input that the agent was told
-   * about.
-   */
+  /** Thaws all tasks, unless there was user input after `seen`, the time of the last input that the agent has received. */
   | { readonly type: 'go-on'; readonly seen: Timestamp }
 
 /** A message from the watcher process to the agent. */

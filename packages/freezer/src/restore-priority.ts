@@ -1,10 +1,7 @@
 import { writeFileSync } from 'node:fs'
 import { setPriority } from 'node:os'
 
-/**
- * Restores normal priority to a process that is being killed. The process needs CPU time to exit, and at low priority it would
- * wait behind all other processes.
- */
+/** Restores normal priority to a process that is being killed, so that it need not wait behind all others to exit. */
 export function restorePriority(pid: number): void {
   for (const attempt of [() => writeFileSync(`/proc/${pid}/autogroup`, '0'), () => setPriority(pid, 0)]) {
     try {

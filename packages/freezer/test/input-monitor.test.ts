@@ -1,13 +1,13 @@
 import { VirtualTime } from '@askee/core/testing'
 import { expect, it } from 'vitest'
 import type { WatcherEvent } from '../src/messages.ts'
-import { InputMonitor } from '../src/process/input-monitor.ts'
+import { createInputMonitor } from '../src/process/input-monitor.ts'
 import { TaskProcesses } from '../src/process/tasks.ts'
 
 it('GOV-5 the input monitor reports each new user input, even after the clock is set back', () => {
   const timers = new VirtualTime()
   const events: WatcherEvent[] = []
-  const monitor = new InputMonitor({
+  const monitor = createInputMonitor({
     timers,
     tasks: new TaskProcesses(timers),
     emit: (one) => events.push(one),

@@ -23,20 +23,18 @@ export interface HardwareDescription {
 /** Queries the hardware by running system tools, which can take several seconds. */
 export async function readHardware(): Promise<HardwareDescription> {
   // Imported lazily: the library is half a megabyte, and most agents never need it.
-  const { battery, cpu, cpuTemperature, fsSize, graphics, mem, networkInterfaces, osInfo } = await import(
-    'systeminformation'
-  )
+  const info = await import('systeminformation')
   const [chip, heat, memory, disks, screens, power, networks, system] = await Promise.all([
-    cpu(),
-    cpuTemperature(),
-    mem(),
-    fsSize(),
-    graphics(),
-    battery(),
-    networkInterfaces(),
-    osInfo(),
+    info.cpu(),
+    info.cpuTemperature(),
+    info.mem(),
+    info.fsSize(),
+    info.graphics(),
+    info.battery(),
+    info.networkInterfaces(),
+    info.osInfo(),
   ])
-  const [disk] = [...disks].sort((a, b) => b.available - a.available)
+  const [disk] = disks.toSorted((a, b) => b.available - a.available)
   return {
     processor: {
       model: [chip.manufacturer, chip.brand].filter(Boolean).join(' ') || null,

@@ -41,10 +41,7 @@ function bytesOf({ bytesRead, bytesWritten }: Socket): number {
   return bytesRead + bytesWritten
 }
 
-/**
- * Whether an address belongs to another machine. Traffic over a pipe or to this machine's own addresses never reaches the
- * network.
- */
+/** Whether an address belongs to another machine. Traffic over a pipe or to our own addresses never reaches the network. */
 export function isRemoteAddress(address: string | undefined): boolean {
   if (address === undefined) return false
   const plain = address.replace(/^::ffff:(?=\d+\.)/, '')

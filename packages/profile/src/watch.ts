@@ -1,4 +1,4 @@
-import type { Clock, Timers } from '@askee/core'
+import type { TimeComponents } from './input/adapter.ts'
 import { type InputReading, watchUserInput } from './input/input-watch.ts'
 import {
   type CpuTicks,
@@ -14,10 +14,7 @@ import { type TrafficMonitorComponents, watchTraffic } from './linux/traffic.ts'
 import { type MachineActivitySignals, unknownSignals } from './signals.ts'
 import { systemSensors } from './system/index.ts'
 
-export interface ActivitySignalSamplerComponents extends TrafficMonitorComponents {
-  readonly clock: Clock
-  readonly timers: Timers
-}
+export interface ActivitySignalSamplerComponents extends TrafficMonitorComponents, TimeComponents {}
 
 /** Samples this machine's activity on demand. It does not poll. */
 export interface ActivitySignalSampler {
@@ -32,7 +29,7 @@ export function createActivitySignalSampler(
   components: ActivitySignalSamplerComponents,
 ): ActivitySignalSampler {
   const { clock } = components
-  const person = watchUserInput(components)
+  const user = watchUserInput(components)
   const metered = createMeteredNetworkDetector(components)
   const isLinux = process.platform === 'linux'
   const traffic = watchTraffic(components)
@@ -40,7 +37,7 @@ export function createActivitySignalSampler(
   let adapters: InputReading['adapters'] = []
   return {
     async read(programs) {
-      const reading = await person.read(clock.now())
+      const reading = await user.read(clock.now())
       adapters = reading.adapters
       const at = clock.now()
       const known = { ...unknownSignals(at), input: reading.input }
@@ -65,7 +62,7 @@ export function createActivitySignalSampler(
     },
     adapters: () => adapters,
     close() {
-      person.close()
+      user.close()
       metered.close()
       traffic.close()
     },

@@ -8,10 +8,7 @@ import { createWindowsProcessOpener } from './windows.ts'
 const windows = createLazyBinding(() => createWindowsProcessOpener(loadLibrary))
 const macos = createLazyBinding(() => createMacosProcessTable(loadLibrary))
 
-/**
- * Returns an object that controls and measures one of this user's processes. Returns null on Windows if the Win32 API cannot be
- * loaded.
- */
+/** Opens one of this user's processes, to control and measure it. Returns null on Windows if the Win32 API cannot be loaded. */
 export function openProcess(pid: number): ProcessControl | null {
   if (process.platform === 'win32') return windows()?.(pid) ?? null
   return openPosixProcess(pid, (process.platform === 'darwin' ? macos() : null) ?? linuxProcessTable)

@@ -14,10 +14,7 @@ export interface ProcessControl {
   resume(): void
   /** Ends the process, even if it is suspended. */
   kill(): void
-  /**
-   * Whether any thread is still running. Use it to confirm that `suspend` took effect. False if the system does not report
-   * thread states.
-   */
+  /** Whether any thread still runs, which confirms that `suspend` took effect. False if the system reports no thread states. */
   isRunning(): boolean
   /** Null if the system does not report usage, or the process is gone. */
   sample(): ProcessSample | null

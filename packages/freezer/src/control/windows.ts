@@ -74,10 +74,9 @@ export function createWindowsProcessOpener(load: LibraryLoader): (pid: number) =
           const key = `${getThreadId(thread)} ${created[0]}`
           threadTimes.set(key, Math.max(threadTimes.get(key) ?? 0, Number(system[0]) + Number(user[0])))
         })
+        const total = threadTimes.values().reduce((sum, time) => sum + time, 0)
         return {
-          cpuTime: Math.round(
-            threadTimes.values().reduce((sum, time) => sum + time, 0) / UNITS_PER_MILLISECOND,
-          ),
+          cpuTime: Math.round(total / UNITS_PER_MILLISECOND),
           residentBytes: Number(memory.readBigUInt64LE(16)),
           peakBytes: Number(memory.readBigUInt64LE(8)),
         }

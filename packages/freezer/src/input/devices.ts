@@ -1,5 +1,5 @@
-import type { FileHandle } from 'node:fs/promises'
-import { open, readFile } from 'node:fs/promises'
+import { type FileHandle, open, readFile } from 'node:fs/promises'
+import type { InputSourceStatus } from '../messages.ts'
 import type { InputSourceOpener } from './source.ts'
 
 const SOURCE = 'input devices'
@@ -16,25 +16,28 @@ const READ_BYTES = 64 * EVENT_BYTES
  */
 export const openDeviceInputSource: InputSourceOpener = async (onInput, onLost) => {
   const paths = parseInputDevices(await readFile(LIST, 'latin1').catch(() => ''))
-  const status = (state: 'watched' | 'absent' | 'unknown', detail: string) => ({
-    status: { source: SOURCE, state, detail },
-  })
-  if (paths.length === 0) return status('absent', 'no keyboard and no mouse')
+  const status = (state: InputSourceStatus['state'], detail: string) => ({ source: SOURCE, state, detail })
+  if (paths.length === 0) return { status: status('absent', 'no keyboard and no mouse') }
   const opened = await Promise.all(paths.map((path) => open(path, 'r').catch(() => null)))
   const files = opened.filter((file) => file !== null)
   if (files.length < paths.length) {
     for (const file of files) void file.close()
-    return status('unknown', 'this user may not read them')
+    return { status: status('unknown', 'this user may not read them') }
   }
-  const devices = files.map((file) => new Device(file, onInput, onLost))
-  return {
-    ...status('watched', `${files.length}`),
-    source: {
-      listen(): void {
-        for (const device of devices) device.listen()
-      },
-    },
+  const reading = new Set<FileHandle>()
+  const read = (file: FileHandle): void => {
+    reading.add(file)
+    file.read(Buffer.allocUnsafe(READ_BYTES), 0, READ_BYTES).then(({ buffer, bytesRead }) => {
+      reading.delete(file)
+      // Use the newest event, because the kernel buffers events between reads.
+      if (bytesRead >= EVENT_BYTES) onInput(readInputEventTime(buffer.subarray(bytesRead - EVENT_BYTES)))
+      else onLost()
+    }, onLost)
   }
+  const listen = (): void => {
+    for (const file of files) if (!reading.has(file)) read(file)
+  }
+  return { status: status('watched', `${files.length}`), source: { listen } }
 }
 
 /** Parses /proc/bus/input/devices and returns the paths of keyboards, pointing devices and joysticks. */
@@ -49,32 +52,4 @@ export function parseInputDevices(list: string): string[] {
 /** Returns the timestamp of an input event, in milliseconds. */
 export function readInputEventTime(event: Buffer): number {
   return Number(event.readBigInt64LE(0)) * 1000 + Math.floor(Number(event.readBigInt64LE(8)) / 1000)
-}
-
-class Device {
-  readonly #file: FileHandle
-  readonly #onInput: (at: number) => void
-  readonly #onLost: () => void
-  #reads = false
-
-  constructor(file: FileHandle, onInput: (at: number) => void, onLost: () => void) {
-    this.#file = file
-    this.#onInput = onInput
-    this.#onLost = onLost
-  }
-
-  listen(): void {
-    if (this.#reads) return
-    this.#reads = true
-    this.#file.read(Buffer.allocUnsafe(READ_BYTES), 0, READ_BYTES).then(
-      ({ buffer, bytesRead }) => {
-        this.#reads = false
-        // Use the newest event, because the kernel buffers events between reads.
-        if (bytesRead >= EVENT_BYTES)
-          this.#onInput(readInputEventTime(buffer.subarray(bytesRead - EVENT_BYTES)))
-        else this.#onLost()
-      },
-      () => this.#onLost(),
-    )
-  }
 }

@@ -13,10 +13,7 @@ export interface IdleTimeComponents {
   readonly idleTime: () => Promise<Milliseconds | null>
 }
 
-/**
- * Detects user input by polling the system's idle time. Polling starts when `listen` is called and stops at the next user
- * input.
- */
+/** Detects user input by polling the system's idle time, from each call of `listen` until the next input. */
 export function pollIdleTime(
   { clock, timers, idleTime }: IdleTimeComponents,
   onInput: (at: Timestamp) => void,

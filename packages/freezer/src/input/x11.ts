@@ -18,7 +18,7 @@ export async function openX11InputSource(
     const input = await inputOf(display)
     const { client } = display
     const root = display.screen[0]?.root ?? 0
-    const select = (mask: readonly string[]): void =>
+    const select = (mask: readonly string[]) =>
       input.XISelectEvents(root, { deviceId: input.AllMasterDevices, mask })
     let listens = false
     client.on('event', ({ name }: { readonly name: string }) => {
@@ -35,17 +35,14 @@ export async function openX11InputSource(
       listens = true
       select(EVENTS)
     }
-    return { ...status('watched', name), source: { listen } }
+    return { status: { source: SOURCE, state: 'watched', detail: name }, source: { listen } }
   } catch (error) {
-    return status('unknown', String(error))
+    return { status: { source: SOURCE, state: 'unknown', detail: String(error) } }
   }
 }
 
-function status(state: InputSourceOpenResult['status']['state'], detail: string): InputSourceOpenResult {
-  return { status: { source: SOURCE, state, detail } }
-}
-
-function connect(display: string): Promise<Display> {
+/** Connects to an X server. Later errors of the connection are ignored unless the caller listens for them. */
+export function connect(display: string): Promise<Display> {
   return new Promise((resolve, reject) => {
     const client = createClient({ display, shm: false, disableBigRequests: true }, (error, opened) =>
       error === undefined ? resolve(opened) : reject(error),

@@ -8,10 +8,7 @@ import type { TaskProcesses } from './tasks.ts'
  * them all would slow the user down.
  */
 const REARM_DELAY_MS: Milliseconds = 1000
-/**
- * An event whose timestamp is more than this much earlier than the previous event's shows that the clock was set back. Such an
- * event counts as new input.
- */
+/** An event that is this much older than the previous one shows that the clock was set back, and counts as new input. */
 const CLOCK_JUMP_MS: Milliseconds = 60_000
 
 export interface InputMonitorComponents {
@@ -20,61 +17,42 @@ export interface InputMonitorComponents {
   readonly emit: (event: WatcherEvent) => void
 }
 
-/** Freezes all tasks on input and then notifies the agent. */
-export class InputMonitor {
-  readonly #components: InputMonitorComponents
-  #sources: readonly InputSource[] = []
-  #freezesOnInput = true
-  #last: Timestamp = 0
+export interface InputMonitor {
+  setSources(sources: readonly InputSource[]): void
+  /** Freezes all tasks and then notifies the agent. */
+  onInput(at: Timestamp): void
+  execute(command: WatcherCommand): void
+}
 
-  constructor(components: InputMonitorComponents) {
-    this.#components = components
+export function createInputMonitor({ timers, tasks, emit }: InputMonitorComponents): InputMonitor {
+  let sources: readonly InputSource[] = []
+  let freezesOnInput = true
+  let last: Timestamp = 0
+  const listen = (): void => {
+    for (const source of sources) source.listen()
   }
-
-  setSources(sources: readonly InputSource[]): void {
-    this.#sources = sources
-    this.#listen()
-  }
-
-  onInput(at: Timestamp): void {
-    const { tasks, timers, emit } = this.#components
-    if (this.#freezesOnInput && !tasks.frozen) tasks.setAllFrozen(true)
-    if (at > this.#last || at < this.#last - CLOCK_JUMP_MS) {
-      this.#last = at
-      emit({ type: 'input', at })
-    }
-    timers.after(REARM_DELAY_MS, () => this.#listen())
-  }
-
-  execute(command: WatcherCommand): void {
-    const { tasks } = this.#components
-    switch (command.type) {
-      case 'hold':
-        tasks.add(command.process)
-        return
-      case 'release':
-        tasks.remove(command.pid)
-        return
-      case 'freeze':
-      case 'thaw':
-        tasks.setFrozen(command.pid, command.type === 'freeze')
-        return
-      case 'heed':
-        this.#freezesOnInput = command.input
-        return
-      case 'stand':
-        tasks.setAllFrozen(true)
-        return
-      case 'go-on':
-        this.#listen()
-        if (!this.#freezesOnInput || this.#last <= command.seen) tasks.setAllFrozen(false)
-        return
-      default:
-        command satisfies never
-    }
-  }
-
-  #listen(): void {
-    for (const source of this.#sources) source.listen()
+  return {
+    setSources(current) {
+      sources = current
+      listen()
+    },
+    onInput(at) {
+      if (freezesOnInput && !tasks.frozen) tasks.setAllFrozen(true)
+      if (at > last || at < last - CLOCK_JUMP_MS) {
+        last = at
+        emit({ type: 'input', at })
+      }
+      timers.after(REARM_DELAY_MS, listen)
+    },
+    execute(command) {
+      if (command.type === 'hold') tasks.add(command.process)
+      else if (command.type === 'heed') freezesOnInput = command.input
+      else if (command.type === 'stand') tasks.setAllFrozen(true)
+      else if (command.type === 'go-on') {
+        listen()
+        if (!freezesOnInput || last <= command.seen) tasks.setAllFrozen(false)
+      } else if (command.type === 'release') tasks.remove(command.pid)
+      else tasks.setFrozen(command.pid, command.type === 'freeze')
+    },
   }
 }

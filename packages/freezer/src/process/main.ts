@@ -13,7 +13,7 @@ import {
   type WatcherCommand,
   type WatcherEvent,
 } from '../messages.ts'
-import { InputMonitor } from './input-monitor.ts'
+import { createInputMonitor } from './input-monitor.ts'
 import { TaskProcesses } from './tasks.ts'
 import { monitorWakeLatency, NORMAL_TIMER_DELAY_MS } from './wake-latency.ts'
 
@@ -26,7 +26,7 @@ const OPENERS: readonly InputSourceOpener[] =
 
 const tasks = new TaskProcesses(systemTimers)
 const emit = (event: WatcherEvent): void => void process.send?.(event, undefined, {}, () => undefined)
-const monitor = new InputMonitor({ timers: systemTimers, tasks, emit })
+const monitor = createInputMonitor({ timers: systemTimers, tasks, emit })
 const statuses: InputSourceStatus[] = []
 const sources: (InputSource | undefined)[] = []
 
@@ -48,23 +48,24 @@ monitorWakeLatency(
   },
   (late) => emit({ type: 'late', late }),
 )
-await Promise.all(OPENERS.map((_, index) => openAt(index)))
+await Promise.all(OPENERS.map((open, index) => openSource(open, index)))
 
-async function openAt(index: number): Promise<void> {
-  const open = OPENERS[index] as InputSourceOpener
+async function openSource(open: InputSourceOpener, index: number): Promise<void> {
+  const setSource = (source: InputSource | undefined): void => {
+    sources[index] = source
+    monitor.setSources(sources.filter((one) => one !== undefined))
+  }
   let isLost = false
   const reopen = (): void => {
     // Each of several devices may report the loss.
     if (isLost) return
     isLost = true
-    sources[index] = undefined
-    monitor.setSources(sources.filter((one) => one !== undefined))
-    systemTimers.after(REOPEN_MS, () => void openAt(index))
+    setSource(undefined)
+    systemTimers.after(REOPEN_MS, () => void openSource(open, index))
   }
-  const { status, source } = await open((at) => monitor.onInput(at), reopen)
+  const { status, source } = await open(monitor.onInput, reopen)
   if (source === undefined) reopen()
   statuses[index] = status
-  sources[index] = source
-  monitor.setSources(sources.filter((one) => one !== undefined))
+  setSource(source)
   emit({ type: 'sights', sights: statuses.filter((one) => one !== undefined) })
 }

@@ -1,7 +1,8 @@
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
 import { createInterface } from 'node:readline'
 import type { Readable } from 'node:stream'
-import { createClient, type Display, type XTest } from 'x11'
+import type { XTest } from 'x11'
+import { connect } from '../input/x11.ts'
 
 export interface TestDisplay {
   /** The value for the DISPLAY variable. */
@@ -19,13 +20,8 @@ export function isXvfbInstalled(): boolean {
 
 /** Starts a private headless X server (Xvfb). */
 export async function openTestDisplay(): Promise<TestDisplay> {
-  const server = spawn(
-    'Xvfb',
-    ['-displayfd', '3', '-screen', '0', '640x480x24', '-nolisten', 'tcp', '-noreset'],
-    {
-      stdio: ['ignore', 'ignore', 'ignore', 'pipe'],
-    },
-  )
+  const args = ['-displayfd', '3', '-screen', '0', '640x480x24', '-nolisten', 'tcp', '-noreset']
+  const server = spawn('Xvfb', args, { stdio: ['ignore', 'ignore', 'ignore', 'pipe'] })
   const name = `:${await firstLine(server)}`
   const display = await connect(name)
   const test = await new Promise<XTest>((resolve, reject) =>
@@ -47,16 +43,6 @@ export async function openTestDisplay(): Promise<TestDisplay> {
       server.kill()
     },
   }
-}
-
-function connect(display: string): Promise<Display> {
-  return new Promise((resolve, reject) => {
-    const client = createClient({ display, shm: false, disableBigRequests: true }, (error, opened) =>
-      error === undefined ? resolve(opened) : reject(error),
-    )
-    // The server may exit before its client.
-    client.on('error', () => undefined)
-  })
 }
 
 /** Reads the display number. The pipe stays open, because Xvfb exits if it cannot finish writing. */

@@ -1,4 +1,9 @@
-import type { Timestamp } from '@askee/core'
+import type { Clock, Timers, Timestamp } from '@askee/core'
+
+export interface TimeComponents {
+  readonly clock: Clock
+  readonly timers: Timers
+}
 
 /**
  * The time of the last user input, or why there is none:

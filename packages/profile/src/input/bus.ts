@@ -54,15 +54,13 @@ export class DBusConnection {
     // Imported lazily: it is slow to load, and servers do not need it.
     const library = await import('@jellybrick/dbus-next')
     this.#bus ??= this.#connect(library)
-    return (
-      (await this.#bus.call(new library.Message({ ...call, flags: library.MessageFlag.NO_AUTO_START })))
-        ?.body ?? null
-    )
+    const message = new library.Message({ ...call, flags: library.MessageFlag.NO_AUTO_START })
+    return (await this.#bus.call(message))?.body ?? null
   }
 
   #connect({ systemBus, sessionBus }: typeof import('@jellybrick/dbus-next')): MessageBus {
     const bus = this.#kind === 'system' ? systemBus() : sessionBus()
-    const events: EventEmitter = bus as unknown as EventEmitter
+    const events = bus as unknown as EventEmitter
     events.on('error', () => {
       if (this.#bus === bus) this.#reset()
     })
@@ -73,6 +71,24 @@ export class DBusConnection {
     this.#bus = null
     for (const giveUp of [...this.#waiting]) giveUp()
   }
+}
+
+/** Returns the value of a D-Bus property; undefined if it is unavailable. */
+export async function readProperty(
+  bus: DBusConnection,
+  service: string,
+  owner: string,
+  name: string,
+): Promise<unknown> {
+  const answer = await bus.call({
+    destination: service,
+    path: `/${service.replaceAll('.', '/')}`,
+    interface: 'org.freedesktop.DBus.Properties',
+    member: 'Get',
+    signature: 'ss',
+    body: [owner, name],
+  })
+  return (answer?.[0] as { readonly value?: unknown } | undefined)?.value
 }
 
 function isAvailable(kind: 'system' | 'session'): boolean {

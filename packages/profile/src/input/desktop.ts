@@ -1,7 +1,7 @@
 import { existsSync, statSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { listDirectory } from '../linux/files.ts'
-import type { DBusConnection } from './bus.ts'
+import { type DBusConnection, readProperty } from './bus.ts'
 
 /** This user's graphical session on Linux: the path of its Wayland socket, or the name of its X display. */
 export interface DesktopSession {
@@ -14,6 +14,7 @@ type Environment = Readonly<Record<string, string | undefined>>
 /** Matches a local X display. Input on a remote display happens at another machine. */
 const LOCAL_DISPLAY = /^(?:unix)?:(\d+)/
 const X_SOCKETS = '/tmp/.X11-unix'
+const SYSTEMD = 'org.freedesktop.systemd1'
 
 /**
  * Finds the user's current graphical session. Sets `XAUTHORITY` if the session's X display needs that variable. The agent's own
@@ -35,10 +36,7 @@ export async function findDesktopSession(bus: DBusConnection): Promise<DesktopSe
   return newestWayland() ?? (isX11 ? { kind: 'x11', address: DISPLAY } : null)
 }
 
-/**
- * Returns the session that the variables name. Wayland takes precedence, because XWayland sees only input to X
- * programs.
- */
+/** Returns the session that the variables name. Wayland takes precedence, because XWayland sees only input to X programs. */
 function desktopIn({ WAYLAND_DISPLAY, DISPLAY = '', XAUTHORITY }: Environment): DesktopSession | null {
   if (WAYLAND_DISPLAY) {
     const address = resolve(process.env.XDG_RUNTIME_DIR ?? '/', WAYLAND_DISPLAY)
@@ -63,15 +61,7 @@ function newestWayland(): DesktopSession | null {
 
 /** The variables that the desktop exported to the user's service manager. */
 async function systemdEnvironment(bus: DBusConnection): Promise<Environment> {
-  const answer = await bus.call({
-    destination: 'org.freedesktop.systemd1',
-    path: '/org/freedesktop/systemd1',
-    interface: 'org.freedesktop.DBus.Properties',
-    member: 'Get',
-    signature: 'ss',
-    body: ['org.freedesktop.systemd1.Manager', 'Environment'],
-  })
-  const lines = (answer?.[0] as { readonly value?: unknown } | undefined)?.value
+  const lines = await readProperty(bus, SYSTEMD, `${SYSTEMD}.Manager`, 'Environment')
   if (!Array.isArray(lines)) return {}
   return Object.fromEntries(lines.map((line) => String(line).split(/=(.*)/s)))
 }

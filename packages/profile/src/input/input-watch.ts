@@ -1,6 +1,6 @@
-import type { Clock, Milliseconds, Timers, Timestamp } from '@askee/core'
+import type { Milliseconds, Timestamp } from '@askee/core'
 import { systemSensors } from '../system/index.ts'
-import type { LastUserInputTime, UserInputAdapter } from './adapter.ts'
+import type { LastUserInputTime, TimeComponents, UserInputAdapter } from './adapter.ts'
 import { DBusConnection } from './bus.ts'
 import { type DesktopSession, findDesktopSession } from './desktop.ts'
 import { createGnomeInputAdapter } from './gnome.ts'
@@ -14,11 +14,6 @@ export interface InputReading {
   readonly adapters: readonly { readonly name: string; readonly input: LastUserInputTime }[]
 }
 
-export interface InputMonitorComponents {
-  readonly clock: Clock
-  readonly timers: Timers
-}
-
 export interface InputMonitor {
   read(now: Timestamp): Promise<InputReading>
   close(): void
@@ -28,7 +23,7 @@ export interface InputMonitor {
 const WAYLAND_THRESHOLD: Milliseconds = 5000
 
 /** Watches the time of the last user input across all adapters. */
-export function watchUserInput(components: InputMonitorComponents): InputMonitor {
+export function watchUserInput(components: TimeComponents): InputMonitor {
   if (systemSensors === null) return watchLinuxInput(components)
   const name = process.platform === 'win32' ? 'GetLastInputInfo' : 'iohid'
   return {
@@ -42,7 +37,7 @@ export function watchUserInput(components: InputMonitorComponents): InputMonitor
 }
 
 /** Watches input on Linux. Each reading finds the desktop again, because the user may log in and out. */
-function watchLinuxInput(components: InputMonitorComponents): InputMonitor {
+function watchLinuxInput(components: TimeComponents): InputMonitor {
   const { timers } = components
   const bus = new DBusConnection('session', timers)
   const logind = createLogindInputAdapter(new DBusConnection('system', timers))
@@ -66,10 +61,7 @@ function watchLinuxInput(components: InputMonitorComponents): InputMonitor {
       if (isClosed) return { input: null, adapters: [] }
       if (desktop?.address !== current?.address) switchTo(desktop)
       const readings = await Promise.all(
-        [...adapters, logind].map(async (adapter) => ({
-          name: adapter.name,
-          input: await adapter.read(now),
-        })),
+        [...adapters, logind].map(async (one) => ({ name: one.name, input: await one.read(now) })),
       )
       const inputs = readings.map(({ input }) => input)
       return { input: latest(inputs, desktop?.kind === 'wayland'), adapters: readings }

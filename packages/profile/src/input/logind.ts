@@ -1,6 +1,7 @@
 import { statSync } from 'node:fs'
 import type { Timestamp } from '@askee/core'
 import { z } from 'zod'
+import { orNull } from '../linux/files.ts'
 import type { UserInputAdapter } from './adapter.ts'
 import type { DBusConnection } from './bus.ts'
 
@@ -48,10 +49,9 @@ export function createLogindInputAdapter(bus: DBusConnection): UserInputAdapter 
       const list = listSchema.safeParse(answer).data?.[0]
       if (list === undefined) return 'absent'
       const sessions = await Promise.all(list.slice(0, MAX_SESSIONS).map((one) => properties(one[4])))
-      const people = sessions.filter((session) => session !== null && isAtScreen(session))
-      if (people.length === 0) return 'nobody'
-      const inputs = people.map((session) => (session === null ? null : inputOf(session)))
-      return inputs.includes(null) ? null : Math.max(...(inputs as number[]))
+      const inputs = sessions.flatMap((session) => (session && isAtScreen(session) ? [inputOf(session)] : []))
+      if (inputs.length === 0) return 'nobody'
+      return inputs.every((input) => input !== null) ? Math.max(...inputs) : null
     },
     close: () => bus.close(),
   }
@@ -70,10 +70,5 @@ function inputOf({ Type, TTY, IdleHint, IdleSinceHint }: Session): Timestamp | n
 
 /** Returns the access time of a terminal's device, which typing updates. */
 function lastTerminalInput(terminal: string): Timestamp | null {
-  if (!/^\/dev\/tty\d+$/.test(terminal)) return null
-  try {
-    return Math.floor(statSync(terminal).atimeMs)
-  } catch {
-    return null
-  }
+  return /^\/dev\/tty\d+$/.test(terminal) ? orNull(() => Math.floor(statSync(terminal).atimeMs)) : null
 }

@@ -1,6 +1,6 @@
-import { connect, type Socket } from 'node:net'
-import type { Clock, Milliseconds, Timers } from '@askee/core'
-import type { UserInputAdapter } from './adapter.ts'
+import { connect } from 'node:net'
+import type { Milliseconds } from '@askee/core'
+import type { TimeComponents, UserInputAdapter } from './adapter.ts'
 import {
   decodeMessages,
   decodeRegistryGlobalEvent,
@@ -22,9 +22,12 @@ const TIMEOUT: Milliseconds = 3000
 /** If the compositor's first `idled` event is overdue by more than this, the user counts as active. */
 const SETTLING: Milliseconds = 400
 
-interface WaylandComponents {
-  readonly clock: Clock
-  readonly timers: Timers
+interface IdleConnection {
+  /** Resolves to false if the compositor is gone or has no idle protocol. */
+  readonly isWatching: Promise<boolean>
+  isClosed(): boolean
+  idleTime(): Milliseconds
+  close(): void
 }
 
 /**
@@ -34,7 +37,7 @@ interface WaylandComponents {
  * @param threshold time without input after which the compositor reports idleness. Until then, the user counts as active
  */
 export function createWaylandInputAdapter(
-  components: WaylandComponents,
+  components: TimeComponents,
   path: string,
   threshold: Milliseconds,
 ): UserInputAdapter {
@@ -42,8 +45,8 @@ export function createWaylandInputAdapter(
   return {
     name: 'wayland',
     async read(now) {
-      if (connection === null || connection.isClosed)
-        connection = new IdleConnection(components, path, threshold)
+      if (connection === null || connection.isClosed())
+        connection = watchIdleTime(components, path, threshold)
       const current = connection
       return (await current.isWatching) ? now - Math.round(current.idleTime()) : 'absent'
     },
@@ -51,89 +54,71 @@ export function createWaylandInputAdapter(
   }
 }
 
-class IdleConnection {
-  readonly #components: WaylandComponents
-  readonly #threshold: Milliseconds
-  readonly #socket: Socket
-  readonly #globals = new Map<string, { id: number; version: number }>()
-  readonly #watching = Promise.withResolvers<boolean>()
-  /** Resolves to false if the compositor is gone or has no idle protocol. */
-  readonly isWatching = this.#watching.promise
-  #unread: Buffer = Buffer.alloc(0)
+function watchIdleTime(
+  { clock, timers }: TimeComponents,
+  path: string,
+  threshold: Milliseconds,
+): IdleConnection {
+  const globals = new Map<string, { id: number; version: number }>()
+  const watching = Promise.withResolvers<boolean>()
+  let unread: Buffer = Buffer.alloc(0)
   /** Monotonic time of the last input; null while the user is active. */
-  #lastInput: Milliseconds | null
-  #hasIdled = false
-  #cancelTimer: () => void
+  let lastInput: Milliseconds | null = clock.monotonic()
+  let hasIdled = false
+  let cancelTimer = timers.after(TIMEOUT, close)
+  const socket = connect(path).on('error', close).on('close', close).on('data', onData)
+  const send = (...message: Parameters<typeof encodeMessage>) => socket.write(encodeMessage(...message))
 
-  constructor(components: WaylandComponents, path: string, threshold: Milliseconds) {
-    this.#components = components
-    this.#threshold = threshold
-    this.#lastInput = components.clock.monotonic()
-    this.#cancelTimer = components.timers.after(TIMEOUT, () => this.close())
-    this.#socket = connect(path)
-    this.#socket.on('error', () => this.close()).on('close', () => this.close())
-    this.#socket.on('data', (chunk: Buffer) => this.#read(chunk))
-    this.#send(DISPLAY, GET_REGISTRY, REGISTRY)
-    this.#send(DISPLAY, SYNC, LISTED)
+  function close(): void {
+    cancelTimer()
+    socket.destroy()
+    watching.resolve(false)
   }
 
-  get isClosed(): boolean {
-    return this.#socket.destroyed
-  }
-
-  idleTime(): Milliseconds {
-    return this.#lastInput === null ? 0 : this.#components.clock.monotonic() - this.#lastInput
-  }
-
-  close(): void {
-    this.#cancelTimer()
-    this.#socket.destroy()
-    this.#watching.resolve(false)
-  }
-
-  #read(chunk: Buffer): void {
+  function onData(chunk: Buffer): void {
     try {
-      const { messages, rest } = decodeMessages(Buffer.concat([this.#unread, chunk]))
-      this.#unread = rest
-      for (const message of messages) this.#onEvent(message)
+      const { messages, rest } = decodeMessages(Buffer.concat([unread, chunk]))
+      unread = rest
+      for (const message of messages) onEvent(message)
     } catch {
-      this.close()
+      close()
     }
   }
 
-  #onEvent({ object, opcode, body }: WaylandMessage): void {
+  function onEvent({ object, opcode, body }: WaylandMessage): void {
     if (object === REGISTRY && opcode === GLOBAL) {
       const { name, ...global } = decodeRegistryGlobalEvent(body)
-      if (!this.#globals.has(name)) this.#globals.set(name, global)
-    } else if (object === LISTED) this.#subscribe()
+      if (!globals.has(name)) globals.set(name, global)
+    } else if (object === LISTED) subscribe()
     else if (object === NOTIFICATION && opcode === IDLED) {
-      this.#hasIdled = true
+      hasIdled = true
       // If the first `idled` event is on time, there was no input since the connection began.
-      this.#lastInput ??= this.#components.clock.monotonic() - this.#threshold
-    } else if (object === NOTIFICATION || (object === SETTLED && !this.#hasIdled)) this.#lastInput = null
+      lastInput ??= clock.monotonic() - threshold
+    } else if (object === NOTIFICATION || (object === SETTLED && !hasIdled)) lastInput = null
   }
 
-  #subscribe(): void {
-    this.#cancelTimer()
-    const protocol = this.#globals.has(STANDARD_PROTOCOL) ? STANDARD_PROTOCOL : KDE_PROTOCOL
-    const [seat, notifier] = [this.#globals.get('wl_seat'), this.#globals.get(protocol)]
-    if (seat === undefined || notifier === undefined) {
-      this.close()
-      return
-    }
+  function subscribe(): void {
+    cancelTimer()
+    const protocol = globals.has(STANDARD_PROTOCOL) ? STANDARD_PROTOCOL : KDE_PROTOCOL
+    const [seat, notifier] = [globals.get('wl_seat'), globals.get(protocol)]
+    if (seat === undefined || notifier === undefined) return void close()
     const version = protocol === STANDARD_PROTOCOL ? Math.min(2, notifier.version) : 1
-    this.#send(REGISTRY, BIND, seat.id, 'wl_seat', 1, SEAT)
-    this.#send(REGISTRY, BIND, notifier.id, protocol, version, NOTIFIER)
+    send(REGISTRY, BIND, seat.id, 'wl_seat', 1, SEAT)
+    send(REGISTRY, BIND, notifier.id, protocol, version, NOTIFIER)
     // Request 1 is get_idle_notification. Version 2 adds request 2, which ignores programs that keep the screen awake.
-    if (protocol === STANDARD_PROTOCOL) this.#send(NOTIFIER, version, NOTIFICATION, this.#threshold, SEAT)
-    else this.#send(NOTIFIER, 0, NOTIFICATION, SEAT, this.#threshold)
-    // A user who is active throughout causes no event. A round trip tells that apart from a slow compositor.
-    const settle = (): void => this.#send(DISPLAY, SYNC, SETTLED)
-    this.#cancelTimer = this.#components.timers.after(this.#threshold + SETTLING, settle)
-    this.#watching.resolve(true)
+    if (protocol === STANDARD_PROTOCOL) send(NOTIFIER, version, NOTIFICATION, threshold, SEAT)
+    else send(NOTIFIER, 0, NOTIFICATION, SEAT, threshold)
+    // A user who is active throughout causes no event. A round trip distinguishes that from a slow compositor.
+    cancelTimer = timers.after(threshold + SETTLING, () => send(DISPLAY, SYNC, SETTLED))
+    watching.resolve(true)
   }
 
-  #send(...message: Parameters<typeof encodeMessage>): void {
-    this.#socket.write(encodeMessage(...message))
+  send(DISPLAY, GET_REGISTRY, REGISTRY)
+  send(DISPLAY, SYNC, LISTED)
+  return {
+    isWatching: watching.promise,
+    isClosed: () => socket.destroyed,
+    idleTime: () => (lastInput === null ? 0 : clock.monotonic() - lastInput),
+    close,
   }
 }

@@ -13,19 +13,26 @@ const TIMEOUT: Milliseconds = 3000
 
 /** Reads the idle time from the X server, including input from remote desktops. Under Wayland it misses some input. */
 export function createX11InputAdapter(display: string, timers: Timers): UserInputAdapter {
-  let screen: ReturnType<typeof connect> | null = null
+  let screen: Promise<Screen | 'absent' | null> | null = null
   let client: XClient | undefined
 
-  const ask = async (now: Timestamp): Promise<LastUserInputTime> => {
-    screen ??= connect(
-      display,
-      (made) => {
-        client = made
-      },
-      () => {
+  /** Resolves to `absent` if there is no server or the server is XWayland, and to null if it has no idle timer. */
+  const connect = async (): Promise<Screen | 'absent' | null> => {
+    const { createClient } = await import('x11')
+    return new Promise((resolve) => {
+      client = createClient({ display }, (error: unknown, opened?: XDisplay) => {
+        if (error || opened === undefined) resolve(isServerAbsent(error) ? 'absent' : null)
+        else findIdleTimer(opened, resolve)
+      })
+      client.on('error', () => resolve(null))
+      client.on('end', () => {
         screen = null
-      },
-    )
+        resolve(null)
+      })
+    })
+  }
+  const ask = async (now: Timestamp): Promise<LastUserInputTime> => {
+    screen ??= connect()
     const open = await screen
     if (open === null || open === 'absent') {
       screen = null
@@ -64,38 +71,17 @@ export function createX11InputAdapter(display: string, timers: Timers): UserInpu
   }
 }
 
-/**
- * Connects to an X server. Returns `absent` if there is no server or the server is XWayland. Returns null if the server has no
- * idle timer.
- */
-async function connect(
-  display: string,
-  onMade: (client: XClient) => void,
-  onEnd: () => void,
-): Promise<Screen | 'absent' | null> {
-  const { createClient } = await import('x11')
-  return new Promise((resolve) => {
-    const client = createClient({ display }, (error: unknown, opened?: XDisplay) => {
-      if (error || opened === undefined) return resolve(isServerAbsent(error) ? 'absent' : null)
-      const { client } = opened
-      const root = opened.screen[0]?.root ?? 0
-      client.QueryExtension('XWAYLAND', (_, wayland) => {
-        if (wayland?.present) {
-          client.terminate()
-          return resolve('absent')
-        }
-        client.require('screen-saver', (missing, saver) => {
-          if (!missing && saver !== undefined) return resolve({ client, saver, root })
-          client.terminate()
-          resolve(null)
-        })
-      })
-    })
-    onMade(client)
-    client.on('error', () => resolve(null))
-    client.on('end', () => {
-      onEnd()
-      resolve(null)
+function findIdleTimer({ client, screen }: XDisplay, done: (found: Screen | 'absent' | null) => void): void {
+  const root = screen[0]?.root ?? 0
+  client.QueryExtension('XWAYLAND', (_, wayland) => {
+    if (wayland?.present) {
+      client.terminate()
+      return done('absent')
+    }
+    client.require('screen-saver', (missing, saver) => {
+      if (!missing && saver !== undefined) return done({ client, saver, root })
+      client.terminate()
+      done(null)
     })
   })
 }

@@ -1,5 +1,4 @@
-import { readdirSync } from 'node:fs'
-import { readKernelFile } from './files.ts'
+import { listDirectory, readKernelFile } from './files.ts'
 
 /** CPU time in clock ticks since boot. */
 export interface CpuTicks {
@@ -33,13 +32,7 @@ function ticksOfTree(pid: number): number {
 
 /** Lists the children of a process, which the kernel reports separately for each thread. */
 function childrenOf(pid: number): readonly number[] {
-  let threads: readonly string[]
-  try {
-    threads = readdirSync(`/proc/${pid}/task`)
-  } catch {
-    return []
-  }
-  return threads.flatMap((thread) =>
+  return listDirectory(`/proc/${pid}/task`).flatMap((thread) =>
     (readKernelFile(`/proc/${pid}/task/${thread}/children`) ?? '').split(' ').filter(Boolean).map(Number),
   )
 }
@@ -62,9 +55,8 @@ export function readProcessTreeMemory(pid: number): number {
 /** Percentage of the memory that other programs use: the total, minus the available memory, minus Askee's own. */
 export function otherProgramsMemoryPercent(ownBytes: number): number | null {
   const info = readKernelFile('/proc/meminfo') ?? ''
-  const [total, available] = ['MemTotal', 'MemAvailable'].map((name) =>
-    Number(new RegExp(`^${name}: +(\\d+) kB$`, 'm').exec(info)?.[1]),
-  )
-  if (total === undefined || available === undefined || !(total > 0) || Number.isNaN(available)) return null
+  const field = (name: string): number => Number(new RegExp(`^${name}: +(\\d+) kB$`, 'm').exec(info)?.[1])
+  const [total, available] = [field('MemTotal'), field('MemAvailable')]
+  if (!(total > 0) || Number.isNaN(available)) return null
   return Math.round((100 * Math.max(0, total - available - ownBytes / 1024)) / total)
 }

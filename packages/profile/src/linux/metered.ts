@@ -1,21 +1,15 @@
-import type { Clock, Milliseconds, Timers, Timestamp } from '@askee/core'
-import { z } from 'zod'
-import { DBusConnection } from '../input/bus.ts'
+import type { Milliseconds, Timestamp } from '@askee/core'
+import type { TimeComponents } from '../input/adapter.ts'
+import { DBusConnection, readProperty } from '../input/bus.ts'
 
 /** How long NetworkManager's answer is cached. The network rarely changes. */
 const PERIOD: Milliseconds = 60_000
-const answerSchema = z.tuple([z.object({ value: z.number() })])
+const SERVICE = 'org.freedesktop.NetworkManager'
 /** Whether the network is metered, indexed by NMMetered: UNKNOWN, YES, NO, GUESS_YES, GUESS_NO. */
 const MEANINGS: readonly (boolean | null)[] = [null, true, false, true, false]
 
 /** Asks NetworkManager whether the network is metered. */
-export function createMeteredNetworkDetector({
-  clock,
-  timers,
-}: {
-  readonly clock: Clock
-  readonly timers: Timers
-}): {
+export function createMeteredNetworkDetector({ clock, timers }: TimeComponents): {
   read(): Promise<boolean | null>
   close(): void
 } {
@@ -25,16 +19,8 @@ export function createMeteredNetworkDetector({
     async read() {
       const now = clock.now()
       if (last !== null && now - last.at < PERIOD) return last.isMetered
-      const answer = await bus.call({
-        destination: 'org.freedesktop.NetworkManager',
-        path: '/org/freedesktop/NetworkManager',
-        interface: 'org.freedesktop.DBus.Properties',
-        member: 'Get',
-        signature: 'ss',
-        body: ['org.freedesktop.NetworkManager', 'Metered'],
-      })
-      const value = answerSchema.safeParse(answer).data?.[0].value
-      last = { at: now, isMetered: value === undefined ? null : (MEANINGS[value] ?? null) }
+      const value = await readProperty(bus, SERVICE, SERVICE, 'Metered')
+      last = { at: now, isMetered: typeof value === 'number' ? (MEANINGS[value] ?? null) : null }
       return last.isMetered
     },
     close: () => bus.close(),

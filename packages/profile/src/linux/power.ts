@@ -61,22 +61,15 @@ const ZONES = /^(?:x86_pkg_temp|cpu.*|soc.*)$/i
 
 /** Temperature of the hottest CPU in degrees Celsius; null without a sensor. @param root mount point of sysfs */
 export function readTemperature(root = '/sys'): number | null {
-  const monitors = join(root, 'class/hwmon')
-  const zones = join(root, 'class/thermal')
-  const values = [
-    ...listDirectory(monitors)
-      .map((name) => join(monitors, name))
-      .filter((folder) => PROCESSORS.test(readKernelFile(join(folder, 'name')) ?? ''))
-      .flatMap((folder) =>
-        listDirectory(folder)
-          .filter((file) => /^temp\d+_input$/.test(file))
-          .map((file) => readKernelFile(join(folder, file))),
-      ),
-    ...listDirectory(zones)
-      .map((name) => join(zones, name))
-      .filter((folder) => ZONES.test(readKernelFile(join(folder, 'type')) ?? ''))
-      .map((folder) => readKernelFile(join(folder, 'temp'))),
-  ].flatMap((text) => (text === null || text === '' ? [] : [Number(text) / 1000]))
+  const sensors = (kind: string, nameFile: string, names: RegExp): string[] =>
+    listDirectory(join(root, 'class', kind))
+      .map((name) => join(root, 'class', kind, name))
+      .filter((folder) => names.test(readKernelFile(join(folder, nameFile)) ?? ''))
+  const monitors = sensors('hwmon', 'name', PROCESSORS).flatMap((folder) =>
+    listDirectory(folder).flatMap((file) => (/^temp\d+_input$/.test(file) ? [join(folder, file)] : [])),
+  )
+  const zones = sensors('thermal', 'type', ZONES).map((folder) => join(folder, 'temp'))
+  const values = [...monitors, ...zones].map((file) => Number(readKernelFile(file) ?? 0) / 1000)
   const real = values.filter((value) => value > 0 && value < 150)
   return real.length === 0 ? null : Math.round(Math.max(...real))
 }

@@ -1,6 +1,6 @@
 import { readFileSync, readlinkSync, realpathSync } from 'node:fs'
 import { homedir } from 'node:os'
-import { listDirectory } from './files.ts'
+import { listDirectory, orNull } from './files.ts'
 
 /** The kernel truncates a process name to this many bytes, possibly inside a character. */
 const MAX_NAME_BYTES = 15
@@ -62,12 +62,4 @@ function programName(path: string): string {
 /** Normalizes a program name. It decomposes accents, so that a name truncated before an accent is still a prefix. */
 function normalize(name: string): string {
   return name.toLowerCase().normalize('NFD')
-}
-
-function orNull<T>(read: () => T): T | null {
-  try {
-    return read()
-  } catch {
-    return null
-  }
 }

@@ -27,10 +27,7 @@ export function watchTraffic({ datagrams }: TrafficMonitorComponents): TrafficMo
     read(at) {
       const all = networkBytes()
       const now = all === null ? null : { at, all, own: own.bytes() + datagrams() }
-      const traffic =
-        now === null || last === null
-          ? null
-          : otherProgramsMbps(now.all - last.all, now.own - last.own, at - last.at)
+      const traffic = now && last && otherProgramsMbps(now.all - last.all, now.own - last.own, at - last.at)
       // Buffering skews the two counters, so a single reading may attribute our own bytes to other programs.
       const steady = traffic === null || before === null ? null : Math.min(before, traffic)
       last = now

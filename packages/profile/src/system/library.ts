@@ -31,3 +31,12 @@ export function createLazyBinding<T>(bind: () => T): () => T | null {
     return bound
   }
 }
+
+/** Returns a sensor that binds its system functions on first use. It reads null if they cannot be bound. */
+export function createLazySensor<T>(
+  load: LibraryLoader,
+  bind: (load: LibraryLoader) => () => T,
+): () => T | null {
+  const sensor = createLazyBinding(() => bind(load))
+  return () => sensor()?.() ?? null
+}

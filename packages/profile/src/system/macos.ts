@@ -1,4 +1,4 @@
-import { createLazyBinding, type LibraryLoader } from './library.ts'
+import { createLazySensor, type LibraryLoader } from './library.ts'
 import type { SystemSensors } from './sensors.ts'
 
 const CORE_FOUNDATION = '/System/Library/Frameworks/CoreFoundation.framework/CoreFoundation'
@@ -18,11 +18,9 @@ interface CoreFoundation {
 
 /** Creates the macOS sensors. Temperature and metered networks stay unknown, for lack of a public C interface. */
 export function createMacosSensors(load: LibraryLoader): SystemSensors {
-  const idleTime = createLazyBinding(() => bindIdleTime(load))
-  const battery = createLazyBinding(() => bindBattery(load))
   return {
-    idleTime: () => idleTime()?.() ?? null,
-    battery: () => battery()?.() ?? null,
+    idleTime: createLazySensor(load, bindIdleTime),
+    battery: createLazySensor(load, bindBattery),
     temperature: () => null,
     metered: () => null,
   }

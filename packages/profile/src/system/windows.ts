@@ -1,4 +1,4 @@
-import { createLazyBinding, type LibraryLoader } from './library.ts'
+import { createLazySensor, type LibraryLoader } from './library.ts'
 import type { SystemSensors } from './sensors.ts'
 
 /** The id of the Windows session for services and SSH logins, which never receives input. */
@@ -16,15 +16,11 @@ const ZERO_CELSIUS = 273
 
 /** Creates the Windows sensors. Each binds its system functions separately, because older versions of Windows lack some. */
 export function createWindowsSensors(load: LibraryLoader): SystemSensors {
-  const idleTime = createLazyBinding(() => bindIdleTime(load))
-  const battery = createLazyBinding(() => bindBattery(load))
-  const temperature = createLazyBinding(() => bindTemperature(load))
-  const metered = createLazyBinding(() => bindMetered(load))
   return {
-    idleTime: () => idleTime()?.() ?? null,
-    battery: () => battery()?.() ?? null,
-    temperature: () => temperature()?.() ?? null,
-    metered: () => metered()?.() ?? null,
+    idleTime: createLazySensor(load, bindIdleTime),
+    battery: createLazySensor(load, bindBattery),
+    temperature: createLazySensor(load, bindTemperature),
+    metered: createLazySensor(load, bindMetered),
   }
 }
 
