@@ -7,10 +7,7 @@ export interface SystemPressure {
 }
 
 /** Pressure at or above these values is noticeable. */
-export const PRESSURE_THRESHOLDS = { late: 5, memory: 10 } as const satisfies Record<
-  keyof SystemPressure,
-  number
->
+export const PRESSURE_THRESHOLDS = { late: 5, memory: 10 } as const satisfies SystemPressure
 /** However high the pressure is, tasks keep at least this percentage of their allowed CPU share. */
 const MIN_PERCENT = 5
 const STEP_PERCENT = 5
@@ -19,10 +16,7 @@ export function findExceededPressureThresholds(pressure: SystemPressure): readon
   return (['late', 'memory'] as const).filter((key) => (pressure[key] ?? 0) >= PRESSURE_THRESHOLDS[key])
 }
 
-/**
- * Returns the percentage of the allowed CPU share that tasks may use next. The percentage halves under pressure, and
- * otherwise rises by a fixed step (GOV-6).
- */
+/** Returns the next percentage of the allowed CPU share for tasks: it halves under pressure, or else rises by a step (GOV-6). */
 export function nextBackoffPercent(percent: number, pressure: SystemPressure): number {
   return findExceededPressureThresholds(pressure).length > 0
     ? Math.max(MIN_PERCENT, percent / 2)

@@ -7,10 +7,7 @@ import type { ReportedReason } from './state.ts'
 const MINUTE: Milliseconds = 60_000
 /** How long tasks stay frozen before they are stopped, which frees their memory. */
 const MAX_FREEZE_MS = 10 * MINUTE
-/**
- * How long a signal that crossed its threshold must be back in the allowed range, by at least `HYSTERESIS_MARGIN`, before work
- * resumes.
- */
+/** How long a signal must be back in the allowed range, by at least `HYSTERESIS_MARGIN`, before work resumes. */
 const HYSTERESIS_MS = MINUTE
 const HYSTERESIS_MARGIN = 5
 /** How long tasks stay frozen after each keyboard or mouse input, if the rules allow work while the user is present. */
@@ -20,16 +17,16 @@ type Measure = number | string
 
 /** A comparison of one signal with its threshold in the rules. */
 interface Condition {
-  readonly code: string
-  readonly source: 'safety' | 'rules'
+  /** The reason's code, which begins with its source. */
+  readonly code: `${'safety' | 'rules'}/${string}`
   /**
    * Returns the measured value if it violates the threshold, `fine` if it does not, or null if the value is unknown.
    * @param isActive whether this condition already blocks work, in which case the hysteresis margin applies
    */
   violation(signals: MachineActivitySignals, rules: Rules, isActive: boolean): Measure | 'fine' | null
-  limit(rules: Rules): Measure | null
-  /** How long the condition stays active after the last violation. */
-  holdTime(rules: Rules): Milliseconds
+  limit?(rules: Rules): Measure | null
+  /** Minutes for which the condition stays active after the last violation, if that is longer than `HYSTERESIS_MS`. */
+  holdMinutes?(rules: Rules): number
 }
 
 function above(
@@ -48,75 +45,49 @@ function above(
 }
 
 const CONDITIONS: readonly Condition[] = [
-  {
-    code: 'safety/hot',
-    source: 'safety',
-    ...above('temperature', HYSTERESIS_MARGIN),
-    holdTime: () => HYSTERESIS_MS,
-  },
+  { code: 'safety/hot', ...above('temperature', HYSTERESIS_MARGIN) },
   {
     code: 'rules/program',
-    source: 'rules',
-    violation: ({ programs }, rules) =>
-      rules.programs.length === 0 ? 'fine' : programs === null ? null : (programs[0] ?? 'fine'),
-    limit: () => null,
-    holdTime: () => HYSTERESIS_MS,
+    violation({ programs }, rules) {
+      if (rules.programs.length === 0) return 'fine'
+      return programs === null ? null : (programs[0] ?? 'fine')
+    },
   },
   {
     code: 'rules/battery-low',
-    source: 'rules',
     violation({ battery }, { battery: limit }, isActive) {
       if (limit === null || battery === 'mains') return 'fine'
       if (battery === null) return null
       return battery < limit + (isActive ? HYSTERESIS_MARGIN : 0) ? battery : 'fine'
     },
     limit: ({ battery }) => battery,
-    holdTime: () => HYSTERESIS_MS,
   },
   {
     code: 'rules/metered',
-    source: 'rules',
-    violation: ({ metered }, rules) =>
-      rules.metered === 'work' ? 'fine' : metered === null ? null : metered ? 'metered' : 'fine',
-    limit: () => null,
-    holdTime: () => HYSTERESIS_MS,
+    violation({ metered }, rules) {
+      if (rules.metered === 'work' || metered === false) return 'fine'
+      return metered ? 'metered' : null
+    },
   },
-  {
-    code: 'rules/processor-busy',
-    source: 'rules',
-    ...above('processor', 0),
-    holdTime: ({ processorFor }) => Math.max(HYSTERESIS_MS, processorFor * MINUTE),
-  },
-  {
-    code: 'rules/network-busy',
-    source: 'rules',
-    ...above('network', 0),
-    holdTime: ({ networkFor }) => Math.max(HYSTERESIS_MS, networkFor * MINUTE),
-  },
-  {
-    code: 'rules/memory-full',
-    source: 'rules',
-    ...above('memory', HYSTERESIS_MARGIN),
-    holdTime: () => HYSTERESIS_MS,
-  },
+  { code: 'rules/processor-busy', ...above('processor', 0), holdMinutes: (rules) => rules.processorFor },
+  { code: 'rules/network-busy', ...above('network', 0), holdMinutes: (rules) => rules.networkFor },
+  { code: 'rules/memory-full', ...above('memory', HYSTERESIS_MARGIN) },
 ]
+
+function holdTime({ holdMinutes }: Condition, rules: Rules): Milliseconds {
+  return Math.max(HYSTERESIS_MS, (holdMinutes?.(rules) ?? 0) * MINUTE)
+}
 
 /** The latest signals, and the history needed to evaluate the rules. */
 export interface ObservedSignals {
   readonly signals: MachineActivitySignals
-  /**
-   * The conditions that currently block work, by reason code. Each has the times of its first and latest violation, and the
-   * value that was measured at the latest one.
-   */
+  /** The conditions that block work, by reason code: the times of the first and latest violation, and the latest value. */
   readonly held: Readonly<Record<string, { since: Timestamp; last: Timestamp; measured: Measure }>>
   /** When the user's current period of activity began; null while the user is away. */
   readonly here: Timestamp | null
 }
 
-/**
- * Updates the observed signals with a new reading.
- * @param before undefined for the first reading
- */
+/** Updates the observed signals with a new reading. `before` is undefined for the first reading. */
 export function observeSignals(
   before: ObservedSignals | undefined,
   signals: MachineActivitySignals,
@@ -127,7 +98,7 @@ export function observeSignals(
   for (const condition of CONDITIONS) {
     const { code } = condition
     const earlier = before?.held[code]
-    const isActive = earlier !== undefined && now < earlier.last + condition.holdTime(rules)
+    const isActive = earlier !== undefined && now < earlier.last + holdTime(condition, rules)
     const measured = condition.violation(signals, rules, isActive)
     if (measured !== null && measured !== 'fine') {
       held[code] = { since: isActive ? earlier.since : now, last: now, measured }
@@ -144,26 +115,18 @@ export interface RuleEvaluation {
 }
 
 export function evaluateRules(observed: ObservedSignals, rules: Rules, now: Timestamp): RuleEvaluation {
-  const reports = CONDITIONS.flatMap((condition) => {
-    const held = observed.held[condition.code]
-    const until = (held?.last ?? 0) + condition.holdTime(rules)
+  const reports = CONDITIONS.flatMap((condition): ReportedReason[] => {
+    const { code } = condition
+    const held = observed.held[code]
+    const until = (held?.last ?? 0) + holdTime(condition, rules)
     if (held === undefined || now >= until) return []
-    const { code, source } = condition
-    const { measured, since } = held
-    const report: ReportedReason = {
-      code,
-      until,
-      measured,
-      threshold: condition.limit(rules),
-      action: freezeOrStop(since, now),
-    }
-    return [{ source, report }]
+    const threshold = condition.limit?.(rules) ?? null
+    return [{ code, until, measured: held.measured, threshold, action: freezeOrStop(held.since, now) }]
   })
-  const of = (source: Condition['source']): ReportedReason[] =>
-    reports.filter((one) => one.source === source).map(({ report }) => report)
+  const from = (source: 'safety' | 'rules') => reports.filter(({ code }) => code.startsWith(source))
   return {
-    safety: of('safety'),
-    rules: [...hoursReports(rules, now), ...personReports(observed, rules, now), ...of('rules')],
+    safety: from('safety'),
+    rules: [...hoursReports(rules, now), ...userReports(observed, rules, now), ...from('rules')],
     processor: isAway(observed.signals, rules, now) ? rules.away : rules.here,
   }
 }
@@ -173,54 +136,37 @@ function freezeOrStop(since: Timestamp, now: Timestamp): 'freeze' | 'stop' {
   return now - since < MAX_FREEZE_MS ? 'freeze' : 'stop'
 }
 
-function hoursReports({ hours }: Rules, now: Timestamp): readonly ReportedReason[] {
-  if (isWithinHours(hours, now)) return []
-  const none = { measured: null, threshold: null } as const
-  return [{ ...none, code: 'rules/hours', until: nextWorkingHoursBoundary(hours, now), action: 'stop' }]
+function unmeasured(
+  code: string,
+  action: ReportedReason['action'],
+  until: Timestamp | null = null,
+): ReportedReason {
+  return { until, measured: null, threshold: null, code, action }
 }
 
-function personReports(
-  { signals, here }: ObservedSignals,
-  rules: Rules,
-  now: Timestamp,
-): readonly ReportedReason[] {
+function hoursReports({ hours }: Rules, now: Timestamp): readonly ReportedReason[] {
+  if (isWithinHours(hours, now)) return []
+  const until = nextWorkingHoursBoundary(hours, now)
+  return [{ measured: null, threshold: null, code: 'rules/hours', until, action: 'stop' }]
+}
+
+function userReports({ signals, here }: ObservedSignals, rules: Rules, now: Timestamp): ReportedReason[] {
   const { input } = signals
-  const none = { until: null, measured: null, threshold: null } as const
+  const working = (code: string) => [unmeasured(code, 'work', nextWorkingHoursBoundary(rules.hours, now))]
   if (isAway(signals, rules, now)) {
-    if (rules.away === 0) return [{ ...none, code: 'rules/only-while-here', action: 'stop' }]
+    if (rules.away === 0) return [unmeasured('rules/only-while-here', 'stop')]
     // An unattended machine needs no reason about its user.
-    if (input === 'nobody') return []
-    return [
-      { ...none, code: 'rules/away', until: nextWorkingHoursBoundary(rules.hours, now), action: 'work' },
-    ]
+    return input === 'nobody' ? [] : working('rules/away')
   }
-  if (typeof input !== 'number') {
-    const isAllowed = rules.here > 0
-    return [
-      { ...none, code: 'rules/input-unknown', action: isAllowed ? 'work' : freezeOrStop(here ?? now, now) },
-    ]
-  }
+  const action = freezeOrStop(here ?? now, now)
+  if (typeof input !== 'number') return [unmeasured('rules/input-unknown', rules.here > 0 ? 'work' : action)]
   if (rules.here > 0) {
     const until = input + INPUT_FREEZE_MS
-    if (now < until) return [{ ...none, code: 'rules/touched', until, action: 'freeze' }]
-    return [
-      {
-        ...none,
-        code: 'rules/beside-you',
-        until: nextWorkingHoursBoundary(rules.hours, now),
-        action: 'work',
-      },
-    ]
+    return now < until ? [unmeasured('rules/touched', 'freeze', until)] : working('rules/beside-you')
   }
-  return [
-    {
-      code: 'rules/user-active',
-      until: input + rules.awayAfter * MINUTE,
-      measured: Math.max(0, Math.floor((now - input) / MINUTE)),
-      threshold: rules.awayAfter,
-      action: freezeOrStop(here ?? now, now),
-    },
-  ]
+  const until = input + rules.awayAfter * MINUTE
+  const measured = Math.max(0, Math.floor((now - input) / MINUTE))
+  return [{ code: 'rules/user-active', until, measured, threshold: rules.awayAfter, action }]
 }
 
 /** Whether the user is away. If input cannot be observed, the user counts as present. */

@@ -30,10 +30,9 @@ export function mergeWorstSignals(
   }
 }
 
-function lowestCharge(
-  a: MachineActivitySignals['battery'],
-  b: MachineActivitySignals['battery'],
-): MachineActivitySignals['battery'] {
+type Charge = MachineActivitySignals['battery']
+
+function lowestCharge(a: Charge, b: Charge): Charge {
   if (typeof a === 'number' && typeof b === 'number') return Math.min(a, b)
   return typeof a === 'number' ? a : (b ?? a)
 }
@@ -55,22 +54,22 @@ export function replaySignalHistory(
   past: readonly MachineActivitySignals[],
   rules: Rules,
 ): readonly ReplayedHistoryInterval[] {
-  const stretches: ReplayedHistoryInterval[] = []
+  const intervals: ReplayedHistoryInterval[] = []
   let observed: ObservedSignals | undefined
   for (const signals of past) {
     const from = signals.at - HISTORY_INTERVAL_MS
     observed = observeSignals(observed, signals, rules)
     const { safety, rules: reports } = evaluateRules(observed, rules, from)
     const reasons = [...safety, ...reports].filter(({ action }) => action !== 'work').map(({ code }) => code)
-    const last = stretches.at(-1)
+    const last = intervals.at(-1)
     if (last?.to === from && String(last.reasons) === String(reasons)) {
-      stretches[stretches.length - 1] = { ...last, to: signals.at }
-    } else stretches.push({ from, to: signals.at, reasons })
+      intervals[intervals.length - 1] = { ...last, to: signals.at }
+    } else intervals.push({ from, to: signals.at, reasons })
   }
-  return stretches
+  return intervals
 }
 
 /** How long work was allowed. */
-export function totalAllowedWorkTime(stretches: readonly ReplayedHistoryInterval[]): Milliseconds {
-  return stretches.reduce((sum, { from, to, reasons }) => (reasons.length === 0 ? sum + to - from : sum), 0)
+export function totalAllowedWorkTime(intervals: readonly ReplayedHistoryInterval[]): Milliseconds {
+  return intervals.reduce((sum, { from, to, reasons }) => (reasons.length === 0 ? sum + to - from : sum), 0)
 }

@@ -1,13 +1,5 @@
 import type { Timestamp } from '@askee/core'
-import type {
-  GovernorEffect,
-  GovernorEvent,
-  GovernorReason,
-  GovernorState,
-  ReasonSource,
-  ReportedReason,
-  UserOverride,
-} from './state.ts'
+import type { GovernorEffect, GovernorEvent, GovernorState, UserOverride } from './state.ts'
 import { computeVerdict, runAnywayExpiry } from './verdict.ts'
 
 export interface GovernorStep {
@@ -32,14 +24,15 @@ export function stepGovernorState(state: GovernorState, event: GovernorEvent): G
     running,
     turned: running > 0 === state.running > 0 ? state.turned : now,
   }
-  const judged = computeVerdict(changed, now)
-  const { verdict } = state
-  const since = judged.state === verdict.state ? verdict.since : now
+  const before = state.verdict
+  const computed = computeVerdict(changed, now)
+  const verdict = { ...computed, since: computed.state === before.state ? before.since : now }
   const effects: GovernorEffect[] = []
-  if (judged.admitted !== verdict.admitted) effects.push({ type: 'admit', work: judged.admitted })
+  if (verdict.admitted !== before.admitted) effects.push({ type: 'admit', work: verdict.admitted })
   if (wish !== state.wish) effects.push({ type: 'remember', wish })
-  if (!isSame({ ...judged, since }, verdict)) effects.push({ type: 'tell' })
-  return { state: { ...changed, verdict: { ...judged, since } }, effects }
+  // Both are plain data with their fields in the same order.
+  if (JSON.stringify(verdict) !== JSON.stringify(before)) effects.push({ type: 'tell' })
+  return { state: { ...changed, verdict }, effects }
 }
 
 /** Returns the user's override after an event. A new override replaces the previous one. */
@@ -64,22 +57,10 @@ function nextReports(
   { reported }: GovernorState,
   { source, reasons, now }: GovernorEvent & { type: 'Report' },
 ): GovernorState['reported'] {
-  const before = reported[source] ?? []
-  return { ...reported, [source]: reasons.map((report) => toReason(report, source, before, now)) }
-}
-
-/** Converts a report to a reason. A reason that was already active keeps its start time. */
-function toReason(
-  report: ReportedReason,
-  source: ReasonSource,
-  before: readonly GovernorReason[],
-  now: Timestamp,
-): GovernorReason {
-  const since = before.find(({ code }) => code === report.code)?.since ?? now
-  return { ...report, source, since }
-}
-
-/** Compares plain data whose fields are in the same order. */
-function isSame(a: object, b: object): boolean {
-  return JSON.stringify(a) === JSON.stringify(b)
+  // A reason that was already active keeps its start time.
+  const sinceOf = (code: string) => reported[source]?.find((one) => one.code === code)?.since ?? now
+  return {
+    ...reported,
+    [source]: reasons.map((report) => ({ ...report, source, since: sinceOf(report.code) })),
+  }
 }

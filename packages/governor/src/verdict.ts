@@ -50,7 +50,7 @@ export function computeVerdict(
  */
 function reasonsOf(state: Omit<GovernorState, 'verdict'>, now: Timestamp): GovernorVerdict['reasons'] {
   const { reported, running, wish } = state
-  const anyway = wish === null ? null : runAnywayExpiry(wish, now)
+  const anyway = wish && runAnywayExpiry(wish, now)
   const all = REASON_SOURCES.flatMap((source) => {
     if (source === 'person') return overrideReasons(state, now)
     return source === 'rules' && anyway !== null ? [] : (reported[source] ?? [])
@@ -75,8 +75,8 @@ function defaultReason({ running, turned }: Pick<GovernorState, 'running' | 'tur
 
 /** When the run-anyway override ends; null if none is active. */
 export function runAnywayExpiry(override: UserOverride, now: Timestamp): Timestamp | null {
-  const until =
-    override.type === 'run' ? override.until : override.type === 'finish' ? override.anyway : undefined
+  if (override.type === 'pause') return null
+  const until = override.type === 'run' ? override.until : override.anyway
   return until !== undefined && override.since <= now && now < until ? until : null
 }
 
@@ -85,26 +85,14 @@ function overrideReasons(
   now: Timestamp,
 ): readonly GovernorReason[] {
   if (wish === null) return []
-  const { since } = wish
-  const none = { source: 'person', since, until: null, measured: null, threshold: null } as const
-  const runAnyway = (until: Timestamp): GovernorReason => ({
-    ...none,
-    code: 'person/run-anyway',
-    until,
-    action: 'work',
-  })
-  switch (wish.type) {
-    case 'pause':
-      return [{ ...none, code: 'person/paused', until: wish.until, action: 'stop' }]
-    case 'finish': {
-      if (running === 0) return [{ ...none, code: 'person/finished', action: 'finish' }]
-      const anyway = runAnywayExpiry(wish, now)
-      const finishing = { ...none, code: 'person/finishing', action: 'finish' } as const
-      return anyway === null ? [finishing] : [finishing, runAnyway(anyway)]
-    }
-    case 'run':
-      return [runAnyway(wish.until)]
-  }
+  const none = { source: 'person', since: wish.since, until: null, measured: null, threshold: null } as const
+  const runAnyway = { ...none, code: 'person/run-anyway', action: 'work' } as const
+  if (wish.type === 'pause') return [{ ...none, code: 'person/paused', until: wish.until, action: 'stop' }]
+  if (wish.type === 'run') return [{ ...runAnyway, until: wish.until }]
+  if (running === 0) return [{ ...none, code: 'person/finished', action: 'finish' }]
+  const until = runAnywayExpiry(wish, now)
+  const finishing = { ...none, code: 'person/finishing', action: 'finish' } as const
+  return until === null ? [finishing] : [finishing, { ...runAnyway, until }]
 }
 
 function nameOf({ action, source }: GovernorReason, running: number): GovernorVerdict['state'] {

@@ -48,24 +48,22 @@ export function findRuleWarnings(
   const isFraction = (percent: number | null): boolean => percent !== null && percent > 0 && percent < 1
   const longest = Math.max(0, ...hours.map(({ from, to }) => to - from))
   const isNever = totalMinutes(hours) === 0 || Math.max(away, here) === 0
-  const found: readonly (readonly [RuleWarningCode, boolean])[] = [
-    ['never/hours', totalMinutes(hours) === 0],
-    ['never/processor', Math.max(away, here) === 0],
-    ['never/short-hours', !isNever && here === 0 && longest <= awayAfter],
-    ['never/last-week', !isNever && past.worked === 0],
-    ['fights/harder-while-here', here > away],
-    ['fights/heat', temperature !== null && past.temperature !== null && temperature <= past.temperature],
-    ['fights/own-programs', programs.some((name) => OWN_PROGRAMS.test(name))],
-    ['felt/while-here', here > 0],
-    [
-      'never/low-threshold',
+  const applies: Record<RuleWarningCode, boolean> = {
+    'never/hours': totalMinutes(hours) === 0,
+    'never/processor': Math.max(away, here) === 0,
+    'never/short-hours': !isNever && here === 0 && longest <= awayAfter,
+    'never/last-week': !isNever && past.worked === 0,
+    'fights/harder-while-here': here > away,
+    'fights/heat': temperature !== null && past.temperature !== null && temperature <= past.temperature,
+    'fights/own-programs': programs.some((name) => OWN_PROGRAMS.test(name)),
+    'felt/while-here': here > 0,
+    'never/low-threshold':
       processor === 0 || network === 0 || (memory !== null && memory < MIN_MEMORY_PERCENT),
-    ],
-    ['unclear/hours', spansByStartDay(hours).some(looksLikeTwelveHourClock)],
-    ['unclear/fraction', [away, here, processor, memory, battery].some(isFraction)],
-    ['unmatched/wildcard', programs.some((name) => /[*?]/.test(name))],
-    ['unmatched/space', programs.some((name) => /^[^/\\]* [^/\\]*$| \//.test(name))],
-    ['unmatched/unsupported', programs.length > 0 && past.seesPrograms === false],
-  ]
-  return found.filter(([, isSo]) => isSo).map(([code]) => code)
+    'unclear/hours': spansByStartDay(hours).some(looksLikeTwelveHourClock),
+    'unclear/fraction': [away, here, processor, memory, battery].some(isFraction),
+    'unmatched/wildcard': programs.some((name) => /[*?]/.test(name)),
+    'unmatched/space': programs.some((name) => /^[^/\\]* [^/\\]*$| \//.test(name)),
+    'unmatched/unsupported': programs.length > 0 && past.seesPrograms === false,
+  }
+  return RULE_WARNING_CODES.filter((code) => applies[code])
 }

@@ -17,34 +17,15 @@ const SPELLINGS: readonly (readonly string[])[] = [
   ['saturday', 'sat', 'sa', 'samstag', 'sam', 'sonnabend'],
   ['sunday', 'sun', 'su', 'sonntag', 'so', 'son'],
 ]
-const GROUPS: readonly (readonly [days: readonly number[], spellings: readonly string[]])[] = [
-  [
-    [0, 1, 2, 3, 4],
-    ['weekday', 'workday', 'werktag', 'wochentag'],
-  ],
-  [
-    [5, 6],
-    ['weekend', 'wochenende'],
-  ],
-  [
-    [0, 1, 2, 3, 4, 5, 6],
-    [
-      'daily',
-      'every day',
-      'everyday',
-      'all days',
-      'täglich',
-      'taeglich',
-      'jeden tag',
-      'alle tage',
-      'hours',
-      'zeiten',
-    ],
-  ],
-]
+const EVERY_DAY = [0, 1, 2, 3, 4, 5, 6]
+const spelled = (days: readonly number[], names: readonly string[]) =>
+  names.map((name) => [name, days] as const)
 const NUMBERS: ReadonlyMap<string, readonly number[]> = new Map([
-  ...SPELLINGS.flatMap((names, day) => names.map((name) => [name, [day]] as const)),
-  ...GROUPS.flatMap(([days, names]) => names.map((name) => [name, days] as const)),
+  ...SPELLINGS.flatMap((names, day) => spelled([day], names)),
+  ...spelled([0, 1, 2, 3, 4], ['weekday', 'workday', 'werktag', 'wochentag']),
+  ...spelled([5, 6], ['weekend', 'wochenende']),
+  ...spelled(EVERY_DAY, ['daily', 'every day', 'everyday', 'all days', 'hours']),
+  ...spelled(EVERY_DAY, ['täglich', 'taeglich', 'jeden tag', 'alle tage', 'zeiten']),
 ])
 
 const RANGE = /\s*[-–—]\s*|\s+(?:to|through|thru|bis)\s+/
@@ -52,8 +33,7 @@ const LIST = /\s*[,;&+/]\s*|\s+(?:and|und)\s+/
 
 /**
  * Parses a list of weekdays into numbers, with Monday as 0.
- * @returns the numbers of the days. If an item of the list is invalid, returns that item as a string. If the text names no day
- *   at all, returns undefined
+ * @returns the numbers, or the first invalid item of the list, or undefined if the text names no day at all
  */
 export function parseDays(text: string): readonly number[] | string | undefined {
   const parts = text

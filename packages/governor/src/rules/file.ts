@@ -9,15 +9,10 @@ import {
   mergeSpans,
 } from './hours.ts'
 import { DEFAULT_RULES, type Rules } from './rules.ts'
-import { type AmbiguityPolicy, RULES_FILE_SETTINGS } from './settings.ts'
+import { type AmbiguityPolicy, RULES_FILE_SETTINGS, type RulesFileSetting } from './settings.ts'
 
 /** Maximum length of a rules file, in characters. */
 export const MAX_RULES_LENGTH = 100_000
-
-export interface InvalidLine {
-  readonly line: number
-  readonly text: string
-}
 
 /** Decodes a rules file: UTF-16 if it has a byte order mark, otherwise UTF-8, falling back to Windows-1252. */
 export function decodeRulesFile(bytes: Uint8Array): string {
@@ -41,53 +36,47 @@ export function parseRulesFile(text: string, ambiguity: AmbiguityPolicy = 'refus
   if (text.length > MAX_RULES_LENGTH) {
     throw new AskeeError('rules/lines', `a rules file has at max ${MAX_RULES_LENGTH} characters`)
   }
-  const wrong: InvalidLine[] = []
+  const problems = new Map<number, string>()
   const seen = new Map<string, number>()
   let rules = DEFAULT_RULES
   let hours: readonly MinuteSpan[] | undefined
-  for (const [index, raw] of text
-    .replace(/^\uFEFF/, '')
-    .split(/\r\n|\r|\n/)
-    .entries()) {
+  const lines = text.replace(/^\uFEFF/, '').split(/\r\n|\r|\n/)
+  for (const [index, raw] of lines.entries()) {
     const line = index + 1
     const content = stripLine(raw)
     if (content === '') continue
     const read = parseLine(content, ambiguity)
     if (typeof read === 'string') {
-      wrong.push({ line, text: read })
+      problems.set(line, read)
       continue
     }
     const before = read.names.map((name) => seen.get(name)).find((earlier) => earlier !== undefined)
     if (before !== undefined) {
-      wrong.push({
-        line,
-        text: `Line ${before} already covers the same day or rule. Combine both in one line, or keep one.`,
-      })
+      const advice = 'Combine both in one line, or keep one.'
+      problems.set(line, `Line ${before} already covers the same day or rule. ${advice}`)
       continue
     }
     for (const name of read.names) seen.set(name, line)
     rules = { ...rules, ...read.rules }
     if (read.hours !== undefined) hours = [...(hours ?? []), ...read.hours]
   }
-  if (wrong.length > 0) {
-    const text = wrong.map(({ line, text }) => `line ${line}: ${text}`).join('\n')
-    throw new AskeeError('rules/lines', text, { lines: wrong.map(({ line }) => line).join(', ') })
+  if (problems.size > 0) {
+    const text = [...problems].map(([line, problem]) => `line ${line}: ${problem}`).join('\n')
+    throw new AskeeError('rules/lines', text, { lines: [...problems.keys()].join(', ') })
   }
   return hours === undefined ? rules : { ...rules, hours: mergeSpans(hours) }
 }
 
 /** Strips comments, trailing separators and quotation marks from a line. */
 function stripLine(raw: string): string {
-  return (
-    raw
-      // Pasted text often has Unicode spaces, and long runs of spaces would make the later patterns slow.
-      .replace(/\s+/g, ' ')
-      .replace(/^\s*(?:[#;]|\/\/).*$/, '')
-      .replace(/\s#.*$/, '')
-      .replace(/["“”„]/g, '')
-      .replace(/(?<![;,\s])[;,\s]+$/, '')
-      .trim()
-  )
+  // Pasted text often has Unicode spaces, and long runs of spaces would make the later patterns slow.
+  return raw
+    .replace(/\s+/g, ' ')
+    .replace(/^\s*(?:[#;]|\/\/).*$/, '')
+    .replace(/\s#.*$/, '')
+    .replace(/["“”„]/g, '')
+    .replace(/(?<![;,\s])[;,\s]+$/, '')
+    .trim()
 }
 
 interface ParsedLine {
@@ -115,9 +104,8 @@ function parseLine(content: string, ambiguity: AmbiguityPolicy): ParsedLine | st
     const advice = ambiguity === 'refuse' ? setting.ambiguity?.(value) : undefined
     if (advice !== undefined) return `"${right}" can be read in two ways. ${advice}`
     const rules = setting.read(value)
-    return typeof rules === 'string'
-      ? `"${right}" cannot be understood. ${rules}`
-      : { names: [setting.name], rules }
+    if (typeof rules === 'string') return `"${right}" cannot be understood. ${rules}`
+    return { names: [setting.name], rules }
   }
   const days = parseDays(name.replace(/\s(?:from|von)$/, ''))
   if (days === undefined) {
@@ -130,7 +118,7 @@ function parseLine(content: string, ambiguity: AmbiguityPolicy): ParsedLine | st
   return { names: days.map((day) => `day ${day}`), hours: repeatOnDays(days, times) }
 }
 
-function settingOf(text: string): (typeof RULES_FILE_SETTINGS)[number] | undefined {
+function settingOf(text: string): RulesFileSetting | undefined {
   const name = text.toLowerCase().trim()
   return RULES_FILE_SETTINGS.find((one) => one.name === name || one.aliases.includes(name))
 }
@@ -139,11 +127,8 @@ const NAMES = ['Monday', 'Tuesday', 'Wednesday', 'Thursday', 'Friday', 'Saturday
 
 /** Formats rules as a file that `parseRulesFile` accepts. */
 export function formatRulesFile(rules: Rules): string {
-  return [
-    ...hoursLines(rules.hours),
-    ...RULES_FILE_SETTINGS.map((one) => `${one.name}: ${one.write(rules)}`),
-    '',
-  ].join('\n')
+  const settings = RULES_FILE_SETTINGS.map((one) => `${one.name}: ${one.write(rules)}`)
+  return [...hoursLines(rules.hours), ...settings, ''].join('\n')
 }
 
 /** Formats the working hours as lines of a rules file. Consecutive days with the same hours share a line. */
@@ -164,13 +149,7 @@ function hoursLines(hours: readonly MinuteSpan[]): string[] {
 export function spansByStartDay(hours: readonly MinuteSpan[]): readonly MinuteSpan[] {
   const spans = mergeSpans(hours)
   const [first, last] = [spans[0], spans.at(-1)]
-  if (
-    first !== undefined &&
-    last !== undefined &&
-    first !== last &&
-    first.from === 0 &&
-    last.to === MINUTES_PER_WEEK
-  ) {
+  if (first !== last && first?.from === 0 && last?.to === MINUTES_PER_WEEK) {
     spans.splice(-1, 1, { from: last.from, to: MINUTES_PER_WEEK + first.to })
     spans.shift()
   }

@@ -1,11 +1,8 @@
 import { z } from 'zod'
-import { MINUTES_PER_WEEK, workingHoursSchema } from './hours.ts'
+import { MINUTES_PER_DAY, MINUTES_PER_WEEK, workingHoursSchema } from './hours.ts'
 
 const percent = z.number().min(0).max(100)
-const minutes = z
-  .number()
-  .min(0)
-  .max(24 * 60)
+const minutes = z.number().min(0).max(MINUTES_PER_DAY)
 
 /**
  * The rules for when and how hard this machine may work. The rules file, the control API and the dashboard all derive from this
@@ -44,11 +41,8 @@ export const CPU_PERCENT_BY_PROFILE = { quiet: 25, normal: 50, full: 100 } as co
 export type CpuUsageProfile = keyof typeof CPU_PERCENT_BY_PROFILE
 
 export function profileForPercent(percent: number): CpuUsageProfile | null {
-  return (
-    (Object.keys(CPU_PERCENT_BY_PROFILE) as CpuUsageProfile[]).find(
-      (name) => CPU_PERCENT_BY_PROFILE[name] === percent,
-    ) ?? null
-  )
+  const profiles = Object.keys(CPU_PERCENT_BY_PROFILE) as CpuUsageProfile[]
+  return profiles.find((name) => CPU_PERCENT_BY_PROFILE[name] === percent) ?? null
 }
 
 /** Defaults for a machine with an interactive user. */

@@ -1,4 +1,4 @@
-import { CPU_PERCENT_BY_PROFILE, type CpuUsageProfile, type Rules } from './rules.ts'
+import { CPU_PERCENT_BY_PROFILE, type CpuUsageProfile, profileForPercent, type Rules } from './rules.ts'
 
 /** How to treat a rule whose literal meaning is probably unintended, such as `Mon: 9-5` or `battery: 0.5`. */
 export type AmbiguityPolicy = 'refuse' | 'read-literally'
@@ -66,13 +66,7 @@ function share(field: 'away' | 'here', aliases: readonly string[]): RulesFileSet
       if (inRange(value, 100)) return { [field]: value }
       return 'Write quiet, normal, full, nothing, or a share of the processor such as 25 %.'
     },
-    write(rules) {
-      const value = rules[field]
-      const profile = (Object.keys(CPU_PERCENT_BY_PROFILE) as CpuUsageProfile[]).find(
-        (name) => CPU_PERCENT_BY_PROFILE[name] === value,
-      )
-      return value === 0 ? 'nothing' : (profile ?? `${value} %`)
-    },
+    write: ({ [field]: value }) => (value === 0 ? 'nothing' : (profileForPercent(value) ?? `${value} %`)),
   }
 }
 
@@ -82,9 +76,8 @@ function limit(
   aliases: readonly string[],
   unit: RegExp,
   sign: string,
-  range: readonly [min: number, max: number],
+  [min, max]: readonly [min: number, max: number],
 ): RulesFileSetting {
-  const [min, max] = range
   return {
     name: field,
     aliases,
@@ -96,10 +89,7 @@ function limit(
       if (inRange(value, max, min)) return { [field]: value }
       return `Write a number from ${min} to ${max} ${sign}, or off.`
     },
-    write(rules) {
-      const value = rules[field]
-      return value === null ? 'off' : `${value} ${sign}`
-    },
+    write: ({ [field]: value }) => (value === null ? 'off' : `${value} ${sign}`),
   }
 }
 
@@ -114,19 +104,12 @@ function activity(field: 'processor' | 'network', unit: RegExp, sign: string, ma
       const [value = '', length, ...more] = text.split(FOR)
       const number = parseNumber(value, unit)
       const minutes = length === undefined ? undefined : parseMinutes(length)
-      if (
-        !inRange(number, max) ||
-        more.length > 0 ||
-        (length !== undefined && !inRange(minutes, MAX_MINUTES))
-      ) {
+      const isTimeValid = more.length === 0 && (length === undefined || inRange(minutes, MAX_MINUTES))
+      if (!inRange(number, max) || !isTimeValid)
         return `Write for instance ${field === 'processor' ? 20 : 1} ${sign} for 5 min, or off.`
-      }
       return { [field]: number, ...(minutes === undefined ? {} : { [time]: minutes }) }
     },
-    write(rules) {
-      const value = rules[field]
-      return value === null ? 'off' : `${value} ${sign} for ${rules[time]} min`
-    },
+    write: (rules) => (rules[field] === null ? 'off' : `${rules[field]} ${sign} for ${rules[time]} min`),
   }
 }
 
@@ -156,10 +139,7 @@ export const RULES_FILE_SETTINGS: readonly RulesFileSetting[] = [
   {
     name: 'metered',
     aliases: ['metered network'],
-    read(text) {
-      if (text === 'wait' || text === 'work') return { metered: text }
-      return 'Write wait or work.'
-    },
+    read: (text) => (text === 'wait' || text === 'work' ? { metered: text } : 'Write wait or work.'),
     write: ({ metered }) => metered,
   },
   {
