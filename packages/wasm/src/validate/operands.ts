@@ -10,7 +10,8 @@ export const NO_CANONICALIZATION_EDIT = -1
  * canonicalization, and the stack's peak size in bytes.
  */
 export class OperandStack {
-  #types = new Int32Array(256)
+  /** One byte per operand, because a valid function can push 32 million of them. */
+  #types = new Uint8Array(256)
   #producers = new Int32Array(256)
   height = 0
   /** Height below which the current block may not pop. */
@@ -32,7 +33,9 @@ export class OperandStack {
 
   push(type: number, producer: number = NO_CANONICALIZATION_EDIT): void {
     if (this.height === this.#types.length) {
-      this.#types = doubled(this.#types)
+      const types = new Uint8Array(this.height * 2)
+      types.set(this.#types)
+      this.#types = types
       this.#producers = doubled(this.#producers)
     }
     this.#types[this.height] = type
