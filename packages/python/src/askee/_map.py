@@ -1,6 +1,5 @@
 from __future__ import annotations
 
-import dataclasses
 import os
 import re
 import warnings
@@ -98,10 +97,30 @@ def map(  # type: ignore[misc]
     :param data: the agent's data directory, if it is not the default one
     :raises AskeeError: if a problem is found before any work is sent
     """
-    files, modules = listed("files", files), listed("modules", modules)
-    # Every field of `Options` is a parameter of this function.
-    arguments = locals()
-    options = Options(**{field.name: arguments[field.name] for field in dataclasses.fields(Options)})
+    options = Options(
+        invitation=invitation,
+        purpose=purpose,
+        kind=kind,
+        f=f,
+        engines=engines,
+        assurance=assurance,
+        referee=referee,
+        referee_budget=referee_budget,
+        time=time,
+        memory_mb=memory_mb,
+        output_kb=output_kb,
+        fuel=fuel,
+        wall_seconds=wall_seconds,
+        deadline_minutes=deadline_minutes,
+        data=data,
+        control=control,
+        files=listed("files", files),
+        modules=listed("modules", modules),
+        runtime=runtime,
+        local=local,
+        batch_size=batch_size,
+        progress=progress,
+    )
     given, words = listed("inputs", inputs), listed("args", args)
     if callable(program):
         if words:
