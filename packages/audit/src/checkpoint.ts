@@ -1,5 +1,13 @@
-import { createHash } from 'node:crypto'
-import { AskeeError, bytesEqual, concat, type NodeId, type Timestamp, toBase64, utf8 } from '@askee/core'
+import {
+  AskeeError,
+  bytesEqual,
+  concat,
+  type NodeId,
+  sha256,
+  type Timestamp,
+  toBase64,
+  utf8,
+} from '@askee/core'
 import { publicKeyFromNodeId, verifySignature } from '@askee/keys'
 import type { Hash } from './merkle.ts'
 
@@ -151,7 +159,7 @@ function parseSignature(line: string): SignatureLine {
 
 /** The key ID used in a C2SP signed note: a prefix of the hash of the signer's name, type and public key. */
 function keyHash(name: string, kind: number, publicKey: Uint8Array): Uint8Array {
-  const hash = createHash('sha256').update(`${name}\n`).update(Uint8Array.of(kind)).update(publicKey).digest()
+  const hash = sha256(`${name}\n`, Uint8Array.of(kind), publicKey)
   return new Uint8Array(hash.subarray(0, KEY_HASH_BYTES))
 }
 

@@ -1,5 +1,14 @@
-import { createHash } from 'node:crypto'
-import { AskeeError, type AuditEvent, bytesEqual, decode, encode, parse, type Timestamp } from '@askee/core'
+import {
+  AskeeError,
+  type AuditEvent,
+  bytesEqual,
+  decode,
+  encode,
+  parse,
+  sha256,
+  type Timestamp,
+} from '@askee/core'
+import { exactBytes } from '@askee/core/schemas'
 import { z } from 'zod'
 
 /** Maximum size of an event's content, in canonical encoding. */
@@ -29,11 +38,11 @@ const entrySchema = z.strictObject({
   at: z.int().min(0),
   action,
   outcome,
-  content: z.instanceof(Uint8Array).refine((hash) => hash.byteLength === 32, 'expected 32 bytes'),
+  content: exactBytes(32, 'expected 32 bytes'),
 })
 
 const contentSchema = z.strictObject({
-  salt: z.instanceof(Uint8Array).refine((salt) => salt.byteLength === SALT_BYTES, 'expected 16 bytes'),
+  salt: exactBytes(SALT_BYTES, 'expected 16 bytes'),
   subject: z.string(),
   content: z.record(z.string(), scalar),
 })
@@ -93,5 +102,5 @@ export function parseEventContent(bytes: Uint8Array, entry: LogEntry): AuditEven
 }
 
 function commitment(content: Uint8Array): Uint8Array {
-  return new Uint8Array(createHash('sha256').update('askee/audit/content/1\0').update(content).digest())
+  return new Uint8Array(sha256('askee/audit/content/1\0', content))
 }

@@ -1,5 +1,4 @@
-import { createHash } from 'node:crypto'
-import { AskeeError, bytesEqual } from '@askee/core'
+import { AskeeError, bytesEqual, sha256 } from '@askee/core'
 
 /** A 32-byte SHA-256 hash. */
 export type Hash = Uint8Array
@@ -7,21 +6,19 @@ export type Hash = Uint8Array
 const LEAF = Uint8Array.of(0)
 const NODE = Uint8Array.of(1)
 
-export const EMPTY_TREE_ROOT_HASH: Hash = sha256()
+export const EMPTY_TREE_ROOT_HASH: Hash = hashOf()
 
 /** The Merkle tree hash of one entry (RFC 6962, section 2.1). */
 export function leafHash(entry: Uint8Array): Hash {
-  return sha256(LEAF, entry)
+  return hashOf(LEAF, entry)
 }
 
 export function hashInteriorNode(left: Hash, right: Hash): Hash {
-  return sha256(NODE, left, right)
+  return hashOf(NODE, left, right)
 }
 
-function sha256(...parts: readonly Uint8Array[]): Hash {
-  const hash = createHash('sha256')
-  for (const part of parts) hash.update(part)
-  return new Uint8Array(hash.digest())
+function hashOf(...parts: readonly Uint8Array[]): Hash {
+  return new Uint8Array(sha256(...parts))
 }
 
 /**

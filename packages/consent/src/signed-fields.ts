@@ -4,9 +4,6 @@ import { z } from 'zod'
 export const nodeIdSchema = z.string().max(64).refine(isNodeId, 'expected the peer id of an Ed25519 key')
 /** Seconds since 1970 (NumericDate in RFC 7519). */
 export const unixSecondsSchema = z.number().int().min(0).max(1e11)
-/** The id of a signed document: 128 random bits in hexadecimal. */
-export const idSchema = z.string().regex(/^[0-9a-f]{32}$/)
-export const digestSchema = z.string().regex(/^[0-9a-f]{64}$/)
 export const statusUriSchema = z.string().min(1).max(128)
 
 export const MAX_EPOCH = 2 ** 31

@@ -1,6 +1,5 @@
 /** The browser entry point: everything in this package except the Node adapters. */
 
-export * from './bounded-map.ts'
 export * from './bytes.ts'
 export * from './codec.ts'
 export * from './cooperative-yield.ts'
@@ -9,6 +8,8 @@ export * from './errors.ts'
 export * from './file-errors.ts'
 export * from './ids.ts'
 export * from './lifecycle.ts'
+export * from './listener-set.ts'
+export * from './maps.ts'
 export * from './ports/audit.ts'
 export * from './ports/blocks.ts'
 export * from './ports/clock.ts'

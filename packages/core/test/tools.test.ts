@@ -1,5 +1,12 @@
 import { expect, it } from 'vitest'
-import { BoundedMap, compareVersions, createTokenBucket, SerialQueue } from '../src/index.ts'
+import {
+  BoundedMap,
+  compareVersions,
+  createTokenBucket,
+  getOrInsert,
+  ListenerSet,
+  SerialQueue,
+} from '../src/index.ts'
 
 it('NET-5 a bounded map evicts the least recently set entry', () => {
   const map = new BoundedMap<string, number>(2).set('a', 1).set('b', 2).set('a', 3)
@@ -38,4 +45,35 @@ it('UPD-1 version numbers are compared numerically, part by part', () => {
     '1.10.0',
   ])
   expect(compareVersions('1.9', '1.9.0')).toBe(0)
+})
+
+it('NET-5 a bounded map reports evictions, but not replacements or deletions', () => {
+  const evicted: unknown[] = []
+  const map = new BoundedMap<string, number>(1, (value, key) => evicted.push([key, value]))
+  map.set('a', 1).set('a', 2).set('b', 3).delete('b')
+  expect(evicted).toEqual([['a', 2]])
+})
+
+it('NET-5 getOrInsert keeps the value and the position of an existing entry', () => {
+  const map = new BoundedMap<string, number>(2).set('a', 1).set('b', 2)
+  expect([getOrInsert(map, 'a', () => 9), getOrInsert(map, 'c', () => 3)]).toEqual([1, 3])
+  expect([...map.keys()]).toEqual(['b', 'c'])
+})
+
+it('KEY-1 a listener that throws stops the others only if the set has no error handler', () => {
+  const calls: unknown[] = []
+  const failure = new Error('failed')
+  const guarded = new ListenerSet<[string]>((error) => calls.push(error))
+  const plain = new ListenerSet<[string]>()
+  for (const { add } of [guarded, plain]) {
+    add(() => {
+      throw failure
+    })
+    add((event) => calls.push(event))
+    const remove = add(() => calls.push('removed'))
+    remove()
+  }
+  guarded.emit('guarded')
+  expect(() => plain.emit('plain')).toThrow(failure)
+  expect(calls).toEqual([failure, 'guarded'])
 })

@@ -1,5 +1,4 @@
-import { createHash } from 'node:crypto'
-import { type NodeId, type Timestamp, utf8 } from '@askee/core'
+import { type NodeId, sha256, type Timestamp } from '@askee/core'
 import { type Identity, signDocument, verifyDocument } from '@askee/keys'
 import { z } from 'zod'
 import { FRAGMENT_KIND_NAMES, type FragmentKind } from './kinds.ts'
@@ -52,7 +51,5 @@ export function verifyFragment(bytes: Uint8Array): Fragment {
 
 /** A fragment's 32-byte key in the DHT. The nodes closest to this key store the fragment. */
 export function fragmentDhtKey(owner: NodeId, kind: FragmentKind): Uint8Array {
-  return createHash('sha256')
-    .update(utf8(`${DOMAIN}\0${owner}\0${kind}`))
-    .digest()
+  return sha256(`${DOMAIN}\0${owner}\0${kind}`)
 }

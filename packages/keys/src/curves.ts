@@ -1,13 +1,12 @@
 import {
   createECDH,
-  createHash,
   createPrivateKey,
   createPublicKey,
   generateKeyPairSync,
   type JsonWebKey,
   type KeyObject,
 } from 'node:crypto'
-import { concat, fromHex } from '@askee/core'
+import { concat, fromHex, sha256 } from '@askee/core'
 
 /** Derives a P-256 key from a 32-byte seed, as a JSON Web Key and as a 65-byte uncompressed public point. */
 export function deriveP256Key(seed: Uint8Array): { jwk: JsonWebKey; publicKey: Uint8Array } {
@@ -16,7 +15,7 @@ export function deriveP256Key(seed: Uint8Array): { jwk: JsonWebKey; publicKey: U
     ecdh.setPrivateKey(seed)
   } catch {
     // One seed in 2^32 is not a valid P-256 scalar; use its digest instead.
-    return deriveP256Key(createHash('sha256').update(seed).digest())
+    return deriveP256Key(sha256(seed))
   }
   const point = ecdh.getPublicKey()
   return {

@@ -1,4 +1,5 @@
 import { AskeeError, concat, decode, encode, type NodeId, utf8 } from '@askee/core'
+import { exactBytes } from '@askee/core/schemas'
 import { z } from 'zod'
 import type { Identity } from './identity.ts'
 import { publicKeyFromNodeId } from './node-id.ts'
@@ -13,7 +14,7 @@ const ENVELOPE_BYTES = 256
 const envelopeSchema = z.strictObject({
   body: z.instanceof(Uint8Array),
   signer: z.string().max(64),
-  signature: z.instanceof(Uint8Array).refine((s) => s.byteLength === SIGNATURE_BYTES, 'expected 64 bytes'),
+  signature: exactBytes(SIGNATURE_BYTES, 'expected 64 bytes'),
 })
 
 export interface SignedDocument<T> {

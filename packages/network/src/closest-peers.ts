@@ -1,5 +1,4 @@
-import { createHash } from 'node:crypto'
-import type { Mesh, NodeId } from '@askee/core'
+import { type Mesh, type NodeId, sha256 } from '@askee/core'
 import type { PeerId } from '@libp2p/interface'
 import type { KadDHT } from '@libp2p/kad-dht'
 import { withDeadline } from './deadline.ts'
@@ -75,8 +74,4 @@ export function createPeerLookup(
       return nearest(hasAnswered).map(({ peer }) => peer.toString() as NodeId)
     },
   }
-}
-
-function sha256(bytes: Uint8Array): Buffer {
-  return createHash('sha256').update(bytes).digest()
 }

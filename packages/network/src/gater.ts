@@ -1,4 +1,4 @@
-import type { NodeId } from '@askee/core'
+import { BoundedMap, getOrInsert, type NodeId } from '@askee/core'
 import type { ConnectionGater, PeerId } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import type { PeerPenalties } from './peer-penalties.ts'
@@ -10,17 +10,17 @@ const MAX_TRUSTED = 1024
 
 /** Allow list of private addresses and DNS names that a node on the public network may dial. */
 export class TrustedAddresses {
-  readonly #addresses = new Set<string>()
-  readonly #peers = new Set<string>()
+  readonly #addresses = new BoundedMap<string, boolean>(MAX_TRUSTED)
+  readonly #peers = new BoundedMap<string, boolean>(MAX_TRUSTED)
 
   /** Trusts an address supplied by the user or the configuration. */
   addAddress(address: Multiaddr): void {
-    addCapped(this.#addresses, withoutPeer(address))
+    getOrInsert(this.#addresses, withoutPeer(address), () => true)
   }
 
   /** Trusts a peer discovered by mDNS. */
   addPeer(peer: PeerId): void {
-    addCapped(this.#peers, peer.toString())
+    getOrInsert(this.#peers, peer.toString(), () => true)
   }
 
   /** Whether the peer was discovered by mDNS, and is thus on the local network. */
@@ -62,9 +62,4 @@ export function connectionGater(
 /** Strips the peer id and any circuit suffix, so that a relayed address is trusted if its relay is. */
 function withoutPeer(address: Multiaddr): string {
   return address.toString().replace(/\/p2p\/[^/]+(\/p2p-circuit(\/p2p\/[^/]+)?)?$/, '')
-}
-
-function addCapped(set: Set<string>, entry: string): void {
-  set.add(entry)
-  if (set.size > MAX_TRUSTED) set.delete(set.values().next().value as string)
 }

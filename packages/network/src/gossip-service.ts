@@ -1,5 +1,4 @@
-import { createHash } from 'node:crypto'
-import type { TopicName, TopicRules } from '@askee/core'
+import { sha256, type TopicName, type TopicRules } from '@askee/core'
 import { type GossipsubOpts, gossipsub, StrictSign } from '@libp2p/gossipsub'
 import { MAX_GOSSIP_RPC_BYTES } from './defaults.ts'
 import { encodeSequenceNumber, patchGossipForInterop } from './gossip-interop.ts'
@@ -44,9 +43,7 @@ type Bytes = Uint8Array | undefined | null
 
 /** Computes a gossip message's id: the first 20 bytes of sha256(topic ‖ from ‖ seqno as big-endian u64 ‖ data). */
 export function gossipMessageId(topic: string, from: Bytes, seqno: Bytes, data: Bytes): Buffer {
-  const hash = createHash('sha256').update(topic)
-  for (const part of [from, seqno, data]) if (part) hash.update(part)
-  return hash.digest().subarray(0, MESSAGE_ID_BYTES)
+  return sha256(topic, from ?? '', seqno ?? '', data ?? '').subarray(0, MESSAGE_ID_BYTES)
 }
 
 const msgIdFn: NonNullable<GossipsubOpts['msgIdFn']> = (message) => {

@@ -45,6 +45,7 @@ export function createRequestLimiter(
   { concurrency, burst, ratePerSecond: perSecond }: ProtocolLimits,
   clock: Clock,
 ): (peer: NodeId) => (() => void) | undefined {
+  // Not a `BoundedMap`: evicting a peer with running requests would reset its count.
   const usages = new Map<NodeId, Usage>()
   const add = (peer: NodeId): Usage => {
     const idle = usages.size >= MAX_TRACKED_PEERS && usages.entries().find(([, one]) => one.running === 0)

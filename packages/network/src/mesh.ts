@@ -1,10 +1,10 @@
-import { AskeeError, type NodeId } from '@askee/core'
+import { AskeeError, ListenerSet, type NodeId } from '@askee/core'
 import { GossipTopicService } from './gossip.ts'
 import type { Libp2pMesh, Libp2pMeshComponents, Libp2pMeshInit } from './init.ts'
 import { PeerPenalties } from './peer-penalties.ts'
 import { ADDRESSES_TOPIC, addressTopicRules } from './reach/addresses-topic.ts'
 import { RequestDispatcher } from './requests/serving.ts'
-import type { PeerListener, RunningMesh } from './running.ts'
+import type { PeerEvent, RunningMesh } from './running.ts'
 
 /** Creates a node's mesh. Handlers and listeners may be registered before `start`, and stay registered after `stop`. */
 export function createLibp2pMesh(components: Libp2pMeshComponents, init: Libp2pMeshInit): Libp2pMesh {
@@ -13,7 +13,7 @@ export function createLibp2pMesh(components: Libp2pMeshComponents, init: Libp2pM
   const offences = new PeerPenalties(clock, logger)
   const dispatcher = new RequestDispatcher(clock, logger, offences)
   const gossip = new GossipTopicService(identity.id, topics, clock, logger)
-  const peerListeners = new Set<PeerListener>()
+  const peerListeners = new ListenerSet<PeerEvent>()
   const context = { components, init: { ...init, topics }, dispatcher, offences, gossip, peerListeners }
   let running: RunningMesh | undefined
 
@@ -40,10 +40,7 @@ export function createLibp2pMesh(components: Libp2pMeshComponents, init: Libp2pM
     listenFailures: () => running?.listenFailures ?? [],
     firstPeers: () => running?.firstPeers.list(new Set(peers())) ?? [],
     peers,
-    onPeer(listener) {
-      peerListeners.add(listener)
-      return () => peerListeners.delete(listener)
-    },
+    onPeer: peerListeners.add,
     dial: async (address, signal) => started().dial(address, signal),
     request: async (to, protocol, body, options = {}) =>
       started().requests.request(to, protocol, body, options),

@@ -1,4 +1,11 @@
-import { errorText, type Mesh, type NodeId, type RequestHandler } from '@askee/core'
+import {
+  errorText,
+  type ListenerSet,
+  type Mesh,
+  type NodeId,
+  type RequestHandler,
+  SerialQueue,
+} from '@askee/core'
 import type { PeerId, PeerInfo } from '@libp2p/interface'
 import { peerIdFromString } from '@libp2p/peer-id'
 import { multiaddr } from '@multiformats/multiaddr'
@@ -53,7 +60,7 @@ import { RequestService } from './requests/requests.ts'
 import type { RequestDispatcher } from './requests/serving.ts'
 import { removeStaleFiles } from './sealed-file.ts'
 
-export type PeerListener = Parameters<Mesh['onPeer']>[0]
+export type PeerEvent = [peer: NodeId, state: 'connected' | 'disconnected']
 
 /** Configuration and state that survive a restart of the mesh: handlers, listeners and penalties. */
 export interface MeshContext {
@@ -62,7 +69,7 @@ export interface MeshContext {
   readonly dispatcher: RequestDispatcher
   readonly offences: PeerPenalties
   readonly gossip: GossipTopicService
-  readonly peerListeners: ReadonlySet<PeerListener>
+  readonly peerListeners: ListenerSet<PeerEvent>
 }
 
 /** The parts of a started mesh. */
@@ -197,9 +204,8 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
         )
     }
     offences.onBlock((peer) => void node.hangUp(peerIdFromString(peer)).catch(() => undefined))
-    const emitPeer = (peer: PeerId, state: 'connected' | 'disconnected'): void => {
-      for (const listener of peerListeners) listener(peer.toString() as NodeId, state)
-    }
+    const emitPeer = (peer: PeerId, state: PeerEvent[1]): void =>
+      peerListeners.emit(peer.toString() as NodeId, state)
     node.addEventListener('peer:connect', ({ detail }) => emitPeer(detail, 'connected'))
     node.addEventListener('peer:disconnect', ({ detail }) => emitPeer(detail, 'disconnected'))
     node.addEventListener('peer:identify', ({ detail: { peerId, connection, protocols } }) => {
@@ -286,16 +292,15 @@ interface Saver {
 /** Debounces writes. The first write has a short delay and later writes have a longer one. `end` writes immediately. */
 function createSaver(write: () => Promise<void>, { timers, logger }: MeshParts<'timers' | 'logger'>): Saver {
   let cancel: (() => void) | undefined
-  let writing = Promise.resolve()
+  const writes = new SerialQueue()
   let delay = PEER_STORE_FIRST_WRITE_DELAY_MS
   const now = (): Promise<void> => {
     cancel?.()
     cancel = undefined
     delay = PEER_STORE_WRITE_DELAY_MS
-    writing = writing.then(write).catch((error: unknown) => {
+    return writes.run(write).catch((error: unknown) => {
       logger.warn({ error: errorText(error) }, 'peers could not be written to disk')
     })
-    return writing
   }
   let hasEnded = false
   return {

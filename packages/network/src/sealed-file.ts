@@ -31,7 +31,10 @@ export async function removeStaleFiles({ directory }: MeshStorage): Promise<void
   }
 }
 
-/** An encrypted file of mode 0600. It is replaced atomically, so a crash leaves the previous version. */
+/**
+ * An encrypted file of mode 0600. It is replaced atomically, so a crash leaves the previous version. Unlike `replaceFile` of the
+ * keys package, a write does not sync the directory, so the previous version may also return after a power loss.
+ */
 export class SealedFile {
   readonly #storage: MeshStorage
   readonly #name: string

@@ -3,7 +3,8 @@ import { dirname } from 'node:path'
 import { toFileError } from '@askee/core'
 
 /**
- * Replaces a file atomically and durably: a crash leaves either the old or the new contents.
+ * Replaces a file atomically and durably: a crash leaves either the old or the new contents. Unlike `replaceFile` of
+ * the keys package it is synchronous, and its temporary file has a fixed name.
  * @throws AskeeError `file/*` with the path and the cause
  */
 export function writeDurably(path: string, bytes: Uint8Array): void {

@@ -1,4 +1,4 @@
-import type { AuditEvent, AuditReceipt, Clock } from '@askee/core'
+import { type AuditEvent, type AuditReceipt, type Clock, getOrInsert } from '@askee/core'
 import { type Database, purgeRows, type Vault } from '@askee/store'
 import { attemptOr } from '../errors.ts'
 import type { AuditLog } from '../log.ts'
@@ -72,8 +72,7 @@ export async function purgeExpiredContents(
     purged.push({ ...batch, receipt })
   }
   for await (const { rule, index } of findExpiredContents(scan)) {
-    const indices = waiting.get(rule) ?? []
-    waiting.set(rule, indices)
+    const indices = getOrInsert(waiting, rule, () => [])
     indices.push(index)
     if (indices.length === MAX_INDEXES_PER_EVENT) await flush(rule, indices)
   }

@@ -1,4 +1,5 @@
 import { AskeeError, bytesEqual, digestOf, utf8 } from '@askee/core'
+import { hexDigest } from '@askee/core/schemas'
 import { z } from 'zod'
 import { MAX_NOTE_CHARACTERS } from '../checkpoint.ts'
 import { MAX_DECRYPTED_CONTENT_BYTES, MAX_ENTRY_BYTES } from '../entry.ts'
@@ -31,7 +32,6 @@ const bytes = (max: number) =>
   z.custom<Uint8Array>((b) => b instanceof Uint8Array && b.byteLength <= max, `expected at most ${max} bytes`)
 const hash = z.custom<Uint8Array>((b) => b instanceof Uint8Array && b.byteLength === 32, 'expected 32 bytes')
 const position = z.int().min(0)
-const digest = z.string().regex(/^[0-9a-f]{64}$/)
 
 export const exportFileItemSchema = z.strictObject({
   /** Whether the item is a requested entry, the record of an earlier export, or the record of a purge or erasure. */
@@ -68,7 +68,7 @@ export const exportFileTrailerSchema = z.strictObject({
   /** Signed checkpoint with its cosignatures. */
   note: z.string().max(MAX_NOTE_CHARACTERS),
   /** SHA-256 of everything before the trailer, so that the signature covers every item. */
-  items: digest,
+  items: hexDigest,
 })
 export type ExportFileTrailer = z.output<typeof exportFileTrailerSchema>
 
@@ -76,9 +76,9 @@ export type ExportFileTrailer = z.output<typeof exportFileTrailerSchema>
 export const exportEventContentSchema = z.strictObject({
   number: z.int().min(1),
   /** SHA-256 of the file. */
-  digest,
+  digest: hexDigest,
   /** SHA-256 of the previous export. */
-  previous: digest.nullable(),
+  previous: hexDigest.nullable(),
   from: position,
   to: position,
   reason: z.string(),

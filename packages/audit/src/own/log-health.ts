@@ -1,4 +1,12 @@
-import { AskeeError, bytesEqual, type Clock, errorText, type Logger, type NodeId } from '@askee/core'
+import {
+  AskeeError,
+  bytesEqual,
+  type Clock,
+  errorText,
+  ListenerSet,
+  type Logger,
+  type NodeId,
+} from '@askee/core'
 import type { Database } from '@askee/store'
 import { type SignedCheckpoint, verifyAuditCheckpoint } from '../checkpoint.ts'
 import type { AuditLog } from '../log.ts'
@@ -54,14 +62,14 @@ export interface LogHealthTracker {
 export function createLogHealthTracker(components: LogHealthTrackerComponents): LogHealthTracker {
   const { log, database, beginnings: startRecords, node, stores = [], clock, logger } = components
   const store = createAlarmStore(components)
-  const listeners = new Set<(alarm: AuditAlarm) => void>()
+  const listeners = new ListenerSet<[AuditAlarm]>()
   const currentLog = (): string => startRecords.current().log
 
   function raise(code: AlarmCode, witness: NodeId | null, text: string, note: string | null): false {
     const alarm: AuditAlarm = { code, witness, text, note, at: clock.now() }
     if (!store.add(currentLog(), alarm)) return false
     logger.error({ code, witness }, `audit: ${text}`)
-    for (const listener of listeners) listener(alarm)
+    listeners.emit(alarm)
     return false
   }
 
@@ -144,10 +152,7 @@ export function createLogHealthTracker(components: LogHealthTrackerComponents): 
       })
       return startRecords.begin(reason, former)
     },
-    onAlarm(listener) {
-      listeners.add(listener)
-      return () => listeners.delete(listener)
-    },
+    onAlarm: listeners.add,
   }
   return tracker
 }

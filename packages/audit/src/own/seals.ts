@@ -1,4 +1,5 @@
 import type { Clock, NodeId } from '@askee/core'
+import { exactBytes, hexId } from '@askee/core/schemas'
 import { computeKeyId, type Identity, publicKeyFromNodeId, signDocument, verifyDocument } from '@askee/keys'
 import type { Database } from '@askee/store'
 import { z } from 'zod'
@@ -13,8 +14,8 @@ const sealSchema = z.strictObject({
   node: z.string().max(64),
   at: z.int().min(0),
   size: z.int().min(0),
-  root: z.instanceof(Uint8Array).refine((root) => root.byteLength === 32),
-  next: z.string().regex(/^[0-9a-f]{32}$/),
+  root: exactBytes(32),
+  next: hexId,
 })
 
 /**

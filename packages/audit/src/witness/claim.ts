@@ -1,4 +1,5 @@
 import { AskeeError } from '@askee/core'
+import { exactBytes } from '@askee/core/schemas'
 import { type Identity, signDocument, verifyDocument } from '@askee/keys'
 import { z } from 'zod'
 import { type SignedCheckpoint, verifyAuditCheckpoint } from '../checkpoint.ts'
@@ -13,7 +14,7 @@ const DOMAIN = 'askee/audit/growth/1'
 export const MAX_WITNESSED_CHECKPOINT_LENGTH = 4_096
 export const MAX_CONSISTENCY_CLAIM_BYTES = 8 * 1024
 
-const hash = z.instanceof(Uint8Array).refine((bytes) => bytes.byteLength === 32, 'expected 32 bytes')
+const hash = exactBytes(32, 'expected 32 bytes')
 
 const claimSchema = z.strictObject({
   note: z.string().max(MAX_WITNESSED_CHECKPOINT_LENGTH),

@@ -1,4 +1,4 @@
-import { type Clock, createTokenBucket, type NodeId, type Timestamp } from '@askee/core'
+import { type Clock, createTokenBucket, ListenerSet, type NodeId, type Timestamp } from '@askee/core'
 import type { Database } from '@askee/store'
 import { type ForkEvidence, verifyForkEvidence } from './evidence.ts'
 
@@ -51,7 +51,7 @@ export function createEvidenceStore(
   { database, clock, concerns, self }: EvidenceStoreComponents,
   { limit = MAX_EVIDENCE }: { readonly limit?: number } = {},
 ): EvidenceStore {
-  const listeners = new Set<(evidence: StoredForkEvidence) => void>()
+  const listeners = new ListenerSet<[StoredForkEvidence]>()
   const mayAdd = createTokenBucket(clock, UNRELATED_NODE_RATE)
   const countOf = (node: NodeId): number =>
     database.prepare('SELECT count(*) FROM evidence WHERE node = ?').pluck().get(node) as number
@@ -98,7 +98,7 @@ export function createEvidenceStore(
         return true
       })()
       if (!added) return 'full'
-      for (const listener of listeners) listener({ ...evidence, source, at })
+      listeners.emit({ ...evidence, source, at })
       return 'new'
     },
     has,
@@ -108,9 +108,6 @@ export function createEvidenceStore(
     markTold({ node, log }) {
       database.prepare('UPDATE evidence SET told = 1 WHERE node = ? AND log = ?').run(node, log)
     },
-    onNew(listener) {
-      listeners.add(listener)
-      return () => listeners.delete(listener)
-    },
+    onNew: listeners.add,
   }
 }

@@ -1,4 +1,5 @@
 import { AskeeError, bytesEqual, decode, digestOf, encode, type NodeId } from '@askee/core'
+import { bytesUpTo } from '@askee/core/schemas'
 import { z } from 'zod'
 import { type SignedCheckpoint, verifyAuditCheckpoint } from '../checkpoint.ts'
 import { withErrorCode } from '../errors.ts'
@@ -22,9 +23,7 @@ const evidenceSchema = z.discriminatedUnion('kind', [
     v: z.literal(1),
     kind: z.literal('false-growth'),
     kept: note,
-    claim: z
-      .instanceof(Uint8Array)
-      .refine((bytes) => bytes.byteLength <= MAX_CONSISTENCY_CLAIM_BYTES + 256, 'too large'),
+    claim: bytesUpTo(MAX_CONSISTENCY_CLAIM_BYTES + 256, 'too large'),
   }),
 ])
 

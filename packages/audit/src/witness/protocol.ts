@@ -1,4 +1,5 @@
 import type { ProtocolLimits, ProtocolName } from '@askee/core'
+import { bytesUpTo } from '@askee/core/schemas'
 import { z } from 'zod'
 import { MAX_START_RECORD_BYTES } from '../own/log-start-record.ts'
 import { MAX_CONSISTENCY_CLAIM_BYTES, MAX_WITNESSED_CHECKPOINT_LENGTH } from './claim.ts'
@@ -44,8 +45,7 @@ export const EVIDENCE_PROTOCOL_LIMITS: ProtocolLimits = {
 }
 
 const size = z.int().min(0)
-const signed = (max: number) =>
-  z.instanceof(Uint8Array).refine((bytes) => bytes.byteLength <= max + ENVELOPE_BYTES)
+const signed = (max: number) => bytesUpTo(max + ENVELOPE_BYTES)
 
 export const witnessRequestSchema = z.strictObject({
   /** The encoded `ConsistencyClaim`: the checkpoint to cosign and its consistency proof, signed by the log's node. */

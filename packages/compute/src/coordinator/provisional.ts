@@ -1,5 +1,4 @@
-import { createHash } from 'node:crypto'
-import type { NodeId, Timestamp } from '@askee/core'
+import { type NodeId, sha256, type Timestamp } from '@askee/core'
 import type { StepContext } from './context.ts'
 import type { CoordinatorConfig, CoordinatorState, LeaseRecord, ResultSortKey, TaskRecord } from './state.ts'
 
@@ -142,7 +141,7 @@ function spotCheckInterval({ state, changes }: StepContext, id: NodeId): number 
 }
 
 function isSpotChecked(secret: string, { id, commitment }: LeaseRecord, oneIn: number): boolean {
-  const draw = createHash('sha256').update(`${secret}/${id}/${commitment?.hash}`).digest()
+  const draw = sha256(`${secret}/${id}/${commitment?.hash}`)
   return draw.readUInt32LE(0) % oneIn === 0
 }
 

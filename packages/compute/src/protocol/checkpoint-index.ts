@@ -1,5 +1,4 @@
-import { createHash } from 'node:crypto'
-import { AskeeError, type Digest, fromHex, toHex } from '@askee/core'
+import { AskeeError, type Digest, fromHex, sha256, toHex } from '@askee/core'
 
 export interface Chunk {
   readonly digest: Digest
@@ -15,9 +14,7 @@ const ENTRY_BYTES = 36
 export const MAX_CHUNK_INDEX_BYTES = 4200 * ENTRY_BYTES
 
 /** Lookup table of the Gear rolling hash: the first four bytes of the SHA-256 of each byte value. */
-const GEAR = Int32Array.from({ length: 256 }, (_, byte) =>
-  createHash('sha256').update(Uint8Array.of(byte)).digest().readInt32BE(0),
-)
+const GEAR = Int32Array.from({ length: 256 }, (_, byte) => sha256(Uint8Array.of(byte)).readInt32BE(0))
 
 /**
  * Splits a checkpoint by content-defined chunking, without copying, so that unchanged memory gives the same chunks even

@@ -7,6 +7,7 @@ import {
   type LeaseId,
   type NodeId,
 } from '@askee/core'
+import { hexId } from '@askee/core/schemas'
 import { publicKeyFromNodeId } from '@askee/keys'
 import { isTrapCode, type TrapCode } from '@askee/wasm'
 import { z } from 'zod'
@@ -17,7 +18,7 @@ export const leaseIdField = z.custom<LeaseId>(
   (value) => typeof value === 'string' && /^[0-9a-f]{32}$/.test(value),
   'expected a lease id: 32 hexadecimal digits',
 )
-export const consentIdField = z.string().regex(/^[0-9a-f]{32}$/)
+export const consentIdField = hexId
 export const trapCodeField = z.custom<TrapCode | null>(
   (value) => value === null || isTrapCode(value),
   'expected a trap code or null',

@@ -1,4 +1,4 @@
-import { decode, encode, type Fuel, type LeaseId, type NodeId } from '@askee/core'
+import { decode, encode, type Fuel, getOrInsert, type LeaseId, type NodeId } from '@askee/core'
 import type { CoordinatorEffect, EffectOf } from '../coordinator/events.ts'
 import { monitorLease, renewLease, stopMonitoring } from '../coordinator/liveness.ts'
 import { MAX_RECEIPTS_PER_DOCUMENT, signSettlement } from '../protocol/documents.ts'
@@ -89,14 +89,12 @@ export class EffectSender {
   }
 
   #queuesOf(campaign: Campaign, node: NodeId): NodeQueues {
-    const nodes = this.#queues.get(campaign) ?? new Map<NodeId, NodeQueues>()
-    const queues: NodeQueues = nodes.get(node) ?? {
+    const nodes = getOrInsert(this.#queues, campaign, () => new Map())
+    return getOrInsert(nodes, node, () => ({
       assign: new BatchQueue(assignBatch, (batch) => this.#sendAssign(campaign, node, batch)),
       reveal: new BatchQueue<LeaseId>(revealBatch, (batch) => this.#reveals.reveal(campaign, node, batch)),
       settle: new BatchQueue<Settle>(fullBatch, (batch) => this.#sendSettle(campaign, node, batch)),
-    }
-    this.#queues.set(campaign, nodes.set(node, queues))
-    return queues
+    }))
   }
 
   async #sendAssign(campaign: Campaign, node: NodeId, queued: QueuedAssign[]): Promise<void> {

@@ -1,4 +1,4 @@
-import { AskeeError, type CampaignId, type Digest, errorText, type NodeId } from '@askee/core'
+import { AskeeError, type CampaignId, type Digest, errorText, ListenerSet, type NodeId } from '@askee/core'
 import { createRouter, type Router } from '@askee/routing'
 import { createDeferredSync, type Database, type DeferredSync, openDatabase } from '@askee/store'
 import type {
@@ -57,7 +57,9 @@ export function createRequester(components: RequesterComponents, init: Requester
 class JournalingRequester implements Requester {
   readonly #components: RequesterComponents
   readonly #init: ResolvedRequesterInit
-  readonly #listeners = new Set<(event: CampaignEvent) => void>()
+  readonly #listeners = new ListenerSet<[CampaignEvent]>((error) =>
+    this.#components.logger.warn({ error: errorText(error) }, 'a listener of campaign events failed'),
+  )
   /** Validates one module at a time, because each may take a thread and much memory. */
   readonly #admissions = new Semaphore(1)
   readonly #campaigns = new CampaignRegistry()
@@ -238,8 +240,7 @@ class JournalingRequester implements Requester {
   }
 
   onEvent(listener: (event: CampaignEvent) => void): () => void {
-    this.#listeners.add(listener)
-    return () => this.#listeners.delete(listener)
+    return this.#listeners.add(listener)
   }
 
   needs(): { readonly blocks: readonly Digest[]; readonly results: readonly Digest[] } {
@@ -319,7 +320,7 @@ class JournalingRequester implements Requester {
       if (effect.type === 'finished') this.#finish(campaign)
       if (effect.type === 'registered') this.#registered.add(effect.node)
       const event = toCampaignEvent(id, effect, (record) => buildAccusation(journal, id, record))
-      if (event !== undefined) this.#emit(event)
+      if (event !== undefined) this.#listeners.emit(event)
     }
     const { state } = campaign
     const isOver = state.phase !== 'running' && Object.keys(state.unsettled).length === 0
@@ -351,16 +352,6 @@ class JournalingRequester implements Requester {
     this.#campaignBlocks.remove(campaign)
     for (const unpin of campaign.unpin.splice(0)) unpin()
     campaign.finished.resolve()
-  }
-
-  #emit(event: CampaignEvent): void {
-    for (const listener of this.#listeners) {
-      try {
-        listener(event)
-      } catch (error) {
-        this.#components.logger.warn({ error: errorText(error) }, 'a listener of campaign events failed')
-      }
-    }
   }
 }
 

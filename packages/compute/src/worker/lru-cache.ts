@@ -9,7 +9,8 @@ interface Entry<T> {
 
 /**
  * An LRU cache for values that load asynchronously, bounded by count and total weight. Concurrent callers share one
- * load, which is aborted when all of them have aborted. Failures are not cached.
+ * load, which is aborted when all of them have aborted. Failures are not cached. Core's `BoundedMap` does not
+ * fit, because an entry's weight is known only after it has loaded.
  */
 export class LruCache<K, T> {
   readonly #limits: { readonly capacity: number; readonly maxWeight: number }

@@ -4,6 +4,7 @@ import {
   decode,
   encode,
   errorCode,
+  getOrInsert,
   type LeaseId,
   type Milliseconds,
   type Timestamp,
@@ -181,9 +182,7 @@ export class OutboxRegistry {
 
   of({ campaign, requester, consent }: OutboxTarget): Outbox {
     const key = `${campaign}/${consent}`
-    const outbox = this.#outboxes.get(key) ?? new Outbox(this.#context, { campaign, requester, consent })
-    this.#outboxes.set(key, outbox)
-    return outbox
+    return getOrInsert(this.#outboxes, key, () => new Outbox(this.#context, { campaign, requester, consent }))
   }
 
   commit({ lease, until, ...target }: WorkerEffect & { type: 'commit' }): void {

@@ -1,5 +1,5 @@
 import type { ConsentErrorCode, ConsentGate, ConsentInventory, ConsentLimits } from '@askee/consent'
-import { AskeeError, type BlockStore, type Digest, SerialQueue } from '@askee/core'
+import { AskeeError, type BlockStore, type Digest, getOrInsert, SerialQueue } from '@askee/core'
 import type { Executor } from '@askee/sandbox'
 
 export interface StorageQuotaComponents {
@@ -198,9 +198,7 @@ export class StorageQuota {
 
   #fileOf(kind: FileRequest['kind'], digest: Digest): StoredFile {
     const key = keyOf(kind, digest)
-    const file = this.#files.get(key) ?? { kind, digest, bytes: 0, holders: 0, isOnDisk: false }
-    this.#files.set(key, file)
-    return file
+    return getOrInsert(this.#files, key, () => ({ kind, digest, bytes: 0, holders: 0, isOnDisk: false }))
   }
 
   #setMeasuredSize(file: StoredFile, bytes: number): void {

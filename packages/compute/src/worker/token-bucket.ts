@@ -25,7 +25,8 @@ const ROUNDING = 1e-6
 
 /**
  * A token bucket that serves callers in order, messages before blocks. Outgoing bytes are charged before they are sent.
- * Unsolicited incoming bytes are charged afterwards, as a debt that delays later callers.
+ * Unsolicited incoming bytes are charged afterwards, as a debt that delays later callers. Core's `createTokenBucket`
+ * only accepts or refuses, and has neither waiting nor debt.
  */
 export class TokenBucket {
   readonly #clock: Clock

@@ -1,4 +1,4 @@
-import { errorText, type Logger, type NodeId, type Timestamp } from '@askee/core'
+import { errorText, getOrInsert, type Logger, type NodeId, type Timestamp } from '@askee/core'
 import { consentError } from '../errors.ts'
 import type { SignedConsent } from '../token/grant.ts'
 import { verifyTokenChain } from '../token/verify.ts'
@@ -32,7 +32,7 @@ export class ConsentIndex {
     this.#byId.set(consent.id, consent)
     for (const token of getTokenIds(consent.state)) this.#byToken.set(token, consent)
     const { requester } = consent.manifest
-    this.#byRequester.set(requester, (this.#byRequester.get(requester) ?? new Set<Consent>()).add(consent))
+    getOrInsert(this.#byRequester, requester, () => new Set()).add(consent)
   }
 
   all(): Consent[] {

@@ -1,10 +1,9 @@
-import { type AuditEvent, errorText } from '@askee/core'
+import { type AuditEvent, errorText, type ListenerSet } from '@askee/core'
 import { consentError } from '../errors.ts'
 import type { EndedTokensNotice } from '../gate.ts'
 import type { SignedConsent } from '../token/grant.ts'
 import { type Consent, type ConsentIndex, getTokenIds, toConsentEntry } from './consents.ts'
 import type { ConsentHistory } from './history.ts'
-import type { ListenerSet } from './listeners.ts'
 import { transitionConsent } from './machine.ts'
 import type { RevocationEpoch } from './own-epoch.ts'
 import type { ConsentTables } from './records.ts'
@@ -28,9 +27,9 @@ export interface RegistryContext extends ConsentRegistryComponents, ConsentRegis
   readonly uses: UsageCounter
   readonly epoch: RevocationEpoch
   /** Listeners that are notified as soon as a consent stops allowing work, before anything is written. */
-  readonly endListeners: ListenerSet<EndedTokensNotice>
+  readonly endListeners: ListenerSet<[EndedTokensNotice]>
   /** Listeners that publish this node's revocations. */
-  readonly revocationListeners: ListenerSet<OwnRevocation>
+  readonly revocationListeners: ListenerSet<[OwnRevocation]>
 }
 
 /**

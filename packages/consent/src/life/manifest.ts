@@ -1,7 +1,8 @@
 import type { Milliseconds, NodeId, Timestamp } from '@askee/core'
+import { hexId } from '@askee/core/schemas'
 import type { Identity } from '@askee/keys'
 import { z } from 'zod'
-import { idSchema, nodeIdSchema, unixSecondsSchema } from '../signed-fields.ts'
+import { nodeIdSchema, unixSecondsSchema } from '../signed-fields.ts'
 import { type ConsentTerms, MAX_CONSENT_LIFETIME_MS, MAX_RENEWALS } from '../terms.ts'
 import { digestOfText, parsePayload, signJws, verifyDocument } from '../token/jws.ts'
 import { decodePermissions, encodePermissions, permissionsShape } from '../token/terms-payload.ts'
@@ -26,7 +27,7 @@ const MAX_LIFETIME_SECONDS = MAX_CONSENT_LIFETIME_MS / 1000
 
 const schema = z.strictObject({
   ver: z.literal(1),
-  jti: idSchema,
+  jti: hexId,
   iss: nodeIdSchema,
   aud: nodeIdSchema,
   iat: unixSecondsSchema,

@@ -1,3 +1,4 @@
+import { BoundedMap } from '@askee/core'
 import type { ConsentHistory } from './history.ts'
 
 /** The tasks that one campaign has run under one consent since the count was last written to the consent history. */
@@ -22,12 +23,12 @@ export interface UsageCounter {
 }
 
 export function createUsageCounter(history: ConsentHistory): UsageCounter {
-  const counts = new Map<string, UseCount>()
   const write = (count: UseCount): void => {
     const { consent, campaign, purpose, tasks } = count
     if (tasks > 0) history.write('used', consent, 'done', { campaign, purpose, tasks })
     count.tasks = 0
   }
+  const counts = new BoundedMap<string, UseCount>(MAX_CAMPAIGNS, write)
   return {
     add(consent, { campaign, purpose }) {
       const key = `${consent} ${campaign}`
@@ -36,10 +37,6 @@ export function createUsageCounter(history: ConsentHistory): UsageCounter {
       if (counts.has(key)) return
       write(count)
       counts.set(key, count)
-      if (counts.size <= MAX_CAMPAIGNS) return
-      const [oldestKey, oldest] = counts.entries().next().value as [string, UseCount]
-      write(oldest)
-      counts.delete(oldestKey)
     },
     flush(consent) {
       for (const count of counts.values())

@@ -1,9 +1,9 @@
+import { errorText, ListenerSet } from '@askee/core'
 import { isLive, loadConsents, toConsentEntry } from './consents.ts'
 import { createLocalGate } from './consents-gate.ts'
 import { createEffectRunner, type RegistryContext } from './effect-runner.ts'
 import { createGranter } from './granter.ts'
 import { openConsentHistory } from './history.ts'
-import { ListenerSet } from './listeners.ts'
 import { createRevocationEpoch } from './own-epoch.ts'
 import { createConsentTables } from './records.ts'
 import type { ConsentRegistry, ConsentRegistryComponents, ConsentRegistryInit } from './registry.ts'
@@ -21,6 +21,8 @@ export function createConsentRegistry(
   const history = openConsentHistory(components)
   const records = createConsentTables(database)
   const consents = loadConsents(records, history, { issuer: volunteer.id, subject }, logger)
+  const logFailure = (error: unknown): void =>
+    logger.error({ error: errorText(error) }, 'a listener of consents failed')
   const context: RegistryContext = {
     ...components,
     subject,
@@ -31,8 +33,8 @@ export function createConsentRegistry(
     status: createStatusSigner(components, consents, statusUri),
     uses: createUsageCounter(history),
     epoch: createRevocationEpoch(components, records),
-    endListeners: new ListenerSet(logger),
-    revocationListeners: new ListenerSet(logger),
+    endListeners: new ListenerSet(logFailure),
+    revocationListeners: new ListenerSet(logFailure),
   }
   const runner = createEffectRunner(context)
   const revoker = createRevoker(context, runner)
@@ -44,8 +46,8 @@ export function createConsentRegistry(
     history,
     statusUri,
     statusList: context.status.sign,
-    onEnded: (listener) => context.endListeners.add(listener),
-    onRevoked: (listener) => context.revocationListeners.add(listener),
+    onEnded: context.endListeners.add,
+    onRevoked: context.revocationListeners.add,
     list: () => consents.all().map((consent) => toConsentEntry(consent, clock.now())),
     show: (id) => toConsentEntry(consents.find(id), clock.now()),
     hasLiveConsent: (requester) => consents.ofRequester(requester).some((one) => isLive(one, clock.now())),

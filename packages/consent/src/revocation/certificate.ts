@@ -1,7 +1,8 @@
 import type { NodeId, Timestamp } from '@askee/core'
+import { hexId } from '@askee/core/schemas'
 import type { Identity } from '@askee/keys'
 import { z } from 'zod'
-import { idSchema, MAX_EPOCH, nodeIdSchema, unixSecondsSchema } from '../signed-fields.ts'
+import { MAX_EPOCH, nodeIdSchema, unixSecondsSchema } from '../signed-fields.ts'
 import { MAX_RENEWALS } from '../terms.ts'
 import { parseJws, signJws, verifyDocument } from '../token/jws.ts'
 
@@ -28,11 +29,11 @@ export interface RevocationCertificate {
 const schema = z
   .strictObject({
     ver: z.literal(1),
-    jti: idSchema,
+    jti: hexId,
     iss: nodeIdSchema,
     iat: unixSecondsSchema,
     exp: unixSecondsSchema,
-    revokes: z.array(idSchema).min(1).max(MAX_TOKENS).optional(),
+    revokes: z.array(hexId).min(1).max(MAX_TOKENS).optional(),
     min_epoch: z.number().int().min(1).max(MAX_EPOCH).optional(),
   })
   .refine(

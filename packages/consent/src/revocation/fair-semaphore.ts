@@ -34,7 +34,10 @@ class Queue {
   }
 }
 
-/** A semaphore for lookups. It serves previously seen tokens first, and nodes in round-robin order. */
+/**
+ * A semaphore for lookups. Unlike a first-in, first-out semaphore, which one node could fill, it serves previously seen tokens
+ * first, and nodes in round-robin order.
+ */
 export class FairSemaphore {
   readonly #max: number
   readonly #known = new Queue()

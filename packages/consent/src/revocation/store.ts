@@ -1,4 +1,4 @@
-import type { Clock, NodeId, Timestamp } from '@askee/core'
+import { type Clock, ListenerSet, type NodeId, type Timestamp } from '@askee/core'
 import type { Database } from '@askee/store'
 import { consentError } from '../errors.ts'
 import type { RevocationNotifier } from '../gate.ts'
@@ -43,7 +43,7 @@ export function createRevocationStore(
   init: RevocationStoreInit = {},
 ): RevocationStore {
   const { tokensOfStrangers = 50_000, epochsOfStrangers = 20_000, nodes = 4096, tokensOfNode = 64 } = init
-  const listeners = new Set<Parameters<RevocationNotifier['onRevoked']>[0]>()
+  const listeners = new ListenerSet<Parameters<Parameters<RevocationNotifier['onRevoked']>[0]>>()
   const presented = createPresentedTokenStore(database, clock, { nodes, tokensOfNode })
   const find = database.prepare('SELECT 1 FROM revocations WHERE issuer = ? AND token = ?').pluck()
   const insert = database.prepare('INSERT OR IGNORE INTO revocations (issuer, token, until) VALUES (?, ?, ?)')
@@ -109,7 +109,7 @@ export function createRevocationStore(
       } finally {
         // Notify even if the write failed, so that work under these tokens stops.
         const tokens = affected.map(({ id, subject }) => ({ id, subject }))
-        if (tokens.length > 0) for (const listener of listeners) listener({ tokens })
+        if (tokens.length > 0) listeners.emit({ tokens })
       }
     },
     check(consent) {
@@ -121,9 +121,6 @@ export function createRevocationStore(
       }
       if (revoked) throw consentError('consent/revoked', `the consent ${consent.id} was revoked`)
     },
-    onRevoked(listener) {
-      listeners.add(listener)
-      return () => listeners.delete(listener)
-    },
+    onRevoked: listeners.add,
   }
 }

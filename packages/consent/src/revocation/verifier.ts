@@ -1,4 +1,4 @@
-import { type Clock, errorText, type Logger, type Milliseconds, type NodeId } from '@askee/core'
+import { BoundedMap, type Clock, errorText, type Logger, type Milliseconds, type NodeId } from '@askee/core'
 import type { TokenVerifier } from '../gate.ts'
 import type { ConsentClaims } from '../token/claims.ts'
 import { verifyConsent } from '../token/verify.ts'
@@ -53,11 +53,16 @@ export function createTokenVerifier(components: TokenVerifierComponents): TokenV
   }
 }
 
+interface CachedList {
+  list: StatusList | undefined
+  /** Monotonic, so that setting the wall clock back does not delay the next fetch. */
+  fetchedAt: Milliseconds
+}
+
 /** Returns a function that gets the newest known status list of a token, and fetches one if that is due. */
 function createStatusListCache(components: TokenVerifierComponents) {
   const { clock, statuses, logger } = components
-  /** `fetchedAt` is monotonic, so that setting the wall clock back does not delay the next fetch. */
-  const cache = new Map<string, { list: StatusList | undefined; fetchedAt: Milliseconds }>()
+  const cache = new BoundedMap<string, CachedList>(MAX_CACHED_LISTS)
   const semaphore = new FairSemaphore(MAX_FETCHES)
   /** Fetches in flight, shared by all tokens that name the same list. */
   const inFlight = new Map<string, Promise<StatusList | undefined>>()
@@ -65,9 +70,10 @@ function createStatusListCache(components: TokenVerifierComponents) {
   components.onVoid?.((node, use) => {
     if (use !== 'status') return
     // Mark the node's lists as stale, so that they are fetched again. The revocations in them still apply.
-    for (const [key, { list }] of cache) {
-      if (list === undefined || key.split(' ')[1] !== node) continue
-      cache.set(key, { list: { ...list, issuedAt: 0 }, fetchedAt: Number.NEGATIVE_INFINITY })
+    for (const [key, entry] of cache) {
+      if (entry.list === undefined || key.split(' ')[1] !== node) continue
+      entry.list = { ...entry.list, issuedAt: 0 }
+      entry.fetchedAt = Number.NEGATIVE_INFINITY
     }
   })
 
@@ -90,9 +96,7 @@ function createStatusListCache(components: TokenVerifierComponents) {
   async function refresh(key: string, claims: ConsentClaims): Promise<StatusList | undefined> {
     try {
       const list = await fetchList(key, claims)
-      cache.delete(key)
       cache.set(key, { list, fetchedAt: clock.monotonic() })
-      if (cache.size > MAX_CACHED_LISTS) cache.delete(cache.keys().next().value as string)
       return list
     } finally {
       inFlight.delete(key)

@@ -1,14 +1,8 @@
 import type { NodeId, Timestamp } from '@askee/core'
+import { hexDigest, hexId } from '@askee/core/schemas'
 import { z } from 'zod'
 import { consentError } from '../errors.ts'
-import {
-  digestSchema,
-  idSchema,
-  MAX_EPOCH,
-  nodeIdSchema,
-  statusUriSchema,
-  unixSecondsSchema,
-} from '../signed-fields.ts'
+import { MAX_EPOCH, nodeIdSchema, statusUriSchema, unixSecondsSchema } from '../signed-fields.ts'
 import { type ConsentPermissions, type ConsentTerms, type DataCategory, MAX_RENEWALS } from '../terms.ts'
 import { parsePayload } from './jws.ts'
 import { decodePermissions, encodePermissions, permissionsShape } from './terms-payload.ts'
@@ -62,7 +56,7 @@ export interface ConsentClaims {
 /** The token's payload. Names follow RFC 7519, RFC 7800 (`cnf`) and the IETF Token Status List (`status`). */
 const payloadSchema = z.strictObject({
   ver: z.literal(TOKEN_VERSION),
-  jti: idSchema,
+  jti: hexId,
   iss: nodeIdSchema,
   sub: nodeIdSchema,
   aud: nodeIdSchema,
@@ -71,16 +65,16 @@ const payloadSchema = z.strictObject({
   exp: unixSecondsSchema,
   cmd: z.literal('compute'),
   ...permissionsShape,
-  policy_hash: digestSchema,
-  manifest: digestSchema,
-  renew_of: idSchema.optional(),
+  policy_hash: hexDigest,
+  manifest: hexDigest,
+  renew_of: hexId.optional(),
   max_renewals: z.number().int().min(0).max(MAX_RENEWALS),
   cnf: z.strictObject({ kid: nodeIdSchema }),
   epoch: z.number().int().min(0).max(MAX_EPOCH),
   status: z.strictObject({
     status_list: z.strictObject({ idx: z.number().int().min(0).max(MAX_STATUS_INDEX), uri: statusUriSchema }),
   }),
-  rvk: digestSchema,
+  rvk: hexDigest,
   prf: z.array(z.string().max(MAX_TOKEN_BYTES)).max(1),
 })
 

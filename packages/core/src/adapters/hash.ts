@@ -1,5 +1,12 @@
-import { hash } from 'node:crypto'
+import { createHash, hash } from 'node:crypto'
 import type { Digest } from '../ids.ts'
+
+/** Returns the SHA-256 hash of the concatenated parts, as bytes. Text is hashed as UTF-8. */
+export function sha256(...parts: readonly (Uint8Array | string)[]): Buffer {
+  const state = createHash('sha256')
+  for (const part of parts) state.update(part)
+  return state.digest()
+}
 
 /** Returns the SHA-256 digest of `bytes`, which is also their block id. */
 export function digestOf(bytes: Uint8Array): Digest {

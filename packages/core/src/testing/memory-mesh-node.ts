@@ -4,6 +4,7 @@ import { bytesEqual, utf8 } from '../bytes.ts'
 import { encode } from '../codec.ts'
 import { AskeeError } from '../errors.ts'
 import type { Digest, NodeId } from '../ids.ts'
+import { ListenerSet } from '../listener-set.ts'
 import type { BlockStore } from '../ports/blocks.ts'
 import type {
   GetBlockOptions,
@@ -70,7 +71,7 @@ export class MemoryMeshNode implements Mesh {
   readonly #authorBuckets = new Map<string, TokenBucketLimiter>()
   readonly #records = new Map<string, SignedRecord>()
   readonly #subscribers = new Map<TopicName, Set<(message: GossipMessage) => void>>()
-  readonly #peerListeners = new Set<PeerListener>()
+  readonly #peerListeners = new ListenerSet<Parameters<PeerListener>>()
   #peers = new Set<NodeId>()
 
   constructor(self: NodeId, init: MemoryMeshNodeInit, view: MemoryNetworkView) {
@@ -104,8 +105,7 @@ export class MemoryMeshNode implements Mesh {
   }
 
   onPeer(listener: PeerListener): () => void {
-    this.#peerListeners.add(listener)
-    return () => this.#peerListeners.delete(listener)
+    return this.#peerListeners.add(listener)
   }
 
   /** Called by the network when reachability changed. */
@@ -116,11 +116,9 @@ export class MemoryMeshNode implements Mesh {
     for (const peer of before) {
       if (now.has(peer)) continue
       this.#requests.abortPeer(peer, new AskeeError('mesh/unreachable', `the connection to ${peer} was lost`))
-      for (const listener of this.#peerListeners) listener(peer, 'disconnected')
+      this.#peerListeners.emit(peer, 'disconnected')
     }
-    for (const peer of now) {
-      if (!before.has(peer)) for (const listener of this.#peerListeners) listener(peer, 'connected')
-    }
+    for (const peer of now) if (!before.has(peer)) this.#peerListeners.emit(peer, 'connected')
   }
 
   async dial(address: string, signal?: AbortSignal): Promise<NodeId> {

@@ -1,4 +1,3 @@
-import { createHash } from 'node:crypto'
 import {
   bytesEqual,
   type Clock,
@@ -7,8 +6,8 @@ import {
   type Milliseconds,
   type NodeId,
   type Random,
+  sha256,
   toHex,
-  utf8,
 } from '@askee/core'
 import { publicKeyFromNodeId } from '../node-id.ts'
 import { ED25519_SPKI } from '../verify.ts'
@@ -176,8 +175,7 @@ function newSerial(random: Random, issuerSpki: Uint8Array): string {
 }
 
 function serialCheck(start: Uint8Array, issuerSpki: Uint8Array): Uint8Array {
-  const bytes = concat(utf8('askee/certificate-serial/1\0'), issuerSpki, start)
-  return createHash('sha256').update(bytes).digest().subarray(0, SERIAL_CHECK_BYTES)
+  return sha256('askee/certificate-serial/1\0', issuerSpki, start).subarray(0, SERIAL_CHECK_BYTES)
 }
 
 /** Whether a hexadecimal serial number has this issuer's checksum, which rules out typos and other issuers. */

@@ -1,5 +1,5 @@
-import { createHash, createPrivateKey, sign as signWith } from 'node:crypto'
-import { AskeeError } from '@askee/core'
+import { createPrivateKey, sign as signWith } from 'node:crypto'
+import { AskeeError, sha256 } from '@askee/core'
 import { deriveP256Key } from '../curves.ts'
 import type { Pkcs11DeviceKeyInit } from '../device-key/pkcs11/pkcs11.ts'
 import type { KeyOpenMode } from '../device-key/pkcs11/protocol.ts'
@@ -53,7 +53,7 @@ export async function openPkcs11Signer(
   return withPkcs11Token(init, async (token) => ({
     publicKey: await token.call({ op: 'ec-key', label, wanted, newId: random.bytes(ID_BYTES) }),
     async sign(message) {
-      const digest = createHash('sha256').update(message).digest()
+      const digest = sha256(message)
       const signature = await token.call({ op: 'sign', label, digest })
       const { byteLength } = signature
       if (byteLength === 64) return signature

@@ -1,5 +1,5 @@
-import { createHash, createSecretKey, type KeyObject } from 'node:crypto'
-import { AskeeError, concat, type Random } from '@askee/core'
+import { createSecretKey, type KeyObject } from 'node:crypto'
+import { AskeeError, concat, type Random, sha256 } from '@askee/core'
 import { openAead, sealAead } from '../aead.ts'
 import type { DeviceKey } from './device-key.ts'
 import { deviceKeyFromCipher, KEY_ID_BYTES, type WrappingCipher } from './wrapping.ts'
@@ -28,7 +28,7 @@ export function inMemoryDeviceKey(
       `expected ${DEVICE_KEY_BYTES} bytes, received ${key.byteLength}`,
     )
   }
-  const digest = createHash('sha256').update('askee/device-key/id/1\0').update(key).digest()
+  const digest = sha256('askee/device-key/id/1\0', key)
   let secretKey: KeyObject | undefined = createSecretKey(key)
   key.fill(0)
   const requireKey = (): KeyObject => {

@@ -1,6 +1,7 @@
 import { argon2 } from 'node:crypto'
 import { promisify } from 'node:util'
 import { AskeeError, decode, domainHash, encode, type Random } from '@askee/core'
+import { bytesUpTo, exactBytes } from '@askee/core/schemas'
 import { z } from 'zod'
 import { orFail } from '../errors.ts'
 import { type DeviceKey, MAX_WRAPPABLE_SECRET_BYTES } from './device-key.ts'
@@ -25,8 +26,8 @@ const bodySchema = z.strictObject({
   memoryKib: z.number().int().min(COST.memoryKib).max(MAX_MEMORY_KIB),
   passes: z.number().int().min(1).max(MAX_PASSES),
   lanes: z.number().int().min(1).max(8),
-  salt: z.instanceof(Uint8Array).refine((salt) => salt.byteLength === SALT_BYTES),
-  wrapped: z.instanceof(Uint8Array).refine((wrapped) => wrapped.byteLength <= MAX_WRAPPED_BYTES),
+  salt: exactBytes(SALT_BYTES),
+  wrapped: bytesUpTo(MAX_WRAPPED_BYTES),
 })
 /** A passphrase-encrypted file. Its checksum distinguishes damage from a wrong passphrase. */
 const fileSchema = z.strictObject({ body: z.instanceof(Uint8Array), checksum: z.string().length(64) })

@@ -1,5 +1,4 @@
-import { createHash } from 'node:crypto'
-import { AskeeError, bytesEqual, concat, type Random, utf8 } from '@askee/core'
+import { AskeeError, bytesEqual, concat, type Random, sha256, utf8 } from '@askee/core'
 import { TAG_BYTES } from '../aead.ts'
 import { type DeviceKey, MAX_WRAPPABLE_SECRET_BYTES } from './device-key.ts'
 
@@ -24,8 +23,7 @@ const HEADER_BYTES = 1 + KEY_ID_BYTES + CONTEXT_ID_BYTES + NONCE_BYTES
 export const WRAPPING_OVERHEAD_BYTES = HEADER_BYTES + TAG_BYTES
 
 function contextId(context: string): Uint8Array {
-  const hash = createHash('sha256').update('askee/device-key/context/1\0').update(context)
-  return new Uint8Array(hash.digest().subarray(0, CONTEXT_ID_BYTES))
+  return new Uint8Array(sha256('askee/device-key/context/1\0', context).subarray(0, CONTEXT_ID_BYTES))
 }
 
 /**

@@ -1,6 +1,7 @@
 import type { Timestamp } from '@askee/core'
+import { anyBytes } from '@askee/core/schemas'
 import { z } from 'zod'
-import { anyBytes, wholeNumber } from '../schemas.ts'
+import { wholeNumber } from '../schemas.ts'
 import { KEY_STATES } from './states.ts'
 import type { RotatingKeyUse, RotationPolicy } from './uses.ts'
 

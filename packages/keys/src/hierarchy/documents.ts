@@ -1,8 +1,8 @@
-import { createHash } from 'node:crypto'
-import { AskeeError, type NodeId } from '@askee/core'
+import { AskeeError, type NodeId, sha256 } from '@askee/core'
+import { bytesUpTo, hexId } from '@askee/core/schemas'
 import { z } from 'zod'
 import type { Identity } from '../identity.ts'
-import { hexId, sequenceNumber, wholeNumber } from '../schemas.ts'
+import { sequenceNumber, wholeNumber } from '../schemas.ts'
 import { signDocument, verifyDocument } from '../signed-document.ts'
 import { REVOCATION_REASONS } from './chain.ts'
 import { KEY_USES, type KeyUse, ROTATING_KEY_USES } from './uses.ts'
@@ -23,7 +23,7 @@ const bundleSchema = z.strictObject({
   v: z.literal(1),
   kid: hexId,
   use: z.enum(ROTATING_KEY_USES),
-  publicKey: z.instanceof(Uint8Array).refine((key) => key.byteLength <= MAX_PUBLIC_KEY_BYTES),
+  publicKey: bytesUpTo(MAX_PUBLIC_KEY_BYTES),
   notBefore: wholeNumber,
   expires: wholeNumber,
   previous: hexId.nullable(),
@@ -50,8 +50,7 @@ export type KeyRevocation = z.output<typeof revocationSchema>
 
 /** The key ID: 128 bits of a digest of the key's purpose (`use`) and public key. */
 export function computeKeyId(use: KeyUse, publicKey: Uint8Array): string {
-  const hash = createHash('sha256').update(`askee/kid/1\0${use}\0`).update(publicKey)
-  return hash.digest('hex').slice(0, 2 * KID_BYTES)
+  return sha256(`askee/kid/1\0${use}\0`, publicKey).toString('hex', 0, KID_BYTES)
 }
 
 export function signKeyBundle(

@@ -11,6 +11,7 @@ import {
   type ProtocolName,
   type Startable,
 } from '@askee/core'
+import { bytesUpTo } from '@askee/core/schemas'
 import { z } from 'zod'
 import { type KeyBundle, MAX_KEY_BUNDLE_BYTES, MAX_REVOCATION_BYTES } from './documents.ts'
 import type { KeyAnnouncer, KeyRing } from './key-ring.ts'
@@ -33,7 +34,7 @@ const LIMITS: ProtocolLimits = {
 }
 
 const documents = (maxBytes: number): z.ZodType<Uint8Array[]> =>
-  z.array(z.instanceof(Uint8Array).refine((one) => one.byteLength <= maxBytes)).max(MAX_DOCUMENTS)
+  z.array(bytesUpTo(maxBytes)).max(MAX_DOCUMENTS)
 const responseSchema = z.strictObject({
   revocations: documents(MAX_REVOCATION_BYTES + 256),
   bundles: documents(MAX_KEY_BUNDLE_BYTES + 256),

@@ -3,6 +3,7 @@ import {
   type AuditSink,
   type Clock,
   errorText,
+  ListenerSet,
   type Logger,
   type Random,
   SerialQueue,
@@ -107,9 +108,9 @@ export function createKeyRing(components: KeyRingComponents, init: KeyRingInit =
   const queue = new SerialQueue()
   /** The key chains whose last update partly failed. The next tick retries their updates. */
   const needsRetry = new Set<RotatingKeyUse>()
-  const deadListeners = new Set<(use: KeyUse, kid: string) => void>()
-  const madeListeners = new Set<(use: RotatingKeyUse, kid: string) => void>()
-  let announcing = Promise.resolve()
+  const deadListeners = new ListenerSet<[use: KeyUse, kid: string]>()
+  const madeListeners = new ListenerSet<[use: RotatingKeyUse, kid: string]>()
+  const announcements = new SerialQueue()
   let identityRevocation: Uint8Array | undefined
 
   const keys: KeyRing['keys'] = () =>
@@ -123,10 +124,6 @@ export function createKeyRing(components: KeyRingComponents, init: KeyRingInit =
   /** Queues an event for a key chain's state machine. The new state is stored before anything is announced. */
   const send = (use: RotatingKeyUse, event: KeyChainEvent): Promise<void> => queue.run(() => step(use, event))
 
-  function emitDead(use: KeyUse, kid: string): void {
-    for (const listener of deadListeners) listener(use, kid)
-  }
-
   /**
    * Applies an event to a key chain and runs all its effects, even if some fail, so that a full disk cannot stop an
    * emergency revocation halfway. Failed effects are retried at the next tick.
@@ -136,7 +133,7 @@ export function createKeyRing(components: KeyRingComponents, init: KeyRingInit =
     const { state, effects } = stepKeyChain(before, event)
     if (effects.length === 0 && haveSameKeys(before, state)) return
     chains.set(use, state)
-    for (const effect of effects) if (effect.type === 'destroy') emitDead(use, effect.kid)
+    for (const effect of effects) if (effect.type === 'destroy') deadListeners.emit(use, effect.kid)
     const failures: unknown[] = []
     const fail = (error: unknown): 'failed' => {
       needsRetry.add(use)
@@ -168,7 +165,7 @@ export function createKeyRing(components: KeyRingComponents, init: KeyRingInit =
         await store.replace(secretName(use, kid), seed)
         seed.fill(0)
         if (use === 'audit') await sealLog(effect.previous, kid)
-        for (const listener of madeListeners) listener(use, kid)
+        madeListeners.emit(use, kid)
         return step(use, { type: 'made', now: clock.now(), sequence: effect.sequence, kid, publicKey })
       }
       case 'publish': {
@@ -218,8 +215,8 @@ export function createKeyRing(components: KeyRingComponents, init: KeyRingInit =
 
   /** Announces a key or revocation in the background, so that a slow network cannot delay an emergency revocation. */
   function announce(kind: 'bundle' | 'revocation', document: Uint8Array): void {
-    announcing = announcing
-      .then(() => announcer.announce(kind, document))
+    announcements
+      .run(() => announcer.announce(kind, document))
       .catch((error: unknown) => {
         logger.warn({ kind, error: errorText(error) }, 'a key document could not be announced')
       })
@@ -324,7 +321,7 @@ export function createKeyRing(components: KeyRingComponents, init: KeyRingInit =
     async emergency(reason, uses = ROTATING_KEY_USES) {
       const event = { type: 'compromised', now: clock.now(), reason } as const
       const results = await Promise.allSettled(uses.map((use) => send(use, event)))
-      await announcing
+      await announcements.settled()
       const failed = results.find((result) => result.status === 'rejected')
       if (failed !== undefined) throw failed.reason
     },
@@ -337,19 +334,13 @@ export function createKeyRing(components: KeyRingComponents, init: KeyRingInit =
         reason,
       }
       identityRevocation = signRevocation('signing', forever)
-      emitDead('signing', computeKeyId('signing', identity.publicKey))
+      deadListeners.emit('signing', computeKeyId('signing', identity.publicKey))
       await store.replace(IDENTITY_REVOCATION, identityRevocation)
       announce('revocation', identityRevocation)
-      await announcing
+      await announcements.settled()
     },
-    onDead(listener) {
-      deadListeners.add(listener)
-      return () => void deadListeners.delete(listener)
-    },
-    onMade(listener) {
-      madeListeners.add(listener)
-      return () => void madeListeners.delete(listener)
-    },
+    onDead: deadListeners.add,
+    onMade: madeListeners.add,
   }
 }
 

@@ -1,4 +1,12 @@
-import { AskeeError, bytesEqual, type Clock, type NodeId, type Timestamp } from '@askee/core'
+import {
+  AskeeError,
+  bytesEqual,
+  type Clock,
+  getOrInsert,
+  ListenerSet,
+  type NodeId,
+  type Timestamp,
+} from '@askee/core'
 import { verifyIdentityRevocation } from '../owner-root/documents.ts'
 import {
   createRevokedIdentitySet,
@@ -88,7 +96,7 @@ export function createPeerKeyCache(
 ): PeerKeyCache {
   const peers = new Map<NodeId, Peer>()
   const voids = createRevokedIdentitySet({ known: MAX_REVOKED_KNOWN_NODES, strangers: maxNodes })
-  const listeners = new Set<(node: NodeId, use: KeyUse, sequence: number) => void>()
+  const listeners = new ListenerSet<[node: NodeId, use: KeyUse, sequence: number]>()
 
   const assertIdentity = (node: NodeId): void => {
     if (!voids.has(node)) return
@@ -102,9 +110,7 @@ export function createPeerKeyCache(
     peers.delete(node)
     peers.set(node, peer)
     if (peers.size > maxNodes) peers.delete(oldest(peers, clock.now()))
-    const chain = peer.get(use) ?? { bundles: [], revokedTo: 0, revokedUntil: 0 }
-    peer.set(use, chain)
-    return chain
+    return getOrInsert(peer, use, () => ({ bundles: [], revokedTo: 0, revokedUntil: 0 }))
   }
 
   const markRevoked = (node: NodeId, as: RevokedIdentityCategory | 'told'): boolean => {
@@ -130,9 +136,6 @@ export function createPeerKeyCache(
       `it is dated ${new Date(at).toISOString()}, in the future; if that is not so, set this machine's clock`,
     )
   }
-  const emit = (node: NodeId, use: KeyUse, sequence: number): void => {
-    for (const listener of listeners) listener(node, use, sequence)
-  }
 
   return {
     assertIdentity,
@@ -149,24 +152,21 @@ export function createPeerKeyCache(
       const { node, revocation } = verifyKeyRevocation(bytes, from)
       assertNotAhead(revocation.revokedAt)
       const isNew = applyRevocation(node, revocation)
-      if (isNew) emit(node, revocation.use, revocation.sequence)
+      if (isNew) listeners.emit(node, revocation.use, revocation.sequence)
       return isNew
     },
     acceptVoid(bytes, source = 'mesh') {
       const { node, root, at } = verifyIdentityRevocation(bytes)
       assertNotAhead(at)
       const isNew = markRevoked(node, source === 'person' ? 'told' : tierOf(node, root))
-      if (isNew) emit(node, 'signing', 0)
+      if (isNew) listeners.emit(node, 'signing', 0)
       return isNew
     },
     recallVoid(nodes, as) {
       for (const node of nodes) markRevoked(node, as ?? tierOf(node))
     },
     voids,
-    onVoid(listener) {
-      listeners.add(listener)
-      return () => void listeners.delete(listener)
-    },
+    onVoid: listeners.add,
     current(node, use) {
       assertIdentity(node)
       const now = clock.now()
@@ -213,7 +213,7 @@ function isKeyValidAt({ notBefore, expires }: KeyBundle, now: Timestamp): boolea
   return notBefore <= now && now < expires
 }
 
-/** Picks the least recently updated node for eviction. If possible, it skips nodes that have an unexpired revocation. */
+/** Picks the least recently updated node for eviction. Unlike a `BoundedMap`, it tries to keep unexpired revocations. */
 function oldest(peers: Map<NodeId, Peer>, now: number): NodeId {
   for (const [node, peer] of peers) {
     if (peer.values().every((chain) => chain.revokedUntil <= now)) return node

@@ -13,6 +13,7 @@ import {
   SerialQueue,
   type Timers,
 } from '@askee/core'
+import { bytesUpTo } from '@askee/core/schemas'
 import { z } from 'zod'
 import { MAX_REVOCATION_BYTES, verifyKeyRevocation } from './documents.ts'
 import type { KeyUse } from './uses.ts'
@@ -56,9 +57,7 @@ const CHECK_RETRY_DELAY = 60_000
 const MAX_CHECKED_NODES = 10_000
 const ENVELOPE_BYTES = 256
 
-const valueSchema = z
-  .array(z.instanceof(Uint8Array).refine((one) => one.byteLength <= MAX_REVOCATION_BYTES + ENVELOPE_BYTES))
-  .max(16)
+const valueSchema = z.array(bytesUpTo(MAX_REVOCATION_BYTES + ENVELOPE_BYTES)).max(16)
 
 export function createRevocationRecordService(
   components: RevocationRecordServiceComponents,

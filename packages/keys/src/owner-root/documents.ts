@@ -1,4 +1,5 @@
 import { AskeeError, type NodeId, type Timestamp } from '@askee/core'
+import { bytesUpTo } from '@askee/core/schemas'
 import { z } from 'zod'
 import type { Identity } from '../identity.ts'
 import { nodeIdSchema, wholeNumber } from '../schemas.ts'
@@ -19,7 +20,7 @@ const revocationSchema = z.strictObject({
   v: z.literal(1),
   node: nodeIdSchema,
   /** The node's signed statement that this owner root may revoke it. It is embedded so that a verifier needs no other data. */
-  adoption: z.instanceof(Uint8Array).refine((bytes) => bytes.byteLength <= MAX_ADOPTION_BYTES),
+  adoption: bytesUpTo(MAX_ADOPTION_BYTES),
   at: wholeNumber,
   reason: z.enum(['compromised', 'lost', 'ended']),
 })

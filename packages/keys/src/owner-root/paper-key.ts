@@ -1,5 +1,4 @@
-import { createHash } from 'node:crypto'
-import { AskeeError, bytesEqual, concat } from '@askee/core'
+import { AskeeError, bytesEqual, concat, sha256 } from '@askee/core'
 import { type Identity, identityFromSeed } from '../identity.ts'
 import { fromBase32, toBase32 } from './base32.ts'
 
@@ -9,7 +8,7 @@ const SEED_BYTES = 32
 const CHECK_BYTES = 4
 
 function checkOf(body: Uint8Array): Uint8Array {
-  return createHash('sha256').update('askee/paper-key/1\0').update(body).digest().subarray(0, CHECK_BYTES)
+  return sha256('askee/paper-key/1\0', body).subarray(0, CHECK_BYTES)
 }
 
 /** Encodes a private key as about sixty letters and digits for writing on paper. The text is as secret as the key. */

@@ -1,4 +1,4 @@
-import { decode, encode, errorText, type Logger, type Startable, type Timers } from '@askee/core'
+import { decode, encode, errorText, type Logger, SerialQueue, type Startable, type Timers } from '@askee/core'
 import { z } from 'zod'
 import type { PeerKeyCache } from '../hierarchy/peer-keys.ts'
 import type { KeyStore } from '../key-store/index.ts'
@@ -37,7 +37,7 @@ export function createRevokedIdentityStore(components: RevokedIdentityStoreCompo
   let knownWritten = ''
   let unsubscribe = (): void => {}
   let cancel: (() => void) | undefined
-  let queue: Promise<unknown> = Promise.resolve()
+  const queue = new SerialQueue()
 
   const known = (): string => peerKeys.voids.list('known').join(' ')
   const writeKnown = async (): Promise<void> => {
@@ -61,7 +61,7 @@ export function createRevokedIdentityStore(components: RevokedIdentityStoreCompo
     }
   }
   const enqueue = (work: () => Promise<void>): void => {
-    queue = queue.then(work).catch((error: unknown) => {
+    queue.run(work).catch((error: unknown) => {
       logger.warn({ error: errorText(error) }, 'void identities could not be written to disk')
       pause()
     })
@@ -98,7 +98,7 @@ export function createRevokedIdentityStore(components: RevokedIdentityStoreCompo
     async stop() {
       unsubscribe()
       enqueue(writeAll)
-      await queue
+      await queue.settled()
       cancel?.()
       cancel = undefined
     },

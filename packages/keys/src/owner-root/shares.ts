@@ -1,5 +1,4 @@
-import { createHash } from 'node:crypto'
-import { AskeeError, bytesEqual, concat, type NodeId, type Random, utf8 } from '@askee/core'
+import { AskeeError, bytesEqual, concat, type NodeId, type Random, sha256 } from '@askee/core'
 import { combine, split } from 'shamir-secret-sharing'
 import { createIdentity, type Identity, identityFromSeed } from '../identity.ts'
 import { publicKeyFromNodeId } from '../node-id.ts'
@@ -50,8 +49,7 @@ export interface OwnerRootWithShares {
 }
 
 function digest(kind: ShareKind, label: string, ...parts: Uint8Array[]): Buffer {
-  const input = concat(utf8(`askee/${kind}/${label}/1\0`), ...parts)
-  return createHash('sha256').update(input).digest()
+  return sha256(`askee/${kind}/${label}/1\0`, ...parts)
 }
 
 function tagOf(kind: ShareKind, root: NodeId): Uint8Array {

@@ -1,6 +1,7 @@
 import { AskeeError, concat, decode, encode, utf8 } from '@askee/core'
+import { anyBytes, exactBytes, hexId } from '@askee/core/schemas'
 import { z } from 'zod'
-import { anyBytes, exactBytes, hexId, nodeIdSchema, sequenceNumber, wholeNumber } from '../schemas.ts'
+import { nodeIdSchema, sequenceNumber, wholeNumber } from '../schemas.ts'
 
 /** Maximum size of a message body. Send larger data as an encrypted block, with its key in a message. */
 export const MAX_BODY_BYTES = 1_048_576

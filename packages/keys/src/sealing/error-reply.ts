@@ -1,4 +1,5 @@
 import { AskeeError, decode, encode, errorCode, isErrorCode } from '@askee/core'
+import { exactBytes } from '@askee/core/schemas'
 import { z } from 'zod'
 import type { AuthenticatedSender, OpenedMessage } from './opener.ts'
 import type { EnvelopeSealer } from './sealer.ts'
@@ -8,7 +9,7 @@ export const ERROR_MESSAGE_TYPE = 'error/1'
 
 const MAX_ERROR_BYTES = 256
 const errorSchema = z.strictObject({
-  mid: z.instanceof(Uint8Array).refine((mid) => mid.byteLength === 16),
+  mid: exactBytes(16),
   code: z.string().refine(isErrorCode),
 })
 export type ErrorReply = z.output<typeof errorSchema>

@@ -1,6 +1,6 @@
 import { AskeeError, decode, encode } from '@askee/core'
+import { exactBytes, hexId } from '@askee/core/schemas'
 import { z } from 'zod'
-import { hexId } from '../schemas.ts'
 import { MAX_ENVELOPE_BYTES } from './envelope.ts'
 import { HPKE_SUITES, type SealingKeyPair } from './suites.ts'
 
@@ -9,7 +9,7 @@ export const DOUBLE_ENCRYPTED_MESSAGE_TYPE = 'double/1'
 
 const innerSchema = z.strictObject({
   kid: hexId,
-  enc: z.instanceof(Uint8Array).refine((enc) => enc.byteLength === 65),
+  enc: exactBytes(65),
   ct: z.instanceof(Uint8Array),
 })
 const contentSchema = z.strictObject({ typ: z.string().max(64), body: z.instanceof(Uint8Array) })

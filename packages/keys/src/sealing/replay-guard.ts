@@ -1,4 +1,4 @@
-import { AskeeError, BoundedMap, type NodeId, type Timestamp, toHex } from '@askee/core'
+import { AskeeError, BoundedMap, getOrInsert, type NodeId, type Timestamp, toHex } from '@askee/core'
 import { type EnvelopeHeader, MAX_CLOCK_SKEW } from './envelope.ts'
 
 export interface ReplayGuardLimits {
@@ -95,13 +95,12 @@ export class ReplayGuard {
   }
 
   #remember({ from, exp, conv, seq }: EnvelopeHeader, mid: string, now: Timestamp): void {
-    const sender: Sender = this.#senders.get(from) ?? {
+    const sender = getOrInsert(this.#senders, from, () => ({
       messages: new Map(),
-      conversations: new BoundedMap(this.#limits.conversationsPerSender),
+      conversations: new BoundedMap<string, number>(this.#limits.conversationsPerSender),
       nextSweep: Number.POSITIVE_INFINITY,
       orderedUntil: 0,
-    }
-    this.#senders.set(from, sender)
+    }))
     sender.messages.set(mid, exp)
     this.#size += 1
     sender.nextSweep = Math.min(sender.nextSweep, exp)

@@ -1,8 +1,9 @@
 import { hash } from 'node:crypto'
 import { AskeeError, bytesEqual, errorCode, type NodeId } from '@askee/core'
+import { exactBytes, hexId } from '@askee/core/schemas'
 import { z } from 'zod'
 import type { Identity } from '../identity.ts'
-import { exactBytes, hexId, nodeIdSchema, sequenceNumber, wholeNumber } from '../schemas.ts'
+import { nodeIdSchema, sequenceNumber, wholeNumber } from '../schemas.ts'
 import { signDocument, verifyDocument } from '../signed-document.ts'
 
 const DOMAIN = 'askee/session-checkpoint/1'

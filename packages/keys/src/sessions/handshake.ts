@@ -1,10 +1,10 @@
-import { AskeeError, bytesEqual, concat, decode, encode, type Random, utf8 } from '@askee/core'
+import { AskeeError, bytesEqual, decode, encode, type Random, sha256 } from '@askee/core'
+import { exactBytes, hexId } from '@askee/core/schemas'
 import { z } from 'zod'
-import { exactBytes, hexId } from '../schemas.ts'
 import type { OpenedMessage } from '../sealing/opener.ts'
 import type { EncryptionLayers } from '../sealing/sealer.ts'
 import { SESSION_ID_BYTES } from './frame.ts'
-import { createEphemeralKeys, type EphemeralKeys, sha256Digest } from './schedule.ts'
+import { createEphemeralKeys, type EphemeralKeys } from './schedule.ts'
 
 /** The message type of the envelope that opens a session. The peer responds with `ACCEPTANCE_MESSAGE_TYPE`. */
 export const HELLO_MESSAGE_TYPE = 'session-hello/1'
@@ -64,7 +64,7 @@ export function hasEncodingMarker(secret: Uint8Array, sid: string): boolean {
 
 function encodingMarker(secret: Uint8Array, sid: string): Uint8Array {
   const random = secret.subarray(0, SECRET_BYTES - MARKER_BYTES)
-  return sha256Digest(concat(utf8(`${MARKER_DOMAIN}${sid}`), random)).subarray(0, MARKER_BYTES)
+  return sha256(`${MARKER_DOMAIN}${sid}`, random).subarray(0, MARKER_BYTES)
 }
 
 export function createSessionId(random: Random): string {
@@ -84,7 +84,7 @@ export function encodeHelloMessage(
 }
 
 export function encodeAcceptanceMessage(sid: string, own: HandshakeSecrets, hello: Uint8Array): Uint8Array {
-  return encode({ ...offerOf(sid, own), hello: sha256Digest(hello) })
+  return encode({ ...offerOf(sid, own), hello: sha256(hello) })
 }
 
 /** @throws AskeeError `session/hello`, `codec/*` */
@@ -108,7 +108,7 @@ export function parseAcceptanceMessage(
     throw new AskeeError('session/accept', `expected ${ACCEPTANCE_MESSAGE_TYPE}, received ${opened.typ}`)
   }
   const accept = decode(opened.body, acceptSchema, MAX_BYTES)
-  if (accept.sid !== sid || !bytesEqual(accept.hello, sha256Digest(hello))) {
+  if (accept.sid !== sid || !bytesEqual(accept.hello, sha256(hello))) {
     throw new AskeeError('session/accept', 'it answers another hello')
   }
   return accept

@@ -1,5 +1,5 @@
-import { createSecretKey, diffieHellman, hash, hkdfSync, type KeyObject } from 'node:crypto'
-import { AskeeError, concat, encode, type NodeId } from '@askee/core'
+import { createSecretKey, diffieHellman, hkdfSync, type KeyObject } from 'node:crypto'
+import { AskeeError, concat, encode, type NodeId, sha256 } from '@askee/core'
 import type { AeadCipher } from '../aead.ts'
 import { type Curve, p256, x25519 } from '../curves.ts'
 import { orFail } from '../errors.ts'
@@ -64,11 +64,7 @@ export function createEphemeralKeys(layers: EncryptionLayers): EphemeralKeys {
 }
 
 export function hashHandshake(hello: Uint8Array, accept: Uint8Array): Uint8Array {
-  return hash('sha256', concat(sha256Digest(hello), sha256Digest(accept)), 'buffer')
-}
-
-export function sha256Digest(bytes: Uint8Array): Uint8Array {
-  return hash('sha256', bytes, 'buffer')
+  return sha256(sha256(hello), sha256(accept))
 }
 
 /**

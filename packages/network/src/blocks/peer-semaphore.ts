@@ -14,7 +14,7 @@ interface Queue {
  */
 export type ExclusiveAccessAcquirer = () => Promise<boolean>
 
-/** Limits concurrent requests to each peer. Further requests wait in FIFO order. */
+/** Limits concurrent requests to each peer, in FIFO order. Unlike with a plain semaphore, a request can become exclusive. */
 export class PeerSemaphore {
   readonly #concurrency: number
   readonly #queues = new Map<NodeId, Queue>()

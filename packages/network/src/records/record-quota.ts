@@ -1,5 +1,4 @@
-import { createHash } from 'node:crypto'
-import { AskeeError, type NodeId } from '@askee/core'
+import { AskeeError, type NodeId, sha256 } from '@askee/core'
 import { MAX_RECORDS_PER_OWNER, MAX_STORED_RECORDS } from '../defaults.ts'
 
 interface Slot {
@@ -20,7 +19,7 @@ export class RecordQuota {
 
   constructor(self: NodeId) {
     this.#self = self
-    this.#point = createHash('sha256').update(self).digest()
+    this.#point = sha256(self)
   }
 
   /**
@@ -30,7 +29,7 @@ export class RecordQuota {
    */
   take(entry: string, owner: NodeId, dhtKey: Uint8Array): string | undefined {
     if (this.#slots.has(entry)) return undefined
-    const hash = createHash('sha256').update(dhtKey).digest()
+    const hash = sha256(dhtKey)
     const distance = hash.map((byte, i) => byte ^ (this.#point[i] as number))
     const ownerIsFull = owner !== this.#self && (this.#counts.get(owner) ?? 0) >= MAX_RECORDS_PER_OWNER
     let evicted: string | undefined

@@ -1,4 +1,5 @@
 import { type AskeeError, digestOf } from '@askee/core'
+import { hexDigest } from '@askee/core/schemas'
 import { z } from 'zod'
 import { ACCEPT_RESTORED_COMMAND, pathError } from '../errors.ts'
 
@@ -7,10 +8,7 @@ import { ACCEPT_RESTORED_COMMAND, pathError } from '../errors.ts'
  * the file may hold either the old or the new contents afterwards.
  */
 const MAX_STATES = 64
-const STATE = z
-  .string()
-  .regex(/^[0-9a-f]{64}$/)
-  .nullable()
+const STATE = hexDigest.nullable()
 /** For each file, the SHA-256 digests of its acceptable contents, newest last; null means that it may be absent. */
 const FILES = z.record(z.string().max(255), z.array(STATE).min(1).max(MAX_STATES))
 export const folderFileDigestsSchema = z.strictObject({ epoch: z.string().max(64), files: FILES })

@@ -1,6 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { AskeeError, decode, encode, errorCode, type Random } from '@askee/core'
+import { hexDigest, hexId } from '@askee/core/schemas'
 import { z } from 'zod'
 import { writeDurably } from '../durable-file.ts'
 import { createFileCipher, type FileCipher } from '../file-sealing.ts'
@@ -14,14 +15,12 @@ const KIND = 'generations'
 const NAME = ''
 const MAX_BYTES = 1024 * 1024
 
-const hex = (bytes: number) => z.string().regex(new RegExp(`^[0-9a-f]{${2 * bytes}}$`))
-
 const ENTRY = z.strictObject({
   /** The database's random ID. Empty while the database is being created, in which case any state is accepted. */
-  epoch: z.union([hex(16), z.literal('')]),
+  epoch: z.union([hexId, z.literal('')]),
   generation: z.int().min(0),
   /** The size and digest of the database file after a clean close. Null while the database is open, and after a crash. */
-  file: z.strictObject({ bytes: z.int().min(0), sha256: hex(32) }).nullable(),
+  file: z.strictObject({ bytes: z.int().min(0), sha256: hexDigest }).nullable(),
 })
 const DATABASES = z.record(z.string().max(255), ENTRY)
 const CONTENT = z.strictObject({

@@ -1,5 +1,6 @@
 import {
   AskeeError,
+  BoundedMap,
   bytesEqual,
   type Clock,
   errorCode,
@@ -102,13 +103,12 @@ export async function createVault(components: VaultComponents): Promise<Vault> {
   const damaged = openDamagedKeyTable(database)
   const selectKey = database.prepare('SELECT kid, subject, epoch, wrapped FROM vault_keys WHERE subject = ?')
   /** Cached data keys by subject, least recently used first. */
-  const keys = new Map<string, DataKey>()
+  const keys = new BoundedMap<string, DataKey>(CACHED_KEYS, ({ key }) => key.fill(0))
   const rotations = new SerialQueue()
 
   function find(subject: string): DataKey | undefined {
     const cached = keys.get(subject)
     if (cached !== undefined) {
-      keys.delete(subject)
       keys.set(subject, cached)
       return cached
     }
@@ -132,9 +132,7 @@ export async function createVault(components: VaultComponents): Promise<Vault> {
 
   function cache(subject: string, key: DataKey): DataKey {
     // Do not cache within a transaction: if it rolls back, a key that is not on disk would encrypt later fields.
-    if (database.inTransaction) return key
-    keys.set(subject, key)
-    if (keys.size > CACHED_KEYS) evict(keys.keys().next().value as string)
+    if (!database.inTransaction) keys.set(subject, key)
     return key
   }
 

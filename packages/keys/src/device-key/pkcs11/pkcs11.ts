@@ -1,5 +1,4 @@
-import { createHash } from 'node:crypto'
-import type { Random } from '@askee/core'
+import { type Random, sha256 } from '@askee/core'
 import type { DeviceKey } from '../device-key.ts'
 import { deviceKeyFromCipher, KEY_ID_BYTES, type WrappingCipher } from '../wrapping.ts'
 import { ID_BYTES, type Pkcs11TokenInit, withPkcs11Token } from './token.ts'
@@ -20,7 +19,7 @@ export async function openPkcs11DeviceKey(init: Pkcs11DeviceKeyInit): Promise<De
   return withPkcs11Token(init, async (token) => {
     // A key that another program created may have an ID of any length.
     const id = await token.call({ op: 'aes-key', label, newId: random.bytes(ID_BYTES) })
-    const hash = createHash('sha256').update('askee/device-key/token/1\0').update(id).digest()
+    const hash = sha256('askee/device-key/token/1\0', id)
     const cipher: WrappingCipher = {
       keyId: new Uint8Array(hash.subarray(0, KEY_ID_BYTES)),
       seal: (nonce, associated, data) => token.call({ op: 'encrypt', label, nonce, associated, data }),
