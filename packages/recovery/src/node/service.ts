@@ -265,12 +265,13 @@ export function openBackupService(
             'by its id alone a new machine could not find it. Name its address, which askee recovery keep-for prints there',
           )
         }
-        if (state.places.length >= MAX_BACKUP_TARGETS)
+        const others = state.places.filter((one) => one.place !== place)
+        if (others.length >= MAX_BACKUP_TARGETS)
           throw placeError(`there are ${MAX_BACKUP_TARGETS} places already: forget one first`)
         const checked = await checkTargets([initialTargetState(place, clock.now())])
         for (const { problem } of checked) if (problem !== null) throw placeError(problem)
         // Save the target before the first backup, which may take days, so that a retry resumes it.
-        save({ places: [...state.places.filter((one) => one.place !== place), ...checked] })
+        save({ places: [...others, ...checked] })
         await logEvent('recovery.place-used', null, { place })
         await leaderLease.clear(openTarget(place, await recoveryKey()))
         await backUpTo(checked)

@@ -8,6 +8,12 @@ import { agentPaths } from '@askee/data-directory'
 import { createIdentity } from '@askee/keys'
 import { createBackupHost } from '@askee/recovery'
 import { afterAll, expect, it } from 'vitest'
+import {
+  initialBackupState,
+  initialTargetState,
+  MAX_BACKUP_TARGETS,
+  openBackupStateFile,
+} from '../../../../../packages/recovery/src/node/backup-state.ts'
 import { openLeaderLease } from '../../../../../packages/recovery/src/node/leader-lease.ts'
 import { openBackupService } from '../../../../../packages/recovery/src/node/service.ts'
 import { DEFAULT_AGENT_INIT } from '../../../src/index.ts'
@@ -27,8 +33,8 @@ const network = createMemoryMeshNetwork()
 let now = 1000 * DAY
 const clock: Clock = { now: () => now, monotonic: () => now }
 
-/** A backup service whose periodic check runs on demand. */
-async function openBackups(name: string) {
+/** A backup service whose periodic check runs on demand. It starts with `targets` in its list. */
+async function openBackups(name: string, targets: readonly string[] = []) {
   let runCheck = (): void => {}
   const timers: Timers = {
     ...systemTimers,
@@ -41,6 +47,10 @@ async function openBackups(name: string) {
   const init = { ...DEFAULT_AGENT_INIT, dataDirectory, logLevel: 'silent' as const }
   const environment = { ...systemEnvironment, clock, timers }
   const base = await openAgentContext(environment, init, agentPaths(dataDirectory), opened)
+  if (targets.length > 0) {
+    const places = targets.map((target) => initialTargetState(target, now))
+    openBackupStateFile(base).write({ ...initialBackupState(systemRandom, now), places })
+  }
   const records = await openStores(base)
   const failures: AuditEvent[] = []
   const audit = overrideMethods(records.audit, {
@@ -84,6 +94,17 @@ it('REC-1 counts a folder and a symbolic link to it as one backup target', async
   expect(backups.view().places).toMatchObject([{ place: disk }])
   await backups.forget(link)
   expect(backups.view().places).toEqual([])
+})
+
+it('REC-1 accepts a listed target again when the list is full, but no new one', async () => {
+  const [listed, extra] = [join(folder, 'listed'), join(folder, 'extra')]
+  for (const disk of [listed, extra]) mkdirSync(disk)
+  const others = Array.from({ length: MAX_BACKUP_TARGETS - 1 }, (_, i) => join(folder, `other-${i}`))
+  const { backups, times } = await openBackups('with-full-list', [listed, ...others])
+  await expect(backups.use(extra)).rejects.toThrow('there are 16 places already')
+  await backups.use(listed)
+  expect(backups.view().places.map(({ place }) => place)).toEqual([...others, listed])
+  expect(times().at(-1)).toBe(now)
 })
 
 it('REC-1 REC-2 backs up to all targets at the same time, skipping one whose disk is unmounted', async () => {
