@@ -24,7 +24,8 @@ async function drill(targets: readonly BackupTarget[]): Promise<RestoreDrillRepo
     return { backup: found.generation.at, problem: null, damaged: [] }
   } catch (error) {
     const isDamaged = ['recovery/damaged', 'recovery/nothing'].includes(errorCode(error) ?? '')
-    // Find all damaged pieces, so that the next backup uploads them again. It also replaces an unreadable table of contents.
+    // Find all damaged pieces, so that the next backup uploads them again. If the table of contents is unreadable, none are
+    // reported, and the next backup writes a new table.
     const damaged = isDamaged
       ? await findDamagedPieces(targets[0] as BackupTarget, sealing).catch(() => [])
       : []
