@@ -1,17 +1,10 @@
-// biome-ignore-all assist/source/organizeImports: each alias keeps its comment
-/** @deprecated Use {@link PartnerStatus}. */
-export type { PartnerStatus as PartnerStanding } from './markers/markers.ts'
-/** @deprecated Use {@link MarkerCounters}. */
-export type { MarkerCounters as MarkersCounts } from './markers/markers.ts'
-/** @deprecated Use {@link RiskTier}. */
-export type { RiskTier as Tier } from './monitor/records.ts'
-/** @deprecated Use {@link storedPartnerListSchema}. */
-export { storedPartnerListSchema as partnersSchema } from './markers/markers.ts'
-/** @deprecated Use {@link MarkerServiceComponents}. */
-export type { MarkerServiceComponents as MarkersComponents } from './markers/markers.ts'
-/** @deprecated Use {@link MarkerEnforcementPolicy}. */
-export type { MarkerEnforcementPolicy as MarkersPolicy } from './markers/markers.ts'
-/** @deprecated Use {@link MarkerService}. */
-export type { MarkerService as Markers } from './markers/markers.ts'
-/** @deprecated Use {@link createMarkerService}. */
-export { createMarkerService as createMarkers } from './markers/markers.ts'
+export {
+  /** @deprecated */ createMarkerService as createMarkers,
+  /** @deprecated */ type MarkerCounters as MarkersCounts,
+  /** @deprecated */ type MarkerEnforcementPolicy as MarkersPolicy,
+  /** @deprecated */ type MarkerService as Markers,
+  /** @deprecated */ type MarkerServiceComponents as MarkersComponents,
+  /** @deprecated */ type PartnerStatus as PartnerStanding,
+  /** @deprecated */ storedPartnerListSchema as partnersSchema,
+} from './markers/markers.ts'
+export type { /** @deprecated */ RiskTier as Tier } from './monitor/records.ts'

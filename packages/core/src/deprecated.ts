@@ -1,19 +1,15 @@
-// biome-ignore-all assist/source/organizeImports: each alias keeps its comment
-/** @deprecated Use {@link CooperativeYield}. */
-export { CooperativeYield as TurnLimit } from './cooperative-yield.ts'
-/** @deprecated Use {@link fileErrorReason}. */
-export { fileErrorReason as hindranceText } from './file-errors.ts'
-/** @deprecated Use {@link getAuthorRateLimit}. */
-export { getAuthorRateLimit as authorBucket } from './ports/mesh.ts'
-/** @deprecated Use {@link RecordPublisher}. */
-export { RecordPublisher as OwnRecords } from './record-publisher.ts'
-/** @deprecated Use {@link shellQuote}. */
-export { shellQuote as shellWord } from './shell-quote.ts'
-/** @deprecated Use {@link RecordPublicationOptions}. */
-export type { RecordPublicationOptions as PutNextOptions } from './record-publisher.ts'
-/** @deprecated Use {@link digestToBytes}. */
-export { digestToBytes as digestBytes } from './ids.ts'
-/** @deprecated Use {@link toFileError}. */
-export { toFileError as fileError } from './file-errors.ts'
-/** @deprecated Use {@link GetBlockOptions}. */
-export type { GetBlockOptions as BlockOptions } from './ports/mesh.ts'
+export { /** @deprecated */ CooperativeYield as TurnLimit } from './cooperative-yield.ts'
+export {
+  /** @deprecated */ fileErrorReason as hindranceText,
+  /** @deprecated */ toFileError as fileError,
+} from './file-errors.ts'
+export { /** @deprecated */ digestToBytes as digestBytes } from './ids.ts'
+export {
+  /** @deprecated */ type GetBlockOptions as BlockOptions,
+  /** @deprecated */ getAuthorRateLimit as authorBucket,
+} from './ports/mesh.ts'
+export {
+  /** @deprecated */ type RecordPublicationOptions as PutNextOptions,
+  /** @deprecated */ RecordPublisher as OwnRecords,
+} from './record-publisher.ts'
+export { /** @deprecated */ shellQuote as shellWord } from './shell-quote.ts'

@@ -1,21 +1,18 @@
-// biome-ignore-all assist/source/organizeImports: each alias keeps its comment
-/** @deprecated Use {@link CpuTicks}. */
-export type { CpuTicks as Ticks } from './linux/load.ts'
-/** @deprecated Use {@link readCpuTicks}. */
-export { readCpuTicks as ticksOf } from './linux/load.ts'
-/** @deprecated Use {@link readHardware}. */
-export { readHardware as hardware } from './hardware.ts'
-/** @deprecated Use {@link readMemoryPressure}. */
-export { readMemoryPressure as memoryPressure } from './linux/pressure.ts'
-/** @deprecated Use {@link HardwareDescription}. */
-export type { HardwareDescription as Hardware } from './hardware.ts'
-/** @deprecated Use {@link MachineActivitySignals}. */
-export type { MachineActivitySignals as Signals } from './signals.ts'
-/** @deprecated Use {@link signalsWithoutUser}. */
-export { signalsWithoutUser as unattendedSignals } from './signals.ts'
-/** @deprecated Use {@link ActivitySignalSamplerComponents}. */
-export type { ActivitySignalSamplerComponents as SignalWatchComponents } from './watch.ts'
-/** @deprecated Use {@link ActivitySignalSampler}. */
-export type { ActivitySignalSampler as SignalWatch } from './watch.ts'
-/** @deprecated Use {@link createActivitySignalSampler}. */
-export { createActivitySignalSampler as createSignalWatch } from './watch.ts'
+export {
+  /** @deprecated */ type HardwareDescription as Hardware,
+  /** @deprecated */ readHardware as hardware,
+} from './hardware.ts'
+export {
+  /** @deprecated */ type CpuTicks as Ticks,
+  /** @deprecated */ readCpuTicks as ticksOf,
+} from './linux/load.ts'
+export { /** @deprecated */ readMemoryPressure as memoryPressure } from './linux/pressure.ts'
+export {
+  /** @deprecated */ type MachineActivitySignals as Signals,
+  /** @deprecated */ signalsWithoutUser as unattendedSignals,
+} from './signals.ts'
+export {
+  /** @deprecated */ type ActivitySignalSampler as SignalWatch,
+  /** @deprecated */ type ActivitySignalSamplerComponents as SignalWatchComponents,
+  /** @deprecated */ createActivitySignalSampler as createSignalWatch,
+} from './watch.ts'

@@ -1,3 +1,1 @@
-// biome-ignore-all assist/source/organizeImports: each alias keeps its comment
-/** @deprecated Use {@link isXvfbInstalled}. */
-export { isXvfbInstalled as isXvfbThere } from './display.ts'
+export { /** @deprecated */ isXvfbInstalled as isXvfbThere } from './display.ts'
