@@ -25,28 +25,12 @@ export {
   regionSchema,
 } from './compliance/profile.ts'
 export { COMPLIANCE_PROFILES } from './compliance/profiles.ts'
-export {
-  createRetentionService,
-  type LegalHold,
-  type PurgeResult,
-  type RetentionComponents,
-  type RetentionService,
-} from './compliance/retention.ts'
+export * from './compliance/retention.ts'
 export * from './deprecated.ts'
 export { type LogEntry, parseEntry } from './entry.ts'
-export {
-  type AuditExporter,
-  type AuditExporterComponents,
-  createAuditExporter,
-  type ExportRequest,
-} from './export/exporter.ts'
+export * from './export/exporter.ts'
 export { type ExportEventContent, MAX_EXPORT_BYTES } from './export/format.ts'
-export {
-  type ExportedEntry,
-  type ExportedRemovalEvent,
-  type VerifiedExport,
-  verifyExport,
-} from './export/verify-export.ts'
+export * from './export/verify-export.ts'
 export {
   type AuditLog,
   type AuditLogComponents,
@@ -57,41 +41,18 @@ export {
 } from './log.ts'
 export { type Hash, leafHash, verifyConsistency, verifyInclusion } from './merkle.ts'
 export type { AlarmCode, AuditAlarm } from './own/alarms.ts'
-export {
-  createLogHealthTracker,
-  type LogHealthTracker,
-  type LogHealthTrackerComponents,
-} from './own/log-health.ts'
+export * from './own/log-health.ts'
 export { type FormerLog, type LogStartRecord, verifyLogStartRecord } from './own/log-start-record.ts'
 export { type LogStartStore, type LogStartStoreComponents, openLogStartStore } from './own/log-start-store.ts'
 export { type LogSealingComponents, sealLog } from './own/seals.ts'
 export { listRemovals, type RemovalSummary } from './removals/list.ts'
 export { AUDIT_MIGRATIONS } from './schema.ts'
 export { type VerificationFinding, type VerificationReport, verifyLog } from './verification.ts'
-export {
-  type CheckpointService,
-  type CheckpointServiceComponents,
-  type CheckpointServiceInit,
-  createCheckpointService,
-} from './witness/checkpointing.ts'
+export * from './witness/checkpointing.ts'
 export { evidenceDigest, type ForkEvidence, verifyForkEvidence } from './witness/evidence.ts'
-export {
-  createEvidenceExchange,
-  type EvidenceExchangeComponents,
-} from './witness/evidence-exchange.ts'
-export {
-  createEvidenceStore,
-  type EvidenceStore,
-  type EvidenceStoreComponents,
-  type StoredForkEvidence,
-} from './witness/evidence-store.ts'
+export * from './witness/evidence-exchange.ts'
+export * from './witness/evidence-store.ts'
 export { WITNESS_MIGRATIONS } from './witness/migrations.ts'
-export {
-  type CheckpointsAtWitness,
-  createRollbackDetector,
-  type RollbackDetector,
-  type RollbackDetectorComponents,
-  type WitnessSurveyResult,
-} from './witness/rollback-detector.ts'
+export * from './witness/rollback-detector.ts'
 export { createWitness, type Witness, type WitnessComponents, type WitnessInit } from './witness/witness.ts'
 export { WitnessedLogStore } from './witness/witnessed-logs.ts'

@@ -6,13 +6,5 @@
  */
 
 export * from './deprecated.ts'
-export {
-  createMarkerService,
-  type MarkerCounters,
-  type MarkerEnforcementPolicy,
-  type MarkerService,
-  type MarkerServiceComponents,
-  type PartnerStatus,
-  storedPartnerListSchema,
-} from './markers/markers.ts'
+export * from './markers/markers.ts'
 export type { RiskTier } from './monitor/records.ts'

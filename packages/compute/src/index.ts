@@ -30,12 +30,7 @@ export type { RequesterInit } from './requester/init.ts'
 export type { ReputationSource } from './requester/reputation.ts'
 export { createRequester } from './requester/requester.ts'
 export { storeImage } from './requester/shared-image.ts'
-export {
-  createTrustBasedRouter,
-  createTrustComponents,
-  createTrustObserver,
-  type TrustComponents,
-} from './requester/trust-wiring.ts'
+export * from './requester/trust-wiring.ts'
 export type { WorkerComponents } from './worker/components.ts'
 export type { WorkerInit } from './worker/init.ts'
 export { createWorker } from './worker/worker.ts'

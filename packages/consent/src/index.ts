@@ -9,43 +9,17 @@ export * from './gate.ts'
 export { type ConsentChoices, diffTerms, intersectTerms, type TermDifference } from './intersect.ts'
 export type { ConsentHistory, HistoryEntry, HistoryEventType } from './life/history.ts'
 export { type ConsentInventory, createConsentInventory, type ErasureResult } from './life/inventory.ts'
-export {
-  type ConsentManifest,
-  type ManifestDraft,
-  signConsentManifest,
-  verifyConsentManifest,
-} from './life/manifest.ts'
+export * from './life/manifest.ts'
 export { CONSENT_MIGRATIONS } from './life/migrations.ts'
-export type {
-  ConsentEntry,
-  ConsentRegistry,
-  ConsentRegistryComponents,
-  ConsentRegistryInit,
-  ConsentReview,
-  OwnRevocation,
-} from './life/registry.ts'
+export type * from './life/registry.ts'
 export type { ConsentAction, ConsentEffect, ConsentPhase, ConsentState } from './life/state.ts'
 export { digestOfConsentText, resolveAcceptedTextDigest } from './life/text.ts'
 export { createConsentRegistry } from './life/volunteer-registry.ts'
-export {
-  createRevocationExchange,
-  type RevocationExchange,
-  type RevocationExchangeComponents,
-  type RevocationExchangeInit,
-} from './revocation/exchange.ts'
-export {
-  createRevocationLookup,
-  type RevocationLookup,
-  type RevocationLookupComponents,
-  type RevocationSource,
-} from './revocation/lookup.ts'
+export * from './revocation/exchange.ts'
+export * from './revocation/lookup.ts'
 export { createRevocationStore, type RevocationStore } from './revocation/store.ts'
 export { CONSENT_PROTOCOLS, createConsentTopicRules, REVOCATION_TOPIC } from './revocation/topic.ts'
-export {
-  createTokenVerifier,
-  type StatusListSource,
-  type TokenVerifierComponents,
-} from './revocation/verifier.ts'
+export * from './revocation/verifier.ts'
 export {
   type ConsentPermissions,
   type ConsentTerms,

@@ -13,12 +13,5 @@ export { createDomainWatcher, type DomainWatcher, watchedDomainsSchema } from '.
 export { WELL_KNOWN_PATH } from './domains/website.ts'
 export { type InvitationErrorCode, invitationError as refuseInvitation } from './errors.ts'
 export { findInvitationLink } from './find-link.ts'
-export {
-  createInvitationService,
-  type InvitationService,
-  type InvitationServiceComponents,
-  type InvitationsState,
-  invitationsStateSchema,
-  type OwnInvitation,
-} from './invitations.ts'
+export * from './invitations.ts'
 export { isPeerAddress, parseInvitationLink } from './link.ts'

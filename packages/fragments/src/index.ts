@@ -7,10 +7,4 @@ export * from './deprecated.ts'
 export { type FragmentErrorCode, MAX_STORED_FRAGMENT_BYTES } from './fragment-store.ts'
 export { createFragmentHolder, type FragmentHolder, type FragmentHolderComponents } from './holder.ts'
 export { FRAGMENT_KINDS, type FragmentKind } from './kinds.ts'
-export {
-  createFragmentPublisher,
-  type FragmentFields,
-  type FragmentPlacement,
-  type FragmentPublisher,
-  type FragmentPublisherComponents,
-} from './publisher.ts'
+export * from './publisher.ts'

@@ -13,12 +13,6 @@ export * from './owner-root/index.ts'
 export * from './paranoid/index.ts'
 export * from './sealing/index.ts'
 export * from './sessions/index.ts'
-export {
-  readDocumentSigner,
-  type SignedDocument,
-  signDocument,
-  type VerificationErrorCode,
-  verifyDocument,
-} from './signed-document.ts'
+export * from './signed-document.ts'
 export { decodeFirstLine, decodeTextFile } from './text-encoding.ts'
 export { verifySignature } from './verify.ts'

@@ -1,15 +1,6 @@
 /** An agent's personality and relationships, and their recovery after a machine is lost. */
-export {
-  MAX_ANNOUNCEMENT_BYTES,
-  type PersonalityAnnouncement,
-  signAnnouncement,
-  verifyAnnouncement,
-} from './announcement.ts'
-export {
-  createPersonalityAnnouncer,
-  type PersonalityAnnouncer,
-  type PersonalityAnnouncerComponents,
-} from './announcer.ts'
+export * from './announcement.ts'
+export * from './announcer.ts'
 export * from './deprecated.ts'
 export {
   CONTINENTS,
@@ -34,12 +25,7 @@ export {
   type PartnerGreeter,
   type PartnerGreeterComponents,
 } from './greeting.ts'
-export {
-  assessRecovery,
-  type PartnerInteractionReport,
-  type RecoveryAssessment,
-  type RecoveryOutcome,
-} from './recovery.ts'
+export * from './recovery.ts'
 export {
   computePartnerFamiliarity,
   computePartnerTrust,
@@ -49,16 +35,7 @@ export {
   type InteractionKind,
   type PartnerRelationship,
 } from './relationship.ts'
-export {
-  decodeRelationshipFragment,
-  encodeRelationshipFragment,
-  MAX_FRAGMENT_RELATIONSHIPS,
-  relationshipFragmentSchema,
-} from './relationship-fragment.ts'
+export * from './relationship-fragment.ts'
 export type { PastInteraction } from './relationship-table.ts'
-export {
-  createRelationshipStore,
-  type RelationshipStore,
-  type RelationshipStoreComponents,
-} from './relationships.ts'
+export * from './relationships.ts'
 export { PERSONALITY_MIGRATIONS } from './schema.ts'

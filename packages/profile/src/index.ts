@@ -6,8 +6,4 @@ export { type CpuTicks, readCpuTicks } from './linux/load.ts'
 export { readMemoryPressure } from './linux/pressure.ts'
 export { type MachineActivitySignals, signalsWithoutUser, unknownSignals } from './signals.ts'
 export { refreshTimeZone } from './time-zone.ts'
-export {
-  type ActivitySignalSampler,
-  type ActivitySignalSamplerComponents,
-  createActivitySignalSampler,
-} from './watch.ts'
+export * from './watch.ts'

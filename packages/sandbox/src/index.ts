@@ -11,22 +11,10 @@ export * from './executor.ts'
 export { enforcesCpuLimit, listIsolatingLayers } from './layers.ts'
 export { MAX_OUTPUT_BYTES } from './messages.ts'
 export type { CompiledModuleCacheInit } from './native/compiled-cache.ts'
-export {
-  createNativeExecutor,
-  type NativeExecutorComponents,
-  type NativeExecutorInit,
-} from './native/executor.ts'
+export * from './native/executor.ts'
 export { locateNativeBinaries, type NativeBinaries } from './native/locate.ts'
-export {
-  type BuiltinProgram,
-  type BuiltinProgramLimits,
-  runBuiltinProgram,
-} from './portable/builtin-program.ts'
-export {
-  createPortableExecutor,
-  type PortableExecutorComponents,
-  type PortableExecutorInit,
-} from './portable/executor.ts'
+export * from './portable/builtin-program.ts'
+export * from './portable/executor.ts'
 export { assembleSharedData, MAX_SHARED_BYTES, MAX_SHARED_FILES, type SharedDataPart } from './shared-data.ts'
 export { INITIAL_THROTTLE_STATE, nextThrottleState, type ThrottleState } from './throttle.ts'
 export { createSandboxedV8Executor, type SandboxedV8ExecutorInit } from './v8/executor.ts'

@@ -8,15 +8,7 @@
 export { appendOnlyTriggersSql, listPurges, type PurgeLogEntry, purgeRows } from './append-only.ts'
 export { type BlockStoreInit, createBlockStore } from './blocks/block-store.ts'
 export { splitStream } from './blocks/pieces.ts'
-export {
-  advanceGeneration,
-  assertNotRolledBack,
-  checkDatabase,
-  type Database,
-  getDatabaseFingerprint,
-  type Migration,
-  openDatabase,
-} from './database.ts'
+export * from './database.ts'
 export { createDeferredSync, type DeferredSync } from './deferred-sync.ts'
 export * from './deprecated.ts'
 export { deriveKey, KEY_BYTES } from './derive-key.ts'
@@ -27,11 +19,7 @@ export { createFileCipher, type FileCipher } from './file-sealing.ts'
 export { type FrozenDatabase, freezeDatabaseFiles } from './freeze-files.ts'
 export type { DatabaseFingerprint } from './generations/fingerprint.ts'
 export type { FolderRollbackRecord } from './generations/folder-record.ts'
-export {
-  type GenerationsFile,
-  openGenerationsFile,
-  type RecordedGeneration,
-} from './generations/generations.ts'
+export * from './generations/generations.ts'
 export { lockDirectory } from './lock.ts'
 export { openStoreKey, saveStoreKey } from './store-key.ts'
 export type { DamagedVaultKey } from './vault/damaged.ts'

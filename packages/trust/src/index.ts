@@ -32,12 +32,7 @@ export { aggregateReports, combineEvidence, MAX_REPORTED_WEIGHT } from './report
 export { createReportExchange, createReportTopicRules, type ReportExchange } from './reports/exchange.ts'
 export { type Report, verifyConflictingReports } from './reports/report.ts'
 export type { ReportStore } from './reports/report-store.ts'
-export {
-  reputationAboveNewcomerLevel,
-  reputationOf,
-  successRateLowerBound,
-  wilsonLowerBound,
-} from './reputation.ts'
+export * from './reputation.ts'
 export { TRUST_MIGRATIONS } from './schema.ts'
 export {
   applyObservation,
@@ -48,12 +43,5 @@ export {
   type TrustState,
   trustStateAt,
 } from './trust-state.ts'
-export {
-  type CampaignTrustStore,
-  createMemoryTrustStore,
-  createTrustStore,
-  NEWCOMER_RESULT_THRESHOLD,
-  type TrustStore,
-  type TrustStoreComponents,
-} from './trust-store.ts'
+export * from './trust-store.ts'
 export { anomalyScore, nextZone, TRUST_ZONES, type Zone } from './zones.ts'

@@ -18,12 +18,7 @@ export { withDeepStack, withMemoryMaximum, withoutCustomSections } from './modul
 export { canStackOverwriteData, withRelocatedStack } from './module/stack.ts'
 export { type ModuleSurvey, surveyModule } from './module/survey.ts'
 export { FUEL_COSTS_V1 } from './opcodes/costs.ts'
-export {
-  checkAdmissible,
-  type InstrumentationOptions,
-  type InstrumentationResult,
-  instrument,
-} from './pass.ts'
+export * from './pass.ts'
 export { type FiberPlan, withFibers } from './resumable/fibers.ts'
 export { type InstrumentationThreadOptions, instrumentInThread } from './thread/instrument-in-thread.ts'
 export { isTrapCode, TRAP_CODES, type TrapCode } from './trap.ts'

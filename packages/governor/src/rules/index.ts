@@ -12,12 +12,4 @@ export {
   nextWorkingHoursBoundary,
   totalMinutes,
 } from './hours.ts'
-export {
-  CPU_PERCENT_BY_PROFILE,
-  type CpuUsageProfile,
-  DEFAULT_RULES,
-  profileForPercent,
-  type Rules,
-  rulesSchema,
-  UNATTENDED_RULES,
-} from './rules.ts'
+export * from './rules.ts'

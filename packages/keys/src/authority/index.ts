@@ -3,13 +3,7 @@
  * certificate. The intermediate signs node certificates, which list a node's capabilities and last 24 to 72 hours. This is a
  * separate entry point because most nodes never load it.
  */
-export {
-  type CertificateAuthority,
-  type CertificateAuthorityComponents,
-  type CertificateAuthorityState,
-  createCertificateAuthority,
-  createCertificateRequest,
-} from './authority.ts'
+export * from './authority.ts'
 export {
   CERTIFICATE_CAPABILITIES,
   type CertificateCapability,
@@ -35,9 +29,4 @@ export {
   readRevocationList,
 } from './revocation-list.ts'
 export { type CertificateSigner, type KeyOpenMode, openPkcs11Signer, openSoftwareSigner } from './signer.ts'
-export {
-  type CertificateErrorCode,
-  type TrustAnchors,
-  type VerifiedCertificate,
-  verifyNodeCertificate,
-} from './verify.ts'
+export * from './verify.ts'

@@ -10,26 +10,10 @@ export {
   verifyKeyBundle,
   verifyKeyRevocation,
 } from './documents.ts'
-export {
-  createKeyAnnouncer,
-  createKeyExchange,
-  KEY_DOCUMENTS_PROTOCOL,
-  type KeyExchange,
-  type KeyExchangeComponents,
-} from './exchange.ts'
-export {
-  createKeyRing,
-  type KeyAnnouncer,
-  type KeyRing,
-  type KeyRingComponents,
-  type KeyRingInit,
-} from './key-ring.ts'
+export * from './exchange.ts'
+export * from './key-ring.ts'
 export { createPeerKeyCache, type PeerKeyCache, type PeerKeyErrorCode } from './peer-keys.ts'
-export {
-  createRevocationRecordService,
-  type RevocationRecordService,
-  type RevocationRecordServiceComponents,
-} from './revocation-records.ts'
+export * from './revocation-records.ts'
 export { KEY_TRANSITIONS, type KeyState } from './states.ts'
 export { createKeyTopicRules, KEYS_TOPIC } from './topic.ts'
 export {

@@ -1,9 +1,3 @@
 /** Named secrets on disk, wrapped by the device key, and their passphrase-protected backup. */
 export { backUpKeys, changeBackupPassphrase, restoreKeys } from './backup.ts'
-export {
-  type FileChangeObserver,
-  type KeyStore,
-  type KeyStoreInit,
-  openKeyStore,
-  rewrapKeyStore,
-} from './key-store.ts'
+export * from './key-store.ts'

@@ -10,25 +10,7 @@ export {
   verifyNodeOwnership,
 } from './documents.ts'
 export { decodePaperKey, encodePaperKey } from './paper-key.ts'
-export {
-  createRevocationPublisher,
-  PUBLISHED_REVOCATIONS_ENTRY_NAME,
-  type RevocationPublisher,
-  type RevocationPublisherComponents,
-} from './revocation-publisher.ts'
+export * from './revocation-publisher.ts'
 export type { RevokedIdentities, RevokedIdentityCategory } from './revoked-identity-set.ts'
-export {
-  createRevokedIdentityStore,
-  REVOKED_IDENTITY_ENTRY_NAMES,
-  type RevokedIdentityStoreComponents,
-} from './revoked-identity-store.ts'
-export {
-  createOwnerRoot,
-  type OwnerRootWithShares,
-  type RecoveredKey,
-  recoverKeyFromShares,
-  type SecretSharingOptions,
-  type ShareErrorCode,
-  type ShareKind,
-  splitSeedIntoShares,
-} from './shares.ts'
+export * from './revoked-identity-store.ts'
+export * from './shares.ts'

@@ -14,10 +14,4 @@ export {
   type EnvelopeOpenerComponents,
   type OpenedMessage,
 } from './opener.ts'
-export {
-  createEnvelopeSealer,
-  type EncryptionLayers,
-  type EnvelopeSealer,
-  type EnvelopeSealerComponents,
-  type OutgoingPlaintextMessage,
-} from './sealer.ts'
+export * from './sealer.ts'

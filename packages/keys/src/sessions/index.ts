@@ -4,13 +4,7 @@
  * session keys.
  */
 export type { FrameContent } from './content.ts'
-export {
-  type EncodingContext,
-  type EncodingSelector,
-  type FrameMetadata,
-  type MessageEncoding,
-  PLAIN_ENCODING,
-} from './encoding.ts'
+export * from './encoding.ts'
 export { FRAME_KINDS, type FrameKind } from './frame.ts'
 export { ReplayWindow } from './replay-window.ts'
 export { createSealedMesh, type SealedMeshComponents, type SealedMeshInit } from './sealed-mesh.ts'

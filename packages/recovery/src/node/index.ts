@@ -1,10 +1,5 @@
 /** Backup, restore and failover of a whole node. */
-export {
-  type AcceptRestoredDataInit,
-  type AcceptRestoredDataResult,
-  acceptRestoredData,
-  type DatabaseMismatch,
-} from './accept-restored.ts'
+export * from './accept-restored.ts'
 export { type BackupHostingService, openBackupHosting } from './backup-hosting.ts'
 export { waitingForLeaseError } from './backup-state.ts'
 export { backUpSecrets, type KeyRestoreInit, restoreKeyBackup } from './key-backup.ts'
