@@ -9,7 +9,7 @@ import { extractCustomSectionRecords, withCustomSectionRecord } from '@askee/was
 
 const SECTION_NAME = 'askee.bitcode'
 
-/** The code generation options that `setjmp` needs. With link-time optimization, the linker generates the code. */
+/** Code generation options for `setjmp`. The linker needs them too, because link-time optimization generates code there. */
 const CODE_GENERATOR_FLAGS = ['-wasm-enable-sjlj', '-exception-model=wasm', '-mattr=+exception-handling']
 
 /** Embeds an object file's LLVM bitcode in that file, as a custom section. */

@@ -34,7 +34,7 @@ export function execAskeeCommand(args: readonly string[]): never {
   return process.execve(program, [program, ...args], process.env)
 }
 
-/** A failure to write the file is only printed, so that the agent still restarts. */
+/** Writes the error to the failure file. If that fails, the error is only printed, so that the agent still restarts. */
 function recordFailure(data: string, error: unknown): void {
   try {
     updateFailureReportFile.write(data, error)
