@@ -185,5 +185,18 @@ describe.skipIf(!isChromiumInstalled)(
       expect(await page.locator('.limits select').count()).toBe(7)
       expect(await page.textContent('main')).not.toContain('Reputation')
     })
+
+    it('SIM-1 starts a simulation with the number of faulty nodes that it shows', async () => {
+      const page = await openDashboardPage(requester, browser, 'simulation')
+      await page.route('**/v1/simulations', (route) => route.abort())
+      await page.selectOption('#faulty', { label: '2' })
+      await page.selectOption('#nodes', { label: '3' })
+      expect(await page.textContent('#faulty option:checked')).toBe('1')
+      const [request] = await Promise.all([
+        page.waitForRequest('**/v1/simulations'),
+        page.click('button:text-is("Start")'),
+      ])
+      expect(request.postDataJSON()).toMatchObject({ nodes: 3, faulty: 1 })
+    })
   },
 )

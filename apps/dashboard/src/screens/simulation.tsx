@@ -29,7 +29,9 @@ const MAX_ROWS = 40
 export function SimulationScreen(): JSX.Element {
   const text = messages.simulation
   const [nodes, setNodes] = useState(5)
-  const [faulty, setFaulty] = useState(1)
+  const [chosenFaulty, setFaulty] = useState(1)
+  const maxFaulty = (nodes - 1) / 2
+  const faulty = Math.min(chosenFaulty, maxFaulty)
   const [fault, setFault] = useState<string>('liar')
   const [workload, setWorkload] = useState<string>('primes')
   const [simulation, setSimulation] = useState<SimulationState>()
@@ -60,7 +62,6 @@ export function SimulationScreen(): JSX.Element {
   }
   const failure = simulation?.failure ?? (act.error as Error | undefined)?.message
   const report = simulation?.report
-  const maxFaulty = (nodes - 1) / 2
   const numbers = (...values: number[]) => values.map((value) => [value, count(value)] as const)
   return (
     <>
@@ -78,7 +79,7 @@ export function SimulationScreen(): JSX.Element {
           inline
           id="faulty"
           label={text.faulty}
-          value={Math.min(faulty, maxFaulty)}
+          value={faulty}
           options={numbers(0, 1, 2).filter(([value]) => value <= maxFaulty)}
           onChange={setFaulty}
         />
