@@ -2,7 +2,7 @@
 import type { Fuel } from '@askee/core'
 import type { ExecutionLimits } from '@askee/sandbox'
 import { DEFAULT_TEST_LIMITS } from '@askee/sandbox/testing'
-import { encodeFrame, FRAME_TYPES } from '../../packages/sandbox/src/frames.ts'
+import { FRAME_TYPES } from '../../packages/sandbox/src/frames.ts'
 import {
   decodeFault,
   decodeResult,
@@ -10,6 +10,7 @@ import {
   encodeLoadHeader,
 } from '../../packages/sandbox/src/messages.ts'
 import { readModuleMetadata } from '../../packages/sandbox/src/module-shape.ts'
+import { encodeFrame } from '../../packages/sandbox/test/support/frames.ts'
 import { raiseChildPriorities } from './processes.ts'
 import { EXIT_CAUSES, WARDEN_FRAME_TYPES, type WardenFrame, WardenTestDriver } from './warden.ts'
 

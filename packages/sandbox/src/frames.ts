@@ -50,13 +50,6 @@ export function encodeNumericFrameHeader(type: number, length: number): Uint8Arr
   return header
 }
 
-export function encodeFrame(name: FrameName, payload: Uint8Array = new Uint8Array(0)): Uint8Array {
-  const frame = new Uint8Array(FRAME_HEADER_BYTES + payload.byteLength)
-  frame.set(buildFrameHeader(name, payload.byteLength))
-  frame.set(payload, FRAME_HEADER_BYTES)
-  return frame
-}
-
 /**
  * Splits a byte stream into frames, buffering at most twice the allowed payload size. The caller can change the allowed frame
  * types after each frame, to enforce their order.

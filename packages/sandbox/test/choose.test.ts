@@ -1,6 +1,5 @@
 import { dirname, join } from 'node:path'
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import { encodeFrame } from '../src/frames.ts'
 import { chooseExecutor, type Executor, locateNativeBinaries } from '../src/index.ts'
 import {
   buildExecutionRequest,
@@ -10,6 +9,7 @@ import {
 } from '../src/testing/index.ts'
 import { testComponents } from './quiet-logger.ts'
 import { encodeFrameAsHex, removeFakeWardens, writeFakeWarden } from './support/fake-warden.ts'
+import { encodeFrame } from './support/frames.ts'
 import { locateWardenForV8 } from './support/locate-v8.ts'
 import { raiseSandboxPriority } from './support/sandbox-priority.ts'
 

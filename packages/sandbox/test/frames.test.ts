@@ -1,6 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { encodeFrame, FRAME_TYPES, type Frame, type FrameName, FrameReader } from '../src/frames.ts'
+import { FRAME_TYPES, type Frame, type FrameName, FrameReader } from '../src/frames.ts'
+import { encodeFrame } from './support/frames.ts'
 
 const CAPS = { log: 4096, result: 100_000, go: 0 }
 const frames = fc.array(

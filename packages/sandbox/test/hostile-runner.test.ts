@@ -1,7 +1,7 @@
 import type { Fuel } from '@askee/core'
 import { describe, expect, it } from 'vitest'
 import { encodeTaskCheckpoint } from '../src/checkpoint.ts'
-import { encodeFrame, type FrameName } from '../src/frames.ts'
+import type { FrameName } from '../src/frames.ts'
 import { readModuleMetadata } from '../src/module-shape.ts'
 import { startProgramWithoutHelper } from '../src/native/program-starter.ts'
 import { WardenProcess } from '../src/native/warden-process.ts'
@@ -12,6 +12,7 @@ import { TaskExecution } from '../src/task-execution.ts'
 import { buildExecutionRequest, buildManuallyMeteredTask, formatOutcome } from '../src/testing/index.ts'
 import { testComponents } from './quiet-logger.ts'
 import { encodeFrameAsHex, removeFakeWardens, writeFakeWarden } from './support/fake-warden.ts'
+import { encodeFrame } from './support/frames.ts'
 
 /** Timeout for starting runners and finishing tasks. Many at once take seconds on a busy machine. */
 const TIMEOUT = 60_000

@@ -1,11 +1,11 @@
 import { afterAll, describe, expect, it } from 'vitest'
-import { encodeFrame } from '../src/frames.ts'
 import { createNativeExecutor, type ExecutionLimits, type Executor } from '../src/index.ts'
 import { FlowControlWindow } from '../src/native/send-window.ts'
 import { decodeExitFrame, MAX_FRAME_CHUNK_BYTES, SEND_WINDOW_BYTES } from '../src/native/warden-frames.ts'
 import { buildManuallyMeteredTask, executeToOutcome } from '../src/testing/index.ts'
 import { testComponents } from './quiet-logger.ts'
 import { encodeFrameAsHex, removeFakeWardens, writeFakeWarden } from './support/fake-warden.ts'
+import { encodeFrame } from './support/frames.ts'
 
 const report = (tier: string) =>
   encodeFrameAsHex(

@@ -9,8 +9,9 @@ import {
   executeToOutcome,
   formatOutcome,
 } from '@askee/sandbox/testing'
-import { encodeFrame, FRAME_TYPES } from '../../../packages/sandbox/src/frames.ts'
+import { FRAME_TYPES } from '../../../packages/sandbox/src/frames.ts'
 import { buildCountdownTask } from '../../../packages/sandbox/src/testing/acceptance-stepwise.ts'
+import { encodeFrame } from '../../../packages/sandbox/test/support/frames.ts'
 import { type ProcessToKill, runKillRound } from '../../chaos/kill.ts'
 import {
   createRunOutcome,

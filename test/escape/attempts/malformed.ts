@@ -6,8 +6,9 @@ import { join } from 'node:path'
 import { AskeeError } from '@askee/core'
 import { buildTaskFromInstructions } from '@askee/sandbox/testing'
 import { Prng } from '@askee/wasm/testing'
-import { buildFrameHeader, encodeFrame, FrameReader } from '../../../packages/sandbox/src/frames.ts'
+import { buildFrameHeader, FrameReader } from '../../../packages/sandbox/src/frames.ts'
 import { frameLimitsWhileRunning } from '../../../packages/sandbox/src/messages.ts'
+import { encodeFrame } from '../../../packages/sandbox/test/support/frames.ts'
 import {
   createRunOutcome,
   type EscapeAttempt,
