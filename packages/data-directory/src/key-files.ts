@@ -33,7 +33,7 @@ export interface KeyRollbackGuard {
   forget(): void
 }
 
-/** Gives a new secrets folder a random ID, by which rollback detection tells the new folder from an old copy. */
+/** Gives a new secrets folder a random ID, by which rollback detection distinguishes the new folder from an old copy. */
 export async function initSecretsFolderId(store: KeyStore): Promise<void> {
   await store.secret(EPOCH, EPOCH_BYTES)
 }

@@ -27,7 +27,7 @@ export class CheckpointStore {
   /**
    * Stores and pins a checkpoint.
    * @param form `whole` for a requester that downloads checkpoints as one block
-   * @param isReferenced tells whether a saved task still needs a block; releasing the checkpoint never deletes such a block
+   * @param isReferenced returns whether a saved task still needs a block; releasing the checkpoint never deletes such a block
    * @throws AskeeError `consent/*`, `blocks/full`, or an I/O error; the partial checkpoint is then deleted
    */
   async write(

@@ -45,7 +45,7 @@ export interface SecureMessaging {
    * Signs and encrypts a message.
    * @param atLeast the minimum number of encryption layers. Pass `double` if the recipient requires two although this node is not
    *   in paranoid mode
-   * @throws AskeeError `paranoid/frozen`, and what `Sealer.seal` throws
+   * @throws AskeeError `paranoid/frozen`, and what `EnvelopeSealer.seal` throws
    */
   seal(message: OutgoingPlaintextMessage, atLeast?: EncryptionLayers): Promise<Uint8Array>
   /**

@@ -51,7 +51,7 @@ export interface NodeConversations extends Startable {
   nextAlert(): ReturnType<SecureMessaging['nextAlert']>
   /**
    * Applies a signed alert that turns paranoid mode on or off. An alert that turns the mode off must be signed by the owner.
-   * @throws AskeeError with the same codes as `Conversations.alert`
+   * @throws AskeeError with the same codes as `SecureMessaging.alert`
    */
   alert(bytes: Uint8Array): Promise<void>
 }

@@ -39,7 +39,7 @@ export interface OwnerRootService {
   keep(certificate: Uint8Array, adoption: Uint8Array): Promise<OwnerRootBinding>
   /**
    * Publishes the revocation of any node's identity. The revocation must be signed by that node's owner root.
-   * @throws AskeeError as `VoidBook.publish`
+   * @throws AskeeError with the same codes as `RevocationPublisher.publish`
    */
   publish(document: Uint8Array): Promise<IdentityRevocation>
 }

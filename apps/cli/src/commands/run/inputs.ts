@@ -75,7 +75,7 @@ function folderInputs(folders: readonly string[]): InputFile[] {
 }
 
 /**
- * Returns a predicate that tells whether a file is a result that an earlier run wrote for one of the `named` inputs. Without
+ * Returns a predicate for whether a file is a result that an earlier run wrote for one of the `named` inputs. Without
  * this filter, repeating a command could turn its own results into new inputs.
  * @param output the real path of the output folder
  */

@@ -115,7 +115,7 @@ function namingPathOf({ input, label }: JobDefinition, directory: string): strin
 type TaskKeys = Pick<PlannedTask, 'key' | 'isTaskOf'>
 
 /**
- * Returns a function that computes a task's key, the digest that tells whether an existing result can be reused. Limits are
+ * Returns a function that computes a task's key, the digest that decides whether an existing result can be reused. Limits are
  * not part of the key, so raising a limit to retry failed tasks does not recompute the successful ones. `isTaskOf` also
  * accepts the keys of earlier versions, which included the limits.
  */
