@@ -1,5 +1,6 @@
 /** The messages between a fleet's server and its machines. */
 import { AskeeError, decode, encode, type NodeId } from '@askee/core'
+import { exactBytes, hexId } from '@askee/core/schemas'
 import { type Identity, signDocument, verifyDocument } from '@askee/keys'
 import { z } from 'zod'
 
@@ -26,9 +27,9 @@ const codeSchema = z.strictObject({
     .string()
     .max(64)
     .transform((id) => id as NodeId),
-  secret: z.instanceof(Uint8Array).refine(({ byteLength }) => byteLength === JOIN_SECRET_BYTES),
+  secret: exactBytes(JOIN_SECRET_BYTES),
 })
-export type JoinCode = Readonly<Omit<z.output<typeof codeSchema>, 'v' | 'secret'> & { secret: Uint8Array }>
+export type JoinCode = Readonly<Omit<z.output<typeof codeSchema>, 'v'>>
 
 export function isHostAndPort(text: string): boolean {
   return addressSchema.safeParse(text).success && Number(text.slice(text.lastIndexOf(':') + 1)) <= 65_535
@@ -87,10 +88,7 @@ const base64 = z
 /** A machine's certificate request. A machine's first request includes the secret of a join code. */
 export const certificateRequestSchema = z.object({
   request: base64,
-  secret: z
-    .string()
-    .regex(/^[0-9a-f]{32}$/)
-    .optional(),
+  secret: hexId.optional(),
 })
 export const certificateResponseSchema = z.object({ certificate: z.string().max(16_384) })
 

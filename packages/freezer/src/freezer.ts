@@ -2,6 +2,7 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import {
   errorText,
+  ListenerSet,
   type Logger,
   type Milliseconds,
   type Startable,
@@ -65,8 +66,8 @@ const THREADS = '64'
 /** Creates a freezer. Its watcher process runs only while there are tasks, so it costs an idle agent nothing. */
 export function createFreezer({ timers, logger }: FreezerComponents, init: FreezerInit = {}): Freezer {
   const tasks = new Map<number, RegisteredTask>()
-  const inputListeners = new Set<(at: Timestamp) => void>()
-  const lateListeners = new Set<(late: Milliseconds) => void>()
+  const inputListeners = new ListenerSet<[at: Timestamp]>()
+  const lateListeners = new ListenerSet<[late: Milliseconds]>()
   let watcher: ChildProcess | null = null
   let statuses: readonly InputSourceStatus[] | null = null
   let freezesOnInput = true
@@ -127,10 +128,10 @@ export function createFreezer({ timers, logger }: FreezerComponents, init: Freez
 
   function onEvent(event: WatcherEvent): void {
     if (event.type === 'sights') statuses = event.sights
-    else if (event.type === 'late') for (const listener of lateListeners) listener(event.late)
+    else if (event.type === 'late') lateListeners.emit(event.late)
     else {
       seen = event.at
-      for (const listener of inputListeners) listener(event.at)
+      inputListeners.emit(event.at)
     }
   }
 
@@ -165,14 +166,8 @@ export function createFreezer({ timers, logger }: FreezerComponents, init: Freez
       allFrozen = false
       send({ type: 'go-on', seen })
     },
-    onInput(listener) {
-      inputListeners.add(listener)
-      return () => inputListeners.delete(listener)
-    },
-    onLate(listener) {
-      lateListeners.add(listener)
-      return () => lateListeners.delete(listener)
-    },
+    onInput: inputListeners.add,
+    onLate: lateListeners.add,
     sights: () => statuses,
   }
 }

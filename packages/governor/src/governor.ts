@@ -1,5 +1,5 @@
 import { channel } from 'node:diagnostics_channel'
-import type { Clock, Timestamp } from '@askee/core'
+import { type Clock, ListenerSet, type Timestamp } from '@askee/core'
 import { initialGovernorState, stepGovernorState } from './machine.ts'
 import type {
   GovernorEvent,
@@ -49,7 +49,7 @@ const steps = channel('askee:governor')
 
 /** Creates a governor, and enforces the stored override before it returns. */
 export function createGovernor({ clock, memory, admit }: GovernorComponents): Governor {
-  const listeners = new Set<() => void>()
+  const listeners = new ListenerSet<[]>()
   let state: GovernorState = initialGovernorState(memory.read(), clock.now())
   admit(state.verdict.admitted)
 
@@ -60,7 +60,7 @@ export function createGovernor({ clock, memory, admit }: GovernorComponents): Go
     state = result.state
     for (const effect of effects) {
       if (effect.type === 'admit') admit(effect.work)
-      if (effect.type === 'tell') for (const listener of listeners) listener()
+      if (effect.type === 'tell') listeners.emit()
     }
     // Persist last, because the write can fail.
     for (const effect of effects) if (effect.type === 'remember') remember(effect.wish, event)
@@ -84,9 +84,6 @@ export function createGovernor({ clock, memory, admit }: GovernorComponents): Go
     runAnyway: (until) => feed({ type: 'RunAnyway', now: clock.now(), until }),
     report: (source, reasons) => feed({ type: 'Report', now: clock.now(), source, reasons }),
     run: (running) => feed({ type: 'Run', now: clock.now(), running }),
-    onChange(listener) {
-      listeners.add(listener)
-      return () => listeners.delete(listener)
-    },
+    onChange: listeners.add,
   }
 }

@@ -21,7 +21,7 @@ export class TieredCache<K, V> {
   readonly #clock: Clock
   readonly #load: (key: K) => V | undefined
   /** The hot tier. Like the warm tier, it is ordered from least to most recently used. */
-  readonly #hot = new Map<K, Entry<V>>()
+  readonly #hot = new BoundedMap<K, Entry<V>>(HOT.entries, (entry, key) => this.#warm.set(key, entry))
   readonly #warm = new BoundedMap<K, Entry<V>>(WARM.entries)
   readonly #use = { hot: 0, warm: 0, cold: 0 }
 
@@ -47,10 +47,6 @@ export class TieredCache<K, V> {
   set(key: K, value: V): void {
     this.delete(key)
     this.#hot.set(key, { value, used: this.#clock.monotonic() })
-    if (this.#hot.size <= HOT.entries) return
-    const [oldestKey, oldest] = this.#hot.entries().next().value as [K, Entry<V>]
-    this.#hot.delete(oldestKey)
-    this.#warm.set(oldestKey, oldest)
   }
 
   delete(key: K): void {

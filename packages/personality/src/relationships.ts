@@ -2,6 +2,7 @@ import {
   AskeeError,
   type Clock,
   errorText,
+  ListenerSet,
   type Logger,
   type Milliseconds,
   type NodeId,
@@ -73,7 +74,7 @@ export function createRelationshipStore(components: RelationshipStoreComponents)
   /** Relationships that are not yet written to disk, each with its interactions since the last write. */
   const changed = new Map<NodeId, readonly [PartnerRelationship, InteractionCounts]>()
   const cache = new TieredCache(clock, (partner: NodeId) => changed.get(partner)?.[0] ?? table.read(partner))
-  const listeners = new Set<(partner: NodeId) => void>()
+  const listeners = new ListenerSet<[partner: NodeId]>()
   let cancelWrite: (() => void) | null = null
   let cancelPruning = (): void => {}
 
@@ -121,7 +122,7 @@ export function createRelationshipStore(components: RelationshipStoreComponents)
       const now = clock.now()
       const before = cache.get(partner)
       put(applyInteraction(before ?? newRelationship(partner, now), interaction, now, traits()), interaction)
-      if (before?.personality == null) for (const listener of listeners) listener(partner)
+      if (before?.personality == null) listeners.emit(partner)
     },
     recognise({ node, personality, since, bytes }) {
       const now = clock.now()
@@ -151,10 +152,7 @@ export function createRelationshipStore(components: RelationshipStoreComponents)
       const partners = `${first.partner}, ${second.partner}${third === undefined ? '' : ' …'}`
       throw new AskeeError('personality/ambiguous-partner', `${id} matches several partners: ${partners}`)
     },
-    onStranger(listener) {
-      listeners.add(listener)
-      return () => listeners.delete(listener)
-    },
+    onStranger: listeners.add,
     async start() {
       const prune = (): void => tryWrite(() => table.prune(clock.now() - RETENTION, clock.now()))
       prune()

@@ -2,6 +2,7 @@ import {
   AskeeError,
   type Clock,
   errorText,
+  ListenerSet,
   type Logger,
   type Milliseconds,
   type NodeId,
@@ -127,7 +128,7 @@ export function createMarkerService(
   const counts = { marked: 0, verified: 0, unusual: 0, alarms: 0, falseAlarms: 0, seconds: 0 }
   let attackedUntil = NEVER
   const workload = createBehaviorMonitor()
-  const listeners = new Set<(peer: NodeId) => void>()
+  const listeners = new ListenerSet<[peer: NodeId]>()
   let cancelEvaluation = (): void => undefined
   let cancelWrite: (() => void) | undefined
 
@@ -168,7 +169,7 @@ export function createMarkerService(
     }
     attackedUntil = now + ALERT_DURATION * 2 ** (2 * traits().paranoia - 1)
     evidence.alarmedAt = now
-    for (const listener of listeners) listener(partner.peer as NodeId)
+    listeners.emit(partner.peer as NodeId)
     if (policy === 'enforce') throw new AskeeError('session/unusual', ALARM_MESSAGES[cause])
   }
   const tierOf = (peer: string): RiskTier => {
@@ -232,10 +233,7 @@ export function createMarkerService(
       })
     },
     tierOf,
-    onAlarm(listener) {
-      listeners.add(listener)
-      return () => listeners.delete(listener)
-    },
+    onAlarm: listeners.add,
     accept(id) {
       const suspects = [...partners.values()].filter(({ peer, alarm }) => alarm !== null && peer.includes(id))
       const [partner] = suspects

@@ -1,4 +1,5 @@
 import type { Milliseconds, Timestamp } from '@askee/core'
+import { exactBytes } from '@askee/core/schemas'
 import { z } from 'zod'
 
 const DAY: Milliseconds = 86_400_000
@@ -9,9 +10,6 @@ const REPLACEMENT_DELAY: Milliseconds = 7 * DAY
 export const PAIR_SECRET_BYTES = 32
 export const CLONE_DETECTION_TOKEN_BYTES = 8
 
-const bytes = (length: number): z.ZodType<Uint8Array> =>
-  z.instanceof(Uint8Array).refine((value) => value.byteLength === length)
-
 /** Why an alarm was raised. `impostor`: the partner's messages have wrong markers. `copy`: two nodes use its secret. */
 const causeSchema = z.enum(['impostor', 'copy'])
 export type AlarmCause = z.output<typeof causeSchema>
@@ -20,14 +18,16 @@ export type AlarmCause = z.output<typeof causeSchema>
 export const partnerMarkerStateSchema = z.object({
   peer: z.string(),
   /** The shared secret from which markers are derived. Null until it is exchanged. */
-  secret: bytes(PAIR_SECRET_BYTES).nullable(),
+  secret: exactBytes(PAIR_SECRET_BYTES).nullable(),
   /** When both sides were first known to have the secret. */
   since: z.number().nullable(),
   /** When the last correctly marked message arrived. */
   right: z.number(),
   alarm: z.object({ at: z.number(), cause: causeSchema }).nullable(),
   /** The single-use token with which this node opens its next session, for each conversation. Reuse reveals a clone. */
-  tokens: z.array(z.object({ conv: z.string().max(64), token: bytes(CLONE_DETECTION_TOKEN_BYTES) })).max(16),
+  tokens: z
+    .array(z.object({ conv: z.string().max(64), token: exactBytes(CLONE_DETECTION_TOKEN_BYTES) }))
+    .max(16),
 })
 export type PartnerMarkerState = z.output<typeof partnerMarkerStateSchema>
 

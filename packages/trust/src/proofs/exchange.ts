@@ -1,4 +1,3 @@
-import { createHash } from 'node:crypto'
 import {
   AskeeError,
   decode,
@@ -11,6 +10,7 @@ import {
   type ProtocolLimits,
   type ProtocolName,
   type Startable,
+  sha256,
   type Timers,
   type TopicName,
   type TopicRules,
@@ -176,5 +176,5 @@ export function createProofExchange(components: ProofExchangeComponents): ProofE
 }
 
 function shortIdOf(node: NodeId): Uint8Array {
-  return Uint8Array.from(createHash('sha256').update(node).digest().subarray(0, SHORT_ID_BYTES))
+  return Uint8Array.from(sha256(node).subarray(0, SHORT_ID_BYTES))
 }
