@@ -42,7 +42,7 @@ describe('the verdict of the revocation scenario', () => {
     expect(verdict({}, 1)).toBe(false)
   })
 
-  it('CON-5 fails if the search for files and processes already found nothing before the revocation', () => {
+  it('CON-5 fails a run in which, before the revocation, no files or processes existed or a node rejected the token', () => {
     expect(verdict({ filesBefore: 0 })).toBe(false)
     expect(verdict({ processesBefore: 0 })).toBe(false)
     expect(verdict({ acceptedBefore: 3 })).toBe(false)

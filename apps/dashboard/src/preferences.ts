@@ -15,7 +15,7 @@ export function getPreference(name: Preference): string | null {
   return found === undefined ? null : found.slice(start.length)
 }
 
-/** @param value letters only; null removes the preference */
+/** Stores a preference in a cookie; null removes it. `value` is not escaped, so it must consist of letters. */
 export function setPreference(name: Preference, value: string | null): void {
   // biome-ignore lint/suspicious/noDocumentCookie: not every browser has the Cookie Store API
   document.cookie = `askee.${name}=${value ?? ''}; SameSite=Strict; Max-Age=${value === null ? 0 : LIFE_SECONDS}`

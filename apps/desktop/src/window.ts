@@ -11,7 +11,7 @@ export const STORAGE_PARTITION = 'persist:askee'
 
 /** The app's only window. It is destroyed when closed, to free its memory. */
 export interface AgentWindow {
-  /** Shows a notice, unless the agent's page is already open. */
+  /** Shows a static notice while the agent is unavailable. Does nothing if the dashboard is already open. */
   say(sentence: StatusText): void
   /** Opens or focuses the window, and navigates to the named dashboard screen. */
   open(screen: string): Promise<void>

@@ -25,7 +25,7 @@ it('DSK-1 reuses the open window for an invitation link, and omits the login cod
     readonly show = vi.fn()
     readonly focus = focus
     readonly isMinimized = () => false
-    /** Rejects if the page is already loaded, as Electron does. */
+    /** Like Electron, navigates and still rejects with `ERR_FAILED` if the window already shows the page. */
     async loadURL(url: string) {
       const wasThere = shown !== ''
       if (url.includes('broken')) throw failure('ERR_CONNECTION_REFUSED', url)

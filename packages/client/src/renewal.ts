@@ -3,8 +3,8 @@ import type { ConsentView } from './api/consents.ts'
 const NOTICE_MS = 3 * 24 * 3_600_000
 
 /**
- * Whether it is time to ask the volunteer to renew a consent. That time begins three days before the consent expires. For a
- * consent of less than twelve days, it begins with the last quarter of the consent's lifetime.
+ * Whether it is time to ask the volunteer to renew a consent: in its last three days, or in the last quarter of its lifetime
+ * if that is shorter.
  */
 export function isDueForRenewal(
   consent: Pick<ConsentView, 'live' | 'renewalsLeft' | 'expires' | 'changed'>,

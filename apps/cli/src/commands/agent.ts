@@ -115,7 +115,7 @@ export function createAgentCommand(): Command {
     .action(runAgent)
 }
 
-/** The command lines with which the agent runs this program. Updates need the root of trust that verifies releases. */
+/** How the agent starts `askee simulate`, `run` and `update`. `update` needs a build with the keys that verify releases. */
 function helperCommands(program?: string): Pick<AgentInit, 'simulator' | 'runner' | 'updater'> {
   if (program === undefined) return {}
   const command = (name: string): [string, string, string] => [process.execPath, program, name]
@@ -216,7 +216,7 @@ function rethrowAndExit(error: unknown): never {
   throw error
 }
 
-/** Aborts on SIGINT, on SIGTERM or when `lifeline` ends, even while the agent starts. A second signal kills the process. */
+/** Aborts on SIGINT, SIGTERM or the end of `lifeline` (stdin), even during start-up. A second signal kills the process. */
 export function createStopSignal(lifeline?: NodeJS.ReadStream): AbortSignal {
   const stopping = new AbortController()
   const stop = (): void => stopping.abort(new AskeeError('cli/stopped', 'told to stop'))

@@ -10,7 +10,7 @@ import { type MemoryAndTimeLimits, MIB } from './limits.ts'
 export interface CampaignTerms {
   readonly purpose: string
   readonly kind: TaskKind
-  /** The highest limits among the valid invitations for this work. Absent if there is none, or the agent is too old. */
+  /** The highest limits that valid invitations for this work ask for. Absent without one, or if an older agent omits them. */
   readonly invited?: MemoryAndTimeLimits
 }
 

@@ -44,7 +44,7 @@ function refuseFolder(path: string): never {
   throw createUnreadableFileError(path, { code: 'EISDIR' })
 }
 
-/** Warns if an alternative in braces, such as `b` in `{a,b}`, matches no file. Throws if the whole pattern matches none. */
+/** Returns a pattern's matches, and throws if there are none. Warns if one alternative, such as `b` in `{a,b}`, has no match. */
 function expandPattern(pattern: string): string[] {
   if (!WILDCARD.test(pattern) && !BRACES.test(pattern)) {
     try {
@@ -88,7 +88,7 @@ function range(ends: string, step: number): string[] {
   })
 }
 
-/** Matches one segment at a time, because `fs.glob` silently skips linked and unreadable folders in a whole pattern. */
+/** Expands a glob one path segment at a time. Given the whole pattern, `fs.glob` silently skips linked and unreadable folders. */
 function matchesOf(pattern: string): string[] {
   if (!WILDCARD.test(pattern)) return tryStat(pattern) === undefined ? [] : [pattern]
   const { root } = parse(pattern)

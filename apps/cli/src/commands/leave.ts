@@ -17,12 +17,12 @@ interface LeaveOptions extends ClientOptions {
   mdns: boolean
 }
 
-/** How long to wait for requesters to confirm the revocations. A requester that misses this learns of them from the mesh. */
+/** How long to wait for requesters to confirm the revocations. Any that do not answer learn of them later from the mesh. */
 const CONFIRMATION_TIMEOUT_MS = 10_000
 /** How long an agent on a busy machine may need to release its directory after it closes its socket. */
 const SHUTDOWN_TIMEOUT_MS = 120_000
 const POLL_INTERVAL_MS = 200
-/** How long to wait for the agent to become the primary: twice what it needs by default, with reachable backup targets. */
+/** How long a starting agent may take to rule out that its standby took over. With default settings it needs half of this. */
 const STANDBY_MINUTES = 10
 
 export function createLeaveCommand(): Command {

@@ -10,7 +10,7 @@ export const MAX_OUTPUT_KB = 1_048_576
 /** The default limit on a task's output. Volunteers that run earlier versions of Askee accept no higher limit. */
 const DEFAULT_OUTPUT_KB = 16_384
 export const MAX_TASK_TIME: Milliseconds = 172_800_000
-/** The default fuel for each millisecond of a task's time: twenty times what a fast machine uses, so time runs out first. */
+/** Default fuel per millisecond of the time limit. A fast machine uses a twentieth of it, so the time limit is hit first. */
 const FUEL_PER_MS = 1_000_000_000n
 
 /** The default task limits of `askee submit` and `askee simulate`. */

@@ -81,7 +81,7 @@ export class OutputFolder {
     return this.#written.has(index)
   }
 
-  /** Adds a result file to {@link changed} if it differs from the accepted result. It is kept: the user may have edited it. */
+  /** Lists a file in {@link changed} if it differs from the accepted result. The file stays, as the user may have edited it. */
   async compare(index: number, pieces: Pieces, ending: 'out' | 'failed'): Promise<void> {
     const path = join(this.path, `${index}.${ending}`)
     const found = await hashOf(createReadStream(path)).catch(() => undefined)

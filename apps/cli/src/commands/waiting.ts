@@ -10,7 +10,7 @@ import { type ProgressLine, withProgress } from '../terminal/progress-line.ts'
 import { formatTimeLeft } from '../terminal/time.ts'
 import { type FailureAdviceContext, formatTaskFailure } from '../terminal/traps.ts'
 
-/** When, after the start of waiting, the user learns which volunteers are still needed. An unchanged note is not repeated. */
+/** The waiting times after which a note says which volunteers are still needed. An unchanged note is not repeated. */
 const REPORT_AFTER_MS = [3_000, 10_000, 25_000, 60_000, 300_000]
 const POLL_MS = 1_000
 
@@ -24,7 +24,7 @@ export interface AwaitedCampaigns {
   /** Whether results come with zero-knowledge proofs; undefined if unknown. */
   readonly isProven?: boolean
   readonly context?: FailureAdviceContext
-  /** The end of the sentence that tells the user how to resume after Ctrl-C. By default it suggests `askee results`. */
+  /** How to get the results later, as text appended to "Ctrl-C leaves the campaign running". Default: ": askee results ID". */
   readonly again?: string
 }
 

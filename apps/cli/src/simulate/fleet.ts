@@ -28,7 +28,7 @@ const FAULTY_AGENT = fileURLToPath(new URL('../../bin/faulty-agent.js', import.m
 
 const readySchema = z.object({ node: z.string(), addresses: z.array(z.string()), socket: z.string() })
 
-/** The `pid` is that of the first start. */
+/** An agent of a simulation. Its `pid` is not updated when the agent restarts. */
 export interface FleetAgent extends LaunchedAgent {
   readonly faults: readonly FaultKind[]
   /** Number of unexpected exits. */

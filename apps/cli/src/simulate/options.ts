@@ -37,7 +37,7 @@ export interface SimulationOptions extends RefereeOptions {
   readonly workloads: readonly string[]
   readonly modules?: UserSuppliedModules
   readonly seed: number
-  /** The executor of the expected results. The agents use it too, unless two different engines must agree. */
+  /** The executor that computes the expected results. The agents use it too, unless two different engines must agree. */
   readonly executor: ExecutorPolicy
   readonly engines: EnginePolicy
   readonly assurance: AssuranceMode

@@ -14,7 +14,7 @@ const LINKER_FLAGS = [
   ...['fcntl', 'chmod', 'fchmod'].map((name) => `--wrap=${name}`),
 ]
 
-/** The thread-switching functions of runtime/fibers.c, and the C library functions that never switch threads. */
+/** The C functions that implement cooperative threads. A thread switch saves the call stack up to one of the `boundaries`. */
 const FIBERS: FiberPlan = {
   suspend: '__askee_suspend',
   hasSuspended: '__askee_has_suspended',

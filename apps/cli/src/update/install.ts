@@ -21,7 +21,7 @@ interface UpdatedAgent {
   readonly data: string
 }
 
-/** Whether root runs this command on another user's data. That user's agent may not replace the installed program. */
+/** Whether root runs this command on another user's data. That user's agent lacks the rights to replace the installed program. */
 export function isRootUpdatingOtherUser(data: string): boolean {
   return process.geteuid?.() === 0 && existsSync(data) && statSync(data).uid !== 0
 }

@@ -2,7 +2,7 @@ import { existsSync, realpathSync } from 'node:fs'
 import { join, sep } from 'node:path'
 import { shellQuote } from '@askee/core'
 
-/** The path of the TUF root that this build includes, if any. */
+/** The path of this build's trusted keys for verifying releases (root metadata of The Update Framework), if it has any. */
 export function bundledTufRootPath(command: string): string | undefined {
   const path = join(command, 'release-root.json')
   return existsSync(path) ? path : undefined
@@ -11,7 +11,7 @@ export function bundledTufRootPath(command: string): string | undefined {
 /** How Askee was installed, which determines how it is updated. */
 export interface AskeeInstallation {
   readonly kind: 'npm' | 'debian' | 'app' | 'checkout'
-  /** Folder of `apps/cli`. */
+  /** The folder that holds the `askee` command: `apps/cli` inside the installation. */
   readonly command: string
 }
 

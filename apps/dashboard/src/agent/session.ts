@@ -1,8 +1,8 @@
 import { AskeeError, toHex, utf8 } from '@askee/core'
 
 /**
- * The key under which the browser stores this tab's session token. The token survives reloads and is valid until the agent
- * exits. No longer-lived credential is stored, because a program that later takes over the agent's port could read it.
+ * The key under which the browser stores this tab's login token. The token survives reloads and is valid until the agent
+ * exits. Nothing that outlives the agent is stored: a program that later takes over the agent's port could read it.
  */
 const KEY = 'askee.session'
 const UNAUTHORIZED = 401
@@ -33,13 +33,13 @@ export function takeLoginCodeFromUrl(): string | undefined {
   return code
 }
 
-/** Exchanges a login code for a session token. */
+/** Exchanges a login code for this tab's login token, and stores the token. */
 export async function logIn(code: string): Promise<void> {
   const token = await post('/login', code)
   if (token !== null) sessionStorage.setItem(KEY, token)
 }
 
-/** Fetches the resume secret of a session. Returns null if the token is no longer valid. */
+/** Fetches the credential for logging in again after an agent restart. Returns null if the login token is no longer valid. */
 export async function fetchReloginCredential(token: string): Promise<ReloginCredential | null> {
   const [id, secret] = (await post('/resume-secret', token))?.split('.') ?? []
   return id === undefined || secret === undefined ? null : { id, secret }

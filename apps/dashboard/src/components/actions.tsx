@@ -12,7 +12,7 @@ export interface ActionRunner {
   /** Runs an action, even while others are pending. Never rejects; a failure appears in `error`. */
   run(act: Action): Promise<void>
   readonly busy: boolean
-  /** The last failure since an action was started. */
+  /** The error of the action that failed last. Starting another action clears it. */
   readonly error: unknown
 }
 

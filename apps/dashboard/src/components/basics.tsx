@@ -61,7 +61,7 @@ export function ListSection(props: SectionProps & { class?: string }): JSX.Eleme
   )
 }
 
-/** The first cell of a row in a list of the class `tasks`: a text, which is a link if `href` is set, above a note. */
+/** A text with a note below it, for the first cell of a list row. The text is a link if `href` is set. */
 export function Caption(props: { text: string; href?: string; note: string | undefined }): JSX.Element {
   return (
     <span>

@@ -2,7 +2,7 @@ import type { JSX } from 'preact'
 
 export interface ButtonProps {
   text: string
-  /** The default is `plain`. */
+  /** The button's CSS class. Default: `plain`. */
   class?: string
   /** The name for screen readers, if it differs from the text. */
   label?: string | undefined

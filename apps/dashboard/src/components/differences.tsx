@@ -41,7 +41,7 @@ export function TermDifferencesTable({ of }: { of: readonly Difference[] }): JSX
   )
 }
 
-/** The agent identifies a term by its field name in the consent token. */
+/** Returns the limit that a field of the consent token holds, or undefined if the field is not a limit. */
 function limitOf(field: string): LimitName | undefined {
   return LIMIT_NAMES.find((name) => CONSENT_LIMIT_DEFINITIONS[name].claim === field)
 }

@@ -42,7 +42,7 @@ function totalTimeByActivity(stretches: readonly ChartInterval[]): readonly Part
   return [worked, ...[...sums.values()].sort((a, b) => b.length - a.length)]
 }
 
-/** The totals of a quarter hour do not say in which order the activities happened, so work is drawn first. */
+/** Converts totals per quarter hour to chart intervals. The order within a quarter hour is unknown, so work is drawn first. */
 function toChartIntervals(quarters: readonly QuarterHourActivityView[]): readonly ChartInterval[] {
   const stretches: ChartInterval[] = []
   for (const quarter of quarters) {

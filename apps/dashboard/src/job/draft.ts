@@ -50,7 +50,7 @@ export class JobDraft {
     return id
   }
 
-  /** Returns the ID of the previous job if it still exists and is unsent, or else creates a new job. */
+  /** Returns the ID of the job to upload to: this draft's previous job if it still exists and is unsent, or else a new one. */
   async #open(agent: ControlClient): Promise<string> {
     if (this.#id !== undefined) {
       const job = await agent.job(this.#id).catch((error: unknown) => {

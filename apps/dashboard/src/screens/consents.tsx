@@ -38,7 +38,7 @@ async function end(id: string): Promise<void> {
   navigateTo('consent', id)
 }
 
-/** With `actions`, each consent has a button that ends it. */
+/** A titled list of consents. If `actions` is given, each consent has a button that ends it. */
 function List(props: { title: string; consents: ConsentView[]; actions?: ActionRunner }): JSX.Element | null {
   const { title, consents, actions } = props
   const text = messages.consents

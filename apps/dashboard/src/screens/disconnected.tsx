@@ -33,7 +33,7 @@ function HowToStart(): JSX.Element {
   )
 }
 
-/** Shown without a valid session. */
+/** Shown when this window is not logged in to the agent. */
 export function LoggedOutScreen(): JSX.Element {
   return (
     <div class="screen">

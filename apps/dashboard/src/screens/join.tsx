@@ -17,7 +17,7 @@ import { navigateTo } from '../routes.ts'
 
 type ScanState = 'nothing' | 'over' | 'camera' | 'reading'
 
-/** @param id a link passed in by the browser or the desktop app */
+/** The screen for opening an invitation. @param id an invitation link that the browser or the desktop app passed in */
 export function JoinScreen({ id }: { id: string }): JSX.Element {
   const [doing, setDoing] = useState<ScanState>('nothing')
   const [fault, setFault] = useState<readonly [what: string, next: string]>()

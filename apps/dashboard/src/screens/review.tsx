@@ -217,7 +217,7 @@ function Disclosures({ manifest, choices, choose }: Chosen): JSX.Element {
   )
 }
 
-/** A button that verifies the requester's domain. The user must ask for this, because the lookup reveals their IP address. */
+/** A button that verifies the requester's domain. The lookup is not automatic, because it reveals the user's IP address. */
 function Domain(props: {
   domain: string
   /** The node that the domain must confirm. */

@@ -49,7 +49,7 @@ export function monitorAgent(client: ControlClient, program: AgentLaunchSettings
     notify(status)
   }
   let pollCount = 0
-  /** A poll's response is stale if the poll's sequence number is below this value. */
+  /** Polls are numbered. A response to a poll below this number is stale: a later poll has answered, or the agent has exited. */
   let minSequence = 0
   const handleExit = (why: string | null): void => {
     minSequence = ++pollCount

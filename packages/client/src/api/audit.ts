@@ -120,7 +120,7 @@ export const auditVerifyRequestSchema = z.strictObject({
 export type AuditVerifyRequest = z.input<typeof auditVerifyRequestSchema>
 
 export const auditVerificationSchema = z.object({
-  /** `unwitnessed` is no success: the log was confirmed neither by a witness nor by a key that the user noted down. */
+  /** Only `whole` is a success. `unwitnessed`: neither a witness nor a key that the user noted down confirmed the log. */
   verdict: z.enum(['whole', 'unwitnessed', 'changed']),
   entries: auditIndexSchema,
   checkpoints: auditIndexSchema,

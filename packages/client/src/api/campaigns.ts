@@ -63,7 +63,7 @@ export const campaignSubmissionSchema = z.strictObject({
   provisional: z.number().int().min(0).max(100_000).default(1000),
   /** The digest of a checker module that runs locally on each result. A result that passes is final. */
   check: hexDigestSchema.optional(),
-  /** Requires a proof with each result that the volunteer knows the factors of the input, a number. Excludes `check`. */
+  /** Requires a zero-knowledge proof that the volunteer knows the factors of the input number. Not allowed with `check`. */
   prove: z.enum(['factors']).optional(),
   /** Whether volunteers must sign a claim that they sandbox tasks and run this version or a newer one. */
   claims: z.boolean().default(false),
@@ -178,7 +178,7 @@ export type ConfidenceView = z.output<typeof confidenceSchema>
 
 export const campaignStateSchema = z.enum(['running', 'finished', 'expired', 'cancelled'])
 
-/** The volunteers who offered to work on a campaign: usable ones by engine, the others by the reason why they get no tasks. */
+/** Counts a campaign's volunteers: those that are `ready`, also by engine, and the others by the reason why they get no tasks. */
 const volunteers = z.object({
   ready: z.number().int(),
   engines: z.partialRecord(z.enum(['v8', 'wasmtime']), z.number().int()),

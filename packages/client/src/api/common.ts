@@ -10,7 +10,7 @@ export const hexStringSchema = z.string().regex(/^([0-9a-f]{2})*$/)
 export const auditIndexSchema = z.int().min(0)
 /** A one-line reason that a user gives for an action. */
 export const reasonSchema = z.string().min(1).max(200)
-/** The outcome and the content of an audit event. */
+/** The outcome of the action that an audit event records. */
 export const outcomeSchema = z.enum(['done', 'refused', 'failed'])
 export const scalarRecordSchema = z.record(
   z.string(),

@@ -60,7 +60,7 @@ export const contentRemovalsSchema = z.array(
     count: auditIndexSchema,
     /** The indexes of the entries whose content was removed, such as `1-4,9`. */
     positions: z.string(),
-    /** How many of the removed entries still have readable content, because the removal was interrupted. */
+    /** How many of the entries in `positions` still have readable content, because the removal was interrupted. */
     left: auditIndexSchema,
   }),
 )

@@ -99,7 +99,7 @@ export const announcedPersonalitySchema = personalitySchema
     node: z.string(),
     /** What the other node remembers of this agent. Null if it remembers nothing, is unreachable or declines to tell. */
     remembers: z.object({ since: z.number(), interactions: z.number().int() }).nullable(),
-    /** The other node's recent interactions and its `patience` trait. Null unless that node volunteers for this agent. */
+    /** The other node's count of recent interactions, and its `patience` trait. Null if it does not volunteer for this agent. */
     behavior: z.object({ interactions: z.number().int(), patience: z.number() }).nullable(),
   })
 export type AnnouncedPersonalityView = z.output<typeof announcedPersonalitySchema>

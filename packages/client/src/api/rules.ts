@@ -17,7 +17,7 @@ export const rulesViewSchema = z.object({
   origin: z.enum(['default', 'person']),
   /** Codes for rules that conflict or leave no time to work. Clients display unknown codes unchanged. */
   contradictions: z.array(z.union([z.enum(RULE_WARNING_CODES), z.string()])),
-  /** For how many milliseconds of the last seven days signals were `recorded`, and in how many of those work was `allowed`. */
+  /** Milliseconds in the last seven days: `recorded` is the time with recorded signals, `allowed` the part that allowed work. */
   lastWeek: z.object({ allowed: z.number(), recorded: z.number() }),
 })
 export type RulesView = z.output<typeof rulesViewSchema>

@@ -67,11 +67,11 @@ export const pauseRequestSchema = z.union([
 ])
 export type PauseRequest = z.input<typeof pauseRequestSchema>
 
-/** The activity in 15 minutes. Time is not counted while the agent is stopped, the machine sleeps or no consent is live. */
+/** One quarter hour's activity. Time is not counted while the agent is stopped, the machine sleeps or no consent is live. */
 const quarterSchema = z.object({
   /** The start of the interval. */
   at: z.number(),
-  /** The milliseconds in which tasks ran, in which the user had `paused` work, and in which the machine otherwise `waited`. */
+  /** Milliseconds in which tasks ran. `paused` is the time in which the user had paused work, and `waited` is the rest. */
   worked: z.number(),
   paused: z.number(),
   waited: z.number(),

@@ -152,7 +152,7 @@ function entryView({ index, entry: { at, action, outcome }, event }: VerifiedExp
   return { index, at, action, outcome, state: 'readable', subject: event.subject, content: event.content }
 }
 
-/** Describes the audit contents that a purge or erasure removed. Returns an empty list if the removal was cancelled. */
+/** Describes one purge or erasure of audit contents. The list is for `flatMap`: it is empty if the removal was cancelled. */
 function removalView({ index, at, removal }: VerifiedExport['removals'][number]) {
   if (removal.kind === 'cancelled') return []
   const { kind, count, first, last } = removal

@@ -70,7 +70,7 @@ export function formatConsentTable(
   return formatTable(['consent', 'live', 'phase', 'until', 'requester', 'purpose'], rows)
 }
 
-/** Formats when a consent expires or, if it is an unanswered invitation, when the offer does. */
+/** Formats a consent's expiry for the table. For an unanswered invitation, this is the deadline for accepting it. */
 function untilCell({ phase, expires }: Pick<ConsentView, 'phase' | 'expires'>): string {
   const date = new Date(expires).toISOString()
   if (phase === 'refused') return '—'
@@ -229,7 +229,7 @@ function createConsentResumeCommand(): Command {
 /** The delay before the user is told that tasks are still exiting. Only a busy machine takes this long. */
 const DELAY_NOTE_AFTER_MS = 3_000
 
-/** Awaits `ending`, and prints a note if it is slow. Tasks at idle priority can take long to exit under high load. */
+/** Awaits the end of a consent's tasks, and prints a note if that is slow. At idle priority, they exit slowly under high load. */
 async function withDelayNote<T>(ending: Promise<T>): Promise<T> {
   const note = 'no new task starts under it; waiting for the last process to exit'
   const timer = setTimeout(() => printNote(note), DELAY_NOTE_AFTER_MS)

@@ -159,7 +159,7 @@ function createFleetPolicyCommand(): Command {
     })
 }
 
-/** Prints the current policy as options that the operator can copy, because a new policy must repeat every unchanged one. */
+/** Prints the current policy as command-line options to copy, because a new policy keeps only the options that it repeats. */
 async function showPolicy(directory: string, options: JsonOption): Promise<void> {
   const { openFleetFolder } = await import('@askee/agent/fleet')
   const policy = openFleetFolder(directory).policy()?.policy ?? null

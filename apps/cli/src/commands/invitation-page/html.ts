@@ -29,7 +29,7 @@ ${body}
 `
 }
 
-/** The requester's own text is left out: the page's script inserts it after verifying the invitation's signature. */
+/** The page's HTML, without the requester's text: the page's script inserts that text after verifying its signature. */
 export function renderPageHtml(link: string, installers: readonly InstallerDownload[]): string {
   const data = JSON.stringify({ link, installers }).replaceAll('<', '\\u003c')
   return document(

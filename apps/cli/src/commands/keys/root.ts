@@ -142,7 +142,7 @@ function createRevokeIdentityCommand(): Command {
     })
 }
 
-/** Selects the statement by which `node` adopted the owner root. Without a node, there must be exactly one. */
+/** Selects the statement by which `node` adopted the owner root. Without `node`, exactly one node must have adopted it. */
 async function choose(
   root: NodeId,
   adoptions: readonly Uint8Array[],

@@ -3,7 +3,7 @@ import type { ExecutionLimits, Executor } from '@askee/sandbox'
 import { instrument } from '@askee/wasm'
 import { loadModule, WORKLOADS, type WorkloadSize } from '@askee/workloads'
 
-/** The benchmark: a primality test of 2^p − 1. It takes at least half a second for large p, and almost none for small p. */
+/** The benchmark, a primality test. Its `full` input takes at least half a second, and its `small` input almost no time. */
 const WORKLOAD = 'lucas-lehmer'
 /** The benchmark's time limit in milliseconds. It is long, because tasks run at the lowest priority. */
 const WALL_TIME = 300_000

@@ -35,7 +35,7 @@ export function recoveryCommand(): Command {
 const NEEDS_KEY =
   'Only your recovery key opens them. Put it on paper, away from this machine: askee recovery key'
 
-/** The name under which the agent knows a backup target. For the `askee-…` subfolder of a target, this is its parent. */
+/** Converts a typed backup target to the agent's name for it. A target's `askee-…` subfolder stands for the target itself. */
 async function resolveAgentTarget(name: string, client: ControlClient): Promise<string> {
   const { nodeOfPlace } = await import('@askee/recovery')
   if (nodeOfPlace(name) !== undefined) return name

@@ -12,9 +12,9 @@ import { MIB } from '../limits.ts'
 import { createInputReader } from './inputs.ts'
 import { createDuplicatePathError, type MountedFile, toTaskPath, walkFiles } from './task-paths.ts'
 
-/** Common files are embedded in each task's input, which volunteers of every version accept, up to this total size. */
+/** Up to this total size, common files are embedded in each task's input. Unlike an image, that works with all Askee versions. */
 export const MAX_INLINE_FILE_BYTES = 64 * 1024
-/** With more files in `--files`, tasks do not also see them under their base names. This keeps the image small. */
+/** Tasks also see each file of `--files` under its base name, but only up to this many files, to keep the image small. */
 const MAX_BASE_NAMES = 10_000
 /** Version control folders, which are never sent to volunteers. */
 const PRIVATE_FOLDERS = ['.git', '.hg', '.svn']
@@ -93,7 +93,7 @@ export class CommonFiles {
     return known === undefined
   }
 
-  /** Makes each named file also visible under its base name, if that is unique. Earlier versions put it there. */
+  /** Also shows tasks a named file `a/b.txt` as `b.txt`, the path that earlier versions of Askee used, if that name is unique. */
   #baseNames(named: ReadonlySet<string>): MountedFile[] {
     if (named.size > MAX_BASE_NAMES) return []
     const topNames = new Set(this.files.map(({ path }) => path.split('/')[0]))

@@ -134,8 +134,8 @@ function choicesOf(table: ParameterTable, options: JobOptions, used: ReadonlySet
 }
 
 /**
- * Returns the values of a table column that the command uses, each with the local file that it names, if any. Throws if a
- * number's comma could be either a decimal or a thousands separator, except in a comma-separated table, where it warns.
+ * Returns the values of a table column that the command uses, each with the local file that it names, if any. A number such as
+ * 0,5 is an error unless an option says how to read it. In a comma-separated table it was quoted on purpose, and only warns.
  */
 function usedColumn(table: ParameterTable, index: number, options: JobOptions): ParameterValue[] {
   const { columns, rows, delimiter } = table

@@ -86,7 +86,7 @@ class MeshRun {
   #unsent: PlannedTask[] = []
   /** A sentence that summarizes how thoroughly the results were verified. */
   #confidence: string | undefined
-  /** How the files of each result changed on disk, by name. They are not overwritten: the user may have edited them. */
+  /** Maps the name of each result that was modified on disk to a description of the change. Such a result is not overwritten. */
   readonly changed = new Map<string, string>()
 
   constructor(client: ControlClient, plan: MeshRunPlan, record: RunRecord, tasks: readonly PlannedTask[]) {

@@ -6,7 +6,7 @@ import { usageError } from '../../exit.ts'
 import { escapeTerminalText } from '../../terminal/output.ts'
 import { tryStat } from '../input-files.ts'
 
-/** The append-only run record, one JSON entry a line. A name's last entry wins. Several commands may append at once. */
+/** The run record's file: one JSON entry a line. Each result's last entry counts. Several commands may append at once. */
 const LOG = '.askee-run.jsonl'
 /** The file in which earlier versions kept the run record, as one JSON object. It is read before `LOG`, and is never changed. */
 const LEGACY_FILE = '.askee-run.json'

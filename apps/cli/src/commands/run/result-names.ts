@@ -111,8 +111,8 @@ class NameTable {
   }
 
   /**
-   * Reuses a result name from an earlier run for the input at `path`. The name must be unclaimed and a suffix of `path`, and
-   * `isSame` must accept its record entry. The longest such name wins.
+   * Gives the input at `path` a result name from an earlier run: the longest name with which `path` ends, which no other input
+   * of this run has taken, and whose record entry `isSame` accepts.
    */
   adopt(
     path: string,

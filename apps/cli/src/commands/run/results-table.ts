@@ -7,7 +7,7 @@ import type { RunRecordEntry } from './record.ts'
 import { toTaskPath } from './task-paths.ts'
 
 const TABLE = /^results(?:-\d+)?\.csv$/
-/** Lists the digest of each `results.csv` that a run wrote, so that a table of the user's is never overwritten. */
+/** The file with the digest of each `results.csv` that a run wrote. Any other such table is the user's, and is not replaced. */
 const WRITTEN = '.askee-tables'
 /** Matches cells that a spreadsheet would evaluate as a formula. Numbers and a lone sign do not match. */
 const FORMULA = /^(?![-+](?:[\d.,]*\d(?:e[-+]?\d+)?)?$)[-+=@\t\r]/i

@@ -141,8 +141,8 @@ function detectDelimiter(text: string, wanted: ReadonlySet<string>): string {
 }
 
 /**
- * Finds the header row. The candidates are the rows that contain the most names from `wanted`. The header is the first
- * candidate with more than half as many filled cells as the fullest candidate; this skips title rows.
+ * Finds the header: the first of the rows that contain the most names from `wanted`. A row counts as a title and is skipped
+ * if it fills at most half as many cells as the fullest of these rows.
  */
 function headerIndex(records: readonly ParameterTableRow[], wanted: ReadonlySet<string>): number {
   const filled = ({ cells }: ParameterTableRow): number => cells.filter((cell) => cell !== '').length

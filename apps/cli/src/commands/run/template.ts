@@ -44,8 +44,8 @@ export function findPlaceholderNames(words: readonly string[]): string[] {
 }
 
 /**
- * Parses an argument into text and placeholders. If `placeholder` is not `{}`, then `{}`, `{#}` and variants such as `{.}` are
- * literal text.
+ * Parses an argument into text and placeholders.
+ * @param placeholder the text that stands for the input. If it is not the default, `{}`, `{#}` and `{.}` are literal text
  * @param parameters the names of the columns and sweeps
  * @throws AskeeError `cli/usage` if the run has parameters and a placeholder names none of them
  */

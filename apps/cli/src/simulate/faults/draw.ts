@@ -7,7 +7,7 @@ export interface FaultConfig {
   readonly seed: number
 }
 
-/** Picks the fault for the task with this input. It is deterministic, so that the faulty executor and mesh pick the same one. */
+/** Picks the fault to inject into the task with this input. It is deterministic, so a node's executor and mesh wrappers agree. */
 export function faultForInput({ kinds, seed }: FaultConfig, input: Digest): FaultKind {
   const hash = domainHash('askee/simulate/fault', utf8(`${seed}`), utf8(input))
   return kinds[Number.parseInt(hash.slice(0, 8), 16) % kinds.length] as FaultKind
