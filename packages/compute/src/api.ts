@@ -132,7 +132,7 @@ export interface TaskReport {
   readonly engines: Readonly<Partial<Record<EngineName, number>>>
   /** A human-readable reason why the task is undecidable. */
   readonly reason: string | null
-  /** Why the task failed on volunteers. Absent once it has a result; final once the task is undecidable. */
+  /** Why the task failed on volunteers. May change until the task is undecidable. Absent once the task has a result. */
   readonly failure?: TaskFailure
   /** The task's progress. Present only while the task is undecided and has run for at least a few seconds. */
   readonly progress?: TaskProgress
@@ -228,7 +228,7 @@ export interface CampaignSummary
   /** Number of results that the checker rejected, among tasks that have no accepted result. */
   readonly refused: number
   readonly undecided: number
-  /** Number of undecided tasks that ended with a failure. Absent when 0. */
+  /** Number of tasks that ended without a result after failing on a volunteer. Absent when 0. */
   readonly failed?: number
   /** The failure of the first task that has failed on a volunteer, even if that task may still be retried. */
   readonly failure?: TaskFailure
@@ -266,7 +266,7 @@ export interface Requester extends Startable {
   /** @throws AskeeError `compute/unknown-campaign` */
   overview(id: CampaignId): Promise<CampaignOverview>
   /**
-   * Returns one task of a running campaign, in constant time.
+   * Returns one task's overview. For a running campaign this is O(1), whatever the number of tasks.
    * @throws AskeeError `compute/unknown-campaign`, `compute/unknown-task`
    */
   task(id: CampaignId, index: number): TaskOverview
@@ -289,7 +289,7 @@ export interface Requester extends Startable {
   needs(): { readonly blocks: readonly Digest[]; readonly results: readonly Digest[] }
   /**
    * Whether `peer` may download this block. The peer must work, under a live consent, for a running campaign that uses the
-   * block as its module, shared data, input list or input. Runs in constant time.
+   * block as its module, shared data, input list or input. The check is cheap enough for every block request.
    */
   mayFetch(peer: NodeId, digest: Digest): boolean
 }
@@ -297,7 +297,7 @@ export interface Requester extends Startable {
 /** The volunteer's side: offers to work for campaigns that a consent covers, and runs their tasks. */
 export interface Worker extends Startable {
   status(): WorkerStatus
-  /** Whether `peer` may download this block: a requester its tasks' outputs, or another volunteer shared data. */
+  /** Whether `peer` may download this block. A requester may get its tasks' outputs; another volunteer may get shared data. */
   mayFetch(peer: NodeId, digest: Digest): boolean
   /**
    * Resolves when the consent's bandwidth limit allows sending `bytes` of this block to `peer`.

@@ -98,7 +98,7 @@ describe('the explanation of why a campaign expired', () => {
     driver.feed({ type: 'lost', losses })
   }
 
-  it('CON-5 CMP-3 is not given while the campaign can still wait for a suspended consent to be resumed', () => {
+  it('CON-5 CMP-3 is absent while a consent is only suspended: the tasks wait, and finish when the volunteer returns', () => {
     for (const count of [1, 3]) {
       const driver = new CoordinatorDriver({ f: 0, count })
       driver.join('a')

@@ -48,7 +48,7 @@ export interface MeasuredRelay {
   readonly isUsed: boolean
 }
 
-/** A node's rank by its score over all task kinds. The node scores higher than `before` of the `others` other nodes. */
+/** A node's rank over all task kinds. `others` is the number of other nodes, and `before` counts those with a lower score. */
 export interface NodeRank {
   readonly before: number
   readonly others: number

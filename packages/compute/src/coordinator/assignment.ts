@@ -158,8 +158,8 @@ function poolOf({ state, now }: StepContext, event: Assign, trusted: ReadonlySet
 }
 
 /**
- * Replicates the last tasks that idle nodes computed alone. A node's later results normally confirm its unreplicated ones, but
- * an idle node returns no more results.
+ * Adds replicas to the last tasks that idle nodes computed alone. An unreplicated result is normally accepted when other nodes
+ * confirm later results of its node, but an idle node returns no later results.
  */
 function replicateLastResults(ctx: StepContext, { unchecked }: UnreplicatedWorkCounts): void {
   for (const index of tasksToSpotCheck(ctx.state, ctx.now)) {

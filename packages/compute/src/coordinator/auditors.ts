@@ -11,7 +11,7 @@ import { holdersOf } from './votes.ts'
 const AUDITOR_OVERLOAD = 2
 /** Maximum candidate nodes considered when picking an auditor, which keeps the cost constant in a large pool. */
 const SAMPLE_SIZE = 64
-/** Campaigns with fewer tasks for each volunteer slot defer no replicas, because that would slow them down. */
+/** A task's last replica is deferred only if the campaign has this many tasks per slot. Deferring slows smaller campaigns. */
 const MIN_TASKS_PER_SLOT = 4
 /** A newcomer gets no new task while it has more unconfirmed results than its number of slots plus this allowance. */
 const MAX_UNCONFIRMED = 1

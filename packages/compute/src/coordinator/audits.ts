@@ -23,7 +23,7 @@ const EARLY_ANSWER: Milliseconds = 600_000
 
 /**
  * Whether a task's results arrived so fast that they may be fabricated. The referee then runs the task itself before a result
- * is accepted. Always false once the referee has run a task, and so knows how long a task really takes.
+ * is accepted. Always false after the referee's first run in the campaign, which shows how long a task really takes.
  */
 export function isSuspiciouslyFast(state: CoordinatorState, task: TaskRecord, votes: Leases): boolean {
   if (state.referee.cpuTime > 0 || refereeBudget(state) === 0) return false

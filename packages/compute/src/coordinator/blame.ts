@@ -62,7 +62,7 @@ export function classifyLeaseLoss(reason: string): LeaseLossCategory {
   return 'strike'
 }
 
-/** Whether the loss is no fault of the node: it was interrupted, or the task is too large or malformed. */
+/** Whether a lease was lost through no fault of its node: the task was interrupted, is too large or is malformed. */
 export function isBlamelessLoss(reason: string): boolean {
   return BLAMELESS.has(reason) || (classifyFailure(reason) ?? 'engine') !== 'engine'
 }

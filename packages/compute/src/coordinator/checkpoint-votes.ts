@@ -17,7 +17,7 @@ interface Vote extends ReportedCheckpoint {
 
 /** Maximum checkpoint reports stored for each node and task. It is high because one replica may be almost a day ahead. */
 const MAX_VOTES = 2048
-/** The pause after a checkpoint upload, as a multiple of its duration. A node thus uploads for at most 25 % of its time. */
+/** The pause after a checkpoint upload, as a multiple of the upload's duration. A node thus uploads at most 25 % of the time. */
 const UPLOAD_PAUSE = 3
 
 /**

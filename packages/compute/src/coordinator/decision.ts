@@ -239,8 +239,8 @@ function creditAnswer(ctx: StepContext, task: TaskRecord, lease: LeaseRecord, wr
 
 /**
  * Handles a result that differs from the accepted one, normally by accusing the node that sent it. In a campaign with a
- * referee, the node is only marked as suspect in two cases: the referee did not run the task, or the node may have resumed
- * from a forged checkpoint.
+ * referee, the node is marked as suspect instead if there is no proof against it: the referee did not run the task, or the node
+ * may have resumed from a forged checkpoint.
  */
 function rejectAnswer(ctx: StepContext, task: TaskRecord, lease: LeaseRecord, against: Evidence): void {
   const isMisled = task.checkpoint !== undefined || lease.isResumed

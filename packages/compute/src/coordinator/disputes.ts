@@ -3,7 +3,7 @@ import { settleLease } from './leases.ts'
 import type { LeaseRecord, TaskRecord } from './state.ts'
 import { groupVotes, type Leases, type LeasesByStage, leasesByStage, outstandingLeases } from './votes.ts'
 
-/** Whether the task must wait for a dispute. If all of its replicas are revealed, tries to start one first. */
+/** Tries to start a dispute once all of the task's replicas are revealed. Returns whether a dispute is now in progress. */
 export function awaitOrStartDispute(
   ctx: StepContext,
   index: number,

@@ -123,7 +123,7 @@ export type CoordinatorEffect = Readonly<
   /** The node's vote agreed or disagreed with the decision, which counts toward its reputation. */
   | { type: 'judged'; node: NodeId; verdict: 'agreed' | 'dissented' }
   | { type: 'lease-lost'; task: number; node: NodeId; lease: LeaseId; reason: string }
-  /** Monitor a lease whose node committed and then became unreachable. When it returns, its heartbeats must list the lease. */
+  /** Monitor a lease whose node committed and then became unreachable. Once back, the node must list it in heartbeats. */
   | { type: 'watch'; lease: LeaseId; node: NodeId }
   /** Extend the lease by up to `by` milliseconds, because its task made progress. */
   | { type: 'renew'; lease: LeaseId; by: Milliseconds }

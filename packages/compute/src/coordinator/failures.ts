@@ -33,7 +33,7 @@ const MESSAGES: Readonly<Record<FailureCause, string>> = {
   engine: 'the engine failed',
 }
 
-/** How often one node may attempt one task. A failure that is likely to recur counts as several attempts. */
+/** How many times one node may attempt one task. A failure that is likely to recur counts as several attempts. */
 export const MAX_ATTEMPTS_PER_NODE = 4
 const ATTEMPTS: Readonly<Partial<Record<FailureCause, number>>> = { time: 1, module: 2, memory: 2 }
 

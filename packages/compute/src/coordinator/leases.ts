@@ -37,8 +37,8 @@ function removeLease(ctx: StepContext, lease: LeaseRecord): void {
 }
 
 /**
- * Handles a lost lease. The lease is removed, unless its node is only unreachable and the task is still undecided. The
- * task then needs another replica, so the caller must re-evaluate the task.
+ * Removes a lost lease. If its node is only unreachable or frozen and the task is undecided, the lease becomes an away lease
+ * instead, because the node may return. In both cases the caller must re-evaluate the task, which may need another replica.
  * @param blame overrides the classification derived from `cause`
  */
 export function handleLostLease(

@@ -87,7 +87,7 @@ export function isEligibleForCampaign(state: CoordinatorState, node: NodeRecord,
   )
 }
 
-/** The campaign's terms without the manifest extension, if it has one and the node is too old to support extensions. */
+/** For a node too old for manifest extensions, the campaign's terms without its extension. Otherwise undefined. */
 export function legacyTermsForNode({ config, nodes }: CoordinatorState, node: NodeId): LegacyTerms {
   return config.base === undefined || nodes[node]?.features?.includes('long-tasks') ? undefined : config.base
 }

@@ -54,7 +54,7 @@ export function recordCheckpoint(ctx: StepContext, event: EventOf<'checkpoint-st
 }
 
 /**
- * When an unreachable node returns, its task may have too many replicas. Cancels the least advanced ones. The returning node
+ * Cancels the least advanced replicas of a task that has too many because an unreachable node has returned. That node
  * could lie about its progress, so another node's replica is cancelled only if that replica has used little CPU time.
  */
 export function cancelSurplusReplicas(ctx: StepContext, task: TaskRecord, returned: LeaseRecord): void {

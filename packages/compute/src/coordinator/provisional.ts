@@ -245,8 +245,8 @@ function lastUnreplicated(state: CoordinatorState, now: Timestamp): LeaseRecord[
 }
 
 /**
- * Picks tasks to spot-check from the latest unreplicated results of idle nodes. Picking one in f+1 of these results is enough:
- * each check involves f other nodes, and their agreement confirms their own earlier results too.
+ * Picks tasks to spot-check from the latest unreplicated results of idle nodes. One in f+1 of these results is enough: f more
+ * nodes compute each picked task, and agreeing on it counts as a confirmation for the earlier results of all f+1 nodes.
  */
 export function tasksToSpotCheck(state: CoordinatorState, now: Timestamp): number[] {
   const due = lastUnreplicated(state, now).filter((lease) => !hasLaterConfirmations(state, lease))

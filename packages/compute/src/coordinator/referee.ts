@@ -28,7 +28,7 @@ export function refereeBudget({ config, referee }: CoordinatorState): number {
 export const AUDIT_BUDGET_FRACTION = 1 / 3
 const MAX_AUDIT_PART = 1 / 2
 
-/** Whether the referee's budget allows another audit. Part of it is reserved for audits, so disputes cannot use it all. */
+/** Whether the referee's budget allows another audit. Audits keep their reserved share even if disputes used up the rest. */
 export function canAffordAudit(state: CoordinatorState): boolean {
   const { computed, audits = 0, failures = 0 } = state.referee
   const budget = refereeBudget(state)

@@ -12,7 +12,7 @@ export function hasTaskWithoutVolunteers({ stuckSince, active, tasks }: Coordina
   return false
 }
 
-/** Records in the task's `stuckSince` when it began to need a replica that no registered node can take. */
+/** Sets `task.stuckSince` to the time since which no node can take a replica that the task needs; null if not stuck. */
 export function trackStuckTask(ctx: StepContext, index: number, task: TaskRecord): void {
   const { state, now } = ctx
   const barred = excludedEngine(state, task)
@@ -29,7 +29,7 @@ export function trackStuckTask(ctx: StepContext, index: number, task: TaskRecord
   task.stuckSince = since
 }
 
-/** Records in the campaign's `stuckSince` when its unassigned tasks began to lack a registered node that can take them. */
+/** Sets `state.stuckSince` to the time since which no node can take the unassigned tasks, or to null if nothing is stuck. */
 export function trackUnassignedTasks(ctx: StepContext): void {
   const { state, now } = ctx
   const isWaiting = state.nextFresh < state.config.count && Object.keys(state.nodes).length > 0

@@ -191,7 +191,7 @@ export interface TaskRecord {
   resumers?: readonly NodeId[]
   /** Set if the requester's machine could not compute the task. */
   hasRefereeFailed?: true
-  /** The nodes that gave the accepted result, unless the referee computed it. */
+  /** The nodes that voted for the accepted result. Not recorded if the referee ran the task, because its result is certain. */
   witnesses?: readonly AcceptedVoteRecord[]
   /** The result that was accepted before the task was reopened, and how many nodes had voted for it. */
   delivered?: { readonly vote: Vote; readonly witnesses: number }
@@ -307,7 +307,7 @@ export interface NodeRecord {
   isDoubted?: true
   /** Set while the node is excluded for misbehavior outside this campaign. Tracked only with a referee. */
   isStopped?: true
-  /** Set while the node is still computing a task that is already decided. The node gets no new work meanwhile. */
+  /** Set while the node lags: it is still computing a task that other nodes have decided. It gets no new work meanwhile. */
   isBehind?: true
   /**
    * How many unreplicated results the node has returned. The count restarts whenever any trusted node is caught cheating.

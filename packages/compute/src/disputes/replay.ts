@@ -20,7 +20,7 @@ export interface ReplayableTask {
   readonly input: Uint8Array
   /** Fuel limit of the whole task. */
   readonly fuel: Fuel
-  /** Runs the given module. Unless `converted` is set, the function also asks the task for a checkpoint as soon as it starts. */
+  /** Runs the module. Without `converted` it also requests a checkpoint at once, as such a module is patched to pause itself. */
   readonly run: (
     module: Uint8Array,
     range: Pick<ExecutionRequest, 'resumeFrom' | 'stopAt'>,

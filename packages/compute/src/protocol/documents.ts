@@ -18,7 +18,7 @@ const RECEIPTS_DOMAIN = 'askee/receipts/1'
 const SETTLEMENT_DOMAIN = 'askee/settlement/1'
 
 const MAX_COMMITMENT_BYTES = 128 * 1024
-/** Maximum receipts in one signed document. Verifying a signature for each receipt would double the cost of processing them. */
+/** Maximum receipts in one signed document. Receipts are batched because one signature each would double their cost. */
 export const MAX_RECEIPTS_PER_DOCUMENT = 128
 export const MAX_RECEIPTS_BYTES = 64 * 1024
 const MAX_SETTLEMENT_BYTES = 128 * 1024

@@ -30,7 +30,7 @@ export class CampaignRegistry {
     this.#all.clear()
   }
 
-  /** The campaign, if it is still running or has undelivered settlements. Constant time. */
+  /** The campaign, if it is still running or has undelivered settlements. O(1). */
   current(id: CampaignId): Campaign | undefined {
     const campaign = this.#all.get(id)
     return campaign === undefined || isEnded(campaign) ? undefined : campaign

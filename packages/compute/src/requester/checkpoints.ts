@@ -39,7 +39,7 @@ export class LegacyCheckpointService {
     }
   }
 
-  /** Whether the peer was assigned to resume from this block. Constant time. */
+  /** Whether the peer was assigned a task that resumes from the checkpoint with this digest. O(1). */
   isFor(peer: NodeId, digest: Digest): boolean {
     return this.#given.has(`${peer}/${digest}`)
   }

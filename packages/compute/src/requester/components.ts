@@ -28,7 +28,7 @@ export interface RequesterComponents {
   readonly trusted?: ReadonlySet<NodeId>
   /**
    * Nodes that have computed for this requester before. While these nodes have capacity, at most one replica of each task goes
-   * to a node outside the set. By default, every node is treated as a member.
+   * to a node outside the set. If absent, every node counts as familiar.
    */
   readonly familiar?: ReadonlySet<NodeId>
   /** Ranks nodes for assignment across all campaigns. The default ranks them only by the outcomes of this requester's leases. */

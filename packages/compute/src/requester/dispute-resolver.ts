@@ -32,8 +32,8 @@ import type { RequesterContext } from './context.ts'
 import type { SignedEvidence } from './journal.ts'
 
 /**
- * Nodes get this multiple of the slower node's time for the task to answer trace requests, because answering reruns parts of
- * the task several times. The product is capped at the task's time limit, and `STARTUP_ALLOWANCE` is then added.
+ * The timeout for a node's answers in a dispute, as a multiple of the time that the slower node took for the task. Answering
+ * reruns parts of the task several times. The timeout is capped at the task's time limit, and `STARTUP_ALLOWANCE` is then added.
  */
 const TIMEOUT_FACTOR = 3
 const STARTUP_ALLOWANCE: Milliseconds = 20_000

@@ -205,7 +205,7 @@ async function handleCommit(ctx: HandlerContext, from: NodeId, body: Uint8Array)
   return encode({ drop: leasesNotHeld(campaign, from, named) })
 }
 
-/** Throws unless a commitment names the campaign's deadline and its tasks' inputs, which a proof of breaking it needs. */
+/** Throws if a commitment names the wrong deadline or input. Such a commitment would be useless as evidence against its node. */
 function assertCommitmentMatches(
   { state, signed, inputs }: Campaign,
   { deadline, commitments }: PubliclyVerifiableCommitment,
@@ -255,7 +255,7 @@ function handleHeartbeat(
   if (back.length > 0) loop.post(campaign, { type: 'returned', now: clock.now(), node, leases: back })
 }
 
-/** Other nodes may take over frozen tasks, but this worker's result still counts if it arrives before the decision. */
+/** Marks frozen leases as away: other nodes may take over, but this worker's result counts if it arrives before the decision. */
 function handleFrozen(
   { clock, loop }: HandlerContext,
   campaign: Campaign,

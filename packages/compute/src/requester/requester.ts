@@ -60,7 +60,7 @@ class JournalingRequester implements Requester {
   readonly #listeners = new ListenerSet<[CampaignEvent]>((error) =>
     this.#components.logger.warn({ error: errorText(error) }, 'a listener of campaign events failed'),
   )
-  /** Validates one module at a time, because each may take a thread and much memory. */
+  /** Lets only one module be validated at a time, because validation may take a thread and much memory. */
   readonly #admissions = new Semaphore(1)
   readonly #campaigns = new CampaignRegistry()
   readonly #campaignBlocks = new CampaignBlockIndex()

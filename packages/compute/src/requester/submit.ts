@@ -188,7 +188,7 @@ export function createRefereePolicy(random: Random, spec: Spec): RefereePolicy |
 
 /** Default limit on provisional results at a time. */
 const DEFAULT_PROVISIONAL = 1000
-/** Maximum output size of a provisional result, which its volunteer stores within the consent's disk limit until accepted. */
+/** A campaign with a higher output limit has no provisional results, because they fill volunteers' disks until accepted. */
 const MAX_PROVISIONAL_OUTPUT_BYTES = 1_048_576
 
 /** The adaptive policy for a request, or undefined if it is not adaptive. */

@@ -44,7 +44,7 @@ const SHORT_REPORT_BURST = 100
 /** Reports progress to requesters, lets them download checkpoints, and downloads the checkpoints of other nodes. */
 export class CheckpointExchange {
   readonly #context: WorkerContext
-  /** The checkpoints that each lease offers for download, oldest first: by index digest, a function that withdraws the offer. */
+  /** Each lease's downloadable checkpoints, oldest first. An index digest maps to a function that withdraws that checkpoint. */
   readonly #offered = new Map<LeaseId, Map<Digest, () => void>>()
   /** Rate limiter for the final reports of short tasks: the monotonic time from which a full burst is allowed again. */
   #refilledAt: Milliseconds = 0

@@ -9,7 +9,7 @@ export interface CheckpointPolicy {
 
 /** Checkpoints above this size are made less often, to reduce disk writes. */
 const CHEAP_BYTES = 64 * 1024 ** 2
-/** Large checkpoints are made after at most this many times the usual fuel, so they are still made every few minutes. */
+/** Caps the factor by which large checkpoints lengthen the fuel interval, so that a task is still saved every few minutes. */
 const MAX_FUEL_SCALE = 4
 const MAX_PERIOD_SCALE = 2
 

@@ -32,7 +32,7 @@ export function consentRefusal(context: WorkerContext, manifest: Manifest, conse
   }
 }
 
-/** Ends and returns those of the leases whose consent has ended, with one check per campaign and consent (CON-1). */
+/** Ends each given lease whose consent has ended, and returns these leases. Checks once per campaign and consent (CON-1). */
 export function endLeasesWithoutConsent(
   context: WorkerContext,
   leases: readonly WorkerLease[],

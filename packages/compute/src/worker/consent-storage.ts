@@ -51,7 +51,7 @@ export class StorageQuotaManager {
     return this.resultBytes(outputBytes) + this.#components.blocks.diskBytes(1)
   }
 
-  /** Whether results and shared data of these sizes could ever fit within the consent's disk limit. True if it is unknown. */
+  /** Whether a result and shared data of these sizes could ever fit the consent's disk limit. True for an unknown consent. */
   couldHold(token: string, outputBytes: number, sharedBytes = 0): boolean {
     const { consents, blocks } = this.#components
     const limits = consents.limitsOf(token)
@@ -100,7 +100,7 @@ export class StorageQuotaManager {
   /**
    * Reserves space for a module or an input before it is written.
    * @param bytes the size of its content
-   * @param outputBytes the campaign's maximum result size; both must fit at once
+   * @param outputBytes the campaign's maximum result size; the block and one such result must fit together
    * @throws AskeeError `consent/storage`, `consent/storage-never` if it can never fit, `consent/unknown`
    */
   async fetched(token: string, digest: Digest, bytes: number, outputBytes: number): Promise<DiskReservation> {

@@ -19,7 +19,7 @@ export class EndedLeaseTracker {
     this.#requesters.clear()
   }
 
-  /** Whether a lease of this requester was ended. Constant time. */
+  /** Whether some lease from this requester ended because its consent ended. O(1). */
   has(requester: NodeId): boolean {
     return this.#requesters.has(requester)
   }

@@ -35,15 +35,15 @@ import {
 
 /** The worker's handling of parsed requests. A method refuses a request by throwing an AskeeError. */
 export interface WorkerHandlers {
-  /** Whether a lease of this requester is held here. Constant time. */
+  /** Whether this worker holds a lease from the requester. Must be O(1), because it screens requests before they are decoded. */
   holdsLeaseOf(requester: NodeId): boolean
-  /** Whether this worker has made an offer to the requester. Constant time. */
+  /** Whether this worker has offered to work for the requester. Must be O(1), because it screens assignments before decoding. */
   offeredTo(requester: NodeId): boolean
   assign(from: NodeId, signed: SignedManifest, message: AssignmentMessage): AssignmentResponse
   reveal(from: NodeId, campaign: CampaignId, leases: readonly LeaseId[]): Promise<RevealResponseMessage>
   trace(from: NodeId, question: TraceRequest): Promise<TraceResponse>
   settle(from: NodeId, settlement: Settlement, document: Uint8Array): void
-  /** The consent of the first of these leases that the requester holds here. */
+  /** Finds the first of these leases that this worker got from the requester `from`, and returns that lease's consent. */
   consentOf(from: NodeId, leases: readonly LeaseId[]): string | undefined
   /** Charges a request to the bandwidth limit of the consent that it names, or else of another consent of its sender. */
   received(from: NodeId, consent: string | undefined, bytes: number): void

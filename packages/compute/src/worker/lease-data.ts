@@ -75,7 +75,7 @@ class ServedOutputIndex {
     if (consents.length === 0) this.#consents.delete(key)
   }
 
-  /** One of the consents under which the output is stored for the requester. Constant time. */
+  /** One of the consents under which the output is stored for the requester. O(1). */
   consentOf(requester: NodeId, output: Digest): string | undefined {
     return this.#consents.get(`${requester}/${output}`)?.[0]
   }

@@ -54,7 +54,7 @@ export class OfferService {
   readonly #extensions = new BoundedMap<CampaignId, SignedManifest>(MAX_EXTENSIONS)
   /** Campaigns with an offer in flight, so that repeated announcements do not duplicate it. */
   readonly #inFlight = new Set<CampaignId>()
-  /** Requesters that have yet to respond to an offer with features, one entry per offer. */
+  /** The requester of each unanswered offer that lists this node's features. Only these may ask for its software claims. */
   readonly #pending: NodeId[] = []
   /** The features of each requester that has responded since it connected. */
   readonly #features = new Map<NodeId, readonly ProtocolFeature[]>()
@@ -67,7 +67,7 @@ export class OfferService {
     this.#context = context
   }
 
-  /** Serves this node's signed software claims until the returned function is called, but only during an offer (CON-1). */
+  /** Serves signed software claims, only to requesters with an unanswered offer (CON-1). Returns a function that unregisters. */
   registerClaimsHandler(): () => void {
     const { mesh, identity, executor, init } = this.#context
     return mesh.handle(COMPUTE_PROTOCOL_IDS.claims, PROTOCOL_LIMITS.claims, async ({ from, body }) => {
