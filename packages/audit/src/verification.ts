@@ -144,7 +144,7 @@ interface Row extends ContentRow {
   readonly entry: Uint8Array
 }
 
-/** Reports stored leaf hashes beyond the log's `size` entries, unless a checkpoint or seal has already revealed the loss. */
+/** Reports a truncated log if it has more leaf hashes than its `size` entries. Skips a truncation that is already reported. */
 function findSurplusHashes(database: Database, size: number, findings: FindingCollector): void {
   const last = database.prepare('SELECT max(idx) FROM audit_nodes WHERE level = 0').pluck().get()
   const leaves = 1 + ((last as number | null) ?? -1)

@@ -11,7 +11,7 @@ const SUFFIX = '.secret'
 /** The name of the secret that holds the secrets folder's random ID. Restoring a key backup creates a new ID. */
 const EPOCH = 'epoch'
 const EPOCH_BYTES = 16
-/** Matches the names of rotating keys, which end in a key ID. A new secrets folder has no rotating keys. */
+/** Matches the names of rotating keys, which end in a key ID. They reveal an old copy: a freshly restored folder has none. */
 const ROTATING = /\.[0-9a-f]{32}$/
 
 export interface KeyRollbackGuardComponents {

@@ -229,7 +229,7 @@ describe('key revocations that a peer missed', () => {
     }
   })
 
-  it('KEY-1 are kept in a size-limited DHT record that holds the newest revocation for each key purpose', async () => {
+  it('KEY-1 the DHT record of a node stays within its size limit, and a newer key revocation replaces an older one', async () => {
     const { time, all } = await three()
     const [own, other] = all
     const records = createRevocationRecordService({

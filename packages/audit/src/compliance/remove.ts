@@ -20,7 +20,7 @@ import { findExpiredContents, type Scan, tryReadEvent } from './scan.ts'
 
 /** Selects the contents whose indexes are in a JSON array, unless they are under legal hold. */
 const LISTED_AND_NOT_HELD = `idx IN (SELECT value FROM json_each(?)) AND subject NOT IN (${LEGAL_HOLD_SUBJECTS_SQL})`
-/** The work units of destroying a key. That waits for the disk, so the cost is high enough to force a yield every time. */
+/** The cost of destroying a key, in `EventLoopYielder` units. It waits for the disk, so the value always forces a yield. */
 const ERASE_UNITS = 1_000
 
 export interface RetentionComponents extends YielderComponents {

@@ -5,7 +5,7 @@ import { attemptOr } from '../errors.ts'
 import type { AuditLog } from '../log.ts'
 import { LOG_LIFECYCLE_SUBJECT } from './log-start-store.ts'
 
-/** Maximum number of open alarms, so that peers cannot grow the table. Dropping more is safe: one already blocks all work. */
+/** Limits open alarms, so that peers cannot grow the table. Further ones are safely ignored: a single alarm blocks all work. */
 const MAX_ALARMS = 32
 const ALARM = 'audit.alarm'
 
@@ -138,7 +138,7 @@ export function createAlarmStore({ log: auditLog, database, logger }: AlarmsComp
   return { of, add, settle, logMissing }
 }
 
-/** Whether two alarms are duplicates. Codes can differ: a rollback looks like a fork once the log has grown back. */
+/** Whether two alarms are duplicates. Their codes may differ: a rolled-back log looks forked once it regains its old size. */
 function isSame(open: AuditAlarm, alarm: AuditAlarm): boolean {
   if (open.witness !== alarm.witness) return false
   if (open.note !== null && open.note === alarm.note) return true

@@ -91,7 +91,7 @@ export async function openLogStartStore(components: LogStartStoreComponents): Pr
   }
 }
 
-/** Lists each log once, at its last position and with its largest size. */
+/** Merges duplicates of a log into one item, which has the largest of their sizes and the list position of the last one. */
 function deduplicate(logs: readonly FormerLog[]): FormerLog[] {
   const sizes = new Map<string, number>()
   for (const { log, size } of logs) {

@@ -17,7 +17,7 @@ export function createCheckpointVerifier(state: VerificationState, witnessed: re
   let checked = 0
   /** The number of entries in the newest checkpoint that has matched the log so far. */
   let trusted = 0
-  /** The unchecked local checkpoints, like those from witnesses in `known`, are in descending order of log size. */
+  /** This node's stored checkpoints that are not yet checked, largest log size first. `known` holds those from witnesses. */
   let own: CheckpointRow[] = []
   const known = witnessed.flatMap((note) => open(note, 0)).sort((a, b) => b.size - a.size)
 

@@ -8,7 +8,7 @@ export interface SealedLogPrefix {
   readonly size: number
   /** The time of the last seal in the chain, or null if there is none. */
   readonly at: Timestamp | null
-  /** The key that the last seal names as its successor. If the node uses another, it was revoked or the log rewritten since. */
+  /** The next audit key's ID, from the last seal. If the node uses another key, this key was revoked or the log rewritten. */
   readonly next: string
 }
 

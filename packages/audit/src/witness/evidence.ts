@@ -81,7 +81,7 @@ function isFork(a: SignedCheckpoint, b: SignedCheckpoint): boolean {
   return a.size === b.size && !bytesEqual(a.root, b.root)
 }
 
-/** Whether a claim starts at the size of the checkpoint `kept`, and misstates its root hash or has an invalid proof. */
+/** Whether a claim starts at the log size of the stored checkpoint `kept`, but with another root hash or an invalid proof. */
 function isFalseClaim(kept: SignedCheckpoint, { from, root, proof, checkpoint }: ConsistencyClaim): boolean {
   if (from !== kept.size) return false
   if (!bytesEqual(root, kept.root)) return true

@@ -152,7 +152,7 @@ export function createWitness(components: WitnessComponents, init: WitnessInit =
     if (admission.evict !== null) store.remove(admission.evict)
   }
 
-  /** Checks that a node's new log has the owner of its previous log, and evicts its oldest log at `MAX_LOGS_PER_NODE`. */
+  /** Checks that a node's new and previous logs have the same owner. At `MAX_LOGS_PER_NODE`, evicts the node's oldest log. */
   function replaceLog({ owner, node, log, reason }: LogStartRecord, logs: readonly WitnessedLog[]): void {
     const [last] = logs.flatMap(({ beginning }) => beginning ?? [])
     const before = last && verifyLogStartRecord(Uint8Array.from(last)).owner

@@ -213,7 +213,7 @@ function isKeyValidAt({ notBefore, expires }: KeyBundle, now: Timestamp): boolea
   return notBefore <= now && now < expires
 }
 
-/** Picks the least recently updated node for eviction. Unlike a `BoundedMap`, it tries to keep unexpired revocations. */
+/** Picks the least recently updated node for eviction, preferring nodes that have no unexpired key revocation. */
 function oldest(peers: Map<NodeId, Peer>, now: number): NodeId {
   for (const [node, peer] of peers) {
     if (peer.values().every((chain) => chain.revokedUntil <= now)) return node

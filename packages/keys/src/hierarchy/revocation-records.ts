@@ -49,7 +49,7 @@ const MAX_VALUE_BYTES = 7000
 const MAX_LIFETIME = 400 * 86_400_000
 /** Timeout in milliseconds of a DHT lookup. A lookup visits about a dozen nodes, and an outgoing message waits until it ends. */
 const FIND_TIMEOUT = 5000
-/** How often a node's revocations are checked. It equals the interval at which nodes rebroadcast them. */
+/** Milliseconds between checks for a peer's key revocations. Nodes rebroadcast their revocations at the same interval. */
 const CHECK_INTERVAL = 3_600_000
 /** Delay before retrying a failed revocation check, so that not every message waits for the lookup to time out. */
 const CHECK_RETRY_DELAY = 60_000

@@ -45,7 +45,7 @@ export interface RevocationPublisher extends Startable {
 
 /** The key store name of the published revocations. */
 export const PUBLISHED_REVOCATIONS_ENTRY_NAME = 'identity-voids'
-/** How often each identity revocation is rebroadcast. */
+/** Milliseconds between two broadcasts of the same identity revocation. */
 const REBROADCAST_INTERVAL = 3_600_000
 /** How many stored revocations are announced at startup. Gossip allows a burst of 20, and the node's own keys take eight. */
 const INITIAL_ANNOUNCEMENTS = 8
@@ -70,7 +70,7 @@ export function createRevocationPublisher(components: RevocationPublisherCompone
   }
   // Each revocation has a slot in the interval. The first slot is random, so that short-lived agents eventually announce all.
   let slot = 0
-  /** Advances to the next slot, and returns whether it held a revocation. */
+  /** Announces the revocation at the current position in `published`, then moves on. Returns false if there was none. */
   const announceNext = (): boolean => {
     const next = published[slot]
     slot = (slot + 1) % MAX_LOCAL_REVOCATIONS

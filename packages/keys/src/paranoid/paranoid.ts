@@ -36,7 +36,7 @@ export interface SecureMessagingComponents {
   readonly onFreeze?: (state: 'frozen' | 'thawed') => void
 }
 
-/** Seals and opens envelopes by the node's mode: one layer normally; two, and only critical conversations, in paranoid mode. */
+/** Encrypts and decrypts envelopes. Paranoid mode adds a second encryption layer and allows only critical conversations. */
 export interface SecureMessaging {
   readonly mode: () => ParanoidState['mode']
   /** Returns the sequence number for a new alert: the current time, or the last alert's number plus one if that is higher. */

@@ -43,7 +43,7 @@ export interface EnvelopeSealer {
   seal(message: OutgoingPlaintextMessage, layers?: EncryptionLayers): Promise<Uint8Array>
 }
 
-/** How many conversations' last sequence numbers are cached. After an eviction, the next one comes from the current time. */
+/** How many conversations' last sequence numbers are cached. An evicted conversation takes its next number from the clock. */
 const MAX_CONVERSATIONS = 4096
 /** Size of the cache of parsed public keys. */
 const MAX_KEYS = 256

@@ -45,7 +45,7 @@ import { Session, type SessionAgeLimits, type SessionInit } from './session.ts'
 export const SESSION_HANDSHAKE_PROTOCOL: ProtocolName = '/askee/session/open/1'
 export const MAX_HANDSHAKE_BYTES = 4096
 
-/** One attempt, and a retry for each of three causes: this node's key changed, the peer's changed, or the peer is paranoid. */
+/** Handshake attempts: the first, plus one each if this node's key changed, the peer's key changed or it is in paranoid mode. */
 const MAX_ATTEMPTS = 4
 
 export interface HandshakeComponents {

@@ -219,7 +219,7 @@ export function createSessionService(
   }
 }
 
-/** Whether a session depends on a dead key for `use`. For `sealing`, only the key of its handshake matters. */
+/** Whether a session needs a retired or revoked key of purpose `use`. A `sealing` key counts only if the handshake used it. */
 function dependsOn({ layers }: Session, use: KeyUse, isHandshakeKey: boolean): boolean {
   if (use === 'sealing') return isHandshakeKey
   return use === 'signing' || (use === 'sealing-inner' && layers === 'double')

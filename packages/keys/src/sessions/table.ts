@@ -118,7 +118,7 @@ export class SessionTable {
   /**
    * Evicts one session to make room for a new session of priority `rank`, if the quota for priorities up to `shared` is full. An
    * idle session may be evicted if its priority is at most `rank`. An active session may be evicted only if an unknown peer
-   * opened it and `rank` is higher. Otherwise an attacker with many identities could end all sessions.
+   * opened it and `rank` is higher. Without these rules, an attacker with many identities could end all sessions.
    */
   #evictWithin(shared: Rank, rank: Rank): void {
     const slots = Math.max(1, Math.floor(this.#limits.sessions * SHARES[shared]))

@@ -45,7 +45,7 @@ export class BlockFiles {
     return this.diskBytes(length) + (this.#counts.has(this.#folder(name)) ? 0 : this.#allocationUnit)
   }
 
-  /** The disk space of the subdirectories themselves, without their entries, which count as part of each file's space. */
+  /** The disk space of the subdirectories, at one allocation unit each. A file's directory entry is counted with that file. */
   get subdirectoryBytes(): number {
     return this.#counts.size * this.#allocationUnit
   }
