@@ -63,7 +63,7 @@ export function concat(...parts: readonly Uint8Array[]): Uint8Array {
   return out
 }
 
-/** Whether both arrays hold the same bytes. Not constant-time: never use it on secrets. */
+/** Whether both arrays hold the same bytes. It is not timing-safe, so never use it on secrets. */
 export function bytesEqual(a: Uint8Array, b: Uint8Array): boolean {
   if (a.byteLength !== b.byteLength) return false
   // Where `Buffer` exists, it is fifty times faster for a megabyte.

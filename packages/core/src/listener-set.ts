@@ -8,7 +8,7 @@ export class ListenerSet<Args extends unknown[]> {
     this.#onError = onError
   }
 
-  /** Adds a listener and returns a function that removes it. It may be passed around without its object. */
+  /** Adds a listener and returns a function that removes it. `add` is bound, so it can be passed as a callback. */
   readonly add = (listener: (...args: Args) => void): (() => void) => {
     this.#listeners.add(listener)
     return () => void this.#listeners.delete(listener)

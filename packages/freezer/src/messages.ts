@@ -6,7 +6,7 @@ export interface TaskProcess {
   readonly kind: 'warden' | 'runner'
 }
 
-/** Freezes or thaws one runner process, independently of other tasks. A single warden is instead frozen through its own pipe. */
+/** Freezes or thaws one runner process, independently of other tasks. To freeze one task under a warden, use the warden's pipe. */
 export interface TaskHandle {
   freeze(): void
   thaw(): void

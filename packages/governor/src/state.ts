@@ -24,7 +24,7 @@ export interface GovernorReason {
 /** The user's latest pause, finish or run-anyway command. It persists across restarts. */
 export type UserOverride =
   | { readonly type: 'pause'; readonly since: Timestamp; readonly until: Timestamp | null }
-  /** Lets running tasks finish. If it replaced a run-anyway override, those tasks still ignore the rules until `anyway`. */
+  /** Lets running tasks finish. `anyway` is the end of a replaced run-anyway override; until then they ignore the rules. */
   | { readonly type: 'finish'; readonly since: Timestamp; readonly anyway?: Timestamp | undefined }
   /** Ignore the rules until the given time. */
   | { readonly type: 'run'; readonly since: Timestamp; readonly until: Timestamp }

@@ -39,7 +39,7 @@ describe('the rules file', () => {
     },
   )
 
-  it('GOV-3 gives the same rules for all common spellings', () => {
+  it('GOV-3 parses to the same rules whether written in English or German, with 12- or 24-hour times, or as CSV', () => {
     const meant: Rules = { ...DEFAULT_RULES, hours: mergeSpans(NIGHTS), battery: 25 }
     const files = [
       'Mon-Fri: 22:00-6:00\nbattery: 25 %',

@@ -1,7 +1,7 @@
 import { BoundedMap, type Clock, type Milliseconds } from '@askee/core'
 
 const HOUR: Milliseconds = 3_600_000
-/** Capacity and entry lifetime of the two in-memory tiers. All other entries are cold and read from disk. */
+/** Capacity and entry lifetime of the cache's two in-memory levels. All other entries are cold and read from disk. */
 const HOT = { entries: 100, lifetime: HOUR } as const
 const WARM = { entries: 1000, lifetime: 24 * HOUR } as const
 
@@ -16,11 +16,11 @@ export interface CacheStats {
   readonly cold: number
 }
 
-/** A read-through LRU cache with a hot and a warm tier. A hit promotes an entry to the hot tier. */
+/** A read-through LRU cache with two levels, hot and warm. A hit promotes an entry to the hot level. */
 export class TieredCache<K, V> {
   readonly #clock: Clock
   readonly #load: (key: K) => V | undefined
-  /** The hot tier. Like the warm tier, it is ordered from least to most recently used. */
+  /** The hot level. Like the warm level, it is ordered from least to most recently used. */
   readonly #hot = new BoundedMap<K, Entry<V>>(HOT.entries, (entry, key) => this.#warm.set(key, entry))
   readonly #warm = new BoundedMap<K, Entry<V>>(WARM.entries)
   readonly #use = { hot: 0, warm: 0, cold: 0 }
@@ -54,7 +54,7 @@ export class TieredCache<K, V> {
     this.#warm.delete(key)
   }
 
-  /** The number of lookups served by each tier. */
+  /** Cache statistics: how many lookups were answered from the hot entries, from the warm entries, and from disk (`cold`). */
   use(): CacheStats {
     return { ...this.#use }
   }

@@ -34,7 +34,7 @@ const LIMITS: ProtocolLimits = {
 }
 /** This agent shares its record of a partner with that partner only if the trust in the partner (0 to 1) exceeds this value. */
 const MIN_TRUST = 0.5
-/** Withholding a partner's record is audited at most once per partner in this period, for at most `MAX_REFUSALS` partners. */
+/** In this period, the audit log records at most one refusal to share a record per partner, and `MAX_REFUSALS` in all. */
 const REFUSAL_PERIOD: Milliseconds = 3_600_000
 const MAX_REFUSALS = 100
 
@@ -44,7 +44,7 @@ const requestSchema = z.strictObject({ v: z.literal(1), announcement })
 const responseSchema = z.strictObject({
   v: z.literal(1),
   announcement,
-  /** The responder's record of the requester, with an announcement that the requester signed earlier as proof that they met. */
+  /** The responder's record of the greeting node, with an announcement that the latter signed earlier as proof that they met. */
   known: z.strictObject({ since: count, interactions: count, announcement }).nullable(),
   /** The responder's behavior summary. It is sent only to requesters that the responder works for. */
   behavior: z.strictObject({ interactions: count, patience: z.number().min(0).max(1) }).nullable(),

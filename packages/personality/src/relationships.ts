@@ -55,7 +55,7 @@ export interface RelationshipStore extends Startable {
   find(id: string): PartnerRelationship
   /** Past interactions, oldest first. */
   history(partner: NodeId): readonly PastInteraction[]
-  /** The number of lookups served by each cache tier. */
+  /** Cache statistics: how many lookups were answered from the hot entries, from the warm entries, and from disk (`cold`). */
   use(): CacheStats
   /** Registers a listener for interactions with partners whose personality is unknown. */
   onStranger(listener: (partner: NodeId) => void): () => void

@@ -7,7 +7,7 @@ import type { Zone } from './zones.ts'
 export interface KnownNode {
   readonly node: NodeId
   readonly standing: TrustState
-  /** How often each observation was made. */
+  /** The number of observations of each kind. */
   readonly counts: Readonly<Partial<Record<Observation, number>>>
   /** The accuser: the node whose vote quarantined this one. Null outside quarantine. */
   readonly word: NodeId | null

@@ -162,7 +162,7 @@ describe('proofs in the trust store', () => {
     expect(store.convicted()).toHaveLength(MAX_PROOFS)
   })
 
-  it('TRU-5 are refused if they convict an unknown node and expire within a day', async () => {
+  it('TRU-5 a proof that expires within a day is stored only if the convicted node has worked for this node', async () => {
     const store = createStore()
     await store.start()
     stops.push(() => store.stop())

@@ -104,8 +104,8 @@ export interface MarkerService extends Startable {
 /** Delay between a change and writing it to disk. */
 const WRITE_DELAY: Milliseconds = 30_000
 /**
- * How long a node stays alert after an alarm: from half of this to twice this, as its paranoia trait rises. An alert node needs
- * less evidence for further alarms, and renews its keys more often.
+ * How long a node stays alert after an alarm. Its paranoia trait scales this time by 0.5 to 2. An alert node needs less
+ * evidence for further alarms, and renews its keys more often.
  */
 const ALERT_DURATION: Milliseconds = 3_600_000
 /** Minimum interval between logs of the same alarm. */

@@ -26,7 +26,7 @@ export function updateStats(stats: RunningStats, value: number, noise: number): 
 /** The score reaches its maximum at a probability of 10^-DECADES. */
 const DECADES = 4
 
-/** Maps a probability p to a score from 0 to 1: min(1, −log₁₀ p ÷ 4). */
+/** Maps a probability to a score on a logarithmic scale: 0 for a certain event, up to 1 for one in 10,000 or rarer. */
 export function probabilityToAnomalyScore(chance: number): number {
   return Math.min(1, Math.max(0, -Math.log10(chance) / DECADES))
 }

@@ -74,7 +74,7 @@ export interface PersonalityService extends Startable {
 
 /** Metrics since the agent started. */
 export interface PersonalityMetrics {
-  /** Relationship lookups, by the storage tier that answered them. */
+  /** How many relationship lookups were answered from the hot cache, from the warm cache, and from disk. */
   readonly found: CacheStats
   /** The number of updates to relationships. */
   readonly changes: number
@@ -147,7 +147,7 @@ export async function openPersonalityService(
       if (own.genesis.birth === null) await setGenesis({ ...own.genesis, birth })
     },
   })
-  /** When to greet each partner again whose personality may still be unknown, and the current retry delay. */
+  /** For each partner whose personality may still be unknown: when to retry the greeting, and the delay after that retry. */
   const greeted = new Map<NodeId, { readonly at: Milliseconds; readonly pause: Milliseconds }>()
   const greet = (partner: NodeId): void => {
     const now = clock.monotonic()

@@ -39,7 +39,7 @@ export interface ReportStore {
 
 /**
  * Opens the report store in a database that was opened with `TRUST_MIGRATIONS`.
- * @param trusted the nodes whose reports count. Only correct results make a node trusted, so reporters are costly to add.
+ * @param trusted the nodes whose reports count. Only correct results earn trust, so fake reporters cost an attacker work.
  */
 export function openReportStore(database: Database, clock: Clock, trusted: ReadonlySet<NodeId>): ReportStore {
   const selectAll = database.prepare('SELECT bytes FROM reports').pluck()

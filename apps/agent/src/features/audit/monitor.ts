@@ -50,7 +50,7 @@ export interface AuditMonitor {
   readonly evidence: EvidenceStore
   /** The monitor's services. Start them after the mesh, and stop them before the mesh and the databases. */
   readonly parts: readonly Startable[]
-  /** Wraps the consent gate to suspend work while an audit alarm is open, and until a peer was asked about a rollback. */
+  /** Wraps the consent gate to suspend work during an audit alarm, and until peers were asked whether our log was rolled back. */
   gate(consents: ConsentGate): ConsentGate
   /** Subscribes to alerts, and returns a function that unsubscribes. */
   onAlert(listener: (alert: AuditAlert) => void): () => void

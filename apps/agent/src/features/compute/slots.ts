@@ -1,7 +1,7 @@
 import { totalmem } from 'node:os'
 
 const GIB = 1024 ** 3
-/** The memory budgeted for one task, unless a consent allows more. */
+/** The memory assumed for each task when slots are counted. If a consent allows a task more, that larger amount is used. */
 const DEFAULT_TASK_BYTES = GIB
 
 /**

@@ -24,7 +24,7 @@ import { calculateSlotCount, usableMemoryBytes } from '../compute/slots.ts'
 import { createIdleReason, explainMissingConsent, explainWhyNoTasks } from './idle-reasons.ts'
 import { createRulesService, type RulesService } from './rules-service.ts'
 
-/** How often the service checks whether a pause has ended. It checks for state changes as often, if anyone has subscribed. */
+/** The interval between checks for the end of a pause and, if anyone has subscribed, for state changes. */
 const POLL_INTERVAL_MS = 1000
 const DRAIN_POLL_MS = 250
 const MIB = 1_048_576
@@ -32,7 +32,7 @@ const MIB = 1_048_576
 const DRAIN_TIMEOUT_MS = 600_000
 /** How long a restart waits for the worker to reveal its committed results, which are lost when the process exits. */
 const REVEAL_TIMEOUT_MS = 30_000
-/** How long a system overload is shown as the reason for slowing down: slightly longer than between two measurements. */
+/** How long a system overload is shown as the reason for slowing down. It slightly exceeds the interval between measurements. */
 const PRESSURE_REPORT_MS = 15_000
 
 const overrideSchema = z.union([

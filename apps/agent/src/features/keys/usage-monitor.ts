@@ -12,7 +12,7 @@ const AWAY: Milliseconds = DEFAULT_RULES.awayAfter * 60_000
 /** How long an alarm is shown. */
 const ALARM_RETENTION: Milliseconds = 7 * 24 * HOUR
 const MAX_ALARMS = 20
-/** The statistics start with this many imaginary key uses with the user present, so that the first real use can be judged. */
+/** Made-up key uses with the user present, added to the real ones so that even the first use while away counts as unusual. */
 const PRIOR = 9
 /** A key use while the user is away raises an alarm only if such uses make up at most this fraction of all key uses. */
 const MAX_UNUSUAL_SHARE = 0.1

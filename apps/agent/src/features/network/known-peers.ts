@@ -12,7 +12,10 @@ const MAX_WORKERS = 4096
 export interface KnownPeers {
   /** Whether the peer holds a live consent of this node's user. */
   isAdmitted(peer: NodeId): boolean
-  /** Whether the peer is admitted or was assigned a task since the start. Any peer can get a task, so this proves less. */
+  /**
+   * Whether the peer holds a live consent of this node's user, or was assigned a task since this agent started. This is a
+   * weaker sign of trust than `isAdmitted`, because any peer can volunteer for a task.
+   */
   isKnown(peer: NodeId): boolean
   /** From now on, records each worker to which the requester assigns a task. */
   observe(requester: Pick<Requester, 'onEvent'>): void

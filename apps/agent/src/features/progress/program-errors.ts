@@ -3,7 +3,7 @@ import type { Requester } from '@askee/compute'
 import { BoundedMap, type CampaignId, type Digest, errorCode } from '@askee/core'
 import { decodeProgramOutput } from '@askee/wasi'
 
-/** How many bytes of task output one search for failed programs may read. A small output is counted as `MIN_OUTPUT_BYTES`. */
+/** How many bytes of task output one search for failed programs may read. Each output counts as at least `MIN_OUTPUT_BYTES`. */
 const BUDGET_BYTES = 64 * 1024 * 1024
 const MIN_OUTPUT_BYTES = 32 * 1024
 const MAX_STDERR_BYTES = 2000

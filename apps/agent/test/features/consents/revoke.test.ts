@@ -108,7 +108,7 @@ describe('revoking a consent', () => {
     },
   )
 
-  it('CON-5 STO-1 restoring an older copy of the consents erases the blocks that belong to no restored consent', async () => {
+  it('CON-5 STO-1 erases the blocks that no known consent covers after the consents database is restored from an older copy', async () => {
     const { time, registry, holdings, blocks, consent, upkeep } = await setUp()
     const put = (fill: number) => blocks.put(new Uint8Array(100).fill(fill))
     const own = await put(10)
