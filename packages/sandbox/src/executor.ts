@@ -28,7 +28,7 @@ export interface EngineDescription {
   readonly layers: readonly string[]
   /** All layers that this executor knows, including the missing ones. */
   readonly report?: readonly ContainmentLayerStatus[]
-  /** Why this executor is used instead of one with stronger containment. Absent if no executor is stronger. */
+  /** Why this executor is used instead of one with stronger containment. Absent if there is no stronger one. */
   readonly reason?: string
 }
 

@@ -78,7 +78,7 @@ export class SparePool<P extends SpareProcess> {
     return this.#spares.shift()
   }
 
-  /** Replenishes the spares and resets their idle timeout, unless the last two tasks needed different kinds of process. */
+  /** Replenishes the spares and resets their idle timeout. Does nothing while tasks vary in kind: spares would go unused. */
   refill(kind: string): void {
     if (this.#isMixed) return
     if (kind !== this.#kind) this.#dismissSpares()

@@ -68,7 +68,7 @@ describe.skipIf('missing' in binaries)('the executor that picks the faster engin
     await expect.poll(() => isOnV8(module, changes)).toBe(false)
   })
 
-  it('SBX-3 uses wasmtime even for a large module if the request sets engine to "described"', async () => {
+  it('SBX-3 uses wasmtime even for a large module if the request asks for the engine that describe() reports', async () => {
     expect(await isOnV8(await buildTaskFromInstructions(WRITE, LARGE), { engine: 'described' })).toBe(false)
   })
 

@@ -18,7 +18,7 @@ export class AttackerCoalition {
   /** For each task of the current campaign, whether the first member that answered it lied. */
   readonly #lied = new Map<number, boolean>()
 
-  /** A member lies only if members hold all replicas, and the requester trusted every holder when the first one answered. */
+  /** Whether to lie: only if members hold all of the task's replicas, and all were trusted when the first of them answered. */
   lies(view: AttackerViewOfRequester, campaign: CampaignId, task: number): boolean {
     if (campaign !== this.#campaign) this.#lied.clear()
     this.#campaign = campaign

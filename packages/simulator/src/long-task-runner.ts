@@ -72,7 +72,7 @@ export class LongTaskRunner {
     return { report, next: saving + this.#plan(lease, target, cpuTime) }
   }
 
-  /** Stops the running task, if there is one, at the time `left` before its next checkpoint. */
+  /** Stops the running task, if there is one. `left` is the time that it still needed to reach its next checkpoint. */
   interrupt(left: Milliseconds, how: 'saved' | 'killed'): void {
     if (this.#segment === null) return
     const { lease, fuel, target } = this.#segment

@@ -35,8 +35,8 @@ const GROUP_SIZE = 20
 const KILLED_ONE_IN = 8
 const SEEDS = 2 ** 32
 /**
- * Determines the size of a campaign: the simulated time divided by this period gives the number of tasks per volunteer. Several
- * campaigns then finish in each run. `MAX_TASKS_EACH` caps that number, so that a campaign lasts at most an hour or two.
+ * For every 20 minutes that a run simulates, each campaign gets one task per volunteer, so several campaigns finish in a run.
+ * `MAX_TASKS_EACH` caps the tasks per volunteer, so that a campaign lasts at most an hour or two.
  */
 const PERIOD_PER_TASK: Milliseconds = 1_200_000
 const MAX_TASKS_EACH = 10

@@ -65,7 +65,7 @@ export interface RequesterInit extends CampaignSettings {
   readonly nodeIndex: NodeIndex
   readonly region: number
   readonly volunteers: readonly NodeIndex[]
-  /** Only requesters with a journal are killed. */
+  /** Whether the requester keeps a journal. The simulation kills only requesters that do. */
   readonly hasJournal: boolean
 }
 

@@ -227,7 +227,7 @@ export class Volunteer implements WorkerHost {
     else this.#goDown(this.#world.random.below(2) === 0 ? 'sleep' : 'stop')
   }
 
-  /** By default the event carries the current session, so that it is ignored once the machine has been switched. */
+  /** By default the event carries the counter `#session`, so it is ignored if the machine is switched on or off first. */
   #schedule(after: Milliseconds, what: EventKind, detail: number | ConsentChange = this.#session): void {
     this.#world.schedule(after, what, this.nodeIndex, detail)
   }

@@ -80,7 +80,7 @@ export interface NodeEnvironment {
   nameOf(nodeIndex: NodeIndex): NodeId
   /** Whether a member of the coalition gives a wrong result for this task. */
   coalitionLies(campaign: CampaignId, task: number): boolean
-  /** Reports that the requester has accused a node. */
+  /** Records that the requester exposed a node as a liar, rightly or not. A coalition member then takes a new identity. */
   exposed(node: NodeId): void
   /** Sends a request. If no response can arrive, the request is returned to its sender. */
   send(from: NodeIndex, to: NodeIndex, message: Message, since?: Milliseconds): void

@@ -12,7 +12,7 @@ export const WASI_IMPORT_MODULE_NAME = 'wasi_snapshot_preview1'
 const PAGE_BYTES = 65_536
 /** 8 MiB, the default stack size on Linux. Must match assembly/memory.ts. */
 const STACK_PAGES = 128
-/** A program's stack is enlarged to `STACK_PAGES` only if the task's memory is at least this many times as large. */
+/** A program's stack is enlarged to `STACK_PAGES` only if that takes at most a quarter of the task's memory. */
 const STACK_DIVISOR = 4
 
 /**

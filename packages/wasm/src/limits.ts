@@ -6,8 +6,8 @@ export const ADMISSION_LIMITS = {
   /** Maximum module size. Nodes of earlier releases accept only 16 MiB. */
   moduleBytes: 128 * 1024 * 1024,
   /**
-   * Maximum module size after instrumentation. If `growth` times the original size is larger, that is the maximum instead. A
-   * resumable task may exceed the maximum by another `instrumentedBytes`.
+   * After instrumentation, a module may have this size or `growth` times its original size, whichever is larger.
+   * A resumable task is allowed these 48 MiB once more, on top of that limit.
    */
   instrumentedBytes: 48 * 1024 * 1024,
   growth: 3,

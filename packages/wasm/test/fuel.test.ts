@@ -92,7 +92,7 @@ describe('fuel metering', () => {
     }
   })
 
-  it('WSM-4 charges at most 16 units in advance for code that is then skipped', () => {
+  it('WSM-4 charges fuel for a branch that is not taken only if the branch costs at most 16 units', () => {
     const arm = (size: number): Code => [i32(0), 0x04, 0x40, new Array<Code>(size).fill(store), 0x0b]
     const unit = BigInt(FUEL_COSTS_V1.taskEntry + FUEL_COSTS_V1.functionEntry + 2)
     expect(fuelOf(arm(1))).toBe(unit + 4n)

@@ -123,7 +123,7 @@ def _staged(files: Files) -> Iterator[Path]:
 
 
 def _askee(words: Sequence[str], folder: Path | None, relays: bool = False) -> subprocess.CompletedProcess[str]:
-    """Runs the `askee` command. Shows its messages as they arrive: all if `relays`, else only those about slow preparation."""
+    """Runs the `askee` command. Echoes its stderr: every line if `relays` is true, else only the "Preparing ..." notices."""
     # The pip of this environment downloads the runtime, with its settings.
     env = {**os.environ, "NO_COLOR": "1", "PATH": os.pathsep.join((os.path.dirname(sys.executable), os.environ.get("PATH", "")))}
     # Notebooks set it, and Node then warns about NO_COLOR.

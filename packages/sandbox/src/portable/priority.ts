@@ -2,12 +2,12 @@ import { writeFileSync } from 'node:fs'
 import { setPriority } from 'node:os'
 import type { Milliseconds, Timers } from '@askee/core'
 
-/** Retry delay. Linux allows unprivileged users one change of session priority every 100 ms, system-wide. */
+/** Retry delay. Linux allows unprivileged users one change of a process session's priority every 100 ms, system-wide. */
 const RETRY_DELAY: Milliseconds = 110
 const ATTEMPTS = 50
 
 /**
- * Lowers the priority of a process and of its session. The process must have a session of its own.
+ * Lowers the priority of a process and of its Unix session. The process must have a session of its own.
  * The session matters because Linux with sched_autogroup first divides CPU time between sessions, and applies a process's
  * niceness only within its session.
  *

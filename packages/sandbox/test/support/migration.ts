@@ -23,7 +23,7 @@ function summary(outcome: ExecutionOutcome): string {
  * other engine's checkpoint. The engines' checkpoints must be equal, and so must all results.
  *
  * @param source the module before instrumentation
- * @returns how often the task was resumed
+ * @returns the number of times that the task was resumed
  */
 export async function expectSameResultAfterResume(
   { portable, native }: ExecutorPair,

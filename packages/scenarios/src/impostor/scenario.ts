@@ -36,7 +36,7 @@ export interface ImpostorSimulationInit {
 /** The fraction of the requested trials that is run for attacks that need hours of simulated preparation. */
 const TRIAL_FRACTION: Partial<Record<AttackerKind, number>> = { 'changed-workload': 0.1 }
 const MIN_DETECTION_RATE = 0.95
-/** For each listed attack, the limit on the median number of messages until detection. Above it, the scenario fails. */
+/** For each listed attack, the limit on the median number of messages until detection. A higher median fails the run. */
 const MAX_MEDIAN_MESSAGES: Partial<Record<AttackerKind, number>> = { replay: 1, 'stolen-key': 8 }
 const MAX_FALSE_ALARM_RATE = 1e-6
 

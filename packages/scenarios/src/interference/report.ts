@@ -20,9 +20,9 @@ import type { ConditionSample } from './testbed.ts'
 /** The maximum allowed slowdown of a foreground workload (requirement M-7). */
 const LIMIT = 0.05
 /**
- * An increase of the 99th percentile of the iteration time by up to this much always passes, because an animation frame with this
- * delay is still on time. In a short run, the 99th percentile is simply the first iteration after the user returns, and M-6 sets
- * a separate limit for that.
+ * The 99th percentile of the iteration time may grow by this much even if that exceeds `LIMIT`: an animation frame with this
+ * delay is still on time. In a short run, that percentile is the one iteration that runs while the tasks are being frozen
+ * after the user returns. The time to freeze them has its own limit (measurement M-6).
  */
 const P99_ALLOWANCE: Milliseconds = 4
 /** Tasks must use at least this percentage of all CPUs, or the measurement is inconclusive. */

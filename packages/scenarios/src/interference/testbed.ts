@@ -20,7 +20,7 @@ const RESUME_TIMEOUT: Milliseconds = 2000
 const POLL: Milliseconds = 50
 /** The interval between simulated inputs of an active user. */
 const INPUT_INTERVAL: Milliseconds = 1000
-/** In the `returning` condition, the rules count the user as away again this long after the end of each measurement. */
+/** In the condition `returning`: the time from the end of a measurement until the rules count the user as away again. */
 const AWAY_MARGIN: Milliseconds = 200
 const NICEST = 19
 /** Source of the busy loop that the control conditions run. It ends by itself in case it is never killed. */

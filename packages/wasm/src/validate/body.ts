@@ -16,7 +16,7 @@ export interface BodyValidationContext extends Module {
   readonly wrappers: ReadonlyMap<number, number>
   /** Index of the wrapper for memory.grow, or null. */
   readonly growWrapper: number | null
-  /** Whether code may modify the table and drop segments. Checkpoints do not save such changes, so they need `constant`. */
+  /** Whether code may modify the table and drop segments. A task with checkpoints may not: they do not save such changes. */
   readonly tables: 'constant' | 'mutable'
   /** Whether a checkpoint may save operands at calls and loops. NaNs must then be canonical there, so that engines agree. */
   readonly savesOperands: boolean

@@ -83,9 +83,9 @@ function chargeForLength(body: BodyValidator, cost: number, unit: number, offset
 
 interface BulkInstruction {
   readonly name: string
-  /** The validators of its immediates. */
+  /** The validators of the instruction's immediates. */
   readonly indices: readonly ((body: BodyValidator, offset: number) => void)[]
-  /** The unit of its length operand. An instruction without one has no operands. */
+  /** The unit of the length operand. Absent for an instruction that has no operands. */
   readonly unit?: number
 }
 
