@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest'
 import { CONSENT_MIGRATIONS } from '../src/index.ts'
 import { openConsentHistory } from '../src/life/history.ts'
 
-/** Opens a history whose audit log fails for the chosen events. */
+/** Opens a consent history whose audit log throws the error, if any, that `refuses` returns for an event. */
 function opened(refuses: (event: AuditEvent) => unknown) {
   const database = openDatabase(':memory:', CONSENT_MIGRATIONS)
   const taken: AuditEvent[] = []

@@ -185,7 +185,7 @@ export function createInvitationService(components: InvitationServiceComponents)
     return link.form === 'whole' ? link : fetchManifest(link, signal)
   }
 
-  /** A peer that answers is removed from the list, because the mesh's peer store remembers it from then on. */
+  /** Dials the bootstrap peers of accepted invitations. One that answers leaves the list, since the peer store keeps it. */
   const meet = async (): Promise<void> => {
     const { signal } = abort
     const settled = new Set<InvitationsState['awaited'][number]>()

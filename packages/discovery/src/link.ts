@@ -18,9 +18,9 @@ import { invitationError } from './errors.ts'
 const VERSION = '1'
 const LINK = /^askee:\/\/join\/([^/?#]*)\/?([^?#]*)(?:\?(.*))?$/i
 export const SHORT_LINK_DIGEST_BYTES = 16
-/** Maximum length of a short link. A larger QR code is hard to scan from a photograph. */
+/** Maximum length of a short link, except with a secure WebSocket address. A larger QR code is hard to scan from a photograph. */
 const USUAL_CODE_LENGTH = 200
-/** Maximum length of a short link with a secure WebSocket address, which is worth its long name because it passes firewalls. */
+/** Maximum length of a short link with a secure WebSocket address. Such an address passes firewalls, so it may be longer. */
 export const MAX_SHORT_LINK_LENGTH = 320
 /** Maximum length of the text that `parseInvitationLink` parses. */
 export const MAX_LINK_LENGTH = 16_384

@@ -32,7 +32,7 @@ export interface Fragment {
   readonly bytes: Uint8Array
 }
 
-/** Signs a fragment with the key of its owner, such as a personality. The key stays when the owner moves to another node. */
+/** Signs a fragment with the key of its owner (such as a personality), who keeps that key when moving to another node. */
 export function signFragment(
   owner: Identity,
   { node, kind, at, fields }: Pick<Fragment, 'node' | 'kind' | 'at' | 'fields'>,

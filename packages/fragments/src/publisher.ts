@@ -56,7 +56,7 @@ export interface FragmentPlacement {
 
 /** Keeps this node's fragments replicated on other nodes, and retrieves them. */
 export interface FragmentPublisher extends Startable {
-  /** Reports new content. It is published at the fragment's next refresh, or soon if no refresh is scheduled. */
+  /** Signals that this fragment's content changed. The content is published at the next refresh, or soon if none is scheduled. */
   changed(kind: FragmentKind): void
   placements(): readonly FragmentPlacement[]
   /**

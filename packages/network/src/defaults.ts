@@ -62,14 +62,14 @@ export const SLEEP_DETECTION_THRESHOLD_MS = 20 * SECOND_MS
 export const WAKE_PING_TIMEOUT_MS = 5 * SECOND_MS
 /** Ping interval per connection, short enough to detect a dead connection and reconnect within a minute. */
 export const CONNECTION_PING_INTERVAL_MS = 20 * SECOND_MS
-/** Interval of yamux's own keep-alive pings. It is so long that in practice yamux sends only its first ping. */
+/** Interval of yamux's keep-alive pings. It is long because only the first is needed; `monitorConnections` sends the rest. */
 export const MUXER_PING_INTERVAL_MS = DAY_MS
 /** Timeout of a connection's ping, long enough to tolerate a stall on a busy machine. */
 export const CONNECTION_PING_TIMEOUT_MS = 10 * SECOND_MS
 
 /**
  * Interval at which kad-dht looks up this node's own id. The interval is long because each such lookup opens many connections.
- * With kad-dht's default (after 1 s, then every 5 min), the 294 connections that nodes had asked for grew to 2,014.
+ * With kad-dht's default (after 1 s, then every 5 min), a network that needed 294 connections ended up with 2,014.
  */
 export const DHT_SELF_QUERY_INTERVAL_MS = HOUR_MS
 /** Number of replicas of a record, and the bucket size (Kademlia's k). */
@@ -103,7 +103,7 @@ export const RECORD_MAINTENANCE_INITIAL_DELAY_MS = 2 * MINUTE_MS
 
 /** Default request timeout, from the call to the response. */
 export const REQUEST_TIMEOUT_MS = 10 * SECOND_MS
-/** Maximum deadline that a remote requester may set. */
+/** Longest timeout that a peer may set for its request to this node. */
 export const MAX_REQUEST_TIMEOUT_MS = 10 * MINUTE_MS
 /** Default limit on the size of a response. */
 export const DEFAULT_MAX_RESPONSE_BYTES = MIB
@@ -115,7 +115,7 @@ export const BULK_REQUEST_THRESHOLD_BYTES = 64 * KIB
 export const MAX_WRITE_BACKLOG_BYTES = 2 * MIB
 /** Maximum concurrent requests handled per stream, across all protocols. */
 export const MAX_CONCURRENT_REQUESTS = 1024
-/** Maximum total size of one peer's requests being received or handled. A peer's only request may exceed it. */
+/** Maximum total size of one peer's requests being received or handled. A larger request is accepted if it is alone. */
 export const MAX_PEER_INBOUND_BYTES = 16 * MIB
 /** Maximum total size of all peers' requests that are being received or handled. The value suits a laptop's memory. */
 export const MAX_TOTAL_INBOUND_BYTES = 256 * MIB
@@ -130,7 +130,7 @@ export const MAX_REQUEST_STREAMS = 4
 
 /** Penalty points at which a peer is disconnected and blocked. */
 export const PENALTY_BAN_THRESHOLD = 100
-/** Penalty points forgiven per second. This equals the penalty for 20 requests over the rate limit. */
+/** Penalty points forgiven per second, which offsets 20 requests per second over the rate limit. */
 export const PENALTY_DECAY_PER_SECOND = 5
 /** Penalty for a malformed frame. Four in quick succession block the peer. */
 export const MALFORMED_FRAME_PENALTY = 30

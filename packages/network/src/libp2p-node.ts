@@ -68,7 +68,7 @@ export interface ListeningService {
   /** Whether an enabled transport can listen on this kind of address. */
   supports(address: Multiaddr): boolean
   listen(address: Multiaddr): Promise<void>
-  /** Announces the public listen addresses immediately, without waiting for four peers to confirm them. */
+  /** Announces the public listen addresses immediately, whereas libp2p would wait for four peers to confirm them. */
   announcePublic(): void
 }
 export type AskeeLibp2pNode = Libp2p<AskeeLibp2pServices>
@@ -90,7 +90,7 @@ export interface Libp2pNodeComponents {
 }
 
 /**
- * A filter that disables libp2p's relay discovery, because relay-reservations.ts selects relays. If both tried to reserve, they
+ * A filter that disables libp2p's relay discovery, because `createRelayRefresher` selects relays. If both tried to reserve, they
  * would race and could leave a reservation pending forever.
  */
 const NO_DISCOVERY: TopologyFilter = { has: () => true, add() {}, remove() {} }

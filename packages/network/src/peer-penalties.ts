@@ -24,7 +24,7 @@ export class PeerPenalties {
     this.#disconnect = disconnect
   }
 
-  /** Adds penalty points to a peer. See `PENALTY_*` in defaults.ts. */
+  /** Adds penalty points to a peer. A peer that reaches `PENALTY_BAN_THRESHOLD` is disconnected and blocked. */
   penalize(peer: NodeId, points: number, reason: string): void {
     const now = this.#clock.monotonic()
     const current = this.#points.get(peer) ?? { points: 0, at: now }

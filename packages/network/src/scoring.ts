@@ -5,8 +5,8 @@ import type { GossipsubOpts } from '@libp2p/gossipsub'
  * Peer scoring parameters (gossipsub 1.1 specification, "Peer Scoring"), derived from each topic's declared rate. All
  * topics have equal weight.
  *
- * - **Invalid messages (P4).** The penalty is weight × count². Five invalid messages within a few minutes put a peer on the
- * graylist, even if it had the maximum positive score: 4 × 5² = 100 > 80 + 10.
+ * - **Invalid messages (P4).** The penalty is 4 × count². Five invalid messages within a few minutes cost 100 points, which
+ * takes even a peer with the maximum score (10) below `GRAYLIST_SCORE`, where its messages are ignored.
  * - **First deliveries (P2).** They earn up to half of the maximum score. Each of the D = 6 gossip mesh peers is expected to
  * deliver a sixth of the messages of ten minutes. The count is capped at twice that, so a flood of valid messages earns no more.
  * - **Time in the mesh (P1).** One hour earns the other half.

@@ -42,7 +42,7 @@ it('NET-4 the connection monitor aborts only the connections that do not answer 
   expect(alive[0]?.rtt).toBe(7)
 })
 
-it('PER-2 a node opens a request stream to a new peer before the first request', async () => {
+it('PER-2 a node opens a request stream as soon as a peer connects, before it has any request to send', async () => {
   const node = createLoopbackNode()
   await node.start()
   stops.push(() => node.stop())

@@ -64,7 +64,7 @@ export function createBackupHost({ mesh, folder }: BackupHostComponents): Backup
   const erase = (node: NodeId): Promise<void> =>
     rm(folderOf(node), { recursive: true, force: true, maxRetries: 10 })
 
-  /** The node whose backups a request refers to. */
+  /** The node whose backups a request refers to: the sender if it has a quota, otherwise the node that used this recovery key. */
   const ownerOf = (key: NodeId, from: NodeId): NodeId | undefined =>
     quotas.has(from) ? from : [...quotas].find(([, { keys }]) => keys.has(key))?.[0]
 

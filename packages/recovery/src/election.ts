@@ -22,7 +22,7 @@ export interface ElectionInit {
   /** The backup targets, in the order in which the appointment lists them. */
   readonly places: readonly BackupTarget[]
   readonly sealing: BackupCipher
-  /** Reads a monotonic clock that keeps running while the machine is suspended. */
+  /** Returns the time since boot. Despite the name, it includes time spent asleep, because a lease runs out during sleep too. */
   readonly awake: () => Milliseconds
   readonly timers: Timers
   readonly signal: AbortSignal

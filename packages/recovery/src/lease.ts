@@ -23,7 +23,7 @@ export interface LeaseObservation {
 /** The lease record last observed on each backup target, by the target's index. */
 export type LeaseObservations = ReadonlyMap<number, LeaseObservation>
 
-/** The lease duration plus a safety margin for 1 % clock drift and for clock granularity, in lease periods. */
+/** After how many lease periods an unchanged record counts as expired. The extra 5 % covers 1 % clock drift and coarse clocks. */
 const EXPIRY_LEASES = 1.05
 
 export function isMajority(count: number, { places }: LeaseTerms): boolean {

@@ -22,11 +22,11 @@ interface World {
   readonly lost: number
   /** Probability that a write or a response is delayed by up to two lease periods. */
   readonly late: number
-  /** How often each machine is suspended. */
+  /** How many times each machine is suspended. */
   readonly suspensions: number
-  /** How often each machine loses its connection to all targets. */
+  /** How many times each machine loses its connection to all targets. */
   readonly disconnections: number
-  /** How often a machine claims the lease prematurely. */
+  /** How many times each machine claims the lease prematurely. */
   readonly earlyClaims: number
 }
 

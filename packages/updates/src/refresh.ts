@@ -41,7 +41,7 @@ export function initialTrustedMetadata(root: string, known: TrustedMetadata | un
 /**
  * Runs the TUF client workflow (specification 1.0, section 5) and returns the verified targets metadata.
  * @param now the wall-clock time, fixed for the whole workflow
- * @param remember called with the new trust state after each step, so that progress persists if a later step fails
+ * @param remember called with the metadata trusted so far after each step, so that progress persists if a later step fails
  * @throws AskeeError with a distinct `update/*` code for each attack
  */
 export async function refreshMetadata(

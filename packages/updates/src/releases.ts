@@ -105,7 +105,7 @@ function locationOf(root: string): string | undefined {
   return typeof place === 'string' ? place : undefined
 }
 
-/** Loads the stored trust state. An unreadable file is ignored; signatures are still verified from the bundled root. */
+/** Loads the metadata trusted so far. An unreadable file is ignored; signatures are still verified from the bundled root. */
 function loadTrusted(path: string): TrustedMetadata | undefined {
   try {
     return parse(JSON.parse(readFileSync(path, 'utf8')), trustedSchema)

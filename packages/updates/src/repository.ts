@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { AskeeError, type Timers, toFileError } from '@askee/core'
 import { createUpdateError } from './errors.ts'
 
-/** A download is aborted if it receives fewer bytes than this per interval. At that speed, a release would take over a day. */
+/** A download is aborted if it gets fewer bytes in `PROGRESS_INTERVAL_MS`. At that speed, a release would take over a day. */
 const MIN_PROGRESS_BYTES = 10_000
 const PROGRESS_INTERVAL_MS = 10_000
 

@@ -105,7 +105,7 @@ export function loadConsents(
   return consents
 }
 
-/** Returns null for a consent that was never granted. */
+/** Returns what the user granted, or null for a consent that was never granted. */
 export function getGrantedTerms(state: ConsentState): GrantedTerms | null {
   return 'given' in state ? state.given : null
 }

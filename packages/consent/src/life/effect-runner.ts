@@ -49,7 +49,7 @@ export interface EffectRunner {
     details?: AuditEvent['content'],
     signed?: SignedConsent,
   ): ConsentEntry
-  /** For each ended or suspended consent whose new state could not be written, a retry that throws like `act`. */
+  /** For each ended or suspended consent whose state was not stored, a function that retries the write and throws if it fails. */
   readonly retries: ReadonlyMap<Consent, () => void>
 }
 

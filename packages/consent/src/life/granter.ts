@@ -14,7 +14,7 @@ import { digestOfConsentText, digestWithoutReliabilityReports, renderConsentText
 
 /** Maximum number of unanswered invitations. Beyond it the oldest is evicted. */
 const MAX_OPEN = 64
-/** How long an invitation lasts whose terms the owner wrote. */
+/** How long the owner has to grant an invitation that they created themselves with `propose`. */
 const PROPOSAL_LIFETIME_MS = 24 * 3_600_000
 
 type Granter = Pick<ConsentRegistry, 'invite' | 'propose' | 'review' | 'grant' | 'refuse' | 'renew'>
@@ -22,7 +22,7 @@ type Granter = Pick<ConsentRegistry, 'invite' | 'propose' | 'review' | 'grant' |
 /** Creates the part of the registry that opens invitations, and reviews, grants and renews consents. */
 export function createGranter(context: RegistryContext, { act }: EffectRunner): Granter {
   const { clock, random, volunteer, subject, statusUri, consents, history, status, epoch } = context
-  /** The text that the user was last shown for each invitation, to recognize the hash of an older wording of it. */
+  /** The consent text last shown for each invitation, so that `grant` can also accept the hash of that text's older wording. */
   const shownTexts = new WeakMap<Consent, string>()
   const newId = (): string => toHex(random.bytes(16))
   const openInvitations = (): Consent[] =>

@@ -171,7 +171,7 @@ function ended(state: ConsentState & { given: GrantedTerms }, code: GateClosedEr
   }
 }
 
-/** Whether the lifetime is out of range, or the new token would expire after it. */
+/** Whether the terms' `lifetime` is out of range, or the new token would stay valid for longer than that lifetime. */
 function outlasts({ now, expires }: Of<'Grant' | 'Renew'>, { lifetime }: ConsentTerms): boolean {
   return !(lifetime >= 1000 && lifetime <= MAX_CONSENT_LIFETIME_MS) || expires > now + lifetime
 }

@@ -5,8 +5,8 @@ import type { ConsentTables } from './records.ts'
 import type { ConsentRegistryComponents } from './registry.ts'
 
 /**
- * After a database restore, the new epoch is the current Unix time in units of this interval. This number exceeds every
- * earlier epoch, unless the owner has raised the epoch more than once per interval on average.
+ * A restored database may have forgotten the latest epoch, so the new epoch is the Unix time divided by this interval. Epochs
+ * otherwise rise by one at a time, so that value is higher unless the owner raised the epoch more than once per interval.
  */
 const EPOCH_MS: Milliseconds = 4000
 /**
@@ -28,7 +28,7 @@ export interface RevocationEpoch {
   presignCertificate(): void
   /** Raises the epoch in memory, and returns the certificate that revokes all tokens below it. */
   raise(onStore: OnStore): string
-  /** Adopts `epoch` in memory if it is higher than the current one, which happens after a database restore. */
+  /** Adopts `epoch` in memory if it is higher than the current one. Peers can know a higher epoch than a restored database. */
   learn(epoch: number, certificate: string, onStore: OnStore): void
   /** Stores the epoch from `raise` or `learn`, if one is pending. @throws if the write fails */
   settle(): void

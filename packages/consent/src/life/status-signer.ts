@@ -15,7 +15,7 @@ const REDELEGATE_MS = 24 * 3_600_000
 
 /** Signs the status list of this node's consents on demand, and caches it until `invalidate` is called. */
 export interface StatusSigner {
-  /** Picks a free index at random, because sequential ones would reveal the number of consents. @throws `consent/full` */
+  /** Picks a free status list index, at random so that it does not reveal the number of consents. @throws `consent/full` */
   freeIndex(): number
   invalidate(): void
   /** Returns the signed status list. @param key the delegated status key that signs; default: the owner's key */
@@ -27,7 +27,7 @@ export function createStatusSigner(
   consents: ConsentIndex,
   uri: string,
 ): StatusSigner {
-  /** Cached lists by signer. Their age is monotonic, so that a wall clock that is set back does not keep them in the cache. */
+  /** Cached lists by signer. `at` is on the monotonic clock, so setting the wall clock back does not keep a list cached. */
   const lists = new Map<NodeId, { text: string; at: Milliseconds }>()
   let delegation: { key: NodeId; text: string; from: Timestamp } | null = null
 

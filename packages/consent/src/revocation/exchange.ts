@@ -52,7 +52,7 @@ export interface RevocationExchangeInit {
 
 /** How long to wait before publishing a revocation, so that the consent's tasks are killed first (CON-5). */
 const PUBLISH_DELAY_MS: Milliseconds = 100
-/** When this node searches the DHT for revocations of its own consents. The second search reaches peers that connected late. */
+/** Delays after start-up at which this node searches the DHT for its own revocations. The second reaches late peers. */
 const OWN_LOOKUP_DELAYS_MS: readonly Milliseconds[] = [15_000, 300_000]
 /** Maximum number of this node's own consents that are checked for a revocation in the DHT. */
 const MAX_OWN_LOOKUPS = 64

@@ -9,7 +9,7 @@ import type { StatusList } from './status-list.ts'
  */
 const MAX_EVIDENCE_AGE_MS = { personal: 5 * 60_000, plain: 24 * 3_600_000 }
 
-/** The newest evidence that a token is valid is the token itself or its status list, whichever was issued later. */
+/** Returns the age, and the maximum age, of the newest evidence that a token is valid: the token itself or its status list. */
 function measureEvidence(claims: ConsentClaims, list: StatusList | undefined, now: Timestamp) {
   const sensitivity = claims.data.includes('personal') ? 'personal' : 'plain'
   const age = now - Math.max(claims.issuedAt, list?.issuedAt ?? 0)

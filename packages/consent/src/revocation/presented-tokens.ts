@@ -5,7 +5,7 @@ import type { VerifiedConsent } from '../token/verify.ts'
 
 /** A node that presents no token for this long may be evicted. */
 const IDLE_MS: Milliseconds = 24 * 3_600_000
-/** Minimum interval between updates of a token's last use. */
+/** The stored time at which a token was last presented is updated at most once in this interval. */
 const TOUCH_MS: Milliseconds = 3_600_000
 
 export interface PresentedToken extends RevokedToken {

@@ -11,7 +11,7 @@ import { REVOCATION_TOPIC } from './topic.ts'
 
 type Components = Readonly<{ mesh: Mesh; clock: Clock; timers: Timers; logger: Logger }>
 
-/** How often a revocation is gossiped, over about four minutes. After that, only requests and DHT records deliver it. */
+/** How many times a revocation is gossiped, over about four minutes. Afterwards only direct requests and the DHT deliver it. */
 const ROUNDS = 8
 
 interface Broadcast {

@@ -13,7 +13,7 @@ import { decodeLatin1 } from './topic.ts'
 
 const REVOCATION_NAMESPACE = 'consent-revocation'
 const STATUS_NAMESPACE = 'consent-status'
-/** Nodes that must store a record before it counts as published. */
+/** How many nodes must store a DHT record before it counts as published. */
 const QUORUM = 1
 /** Name of the DHT record that revokes all of an owner's tokens. Other records are named by token id. */
 export const EPOCH_REVOCATION_RECORD_NAME = 'all'

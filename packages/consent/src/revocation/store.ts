@@ -7,7 +7,7 @@ import type { VerifiedConsent } from '../token/verify.ts'
 import { type RevocationCertificate, verifyCertificate } from './certificate.ts'
 import { createPresentedTokenStore, type PresentedToken } from './presented-tokens.ts'
 
-/** How far the number of stored epochs may exceed `epochsOfStrangers` before the oldest are deleted. */
+/** How many issuers' epochs may be stored beyond the limit `epochsOfStrangers`, so that the oldest are deleted in batches. */
 const SLACK = 256
 
 /** Persistent store of the revocations that this node has received. */

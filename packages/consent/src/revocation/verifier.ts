@@ -55,7 +55,7 @@ export function createTokenVerifier(components: TokenVerifierComponents): TokenV
 
 interface CachedList {
   list: StatusList | undefined
-  /** Monotonic, so that setting the wall clock back does not delay the next fetch. */
+  /** Time of the last fetch, on the monotonic clock, so that setting the wall clock back does not delay the next one. */
   fetchedAt: Milliseconds
 }
 

@@ -17,7 +17,7 @@ const HOUR_MS = 3_600_000
 const DAY_MS = 24 * HOUR_MS
 /** At most one domain is queried per interval, however many are due. */
 const POLL_INTERVAL_MS = 60_000
-/** Consecutive empty polls after which a domain is dropped. The delay doubles, so the last one is almost three days. */
+/** A domain is dropped after this many polls in a row find no node. The wait between them doubles, up to almost three days. */
 const MAX_MISSES = 8
 const MAX_WATCHED = 256
 
@@ -58,7 +58,7 @@ export interface DomainWatcherComponents {
   readonly memory: { read(): WatchedDomain[] | undefined; write(all: WatchedDomain[]): void }
   /**
    * Called with an invitation's manifest and bootstrap peers if the domain's website vouches for the inviting node (see
-   * `Participant.confirmed`). Returns whether the invitation is new. The call grants no consent.
+   * `DomainParticipant.confirmed`). Returns whether the invitation is new. The call grants no consent.
    */
   readonly offer: (manifest: string, peers: readonly string[]) => boolean
 }

@@ -13,10 +13,10 @@ import { BLOCK_CHUNK_BYTES, CONCURRENT_CHUNKS_PER_PEER } from '../defaults.ts'
 /**
  * The block transfer protocol. A request is a 32-byte digest and a u32 offset. A response is the u32 size of the whole
  * block, then at most 1 MiB from that offset. A missing block and a forbidden block are both refused with
- * `mesh/not-found`, so the requester cannot distinguish them. A requester over its byte limit gets `mesh/rate-limited`.
+ * `mesh/not-found`, so the caller cannot distinguish them. A peer over its byte limit gets `mesh/rate-limited`.
  */
 const BLOCK_PROTOCOL: ProtocolName = '/askee/block/1'
-/** Limits of the block protocol. The limit on requests per second only stops floods; serving.ts limits the bytes sent. */
+/** Limits of the block protocol. The limit on requests per second only stops floods; `createBlockServer` limits bytes. */
 const BLOCK_PROTOCOL_LIMITS: ProtocolLimits = {
   maxRequestBytes: 36,
   maxResponseBytes: BLOCK_CHUNK_BYTES + 4,

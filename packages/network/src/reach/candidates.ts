@@ -16,7 +16,7 @@ export function sanitizeIceCandidate(candidate: string): string | undefined {
   return candidate.replace(RELATED, '')
 }
 
-/** Removes all non-public candidates from a session description. */
+/** Removes all non-public candidates from a WebRTC session description (SDP). */
 export function removePrivateCandidates(sdp: string): string {
   return sdp
     .split(/\r\n|\r|\n/)

@@ -16,7 +16,7 @@ function withOverrides<T extends object>(original: T, members: Partial<Record<ke
 /** A libp2p service or transport factory. */
 type Factory<T, S> = (components: T) => S
 
-/** Returns a wrapper for factories, which replaces some of the components that libp2p passes to them. */
+/** Returns a function that wraps a factory, so that the factory gets the components from `replace` instead of libp2p's own. */
 function overriding<C extends object>(replace: (components: C) => object) {
   return <T extends C, S>(service: Factory<T, S>): Factory<T, S> =>
     (components) =>

@@ -18,7 +18,7 @@ const REQUEST_HEADER_BYTES = 9
 const PEEK_BYTES = FRAME_HEADER_BYTES + REQUEST_HEADER_BYTES + 255
 /** Initial size of a payload buffer. It grows with the bytes received, not with the length that the header claims. */
 const FIRST_BUFFER_BYTES = 64 * 1024
-/** Growth factor of a payload buffer. It is large because each growth copies the data, while unused capacity takes no memory. */
+/** Growth factor of a payload buffer. It is large because each growth copies the data, and unwritten pages take no RAM. */
 const GROWTH = 32
 const MAX_CODE_BYTES = 64
 

@@ -7,7 +7,7 @@ import { z } from 'zod'
 import { createBackupHost } from '../backup-host.ts'
 import { readIfIntact } from './backup-state.ts'
 
-/** Stores the backups of other nodes, as far as the user allows. */
+/** Stores the backups of other nodes, within the quota that the user set for each node. */
 export interface BackupHostingService extends Startable {
   list(): RecoveryStatusView['keeps']
   /**

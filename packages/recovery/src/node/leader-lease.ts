@@ -39,7 +39,7 @@ export interface LeaderLease {
   /** The node's identity, wrapped so that it refuses to sign while this machine does not hold the lease. */
   readonly identity: Identity
   /**
-   * Resolves when this machine is the primary. After a reboot that takes two to three lease periods.
+   * Resolves when this machine is the primary. After a reboot, regaining the lease takes two to three lease periods.
    * @throws AskeeError `agent/superseded`
    */
   begin(signal?: AbortSignal): Promise<void>

@@ -13,7 +13,7 @@ const DAY_MS = 86_400_000
  * shortest of these periods ends.
  */
 const DAYS: Readonly<Record<RoleName, number>> = { root: 365, targets: 365, snapshot: 30, timestamp: 30 }
-/** Signature thresholds. The root and targets keys are held by several people. */
+/** How many signatures each role's metadata needs. The root and targets keys are held by several people. */
 const THRESHOLDS: Readonly<Record<RoleName, number>> = { root: 2, targets: 2, snapshot: 1, timestamp: 1 }
 
 /** A release repository with the keys that are available to sign it. */
