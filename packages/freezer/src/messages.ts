@@ -6,7 +6,7 @@ export interface TaskProcess {
   readonly kind: 'warden' | 'runner'
 }
 
-/** Freezes or thaws one runner process, independently of other tasks. To freeze one task under a warden, use the warden's pipe. */
+/** Freezes or thaws one runner process, independently of other tasks. To freeze one task under a warden, use its pipe. */
 export interface TaskHandle {
   freeze(): void
   thaw(): void

@@ -75,7 +75,7 @@ export function addInteraction(counts: InteractionCounts, interaction: Interacti
   return { ...counts, [interaction]: (counts[interaction] ?? 0) + 1 }
 }
 
-/** A penalty's multiplier. For a wrong result, paranoia raises it from 1 to 2. For a late task, patience lowers it from 2 to 0. */
+/** A penalty's multiplier. Paranoia raises it from 1 to 2 for a wrong result. Patience lowers it from 2 to 0 for a late task. */
 function penaltyFactor(interaction: InteractionKind, { paranoia, patience }: PenaltyScalingTraits): number {
   if (interaction === 'wrong') return 1 + paranoia
   return interaction === 'late' ? 2 * (1 - patience) : 1

@@ -73,7 +73,7 @@ export function parseCommandLine(args: readonly string[]): CompilerCommandLine {
   return { links, compilerFlags: [...sseMacros(args), ...compilerFlags], inputs, output }
 }
 
-/** Drops the flags of Linux and macOS linkers. The filter has state, because a flag and its value may arrive in separate calls. */
+/** Drops the flags of Linux and macOS linkers. The filter has state, because a flag and its value may come in separate calls. */
 function createLinkerFlagFilter(): (flags: readonly string[]) => string[] {
   let pending: string | undefined
   return (flags) =>

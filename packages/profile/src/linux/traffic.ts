@@ -13,7 +13,7 @@ export interface TrafficMonitorComponents {
 }
 
 export interface TrafficMonitor {
-  /** Mbit/s of other programs, excluding loopback: the lower of the last two intervals' rates, so null until the third reading. */
+  /** Mbit/s of other programs, excluding loopback: the lower of the last two intervals' rates. Null until the third reading. */
   read(at: Timestamp): number | null
   close(): void
 }

@@ -30,7 +30,7 @@ export const PROOFS_PROTOCOL: ProtocolName = '/askee/trust/proofs/1'
 const MAX_PROOFS_PER_RESPONSE = 16
 /** Number of responses needed to transfer a full proof table. */
 const MAX_RESPONSES = Math.ceil(MAX_PROOFS / MAX_PROOFS_PER_RESPONSE)
-/** Length of the hashed node ids by which a request lists the proofs that its sender has. Short ids let all fit in one request. */
+/** Length of the hashed node ids by which a request lists its sender's proofs. Short ids let all of them fit in one request. */
 const SHORT_ID_BYTES = 8
 const LIMITS: ProtocolLimits = {
   maxRequestBytes: 64 + MAX_PROOFS * (SHORT_ID_BYTES + 1),
