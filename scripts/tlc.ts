@@ -63,6 +63,8 @@ export async function checkModel(folder: string, module: string, config: string)
       '-XX:+UseSerialGC',
       '-XX:TieredStopAtLevel=1',
       '-Xmx2g',
+      // TLC unpacks its standard modules here and deletes them on exit, so concurrent runs must not share the folder.
+      `-Djava.io.tmpdir=${states}`,
       '-cp',
       join(CACHE, JAR),
       'tlc2.TLC',
