@@ -72,7 +72,7 @@ export interface NodeEnvironment {
   readonly now: Milliseconds
   readonly random: SeededRandom
   readonly checker: InvariantChecker
-  /** From this time on, no faults are injected and no campaign starts. Owners still come and go. */
+  /** From this time on, no faults are injected and no campaign starts. Volunteers still start and stop using their machines. */
   readonly faultsEnd: Milliseconds
   /** Undefined unless long tasks are simulated. */
   readonly longTasks: LongTasksInit | undefined
