@@ -93,7 +93,8 @@ print([cell.get("outputs") for cell in notebook.cells])`
   })
 
   it('WSM-8 WSM-5 resumes a task after its volunteer has restarted', async () => {
-    const rounds = 15_000_000
+    // The task must last for several progress reports, even on a fast machine.
+    const rounds = 150_000_000
     const code = `import askee
 def count(rounds):
     total = 0
