@@ -6,9 +6,9 @@
 const PAGE: u32 = 65_536
 /** Size of the free list heads at the start of the adapter's heap, one for each power of two. */
 const FREE_LIST_BYTES: u32 = 32 * 4
-/** When the adapter's pages move, they leave a gap of at least 1/8 of their size, so that total copying stays linear. */
+/** When the adapter's pages move, the new gap is at least their size divided by this, so total copying stays linear. */
 const GAP_DIVISOR: u32 = 8
-/** Memory grows by at least 1/16 of its size at a time, because V8 collects garbage at every memory.grow. */
+/** Memory grows by at least its size divided by this, because V8 collects garbage at every memory.grow. */
 const GROWTH_DIVISOR: u32 = 16
 
 export let heapBase: u32 = 0

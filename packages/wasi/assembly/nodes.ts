@@ -21,7 +21,7 @@ export const RANDOM_DEVICE: u32 = 5
 export const STDOUT: u32 = 6
 export const STDERR: u32 = 7
 
-/** Field offsets in an inode. The bytes before `TYPE` locate a file's content or a directory's entries. */
+/** Field offsets in an inode. The fields of content.ts, or of directory.ts for a directory, come before these. */
 const TYPE: u32 = CONTENT_FIELDS_BYTES
 const SOURCE: u32 = TYPE + 4
 const LINKS: u32 = TYPE + 8

@@ -1,4 +1,4 @@
-/** Sets up the standard streams, /tmp and /dev. The two folders are hidden, as the root is the program's working directory. */
+/** Sets up the standard streams, /tmp and /dev. Both are hidden, because the root is the working directory. */
 import { ALL_RIGHTS, getInode, openDescriptor, RIGHT_WRITE } from './descriptors'
 import { addFixedEntry, ENTRY_INODE, findEntry, FLAG_HIDDEN, nameBuffer, rootDirectory, setName } from './directory'
 import { OK } from './errno'
