@@ -90,7 +90,8 @@ describe('the architecture layers', () => {
   })
 
   it('CLI-1 let the command line load only a few small packages before it knows which command to run', () => {
-    const light = /^@askee\/(core|client|agent\/version|consent\/terms|governor\/rules|simulator\/faults)$/
+    const light =
+      /^@askee\/(core|core\/units|client|agent\/version|consent\/terms|governor\/rules|simulator\/faults)$/
     const found = new Set(['apps/cli/src/main.ts', 'apps/cli/src/program.ts'])
     const heavy: string[] = []
     for (const file of found) {

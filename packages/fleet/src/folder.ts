@@ -23,6 +23,7 @@ import {
   toFileError,
   utf8,
 } from '@askee/core'
+import { HOUR } from '@askee/core/units'
 import type { Identity } from '@askee/keys'
 import { writeDurably } from '@askee/store'
 import { z } from 'zod'
@@ -37,7 +38,6 @@ import {
   verifyFleetPolicy,
 } from './documents.ts'
 
-const HOUR = 3_600_000
 /** How long to wait for another process to release its lock on the fleet's keys. */
 const LOCK_TIMEOUT = 20_000
 const LOCK_RETRY_INTERVAL = 100

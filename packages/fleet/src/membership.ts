@@ -14,6 +14,7 @@ import {
   type Startable,
   toHex,
 } from '@askee/core'
+import { HOUR } from '@askee/core/units'
 import { type NodeContext, openStateFile } from '@askee/data-directory'
 import type { InvitationService } from '@askee/discovery'
 import { parseRulesFile, type Rules } from '@askee/governor/rules'
@@ -30,7 +31,6 @@ import {
   verifyFleetPolicy,
 } from './documents.ts'
 
-const HOUR = 3_600_000
 const CHECK_IN_INTERVAL: Milliseconds = 60_000
 const CERTIFICATE_HOURS = 72
 /** How long before its expiry a renewable consent that the fleet's policy granted is renewed. */

@@ -15,13 +15,13 @@ import {
   systemClock,
   systemTimers,
 } from '@askee/core'
+import { HOUR } from '@askee/core/units'
 import { type Identity, readDocumentSigner } from '@askee/keys'
 import { createCertificateRequest, identityToPem, toPem } from '@askee/keys/authority'
 import fastify, { type FastifyReply } from 'fastify'
 import { certificateRequestSchema, MAX_POLICY_BYTES, machineReportSchema } from './documents.ts'
 import { openFleetFolder, retryWhileLocked, withServerIdentity } from './folder.ts'
 
-const HOUR = 3_600_000
 /** How often the server renews its revocation lists (valid for one day) and its certificate (valid for three days). */
 const RENEWAL_INTERVAL = 8 * HOUR
 const CERTIFICATE_HOURS = 72

@@ -1,10 +1,10 @@
 import type { Milliseconds, Timestamp } from '@askee/core'
+import { MINUTE } from '@askee/core/units'
 import type { MachineActivitySignals } from '@askee/profile'
 import { isWithinHours, nextWorkingHoursBoundary } from './rules/hours.ts'
 import type { Rules } from './rules/rules.ts'
 import type { ReportedReason } from './state.ts'
 
-const MINUTE: Milliseconds = 60_000
 /** How long tasks stay frozen before they are stopped, which frees their memory. */
 const MAX_FREEZE_MS = 10 * MINUTE
 /** How long a signal must be back in the allowed range, by at least `HYSTERESIS_MARGIN`, before work resumes. */

@@ -1,11 +1,5 @@
 /** Limits and timeouts of the network package, each with its reason. */
-
-const SECOND_MS = 1000
-const MINUTE_MS = 60 * SECOND_MS
-const HOUR_MS = 60 * MINUTE_MS
-const DAY_MS = 24 * HOUR_MS
-const KIB = 1024
-const MIB = 1024 * KIB
+import { DAY, HOUR, KIB, MIB, MINUTE, SECOND } from '@askee/core/units'
 
 /** Askee's DHT protocol id, which keeps it separate from other Kademlia networks. kad-dht uses the string verbatim. */
 export const DHT_PROTOCOL = '/askee/kad/1.0.0'
@@ -29,11 +23,11 @@ export const INBOUND_CONNECTIONS_PER_SECOND = 5
 /** The node keeps dialling while it has fewer peers than this: gossipsub's mesh degree (D = 6) plus two spares. */
 export const MIN_CONNECTED_PEERS = 8
 /** How long peers and their addresses are retained, enough to outlast a vacation. libp2p's defaults are 6 h and 1 h. */
-export const PEER_RETENTION_MS = 14 * DAY_MS
+export const PEER_RETENTION_MS = 14 * DAY
 /** Maximum peers persisted, at about 1 KiB each. */
 export const MAX_STORED_PEERS = 2000
 /** Debounce delay for writing the peer store to disk. */
-export const PEER_STORE_WRITE_DELAY_MS = 2 * SECOND_MS
+export const PEER_STORE_WRITE_DELAY_MS = 2 * SECOND
 /** Delay before the first write of the peer store. It is short, so that a crash soon after start-up loses no known peers. */
 export const PEER_STORE_FIRST_WRITE_DELAY_MS = 300
 
@@ -47,37 +41,37 @@ export const MAX_OWN_RECORDS_BYTES = 24 * MIB
 export const MAX_PEER_ENTRY_BYTES = 16 * KIB
 
 /** Interval at which the peer manager redials missing peers. */
-export const REDIAL_INTERVAL_MS = 5 * SECOND_MS
+export const REDIAL_INTERVAL_MS = 5 * SECOND
 /** Initial backoff after a failed dial. It doubles on each failure. */
-export const INITIAL_REDIAL_BACKOFF_MS = 2 * SECOND_MS
+export const INITIAL_REDIAL_BACKOFF_MS = 2 * SECOND
 /** Maximum dial backoff. A peer that was offline overnight is found again within this time. */
-export const MAX_REDIAL_BACKOFF_MS = 10 * MINUTE_MS
+export const MAX_REDIAL_BACKOFF_MS = 10 * MINUTE
 /** Maximum peers dialled in one redial round. */
 export const REDIALS_PER_ROUND = 5
 /** Timeout of a dial, including name resolution and the handshake. */
-export const DIAL_TIMEOUT_MS = 10 * SECOND_MS
+export const DIAL_TIMEOUT_MS = 10 * SECOND
 /** If a timer fires this late, the machine is assumed to have been asleep. */
-export const SLEEP_DETECTION_THRESHOLD_MS = 20 * SECOND_MS
+export const SLEEP_DETECTION_THRESHOLD_MS = 20 * SECOND
 /** After the machine wakes from sleep, a connection that does not answer a ping within this time is considered dead. */
-export const WAKE_PING_TIMEOUT_MS = 5 * SECOND_MS
+export const WAKE_PING_TIMEOUT_MS = 5 * SECOND
 /** Ping interval per connection, short enough to detect a dead connection and reconnect within a minute. */
-export const CONNECTION_PING_INTERVAL_MS = 20 * SECOND_MS
+export const CONNECTION_PING_INTERVAL_MS = 20 * SECOND
 /** Interval of yamux's keep-alive pings. It is long because only the first is needed; `monitorConnections` sends the rest. */
-export const MUXER_PING_INTERVAL_MS = DAY_MS
+export const MUXER_PING_INTERVAL_MS = DAY
 /** Timeout of a connection's ping, long enough to tolerate a stall on a busy machine. */
-export const CONNECTION_PING_TIMEOUT_MS = 10 * SECOND_MS
+export const CONNECTION_PING_TIMEOUT_MS = 10 * SECOND
 
 /**
  * Interval at which kad-dht looks up this node's own id. The interval is long because each such lookup opens many connections.
  * With kad-dht's default (after 1 s, then every 5 min), a network that needed 294 connections ended up with 2,014.
  */
-export const DHT_SELF_QUERY_INTERVAL_MS = HOUR_MS
+export const DHT_SELF_QUERY_INTERVAL_MS = HOUR
 /** Number of replicas of a record, and the bucket size (Kademlia's k). */
 export const DHT_REPLICATION_FACTOR = 20
 /** Timeout of a whole DHT operation. */
-export const DHT_TIMEOUT_MS = 20 * SECOND_MS
+export const DHT_TIMEOUT_MS = 20 * SECOND
 /** Timeout of one DHT message, which bounds the delay that a dead peer adds to a lookup. */
-export const DHT_MESSAGE_TIMEOUT_MS = 3 * SECOND_MS
+export const DHT_MESSAGE_TIMEOUT_MS = 3 * SECOND
 /** Maximum records stored for other nodes: 4,096 of up to 8 KiB take 32 MiB. */
 export const MAX_STORED_RECORDS = 4096
 /** Maximum records stored per owner, many times what an honest node publishes. */
@@ -92,19 +86,19 @@ export const DHT_REQUEST_BURST = 500
 export const DHT_PUTS_PER_SECOND = 5
 export const DHT_PUT_BURST = 2 * MAX_RECORDS_PER_OWNER
 /** A record is dropped if its owner has not republished it within this time. kad-dht only checks this on read. */
-export const RECORD_TTL_MS = 48 * HOUR_MS
+export const RECORD_TTL_MS = 48 * HOUR
 /** A record is republished after a random time between this and `MAX_REPUBLISH_INTERVAL_MS`, to spread the load. */
-export const MIN_REPUBLISH_INTERVAL_MS = 12 * HOUR_MS
-export const MAX_REPUBLISH_INTERVAL_MS = 22 * HOUR_MS
+export const MIN_REPUBLISH_INTERVAL_MS = 12 * HOUR
+export const MAX_REPUBLISH_INTERVAL_MS = 22 * HOUR
 /** Interval at which expired records are removed and due records are republished. */
-export const RECORD_MAINTENANCE_INTERVAL_MS = HOUR_MS
+export const RECORD_MAINTENANCE_INTERVAL_MS = HOUR
 /** Delay before the first record maintenance, so that peers have been found by then. */
-export const RECORD_MAINTENANCE_INITIAL_DELAY_MS = 2 * MINUTE_MS
+export const RECORD_MAINTENANCE_INITIAL_DELAY_MS = 2 * MINUTE
 
 /** Default request timeout, from the call to the response. */
-export const REQUEST_TIMEOUT_MS = 10 * SECOND_MS
+export const REQUEST_TIMEOUT_MS = 10 * SECOND
 /** Longest timeout that a peer may set for its request to this node. */
-export const MAX_REQUEST_TIMEOUT_MS = 10 * MINUTE_MS
+export const MAX_REQUEST_TIMEOUT_MS = 10 * MINUTE
 /** Default limit on the size of a response. */
 export const DEFAULT_MAX_RESPONSE_BYTES = MIB
 /** Maximum frame size: the largest body plus its header. */
@@ -122,7 +116,7 @@ export const MAX_TOTAL_INBOUND_BYTES = 256 * MIB
 /** Request bytes that each peer may use even when `MAX_TOTAL_INBOUND_BYTES` is reached, so that a few peers cannot starve the rest. */
 export const GUARANTEED_PEER_INBOUND_BYTES = 2 * MIB
 /** Time limit for receiving the rest of a frame, in addition to its transfer time at `MIN_LINK_BYTES_PER_SECOND`. */
-export const FRAME_TIMEOUT_MS = 20 * SECOND_MS
+export const FRAME_TIMEOUT_MS = 20 * SECOND
 /** Bandwidth of the slowest supported link: 128 kbit/s. */
 export const MIN_LINK_BYTES_PER_SECOND = 16 * KIB
 /** Maximum request streams per connection: one for small bodies, one for bulk, and a replacement for each. */
@@ -142,7 +136,7 @@ export const RATE_LIMIT_EXCEEDED_PENALTY = 0.25
 export const BYTE_LIMIT_EXCEEDED_PENALTY = 0.05
 /** Penalty for an oversized request or an unsupported protocol. It is low because older versions send a few of these. */
 export const REFUSED_REQUEST_PENALTY = 2
-export const PEER_BAN_MS = 10 * MINUTE_MS
+export const PEER_BAN_MS = 10 * MINUTE
 /** Maximum number of blocked peers tracked. */
 export const MAX_BLOCKED_PEERS = 4096
 
@@ -165,12 +159,12 @@ export const CONCURRENT_CHUNKS_PER_BLOCK = 4
 /** Concurrent chunk requests per peer, across all blocks. */
 export const CONCURRENT_CHUNKS_PER_PEER = 8
 /** Timeout of one chunk request. It is long enough to transfer 1 MiB at 300 kbit/s, or to wait while the provider throttles. */
-export const BLOCK_CHUNK_TIMEOUT_MS = 30 * SECOND_MS
+export const BLOCK_CHUNK_TIMEOUT_MS = 30 * SECOND
 /** How long one chunk is retried while the provider keeps rate-limiting it. */
-export const BLOCK_RETRY_PERIOD_MS = 5 * MINUTE_MS
+export const BLOCK_RETRY_PERIOD_MS = 5 * MINUTE
 /** Initial backoff after a rate-limited chunk request. It doubles on each retry. */
 export const INITIAL_BLOCK_BACKOFF_MS = 200
-export const MAX_BLOCK_BACKOFF_MS = 4 * SECOND_MS
+export const MAX_BLOCK_BACKOFF_MS = 4 * SECOND
 /** Maximum average rate of block data served to one peer. It only stops floods; consents set the real bandwidth limits. */
 export const BLOCK_BYTES_PER_SECOND = 256 * MIB
 /** Burst size for block data served to one peer. */
@@ -181,19 +175,19 @@ export const BLOCK_REQUEST_COST_BYTES = 4 * KIB
 /** Number of relays on which a node behind NAT holds a reservation, so that it stays reachable while one restarts. */
 export const RELAY_RESERVATION_COUNT = 2
 /** If a relayed request has no response after this time, the peer is pinged. Most peers respond sooner. */
-export const RELAY_PROBE_DELAY_MS = SECOND_MS
+export const RELAY_PROBE_DELAY_MS = SECOND
 /** If a pinged peer sends nothing over its relay for this long, another relay is tried. Pending requests keep waiting. */
-export const RELAY_PROBE_TIMEOUT_MS = 2 * SECOND_MS
+export const RELAY_PROBE_TIMEOUT_MS = 2 * SECOND
 /** Maximum reservations on a relay. Each costs about 0.2 MB. */
 export const MAX_RELAY_RESERVATIONS = 64
 /** Data limit of a relayed connection, in both directions together. The peers reconnect when it is reached. */
 export const RELAY_DATA_LIMIT_BYTES = 1024 * MIB
 /** Duration limit of a relayed connection. One must be set, or libp2p would treat the connection as a direct one. */
-export const RELAY_DURATION_LIMIT_MS = 12 * HOUR_MS
+export const RELAY_DURATION_LIMIT_MS = 12 * HOUR
 /** Rate limit for STUN responses, across all clients. A connection attempt needs a few. */
 export const STUN_RATE_LIMIT = { perSecond: 200, burst: 1000 }
 /**
  * Timeout of an attempt to connect directly to a peer that is reached through a relay. It includes the wait in the dial queue.
  * The handshake itself is limited to a third of `DIAL_TIMEOUT_MS`.
  */
-export const DIRECT_DIAL_TIMEOUT_MS = 20 * SECOND_MS
+export const DIRECT_DIAL_TIMEOUT_MS = 20 * SECOND

@@ -1,6 +1,6 @@
 import { BoundedMap, type Clock, type Milliseconds } from '@askee/core'
+import { HOUR } from '@askee/core/units'
 
-const HOUR: Milliseconds = 3_600_000
 /** Capacity and entry lifetime of the cache's two in-memory levels. All other entries are cold and read from disk. */
 const HOT = { entries: 100, lifetime: HOUR } as const
 const WARM = { entries: 1000, lifetime: 24 * HOUR } as const

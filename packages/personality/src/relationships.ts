@@ -9,6 +9,7 @@ import {
   type Startable,
   type Timers,
 } from '@askee/core'
+import { DAY } from '@askee/core/units'
 import { createDeferredSync, type Database } from '@askee/store'
 import { type PersonalityAnnouncement, verifyAnnouncement } from './announcement.ts'
 import { type CacheStats, TieredCache } from './cache.ts'
@@ -63,7 +64,6 @@ export interface RelationshipStore extends Startable {
 
 /** Interactions are written to disk in batches at this interval. A crash loses at most one batch. */
 const WRITE_PERIOD: Milliseconds = 5000
-const DAY: Milliseconds = 24 * 3_600_000
 /** Partners not seen for this long are deleted. */
 const RETENTION: Milliseconds = 90 * DAY
 

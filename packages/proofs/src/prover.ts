@@ -2,6 +2,7 @@ import { mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { AskeeError, shellQuote, utf8 } from '@askee/core'
+import { MIB } from '@askee/core/units'
 import {
   type BuiltinProgramLimits,
   type PortableExecutorComponents,
@@ -15,7 +16,6 @@ import { hashClaimWithoutInput, type ProofClaim, parseCompositeNumber, parseFact
 
 /** The o1js version that produces the verification key in `key.ts`. */
 const O1JS_VERSION = '3.1.0'
-const MIB = 1024 * 1024
 /** Memory that a consent must allow for a task that generates a zero-knowledge proof. */
 export const PROVING_MEMORY_BYTES = 1024 * MIB
 const VERIFYING_LIMITS: BuiltinProgramLimits = {

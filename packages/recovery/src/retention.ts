@@ -1,6 +1,6 @@
-import type { Milliseconds, Timestamp } from '@askee/core'
+import type { Timestamp } from '@askee/core'
+import { DAY } from '@askee/core/units'
 
-const DAY: Milliseconds = 86_400_000
 /** Number of daily backups to retain. */
 export const RETAINED_DAILY_BACKUPS = 7
 

@@ -1,6 +1,6 @@
+import { MIB } from '@askee/core/units'
 import { type ExecutionLimits, type ExecutionRequest, MIN_PROCESS_BYTES } from './executor.ts'
 
-const MIB = 1024 * 1024
 /** Memory limits are rounded up to a multiple of this, so that tasks with similar limits can use the same spare runners. */
 const STEP = 16 * MIB
 const BASE_ALLOWANCE = 64 * MIB

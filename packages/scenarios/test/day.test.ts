@@ -1,10 +1,11 @@
 import { chooseCaseCount } from '@askee/core/testing'
+import { DAY, HOUR } from '@askee/core/units'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { allowedWorkTime } from '../src/day/expected.ts'
 import { formatDayTimeline } from '../src/day/report.ts'
 import { simulateDay } from '../src/day/scenario.ts'
-import { DAY, generateDayScript, HOUR, OWNER_RULES } from '../src/day/script.ts'
+import { generateDayScript, OWNER_RULES } from '../src/day/script.ts'
 
 const report = simulateDay(1)
 

@@ -1,12 +1,9 @@
 import type { ConsentState, ConsentTerms } from '@askee/consent'
 import { transitionConsent } from '@askee/consent/machine'
 import { digestOf, type Milliseconds, utf8 } from '@askee/core'
+import { DAY, HOUR, MINUTE } from '@askee/core/units'
 import type { SeededRandom } from './random.ts'
 import { START_TIME } from './world.ts'
-
-const MINUTE: Milliseconds = 60_000
-const HOUR: Milliseconds = 60 * MINUTE
-const DAY: Milliseconds = 24 * HOUR
 
 /** One in this many machines is switched on and off regardless of the time of day. The others follow a daily cycle. */
 const RESTLESS_ONE_IN = 5

@@ -7,6 +7,7 @@ import {
   transitionConsent as stepConsent,
 } from '@askee/consent/machine'
 import type { Milliseconds, NodeId, Timestamp } from '@askee/core'
+import { DAY } from '@askee/core/units'
 import { type GovernorEvent, initialGovernorState, stepGovernorState as stepGovernor } from '@askee/governor'
 import type { FaultKind } from './fault-kinds.ts'
 import { LongTaskRunner } from './long-task-runner.ts'
@@ -44,7 +45,6 @@ const USED = {
 } as const
 /** How long a task may outlast the expiry of its consent: one clock tick. */
 const CLOCK_TICK: Milliseconds = 1
-const DAY: Milliseconds = 86_400_000
 /** Connections are pinged at this interval, and closed if no answer arrives within `PING_TIMEOUT`, as in `packages/network`. */
 const PING_EVERY: Milliseconds = 20_000
 const PING_TIMEOUT: Milliseconds = 10_000

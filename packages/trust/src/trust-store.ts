@@ -9,6 +9,7 @@ import {
   silentLogger,
   type Timers,
 } from '@askee/core'
+import { DAY, MINUTE } from '@askee/core/units'
 import { createDeferredSync, type Database } from '@askee/store'
 import { createEmptyEvidence, decayEvidence, type Evidence, type Observation } from './evidence.ts'
 import { applyMisbehavior, isProvenMisbehavior, type NodeMisbehavior } from './fault.ts'
@@ -102,8 +103,6 @@ export interface TrustStoreComponents {
 export const NEWCOMER_RESULT_THRESHOLD = 11
 /** Observations are written in batches at this interval, so a crash loses at most one batch. Misbehavior is written at once. */
 const WRITE_PERIOD: Milliseconds = 1000
-const MINUTE: Milliseconds = 60_000
-const DAY: Milliseconds = 24 * 3_600_000
 /**
  * How far in the future a proof's timestamp may lie. This is the maximum duration of a campaign that has no manifest extension,
  * plus an allowance for clock skew.

@@ -1,4 +1,5 @@
 import type { Milliseconds, Timestamp } from '@askee/core'
+import { MINUTE } from '@askee/core/units'
 import { betaCdf } from './beta.ts'
 import { EVIDENCE_HALF_LIFE, type GoodBadTally } from './evidence.ts'
 
@@ -43,8 +44,6 @@ export function nextZone(zone: Zone, anomaly: number): Zone {
  * `QUARANTINE_THRESHOLD`.
  */
 const RELEASE_WEIGHT = Math.log(1 - QUARANTINE_THRESHOLD) / Math.log(TOLERATED_ERROR_RATE) - 1
-
-const MINUTE = 60_000
 
 /** The quarantine duration for a time-decayed count of wrong results, rounded up to minutes. A count of 1 gives a week. */
 export function quarantineDuration(bad: number): Milliseconds {

@@ -1,10 +1,11 @@
 import type { ControlClient, OwnInvitationView } from '@askee/client'
 import type { TaskKind } from '@askee/consent/terms'
+import { MIB } from '@askee/core/units'
 import type { ExecutionLimits } from '@askee/sandbox'
 import { usageError } from '../exit.ts'
 import { formatDuration } from '../terminal/duration.ts'
 import { escapeTerminalText } from '../terminal/output.ts'
-import { type MemoryAndTimeLimits, MIB } from './limits.ts'
+import type { MemoryAndTimeLimits } from './limits.ts'
 
 /** The purpose and kind of a campaign, exactly as its volunteers agreed to them. */
 export interface CampaignTerms {

@@ -3,12 +3,12 @@ import { createReadStream, readFileSync, type Stats, statSync } from 'node:fs'
 import { buffer } from 'node:stream/consumers'
 import type { CampaignSubmission, ControlClient } from '@askee/client'
 import { AskeeError, digestOf } from '@askee/core'
+import { MIB } from '@askee/core/units'
 import { usageError } from '../exit.ts'
 import { formatCount } from '../terminal/count.ts'
 import { escapeTerminalText } from '../terminal/output.ts'
 import { withProgress } from '../terminal/progress-line.ts'
 import { createUnreadableFileError } from './files.ts'
-import { MIB } from './limits.ts'
 
 export const MAX_INPUT_BYTES = 256 * MIB
 /** Inputs up to this size are sent inline in the submit request, which is far faster than separate uploads. */

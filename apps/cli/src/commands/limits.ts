@@ -1,10 +1,10 @@
 import type { Fuel, Milliseconds } from '@askee/core'
+import { MIB } from '@askee/core/units'
 import type { ExecutionLimits } from '@askee/sandbox'
 import { InvalidArgumentError, Option } from 'commander'
 import { parseDuration } from '../terminal/duration.ts'
 import { createIntegerParser } from './options.ts'
 
-export const MIB = 1_048_576
 export const MAX_MEMORY_MB = 4096
 export const MAX_OUTPUT_KB = 1_048_576
 /** The default limit on a task's output. Volunteers that run earlier versions of Askee accept no higher limit. */

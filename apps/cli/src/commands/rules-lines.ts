@@ -1,7 +1,6 @@
 import type { RulesView } from '@askee/client'
+import { HOUR } from '@askee/core/units'
 import { findRuleWarnings, type Rules, totalMinutes } from '@askee/governor/rules'
-
-const HOUR_MS = 3_600_000
 
 const CONTRADICTIONS: Readonly<Record<string, string>> = {
   'never/hours': 'No hour is allowed: it will never work.',
@@ -46,6 +45,6 @@ export function formatRules({ rules, text, origin, contradictions, lastWeek }: R
 }
 
 function hours(milliseconds: number): string {
-  const value = milliseconds / HOUR_MS
+  const value = milliseconds / HOUR
   return `${value < 10 ? Math.round(value * 10) / 10 : Math.round(value)} h`
 }

@@ -1,5 +1,6 @@
 import type { CampaignSubmission, ControlClient } from '@askee/client'
 import { errorText } from '@askee/core'
+import { HOUR, MIB } from '@askee/core/units'
 import type { ExecutionLimits, SharedImageReader } from '@askee/sandbox'
 import type { PreparedTask } from '@askee/wasi'
 import { formatCount } from '../terminal/count.ts'
@@ -9,7 +10,7 @@ import { withProgress } from '../terminal/progress-line.ts'
 import { type CampaignOptions, selectAssuranceLevel } from './campaign-options.ts'
 import type { CampaignTerms } from './campaign-terms.ts'
 import { inputFromBytes, LEGACY_MAX_INLINE_TOTAL_BYTES, sendInputs, type TaskInput } from './inputs.ts'
-import { DEFAULT_MEMORY_AND_TIME, type MemoryAndTimeLimits, MIB, readExplicitLimits } from './limits.ts'
+import { DEFAULT_MEMORY_AND_TIME, type MemoryAndTimeLimits, readExplicitLimits } from './limits.ts'
 import { readAndPrepareModule } from './task-module.ts'
 import { type AwaitedCampaigns, shortId } from './waiting.ts'
 
@@ -17,11 +18,10 @@ export const MAX_CAMPAIGN_TASKS = 100_000
 /** The largest module that agents of earlier versions accept. */
 const SMALL_MODULE_BYTES = 16 * MIB
 const PAGE_BYTES = 65_536
-const HOUR_MS = 3_600_000
 /** If the user sets no deadline, a campaign ends once it has made no progress for this long. */
-const STALL_MS = 7 * 24 * HOUR_MS
+const STALL_MS = 7 * 24 * HOUR
 /** The memory and time limits that volunteers with an earlier version of Askee allow by default. */
-const BASELINE: MemoryAndTimeLimits = { memoryBytes: DEFAULT_MEMORY_AND_TIME.memoryBytes, timeMs: HOUR_MS }
+const BASELINE: MemoryAndTimeLimits = { memoryBytes: DEFAULT_MEMORY_AND_TIME.memoryBytes, timeMs: HOUR }
 
 /** A campaign without its inputs. */
 export interface CampaignPlan {

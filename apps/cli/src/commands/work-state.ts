@@ -1,4 +1,5 @@
 import type { PauseRequest, StateReasonView, WorkStateView } from '@askee/client'
+import { DAY } from '@askee/core/units'
 import { type Command, InvalidArgumentError, Option } from 'commander'
 import { usageError } from '../exit.ts'
 import { formatCount } from '../terminal/count.ts'
@@ -128,15 +129,13 @@ function reasonLine(reason: StateReasonView): string {
   return `${REASONS[code] ?? `${escapeTerminalText(code)}.`}${formatMeasurement(reason)}${end}${help}`
 }
 
-const DAY_MS = 86_400_000
-
-const UNIT_MS: Readonly<Record<string, number>> = { s: 1000, min: 60_000, m: 60_000, h: 3_600_000, d: DAY_MS }
+const UNIT_MS: Readonly<Record<string, number>> = { s: 1000, min: 60_000, m: 60_000, h: 3_600_000, d: DAY }
 
 /** Parses a duration such as `90s`, `15min`, `1h` or `2d` into milliseconds. */
 export function parsePauseDuration(text: string): number {
   const [, number = '', unit = ''] = /^(\d{1,6}(?:\.\d+)?)\s*(s|min|m|h|d)$/.exec(text.trim()) ?? []
   const length = Math.round(Number(number) * (UNIT_MS[unit] ?? 0))
-  if (length < 1000 || length > 31 * DAY_MS) {
+  if (length < 1000 || length > 31 * DAY) {
     throw new InvalidArgumentError('expected a time like 15min, 1h or 2d, 31 days at most')
   }
   return length
@@ -164,7 +163,7 @@ export function createResumeCommand(): Command {
     .action(async (options: ClientOptions & { for?: number }) => {
       const client = createClient(options)
       const { for: forMs } = options
-      if (forMs !== undefined && forMs > DAY_MS) throw usageError('--for: a day at most, such as 30m or 2h')
+      if (forMs !== undefined && forMs > DAY) throw usageError('--for: a day at most, such as 30m or 2h')
       printWorkState(await (forMs === undefined ? client.resumeWork() : client.runAnyway({ forMs })), options)
     })
 }

@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { digestOfConsentText, TASK_KINDS } from '@askee/consent'
 import { AskeeError, errorText, type Fuel, silentLogger, systemClock, systemTimers } from '@askee/core'
+import { HOUR } from '@askee/core/units'
 import { chooseExecutor, type ExecutionLimits, type Executor } from '@askee/sandbox'
 import { computeAverageTraffic } from '@askee/simulator/traffic'
 import { loadModule, runWorkloadPlan, WORKLOADS } from '@askee/workloads'
@@ -27,7 +28,6 @@ const MEET_TIMEOUT_MS = 240_000
 /** After a failure, how long to wait for a SIGINT, which would show that Ctrl-C caused the failure. */
 const INTERRUPTION_MS = 1000
 const MEET_POLL_MS = 50
-const HOUR_MS = 3_600_000
 const EXECUTOR_COMPONENTS = { clock: systemClock, timers: systemTimers, logger: silentLogger }
 
 /**
@@ -210,12 +210,12 @@ export async function grantSimulationConsent(
   requester: string,
   needed: Pick<ExecutionLimits, 'memoryBytes' | 'wallTime'> = { memoryBytes: 0, wallTime: 0 },
 ): Promise<void> {
-  const hours = Math.ceil(needed.wallTime / HOUR_MS)
+  const hours = Math.ceil(needed.wallTime / HOUR)
   const terms = {
     requester,
     purpose: SIMULATION_PURPOSE,
     kinds: [...TASK_KINDS],
-    lifetimeMs: (hours + 1) * HOUR_MS,
+    lifetimeMs: (hours + 1) * HOUR,
     cpuPercentMax: 100,
     ramMbMax: 256 + Math.max(256, needed.memoryBytes / 1_048_576),
     storageGbMax: 1,

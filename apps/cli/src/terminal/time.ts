@@ -1,3 +1,5 @@
+import { HOUR, MINUTE, SECOND } from '@askee/core/units'
+
 /** Formats milliseconds since 1970 as `2026-01-31 14:05 UTC`. */
 export function formatUtcMinute(at: number): string {
   return `${new Date(at).toISOString().slice(0, 16).replace('T', ' ')} UTC`
@@ -7,10 +9,6 @@ export function formatUtcMinute(at: number): string {
 export function formatLocalTime(at: number): string {
   return new Date(at).toLocaleString('sv-SE').slice(0, 16)
 }
-
-const SECOND = 1_000
-const MINUTE = 60 * SECOND
-const HOUR = 60 * MINUTE
 
 /**
  * Formats the estimated remaining time, based on the rate so far. Returns an empty string if there is no estimate.

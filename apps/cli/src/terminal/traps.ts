@@ -1,13 +1,8 @@
 import type { TaskFailureView } from '@askee/client'
+import { MIB } from '@askee/core/units'
 import type { ExecutionLimits } from '@askee/sandbox'
 import type { TrapCode } from '@askee/wasm'
-import {
-  MAX_MEMORY_MB,
-  MAX_OUTPUT_KB,
-  MAX_TASK_TIME,
-  type MemoryAndTimeLimits,
-  MIB,
-} from '../commands/limits.ts'
+import { MAX_MEMORY_MB, MAX_OUTPUT_KB, MAX_TASK_TIME, type MemoryAndTimeLimits } from '../commands/limits.ts'
 import { formatCpuTime, formatDuration } from './duration.ts'
 import { escapeTerminalText } from './output.ts'
 

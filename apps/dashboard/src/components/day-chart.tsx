@@ -1,5 +1,5 @@
+import { DAY, HOUR } from '@askee/core/units'
 import type { JSX } from 'preact'
-import { DAY, HOUR } from '../i18n/formats.ts'
 import { clockTime, messages } from '../i18n/index.ts'
 
 /** Hours between axis labels. */

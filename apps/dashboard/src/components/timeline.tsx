@@ -1,6 +1,6 @@
 import type { QuarterHourActivityView } from '@askee/client'
+import { DAY } from '@askee/core/units'
 import type { JSX } from 'preact'
-import { DAY } from '../i18n/formats.ts'
 import { duration, messages } from '../i18n/index.ts'
 import { type ChartInterval, DayChart } from './day-chart.tsx'
 

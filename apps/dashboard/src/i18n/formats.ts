@@ -1,7 +1,5 @@
+import { DAY, HOUR } from '@askee/core/units'
 import type { Language } from './languages.ts'
-
-export const HOUR = 3_600_000
-export const DAY = 24 * HOUR
 
 const UNITS = [
   ['day', DAY],

@@ -1,6 +1,6 @@
 import type { VolunteerChoices } from '@askee/client'
 import { type ConsentLimitValues, LIMIT_NAMES, type LimitName } from '@askee/consent/terms'
-import { DAY, HOUR } from '../i18n/formats.ts'
+import { DAY, HOUR } from '@askee/core/units'
 import { count, megabytes, messages, moment, span } from '../i18n/index.ts'
 import { type Manifest, requestedLimits } from './manifest.ts'
 

@@ -1,4 +1,5 @@
 import type { WorkStateView } from '@askee/client'
+import { MINUTE } from '@askee/core/units'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { getControlClient, useAgentQuery } from '../agent/connection.ts'
@@ -20,7 +21,6 @@ import { count, messages } from '../i18n/index.ts'
 import { describeWorkState } from '../i18n/status-text.ts'
 import { NewVersionNotice } from './new-version.tsx'
 
-const MINUTE = 60_000
 const PAUSES = {
   quarter: { forMs: 15 * MINUTE },
   hour: { forMs: 60 * MINUTE },

@@ -1,5 +1,6 @@
 import { type ConsentView, isDueForRenewal, type PauseRequest } from '@askee/client'
 import { systemClock } from '@askee/core'
+import { MINUTE } from '@askee/core/units'
 import type { Messages } from '@askee/dashboard/i18n'
 import type { AgentStatus } from '../agent/status.ts'
 import { describeStatus, quoteRequesterName } from './status-text.ts'
@@ -33,8 +34,6 @@ export interface TrayContext {
   /** Whether the app starts at login; null if that is not supported. */
   readonly startsAtLogin: boolean | null
 }
-
-const MINUTE_MS = 60_000
 
 function item(label: string, act: TrayAction): TrayItem {
   return { type: 'act', label, act }
@@ -133,9 +132,9 @@ function actionItems(status: AgentStatus, messages: Messages): TrayItem[] {
 
 function pauses({ now: { pauses }, tray }: Messages): TrayItem[] {
   const requests: readonly (readonly [string, PauseRequest])[] = [
-    [pauses.quarter, { forMs: 15 * MINUTE_MS }],
-    [pauses.hour, { forMs: 60 * MINUTE_MS }],
-    [pauses.three, { forMs: 180 * MINUTE_MS }],
+    [pauses.quarter, { forMs: 15 * MINUTE }],
+    [pauses.hour, { forMs: 60 * MINUTE }],
+    [pauses.three, { forMs: 180 * MINUTE }],
     [pauses.tomorrow, { until: 'tomorrow' }],
     [tray.untilResumed, { until: 'resumed' }],
   ]

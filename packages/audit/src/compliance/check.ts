@@ -1,4 +1,5 @@
 import type { Timestamp } from '@askee/core'
+import { DAY } from '@askee/core/units'
 import type { Database } from '@askee/store'
 import { parseEntry } from '../entry.ts'
 import type { AuditLog } from '../log.ts'
@@ -6,7 +7,6 @@ import { createEventLoopYielder, type YielderComponents } from '../yielder.ts'
 import { findMissingHolds } from './holds.ts'
 import { type ComplianceProfile, findRetentionRule, type RetentionJurisdiction } from './profile.ts'
 import {
-  DAY_MS,
   findExpiredContents,
   isEventErased,
   type ProfileScan,
@@ -90,7 +90,7 @@ async function removedTooEarly(scan: ProfileScan): Promise<ComplianceFinding[]> 
   for await (const { idx, entry, subject } of scanEntryRows(scan)) {
     const { at, action } = parseEntry(Uint8Array.from(entry))
     const rule = findRetentionRule(profile, action, region)
-    if (rule === undefined || at <= now - rule.leastDays * DAY_MS) continue
+    if (rule === undefined || at <= now - rule.leastDays * DAY) continue
     if (subject !== null && profile.erasure !== null) continue
     await yielder.spend(1)
     if (subject === null || isEventErased(log, idx)) early.add(rule.name, idx)
@@ -116,7 +116,7 @@ async function missingEvidence(
     }
     return missing.findings(code, () => `${rule.act} without ${rule.needs} before it`)
   }
-  const since = now - rule.days * DAY_MS
+  const since = now - rule.days * DAY
   if (log.size() === 0) return []
   if (rule.kind === 'every') {
     const recent = database.prepare('SELECT 1 FROM audit_contents WHERE action = ? AND at >= ? LIMIT 1')
@@ -140,7 +140,7 @@ async function overdueErasures(scan: ProfileScan): Promise<ComplianceFinding[]> 
   const { withinDays } = profile.erasure
   const overdue = new Violations()
   for await (const { idx, action, at, isHeld } of scanContentRows(scan)) {
-    if (action !== ERASURE_REQUESTED_ACTION || isHeld === 1 || at >= now - withinDays * DAY_MS) continue
+    if (action !== ERASURE_REQUESTED_ACTION || isHeld === 1 || at >= now - withinDays * DAY) continue
     await yielder.spend(1)
     if (!isEventErased(log, idx)) overdue.add('erasure', idx)
   }

@@ -1,4 +1,5 @@
 import type { AuditEvent, Timestamp } from '@askee/core'
+import { DAY } from '@askee/core/units'
 import type { Database } from '@askee/store'
 import { attemptOr } from '../errors.ts'
 import type { AuditLog } from '../log.ts'
@@ -11,7 +12,6 @@ import {
   regionSchema,
 } from './profile.ts'
 
-export const DAY_MS = 86_400_000
 /** Rows per query. */
 const PAGE = 128
 /** The cost of scanning one page of rows without decrypting them, in the work units of `EventLoopYielder`. */
@@ -66,13 +66,13 @@ export async function* findExpiredContents(
   const shortest = Math.min(...profile.retention.map(({ mostDays }) => mostDays ?? Number.POSITIVE_INFINITY))
   if (shortest === Number.POSITIVE_INFINITY) return
   for await (const { idx, action, at, isHeld } of scanContentRows(scan)) {
-    if (isHeld === 1 || at >= now - shortest * DAY_MS) continue
+    if (isHeld === 1 || at >= now - shortest * DAY) continue
     await yielder.spend(1)
     const event = tryReadEvent(log, idx)
     if (event === 'erased' || event === 'purged') continue
     const stated = event === 'damaged' ? undefined : event.content.region
     const rule = findRetentionRule(profile, action, regionSchema.safeParse(stated).data ?? region)
-    if (rule?.mostDays != null && at < now - rule.mostDays * DAY_MS) yield { rule: rule.name, index: idx }
+    if (rule?.mostDays != null && at < now - rule.mostDays * DAY) yield { rule: rule.name, index: idx }
   }
 }
 

@@ -1,12 +1,11 @@
 import type { NodeId, Timestamp } from '@askee/core'
+import { DAY, HOUR } from '@askee/core/units'
 import { type Database, purgeRows } from '@askee/store'
 import { type SignedCheckpoint, verifyAuditCheckpoint } from '../checkpoint.ts'
 
-const HOUR_MS = 3_600_000
-const DAY_MS = 86_400_000
 /** Checkpoints older than this many days are thinned out to at most two per thirty-day period. */
 const DAYS_KEPT = 400
-const PERIOD_MS = 30 * DAY_MS
+const PERIOD_MS = 30 * DAY
 /** Pruning keeps the last checkpoint that each recent witness cosigned, for up to this many witnesses. */
 const WITNESSES_KEPT = 64
 
@@ -85,7 +84,7 @@ export class CheckpointTable {
    * Beyond an age of `DAYS_KEPT` days, the last rule applies to thirty-day periods instead of days.
    */
   prune(now: Timestamp): number {
-    const period = `CASE WHEN at >= ${now - DAYS_KEPT * DAY_MS} THEN at / ${DAY_MS} ELSE -1 - at / ${PERIOD_MS} END`
+    const period = `CASE WHEN at >= ${now - DAYS_KEPT * DAY} THEN at / ${DAY} ELSE -1 - at / ${PERIOD_MS} END`
     const isSuperseded = `at < ?
       AND size NOT IN (SELECT max(size) FROM audit_checkpoints)
       AND size NOT IN (
@@ -96,7 +95,7 @@ export class CheckpointTable {
         SELECT max(size) FROM audit_checkpoints WHERE size IN (SELECT size FROM audit_cosignatures) GROUP BY ${period}
       )`
     const database = this.#database
-    const before = now - HOUR_MS
+    const before = now - HOUR
     const count = database.prepare(`SELECT count(*) FROM audit_checkpoints WHERE ${isSuperseded}`)
     if (count.pluck().get(before) === 0) return 0
     const purge = (table: string, where: string, ...parameters: number[]): number =>

@@ -1,8 +1,8 @@
 import type { Milliseconds, Timestamp } from '@askee/core'
 import { exactBytes } from '@askee/core/schemas'
+import { DAY } from '@askee/core/units'
 import { z } from 'zod'
 
-const DAY: Milliseconds = 86_400_000
 /** The grace period after partners first share a secret. If one loses it in this period, they exchange a new one silently. */
 const BASELINE_PERIOD = DAY
 /** If all messages in a partner's name have had wrong markers for this long, their sender is accepted as a new partner. */

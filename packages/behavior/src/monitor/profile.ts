@@ -1,4 +1,5 @@
 import type { Milliseconds, Timestamp } from '@askee/core'
+import { HOUR } from '@askee/core/units'
 import {
   addWindowToBaseline,
   computeWindowAnomalyScores,
@@ -27,7 +28,6 @@ const LONG_PAUSE = 1440
 /** Maximum number of buffered steps. Older ones are dropped unevaluated. */
 const MAX_STEPS = 14_400
 const MAX_EPISODES = 20
-const HOUR: Milliseconds = 3_600_000
 const TIER_2_THRESHOLD = 0.5
 const TIER_3_THRESHOLD = 0.8
 

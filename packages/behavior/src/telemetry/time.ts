@@ -1,7 +1,7 @@
 import type { Milliseconds, Timestamp } from '@askee/core'
+import { DAY } from '@askee/core/units'
 
 const MONTHS = ['jan', 'feb', 'mar', 'apr', 'may', 'jun', 'jul', 'aug', 'sep', 'oct', 'nov', 'dec']
-const DAY: Milliseconds = 86_400_000
 /** The earliest plausible event time. A smaller number is probably not a timestamp. */
 const EARLIEST: Timestamp = Date.UTC(2000, 0, 1)
 

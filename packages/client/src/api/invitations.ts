@@ -4,6 +4,7 @@ import {
   INVITATION_LIMITS,
   mapLimits,
 } from '@askee/consent/terms'
+import { HOUR } from '@askee/core/units'
 import { z } from 'zod'
 import { get, post } from '../route.ts'
 import { consentSchema, manifestRequestSchema } from './consents.ts'
@@ -11,14 +12,12 @@ import { consentSchema, manifestRequestSchema } from './consents.ts'
 /** The maximum length of an invitation link. A link with a whole manifest and bootstrap peers is far shorter. */
 export const MAX_LINK_LENGTH = 16_384
 
-const HOUR_MS = 3_600_000
-
 /** A request to create an invitation with these terms. Omitted limits take their defaults. */
 export const invitationRequestSchema = manifestRequestSchema.extend({
   lifetimeMs: manifestRequestSchema.shape.lifetimeMs.default(INVITATION_LIFETIME_MS),
   maxRenewals: manifestRequestSchema.shape.maxRenewals.unwrap().default(3),
   ...mapLimits((name) => CONSENT_LIMIT_DEFINITIONS[name].schema.default(INVITATION_LIMITS[name])),
-  validForMs: manifestRequestSchema.shape.validForMs.default(30 * 24 * HOUR_MS),
+  validForMs: manifestRequestSchema.shape.validForMs.default(30 * 24 * HOUR),
 })
 export type InvitationRequest = z.input<typeof invitationRequestSchema>
 

@@ -1,3 +1,4 @@
+import { DAY } from '@askee/core/units'
 import { z } from 'zod'
 import { get, post } from '../route.ts'
 
@@ -56,9 +57,8 @@ export const workStateSchema = z.object({
 })
 export type WorkStateView = z.output<typeof workStateSchema>
 
-const DAY_MS = 24 * 3_600_000
 /** Maximum duration of a timed pause. A longer pause has no end time, and lasts until the user resumes work. */
-export const MAX_PAUSE_MS = 31 * DAY_MS
+export const MAX_PAUSE_MS = 31 * DAY
 
 /** A request to pause work: for a duration, until 06:00 local time (`tomorrow`), or until the user resumes (`resumed`). */
 export const pauseRequestSchema = z.union([
@@ -85,7 +85,7 @@ export const activitySchema = z.object({ quarters: z.array(quarterSchema) })
 export type ActivityView = z.output<typeof activitySchema>
 
 /** How long to work regardless of the rules. */
-export const runAnywayRequestSchema = z.strictObject({ forMs: z.number().int().min(1000).max(DAY_MS) })
+export const runAnywayRequestSchema = z.strictObject({ forMs: z.number().int().min(1000).max(DAY) })
 export type RunAnywayRequest = z.input<typeof runAnywayRequestSchema>
 
 /** Routes for whether this machine works now, and for the user's overrides. */

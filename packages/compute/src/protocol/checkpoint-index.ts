@@ -1,11 +1,11 @@
 import { AskeeError, type Digest, fromHex, sha256, toHex } from '@askee/core'
+import { MIB } from '@askee/core/units'
 
 export interface Chunk {
   readonly digest: Digest
   readonly bytes: number
 }
 
-const MIB = 1024 * 1024
 const MIN_CHUNK_BYTES = MIB
 export const MAX_CHUNK_BYTES = 4 * MIB
 /** Size of one index entry: a digest and a length. */

@@ -1,5 +1,6 @@
 import { TASK_KINDS, type TaskKind } from '@askee/consent'
 import { AskeeError, type CampaignId, digestOf, type NodeId, type Timestamp } from '@askee/core'
+import { HOUR } from '@askee/core/units'
 import { type Identity, signDocument, verifyDocument } from '@askee/keys'
 import { FACTORS_PROOF_FEATURE } from '@askee/proofs'
 import { MAX_OUTPUT_BYTES, MAX_SHARED_BYTES } from '@askee/sandbox'
@@ -11,7 +12,6 @@ import { BASELINE_MAX_OUTPUT_BYTES } from './names.ts'
 
 const DOMAIN = 'askee/campaign/1'
 export const MAX_MANIFEST_BYTES = 8192
-const HOUR = 3_600_000
 
 /**
  * How long one task may run, in milliseconds, for each kind of task. Unless a campaign has a manifest extension, the whole

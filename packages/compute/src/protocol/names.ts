@@ -1,4 +1,5 @@
 import type { ProtocolLimits, ProtocolName } from '@askee/core'
+import { MIB } from '@askee/core/units'
 
 /**
  * Request protocols between a requester and a worker; each arrow points from sender to receiver. A released protocol
@@ -42,8 +43,6 @@ export const COMPUTE_PROTOCOL_IDS = {
   /** worker → worker: asks which chunks of the shared data the peer can serve. Feature `shared-data`. */
   chunks: '/askee/compute/chunks/1',
 } as const satisfies Record<string, ProtocolName>
-
-const MIB = 1024 * 1024
 
 /** Maximum number of entries in any batch. */
 export const MAX_BATCH_ENTRIES = 512

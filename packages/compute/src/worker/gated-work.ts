@@ -10,6 +10,7 @@ import {
   type Milliseconds,
   type NodeId,
 } from '@askee/core'
+import { HOUR, MIB } from '@askee/core/units'
 import type { ProofClaim } from '@askee/proofs'
 import { type ExecutionRequest, MIN_PROCESS_BYTES, type RunningTaskHandle } from '@askee/sandbox'
 import { storeAndPinBlock } from '../pinned-block.ts'
@@ -21,8 +22,6 @@ import type { StorageQuotaManager } from './consent-storage.ts'
 import type { DiskReservation } from './storage-quota.ts'
 import { taskCpuPercent } from './task-cpu-percent.ts'
 
-const MIB = 1024 * 1024
-const HOUR = 3_600_000
 /** Blocks are compressed only up to this bandwidth, in Mbit/s. On faster links compression takes more time than it saves. */
 const MAX_COMPRESSED_MBPS = 200
 /** Protocol features that imply that a node can serve compressed blocks. */

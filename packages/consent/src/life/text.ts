@@ -1,3 +1,4 @@
+import { HOUR } from '@askee/core/units'
 import { type ConsentTerms, type DataCategory, flattenLimits, type TaskKind } from '../terms.ts'
 import { digestOfText } from '../token/jws.ts'
 import { toOldestConsentText, toPreviousConsentText } from './earlier-text.ts'
@@ -21,10 +22,9 @@ const CONTAINMENT_WORDS = {
     'in a process of its own. On this machine only the JavaScript engine keeps it from your files and the network: allow this only to people you trust.',
 } as const
 
-const HOUR_MS = 3_600_000
 const UNITS = [
-  ['days', 24 * HOUR_MS],
-  ['h', HOUR_MS],
+  ['days', 24 * HOUR],
+  ['h', HOUR],
   ['min', 60_000],
   ['s', 1000],
   ['ms', 1],
@@ -141,7 +141,7 @@ function details(
     `Data:           ${terms.data.length === 0 ? 'nothing is named' : terms.data.map((item) => DATA_WORDS[item]).join('; ')}`,
     `Until when:     ${lifetime} from the grant${terms.maxRenewals === 0 ? '' : `; you can renew it ${terms.maxRenewals === 1 ? 'once,' : `${terms.maxRenewals} times, each time`} for ${lifetime} at most`}`,
     `Work from:      ${tasks.minReputation === 0 ? 'this requester only, whatever its reputation' : `this requester only, while its reputation here is at least ${tasks.minReputation} of 1`}`,
-    `Each task:      at most ${span(tasks.maxDurationHours * HOUR_MS)} of processor time and ${resources.ramMbMax} MiB of memory`,
+    `Each task:      at most ${span(tasks.maxDurationHours * HOUR)} of processor time and ${resources.ramMbMax} MiB of memory`,
     '                (the engine that compiles and runs it takes extra memory, more for a larger program)',
     '                (it is saved on disk, and resumes after a pause or a restart)',
     `Processor:      up to ${resources.cpuPercentMax} %${PROCESSOR_WORDS[processor]}`,

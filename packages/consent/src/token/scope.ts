@@ -1,9 +1,7 @@
+import { HOUR, MIB } from '@askee/core/units'
 import { consentError } from '../errors.ts'
 import type { WorkRequest } from '../gate.ts'
 import type { ConsentClaims } from './claims.ts'
-
-const MIB = 1_048_576
-const HOUR_MS = 3_600_000
 
 /**
  * Checks that a consent's permissions cover the work. It does not check expiry.
@@ -30,7 +28,7 @@ export function assertConsentCoversWork(claims: ConsentClaims, question: WorkReq
     const text = `the task wants ${Math.ceil(memoryBytes / MIB)} MiB of memory, the consent allows ${ramMbMax}`
     throw consentError('consent/limits', text)
   }
-  if (durationMs > maxDurationHours * HOUR_MS) {
+  if (durationMs > maxDurationHours * HOUR) {
     const text = `the task may run ${durationMs} ms, the consent allows ${maxDurationHours} h`
     throw consentError('consent/limits', text)
   }

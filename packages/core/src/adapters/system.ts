@@ -3,6 +3,7 @@ import { setTimeout as sleepFor } from 'node:timers/promises'
 import type { Clock } from '../ports/clock.ts'
 import type { Random } from '../ports/random.ts'
 import type { Timers } from '../ports/timers.ts'
+import { SECOND } from '../units.ts'
 
 /** The system's wall clock and monotonic clock. */
 export const systemClock: Clock = {
@@ -15,8 +16,6 @@ export const systemRandom: Random = {
   bytes: (length) => new Uint8Array(randomBytes(length)),
   below: (bound) => randomInt(bound),
 }
-
-const SECOND = 1000
 
 interface Repeated {
   readonly seconds: number

@@ -4,6 +4,7 @@ import { utf8 } from '../bytes.ts'
 import { AskeeError } from '../errors.ts'
 import type { Digest, NodeId } from '../ids.ts'
 import { MAX_RECORD_BYTES, type Mesh } from '../ports/mesh.ts'
+import { HOUR } from '../units.ts'
 import {
   captureRejection,
   codeOf,
@@ -11,8 +12,6 @@ import {
   setUpSuiteNodes,
   type VitestFunctions,
 } from './mesh-nodes.ts'
-
-const HOUR_MS = 3_600_000
 
 export function recordTests(test: VitestFunctions, makeNetwork: () => MeshTestNetwork): void {
   const { it, expect } = test
@@ -22,7 +21,7 @@ export function recordTests(test: VitestFunctions, makeNetwork: () => MeshTestNe
     name,
     value: utf8(text),
     sequence,
-    expires: systemClock.now() + HOUR_MS,
+    expires: systemClock.now() + HOUR,
   })
   const read = (at: Mesh, owner: Mesh, name: string) =>
     at.getRecord({ namespace: 'test', owner: owner.self, name })
@@ -70,7 +69,7 @@ export function recordTests(test: VitestFunctions, makeNetwork: () => MeshTestNe
     expect(await read(b, a, 'brief')).toBeDefined()
     // Advance the clock by an hour. A short lifetime could expire before a busy machine has read the record.
     const { now } = Date
-    Date.now = () => now() + HOUR_MS
+    Date.now = () => now() + HOUR
     try {
       expect(await read(b, a, 'brief')).toBeUndefined()
     } finally {

@@ -7,14 +7,13 @@ import {
   type Timers,
   type Timestamp,
 } from '@askee/core'
+import { DAY, HOUR } from '@askee/core/units'
 import { z } from 'zod'
 import type { DomainDiscovery } from './domains.ts'
 import { domainError } from './errors.ts'
 import type { DomainDiscoveryResult } from './findings.ts'
 import { parseDomainName } from './name.ts'
 
-const HOUR_MS = 3_600_000
-const DAY_MS = 24 * HOUR_MS
 /** At most one domain is queried per interval, however many are due. */
 const POLL_INTERVAL_MS = 60_000
 /** A domain is dropped after this many polls in a row find no node. The wait between them doubles, up to almost three days. */
@@ -44,9 +43,9 @@ export function scheduleNextPoll(
   jitter: number,
 ): WatchedDomain | null {
   if (problems.some(({ code }) => code === 'domain/opted-out')) return null
-  if (participants.length > 0) return { domain, misses: 0, next: now + DAY_MS * (1 + jitter / 4) }
+  if (participants.length > 0) return { domain, misses: 0, next: now + DAY * (1 + jitter / 4) }
   if (misses + 1 >= MAX_MISSES) return null
-  return { domain, misses: misses + 1, next: now + HOUR_MS * 2 ** misses * (1 + jitter / 4) }
+  return { domain, misses: misses + 1, next: now + HOUR * 2 ** misses * (1 + jitter / 4) }
 }
 
 export interface DomainWatcherComponents {

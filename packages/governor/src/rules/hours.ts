@@ -1,11 +1,11 @@
-import type { Milliseconds, Timestamp } from '@askee/core'
+import type { Timestamp } from '@askee/core'
+import { MINUTE } from '@askee/core/units'
 import { z } from 'zod'
 
 export const MINUTES_PER_HOUR = 60
 export const MINUTES_PER_DAY = 24 * MINUTES_PER_HOUR
 /** Minutes in a week. The week begins on Monday at 0:00. */
 export const MINUTES_PER_WEEK = 7 * MINUTES_PER_DAY
-const MINUTE_MS: Milliseconds = 60_000
 
 const minute = z.number().int().min(0).max(MINUTES_PER_WEEK)
 const spanSchema = z
@@ -68,7 +68,7 @@ function minuteOfWeek(at: Timestamp): number {
 
 /** Adds minutes of local time, so that a daylight saving change does not shift the result. */
 function addLocalMinutes(at: Timestamp, minutes: number): Timestamp {
-  const date = new Date(at - (at % MINUTE_MS))
+  const date = new Date(at - (at % MINUTE))
   date.setMinutes(date.getMinutes() + minutes)
   return date.getTime()
 }

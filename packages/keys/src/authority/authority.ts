@@ -1,4 +1,5 @@
 import { AskeeError, type Milliseconds, type NodeId, SerialQueue } from '@askee/core'
+import { HOUR } from '@askee/core/units'
 import { z } from 'zod'
 import type { Identity } from '../identity.ts'
 import { signDocument, verifyDocument } from '../signed-document.ts'
@@ -27,7 +28,6 @@ const REQUEST_DOMAIN = 'askee/certificate-request/1'
 const MAX_REQUEST_BYTES = 512
 /** Maximum age of a certificate request, so that replaying an old one cannot certify an abandoned key. */
 const REQUEST_LIFETIME = 5 * 60_000
-const HOUR = 3_600_000
 
 const requestSchema = z.strictObject({
   v: z.literal(1),

@@ -1,3 +1,5 @@
+import { HOUR } from '@askee/core/units'
+
 /** The permissions that a certificate can grant to a node. */
 export const CERTIFICATE_CAPABILITIES = [
   'request',
@@ -13,7 +15,6 @@ export type CertificateCapability = (typeof CERTIFICATE_CAPABILITIES)[number]
 export const NODE_URI_PREFIX = 'askee:node:'
 export const CAPABILITY_URI_PREFIX = 'askee:capability:'
 
-const HOUR = 3_600_000
 export const MIN_NODE_CERTIFICATE_HOURS = 24
 export const MAX_NODE_CERTIFICATE_HOURS = 72
 /** A certificate becomes valid this long before it is issued, to allow for clock skew. */

@@ -9,6 +9,7 @@ import {
   sha256,
   toHex,
 } from '@askee/core'
+import { DAY } from '@askee/core/units'
 import { publicKeyFromNodeId } from '../node-id.ts'
 import { ED25519_SPKI } from '../verify.ts'
 import {
@@ -33,7 +34,6 @@ export interface CertificateIssuerComponents {
   readonly random: Random
 }
 
-const DAY = 86_400_000
 /** Length of a serial number's random part, which hides how many certificates were issued. RFC 5280 allows 20 bytes in all. */
 const SERIAL_RANDOM_BYTES = 10
 /** Length of the checksum at the end of a serial number. The checksum identifies the issuer and detects typos. */

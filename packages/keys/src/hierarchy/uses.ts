@@ -1,4 +1,5 @@
 import type { Milliseconds } from '@askee/core'
+import { DAY, HOUR } from '@askee/core/units'
 
 /**
  * The purposes of keys. Each key has exactly one.
@@ -29,8 +30,6 @@ export interface RotationPolicy {
   readonly grace: Milliseconds
 }
 
-const HOUR = 3_600_000
-const DAY = 24 * HOUR
 export const KEY_GRACE_PERIOD: Milliseconds = DAY
 
 export const ROTATION_POLICIES: Readonly<Record<RotatingKeyUse, RotationPolicy>> = {

@@ -1,8 +1,8 @@
 import type { RecoveryStatusView } from '@askee/client'
 import { type Milliseconds, shellQuote, type Timestamp } from '@askee/core'
+import { DAY } from '@askee/core/units'
 import type { BackupState } from './backup-state.ts'
 
-const DAY: Milliseconds = 86_400_000
 /** How long a target may go without a backup before an alarm is raised. A disk may stay unplugged for a weekend. */
 const MAX_BACKUP_AGE: Milliseconds = 3 * DAY
 

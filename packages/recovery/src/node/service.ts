@@ -14,6 +14,7 @@ import {
   type Timestamp,
   toHex,
 } from '@askee/core'
+import { DAY, HOUR } from '@askee/core/units'
 import { type NodeContext, RECOVERY_KEY_SECRET_NAME } from '@askee/data-directory'
 import { encodePaperKey, type Identity } from '@askee/keys'
 import { assertNotSuperseded, createBackupCipher, getTargetNodeId, writeGeneration } from '../index.ts'
@@ -68,8 +69,6 @@ type AuditDetails = Record<string, string | number | null>
 
 /** The interval for checking whether a backup or drill is due, and whether the node was restored on another machine. */
 const POLL_INTERVAL: Milliseconds = 300_000
-const HOUR: Milliseconds = 3_600_000
-const DAY: Milliseconds = 24 * HOUR
 
 /**
  * Opens the backup service, which backs up nothing until it is started.

@@ -1,8 +1,8 @@
 import { AskeeError } from '@askee/core'
+import { MIB } from '@askee/core/units'
 import type { ContainmentTier, ExecutionRequest } from '../executor.ts'
 import { engineMemoryAllowance, runnerMemoryLimit } from '../memory-limit.ts'
 
-const MIB = 1024 * 1024
 /** The warden's default memory limit for compiling (`compile-memory-bytes`). */
 const MAX_COMPILE_BYTES = 1024 * MIB
 /** CPU seconds allowed for compiling: a base amount, plus an amount for each MiB of the module. */

@@ -1,11 +1,11 @@
 import type { Fuel } from '@askee/core'
+import { MIB } from '@askee/core/units'
 import { instrument } from '@askee/wasm'
 import { expect, it } from 'vitest'
 import type { Executor, SharedImageReader } from '../executor.ts'
 import { buildExecutionRequest, executeToOutcome, formatOutcome } from './run.ts'
 import { compileWatText } from './wat.ts'
 
-const MIB = 1024 * 1024
 const LIMITS = { memoryBytes: 4 * MIB, outputBytes: 4 * MIB }
 
 /** Creates shared data of any size without storing it: each byte is computed from its offset. */

@@ -1,6 +1,7 @@
 import type { Milliseconds, Timestamp } from '@askee/core'
+import { DAY, HOUR, MINUTE } from '@askee/core/units'
 import type { Rules } from '@askee/governor/rules'
-import { DAY, type DayScript, HOUR, MINUTE } from './script.ts'
+import type { DayScript } from './script.ts'
 
 /** The delay before work resumes after a blocking condition has ended. */
 const CLEAR: Milliseconds = MINUTE

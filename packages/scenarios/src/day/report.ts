@@ -1,6 +1,7 @@
 import type { Timestamp } from '@askee/core'
+import { DAY, HOUR } from '@askee/core/units'
 import type { DayReport } from './scenario.ts'
-import { DAY, type DayScript, generateDayScript, HOUR, type TimeSpan } from './script.ts'
+import { type DayScript, generateDayScript, type TimeSpan } from './script.ts'
 
 /** The time that one character of the timeline represents. */
 const CELL_DURATION = HOUR / 2

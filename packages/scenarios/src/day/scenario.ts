@@ -1,4 +1,5 @@
 import type { Milliseconds } from '@askee/core'
+import { DAY, HOUR } from '@askee/core/units'
 import {
   createGovernor,
   evaluateRules,
@@ -8,15 +9,7 @@ import {
 } from '@askee/governor'
 import type { Rules } from '@askee/governor/rules'
 import { allowedWorkTime } from './expected.ts'
-import {
-  DAY,
-  type DayScript,
-  generateDayScript,
-  HOUR,
-  OWNER_RULES,
-  signalsAt,
-  type TimeSpan,
-} from './script.ts'
+import { type DayScript, generateDayScript, OWNER_RULES, signalsAt, type TimeSpan } from './script.ts'
 
 /** The interval at which signals are sampled, the same as in the agent. */
 const SAMPLE_PERIOD: Milliseconds = 10_000

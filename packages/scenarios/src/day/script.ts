@@ -1,10 +1,8 @@
-import { domainHash, type Milliseconds, type Timestamp, utf8 } from '@askee/core'
+import { domainHash, type Timestamp, utf8 } from '@askee/core'
+import { HOUR, MINUTE } from '@askee/core/units'
 import { DEFAULT_RULES, type Rules } from '@askee/governor/rules'
 import type { MachineActivitySignals } from '@askee/profile'
 
-export const MINUTE: Milliseconds = 60_000
-export const HOUR = 60 * MINUTE
-export const DAY = 24 * HOUR
 /** A Monday at midnight, local time. */
 const MIDNIGHT: Timestamp = new Date(2026, 0, 5).getTime()
 

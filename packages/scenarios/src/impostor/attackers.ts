@@ -6,10 +6,10 @@ import {
 } from '@askee/behavior/markers'
 import { errorCode, type Random } from '@askee/core'
 import { seededRandom, VirtualTime } from '@askee/core/testing'
+import { HOUR } from '@askee/core/units'
 import { createMarkerNode, MarkedMessageChannel, type MarkerSimulationNode } from './node.ts'
 import { CHANGED_TRAFFIC, NORMAL_TRAFFIC, randomMessage, type TrafficProfile } from './work.ts'
 
-const HOUR = 3_600_000
 /** An impostor that is not detected within this many messages counts as undetected. */
 const MAX_MESSAGES = 5_000
 const OBSERVED = 1_000

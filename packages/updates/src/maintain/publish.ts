@@ -1,13 +1,13 @@
 import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { AskeeError, compareVersions, digestOf, errorCode, parse } from '@askee/core'
+import { DAY } from '@askee/core/units'
 import { writeDurably } from '@askee/store'
 import { Metadata, Root, Snapshot, Targets, Timestamp } from '@tufjs/models'
 import { assertSigned, parseMetadata, type RoleMetadata, type RoleName } from '../metadata.ts'
 import { isFileName, REPOSITORY_LOCATION_FIELD, releaseSchema } from '../releases.ts'
 import { type RoleKey, signMetadata, toTufKey } from './role-key.ts'
 
-const DAY_MS = 86_400_000
 /**
  * How many days each role's metadata stays valid. A mirror that withholds new releases (TUF's freeze attack) is detected when the
  * shortest of these periods ends.
@@ -152,7 +152,7 @@ function isSigned(root: Metadata<Root>, role: RoleName, metadata: RoleMetadata):
 }
 
 function common(role: RoleName, version: number, now: number) {
-  const expires = new Date(now + DAYS[role] * DAY_MS).toISOString().replace(/\.\d+/, '')
+  const expires = new Date(now + DAYS[role] * DAY).toISOString().replace(/\.\d+/, '')
   return { _type: role, spec_version: '1.0.31', version, expires }
 }
 

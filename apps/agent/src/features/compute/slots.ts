@@ -1,6 +1,6 @@
 import { totalmem } from 'node:os'
+import { GIB } from '@askee/core/units'
 
-const GIB = 1024 ** 3
 /** The memory assumed for each task when slots are counted. If a consent allows a task more, that larger amount is used. */
 const DEFAULT_TASK_BYTES = GIB
 

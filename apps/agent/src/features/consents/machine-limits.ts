@@ -1,8 +1,7 @@
 import { statfsSync } from 'node:fs'
 import { AskeeError } from '@askee/core'
+import { MIB } from '@askee/core/units'
 import { usableMemoryBytes } from '../compute/slots.ts'
-
-const MIB = 1_048_576
 
 /** The machine's total memory and disk space. */
 export interface MachineCapacity {

@@ -1,13 +1,13 @@
 import type { ActivityView, QuarterHourActivityView, WorkStateView } from '@askee/client'
 import type { Worker } from '@askee/compute'
 import { errorText, type Milliseconds, type Startable } from '@askee/core'
+import { DAY } from '@askee/core/units'
 import type { StateFile } from '@askee/data-directory'
 import type { SystemPorts } from '../../runtime/context.ts'
 
 const SAMPLE_INTERVAL: Milliseconds = 10_000
 /** The period that one activity record covers. Quarter hours begin at the same moments in every time zone. */
 const QUARTER: Milliseconds = 15 * 60_000
-const DAY: Milliseconds = 24 * 60 * 60_000
 
 export interface ActivityRecorderComponents extends Omit<SystemPorts, 'random'> {
   readonly memory: StateFile<ActivityView>

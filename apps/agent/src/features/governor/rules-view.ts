@@ -1,5 +1,6 @@
 import type { ForecastView, RulesView } from '@askee/client'
-import type { Milliseconds, Timestamp } from '@askee/core'
+import type { Timestamp } from '@askee/core'
+import { DAY, HOUR } from '@askee/core/units'
 import {
   HISTORY_INTERVAL_MS,
   type ReplayedHistoryInterval,
@@ -16,8 +17,6 @@ import {
 } from '@askee/governor/rules'
 import type { MachineActivitySignals } from '@askee/profile'
 
-const HOUR: Milliseconds = 3_600_000
-const DAY = 24 * HOUR
 const WEEK = 7 * DAY
 /** How much signal history is needed before the user is warned that the rules would have allowed no work. */
 const MIN_HISTORY = DAY

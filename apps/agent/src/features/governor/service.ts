@@ -1,6 +1,7 @@
 import { availableParallelism } from 'node:os'
 import type { WorkStateView } from '@askee/client'
 import type { Mesh, Milliseconds, Startable, Timestamp } from '@askee/core'
+import { MIB } from '@askee/core/units'
 import { openStateFile } from '@askee/data-directory'
 import type { Freezer } from '@askee/freezer'
 import {
@@ -27,7 +28,6 @@ import { createRulesService, type RulesService } from './rules-service.ts'
 /** The interval between checks for the end of a pause and, if anyone has subscribed, for state changes. */
 const POLL_INTERVAL_MS = 1000
 const DRAIN_POLL_MS = 250
-const MIB = 1_048_576
 /** How long a restart waits for running tasks to finish. Unfinished tasks later resume from their checkpoints. */
 const DRAIN_TIMEOUT_MS = 600_000
 /** How long a restart waits for the worker to reveal its committed results, which are lost when the process exits. */

@@ -1,5 +1,6 @@
 import { ROUTES } from '@askee/client'
 import { errorText, type Milliseconds, type Timestamp } from '@askee/core'
+import { HOUR } from '@askee/core/units'
 import { DEFAULT_RULES } from '@askee/governor/rules'
 import type { MachineActivitySignals } from '@askee/profile'
 import { z } from 'zod'
@@ -7,7 +8,6 @@ import type { AgentContext } from '../../runtime/context.ts'
 import { openDisposableStateFile } from '../../runtime/state-files.ts'
 import type { AgentStores } from '../../runtime/stores.ts'
 
-const HOUR: Milliseconds = 3_600_000
 const AWAY: Milliseconds = DEFAULT_RULES.awayAfter * 60_000
 /** How long an alarm is shown. */
 const ALARM_RETENTION: Milliseconds = 7 * 24 * HOUR

@@ -3,13 +3,12 @@ import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { type UpdateStatusView, updateCheckSettingSchema } from '@askee/client'
 import { errorText, type Milliseconds, type Startable } from '@askee/core'
+import { DAY, HOUR } from '@askee/core/units'
 import { openStateFile } from '@askee/data-directory'
 import { z } from 'zod'
 import type { AgentContext } from '../../runtime/context.ts'
 import { readJsonFile } from '../../runtime/state-files.ts'
 
-const HOUR: Milliseconds = 3_600_000
-const DAY: Milliseconds = 24 * HOUR
 /** The delay between the agent's start and the first update check, which spawns a process and is not urgent. */
 const FIRST_CHECK_DELAY: Milliseconds = 60_000
 const MAX_ANSWER_BYTES = 64 * 1024

@@ -1,6 +1,7 @@
 import { relative } from 'node:path'
 import { INVITATION_LIMITS } from '@askee/consent/terms'
 import { errorCode, errorText, shellQuote } from '@askee/core'
+import { HOUR, MIB } from '@askee/core/units'
 import { Command, InvalidArgumentError, Option } from 'commander'
 import { usageError } from '../../exit.ts'
 import { formatCount } from '../../terminal/count.ts'
@@ -17,7 +18,6 @@ import {
   MAX_MEMORY_MB,
   MAX_OUTPUT_KB,
   type MemoryAndTimeLimits,
-  MIB,
   toExecutionLimits,
 } from '../limits.ts'
 import { collectOptionValues, createExecutorOption } from '../options.ts'
@@ -31,11 +31,10 @@ import { findProgram } from './program.ts'
 import { parseSweep } from './sweep.ts'
 import { DEFAULT_PLACEHOLDER } from './template.ts'
 
-const HOUR_MS = 3_600_000
 /** The memory and time limits that a new invitation asks for by default. */
 const DEFAULT_INVITATION_LIMITS: MemoryAndTimeLimits = {
   memoryBytes: INVITATION_LIMITS.ramMbMax * MIB,
-  timeMs: INVITATION_LIMITS.maxDurationHours * HOUR_MS,
+  timeMs: INVITATION_LIMITS.maxDurationHours * HOUR,
 }
 /** The longest deadline that agents of earlier versions accept for every kind of work. */
 const LEGACY_DEADLINE_MINUTES = 480

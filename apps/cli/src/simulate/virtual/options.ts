@@ -1,10 +1,9 @@
 import type { AssuranceMode } from '@askee/compute'
+import { HOUR } from '@askee/core/units'
 import type { FaultKind, MeshInit } from '@askee/simulator'
 import { DEFAULT_FAULTS } from '@askee/simulator/faults'
 import { usageError } from '../../exit.ts'
 import { type FaultyNodesOption, resolveFaultyNodeCount } from '../options.ts'
-
-const HOUR_MS = 3_600_000
 
 /**
  * Validates the command-line options and fills in defaults.
@@ -30,7 +29,7 @@ export function parseVirtualMeshOptions(given: {
       'the fault returner needs real agents; with --virtual, the members of a coalition return under new names',
     )
   const faulty = resolveFaultyNodeCount(nodes, given.faulty)
-  const longTasks = given.taskHours && ({ cpuTime: given.taskHours * HOUR_MS, checkpoints: 'on' } as const)
+  const longTasks = given.taskHours && ({ cpuTime: given.taskHours * HOUR, checkpoints: 'on' } as const)
   return {
     nodes,
     faulty,
@@ -40,7 +39,7 @@ export function parseVirtualMeshOptions(given: {
     referee,
     ...(refereeBudget !== undefined && { refereeBudget }),
     seed,
-    span: hours * HOUR_MS,
+    span: hours * HOUR,
     ...(longTasks && { longTasks }),
   }
 }
