@@ -151,7 +151,9 @@ describe('a long scan of the audit log', () => {
       },
     }
     const { signal } = end
-    await expect(verifyLog({ ...fixture, timers, signal, origin: owner.id })).rejects.toThrow()
+    await expect(verifyLog({ ...fixture, timers, signal, origin: owner.id })).rejects.toThrow(
+      'the agent stops',
+    )
     expect(turns).toBe(3)
     const ended = checkCompliance({ ...fixture, timers, signal }, gdpr, { now: Date.now(), region: 'EU' })
     await expect(ended).rejects.toThrow('the agent stops')

@@ -1,4 +1,5 @@
 import { systemTimers } from '@askee/core'
+import { VirtualTime } from '@askee/core/testing'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 
 beforeEach(() => {
@@ -34,5 +35,23 @@ describe('system timers', () => {
     vi.advanceTimersByTime(1000)
     cancel()
     expect(calls).toBe(1)
+  })
+})
+
+describe.each([
+  ['system timers', systemTimers],
+  ['virtual time', new VirtualTime()],
+])('sleep of %s', (_, timers) => {
+  const reason = new Error('the agent stops')
+
+  it("rejects with the signal's reason when it is aborted", async () => {
+    const controller = new AbortController()
+    const sleeping = timers.sleep(60_000, controller.signal)
+    controller.abort(reason)
+    await expect(sleeping).rejects.toBe(reason)
+  })
+
+  it('rejects at once if the signal is already aborted', async () => {
+    await expect(timers.sleep(60_000, AbortSignal.abort(reason))).rejects.toBe(reason)
   })
 })

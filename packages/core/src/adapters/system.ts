@@ -60,6 +60,9 @@ export const systemTimers: Timers = {
     return () => clearInterval(handle)
   },
   async sleep(delay, signal) {
-    await sleepFor(delay, undefined, signal === undefined ? {} : { signal })
+    // Node rejects with its own `AbortError`, which hides the signal's reason.
+    await sleepFor(delay, undefined, { signal }).catch((error: unknown) => {
+      throw signal?.aborted ? signal.reason : error
+    })
   },
 }

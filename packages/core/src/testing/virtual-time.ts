@@ -40,6 +40,7 @@ export class VirtualTime implements Clock, Timers {
 
   sleep(delay: number, signal?: AbortSignal): Promise<void> {
     return new Promise((resolve, reject) => {
+      signal?.throwIfAborted()
       const cancel = this.after(delay, resolve)
       signal?.addEventListener('abort', () => {
         cancel()
