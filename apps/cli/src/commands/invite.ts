@@ -1,5 +1,4 @@
 import { writeFile } from 'node:fs/promises'
-import { createInterface } from 'node:readline/promises'
 import type { NodeStatusView, OwnInvitationView } from '@askee/client'
 import { INVITATION_LIFETIME_MS, INVITATION_LIMITS } from '@askee/consent/terms'
 import { fileErrorReason } from '@askee/core'
@@ -7,6 +6,7 @@ import { Command } from 'commander'
 import { usageError } from '../exit.ts'
 import { makeCommandsPasteable, withNpxPrefix } from '../terminal/hints.ts'
 import { escapeTerminalText, printJson, printNote, printToStdout, supportsAnsi } from '../terminal/output.ts'
+import { ask } from '../terminal/prompt.ts'
 import { formatTable } from '../terminal/table.ts'
 import { formatUtcMinute } from '../terminal/time.ts'
 import { formatBootstrapPeers } from './bootstrap-peers.ts'
@@ -125,20 +125,11 @@ const MAX_NAME_LENGTH = 100
 async function askForName({ json }: CreateOptions): Promise<string | undefined> {
   if (json === true || !process.stdin.isTTY || !process.stdout.isTTY || !process.stderr.isTTY)
     return undefined
-  const terminal = createInterface({ input: process.stdin, output: process.stderr })
-  try {
-    for (;;) {
-      const name = (
-        await terminal.question('Who asks? A name that volunteers know, or Enter for none: ')
-      ).trim()
-      if (name.length <= MAX_NAME_LENGTH) return name === '' ? undefined : name
-      printNote(`A name has at most ${MAX_NAME_LENGTH} characters.`)
-    }
-  } catch {
-    // Ctrl-C or Ctrl-D.
-    throw usageError('no invitation was created')
-  } finally {
-    terminal.close()
+  for (;;) {
+    const name = (await ask('Who asks? A name that volunteers know, or Enter for none: '))?.trim()
+    if (name === undefined) throw usageError('no invitation was created')
+    if (name.length <= MAX_NAME_LENGTH) return name === '' ? undefined : name
+    printNote(`A name has at most ${MAX_NAME_LENGTH} characters.`)
   }
 }
 

@@ -100,7 +100,9 @@ async function readRecoveryKey(keyFile?: string, share: readonly string[] = []):
   if (keyFile !== undefined) return decodePaperKey(decodeTextFile(await readFileArgument(keyFile)).trim())
   if (!process.stdin.isTTY)
     throw usageError('there is no terminal to ask for the key; give --key-file or --share')
-  return decodePaperKey(await ask('Recovery key: '))
+  const key = await ask('Recovery key: ')
+  if (key === undefined) throw usageError('no recovery key was entered; nothing was restored')
+  return decodePaperKey(key)
 }
 
 export function createStandbyCommand(): Command {
