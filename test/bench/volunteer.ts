@@ -51,21 +51,12 @@ export async function measureVolunteerThroughput(
     const inputs = Array.from({ length: tasks }, (_, i) => join(directory, `${i}`))
     for (const [i, path] of inputs.entries()) writeFileSync(path, `input ${i}`)
     const few = inputs.slice(0, Math.ceil(tasks / 10))
-    const run = (name: string, module: string, files: readonly string[], more: readonly string[] = []) =>
-      measureCampaign({ requester, worker }, files, join(directory, name), [
-        ...['submit', modules.path(module), '--data', join(mesh.directory, 'requester')],
-        ...[
-          '--purpose',
-          TEST_CONSENT_PURPOSE,
-          '--f',
-          '0',
-          '--memory-mb',
-          '2',
-          '--deadline-minutes',
-          '600',
-          ...more,
-        ],
-      ])
+    const submit = (module: string) => [
+      ...['submit', modules.path(module), '--data', join(mesh.directory, 'requester')],
+      ...['--purpose', TEST_CONSENT_PURPOSE, '--f', '0', '--memory-mb', '2', '--deadline-minutes', '600'],
+    ]
+    const run = (name: string, module: string, files: readonly string[]) =>
+      measureCampaign({ requester, worker }, files, join(directory, name), submit(module))
     // Warm-up: opens the sessions, compiles the module and starts a spare process.
     await run('warm', 'echo', few.slice(0, 10))
     log(`M-17: ${tasks} small tasks on one volunteer …`)
@@ -78,7 +69,13 @@ export async function measureVolunteerThroughput(
     log(formatCampaignRun(large))
     log('M-17: controls …')
     // Each task runs out of fuel after a few tenths of a second.
-    const slow = await run('slow', 'endless', few.slice(0, 20), ['--fuel', '300000000'])
+    const slow = await measureCampaign(
+      { requester, worker },
+      few.slice(0, 20),
+      join(directory, 'slow'),
+      [...submit('endless'), '--fuel', '300000000'],
+      '.failed',
+    )
     const results = readdirSync(join(directory, 'large')).filter((name) => name.endsWith('.out'))
     const controlMemory = await measureMemoryOfReadingFiles(join(directory, 'large'), results)
     const frozen = await frozenStatus(requester)
@@ -123,12 +120,16 @@ export async function measureVolunteerThroughput(
   }
 }
 
-/** Runs a researcher's command until all results are on disk, and measures both agents meanwhile. */
+/**
+ * Runs a researcher's command until all results are on disk, and measures both agents meanwhile.
+ * @param suffix the extension that every result must have; `.failed` if the tasks are meant to trap
+ */
 export async function measureCampaign(
   { requester, worker }: { readonly requester: RunningAgent; readonly worker: RunningAgent },
   inputs: readonly string[],
   folder: string,
   args: readonly string[],
+  suffix: '.out' | '.failed' = '.out',
 ): Promise<Run> {
   const over = new AbortController()
   const before = readResidentMiB(requester, 'VmRSS')
@@ -142,7 +143,7 @@ export async function measureCampaign(
   const seconds = (performance.now() - started) / 1000
   const [requesterAfter, workerAfter] = spent()
   over.abort()
-  const files = readdirSync(folder).filter((name) => name.endsWith('.out')).length
+  const files = readdirSync(folder).filter((name) => name.endsWith(suffix)).length
   if (files !== inputs.length) throw new Error(`expected ${inputs.length} results, found ${files}: ${stderr}`)
   const times = (await watching).sort((a, b) => a - b)
   const each = [
