@@ -55,7 +55,7 @@ export async function measureFreezeLatency(log: ProgressLogger): Promise<Benchma
       what: `input notification → all work frozen, four tasks, ${name}, 99th percentile`,
       value: p99,
       references: [{ what: 'SIGSTOP of bare Node children', value: bareNode.p99 }, BOINC],
-      control: { what: 'asked to end after their step of 0.1 s', value: cooperative.p99 },
+      control: { what: 'asked to stop after their current step', value: cooperative.p99 },
     }
   }
   return [

@@ -29,7 +29,7 @@ export interface TaskFreezeTimings {
   readonly native: Quantiles | null
   /** Baseline: time from sending SIGSTOP until `TASKS` busy Node child processes have stopped. */
   readonly bareNode: Quantiles
-  /** Time from requesting a checkpoint until the task stops, for a task whose steps take about 100 ms. */
+  /** Time from requesting a checkpoint until the task stops, for a task whose steps take several tenths of a second. */
   readonly cooperative: Quantiles
 }
 
@@ -38,8 +38,8 @@ const SPIN = '(loop $again (br $again))'
 const WARM_UP = 500
 /** CPU time in nanoseconds that a frozen process may still be charged, because the kernel's accounting lags. */
 const STILL = 500_000n
-/** Loop iterations that take about 100 ms. */
-const STEP_TURNS = 60_000_000
+/** Loop iterations that take several tenths of a second, so that the checkpoint request arrives early in the first step. */
+const STEP_TURNS = 300_000_000
 const COOPERATIVE_SAMPLES = 12
 const sleep = (span: number) => new Promise((resolve) => setTimeout(resolve, span))
 
