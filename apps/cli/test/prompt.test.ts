@@ -28,4 +28,10 @@ describe('a prompt', () => {
     typeInTerminal('\x04')
     expect(await ask('Recovery key: ')).toBeUndefined()
   })
+
+  it('returns no answer at the end of input while standard error is redirected', async () => {
+    vi.spyOn(process, 'stdin', 'get').mockReturnValue(new PassThrough().end() as never)
+    vi.spyOn(process, 'stderr', 'get').mockReturnValue(new PassThrough() as never)
+    expect(await ask('Recovery key: ')).toBeUndefined()
+  })
 })

@@ -1,18 +1,15 @@
-import { createInterface } from 'node:readline/promises'
+import { createInterface } from 'node:readline'
 import { usageError } from '../exit.ts'
 
 /** Asks a question on standard error. Returns the line that the user types, or `undefined` after Ctrl-C or Ctrl-D. */
 export async function ask(question: string): Promise<string | undefined> {
   const terminal = createInterface({ input: process.stdin, output: process.stderr })
-  try {
-    return await terminal.question(question)
-  } catch (error) {
-    if ((error as Error).name !== 'AbortError') throw error
-    process.stderr.write('\n')
-    return undefined
-  } finally {
-    terminal.close()
-  }
+  const answer = await new Promise<string | undefined>((resolve) => {
+    terminal.once('close', () => resolve(undefined)).question(question, resolve)
+  })
+  terminal.close()
+  if (answer === undefined) process.stderr.write('\n')
+  return answer
 }
 
 /**
