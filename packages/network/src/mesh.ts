@@ -16,12 +16,16 @@ export function createLibp2pMesh(components: Libp2pMeshComponents, init: Libp2pM
   const peerListeners = new ListenerSet<PeerEvent>()
   const context = { components, init: { ...init, topics }, dispatcher, offences, gossip, peerListeners }
   let running: RunningMesh | undefined
+  // libp2p's own `getPeers` decodes every peer id on each call.
+  const connected = new Set<NodeId>()
+  peerListeners.add(
+    (peer, state) => void (state === 'connected' ? connected.add(peer) : connected.delete(peer)),
+  )
 
   const started = (): RunningMesh => {
     if (running === undefined) throw new AskeeError('mesh/stopped', 'the mesh is not running')
     return running
   }
-  const peers = (): NodeId[] => running?.node.getPeers().map((peer) => peer.toString() as NodeId) ?? []
 
   return {
     self: identity.id,
@@ -35,11 +39,13 @@ export function createLibp2pMesh(components: Libp2pMeshComponents, init: Libp2pM
       const stopping = running
       running = undefined
       await stopping?.stop()
+      connected.clear()
     },
     addresses: () => running?.node.getMultiaddrs().map(String) ?? [],
     listenFailures: () => running?.listenFailures ?? [],
-    firstPeers: () => running?.firstPeers.list(new Set(peers())) ?? [],
-    peers,
+    firstPeers: () => running?.firstPeers.list(connected) ?? [],
+    peers: () => (running === undefined ? [] : [...connected]),
+    isConnected: (peer) => running !== undefined && connected.has(peer),
     onPeer: peerListeners.add,
     dial: async (address, signal) => started().dial(address, signal),
     request: async (to, protocol, body, options = {}) =>

@@ -25,7 +25,7 @@ export interface HostedBackupUsage {
 }
 
 export interface BackupHostComponents {
-  readonly mesh: Pick<Mesh, 'self' | 'handle' | 'peers'>
+  readonly mesh: Pick<Mesh, 'self' | 'handle' | 'isConnected'>
   /** The folder that stores the hosted backups. Nothing else may write to it. */
   readonly folder: string
 }
@@ -76,8 +76,7 @@ export function createBackupHost({ mesh, folder }: BackupHostComponents): Backup
     const quota = owner === undefined ? undefined : quotas.get(owner)
     if (owner === undefined || quota === undefined || !isValidBackupTicket(ticket, from, mesh.self))
       throw notHosted()
-    if (act.do === 'sees-owner')
-      return Uint8Array.from(owner !== from && mesh.peers().includes(owner) ? [1] : [])
+    if (act.do === 'sees-owner') return Uint8Array.from(owner !== from && mesh.isConnected(owner) ? [1] : [])
     const isWriting = act.do === 'remove' || (act.do === 'put' && !isFailoverRecordName(act.name))
     if (isWriting && owner !== from) throw notHosted()
     if (act.do === 'put') quota.keys.add(key)

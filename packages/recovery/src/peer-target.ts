@@ -26,7 +26,7 @@ import { type BackupTarget, backupTargetError } from './target.ts'
 const TIMEOUT: Milliseconds = 30_000
 
 export interface PeerTargetComponents {
-  readonly mesh: Pick<Mesh, 'self' | 'peers' | 'dial' | 'request'>
+  readonly mesh: Pick<Mesh, 'self' | 'isConnected' | 'dial' | 'request'>
   readonly clock: Clock
   readonly timers: Timers
 }
@@ -56,7 +56,7 @@ export function openPeerTarget(
   const ask = async (act: HostingOperation): Promise<Uint8Array> => {
     try {
       // If the address is outdated, the request finds the peer by its ID.
-      if (target !== node && !mesh.peers().includes(node)) await mesh.dial(target, signal).catch(() => {})
+      if (target !== node && !mesh.isConnected(node)) await mesh.dial(target, signal).catch(() => {})
       const options = { timeout: TIMEOUT, maxResponseBytes: MAX_OBJECT_BYTES, ...(signal && { signal }) }
       return await mesh.request(node, BACKUP_HOSTING_PROTOCOL, encode({ ticket, act }), options)
     } catch (error) {

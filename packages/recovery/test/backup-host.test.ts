@@ -76,7 +76,7 @@ it('REC-1 enforces permissions and quotas on hosted backups', async () => {
 
   // The host's address has changed.
   const moved = `/ip4/192.0.2.1/tcp/1/p2p/${holder.self}`
-  const apart = overrideMethods(owner, { peers: () => [] })
+  const apart = overrideMethods(owner, { isConnected: () => false })
   await expect(apart.dial(moved)).rejects.toMatchObject({ code: 'mesh/unreachable' })
   const lookedUp = openPeerTarget({ mesh: apart, clock, timers: systemTimers }, moved, key)
   expect(await lookedUp.generations()).toEqual(await target.generations())

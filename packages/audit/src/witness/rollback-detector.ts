@@ -114,7 +114,7 @@ export function createRollbackDetector(
     const notes = await fetchNotes(peer, signal)
     if (notes === undefined) {
       const failures = (attempts.get(peer) ?? 0) + 1
-      if (failures < ATTEMPTS && mesh.peers().includes(peer)) attempts.set(peer, failures)
+      if (failures < ATTEMPTS && mesh.isConnected(peer)) attempts.set(peer, failures)
       else attempts.delete(peer)
       // A peer that never responds must not keep this node from working for others.
       if (failures >= ATTEMPTS) isAnswered = true
@@ -127,7 +127,7 @@ export function createRollbackDetector(
       return isConsistent
     } catch (error) {
       // The response could not be checked, so retry without a limit.
-      if (!attempts.has(peer) && mesh.peers().includes(peer)) attempts.set(peer, 0)
+      if (!attempts.has(peer) && mesh.isConnected(peer)) attempts.set(peer, 0)
       throw error
     }
   }

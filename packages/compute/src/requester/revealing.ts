@@ -91,7 +91,7 @@ export class RevealCollector {
   /** Whether the worker is reachable. A sleeping machine may appear connected for a while, but sends no heartbeats. */
   #isReachable({ liveness }: Campaign, node: NodeId): boolean {
     const { mesh, clock } = this.#ctx
-    return mesh.peers().includes(node) && isInContact(liveness, node, clock.monotonic())
+    return mesh.isConnected(node) && isInContact(liveness, node, clock.monotonic())
   }
 
   /** Downloads the large outputs of one response. */

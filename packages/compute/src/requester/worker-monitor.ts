@@ -87,7 +87,7 @@ export class WorkerMonitor {
     const { mesh, timers, clock, loop } = this.#ctx
     const cancel = timers.after(this.#ctx.init.disconnectGrace, () => {
       this.#waits.delete(cancel)
-      if (mesh.peers().includes(peer)) return
+      if (mesh.isConnected(peer)) return
       for (const campaign of this.#running()) {
         if (campaign.turnedAway.get(peer) === 'paused') campaign.turnedAway.delete(peer)
         const node = campaign.state.nodes[peer]

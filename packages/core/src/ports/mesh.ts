@@ -143,6 +143,8 @@ export interface Mesh extends Startable {
   addresses(): string[]
   /** Connected peers. */
   peers(): NodeId[]
+  /** Whether the peer is connected. Unlike `peers`, this takes constant time. */
+  isConnected(peer: NodeId): boolean
   /** Calls `listener` whenever a peer connects or disconnects. The returned function unsubscribes. */
   onPeer(listener: (peer: NodeId, state: 'connected' | 'disconnected') => void): () => void
   /** Connects to an address and remembers the peer. */

@@ -104,6 +104,10 @@ export class MemoryMeshNode implements Mesh {
     return [...this.#peers]
   }
 
+  isConnected(peer: NodeId): boolean {
+    return this.#peers.has(peer)
+  }
+
   onPeer(listener: PeerListener): () => void {
     return this.#peerListeners.add(listener)
   }

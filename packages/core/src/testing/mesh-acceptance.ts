@@ -288,6 +288,7 @@ function lifecycleTests(test: VitestFunctions, makeNetwork: () => MeshTestNetwor
     for (const address of b.addresses()) expect(address.endsWith(`/p2p/${b.self}`)).toBe(true)
     expect(await a.dial(b.addresses()[0] as string)).toBe(b.self)
     expect(a.peers()).toContain(b.self)
+    expect(a.isConnected(b.self)).toBe(true)
   })
 
   it('NET-4 reports a lost peer and fails only the requests to that peer', async () => {
@@ -305,6 +306,7 @@ function lifecycleTests(test: VitestFunctions, makeNetwork: () => MeshTestNetwor
     await b.stop()
     expect((await waiting).code).toBe('mesh/unreachable')
     await eventually(() => !a.peers().includes(b.self))
+    expect(a.isConnected(b.self)).toBe(false)
     expect(events).toContain(`${b.self} disconnected`)
     expect(await codeOf(b.request(a.self, ECHO, utf8('x')))).toBe('mesh/stopped')
     expect(await codeOf(b.publish(TOPIC, utf8('x')))).toBe('mesh/stopped')

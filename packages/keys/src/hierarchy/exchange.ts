@@ -107,7 +107,7 @@ export function createKeyExchange(components: KeyExchangeComponents): KeyExchang
   }
   const checkRevocations = async (node: NodeId, records: RevocationRecordService): Promise<void> => {
     try {
-      if (mesh.peers().includes(node)) await fetch(node)
+      if (mesh.isConnected(node)) await fetch(node)
       else for (const document of await records.find(node)) acceptDocument('revocation', document, node)
       records.looked(node, 'done')
     } catch (error) {

@@ -67,6 +67,7 @@ export function createSealedMesh(
     stop: () => mesh.stop(),
     addresses: () => mesh.addresses(),
     peers: () => mesh.peers(),
+    isConnected: (peer) => mesh.isConnected(peer),
     onPeer: (listener) => mesh.onPeer(listener),
     dial: (address, signal) => mesh.dial(address, signal),
     request: (to, protocol, body, options) =>

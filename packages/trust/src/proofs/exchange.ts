@@ -120,7 +120,7 @@ export function createProofExchange(components: ProofExchangeComponents): ProofE
     }
   }
   const fetchWithRetry = async (peer: NodeId): Promise<void> => {
-    const isConnected = (): boolean => mesh.peers().includes(peer)
+    const isConnected = (): boolean => mesh.isConnected(peer)
     for (let delay = INITIAL_RETRY_DELAY; delay <= MAX_RETRY_DELAY && isConnected(); delay *= 2) {
       try {
         return await fetchProofs(peer)
