@@ -169,7 +169,8 @@ async function compose(
   const routes = createTrustBasedRouter(trust)
   const proofChecks = { book: trust, kinds: PROOF_VERIFIERS }
   const blockAccess = createBlockServingPolicy()
-  const mesh = createAgentMesh(context, stores, { proofs: proofChecks, routes, blockAccess })
+  const knownPeers = createKnownPeers(consents)
+  const mesh = createAgentMesh(context, stores, { proofs: proofChecks, routes, blockAccess, knownPeers })
   leaderLease.reachBy(mesh)
   trust.onStopped(() => mesh.reroute())
 
@@ -179,7 +180,6 @@ async function compose(
   const proofs = createProofExchange({ ...context, ...proofChecks, mesh })
   const reports = createReportExchange({ ...context, identity: secrets.node, book: trust, mesh, proofs })
   const personality = await openPersonalityService(context, stores, mesh)
-  const knownPeers = createKnownPeers(consents)
   const markers = openBehavioralMarkers(context, { isKnown: knownPeers.isKnown, manner: personality.traits })
   markers?.onAlarm((peer) => trust.suspect(peer))
   const { nodeKeys, ownerRoot } = await openKeyServices(context, stores, { mesh, knownPeers, markers })

@@ -7,6 +7,7 @@ import { createFileCipher } from '@askee/store'
 import { createProofTopicRules, createReportTopicRules, type ProofTopicComponents } from '@askee/trust'
 import type { AgentContext } from '../../runtime/context.ts'
 import type { AgentStores } from '../../runtime/stores.ts'
+import type { KnownPeers } from './known-peers.ts'
 
 /** Decides which peers may fetch a block from this node, and how fast. Until `delegateTo` is called, it refuses all peers. */
 export interface BlockServingPolicy extends Required<Pick<Libp2pMeshInit, 'mayFetch' | 'paceServing'>> {
@@ -39,6 +40,8 @@ export interface AgentMeshComponents {
   /** Ranks the relay nodes through which this node can be reached. */
   readonly routes: Pick<Router, 'relays'>
   readonly blockAccess: BlockServingPolicy
+  /** Decides which peers keep their connections when the node is full. */
+  readonly knownPeers: KnownPeers
 }
 
 /** Creates the libp2p mesh with the gossip topics of all features. Nothing is sent before the mesh is started. */
